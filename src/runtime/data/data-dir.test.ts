@@ -1,6 +1,6 @@
-import { afterAll, describe, expect, test } from "bun:test";
+import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { spawn } from "node:child_process";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, utimesSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { claimDataDir, DataDirError, loadOrCreateNodeId } from "./data-dir.ts";
@@ -30,6 +30,11 @@ describe("a lock", () => {
   const lockOf = (path: string): string => join(path, "proconsul.lock");
   /** A long-running process with an agent's command name. */
   const agent = spawn("sleep", ["600"], { argv0: "proconsul agent", stdio: "ignore" });
+  // `spawn` may return before the kernel has set the new command line.
+  beforeAll(async () => {
+    const path = `/proc/${agent.pid}/cmdline`;
+    while (existsSync(path) && !readFileSync(path, "utf8").startsWith("proconsul")) await Bun.sleep(1);
+  });
   afterAll(() => void agent.kill());
   const dayAgo = new Date(Date.now() - 86_400_000);
 
