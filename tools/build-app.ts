@@ -27,6 +27,7 @@ import {
 } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
 import type { BunPlugin } from "bun";
+import { installedLmdbPlugin } from "./lmdb-plugin.ts";
 import { threadPlugin } from "./thread-plugin.ts";
 import { uiPlugin } from "./ui-plugin.ts";
 
@@ -123,8 +124,8 @@ async function buildAgent(
     format: "cjs",
     bytecode: true,
     minify,
-    external: ["lmdb", "@xmldom/xmldom"],
-    plugins: [omissions, await threadPlugin()],
+    external: ["@xmldom/xmldom"],
+    plugins: [omissions, installedLmdbPlugin(), await threadPlugin()],
     naming: { entry: "agent.js" },
   });
 }

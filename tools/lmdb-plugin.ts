@@ -2,15 +2,14 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import { gzipSync } from "node:zlib";
-import type { BunPlugin } from "bun";
+import type { BunPlugin, PluginBuilder } from "bun";
 
 /**
  * Bundler plugin that embeds LMDB's native addon in a single-file build.
  *
  * lmdb looks for its addon in `node_modules` at run time, which such a build lacks. For an `executable`, the plugin
  * replaces that lookup with a static `require` of the prebuilt file, which the bundler embeds. For a `script`, it
- * inlines the file as base64. msgpackr, lmdb's default encoder, is left out, because the log stores
- * bytes. `addon` selects another platform's file for cross-compilation.
+ * inlines the file as base64. `addon` selects another platform's file for cross-compilation.
  */
 export function lmdbPlugin(form: "executable" | "script", addon: string = lmdbAddonPath()): BunPlugin {
   return {
@@ -20,10 +19,7 @@ export function lmdbPlugin(form: "executable" | "script", addon: string = lmdbAd
         path: "lmdb",
         namespace: "native-addon",
       }));
-      build.onResolve({ filter: /^msgpackr$/ }, () => ({
-        path: "absent",
-        namespace: "native-addon",
-      }));
+      omitDefaultEncoder(build);
       build.onLoad({ filter: /^lmdb$/, namespace: "native-addon" }, () => ({
         contents:
           form === "script"
@@ -31,12 +27,41 @@ export function lmdbPlugin(form: "executable" | "script", addon: string = lmdbAd
             : `module.exports = () => require(${JSON.stringify(addon)});`,
         loader: "js",
       }));
-      build.onLoad({ filter: /^absent$/, namespace: "native-addon" }, () => ({
-        contents: "export const Encoder = undefined;",
+    },
+  };
+}
+
+/**
+ * Bundler plugin that bundles lmdb's JavaScript, and loads its addon from the installed package. Loading the package's
+ * modules one by one would take a fifth of a server's start.
+ */
+export function installedLmdbPlugin(): BunPlugin {
+  return {
+    name: "lmdb-installed",
+    setup(build) {
+      omitDefaultEncoder(build);
+      // lmdb finds its addon relative to its own URL, which the bundler would replace with that of the build.
+      build.onLoad({ filter: /[\\/]node_modules[\\/]lmdb[\\/][\w-]+\.js$/ }, ({ path }) => {
+        const source = readFileSync(path, "utf8").replaceAll("import.meta.url", "installedUrl");
+        return { contents: `import installedUrl from "installed-lmdb";${source}`, loader: "js" };
+      });
+      build.onResolve({ filter: /^installed-lmdb$/ }, ({ path }) => ({ path, namespace: "native-addon" }));
+      build.onLoad({ filter: /^installed-lmdb$/, namespace: "native-addon" }, () => ({
+        // The bundler leaves a computed name to the runtime.
+        contents: `export default Bun.pathToFileURL(require.resolve(["lmdb"].join())).href;`,
         loader: "js",
       }));
     },
   };
+}
+
+/** Leaves out msgpackr, because the log stores bytes. */
+function omitDefaultEncoder(build: PluginBuilder): void {
+  build.onResolve({ filter: /^msgpackr$/ }, () => ({ path: "absent", namespace: "native-addon" }));
+  build.onLoad({ filter: /^absent$/, namespace: "native-addon" }, () => ({
+    contents: "export const Encoder = undefined;",
+    loader: "js",
+  }));
 }
 
 /**
