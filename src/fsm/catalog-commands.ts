@@ -49,6 +49,7 @@ function admit(store: StateStore, logged: LoggedRegistration): RegisterRequest {
 export const registerCommand: Command<LoggedRegistration, string | undefined> = {
   type: commandType.register,
   codec: LoggedRegistration,
+  isSparse: true,
   apply: (store, index, logged) => {
     const request = admit(store, logged);
     return register(writableCatalog(store, request.PeerName), index, request);
@@ -58,6 +59,7 @@ export const registerCommand: Command<LoggedRegistration, string | undefined> = 
 export const deregisterCommand: Command<DeregisterRequest, string | undefined> = {
   type: commandType.deregister,
   codec: DeregisterRequest,
+  isSparse: true,
   apply: (store, index, { Node: node, ServiceID, CheckID, PeerName }) => {
     const rows = writableCatalog(store, PeerName);
     if (ServiceID !== "" && misspelledChecks(rows, node, ServiceID).length > 0) return missingServiceText;

@@ -41,6 +41,8 @@ export interface Command<Body, Result> {
   readonly codec: Codec<Body>;
   /** Servers that do not know the command may skip it. */
   readonly isOptional?: boolean;
+  /** The log omits zero fields. Consul must decode the body into a new struct that has no decoder of its own. */
+  readonly isSparse?: boolean;
   /** Mutates the store at `index` and returns the result for the proposer. Does not fire watches. */
   readonly apply: (store: StateStore, index: number, body: Body) => Result;
 }

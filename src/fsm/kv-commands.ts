@@ -73,6 +73,7 @@ function applyTombstone(store: StateStore, _index: number, request: TombstoneReq
 export const kvsCommand: Command<KVSRequest, boolean | Refusal> = {
   type: commandType.kvs,
   codec: KVSRequest,
+  isSparse: true,
   apply: applyStamped,
 };
 /** Reaps old tombstones. */

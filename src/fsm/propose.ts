@@ -69,6 +69,7 @@ interface Encoded<Body> {
 
 function encodeChecked<Body>(command: Encodable<Body>, body: Body, origin: CommandOrigin): Encoded<Body> {
   const writer = new MsgpackWriter();
+  writer.isSparse = command.isSparse === true;
   writer.byte(command.isOptional === true ? command.type | ignoreUnknownTypeFlag : command.type);
   command.codec.encode(writer, body);
   const bytes = writer.take();

@@ -8,6 +8,7 @@ import { commandType, type AnyCommand, type Command } from "./command.ts";
 export const txnCommand: Command<TxnRequest, TxnResponse> = {
   type: commandType.txn,
   codec: TxnRequest,
+  isSparse: true,
   apply: (store, index, { Ops, Stamp }) => {
     const ops = Ops ?? [];
     // The leader's own catalog transactions have no stamp.

@@ -100,8 +100,9 @@ function orStale(entry: DirEntry | Refusal | undefined, text: string): readonly 
 
 /** Only reads return the value. */
 function withoutValue(entry: DirEntry): readonly TxnResult[] {
-  // A plain spread is a clone, three times as fast as one with a further member.
-  const KV = { ...entry };
-  KV.Value = null;
-  return [txnResult({ KV })];
+  // A literal, because a spread is three times as slow.
+  const { LockIndex, Key, Flags, Session, CreateIndex, ModifyIndex, ExpiresAt } = entry;
+  return [
+    txnResult({ KV: { LockIndex, Key, Flags, Value: null, Session, CreateIndex, ModifyIndex, ExpiresAt } }),
+  ];
 }

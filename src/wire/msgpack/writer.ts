@@ -50,6 +50,8 @@ export interface AddedField {
 export class MsgpackWriter {
   /** The first added field of the highest feature level that was written; see `noteAddition`. */
   addedField: AddedField | undefined;
+  /** Structs omit their zero fields. Only for readers that decode into a new struct of a known type. */
+  isSparse = false;
   readonly #capacity: number;
   #buffer = noBuffer;
   #bytes = noBuffer.bytes;

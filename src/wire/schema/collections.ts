@@ -38,8 +38,9 @@ export function list<T>(item: Codec<T>): Codec<readonly T[] | null> {
     json: (value) => {
       if (value === null) return "null";
       if (value.length === 0) return "[]";
-      let text = "[";
-      for (let i = 0; i < value.length; i += 1) text += (i === 0 ? "" : ",") + item.json(value[i] as T);
+      let text = "";
+      for (let i = 0; i < value.length; i += 1)
+        text = text + (i === 0 ? "[" : ",") + item.json(value[i] as T);
       return `${text}]`;
     },
     fromJson: (value, path, origin) => {

@@ -46,3 +46,39 @@ test("short strings with one hash stay distinct, as text and as bytes", () => {
   expect<string>(decodeMsgpack(byteStr, encodeMsgpack(str, "é"))).toBe("Ã©");
   expect(decodeMsgpack(str, encodeMsgpack(str, "é"))).toBe("é");
 });
+
+test("every pattern of zero fields renders and survives a sparse writer", () => {
+  const Wide = struct("Wide", {
+    A: int,
+    B: field(int, omitted),
+    C: str,
+    D: Row,
+    E: field(int, omitted),
+    F: list(int),
+  });
+  for (let bits = 0; bits < 64; bits += 1) {
+    const D = bits & 8 ? Row.make({ C: 1 }) : Row.zero;
+    const row = {
+      A: bits & 1,
+      B: bits & 2,
+      C: bits & 4 ? "c" : "",
+      D,
+      E: bits & 16,
+      F: bits & 32 ? [] : null,
+    };
+    expect(Wide.json(row)).toBe(
+      JSON.stringify({ ...row, B: row.B || undefined, D: { C: D.C }, E: row.E || undefined }),
+    );
+    const writer = new MsgpackWriter();
+    writer.isSparse = true;
+    Wide.encode(writer, row);
+    expect(decodeMsgpack(Wide, writer.take())).toEqual(row);
+  }
+});
+
+test("a JSON error names the path of its own call", () => {
+  const Outer = struct("Outer", { X: Row, Y: list(Row) });
+  expect(() => Outer.fromJson({ x: { c: "" } }, "")).toThrow("struct field Row.X.C of type int");
+  expect(() => Outer.fromJson({ X: {}, Y: [{ C: "" }] }, "")).toThrow("struct field Row.Y.C of type int");
+  expect(() => Row.fromJson({ C: "" }, "")).toThrow("struct field Row.C of type int");
+});

@@ -5,11 +5,11 @@
  * its property accesses and calls. A function for one struct has one shape and one codec at each, which the engine
  * inlines. The source holds only field names from declarations, as JSON strings, and never any data.
  *
- * In the source, `p3` is the field at position 3, `c3` its codec and `k3` its wire name.
+ * In the source, `p3` is the field at position 3, `c3` its codec, `k3` its wire name and `z3` its zero value.
  */
-import type { MsgpackReader } from "../msgpack/reader.ts";
+import type { MsgpackReader, Origin } from "../msgpack/reader.ts";
 import type { AddedField, MsgpackWriter } from "../msgpack/writer.ts";
-import type { Codec } from "./codec.ts";
+import type { Codec, JsonObject } from "./codec.ts";
 import { exactKey, exactMember, keepExact } from "./exact-integers.ts";
 import { unusedFields } from "./unused-fields.ts";
 
@@ -62,6 +62,8 @@ function wireScope(fields: readonly WireField[]): Loose {
 }
 
 const wordBytesMax = 16;
+/** A sparse writer omits these. It writes a zero struct, which a peer may declare as a pointer and dereference. */
+const omissibleZeros: ReadonlySet<unknown> = new Set([null, "", 0, 0n, false]);
 
 /** Returns the arguments of `MsgpackWriter.words`. */
 function wordsOf(bytes: Uint8Array): string {
@@ -85,28 +87,29 @@ export function compileCopy(template: Loose): () => Loose {
 
 /** Writes the fields in the given order. */
 export function compileEncoder(fields: readonly WireField[]): (writer: MsgpackWriter, value: Loose) => void {
-  const counting = fields.map(({ key, omitEmpty, added }, at) =>
-    omitEmpty
-      ? `const has${at} = !c${at}.isEmpty(value[${literal(key)}]);
-         if (!has${at}) count -= 1; ${added === undefined ? "" : `else writer.noteAddition(p${at}.added);`}`
-      : "",
-  );
+  const counting = fields.map(({ key, codec, omitEmpty, added }, at) => {
+    const isSet = omissibleZeros.has(codec.zero) ? `!isSparse || v${at} !== z${at}` : "true";
+    return `const v${at} = value[${literal(key)}];
+      const has${at} = ${omitEmpty ? `!c${at}.isEmpty(v${at})` : isSet};
+      if (!has${at}) count -= 1; ${omitEmpty && added !== undefined ? `else writer.noteAddition(p${at}.added);` : ""}`;
+  });
   const writing = fields.map(
-    ({ key, wireKey, omitEmpty }, at) => `${omitEmpty ? `if (has${at})` : ""} {
+    ({ wireKey }, at) => `if (has${at}) {
       ${wireKey.length > wordBytesMax ? `writer.raw(k${at})` : `writer.words(${wordsOf(wireKey)})`};
-      if (exacts === undefined) c${at}.encode(writer, value[${literal(key)}]);
+      if (exacts === undefined) c${at}.encode(writer, v${at});
       else encodeExactly(writer, p${at}, value);
     }`,
   );
   return compile(
     `function encodeStruct(writer, value) {
       const exacts = value[exactKey];
+      const { isSparse } = writer;
       let count = ${fields.length};
       ${counting.join("")}
       writer.mapHeader(count);
       ${writing.join("")}
     }`,
-    { ...wireScope(fields), exactKey, encodeExactly },
+    { ...wireScope(fields), ...numbered("z", fields, ({ codec }) => codec.zero), exactKey, encodeExactly },
   );
 }
 
@@ -164,31 +167,79 @@ function keepWide(reader: MsgpackReader, { key, codec }: Member, value: Loose): 
   if (codec.form?.kind !== "float") keepExact(value, key, reader.lastWideInt);
 }
 
-/** Renders the fields in the given order. */
-export function compileRenderer(fields: readonly JsonField[]): (value: Loose) => string {
-  const firstRequired = fields.findIndex(({ omitEmpty }) => !omitEmpty);
-  const rendering = fields.map(({ key, prefix, omitEmpty }, at) => {
-    const member = `value[${literal(key)}]`;
-    const [opening, following] = [literal(`{${prefix}`), literal(`,${prefix}`)];
-    const mayBeFirst = firstRequired < 0 || at <= firstRequired;
-    const name = mayBeFirst ? `(text === "" ? ${opening} : ${following})` : following;
-    const json = `exacts === undefined ? c${at}.json(${member}) : renderExactly(p${at}, value)`;
-    return `${omitEmpty ? `if (!c${at}.isEmpty(${member}))` : ""} text = text + ${name} + (${json});`;
+/** Converts the members of a JSON object. `places` has the path of each field, for errors. */
+export type JsonConverter = (object: JsonObject, places: readonly string[], origin?: Origin) => Loose;
+
+/** `positions` maps each accepted name to its field. As in Go, a name matches exactly first, then in any case. */
+export function compileJsonConverter(
+  fields: readonly Member[],
+  positions: ReadonlyMap<string, number>,
+  create: () => Loose,
+): JsonConverter {
+  const cases = fields.map(({ key, codec }, at) => {
+    const target = `value[${literal(key)}]`;
+    const keeping = `if (typeof member === "bigint" && typeof ${target} === "number") keepExact(value, ${literal(key)}, member);`;
+    return `case ${at}:
+      ${target} = member === null ? c${at}.zero : c${at}.fromJson(member, places[${at}], origin);
+      ${codec.form?.kind === "int" ? keeping : ""}
+      break;`;
   });
+  // `for…in` is safe on parsed JSON, and `Object.entries` would cost more than the conversion.
+  return compile(
+    `function convertStruct(object, places, origin) {
+      const value = create();
+      for (const name in object) {
+        const member = object[name];
+        switch (positions.get(name) ?? positions.get(name.toLowerCase())) {${cases.join("")}}
+      }
+      return value;
+    }`,
+    { ...numbered("c", fields, ({ codec }) => codec), positions, create, keepExact },
+  );
+}
+
+/** Renders the fields in the given order. A run of zero fields costs one piece of text, like a single field name. */
+export function compileRenderer(fields: readonly JsonField[]): (value: Loose) => string {
+  const width = fields.length + 1;
+  const between = (to: number): string =>
+    `(texts[from * ${width} + ${to}] ??= textBetween(fields, from, ${to}))`;
+  const rendering = fields.map(
+    ({ key, omitEmpty }, at) => `const v${at} = value[${literal(key)}];
+      if (${omitEmpty ? `!c${at}.isEmpty(v${at})` : `v${at} !== z${at}`}) {
+        text = text + ${between(at)} + (exacts === undefined ? c${at}.json(v${at}) : renderExactly(p${at}, value));
+        from = ${at + 1};
+      }`,
+  );
   return compile(
     `function renderStruct(value) {
       const exacts = value[exactKey];
       let text = "";
+      let from = 0;
       ${rendering.join("")}
-      return text === "" ? "{}" : text + "}";
+      return text + ${between(fields.length)};
     }`,
     {
       ...numbered("p", fields, (one) => one),
       ...numbered("c", fields, ({ codec }) => codec),
+      ...numbered("z", fields, ({ codec }) => codec.zero),
+      texts: Array<string | undefined>(width * width),
+      fields,
+      textBetween,
       exactKey,
       renderExactly,
     },
   );
+}
+
+/** Renders the zero fields from `from` up to `to`, and then the name of field `to` or the end of the object. */
+function textBetween(fields: readonly JsonField[], from: number, to: number): string {
+  const zeros = fields.slice(from, to).filter(({ omitEmpty }) => !omitEmpty);
+  const members = zeros.map(({ prefix, codec }) => prefix + codec.json(codec.zero));
+  const next = fields[to];
+  if (next !== undefined) members.push(next.prefix);
+  const opening = from === 0 ? "{" : members.length > 0 ? "," : "";
+  // `join` returns a flat string, which is faster to copy than a concatenation.
+  return [opening, members.join(), next === undefined ? "}" : ""].join("");
 }
 
 function renderExactly({ key, codec }: Member, value: Loose): string {

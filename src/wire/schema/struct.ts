@@ -14,19 +14,22 @@ import { snakeCase } from "../../lib/snake-case.ts";
 import type { Origin } from "../msgpack/reader.ts";
 import { MsgpackWriter } from "../msgpack/writer.ts";
 import { asObject } from "./collections.ts";
-import type { Codec, Form, JsonValue } from "./codec.ts";
-import { keepExact } from "./exact-integers.ts";
+import type { Codec, Form, JsonObject, JsonValue } from "./codec.ts";
 import { quoteJson } from "./json-text.ts";
 import type { Shape } from "./shape.ts";
 import {
   compileCopy,
   compileDecoder,
   compileEncoder,
+  compileJsonConverter,
   compileRenderer,
+  type JsonConverter,
   type JsonField,
   type Loose,
   type WireField,
 } from "./struct-compiler.ts";
+
+const noMembers: JsonObject = {};
 
 export interface FieldOptions {
   /** Name in JSON; `null` keeps the field out of JSON. Default: the field's name. */
@@ -146,7 +149,9 @@ export function struct<const D extends Declared>(
       for (const key in given) result[key] = given[key];
       return result;
     },
-    isEmpty: (value) => derived().entries.every(({ key, spec }) => spec.codec.isEmpty(value[key])),
+    isEmpty: (value) =>
+      value === derived().zero() ||
+      derived().entries.every(({ key, spec }) => spec.codec.isEmpty(value[key])),
     // Each replaces itself at its first call, which saves two calls for every nested struct.
     encode: (writer, value) => (codec.encode = derived().encoder())(writer, value),
     decode: (reader) => (codec.decode = derived().decoder())(reader),
@@ -183,7 +188,14 @@ function derive(name: string, fields: Declared, options: StructOptions): Derived
     return compileDecoder(wireFields(entries), byName, copier());
   });
   const renderer = once(() => compileRenderer(jsonFields(entries)));
-  const fromJson = once(() => jsonDecoder(name, jsonNames(name, entries, options), copier()));
+  const fromJson = once(() => {
+    const members = entries.map(({ key, spec }) => ({ key, codec: spec.codec }));
+    return jsonDecoder(
+      name,
+      entries,
+      compileJsonConverter(members, jsonPositions(entries, options), copier()),
+    );
+  });
   const shape = once(() => structShape(entries));
   const form = once(() => structForm(name, entries, zero()));
   return { entries, zero, fieldNames, copier, encoder, decoder, renderer, fromJson, shape, form };
@@ -256,71 +268,44 @@ function jsonFields(entries: readonly Entry[]): readonly JsonField[] {
     }));
 }
 
-/** The field that a JSON key decodes into. */
-interface JsonTarget {
-  readonly key: string;
-  readonly codec: Codec<unknown>;
-  /** Field path for errors, if the struct is the outermost. */
-  readonly place: string;
-}
-
-/** Go matches JSON names exactly first, then without regard to case. */
-function jsonNames(
-  struct: string,
-  entries: readonly Entry[],
-  options: StructOptions,
-): ReadonlyMap<string, JsonTarget> {
-  const names = new Map<string, JsonTarget>();
-  for (const { key, spec } of entries) {
+/** Maps the names that JSON input may use to positions in `entries`. */
+function jsonPositions(entries: readonly Entry[], options: StructOptions): ReadonlyMap<string, number> {
+  const positions = new Map<string, number>();
+  for (const [at, { key, spec }] of entries.entries()) {
     if (spec.json === null) continue;
     const shown = spec.json ?? key;
-    const target = { key, codec: spec.codec, place: `${bareName(struct)}.${key}` };
-    names.set(shown, target);
+    positions.set(shown, at);
     const spellings = [
       shown.toLowerCase(),
       ...(options.snakeCase === true ? [snakeCase(shown), spec.file] : []),
     ];
     for (const spelling of spellings)
-      if (typeof spelling === "string" && !names.has(spelling)) names.set(spelling, target);
+      if (typeof spelling === "string" && !positions.has(spelling)) positions.set(spelling, at);
   }
   for (const [alias, key] of Object.entries(options.jsonAliases ?? {})) {
-    const spec = entries.find((entry) => entry.key === key)?.spec;
-    if (spec !== undefined) names.set(alias, { key, codec: spec.codec, place: `${bareName(struct)}.${key}` });
+    const at = entries.findIndex((entry) => entry.key === key);
+    if (at >= 0) positions.set(alias, at);
   }
-  return names;
+  return positions;
 }
 
 function jsonDecoder(
   name: string,
-  names: ReadonlyMap<string, JsonTarget>,
-  create: () => Loose,
+  entries: readonly Entry[],
+  convert: JsonConverter,
 ): Codec<Loose>["fromJson"] {
   // Go's errors include the package, which is `structs` for most request types.
   const goType = name.includes(".") ? name : `structs.${name}`;
+  // Go's errors name the innermost struct, then the field path from the outermost: "NodeService.Service.Port".
+  const placesUnder = (path: string): readonly string[] => {
+    const prefix = bareName(name) + (path === "" ? "" : path.slice(path.indexOf(".")));
+    return entries.map(({ key }) => `${prefix}.${key}`);
+  };
   // The items of a list share their path.
-  let last = { path: "", prefix: "" };
+  let last = { path: "", places: placesUnder("") };
   return (value, path, origin) => {
-    const result = create();
-    if (value === null) return result;
-    const object = asObject(value, path, goType);
-    // Go's errors name the innermost struct, then the field path from the outermost: "NodeService.Service.Port".
-    if (path !== "" && path !== last.path)
-      last = { path, prefix: `${bareName(name)}${path.slice(path.indexOf("."))}.` };
-    const { prefix } = last;
-    // `for…in` is safe on parsed JSON, and `Object.entries` would cost more than the decoding.
-    for (const given in object) {
-      const member = object[given] as JsonValue;
-      const target = names.get(given) ?? names.get(given.toLowerCase());
-      if (target === undefined) continue;
-      const { key, codec } = target;
-      result[key] =
-        member === null
-          ? codec.zero
-          : codec.fromJson(member, path === "" ? target.place : prefix + key, origin);
-      if (typeof member === "bigint" && typeof result[key] === "number" && codec.form?.kind === "int")
-        keepExact(result, key, member);
-    }
-    return result;
+    if (path !== last.path) last = { path, places: placesUnder(path) };
+    return convert(value === null ? noMembers : asObject(value, path, goType), last.places, origin);
   };
 }
 
