@@ -3,6 +3,7 @@
  *
  * Output is flushed once per tick and small chunks are coalesced, so many responses share one system call.
  */
+import { InFlightMap } from "../lib/collections/in-flight-map.ts";
 import type { Clock } from "../lib/clock.ts";
 import type { Connection } from "../lib/net.ts";
 import { must } from "../lib/assert.ts";
@@ -44,7 +45,7 @@ export interface YamuxConnectionParts {
 export class YamuxConnection {
   readonly #parts: YamuxConnectionParts;
   readonly #session: YamuxSession;
-  readonly #handlers = new Map<number, YamuxStreamHandler>();
+  readonly #handlers = new InFlightMap<number, YamuxStreamHandler>();
   #timer: Disposable | undefined;
   readonly #defer: (run: () => void) => void;
   #isFlushScheduled = false;
@@ -118,7 +119,7 @@ export class YamuxConnection {
 
   /** For `YamuxStream`. */
   reset(streamId: number): void {
-    this.#handlers.delete(streamId);
+    this.#handlers.take(streamId);
     this.#session.reset(streamId);
     this.#scheduleFlush();
   }
@@ -147,8 +148,7 @@ export class YamuxConnection {
         this.#handlers.get(event.streamId)?.ended();
         return;
       case "closed": {
-        const handler = this.#handlers.get(event.streamId);
-        this.#handlers.delete(event.streamId);
+        const handler = this.#handlers.take(event.streamId);
         handler?.closed();
         return;
       }
@@ -227,8 +227,7 @@ export class YamuxConnection {
     connection.end();
     // Let the last write flush, but do not let a peer that never closes hold the socket.
     clock.after(lingerMs, () => connection.destroy());
-    const handlers = [...this.#handlers.values()];
-    this.#handlers.clear();
+    const handlers = this.#handlers.takeAll();
     for (const handler of handlers) handler.closed();
     closed(problem);
   }

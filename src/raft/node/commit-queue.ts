@@ -69,6 +69,11 @@ export class CommitQueue {
     this.#events = events;
   }
 
+  /** True while a commit is in progress. */
+  get isRunning(): boolean {
+    return this.#isRunning;
+  }
+
   /** Queues a write. `start` begins the commit. */
   push(write: LogWrite): void {
     this.#waiting.push(write);

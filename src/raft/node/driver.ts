@@ -4,7 +4,8 @@
  *     proposals, peers, disk, timer ─▶ inputs ─(one step per event loop iteration)─▶ effects ─▶ disk, peers, machine
  *
  * Inputs accumulate until pending I/O is handled, so one step and one fsync serve everything that arrived together.
- * Only a completed write is stepped immediately, because clients are waiting for it.
+ * Two things are stepped earlier: a completed write, because clients are waiting for it, and the proposals of a long
+ * iteration, so that the disk writes one part of a batch while this thread reads the rest.
  */
 import { assert, must } from "../../lib/assert.ts";
 import type { Clock, MonotonicMs } from "../../lib/clock.ts";
@@ -32,6 +33,9 @@ import type { Transport } from "./transport.ts";
 
 /** Backpressure limit: above this apply backlog, the driver schedules no step just to fetch committed entries. */
 const applyBacklogMax = 8_192;
+
+/** Time after which proposals stop waiting for others if the disk is idle. A write costs this thread a tenth of it. */
+const batchMsMax = 0.4;
 
 /** Injected dependencies of a node. */
 export interface NodeParts {
@@ -97,6 +101,8 @@ export class Driver {
   readonly #outbound: Outbound;
   readonly #inbound: Inbound;
   #inputs: Input[] = [];
+  /** Arrival time of the oldest proposal in `#inputs`. */
+  #batchStartMs: MonotonicMs | undefined;
   #isScheduled = false;
   #isStepping = false;
   #isLeading = false;
@@ -167,6 +173,16 @@ export class Driver {
     if (this.#isStopped) return;
     this.#inputs.push(input);
     this.schedule();
+  }
+
+  /** Like `input`, but does not hold a proposal longer than `batchMsMax` while the disk is idle. */
+  propose(proposal: Extract<Input, { kind: "propose" }>, nowMs: MonotonicMs): void {
+    this.input(proposal);
+    this.#batchStartMs ??= nowMs;
+    if (nowMs - this.#batchStartMs < batchMsMax || this.#commits.isRunning) return;
+    this.#batchStartMs = undefined;
+    // A step may apply entries, which must not happen inside the caller.
+    void Promise.resolve().then(() => this.#step());
   }
 
   /**
@@ -263,6 +279,7 @@ export class Driver {
       ];
       for (const input of this.#inputs) inputs.push(input);
       this.#inputs = [];
+      this.#batchStartMs = undefined;
       this.#executeEffects(this.#parts.core.step(inputs));
       this.snapshotter.received.clear();
     } catch (error) {

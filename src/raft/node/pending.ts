@@ -1,5 +1,6 @@
 /** Tracks waiting callers: requests to the core by ID, and appended proposals by log index. */
 import { unreachable } from "../../lib/assert.ts";
+import { InFlightMap } from "../../lib/collections/in-flight-map.ts";
 import { LeadershipLostError } from "../../lib/consensus.ts";
 import type { LogIndex, Term } from "../../lib/log-index.ts";
 import type { Outcome } from "../core/effects.ts";
@@ -27,9 +28,9 @@ interface RequestWaiter {
 }
 
 export class Pending {
-  readonly #entries = new Map<number, EntryWaiter>();
-  readonly #requests = new Map<number, RequestWaiter>();
-  readonly #appended = new Map<number, EntryWaiter & { readonly term: Term }>();
+  readonly #entries = new InFlightMap<number, EntryWaiter>();
+  readonly #requests = new InFlightMap<number, RequestWaiter>();
+  readonly #appended = new InFlightMap<number, EntryWaiter & { readonly term: Term }>();
   #lastId = 0;
 
   /** Number of unresolved proposals. */
@@ -53,11 +54,10 @@ export class Pending {
 
   /** Dispatches an outcome from the core to its waiter. */
   settle(outcome: Outcome): void {
-    const entry = this.#entries.get(outcome.proposalId);
+    const entry = this.#entries.take(outcome.proposalId);
     if (entry !== undefined) return this.#settleEntry(entry, outcome);
-    const request = this.#requests.get(outcome.proposalId);
+    const request = this.#requests.take(outcome.proposalId);
     if (request === undefined) return;
-    this.#requests.delete(outcome.proposalId);
     switch (outcome.kind) {
       case "refused":
         return request.reject(refusalError(outcome.reason));
@@ -73,9 +73,8 @@ export class Pending {
 
   /** Removes and returns the proposal that ends at `index`. Rejects it instead if another term's entry replaced it. */
   take(index: LogIndex, term: Term): EntryWaiter | undefined {
-    const waiter = this.#appended.get(index);
+    const waiter = this.#appended.take(index);
     if (waiter === undefined) return undefined;
-    this.#appended.delete(index);
     if (waiter.term === term) return waiter;
     waiter.reject(new LeadershipLostError());
     return undefined;
@@ -83,20 +82,12 @@ export class Pending {
 
   /** Rejects the proposals from `index` on, whose outcome is unknown. The default error is lost leadership. */
   lostFrom(index: LogIndex, error: () => Error = () => new LeadershipLostError()): void {
-    for (const [at, waiter] of this.#appended) {
-      if (at < index) continue;
-      this.#appended.delete(at);
-      waiter.reject(error());
-    }
+    for (const waiter of this.#appended.takeAll((at) => at >= index)) waiter.reject(error());
   }
 
   /** Rejects the proposals through `index`, which a snapshot skipped. Their outcome is unknown. */
   lostThrough(index: LogIndex, error: () => Error = () => new LeadershipLostError()): void {
-    for (const [at, waiter] of this.#appended) {
-      if (at > index) continue;
-      this.#appended.delete(at);
-      waiter.reject(error());
-    }
+    for (const waiter of this.#appended.takeAll((at) => at <= index)) waiter.reject(error());
   }
 
   /** Registers a proposal under the ID of a completed request. */
@@ -106,18 +97,16 @@ export class Pending {
 
   /** Undoes `follow`, without settling. */
   forget(proposalId: number): void {
-    this.#entries.delete(proposalId);
+    this.#entries.take(proposalId);
   }
 
   rejectAll(error: unknown): void {
     for (const waiters of [this.#entries, this.#requests, this.#appended]) {
-      for (const waiter of waiters.values()) waiter.reject(error);
-      waiters.clear();
+      for (const waiter of waiters.takeAll()) waiter.reject(error);
     }
   }
 
   #settleEntry(waiter: EntryWaiter, outcome: Outcome): void {
-    this.#entries.delete(outcome.proposalId);
     switch (outcome.kind) {
       case "refused":
         return waiter.reject(refusalError(outcome.reason));

@@ -36,6 +36,27 @@ describe("one server", () => {
     } as never);
   });
 
+  test.each([
+    { gapMs: 0.1, written: 0 },
+    { gapMs: 1, written: 2 },
+  ])(
+    "writes $written proposals within an iteration if they are $gapMs ms apart",
+    async ({ gapMs, written }) => {
+      await using cluster = new TestCluster(1);
+      const node = await cluster.start();
+      await cluster.settled(node.barrier());
+      const { store, machine } = cluster.members[0]!;
+      const before = store.lastIndex;
+      const first = node.propose(text("a"));
+      cluster.clock.advance(gapMs);
+      const second = node.propose(text("b"));
+      expect(machine.items).toEqual([]);
+      for (let tick = 0; tick < 20; tick += 1) await Promise.resolve();
+      expect(store.lastIndex - before).toBe(written);
+      expect(await cluster.settled(Promise.all([first, second]))).toEqual([1, 2]);
+    },
+  );
+
   test("with a deferred election, follows until it is told to campaign", async () => {
     await using cluster = new TestCluster(1, { raft: { soleVoterCampaignsAtOnce: false } });
     const node = await cluster.open(cluster.members[0]!, { bootstrap: cluster.servers });

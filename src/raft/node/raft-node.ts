@@ -248,7 +248,7 @@ export class RaftNode implements Consensus {
         resolve(value);
       };
       const proposalId = driver.pending.entry({ decoded, resolve: done, reject });
-      driver.input({ kind: "propose", proposalId, entries });
+      driver.propose({ kind: "propose", proposalId, entries }, startMs);
     });
   }
 
