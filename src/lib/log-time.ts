@@ -8,7 +8,7 @@ export interface LogTime {
 }
 
 /** Reads the clock and its time zone. */
-export function logTimeNow(clock: Clock): LogTime {
+export function logTimeNow(clock: Clock): Required<LogTime> {
   const wallMs = clock.wallMs();
   return { wallMs, utcOffsetMinutes: clock.utcOffsetMinutes?.(wallMs) ?? 0 };
 }

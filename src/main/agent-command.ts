@@ -24,6 +24,7 @@ import { systemClock } from "../runtime/clock.ts";
 import { claimDataDir, loadOrCreateNodeId, writePidFile } from "../runtime/data/data-dir.ts";
 import { hostNodeId } from "../runtime/host/id.ts";
 import { releaseMemoryWhenIdle } from "../runtime/host/memory-release.ts";
+import { LineBatcher } from "../runtime/logging/line-batcher.ts";
 import { openLogFile, type LogFile } from "../runtime/logging/log-file.ts";
 import { systemNet } from "../runtime/net/system-net.ts";
 import { systemRng, systemUuid } from "../runtime/random.ts";
@@ -128,6 +129,7 @@ class Session implements Disposable {
 
   [Symbol.dispose](): void {
     this.#undo[Symbol.dispose]();
+    for (const sink of this.#levelSinks) sink[Symbol.dispose]();
   }
 
   /** Resolves with the exit code. Logs the error and rejects if the agent cannot start. */
@@ -318,7 +320,8 @@ class Session implements Disposable {
           });
     return () => {
       for (const sink of this.#levelSinks) sink[Symbol.dispose]();
-      const sinks = [this.#logs.subscribe(level, (record) => this.#host.stdout.write(`${render(record)}\n`))];
+      const lines = new LineBatcher(render, (text) => this.#host.stdout.write(text));
+      const sinks = [this.#logs.subscribe(level, (record) => lines.add(record)), lines];
       if (file !== undefined) {
         sinks.push(this.#logs.subscribe(level, (record) => file(render(record))));
         this.#logFile = file;

@@ -51,8 +51,11 @@ export class LogHub {
   logger(component: string): Log {
     const at =
       (level: LogLevel) =>
-      (message: string, fields: LogFields = {}): void =>
-        this.#emit({ wallMs: 0, level, component, message, fields });
+      (message: string, fields: LogFields = {}): void => {
+        if (rank[level] < this.#lowest) return;
+        const { wallMs, utcOffsetMinutes } = logTimeNow(this.#clock);
+        this.#emit({ wallMs, utcOffsetMinutes, level, component, message, fields });
+      };
     return {
       trace: at("trace"),
       debug: at("debug"),
@@ -66,9 +69,7 @@ export class LogHub {
 
   #emit(record: LogRecord): void {
     const level = rank[record.level];
-    if (level < this.#lowest) return;
-    const stamped = { ...record, ...logTimeNow(this.#clock) };
-    for (const [sink, wanted] of this.#sinks) if (level >= wanted) sink(stamped);
+    for (const [sink, wanted] of this.#sinks) if (level >= wanted) sink(record);
   }
 
   #relevel(): void {
