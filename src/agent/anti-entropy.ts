@@ -8,7 +8,7 @@ import type { AgentTokens } from "./access/tokens.ts";
 import type { Clock } from "../lib/clock.ts";
 import { forEachConcurrent } from "../lib/async/for-each-concurrent.ts";
 import { messageOf } from "../lib/errors.ts";
-import type { Log } from "../lib/log.ts";
+import type { Log, LogFields } from "../lib/log.ts";
 import type { Metrics } from "../lib/metrics.ts";
 import type { NodeService } from "../wire/definitions/service.ts";
 import { PermissionDeniedError, type Rpc } from "../wire/rpc/method.ts";
@@ -249,13 +249,13 @@ export class AntiEntropy {
   async #syncChanges(): Promise<boolean> {
     const { state } = this.#deps;
     let arrived = true;
-    if (!state.nodeInSync && !(await this.#attempt(nodeAttempt, () => this.#syncNode()))) return false;
+    if (!state.nodeInSync && !(await this.#attempt(nodeAttempt, {}, () => this.#syncNode()))) return false;
     // Node checks go first, so that no service briefly looks healthy on a node in maintenance.
     if (!(await this.#sendChecks({ ofNode: true }))) arrived = false;
     const sent = await sendEach(state.services, needsSync, (service, row) =>
       row.deleted
-        ? this.#attempt({ ...serviceRemoval, service }, () => this.#deleteService(service, row))
-        : this.#attempt({ ...serviceAttempt, service }, () => this.#syncService(service, row)),
+        ? this.#attempt(serviceRemoval, { service }, () => this.#deleteService(service, row))
+        : this.#attempt(serviceAttempt, { service }, () => this.#syncService(service, row)),
     );
     if (!sent) arrived = false;
     return (await this.#sendChecks({ ofNode: false })) && arrived;
@@ -266,14 +266,15 @@ export class AntiEntropy {
     const isMeant = (row: CheckRow): boolean => needsSync(row) && (row.value?.ServiceID === "") === ofNode;
     return sendEach(this.#deps.state.checks, isMeant, (check, row) =>
       row.deleted
-        ? this.#attempt({ ...checkRemoval, check }, () => this.#deleteCheck(check, row))
-        : this.#attempt({ ...checkAttempt, check }, () => this.#syncCheck(check, row)),
+        ? this.#attempt(checkRemoval, { check }, () => this.#deleteCheck(check, row))
+        : this.#attempt(checkAttempt, { check }, () => this.#syncCheck(check, row)),
     );
   }
 
   /** `send` returns the error if ACLs deny the RPC. */
   async #attempt(
-    { done, blocked, counter, ...fields }: Attempt,
+    { done, blocked, counter }: Attempt,
+    fields: LogFields,
     send: () => Promise<PermissionDeniedError | undefined>,
   ): Promise<boolean> {
     if (this.#stopped) return false;
@@ -443,9 +444,10 @@ async function sendEach<T>(
   isMeant: (row: T) => boolean,
   send: (id: string, row: T) => Promise<boolean>,
 ): Promise<boolean> {
-  let arrived = true;
   const ids: string[] = [];
-  for (const [id, row] of rows) if (isMeant(row)) ids.push(id);
+  rows.forEach((row, id) => isMeant(row) && ids.push(id));
+  if (ids.length === 0) return true;
+  let arrived = true;
   await forEachConcurrent(ids, callsMax, async (id) => {
     const row = rows.get(id);
     if (row !== undefined && isMeant(row) && !(await send(id, row))) arrived = false;

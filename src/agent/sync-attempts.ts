@@ -1,13 +1,11 @@
 /** Log messages and counters for anti-entropy operations. */
 
-/** Messages for success and for an ACL denial, and the entry concerned. */
+/** Messages for success and for an ACL denial. */
 export interface Attempt {
   readonly done: string;
   readonly blocked: string;
   /** Counts ACL denials. */
   readonly counter: `acl.blocked.${string}`;
-  readonly service?: string;
-  readonly check?: string;
 }
 
 export const nodeAttempt: Attempt = {

@@ -8,11 +8,8 @@ export function inRegistrationOrder<File>(
   changes: ReadonlyMap<File, string | undefined>,
   isCheck: (file: File) => boolean,
 ): readonly (readonly (readonly [file: File, text: string | undefined])[])[] {
-  const all = [...changes];
-  const checks = all.filter(([file]) => isCheck(file));
-  return [
-    checks.filter(([, text]) => text !== undefined),
-    all.filter(([file]) => !isCheck(file)),
-    checks.filter(([, text]) => text === undefined),
-  ];
+  type Change = readonly [File, string | undefined];
+  const steps: [Change[], Change[], Change[]] = [[], [], []];
+  changes.forEach((text, file) => steps[isCheck(file) ? (text === undefined ? 2 : 0) : 1].push([file, text]));
+  return steps;
 }

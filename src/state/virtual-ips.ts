@@ -169,11 +169,10 @@ export function freeVirtualIp(
     readonly isOutside?: boolean;
   },
 ): void {
-  if (!isVirtualIpEnabled(store, virtualIpsKey) || isHeld(store, service, exceptGateway)) return;
   const { virtualIps, freeVirtualIps } = store.whole.tables;
-  const existing = virtualIps.get(keyOf(service));
-  const offset = offsetOf(existing?.IP ?? null);
-  if (existing === undefined || offset === undefined) return;
+  const offset = offsetOf(virtualIps.get(keyOf(service))?.IP ?? null);
+  if (offset === undefined) return;
+  if (!isVirtualIpEnabled(store, virtualIpsKey) || isHeld(store, service, exceptGateway)) return;
   virtualIps.delete(keyOf(service));
   freeVirtualIps.set("freed", offset);
   touch(store, index, service);

@@ -8,7 +8,7 @@
  * in place, which is atomic across such a crash. Renaming over a file would force a flush (measured on ext4: 730 µs
  * against 15 µs).
  */
-import { createHash } from "node:crypto";
+import crypto from "node:crypto";
 import { constants } from "node:fs";
 import { readdir, readFile, rename, stat, unlink, writeFile } from "node:fs/promises";
 import { dirname, join, posix } from "node:path";
@@ -227,7 +227,9 @@ async function writeInFolder(path: string, page: Buffer, flag: number | string):
 }
 
 function nameOf(kind: AgentFileKind, id: string): string {
-  return `${kind}/${createHash("sha256").update(id).digest("hex")}`;
+  // `hash` needs no stream object, but Node has it only since 20.12.
+  const { hash } = crypto as Partial<typeof crypto>;
+  return `${kind}/${hash?.("sha256", id) ?? crypto.createHash("sha256").update(id).digest("hex")}`;
 }
 
 function isTempFile(name: string): boolean {

@@ -8,7 +8,7 @@
  * records from stale ones. Reading ends at the first record that is stale or torn.
  */
 import { randomUUID } from "node:crypto";
-import { constants } from "node:fs";
+import { constants, write as writeFd } from "node:fs";
 import { open, readFile, unlink, type FileHandle } from "node:fs/promises";
 import { dirname } from "node:path";
 import { crc32 } from "../crc32.ts";
@@ -38,6 +38,8 @@ export class ChangeFile {
   #generation = 0;
   #end = 0;
   readonly #names = new Set<string>();
+  /** Reused by every record that fits. */
+  readonly #page = Buffer.allocUnsafe(pageBytes);
 
   constructor(path: string) {
     this.#path = path;
@@ -91,10 +93,11 @@ export class ChangeFile {
 
   /** After a failure, the next record takes the place of this one. */
   async append(changes: PendingWrites): Promise<void> {
-    const Changes = Array.from(changes, ([name, text]): Change => [name, text ?? null]);
-    const bytes = encodeRecord({ Run: this.#run, Generation: this.#generation, Changes });
+    const Changes: Change[] = [];
+    changes.forEach((text, name) => Changes.push([name, text ?? null]));
+    const bytes = encodeRecord({ Run: this.#run, Generation: this.#generation, Changes }, this.#page);
     const handle = this.#handle ?? (await this.#open());
-    const added = [...changes.keys()].filter((name) => !this.#names.has(name));
+    const added = Changes.map(([name]) => name).filter((name) => !this.#names.has(name));
     for (const name of added) this.#names.add(name);
     try {
       await write(handle, bytes, this.#end);
@@ -147,15 +150,21 @@ export class ChangeFile {
 async function write(handle: FileHandle, bytes: Buffer, at: number): Promise<void> {
   // A nearly full disk causes short writes.
   for (let done = 0; done < bytes.length;) {
-    done += (await handle.write(bytes, done, bytes.length - done, at + done)).bytesWritten;
+    const from = done;
+    // The callback API starts the write sooner than the handle's method.
+    done += await new Promise<number>((resolve, reject) => {
+      writeFd(handle.fd, bytes, from, bytes.length - from, at + from, (error, count) =>
+        error === null ? resolve(count) : reject(error),
+      );
+    });
   }
   if (!syncsOnWrite) await handle.datasync();
 }
 
-function encodeRecord(record: JournalRecord): Buffer {
+function encodeRecord(record: JournalRecord, page: Buffer): Buffer {
   const json = JSON.stringify(record);
   const end = sumLength + 1 + Buffer.byteLength(json);
-  const bytes = Buffer.allocUnsafe(inWholePages(end + 1)).fill(0x20);
+  const bytes = (end < pageBytes ? page : Buffer.allocUnsafe(inWholePages(end + 1))).fill(0x20);
   bytes.write(json, sumLength + 1);
   bytes.write(checksum(bytes.subarray(sumLength + 1, end)), 0, "latin1");
   bytes[end] = newline;

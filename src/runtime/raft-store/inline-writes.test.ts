@@ -42,3 +42,9 @@ test("a slow write or a pause ends the run", () => {
   expect(lanes([...times(5, {}), { tookMs: 3 }, ...times(5, {})])).toBe("ppppiippppi");
   expect(lanes([...times(5, {}), { pauseMs: 11 }, ...times(5, {})])).toBe("ppppipppppi");
 });
+
+test("a long run survives one short outlier, but not two", () => {
+  const run = times(8, {});
+  expect(lanes([...run, { tookMs: 1 }, {}]).slice(run.length)).toBe("ii");
+  expect(lanes([...run, { tookMs: 1 }, { tookMs: 1 }, {}]).slice(run.length)).toBe("iip");
+});

@@ -12,6 +12,10 @@ const fastMs = 0.5;
 /** A longer pause ends a run. */
 const pauseMsMax = 10;
 const runLengthMin = 4;
+/** A write up to this time shortens a run instead of ending it, because even a fast disk has outliers. */
+const outlierMsMax = 2;
+const outlierPenalty = 4;
+const runLengthMax = runLengthMin + outlierPenalty;
 
 export interface JournalWrite {
   readonly startMs: number;
@@ -29,8 +33,10 @@ export class InlineWrites {
 
   /** Records a completed write, inline or not. */
   record(write: JournalWrite, endMs: number): void {
-    const isFast = endMs - write.startMs <= fastMs;
-    this.#runLength = isFast && this.#continuesRun(write) ? this.#runLength + 1 : 0;
+    const tookMs = endMs - write.startMs;
+    if (tookMs > outlierMsMax || !this.#continuesRun(write)) this.#runLength = 0;
+    else if (tookMs > fastMs) this.#runLength = Math.max(0, this.#runLength - outlierPenalty);
+    else this.#runLength = Math.min(runLengthMax, this.#runLength + 1);
     this.#lastEndMs = endMs;
   }
 

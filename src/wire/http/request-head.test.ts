@@ -11,6 +11,15 @@ test("cached headers are reused only for an identical head", () => {
   expect([one, other].map((one) => one?.fields.get("a"))).toEqual(["1", "2"]);
 });
 
+test("two alternating header blocks stay cached", () => {
+  const parser = new RequestHeadParser();
+  const fields = ["a", "b", "a", "b", "c", "a"].map(
+    (host) => parser.parse(`GET / HTTP/1.1\r\nHost: ${host}`).fields,
+  );
+  expect(fields.map((one) => one.get("host")).join("")).toBe("ababca");
+  expect(fields.map((one) => fields.indexOf(one))).toEqual([0, 1, 0, 1, 4, 5]);
+});
+
 test("the first of repeated fields wins, and values are trimmed", () => {
   const { fields } = new RequestHeadParser().parse(
     "GET / HTTP/1.1\r\nHost: x\r\nA: \tb c \r\na: d\r\nB:\u00a0",

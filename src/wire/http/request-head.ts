@@ -24,10 +24,15 @@ const absoluteForm = /^https?:\/\/[^/?#]*/i;
 const cachedTextMax = 4096;
 const usualMethods: ReadonlySet<string> = new Set(["GET", "PUT", "POST", "DELETE", "HEAD", "OPTIONS"]);
 
-/** Parses the request heads of one connection. Caches the last header block, which clients tend to repeat. */
+interface ParsedFields {
+  readonly text: string;
+  readonly fields: HeaderFields;
+}
+
+/** Parses the request heads of one connection. Caches two header blocks, such as those of a read and a write. */
 export class RequestHeadParser {
-  #fieldsText: string | undefined;
-  #fields: HeaderFields | undefined;
+  #last: ParsedFields | undefined;
+  #beforeLast: ParsedFields | undefined;
 
   /** `text`: the bytes before the empty line, in Latin-1, without their last CR LF. Throws `HttpSyntaxError`. */
   parse(text: string): RequestHead {
@@ -49,12 +54,15 @@ export class RequestHeadParser {
   }
 
   #fieldsOf(text: string): HeaderFields {
-    if (this.#fields !== undefined && this.#fieldsText === text) return this.#fields;
-    const fields = parseHeaderFields(text);
-    const isShort = text.length <= cachedTextMax;
-    this.#fieldsText = isShort ? text : undefined;
-    this.#fields = isShort ? fields : undefined;
-    return fields;
+    const last = this.#last;
+    if (last?.text === text) return last.fields;
+    const parsed =
+      this.#beforeLast?.text === text ? this.#beforeLast : { text, fields: parseHeaderFields(text) };
+    if (text.length <= cachedTextMax) {
+      this.#beforeLast = last;
+      this.#last = parsed;
+    }
+    return parsed.fields;
   }
 }
 
