@@ -14,6 +14,7 @@ export interface Target {
   readonly httpsUrl: string;
   readonly dnsPort: number;
   readonly grpcPort: number;
+  readonly rpcPort: number;
   /** From exec to the first acknowledged write, in milliseconds. */
   readonly firstWriteMs: number;
   readonly pid: number;
@@ -84,6 +85,7 @@ export async function startTarget(
     httpsUrl: `https://127.0.0.1:${values["https"]}`,
     dnsPort: Number(values["dns"]),
     grpcPort: Number(values["grpc"]),
+    rpcPort: Number(values["server"]),
     firstWriteMs: performance.now() - startedMs,
     pid: child.pid ?? 0,
     dataDir: dir,

@@ -41,6 +41,8 @@ export interface RpcListenerParts extends ServingParts {
   readonly tls?: RpcTls;
   /** The only service reachable by agents that have no certificate yet. */
   readonly enrolment?: RpcService;
+  /** Moves a plaintext connection's socket to another thread. Returns its replacement, or `undefined` if it stays. */
+  readonly relay?: (connection: Connection) => Connection | undefined;
 }
 
 /** Takes ownership of a connection. `rest` holds bytes already read. */
@@ -163,6 +165,9 @@ export class RpcListener {
         return connection.destroy();
       }
     }
+    const isRelayable = secure === undefined && first === rpcType.multiplex;
+    const relayed = isRelayable ? this.#parts.relay?.(connection.beneath) : undefined;
+    if (relayed !== undefined) connection.replace(relayed);
     this.#take(caller, first, rest);
   }
 

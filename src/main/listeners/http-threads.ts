@@ -19,14 +19,19 @@ export function automaticThreads(
   return count < coresMin ? 0 : Math.min(automaticMax, Math.floor(count / 2));
 }
 
+/** Interprets `http_config.threads`. */
+export function threadBudget(config: Config): Pick<PoolOptions, "threadsMax" | "isOnDemand"> {
+  const configured = config.settings.number("http_config.threads") ?? -1;
+  const isOnDemand = configured < 0;
+  return { threadsMax: isOnDemand ? automaticThreads(config, usableCores) : configured, isOnDemand };
+}
+
 /** Starts no thread yet. Returns `undefined` if the agent uses none. */
 export function openHttpThreads(
   { config, log }: { readonly config: Config; readonly log: Log },
   options: Omit<PoolOptions, "threadsMax" | "isOnDemand" | "crashed">,
 ): HttpThreads | undefined {
-  const configured = config.settings.number("http_config.threads") ?? -1;
-  const isOnDemand = configured < 0;
-  const threadsMax = isOnDemand ? automaticThreads(config, usableCores) : configured;
+  const { threadsMax, isOnDemand } = threadBudget(config);
   if (threadsMax === 0) return undefined;
   if (!isOnDemand && !canHandOffSockets())
     log.warn("http_config.threads has no effect: HTTP threads need the Bun runtime on Linux");

@@ -15,6 +15,7 @@ import { LeaderForwarder, LeaderSnapshots } from "../../rpc/leader-forwarder.ts"
 import { defaultRpcListenerOptions, RpcListener } from "../../rpc/rpc-server.ts";
 import { rpcType } from "../../wire/rpc/rpc-type.ts";
 import { openGrpcAcceptor } from "../../runtime/net/grpc-acceptor.ts";
+import type { RpcThreads } from "../../runtime/net/relay/rpc-threads.ts";
 import { RpcPool, serverPoolOptions } from "../../rpc/rpc-pool.ts";
 import { anyServerOf } from "./datacenter-rpc.ts";
 import { followRoots } from "../../server/authority/follow-roots.ts";
@@ -48,6 +49,7 @@ import { lazyGrpcCaller } from "../grpc-caller.ts";
 import { openLanPool, openWanPool, type PoolParts } from "../gossip/pools.ts";
 import { autoConfigHandler, type AutoConfigHandler } from "./auto-config-authorizer.ts";
 import { keyringPools } from "./keyring-pools.ts";
+import { openRpcThreads } from "./rpc-threads.ts";
 import { readyServers } from "./ready-servers.ts";
 import {
   archiveBytesMax,
@@ -158,7 +160,18 @@ async function assemble(
   const { access } = running.context;
   const secret = (): string => serverSecret(running.context.store);
   const snapshots = usersSnapshots(parts, running, { pool, wan });
-  const rpcListener = openRpcServer(parts, { service, limiter, snapshots, transport, lan, secret, access });
+  const threads = openRpcThreads(parts, running.consensus, (): number => rpcListener.connectionCount);
+  if (threads !== undefined) opened.add(() => threads.close());
+  const rpcListener = openRpcServer(parts, {
+    service,
+    limiter,
+    snapshots,
+    transport,
+    lan,
+    secret,
+    access,
+    threads,
+  });
   opened.add(() => rpcListener.close());
   if (federation !== undefined)
     opened.own(federateByGateways(federation, rpcListener, running.context.store));
@@ -295,7 +308,9 @@ function openRpcServer(
     lan,
     secret,
     access,
+    threads,
   }: {
+    readonly threads: RpcThreads | undefined;
     readonly lan: GossipNode;
     readonly secret: () => string;
     readonly access: Access | undefined;
@@ -315,6 +330,7 @@ function openRpcServer(
       clock,
       log: log.named("server.auto_config"),
     });
+  if (threads !== undefined) tls?.acceptOn(threads);
   const limited = limitedService(service, limiter);
   const rpcListener = new RpcListener(
     {
@@ -323,6 +339,7 @@ function openRpcServer(
       clock,
       log: log.named("server.rpc"),
       metrics,
+      relay: (connection) => threads?.relay(connection),
       healthFilterField: {
         name: config.settings.text("rpc.health_filter.field") ?? "",
         passingValues: config.settings.strings("rpc.health_filter.passing_values"),

@@ -3,7 +3,6 @@
  *
  * One instance lasts for the life of the agent. A reload or a newly issued certificate affects only new connections.
  */
-import { X509Certificate } from "node:crypto";
 import { createSecureContext, type SecureContext } from "node:tls";
 import type { Config, TlsProtocolConfig } from "../../config/config.ts";
 import { assert } from "../../lib/assert.ts";
@@ -13,10 +12,11 @@ import { TlsHandshakeError } from "../../lib/tls-refusal.ts";
 import type { RpcTls, SecureConnection, SecureRequest, RpcTlsMode } from "../../rpc/rpc-tls.ts";
 import { rpcProtocols, rpcType } from "../../wire/rpc/rpc-type.ts";
 import type { TlsMaterial } from "../checks/tls.ts";
+import type { RpcThreads } from "../net/relay/rpc-threads.ts";
 import { SocketConnection } from "../net/socket-connection.ts";
-import { HandshakeServer, secureClient } from "./handshakes.ts";
+import { secureClient } from "./handshakes.ts";
 import { readTlsFiles, tlsOptions, TlsSetupError } from "./options.ts";
-import { agentProblem, certificateName, nameProblem } from "./peer-certificate.ts";
+import { RpcAcceptor } from "./rpc-acceptor.ts";
 
 /** TLS material from auto-encrypt or auto-config, in PEM. */
 export interface IssuedTls {
@@ -61,7 +61,7 @@ interface Current {
     readonly verifiesName: boolean;
   };
   /** Created on first use. A client agent has none. */
-  readonly handshakeServers: Map<RpcTlsMode, HandshakeServer>;
+  readonly acceptors: Map<RpcTlsMode, RpcAcceptor>;
 }
 
 export class AgentTls implements RpcTls {
@@ -69,6 +69,7 @@ export class AgentTls implements RpcTls {
   #config: Config;
   #given: DynamicTls = { issued: undefined, clientAuthorities: [] };
   #current: Current;
+  #threads: Pick<RpcThreads, "secure"> | undefined;
   /** Last logged handshake error by server address. */
   readonly #loggedErrors = new Map<string, string>();
 
@@ -134,24 +135,14 @@ export class AgentTls implements RpcTls {
       connection.destroy();
       throw new TlsHandshakeError("tls: this server has no certificate (tls.internal_rpc.cert_file)", {});
     }
-    const handshakeServer = current.handshakeServers.get(mode) ?? this.#open(current, mode, timeoutMs);
-    const { connection: secure, socket } = await handshakeServer.accept(released(connection, rest));
-    const { rules, material, datacenter, domain } = current;
-    const trustsMesh = verifiesClients(mode, rules) && this.#given.clientAuthorities.length > 0;
-    const problem = trustsMesh ? agentProblem(socket, derOf(material.ca ?? [])) : undefined;
-    if (problem !== undefined) {
-      const refusal = new TlsHandshakeError(problem, { certificate: certificateName(socket) });
-      secure.destroy();
-      throw refusal;
-    }
-    return {
-      connection: secure,
-      protocol: typeof socket.alpnProtocol === "string" ? socket.alpnProtocol : "",
-      serverProblem: () =>
-        rules.verifyIncoming && rules.verifyServerHostname
-          ? nameProblem(socket, serverNameOf(datacenter, domain), derOf(material.ca ?? []))
-          : undefined,
-    };
+    const acceptor = current.acceptors.get(mode) ?? this.#open(current, mode, timeoutMs);
+    const relayed = this.#threads?.secure(connection, { mode, rules: acceptor.rules, rest });
+    return relayed ?? acceptor.accept(released(connection, rest));
+  }
+
+  /** Offers the incoming connections to `threads`. */
+  acceptOn(threads: Pick<RpcThreads, "secure">): void {
+    this.#threads = threads;
   }
 
   /** Wraps `net` so that connections to servers use TLS if configured. */
@@ -216,18 +207,25 @@ export class AgentTls implements RpcTls {
     this.#given = given;
   }
 
-  #open(current: Current, mode: RpcTlsMode, handshakeTimeout: number): HandshakeServer {
-    const { rules, material } = current;
+  #open(current: Current, mode: RpcTlsMode, handshakeTimeout: number): RpcAcceptor {
+    const { rules, material, datacenter, domain } = current;
     const { issued, clientAuthorities } = this.#given;
     const { cert = issued?.cert, key = issued?.key } = material;
-    const handshakeServer = new HandshakeServer({
-      ...tlsOptions(rules, { ...pairOf(cert, key), ...authoritiesOf(material.ca, clientAuthorities) }),
-      handshakeTimeout,
-      verifies: verifiesClients(mode, rules),
-      ...(mode === "native" ? { ALPNProtocols: [...rpcProtocols.keys()] } : {}),
+    const verifies = verifiesClients(mode, rules);
+    const acceptor = new RpcAcceptor({
+      server: {
+        ...tlsOptions(rules, { ...pairOf(cert, key), ...authoritiesOf(material.ca, clientAuthorities) }),
+        handshakeTimeout,
+        verifies,
+        ...(mode === "native" ? { ALPNProtocols: [...rpcProtocols.keys()] } : {}),
+      },
+      authorities: material.ca ?? [],
+      trustsMesh: verifies && clientAuthorities.length > 0,
+      serverName:
+        rules.verifyIncoming && rules.verifyServerHostname ? serverNameOf(datacenter, domain) : undefined,
     });
-    current.handshakeServers.set(mode, handshakeServer);
-    return handshakeServer;
+    current.acceptors.set(mode, acceptor);
+    return acceptor;
   }
 
   async #connect(
@@ -304,7 +302,7 @@ function prepare(
     domain: dns.domain,
     datacenter,
     calls: callsOf({ rules, material, isIssued, issued: given.issued }),
-    handshakeServers: new Map(),
+    acceptors: new Map(),
   };
 }
 
@@ -345,13 +343,6 @@ function authoritiesOf(
 ): Pick<TlsMaterial, "ca"> {
   const ca = [...(configured ?? []), ...others];
   return ca.length === 0 ? {} : { ca };
-}
-
-function derOf(authorities: readonly string[]): readonly Uint8Array[] {
-  const blocks = authorities.flatMap(
-    (text) => text.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/gu) ?? [],
-  );
-  return blocks.map((block) => new X509Certificate(block).raw);
 }
 
 function released(connection: Connection, rest: Uint8Array): ReturnType<SocketConnection["release"]> {

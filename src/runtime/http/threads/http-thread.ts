@@ -1,24 +1,20 @@
 /** The main thread's handle on one HTTP thread. */
-import { closeSync } from "node:fs";
 import type { Worker } from "node:worker_threads";
 import type { App } from "../../../http/app.ts";
 import { unreachable } from "../../../lib/assert.ts";
-import { messageOf } from "../../../lib/errors.ts";
 import { BatchPort } from "../../threads/batch-port.ts";
-import { startThread } from "../../threads/start-thread.ts";
+import { SocketThread, type OwnedSocket } from "../../threads/socket-thread.ts";
 import type { ListenerTls } from "../../tls/listener-tls.ts";
 import type { HttpRefusal } from "../connection.ts";
 import type { ThreadData, ToMain, ToThread } from "./messages.ts";
 import { RemoteConnection, type RemoteParts } from "./remote-connection.ts";
 
-/** A detached socket. Exactly one of the two callbacks is called. */
-export interface HandedSocket {
-  readonly fd: number;
+/** A detached socket. Exactly one of `closed` and `returned` is called. */
+export interface HandedSocket extends OwnedSocket {
   /** Input that was already read. */
   readonly received?: Uint8Array | undefined;
   /** Present if the socket awaits a handshake. */
   readonly tls?: ListenerTls;
-  closed(): void;
   /** The thread gives the socket back, under a new descriptor. */
   returned(fd: number, received: Uint8Array): void;
 }
@@ -31,9 +27,6 @@ export interface ThreadEvents {
   crashed(reason: string): void;
 }
 
-/** Limit for a graceful stop. */
-const stopMs = 2_000;
-
 export class HttpThread {
   /** Exposed for tests. */
   readonly worker: Worker;
@@ -42,43 +35,32 @@ export class HttpThread {
   readonly #events: ThreadEvents;
   readonly #port: BatchPort<ToThread, ToMain>;
   readonly #remote: RemoteParts;
-  readonly #adopted = new Int32Array(new SharedArrayBuffer(4));
-  readonly #sockets = new Map<number, HandedSocket>();
+  readonly #thread: SocketThread<HandedSocket>;
   readonly #connections = new Map<number, RemoteConnection>();
   readonly #syncing: (() => void)[] = [];
-  #socketCount = 0;
   #certificate: ListenerTls | undefined;
-  #stopping: ReturnType<typeof setTimeout> | undefined;
 
   constructor(data: Omit<ThreadData, "adopted">, events: ThreadEvents) {
     this.#events = events;
-    this.worker = startThread("http", { ...data, adopted: this.#adopted } satisfies ThreadData);
+    this.#thread = new SocketThread("http", data, {
+      ended: () => this.#closeConnections(),
+      crashed: (reason) => events.crashed(reason),
+    });
+    ({ worker: this.worker, exited: this.exited } = this.#thread);
     this.#port = new BatchPort(this.worker, (message) => this.#receive(message));
     this.#remote = { app: events.app, send: (message) => this.#port.send(message) };
-    let failure: string | undefined;
-    this.worker.on("error", (error) => (failure = messageOf(error)));
-    this.exited = new Promise((resolve) => {
-      this.worker.on("exit", (code) => {
-        this.#releaseAll();
-        if (this.#stopping === undefined) events.crashed(failure ?? `exit code ${code}`);
-        clearTimeout(this.#stopping);
-        resolve();
-      });
-    });
   }
 
   get socketCount(): number {
-    return this.#sockets.size;
+    return this.#thread.socketCount;
   }
 
   adopt(socket: HandedSocket): void {
     const { fd, tls, received } = socket;
-    // Wraps as the shared word does.
-    this.#socketCount = (this.#socketCount + 1) | 0;
-    this.#sockets.set(this.#socketCount, socket);
+    const number = this.#thread.add(() => socket);
     if (tls !== undefined && tls !== this.#certificate)
       this.#port.send(["certificate", (this.#certificate = tls)]);
-    this.#port.send(["adopt", this.#socketCount, fd, tls !== undefined, received]);
+    this.#port.send(["adopt", number, fd, tls !== undefined, received]);
   }
 
   /** Resolves once the thread has reported the sockets that are closed by now. */
@@ -89,7 +71,7 @@ export class HttpThread {
 
   /** Closes the connections gracefully, and ends the thread. */
   stop(): void {
-    this.#stopping ??= setTimeout(() => void this.worker.terminate(), stopMs);
+    this.#thread.expectStop();
     this.#port.send(["close"]);
   }
 
@@ -108,9 +90,9 @@ export class HttpThread {
       case "closed":
         return take(this.#connections, message[1])?.receive(message);
       case "released":
-        return take(this.#sockets, message[1])?.closed();
+        return this.#thread.take(message[1])?.closed();
       case "returned":
-        return take(this.#sockets, message[1])?.returned(message[2], message[3]);
+        return this.#thread.take(message[1])?.returned(message[2], message[3]);
       case "refused":
         return this.#events.refused(message[1]);
       case "refusedTls":
@@ -127,16 +109,9 @@ export class HttpThread {
     }
   }
 
-  /** The runtime has closed the sockets that the thread had taken. Those still in transit are closed here. */
-  #releaseAll(): void {
-    const lastAdopted = Atomics.load(this.#adopted, 0);
+  #closeConnections(): void {
     for (const connection of this.#connections.values()) connection.close();
-    for (const [number, socket] of this.#sockets) {
-      if (((number - lastAdopted) | 0) > 0) closeSync(socket.fd);
-      socket.closed();
-    }
     this.#connections.clear();
-    this.#sockets.clear();
     for (const resolve of this.#syncing.splice(0)) resolve();
   }
 }

@@ -5,18 +5,17 @@
  * A connection has one request at a time, so its number also identifies the request.
  */
 import type { LeaseTicket } from "../../../lib/lease-table.ts";
+import type { SocketThreadData } from "../../threads/socket-thread.ts";
 import type { ListenerTls } from "../../tls/listener-tls.ts";
 import type { HttpRefusal } from "../connection.ts";
 import type { ConnectionLimits } from "../connections.ts";
 
-export interface ThreadData {
+export interface ThreadData extends SocketThreadData {
   readonly limits: ConnectionLimits;
   /** `LeaseTable.words`; absent on a client agent. */
   readonly leaseWords: Int32Array | undefined;
   /** See `LoadMeter`. */
   readonly loadWords: Int32Array;
-  /** One word: the number of the last socket that the thread has taken. */
-  readonly adopted: Int32Array;
 }
 
 export type Chunk = string | Uint8Array;
