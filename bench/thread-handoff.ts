@@ -34,7 +34,6 @@ async function micros(run: () => unknown): Promise<string> {
 async function printRow<T>(name: string, codec: Codec<T>, value: T): Promise<void> {
   const json = await micros(() => Buffer.from(codec.json(value)));
   const msgpack = await micros(() => encodeMsgpack(codec, value));
-  // oxlint-disable-next-line require-post-message-target-origin -- a thread has no origin
   console.log(`| ${name} | ${json} | ${msgpack} | ${await micros(() => thread.postMessage(value))} |`);
 }
 

@@ -1,30 +1,20 @@
 /** A server's core: gossip pools, Raft, endpoints and the RPC listener. */
-import type { Access } from "../../acl/access.ts";
 import type { Config } from "../../config/config.ts";
-import { aclService } from "../../grpc/acl.ts";
-import { connectCaService } from "../../grpc/connect-ca.ts";
-import { createGrpcDispatcher, internalLabels } from "../../grpc/dispatcher.ts";
 import type { GossipNode } from "../../gossip/node/gossip-node.ts";
 import { must } from "../../lib/assert.ts";
 import { hostPort, type NetListener } from "../../lib/net.ts";
 import type { MemberPool } from "../../lib/members.ts";
-import { NetTransport, raftLeadingByte } from "../../raft/node/net-transport.ts";
+import { NetTransport } from "../../raft/node/net-transport.ts";
 import { callServer } from "../../rpc/call-server.ts";
-import { serveGrpcCall } from "../../rpc/grpc-service.ts";
 import { LeaderForwarder, LeaderSnapshots } from "../../rpc/leader-forwarder.ts";
-import { defaultRpcListenerOptions, RpcListener } from "../../rpc/rpc-server.ts";
-import { rpcType } from "../../wire/rpc/rpc-type.ts";
-import { openGrpcAcceptor } from "../../runtime/net/grpc-acceptor.ts";
-import type { RpcThreads } from "../../runtime/net/relay/rpc-threads.ts";
+import { RpcListener } from "../../rpc/rpc-server.ts";
 import { RpcPool, serverPoolOptions } from "../../rpc/rpc-pool.ts";
 import { anyServerOf } from "./datacenter-rpc.ts";
 import { followRoots } from "../../server/authority/follow-roots.ts";
 import { serverSecret } from "../../server/acl/local-access.ts";
-import type { RpcService } from "../../rpc/service.ts";
 import { SnapshotClient } from "../../rpc/snapshot-client.ts";
 import { archiveTools } from "../../client/operator/archive-tools.ts";
 import { afterIo } from "../../runtime/clock.ts";
-import type { AgentTls } from "../../runtime/tls/agent-tls.ts";
 import { BootstrapExpect } from "../../server/leader/bootstrap-expect.ts";
 import { serverMembers } from "../../server/known-servers.ts";
 import { handOver } from "../../server/leader/hand-over.ts";
@@ -32,7 +22,7 @@ import { LeaderAbsence } from "../../server/leader/absence.ts";
 import { leaveServer } from "../../server/leader/leave.ts";
 import { MeteredService } from "../../server/metered-service.ts";
 import { shareOf } from "../../server/proxy-share.ts";
-import { limitedService, RequestLimiter } from "../../server/request-limits.ts";
+import { RequestLimiter } from "../../server/request-limits.ts";
 import { Snapshots } from "../../server/endpoints/snapshot.ts";
 import { newLeaderEvent } from "../../wire/gossip/serf-user-events.ts";
 import { statusLeader, statusPeers } from "../../wire/rpc/methods.ts";
@@ -40,16 +30,13 @@ import { preparedQueryExecuteRemote } from "../../wire/rpc/prepared-query-method
 import { DCSpecificRequest } from "../../wire/structs/common.ts";
 import { statusRaftStats } from "../../wire/rpc/status-methods.ts";
 import type { AgentCore } from "../agent-core.ts";
-import { insecureRpcService } from "./insecure-rpc.ts";
 import { trackServerFailures } from "../gossip/follow-members.ts";
 import { deferredElection } from "./first-election.ts";
 import { floodJoin } from "./flood-join.ts";
 import { federateByGateways, openGatewayFederation, type GatewayFederation } from "./gateway-federation.ts";
 import { lazyGrpcCaller } from "../grpc-caller.ts";
 import { openLanPool, openWanPool, type PoolParts } from "../gossip/pools.ts";
-import { autoConfigHandler, type AutoConfigHandler } from "./auto-config-authorizer.ts";
 import { keyringPools } from "./keyring-pools.ts";
-import { openRpcThreads } from "./rpc-threads.ts";
 import { readyServers } from "./ready-servers.ts";
 import {
   archiveBytesMax,
@@ -63,6 +50,7 @@ import { findOlderServer, refuseSnapshotAdditions } from "../../server/mixed-clu
 import { ownFeatureLevel } from "../../wire/gossip/agent-tags.ts";
 import { StateStore } from "../../state/store.ts";
 import { stateMachine, startServer, type RunningServer } from "./server.ts";
+import { openRpcPort } from "./rpc-port.ts";
 
 export interface ServerCoreParts extends PoolParts, Pick<ServerParts, "defersElection"> {
   /** See `ServerParts`. */
@@ -160,19 +148,9 @@ async function assemble(
   const { access } = running.context;
   const secret = (): string => serverSecret(running.context.store);
   const snapshots = usersSnapshots(parts, running, { pool, wan });
-  const threads = openRpcThreads(parts, running.consensus, (): number => rpcListener.connectionCount);
-  if (threads !== undefined) opened.add(() => threads.close());
-  const rpcListener = openRpcServer(parts, {
-    service,
-    limiter,
-    snapshots,
-    transport,
-    lan,
-    secret,
-    access,
-    threads,
-  });
-  opened.add(() => rpcListener.close());
+  const handlers = { service, limiter, snapshots, transport, lan, secret, access };
+  const { rpcListener, close: closeRpcPort } = openRpcPort(parts, handlers, running.consensus);
+  opened.add(closeRpcPort);
   if (federation !== undefined)
     opened.own(federateByGateways(federation, rpcListener, running.context.store));
   opens(rpcListener);
@@ -295,82 +273,6 @@ function meter(
     requestLimits(config),
   );
   return { service: new MeteredService(server, { clock, metrics }), limiter };
-}
-
-/** Builds the RPC port's handler: RPCs, Raft, snapshots and streaming subscriptions of Consul clients. */
-function openRpcServer(
-  { config, clock, log, metrics, tls }: ServerCoreParts,
-  {
-    service,
-    limiter,
-    snapshots,
-    transport,
-    lan,
-    secret,
-    access,
-    threads,
-  }: {
-    readonly threads: RpcThreads | undefined;
-    readonly lan: GossipNode;
-    readonly secret: () => string;
-    readonly access: Access | undefined;
-    readonly service: RpcService;
-    readonly limiter: RequestLimiter;
-    readonly snapshots: Snapshots;
-    readonly transport: NetTransport;
-  },
-): RpcListener {
-  const introduce = (own: AgentTls): AutoConfigHandler =>
-    autoConfigHandler({
-      config,
-      rpc: service,
-      secret,
-      tls: own,
-      lan,
-      clock,
-      log: log.named("server.auto_config"),
-    });
-  if (threads !== undefined) tls?.acceptOn(threads);
-  const limited = limitedService(service, limiter);
-  const rpcListener = new RpcListener(
-    {
-      service: limited,
-      snapshots,
-      clock,
-      log: log.named("server.rpc"),
-      metrics,
-      relay: (connection) => threads?.relay(connection),
-      healthFilterField: {
-        name: config.settings.text("rpc.health_filter.field") ?? "",
-        passingValues: config.settings.strings("rpc.health_filter.passing_values"),
-      },
-      ...(tls === undefined
-        ? {}
-        : { tls, enrolment: insecureRpcService({ config, rpc: service, tls }, introduce(tls)) }),
-    },
-    {
-      ...defaultRpcListenerOptions,
-      firstByteTimeoutMs: config.limits.rpcHandshakeTimeoutMs,
-      connectionsPerClientMax: clientConnectionsMax(config),
-    },
-  );
-  if (config.etcd === undefined)
-    rpcListener.register(raftLeadingByte, transport.accept, { isForServers: true });
-  const grpcLog = log.named("server.grpc-api");
-  const { datacenter } = config;
-  const calls = { rpc: limited, datacenter, access };
-  // Consul followers forward these calls from their public gRPC port unchanged.
-  const others = createGrpcDispatcher([aclService(calls), connectCaService(calls)], {
-    log: grpcLog,
-    metrics,
-    labels: internalLabels,
-  });
-  const grpcParts = { rpc: service, service: limited, others, datacenter, clock, log: grpcLog };
-  rpcListener.register(
-    rpcType.grpc,
-    openGrpcAcceptor((call) => serveGrpcCall(grpcParts, call), grpcLog),
-  );
-  return rpcListener;
 }
 
 /** Starts a server's background tasks. */

@@ -1,0 +1,101 @@
+/** Connects the protocols of a server's RPC port to their handlers. */
+import type { Access } from "../../acl/access.ts";
+import { aclService } from "../../grpc/acl.ts";
+import { connectCaService } from "../../grpc/connect-ca.ts";
+import { createGrpcDispatcher, internalLabels } from "../../grpc/dispatcher.ts";
+import type { GossipNode } from "../../gossip/node/gossip-node.ts";
+import { NetTransport, raftLeadingByte } from "../../raft/node/net-transport.ts";
+import { serveGrpcCall } from "../../rpc/grpc-service.ts";
+import { defaultRpcListenerOptions, RpcListener } from "../../rpc/rpc-server.ts";
+import { rpcType } from "../../wire/rpc/rpc-type.ts";
+import { openGrpcAcceptor } from "../../runtime/net/grpc-acceptor.ts";
+import type { Consensus } from "../../lib/consensus.ts";
+import { openRpcThreads } from "./rpc-threads.ts";
+import type { RpcService } from "../../rpc/service.ts";
+import type { AgentTls } from "../../runtime/tls/agent-tls.ts";
+import { limitedService, RequestLimiter } from "../../server/request-limits.ts";
+import { Snapshots } from "../../server/endpoints/snapshot.ts";
+import { insecureRpcService } from "./insecure-rpc.ts";
+import type { PoolParts } from "../gossip/pools.ts";
+import { autoConfigHandler, type AutoConfigHandler } from "./auto-config-authorizer.ts";
+import { clientConnectionsMax } from "../rpc-settings.ts";
+
+export interface RpcPortParts {
+  readonly service: RpcService;
+  readonly limiter: RequestLimiter;
+  readonly snapshots: Snapshots;
+  readonly transport: NetTransport;
+  readonly lan: GossipNode;
+  readonly secret: () => string;
+  readonly access: Access | undefined;
+}
+
+export interface RpcPort {
+  readonly rpcListener: RpcListener;
+  /** Closes the connections and stops their threads. */
+  readonly close: () => Promise<void>;
+}
+
+/** Builds the RPC port's handler: RPCs, Raft, snapshots and streaming subscriptions of Consul clients. */
+export function openRpcPort(
+  { config, clock, log, metrics, tls }: Pick<PoolParts, "config" | "clock" | "log" | "metrics" | "tls">,
+  { service, limiter, snapshots, transport, lan, secret, access }: RpcPortParts,
+  consensus: Pick<Consensus, "status">,
+): RpcPort {
+  const introduce = (own: AgentTls): AutoConfigHandler =>
+    autoConfigHandler({
+      config,
+      rpc: service,
+      secret,
+      tls: own,
+      lan,
+      clock,
+      log: log.named("server.auto_config"),
+    });
+  const threads = openRpcThreads({ config, log }, consensus, (): number => rpcListener.connectionCount);
+  if (threads !== undefined) tls?.acceptOn(threads);
+  const limited = limitedService(service, limiter);
+  const rpcListener = new RpcListener(
+    {
+      service: limited,
+      snapshots,
+      clock,
+      log: log.named("server.rpc"),
+      metrics,
+      relay: (connection) => threads?.relay(connection),
+      healthFilterField: {
+        name: config.settings.text("rpc.health_filter.field") ?? "",
+        passingValues: config.settings.strings("rpc.health_filter.passing_values"),
+      },
+      ...(tls === undefined
+        ? {}
+        : { tls, enrolment: insecureRpcService({ config, rpc: service, tls }, introduce(tls)) }),
+    },
+    {
+      ...defaultRpcListenerOptions,
+      firstByteTimeoutMs: config.limits.rpcHandshakeTimeoutMs,
+      connectionsPerClientMax: clientConnectionsMax(config),
+    },
+  );
+  if (config.etcd === undefined)
+    rpcListener.register(raftLeadingByte, transport.accept, { isForServers: true });
+  const grpcLog = log.named("server.grpc-api");
+  const { datacenter } = config;
+  const calls = { rpc: limited, datacenter, access };
+  // Consul followers forward these calls from their public gRPC port unchanged.
+  const others = createGrpcDispatcher([aclService(calls), connectCaService(calls)], {
+    log: grpcLog,
+    metrics,
+    labels: internalLabels,
+  });
+  const grpcParts = { rpc: service, service: limited, others, datacenter, clock, log: grpcLog };
+  rpcListener.register(
+    rpcType.grpc,
+    openGrpcAcceptor((call) => serveGrpcCall(grpcParts, call), grpcLog),
+  );
+  const close = async (): Promise<void> => {
+    rpcListener.close();
+    await threads?.close();
+  };
+  return { rpcListener, close };
+}
