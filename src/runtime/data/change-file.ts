@@ -8,7 +8,7 @@
  * records from stale ones. Reading ends at the first record that is stale or torn.
  */
 import { randomUUID } from "node:crypto";
-import { constants, write as writeFd } from "node:fs";
+import { constants } from "node:fs";
 import { open, readFile, unlink, type FileHandle } from "node:fs/promises";
 import { dirname } from "node:path";
 import { crc32 } from "../crc32.ts";
@@ -150,13 +150,7 @@ export class ChangeFile {
 async function write(handle: FileHandle, bytes: Buffer, at: number): Promise<void> {
   // A nearly full disk causes short writes.
   for (let done = 0; done < bytes.length;) {
-    const from = done;
-    // The callback API starts the write sooner than the handle's method.
-    done += await new Promise<number>((resolve, reject) => {
-      writeFd(handle.fd, bytes, from, bytes.length - from, at + from, (error, count) =>
-        error === null ? resolve(count) : reject(error),
-      );
-    });
+    done += (await handle.write(bytes, done, bytes.length - done, at + done)).bytesWritten;
   }
   if (!syncsOnWrite) await handle.datasync();
 }
