@@ -97,6 +97,8 @@ export class CountedConnection implements Connection, ConnectionHandler {
   }
 
   destroy(): void {
+    // A connection without a handler does not report its close, and would stay counted.
+    if (this.#isNew) this.handle({ data: () => undefined, ended: () => undefined, closed: () => undefined });
     this.#inner.destroy();
   }
 

@@ -73,19 +73,25 @@ export class ConnectionServers {
   /** Serves requests one after another. */
   serveSingle(service: RpcService, connection: Connection, rest: Uint8Array): void {
     let unconsumedBytes = 0;
+    let isEnded = false;
     const stream = new RequestStream(this.#streamParts(service), {
       send: (bytes) => connection.write(bytes.subarray(frameHeaderBytes)),
       consume: (byteCount) => {
         unconsumedBytes -= byteCount;
         connection.resume();
       },
-      close: () => connection.end(),
+      close: () => {
+        isEnded = true;
+        connection.end();
+        // Further input is discarded. A paused connection would never see the peer's close.
+        connection.resume();
+      },
     });
     const data = (bytes: Uint8Array): void => {
       unconsumedBytes += bytes.length;
       stream.data(bytes);
       // Emulate yamux flow control: stop reading while a request is being served.
-      if (unconsumedBytes > this.#limits.yamux.windowBytes) connection.pause();
+      if (!isEnded && unconsumedBytes > this.#limits.yamux.windowBytes) connection.pause();
     };
     connection.handle({
       data,

@@ -214,8 +214,6 @@ export class RpcListener {
     } else if (enrolment !== undefined) {
       return this.#servers.serveSingle(enrolment, connection, nothing);
     } else this.#refuse(rpcType.uncheckedTls, from);
-    // Attach a handler first, or the close event would not be delivered.
-    connection.handle({ data: () => undefined, ended: () => undefined, closed: () => undefined });
     connection.destroy();
   }
 

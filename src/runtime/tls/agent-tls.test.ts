@@ -313,6 +313,12 @@ describe("native TLS", () => {
     expect(await native(open, "consul/raft", await theirs.issue(["server.dc1.consul"]))).toBe("refused");
     expect(open.raft).toHaveLength(1);
   });
+
+  test.each(["consul/raft", "consul/wan-gossip/packet"])("stops counting a refused %s", async (protocol) => {
+    const strictly = await serve(strict);
+    expect(await native(strictly, protocol, await ours.issue(["client.dc1.consul"]))).toBe("refused");
+    while (strictly.inbound.connectionCount > 0) await new Promise((tick) => setTimeout(tick, 5));
+  });
 });
 
 test("a reload affects new connections and keeps open ones", async () => {
@@ -417,6 +423,22 @@ describe("misbehaving clients", () => {
     // On a busy machine, the valid handshake may time out too.
     const { pool } = caller({ ...client1, verify_outgoing: true }, "");
     while ((await ask(pool, server1)) !== answer);
+  });
+
+  test("a client that sends on after an invalid request is not counted once it closes", async () => {
+    const server1 = await serve(guarded);
+    const tls = new AgentTls(tlsConfig({ ...client1, verify_outgoing: true }, ""), silentLog);
+    const connection = await tls
+      .secured(systemNet)
+      .connect({ host: "127.0.0.1", port: server1.port }, { timeoutMs: 10_000 });
+    // 0xc1 is not MessagePack.
+    connection.write(Uint8Array.of(rpcType.single, 0xc1));
+    await new Promise<void>((ended) => {
+      connection.handle({ data: () => undefined, ended, closed: () => undefined });
+    });
+    connection.write(new Uint8Array(8 * defaultRpcListenerOptions.yamux.windowBytes));
+    connection.end();
+    while (server1.inbound.connectionCount > 0) await new Promise((tick) => setTimeout(tick, 5));
   });
 
   test("serves 100 concurrent clients without leaking connections", async () => {
