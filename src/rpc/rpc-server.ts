@@ -194,7 +194,9 @@ export class RpcListener {
       (error: unknown) => {
         const { certificate } = error instanceof TlsHandshakeError ? error : {};
         const reason = messageOf(error);
-        this.#parts.log.error("refused a TLS connection", { from: caller.from, certificate, reason });
+        // Closing the listener aborts its handshakes.
+        if (!this.#isClosed)
+          this.#parts.log.error("refused a TLS connection", { from: caller.from, certificate, reason });
         connection.closed(undefined);
       },
     );
