@@ -1,7 +1,7 @@
 /** Config reload through `reload`, SIGHUP and `auto_reload_config`. */
 import { afterAll, expect, test } from "bun:test";
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { get } from "node:https";
 import { connect, type Socket } from "node:net";
 import { createSocket } from "node:dgram";
@@ -209,7 +209,6 @@ test(
     };
     const bad = [
       [{ ...valid, check: { name: "c", ttl: "1h", service_id: "none" } }, "Failed to register check 'c'"],
-      [{ ...valid, log_file: join(path, "log") }, "hup.json/log"],
       [
         { ...valid, service: { name: "two" }, watches: [{ type: "key" }] },
         "Must specify a single key to watch",
@@ -231,6 +230,54 @@ test(
     writeFileSync(path, JSON.stringify({ service: { name: "two" } }));
     process.kill(agent.pid, "SIGHUP");
     await eventually(services, (names) => names[0] === "two");
+  },
+  slowMs,
+);
+
+test(
+  "reloads neither reorder the log file nor postpone its rotation",
+  async () => {
+    const logs = join(folder, "logs");
+    const path = join(folder, "logged.json");
+    // `bootstrap` makes each reload log a warning just before it replaces the log sinks.
+    const config = { bootstrap: true, log_file: `${logs}/`, log_rotate_duration: "1s" };
+    writeFileSync(path, JSON.stringify(config));
+    await using agent = await startAgent(undefined, { extra: [`-config-file=${path}`] });
+    const rotated = readdirSync(logs).length;
+    for (let count = 0; count < 15; count += 1) {
+      await fetch(`${agent.httpUrl}/v1/agent/reload`, { method: "PUT" });
+      await Bun.sleep(100);
+    }
+    expect(readdirSync(logs).length).toBeGreaterThan(rotated);
+    await agent.end("SIGTERM");
+    const lines = (output: string): readonly string[] =>
+      output.match(/^.*(?:bootstrap =|reloaded).*$/gmu) ?? [];
+    const names = readdirSync(logs).toSorted();
+    const written = names.map((name) => readFileSync(join(logs, name), "utf8")).join("");
+    expect(lines(written)).toEqual(lines(agent.output()));
+  },
+  slowMs,
+);
+
+test(
+  "log_json and log_file wait for a restart, and a reload fails if the log file cannot be reopened",
+  async () => {
+    const logs = join(folder, "kept");
+    const path = join(folder, "kept.json");
+    writeFileSync(path, JSON.stringify({ log_file: join(logs, "a.log") }));
+    await using agent = await startAgent(undefined, { extra: [`-config-file=${path}`] });
+    const reload = (): Promise<Response> => fetch(`${agent.httpUrl}/v1/agent/reload`, { method: "PUT" });
+    writeFileSync(path, JSON.stringify({ log_file: join(logs, "b.log"), log_json: true }));
+    expect((await reload()).status).toBe(200);
+    const output = await eventually(
+      async () => agent.output(),
+      (all) => all.includes("Configuration reloaded"),
+    );
+    expect(output).toContain("agent: Configuration reloaded");
+    expect(readdirSync(logs)).toEqual(["a.log"]);
+    renameSync(logs, `${logs}.old`);
+    writeFileSync(logs, "");
+    expect(await (await reload()).text()).toContain("Failed to setup logging");
   },
   slowMs,
 );

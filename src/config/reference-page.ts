@@ -97,8 +97,8 @@ The Reload column of the tables below shows when a change takes effect.
 | fixed | the key is accepted, but the agent sets the value itself |
 | no effect | the key is accepted and validated, but ignored in this version; the agent logs a warning |
 
-A reload reads and validates everything first. If a certificate, log file, watch or definition is invalid, the reload
-fails and changes nothing.
+A reload reads and validates everything first. If a certificate, watch or definition is invalid, or the log file cannot
+be reopened, the reload fails and changes nothing.
 
 ## Development mode
 

@@ -153,6 +153,7 @@ class Session implements Disposable {
     const contents = given.autoReloadConfig ? contentsOf(files) : "";
     checkProtocol(given);
     const noSyslog = await this.#openSyslog(given);
+    this.#openLogFile(given);
     this.#prepareLogs(given)();
     if (given.dataDir !== undefined) this.#undo.add(claimDataDir(given.dataDir));
     const ended = new Promise<number>((resolve) => (this.#end = resolve));
@@ -300,32 +301,33 @@ class Session implements Disposable {
     const idle = ignoredKeyWarnings(next.config).filter((warning) => !warned.includes(warning));
     const waiting = restartWarnings(config, next.config);
     for (const warning of [...next.warnings, ...idle, ...waiting]) this.#log.warn(warning);
+    this.#logFile?.reopen();
     await running.reload(next.config, this.#prepareLogs(next.config));
     this.#log.info("Configuration reloaded");
   }
 
-  /** Opens the log file, and returns a function that replaces the log sinks. Throws `LogFileError`. */
+  /** Opens the log file for the whole run: a second writer would overtake the first. Throws `LogFileError`. */
+  #openLogFile({ log }: Config): void {
+    if (log.file === undefined) return;
+    const kept = log.rotateFilesMax;
+    this.#logFile = openLogFile({
+      path: log.file,
+      rotateBytes: log.rotateBytes,
+      rotateDurationMs: log.rotateDurationMs,
+      retainedMax: kept.kind === "all" ? undefined : kept.kind === "none" ? 0 : kept.count,
+    });
+  }
+
+  /** Returns a function that replaces the log sinks. Only the level is reloadable. */
   #prepareLogs({ log }: Config): () => void {
     const level = levelOf(log.level);
-    const render = log.json ? renderJsonLine : renderText;
-    const kept = log.rotateFilesMax;
-    const file =
-      log.file === undefined
-        ? undefined
-        : openLogFile({
-            path: log.file,
-            rotateBytes: log.rotateBytes,
-            rotateDurationMs: log.rotateDurationMs,
-            retainedMax: kept.kind === "all" ? undefined : kept.kind === "none" ? 0 : kept.count,
-          });
+    const render = this.#loaded.config.log.json ? renderJsonLine : renderText;
+    const file = this.#logFile;
     return () => {
       for (const sink of this.#levelSinks) sink[Symbol.dispose]();
       const lines = new LineBatcher(render, (text) => this.#host.stdout.write(text));
       const sinks = [this.#logs.subscribe(level, (record) => lines.add(record)), lines];
-      if (file !== undefined) {
-        sinks.push(this.#logs.subscribe(level, (record) => file(render(record))));
-        this.#logFile = file;
-      }
+      if (file !== undefined) sinks.push(this.#logs.subscribe(level, (record) => file(render(record))));
       const syslog = this.#syslog;
       if (syslog !== undefined) sinks.push(this.#logs.subscribe(level, (record) => syslog.write(record)));
       this.#levelSinks = sinks;

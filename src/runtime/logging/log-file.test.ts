@@ -37,6 +37,19 @@ describe("a log file", () => {
     expect(readFileSync(join(where, "b.log"), "utf8")).toBe("108\n");
   });
 
+  test("counts from zero when it is reopened after its directory was removed", async () => {
+    const where = join(folder, "three");
+    const append = openLogFile({ ...plain, path: join(where, "a.log"), rotateBytes: 4 });
+    append("100");
+    await append.flushed();
+    rmSync(where, { recursive: true });
+    append.reopen();
+    append("101");
+    await append.flushed();
+    expect(readdirSync(where)).toEqual(["a.log"]);
+    expect(readFileSync(join(where, "a.log"), "utf8")).toBe("101\n");
+  });
+
   test("loses no lines when the process exits immediately", async () => {
     const path = join(folder, "end.log");
     const script = `

@@ -27,6 +27,8 @@ export interface LogFile {
   (line: string): void;
   /** Resolves when all queued lines are written or dropped. */
   flushed(): Promise<void>;
+  /** Creates the file again if it was moved away, and keeps the queue and the file's age. Throws `LogFileError`. */
+  reopen(): void;
 }
 
 /** As in Consul. */
@@ -42,7 +44,10 @@ export class LogFileError extends ProconsulError {
 /** Creates missing directories. Throws `LogFileError`. Later failures are reported once on stderr. */
 export function openLogFile(options: LogFileOptions): LogFile {
   const writer = new LogWriter(options);
-  return Object.assign((line: string) => writer.append(`${line}\n`), { flushed: () => writer.flushed() });
+  return Object.assign((line: string) => writer.append(`${line}\n`), {
+    flushed: () => writer.flushed(),
+    reopen: () => writer.reopen(),
+  });
 }
 
 class LogWriter {
@@ -81,6 +86,11 @@ class LogWriter {
     while (this.#writing !== undefined) await this.#writing;
   }
 
+  reopen(): void {
+    // A larger size may include the write in flight, which is counted when it ends.
+    this.#bytes = Math.min(this.#bytes, firstSize(this.#file));
+  }
+
   async #writeAll(): Promise<void> {
     const atExit = (): void => this.#writeNow();
     process.on("exit", atExit);
@@ -117,8 +127,8 @@ class LogWriter {
     this.#current = this.#waiting.splice(0, count).join("");
     this.#waitingBytes -= this.#current.length;
     await appendFile(this.#file, this.#current, { mode: logMode });
+    this.#bytes += Buffer.byteLength(this.#current);
     this.#current = "";
-    this.#bytes = bytes;
   }
 
   /** Writes the remaining lines synchronously at exit. */
