@@ -116,6 +116,7 @@ class Session implements Disposable {
   readonly #ending = new AbortController();
   #process: AgentProcess | undefined;
   #levelSinks: Disposable[] = [];
+  #stdoutLines: LineBatcher | undefined;
   #logFile: LogFile | undefined;
   #syslog: Syslog | undefined;
   #end: (code: number) => void = () => undefined;
@@ -174,6 +175,7 @@ class Session implements Disposable {
       this.#undo.add(recordLastSeen(config.dataDir, { clock: systemClock, log: this.#log }));
     }
     if (config.pidFile !== undefined) this.#undo.add(writePidFile(config.pidFile));
+    this.#stdoutLines?.flush();
     // No banner with JSON logs: the output must stay parseable.
     if (!config.log.json) this.#host.stdout.write(agentBanner(config, nodeId, this.#build));
     const unusable = [...ignoredKeyWarnings(config), ...proxyWarnings(this.#host.env)];
@@ -331,6 +333,7 @@ class Session implements Disposable {
       const syslog = this.#syslog;
       if (syslog !== undefined) sinks.push(this.#logs.subscribe(level, (record) => syslog.write(record)));
       this.#levelSinks = sinks;
+      this.#stdoutLines = lines;
     };
   }
 

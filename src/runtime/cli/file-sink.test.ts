@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { spawnSync } from "node:child_process";
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -17,6 +18,23 @@ test("two sinks on one file preserve order, and flush waits for all writes", asy
   } finally {
     closeSync(one);
     closeSync(two);
+    rmSync(folder, { recursive: true });
+  }
+});
+
+test.each(["process.exit(1)", "throw new Error()"])("%s loses no write of an exit listener", (ending) => {
+  const folder = mkdtempSync(join(tmpdir(), "file-sink-"));
+  const path = join(folder, "log");
+  const file = openSync(path, "a");
+  const script = `
+    const { stdout } = require(${JSON.stringify(join(import.meta.dirname, "file-sink.ts"))}).openFileSinks(1, 2);
+    process.on("exit", () => { for (const line of ["a", "b"]) stdout.write(line); });
+    setTimeout(() => { ${ending}; });`;
+  try {
+    spawnSync(process.execPath, ["-e", script], { stdio: ["ignore", file, "ignore"] });
+    expect(readFileSync(path, "utf8")).toBe("ab");
+  } finally {
+    closeSync(file);
     rmSync(folder, { recursive: true });
   }
 });

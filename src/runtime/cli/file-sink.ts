@@ -30,6 +30,7 @@ class FileSink implements OutputSink {
   #waitingBytes = 0;
   #isWriting = false;
   #hasHung = false;
+  #isExiting = false;
   #onIdle: (() => void)[] = [];
   #problem: Error | undefined;
 
@@ -44,7 +45,9 @@ class FileSink implements OutputSink {
     const bytes = Buffer.from(data);
     this.#waiting.push(bytes);
     this.#waitingBytes += bytes.length;
-    this.#next();
+    // A later exit listener is writing, and the event loop has ended.
+    if (this.#isExiting) this.#writeRest();
+    else this.#next();
   }
 
   /** The first write error, if any. */
@@ -88,6 +91,7 @@ class FileSink implements OutputSink {
 
   /** Writes the queue synchronously if the process exits without a `flush`. */
   #writeRest(): void {
-    if (this.#waiting.length > 0) writeSync(this.#descriptor, Buffer.concat(this.#waiting));
+    this.#isExiting = true;
+    if (this.#waiting.length > 0) writeSync(this.#descriptor, Buffer.concat(this.#waiting.splice(0)));
   }
 }

@@ -13,21 +13,22 @@ export class LineBatcher implements Disposable {
   constructor(render: (record: LogRecord) => string, write: (text: string) => void) {
     this.#render = render;
     this.#write = write;
-    process.on("exit", this.#flush);
+    process.on("exit", this.flush);
   }
 
   add(record: LogRecord): void {
     this.#waiting.push(record);
-    if (record.level !== "info") this.#flush();
-    else if (this.#waiting.length === 1) setImmediate(this.#flush);
+    if (record.level !== "info") this.flush();
+    else if (this.#waiting.length === 1) setImmediate(this.flush);
   }
 
   [Symbol.dispose](): void {
-    process.off("exit", this.#flush);
-    this.#flush();
+    process.off("exit", this.flush);
+    this.flush();
   }
 
-  readonly #flush = (): void => {
+  /** Writes the waiting records. Call it before any other write to the same stream. */
+  readonly flush = (): void => {
     const records = this.#waiting;
     if (records.length === 0) return;
     this.#waiting = [];
