@@ -277,10 +277,11 @@ function heldKey(session: string, key: string): string {
 
 /**
  * Decoded values alias their message buffer, so a copy keeps a small value from retaining a large buffer. A small
- * standalone array also needs no ArrayBuffer object, which is larger than most values.
+ * standalone array also needs no ArrayBuffer object, which is larger than most values. An empty value becomes
+ * `null`, because Consul decodes it as nil.
  */
 export function ownedValue(value: Uint8Array | null): Uint8Array | null {
-  if (value === null) return null;
+  if (value === null || value.length === 0) return null;
   const isLarge = value.length > copiedBytesMax;
   if (isLarge && value.buffer.byteLength <= 2 * value.length + valueSlackBytes) return value;
   return new Uint8Array(value);

@@ -87,7 +87,7 @@ function expectSame(store: StateStore, model: KvModel): void {
         LockIndex: expected.lock,
         Key: key as ByteString,
         Flags: 0n,
-        Value: text.encode(expected.value),
+        Value: expected.value === "" ? null : text.encode(expected.value),
         Session: expected.session,
         CreateIndex: expected.created,
         ModifyIndex: expected.modified,
@@ -318,4 +318,11 @@ describe("results", () => {
     const answer = txnRead(storeWithSessions(), [kvOp("set", { Key: "k" as ByteString })]);
     expect(answer.Errors).toEqual([{ OpIndex: 0, What: "cannot insert in read-only transaction" }]);
   });
+});
+
+test.each(["set", "cas", "lock"] as const)("%s stores an empty value as null, as Consul does", (Verb) => {
+  const store = storeWithSessions();
+  const DirEnt = DirEntry.make({ Key: utf8ByteString("a"), Value: new Uint8Array(0), Session: sessions[0] });
+  const ops = [TxnOp.make({ KV: { Verb, DirEnt } }), TxnOp.make({ KV: { Verb: "get", DirEnt } })];
+  expect(txnApply(store, 3, ops).Results?.[1]?.KV?.Value).toBeNull();
 });
