@@ -16,8 +16,12 @@ export function openRpcThreads(
   if (threadsMax === 0) return undefined;
   const crashed = (error: string): void =>
     log.named("server.rpc").error("an RPC thread failed, and its connections were closed", { error });
-  const isServer = (host: string): boolean =>
-    consensus.status().servers.some(({ address }) => parseHostPort(address)?.host === host);
+  const isServer = (host: string): boolean => mayBeServer(consensus.status().servers, host);
   // Every RPC still needs the main thread, which cannot feed as many threads as repeated HTTP responses can.
   return new RpcThreads({ threadsMax: Math.ceil(threadsMax / 4), isOnDemand, crashed, openCount, isServer });
+}
+
+/** A joining server has no Raft configuration until the leader has connected, so any peer may be the leader. */
+export function mayBeServer(servers: readonly { readonly address: string }[], host: string): boolean {
+  return servers.length === 0 || servers.some(({ address }) => parseHostPort(address)?.host === host);
 }
