@@ -5,7 +5,7 @@ import { unset, type KeyRow } from "./key-row.ts";
 // oxfmt-ignore
 export const networkKeys = [
   ["bind_addr", "string", "0.0.0.0", "restart", "BindAddr",
-    "Bind address for internal cluster traffic.", "bind"],
+    "Bind address for internal cluster traffic, and source address of RPC and Raft connections.", "bind"],
   ["client_addr", "string", "127.0.0.1", "restart", "ClientAddrs",
     "Bind addresses for DNS, HTTP, HTTPS and gRPC, separated by spaces.", "client"],
   ["advertise_addr", "string", unset, "restart", "AdvertiseAddrLAN",

@@ -20,6 +20,7 @@ import { autoConfigInitial } from "../../wire/rpc/auto-config-methods.ts";
 import { parseJsonText } from "../../wire/schema/parse-json.ts";
 import { AutoConfigRequest, AutoConfigResponse } from "../../wire/structs/auto-config.ts";
 import { resolveJoinAddresses } from "../gossip/cloud-join.ts";
+import { fromBindAddress } from "../rpc-source.ts";
 
 const callTimeoutMs = 30_000;
 const retryMinMs = 1_000;
@@ -123,7 +124,8 @@ async function askServers(
   tls: AgentTls,
   signal: AbortSignal,
 ): Promise<AutoConfigResponse> {
-  const { config, net, clock, log } = parts;
+  const { config, clock, log } = parts;
+  const net = fromBindAddress(parts.net, config);
   const { key, request } = await buildRequest(config);
   for (const address of await resolveJoinAddresses({ clock, log, signal }, config.join.configServers)) {
     try {

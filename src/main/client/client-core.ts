@@ -19,6 +19,7 @@ import { trackServerFailures } from "../gossip/follow-members.ts";
 import { openLanPool, type PoolParts } from "../gossip/pools.ts";
 import { lazyGrpcCaller } from "../grpc-caller.ts";
 import { archiveBytesMax, callLimit, ConfiguredTimeouts, snapshotSilenceMs } from "../rpc-settings.ts";
+import { fromBindAddress } from "../rpc-source.ts";
 import { withWriteGate } from "../../wire/rpc/additions.ts";
 import { statusRaftStats } from "../../wire/rpc/status-methods.ts";
 
@@ -30,8 +31,9 @@ export interface ClientCoreParts extends PoolParts {
 /** Rejects when the gossip address cannot be bound. */
 export async function startClientCore(parts: ClientCoreParts): Promise<AgentCore> {
   const { config, clock, tls, metrics } = parts;
+  const bound = fromBindAddress(parts.net, config);
   // TLS applies to RPC only. Gossip has its own encryption.
-  const net = tls?.secured(parts.net) ?? parts.net;
+  const net = tls?.secured(bound) ?? bound;
   const log = parts.log.named("client");
   const lan = await openLanPool(parts);
   const rng = parts.rng.fork("client");
@@ -50,7 +52,7 @@ export async function startClientCore(parts: ClientCoreParts): Promise<AgentCore
   const replicas = trackReplicas(parts, { router, pool, lan });
   const certifying =
     tls !== undefined && config.settings.bool("auto_encrypt.tls") === true
-      ? autoEncryption({ config, tls, net: parts.net, servers: router, clock, log, random })
+      ? autoEncryption({ config, tls, net: bound, servers: router, clock, log, random })
       : undefined;
   const timeouts = new ConfiguredTimeouts(config);
   const limit = new TokenBucket(callLimit(config));

@@ -17,6 +17,7 @@ import type { StateStore } from "../../state/store.ts";
 import { WatchSet } from "../../state/watch.ts";
 import { rpcProtocolOf, rpcType } from "../../wire/rpc/rpc-type.ts";
 import { resolveJoinAddresses } from "../gossip/cloud-join.ts";
+import { fromBindAddress } from "../rpc-source.ts";
 
 export interface FederationParts {
   readonly config: Config;
@@ -54,10 +55,11 @@ export function openGatewayFederation(parts: FederationParts): GatewayFederation
   const random = (limit: number): number => rng.below(limit);
   const locator = new GatewayLocator({ datacenter, primaryDatacenter, random });
   locator.configure(config.join.primaryGateways.filter((gateway) => !isCloudQuery(gateway)));
+  const bound = fromBindAddress(net, config);
   const dial = async (to: RemoteServer, protocol: string, timeoutMs: number): Promise<Connection> => {
     const gateway = locator.pick(to.datacenter);
     if (gateway === undefined || tls === undefined) throw noGateway(to.datacenter);
-    return tls.connectByName(net, await resolved(net, gateway), { ...to, protocol, timeoutMs });
+    return tls.connectByName(bound, await resolved(net, gateway), { ...to, protocol, timeoutMs });
   };
   return {
     net: new GatewayNet({ net, clock, datacenter, dial }),

@@ -45,6 +45,7 @@ import {
   requestLimits,
   snapshotSilenceMs,
 } from "../rpc-settings.ts";
+import { fromBindAddress } from "../rpc-source.ts";
 import type { ServerCluster, ServerHost, ServerParts } from "./server-parts.ts";
 import { findOlderServer, refuseSnapshotAdditions } from "../../server/mixed-cluster.ts";
 import { ownFeatureLevel } from "../../wire/gossip/agent-tags.ts";
@@ -111,8 +112,9 @@ async function assemble(
   { lan, wan, federation, opened, listener, opens }: Transports,
 ): Promise<AgentCore> {
   const { config, clock, log, tls, metrics } = parts;
+  const bound = fromBindAddress(parts.net, config);
   // TLS applies to RPC only. Gossip has its own encryption.
-  const net = tls?.secured(parts.net) ?? parts.net;
+  const net = tls?.secured(bound) ?? bound;
   const { datacenter } = config;
   const defer = parts.host?.defer ?? afterIo;
   const pool = new RpcPool({ net, clock, defer, byName: federation?.byName }, serverPoolOptions);
