@@ -117,7 +117,13 @@ test(
 test.each([1, 2, 3, 4])(
   "restores a format %d snapshot",
   async (format) => {
-    await using agent = await startAgent();
+    // With another ID, the agent would replace the snapshot's node of its name, and end that node's sessions.
+    const nodeId = execFileSync("tar", [
+      "-xzOf",
+      join(stored, `format-${format}-folder.tgz`),
+      "data/node-id",
+    ]);
+    await using agent = await startAgent(undefined, { extra: [`-node-id=${String(nodeId).trim()}`] });
     const body = readFileSync(join(stored, `format-${format}.snap`));
     const restored = async (): Promise<unknown> => {
       const response = await fetch(`${agent.httpUrl}/v1/snapshot`, { method: "PUT", body });
@@ -125,8 +131,7 @@ test.each([1, 2, 3, 4])(
       return contentsOf(agent);
     };
     let contents = await restored();
-    // The agent shares its name with a node in the snapshot and soon replaces that node, with its sessions and
-    // services. On a busy host this can happen before the last read.
+    // A new agent's first full syncs remove the services that it lacks. One may follow the restore.
     for (let more = 0; more < 20 && !Bun.deepEquals(contents, expected(20)); more += 1) {
       contents = await restored();
     }
