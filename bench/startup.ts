@@ -5,6 +5,8 @@
  *
  * Prints medians. The programs take turns, so that other load on the machine affects them alike.
  */
+import { cpSync, mkdtempSync, rmSync, symlinkSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { measureStartup, type Startup } from "./target.ts";
@@ -21,12 +23,21 @@ interface Row {
   readonly samples: Startup[];
 }
 
-const own = Object.entries({ executable: "dist/proconsul", npm: "bin/proconsul" }).flatMap(
-  ([name, path]): Row[] => [
-    { name: `${name}, server`, program: join(root, path), extra: [], samples: [] },
-    { name: `${name}, \`-dev\``, program: join(root, path), extra: ["-dev"], samples: [] },
-  ],
-);
+/** The package without `src`, as npm installs it. In a checkout, the launcher first looks for newer sources. */
+const installed = mkdtempSync(join(tmpdir(), "proconsul-bench-package-"));
+process.on("exit", () => rmSync(installed, { recursive: true }));
+for (const path of ["bin", "dist/app", "package.json"])
+  cpSync(join(root, path), join(installed, path), { recursive: true });
+symlinkSync(join(root, "node_modules"), join(installed, "node_modules"));
+
+const own = Object.entries({
+  executable: join(root, "dist/proconsul"),
+  "npm package": join(installed, "bin/proconsul"),
+  checkout: join(root, "bin/proconsul"),
+}).flatMap(([name, program]): Row[] => [
+  { name: `${name}, server`, program, extra: [], samples: [] },
+  { name: `${name}, \`-dev\``, program, extra: ["-dev"], samples: [] },
+]);
 const peer: Row | undefined =
   values.peer === undefined
     ? undefined
