@@ -18,7 +18,7 @@ export function openRpcThreads(
     log.named("server.rpc").error("an RPC thread failed, and its connections were closed", { error });
   const isServer = (host: string): boolean => mayBeServer(consensus.status().servers, host);
   // Every RPC still needs the main thread, which cannot feed as many threads as repeated HTTP responses can.
-  return new RpcThreads({ threadsMax: Math.ceil(threadsMax / 4), isOnDemand, crashed, openCount, isServer });
+  return new RpcThreads({ threadsMax: Math.ceil(threadsMax / 2), isOnDemand, crashed, openCount, isServer });
 }
 
 /** A joining server has no Raft configuration until the leader has connected, so any peer may be the leader. */
