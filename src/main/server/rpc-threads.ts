@@ -4,7 +4,7 @@ import type { Consensus } from "../../lib/consensus.ts";
 import type { Log } from "../../lib/log.ts";
 import { parseHostPort } from "../../lib/net.ts";
 import { RpcThreads } from "../../runtime/net/relay/rpc-threads.ts";
-import { threadBudget } from "../listeners/http-threads.ts";
+import { threadBudget } from "../thread-budget.ts";
 
 /** Starts no thread yet. Returns `undefined` if the server uses none. */
 export function openRpcThreads(

@@ -175,7 +175,7 @@ export class Driver {
     this.schedule();
   }
 
-  /** Like `input`, but does not hold a proposal longer than `batchMsMax` while the disk is idle. */
+  /** Like `input`, but steps at once if the disk is idle and an earlier proposal has waited for `batchMsMax`. */
   propose(proposal: Extract<Input, { kind: "propose" }>, nowMs: MonotonicMs): void {
     this.input(proposal);
     this.#batchStartMs ??= nowMs;

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { automaticThreads } from "./http-threads.ts";
+import { automaticThreads } from "./thread-budget.ts";
 
 test("only durable servers with four cores or more use threads by default", () => {
   const on = (cores: number, role = { server: true, devMode: false }): number =>
