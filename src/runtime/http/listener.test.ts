@@ -443,15 +443,16 @@ test("connections above the per-client limit get 429 and are closed", async () =
   expect(await second.closed()).toEndWith("GET /b  0 ");
 });
 
-/** Returns the kernel's timer type for each connection of a port; 2 is keepalive. Source: proc(5), net/tcp. */
-function timersOf(local: number): readonly string[] {
-  const end = `:${local.toString(16).toUpperCase().padStart(4, "0")}`;
-  const rows = readFileSync("/proc/net/tcp", "utf8")
+/** Returns the kernel's timer type for one connection; 02 is keepalive. Source: proc(5), net/tcp. */
+function timerOf(localPort: number, remotePort: number): string | undefined {
+  const suffix = (port: number): string => `:${port.toString(16).toUpperCase().padStart(4, "0")}`;
+  return readFileSync("/proc/net/tcp", "utf8")
     .split("\n")
-    .map((row) => row.trim().split(/\s+/u));
-  return rows
-    .filter(([, from = "", , state]) => from.endsWith(end) && state === "01")
-    .map(([, , , , , timer = ""]) => timer.slice(0, 2));
+    .map((row) => row.trim().split(/\s+/u))
+    .find(
+      ([, from = "", to = ""]) => from.endsWith(suffix(localPort)) && to.endsWith(suffix(remotePort)),
+    )?.[5]
+    ?.slice(0, 2);
 }
 
 test.if(process.platform === "linux")("enables TCP keepalive on idle connections", async () => {
@@ -459,7 +460,11 @@ test.if(process.platform === "linux")("enables TCP keepalive on idle connections
   using one = await client(own);
   one.socket.write(get("/a"));
   await one.until(/GET \/a/u);
-  expect(timersOf(own)).toEqual(["02"]);
+  // The table may skip or repeat rows while other sockets change, and shows 01 until the response is acknowledged.
+  let timer: string | undefined;
+  while ((timer = timerOf(own, one.socket.localPort ?? 0)) === undefined || timer === "01")
+    await Bun.sleep(5);
+  expect(timer).toBe("02");
 });
 
 test("serves on a Unix socket and replaces a stale one", async () => {
