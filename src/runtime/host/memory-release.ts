@@ -14,6 +14,7 @@
 import { unreachable } from "../../lib/assert.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { releaseProgramPages } from "./program-pages.ts";
+import { memoryUsage } from "./system-facts.ts";
 
 export type MemoryReleaseStep = "collect" | "shrink" | "release";
 
@@ -106,5 +107,5 @@ function runStep(step: MemoryReleaseStep): void {
 
 function usage(): Usage {
   const { user, system } = process.cpuUsage();
-  return { cpuMs: (user + system) / 1_000, heapBytes: process.memoryUsage().heapUsed };
+  return { cpuMs: (user + system) / 1_000, heapBytes: memoryUsage().heapUsed };
 }

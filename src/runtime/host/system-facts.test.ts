@@ -15,3 +15,24 @@ test("counts timers and sockets while they are open", async () => {
   timer[Symbol.dispose]();
   expect(processUsage().openResources).toBeLessThanOrEqual(before + 1);
 });
+
+test("periodic measurements survive the limit on open files", () => {
+  const code = `
+    import { openSync } from "node:fs";
+    import { ManualClock } from "../../lib/testing/manual-clock.ts";
+    import { releaseMemoryWhenIdle } from "./memory-release.ts";
+    import { descriptorShare, hostUsage, processUsage } from "./system-facts.ts";
+    const clock = new ManualClock();
+    releaseMemoryWhenIdle(clock);
+    processUsage();
+    try {
+      for (;;) openSync("/dev/null", "r");
+    } catch {}
+    clock.advance(5_000);
+    hostUsage("/");
+    const { residentBytes, openResources } = processUsage();
+    console.log(JSON.stringify([residentBytes > 0, openResources > 0, descriptorShare()]));`;
+  const command = ["sh", "-c", 'ulimit -n 64 && exec "$0" -e "$1"', process.execPath, code];
+  const { stdout, stderr } = Bun.spawnSync(command, { cwd: import.meta.dirname });
+  expect(`${stderr.toString()}${stdout.toString()}`).toBe("[true,true,1]\n");
+});

@@ -20,8 +20,29 @@ export interface ProcessUsage {
   readonly openResources: number;
 }
 
+/** A measurement needs a descriptor. While the process has none to spare, the previous result stands in. */
+function orPrevious<T>(measure: () => T, initial: T): () => T {
+  let previous = initial;
+  return () => {
+    try {
+      previous = measure();
+    } catch (error) {
+      // Bun reports a failed read of `/proc` without a code.
+      if (!(error instanceof Error)) throw error;
+    }
+    return previous;
+  };
+}
+
+/** Like `process.memoryUsage`, but also works at the limit on open files. */
+export const memoryUsage = orPrevious<Pick<NodeJS.MemoryUsage, "heapUsed" | "rss">>(
+  () => process.memoryUsage(),
+  { heapUsed: 0, rss: 0 },
+);
+const descriptorCount = orPrevious(openDescriptors, 0);
+
 export function processUsage(): ProcessUsage {
-  const { heapUsed, rss } = process.memoryUsage();
+  const { heapUsed, rss } = memoryUsage();
   const openResources = Object.values(openTasks()).reduce((sum, count) => sum + count, 0);
   return { heapBytes: heapUsed, residentBytes: rss, openResources };
 }
@@ -31,7 +52,7 @@ const descriptorFolders = ["/proc/self/fd", "/dev/fd"];
 
 /** Counts timers and open descriptors. Bun does not report active resources itself. */
 export function openTasks(): Readonly<Record<string, number>> {
-  return { timers: pendingTimers(), "open files and sockets": openDescriptors() };
+  return { timers: pendingTimers(), "open files and sockets": descriptorCount() };
 }
 
 function openDescriptors(): number {
