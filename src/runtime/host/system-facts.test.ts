@@ -1,7 +1,7 @@
 import { createServer } from "node:net";
 import { expect, test } from "bun:test";
 import { systemClock } from "../clock.ts";
-import { processUsage } from "./system-facts.ts";
+import { hostUsage, processUsage } from "./system-facts.ts";
 
 test("counts timers and sockets while they are open", async () => {
   const before = processUsage().openResources;
@@ -35,4 +35,11 @@ test("periodic measurements survive the limit on open files", () => {
   const command = ["sh", "-c", 'ulimit -n 64 && exec "$0" -e "$1"', process.execPath, code];
   const { stdout, stderr } = Bun.spawnSync(command, { cwd: import.meta.dirname });
   expect(`${stderr.toString()}${stdout.toString()}`).toBe("[true,true,1]\n");
+});
+
+test("reports no disk usage for a missing directory", () => {
+  expect(hostUsage(import.meta.dirname).disk["size"]).toBeGreaterThan(0);
+  const { disk, memory } = hostUsage(`${import.meta.dirname}/missing`);
+  expect(disk).toEqual({});
+  expect(memory["total"]).toBeGreaterThan(0);
 });

@@ -77,14 +77,10 @@ export interface HostUsage {
   readonly uptimeSeconds: number;
 }
 
-/** `path` selects the file system to report. */
+/** `path` selects the file system to report. `disk` is empty if that fails. */
 export function hostUsage(path: string): HostUsage {
   const total = totalmem();
   const free = freemem();
-  const space = statfsSync(path);
-  const size = space.blocks * space.bsize;
-  const available = space.bavail * space.bsize;
-  const used = size - space.bfree * space.bsize;
   return {
     memory: {
       total,
@@ -93,7 +89,19 @@ export function hostUsage(path: string): HostUsage {
       used: total - free,
       used_percent: (100 * (total - free)) / total,
     },
-    disk: { size, used, available, used_percent: size === 0 ? 0 : (100 * used) / size },
+    disk: diskUsage(path),
     uptimeSeconds: Math.floor(uptime()),
   };
+}
+
+function diskUsage(path: string): HostUsage["disk"] {
+  try {
+    const space = statfsSync(path);
+    const size = space.blocks * space.bsize;
+    const available = space.bavail * space.bsize;
+    const used = size - space.bfree * space.bsize;
+    return { size, used, available, used_percent: size === 0 ? 0 : (100 * used) / size };
+  } catch {
+    return {}; // The directory was removed, or its disk failed.
+  }
 }
