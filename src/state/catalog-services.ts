@@ -138,13 +138,12 @@ function usableWeights(weights: Weights | null): Weights {
  */
 export function isRegistered(store: Rows, node: string, service: NodeService): boolean {
   const existing = getService(store, node, service.ID);
-  const given = { ...service, LocallyRegisteredAsSidecar: false };
   // Consul compares these two by pointer, so they never match.
   const hasPointers = service.Connect.SidecarService !== null || service.Connect.PeerMeta !== null;
   return (
     existing !== undefined &&
     (!hasPointers || hasLegacyRules(store.whole)) &&
-    isEqualIgnoring({}, existing, given)
+    isEqualIgnoring({}, existing, { ...service, LocallyRegisteredAsSidecar: false })
   );
 }
 

@@ -160,10 +160,7 @@ export function assignVirtualIp(store: Rows, index: number, service: PeeredName)
 export function freeVirtualIp(
   store: Rows,
   index: number,
-  {
-    exceptGateway,
-    ...service
-  }: PeeredName & {
+  service: PeeredName & {
     readonly exceptGateway?: string;
     /** The last instance was not part of the mesh. */
     readonly isOutside?: boolean;
@@ -172,7 +169,7 @@ export function freeVirtualIp(
   const { virtualIps, freeVirtualIps } = store.whole.tables;
   const offset = offsetOf(virtualIps.get(keyOf(service))?.IP ?? null);
   if (offset === undefined) return;
-  if (!isVirtualIpEnabled(store, virtualIpsKey) || isHeld(store, service, exceptGateway)) return;
+  if (!isVirtualIpEnabled(store, virtualIpsKey) || isHeld(store, service, service.exceptGateway)) return;
   virtualIps.delete(keyOf(service));
   freeVirtualIps.set("freed", offset);
   touch(store, index, service);

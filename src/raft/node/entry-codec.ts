@@ -55,6 +55,8 @@ export function encodeEntries(entries: readonly Entry[]): readonly Uint8Array[] 
     return writer.length;
   });
   const all = writer.take();
+  // A view makes the runtime move a small array into a buffer of its own.
+  if (ends.length === 1) return [all];
   return ends.map((end, at) => all.subarray(ends[at - 1] ?? 0, end));
 }
 

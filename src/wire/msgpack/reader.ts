@@ -24,6 +24,9 @@ const emptyRaw = 0xa0;
  */
 export type Origin = "stored" | "copy" | "input";
 
+/** Includes UUIDs, which most commands and RPCs carry. */
+const shortTextMax = 36;
+
 // A leading U+FEFF is part of the text.
 const utf8 = new TextDecoder("utf-8", { ignoreBOM: true });
 
@@ -193,7 +196,7 @@ export class MsgpackReader {
   #anyText(): string {
     const length = this.#textLength();
     const start = this.#need(length);
-    if (length <= shortBytesMax && isAscii(this.#bytes, start, length))
+    if (length <= shortTextMax && isAscii(this.#bytes, start, length))
       return shortString(this.#bytes, start, length);
     return utf8.decode(this.#bytes.subarray(start, start + length));
   }
