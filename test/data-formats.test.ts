@@ -3,7 +3,8 @@
  *
  * docs/internals/data-directory.md lists the formats. `format-N-folder.tgz` and `format-N.snap` hold the same state,
  * except that keys `old/21` to `old/25` are only in the data directory. From format 3 on, the key `versioned`
- * has a history, and the check `db` has changed its status.
+ * has a history, and the check `db` has changed its status. In format 5, the service `web` is only in the registration
+ * journal, and snapshots are those of format 4.
  */
 import { afterAll, expect, test } from "bun:test";
 import { execFileSync } from "node:child_process";
@@ -89,11 +90,12 @@ async function expectHistories(agent: AgentProcess, format: number): Promise<voi
   expect(await read(agent, history)).toMatchObject([{ From: "warning", To: "critical" }, ...earlier]);
 }
 
-test.each([1, 2, 3, 4])(
+test.each([1, 2, 3, 4, 5])(
   "opens a format %d data directory, and begins the key history with its values",
   async (format) => {
     await using agent = await startOn(`format-${format}-folder.tgz`);
     expect(await contentsOf(agent)).toEqual(expected(25));
+    if (format >= 2) expect(await read(agent, "/v1/agent/service/web")).toMatchObject({ Tags: ["v1"] });
     await fetch(`${agent.httpUrl}/v1/kv/old/21`, { method: "PUT", body: "new" });
     const versions = await read(agent, "/v1/kv/old/21?versions&values");
     expect(versions).toMatchObject([{ Value: btoa("new") }, { Value: btoa("value 21") }]);

@@ -4,7 +4,7 @@
  */
 import { afterAll, expect, test } from "bun:test";
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { startAgent, type AgentProcess } from "./support/agent-process.ts";
@@ -53,6 +53,31 @@ async function put(url: string, path: string, body: object = {}): Promise<void> 
 async function nodeIdOf(url: string): Promise<string> {
   return (JSON.parse(await get(url, "/agent/self")) as { Config: { NodeID: string } }).Config.NodeID;
 }
+
+test(
+  "kill -9 keeps the registrations that shared a sync with the Raft journal",
+  async () => {
+    const own = join(folder, "piggyback");
+    await using first = await startAgent(undefined, { dataDir: own });
+    const isShared = (Name: string): boolean =>
+      ["a", "b"].some((file) =>
+        new RegExp(`"After":[^\\n]*"${Name}\\\\"`, "u").test(
+          readFileSync(join(own, `raft/log/journal-${file}`), "latin1"),
+        ),
+      );
+    const names: string[] = [];
+    do {
+      names.push(`shared-${names.length}`);
+      await put(first.httpUrl, "/agent/service/register", { Name: names.at(-1) });
+    } while (names.length < 20 || !isShared(`shared-${names.length - 1}`));
+    await put(first.httpUrl, `/agent/service/deregister/${names.shift()}`);
+    await first.end("SIGKILL");
+    await using second = await startAgent(undefined, { dataDir: own });
+    const services = JSON.parse(await get(second.httpUrl, "/agent/services")) as object;
+    expect(Object.keys(services).sort()).toEqual(names.sort());
+  },
+  slowMs,
+);
 
 test(
   "kill -9 while many write costs no acknowledged write, service, TTL state, session or id",

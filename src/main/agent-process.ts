@@ -24,6 +24,7 @@ import { findNonProconsulServer, parseServer } from "../wire/gossip/agent-tags.t
 import type { JsonObject } from "../wire/schema/codec.ts";
 import type { AutoConfigResponse } from "../wire/structs/auto-config.ts";
 import { openAgentFiles } from "../runtime/data/agent-files.ts";
+import { Piggyback } from "../runtime/data/piggyback.ts";
 import { runProgram } from "../runtime/run-program.ts";
 import { hostExposure } from "../runtime/host/exposure.ts";
 import type { BuildInfo } from "../runtime/build-info.ts";
@@ -111,7 +112,12 @@ async function startCore(
   const { configured } = parts;
   if (configured !== undefined) tls.use(issuedTls(configured));
   const tokens = await openTokens(config, log);
-  const core = await openCore(parts, { log, registry, rng, tls, tokens });
+  const { dataDir } = config;
+  const piggyback = config.server ? new Piggyback() : undefined;
+  // Before the core, whose log may release its padding at once.
+  const files =
+    dataDir === undefined ? noFiles : openAgentFiles({ dataDir, clock: systemClock, log, piggyback });
+  const core = await openCore(parts, { log, registry, rng, tls, tokens, paddingUser: piggyback });
   try {
     const { consensus, access } = core;
     const leases = config.server ? new LeaseTable(systemClock) : undefined;
@@ -130,10 +136,7 @@ async function startCore(
       registry,
       userEvents: core.pools.lan,
       leafTools: async () => (await import("../runtime/certificates/leaf-tools.ts")).leafTools,
-      files:
-        config.dataDir === undefined
-          ? noFiles
-          : openAgentFiles({ dataDir: config.dataDir, clock: systemClock, log }),
+      files,
       io: checkIo(certificates),
       ...(config.remoteExec ? { runProgram } : {}),
       host: createAgentHost({
@@ -171,6 +174,7 @@ async function openCore(
   own: Pick<Assembly, "log" | "rng" | "tls"> & {
     readonly registry: Telemetry["registry"];
     readonly tokens: AgentTokens;
+    readonly paddingUser: Piggyback | undefined;
   },
 ): Promise<AgentCore> {
   const coreParts = {

@@ -89,6 +89,7 @@ async function openStores({
   config,
   clock,
   log,
+  paddingUser,
 }: ServerParts): Promise<{ store: LogStore; snapshots: SnapshotStore }> {
   if (config.dataDir === undefined)
     return { store: new MemoryLogStore(), snapshots: new MemorySnapshotStore(clock) };
@@ -97,7 +98,12 @@ async function openStores({
   refuseEtcdMarker(config.dataDir);
   refuseForeignLog(folder);
   return {
-    store: await openLmdbLogStore({ path: join(folder, "log"), codec: entryCodec, log: raftLog }),
+    store: await openLmdbLogStore({
+      path: join(folder, "log"),
+      codec: entryCodec,
+      log: raftLog,
+      paddingUser,
+    }),
     snapshots: await openSnapshotStore({
       path: join(folder, "snapshots"),
       codec: snapshotMetaCodec,

@@ -53,7 +53,7 @@ import { StateStore } from "../../state/store.ts";
 import { stateMachine, startServer, type RunningServer } from "./server.ts";
 import { openRpcPort } from "./rpc-port.ts";
 
-export interface ServerCoreParts extends PoolParts, Pick<ServerParts, "defersElection"> {
+export interface ServerCoreParts extends PoolParts, Pick<ServerParts, "defersElection" | "paddingUser"> {
   /** See `ServerParts`. */
   readonly host?: ServerHost;
   /** Called on a fatal Raft error: a disk failure or a bug. */

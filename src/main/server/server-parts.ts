@@ -12,6 +12,7 @@ import type { LogStore } from "../../raft/node/log-store.ts";
 import type { SnapshotSettings } from "../../raft/node/raft-node.ts";
 import type { SnapshotStore } from "../../raft/node/snapshot-store.ts";
 import type { Transport } from "../../raft/node/transport.ts";
+import type { PaddingUser } from "../../runtime/raft-store/journal-file.ts";
 import type { Forwarder } from "../../server/forward.ts";
 import type { GossipDependencies } from "../../server/endpoints/gossip.ts";
 import type { WanPool } from "../../server/datacenter-maps.ts";
@@ -39,6 +40,8 @@ export interface ServerParts {
   readonly external?: ExternalEngine | undefined;
   /** Makes a sole voter wait for `Engine.campaignIfAlone`, or else for its election timeout. */
   readonly defersElection?: boolean;
+  /** Shares the syncs of the Raft journal. */
+  readonly paddingUser?: PaddingUser | undefined;
   /** Replaces the real host; for the simulator. */
   readonly host?: ServerHost;
   /** Called on a fatal Raft error: a disk failure or a bug. */

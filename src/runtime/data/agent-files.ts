@@ -62,6 +62,7 @@ class DataDirFiles implements AgentFiles {
   constructor(deps: AgentFilesDeps) {
     this.#dataDir = deps.dataDir;
     this.#journal = once(() => this.#recover(deps));
+    deps.piggyback?.onRelease(async () => (await this.#journal()).absorb());
   }
 
   /** Rejects with `DataDirError`. */

@@ -1,47 +1,53 @@
 /**
  * One file of the registration journal: records that are durable when their write completes.
  *
- *     CRC-32 (8 hex digits)  space  {"Run":…,"Generation":…,"Changes":[[name, text or null], …]}  newline  spaces
+ * A record (`change-record.ts`) fills whole pages, so no write touches an acknowledged one. The file is overwritten
+ * from its start for each generation, because writing an allocated page changes no metadata. Reading ends at the first
+ * record that is stale or torn.
  *
- * A record fills whole pages, so no write touches an acknowledged one. The file is overwritten from its start for each
- * generation, because writing an allocated page changes no metadata. `Run` is random, and tells this generation's
- * records from stale ones. Reading ends at the first record that is stale or torn.
+ * Records that follow the file's last one may be in the Raft journal instead (`piggyback.ts`). The file's next record
+ * repeats their changes, and so supersedes them.
  */
 import { randomUUID } from "node:crypto";
 import { constants } from "node:fs";
 import { open, readFile, unlink, type FileHandle } from "node:fs/promises";
 import { dirname } from "node:path";
-import { crc32 } from "../crc32.ts";
+import {
+  decodeRecord,
+  encodePiggybacked,
+  encodeRecord,
+  findPiggybacked,
+  type Change,
+} from "./change-record.ts";
 import { isDiskFull } from "./disk-full.ts";
 import { ignoreMissing, pageBytes, syncDirectory } from "./durable-folder.ts";
+import { readRaftJournal, type Piggyback } from "./piggyback.ts";
 import type { PendingWrites } from "./write-batcher.ts";
 
-const sumLength = 8;
-const newline = 0x0a;
 /** Elsewhere O_DSYNC is missing, or weaker than `datasync`. */
 const syncsOnWrite = process.platform === "linux";
 
-/** `null` removes the file. */
-export type Change = readonly [name: string, text: string | null];
-
-interface JournalRecord {
-  readonly Run: string;
-  readonly Generation: number;
-  readonly Changes: readonly Change[];
-}
-
-/** Allows one operation at a time. Methods reject with the system's error. */
+/** Methods reject with the system's error. `append`, `absorb` and `clear` run in the order of their calls. */
 export class ChangeFile {
   readonly #path: string;
+  readonly #piggyback: Piggyback | undefined;
   #handle: FileHandle | undefined;
   #run = "";
   #generation = 0;
   #end = 0;
   readonly #names = new Set<string>();
+  /** ID of the last record, while others may follow it in the Raft journal. */
+  #lastId: string | undefined;
+  #piggybackCount = 0;
+  /** Changes that are durable only in the Raft journal. */
+  readonly #piggybacked = new Map<string, string | null>();
+  /** The last operation. Never rejects. */
+  #running: Promise<unknown> = Promise.resolve();
   /** Reused by every record that fits. */
   readonly #page = Buffer.allocUnsafe(pageBytes);
 
-  constructor(path: string) {
+  constructor(path: string, piggyback: Piggyback | undefined) {
+    this.#piggyback = piggyback;
     this.#path = path;
   }
 
@@ -65,24 +71,31 @@ export class ChangeFile {
     const content = await readFile(this.#path).catch(ignoreMissing);
     if (content === undefined) return [];
     const changes: (readonly Change[])[] = [];
+    let lastId: string | undefined;
     for (;;) {
-      const line = content.subarray(this.#end, Math.max(0, content.indexOf(newline, this.#end)));
-      const record = decodeRecord(line);
-      if (record === undefined || (this.#end > 0 && record.Run !== this.#run)) break;
-      this.#run = record.Run;
-      this.#generation = record.Generation;
-      this.#end += inWholePages(line.length + 1);
-      changes.push(record.Changes);
-      for (const [name] of record.Changes) this.#names.add(name);
+      const found = decodeRecord(content, this.#end);
+      if (found === undefined || (this.#end > 0 && found.record.Run !== this.#run)) break;
+      this.#run = found.record.Run;
+      this.#generation = found.record.Generation;
+      this.#end = found.end;
+      lastId = found.record.Id;
+      changes.push(found.record.Changes);
     }
+    const piggybacked =
+      lastId === undefined ? [] : findPiggybacked(await readRaftJournal(dirname(this.#path)), lastId);
+    for (const [name, text] of piggybacked) this.#piggybacked.set(name, text);
+    const all = [...changes, piggybacked].flat();
+    for (const [name] of all) this.#names.add(name);
     // Records behind a damaged one must not follow a new one. A killed process's last write may be unsynced.
     const handle = await this.#open();
-    // A copy-on-write file system needs space to truncate, and the agent must start with a full disk.
-    await this.#cutTail(handle).catch((error: unknown) => {
-      if (!isDiskFull(error)) throw error;
-      return handle.datasync();
-    });
-    return changes.flat();
+    // A record needs space, as may truncating, but the agent must start with a full disk.
+    await this.#cutTail(handle)
+      .then(() => this.absorb())
+      .catch((error: unknown) => {
+        if (!isDiskFull(error)) throw error;
+        return handle.datasync();
+      });
+    return all;
   }
 
   /** Starts a generation in an empty file. */
@@ -91,14 +104,79 @@ export class ChangeFile {
     this.#generation = generation;
   }
 
+  append(changes: PendingWrites): Promise<void> {
+    const list: Change[] = [];
+    changes.forEach((text, name) => list.push([name, text ?? null]));
+    return this.#inTurn(async () => {
+      if (!(await this.#tryPiggyback(list))) await this.#writeRecord(list);
+    });
+  }
+
+  /** Copies the changes that are only in the Raft journal to this file. */
+  absorb(): Promise<void> {
+    return this.#inTurn(async () => {
+      if (this.#piggybacked.size > 0) await this.#writeRecord([]);
+    });
+  }
+
+  /** Discards all records durably, including those in the Raft journal. */
+  clear(): Promise<void> {
+    return this.#inTurn(async () => {
+      await write(this.#handle ?? (await this.#open()), Buffer.alloc(pageBytes, " "), 0);
+      this.#end = 0;
+      this.#lastId = undefined;
+      this.#names.clear();
+      this.#piggybacked.clear();
+    });
+  }
+
+  /** Closes the file, and removes it if it has no records. */
+  async close(): Promise<void> {
+    const handle = this.#handle;
+    this.#handle = undefined;
+    await handle?.close();
+    if (handle !== undefined && this.#end === 0) await unlink(this.#path).catch(ignoreMissing);
+  }
+
+  #inTurn(operation: () => Promise<void>): Promise<void> {
+    const done = this.#running.then(operation);
+    this.#running = done.catch(() => undefined);
+    return done;
+  }
+
+  /** Resolves to true if the changes became durable with a commit of the Raft journal. */
+  async #tryPiggyback(Changes: readonly Change[]): Promise<boolean> {
+    if (this.#piggyback === undefined || this.#lastId === undefined) return false;
+    this.#piggybackCount += 1;
+    const bytes = encodePiggybacked(
+      { After: this.#lastId, Count: this.#piggybackCount, Changes },
+      this.#page,
+    );
+    if (bytes === undefined) return false;
+    try {
+      if (!(await this.#piggyback.offer(bytes))) return false;
+    } catch {
+      // Raft reports its own error. A recovery may find the record nevertheless.
+      for (const [name] of Changes) this.#names.add(name);
+      return false;
+    }
+    for (const [name, text] of Changes) {
+      this.#names.add(name);
+      this.#piggybacked.set(name, text);
+    }
+    return true;
+  }
+
   /** After a failure, the next record takes the place of this one. */
-  async append(changes: PendingWrites): Promise<void> {
-    const Changes: Change[] = [];
-    changes.forEach((text, name) => Changes.push([name, text ?? null]));
-    const bytes = encodeRecord({ Run: this.#run, Generation: this.#generation, Changes }, this.#page);
+  async #writeRecord(changes: readonly Change[]): Promise<void> {
+    const Id = randomUUID();
+    const Changes = [...this.#piggybacked, ...changes];
+    const bytes = encodeRecord({ Run: this.#run, Generation: this.#generation, Id, Changes }, this.#page);
     const handle = this.#handle ?? (await this.#open());
-    const added = Changes.map(([name]) => name).filter((name) => !this.#names.has(name));
+    const added = changes.map(([name]) => name).filter((name) => !this.#names.has(name));
     for (const name of added) this.#names.add(name);
+    // After a failure it is unknown which record is the last.
+    this.#lastId = undefined;
     try {
       await write(handle, bytes, this.#end);
     } catch (error) {
@@ -110,21 +188,9 @@ export class ChangeFile {
       throw error;
     }
     this.#end += bytes.length;
-  }
-
-  /** Discards all records durably. */
-  async clear(): Promise<void> {
-    await write(this.#handle ?? (await this.#open()), Buffer.alloc(pageBytes, " "), 0);
-    this.#end = 0;
-    this.#names.clear();
-  }
-
-  /** Closes the file, and removes it if it has no records. */
-  async close(): Promise<void> {
-    const handle = this.#handle;
-    this.#handle = undefined;
-    await handle?.close();
-    if (handle !== undefined && this.#end === 0) await unlink(this.#path).catch(ignoreMissing);
+    this.#lastId = Id;
+    this.#piggybackCount = 0;
+    this.#piggybacked.clear();
   }
 
   /** Durably removes everything after the last record. O_DSYNC covers only writes. */
@@ -153,28 +219,4 @@ async function write(handle: FileHandle, bytes: Buffer, at: number): Promise<voi
     done += (await handle.write(bytes, done, bytes.length - done, at + done)).bytesWritten;
   }
   if (!syncsOnWrite) await handle.datasync();
-}
-
-function encodeRecord(record: JournalRecord, page: Buffer): Buffer {
-  const json = JSON.stringify(record);
-  const end = sumLength + 1 + Buffer.byteLength(json);
-  const bytes = (end < pageBytes ? page : Buffer.allocUnsafe(inWholePages(end + 1))).fill(0x20);
-  bytes.write(json, sumLength + 1);
-  bytes.write(checksum(bytes.subarray(sumLength + 1, end)), 0, "latin1");
-  bytes[end] = newline;
-  return bytes;
-}
-
-function decodeRecord(line: Buffer): JournalRecord | undefined {
-  const json = line.subarray(sumLength + 1);
-  if (json.length === 0 || line.toString("latin1", 0, sumLength) !== checksum(json)) return undefined;
-  return JSON.parse(json.toString()) as JournalRecord;
-}
-
-function checksum(bytes: Uint8Array): string {
-  return crc32(bytes).toString(16).padStart(sumLength, "0");
-}
-
-function inWholePages(bytes: number): number {
-  return Math.ceil(bytes / pageBytes) * pageBytes;
 }

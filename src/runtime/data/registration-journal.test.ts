@@ -74,6 +74,23 @@ test("writes the files soon, and then replays nothing over an operator's edit", 
   expect(readdirSync(rig.dataDir)).toEqual([]);
 });
 
+test("changes during a checkpoint wait longer for the next one", async () => {
+  const rig = new Rig();
+  const journal = await rig.open();
+  await journal.append(change("web", "one"));
+  const gate = Promise.withResolvers<void>();
+  rig.gate = gate.promise;
+  rig.clock.advance(50);
+  await journal.append(change("web", "two"));
+  gate.resolve();
+  await until(() => rig.clock.timerCount > 0);
+  await rig.clock.pass(249);
+  expect(rig.files.get("web")).toBe("one");
+  rig.clock.advance(1);
+  await until(() => rig.files.get("web") === "two");
+  await journal.close();
+});
+
 test("a kill at any step keeps every acknowledged change", async () => {
   const text = fc.option(fc.constantFrom("a", 'ü\n"\ud800', "x".repeat(5_000)), { nil: undefined });
   const changes = fc.record({ name: fc.constantFrom("p", "q", "r"), text });
@@ -154,9 +171,9 @@ test("a full journal whose checkpoint fails refuses only the changes that its re
   const rig = new Rig();
   const journal = await rig.open();
   rig.broken.add("web");
-  await journal.append(change("web", "x".repeat(1_048_576)));
+  await journal.append(change("web", "x".repeat(4_194_304)));
   expect(await journal.append(change("cache", "direct"))).toEqual(new Map());
-  await journal.append(change("db", "y".repeat(1_048_576)));
+  await journal.append(change("db", "y".repeat(4_194_304)));
   const failures = await journal.append(new Map([...change("db", "refused"), ...change("cache")]));
   expect([...failures]).toEqual([["db", new Error("EACCES: web")]]);
   expect(Object.keys(await rig.killed().restarted()).sort()).toEqual(["db", "web"]);

@@ -13,20 +13,26 @@ import { join } from "node:path";
 import { messageOf } from "../../lib/errors.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { Log } from "../../lib/log.ts";
-import { ChangeFile, type Change } from "./change-file.ts";
+import { ChangeFile } from "./change-file.ts";
+import type { Change } from "./change-record.ts";
+import type { Piggyback } from "./piggyback.ts";
 import type { PendingWrites } from "./write-batcher.ts";
 
 /** Delay from a change to its checkpoint, in which later changes can join or replace it. */
 const checkpointMs = 50;
+/** Delay if changes arrived during the last checkpoint. Its syncs compete with theirs for the disk. */
+const busyCheckpointMs = 250;
 const retryMs = 5_000;
 /** Beyond this size of the active file, changes wait for a checkpoint, and bypass the journal if that fails. */
-const fullBytes = 1_048_576;
+const fullBytes = 4_194_304;
 const noFailures: ReadonlyMap<string, unknown> = new Map();
 
 export interface RegistrationJournalDeps {
   readonly dataDir: string;
   /** Makes the changes durable in their files. Resolves to the errors by name. Gets one call at a time. */
   readonly store: (changes: PendingWrites) => Promise<ReadonlyMap<string, unknown>>;
+  /** Absent on an agent without a Raft journal. */
+  readonly piggyback?: Piggyback | undefined;
   readonly clock: Clock;
   readonly log: Log;
 }
@@ -39,7 +45,7 @@ interface Recovered {
 /** Reads what an earlier process left. Creates no file before the first change. */
 export async function openRegistrationJournal(deps: RegistrationJournalDeps): Promise<RegistrationJournal> {
   const recover = async (name: string): Promise<Recovered> => {
-    const file = new ChangeFile(join(deps.dataDir, name));
+    const file = new ChangeFile(join(deps.dataDir, name), deps.piggyback);
     return { file, changes: await file.recover() };
   };
   const [a, b] = await Promise.all([recover("registrations-a.journal"), recover("registrations-b.journal")]);
@@ -92,6 +98,11 @@ export class RegistrationJournal {
     }
   }
 
+  /** Resolves when no earlier change depends on the Raft journal. Rejects with the system's error. */
+  async absorb(): Promise<void> {
+    await Promise.all([this.#sealed.absorb(), this.#active.absorb()]);
+  }
+
   /** Writes all files and removes the journal. If the disk fails, the journal stays for the next start. */
   async close(): Promise<void> {
     this.#isClosed = true;
@@ -135,7 +146,7 @@ export class RegistrationJournal {
   }
 
   async #checkpointInBackground(): Promise<void> {
-    let delayMs = checkpointMs;
+    let delayMs = busyCheckpointMs;
     try {
       if (this.#hasRecords()) await this.#checkpoint();
     } catch (error) {

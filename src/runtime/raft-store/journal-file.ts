@@ -36,6 +36,19 @@ export interface JournalFile {
   close(): void;
 }
 
+/** The journal's files, in LMDB's directory. */
+export const journalNames = ["journal-a", "journal-b"] as const;
+
+/** Stores data of its own in the padding of the journal's records, which the journal never reads. */
+export interface PaddingUser {
+  /** May write into the padding of the record that is about to be written. `written` or `failed` follows. */
+  fill(padding: Uint8Array): void;
+  written(): void;
+  failed(error: unknown): void;
+  /** Resolves when the padding of all records so far may be overwritten. Rejects with the system's error. */
+  release(): Promise<void>;
+}
+
 const syncsOnWrite = process.platform === "linux";
 
 /** Opens `path`, creating it if absent. Propagates system errors. */

@@ -3,7 +3,7 @@
  *
  *     0  magic     4  payload length     8  store nonce (8 bytes)
  *     16 sequence (u64)     24  operations (u32)     28  CRC-32 of bytes 0 … 27 and the payload
- *     32 payload: operations, each a kind byte and its fields     …  zeros up to a multiple of 4,096
+ *     32 payload: operations, each a kind byte and its fields     …  padding up to a multiple of 4,096
  *
  * Integers are little-endian. The sequence increases by one per commit across both files, so a stale record in a reused
  * block has a lower sequence. The nonce prevents client data from being mistaken for a record.
@@ -14,6 +14,7 @@ import { logIndex, term, type LogIndex } from "../../lib/log-index.ts";
 import type { Entry, HardState } from "../../raft/core/entry.ts";
 import type { EntryCodec, LogCommit } from "../../raft/node/log-store.ts";
 import { crc32 } from "../crc32.ts";
+import type { PaddingUser } from "./journal-file.ts";
 
 /** Record alignment: one physical sector and one page of the page cache. */
 export const blockBytes = 4_096;
@@ -84,7 +85,7 @@ export class RecordWriter {
   }
 
   /** Returns the record, padded to whole blocks. Valid until the next call. */
-  encode(sequence: number, commit: LoggedCommit): Uint8Array {
+  encode(sequence: number, commit: LoggedCommit, paddingUser?: PaddingUser): Uint8Array {
     this.#at = headerBytes;
     this.#operations = 0;
     for (const change of commit.changes) this.#change(change);
@@ -93,6 +94,7 @@ export class RecordWriter {
     const paddedEnd = Math.ceil(end / blockBytes) * blockBytes;
     this.#reserve(paddedEnd - end);
     this.#buffer.fill(0, end, paddedEnd);
+    paddingUser?.fill(this.#buffer.subarray(end, paddedEnd));
     this.#at = 0;
     this.#uint32(magic);
     this.#uint32(end - headerBytes);

@@ -16,7 +16,7 @@ import { assert } from "../../lib/assert.ts";
 import { StorageError } from "../../lib/storage-error.ts";
 import type { EntryCodec } from "../../raft/node/log-store.ts";
 import { InlineWrites } from "./inline-writes.ts";
-import type { JournalFile } from "./journal-file.ts";
+import type { JournalFile, PaddingUser } from "./journal-file.ts";
 import {
   blockBytes,
   decodeRecord,
@@ -128,8 +128,8 @@ export class Journal {
    * Writes a commit. Returns `undefined` if it is already durable, else a promise that resolves when it is. Throws or
    * rejects with the system's error, which leaves the commit unacknowledged. For `mayBlock`, see `LogCommit`.
    */
-  append(commit: LoggedCommit, mayBlock = true): Promise<void> | undefined {
-    const record = this.#writer.encode(this.#sequence + 1, commit);
+  append(commit: LoggedCommit, mayBlock = true, paddingUser?: PaddingUser): Promise<void> | undefined {
+    const record = this.#writer.encode(this.#sequence + 1, commit, paddingUser);
     const bytes = this.#withGrowth(record);
     const cursor = this.#active;
     const write = { startMs: performance.now(), entryCount: commit.entryCount, bytes: bytes.length };

@@ -17,7 +17,14 @@ import type { Entry, HardState } from "../../raft/core/entry.ts";
 import type { EntryCodec, LogCommit, LogStore } from "../../raft/node/log-store.ts";
 import { lockFile } from "./dir-lock.ts";
 import type { LogTable } from "./log-table.ts";
-import { openJournalFile, syncDirectory, syncFile, type JournalFile } from "./journal-file.ts";
+import {
+  journalNames,
+  openJournalFile,
+  syncDirectory,
+  syncFile,
+  type JournalFile,
+  type PaddingUser,
+} from "./journal-file.ts";
 import { openJournal, type Journal } from "./journal.ts";
 import { toLoggedCommit } from "./journal-record.ts";
 import { boundsAfter, LogPlan } from "./plan.ts";
@@ -25,14 +32,12 @@ import { diskFullError, toLogStoreError } from "./error.ts";
 import { LogTail } from "./tail.ts";
 import { DiskFullBackoff } from "./disk-full-backoff.ts";
 
-/** Journal files, in LMDB's directory. */
-const journalNames = ["journal-a", "journal-b"] as const;
-
 export interface LmdbLogStoreOptions {
   /** Directory for this process's exclusive use. Created if absent. */
   readonly path: string;
   readonly codec: EntryCodec;
   readonly log: Log;
+  readonly paddingUser?: PaddingUser | undefined;
 }
 
 /** Opens or creates a store. Rejects with `StorageError`: locked, read-only, full, corrupt or failed. */
@@ -48,7 +53,9 @@ export async function openLmdbLogStore(options: LmdbLogStoreOptions): Promise<Lo
       );
     }
     if (lock.kind === "unsupported")
-      log.warn("this system cannot lock the raft log against a second agent", { path });
+      log.warn("this runtime has no file locks: only the pid in proconsul.lock keeps a second agent out", {
+        path,
+      });
     const release = lock.kind === "locked" ? lock.release : (): void => undefined;
     try {
       return await openOnDisk(options, release);
@@ -177,12 +184,15 @@ class LmdbLogStore implements LogStore {
     const fits = boundsAfter(this.#tail.bounds, logged) !== undefined;
     assert(fits, "appends must be contiguous, and only existing entries can be truncated");
     if (this.#journal.isFull) await this.#rotate();
+    const { paddingUser } = this.#parts;
     try {
-      const written = this.#journal.append(logged, commit.mayBlock);
+      const written = this.#journal.append(logged, commit.mayBlock, paddingUser);
       if (written !== undefined) await written;
     } catch (error) {
+      paddingUser?.failed(error);
       throw this.#fail(error);
     }
+    paddingUser?.written();
     this.#tail.add({ sequence: this.#journal.sequence, commit: logged });
   }
 
@@ -237,6 +247,8 @@ class LmdbLogStore implements LogStore {
   async #move(sequence: number): Promise<void> {
     if (!this.#diskFull.isWorthTrying()) return;
     try {
+      // Moved commits may be overwritten, also after a restart.
+      if (this.#parts.paddingUser !== undefined) await this.#parts.paddingUser.release();
       for (;;) {
         const commits = this.#tail.next(sequence);
         const newest = commits.at(-1);

@@ -1,0 +1,98 @@
+/**
+ * Record formats of the registration journal. Each is one line: a CRC-32 in 8 hex digits, a space and JSON.
+ *
+ *     in the journal's own files    {"Run":…,"Generation":…,"Id":…,"Changes":[[name, text or null], …]}
+ *     in the Raft journal's padding {"After":…,"Count":…,"Changes":[…]}
+ *
+ * `Run` is random, and tells a generation's records from stale ones. A piggybacked record is the `Count`-th after the
+ * record whose `Id` it names. That ID is random and secret, so client data in the Raft journal cannot imitate one.
+ */
+import { crc32 } from "../crc32.ts";
+import { pageBytes } from "./durable-folder.ts";
+
+const sumLength = 8;
+const newline = 0x0a;
+
+/** `null` removes the file. */
+export type Change = readonly [name: string, text: string | null];
+
+export interface JournalRecord {
+  readonly Run: string;
+  readonly Generation: number;
+  /** Absent in data format 5. */
+  readonly Id?: string;
+  readonly Changes: readonly Change[];
+}
+
+export interface PiggybackedRecord {
+  /** Must be the first key. */
+  readonly After: string;
+  readonly Count: number;
+  readonly Changes: readonly Change[];
+}
+
+/** Returns the line, padded with spaces to whole pages. Uses `page` if it fits. */
+export function encodeRecord(record: JournalRecord, page: Buffer): Buffer {
+  const json = JSON.stringify(record);
+  const length = lineLength(json);
+  const bytes = (length <= pageBytes ? page : Buffer.allocUnsafe(inWholePages(length))).fill(0x20);
+  writeLine(json, bytes);
+  return bytes;
+}
+
+/** Returns the line as a view of `page`, or `undefined` if it does not fit. */
+export function encodePiggybacked(record: PiggybackedRecord, page: Buffer): Buffer | undefined {
+  const json = JSON.stringify(record);
+  return lineLength(json) <= page.length ? page.subarray(0, writeLine(json, page)) : undefined;
+}
+
+/** Returns the record at offset `at` and the offset of the next one, or `undefined` if it is torn. */
+export function decodeRecord(
+  content: Buffer,
+  at: number,
+): { record: JournalRecord; end: number } | undefined {
+  const json = intactJson(content, at);
+  if (json === undefined) return undefined;
+  const end = at + inWholePages(sumLength + json.length + 2);
+  return { record: JSON.parse(json.toString()) as JournalRecord, end };
+}
+
+/** Returns the changes of the intact records that follow the record `id`, oldest first. */
+export function findPiggybacked(contents: readonly Buffer[], id: string): readonly Change[] {
+  const start = Buffer.from(`{"After":${JSON.stringify(id)},`);
+  const records: PiggybackedRecord[] = [];
+  for (const content of contents) {
+    for (let at = content.indexOf(start, sumLength + 1); at >= 0; at = content.indexOf(start, at + 1)) {
+      const json = intactJson(content, at - sumLength - 1);
+      if (json !== undefined) records.push(JSON.parse(json.toString()) as PiggybackedRecord);
+    }
+  }
+  return records.sort((a, b) => a.Count - b.Count).flatMap(({ Changes }) => Changes);
+}
+
+function lineLength(json: string): number {
+  return sumLength + Buffer.byteLength(json) + 2;
+}
+
+/** Returns the line's length. */
+function writeLine(json: string, into: Buffer): number {
+  const end = sumLength + 1 + into.write(json, sumLength + 1);
+  into.write(`${checksum(into.subarray(sumLength + 1, end))} `, 0, "latin1");
+  into[end] = newline;
+  return end + 1;
+}
+
+function intactJson(content: Buffer, at: number): Buffer | undefined {
+  const json = content.subarray(at + sumLength + 1, Math.max(0, content.indexOf(newline, at)));
+  return json.length > 0 && content.toString("latin1", at, at + sumLength) === checksum(json)
+    ? json
+    : undefined;
+}
+
+function checksum(bytes: Uint8Array): string {
+  return crc32(bytes).toString(16).padStart(sumLength, "0");
+}
+
+function inWholePages(bytes: number): number {
+  return Math.ceil(bytes / pageBytes) * pageBytes;
+}
