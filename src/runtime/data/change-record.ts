@@ -12,11 +12,13 @@ import { pageBytes } from "./durable-folder.ts";
 
 const sumLength = 8;
 const newline = 0x0a;
+const recordStart = '{"Run":';
 
 /** `null` removes the file. */
 export type Change = readonly [name: string, text: string | null];
 
 export interface JournalRecord {
+  /** Must be the first key. */
   readonly Run: string;
   readonly Generation: number;
   /** Absent in data format 5. */
@@ -52,7 +54,8 @@ export function decodeRecord(
   at: number,
 ): { record: JournalRecord; end: number } | undefined {
   const json = intactJson(content, at);
-  if (json === undefined) return undefined;
+  // Client text in a stale record may have a valid checksum, but its quotes are escaped.
+  if (json?.toString("latin1", 0, recordStart.length) !== recordStart) return undefined;
   const end = at + inWholePages(sumLength + json.length + 2);
   return { record: JSON.parse(json.toString()) as JournalRecord, end };
 }

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import fc from "fast-check";
 import { silentLog } from "../../lib/log.ts";
 import { ManualClock, settled } from "../../lib/testing/manual-clock.ts";
+import { crc32 } from "../crc32.ts";
 import { openRegistrationJournal, type RegistrationJournal } from "./registration-journal.ts";
 import type { PendingWrites } from "./write-batcher.ts";
 
@@ -212,5 +213,29 @@ test("a change bypasses the journal only once that no longer holds an earlier on
   expect(await removed).toEqual(new Map());
   rmSync(join(rig.dataDir, "registrations-b.journal"), { recursive: true });
   expect(await rig.killed().restarted()).toEqual({});
+  await journal.close();
+});
+
+test("starts although the text of a stale record has a valid checksum at a page boundary", async () => {
+  const rig = new Rig();
+  const path = join(rig.dataDir, "registrations-a.journal");
+  const journal = await rig.open();
+  const checkpoint = async (name: string): Promise<void> => {
+    rig.clock.advance(250);
+    await until(() => readFileSync(join(rig.dataDir, name), "utf8").startsWith(" "));
+    await journal.absorb();
+    await settled();
+  };
+  // A record's length before its text is constant, and the end of its line is known.
+  const id = crypto.randomUUID();
+  const before = `00000000 {"Run":"${id}","Generation":1,"Id":"${id}","Changes":[["web","`;
+  const sum = crc32(Buffer.from('rest"]]}')).toString(16).padStart(8, "0");
+  await journal.append(change("web", `${"x".repeat(4_096 - before.length)}${sum} rest`));
+  await checkpoint("registrations-a.journal");
+  await journal.append(change("web", "two"));
+  await checkpoint("registrations-b.journal");
+  await journal.append(change("web", "three"));
+  expect(readFileSync(path).indexOf(`${sum} rest`)).toBe(4_096);
+  expect(await rig.killed().restarted()).toEqual({ web: "three" });
   await journal.close();
 });
