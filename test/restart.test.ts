@@ -4,9 +4,10 @@
  */
 import { afterAll, expect, test } from "bun:test";
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { rejection } from "../src/lib/testing/rejection.ts";
 import { startAgent, type AgentProcess } from "./support/agent-process.ts";
 import { program } from "./support/program.ts";
 
@@ -55,7 +56,7 @@ async function nodeIdOf(url: string): Promise<string> {
 }
 
 test(
-  "kill -9 keeps the registrations that shared a sync with the Raft journal",
+  "kill -9 keeps registrations that are in the Raft journal, even if a failed start precedes its removal",
   async () => {
     const own = join(folder, "piggyback");
     await using first = await startAgent(undefined, { dataDir: own });
@@ -72,6 +73,9 @@ test(
     } while (names.length < 20 || !isShared(`shared-${names.length - 1}`));
     await put(first.httpUrl, `/agent/service/deregister/${names.shift()}`);
     await first.end("SIGKILL");
+    writeFileSync(join(own, "raft/peers.json"), "invalid");
+    expect(await rejection(startAgent(undefined, { dataDir: own }))).toThrow("peers.json");
+    rmSync(join(own, "raft"), { recursive: true });
     await using second = await startAgent(undefined, { dataDir: own });
     const services = JSON.parse(await get(second.httpUrl, "/agent/services")) as object;
     expect(Object.keys(services).sort()).toEqual(names.sort());

@@ -114,9 +114,10 @@ async function startCore(
   const tokens = await openTokens(config, log);
   const { dataDir } = config;
   const piggyback = config.server ? new Piggyback() : undefined;
-  // Before the core, whose log may release its padding at once.
   const files =
     dataDir === undefined ? noFiles : openAgentFiles({ dataDir, clock: systemClock, log, piggyback });
+  // Before the core: if its log is damaged, an operator may remove it. `agent.start` reports a failure.
+  await piggyback?.release().catch(() => undefined);
   const core = await openCore(parts, { log, registry, rng, tls, tokens, paddingUser: piggyback });
   try {
     const { consensus, access } = core;

@@ -104,11 +104,11 @@ export class ChangeFile {
     this.#generation = generation;
   }
 
-  append(changes: PendingWrites): Promise<void> {
+  append(changes: PendingWrites, mayPiggyback = true): Promise<void> {
     const list: Change[] = [];
     changes.forEach((text, name) => list.push([name, text ?? null]));
     return this.#inTurn(async () => {
-      if (!(await this.#tryPiggyback(list))) await this.#writeRecord(list);
+      if (!mayPiggyback || !(await this.#tryPiggyback(list))) await this.#writeRecord(list);
     });
   }
 

@@ -21,17 +21,18 @@ afterAll(() => rmSync(root, { recursive: true }));
 const newFolder = (): string => mkdtempSync(join(root, "data-"));
 const afterIo = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-/** A server's registration files and Raft log on the real disk. Checkpoints run only at a stop. */
+/** A server's registration files and Raft log on the real disk. Checkpoints run only when `clock` advances. */
 class Server {
+  readonly clock = new ManualClock();
   readonly piggyback = new Piggyback();
   readonly dataDir: string;
   readonly files: AgentFiles;
   readonly store: Promise<LogStore>;
 
   constructor(dataDir = newFolder()) {
-    const { piggyback } = this;
+    const { clock, piggyback } = this;
     this.dataDir = dataDir;
-    this.files = openAgentFiles({ dataDir, clock: new ManualClock(), log: silentLog, piggyback });
+    this.files = openAgentFiles({ dataDir, clock, log: silentLog, piggyback });
     const path = join(dataDir, "raft", "log");
     this.store = openLmdbLogStore({ path, codec: entryCodec, log: silentLog, paddingUser: piggyback });
   }
@@ -130,6 +131,20 @@ test("records that a checkpoint has covered do not undo an operator's edit", asy
   await using next = new Server(server.dataDir);
   await next.register("c", "c1");
   expect(await textsIn(next.killed())).toEqual(["c1"]);
+});
+
+test("no change depends on the Raft journal while checkpoints fail", async () => {
+  await using server = new Server();
+  await server.register("a", "a1");
+  await server.register("b", "b1");
+  writeFileSync(join(server.dataDir, "services"), "not a directory");
+  server.clock.advance(50);
+  while (server.clock.timerCount === 0) await afterIo();
+  await server.register("c", "c1");
+  await server.register("d", "d1");
+  const copy = server.killed();
+  for (const name of ["raft", "services"]) rmSync(join(copy, name), { recursive: true });
+  expect(await textsIn(copy)).toEqual(["a1", "b1", "c1", "d1"]);
 });
 
 test("ignores a torn record in the Raft journal", async () => {

@@ -64,6 +64,8 @@ export class RegistrationJournal {
   /** The last call of `store`. Never rejects. */
   #storing: Promise<unknown> = Promise.resolve();
   #timer: Disposable | undefined;
+  /** The last checkpoint failed. Changes then stay long in the journal, and must not depend on `raft/`. */
+  #isFailing = false;
   #isClosed = false;
 
   /** Made by `openRegistrationJournal`. */
@@ -86,7 +88,7 @@ export class RegistrationJournal {
   async append(changes: PendingWrites): Promise<ReadonlyMap<string, unknown>> {
     try {
       while (this.#active.bytes >= fullBytes) await this.#checkpoint();
-      const appended = this.#active.append(changes).then(() => {
+      const appended = this.#active.append(changes, !this.#isFailing).then(() => {
         for (const [name, text] of changes) this.#pending.set(name, text);
         this.#schedule(checkpointMs);
       });
@@ -159,7 +161,19 @@ export class RegistrationJournal {
 
   /** Starts a checkpoint, or joins the one in progress. */
   #checkpoint(): Promise<void> {
-    return (this.#checkpointing ??= this.#storePending().finally(() => (this.#checkpointing = undefined)));
+    return (this.#checkpointing ??= this.#runCheckpoint().finally(() => (this.#checkpointing = undefined)));
+  }
+
+  async #runCheckpoint(): Promise<void> {
+    try {
+      await this.#storePending();
+      this.#isFailing = false;
+    } catch (error) {
+      this.#isFailing = true;
+      // If this fails too, the Raft journal keeps the changes.
+      await this.absorb().catch(() => undefined);
+      throw error;
+    }
   }
 
   async #storePending(): Promise<void> {
