@@ -26,13 +26,14 @@ const times = (count: number, ...steps: Step[]): Step[] => Array.from({ length: 
 
 test("a lone client that writes in a loop to a fast disk writes inline", () => {
   expect(lanes(times(7, {}))).toBe("ppppiii");
+  expect(lanes(times(7, { entryCount: 2 }))).toBe("ppppiii");
 });
 
 test.each<[string, Step[]]>([
   ["a slow disk", [{ tookMs: 1 }]],
   ["a disk that is often slow", [{}, {}, {}, { tookMs: 50 }]],
   ["occasional writes", [{ pauseMs: 100 }]],
-  ["concurrent clients", [{}, { entryCount: 2 }]],
+  ["concurrent clients", [{}, { entryCount: 3 }]],
   ["large commits", [{ bytes: 65_536 }]],
 ])("the main thread never blocks for %s", (_, steps) => {
   expect(lanes(times(20, ...steps))).not.toContain("i");

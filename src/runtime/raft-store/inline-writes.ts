@@ -6,6 +6,8 @@
  * first writes after a pause, concurrent writes and all writes to a slow disk go to the pool.
  */
 
+/** One request proposes at most two entries at once: a leaf certificate needs a serial number and an index. */
+const loneEntriesMax = 2;
 const loneBytesMax = 32_768;
 /** A write on the pool also seems slow if the main thread was busy meanwhile, and then must not block it either. */
 const fastMs = 0.5;
@@ -41,6 +43,6 @@ export class InlineWrites {
   }
 
   #continuesRun({ startMs, entryCount, bytes }: JournalWrite): boolean {
-    return entryCount <= 1 && bytes <= loneBytesMax && startMs - this.#lastEndMs <= pauseMsMax;
+    return entryCount <= loneEntriesMax && bytes <= loneBytesMax && startMs - this.#lastEndMs <= pauseMsMax;
   }
 }
