@@ -1,5 +1,6 @@
 /** Runs `wrk` against an agent, and measures the agent's CPU time meanwhile. */
 import { execFile } from "node:child_process";
+import { randomInt } from "node:crypto";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -34,7 +35,8 @@ export async function runWrk(
   const folder = mkdtempSync(join(tmpdir(), "proconsul-wrk-"));
   try {
     if (script !== undefined) {
-      writeFileSync(join(folder, "load.lua"), script);
+      // Without a seed, every run draws the same numbers, and would find the previous run's responses in a cache.
+      writeFileSync(join(folder, "load.lua"), `math.randomseed(${randomInt(2 ** 31)})\n${script}`);
       args.push("-s", join(folder, "load.lua"));
     }
     const before = { all: target.cpuSeconds(), main: target.mainThreadSeconds() };
