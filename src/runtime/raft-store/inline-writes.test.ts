@@ -49,3 +49,7 @@ test("a long run survives one short outlier, but not two", () => {
   expect(lanes([...run, { tookMs: 1 }, {}]).slice(run.length)).toBe("ii");
   expect(lanes([...run, { tookMs: 1 }, { tookMs: 1 }, {}]).slice(run.length)).toBe("iip");
 });
+
+test("the pool's wake-ups do not count against the disk, but a slow inline write does", () => {
+  expect(lanes(times(11, { tookMs: 0.7 }))).toBe("ppppippppip");
+});

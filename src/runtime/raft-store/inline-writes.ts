@@ -11,6 +11,8 @@ const loneEntriesMax = 2;
 const loneBytesMax = 32_768;
 /** A write on the pool also seems slow if the main thread was busy meanwhile, and then must not block it either. */
 const fastMs = 0.5;
+/** Allowance for the two wake-ups of a write on the pool, which a busy host prolongs. */
+const poolMs = 0.3;
 /** A longer pause ends a run. */
 const pauseMsMax = 10;
 const runLengthMin = 4;
@@ -35,7 +37,7 @@ export class InlineWrites {
 
   /** Records a completed write, inline or not. */
   record(write: JournalWrite, endMs: number): void {
-    const tookMs = endMs - write.startMs;
+    const tookMs = endMs - write.startMs - (this.allows(write) ? 0 : poolMs);
     if (tookMs > outlierMsMax || !this.#continuesRun(write)) this.#runLength = 0;
     else if (tookMs > fastMs) this.#runLength = Math.max(0, this.#runLength - outlierPenalty);
     else this.#runLength = Math.min(runLengthMax, this.#runLength + 1);
