@@ -104,6 +104,7 @@ export class ChangeFile {
     this.#generation = generation;
   }
 
+  /** Resolves when the changes are durable, in this file or, with `mayPiggyback`, in the Raft journal. */
   append(changes: PendingWrites, mayPiggyback = true): Promise<void> {
     const list: Change[] = [];
     changes.forEach((text, name) => list.push([name, text ?? null]));
