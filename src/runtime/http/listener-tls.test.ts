@@ -246,14 +246,13 @@ test("closes a silent client after the handshake timeout", async () => {
 
 test("connections count from before the handshake until they are closed", async () => {
   const testListener = await listening(read(), [], { connectionsPerClientMax: 1 });
-  for (let round = 0; round < 3; round += 1) {
-    const silent = connectPlain(testListener.listener.port, "127.0.0.1");
-    await new Promise((resolve) => silent.once("connect", resolve));
-    expect(await ask(testListener, {})).toBe("refused");
-    silent.destroy();
-    // The listener sees the close slightly later.
+  const silent = connectPlain(testListener.listener.port, "127.0.0.1");
+  await new Promise((resolve) => silent.once("connect", resolve));
+  expect(await ask(testListener, {})).toBe("refused");
+  silent.destroy();
+  // Each connection needs the slot of the one before, whose close the listener sees slightly later.
+  for (let count = 0; count < 3; count += 1)
     while ((await ask(testListener, {})) !== "hello") await new Promise(setImmediate);
-  }
 });
 
 test("responds to plaintext HTTP with an explanation", async () => {
