@@ -7,7 +7,7 @@
 import { millisecondNs } from "../lib/duration.ts";
 import { pauseOrChange } from "../lib/async/pause.ts";
 import type { StateStore } from "../state/store.ts";
-import { WatchSet } from "../state/watch.ts";
+import { unwatched, WatchSet } from "../state/watch.ts";
 import type { Caller, ServerContext } from "./context.ts";
 import { onStateReplaced } from "./state-replaced.ts";
 import { wakeGateOf } from "./wake-gate.ts";
@@ -96,19 +96,21 @@ export async function blockingRead<T>(
 export function readNow<T>(
   options: ReadOptions,
   read: Read<T>,
-  notes: WatchSet = new WatchSet(),
+  notes: WatchSet = unwatched,
 ): { readonly value: T; readonly meta: ReadMeta } | undefined {
   if (options.MinQueryIndex > 0 || options.RequireConsistent) return undefined;
   const found = read(notes);
   if (found instanceof Promise) return undefined;
   const { index, value } = found;
-  const ConsistencyLevel = options.AllowStale ? "stale" : "leader";
-  const meta = { ...fresh, Index: Math.max(1, index), ConsistencyLevel };
+  const meta = {
+    Index: Math.max(1, index),
+    KnownLeader: true,
+    LastContact: 0,
+    ResultsFilteredByACLs: false,
+    ConsistencyLevel: options.AllowStale ? "stale" : "leader",
+  };
   return { value, meta };
 }
-
-/** QueryMeta of a ready leader. */
-const fresh = { KnownLeader: true, LastContact: 0, ResultsFilteredByACLs: false } as const;
 
 /**
  * Computes the deadline, shortened just after a restore. A client that was between two requests sends an index of the

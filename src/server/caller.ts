@@ -10,7 +10,7 @@ import type { Caller } from "./context.ts";
 interface CallerParts {
   readonly access: Access | undefined;
   readonly signal: AbortSignal | undefined;
-  readonly notes?: WatchSet;
+  readonly notes?: WatchSet | undefined;
 }
 
 /** Reads `Token`, which some request types lack, such as those for a server's own status. */

@@ -20,9 +20,9 @@ test("equal queries share one result until a dependency changes", () => {
   const { read, runs } = reader(new QueryCache(watches));
   const first = read("a");
   expect(read("a")).toBe(first);
-  watches.fire(["b"], []);
+  watches.fire(new Set(["b"]), new Set());
   expect(read("a")).toBe(first);
-  watches.fire(["a"], []);
+  watches.fire(new Set(["a"]), new Set());
   expect(read("a")).not.toBe(first);
   expect(runs()).toBe(2);
 });

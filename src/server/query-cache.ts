@@ -41,13 +41,13 @@ export class QueryCache {
     if (known !== undefined) {
       this.#entries.delete(key);
       this.#entries.set(key, known);
-      copyNotes(known.depends, watch);
+      watch.include(known.depends);
       return known.value as T;
     }
     const depends = new WatchSet();
     const value = compute(depends);
-    assert(depends.topics.size + depends.kvPrefixes.size > 0, "a cached result must have a dependency");
-    copyNotes(depends, watch);
+    assert(!depends.isEmpty, "a cached result must have a dependency");
+    watch.include(depends);
     const watching = this.#watches.watch(depends, () => this.#entries.delete(key));
     this.#entries.set(key, { value, depends, watching });
     this.#evict();
@@ -73,9 +73,4 @@ export function queryCacheOf(store: StateStore): QueryCache {
   const made = new QueryCache(store.watches);
   caches.set(store, made);
   return made;
-}
-
-function copyNotes(from: WatchSet, to: WatchSet): void {
-  for (const topic of from.topics) to.topic(topic);
-  for (const prefix of from.kvPrefixes) to.kvPrefix(prefix);
 }

@@ -36,7 +36,7 @@ async function leader(leaseMs: number) {
     });
     return server.lease(kvsGet, request, () => events.push("revoked"))?.validForMs;
   };
-  const write = (key: string): void => store.watches.fire([`kv:${key}`], [key]);
+  const write = (key: string): void => store.watches.fire(new Set(), new Set([key]));
   return { world, server, recorder, events, lease, write, stepDown: () => lead(false, 3) };
 }
 
@@ -63,7 +63,7 @@ test.each<Partial<KeyRequest>>([
 test("a write revokes its key's lease before other watchers see it", async () => {
   const { world, events, lease, write } = await leader(300);
   const watch = new WatchSet();
-  watch.topic("kv:a");
+  watch.kvKey("a");
   world.store.watches.watch(watch, () => events.push("woken"));
   lease();
   write("b");

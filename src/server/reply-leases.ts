@@ -25,7 +25,7 @@ function leasable<Q, R>(
 
 /** An empty KV result has the table's index, which these watches miss. Its response, a 404, is never repeated. */
 const dependencies = new Map([
-  leasable(methods.kvsGet, ({ Key }, watch) => watch.topic(`kv:${Key}`)),
+  leasable(methods.kvsGet, ({ Key }, watch) => watch.kvKey(Key)),
   leasable(methods.kvsList, ({ Key }, watch) => watch.kvPrefix(Key)),
   leasable(methods.kvsListKeys, ({ Prefix }, watch) => watch.kvPrefix(Prefix)),
   leasable(methods.healthServiceNodes, (request, watch, server) => watchInstances(server, watch, request)),

@@ -171,7 +171,7 @@ export class Server implements RpcService {
 
   #callerOf(request: unknown, signal?: AbortSignal, notes?: WatchSet): TokenCaller {
     const { access } = this.#context;
-    return new TokenCaller(request, { access, signal, ...(notes === undefined ? {} : { notes }) });
+    return new TokenCaller(request, { access, signal, notes });
   }
 
   keep<Q, R>(method: RpcMethod<Q, R>, request: Q): RetainedReply<R> | undefined {
@@ -179,7 +179,7 @@ export class Server implements RpcService {
     const caller = this.#callerOf(request, undefined, notes);
     const revision = caller.currentAclRevision();
     const reply = this.#now(method, request, caller);
-    if (reply === undefined || notes.topics.size + notes.kvPrefixes.size === 0) return undefined;
+    if (reply === undefined || notes.isEmpty) return undefined;
     let isUnchanged = true;
     const watching = this.#context.store.watches.watch(notes, () => (isUnchanged = false));
     const wasReady = this.#isReady;

@@ -50,6 +50,12 @@ export interface Commit {
   readonly changes: readonly RowChange[];
 }
 
+/** Holds its sizes, so that evicting it need not read its rows, which have left the processor's cache by then. */
+interface RetainedCommit extends Commit {
+  readonly count: number;
+  readonly bytes: number;
+}
+
 export interface ChangeLogLimits {
   /** Maximum number of retained row changes. */
   readonly changesMax: number;
@@ -66,7 +72,8 @@ const evictedMax = 1024;
 
 export class ChangeLog {
   readonly #limits: ChangeLogLimits;
-  #commits: Commit[] = [];
+  /** The slots of evicted commits are empty. */
+  #commits: (RetainedCommit | undefined)[] = [];
   /** Number of evicted commits at the head of the array. */
   #evicted = 0;
   #changes = 0;
@@ -111,7 +118,7 @@ export class ChangeLog {
     const changes: RowChange[] = [];
     for (const [key, after] of keys) changes.push({ table: "kvs", key, before: undefined, after });
     if (this.#pending.size === 0) {
-      if (changes.length > 0) this.#append({ index, changes });
+      if (changes.length > 0) this.#append(index, changes);
       return;
     }
     for (const change of this.#pending.values()) {
@@ -119,7 +126,7 @@ export class ChangeLog {
       if (after !== change.before) changes.push({ ...change, after } as RowChange);
     }
     this.forget();
-    if (changes.length > 0) this.#append({ index, changes });
+    if (changes.length > 0) this.#append(index, changes);
   }
 
   /** Returns the commits after `index`, oldest first, or `undefined` if some were evicted. O(log n + results). */
@@ -133,7 +140,7 @@ export class ChangeLog {
       if ((this.#commits[middle] as Commit).index > index) high = middle;
       else low = middle + 1;
     }
-    return this.#commits.slice(low);
+    return this.#commits.slice(low) as Commit[];
   }
 
   /** Resets the log after a restore to a state whose last change was at `index`. */
@@ -149,17 +156,17 @@ export class ChangeLog {
     this.forget();
   }
 
-  #append(commit: Commit): void {
-    const { index } = commit;
+  #append(index: number, changes: readonly RowChange[]): void {
     assert(index >= this.#lastIndex, "commits come in the order of their indexes");
     // A restored state's index may be far below the log's. Subscribers must not resume from a pre-restore index.
     if (this.#isFresh) this.#floor = Math.max(this.#floor, index - 1);
     this.#isFresh = false;
     this.#lastIndex = index;
+    const commit = { index, changes, count: changes.length, bytes: bytesOf(changes) };
     this.#commits.push(commit);
-    this.#changes += commit.changes.length;
-    this.#changesSincePoll += commit.changes.length;
-    this.#bytes += bytesOf(commit);
+    this.#changes += commit.count;
+    this.#changesSincePoll += commit.count;
+    this.#bytes += commit.bytes;
     this.#trim();
   }
 
@@ -170,12 +177,11 @@ export class ChangeLog {
     while (this.#changes > changesMax || this.#bytes > bytesMax) {
       const oldest = this.#commits[this.#evicted];
       if (oldest === undefined) break;
+      this.#commits[this.#evicted] = undefined;
       this.#evicted += 1;
-      this.#changes -= oldest.changes.length;
-      this.#bytes -= bytesOf(oldest);
+      this.#changes -= oldest.count;
+      this.#bytes -= oldest.bytes;
       this.#floor = oldest.index;
-      // Keeps the slot but releases the rows.
-      this.#commits[this.#evicted - 1] = { index: oldest.index, changes: [] };
     }
     if (this.#evicted < evictedMax) return;
     this.#commits = this.#commits.slice(this.#evicted);
@@ -183,7 +189,7 @@ export class ChangeLog {
   }
 }
 
-function bytesOf({ changes }: Commit): number {
+function bytesOf(changes: readonly RowChange[]): number {
   let bytes = 0;
   for (const { table, after } of changes) if (table === "kvs") bytes += after?.Value?.length ?? 0;
   return bytes;

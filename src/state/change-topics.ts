@@ -111,7 +111,7 @@ export function watchTopic(watch: WatchSet, topic: Topic): void {
     case "folder":
       return watch.kvPrefix(topic.prefix);
     case "key":
-      return watch.topic(`kv:${topic.key}`);
+      return watch.kvKey(topic.key);
     case "locks":
       return watch.topic(locksTopic);
     case "health":

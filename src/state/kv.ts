@@ -40,7 +40,7 @@ export function kvGet(
   key: ByteString,
   watch?: WatchSet,
 ): { readonly index: number; readonly entry: DirEntry | undefined } {
-  watch?.topic(`kv:${key}`);
+  watch?.kvKey(key);
   const entry = store.tables.kvs.get(key);
   return { index: entry === undefined ? kvMaxIndex(store) : entry.ModifyIndex, entry };
 }

@@ -268,7 +268,6 @@ export class StateStore implements Rows {
   /** A KV key was set to `row`, or deleted. Wakes readers of the key and of every prefix of it. */
   changedKey(key: string, row: DirEntry | undefined): void {
     this.#changedKeys.set(key, row);
-    this.#changedTopics.add(`kv:${key}`);
   }
 
   /** Records that a row is about to be set or deleted. `before` is its current value. KV entries use `changedKey`. */
@@ -293,13 +292,12 @@ export class StateStore implements Rows {
 
   /** Ends a command and fires the affected watches. */
   commit(): void {
-    // A command without topics may still have raised an index.
-    if (this.#changedTopics.size === 0) return this.watches.fire([], []);
-    this.changes.commit(this.#index, this.#changedKeys, this.#tables);
     const topics = this.#changedTopics;
     const keys = this.#changedKeys;
+    if (topics.size + keys.size > 0) this.changes.commit(this.#index, keys, this.#tables);
     this.#forgetChanges();
-    this.watches.fire(topics, keys.keys());
+    // A command without topics or keys may still have raised an index.
+    this.watches.fire(topics, keys);
   }
 
   /**

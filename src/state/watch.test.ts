@@ -13,10 +13,10 @@ test("a watch fires once, for a topic it named", () => {
   const set = new WatchSet();
   set.topic("service:web");
   const watch = watched(registry, set);
-  registry.fire(["service:db"], []);
+  registry.fire(new Set(["service:db"]), new Set());
   expect(watch.fired).toBe(0);
-  registry.fire(["service:web"], []);
-  registry.fire(["service:web"], []);
+  registry.fire(new Set(["service:web"]), new Set());
+  registry.fire(new Set(["service:web"]), new Set());
   expect(watch.fired).toBe(1);
   expect(registry.size).toBe(0);
 });
@@ -49,10 +49,26 @@ test("exactly the prefixes of a changed key wake, as a naive scan says", () => {
         set.kvPrefix(prefix);
         return { prefix, watch: watched(registry, set) };
       });
-      registry.fire([], changed);
+      registry.fire(new Set(), new Set(changed));
       for (const { prefix, watch } of watches) {
         expect(watch.fired).toBe(changed.some((one) => one.startsWith(prefix)) ? 1 : 0);
       }
     }),
   );
+});
+
+test("a key's watch ignores longer keys and topics of the same name, and is copied by `include`", () => {
+  const registry = new WatchRegistry();
+  const [given, set] = [new WatchSet(), new WatchSet()];
+  given.kvKey("a");
+  expect([given.isEmpty, set.isEmpty]).toEqual([false, true]);
+  set.include(given);
+  const watch = watched(registry, set);
+  registry.fire(new Set(["a"]), new Set(["ab", ""]));
+  expect(watch.fired).toBe(0);
+  registry.fire(new Set(), new Map([["a", undefined]]));
+  expect([watch.fired, registry.size]).toEqual([1, 0]);
+  const next = watched(registry, set);
+  registry.fireAll();
+  expect(next.fired).toBe(1);
 });

@@ -1,23 +1,32 @@
 /**
  * Watches for blocking queries.
  *
- * A read records its dependencies in a `WatchSet`: topics such as `service:web`, and KV key prefixes. A commit reports
- * the changed topics and keys, and only the matching watches fire. That costs O(changed keys × key length), regardless
- * of the number of idle watches. A watch fires at most once.
+ * A read records its dependencies in a `WatchSet`: topics such as `service:web`, KV keys and key prefixes. A commit
+ * reports the changed topics and keys, and only the matching watches fire. That costs O(changed keys × key length),
+ * regardless of the number of idle watches. A watch fires at most once.
  */
 
 /** Dependencies of one read. */
 export class WatchSet {
-  // Allocated lazily: reads are frequent, and most need only one of the two.
+  // Allocated lazily: reads are frequent, and most need only one kind.
   #topics: Set<string> | undefined;
+  #kvKeys: Set<string> | undefined;
   #kvPrefixes: Set<string> | undefined;
 
   get topics(): ReadonlySet<string> {
     return this.#topics ?? nothing;
   }
 
+  get kvKeys(): ReadonlySet<string> {
+    return this.#kvKeys ?? nothing;
+  }
+
   get kvPrefixes(): ReadonlySet<string> {
     return this.#kvPrefixes ?? nothing;
+  }
+
+  get isEmpty(): boolean {
+    return (this.#topics ?? this.#kvKeys ?? this.#kvPrefixes) === undefined;
   }
 
   /** The read depended on this topic. */
@@ -25,11 +34,33 @@ export class WatchSet {
     (this.#topics ??= new Set()).add(name);
   }
 
+  /** The read depended on this key, present or not. */
+  kvKey(key: string): void {
+    (this.#kvKeys ??= new Set()).add(key);
+  }
+
   /** The read depended on every key that starts with `prefix`. */
   kvPrefix(prefix: string): void {
     (this.#kvPrefixes ??= new Set()).add(prefix);
   }
+
+  /** The read depended on everything in `other`. */
+  include(other: WatchSet): void {
+    for (const topic of other.topics) this.topic(topic);
+    for (const key of other.kvKeys) this.kvKey(key);
+    for (const prefix of other.kvPrefixes) this.kvPrefix(prefix);
+  }
 }
+
+class Unwatched extends WatchSet {
+  override topic(): void {}
+  override kvKey(): void {}
+  override kvPrefix(): void {}
+  override include(): void {}
+}
+
+/** Discards the dependencies of a read that nobody will wait for. */
+export const unwatched: WatchSet = new Unwatched();
 
 const nothing: ReadonlySet<string> = new Set();
 
@@ -37,9 +68,11 @@ const nothing: ReadonlySet<string> = new Set();
 export const anyChangeTopic = "*";
 
 type Fire = () => void;
+type ChangedKeys = ReadonlySet<string> | ReadonlyMap<string, unknown>;
 
 export class WatchRegistry {
   readonly #topics = new Map<string, Set<Fire>>();
+  readonly #keys = new Map<string, Set<Fire>>();
   readonly #prefixes = new Map<string, Set<Fire>>();
   /** Count of watched prefixes per length, so that a change checks only the lengths in use. */
   readonly #prefixLengths = new Map<number, number>();
@@ -61,12 +94,14 @@ export class WatchRegistry {
     const handle = {
       [Symbol.dispose]: (): void => {
         for (const topic of set.topics) remove(this.#topics, topic, once);
+        for (const key of set.kvKeys) remove(this.#keys, key, once);
         for (const prefix of set.kvPrefixes) {
           if (remove(this.#prefixes, prefix, once)) this.#countLength(prefix.length, -1);
         }
       },
     };
     for (const topic of set.topics) add(this.#topics, topic, once);
+    for (const key of set.kvKeys) add(this.#keys, key, once);
     for (const prefix of set.kvPrefixes) {
       if (add(this.#prefixes, prefix, once)) this.#countLength(prefix.length, 1);
     }
@@ -74,40 +109,33 @@ export class WatchRegistry {
   }
 
   /** Fires everything that depends on the topics or keys. */
-  fire(topics: Iterable<string>, kvKeys: Iterable<string>): void {
-    if (this.#first === undefined || this.#first.size === 0) return this.#fireOwn(topics, kvKeys);
-    // The arguments may be iterators.
-    const changed = [[...topics], [...kvKeys]] as const;
-    this.#first.fire(...changed);
-    this.#fireOwn(...changed);
-  }
-
-  #fireOwn(topics: Iterable<string>, kvKeys: Iterable<string>): void {
-    const due = new Set<Fire>();
-    collect(this.#topics.get(anyChangeTopic), due);
-    for (const topic of topics) collect(this.#topics.get(topic), due);
-    if (this.#prefixLengths.size > 0) {
-      for (const key of kvKeys) {
+  fire(topics: ReadonlySet<string>, kvKeys: ChangedKeys): void {
+    if (this.#first !== undefined && this.#first.size > 0) this.#first.fire(topics, kvKeys);
+    let due = collect(this.#topics.get(anyChangeTopic), undefined);
+    if (topics.size > 0) for (const topic of topics) due = collect(this.#topics.get(topic), due);
+    if (this.#keys.size + this.#prefixes.size > 0) {
+      for (const key of kvKeys.keys()) {
+        due = collect(this.#keys.get(key), due);
         for (const length of this.#prefixLengths.keys()) {
-          if (length <= key.length) collect(this.#prefixes.get(key.slice(0, length)), due);
+          if (length <= key.length) due = collect(this.#prefixes.get(key.slice(0, length)), due);
         }
       }
     }
-    for (const fire of due) fire();
+    if (due !== undefined) for (const fire of due) fire();
   }
 
   /** Fires everything: the whole state was replaced. */
   fireAll(): void {
     this.#first?.fireAll();
     const due = new Set<Fire>();
-    for (const set of this.#topics.values()) collect(set, due);
-    for (const set of this.#prefixes.values()) collect(set, due);
+    for (const map of [this.#topics, this.#keys, this.#prefixes])
+      for (const set of map.values()) collect(set, due);
     for (const fire of due) fire();
   }
 
-  /** Watched topics and prefixes, for tests and metrics. */
+  /** Watched topics, keys and prefixes, for tests and metrics. */
   get size(): number {
-    return this.#topics.size + this.#prefixes.size + (this.#first?.size ?? 0);
+    return this.#topics.size + this.#keys.size + this.#prefixes.size + (this.#first?.size ?? 0);
   }
 
   #countLength(length: number, by: number): void {
@@ -136,6 +164,10 @@ function remove(map: Map<string, Set<Fire>>, key: string, fire: Fire): boolean {
   return true;
 }
 
-function collect(from: Set<Fire> | undefined, into: Set<Fire>): void {
-  if (from !== undefined) for (const fire of from) into.add(fire);
+/** Creates `into` only if needed, since most commits fire nothing. */
+function collect(from: Set<Fire> | undefined, into: Set<Fire> | undefined): Set<Fire> | undefined {
+  if (from === undefined) return into;
+  if (into === undefined) return new Set(from);
+  for (const fire of from) into.add(fire);
+  return into;
 }

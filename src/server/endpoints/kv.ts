@@ -112,7 +112,7 @@ interface Found<T> {
 
 /** Permission was checked when the request began and is not checked again. */
 function keyReply(_: Caller, { value, meta }: Found<DirEntry>): IndexedDirEntries {
-  return { Entries: value, ...meta };
+  return { ...meta, Entries: value };
 }
 
 function prefixReply(caller: Caller, { value, meta }: Found<DirEntry>): IndexedDirEntries {

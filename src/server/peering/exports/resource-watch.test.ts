@@ -55,7 +55,7 @@ class World {
     }
     this.reads.length = 0;
     this.told.length = 0;
-    this.watches.fire(topics, []);
+    this.watches.fire(new Set(topics), new Set());
     await settled();
     return { reads: [...this.reads], told: [...this.told] };
   }
