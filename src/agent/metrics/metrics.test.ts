@@ -78,6 +78,36 @@ test("JSON shows the last complete interval", async () => {
   expect(registry.prometheus()).toContain('consul_http_requests{method="GET"} 2\n');
 });
 
+test("measurements with the same labels follow a new interval, a new filter and an eviction", async () => {
+  const clock = new ManualClock();
+  const registry = new MetricsRegistry(clock);
+  const labels = [{ name: "a", value: "b" }];
+  const measure = (): void => {
+    registry.count("calls", 1, labels);
+    registry.timer("time", 1, labels);
+  };
+  const totals = (): readonly string[] =>
+    registry.prometheus().match(/(?<=^consul_(?:calls|time_count)\{a="b"\} ).*/gmu) ?? [];
+  measure();
+  measure();
+  await clock.pass(10_000);
+  measure();
+  await clock.pass(10_000);
+  expect(JSON.parse(registry.json())).toMatchObject({ Counters: [{ Count: 1 }], Samples: [{ Count: 1 }] });
+  measure();
+  registry.setFilter({ allowed: [], blocked: [], isDefaultAllowed: false });
+  measure();
+  registry.setFilter({ allowed: [], blocked: [], isDefaultAllowed: true });
+  measure();
+  expect(totals()).toEqual(["5", "5"]);
+  for (let at = 0; at < 8_192; at += 1) {
+    registry.count("other", 1, [{ name: "n", value: String(at) }]);
+    registry.timer("others", 1, [{ name: "n", value: String(at) }]);
+  }
+  measure();
+  expect(totals()).toEqual(["1", "1"]);
+});
+
 test("client-controlled labels neither exhaust memory nor evict other series", () => {
   const registry = new MetricsRegistry(new ManualClock());
   registry.count("rpc.query");

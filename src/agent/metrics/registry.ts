@@ -20,6 +20,16 @@ interface Interval {
   readonly samples: Map<string, Sample>;
 }
 
+/** The series that a name last went to. Hot paths report the same labels each time, and so skip the lookups. */
+interface LastSeries<Total extends Sample> {
+  readonly labels: readonly MetricLabel[];
+  readonly generation: number;
+  readonly running: Sample;
+  readonly total: Total;
+}
+
+const noLabels: readonly MetricLabel[] = [];
+
 export interface RegistryOptions {
   /** Prefix of every name. */
   readonly prefix?: string;
@@ -52,6 +62,10 @@ export class MetricsRegistry implements Metrics {
   #previous: Interval | undefined;
   readonly #totals = { counters: new Map<string, Sample>(), samples: new Map<string, Summary>() };
   readonly #declared = new Map<string, Sample>();
+  readonly #lastCounters = new Map<string, LastSeries<Sample>>();
+  readonly #lastSamples = new Map<string, LastSeries<Summary>>();
+  /** Advances when series may have been evicted or replaced, which invalidates every `LastSeries`. */
+  #generation = 0;
   #weight = 1;
 
   constructor(clock: Clock, options: RegistryOptions = {}) {
@@ -69,6 +83,7 @@ export class MetricsRegistry implements Metrics {
 
   setFilter(filter: FilterRules): void {
     this.#filter = filter;
+    this.#generation += 1;
     for (const names of Object.values(this.#names)) names.clear();
   }
 
@@ -81,18 +96,16 @@ export class MetricsRegistry implements Metrics {
     }
   }
 
-  count(name: string, by = 1, labels: readonly MetricLabel[] = []): void {
-    const whole = this.#fullName("counter", name);
-    if (whole === undefined) return;
+  count(name: string, by = 1, labels: readonly MetricLabel[] = noLabels): void {
     const nowMs = this.#clock.wallMs();
-    const key = keyOf(whole, labels);
-    const { counters } = this.#at(nowMs);
-    this.#measure(counters.get(key) ?? added(counters, key, emptySample(whole, labels)), by, nowMs);
-    const totals = this.#totals.counters;
-    const total =
-      this.#declared.get(key) ?? renewed(totals, key) ?? added(totals, key, emptySample(whole, labels));
+    const series =
+      this.#lastSeries(this.#lastCounters.get(name), labels, nowMs) ?? this.#counter(name, labels);
+    if (series === undefined) return;
+    const { running, total } = series;
+    this.#measure(running, by, nowMs);
     this.#measure(total, by, nowMs);
-    if (this.#sinks.size > 0) this.#pass({ kind: "counter", name: whole, value: by * this.#weight, labels });
+    if (this.#sinks.size > 0)
+      this.#pass({ kind: "counter", name: total.name, value: by * this.#weight, labels });
   }
 
   declareCounter(name: string, labels: readonly MetricLabel[]): void {
@@ -103,7 +116,7 @@ export class MetricsRegistry implements Metrics {
     this.#totals.counters.delete(key);
   }
 
-  gauge(name: string, value: number, labels: readonly MetricLabel[] = []): void {
+  gauge(name: string, value: number, labels: readonly MetricLabel[] = noLabels): void {
     const whole = this.#fullName("gauge", name);
     if (whole === undefined) return;
     const nowMs = this.#clock.wallMs();
@@ -111,20 +124,16 @@ export class MetricsRegistry implements Metrics {
     if (this.#sinks.size > 0) this.#pass({ kind: "gauge", name: whole, value, labels });
   }
 
-  timer(name: string, ms: number, labels: readonly MetricLabel[] = []): void {
-    const whole = this.#fullName("sample", name);
-    if (whole === undefined) return;
+  timer(name: string, ms: number, labels: readonly MetricLabel[] = noLabels): void {
     const nowMs = this.#clock.wallMs();
-    const key = keyOf(whole, labels);
-    const { samples } = this.#at(nowMs);
-    this.#measure(samples.get(key) ?? added(samples, key, emptySample(whole, labels)), ms, nowMs);
-    const totals = this.#totals.samples;
-    const total =
-      totals.get(key) ?? added(totals, key, { ...emptySample(whole, labels), recent: new RecentValues() });
+    const series = this.#lastSeries(this.#lastSamples.get(name), labels, nowMs) ?? this.#sample(name, labels);
+    if (series === undefined) return;
+    const { running, total } = series;
+    this.#measure(running, ms, nowMs);
     this.#measure(total, ms, nowMs);
     total.recent.add(ms, nowMs, this.#weight);
     for (let left = this.#sinks.size > 0 ? this.#weight : 0; left > 0; left -= 1)
-      this.#pass({ kind: "sample", name: whole, value: ms, labels });
+      this.#pass({ kind: "sample", name: total.name, value: ms, labels });
   }
 
   /** Renders the last complete interval as JSON, or the current one if there is none yet. */
@@ -161,6 +170,52 @@ export class MetricsRegistry implements Metrics {
   untilNextMs(): number {
     const nowMs = this.#clock.wallMs();
     return this.#at(nowMs).startMs + intervalMs - nowMs;
+  }
+
+  /** Starts a new interval if one is due, and returns `last` if it still applies. */
+  #lastSeries<Total extends Sample>(
+    last: LastSeries<Total> | undefined,
+    labels: readonly MetricLabel[],
+    nowMs: number,
+  ): LastSeries<Total> | undefined {
+    this.#at(nowMs);
+    return last?.labels === labels && last.generation === this.#generation ? last : undefined;
+  }
+
+  /** Finds or creates a counter. Returns `undefined` if its name is filtered out. */
+  #counter(name: string, labels: readonly MetricLabel[]): LastSeries<Sample> | undefined {
+    const whole = this.#fullName("counter", name);
+    if (whole === undefined) return undefined;
+    const key = keyOf(whole, labels);
+    const { counters } = this.#current;
+    const totals = this.#totals.counters;
+    const running = counters.get(key) ?? this.#added(counters, key, emptySample(whole, labels));
+    const total =
+      this.#declared.get(key) ?? renewed(totals, key) ?? this.#added(totals, key, emptySample(whole, labels));
+    const series = { labels, generation: this.#generation, running, total };
+    this.#lastCounters.set(name, series);
+    return series;
+  }
+
+  /** Like `#counter`, for a timer. */
+  #sample(name: string, labels: readonly MetricLabel[]): LastSeries<Summary> | undefined {
+    const whole = this.#fullName("sample", name);
+    if (whole === undefined) return undefined;
+    const key = keyOf(whole, labels);
+    const { samples } = this.#current;
+    const totals = this.#totals.samples;
+    const running = samples.get(key) ?? this.#added(samples, key, emptySample(whole, labels));
+    const total =
+      totals.get(key) ??
+      this.#added(totals, key, { ...emptySample(whole, labels), recent: new RecentValues() });
+    const series = { labels, generation: this.#generation, running, total };
+    this.#lastSamples.set(name, series);
+    return series;
+  }
+
+  #added<T>(into: Map<string, T>, key: string, sample: T): T {
+    this.#generation += 1;
+    return added(into, key, sample);
   }
 
   #withAliases(gauges: readonly Gauge[]): readonly Gauge[] {
@@ -208,6 +263,7 @@ export class MetricsRegistry implements Metrics {
 
   #at(nowMs: number): Interval {
     if (nowMs >= this.#current.startMs && nowMs < this.#current.startMs + intervalMs) return this.#current;
+    this.#generation += 1;
     this.#previous = this.#current;
     // Gauges stay until they are set again.
     this.#current = {
