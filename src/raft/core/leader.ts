@@ -226,9 +226,10 @@ export class LeaderState {
     return this.#restore === undefined ? undefined : "restoreInProgress";
   }
 
-  #append(proposal: Proposal): void {
+  #append({ type, data, extensions }: Proposal): void {
     const { log, term } = this.#state;
-    this.#state.append({ ...proposal, index: logIndex(log.lastIndex + 1), term });
+    const entry = { index: logIndex(log.lastIndex + 1), term, type, data };
+    this.#state.append(extensions === undefined ? entry : { ...entry, extensions });
   }
 
   #contacts(own: number): number[] {

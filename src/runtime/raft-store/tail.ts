@@ -7,7 +7,6 @@
 import { assert, must } from "../../lib/assert.ts";
 import type { Entry, HardState } from "../../raft/core/entry.ts";
 import type { JournaledCommit } from "./journal.ts";
-import type { LoggedCommit } from "./journal-record.ts";
 import { boundsAfter, type LogBounds } from "./plan.ts";
 
 /** Batch limits, so that a move blocks the event loop only briefly (measured: 3 µs per entry). */
@@ -17,7 +16,8 @@ const moveBytesMax = 524_288;
 export class LogTail {
   #bounds: LogBounds;
   #hardState: HardState;
-  readonly #entries = new Map<number, Entry>();
+  /** Contiguous, and ends with the log. */
+  #entries: Entry[] = [];
   #waiting: JournaledCommit[] = [];
 
   constructor(stored: LogBounds & { readonly hardState: HardState }) {
@@ -33,7 +33,8 @@ export class LogTail {
   }
 
   entry(index: number): Entry | undefined {
-    return this.#entries.get(index);
+    const at = this.#positionOf(index);
+    return at < 0 ? undefined : this.#entries[at];
   }
 
   /** Adds a journaled commit, which must be contiguous with the log. */
@@ -42,14 +43,11 @@ export class LogTail {
     const after = must(boundsAfter(this.#bounds, commit), "a commit must be contiguous with the log");
     for (const change of commit.changes) {
       if (change.hardState !== undefined) this.#hardState = change.hardState;
-      if (change.restartAfter !== undefined) this.#entries.clear();
+      if (change.restartAfter !== undefined) this.#entries = [];
       if (change.truncateFrom !== undefined) this.#cut(change.truncateFrom);
-      for (const { entry } of change.entries) this.#entries.set(entry.index, entry);
+      for (const { entry } of change.entries) this.#entries.push(entry);
     }
-    if (commit.compactThrough !== undefined) {
-      for (let index: number = this.#bounds.firstIndex; index < after.firstIndex; index += 1)
-        this.#entries.delete(index);
-    }
+    if (commit.compactThrough !== undefined) this.#dropBefore(after.firstIndex);
     this.#bounds = after;
     this.#waiting.push(journaled);
   }
@@ -73,20 +71,25 @@ export class LogTail {
   moved(commits: readonly JournaledCommit[]): void {
     assert(this.#waiting[0] === commits[0], "the oldest commits must be checkpointed first");
     this.#waiting = this.#waiting.slice(commits.length);
-    for (const { commit } of commits) this.#forget(commit);
-  }
-
-  #forget(commit: LoggedCommit): void {
-    for (const { entries } of commit.changes) {
-      for (const { entry } of entries) {
-        // The entry may have been overwritten meanwhile.
-        if (this.#entries.get(entry.index) === entry) this.#entries.delete(entry.index);
+    for (const { commit } of commits.toReversed()) {
+      for (const { entries } of commit.changes.toReversed()) {
+        // Entries may have been overwritten meanwhile. All before the newest that remains are in LMDB too.
+        const newest = entries.findLast(({ entry }) => this.entry(entry.index) === entry);
+        if (newest !== undefined) return this.#dropBefore(newest.entry.index + 1);
       }
     }
   }
 
+  #positionOf(index: number): number {
+    return index - (this.#entries[0]?.index ?? 0);
+  }
+
+  #dropBefore(index: number): void {
+    const at = this.#positionOf(index);
+    if (at > 0) this.#entries = this.#entries.slice(at);
+  }
+
   #cut(from: number): void {
-    if (this.#entries.size === 0) return;
-    for (const index of this.#entries.keys()) if (index >= from) this.#entries.delete(index);
+    this.#entries = this.#entries.slice(0, Math.max(0, this.#positionOf(from)));
   }
 }
