@@ -144,7 +144,14 @@ interface SetUp {
 /** Returns a function that adds headers to a response, overriding the handler's. */
 function headerAdder(headers: Readonly<Record<string, string>>): (response: HttpResponse) => HttpResponse {
   if (Object.keys(headers).length === 0) return (response) => response;
-  return ({ status, headers: own, body }) => ({ status, headers: { ...own, ...headers }, body });
+  // Responses to writes share one object, so their merged headers can be shared too.
+  let last: HttpResponse["headers"] | undefined;
+  let merged = headers;
+  return ({ status, headers: own, body }) => {
+    if (own !== last) merged = { ...own, ...headers };
+    last = own;
+    return { status, headers: merged, body };
+  };
 }
 
 function canonical(headers: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
@@ -155,6 +162,8 @@ interface RouteTable {
   readonly exact: ReadonlyMap<string, Route>;
   /** Longest first. */
   readonly prefixes: readonly Route[];
+  /** The hot path, which no other pattern overlaps. */
+  readonly kv: Route | undefined;
 }
 
 function routeTable(routes: readonly Route[]): RouteTable {
@@ -164,12 +173,8 @@ function routeTable(routes: readonly Route[]): RouteTable {
     if (route.pattern.endsWith("/")) prefixes.push(route);
     else exact.set(route.pattern, route);
   }
-  // KV first: it is the hot path, and no other pattern overlaps it.
-  prefixes.sort(
-    (a, b) =>
-      Number(b.pattern === kvPrefix) - Number(a.pattern === kvPrefix) || b.pattern.length - a.pattern.length,
-  );
-  return { exact, prefixes };
+  prefixes.sort((a, b) => b.pattern.length - a.pattern.length);
+  return { exact, prefixes, kv: prefixes.find(({ pattern }) => pattern === kvPrefix) };
 }
 
 /** Returns the request's route, or a response if no route applies. */
@@ -185,8 +190,9 @@ function resolveRoute(
     const isFiltered = options.unprintableCharFilter && !targetsExistingResource(request);
     if (isFiltered && unprintable.test(displayText(decodePath(path)))) return plainResponse(400, "");
   }
-  if (!path.startsWith(kvPrefix) && uncleanPath.test(path)) return redirect(request);
-  const route = findRoute(table, path);
+  const isKv = path.startsWith(kvPrefix);
+  if (!isKv && uncleanPath.test(path)) return redirect(request);
+  const route = (isKv ? table.kv : undefined) ?? findRoute(table, path);
   if (route !== undefined) return { route };
   // Go's router redirects to the trailing slash if that is a registered prefix.
   if (table.prefixes.some(({ pattern }) => pattern === `${path}/`))

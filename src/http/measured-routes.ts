@@ -57,7 +57,10 @@ function timed(route: Route, { clock }: MeasuredBy): Route {
       done(request.method, startMs, context);
       return response;
     }
-    return response.finally(() => done(request.method, startMs, context));
+    // A side branch, since `finally` would add three promises to the response's path.
+    const settled = (): void => done(request.method, startMs, context);
+    response.then(settled, settled);
+    return response;
   });
 }
 

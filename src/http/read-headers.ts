@@ -8,12 +8,14 @@ export interface ReadMeta {
 
 /** Returns the index, leader and last contact headers. The index is never 0, or clients would poll without blocking. */
 export function readHeaders(meta: ReadMeta): Record<string, string> {
-  return {
+  // Every read passes here, and spreading `contactHeaders` would cost more than the rest.
+  const headers = {
     "X-Consul-Index": String(Math.max(1, meta.Index)),
-    ...contactHeaders(meta),
+    "X-Consul-Knownleader": meta.KnownLeader ? "true" : "false",
+    "X-Consul-Lastcontact": lastContactOf(meta),
     "X-Consul-Query-Backend": "blocking-query",
-    ...aclFilteredHeaders(meta.ResultsFilteredByACLs === true),
   };
+  return meta.ResultsFilteredByACLs === true ? { ...headers, ...aclFilteredHeaders(true) } : headers;
 }
 
 /** Returns the header that reports ACL-filtered results. */
@@ -25,6 +27,10 @@ export function aclFilteredHeaders(isHiding: boolean): Record<string, string> {
 export function contactHeaders(meta: Omit<ReadMeta, "Index">): Record<string, string> {
   return {
     "X-Consul-Knownleader": meta.KnownLeader ? "true" : "false",
-    "X-Consul-Lastcontact": String(Math.floor(meta.LastContact / 1e6)),
+    "X-Consul-Lastcontact": lastContactOf(meta),
   };
+}
+
+function lastContactOf({ LastContact }: Pick<ReadMeta, "LastContact">): string {
+  return String(Math.floor(LastContact / 1e6));
 }

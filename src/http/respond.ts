@@ -13,14 +13,20 @@ export function metaHeaders(meta: ReadMeta & { readonly ConsistencyLevel: string
   };
 }
 
+const jsonHeaders = Object.freeze({ "Content-Type": "application/json" });
+
 /** Builds a response from rendered JSON, indented if requested. */
 export function jsonResponse(
   request: RoutedRequest,
   json: string,
-  headers: Readonly<Record<string, string>> = {},
+  headers?: Readonly<Record<string, string>>,
 ): HttpResponse {
   const body = request.isPretty ? indentJson(json) : json;
-  return { status: 200, headers: { "Content-Type": "application/json", ...headers }, body };
+  return {
+    status: 200,
+    headers: headers === undefined ? jsonHeaders : { "Content-Type": "application/json", ...headers },
+    body,
+  };
 }
 
 /** Builds a plain text response. */

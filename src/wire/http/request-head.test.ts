@@ -27,6 +27,24 @@ test("the first of repeated fields wins, and values are trimmed", () => {
   expect([fields.get("a"), fields.get("b"), fields.get("c")]).toEqual(["b c", "\u00a0", undefined]);
 });
 
+test.each([
+  { line: "GET /a?b=%20 HTTP/1.1", method: "GET", target: "/a?b=%20", minor: 1 },
+  { line: "PUT / HTTP/1.1", method: "PUT", target: "/", minor: 1 },
+  { line: "GET /a HTTP/1.0", method: "GET", target: "/a", minor: 0 },
+  { line: "GETS /a HTTP/1.1", method: "GETS", target: "/a", minor: 1 },
+  { line: "PUT /\u00e4 HTTP/1.1", method: "PUT", target: "/%E4", minor: 1 },
+  { line: "GET http://x/a HTTP/1.1", method: "GET", target: "/a", minor: 1 },
+])("parses $line", ({ line, method, target, minor }) => {
+  expect(new RequestHeadParser().parse(`${line}\r\nHost: x`)).toMatchObject({ method, target, minor });
+});
+
+test.each(["GET /a b HTTP/1.1", "GET /a HTTP/1.11", "GET /a HTTP/1x1", "x\nGET /a HTTP/1.1"])(
+  "rejects %j",
+  (line) => {
+    expect(() => new RequestHeadParser().parse(`${line}\r\nHost: x`)).toThrow(HttpSyntaxError);
+  },
+);
+
 test("mutated heads are parsed or throw HttpSyntaxError", () => {
   const good = "PUT /v1/kv/a%20b?dc=x HTTP/1.1\r\nHost: x\r\nContent-Length: 12\r\nConnection: close, te";
   const latin1 = fc.integer({ min: 0, max: 255 }).map((code) => String.fromCharCode(code));

@@ -16,13 +16,14 @@ export interface RequestHead {
   readonly fields: HeaderFields;
 }
 
-const asciiTarget = /^[!-~]+$/;
 const byteTarget = /^[!-~\u0080-\u00ff]+$/;
 const highBytes = /[\u0080-\u00ff]/g;
 const absoluteForm = /^https?:\/\/[^/?#]*/i;
 /** Longer header blocks are not cached, since a connection may idle for hours. */
 const cachedTextMax = 4096;
-const usualMethods: ReadonlySet<string> = new Set(["GET", "PUT", "POST", "DELETE", "HEAD", "OPTIONS"]);
+/** A request line that needs no further check or escaping. */
+const usualLine = /^(?:GET|PUT) \/[!-~]* HTTP\/1\.1\r\n/;
+const usualLineEnd = " HTTP/1.1";
 
 interface ParsedFields {
   readonly text: string;
@@ -37,14 +38,9 @@ export class RequestHeadParser {
   /** `text`: the bytes before the empty line, in Latin-1, without their last CR LF. Throws `HttpSyntaxError`. */
   parse(text: string): RequestHead {
     const lineEnd = text.indexOf("\r\n");
-    const line = lineEnd < 0 ? text : text.slice(0, lineEnd);
-    const first = line.indexOf(" ");
-    const second = line.indexOf(" ", first + 1);
-    if (first < 0 || second < 0) throw new HttpSyntaxError(400, "malformed request line");
-    const method = line.slice(0, first);
-    if (!usualMethods.has(method) && !isToken(method)) throw new HttpSyntaxError(400, "malformed method");
-    const minor = minorOf(line.slice(second + 1));
-    const target = targetOf(line.slice(first + 1, second));
+    const { method, target, minor } = usualLine.test(text)
+      ? splitUsualLine(text, lineEnd)
+      : parseLine(lineEnd < 0 ? text : text.slice(0, lineEnd));
     const fields = this.#fieldsOf(lineEnd < 0 ? "" : text.slice(lineEnd + 2));
     if (minor === 1 && !fields.has("host")) throw new HttpSyntaxError(400, "missing required Host header");
     // HTTP/1.0 has no chunked encoding, so the framing would be ambiguous.
@@ -66,6 +62,24 @@ export class RequestHeadParser {
   }
 }
 
+type RequestLine = Omit<RequestHead, "fields">;
+
+/** Returns the method as a constant, which later comparisons and lookups match by identity. */
+function splitUsualLine(text: string, lineEnd: number): RequestLine {
+  const method = text[0] === "G" ? "GET" : "PUT";
+  return { method, target: text.slice(method.length + 1, lineEnd - usualLineEnd.length), minor: 1 };
+}
+
+function parseLine(line: string): RequestLine {
+  const first = line.indexOf(" ");
+  const second = line.indexOf(" ", first + 1);
+  if (first < 0 || second < 0) throw new HttpSyntaxError(400, "malformed request line");
+  const method = line.slice(0, first);
+  if (!isToken(method)) throw new HttpSyntaxError(400, "malformed method");
+  const minor = minorOf(line.slice(second + 1));
+  return { method, target: targetOf(line.slice(first + 1, second)), minor };
+}
+
 function minorOf(version: string): 0 | 1 {
   if (version === "HTTP/1.1") return 1;
   if (version === "HTTP/1.0") return 0;
@@ -74,7 +88,7 @@ function minorOf(version: string): 0 | 1 {
 }
 
 function targetOf(given: string): string {
-  if (!asciiTarget.test(given) && !byteTarget.test(given)) throw new HttpSyntaxError(400, "malformed target");
+  if (!byteTarget.test(given)) throw new HttpSyntaxError(400, "malformed target");
   if (given.startsWith("/") || given === "*") return escaped(given);
   const origin = absoluteForm.exec(given)?.[0];
   if (origin === undefined) throw new HttpSyntaxError(400, "malformed target");

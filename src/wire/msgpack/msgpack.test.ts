@@ -141,3 +141,20 @@ test("writers that share buffers never overwrite each other's output", () => {
     }),
   );
 });
+
+test.each([
+  2n ** 32n,
+  2n ** 53n - 1n,
+  2n ** 53n,
+  2n ** 53n + 1n,
+  2n ** 63n - 1n,
+  -(2n ** 32n),
+  -(2n ** 53n) - 1n,
+])("reads %p as the nearest double, and keeps the exact value beyond 53 bits", (value) => {
+  const bytes = new Uint8Array(10).fill(value < 0n ? 0xd3 : 0xcf).fill(7, 9);
+  new DataView(bytes.buffer).setBigInt64(1, value);
+  const reader = new MsgpackReader(bytes);
+  const nearest = reader.wideInt(true);
+  const exact = Number.isSafeInteger(nearest) ? BigInt(nearest) : reader.lastWideInt;
+  expect([nearest, exact, reader.int()]).toEqual([Number(value), value, 7]);
+});

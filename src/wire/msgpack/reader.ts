@@ -165,6 +165,12 @@ export class MsgpackReader {
 
   #longInt(tag: number | undefined, isSigned: boolean): number {
     if (tag !== 0xcf && tag !== 0xd3) return this.int();
+    const start = this.#at;
+    this.#need(1);
+    const high = this.#uint32();
+    // Below 2⁵³, as all times in milliseconds are, no `bigint` is needed.
+    if (high < 0x20_0000) return high * 0x1_0000_0000 + this.#uint32();
+    this.#at = start;
     this.#lastWideInt = isSigned ? BigInt.asIntN(64, this.bigint()) : this.bigint();
     return Number(this.#lastWideInt);
   }

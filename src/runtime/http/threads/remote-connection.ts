@@ -109,7 +109,7 @@ export class RemoteConnection {
     this.#stream = isWhole ? undefined : body;
     this.#streaming = undefined;
     if (repeat?.ticket !== undefined) send(["ticket", this.peer.id, repeat.ticket]);
-    send(["response", this.peer.id, status, JSON.stringify(headers), isWhole ? body : undefined]);
+    send(["response", this.peer.id, status, headersJson(headers), isWhole ? body : undefined]);
   }
 
   async #pull(): Promise<void> {
@@ -121,6 +121,16 @@ export class RemoteConnection {
       this.#parts.send(["broken", this.peer.id]);
     }
   }
+}
+
+/** Consecutive responses to writes have the same object. */
+let lastHeaders: HttpResponse["headers"] | undefined;
+let lastHeadersJson = "";
+
+function headersJson(headers: HttpResponse["headers"]): string {
+  if (headers !== lastHeaders) lastHeadersJson = JSON.stringify(headers);
+  lastHeaders = headers;
+  return lastHeadersJson;
 }
 
 class RemoteRequest extends HeadRequest implements HttpRequest {
