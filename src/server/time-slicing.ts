@@ -6,7 +6,7 @@
 import type { Clock } from "../lib/clock.ts";
 
 /** Duration of one slice. */
-const sliceMs = 8;
+const sliceMs = 2;
 
 /** A computation that yields between small steps and returns its result. Its input must not change meanwhile. */
 export type SlicedWork<T> = Generator<undefined, T, undefined>;

@@ -477,7 +477,7 @@ export class HttpConnection {
 }
 
 /** Approximate time that a streamed body may hold the event loop. */
-const yieldAfterMs = 8;
+const yieldAfterMs = 1;
 /** Copying a larger chunk into its frame costs more than two further writes. */
 const copiedChunkBytesMax = 65_536;
 const crlf = Buffer.from("\r\n");

@@ -149,7 +149,7 @@ interface FilterContext {
 }
 
 /** Above this table size, an uncached per-caller listing skips the synchronous fast path. */
-const keysAtOnceMax = 10_000;
+const keysAtOnceMax = 2_500;
 
 /** Lists key names. Unlimited callers share a list that is cached until something under the prefix changes. */
 function keysRead(
