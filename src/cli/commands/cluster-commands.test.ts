@@ -118,6 +118,7 @@ describe("operator raft", () => {
       peer,
       { ...peer, Node: "n2", ID: "id-2", Leader: false, LastIndex: 19 },
       { ...peer, Node: "n3", ID: "id-3", Leader: false, LastIndex: 10, ProtocolVersion: "" },
+      { ...peer, Node: "n4", ID: "id-4", Leader: false, LastIndex: 21 },
     ];
     expect(
       (
@@ -131,6 +132,7 @@ describe("operator raft", () => {
 n1    id-1  10.0.0.1:8300  leader    true   3             20            -
 n2    id-2  10.0.0.1:8300  follower  true   3             19            1 commit
 n3    id-3  10.0.0.1:8300  follower  true   <=1           10            10 commits
+n4    id-4  10.0.0.1:8300  follower  true   3             21            0 commits
 `,
     );
   });

@@ -17,7 +17,8 @@ const header = [
 
 function trailing(server: RaftServer, leaderIndex: number): string {
   if (server.Leader) return "-";
-  const count = leaderIndex - server.LastIndex;
+  // The servers report at different times, so a follower's index may be newer than the leader's.
+  const count = Math.max(0, leaderIndex - server.LastIndex);
   return `${count} ${count === 1 ? "commit" : "commits"}`;
 }
 
