@@ -14,6 +14,7 @@ import { snapshotMetaCodec } from "../../raft/node/snapshot-meta.ts";
 import type { SnapshotStore } from "../../raft/node/snapshot-store.ts";
 import { afterIo } from "../../runtime/clock.ts";
 import { refuseForeignLog } from "../../runtime/raft-store/foreign-log.ts";
+import { logFolderOf } from "../../runtime/raft-store/journal-file.ts";
 import { openLmdbLogStore } from "../../runtime/raft-store/log-store.ts";
 import { openSnapshotStore } from "../../runtime/raft-store/snapshots.ts";
 import { refuseEtcdMarker } from "../../runtime/etcd/marker.ts";
@@ -99,7 +100,7 @@ async function openStores({
   refuseForeignLog(folder);
   return {
     store: await openLmdbLogStore({
-      path: join(folder, "log"),
+      path: logFolderOf(folder),
       codec: entryCodec,
       log: raftLog,
       paddingUser,

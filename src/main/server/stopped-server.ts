@@ -9,6 +9,7 @@ import { storedLogOf } from "../../raft/node/stored-log.ts";
 import { systemClock } from "../../runtime/clock.ts";
 import { DataDirError } from "../../runtime/data/data-dir.ts";
 import { openTempDirectory } from "../../runtime/data/scratch-folder.ts";
+import { logFolderOf } from "../../runtime/raft-store/journal-file.ts";
 import { openLmdbLogStore } from "../../runtime/raft-store/log-store.ts";
 import { recoveryFileName } from "../../runtime/raft-store/peers-file.ts";
 import { openSnapshotStore } from "../../runtime/raft-store/snapshots.ts";
@@ -56,7 +57,7 @@ async function inspect(dataDir: string): Promise<DataReport> {
   const log = silentLog;
   const path = join(raft, "snapshots");
   const snapshots = await openSnapshotStore({ path, codec: snapshotMetaCodec, clock: systemClock, log });
-  const store = await openLmdbLogStore({ path: join(raft, "log"), codec: entryCodec, log });
+  const store = await openLmdbLogStore({ path: logFolderOf(raft), codec: entryCodec, log });
   try {
     return dataReportOf(id, await storedLogOf({ store, snapshots }), pendingRecovery(raft));
   } finally {

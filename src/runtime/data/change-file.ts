@@ -17,6 +17,7 @@ import {
   encodePiggybacked,
   encodeRecord,
   findPiggybacked,
+  hasRecordFrom,
   type Change,
 } from "./change-record.ts";
 import { isDiskFull } from "./disk-full.ts";
@@ -66,8 +67,11 @@ export class ChangeFile {
     return this.#names.has(name);
   }
 
-  /** Returns the changes that an earlier process left, oldest first. New records follow them. */
-  async recover(): Promise<readonly Change[]> {
+  /**
+   * Returns the changes that an earlier process left, oldest first. New records follow them. Calls `damaged` if an
+   * unreadable record has a successor, and so was acknowledged rather than torn.
+   */
+  async recover(damaged: () => void): Promise<readonly Change[]> {
     const content = await readFile(this.#path).catch(ignoreMissing);
     if (content === undefined) return [];
     const changes: (readonly Change[])[] = [];
@@ -81,6 +85,7 @@ export class ChangeFile {
       lastId = found.record.Id;
       changes.push(found.record.Changes);
     }
+    if (this.#end > 0 && hasRecordFrom(content, this.#run, this.#end + pageBytes)) damaged();
     const piggybacked =
       lastId === undefined ? [] : findPiggybacked(await readRaftJournal(dirname(this.#path)), lastId);
     for (const [name, text] of piggybacked) this.#piggybacked.set(name, text);

@@ -60,6 +60,11 @@ export function decodeRecord(
   return { record: JSON.parse(json.toString()) as JournalRecord, end };
 }
 
+/** Reports whether a record of `run` starts at or after offset `from`. */
+export function hasRecordFrom(content: Buffer, run: string, from: number): boolean {
+  return content.includes(`${recordStart}${JSON.stringify(run)}`, from);
+}
+
 /** Returns the changes of the intact records that follow the record `id`, oldest first. */
 export function findPiggybacked(contents: readonly Buffer[], id: string): readonly Change[] {
   const start = Buffer.from(`{"After":${JSON.stringify(id)},`);

@@ -6,7 +6,7 @@
  */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { journalNames, type PaddingUser } from "../raft-store/journal-file.ts";
+import { journalNames, logFolderOf, type PaddingUser } from "../raft-store/journal-file.ts";
 import { ignoreMissing } from "./durable-folder.ts";
 
 interface Offer {
@@ -68,6 +68,6 @@ export class Piggyback implements PaddingUser {
 /** Returns the contents of the Raft journal's files, in which an earlier process may have left records. */
 export async function readRaftJournal(dataDir: string): Promise<readonly Buffer[]> {
   const read = (name: string): Promise<Buffer | undefined> =>
-    readFile(join(dataDir, "raft", "log", name)).catch(ignoreMissing);
+    readFile(join(logFolderOf(join(dataDir, "raft")), name)).catch(ignoreMissing);
   return (await Promise.all(journalNames.map(read))).filter((content) => content !== undefined);
 }

@@ -135,6 +135,7 @@ test.each([0, 9, 4_095, 4_096, 5_000])("drops a last record that is torn at byte
   const path = join(copy.dataDir, "registrations-a.journal");
   writeFileSync(path, readFileSync(path).fill(0, 4_096 + at, 4_096 + at + 512));
   const recovered = await copy.open();
+  expect(copy.errors).toEqual([]);
   await recovered.append(change("db", "later"));
   expect(await copy.killed().restarted()).toEqual({ web: "acknowledged", db: "later" });
   await recovered.close();
@@ -154,7 +155,7 @@ test("a file that cannot be written is reported, delays no other, and stays in t
   expect(await rig.killed().restarted()).toEqual({ web: "one", db: "two" });
 });
 
-test("records behind a damaged one do not undo later changes", async () => {
+test("a damaged record is logged, and those behind it do not undo later changes", async () => {
   const rig = new Rig();
   const journal = await rig.open();
   for (const text of ["one", "damaged", "stale"]) await journal.append(change("web", text));
@@ -163,6 +164,7 @@ test("records behind a damaged one do not undo later changes", async () => {
   const path = join(copy.dataDir, "registrations-a.journal");
   writeFileSync(path, readFileSync(path).fill(0, 4_100, 4_110));
   const recovered = await copy.open();
+  expect(copy.errors).toEqual([{ path }]);
   await recovered.append(change("web", "latest"));
   expect(await copy.killed().restarted()).toEqual({ web: "latest" });
   await recovered.close();

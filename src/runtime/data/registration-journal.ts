@@ -45,8 +45,11 @@ interface Recovered {
 /** Reads what an earlier process left. Creates no file before the first change. */
 export async function openRegistrationJournal(deps: RegistrationJournalDeps): Promise<RegistrationJournal> {
   const recover = async (name: string): Promise<Recovered> => {
-    const file = new ChangeFile(join(deps.dataDir, name), deps.piggyback);
-    return { file, changes: await file.recover() };
+    const path = join(deps.dataDir, name);
+    const file = new ChangeFile(path, deps.piggyback);
+    const damaged = (): void =>
+      deps.log.error("the registration journal is damaged: its latest changes are lost", { path });
+    return { file, changes: await file.recover(damaged) };
   };
   const [a, b] = await Promise.all([recover("registrations-a.journal"), recover("registrations-b.journal")]);
   const isAOlder = a.file.generation < b.file.generation;

@@ -2,13 +2,14 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { StorageError } from "../../lib/storage-error.ts";
+import { logFolderOf } from "./journal-file.ts";
 
 /** File names of Consul's two log stores, BoltDB and WAL. */
 export const foreignNames = ["raft.db", "wal"] as const;
 
 /** Throws `StorageError` "failed" if `folder` holds a Consul log and none of ours. */
 export function refuseForeignLog(folder: string): void {
-  if (existsSync(join(folder, "log"))) return;
+  if (existsSync(logFolderOf(folder))) return;
   const found = foreignNames.map((name) => join(folder, name)).find((path) => existsSync(path));
   if (found === undefined) return;
   throw new StorageError(

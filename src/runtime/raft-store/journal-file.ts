@@ -19,6 +19,7 @@ import {
   write,
   writeSync,
 } from "node:fs";
+import { join } from "node:path";
 
 /** Methods throw system errors with their `code`. */
 export interface JournalFile {
@@ -34,6 +35,11 @@ export interface JournalFile {
   /** Need not be durable immediately. */
   truncate(size: number): void;
   close(): void;
+}
+
+/** Returns the directory of LMDB and the journal, given the data directory's `raft`. */
+export function logFolderOf(raftFolder: string): string {
+  return join(raftFolder, "log");
 }
 
 /** The journal's files, in LMDB's directory. */

@@ -6,7 +6,7 @@ import { DataDirError } from "../data/data-dir.ts";
 import { liveOwnerPid } from "../data/lock-owner.ts";
 import { markerPath } from "../etcd/marker.ts";
 import { lockFile, type DirLock } from "./dir-lock.ts";
-import { syncDirectory, syncFile } from "./journal-file.ts";
+import { logFolderOf, syncDirectory, syncFile } from "./journal-file.ts";
 
 /** Keeps a server from starting on `dataDir` until disposed. Rejects with `DataDirError` if one is running. */
 export async function lockStoppedServer(dataDir: string): Promise<Disposable> {
@@ -15,7 +15,7 @@ export async function lockStoppedServer(dataDir: string): Promise<Disposable> {
     throw new DataDirError(
       "its server keeps the log in etcd and has nothing to recover: repair etcd, and start any server",
     );
-  if (!existsSync(join(raft, "log"))) {
+  if (!existsSync(logFolderOf(raft))) {
     const isConsul = existsSync(join(raft, "raft.db")) || existsSync(join(raft, "wal"));
     throw new DataDirError(
       isConsul
@@ -25,7 +25,7 @@ export async function lockStoppedServer(dataDir: string): Promise<Disposable> {
   }
   const agentLock = join(dataDir, "proconsul.lock");
   const pid = existsSync(agentLock) ? liveOwnerPid(agentLock) : undefined;
-  const lock = pid === undefined ? await lockLog(join(raft, "log")).catch(unlessReadOnly) : undefined;
+  const lock = pid === undefined ? await lockLog(logFolderOf(raft)).catch(unlessReadOnly) : undefined;
   if (pid !== undefined || lock?.kind === "held")
     throw new DataDirError(`its server is running${pid === undefined ? "" : ` (pid ${pid})`}: stop it first`);
   return { [Symbol.dispose]: () => (lock?.kind === "locked" ? lock.release() : undefined) };
