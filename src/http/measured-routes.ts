@@ -57,10 +57,17 @@ function timed(route: Route, { clock }: MeasuredBy): Route {
       done(request.method, startMs, context);
       return response;
     }
-    // A side branch, since `finally` would add three promises to the response's path.
-    const settled = (): void => done(request.method, startMs, context);
-    response.then(settled, settled);
-    return response;
+    // `finally` would add three promises to the response's path instead of one.
+    return response.then(
+      (answer) => {
+        done(request.method, startMs, context);
+        return answer;
+      },
+      (error: unknown) => {
+        done(request.method, startMs, context);
+        throw error;
+      },
+    );
   });
 }
 

@@ -108,6 +108,19 @@ test("measurements with the same labels follow a new interval, a new filter and 
   expect(totals()).toEqual(["1", "1"]);
 });
 
+test("a counter in constant use outlives the others of a full table", () => {
+  const registry = new MetricsRegistry(new ManualClock());
+  const labels = [{ name: "a", value: "b" }];
+  const other = (at: number): void => registry.count("other", 1, [{ name: "n", value: String(at) }]);
+  for (let at = 0; at < 2 * 8_191; at += 1) {
+    other(at % 8_191);
+    registry.count("calls", 1, labels);
+  }
+  other(-1);
+  other(-2);
+  expect(registry.prometheus()).toContain('consul_calls{a="b"} 16382\n');
+});
+
 test("client-controlled labels neither exhaust memory nor evict other series", () => {
   const registry = new MetricsRegistry(new ManualClock());
   registry.count("rpc.query");

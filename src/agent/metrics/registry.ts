@@ -193,7 +193,8 @@ export class MetricsRegistry implements Metrics {
     const total =
       this.#declared.get(key) ?? renewed(totals, key) ?? this.#added(totals, key, emptySample(whole, labels));
     const series = { labels, generation: this.#generation, running, total };
-    this.#lastCounters.set(name, series);
+    // In a crowded table, every use must renew the series.
+    if (!isCrowded(totals)) this.#lastCounters.set(name, series);
     return series;
   }
 
@@ -312,10 +313,14 @@ function added<T>(into: Map<string, T>, key: string, sample: T): T {
   return sample;
 }
 
+function isCrowded(series: ReadonlyMap<string, unknown>): boolean {
+  return series.size > seriesMax / 2;
+}
+
 /** Moves a series to the end of the eviction queue once the table is half full, so that one in use is not reset. */
 function renewed<T>(series: Map<string, T>, key: string): T | undefined {
   const sample = series.get(key);
-  if (sample !== undefined && series.size > seriesMax / 2) {
+  if (sample !== undefined && isCrowded(series)) {
     series.delete(key);
     series.set(key, sample);
   }
