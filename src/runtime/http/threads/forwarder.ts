@@ -13,7 +13,9 @@ export class Forwarder {
   readonly #send: (message: FromConnection) => void;
   #request: ConnectionRequest | undefined;
   #respond: ((response: HttpResponse) => void) | undefined;
-  #pulling: ReturnType<typeof Promise.withResolvers<Chunk | undefined>> | undefined;
+  /** Parts of the streamed body that have arrived and are not yet written. */
+  readonly #arrived: (Chunk | undefined | Error)[] = [];
+  #wake: (() => void) | undefined;
 
   constructor(id: number, send: (message: FromConnection) => void) {
     this.#id = id;
@@ -43,9 +45,9 @@ export class Forwarder {
         return this.#respond?.({ status, headers: JSON.parse(headers) as HttpResponse["headers"], body });
       }
       case "part":
-        return this.#pulling?.resolve(message[2]);
+        return this.#arrive(message[2]);
       case "broken":
-        return this.#pulling?.reject(new Error("the source of the response failed"));
+        return this.#arrive(new Error("the source of the response failed"));
       default:
         unreachable(message);
     }
@@ -59,14 +61,21 @@ export class Forwarder {
     }
   }
 
-  /** Asks for a part only once the previous one is written, so a slow client holds the handler back. */
+  #arrive(part: Chunk | undefined | Error): void {
+    this.#arrived.push(part);
+    this.#wake?.();
+  }
+
+  /** Reports each part once it is written, so a slow client holds the handler back. */
   async *#parts(): AsyncGenerator<Chunk> {
+    this.#send(["pull", this.#id, 0]);
     for (;;) {
-      this.#pulling = Promise.withResolvers();
-      this.#send(["pull", this.#id]);
-      const part = await this.#pulling.promise;
+      if (this.#arrived.length === 0) await new Promise<void>((resolve) => (this.#wake = resolve));
+      const part = this.#arrived.shift();
       if (part === undefined) return;
+      if (part instanceof Error) throw part;
       yield part;
+      this.#send(["pull", this.#id, part.length]);
     }
   }
 }

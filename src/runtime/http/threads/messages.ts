@@ -60,6 +60,7 @@ export type FromConnection =
   | readonly [kind: "body", connection: number, bytes: Uint8Array]
   /** Without `problem`, the body is too large. */
   | readonly [kind: "unreadable", connection: number, problem: string | undefined]
-  | readonly [kind: "pull", connection: number]
+  /** Starts a streamed body, or reports the length of a part that has been written. */
+  | readonly [kind: "pull", connection: number, writtenLength: number]
   | readonly [kind: "aborted", connection: number]
   | readonly [kind: "closed", connection: number];

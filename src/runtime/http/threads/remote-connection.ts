@@ -12,6 +12,11 @@ export interface RemoteParts {
   readonly send: (message: ToConnection) => void;
 }
 
+/** A streamed body runs this far ahead of the socket. On a busy host, a round trip for each part would dominate. */
+const aheadLengthMax = 1024 * 1024;
+/** Counted for each part, so that tiny parts fill the window too. */
+const partOverhead = 4096;
+
 interface Peer {
   readonly id: number;
   readonly address: string;
@@ -31,6 +36,9 @@ export class RemoteConnection {
   /** The streamed body of the current response, and its iterator once the thread has pulled. */
   #stream: AsyncIterable<Chunk> | undefined;
   #streaming: AsyncIterator<Chunk> | undefined;
+  /** Length of the parts that are sent and not yet written. */
+  #aheadLength = 0;
+  #isPumping = false;
 
   constructor(peer: Peer, parts: RemoteParts) {
     this.peer = peer;
@@ -57,7 +65,7 @@ export class RemoteConnection {
       case "unreadable":
         return this.#failRead(message[2]);
       case "pull":
-        return void this.#pull();
+        return this.#pull(message[2]);
       case "aborted":
         return this.#gone();
       case "closed":
@@ -112,14 +120,31 @@ export class RemoteConnection {
     send(["response", this.peer.id, status, headersJson(headers), isWhole ? body : undefined]);
   }
 
-  async #pull(): Promise<void> {
+  #pull(writtenLength: number): void {
+    if (this.#stream === undefined) return;
+    if (this.#streaming === undefined) this.#aheadLength = 0;
+    else this.#aheadLength -= writtenLength + partOverhead;
+    if (!this.#isPumping) void this.#pump(this.#stream);
+  }
+
+  /** Sends parts until the window is full or the body has ended. */
+  async #pump(stream: AsyncIterable<Chunk>): Promise<void> {
+    const { send } = this.#parts;
+    this.#isPumping = true;
     try {
-      const next = await (this.#streaming ??= this.#stream?.[Symbol.asyncIterator]())?.next();
-      this.#parts.send(["part", this.peer.id, next?.done === true ? undefined : next?.value]);
+      this.#streaming ??= stream[Symbol.asyncIterator]();
+      while (this.#stream === stream && this.#aheadLength < aheadLengthMax && !this.#isClosed) {
+        const next = await this.#streaming.next();
+        if (next.done === true) this.#stream = undefined;
+        else this.#aheadLength += next.value.length + partOverhead;
+        send(["part", this.peer.id, next.done === true ? undefined : next.value]);
+      }
     } catch {
+      this.#stream = undefined;
       // The thread closes the connection, which is the only way to signal the failure.
-      this.#parts.send(["broken", this.peer.id]);
+      send(["broken", this.peer.id]);
     }
+    this.#isPumping = false;
   }
 }
 
