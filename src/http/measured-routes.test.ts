@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { systemClock } from "../runtime/clock.ts";
-import type { MetricLabel, Metrics } from "../lib/metrics.ts";
+import { noMetrics, type MetricLabel, type Metrics } from "../lib/metrics.ts";
 import { measuredRoutes } from "./measured-routes.ts";
 import type { HttpContext, HttpResponse, RoutedRequest } from "./types.ts";
 
@@ -43,4 +43,20 @@ test("routes report their latency, and catalog routes also count outcomes", asyn
     "client.rpc.error.catalog_register n1",
     "api.http PUT v1_catalog_register",
   ]);
+});
+
+test("a handler that throws at once is timed too", () => {
+  const timers: string[] = [];
+  const metrics: Metrics = { ...noMetrics, timer: (name: string) => void timers.push(name) };
+  const handle = (): never => {
+    throw new Error("denied");
+  };
+  const [route] = measuredRoutes([{ pattern: "/v1/kv/", methods: ["GET"], handle }], {
+    clock: systemClock,
+    metrics,
+    nodeName: "n1",
+  });
+  const context = { metrics } as HttpContext;
+  expect(() => route?.handle({ method: "GET" } as RoutedRequest, context)).toThrow("denied");
+  expect(timers).toEqual(["api.http"]);
 });

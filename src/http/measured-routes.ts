@@ -52,22 +52,22 @@ function timed(route: Route, { clock }: MeasuredBy): Route {
   };
   return withHandle(route, (request, context) => {
     const startMs = clock.monotonicMs();
-    const response = route.handle(request, context);
-    if (!(response instanceof Promise)) {
+    const succeeded = (response: HttpResponse): HttpResponse => {
       done(request.method, startMs, context);
       return response;
+    };
+    const failed = (error: unknown): never => {
+      done(request.method, startMs, context);
+      throw error;
+    };
+    let response: ReturnType<Handle>;
+    try {
+      response = route.handle(request, context);
+    } catch (error) {
+      return failed(error);
     }
     // `finally` would add three promises to the response's path instead of one.
-    return response.then(
-      (answer) => {
-        done(request.method, startMs, context);
-        return answer;
-      },
-      (error: unknown) => {
-        done(request.method, startMs, context);
-        throw error;
-      },
-    );
+    return response instanceof Promise ? response.then(succeeded, failed) : succeeded(response);
   });
 }
 
