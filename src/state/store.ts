@@ -294,8 +294,10 @@ export class StateStore implements Rows {
   commit(): void {
     const topics = this.#changedTopics;
     const keys = this.#changedKeys;
-    if (topics.size + keys.size > 0) this.changes.commit(this.#index, keys, this.#tables);
-    this.#forgetChanges();
+    if (topics.size + keys.size > 0) {
+      this.changes.commit(this.#index, keys, this.#tables);
+      this.#forgetChanges();
+    }
     // A command without topics or keys may still have raised an index.
     this.watches.fire(topics, keys);
   }
