@@ -11,7 +11,7 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { utf8ByteString } from "../src/lib/bytes/byte-string.ts";
 import { silentLog } from "../src/lib/log.ts";
-import type { Net } from "../src/lib/ports/net.ts";
+import type { Net } from "../src/lib/net.ts";
 import { clientPoolOptions, RpcPool } from "../src/rpc/rpc-pool.ts";
 import { systemClock } from "../src/runtime/clock.ts";
 import { systemNet } from "../src/runtime/net/system-net.ts";

@@ -6,6 +6,9 @@
  */
 export type Area =
   | "lib"
+  | "ports"
+  | "domain"
+  | "aws"
   | "wire"
   | "raft/core"
   | "gossip/core"
@@ -35,8 +38,12 @@ export type Reach = "value" | "type";
 
 type Row = Readonly<Partial<Record<Area, Reach>>>;
 
+/** The areas below all others. */
+const base: Row = { lib: "value", ports: "value", domain: "value" };
+
 const everything: Row = {
-  lib: "value",
+  ...base,
+  aws: "value",
   wire: "value",
   "raft/core": "value",
   "gossip/core": "value",
@@ -64,21 +71,25 @@ const everything: Row = {
 /** For each area, the areas that it may import. */
 export const mayImport: Readonly<Record<Area, Row>> = {
   lib: {},
-  wire: { lib: "value" },
-  "raft/core": { lib: "value", wire: "type" },
-  "gossip/core": { lib: "value", wire: "type" },
-  state: { lib: "value", wire: "value" },
-  fsm: { lib: "value", wire: "value", state: "value", mesh: "value" },
-  acl: { lib: "value", wire: "value", state: "value" },
-  mesh: { lib: "value", wire: "value" },
-  config: { lib: "value", wire: "value" },
-  client: { lib: "value", wire: "value" },
-  "raft/node": { lib: "value", wire: "value", "raft/core": "value" },
-  "gossip/node": { lib: "value", wire: "value", "gossip/core": "value" },
-  etcd: { lib: "value", wire: "value" },
-  rpc: { lib: "value", wire: "value" },
+  ports: { lib: "value" },
+  domain: { lib: "value" },
+  aws: { lib: "value", ports: "value" },
+  wire: { ...base },
+  "raft/core": { ...base, wire: "type" },
+  "gossip/core": { ...base, wire: "type" },
+  state: { ...base, wire: "value" },
+  fsm: { ...base, wire: "value", state: "value", mesh: "value" },
+  acl: { ...base, aws: "value", wire: "value", state: "value" },
+  mesh: { ...base, aws: "value", wire: "value" },
+  config: { ...base, wire: "value" },
+  client: { ...base, wire: "value" },
+  "raft/node": { ...base, wire: "value", "raft/core": "value" },
+  "gossip/node": { ...base, wire: "value", "gossip/core": "value" },
+  etcd: { ...base, wire: "value" },
+  rpc: { ...base, wire: "value" },
   server: {
-    lib: "value",
+    ...base,
+    aws: "value",
     wire: "value",
     state: "value",
     fsm: "value",
@@ -90,7 +101,8 @@ export const mayImport: Readonly<Record<Area, Row>> = {
     rpc: "type",
   },
   agent: {
-    lib: "value",
+    ...base,
+    aws: "value",
     wire: "value",
     acl: "value",
     mesh: "value",
@@ -100,16 +112,16 @@ export const mayImport: Readonly<Record<Area, Row>> = {
     rpc: "type",
     server: "type",
   },
-  http: { lib: "value", wire: "value", acl: "value", mesh: "value", config: "value", agent: "type" },
-  dns: { lib: "value", wire: "value", acl: "value", config: "value", agent: "type" },
-  grpc: { lib: "value", wire: "value", acl: "value", mesh: "value", agent: "type", rpc: "type" },
-  cli: { lib: "value", config: "value", client: "value", mesh: "value" },
-  ui: { lib: "value", client: "value" },
+  http: { ...base, wire: "value", acl: "value", mesh: "value", config: "value", agent: "type" },
+  dns: { ...base, wire: "value", acl: "value", config: "value", agent: "type" },
+  grpc: { ...base, wire: "value", acl: "value", mesh: "value", agent: "type", rpc: "type" },
+  cli: { ...base, aws: "value", config: "value", client: "value", mesh: "value" },
+  ui: { ...base, client: "value" },
   // The public client. Its types come from the API tables.
-  sdk: { lib: "value", client: "value", wire: "type" },
+  sdk: { ...base, client: "value", wire: "type" },
   // Implements the ports that other layers declare, so it needs only their types.
   runtime: {
-    lib: "value",
+    ...base,
     wire: "value",
     config: "type",
     client: "type",
@@ -146,6 +158,9 @@ export const forbiddenWithinArea: readonly (readonly [from: string, to: string])
 /** Sans-I/O areas: neither `node:*` nor a runtime; packages only from `purePackages`. */
 export const pureAreas: ReadonlySet<Area> = new Set([
   "lib",
+  "ports",
+  "domain",
+  "aws",
   "wire",
   "raft/core",
   "gossip/core",

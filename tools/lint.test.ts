@@ -45,6 +45,9 @@ const globals = [
 
 const pureFolders = [
   "src/lib",
+  "src/ports",
+  "src/domain",
+  "src/aws",
   "src/wire/dns",
   "src/raft/core",
   "src/gossip/core",

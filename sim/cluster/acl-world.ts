@@ -17,7 +17,7 @@ const timeoutMs = 12_000;
 const refusal = /Permission denied|ACL not found/u;
 const write = { Datacenter: "dc1", Token: managementSecret } as const;
 
-export interface AclWorldParts {
+export interface AclWorldDeps {
   readonly scheduler: Scheduler;
   readonly rng: Rng;
   readonly servers: readonly SimHost[];
@@ -32,7 +32,7 @@ interface AnyServer {
 }
 
 /** Sends each request to a random server. */
-export function anyServer({ scheduler, rng, servers }: AclWorldParts): AnyServer {
+export function anyServer({ scheduler, rng, servers }: AclWorldDeps): AnyServer {
   const sleep = (ms: number): Promise<void> =>
     new Promise((resolve) => scheduler.after(ms, undefined, resolve));
   const ask = <R>(call: (rpc: Rpc) => Promise<R>): Promise<R | Error | undefined> =>
@@ -53,10 +53,10 @@ export function anyServer({ scheduler, rng, servers }: AclWorldParts): AnyServer
   return { sleep, ask, done };
 }
 
-export function simAclWorld(parts: AclWorldParts): AclWorld {
-  const { sleep, ask, done } = anyServer(parts);
+export function simAclWorld(deps: AclWorldDeps): AclWorld {
+  const { sleep, ask, done } = anyServer(deps);
   return {
-    nowUs: () => parts.scheduler.nowMs * 1_000,
+    nowUs: () => deps.scheduler.nowMs * 1_000,
     sleep,
     writePolicy: (policy) =>
       done((rpc) => rpc.call(aclPolicySet, { ...write, Policy: AclPolicy.make(policy) })),

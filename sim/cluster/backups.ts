@@ -2,7 +2,7 @@
  * Takes backups from random servers during the faults, and checks that each one, restored, equals the state at its
  * index: the state that the committed log up to that index gives in an empty state machine.
  */
-import type { ConsensusSnapshot } from "../../src/lib/ports/consensus.ts";
+import type { ConsensusSnapshot } from "../../src/ports/consensus.ts";
 import { ProconsulError } from "../../src/lib/errors.ts";
 import type { Rng } from "../../src/lib/rng.ts";
 import { StateStore } from "../../src/state/store/store.ts";
@@ -14,7 +14,7 @@ import { stateMachine } from "../../src/fsm/state-machine.ts";
 
 const pauseMsMax = 1_500;
 
-export interface BackupParts {
+export interface BackupDeps {
   readonly scheduler: Scheduler;
   readonly rng: Rng;
   readonly servers: readonly SimHost[];
@@ -22,12 +22,12 @@ export interface BackupParts {
 }
 
 export class BackupScenario {
-  readonly #parts: BackupParts;
+  readonly #deps: BackupDeps;
   /** Distinct backups by server and index. */
   readonly #backups = new Map<string, ConsensusSnapshot>();
 
-  constructor(parts: BackupParts) {
-    this.#parts = parts;
+  constructor(deps: BackupDeps) {
+    this.#deps = deps;
     this.#schedule();
   }
 
@@ -52,7 +52,7 @@ export class BackupScenario {
   }
 
   #schedule(): void {
-    const { scheduler, rng, servers, failed } = this.#parts;
+    const { scheduler, rng, servers, failed } = this.#deps;
     scheduler.after(1 + rng.below(pauseMsMax), undefined, () => {
       this.#schedule();
       const host = servers[rng.below(servers.length)];

@@ -5,7 +5,7 @@
  * and that autopilot removes only dead servers.
  */
 import { createHash } from "node:crypto";
-import type { StateMachine } from "../../src/lib/ports/consensus.ts";
+import type { StateMachine } from "../../src/ports/consensus.ts";
 import { Violation } from "../raft/checkers.ts";
 import type { SimHost } from "./host.ts";
 

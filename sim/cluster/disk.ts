@@ -5,7 +5,7 @@
  * Its stores treat damage as those of `src/runtime/raft-store` do, and a start as `withRepairedStores` does.
  */
 import type { Clock } from "../../src/lib/clock.ts";
-import { logIndex, type LogIndex, type Term } from "../../src/lib/log-index.ts";
+import { logIndex, type LogIndex, type Term } from "../../src/domain/log-index.ts";
 import type { Rng } from "../../src/lib/rng.ts";
 import { StorageError } from "../../src/lib/errors/storage-error.ts";
 import { firstEntry } from "../../src/main/server/raft-stores.ts";

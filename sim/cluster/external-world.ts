@@ -34,7 +34,7 @@ const targets = Array.from({ length: 8 }, (_, at) => `target-${at}:80`);
 const steadyNode = "steady";
 const abandonedPrefix = "abandoned-";
 
-export interface ExternalWorldParts {
+export interface ExternalWorldDeps {
   readonly scheduler: Scheduler;
   readonly hosts: readonly SimHost[];
   readonly plan: ClusterPlan;
@@ -44,7 +44,7 @@ export interface ExternalWorldParts {
 }
 
 export class ExternalWorld {
-  readonly #parts: ExternalWorldParts;
+  readonly #deps: ExternalWorldDeps;
   /** The incarnation of each host whose monitor has started. */
   readonly #monitored = new Map<SimHost, number>();
   /** The time of each host's last probe, by target. */
@@ -56,8 +56,8 @@ export class ExternalWorld {
   /** Number of acknowledged renewals. */
   renewalCount = 0;
 
-  constructor(parts: ExternalWorldParts) {
-    this.#parts = parts;
+  constructor(deps: ExternalWorldDeps) {
+    this.#deps = deps;
     this.#step();
   }
 
@@ -72,7 +72,7 @@ export class ExternalWorld {
     if (!this.#hasLease || !this.#hasChecks) return "the external services are not registered";
     const left = nodes.all(store).find(({ Node }) => Node.startsWith(abandonedPrefix));
     if (left !== undefined) return `the node ${left.Node} remains`;
-    const sinceMs = this.#parts.scheduler.nowMs - 2 * probeIntervalMs;
+    const sinceMs = this.#deps.scheduler.nowMs - 2 * probeIntervalMs;
     for (const [target, times] of this.#probes) {
       const monitors = [...times].filter(([host, atMs]) => host.isUp && atMs > sinceMs);
       if (monitors.length !== 1) return `${target} has ${monitors.length} monitors`;
@@ -92,7 +92,7 @@ export class ExternalWorld {
   }
 
   #step(): void {
-    const { scheduler, hosts, rng } = this.#parts;
+    const { scheduler, hosts, rng } = this.#deps;
     scheduler.after(stepMs, undefined, () => this.#step());
     for (const host of hosts) {
       if (host.core === undefined) continue;
@@ -119,7 +119,7 @@ export class ExternalWorld {
     if (Node !== steadyNode) return this.#call(host, { method: leaseRegister, request }, done);
     // The reply may be lost or late, so renewals begin as soon as a leader has stored the lease.
     this.#call(host, { method: leaseRegister, request }, () => undefined);
-    const isStored = this.#parts.hosts.some(({ core, store }) => {
+    const isStored = this.#deps.hosts.some(({ core, store }) => {
       const isLeader = core?.consensus?.status().role === "leader";
       return (
         isLeader && store !== undefined && getCheck(store, Node, leaseCheckId("web"))?.Status === "passing"
@@ -151,7 +151,7 @@ export class ExternalWorld {
   ): void {
     const { core, life } = host;
     if (core === undefined) return;
-    this.#parts.scheduler.after(0, life, () => {
+    this.#deps.scheduler.after(0, life, () => {
       core.rpc.call(method, request).then(done, (error: unknown) => {
         const text = messageOf(error);
         if (!(error instanceof ProconsulError) || text.includes(unknownLeaseText))
@@ -161,7 +161,7 @@ export class ExternalWorld {
   }
 
   #startMonitor(host: SimHost): void {
-    const { scheduler, plan, rng, secret } = this.#parts;
+    const { scheduler, plan, rng, secret } = this.#deps;
     const { core, life } = host;
     if (core === undefined || life === undefined || this.#monitored.get(host) === host.incarnation) return;
     this.#monitored.set(host, host.incarnation);
@@ -169,7 +169,7 @@ export class ExternalWorld {
       this.#probes.get(address)?.set(host, scheduler.nowMs);
       return this.#down.has(address) ? Promise.reject(new Error("i/o timeout")) : Promise.resolve();
     };
-    const parts = {
+    const deps = {
       config: simConfig(host, plan).externalChecks,
       nodeName: host.name,
       datacenter: "dc1",
@@ -185,16 +185,16 @@ export class ExternalWorld {
       outputBytesMax: 4096,
       outputIntervalMs: 300_000,
     };
-    runMonitor(parts, new AbortController().signal).catch((error: unknown) =>
+    runMonitor(deps, new AbortController().signal).catch((error: unknown) =>
       this.#violation(messageOf(error)),
     );
   }
 
   #common(): { readonly Datacenter: string; readonly Token: string } {
-    return { Datacenter: "dc1", Token: this.#parts.secret };
+    return { Datacenter: "dc1", Token: this.#deps.secret };
   }
 
   #violation(text: string): void {
-    this.#parts.failed(new Violation(`external services: ${text}`));
+    this.#deps.failed(new Violation(`external services: ${text}`));
   }
 }

@@ -10,7 +10,7 @@ import type { Scheduler } from "./scheduler.ts";
 const leaseFactor = 1.5;
 const leaseMs = 500;
 
-export interface FaultsParts {
+export interface FaultsDeps {
   readonly scheduler: Scheduler;
   readonly network: SimNetwork;
   readonly hosts: readonly SimHost[];
@@ -22,19 +22,19 @@ export interface FaultsParts {
 export class Faults {
   readonly records: FaultRecord[] = [];
   readonly counts: Record<string, number> = {};
-  readonly #parts: FaultsParts;
+  readonly #deps: FaultsDeps;
   /** Partition generation, so that an earlier partition's timer does not heal a later one. */
   #cutCount = 0;
   #isStopped = false;
   /** End time of the last fault, by host index. */
   readonly #disturbedMs = new Map<number, number>();
 
-  constructor(parts: FaultsParts) {
-    this.#parts = parts;
+  constructor(deps: FaultsDeps) {
+    this.#deps = deps;
   }
 
   start(): void {
-    this.#parts.scheduler.after(1 + this.#parts.rng.below(this.#parts.plan.rollMs), undefined, () => {
+    this.#deps.scheduler.after(1 + this.#deps.rng.below(this.#deps.plan.rollMs), undefined, () => {
       if (this.#isStopped) return;
       this.#roll();
       this.start();
@@ -43,7 +43,7 @@ export class Faults {
 
   /** Stops injecting faults and undoes all active ones. */
   heal(): void {
-    const { network, hosts, plan } = this.#parts;
+    const { network, hosts, plan } = this.#deps;
     this.#isStopped = true;
     this.#cutCount += 1;
     network.heal();
@@ -57,19 +57,19 @@ export class Faults {
 
   /** Powers a host off until `powerOnLost`. */
   lose(host: SimHost): void {
-    this.#disturb("loss", host, this.#parts.scheduler.nowMs);
+    this.#disturb("loss", host, this.#deps.scheduler.nowMs);
     host.crash(true);
   }
 
   /** Powers a lost host back on. */
   powerOnLost(host: SimHost): void {
-    this.#disturb("return", host, this.#parts.scheduler.nowMs);
+    this.#disturb("return", host, this.#deps.scheduler.nowMs);
     host.start();
   }
 
   /** Ends a host's process, and restarts it later. */
   crash(host: SimHost, kind: "crash" | "exit"): void {
-    const { scheduler, rng, plan } = this.#parts;
+    const { scheduler, rng, plan } = this.#deps;
     if (!host.isUp) return;
     const downMs = 1 + rng.below(plan.downMs);
     this.#disturb(kind, host, scheduler.nowMs + downMs);
@@ -80,16 +80,16 @@ export class Faults {
 
   /** Counts and logs a fault that a scenario injects. */
   note(kind: string, host: SimHost): void {
-    this.#disturb(kind, host, this.#parts.scheduler.nowMs);
+    this.#disturb(kind, host, this.#deps.scheduler.nowMs);
   }
 
   /** Returns the time since the host's last fault. */
   healthyMs(host: SimHost): number {
-    return this.#parts.scheduler.nowMs - (this.#disturbedMs.get(host.index) ?? 0);
+    return this.#deps.scheduler.nowMs - (this.#disturbedMs.get(host.index) ?? 0);
   }
 
   #roll(): void {
-    const { plan, rng, hosts } = this.#parts;
+    const { plan, rng, hosts } = this.#deps;
     const one = hosts[rng.below(hosts.length)];
     if (one === undefined) return;
     const hits = (rate: number): boolean => rng.chance(rate, 1_000);
@@ -104,7 +104,7 @@ export class Faults {
 
   #disturb(kind: string, host: SimHost, untilMs: number): void {
     this.counts[kind] = (this.counts[kind] ?? 0) + 1;
-    this.#parts.log(`FAULT ${kind} ${host.name}`);
+    this.#deps.log(`FAULT ${kind} ${host.name}`);
     this.#disturbedMs.set(host.index, Math.max(untilMs, this.#disturbedMs.get(host.index) ?? 0));
   }
 
@@ -114,12 +114,12 @@ export class Faults {
    */
   #restart(host: SimHost, incarnation: number): void {
     if (host.isUp || host.incarnation !== incarnation) return;
-    this.#parts.log(`FAULT restart ${host.name}`);
+    this.#deps.log(`FAULT restart ${host.name}`);
     host.start();
   }
 
   #cut(kind: string, isCut: (fromAside: boolean, toAside: boolean) => boolean): void {
-    const { scheduler, network, hosts, plan, rng } = this.#parts;
+    const { scheduler, network, hosts, plan, rng } = this.#deps;
     const aside = new Set(hosts.filter(() => rng.chance(1, 2)));
     if (aside.size === 0 || aside.size === hosts.length) return;
     const cutMs = 1 + rng.below(plan.cutMs);
@@ -136,13 +136,13 @@ export class Faults {
     const cut = this.#cutCount;
     scheduler.after(cutMs, undefined, () => {
       if (cut !== this.#cutCount) return;
-      this.#parts.log("FAULT cut heals");
+      this.#deps.log("FAULT cut heals");
       network.heal();
     });
   }
 
   #stall(host: SimHost): void {
-    const { scheduler, rng, plan } = this.#parts;
+    const { scheduler, rng, plan } = this.#deps;
     if (!host.isUp) return;
     const ms = 1 + rng.below(plan.stallMs);
     this.#disturb("pause", host, scheduler.nowMs + ms);
@@ -151,19 +151,19 @@ export class Faults {
   }
 
   #fillDisk(host: SimHost): void {
-    const { scheduler, rng, plan } = this.#parts;
+    const { scheduler, rng, plan } = this.#deps;
     if (host.disk.isFull) return;
     const ms = 1 + rng.below(plan.diskFullMs);
     this.#disturb("full disk", host, scheduler.nowMs + ms);
     host.disk.isFull = true;
     scheduler.after(ms, undefined, () => {
-      this.#parts.log(`FAULT room on the disk of ${host.name}`);
+      this.#deps.log(`FAULT room on the disk of ${host.name}`);
       host.disk.isFull = false;
     });
   }
 
   #leave(host: SimHost): void {
-    const { scheduler, rng, plan } = this.#parts;
+    const { scheduler, rng, plan } = this.#deps;
     if (!host.isUp || host.core === undefined || host.hasLeft) return;
     // A graceful leave takes several seconds before the downtime starts.
     const awayMs = 10_000 + rng.below(plan.downMs);
@@ -175,7 +175,7 @@ export class Faults {
   /** Waits for the leave to finish, which can be slow during a partition. */
   #restartOnceGone(host: SimHost, delayMs: number): void {
     const { incarnation } = host;
-    this.#parts.scheduler.after(delayMs, undefined, () => {
+    this.#deps.scheduler.after(delayMs, undefined, () => {
       const isLeaving = host.isUp && host.hasLeft && host.incarnation === incarnation;
       if (isLeaving) this.#restartOnceGone(host, 500);
       else this.#restart(host, incarnation);
@@ -183,9 +183,9 @@ export class Faults {
   }
 
   #transfer(): void {
-    const leader = this.#parts.hosts.find((host) => host.core?.consensus?.status().role === "leader");
+    const leader = this.#deps.hosts.find((host) => host.core?.consensus?.status().role === "leader");
     if (leader === undefined) return;
-    this.#parts.log(`FAULT transfer from ${leader.name}`);
+    this.#deps.log(`FAULT transfer from ${leader.name}`);
     this.counts["transfer"] = (this.counts["transfer"] ?? 0) + 1;
     // A rejected transfer is fine here.
     leader.core?.consensus?.transferLeadership().catch(() => undefined);
@@ -196,7 +196,7 @@ export class Faults {
       kind: "fault",
       name,
       servers: hosts.map(({ index }) => index + 1),
-      startUs: this.#parts.scheduler.nowMs * 1_000,
+      startUs: this.#deps.scheduler.nowMs * 1_000,
       endUs: endMs * 1_000,
     });
   }

@@ -14,7 +14,7 @@ import {
   type HealthWorld,
 } from "../histories/health-clients.ts";
 import { Violation } from "../raft/checkers.ts";
-import { anyServer, type AclWorldParts } from "./acl-world.ts";
+import { anyServer, type AclWorldDeps } from "./acl-world.ts";
 
 const thinkMs = 300;
 const waitNs = 2000 * millisecondNs;
@@ -24,8 +24,8 @@ export class HealthScenario {
   readonly #clients: HealthClients;
   #phase: "running" | "stopping" | "stopped" = "running";
 
-  constructor(parts: AclWorldParts, secret: string) {
-    this.#clients = new HealthClients(simHealthWorld(parts, secret), parts.rng.fork("clients"), thinkMs);
+  constructor(deps: AclWorldDeps, secret: string) {
+    this.#clients = new HealthClients(simHealthWorld(deps, secret), deps.rng.fork("clients"), thinkMs);
   }
 
   /** Stops the clients, and says so while they are busy. Then judges their record, and may throw `Violation`. */
@@ -42,12 +42,12 @@ export class HealthScenario {
   }
 }
 
-function simHealthWorld(parts: AclWorldParts, Token: string): HealthWorld {
-  const { sleep, done } = anyServer(parts);
+function simHealthWorld(deps: AclWorldDeps, Token: string): HealthWorld {
+  const { sleep, done } = anyServer(deps);
   const common = { Datacenter: "dc1", Token };
   const read = (): typeof common & { AllowStale: boolean } => ({
     ...common,
-    AllowStale: parts.rng.chance(1, 2),
+    AllowStale: deps.rng.chance(1, 2),
   });
   const instances = (MinQueryIndex: number): ServiceSpecificRequest =>
     ServiceSpecificRequest.make({ ...read(), ServiceName: Service, MinQueryIndex, MaxQueryTime: waitNs });

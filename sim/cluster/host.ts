@@ -1,7 +1,7 @@
 /** One host of a simulated cluster: its disk, its clock and its successive agent processes. */
-import type { StateMachine } from "../../src/lib/ports/consensus.ts";
+import type { StateMachine } from "../../src/ports/consensus.ts";
 import type { Log, LogFields, LogLevel } from "../../src/lib/log.ts";
-import type { MemberPool } from "../../src/lib/ports/members.ts";
+import type { MemberPool } from "../../src/ports/members.ts";
 import { noMetrics } from "../../src/lib/metrics.ts";
 import type { Rng } from "../../src/lib/rng.ts";
 import type { AgentCore } from "../../src/main/agent-core.ts";
@@ -126,7 +126,7 @@ export class SimHost {
     const rate = 1_000 - plan.skew + rng.below(2 * plan.skew + 1);
     const clock = scheduler.clockOf(process, { rate, offsetMs: rng.below(1_000_000) });
     process.reads = new RepeatedReads(clock);
-    const parts = {
+    const deps = {
       config: simConfig(this, plan),
       nodeId: this.id,
       version,
@@ -140,8 +140,8 @@ export class SimHost {
       if (!process.isOver) this.#world.failed(this, error);
     };
     const starting = this.isServer
-      ? startServerCore({ ...parts, failed, host: this.#serverHost(process, rng.fork("ids")) })
-      : startClientCore(parts);
+      ? startServerCore({ ...deps, failed, host: this.#serverHost(process, rng.fork("ids")) })
+      : startClientCore(deps);
     starting.then(
       (core) => this.#started(process, core),
       (error: unknown) => failed(error),

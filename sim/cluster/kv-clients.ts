@@ -5,7 +5,7 @@
  * after some operations to keep each history short enough to check.
  */
 import { utf8ByteString } from "../../src/lib/bytes/byte-string.ts";
-import { noLeaderText } from "../../src/lib/ports/consensus.ts";
+import { noLeaderText } from "../../src/ports/consensus.ts";
 import { messageOf } from "../../src/lib/errors.ts";
 import type { Rng } from "../../src/lib/rng.ts";
 import { kvsApply, kvsGet } from "../../src/wire/rpc/methods.ts";
@@ -22,7 +22,7 @@ const timeoutMs = 12_000;
 const refusedMs = 200;
 const datacenter = "dc1";
 
-export interface KvClientsParts {
+export interface KvClientsDeps {
   readonly scheduler: Scheduler;
   readonly rng: Rng;
   readonly servers: readonly SimHost[];
@@ -38,17 +38,17 @@ export interface KvClientsParts {
 /** All clients of a run. */
 export class KvClients {
   readonly operations: Operation[] = [];
-  readonly #parts: KvClientsParts;
+  readonly #deps: KvClientsDeps;
   readonly #keys: { key: string; uses: number }[] = [];
   #keyCount = 0;
   #writeCount = 0;
   #isStopped = false;
   #busyCount = 0;
 
-  constructor(parts: KvClientsParts) {
-    this.#parts = parts;
-    for (let client = 0; client < parts.count; client += 1) {
-      const rng = parts.rng.fork(`client ${client}`);
+  constructor(deps: KvClientsDeps) {
+    this.#deps = deps;
+    for (let client = 0; client < deps.count; client += 1) {
+      const rng = deps.rng.fork(`client ${client}`);
       this.#next({ client, rng, seen: new Map() }, rng.below(1_000));
     }
   }
@@ -63,13 +63,13 @@ export class KvClients {
   }
 
   #next(me: Client, delayMs: number): void {
-    this.#parts.scheduler.after(1 + delayMs, undefined, () => {
+    this.#deps.scheduler.after(1 + delayMs, undefined, () => {
       if (!this.#isStopped) this.#operate(me);
     });
   }
 
   #operate(me: Client): void {
-    const { scheduler, servers, thinkMs } = this.#parts;
+    const { scheduler, servers, thinkMs } = this.#deps;
     const { client, rng, seen } = me;
     const host = servers[rng.chance(4, 5) ? client % servers.length : rng.below(servers.length)];
     const key = this.#key(rng.below(keysAtOnce));
@@ -96,7 +96,7 @@ export class KvClients {
         result,
       } as const;
       this.operations.push(operation);
-      this.#parts.log(
+      this.#deps.log(
         `client ${client} at ${server}: ${key} ${JSON.stringify(action)} → ${JSON.stringify(result)}`,
       );
       if (result.kind === "read") seen.set(key, result.seen?.modifyIndex ?? 0);
@@ -112,9 +112,9 @@ export class KvClients {
     const repeated = name === undefined ? undefined : reads?.find(name);
     if (repeated !== undefined) return scheduler.after(1, undefined, () => done(repeated));
     scheduler.after(1, host.life, () => {
-      const isDirty = this.#parts.servesReadsLocally(host);
+      const isDirty = this.#deps.servesReadsLocally(host);
       const send = (through: Rpc): Promise<Result> =>
-        ask(through, { key, action, isDirty, secret: this.#parts.secret });
+        ask(through, { key, action, isDirty, secret: this.#deps.secret });
       const answer = name === undefined || reads === undefined ? send(rpc) : reads.read(name, rpc, send);
       // The response leaves the host immediately and survives a later crash.
       const answered = (result: Result): void => scheduler.after(1, undefined, () => done(result));

@@ -1,6 +1,6 @@
 /** Types shared by the simulated network and its streams. */
 import { NetworkError } from "../../src/lib/errors/network-error.ts";
-import type { NetAddress } from "../../src/lib/ports/net.ts";
+import type { NetAddress } from "../../src/lib/net.ts";
 import type { ProcessLifetime, Scheduler } from "./scheduler.ts";
 
 /** A process lifetime with a network address. */

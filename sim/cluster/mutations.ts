@@ -4,8 +4,8 @@
  * Each mutation must fail within `seedsMax` seeds.
  */
 import { aclWrites } from "../../src/fsm/acl-writes.ts";
-import type { StateMachine } from "../../src/lib/ports/consensus.ts";
-import type { Member, MemberPool } from "../../src/lib/ports/members.ts";
+import type { StateMachine } from "../../src/ports/consensus.ts";
+import type { Member, MemberPool } from "../../src/ports/members.ts";
 import { defaultRules } from "../../src/raft/core/rules.ts";
 import type { StateStore } from "../../src/state/store/store.ts";
 import type { ClusterMutation } from "./run.ts";

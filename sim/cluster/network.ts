@@ -10,7 +10,7 @@ import {
   type NetAddress,
   type NetListener,
   type UdpSocket,
-} from "../../src/lib/ports/net.ts";
+} from "../../src/lib/net.ts";
 import type { Rng } from "../../src/lib/rng.ts";
 import { openStream, type StreamEnd } from "./stream.ts";
 import { failure, type Endpoint, type Link } from "./link.ts";

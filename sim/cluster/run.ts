@@ -4,8 +4,8 @@
  * Phase one injects faults and checks safety. Phase two heals them and requires gossip, Raft and the catalog to
  * converge within a deadline. Finally, the client histories are checked.
  */
-import type { MemberPool } from "../../src/lib/ports/members.ts";
-import type { StateMachine } from "../../src/lib/ports/consensus.ts";
+import type { MemberPool } from "../../src/ports/members.ts";
+import type { StateMachine } from "../../src/ports/consensus.ts";
 import { seededRng, type Rng } from "../../src/lib/rng.ts";
 import type { StateStore } from "../../src/state/store/store.ts";
 import type { Rules } from "../../src/raft/core/rules.ts";
@@ -252,12 +252,12 @@ class World {
       });
     }
     if (this.#options.hasHealth === true) {
-      const parts = {
+      const deps = {
         scheduler: this.#scheduler,
         rng: seededRng(this.#seed).fork("health"),
         servers: this.#servers,
       };
-      this.#health = new HealthScenario(parts, this.#plan.hasAcls ? managementSecret : "");
+      this.#health = new HealthScenario(deps, this.#plan.hasAcls ? managementSecret : "");
     }
     // Every third seed starts its faults before the first election.
     if (this.#seed % 3 !== 0) this.#wait(firstLeaderMs, () => (this.#leader() ? undefined : "nobody leads"));

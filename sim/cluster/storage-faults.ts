@@ -5,7 +5,7 @@
  * fault that can cost data waits until all other servers are intact voters. It then hits one server, or at once
  * several, but never the one with the newest log.
  */
-import { logIndex, term } from "../../src/lib/log-index.ts";
+import { logIndex, term } from "../../src/domain/log-index.ts";
 import type { Rng } from "../../src/lib/rng.ts";
 import { isDamage, StorageError } from "../../src/lib/errors/storage-error.ts";
 import type { LogEnd } from "../../src/raft/core/entry.ts";
@@ -21,7 +21,7 @@ import type { Scheduler } from "./scheduler.ts";
 const recordMs = 1_000;
 const lagMsMax = 2_000;
 
-export interface StorageParts {
+export interface StorageDeps {
   readonly scheduler: Scheduler;
   readonly rng: Rng;
   readonly plan: ClusterPlan;
@@ -38,18 +38,18 @@ export function withStorageFaults(plan: ClusterPlan): ClusterPlan {
 }
 
 export class StorageFaults {
-  readonly #parts: StorageParts;
+  readonly #deps: StorageDeps;
   /** Per 1,000 rolls. */
   readonly #rates: Readonly<Record<"damage" | "lag" | "wipe" | "majority" | "sync", number>>;
   #isStopped = false;
 
-  constructor(parts: StorageParts) {
-    this.#parts = parts;
-    const some = (max: number): number => (parts.rng.chance(2, 3) ? 1 + parts.rng.below(max) : 0);
+  constructor(deps: StorageDeps) {
+    this.#deps = deps;
+    const some = (max: number): number => (deps.rng.chance(2, 3) ? 1 + deps.rng.below(max) : 0);
     const mixed = { damage: 100 + some(500), lag: some(600), wipe: some(300), majority: some(150) };
     // The other faults rarely leave all servers intact, which `lag` needs.
     const lagOnly = { damage: 0, lag: 1_000, wipe: 0, majority: 0 };
-    this.#rates = { sync: some(100), ...(parts.rng.chance(1, 4) ? lagOnly : mixed) };
+    this.#rates = { sync: some(100), ...(deps.rng.chance(1, 4) ? lagOnly : mixed) };
     this.#recordVoters();
     this.#schedule();
   }
@@ -57,18 +57,18 @@ export class StorageFaults {
   /** Injects no more. Damage stays until the servers find it. */
   stop(): void {
     this.#isStopped = true;
-    for (const { disk } of this.#parts.servers) disk.failsNextSync = false;
+    for (const { disk } of this.#deps.servers) disk.failsNextSync = false;
   }
 
   /** Describes damage that is not yet repaired. */
   problem(): string | undefined {
-    const damaged = this.#parts.servers.find(({ disk }) => !disk.data.isIntact);
+    const damaged = this.#deps.servers.find(({ disk }) => !disk.data.isIntact);
     return damaged && `${damaged.name} has not repaired its data`;
   }
 
   /** Ends and later restarts a server that cannot go on for a reason that allows that. Returns false for others. */
   exits(host: SimHost, error: unknown): boolean {
-    const { scheduler, faults } = this.#parts;
+    const { scheduler, faults } = this.#deps;
     const applied = host.core?.consensus?.status().appliedIndex ?? 0;
     const { data } = host.disk;
     const isAllowed = isDamage(error)
@@ -79,18 +79,18 @@ export class StorageFaults {
   }
 
   #recordVoters(): void {
-    for (const host of this.#parts.servers) {
+    for (const host of this.#deps.servers) {
       const members = host.core?.consensus?.status().servers ?? [];
       if (members.length === 0) continue;
       host.disk.knownVoters = members.flatMap(({ id, voter, address }) =>
         voter && id !== host.id ? [address] : [],
       );
     }
-    this.#parts.scheduler.after(recordMs, undefined, () => this.#recordVoters());
+    this.#deps.scheduler.after(recordMs, undefined, () => this.#recordVoters());
   }
 
   #schedule(): void {
-    const { scheduler, rng, plan } = this.#parts;
+    const { scheduler, rng, plan } = this.#deps;
     scheduler.after(1 + rng.below(plan.rollMs), undefined, () => {
       if (this.#isStopped) return;
       this.#roll();
@@ -99,7 +99,7 @@ export class StorageFaults {
   }
 
   #roll(): void {
-    const { rng, servers, faults } = this.#parts;
+    const { rng, servers, faults } = this.#deps;
     const host = servers[rng.below(servers.length)];
     if (host === undefined) return;
     const hits = (rate: number): boolean => rng.chance(rate, 1_000);
@@ -115,7 +115,7 @@ export class StorageFaults {
 
   /** Lets a follower fall behind, and then damages the leader, which must read its disk to fill the gap. */
   #damageLeaderOf(follower: SimHost): void {
-    const { scheduler, rng, servers, faults } = this.#parts;
+    const { scheduler, rng, servers, faults } = this.#deps;
     if (follower === leaderOf(servers)) return;
     faults.crash(follower, "crash");
     scheduler.after(rng.below(lagMsMax), undefined, () => {
@@ -126,7 +126,7 @@ export class StorageFaults {
 
   /** Reports whether all servers know each other as voters, and all but `victim` are intact. */
   #canSpare(victim: SimHost | undefined): boolean {
-    const { servers, plan } = this.#parts;
+    const { servers, plan } = this.#deps;
     const voterCount = plan.zones === undefined ? servers.length : 3;
     return servers.every((host) => {
       const members = host.core?.consensus?.status().servers;
@@ -140,7 +140,7 @@ export class StorageFaults {
 
   /** A leader is hit in the part that its slowest follower needs next. */
   #damage(host: SimHost): void {
-    const { rng, faults, servers } = this.#parts;
+    const { rng, faults, servers } = this.#deps;
     const { data } = host.disk;
     const kind = damageKinds[rng.below(damageKinds.length)] ?? "flipped byte";
     const next = Math.min(...servers.map(({ disk }) => disk.data.end.index)) + 1;
@@ -155,21 +155,21 @@ export class StorageFaults {
 
   /** Sometimes stops the newest other copy too, so that a lagging server and the wiped one are left to vote. */
   #wipeOne(host: SimHost): void {
-    const { rng, servers, faults } = this.#parts;
+    const { rng, servers, faults } = this.#deps;
     this.#wipe(host);
     const [newest] = servers.toSorted((a, b) => b.disk.data.end.index - a.disk.data.end.index);
     if (newest !== undefined && rng.chance(1, 2)) faults.crash(newest, "crash");
   }
 
   #wipe(host: SimHost): void {
-    this.#parts.faults.crash(host, "crash");
-    this.#parts.faults.note("wipe", host);
+    this.#deps.faults.crash(host, "crash");
+    this.#deps.faults.note("wipe", host);
     host.disk.wipe();
   }
 
   /** Spares the voter with the newest log, and sometimes makes it return last. */
   #loseMajority(): void {
-    const { rng, servers, faults } = this.#parts;
+    const { rng, servers, faults } = this.#deps;
     const keeper = servers.find(
       ({ disk, core, id }) =>
         core?.consensus?.status().servers.some((one) => one.id === id && one.voter) === true &&

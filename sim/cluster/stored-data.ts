@@ -1,6 +1,6 @@
 /** The contents of a simulated `raft` directory, and the parts of it that are damaged. */
 import { unreachable } from "../../src/lib/assert.ts";
-import { logIndex, term } from "../../src/lib/log-index.ts";
+import { logIndex, term } from "../../src/domain/log-index.ts";
 import type { Rng } from "../../src/lib/rng.ts";
 import type { Entry, LogEnd } from "../../src/raft/core/entry.ts";
 import { MemoryLogStore } from "../../src/raft/node/memory-log-store.ts";

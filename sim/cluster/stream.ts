@@ -4,7 +4,7 @@
  * Data is retransmitted until a partition heals. A host whose process died responds with a reset; a powered-off host is
  * silent.
  */
-import type { Connection, ConnectionHandler, NetAddress } from "../../src/lib/ports/net.ts";
+import type { Connection, ConnectionHandler, NetAddress } from "../../src/lib/net.ts";
 import { failure, type Endpoint, type Link } from "./link.ts";
 
 /** In-flight bytes above which `write` returns `false`. */

@@ -16,7 +16,7 @@ import type { Scheduler } from "./scheduler.ts";
 const waitMs = 600_000;
 const retryMs = 500;
 
-export interface WatchersParts {
+export interface WatchersDeps {
   readonly scheduler: Scheduler;
   readonly rng: Rng;
   readonly servers: readonly SimHost[];
@@ -28,16 +28,16 @@ export interface WatchersParts {
 }
 
 export class Watchers {
-  readonly #parts: WatchersParts;
+  readonly #deps: WatchersDeps;
   /** Each watcher's last result, in the format of `stateOf`. */
   readonly #seen: string[] = [];
   #replyCount = 0;
 
-  constructor(parts: WatchersParts) {
-    this.#parts = parts;
-    for (let watcher = 0; watcher < parts.count; watcher += 1) {
+  constructor(deps: WatchersDeps) {
+    this.#deps = deps;
+    for (let watcher = 0; watcher < deps.count; watcher += 1) {
       this.#seen.push("");
-      this.#again(watcher, parts.rng.fork(`watcher ${watcher}`));
+      this.#again(watcher, deps.rng.fork(`watcher ${watcher}`));
     }
   }
 
@@ -52,8 +52,8 @@ export class Watchers {
   }
 
   #again(watcher: number, rng: Rng): void {
-    this.#parts.scheduler.after(1 + rng.below(retryMs), undefined, () => {
-      const { servers } = this.#parts;
+    this.#deps.scheduler.after(1 + rng.below(retryMs), undefined, () => {
+      const { servers } = this.#deps;
       const host = servers[rng.below(servers.length)];
       const isStale = rng.chance(1, 2);
       if (host?.core === undefined) return this.#again(watcher, rng);
@@ -63,7 +63,7 @@ export class Watchers {
 
   /** Repeats the blocking query until it fails or the server dies. */
   #ask(watch: Watch): void {
-    const { scheduler } = this.#parts;
+    const { scheduler } = this.#deps;
     const { watcher, rng, host, isStale, index } = watch;
     const { life, core } = host;
     if (core === undefined || life === undefined) return this.#again(watcher, rng);
@@ -80,7 +80,7 @@ export class Watchers {
     scheduler.after(retryMs, undefined, watchLife);
     const request = KeyRequest.make({
       Datacenter: "dc1",
-      Token: this.#parts.secret,
+      Token: this.#deps.secret,
       Key: utf8ByteString("k/"),
       AllowStale: isStale,
       MinQueryIndex: index,
@@ -98,7 +98,7 @@ export class Watchers {
 
   #handleResponse(watch: Watch, reply: IndexedDirEntries): void {
     this.#replyCount += 1;
-    if (reply.Index < 1) this.#parts.failed(new Violation(`watch: a reply has index ${reply.Index}`));
+    if (reply.Index < 1) this.#deps.failed(new Violation(`watch: a reply has index ${reply.Index}`));
     this.#seen[watch.watcher] = stateOf(reply.Entries ?? []);
     // Reset the index if it goes backwards, as it may with another server or an old leader.
     const index = reply.Index < watch.index ? 0 : reply.Index;

@@ -1,6 +1,6 @@
 /** Drives and checks the `--zones` scenario, whose servers `zone-layout.ts` describes. */
 import { utf8ByteString } from "../../src/lib/bytes/byte-string.ts";
-import type { ConsensusServer } from "../../src/lib/ports/consensus.ts";
+import type { ConsensusServer } from "../../src/ports/consensus.ts";
 import { secondNs } from "../../src/lib/duration.ts";
 import { quorumOf } from "../../src/server/leader/autopilot/autopilot-core.ts";
 import { catalogRegister, kvsList } from "../../src/wire/rpc/methods.ts";
@@ -38,7 +38,7 @@ export function rolesProblem(
   return isSettled ? undefined : `the voters are ${voters.map(({ name }) => name).join(", ")}`;
 }
 
-export interface ZoneParts {
+export interface ZoneDeps {
   readonly scheduler: Scheduler;
   readonly hosts: readonly SimHost[];
   /** ACL token secret; "" if ACLs are disabled. */
@@ -48,7 +48,7 @@ export interface ZoneParts {
 
 /** Syncs node metadata, which simulated hosts lack the anti-entropy for, and checks roles and stale reads. */
 export class ZoneScenario {
-  readonly #parts: ZoneParts;
+  readonly #deps: ZoneDeps;
   /** Last time at which each host was running. */
   readonly #upMs = new Map<SimHost, number>();
   /** Each leader's voters at the last check. */
@@ -57,14 +57,14 @@ export class ZoneScenario {
   #reader: { readonly life: unknown; readonly sinceMs: number } | undefined;
   demotionCount = 0;
 
-  constructor(parts: ZoneParts) {
-    this.#parts = parts;
+  constructor(deps: ZoneDeps) {
+    this.#deps = deps;
     this.#tick();
   }
 
   /** Throws `Violation` if the replica votes, or if a demotion leaves too few running voters. */
   checkRoles(): void {
-    const { hosts, scheduler } = this.#parts;
+    const { hosts, scheduler } = this.#deps;
     for (const host of hosts) if (host.isUp) this.#upMs.set(host, scheduler.nowMs);
     for (const leader of hosts) {
       const status = leader.core?.consensus?.status();
@@ -89,7 +89,7 @@ export class ZoneScenario {
   }
 
   #tick(): void {
-    const { scheduler, hosts } = this.#parts;
+    const { scheduler, hosts } = this.#deps;
     for (const host of hosts) {
       if (host.life === undefined) continue;
       scheduler.after(1, host.life, () => (host.isServer ? this.#syncMeta(host) : this.#startReader(host)));
@@ -102,7 +102,7 @@ export class ZoneScenario {
     if (node === undefined || node.Meta?.["zone"] !== undefined) return;
     const request = RegisterRequest.make({
       Datacenter: "dc1",
-      Token: this.#parts.secret,
+      Token: this.#deps.secret,
       Node: name,
       ID: id,
       Address: address,
@@ -122,13 +122,13 @@ export class ZoneScenario {
       status: string;
     }): boolean => status === "alive" && tags["read_replica"] === "1";
     if (this.#reader?.life === life || core?.pools.lan.members().some(isReplica) !== true) return;
-    this.#reader = { life, sinceMs: this.#parts.scheduler.nowMs };
+    this.#reader = { life, sinceMs: this.#deps.scheduler.nowMs };
     this.#read(agent, 0);
   }
 
   /** Repeats a short stale blocking query, whose index must never decrease. */
   #read(agent: SimHost, index: number): void {
-    const { scheduler, secret, failed } = this.#parts;
+    const { scheduler, secret, failed } = this.#deps;
     const { life, core } = agent;
     const isChecked = scheduler.nowMs - (this.#reader?.sinceMs ?? 0) > discoveryMs;
     const request = KeyRequest.make({

@@ -1,6 +1,6 @@
 /** One simulated node: the real SWIM core with a delegate that only counts. */
 import { monotonicMs } from "../../src/lib/clock.ts";
-import type { NetAddress } from "../../src/lib/ports/net.ts";
+import type { NetAddress } from "../../src/lib/net.ts";
 import type { Rng } from "../../src/lib/rng.ts";
 import type { SwimDelegate, SwimNode } from "../../src/gossip/core/swim/delegate.ts";
 import type { NameSlots } from "../../src/gossip/core/name-slots.ts";

@@ -37,7 +37,7 @@ export interface AclWorld {
   use(question: AclRequest): Promise<boolean | undefined>;
 }
 
-export interface AclClientsParts {
+export interface AclClientsDeps {
   readonly world: AclWorld;
   readonly rng: Rng;
   /** Number of concurrent users. */
@@ -62,15 +62,15 @@ interface User {
 
 /** All users of a run. */
 export class AclClients {
-  readonly #parts: AclClientsParts;
+  readonly #deps: AclClientsDeps;
   readonly #users: User[] = [];
   readonly #running: readonly Promise<void>[];
   #isStopped = false;
   #isIdle = false;
 
-  constructor(parts: AclClientsParts) {
-    this.#parts = parts;
-    this.#running = Array.from({ length: parts.users }, (_, at) => this.#play(parts.rng.fork(`user ${at}`)));
+  constructor(deps: AclClientsDeps) {
+    this.#deps = deps;
+    this.#running = Array.from({ length: deps.users }, (_, at) => this.#play(deps.rng.fork(`user ${at}`)));
   }
 
   /** True once stopped with no request in flight. */
@@ -100,7 +100,7 @@ export class AclClients {
 
   /** Runs one user from its first grant to the token's deletion. An unknown outcome ends it early. */
   async #playOne(rng: Rng): Promise<void> {
-    const { world, prefix } = this.#parts;
+    const { world, prefix } = this.#deps;
     const user = `${prefix}${this.#users.length + 1}/`;
     const one: User = { user, grants: [], uses: [] };
     this.#users.push(one);
@@ -114,25 +114,25 @@ export class AclClients {
         return written;
       });
     };
-    await world.sleep(1 + rng.below(this.#parts.thinkMs));
+    await world.sleep(1 + rng.below(this.#deps.thinkMs));
     if (!(await grant("write")) || policy.ID === undefined) return;
     const token = await world.makeToken(policy.ID);
     if (token === undefined) return;
     const life = { isOver: false };
     const using = this.#use(one, { secret: token.SecretID, life, rng: rng.fork(`uses of ${user}`) });
     for (let count = 1; count < grantsMax && !this.#isStopped; count += 1) {
-      await world.sleep(1 + rng.below(this.#parts.grantMs));
+      await world.sleep(1 + rng.below(this.#deps.grantMs));
       if (!(await grant(levels[rng.below(levels.length)] ?? "deny"))) break;
     }
     if (one.grants.at(-1)?.endUs !== Infinity)
       await this.#grant(one, "gone", () => world.deleteToken(token.AccessorID));
-    await world.sleep(1 + rng.below(this.#parts.grantMs));
+    await world.sleep(1 + rng.below(this.#deps.grantMs));
     life.isOver = true;
     await using;
   }
 
   async #grant({ grants }: User, level: Level, write: () => Promise<unknown>): Promise<boolean> {
-    const { world } = this.#parts;
+    const { world } = this.#deps;
     const startUs = world.nowUs();
     const at = grants.push({ level, startUs, endUs: Infinity }) - 1;
     if ((await write()) === undefined) return false;
@@ -144,7 +144,7 @@ export class AclClients {
     { user, uses }: User,
     { secret, life, rng }: { readonly secret: string; readonly life: { isOver: boolean }; readonly rng: Rng },
   ): Promise<void> {
-    const { world, thinkMs } = this.#parts;
+    const { world, thinkMs } = this.#deps;
     while (!life.isOver) {
       await world.sleep(1 + rng.below(thinkMs));
       const action = actions[rng.below(actions.length)] ?? "write";

@@ -4,7 +4,7 @@
  */
 import { planRecovery, recoveryFiles } from "../../src/cli/recovery/plan.ts";
 import { must } from "../../src/lib/assert.ts";
-import { logIndex } from "../../src/lib/log-index.ts";
+import { logIndex } from "../../src/domain/log-index.ts";
 import { silentLog } from "../../src/lib/log.ts";
 import { plannedRecovery } from "../../src/main/server/recovery.ts";
 import { dataReportOf } from "../../src/main/server/stopped-server.ts";

@@ -3,7 +3,7 @@
  *
  * Source: Ongaro & Ousterhout 2014, figure 3 (the five properties), plus the guarantees to clients.
  */
-import type { LogIndex, Term } from "../../src/lib/log-index.ts";
+import type { LogIndex, Term } from "../../src/domain/log-index.ts";
 import {
   entryType,
   type Entry,

@@ -3,7 +3,7 @@
  *
  * Each mutation must fail within `seedsMax` seeds.
  */
-import { term } from "../../src/lib/log-index.ts";
+import { term } from "../../src/domain/log-index.ts";
 import { defaultRules, type Rules } from "../../src/raft/core/rules.ts";
 
 /** A broken rule. */

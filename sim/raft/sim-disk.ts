@@ -5,7 +5,7 @@
  * prefix of the queue without acknowledging it.
  */
 import { assert, must } from "../../src/lib/assert.ts";
-import { logIndex, term, type LogIndex, type Term } from "../../src/lib/log-index.ts";
+import { logIndex, term, type LogIndex, type Term } from "../../src/domain/log-index.ts";
 import type { LogWrite } from "../../src/raft/core/effects.ts";
 import type { Entry, HardState, LogEnd, LogView, SnapshotMark } from "../../src/raft/core/entry.ts";
 

@@ -4,7 +4,7 @@
  * The rule under test: with an intact copy on any server that returns, nothing acknowledged is lost or changed. So a
  * loss is injected only while another voter keeps such a copy.
  */
-import { logIndex, term } from "../../src/lib/log-index.ts";
+import { logIndex, term } from "../../src/domain/log-index.ts";
 import type { Rng } from "../../src/lib/rng.ts";
 import type { Plan } from "./plan.ts";
 import type { SimServer } from "./sim-server.ts";

@@ -1,5 +1,5 @@
 /** Generates client requests, operator actions and faults. */
-import { logIndex } from "../../src/lib/log-index.ts";
+import { logIndex } from "../../src/domain/log-index.ts";
 import type { Rng } from "../../src/lib/rng.ts";
 import type { ConfigurationChange } from "../../src/raft/core/effects.ts";
 import { entryType, type Server } from "../../src/raft/core/entry.ts";

@@ -4,7 +4,7 @@
  * The agent never reports better than the last result, and no hold outlasts `MaxHold` or deregisters the service. Once
  * the results are steady, the catalog has the last one without a note.
  */
-import { splitHoldNote } from "../../src/lib/hold-note.ts";
+import { splitHoldNote } from "../../src/domain/hold-note.ts";
 import { silentLog } from "../../src/lib/log.ts";
 import { seededRng } from "../../src/lib/rng.ts";
 import { checkStatuses } from "../../src/wire/definitions/check-rules.ts";
@@ -35,7 +35,7 @@ export function runDampingSeed(seed: number): number {
   const clock = scheduler.clockOf({ isOver: false, stalledUntilMs: 0 }, { rate: 1_000, offsetMs: 0 });
   const holdStartsMs: number[] = [];
   const warn = (line: string): void => void (line.includes("flapping") && holdStartsMs.push(scheduler.nowMs));
-  const parts = {
+  const deps = {
     plan,
     clock,
     rng: rng.fork("process"),
@@ -43,7 +43,7 @@ export function runDampingSeed(seed: number): number {
     rpc: servers.connect(clock),
   };
   const files = new SimDisk(rng.fork("disk"), plan).open(clock);
-  const { agent, send } = createProcess({ ...parts, files, config: { services: [], checks: [] } });
+  const { agent, send } = createProcess({ ...deps, files, config: { services: [], checks: [] } });
   const act = (ms: number, action: () => Promise<unknown>): void => {
     scheduler.after(0, undefined, () => void action());
     scheduler.run(scheduler.nowMs + ms);

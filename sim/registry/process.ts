@@ -21,7 +21,7 @@ import type { HttpCall } from "./workload.ts";
 /** A token that is never in the agent's cache. */
 export const slowToken = "slow";
 
-export interface ProcessParts {
+export interface ProcessDeps {
   readonly plan: Plan;
   readonly config: AgentReload;
   readonly clock: Clock;
@@ -37,7 +37,7 @@ export interface SimProcess {
   send(call: HttpCall, token: string, signal: AbortSignal): Promise<number>;
 }
 
-export function createProcess({ plan, config, clock, rng, rpc, files, log }: ProcessParts): SimProcess {
+export function createProcess({ plan, config, clock, rng, rpc, files, log }: ProcessDeps): SimProcess {
   const access = {
     authorizerNow: (secret: string) => (secret === slowToken ? undefined : allowAll),
     authorizer: async (secret: string) => {

@@ -3,8 +3,8 @@
  *
  * The checks throw `PermissionDeniedError`. Source: Consul's agent/acl.go.
  */
-import { lowerName } from "../lib/text/lower-name.ts";
-import { consulService } from "../lib/well-known-names.ts";
+import { lowerName } from "../domain/lower-name.ts";
+import { consulService } from "../domain/well-known-names.ts";
 import { requirePermission, type Authorizer } from "./authorizer.ts";
 import { reserversOf } from "./reserved-checks.ts";
 import { requireServiceWrite } from "./service-permissions.ts";

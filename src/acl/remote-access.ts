@@ -18,7 +18,7 @@ import { ruleAuthorizer } from "./rules/authorizer.ts";
 import { tokenExpirationMs } from "./token-expiration.ts";
 import { tokenAuthorizer } from "./token-authorizer.ts";
 
-export interface RemoteAccessParts {
+export interface RemoteAccessDeps {
   readonly rpc: Rpc;
   readonly clock: Clock;
   readonly log: Log;
@@ -46,19 +46,19 @@ interface CacheEntry {
 
 export class RemoteAccess implements Access {
   readonly settings: AccessSettings;
-  readonly #parts: RemoteAccessParts;
+  readonly #deps: RemoteAccessDeps;
   readonly #cache = new Map<string, CacheEntry>();
   #lookups = new Map<string, Promise<Authorizer>>();
   #generation = 0;
   #disabledUntilMs = 0;
 
-  constructor(parts: RemoteAccessParts) {
-    this.#parts = parts;
-    this.settings = parts.settings;
+  constructor(deps: RemoteAccessDeps) {
+    this.#deps = deps;
+    this.settings = deps.settings;
   }
 
   authorizerNow(given: string): Authorizer | undefined {
-    const { clock } = this.#parts;
+    const { clock } = this.#deps;
     if (clock.monotonicMs() < this.#disabledUntilMs) return allowAll;
     const secret = normalizeSecret(given);
     const known = this.#cache.get(secret);
@@ -90,7 +90,7 @@ export class RemoteAccess implements Access {
     const lookups = this.#lookups;
     const running = lookups.get(secret);
     if (running !== undefined) return running;
-    const { clock, settings } = this.#parts;
+    const { clock, settings } = this.#deps;
     const { promise, resolve, reject } = Promise.withResolvers<Authorizer>();
     const timeout =
       settings.datacenter === settings.primaryDatacenter
@@ -109,7 +109,7 @@ export class RemoteAccess implements Access {
   }
 
   async #fetch(secret: string): Promise<Authorizer> {
-    const { clock, log, settings, role } = this.#parts;
+    const { clock, log, settings, role } = this.#deps;
     const generation = this.#generation;
     try {
       const found = resolved(await this.#read(secret), settings);
@@ -131,7 +131,7 @@ export class RemoteAccess implements Access {
 
   /** Asks any server first. The leader confirms a miss, and answers after an invalidation: followers may lag. */
   async #read(secret: string): Promise<AclTokenResponse> {
-    const { rpc, settings, role } = this.#parts;
+    const { rpc, settings, role } = this.#deps;
     const request = AclTokenGetRequest.make({
       Datacenter: role === "server" ? settings.primaryDatacenter : settings.datacenter,
       Token: secret,
@@ -150,7 +150,7 @@ export class RemoteAccess implements Access {
 
   /** Applies `down_policy`. A cached authorizer gets another TTL, so that not every request waits for a timeout. */
   #fallback(secret: string, error: string): Authorizer {
-    const { log, settings } = this.#parts;
+    const { log, settings } = this.#deps;
     log.error("Error resolving token", { error });
     const { downPolicy, defaultPolicy, keyListPolicy } = settings;
     const isFixed = downPolicy === "allow" || downPolicy === "deny";
@@ -169,7 +169,7 @@ export class RemoteAccess implements Access {
 
   #store(secret: string, found: Omit<CacheEntry, "validUntilMs">): void {
     const { token, policy, role } = this.settings.ttlMs;
-    const validUntilMs = this.#parts.clock.monotonicMs() + Math.min(token, policy, role);
+    const validUntilMs = this.#deps.clock.monotonicMs() + Math.min(token, policy, role);
     this.#cache.delete(secret);
     this.#cache.set(secret, { ...found, validUntilMs });
     const [oldest] = this.#cache.keys();

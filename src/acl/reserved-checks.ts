@@ -1,6 +1,6 @@
 /** Check IDs that the cluster assigns. A check that took one would hide or fake the health of another service. */
-import { lowerName } from "../lib/text/lower-name.ts";
-import { gossipCheckId, nodeMaintenanceId, serviceMaintenancePrefix } from "../lib/well-known-names.ts";
+import { lowerName } from "../domain/lower-name.ts";
+import { gossipCheckId, nodeMaintenanceId, serviceMaintenancePrefix } from "../domain/well-known-names.ts";
 import { leaseCheckPrefix, pingCheckId } from "../wire/external/marks.ts";
 import type { HealthCheck } from "../wire/structs/catalog.ts";
 

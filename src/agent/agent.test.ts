@@ -1,6 +1,6 @@
 import { rejection } from "../lib/testing/rejection.ts";
 import { describe, expect, test } from "bun:test";
-import { NoLeaderError } from "../lib/ports/consensus.ts";
+import { NoLeaderError } from "../ports/consensus.ts";
 import { HealthCheck, type RegisterRequest } from "../wire/structs/catalog.ts";
 import { NodeService } from "../wire/definitions/service.ts";
 import { addCheck, addService, FakeCatalog, MemoryFiles, testAgent } from "./testing/kit.ts";

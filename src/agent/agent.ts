@@ -3,7 +3,7 @@ import type { Access } from "../acl/access.ts";
 import type { Clock } from "../lib/clock.ts";
 import type { Log } from "../lib/log.ts";
 import type { Metrics } from "../lib/metrics.ts";
-import { SoloEventPool, type UserEventPool } from "../lib/ports/user-events.ts";
+import { SoloEventPool, type UserEventPool } from "../ports/user-events.ts";
 import type { Rpc } from "../wire/rpc/method.ts";
 import { AgentTokens } from "./access/tokens.ts";
 import { AgentCache } from "./cache/cache.ts";
@@ -170,8 +170,8 @@ export class Agent {
   #remoteExec({ runProgram: run, rpc, clock, log }: AgentDeps): ((event: UserEvent) => void) | undefined {
     if (run === undefined) return undefined;
     const { nodeName, datacenter } = this.settings;
-    const parts = { run, rpc, clock, log, nodeName, datacenter, token: () => this.tokens.agent };
-    return (event) => void handleRemoteExec(parts, event);
+    const execDeps = { run, rpc, clock, log, nodeName, datacenter, token: () => this.tokens.agent };
+    return (event) => void handleRemoteExec(execDeps, event);
   }
 
   /**

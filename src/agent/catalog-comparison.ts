@@ -4,7 +4,7 @@
  * Only the first comparison, which the leader serves before anything is sent, may mark a row as in sync. A later one
  * may come from a lagging server, so a match says nothing about the leader's copy.
  */
-import { consulService, gossipCheckId } from "../lib/well-known-names.ts";
+import { consulService, gossipCheckId } from "../domain/well-known-names.ts";
 import type { NodeService } from "../wire/definitions/service.ts";
 import type { HealthCheck, Node } from "../wire/structs/catalog.ts";
 import type { CheckRow, LocalState, ServiceRow } from "./registry/local-state.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { silentLog } from "../lib/log.ts";
-import type { Member } from "../lib/ports/members.ts";
+import type { Member } from "../ports/members.ts";
 import { PermissionDeniedError, type Rpc } from "../wire/rpc/method.ts";
 import type { Coordinate } from "../wire/structs/operator.ts";
 import { sendIntervalMs, startCoordinateSender } from "./coordinate-sender.ts";

@@ -7,7 +7,7 @@
 import type { Clock } from "../lib/clock.ts";
 import { messageOf } from "../lib/errors.ts";
 import type { Log } from "../lib/log.ts";
-import type { Member, MemberPool } from "../lib/ports/members.ts";
+import type { Member, MemberPool } from "../ports/members.ts";
 import { PermissionDeniedError, type Rpc } from "../wire/rpc/method.ts";
 import { coordinateUpdate } from "../wire/rpc/operator-methods.ts";
 import type { Coordinate } from "../wire/structs/operator.ts";
@@ -15,7 +15,7 @@ import type { Coordinate } from "../wire/structs/operator.ts";
 /** First protocol version with coordinates. */
 const serverProtocolMin = 3;
 
-export interface CoordinateSenderParts {
+export interface CoordinateSenderDeps {
   readonly rpc: Rpc;
   readonly clock: Clock;
   readonly log: Log;
@@ -35,14 +35,14 @@ export interface CoordinateSenderParts {
 }
 
 /** Sends until disposed. */
-export function startCoordinateSender(parts: CoordinateSenderParts): Disposable {
+export function startCoordinateSender(deps: CoordinateSenderDeps): Disposable {
   let timer: Disposable | undefined;
   let ended = false;
   const again = (): void => {
     if (ended) return;
-    const intervalMs = sendIntervalMs(parts, parts.pool.members().length);
-    timer = parts.clock.after(intervalMs + parts.random(Math.max(1, Math.floor(intervalMs))), () => {
-      void sendCoordinates(parts).then(again);
+    const intervalMs = sendIntervalMs(deps, deps.pool.members().length);
+    timer = deps.clock.after(intervalMs + deps.random(Math.max(1, Math.floor(intervalMs))), () => {
+      void sendCoordinates(deps).then(again);
     });
   };
   again();
@@ -56,7 +56,7 @@ export function startCoordinateSender(parts: CoordinateSenderParts): Disposable 
 
 /** Returns the update interval for a pool of `poolSize`, before jitter. */
 export function sendIntervalMs(
-  { intervalMinMs, rateTarget }: Pick<CoordinateSenderParts, "intervalMinMs" | "rateTarget">,
+  { intervalMinMs, rateTarget }: Pick<CoordinateSenderDeps, "intervalMinMs" | "rateTarget">,
   poolSize: number,
 ): number {
   // A target below one update per day disables scaling.
@@ -66,16 +66,16 @@ export function sendIntervalMs(
 }
 
 /** Sends once. Never rejects. */
-async function sendCoordinates(parts: CoordinateSenderParts): Promise<void> {
-  const { rpc, log, pool, datacenter, nodeName } = parts;
+async function sendCoordinates(deps: CoordinateSenderDeps): Promise<void> {
+  const { rpc, log, pool, datacenter, nodeName } = deps;
   if (!serversUnderstand(pool.members())) {
     log.debug("Skipping coordinate updates until servers are upgraded");
     return;
   }
   try {
-    for (const [segment, coord] of Object.entries(parts.coordinates())) {
+    for (const [segment, coord] of Object.entries(deps.coordinates())) {
       const request = { Datacenter: datacenter, Node: nodeName, Segment: segment, Coord: coord };
-      await rpc.call(coordinateUpdate, { ...request, Token: parts.token() });
+      await rpc.call(coordinateUpdate, { ...request, Token: deps.token() });
     }
   } catch (error) {
     const text = messageOf(error);

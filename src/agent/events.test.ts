@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { silentLog, type Log } from "../lib/log.ts";
-import { SoloEventPool } from "../lib/ports/user-events.ts";
+import { SoloEventPool } from "../ports/user-events.ts";
 import { decodeUserEvent, encodeUserEvent, type UserEventWire } from "../wire/gossip/serf-user-events.ts";
 import type { Rpc } from "../wire/rpc/method.ts";
 import { EventFireResponse, type EventFireRequest } from "../wire/structs/gossip.ts";

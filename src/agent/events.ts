@@ -8,7 +8,7 @@
 import { DecodeError } from "../lib/errors.ts";
 import type { Log } from "../lib/log.ts";
 import { GoRegexp } from "../lib/go/regexp.ts";
-import type { PoolEvent, UserEventPool } from "../lib/ports/user-events.ts";
+import type { PoolEvent, UserEventPool } from "../ports/user-events.ts";
 import {
   decodeUserEvent,
   deregisterEvent,

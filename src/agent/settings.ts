@@ -1,7 +1,7 @@
 /** The agent's settings, and its interface to the host process. */
 import type { StopVerdict } from "../wire/structs/quorum.ts";
 import type { IntentionSettings } from "../acl/access.ts";
-import type { NamedMember } from "../lib/ports/members.ts";
+import type { NamedMember } from "../ports/members.ts";
 import type { CheckDefinition, ServiceDefinition } from "../config/definitions.ts";
 import type { JsonObject } from "../wire/schema/codec.ts";
 import type { Rate } from "./cache/rate-limit.ts";

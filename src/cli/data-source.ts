@@ -2,7 +2,7 @@
 import { DecodeError } from "../lib/errors.ts";
 import { FileError } from "../lib/errors/file-error.ts";
 import { decodeTextFile } from "../lib/text/text-file.ts";
-import { parseToken } from "../lib/text/token-text.ts";
+import { parseToken } from "../domain/token-text.ts";
 import { CommandFailure } from "./command.ts";
 import type { CliHost } from "./host.ts";
 

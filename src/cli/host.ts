@@ -7,8 +7,8 @@ import type { HostNetwork } from "../config/address/host-network.ts";
 import type { ServiceDefinition } from "../config/definitions.ts";
 import type { Clock } from "../lib/clock.ts";
 import type { Environment } from "../lib/environment.ts";
-import type { Connection, Net, NetAddress } from "../lib/ports/net.ts";
-import type { VendorHost } from "../lib/vendor-host.ts";
+import type { Connection, Net, NetAddress } from "../lib/net.ts";
+import type { VendorHost } from "../ports/vendor-host.ts";
 import type { Salvage, StoppedServer } from "./recovery/report.ts";
 import type { SnapshotTools } from "./snapshot-tools.ts";
 

@@ -1,7 +1,7 @@
 /** Direct HTTP requests, without a proxy, to servers other than agents, such as Envoy's admin API. */
 import { parseAddress } from "../client/http/address.ts";
 import { readText } from "../client/http/http-client.ts";
-import type { VendorCall } from "../lib/vendor-host.ts";
+import type { VendorCall } from "../ports/vendor-host.ts";
 import type { CliHost } from "./host.ts";
 
 const defaultTimeoutMs = 10_000;

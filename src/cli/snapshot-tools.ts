@@ -1,6 +1,6 @@
 /** Dependencies of the snapshot commands that the composition root provides. */
 import type { ConfigReader } from "../config/sources.ts";
-import type { BackupStore, Destination } from "../lib/ports/backup-store.ts";
+import type { BackupStore, Destination } from "../ports/backup-store.ts";
 import type { Environment } from "../lib/environment.ts";
 import type { Log, LogLevel } from "../lib/log.ts";
 
@@ -16,7 +16,7 @@ export interface SnapshotTools {
   /** Sends no request yet. `signal` cancels transfers. Throws a `ProconsulError` for invalid settings. */
   openStore(
     destination: Destination,
-    parts: { readonly env: Environment; readonly log: Log; readonly signal: AbortSignal },
+    deps: { readonly env: Environment; readonly log: Log; readonly signal: AbortSignal },
   ): BackupStore;
   /** Rejects with a `ProconsulError` for an unknown facility. */
   openLog(settings: LogSettings, write: (line: string) => void): Promise<Log>;

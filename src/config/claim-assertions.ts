@@ -1,6 +1,6 @@
 /** Assertions on JWT claims: filter expressions in which `${node}` is the requesting node's name. */
-import { HilError } from "../lib/go/hil/parse.ts";
-import { HilTemplate } from "../lib/go/hil/template.ts";
+import { HilError } from "../domain/hil/parse.ts";
+import { HilTemplate } from "../domain/hil/template.ts";
 import { compileFilter } from "../wire/filter/compile.ts";
 import { FilterError } from "../wire/filter/filter-error.ts";
 import { list, map } from "../wire/schema/collections.ts";

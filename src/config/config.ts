@@ -5,7 +5,7 @@
  * options are `undefined`. `settings` holds every accepted key, including those without a typed field.
  */
 import type { ExternalChecksConfig } from "./external-checks.ts";
-import type { CertificateMonitoring } from "../lib/tls/certificate-expiry.ts";
+import type { CertificateMonitoring } from "../domain/certificate-expiry.ts";
 import type { ConfigEntry } from "../wire/structs/config/entry.ts";
 import type { CheckDefinition, ServiceDefinition } from "./definitions.ts";
 import type { Settings } from "./settings.ts";

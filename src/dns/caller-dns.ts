@@ -1,7 +1,7 @@
 /** Answers queries that carry an ACL token, as those of consul-dataplane do. */
 import { rcode } from "../wire/dns/message.ts";
 import type { DnsServer } from "./dns-server.ts";
-import type { DnsClient } from "./resolver-parts.ts";
+import type { DnsClient } from "./resolver-deps.ts";
 
 type Answerer = Pick<DnsServer, "ask">;
 

@@ -18,7 +18,7 @@ import { nodeRequest, serviceRequest, type NodeLookup, type ServiceLookup } from
 import { countStale, isTooStale, type DnsSettings } from "./settings.ts";
 import type { AnswerDependencies } from "./plans/sources.ts";
 
-export interface ReaderParts {
+export interface ReaderDeps {
   readonly rpc: Rpc;
   readonly log: Log;
   readonly metrics: Metrics;
@@ -35,11 +35,11 @@ export interface ReadContext {
 
 /** All reads reject with the server's error. */
 export class CatalogReader {
-  readonly #parts: ReaderParts;
+  readonly #deps: ReaderDeps;
   readonly #healthy: HealthyInstances;
 
-  constructor(parts: ReaderParts, healthy: HealthyInstances) {
-    this.#parts = parts;
+  constructor(deps: ReaderDeps, healthy: HealthyInstances) {
+    this.#deps = deps;
     this.#healthy = healthy;
   }
 
@@ -49,7 +49,7 @@ export class CatalogReader {
     const isImplicit = isImplicitTag(wanted.tag);
     const request = serviceRequest(
       settings,
-      this.#parts.token(),
+      this.#deps.token(),
       isImplicit ? { ...wanted, tag: "" } : wanted,
     );
     const method = wanted.variant === "api-gateway" ? internalServiceGateways : healthServiceNodes;
@@ -67,7 +67,7 @@ export class CatalogReader {
       PeerName: peer,
       Filter: filter,
       AllowStale: reading.settings.allowStale,
-      Token: this.#parts.token(),
+      Token: this.#deps.token(),
     });
     return Object.keys((await this.#read(reading, catalogServices, request)).Services ?? {});
   }
@@ -82,7 +82,7 @@ export class CatalogReader {
       const options = {
         Datacenter: datacenter,
         AllowStale: reading.settings.allowStale,
-        Token: this.#parts.token(),
+        Token: this.#deps.token(),
       };
       const request = ServiceSpecificRequest.make({ ...options, ServiceName });
       const { Services } = await this.#read(reading, catalogGatewayServices, request);
@@ -99,7 +99,7 @@ export class CatalogReader {
   }
 
   async node(reading: ReadContext, wanted: NodeLookup): Promise<Node | undefined> {
-    const request = nodeRequest(reading.settings, this.#parts.token(), wanted);
+    const request = nodeRequest(reading.settings, this.#deps.token(), wanted);
     const { NodeServices } = await this.#read(reading, catalogNodeServices, request);
     return NodeServices?.Node ?? undefined;
   }
@@ -109,9 +109,9 @@ export class CatalogReader {
    * does.
    */
   virtualIp({ service, peer }: { readonly service: string; readonly peer: string }): Promise<string> {
-    const Token = this.#parts.token();
+    const Token = this.#deps.token();
     const request = ServiceSpecificRequest.make({ ServiceName: service, PeerName: peer, Token });
-    return this.#parts.rpc.call(catalogVirtualIp, request);
+    return this.#deps.rpc.call(catalogVirtualIp, request);
   }
 
   /** Retries on the leader if the response is older than `max_stale`. */
@@ -120,7 +120,7 @@ export class CatalogReader {
     method: RpcMethod<Q, R>,
     request: Q,
   ): Promise<R> {
-    const { rpc, log, metrics } = this.#parts;
+    const { rpc, log, metrics } = this.#deps;
     const reply = await this.#first(sources, method, request);
     if (!isTooStale(settings, reply.LastContact)) {
       countStale(metrics, settings, reply.LastContact);
@@ -132,7 +132,7 @@ export class CatalogReader {
   }
 
   #first<Q, R>(sources: AnswerDependencies | undefined, method: RpcMethod<Q, R>, request: Q): R | Promise<R> {
-    const { rpc } = this.#parts;
+    const { rpc } = this.#deps;
     const cached = sources?.read(method, request);
     if (cached !== undefined) return cached;
     const reply = rpc.callNow?.(method, request);
@@ -146,7 +146,7 @@ export class CatalogReader {
     method: RpcMethod<Q, R>,
     request: Q,
   ): Promise<R> {
-    const reply = await this.#parts.rpc.call(method, request);
+    const reply = await this.#deps.rpc.call(method, request);
     return sources?.adopt(method, request) ?? reply;
   }
 }

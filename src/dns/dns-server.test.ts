@@ -4,7 +4,7 @@ import { KeyedBuckets } from "../lib/async/keyed-buckets.ts";
 import { silentLog } from "../lib/log.ts";
 import { MemoryNet } from "../lib/testing/memory-net.ts";
 import { noMetrics, type Metrics } from "../lib/metrics.ts";
-import type { Net } from "../lib/ports/net.ts";
+import type { Net } from "../lib/net.ts";
 import { seededRng } from "../lib/rng.ts";
 import { systemClock } from "../runtime/clock.ts";
 import { systemNet } from "../runtime/net/system-net.ts";

@@ -9,7 +9,7 @@ import type { Clock } from "../lib/clock.ts";
 import { DecodeError, ProconsulError } from "../lib/errors.ts";
 import type { Log } from "../lib/log.ts";
 import type { Metrics } from "../lib/metrics.ts";
-import type { Connection, Net, NetAddress } from "../lib/ports/net.ts";
+import type { Connection, Net, NetAddress } from "../lib/net.ts";
 import { decodeHeader, decodeMessage, decodeQuestion, headerBytes } from "../wire/dns/decode.ts";
 import { encodeMessage } from "../wire/dns/encode.ts";
 import {
@@ -21,12 +21,12 @@ import {
 } from "../wire/dns/message.ts";
 import { DnsEncodeError } from "../wire/dns/name.ts";
 import { reply } from "./answers/answers.ts";
-import type { DnsClient, DnsReply } from "./resolver-parts.ts";
+import type { DnsClient, DnsReply } from "./resolver-deps.ts";
 import type { DnsResolver } from "./resolver.ts";
 import { parseSimpleQuery } from "./simple-query.ts";
 import { serveStream } from "./stream-questions.ts";
 
-export interface DnsServerParts {
+export interface DnsServerDeps {
   readonly net: Net;
   readonly clock: Clock;
   readonly log: Log;
@@ -45,18 +45,18 @@ const connectionsMax = 1_000;
 const knownOpcodes = new Set([0, 4]);
 
 export class DnsServer {
-  readonly #parts: DnsServerParts;
+  readonly #deps: DnsServerDeps;
   readonly #closers: (() => void | Promise<void>)[] = [];
   readonly #connections = new Set<Connection>();
   #pending = 0;
 
-  constructor(parts: DnsServerParts) {
-    this.#parts = parts;
+  constructor(deps: DnsServerDeps) {
+    this.#deps = deps;
   }
 
   /** Listens on UDP and TCP. Rejects with `NetworkError` if the address cannot be bound. */
   async listen(at: NetAddress): Promise<NetAddress> {
-    const { net } = this.#parts;
+    const { net } = this.#deps;
     const listener = await net.listen(at, (connection) => this.#accept(connection));
     this.#closers.push(() => listener.close());
     const bound = { host: at.host, port: listener.address.port };
@@ -66,13 +66,13 @@ export class DnsServer {
         if (cut !== undefined) socket.send(from, cut);
         return;
       }
-      const known = this.#parts.resolver.answerNow(bytes, "udp");
+      const known = this.#deps.resolver.answerNow(bytes, "udp");
       if (known !== undefined) {
         socket.send(from, known);
         return;
       }
       if (this.#pending >= pendingMax) {
-        this.#parts.metrics.count("dns.dropped");
+        this.#deps.metrics.count("dns.dropped");
         return;
       }
       this.#pending += 1;
@@ -89,7 +89,7 @@ export class DnsServer {
    * Answers a query received by another transport, such as gRPC. Returns `undefined` for non-queries. Never rejects.
    */
   async ask(bytes: Uint8Array, client: DnsClient): Promise<Uint8Array | undefined> {
-    return this.#parts.resolver.answerNow(bytes, client.network) ?? this.#answer(bytes, client);
+    return this.#deps.resolver.answerNow(bytes, client.network) ?? this.#answer(bytes, client);
   }
 
   async close(): Promise<void> {
@@ -98,7 +98,7 @@ export class DnsServer {
   }
 
   #withinRateLimit({ host }: NetAddress): boolean {
-    const { sources, clock, metrics } = this.#parts;
+    const { sources, clock, metrics } = this.#deps;
     if (sources?.isOn !== true || sources.take(host, clock.monotonicMs())) return true;
     metrics.count("dns.limited");
     return false;
@@ -106,15 +106,15 @@ export class DnsServer {
 
   #accept(connection: Connection): void {
     if (this.#connections.size >= connectionsMax) {
-      this.#parts.metrics.count("dns.dropped");
+      this.#deps.metrics.count("dns.dropped");
       connection.destroy();
       return;
     }
     this.#connections.add(connection);
     const client: DnsClient = { network: "tcp", address: connection.remote.host };
     serveStream(connection, {
-      clock: this.#parts.clock,
-      answer: (bytes) => this.#parts.resolver.answerNow(bytes, "tcp") ?? this.#answer(bytes, client),
+      clock: this.#deps.clock,
+      answer: (bytes) => this.#deps.resolver.answerNow(bytes, "tcp") ?? this.#answer(bytes, client),
       closed: () => void this.#connections.delete(connection),
     });
   }
@@ -126,21 +126,21 @@ export class DnsServer {
     const request = readRequest(bytes, head);
     if (request.kind === "refused") return this.#encode(request.answer);
     try {
-      const answer: DnsReply = await this.#parts.resolver.answer(request.message, bytes, client);
+      const answer: DnsReply = await this.#deps.resolver.answer(request.message, bytes, client);
       return answer.kind === "bytes" ? answer.bytes : this.#encode(answer.message, request.message);
     } catch (error) {
-      this.#parts.log.error("failed to respond to a query", { error: String(error) });
+      this.#deps.log.error("failed to respond to a query", { error: String(error) });
       return this.#encode(reply(request.message, rcode.serverFailure));
     }
   }
 
   #encode(answer: DnsMessage, request?: DnsMessage): Uint8Array | undefined {
     try {
-      return encodeMessage(answer, { compress: this.#parts.compression() });
+      return encodeMessage(answer, { compress: this.#deps.compression() });
     } catch (error) {
       if (!(error instanceof DnsEncodeError)) throw error;
       // A name in the catalog is not a valid DNS name.
-      this.#parts.log.warn("failed to respond", { error: error.message });
+      this.#deps.log.warn("failed to respond", { error: error.message });
       return request === undefined ? undefined : this.#encode(reply(request, rcode.serverFailure));
     }
   }

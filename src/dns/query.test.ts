@@ -20,7 +20,7 @@ import {
 import { NodeService } from "../wire/definitions/service.ts";
 import { Recursors } from "./recursor.ts";
 import { DnsResolver } from "./resolver.ts";
-import type { DnsClient } from "./resolver-parts.ts";
+import type { DnsClient } from "./resolver-deps.ts";
 import type { DnsSettings } from "./settings.ts";
 
 const settings: DnsSettings = {

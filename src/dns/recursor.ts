@@ -3,7 +3,7 @@ import { DecodeError, ProconsulError } from "../lib/errors.ts";
 import type { Clock } from "../lib/clock.ts";
 import { parseIp, renderIp } from "../lib/ip.ts";
 import type { Log } from "../lib/log.ts";
-import type { Connection, Net, NetAddress } from "../lib/ports/net.ts";
+import type { Connection, Net, NetAddress } from "../lib/net.ts";
 import { decodeHeader, decodeMessage } from "../wire/dns/decode.ts";
 import { encodeMessage } from "../wire/dns/encode.ts";
 import { blankQuery, classInternet, rcode, type DnsRecord } from "../wire/dns/message.ts";
@@ -11,7 +11,7 @@ import { FrameReader, framed } from "./frames.ts";
 import type { DnsSettings } from "./settings.ts";
 import { maxResponseBytes, type DnsNetwork } from "./answers/trim.ts";
 
-export interface RecursorParts {
+export interface RecursorDeps {
   readonly net: Net;
   readonly clock: Clock;
   readonly log: Log;
@@ -33,13 +33,13 @@ export class RecursionError extends ProconsulError {
 
 /** Client for the configured recursors. */
 export class Recursors {
-  readonly #parts: RecursorParts;
+  readonly #deps: RecursorDeps;
   /** Cached addresses of recursors given by host name. */
   readonly #resolved = new Map<string, { readonly host: string; readonly atMs: number }>();
   #exchanges = 0;
 
-  constructor(parts: RecursorParts) {
-    this.#parts = parts;
+  constructor(deps: RecursorDeps) {
+    this.#deps = deps;
   }
 
   /**
@@ -47,7 +47,7 @@ export class Recursors {
    * replaced by a truncated one, so the client retries over TCP. Rejects with `RecursionError`.
    */
   async forward(query: Uint8Array, settings: DnsSettings, network: DnsNetwork): Promise<Uint8Array> {
-    const { log } = this.#parts;
+    const { log } = this.#deps;
     const { questions, edns } = decodeMessage(query);
     const bytesMax =
       maxResponseBytes({ type: questions[0]?.type ?? 0, ednsBytes: edns?.udpBytes }, network) +
@@ -95,7 +95,7 @@ export class Recursors {
       return decodeMessage(await this.forward(query, settings, "udp")).answers;
     } catch (error) {
       if (!(error instanceof ProconsulError)) throw error;
-      this.#parts.log.error("all resolvers failed for name", { name, error: error.message });
+      this.#deps.log.error("all resolvers failed for name", { name, error: error.message });
       return [];
     }
   }
@@ -104,7 +104,7 @@ export class Recursors {
     if (strategy === "sequential") return recursors;
     const order = [...recursors];
     for (let index = order.length - 1; index > 0; index -= 1) {
-      const other = this.#parts.random(index + 1);
+      const other = this.#deps.random(index + 1);
       [order[index], order[other]] = [order[other] ?? "", order[index] ?? ""];
     }
     return order;
@@ -115,7 +115,7 @@ export class Recursors {
     to: { readonly recursor: string; readonly network: DnsNetwork; readonly timeoutMs: number },
   ): Promise<Uint8Array> {
     if (this.#exchanges >= exchangesMax) throw new RecursionError("too many queries are in flight");
-    const id = this.#parts.random(0x1_0000);
+    const id = this.#deps.random(0x1_0000);
     const own = withId(query, id);
     this.#exchanges += 1;
     try {
@@ -135,10 +135,10 @@ export class Recursors {
     const { host, port } = recursorAddress(recursor);
     const ip = parseIp(host);
     if (ip !== undefined) return { host: renderIp(ip), port };
-    const nowMs = this.#parts.clock.monotonicMs();
+    const nowMs = this.#deps.clock.monotonicMs();
     const known = this.#resolved.get(host);
     if (known !== undefined && nowMs - known.atMs < resolvedMs) return { host: known.host, port };
-    const [first] = await this.#parts.net.resolve(host);
+    const [first] = await this.#deps.net.resolve(host);
     if (first === undefined) throw new RecursionError(`${host} has no address`);
     this.#resolved.set(host, { host: first, atMs: nowMs });
     return { host: first, port };
@@ -146,7 +146,7 @@ export class Recursors {
 
   /** Accepts only a datagram from the queried server with a matching ID and question. */
   async #overUdp(query: Uint8Array, to: NetAddress, timeoutMs: number): Promise<Uint8Array> {
-    const { net, clock } = this.#parts;
+    const { net, clock } = this.#deps;
     let settle: (answer: Uint8Array | undefined) => void = () => undefined;
     const answered = new Promise<Uint8Array | undefined>((resolve) => (settle = resolve));
     const local = { host: to.host.includes(":") ? "::" : "0.0.0.0", port: 0 };
@@ -166,7 +166,7 @@ export class Recursors {
   }
 
   async #overTcp(query: Uint8Array, to: NetAddress, timeoutMs: number): Promise<Uint8Array> {
-    const connection = await this.#parts.net.connect(to, { timeoutMs });
+    const connection = await this.#deps.net.connect(to, { timeoutMs });
     try {
       return await this.#oneAnswer(connection, query, timeoutMs);
     } finally {
@@ -181,7 +181,7 @@ export class Recursors {
         timer[Symbol.dispose]();
         reject(new RecursionError("the name server closed the connection, or timed out"));
       };
-      const timer = this.#parts.clock.after(timeoutMs, fail);
+      const timer = this.#deps.clock.after(timeoutMs, fail);
       connection.handle({
         data: (bytes) => {
           const answer = frames.push(bytes)[0];

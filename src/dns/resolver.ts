@@ -34,7 +34,7 @@ import { answerReverse } from "./reverse.ts";
 import { executeQuery, queryTtl } from "./query.ts";
 import { parseLookup, type Lookup } from "./lookup.ts";
 import { addressRecord, metaRecords, nodeAddress, type RecordContext } from "./answers/records.ts";
-import type { DnsClient, DnsReply, ResolverParts } from "./resolver-parts.ts";
+import type { DnsClient, DnsReply, ResolverDeps } from "./resolver-deps.ts";
 import { domainOf, isInDomain, normalizeName, seconds, serviceTtl, type DnsSettings } from "./settings.ts";
 import { soaRecord, zoneOf } from "./answers/soa.ts";
 import { shuffled } from "./answers/shuffled.ts";
@@ -66,23 +66,23 @@ const nameserversMax = 3;
 const outsideRecordsMax = 5;
 
 export class DnsResolver {
-  readonly #parts: ResolverParts;
+  readonly #deps: ResolverDeps;
   readonly #catalog: CatalogReader;
   readonly #nonTerminals: NonTerminals;
   readonly #roles: AiRoles;
   readonly #nodesByAddress = new NodesByAddress();
   readonly #plans: AnswerPlans;
   readonly #missing: NxdomainFastPath;
-  readonly #random = (limit: number): number => this.#parts.random(limit);
+  readonly #random = (limit: number): number => this.#deps.random(limit);
 
-  constructor(parts: ResolverParts) {
-    this.#parts = parts;
-    this.#plans = new AnswerPlans(parts);
+  constructor(deps: ResolverDeps) {
+    this.#deps = deps;
+    this.#plans = new AnswerPlans(deps);
     const healthy = new HealthyInstances();
-    this.#catalog = new CatalogReader(parts, healthy);
-    this.#nonTerminals = new NonTerminals(parts, this.#catalog);
-    this.#roles = new AiRoles(this.#catalog, parts.clock);
-    this.#missing = new NxdomainFastPath(parts, healthy);
+    this.#catalog = new CatalogReader(deps, healthy);
+    this.#nonTerminals = new NonTerminals(deps, this.#catalog);
+    this.#roles = new AiRoles(this.#catalog, deps.clock);
+    this.#missing = new NxdomainFastPath(deps, healthy);
   }
 
   /** Answers synchronously from the cache or the NXDOMAIN fast path. On `undefined`, call `answer`. */
@@ -99,32 +99,32 @@ export class DnsResolver {
   /** `bytes` is the encoded `request`. Never rejects because of the query's content. */
   async answer(request: DnsMessage, bytes: Uint8Array, client: DnsClient): Promise<DnsReply> {
     const { network } = client;
-    const settings = this.#parts.settings();
+    const settings = this.#deps.settings();
     const [question] = request.questions;
     if (question === undefined) return message(reply(request, rcode.formatError));
     const planned = await this.#refreshed(bytes, network);
     if (planned !== undefined) return { kind: "bytes", bytes: planned };
-    const startMs = this.#parts.clock.monotonicMs();
+    const startMs = this.#deps.clock.monotonicMs();
     const name = question.name.toLowerCase();
     if (isInDomain(settings, name)) {
       const answer = await this.#answerAuthoritative(request, question, { ...client, bytes });
-      this.#parts.metrics.timer(
+      this.#deps.metrics.timer(
         "dns.domain_query",
-        this.#parts.clock.monotonicMs() - startMs,
-        this.#parts.timerLabels,
+        this.#deps.clock.monotonicMs() - startMs,
+        this.#deps.timerLabels,
       );
       return message(answer);
     }
     if (name === "arpa." || name.endsWith(".arpa.")) {
       const answer = await answerReverse(
-        { ...this.#parts, nodesByAddress: this.#nodesByAddress },
+        { ...this.#deps, nodesByAddress: this.#nodesByAddress },
         settings,
         request,
       );
-      this.#parts.metrics.timer(
+      this.#deps.metrics.timer(
         "dns.ptr_query",
-        this.#parts.clock.monotonicMs() - startMs,
-        this.#parts.timerLabels,
+        this.#deps.clock.monotonicMs() - startMs,
+        this.#deps.timerLabels,
       );
       return answer === undefined ? this.#recurse(request, bytes, network) : message(answer);
     }
@@ -144,9 +144,9 @@ export class DnsResolver {
   }
 
   async #recurse(request: DnsMessage, bytes: Uint8Array, network: DnsNetwork): Promise<DnsReply> {
-    const { recursors, log } = this.#parts;
+    const { recursors, log } = this.#deps;
     try {
-      return { kind: "bytes", bytes: await recursors.forward(bytes, this.#parts.settings(), network) };
+      return { kind: "bytes", bytes: await recursors.forward(bytes, this.#deps.settings(), network) };
     } catch (error) {
       if (!(error instanceof ProconsulError)) throw error;
       log.error("all resolvers failed for question from client", { question: request.questions[0]?.name });
@@ -159,7 +159,7 @@ export class DnsResolver {
     question: DnsQuestion,
     { network, address, bytes }: DnsClient & { readonly bytes: Uint8Array },
   ): Promise<DnsMessage> {
-    const settings = this.#parts.settings();
+    const settings = this.#deps.settings();
     const trimming = { network, udpAnswerLimit: settings.udpAnswerLimit, compress: settings.compression };
     const sources = this.#plans.sourcesFor(bytes, network);
     const found = await this.#find({
@@ -224,7 +224,7 @@ export class DnsResolver {
     if (await this.#nonTerminals.isDottedSuffix(asking, lookup)) return noData;
     if (lookup.kind !== "invalid") return result;
     if (await this.#nonTerminals.hasOnlySrv(asking, name)) return noData;
-    this.#parts.log.warn("QName invalid", { qname: question.name });
+    this.#deps.log.warn("QName invalid", { qname: question.name });
     return result;
   }
 
@@ -235,7 +235,7 @@ export class DnsResolver {
       asking.sources?.invalidate();
       if (!(error instanceof ProconsulError)) throw error;
       if (missingTexts.some((text) => error.message.includes(text))) return noSuchName;
-      this.#parts.log.error("rpc error", { name: asking.question.name, error: error.message });
+      this.#deps.log.error("rpc error", { name: asking.question.name, error: error.message });
       return { ...noSuchName, code: rcode.serverFailure };
     }
   }
@@ -307,7 +307,7 @@ export class DnsResolver {
   async #query(asking: QueryContext, lookup: Extract<Lookup, { kind: "query" }>): Promise<LookupResult> {
     const { settings, question } = asking;
     asking.sources?.invalidate();
-    const reply = await executeQuery(this.#parts, settings, { ...lookup, source: asking.source });
+    const reply = await executeQuery(this.#deps, settings, { ...lookup, source: asking.source });
     const nodes = withKeptAsPassing(reply);
     if (nodes.length === 0) return noSuchName;
     const context: RecordContext = {
@@ -344,9 +344,9 @@ export class DnsResolver {
     const { settings } = asking;
     asking.sources?.invalidate();
     const types = addressTypes(asking.question.type);
-    if (!isInDomain(settings, name)) return this.#parts.recursors.addresses(name, types, settings);
+    if (!isInDomain(settings, name)) return this.#deps.recursors.addresses(name, types, settings);
     if (asking.depth < 1) {
-      this.#parts.log.error("Infinite recursion detected for name, won't perform any CNAME resolution.", {
+      this.#deps.log.error("Infinite recursion detected for name, won't perform any CNAME resolution.", {
         name,
       });
       return [];
@@ -433,7 +433,7 @@ export class DnsResolver {
       });
     } catch (error) {
       if (!(error instanceof ProconsulError)) throw error;
-      this.#parts.log.warn("Unable to get list of servers", { error: error.message });
+      this.#deps.log.warn("Unable to get list of servers", { error: error.message });
     }
     const zone = domainOf(settings, question.name);
     for (const { Node: node } of shuffled(servers, this.#random)) {
@@ -450,7 +450,7 @@ export class DnsResolver {
   }
 
   #soa(settings: DnsSettings, zone: string): DnsRecord {
-    return soaRecord(settings, zone, this.#parts.clock.wallMs());
+    return soaRecord(settings, zone, this.#deps.clock.wallMs());
   }
 }
 

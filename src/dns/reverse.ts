@@ -14,7 +14,7 @@ import type { DnsSettings } from "./settings.ts";
 import type { NodesByAddress } from "./nodes-by-address.ts";
 import { soaRecord } from "./answers/soa.ts";
 
-export interface ReverseParts {
+export interface ReverseDeps {
   readonly rpc: Rpc;
   readonly clock: Clock;
   readonly log: Log;
@@ -25,7 +25,7 @@ export interface ReverseParts {
 
 /** Answers a query below `arpa.`; returns `undefined` if the address is not in the catalog. */
 export async function answerReverse(
-  parts: ReverseParts,
+  deps: ReverseDeps,
   settings: DnsSettings,
   request: DnsMessage,
 ): Promise<DnsMessage | undefined> {
@@ -33,7 +33,7 @@ export async function answerReverse(
   const text = question === undefined ? undefined : reverseAddress(question.name.toLowerCase());
   const ip = text === undefined ? undefined : parseIp(text);
   if (question === undefined || ip === undefined) return undefined;
-  const target = await nameOfAddress(parts, settings, renderIp(ip));
+  const target = await nameOfAddress(deps, settings, renderIp(ip));
   if (target === undefined) return undefined;
   const isZoneAsked = question.type === dnsType.SOA;
   return {
@@ -41,7 +41,7 @@ export async function answerReverse(
     authoritative: true,
     recursionAvailable: settings.recursors.length > 0,
     answers: [{ name: question.name, ttl: 0, data: { kind: "PTR", target } }],
-    authority: isZoneAsked ? [soaRecord(settings, settings.domain, parts.clock.wallMs())] : [],
+    authority: isZoneAsked ? [soaRecord(settings, settings.domain, deps.clock.wallMs())] : [],
   };
 }
 
@@ -50,7 +50,7 @@ export async function answerReverse(
  * RPC fails.
  */
 async function nameOfAddress(
-  { rpc, log, token, nodesByAddress }: ReverseParts,
+  { rpc, log, token, nodesByAddress }: ReverseDeps,
   settings: DnsSettings,
   address: string,
 ): Promise<string | undefined> {

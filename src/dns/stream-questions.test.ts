@@ -1,8 +1,8 @@
 import { expect, test } from "bun:test";
 import { monotonicMs, wallMs, type Clock } from "../lib/clock.ts";
-import type { Connection, ConnectionHandler } from "../lib/ports/net.ts";
+import type { Connection, ConnectionHandler } from "../lib/net.ts";
 import { framed } from "./frames.ts";
-import { serveStream, type StreamParts } from "./stream-questions.ts";
+import { serveStream, type StreamDeps } from "./stream-questions.ts";
 
 const nowhere = { host: "192.0.2.1", port: 1 };
 
@@ -41,7 +41,7 @@ class FakeConnection implements Connection {
   }
 }
 
-function serve(answer: StreamParts["answer"] = (question) => question): {
+function serve(answer: StreamDeps["answer"] = (question) => question): {
   readonly connection: FakeConnection;
   readonly timers: (() => void)[];
 } {

@@ -5,10 +5,10 @@
  * query limit.
  */
 import type { Clock } from "../lib/clock.ts";
-import type { Connection } from "../lib/ports/net.ts";
+import type { Connection } from "../lib/net.ts";
 import { FrameReader, framed } from "./frames.ts";
 
-export interface StreamParts {
+export interface StreamDeps {
   readonly clock: Clock;
   /** Returns the encoded response, if any. Never rejects. */
   answer(question: Uint8Array): Uint8Array | undefined | Promise<Uint8Array | undefined>;
@@ -23,22 +23,22 @@ const idleMs = 8_000;
 const questionsMax = 128;
 
 /** Takes ownership of the connection. */
-export function serveStream(connection: Connection, parts: StreamParts): void {
-  const stream = new QuestionStream(connection, parts);
+export function serveStream(connection: Connection, deps: StreamDeps): void {
+  const stream = new QuestionStream(connection, deps);
   connection.handle({
     data: (bytes) => stream.take(bytes),
     drained: () => stream.drained(),
     ended: () => stream.ended(),
     closed: () => {
       stream.close();
-      parts.closed();
+      deps.closed();
     },
   });
 }
 
 class QuestionStream {
   readonly #connection: Connection;
-  readonly #parts: StreamParts;
+  readonly #deps: StreamDeps;
   readonly #frames = new FrameReader();
   readonly #questions: Uint8Array[] = [];
   #count = 0;
@@ -51,9 +51,9 @@ class QuestionStream {
   /** Idle timer, set while waiting for the client. */
   #waiting: Disposable | undefined;
 
-  constructor(connection: Connection, parts: StreamParts) {
+  constructor(connection: Connection, deps: StreamDeps) {
     this.#connection = connection;
-    this.#parts = parts;
+    this.#deps = deps;
     this.#armIdleTimer(firstQuestionMs);
   }
 
@@ -94,7 +94,7 @@ class QuestionStream {
       const question = this.#questions.shift();
       if (question === undefined) break;
       this.#count += 1;
-      const answer = await this.#parts.answer(question);
+      const answer = await this.#deps.answer(question);
       if (this.#isClosed) return;
       if (answer !== undefined) this.#isFull = !this.#connection.write(framed(answer));
       if (this.#count >= questionsMax) {
@@ -114,6 +114,6 @@ class QuestionStream {
   }
 
   #armIdleTimer(ms: number): void {
-    this.#waiting = this.#parts.clock.after(ms, () => this.#connection.destroy());
+    this.#waiting = this.#deps.clock.after(ms, () => this.#connection.destroy());
   }
 }

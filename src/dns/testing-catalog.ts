@@ -2,7 +2,7 @@
 import { monotonicMs, wallMs, type Clock } from "../lib/clock.ts";
 import { silentLog } from "../lib/log.ts";
 import { noMetrics } from "../lib/metrics.ts";
-import type { Net } from "../lib/ports/net.ts";
+import type { Net } from "../lib/net.ts";
 import { NetworkError } from "../lib/errors/network-error.ts";
 import { encodeMessage } from "../wire/dns/encode.ts";
 import { blankQuery, classInternet, type DnsMessage } from "../wire/dns/message.ts";

@@ -5,7 +5,7 @@
  * once, and only in order: a transaction with an unknown outcome is simply sent again.
  */
 import { pause } from "../lib/async/pause.ts";
-import { NotLeaderError } from "../lib/ports/consensus.ts";
+import { NotLeaderError } from "../ports/consensus.ts";
 import { txn, type Compare, type Operation, type Transaction } from "../wire/etcd/api.ts";
 import {
   endOf,
@@ -18,7 +18,7 @@ import {
   type Position,
 } from "../wire/etcd/layout.ts";
 import { EtcdError, EtcdRefusedError, hasFailure } from "../wire/etcd/errors.ts";
-import { retryMs, type EngineParts } from "./parts.ts";
+import { retryMs, type EngineDeps } from "./deps.ts";
 import type { Waiter } from "./replica.ts";
 
 /** etcd may reorder concurrent transactions, which costs a retry, so a longer pipeline gains nothing. */
@@ -65,7 +65,7 @@ export function recordOperations(keys: Keys, record: LogRecord): readonly Operat
 }
 
 export class Appender {
-  readonly #parts: EngineParts;
+  readonly #deps: EngineDeps;
   readonly #fence: Fence;
   #queue: Queued[] = [];
   #queuedBytes = 0;
@@ -76,10 +76,10 @@ export class Appender {
   /** Set while etcd refuses the oldest flight. */
   #refusal: EtcdError | undefined;
 
-  constructor(parts: EngineParts, fence: Fence) {
-    this.#parts = parts;
+  constructor(deps: EngineDeps, fence: Fence) {
+    this.#deps = deps;
     this.#fence = fence;
-    this.#tail = parts.replica.position;
+    this.#tail = deps.replica.position;
   }
 
   /** Reason why etcd refuses writes, if it does. */
@@ -92,7 +92,7 @@ export class Appender {
     if (this.#refusal !== undefined) return waiter.reject(new EtcdRefusedError(this.#refusal.message));
     if (this.#queuedBytes > queuedBytesMax)
       return waiter.reject(new EtcdRefusedError("timed out enqueuing operation"));
-    const partBytes = this.#parts.options.payloadBytesMax;
+    const partBytes = this.#deps.options.payloadBytesMax;
     let at = 0;
     for (; kind === entryKind.command && data.length - at > partBytes; at += partBytes)
       this.#queue.push({ kind: entryKind.part, data: data.subarray(at, at + partBytes), waiter: undefined });
@@ -103,7 +103,7 @@ export class Appender {
 
   /** Moves the head to `end` without a record, for a restore. Nothing else may be queued or in flight. */
   jump(end: Position, change: { readonly operations: readonly Operation[]; apply(): void }): Promise<void> {
-    const head = { kind: "put", key: this.#parts.space.keys.head, value: positionCodec.encode(end) } as const;
+    const head = { kind: "put", key: this.#deps.space.keys.head, value: positionCodec.encode(end) } as const;
     return new Promise((resolve, reject) => {
       const apply = (): void => {
         change.apply();
@@ -118,7 +118,7 @@ export class Appender {
   async drain(): Promise<void> {
     while (this.#queue.length + this.#flights.length > 0) {
       if (this.#refusal !== undefined) throw new EtcdRefusedError(this.#refusal.message);
-      await pause(this.#parts.clock, 5);
+      await pause(this.#deps.clock, 5);
     }
   }
 
@@ -150,14 +150,14 @@ export class Appender {
   #schedule(): void {
     if (this.#isScheduled || this.#queue.length === 0 || this.#flights.length >= flightsMax) return;
     this.#isScheduled = true;
-    this.#parts.defer(() => {
+    this.#deps.defer(() => {
       this.#isScheduled = false;
       while (this.#queue.length > 0 && this.#flights.length < flightsMax) this.#launchRecord();
     });
   }
 
   #launchRecord(): void {
-    const { options, replica, space } = this.#parts;
+    const { options, replica, space } = this.#deps;
     let count = 0;
     let bytes = 0;
     for (const { data } of this.#queue) {
@@ -175,7 +175,7 @@ export class Appender {
   }
 
   #launch(operations: readonly Operation[], facts: Pick<Flight, "end" | "waiters" | "apply">): void {
-    const head = { key: this.#parts.space.keys.head, value: positionCodec.encode(this.#tail) };
+    const head = { key: this.#deps.space.keys.head, value: positionCodec.encode(this.#tail) };
     const transaction = { compares: [this.#fence.compare, head], operations };
     const flight = { ...facts, transaction, landed: Promise.withResolvers<void>() };
     this.#tail = flight.end;
@@ -184,7 +184,7 @@ export class Appender {
   }
 
   async #deliver(flight: Flight): Promise<void> {
-    const { clock, space, metrics, options } = this.#parts;
+    const { clock, space, metrics, options } = this.#deps;
     const { signal } = this.#fence;
     const startMs = clock.monotonicMs();
     while (this.#flights.includes(flight)) {
@@ -213,7 +213,7 @@ export class Appender {
    * error all the same. The leader stays, so that reads continue.
    */
   #refuse(error: EtcdError): void {
-    if (this.#refusal === undefined) this.#parts.log.error("etcd refuses writes", { error: error.message });
+    if (this.#refusal === undefined) this.#deps.log.error("etcd refuses writes", { error: error.message });
     this.#refusal = error;
     const pending = new EtcdError(error.failure, `the write may still be applied: ${error.message}`);
     for (const { waiters } of this.#flights) for (const waiter of waiters) waiter?.reject(pending);

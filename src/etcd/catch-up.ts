@@ -8,13 +8,13 @@ import { range } from "../wire/etcd/api.ts";
 import { recordCodec, type Manifest } from "../wire/etcd/layout.ts";
 import { EtcdError } from "../wire/etcd/errors.ts";
 import { decodeValue, historyError, requireContinuation, type Meta } from "./log-space.ts";
-import type { EngineParts } from "./parts.ts";
+import type { EngineDeps } from "./deps.ts";
 
 /** At most 48 MiB with full records. Each attempt starts with one record, so that it advances on a slow link too. */
 const recordsPerPageMax = 64;
 
 /** Reads the log's description, and checks that it continues the replica's history. Rejects with `EtcdError`. */
-export async function readCheckedMeta({ space, replica, options }: EngineParts): Promise<Meta> {
+export async function readCheckedMeta({ space, replica, options }: EngineDeps): Promise<Meta> {
   // Taken first: the replica may pass the response while that is in flight.
   const known = replica.position;
   const meta = await space.readMeta(options.logId);
@@ -24,9 +24,9 @@ export async function readCheckedMeta({ space, replica, options }: EngineParts):
 }
 
 /** Returns a description whose head is the replica's position. Rejects with `EtcdError`. */
-export async function catchUp(parts: EngineParts): Promise<Meta> {
-  const { replica } = parts;
-  let meta = await readCheckedMeta(parts);
+export async function catchUp(deps: EngineDeps): Promise<Meta> {
+  const { replica } = deps;
+  let meta = await readCheckedMeta(deps);
   for (
     let limit = 1;
     replica.position.index < meta.head.index;
@@ -34,14 +34,14 @@ export async function catchUp(parts: EngineParts): Promise<Meta> {
   ) {
     const { manifest } = meta;
     const { index } = replica.position;
-    if (await applyPage(parts, meta.head.index, limit)) continue;
+    if (await applyPage(deps, meta.head.index, limit)) continue;
     const isCovered = manifest !== undefined && manifest.position.index > index;
-    if (isCovered && (await loadSnapshot(parts, manifest))) continue;
+    if (isCovered && (await loadSnapshot(deps, manifest))) continue;
     // Keys vanish only when a newer snapshot is published.
-    meta = await readCheckedMeta(parts);
+    meta = await readCheckedMeta(deps);
     if (meta.manifest?.id === manifest?.id) {
       const missing = isCovered ? `a piece of the snapshot ${manifest.id}` : `the log entry ${index + 1}`;
-      throw historyError(`${missing} is missing from ${parts.space.location}`);
+      throw historyError(`${missing} is missing from ${deps.space.location}`);
     }
   }
   requireContinuation(replica.position, meta.head);
@@ -49,11 +49,7 @@ export async function catchUp(parts: EngineParts): Promise<Meta> {
 }
 
 /** Applies the next records up to `lastIndex`. Returns false if a snapshot must be loaded instead. */
-async function applyPage(
-  { space, replica }: EngineParts,
-  lastIndex: number,
-  limit: number,
-): Promise<boolean> {
+async function applyPage({ space, replica }: EngineDeps, lastIndex: number, limit: number): Promise<boolean> {
   const { keys, client } = space;
   const { index } = replica.position;
   if (index === 0 && replica.manifest !== undefined) return false;
@@ -67,7 +63,7 @@ async function applyPage(
 
 /** Returns false if a piece is missing. */
 async function loadSnapshot(
-  { space, replica, log, sha256 }: EngineParts,
+  { space, replica, log, sha256 }: EngineDeps,
   manifest: Manifest,
 ): Promise<boolean> {
   const { id, position, pieceCount, sizeBytes } = manifest;

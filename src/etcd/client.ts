@@ -25,7 +25,7 @@ export interface EtcdChannel {
   close(): void;
 }
 
-export interface EtcdClientParts {
+export interface EtcdClientDeps {
   readonly endpoints: readonly string[];
   /** Starts connecting. `turn` counts the earlier connections to this endpoint, and selects one of its addresses. */
   open(endpoint: string, turn: number): EtcdChannel;
@@ -42,24 +42,24 @@ const loginTimeoutMs = 5_000;
 const requireLeader = { hasleader: "true" } as const;
 
 export class EtcdClient {
-  readonly #parts: EtcdClientParts;
+  readonly #deps: EtcdClientDeps;
   #failoverCount = 0;
   #channel: EtcdChannel | undefined;
   /** Resolves to "" if etcd needs none. All members of a cluster accept it. */
   #token: Promise<string> | undefined;
   #isClosed = false;
 
-  constructor(parts: EtcdClientParts) {
-    this.#parts = parts;
+  constructor(deps: EtcdClientDeps) {
+    this.#deps = deps;
   }
 
   get endpoints(): readonly string[] {
-    return this.#parts.endpoints;
+    return this.#deps.endpoints;
   }
 
   /** Rejects with `EtcdError`. */
   async call<Q, R>(method: EtcdMethod<Q, R>, request: Q, timeoutMs = requestTimeoutMs): Promise<R> {
-    for (let isLast = this.#parts.credentials === undefined; ; isLast = true) {
+    for (let isLast = this.#deps.credentials === undefined; ; isLast = true) {
       const login = this.#login();
       const token = await login;
       try {
@@ -102,7 +102,7 @@ export class EtcdClient {
     if (this.#isClosed) throw new EtcdError("unavailable", "the connection to etcd is closed");
     const { length } = this.endpoints;
     const endpoint = this.endpoints[this.#failoverCount % length] ?? "";
-    this.#channel ??= this.#parts.open(endpoint, Math.floor(this.#failoverCount / length));
+    this.#channel ??= this.#deps.open(endpoint, Math.floor(this.#failoverCount / length));
     return this.#channel;
   }
 
@@ -127,7 +127,7 @@ export class EtcdClient {
         ? new EtcdError("unavailable", `etcd sent an invalid response: ${thrown.message}`, { cause: thrown })
         : thrown;
     if (channel === this.#channel && hasFailure(error, "unavailable", "setup")) {
-      this.#parts.log.debug("leaving an etcd endpoint", { error: error.message });
+      this.#deps.log.debug("leaving an etcd endpoint", { error: error.message });
       this.failOver();
       // A simple token names a Raft index. An etcd that was restored waits for that index, and never rejects it.
       if (error.failure === "unavailable") this.#token = undefined;
@@ -144,7 +144,7 @@ export class EtcdClient {
   }
 
   async #requestToken(): Promise<string> {
-    const credentials = this.#parts.credentials?.();
+    const credentials = this.#deps.credentials?.();
     if (credentials === undefined) return "";
     try {
       return await this.#send(authenticate, credentials, { token: "", timeoutMs: loginTimeoutMs });

@@ -1,6 +1,6 @@
 /** Leader election: the leader is the server named in a key that is attached to its etcd lease. */
 import { bytesToHex } from "@noble/hashes/utils.js";
-import type { ConsensusServer } from "../lib/ports/consensus.ts";
+import type { ConsensusServer } from "../ports/consensus.ts";
 import { leaseGrant, txn } from "../wire/etcd/api.ts";
 import {
   anySuccessor,
@@ -12,7 +12,7 @@ import {
 } from "../wire/etcd/layout.ts";
 import { recordOperations } from "./appender.ts";
 import type { Meta } from "./log-space.ts";
-import type { EngineParts, EtcdNodeOptions } from "./parts.ts";
+import type { EngineDeps, EtcdNodeOptions } from "./deps.ts";
 
 /** Head start of the voters. Any other server may be new, and not yet in the gossip pool. */
 const nonVoterDelayMs = 1_000;
@@ -55,8 +55,8 @@ export function withServer(
  * Takes the leader key and appends the first record of the next term, in one transaction. It fails if the key or the
  * log differ from `meta`, so a new leader has applied every entry. Rejects with `EtcdError`.
  */
-export async function campaign(parts: EngineParts, meta: Meta): Promise<Mandate | undefined> {
-  const { space, options, replica, rng, clock } = parts;
+export async function campaign(deps: EngineDeps, meta: Meta): Promise<Mandate | undefined> {
+  const { space, options, replica, rng, clock } = deps;
   const { client, keys } = space;
   const { probeTimeoutMs } = space.options;
   const { id, address } = options;

@@ -13,14 +13,14 @@ import {
   type ConsensusStatus,
   type PeerPosition,
   type StateMachine,
-} from "../lib/ports/consensus.ts";
+} from "../ports/consensus.ts";
 import { anySuccessor, entryKind, type LeaderClaim } from "../wire/etcd/layout.ts";
 import { catchUp } from "./catch-up.ts";
 import { campaign, campaignDelayMs, transferTimeoutMs, withServer } from "./election.ts";
 import { EtcdError, EtcdRefusedError, isWrongLog } from "../wire/etcd/errors.ts";
 import { follow } from "./follow.ts";
 import { isBeyond, type Meta } from "./log-space.ts";
-import { retryMs, type EngineParts, type SnapshotSchedule } from "./parts.ts";
+import { retryMs, type EngineDeps, type SnapshotSchedule } from "./deps.ts";
 import { Replica } from "./replica.ts";
 import { Tenure } from "./tenure.ts";
 
@@ -29,7 +29,7 @@ const backoffMaxMs = 1_000;
 const reminderMs = 30_000;
 const transferPollMs = 10;
 
-export interface EtcdNodeParts extends Omit<EngineParts, "replica" | "schedule"> {
+export interface EtcdNodeDeps extends Omit<EngineDeps, "replica" | "schedule"> {
   readonly machine: StateMachine;
   readonly schedule: SnapshotSchedule;
   /** Asks the other servers, which are in gossip or among `servers`. Omits those that do not respond. Never rejects. */
@@ -38,9 +38,9 @@ export interface EtcdNodeParts extends Omit<EngineParts, "replica" | "schedule">
 }
 
 export class EtcdNode implements Consensus {
-  readonly #parts: EngineParts;
+  readonly #deps: EngineDeps;
   readonly #onFailed: (error: unknown) => void;
-  readonly #peerPositions: EtcdNodeParts["peerPositions"];
+  readonly #peerPositions: EtcdNodeDeps["peerPositions"];
   readonly #stop = new AbortController();
   readonly #listeners = new Set<(leading: boolean, term: number) => void>();
   #schedule: SnapshotSchedule;
@@ -57,11 +57,11 @@ export class EtcdNode implements Consensus {
   #reported = { leading: false, term: 0 };
   #closing: Promise<void> | undefined;
 
-  constructor({ machine, schedule, onFailed, peerPositions, ...parts }: EtcdNodeParts) {
+  constructor({ machine, schedule, onFailed, peerPositions, ...deps }: EtcdNodeDeps) {
     this.#schedule = schedule;
     this.#onFailed = onFailed;
     this.#peerPositions = peerPositions;
-    this.#parts = { ...parts, replica: new Replica(machine), schedule: () => this.#schedule };
+    this.#deps = { ...deps, replica: new Replica(machine), schedule: () => this.#schedule };
   }
 
   /** Loads the state, and starts the loop. Rejects with `EtcdError`, and may then be called again. */
@@ -74,7 +74,7 @@ export class EtcdNode implements Consensus {
   }
 
   status(): ConsensusStatus {
-    const { clock, options, replica, space } = this.#parts;
+    const { clock, options, replica, space } = this.#deps;
     const { position, manifest, configuration } = replica;
     const isLeading = this.#tenure !== undefined;
     const silentMs = this.#contactMs === undefined ? undefined : clock.monotonicMs() - this.#contactMs;
@@ -107,7 +107,7 @@ export class EtcdNode implements Consensus {
   }
 
   async propose(command: Uint8Array, decoded?: unknown): Promise<unknown> {
-    const { clock, metrics } = this.#parts;
+    const { clock, metrics } = this.#deps;
     const startMs = clock.monotonicMs();
     const tenure = this.#leading();
     metrics.count("raft.apply");
@@ -117,12 +117,12 @@ export class EtcdNode implements Consensus {
   }
 
   async barrier(): Promise<void> {
-    this.#parts.metrics.count("raft.barrier");
+    this.#deps.metrics.count("raft.barrier");
     await this.verifyLeader();
   }
 
   async verifyLeader(): Promise<void> {
-    this.#parts.metrics.count("raft.verify_leader");
+    this.#deps.metrics.count("raft.verify_leader");
     await this.#leading().verify();
   }
 
@@ -149,7 +149,7 @@ export class EtcdNode implements Consensus {
   }
 
   async transferLeadership(id?: string): Promise<void> {
-    const { clock, options, replica } = this.#parts;
+    const { clock, options, replica } = this.#deps;
     const tenure = this.#leading();
     const isTarget = (other: string): boolean => other !== options.id && other === (id ?? other);
     if (!replica.configuration.servers.some((one) => one.voter && isTarget(one.id)))
@@ -164,7 +164,7 @@ export class EtcdNode implements Consensus {
 
   /** Reads only memory, so it also works while etcd is unavailable or has lost the log. */
   async snapshot(): Promise<ConsensusSnapshot> {
-    const { clock, replica, defer } = this.#parts;
+    const { clock, replica, defer } = this.#deps;
     const { position, configuration, chunks } = replica.capture();
     const { index, term } = position;
     if (index === 0) throw new EtcdRefusedError("nothing new to snapshot");
@@ -191,7 +191,7 @@ export class EtcdNode implements Consensus {
     this.#stop.abort();
     await this.#tenure?.resign();
     this.#listeners.clear();
-    this.#parts.space.client.close();
+    this.#deps.space.client.close();
   }
 
   #leading(): Tenure {
@@ -201,14 +201,14 @@ export class EtcdNode implements Consensus {
 
   /** Returns the holder of the leader key, unless it is handing over, or its lease may have expired unseen. */
   #otherLeader(silentMs: number | undefined): LeaderClaim | undefined {
-    const { id, leaseTtlMs } = this.#parts.options;
+    const { id, leaseTtlMs } = this.#deps.options;
     const leader = this.#leader;
     const isCurrent = (silentMs ?? leaseTtlMs) < leaseTtlMs && !isWrongLog(this.#problem?.error);
     return isCurrent && leader?.successor === "" && leader.id !== id ? leader : undefined;
   }
 
   async #run(): Promise<void> {
-    const { clock, space } = this.#parts;
+    const { clock, space } = this.#deps;
     const { signal } = this.#stop;
     while (!signal.aborted) {
       try {
@@ -224,18 +224,18 @@ export class EtcdNode implements Consensus {
   }
 
   async #step(): Promise<void> {
-    const { replica, options } = this.#parts;
+    const { replica, options } = this.#deps;
     const meta = await this.#catchUp();
     const delayMs = campaignDelayMs(meta.leader, replica.configuration.servers, options);
     const isDue = delayMs === 0 || (await this.#follow(meta, delayMs));
     if (!isDue || this.#stop.signal.aborted) return;
     // In a transfer, the previous leader vouches for the log.
     if (!this.#isLogTrusted && (meta.leader?.successor ?? "") === "") await this.#requireNoPeerAhead();
-    const mandate = await campaign(this.#parts, meta);
+    const mandate = await campaign(this.#deps, meta);
     if (mandate === undefined) return;
-    const tenure = new Tenure(this.#parts, mandate, () => {
+    const tenure = new Tenure(this.#deps, mandate, () => {
       this.#tenure = undefined;
-      this.#contactMs = this.#parts.clock.monotonicMs();
+      this.#contactMs = this.#deps.clock.monotonicMs();
       this.#report();
     });
     if (this.#closing !== undefined) return tenure.resign();
@@ -249,7 +249,7 @@ export class EtcdNode implements Consensus {
 
   /** Rejects with `EtcdError` if a running server has entries that etcd has lost. A new leader would overwrite them. */
   async #requireNoPeerAhead(): Promise<void> {
-    const { replica, space, options } = this.#parts;
+    const { replica, space, options } = this.#deps;
     const peers = await this.#peerPositions(replica.configuration.servers);
     const { head } = await space.readMeta(options.logId);
     const [newest] = peers.filter((peer) => isBeyond(peer, head)).toSorted((a, b) => b.index - a.index);
@@ -262,17 +262,17 @@ export class EtcdNode implements Consensus {
   }
 
   async #catchUp(): Promise<Meta> {
-    const meta = await catchUp(this.#parts);
+    const meta = await catchUp(this.#deps);
     this.#hasLostEntries = false;
     this.#leader = meta.leader;
-    this.#contactMs = this.#parts.clock.monotonicMs();
+    this.#contactMs = this.#deps.clock.monotonicMs();
     this.#report();
     return meta;
   }
 
   /** Follows for at most `limitMs`. Returns true if that time has passed. */
   async #follow(from: Meta, limitMs: number | undefined): Promise<boolean> {
-    const { clock, replica } = this.#parts;
+    const { clock, replica } = this.#deps;
     const limit = new AbortController();
     const timer = limitMs === undefined ? undefined : clock.after(limitMs, () => limit.abort());
     const confirmed = (): void => {
@@ -281,7 +281,7 @@ export class EtcdNode implements Consensus {
       if (replica.position.index > from.head.index) this.#isLogTrusted = true;
     };
     try {
-      await follow(this.#parts, { from, signals: [this.#stop.signal, limit.signal], confirmed });
+      await follow(this.#deps, { from, signals: [this.#stop.signal, limit.signal], confirmed });
     } finally {
       timer?.[Symbol.dispose]();
     }
@@ -289,7 +289,7 @@ export class EtcdNode implements Consensus {
   }
 
   #noteProblem(error: EtcdError): void {
-    const { clock, log } = this.#parts;
+    const { clock, log } = this.#deps;
     const nowMs = clock.monotonicMs();
     const last = this.#problem;
     const isKnown = last?.error.failure === error.failure && nowMs - last.loggedMs < reminderMs;
@@ -302,13 +302,13 @@ export class EtcdNode implements Consensus {
   }
 
   #recovered(): void {
-    if (this.#problem !== undefined) this.#parts.log.info("etcd is usable again");
+    if (this.#problem !== undefined) this.#deps.log.info("etcd is usable again");
     this.#problem = undefined;
     this.#failureCount = 0;
   }
 
   #report(): void {
-    const { log, metrics, replica } = this.#parts;
+    const { log, metrics, replica } = this.#deps;
     const leading = this.#tenure !== undefined;
     const { term } = replica.position;
     if (leading === this.#reported.leading && term === this.#reported.term) return;

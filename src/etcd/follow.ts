@@ -8,7 +8,7 @@ import { positionCodec, recordCodec } from "../wire/etcd/layout.ts";
 import { readCheckedMeta } from "./catch-up.ts";
 import { EtcdError } from "../wire/etcd/errors.ts";
 import { decodeValue, type Meta } from "./log-space.ts";
-import type { EngineParts } from "./parts.ts";
+import type { EngineDeps } from "./deps.ts";
 
 export interface FollowRequest {
   /** The description that the replica has caught up with. */
@@ -22,36 +22,33 @@ export interface FollowRequest {
  * Resolves when the replica must catch up again: the leader key changed, the log has a gap, the watch was compacted, or
  * a signal aborted. Rejects with `EtcdError`.
  */
-export async function follow(parts: EngineParts, request: FollowRequest): Promise<void> {
+export async function follow(deps: EngineDeps, request: FollowRequest): Promise<void> {
   const done = new AbortController();
   const stop = (): void => done.abort();
   if (request.signals.some(({ aborted }) => aborted)) return;
   for (const signal of request.signals) signal.addEventListener("abort", stop);
   try {
-    await Promise.race([
-      applyEvents(parts, request, done.signal),
-      checkProgress(parts, request, done.signal),
-    ]);
+    await Promise.race([applyEvents(deps, request, done.signal), checkProgress(deps, request, done.signal)]);
   } finally {
     for (const signal of request.signals) signal.removeEventListener("abort", stop);
     stop();
   }
 }
 
-async function applyEvents(parts: EngineParts, { from }: FollowRequest, signal: AbortSignal): Promise<void> {
-  const { client, keys } = parts.space;
+async function applyEvents(deps: EngineDeps, { from }: FollowRequest, signal: AbortSignal): Promise<void> {
+  const { client, keys } = deps.space;
   const wanted = { key: keys.log.key, end: keys.meta.end, startRevision: from.revision + 1 };
   for await (const { canceled, events } of client.stream(watch, wanted, signal)) {
     if (signal.aborted || canceled?.isCompacted === true) return;
     if (canceled !== undefined)
       throw new EtcdError("unavailable", `etcd ended the watch: ${canceled.reason}`);
-    if (!events.every((event) => applyEvent(parts, event))) return;
+    if (!events.every((event) => applyEvent(deps, event))) return;
   }
 }
 
 /** Returns false if the watch cannot continue. A record precedes the head of its transaction. */
 function applyEvent(
-  { space: { keys }, replica }: EngineParts,
+  { space: { keys }, replica }: EngineDeps,
   event: WatchResponse["events"][number],
 ): boolean {
   if (event.key === keys.leader) return false;
@@ -64,15 +61,15 @@ function applyEvent(
   return true;
 }
 
-async function checkProgress(parts: EngineParts, request: FollowRequest, signal: AbortSignal): Promise<void> {
-  const { clock, options, replica, space } = parts;
+async function checkProgress(deps: EngineDeps, request: FollowRequest, signal: AbortSignal): Promise<void> {
+  const { clock, options, replica, space } = deps;
   const { from } = request;
   /** An index that the watch must deliver, and since when it is known. */
   let goal = { index: from.head.index, sinceMs: clock.monotonicMs() };
   for (;;) {
     await pause(clock, options.heartbeatMs, signal);
     if (signal.aborted) return;
-    const { head, leader } = await readCheckedMeta(parts);
+    const { head, leader } = await readCheckedMeta(deps);
     if (leader?.epoch !== from.leader?.epoch || leader?.successor !== from.leader?.successor) return;
     const nowMs = clock.monotonicMs();
     if (replica.position.index >= goal.index) {

@@ -1,6 +1,6 @@
 /** The state machine, and its position in the log. */
 import { joinBytes } from "../lib/bytes/join-bytes.ts";
-import type { StateMachine } from "../lib/ports/consensus.ts";
+import type { StateMachine } from "../ports/consensus.ts";
 import {
   endOf,
   entryKind,

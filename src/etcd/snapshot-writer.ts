@@ -5,7 +5,7 @@
  */
 import { pause } from "../lib/async/pause.ts";
 import { joinBytes } from "../lib/bytes/join-bytes.ts";
-import { LeadershipLostError } from "../lib/ports/consensus.ts";
+import { LeadershipLostError } from "../ports/consensus.ts";
 import { messageOf } from "../lib/errors.ts";
 import { compact, txn, type Compare, type Operation } from "../wire/etcd/api.ts";
 import { manifestCodec, uploadCodec, type Manifest } from "../wire/etcd/layout.ts";
@@ -13,7 +13,7 @@ import type { Fence } from "./appender.ts";
 import { readCheckedMeta } from "./catch-up.ts";
 import { EtcdRefusedError, hasFailure } from "../wire/etcd/errors.ts";
 import type { Meta } from "./log-space.ts";
-import { retryMs, type EngineParts } from "./parts.ts";
+import { retryMs, type EngineDeps } from "./deps.ts";
 import type { Capture } from "./replica.ts";
 
 /** Size of the log that triggers a snapshot at once, unless the last snapshot is larger. */
@@ -23,7 +23,7 @@ const compactDeniedText =
   "permission denied: this etcd lets only its root role compact. Unset etcd.compact, and run etcd with --auto-compaction-retention";
 
 export class SnapshotWriter {
-  readonly #parts: EngineParts;
+  readonly #deps: EngineDeps;
   readonly #fence: Fence;
   #count = 0;
   #nextCheckMs: number;
@@ -31,19 +31,19 @@ export class SnapshotWriter {
   /** etcd's revision at the previous snapshot. */
   #compactableRevision = 0;
 
-  constructor(parts: EngineParts, fence: Fence) {
-    this.#parts = parts;
+  constructor(deps: EngineDeps, fence: Fence) {
+    this.#deps = deps;
     this.#fence = fence;
-    this.#nextCheckMs = parts.clock.monotonicMs();
+    this.#nextCheckMs = deps.clock.monotonicMs();
   }
 
   /** Reports whether the log has grown enough, or an abandoned upload has left pieces behind. */
   isDue({ upload }: Meta): boolean {
-    const { clock, replica } = this.#parts;
+    const { clock, replica } = this.#deps;
     const { manifest, position, logBytes } = replica;
     if (!replica.isAtCommandEnd) return false;
     if (!this.#hasFailed && logBytes >= Math.max(logBytesMax, manifest?.sizeBytes ?? 0)) return true;
-    const { snapshotIntervalMs, snapshotThreshold } = this.#parts.schedule();
+    const { snapshotIntervalMs, snapshotThreshold } = this.#deps.schedule();
     const nowMs = clock.monotonicMs();
     // A reload may have shortened the interval.
     if (nowMs < this.#nextCheckMs && this.#nextCheckMs - nowMs <= snapshotIntervalMs) return false;
@@ -54,7 +54,7 @@ export class SnapshotWriter {
 
   /** Publishes the replica's present state. Logs a failure: the log is intact, and the next interval retries. */
   async take(): Promise<void> {
-    const { clock, log, metrics, replica } = this.#parts;
+    const { clock, log, metrics, replica } = this.#deps;
     if (!replica.isAtCommandEnd) return;
     const startMs = clock.monotonicMs();
     const previousIndex = replica.manifest?.position.index ?? 0;
@@ -62,9 +62,9 @@ export class SnapshotWriter {
       const manifest = await this.upload(replica.capture());
       const { index } = manifest.position;
       // Trailing entries reach back one snapshot at most, which bounds their size.
-      const keepFrom = Math.max(index - this.#parts.schedule().trailingLogs, previousIndex) + 1;
+      const keepFrom = Math.max(index - this.#deps.schedule().trailingLogs, previousIndex) + 1;
       await this.#write(this.#holds(manifest.id), this.publication(manifest, keepFrom));
-      const meta = await readCheckedMeta(this.#parts);
+      const meta = await readCheckedMeta(this.#deps);
       if (meta.manifest?.id !== manifest.id) throw new LeadershipLostError();
       this.#hasFailed = false;
       metrics.timer("raft.snapshot.takeSnapshot", clock.monotonicMs() - startMs);
@@ -78,16 +78,16 @@ export class SnapshotWriter {
 
   /** Removes abandoned pieces, then stores the state without publishing it. */
   async upload({ position, configuration, chunks }: Capture): Promise<Manifest> {
-    const { space, options } = this.#parts;
+    const { space, options } = this.#deps;
     const { keys } = space;
     this.#count += 1;
     const id = `${position.term}-${position.index}-${position.epoch}-${this.#count}`;
-    const { upload, manifest: published } = await readCheckedMeta(this.#parts);
+    const { upload, manifest: published } = await readCheckedMeta(this.#deps);
     await this.#write({ key: keys.upload, modRevision: upload.modRevision }, [
       { kind: "put", key: keys.upload, value: uploadCodec.encode({ id }) },
       ...this.#deleteOtherPieces(published?.id),
     ]);
-    const hash = this.#parts.sha256();
+    const hash = this.#deps.sha256();
     let pieceCount = 0;
     let sizeBytes = 0;
     for (const value of piecesOf(chunks, options.payloadBytesMax)) {
@@ -102,7 +102,7 @@ export class SnapshotWriter {
 
   /** Returns the operations that publish an upload, and delete the records that begin before `keepFrom`. */
   publication(manifest: Manifest, keepFrom: number): readonly Operation[] {
-    const { keys } = this.#parts.space;
+    const { keys } = this.#deps.space;
     return [
       { kind: "put", key: keys.manifest, value: manifestCodec.encode(manifest) },
       { kind: "put", key: keys.upload, value: uploadCodec.encode({ id: "" }) },
@@ -112,7 +112,7 @@ export class SnapshotWriter {
   }
 
   #deleteOtherPieces(keptId: string | undefined): readonly Operation[] {
-    const { keys } = this.#parts.space;
+    const { keys } = this.#deps.space;
     if (keptId === undefined) return [{ kind: "delete", ...keys.pieces }];
     const kept = keys.piecesOf(keptId);
     return [
@@ -122,12 +122,12 @@ export class SnapshotWriter {
   }
 
   #holds(id: string): Compare {
-    return { key: this.#parts.space.keys.upload, value: uploadCodec.encode({ id }) };
+    return { key: this.#deps.space.keys.upload, value: uploadCodec.encode({ id }) };
   }
 
   /** Returns false if a comparison failed, which it also does if an earlier attempt changed the upload key. */
   async #write(compare: Compare, operations: readonly Operation[]): Promise<boolean> {
-    const { clock, space } = this.#parts;
+    const { clock, space } = this.#deps;
     const { signal, compare: isLeader } = this.#fence;
     for (let attempt = 1; !signal.aborted; attempt += 1) {
       try {
@@ -142,7 +142,7 @@ export class SnapshotWriter {
 
   /** Lags by one snapshot, so that watches have time to catch up. */
   async #compact(revision: number): Promise<void> {
-    const { options, space, log } = this.#parts;
+    const { options, space, log } = this.#deps;
     const target = this.#compactableRevision;
     this.#compactableRevision = revision;
     if (!options.compacts || target === 0) return;

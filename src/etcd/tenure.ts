@@ -8,7 +8,7 @@ import {
   NotLeaderError,
   transferInProgressText,
   type ConsensusServer,
-} from "../lib/ports/consensus.ts";
+} from "../ports/consensus.ts";
 import { messageOf } from "../lib/errors.ts";
 import { leaseKeepAlive, leaseRevoke, txn } from "../wire/etcd/api.ts";
 import { entryKind, leaderCodec, serversCodec, type Entry } from "../wire/etcd/layout.ts";
@@ -17,7 +17,7 @@ import { readCheckedMeta } from "./catch-up.ts";
 import type { Mandate } from "./election.ts";
 import { EtcdError, EtcdRefusedError, hasFailure } from "../wire/etcd/errors.ts";
 import type { Meta } from "./log-space.ts";
-import { retryMs, type EngineParts } from "./parts.ts";
+import { retryMs, type EngineDeps } from "./deps.ts";
 import { SnapshotWriter } from "./snapshot-writer.ts";
 
 const renewalsPerTtl = 5;
@@ -27,7 +27,7 @@ const safetyShare = 0.1;
 export class Tenure {
   /** Settles when the leadership is over. Rejects with the error that ended it, if any. */
   readonly ended: Promise<void>;
-  readonly #parts: EngineParts;
+  readonly #deps: EngineDeps;
   readonly #mandate: Mandate;
   readonly #onEnd: () => void;
   readonly #stop = new AbortController();
@@ -51,19 +51,19 @@ export class Tenure {
   #hasRead = false;
 
   /** `onEnd` is called synchronously when the leadership ends. */
-  constructor(parts: EngineParts, mandate: Mandate, onEnd: () => void) {
-    this.#parts = parts;
+  constructor(deps: EngineDeps, mandate: Mandate, onEnd: () => void) {
+    this.#deps = deps;
     this.#mandate = mandate;
     this.#onEnd = onEnd;
     this.ended = this.#result.promise;
     this.#fence = {
-      compare: { key: parts.space.keys.leader, value: leaderCodec.encode(mandate.claim) },
+      compare: { key: deps.space.keys.leader, value: leaderCodec.encode(mandate.claim) },
       signal: this.#stop.signal,
       refresh: async () => void (await this.#read()),
       fail: (error) => this.#end(error),
     };
-    this.#appender = new Appender(parts, this.#fence);
-    this.#snapshots = new SnapshotWriter(parts, this.#fence);
+    this.#appender = new Appender(deps, this.#fence);
+    this.#snapshots = new SnapshotWriter(deps, this.#fence);
     this.#expireAt(mandate.expiresMs);
     for (const task of [this.#renewLease(), this.#heartbeat()])
       task.catch((error: unknown) => this.#end(error));
@@ -90,14 +90,14 @@ export class Tenure {
     if (this.#isOver) throw new NotLeaderError();
     while (!(await this.#tryRead())) {
       if (this.#isOver) break;
-      await pause(this.#parts.clock, retryMs, this.#stop.signal);
+      await pause(this.#deps.clock, retryMs, this.#stop.signal);
     }
     if (this.#isOver) throw new LeadershipLostError();
   }
 
   /** Replaces the list of servers, after all earlier changes. A leader that is not a voter in it resigns. */
   changeServers(change: (servers: readonly ConsensusServer[]) => readonly ConsensusServer[]): Promise<void> {
-    const { replica, options } = this.#parts;
+    const { replica, options } = this.#deps;
     const done = this.#changing.then(async () => {
       const servers = change(replica.configuration.servers);
       if (!servers.some(({ voter }) => voter))
@@ -111,7 +111,7 @@ export class Tenure {
 
   /** Publishes a user's state as the snapshot at an index after both logs. Throws `DecodeError` before any change. */
   restore(state: Uint8Array, lastIndex: number): Promise<void> {
-    const { replica, log } = this.#parts;
+    const { replica, log } = this.#deps;
     return this.#exclusively("a snapshot is being restored", async () => {
       const replace = replica.machine.prepare(state);
       await this.#snapshotting;
@@ -129,7 +129,7 @@ export class Tenure {
 
   /** Steps down, and reserves the leader key for `successor`. */
   offer(successor: string): Promise<void> {
-    const { client, keys, options } = this.#parts.space;
+    const { client, keys, options } = this.#deps.space;
     const { claim, leaseId: lease } = this.#mandate;
     return this.#exclusively(transferInProgressText, async () => {
       const value = leaderCodec.encode({ ...claim, successor });
@@ -141,7 +141,7 @@ export class Tenure {
 
   /** Steps down and revokes the lease, so that the others need not wait for it. Never rejects. */
   async resign(): Promise<void> {
-    const { space, log } = this.#parts;
+    const { space, log } = this.#deps;
     if (this.#isOver) return;
     const revoke = (): Promise<undefined> =>
       space.client.call(leaseRevoke, this.#mandate.leaseId, space.options.probeTimeoutMs);
@@ -187,7 +187,7 @@ export class Tenure {
   }
 
   #expireAt(expiresMs: number): void {
-    const { clock, options } = this.#parts;
+    const { clock, options } = this.#deps;
     this.#expiry?.[Symbol.dispose]();
     this.#expiry = clock.after(expiresMs - options.leaseTtlMs * safetyShare - clock.monotonicMs(), () => {
       const problem = this.#renewalProblem ?? this.#readProblem;
@@ -201,7 +201,7 @@ export class Tenure {
    * could keep a leader in office that cannot work.
    */
   async #renewLease(): Promise<void> {
-    const { clock, options, space } = this.#parts;
+    const { clock, options, space } = this.#deps;
     const intervalMs = options.leaseTtlMs / renewalsPerTtl;
     for (let delayMs = intervalMs; ;) {
       await pause(clock, delayMs, this.#stop.signal);
@@ -227,7 +227,7 @@ export class Tenure {
   }
 
   async #heartbeat(): Promise<void> {
-    const { clock, options } = this.#parts;
+    const { clock, options } = this.#deps;
     while (!this.#isOver) {
       const meta = await this.#tryRead();
       // A refused restore may still be in flight, and needs its pieces.
@@ -262,7 +262,7 @@ export class Tenure {
   }
 
   async #readNow(): Promise<Meta> {
-    const meta = await readCheckedMeta(this.#parts);
+    const meta = await readCheckedMeta(this.#deps);
     const { epoch } = this.#mandate.claim;
     this.#readProblem = undefined;
     this.#hasRead = true;

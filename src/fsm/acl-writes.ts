@@ -1,5 +1,5 @@
 /** Command types and codecs of ACL writes: tokens, policies, roles, binding rules and auth methods. */
-import type { Consensus } from "../lib/ports/consensus.ts";
+import type { Consensus } from "../ports/consensus.ts";
 import { Refusal } from "../state/store/refusal.ts";
 import type { StructCodec } from "../wire/schema/struct.ts";
 import * as requests from "../wire/structs/acl-requests.ts";

@@ -1,5 +1,5 @@
 /** Connect CA log commands. */
-import type { Consensus } from "../lib/ports/consensus.ts";
+import type { Consensus } from "../ports/consensus.ts";
 import {
   CaConfiguration,
   CaLeafRequest,

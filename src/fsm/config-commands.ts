@@ -1,5 +1,5 @@
 /** Log commands of config entries and intentions. Source: protocol reference, FSM sections 1 and 2. */
-import type { Consensus } from "../lib/ports/consensus.ts";
+import type { Consensus } from "../ports/consensus.ts";
 import { sameValue } from "../state/catalog/same-rows.ts";
 import { hasLegacyRules } from "../state/cluster/legacy-rules.ts";
 import { setSystemMetadata } from "../state/cluster/system-metadata.ts";

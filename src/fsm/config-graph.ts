@@ -6,7 +6,7 @@
 import { quoteGo } from "../lib/go/quote.ts";
 import { chainProblems } from "../mesh/chain/changes.ts";
 import type { ListEntries } from "../mesh/chain/entries.ts";
-import { lowerName } from "../lib/text/lower-name.ts";
+import { lowerName } from "../domain/lower-name.ts";
 import { hasLegacyRules } from "../state/cluster/legacy-rules.ts";
 import { graphCheckProblems } from "../mesh/chain/graph-check.ts";
 import { nameOfEntry, type ConfigEntry } from "../wire/structs/config/entry.ts";

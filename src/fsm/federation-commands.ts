@@ -1,6 +1,6 @@
 /** Log command 30: federation states. */
-import type { Consensus } from "../lib/ports/consensus.ts";
-import { lowerName } from "../lib/text/lower-name.ts";
+import type { Consensus } from "../ports/consensus.ts";
+import { lowerName } from "../domain/lower-name.ts";
 import { federationStates } from "../state/mesh/federation-states.ts";
 import { Refusal } from "../state/store/refusal.ts";
 import { encodeMsgpack } from "../wire/schema/codec.ts";

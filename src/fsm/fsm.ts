@@ -7,7 +7,7 @@
  * Source: protocol reference, FSM sections 1 and 3.
  */
 import { assert } from "../lib/assert.ts";
-import type { StateMachine } from "../lib/ports/consensus.ts";
+import type { StateMachine } from "../ports/consensus.ts";
 import { DecodeError } from "../lib/errors.ts";
 import { StateStore } from "../state/store/store.ts";
 import { MsgpackReader } from "../wire/msgpack/reader.ts";

@@ -1,5 +1,5 @@
 /** Snapshot records of each table's last index, so that blocking queries continue correctly after a restore. */
-import { lowerName } from "../lib/text/lower-name.ts";
+import { lowerName } from "../domain/lower-name.ts";
 import { IndexEntry } from "../wire/structs/operator.ts";
 import { commandType, restoreRecord, snapshotRecord, type SnapshotPart } from "./command.ts";
 

@@ -2,7 +2,7 @@
  * Encodes commands for the log. Each is read back first, as strictly as any server of the cluster will read it: an
  * entry that one server cannot decode stops that server at every start.
  */
-import type { Consensus } from "../lib/ports/consensus.ts";
+import type { Consensus } from "../ports/consensus.ts";
 import { DecodeError } from "../lib/errors.ts";
 import { MsgpackReader, type Origin } from "../wire/msgpack/reader.ts";
 import { MsgpackWriter, type AddedField } from "../wire/msgpack/writer.ts";

@@ -7,7 +7,7 @@ import { PermissionDeniedError, type Rpc } from "../wire/rpc/method.ts";
 import { unary, type GrpcService } from "./service.ts";
 import { GrpcError } from "../wire/grpc/grpc-error.ts";
 
-export interface AclServiceParts {
+export interface AclServiceDeps {
   readonly rpc: Rpc;
   readonly datacenter: string;
 }
@@ -16,7 +16,7 @@ const text = { kind: "text" } as const;
 const loginToken: ProtoTable = { AccessorID: [1, text], SecretID: [2, text] };
 const loginResponse: ProtoTable = { token: [1, { kind: "nested", message: loginToken }] };
 
-export function aclService({ rpc, datacenter }: AclServiceParts): GrpcService {
+export function aclService({ rpc, datacenter }: AclServiceDeps): GrpcService {
   const datacenterOf = (given: string): string => (given === "" ? datacenter : given);
   return {
     name: "hashicorp.consul.acl.ACLService",

@@ -1,5 +1,5 @@
 /** Audit logging middleware for the gRPC server. */
-import { AuditError, type AuditLog } from "../lib/ports/audit.ts";
+import { AuditError, type AuditLog } from "../ports/audit.ts";
 import type { GrpcCall } from "../rpc/grpc-call.ts";
 import { grpcStatus, grpcStatusName } from "../wire/grpc/framing.ts";
 

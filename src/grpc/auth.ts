@@ -6,7 +6,7 @@ import type { GrpcCall } from "../rpc/grpc-call.ts";
 import { GrpcError } from "../wire/grpc/grpc-error.ts";
 
 /** `access` resolves tokens; absent if ACLs are disabled. */
-export interface AuthParts {
+export interface AuthDeps {
   readonly access?: Access | undefined;
 }
 
@@ -15,7 +15,7 @@ export function tokenOf(call: GrpcCall): string {
 }
 
 /** Requires any valid, non-anonymous token. Rejects with `GrpcError`. Source: Consul's grpc-external. */
-export async function requireToken({ access }: AuthParts, call: GrpcCall): Promise<void> {
+export async function requireToken({ access }: AuthDeps, call: GrpcCall): Promise<void> {
   if (access === undefined) return;
   const { accessor } = await access.authorizer(tokenOf(call)).catch((error: unknown) => {
     throw new GrpcError("unauthenticated", messageOf(error));

@@ -13,9 +13,9 @@ import { CaSignRequest, type IndexedCaRoots } from "../wire/structs/connect-ca.t
 import { requestOf, streaming, unary, type GrpcService } from "./service.ts";
 import { GrpcError } from "../wire/grpc/grpc-error.ts";
 import { DedupingSender } from "./watch.ts";
-import { requireToken, tokenOf, type AuthParts } from "./auth.ts";
+import { requireToken, tokenOf, type AuthDeps } from "./auth.ts";
 
-export interface ConnectCaParts extends AuthParts {
+export interface ConnectCaDeps extends AuthDeps {
   readonly rpc: Rpc;
   readonly datacenter: string;
 }
@@ -40,14 +40,14 @@ const rootsTable: ProtoTable = {
 /** Go's zero time, which Consul sends for a root that has not been rotated out. */
 const zeroTime = { seconds: -62_135_596_800, nanos: 0 };
 
-export function connectCaService(parts: ConnectCaParts): GrpcService {
-  const { rpc, datacenter } = parts;
+export function connectCaService(deps: ConnectCaDeps): GrpcService {
+  const { rpc, datacenter } = deps;
   return {
     name: "hashicorp.consul.connectca.ConnectCAService",
     methods: {
       WatchRoots: streaming(async (call) => {
         await requestOf(call);
-        await requireToken(parts, call);
+        await requireToken(deps, call);
         const sender = new DedupingSender(call);
         const read = DCSpecificRequest.make({
           Datacenter: datacenter,

@@ -11,11 +11,11 @@ import { encodeProto, type ProtoTable } from "../wire/protobuf/encode.ts";
 import type { Rpc } from "../wire/rpc/method.ts";
 import { catalogNodes, catalogNodeServices } from "../wire/rpc/methods.ts";
 import { DCSpecificRequest, NodeSpecificRequest } from "../wire/structs/common.ts";
-import { requireToken, tokenOf, type AuthParts } from "./auth.ts";
+import { requireToken, tokenOf, type AuthDeps } from "./auth.ts";
 import { unary, type GrpcService } from "./service.ts";
 import { GrpcError } from "../wire/grpc/grpc-error.ts";
 
-export interface DataplaneParts extends AuthParts {
+export interface DataplaneDeps extends AuthDeps {
   readonly rpc: Rpc;
   readonly datacenter: string;
 }
@@ -56,27 +56,27 @@ const kinds: Readonly<Record<string, number>> = {
   "api-gateway": 6,
 };
 
-export function dataplaneService(parts: DataplaneParts): GrpcService {
+export function dataplaneService(deps: DataplaneDeps): GrpcService {
   return {
     name: "hashicorp.consul.dataplane.DataplaneService",
     methods: {
       GetSupportedDataplaneFeatures: unary(async (_, call) => {
-        await requireToken(parts, call);
+        await requireToken(deps, call);
         return encodeProto(featuresTable, { features });
       }),
-      GetEnvoyBootstrapParams: unary((request, call) => bootstrapParams(parts, request, tokenOf(call))),
+      GetEnvoyBootstrapParams: unary((request, call) => bootstrapParams(deps, request, tokenOf(call))),
     },
   };
 }
 
 async function bootstrapParams(
-  parts: DataplaneParts,
+  deps: DataplaneDeps,
   request: ProtoMessage,
   token: string,
 ): Promise<Uint8Array> {
-  const { rpc, datacenter } = parts;
+  const { rpc, datacenter } = deps;
   const read = { Datacenter: datacenter, Token: token, AllowStale: true };
-  const node = await nodeNameOf(parts, request, read);
+  const node = await nodeNameOf(deps, request, read);
   const { NodeServices: found } = await rpc.call(
     catalogNodeServices,
     NodeSpecificRequest.make({ ...read, Node: node, MergeCentralConfig: true }),
@@ -109,7 +109,7 @@ function adminLogs({ AccessLogs: settings }: ConnectProxyConfig): readonly strin
 
 /** Callers identify the node by ID or name. */
 async function nodeNameOf(
-  { rpc }: DataplaneParts,
+  { rpc }: DataplaneDeps,
   request: ProtoMessage,
   read: { readonly Datacenter: string; readonly Token: string; readonly AllowStale: boolean },
 ): Promise<string> {

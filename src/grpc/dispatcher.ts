@@ -13,7 +13,7 @@ import type { GrpcMethod, GrpcService } from "./service.ts";
 export const externalLabels = [{ name: "server_type", value: "external" }];
 export const internalLabels = [{ name: "server_type", value: "internal" }];
 
-interface GrpcDispatcherParts {
+interface GrpcDispatcherDeps {
   readonly log: Log;
   readonly metrics: Metrics;
   readonly labels?: readonly MetricLabel[];
@@ -22,7 +22,7 @@ interface GrpcDispatcherParts {
 /** Returns a handler that dispatches to `services` and never rejects. */
 export function createGrpcDispatcher(
   services: readonly GrpcService[],
-  { log, metrics, labels = externalLabels }: GrpcDispatcherParts,
+  { log, metrics, labels = externalLabels }: GrpcDispatcherDeps,
 ): (call: GrpcCall) => Promise<void> {
   const byName = new Map(services.map((service) => [service.name, service]));
   let streamCount = 0;

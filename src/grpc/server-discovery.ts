@@ -7,8 +7,8 @@ import type { Rpc } from "../wire/rpc/method.ts";
 import { catalogNodes } from "../wire/rpc/methods.ts";
 import { DCSpecificRequest } from "../wire/structs/common.ts";
 import { encodeProto, type ProtoTable } from "../wire/protobuf/encode.ts";
-import { parseHostPort } from "../lib/ports/net.ts";
-import { requireToken, tokenOf, type AuthParts } from "./auth.ts";
+import { parseHostPort } from "../lib/net.ts";
+import { requireToken, tokenOf, type AuthDeps } from "./auth.ts";
 import { requestOf, streaming, type GrpcService } from "./service.ts";
 import { DedupingSender } from "./watch.ts";
 
@@ -27,7 +27,7 @@ export interface ReadyServers {
   watch(look: () => void): Disposable;
 }
 
-export interface ServerDiscoveryParts extends AuthParts {
+export interface ServerDiscoveryDeps extends AuthDeps {
   readonly servers: ReadyServers;
   readonly rpc: Rpc;
   readonly datacenter: string;
@@ -37,17 +37,17 @@ const text = { kind: "text" } as const;
 const serverTable: ProtoTable = { id: [1, text], address: [2, text], version: [3, text] };
 const serversTable: ProtoTable = { servers: [1, { kind: "list", message: serverTable }] };
 
-export function serverDiscoveryService(parts: ServerDiscoveryParts): GrpcService {
+export function serverDiscoveryService(deps: ServerDiscoveryDeps): GrpcService {
   return {
     name: "hashicorp.consul.serverdiscovery.ServerDiscoveryService",
     methods: {
       WatchServers: streaming(async (call) => {
         const isWan = (await requestOf(call)).bool(1);
-        await requireToken(parts, call);
+        await requireToken(deps, call);
         const sender = new DedupingSender(call);
         let hasChanged = true;
         let wake = (): void => undefined;
-        using watching = parts.servers.watch(() => {
+        using watching = deps.servers.watch(() => {
           hasChanged = true;
           wake();
         });
@@ -59,8 +59,8 @@ export function serverDiscoveryService(parts: ServerDiscoveryParts): GrpcService
             continue;
           }
           hasChanged = false;
-          const found = parts.servers.current();
-          const servers = isWan ? await withWanAddresses(parts, found, tokenOf(call)) : found;
+          const found = deps.servers.current();
+          const servers = isWan ? await withWanAddresses(deps, found, tokenOf(call)) : found;
           if (servers.length > 0) await sender.send(encodeProto(serversTable, { servers }));
         }
       }),
@@ -70,7 +70,7 @@ export function serverDiscoveryService(parts: ServerDiscoveryParts): GrpcService
 
 /** Substitutes the servers' WAN addresses from the catalog. */
 async function withWanAddresses(
-  { rpc, datacenter }: ServerDiscoveryParts,
+  { rpc, datacenter }: ServerDiscoveryDeps,
   servers: readonly ReadyServer[],
   token: string,
 ): Promise<readonly ReadyServer[]> {

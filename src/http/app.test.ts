@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { assert } from "../lib/assert.ts";
 import { silentLog } from "../lib/log.ts";
-import { NoLeaderError } from "../lib/ports/consensus.ts";
+import { NoLeaderError } from "../ports/consensus.ts";
 import { noMetrics } from "../lib/metrics.ts";
 import { RpcError } from "../wire/rpc/method.ts";
 import { createApp } from "./app.ts";

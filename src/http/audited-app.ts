@@ -1,5 +1,5 @@
 /** Audit logging middleware for the HTTP API. */
-import { AuditError, type AuditedRequest, type AuditLog, type AuditTrail } from "../lib/ports/audit.ts";
+import { AuditError, type AuditedRequest, type AuditLog, type AuditTrail } from "../ports/audit.ts";
 import { isApiPath } from "./api-path.ts";
 import type { App } from "./app.ts";
 import { remoteOf, redactedQuery, withoutSecrets } from "./request-log.ts";

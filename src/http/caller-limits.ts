@@ -24,12 +24,12 @@ const exempt = /^\/v1\/(?:operator|status)\//u;
 const tooOften = "Too many requests from this client, please slow down";
 
 export class CallerLimits {
-  readonly #parts: { readonly clock: Clock; readonly metrics: Metrics };
+  readonly #deps: { readonly clock: Clock; readonly metrics: Metrics };
   readonly #clients: KeyedBuckets;
   readonly #tokens: KeyedBuckets;
 
-  constructor(parts: { readonly clock: Clock; readonly metrics: Metrics }, rates: CallerRates) {
-    this.#parts = parts;
+  constructor(deps: { readonly clock: Clock; readonly metrics: Metrics }, rates: CallerRates) {
+    this.#deps = deps;
     this.#clients = new KeyedBuckets(rates.perClient);
     this.#tokens = new KeyedBuckets(rates.perToken);
   }
@@ -45,7 +45,7 @@ export class CallerLimits {
       if (!this.#clients.isOn && !this.#tokens.isOn) return app(request);
       forbidRepeat(request);
       if (this.#admits(request)) return app(request);
-      this.#parts.metrics.count("http.refused", 1, [{ name: "reason", value: "rate" }]);
+      this.#deps.metrics.count("http.refused", 1, [{ name: "reason", value: "rate" }]);
       return plainResponse(429, tooOften, { "Retry-After": "1" });
     };
   }
@@ -54,7 +54,7 @@ export class CallerLimits {
   #admits(request: HttpRequest): boolean {
     const { path, remoteAddress } = request;
     if (!isApiPath(path) || exempt.test(path)) return true;
-    const nowMs = this.#parts.clock.monotonicMs();
+    const nowMs = this.#deps.clock.monotonicMs();
     if (remoteAddress !== "" && !this.#clients.take(remoteAddress, nowMs)) return false;
     if (!this.#tokens.isOn) return true;
     const token = requestToken(request);

@@ -7,7 +7,7 @@
  */
 import { environmentValue, type Environment } from "./environment.ts";
 import { networkContains, parseCidr, parseIp, renderIp } from "./ip.ts";
-import { parseHostPort } from "./ports/net.ts";
+import { parseHostPort } from "./net.ts";
 
 const loopback = parseCidr("127.0.0.0/8");
 const ports: Readonly<Record<string, string>> = { "http:": "80", "https:": "443" };

@@ -49,7 +49,7 @@ export async function openTokens(config: Config, log: Log): Promise<AgentTokens>
   return tokens;
 }
 
-export interface AccessParts {
+export interface AccessDeps {
   readonly config: Config;
   readonly clock: Clock;
   readonly log: Log;
@@ -61,7 +61,7 @@ export interface Accessible {
 }
 
 /** Creates a client agent's token resolver, which queries the servers. */
-export function clientAccess({ config, clock, log }: AccessParts, rpc: Rpc): Accessible {
+export function clientAccess({ config, clock, log }: AccessDeps, rpc: Rpc): Accessible {
   const settings = accessSettings(config);
   if (settings === undefined) return {};
   return { access: new RemoteAccess({ rpc, clock, log: log.named("acl"), settings, role: "client" }) };

@@ -3,7 +3,7 @@ import type { Access } from "../acl/access.ts";
 import type { Config } from "../config/config.ts";
 import type { PeerStreamAcceptor } from "../grpc/peer-stream.ts";
 import type { ReadyServers } from "../grpc/server-discovery.ts";
-import type { Consensus } from "../lib/ports/consensus.ts";
+import type { Consensus } from "../ports/consensus.ts";
 import type { XdsStreamLimiter } from "../mesh/xds-stream-limiter.ts";
 import type { SnapshotService } from "../rpc/service.ts";
 import type { QuorumService } from "../server/quorum/server-quorum.ts";

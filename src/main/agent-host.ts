@@ -3,9 +3,9 @@ import { arch, cpus, platform } from "node:os";
 import type { AgentHost, AgentMember } from "../agent/settings.ts";
 import type { Config } from "../config/config.ts";
 import type { GossipNode } from "../gossip/node/gossip-node.ts";
-import type { ConsensusStatus } from "../lib/ports/consensus.ts";
+import type { ConsensusStatus } from "../ports/consensus.ts";
 import { ProconsulError } from "../lib/errors.ts";
-import { namedMember, type Member } from "../lib/ports/members.ts";
+import { namedMember, type Member } from "../ports/members.ts";
 import { serverMembers } from "../server/known-servers.ts";
 import {
   clientSection,
@@ -26,7 +26,7 @@ export interface AgentPools {
   readonly wan: GossipNode | undefined;
 }
 
-export interface AgentHostParts {
+export interface AgentHostDeps {
   readonly config: Config;
   readonly nodeId: string;
   readonly version: string;
@@ -46,8 +46,8 @@ export class HostError extends ProconsulError {
   readonly code = "agent-host";
 }
 
-export function createAgentHost(parts: AgentHostParts): AgentHost {
-  const { config, pools } = parts;
+export function createAgentHost(deps: AgentHostDeps): AgentHost {
+  const { config, pools } = deps;
   return {
     members: ({ wan }) => (wan ? (pools.wan?.members() ?? []) : pools.lan.members()).map(toAgentMember),
     join: async (address, { wan }) => {
@@ -55,11 +55,11 @@ export function createAgentHost(parts: AgentHostParts): AgentHost {
     },
     forceLeave: (name, { wan, prune }) =>
       forceLeave(pools, { name, datacenter: config.datacenter, wanOnly: wan, prune }),
-    admitLeave: (signal) => parts.quorum.requestStop({ kind: "leave", leaves: true, signal }),
-    leave: () => parts.leave(),
-    reload: () => parts.reload(),
-    stats: () => stats(parts),
-    debugConfig: () => parts.debugConfig(),
+    admitLeave: (signal) => deps.quorum.requestStop({ kind: "leave", leaves: true, signal }),
+    leave: () => deps.leave(),
+    reload: () => deps.reload(),
+    stats: () => stats(deps),
+    debugConfig: () => deps.debugConfig(),
     coordinate: () => {
       const coordinate = config.coordinates ? pools.lan.coordinate() : undefined;
       return coordinate === undefined ? null : shownCoordinate(coordinate);
@@ -111,7 +111,7 @@ function stats({
   pools,
   consensus,
   knownServers,
-}: AgentHostParts): Readonly<Record<string, StatsSection>> {
+}: AgentHostDeps): Readonly<Record<string, StatsSection>> {
   const raft = consensus?.();
   const aclEnabled = config.acl.enabled;
   const { bootstrap } = config;

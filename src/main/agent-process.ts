@@ -52,7 +52,7 @@ import { sendCoordinates } from "./gossip/send-coordinates.ts";
 import { openTelemetry, type Telemetry } from "./telemetry.ts";
 import { openMetricsProxy, openUi } from "./listeners/ui.ts";
 
-export interface AgentProcessParts {
+export interface AgentProcessDeps {
   readonly config: Config;
   readonly nodeId: string;
   readonly build: BuildInfo;
@@ -88,12 +88,12 @@ export interface AgentProcess {
 }
 
 /** Starts everything. Rejects, with nothing left running, when a part cannot start. */
-export async function startAgentProcess(parts: AgentProcessParts): Promise<AgentProcess> {
-  const { config, logs } = parts;
+export async function startAgentProcess(deps: AgentProcessDeps): Promise<AgentProcess> {
+  const { config, logs } = deps;
   const log = logs.logger("agent");
   const telemetry = await openTelemetry({ net: systemNet, clock: systemClock, log }, config);
   try {
-    return await startCore(parts, { log, telemetry });
+    return await startCore(deps, { log, telemetry });
   } catch (error) {
     telemetry[Symbol.dispose]();
     throw error;
@@ -101,28 +101,28 @@ export async function startAgentProcess(parts: AgentProcessParts): Promise<Agent
 }
 
 async function startCore(
-  parts: AgentProcessParts,
+  deps: AgentProcessDeps,
   { log, telemetry }: { readonly log: Log; readonly telemetry: Telemetry },
 ): Promise<AgentProcess> {
-  const { config, logs } = parts;
+  const { config, logs } = deps;
   const { registry } = telemetry;
   const rng = systemRng();
   const tls = new AgentTls(config, log.named("tlsutil"));
-  const { configured } = parts;
+  const { configured } = deps;
   if (configured !== undefined) tls.use(issuedTls(configured));
   const tokens = await openTokens(config, log);
   const { dataDir } = config;
   const files = dataDir === undefined ? undefined : openAgentFiles({ dataDir, clock: systemClock, log });
   // Before the core opens the Raft journal, whose padding may hold registrations of data format 6.
   await files?.replayJournal();
-  const core = await openCore(parts, { log, registry, rng, tls, tokens });
+  const core = await openCore(deps, { log, registry, rng, tls, tokens });
   try {
     const { consensus, access } = core;
     const leases = config.server ? new LeaseTable(systemClock) : undefined;
     tokens.onChange(() => leases?.revokeAll());
     const certificates = new CheckCertificates(config);
     const agent = createAgent({
-      settings: agentSettings(config, parts.nodeId, parts.build),
+      settings: agentSettings(config, deps.nodeId, deps.build),
       rpc: core.rpc,
       tokens,
       ...(access === undefined ? {} : { access: new AgentAccess(access, tokens) }),
@@ -139,15 +139,15 @@ async function startCore(
       ...(config.remoteExec ? { runProgram } : {}),
       host: createAgentHost({
         config,
-        nodeId: parts.nodeId,
-        version: parts.build.compatibleVersion,
+        nodeId: deps.nodeId,
+        version: deps.build.compatibleVersion,
         pools: core.pools,
         ...(consensus === undefined ? {} : { consensus: () => consensus.status() }),
         knownServers: () => core.knownServers(),
-        debugConfig: () => parts.debugConfig(),
+        debugConfig: () => deps.debugConfig(),
         quorum: core.quorum,
-        leave: () => parts.leave(),
-        reload: () => parts.reload(),
+        leave: () => deps.leave(),
+        reload: () => deps.reload(),
       }),
       logs: {
         subscribe: ({ level, json }, fn) => {
@@ -159,7 +159,7 @@ async function startCore(
         },
       },
     });
-    return await assemble({ parts, log, core, agent, certificates, telemetry, rng, tls, leases });
+    return await assemble({ deps, log, core, agent, certificates, telemetry, rng, tls, leases });
   } catch (error) {
     await core.close();
     throw error;
@@ -168,13 +168,13 @@ async function startCore(
 
 /** Starts the server or client core. */
 async function openCore(
-  { config, configured, nodeId, build, failed, ended }: AgentProcessParts,
+  { config, configured, nodeId, build, failed, ended }: AgentProcessDeps,
   own: Pick<Assembly, "log" | "rng" | "tls"> & {
     readonly registry: Telemetry["registry"];
     readonly tokens: AgentTokens;
   },
 ): Promise<AgentCore> {
-  const coreParts = {
+  const coreDeps = {
     ...own,
     config,
     nodeId,
@@ -190,10 +190,10 @@ async function openCore(
   if (config.server) {
     const { startServerCore } = await import("./server/server-core.ts");
     // A new leader's first writes would delay the listeners. Requests wait for the election.
-    return startServerCore({ ...coreParts, defersElection: !config.devMode });
+    return startServerCore({ ...coreDeps, defersElection: !config.devMode });
   }
   const { startClientCore } = await import("./client/client-core.ts");
-  return startClientCore({ ...coreParts, ...(configured === undefined ? {} : { configured }) });
+  return startClientCore({ ...coreDeps, ...(configured === undefined ? {} : { configured }) });
 }
 
 type Level = "trace" | "debug" | "info" | "warn" | "error";
@@ -206,7 +206,7 @@ export function levelOf(name: string): Level {
 }
 
 interface Assembly {
-  readonly parts: AgentProcessParts;
+  readonly deps: AgentProcessDeps;
   readonly log: Log;
   readonly core: AgentCore;
   readonly agent: Agent;
@@ -219,8 +219,8 @@ interface Assembly {
 }
 
 async function assemble(assembly: Assembly): Promise<AgentProcess> {
-  const { parts, log, core, agent, telemetry, rng } = assembly;
-  const { config } = parts;
+  const { deps, log, core, agent, telemetry, rng } = assembly;
+  const { config } = deps;
   const profiles = new ProcessProfiles(config, systemClock);
   const current = { config };
   const app = openApp(assembly, profiles, current);
@@ -262,10 +262,10 @@ async function assemble(assembly: Assembly): Promise<AgentProcess> {
     await closeListeners();
     throw error;
   }
-  const joined = (): void => void serving.then(() => ending.signal.aborted || parts.joined());
+  const joined = (): void => void serving.then(() => ending.signal.aborted || deps.joined());
   const random = (limit: number): number => rng.below(limit);
   joinPools({ config, core, log, clock: systemClock, joined, random, signal: ending.signal }).catch(
-    (error: unknown) => parts.failed(error),
+    (error: unknown) => deps.failed(error),
   );
   const running: Reloadable = {
     ...assembly,
@@ -343,10 +343,10 @@ async function applyReload(next: Config, running: Reloadable, applied: () => voi
 
 /** Builds the HTTP handler, without listeners. */
 function openApp(assembly: Assembly, profiles: ProcessProfiles, current: { readonly config: Config }): App {
-  const { parts, core, agent } = assembly;
-  const { config } = parts;
+  const { deps, core, agent } = assembly;
+  const { config } = deps;
   const log = assembly.log.named("http");
-  const ui = openUi(() => current.config, parts.build, log);
+  const ui = openUi(() => current.config, deps.build, log);
   return createApp({
     routes: [
       ...allRoutes(agent),
@@ -355,7 +355,7 @@ function openApp(assembly: Assembly, profiles: ProcessProfiles, current: { reado
       ...createExternalCheckRoutes(agent, () => current.config.externalChecks.kvPath),
       ...createQuorumRoutes(agentGuard(agent), core.quorum),
       ...createSecurityRoutes(agentGuard(agent), () =>
-        exposureOf(current.config, hostExposure(config.dataDir, parts.secretFiles())),
+        exposureOf(current.config, hostExposure(config.dataDir, deps.secretFiles())),
       ),
     ],
     context: {
@@ -386,8 +386,8 @@ interface Reporting extends Disposable {
 }
 
 /** Starts periodic reporting: coordinates to the servers, process metrics and certificate expiry. */
-function startReporting({ parts, log, core, agent, telemetry, tls, rng }: Assembly): Reporting {
-  const { config, build } = parts;
+function startReporting({ deps, log, core, agent, telemetry, tls, rng }: Assembly): Reporting {
+  const { config, build } = deps;
   const random = (limit: number): number => rng.below(limit);
   const sending = sendCoordinates({
     config,
@@ -418,8 +418,8 @@ function startReporting({ parts, log, core, agent, telemetry, tls, rng }: Assemb
   };
 }
 
-function httpContext({ parts, log, core, telemetry }: Assembly): HttpContext {
-  const { config } = parts;
+function httpContext({ deps, log, core, telemetry }: Assembly): HttpContext {
+  const { config } = deps;
   return {
     rpc: core.rpc,
     datacenter: config.datacenter,

@@ -12,7 +12,7 @@ import type { App } from "../http/app.ts";
 import type { HttpBody, HttpResponse } from "../http/types.ts";
 import type { Clock } from "../lib/clock.ts";
 import type { Log } from "../lib/log.ts";
-import type { Watch } from "../lib/watches/watch-spec.ts";
+import type { Watch } from "../domain/watches/watch-spec.ts";
 import { orAborted } from "../lib/async/or-aborted.ts";
 import { systemCheckIo } from "../runtime/checks/io.ts";
 

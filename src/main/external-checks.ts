@@ -10,7 +10,7 @@ import { readTlsMaterial, type TlsMaterial } from "../runtime/checks/tls.ts";
 import { hostAddresses } from "../runtime/net/addresses.ts";
 import type { AgentCore } from "./agent-core.ts";
 
-interface AgentParts {
+interface AgentDeps {
   readonly core: Pick<AgentCore, "rpc">;
   readonly agent: Pick<Agent, "tokens" | "clock">;
   readonly log: Log;
@@ -19,14 +19,14 @@ interface AgentParts {
 }
 
 export class ExternalChecks implements Disposable {
-  readonly #parts: AgentParts;
+  readonly #deps: AgentDeps;
   /** The settings of the running monitor, as JSON. */
   #settings = "";
   #tls: TlsMaterial = {};
   #stop = new AbortController();
 
-  constructor(parts: AgentParts) {
-    this.#parts = parts;
+  constructor(deps: AgentDeps) {
+    this.#deps = deps;
   }
 
   /** Returns a function that applies the configuration. Throws if a certificate cannot be read. */
@@ -42,7 +42,7 @@ export class ExternalChecks implements Disposable {
       this.#stop = new AbortController();
       if (!own.enabled) return;
       this.#run(config, this.#stop.signal).catch((error: unknown) =>
-        this.#parts.log.error("external checks stopped", { error: messageOf(error) }),
+        this.#deps.log.error("external checks stopped", { error: messageOf(error) }),
       );
     };
   }
@@ -58,11 +58,11 @@ export class ExternalChecks implements Disposable {
     const { runMonitor } = await import("../agent/external/monitor.ts");
     const { icmpWithFallback } = await import("../agent/external/icmp.ts");
     const { icmpEcho } = await import("../runtime/checks/icmp.ts");
-    const { core, agent, rng, metrics } = this.#parts;
-    const log = this.#parts.log.named("external_checks");
+    const { core, agent, rng, metrics } = this.#deps;
+    const log = this.#deps.log.named("external_checks");
     // A proxy would resolve names itself, and so bypass `allowed_networks`.
     const io = systemCheckIo({ env: {}, tls: () => this.#tls });
-    const parts = {
+    const deps = {
       rpc: core.rpc,
       clock: agent.clock,
       random: (limit: number) => rng.below(limit),
@@ -78,6 +78,6 @@ export class ExternalChecks implements Disposable {
       outputBytesMax: checksConfig.outputMaxSize,
       outputIntervalMs: checksConfig.updateIntervalMs,
     };
-    await runMonitor(parts, signal);
+    await runMonitor(deps, signal);
   }
 }

@@ -1,4 +1,4 @@
-import type { Net } from "../lib/ports/net.ts";
+import type { Net } from "../lib/net.ts";
 import type { GrpcCaller } from "../rpc/grpc-caller.ts";
 import { rpcType } from "../wire/rpc/rpc-type.ts";
 

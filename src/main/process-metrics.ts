@@ -7,7 +7,7 @@ import { hostUsage, processUsage } from "../runtime/host/system-facts.ts";
 /** Matches the metrics aggregation interval. */
 const reportMs = 10_000;
 
-export interface ReportedParts {
+export interface ReportedDeps {
   readonly config: Config;
   readonly clock: Clock;
   readonly metrics: Metrics;
@@ -16,17 +16,17 @@ export interface ReportedParts {
 }
 
 /** Reports immediately, and then periodically until disposed. */
-export function reportProcess(parts: ReportedParts): Disposable {
+export function reportProcess(deps: ReportedDeps): Disposable {
   let timer: Disposable;
   const again = (): void => {
-    report(parts);
-    timer = parts.clock.after(reportMs, again);
+    report(deps);
+    timer = deps.clock.after(reportMs, again);
   };
   again();
   return { [Symbol.dispose]: () => timer[Symbol.dispose]() };
 }
 
-function report({ config, metrics, version }: ReportedParts): void {
+function report({ config, metrics, version }: ReportedDeps): void {
   metrics.gauge("version", 1, [
     { name: "version", value: version },
     { name: "pre_release", value: "" },

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { testLoad } from "../config/testing/kit.ts";
-import type { Net } from "../lib/ports/net.ts";
+import type { Net } from "../lib/net.ts";
 import { systemNet } from "../runtime/net/system-net.ts";
 import { fromBindAddress } from "./rpc-source.ts";
 

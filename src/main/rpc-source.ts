@@ -1,7 +1,7 @@
 /** Source address of outgoing RPC and Raft connections. */
 import type { Config } from "../config/config.ts";
 import { isIpv4, parseIp } from "../lib/ip.ts";
-import type { Net } from "../lib/ports/net.ts";
+import type { Net } from "../lib/net.ts";
 
 /**
  * Wraps `net` so that connections originate from `bind_addr`, as in Consul. Firewalls, `rpc_max_conns_per_client` and

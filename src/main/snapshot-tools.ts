@@ -17,10 +17,10 @@ export const snapshotTools: SnapshotTools = {
     machine.restore(state);
     return { save: () => joinBytes([...machine.snapshot()]) };
   },
-  openStore: (destination, parts) =>
+  openStore: (destination, deps) =>
     destination.kind === "local_storage"
       ? backupFolder(destination.path)
-      : openRemoteStore(destination, storageHost({ ...parts, clock: systemClock })),
+      : openRemoteStore(destination, storageHost({ ...deps, clock: systemClock })),
   openLog: async ({ level, syslogFacility }, write) => {
     const hub = new LogHub(systemClock);
     hub.subscribe(level, (record) => write(renderText(record)));

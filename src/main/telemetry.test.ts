@@ -2,7 +2,7 @@ import { rejection } from "../lib/testing/rejection.ts";
 import { expect, test } from "bun:test";
 import { hostname } from "node:os";
 import { ManualClock, settled } from "../lib/testing/manual-clock.ts";
-import type { StatsdParts } from "../agent/metrics/statsd-sink.ts";
+import type { StatsdDeps } from "../agent/metrics/statsd-sink.ts";
 import { testLoad } from "../config/testing/kit.ts";
 import { silentLog } from "../lib/log.ts";
 import { MemoryNet } from "../lib/testing/memory-net.ts";
@@ -14,8 +14,8 @@ function configured(telemetry: object) {
 }
 
 /** Creates a network on which `stats` resolves only after `failures` failed lookups. */
-function parts(failures: number): {
-  readonly parts: Omit<StatsdParts, "openUnix">;
+function deps(failures: number): {
+  readonly deps: Omit<StatsdDeps, "openUnix">;
   readonly clock: ManualClock;
   packets: string[];
 } {
@@ -39,11 +39,11 @@ function parts(failures: number): {
       return Promise.resolve(["10.0.0.2"]);
     },
   };
-  return { parts: { net, clock, log: silentLog }, clock, packets };
+  return { deps: { net, clock, log: silentLog }, clock, packets };
 }
 
 test("an unresolvable DogStatsD address is retried", async () => {
-  const { parts: net, clock, packets } = parts(3);
+  const { deps: net, clock, packets } = deps(3);
   using telemetry = await openTelemetry(net, configured({ dogstatsd_addr: "stats:8125" }));
   await clock.pass(1_000);
   await clock.pass(2_000);
@@ -57,16 +57,16 @@ test("an unresolvable DogStatsD address is retried", async () => {
 
 test("startup fails if retries are disabled or the address is malformed", async () => {
   const never = { dogstatsd_addr: "stats:8125", retry_failed_connection: false };
-  expect(await rejection(openTelemetry(parts(9).parts, configured(never)))).toThrow(
+  expect(await rejection(openTelemetry(deps(9).deps, configured(never)))).toThrow(
     "failed to initialize telemetry: lookup stats: no such host",
   );
-  expect(await rejection(openTelemetry(parts(9).parts, configured({ dogstatsd_addr: "stats" })))).toThrow(
+  expect(await rejection(openTelemetry(deps(9).deps, configured({ dogstatsd_addr: "stats" })))).toThrow(
     "failed to initialize telemetry: address stats: missing port in address",
   );
 });
 
 test("gauges include the hostname if metrics are exported, and a reload changes the filter", async () => {
-  const { parts: net } = parts(0);
+  const { deps: net } = deps(0);
   const names = (json: string): readonly string[] =>
     (JSON.parse(json) as { Gauges: { Name: string }[] }).Gauges.map(({ Name }) => Name);
   const bothNames = ["mine.a", `mine.${hostname()}.a`].toSorted();

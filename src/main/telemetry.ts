@@ -7,7 +7,7 @@ import {
   addressProblem,
   StatsdSink,
   type StatsdFlavour,
-  type StatsdParts,
+  type StatsdDeps,
 } from "../agent/metrics/statsd-sink.ts";
 import type { Config, TelemetryConfig } from "../config/config.ts";
 import { ProconsulError } from "../lib/errors.ts";
@@ -29,10 +29,10 @@ const retryMaxMs = 300_000;
 
 /** Opens the registry and the sinks. Rejects in the cases where Consul fails to start. */
 export async function openTelemetry(
-  given: Omit<StatsdParts, "openUnix">,
+  given: Omit<StatsdDeps, "openUnix">,
   { telemetry }: Config,
 ): Promise<Telemetry> {
-  const parts: StatsdParts = { ...given, openUnix: openUnixDatagrams };
+  const deps: StatsdDeps = { ...given, openUnix: openUnixDatagrams };
   const { statsdAddr, statsiteAddr, dogstatsdAddr, prometheusRetentionMs } = telemetry;
   const isSentOn = [statsdAddr, statsiteAddr, dogstatsdAddr, prometheusRetentionMs].some(
     (sink) => sink !== undefined,
@@ -40,7 +40,7 @@ export async function openTelemetry(
   const hostName = hostname();
   // Without a sink, Consul 1.16 omits the hostname and newer versions include it. Readers of both find their name.
   const withHost = isSentOn ? { gaugeHost: hostName } : { aliasHost: hostName };
-  const registry = new MetricsRegistry(parts.clock, {
+  const registry = new MetricsRegistry(deps.clock, {
     prefix: telemetry.metricsPrefix,
     filter: filterOf(telemetry),
     ...(telemetry.disableHostname ? {} : withHost),
@@ -50,17 +50,17 @@ export async function openTelemetry(
   const sinks: Disposable[] = [];
   const open = (address: string | undefined, flavour: StatsdFlavour): void => {
     if (address === undefined) return;
-    const sink = new StatsdSink(parts, address, flavour);
+    const sink = new StatsdSink(deps, address, flavour);
     sinks.push(sink, registry.addSink(sink));
   };
   open(statsiteAddr, { kind: "statsite" });
   open(statsdAddr, { kind: "statsd" });
   const dogstatsd: StatsdFlavour = { kind: "dogstatsd", tags: telemetry.dogstatsdTags, hostName };
   if (dogstatsdAddr !== undefined) {
-    const problem = await addressProblem(parts.net, dogstatsdAddr);
+    const problem = await addressProblem(deps.net, dogstatsdAddr);
     if (problem === undefined) open(dogstatsdAddr, dogstatsd);
     else if (telemetry.retryFailedConnection && problem.startsWith("lookup ")) {
-      sinks.push(retried({ parts, address: dogstatsdAddr, problem }, () => open(dogstatsdAddr, dogstatsd)));
+      sinks.push(retried({ deps, address: dogstatsdAddr, problem }, () => open(dogstatsdAddr, dogstatsd)));
     } else throw new TelemetryError(`failed to initialize telemetry: ${problem}`);
   }
   return {
@@ -77,14 +77,14 @@ function filterOf({ allowedPrefixes, blockedPrefixes, filterDefault }: Telemetry
 }
 
 interface Retried {
-  readonly parts: StatsdParts;
+  readonly deps: StatsdDeps;
   readonly address: string;
   readonly problem: string;
 }
 
 /** Retries an address with exponential backoff until it resolves. */
-function retried({ parts, address, problem }: Retried, open: () => void): Disposable {
-  const { log, clock, net } = parts;
+function retried({ deps, address, problem }: Retried, open: () => void): Disposable {
+  const { log, clock, net } = deps;
   let isOver = false;
   let timer: Disposable | undefined;
   const wait = (reason: string, delayMs: number): void => {

@@ -1,6 +1,6 @@
 /** Snapshot archive transfer: sent in chunks with backpressure, received up to a size limit. */
 import { DecodeError } from "../lib/errors.ts";
-import type { Connection } from "../lib/ports/net.ts";
+import type { Connection } from "../lib/net.ts";
 
 const sliceBytes = 256 * 1024;
 

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { NoLeaderError } from "../lib/ports/consensus.ts";
+import { NoLeaderError } from "../ports/consensus.ts";
 import { silentLog } from "../lib/log.ts";
 import { noMetrics } from "../lib/metrics.ts";
 import { TokenBucket } from "../lib/async/token-bucket.ts";

@@ -37,7 +37,7 @@ export interface ServerSource {
   notifyFailedServer(server: RpcServer): void;
 }
 
-export interface ClientRpcParts extends ServerCaller {
+export interface ClientRpcDeps extends ServerCaller {
   readonly servers: ServerSource;
   readonly replicas: ReplicaSource;
   readonly clock: Clock;
@@ -54,26 +54,25 @@ export interface ClientRpcParts extends ServerCaller {
 const firstPauseFraction = 16;
 
 export class ClientRpc implements Rpc {
-  readonly #parts: ClientRpcParts;
+  readonly #deps: ClientRpcDeps;
 
-  constructor(parts: ClientRpcParts) {
-    this.#parts = parts;
+  constructor(deps: ClientRpcDeps) {
+    this.#deps = deps;
   }
 
   /** Rejects with `NoServersError`, the server's error, or an error from `error-text.ts`. */
   async call<Q, R>(method: RpcMethod<Q, R>, request: Q, signal?: AbortSignal): Promise<R> {
-    const parts = this.#parts;
-    parts.metrics.count("client.rpc");
-    if (!suitsReplicas(parts.replicas, method, request))
-      return this.#send({ method, request, signal }, "any");
-    admit(parts, parts.clock.monotonicMs());
+    const deps = this.#deps;
+    deps.metrics.count("client.rpc");
+    if (!suitsReplicas(deps.replicas, method, request)) return this.#send({ method, request, signal }, "any");
+    admit(deps, deps.clock.monotonicMs());
     const askVoters = (variant: Q): Promise<R> => this.#send({ method, request: variant, signal }, "voters");
-    return readStale(parts, { method, request, signal, askVoters });
+    return readStale(deps, { method, request, signal, askVoters });
   }
 
   /** With `voters`, asks a read replica only after all voters have failed; the first attempt is already admitted. */
   async #send<Q, R>({ method, request, signal }: PoolCall<Q, R>, to: "any" | "voters"): Promise<R> {
-    const { servers, clock, log, metrics, timeouts } = this.#parts;
+    const { servers, clock, log, metrics, timeouts } = this.#deps;
     const timeoutMs = callTimeoutMs(request, timeouts);
     let sinceMs = clock.monotonicMs();
     const asked = new Set<string>();
@@ -84,9 +83,9 @@ export class ClientRpc implements Rpc {
         throw new NoServersError();
       }
       const startMs = clock.monotonicMs();
-      if (to === "any" || attempt > 1) admit(this.#parts, startMs);
+      if (to === "any" || attempt > 1) admit(this.#deps, startMs);
       try {
-        const reply = await callServer(this.#parts, server, { method, request, signal, timeoutMs });
+        const reply = await callServer(this.#deps, server, { method, request, signal, timeoutMs });
         return withConsistency(reply, request);
       } catch (error) {
         if (signal?.aborted === true) throw error;
@@ -112,7 +111,7 @@ export class ClientRpc implements Rpc {
   }
 
   #pause(attempt: number, signal: AbortSignal | undefined): Promise<void> {
-    const { clock, random, timeouts } = this.#parts;
+    const { clock, random, timeouts } = this.#deps;
     const holdMs = timeouts.rpcHoldTimeoutMs;
     const limitMs = Math.min(holdMs, (holdMs / firstPauseFraction) * 2 ** (attempt - 1));
     return pause(clock, 1 + random(Math.max(1, Math.floor(limitMs))), signal);
@@ -120,7 +119,7 @@ export class ClientRpc implements Rpc {
 }
 
 /** Takes a rate limit token, or throws `RateExceededError`. */
-function admit({ limit, metrics }: Pick<ClientRpcParts, "limit" | "metrics">, nowMs: number): void {
+function admit({ limit, metrics }: Pick<ClientRpcDeps, "limit" | "metrics">, nowMs: number): void {
   if (limit.take(nowMs)) return;
   metrics.count("client.rpc.exceeded");
   throw new RateExceededError();
@@ -134,14 +133,11 @@ function isRead(request: unknown): boolean {
 /** Saves and restores snapshots through a server. Rejects like `SnapshotClient`, or with `NoServersError`. */
 export class ClientSnapshots implements SnapshotService {
   readonly #client: SnapshotClient;
-  readonly #parts: Pick<ClientRpcParts, "servers" | "clock" | "metrics" | "limit">;
+  readonly #deps: Pick<ClientRpcDeps, "servers" | "clock" | "metrics" | "limit">;
 
-  constructor(
-    client: SnapshotClient,
-    parts: Pick<ClientRpcParts, "servers" | "clock" | "metrics" | "limit">,
-  ) {
+  constructor(client: SnapshotClient, deps: Pick<ClientRpcDeps, "servers" | "clock" | "metrics" | "limit">) {
     this.#client = client;
-    this.#parts = parts;
+    this.#deps = deps;
   }
 
   save(target: SnapshotTarget): Promise<SavedSnapshot> {
@@ -157,11 +153,11 @@ export class ClientSnapshots implements SnapshotService {
   }
 
   async #ask<T>(ask: (server: RpcServer) => Promise<T>): Promise<T> {
-    const { servers, clock, metrics } = this.#parts;
+    const { servers, clock, metrics } = this.#deps;
     const server = servers.findServer();
     if (server === undefined) throw new NoServersError();
     metrics.count("client.rpc");
-    admit(this.#parts, clock.monotonicMs());
+    admit(this.#deps, clock.monotonicMs());
     try {
       return await ask(server);
     } catch (error) {

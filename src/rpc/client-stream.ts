@@ -24,7 +24,7 @@ export interface ClientCall<Q, R> {
 }
 
 /** Shared by all streams of a pool. */
-export interface ClientStreamParts {
+export interface ClientStreamDeps {
   readonly clock: Clock;
   /** Shared scratch buffer; never held across ticks. */
   readonly writer: MsgpackWriter;
@@ -53,7 +53,7 @@ interface Pending {
 const nothing = (): void => undefined;
 
 export class ClientStream implements YamuxStreamHandler {
-  readonly #parts: ClientStreamParts;
+  readonly #deps: ClientStreamDeps;
   readonly #stream: CallTransport;
   readonly #released: (stream: ClientStream, isReusable: boolean) => void;
   readonly #reader: PairReader;
@@ -62,14 +62,14 @@ export class ClientStream implements YamuxStreamHandler {
 
   /** `released` is called after each RPC, with whether the stream is reusable. */
   constructor(
-    parts: ClientStreamParts,
+    deps: ClientStreamDeps,
     stream: CallTransport,
     released: (stream: ClientStream, isReusable: boolean) => void,
   ) {
-    this.#parts = parts;
+    this.#deps = deps;
     this.#stream = stream;
     this.#released = released;
-    this.#reader = new PairReader(parts.responseBytesMax);
+    this.#reader = new PairReader(deps.responseBytesMax);
   }
 
   get isIdle(): boolean {
@@ -79,7 +79,7 @@ export class ClientStream implements YamuxStreamHandler {
   /** Sends an RPC; the stream must be idle. Rejects with the server's error, or an error from `error-text.ts`. */
   call<Q, R>(call: ClientCall<Q, R>): Promise<R> {
     return new Promise<unknown>((resolve, reject) => {
-      const { writer, clock } = this.#parts;
+      const { writer, clock } = this.#deps;
       let bytes: Uint8Array;
       try {
         writer.raw(frameHeadroom);

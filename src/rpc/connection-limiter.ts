@@ -1,5 +1,5 @@
 /** Limits the number of open connections per client IP address. */
-import type { Connection, ConnectionHandler, NetAddress } from "../lib/ports/net.ts";
+import type { Connection, ConnectionHandler, NetAddress } from "../lib/net.ts";
 
 export class ConnectionLimiter {
   #max: number;

@@ -2,12 +2,12 @@
 import type { Clock } from "../lib/clock.ts";
 import type { Log } from "../lib/log.ts";
 import type { Metrics } from "../lib/metrics.ts";
-import { hostPort, type Connection } from "../lib/ports/net.ts";
+import { hostPort, type Connection } from "../lib/net.ts";
 import { MsgpackWriter } from "../wire/msgpack/writer.ts";
 import { frameHeaderBytes } from "../wire/yamux/frame.ts";
 import type { YamuxOptions } from "../wire/yamux/options.ts";
 import { HealthFilter, type HealthFilterField } from "./health-filter.ts";
-import { ConnectionBudget, RequestStream, type RequestStreamParts } from "./request-stream.ts";
+import { ConnectionBudget, RequestStream, type RequestStreamDeps } from "./request-stream.ts";
 import type { RpcService, SnapshotService } from "./service.ts";
 import { serveSnapshot } from "./snapshot-server.ts";
 import { UnknownFieldReporter } from "./unknown-fields.ts";
@@ -24,7 +24,7 @@ export interface ServingLimits {
   readonly yamux: YamuxOptions;
 }
 
-export interface ServingParts {
+export interface ServingDeps {
   readonly clock: Clock;
   readonly log: Log;
   readonly metrics: Metrics;
@@ -32,23 +32,23 @@ export interface ServingParts {
 }
 
 export class ConnectionServers {
-  readonly #parts: ServingParts;
+  readonly #deps: ServingDeps;
   readonly #limits: ServingLimits;
   readonly #writer = new MsgpackWriter();
   readonly #unknownFields: UnknownFieldReporter;
   readonly #healthFilter: HealthFilter;
 
-  constructor(parts: ServingParts, limits: ServingLimits) {
-    this.#parts = parts;
+  constructor(deps: ServingDeps, limits: ServingLimits) {
+    this.#deps = deps;
     this.#limits = limits;
-    this.#unknownFields = new UnknownFieldReporter(parts);
-    this.#healthFilter = new HealthFilter(parts.healthFilterField, parts.log);
+    this.#unknownFields = new UnknownFieldReporter(deps);
+    this.#healthFilter = new HealthFilter(deps.healthFilterField, deps.log);
   }
 
   /** Serves requests on as many streams as the peer opens. */
   serveMultiplex(service: RpcService, connection: Connection, rest: Uint8Array): void {
-    const { clock, log } = this.#parts;
-    const shared = this.#streamParts(service);
+    const { clock, log } = this.#deps;
+    const shared = this.#streamDeps(service);
     const from = hostPort(connection.remote);
     new YamuxConnection(
       {
@@ -74,7 +74,7 @@ export class ConnectionServers {
   serveSingle(service: RpcService, connection: Connection, rest: Uint8Array): void {
     let unconsumedBytes = 0;
     let isEnded = false;
-    const stream = new RequestStream(this.#streamParts(service), {
+    const stream = new RequestStream(this.#streamDeps(service), {
       send: (bytes) => connection.write(bytes.subarray(frameHeaderBytes)),
       consume: (byteCount) => {
         unconsumedBytes -= byteCount;
@@ -104,13 +104,13 @@ export class ConnectionServers {
 
   /** Serves a snapshot save or restore. */
   serveSnapshot(snapshots: SnapshotService, connection: Connection, rest: Uint8Array): void {
-    const { log, clock } = this.#parts;
+    const { log, clock } = this.#deps;
     const { archiveBytesMax } = this.#limits;
     serveSnapshot({ connection, rest, snapshots, clock, log, archiveBytesMax });
   }
 
-  #streamParts(service: RpcService): RequestStreamParts {
-    const { log, metrics } = this.#parts;
+  #streamDeps(service: RpcService): RequestStreamDeps {
+    const { log, metrics } = this.#deps;
     return {
       service,
       log,

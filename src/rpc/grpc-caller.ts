@@ -1,4 +1,4 @@
-import type { NetAddress } from "../lib/ports/net.ts";
+import type { NetAddress } from "../lib/net.ts";
 import type { FindMetadata, Metadata } from "../wire/grpc/query-metadata.ts";
 import type { RpcServer } from "./service.ts";
 

@@ -23,7 +23,7 @@ function bridge(
   clock = new ManualClock(),
 ): { readonly caller: GrpcCaller; readonly sent: Metadata[] } {
   const service = testService(methods);
-  const parts = { rpc: service, service, others: refuseOthers, datacenter: "dc1", clock, log: silentLog };
+  const deps = { rpc: service, service, others: refuseOthers, datacenter: "dc1", clock, log: silentLog };
   const sent: Metadata[] = [];
   const caller: GrpcCaller = {
     close: () => undefined,
@@ -32,7 +32,7 @@ function bridge(
       sent.push(metadata);
       return new Promise<GrpcReply>((resolve, reject) => {
         let reply: GrpcReply | undefined;
-        void serveGrpcCall(parts, {
+        void serveGrpcCall(deps, {
           path,
           from: "",
           signal,

@@ -19,7 +19,7 @@ import { serveSubscription } from "./subscriptions.ts";
 
 const requestBytesMax = 64 * 1024;
 
-export interface GrpcParts {
+export interface GrpcDeps {
   /** Serves the blocking queries behind subscriptions. */
   readonly rpc: Rpc;
   /** Serves RPC methods that have a gRPC path. */
@@ -32,20 +32,20 @@ export interface GrpcParts {
 }
 
 /** Serves a call or ends it with an error status. Never rejects. */
-export async function serveGrpcCall(parts: GrpcParts, call: GrpcCall): Promise<void> {
+export async function serveGrpcCall(deps: GrpcDeps, call: GrpcCall): Promise<void> {
   try {
     if (call.path === subscribePath) {
       const request = decodeGrpcMessage(await call.body(requestBytesMax));
-      return await serveSubscription(parts, call, request);
+      return await serveSubscription(deps, call, request);
     }
-    const method = parts.service.methodAt(call.path);
-    if (method === undefined) return await parts.others(call);
-    await answerGrpcMethod(parts.service, call, method);
+    const method = deps.service.methodAt(call.path);
+    if (method === undefined) return await deps.others(call);
+    await answerGrpcMethod(deps.service, call, method);
   } catch (error) {
     if (call.signal.aborted) return call.end(grpcStatus.ok, "");
     const text = messageOf(error);
-    parts.log.debug("a gRPC call failed", { path: call.path, error: text });
-    await delayIfDisabled(parts, call, error);
+    deps.log.debug("a gRPC call failed", { path: call.path, error: text });
+    await delayIfDisabled(deps, call, error);
     call.end(statusOf(error), text);
   }
 }
@@ -59,7 +59,7 @@ const defaultWaitMs = 300_000;
  * Delays FAILED_PRECONDITION for a blocking query until its wait time elapses. A disabled feature stays disabled until
  * restart, and Consul agents would retry in a tight loop.
  */
-async function delayIfDisabled({ clock }: GrpcParts, call: GrpcCall, error: unknown): Promise<void> {
+async function delayIfDisabled({ clock }: GrpcDeps, call: GrpcCall, error: unknown): Promise<void> {
   if (!(error instanceof GrpcError) || error.status !== grpcStatus.failedPrecondition) return;
   const { MinQueryIndex, MaxQueryTime } = withOptions(ReadOptions, ReadOptions.zero, (name) =>
     call.metadata(name),

@@ -1,5 +1,5 @@
 /** Forwards RPCs to the leader over the connection pool. */
-import { parseHostPort } from "../lib/ports/net.ts";
+import { parseHostPort } from "../lib/net.ts";
 import { RpcConnectionError, gettingClientPrefix } from "../wire/rpc/error-text.ts";
 import type { RpcMethod } from "../wire/rpc/method.ts";
 import { callTimeoutMs, type CallTimeouts } from "./call-timeout.ts";
@@ -19,16 +19,16 @@ export interface ServerAddress {
   readonly datacenter?: string;
 }
 
-export interface LeaderForwarderParts extends ServerCaller {
+export interface LeaderForwarderDeps extends ServerCaller {
   readonly timeouts: CallTimeouts;
 }
 
 /** Forwards calls; see `server/forward.ts`. */
 export class LeaderForwarder {
-  readonly #parts: LeaderForwarderParts;
+  readonly #deps: LeaderForwarderDeps;
 
-  constructor(parts: LeaderForwarderParts) {
-    this.#parts = parts;
+  constructor(deps: LeaderForwarderDeps) {
+    this.#deps = deps;
   }
 
   async forward<Q, R>(
@@ -36,8 +36,8 @@ export class LeaderForwarder {
     { method, request }: { readonly method: RpcMethod<Q, R>; readonly request: Q },
     signal: AbortSignal | undefined,
   ): Promise<R> {
-    const timeoutMs = callTimeoutMs(request, this.#parts.timeouts);
-    const reply = await callServer(this.#parts, serverAt(leader), { method, request, signal, timeoutMs });
+    const timeoutMs = callTimeoutMs(request, this.#deps.timeouts);
+    const reply = await callServer(this.#deps, serverAt(leader), { method, request, signal, timeoutMs });
     return withConsistency(reply, request);
   }
 }

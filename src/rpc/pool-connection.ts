@@ -1,15 +1,15 @@
 /** A pooled yamux connection to one server, with its active and idle streams. */
 import type { Clock } from "../lib/clock.ts";
-import type { Connection } from "../lib/ports/net.ts";
+import type { Connection } from "../lib/net.ts";
 import type { YamuxOptions } from "../wire/yamux/options.ts";
-import { ClientStream, type ClientStreamParts } from "./client-stream.ts";
+import { ClientStream, type ClientStreamDeps } from "./client-stream.ts";
 import { YamuxConnection } from "./yamux-connection.ts";
 
-export interface PoolConnectionParts extends ClientStreamParts {
+export interface PoolConnectionDeps extends ClientStreamDeps {
   readonly connection: Connection;
   readonly clock: Clock;
   readonly yamux: YamuxOptions;
-  /** See `YamuxConnectionParts`. */
+  /** See `YamuxConnectionDeps`. */
   readonly defer: ((run: () => void) => void) | undefined;
   /** Idle streams kept long-term; the excess is closed at the next trim. */
   readonly idleStreamsMax: number;
@@ -25,7 +25,7 @@ const trimIntervalMs = 1_000;
 const idleStreamsLimit = 4_096;
 
 export class PoolConnection {
-  readonly #parts: PoolConnectionParts;
+  readonly #deps: PoolConnectionDeps;
   readonly #yamux: YamuxConnection;
   readonly #idle: ClientStream[] = [];
   #busyCount = 0;
@@ -33,28 +33,28 @@ export class PoolConnection {
   #idleTimer: Disposable | undefined;
   #trimTimer: Disposable | undefined;
 
-  constructor(parts: PoolConnectionParts) {
-    this.#parts = parts;
-    const { connection, clock, yamux } = parts;
+  constructor(deps: PoolConnectionDeps) {
+    this.#deps = deps;
+    const { connection, clock, yamux } = deps;
     this.#usedMs = clock.monotonicMs();
     this.#yamux = new YamuxConnection({
       connection,
       role: "dialler",
       clock,
       options: yamux,
-      ...(parts.defer === undefined ? {} : { defer: parts.defer }),
+      ...(deps.defer === undefined ? {} : { defer: deps.defer }),
       closed: () => {
         this.#idleTimer?.[Symbol.dispose]();
         this.#trimTimer?.[Symbol.dispose]();
-        parts.closed(this);
+        deps.closed(this);
       },
     });
-    this.#armIdle(parts.idleTimeoutMs);
+    this.#armIdle(deps.idleTimeoutMs);
   }
 
   /** Returns a stream that releases itself after one RPC, or `undefined` if no more streams can be opened. */
   take(): ClientStream | undefined {
-    this.#usedMs = this.#parts.clock.monotonicMs();
+    this.#usedMs = this.#deps.clock.monotonicMs();
     for (let stream = this.#idle.pop(); stream !== undefined; stream = this.#idle.pop()) {
       if (!stream.isIdle) continue;
       this.#busyCount += 1;
@@ -64,7 +64,7 @@ export class PoolConnection {
     this.#busyCount += 1;
     let made: ClientStream | undefined;
     this.#yamux.open((stream) => {
-      made = new ClientStream(this.#parts, stream, (self, isReusable) => this.#release(self, isReusable));
+      made = new ClientStream(this.#deps, stream, (self, isReusable) => this.#release(self, isReusable));
       return made;
     });
     return made;
@@ -79,7 +79,7 @@ export class PoolConnection {
     if (!isReusable) return;
     if (this.#idle.length >= idleStreamsLimit || !this.#yamux.canOpen) return stream.close();
     this.#idle.push(stream);
-    const { clock, idleStreamsMax } = this.#parts;
+    const { clock, idleStreamsMax } = this.#deps;
     if (this.#idle.length > idleStreamsMax)
       this.#trimTimer ??= clock.after(trimIntervalMs, () => this.#trim());
   }
@@ -87,12 +87,12 @@ export class PoolConnection {
   /** Closes the longest-idle streams first. */
   #trim(): void {
     this.#trimTimer = undefined;
-    const tooMany = this.#idle.length - this.#parts.idleStreamsMax;
+    const tooMany = this.#idle.length - this.#deps.idleStreamsMax;
     if (tooMany > 0) for (const stream of this.#idle.splice(0, tooMany)) stream.close();
   }
 
   #armIdle(delayMs: number): void {
-    const { clock, idleTimeoutMs } = this.#parts;
+    const { clock, idleTimeoutMs } = this.#deps;
     this.#idleTimer = clock.after(delayMs, () => {
       const idleMs = this.#busyCount > 0 ? 0 : clock.monotonicMs() - this.#usedMs;
       if (idleMs >= idleTimeoutMs) this.close();

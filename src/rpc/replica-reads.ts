@@ -25,7 +25,7 @@ export interface ReplicaSource {
   withdraw(server: RpcServer, reason: string): void;
 }
 
-export interface ReplicaReadParts extends ServerCaller {
+export interface ReplicaReadDeps extends ServerCaller {
   readonly replicas: ReplicaSource;
   readonly clock: Clock;
   readonly timeouts: CallTimeouts;
@@ -63,11 +63,11 @@ export function suitsReplicas(
 }
 
 /** Rejects with an endpoint's error, or as `askVoters` does. */
-export async function readStale<Q, R>(parts: ReplicaReadParts, read: StaleRead<Q, R>): Promise<R> {
-  const { clock } = parts;
+export async function readStale<Q, R>(deps: ReplicaReadDeps, read: StaleRead<Q, R>): Promise<R> {
+  const { clock } = deps;
   const { request, askVoters } = read;
   const startMs = clock.monotonicMs();
-  const { reply } = (await askReplica(parts, read)) ?? {
+  const { reply } = (await askReplica(deps, read)) ?? {
     reply: await askVoters(withWaitSpent(request, clock.monotonicMs() - startMs)),
   };
   const { MinQueryIndex = 0 } = request as ReadRequest;
@@ -79,10 +79,10 @@ export async function readStale<Q, R>(parts: ReplicaReadParts, read: StaleRead<Q
 
 /** Returns `undefined` if there is no healthy replica, or if it fails or lags. */
 async function askReplica<Q, R>(
-  parts: ReplicaReadParts,
+  deps: ReplicaReadDeps,
   { method, request, signal }: StaleRead<Q, R>,
 ): Promise<{ readonly reply: R } | undefined> {
-  const { replicas, timeouts } = parts;
+  const { replicas, timeouts } = deps;
   const aborting = new AbortController();
   const abort = (): void => aborting.abort();
   using replica = replicas.acquire(abort);
@@ -93,7 +93,7 @@ async function askReplica<Q, R>(
   if (signal?.aborted === true) abort();
   signal?.addEventListener("abort", abort);
   try {
-    const reply = await callServer(parts, server, { method, request, signal: aborting.signal, timeoutMs });
+    const reply = await callServer(deps, server, { method, request, signal: aborting.signal, timeoutMs });
     const { LastContact = 0 } = (reply ?? {}) as ReadReply;
     return replicas.admitReply(server, LastContact) ? { reply: withConsistency(reply, request) } : undefined;
   } catch (error) {

@@ -37,7 +37,7 @@ export interface RequestStreamOutput {
 }
 
 /** Shared by the streams of one connection. */
-export interface RequestStreamParts {
+export interface RequestStreamDeps {
   readonly service: RpcService;
   readonly log: Log;
   readonly metrics: Metrics;
@@ -86,7 +86,7 @@ export class ConnectionBudget {
 }
 
 export class RequestStream {
-  readonly #parts: RequestStreamParts;
+  readonly #deps: RequestStreamDeps;
   readonly #output: RequestStreamOutput;
   readonly #reader: PairReader;
   /** Aborts the in-flight request when the stream closes. Created once, since streams are long-lived. */
@@ -97,20 +97,20 @@ export class RequestStream {
   #isStalled = false;
   #isClosed = false;
 
-  constructor(parts: RequestStreamParts, output: RequestStreamOutput) {
-    this.#parts = parts;
+  constructor(deps: RequestStreamDeps, output: RequestStreamOutput) {
+    this.#deps = deps;
     this.#output = output;
-    this.#reader = new PairReader(parts.requestBytesMax, 2, requestContentLimits);
+    this.#reader = new PairReader(deps.requestBytesMax, 2, requestContentLimits);
   }
 
   data(bytes: Uint8Array): void {
     if (this.#isClosed) return;
     this.#reader.push(bytes);
     this.#unconsumedBytes += bytes.length;
-    this.#parts.budget.hold(bytes.length);
+    this.#deps.budget.hold(bytes.length);
     this.#next();
-    if (this.#parts.budget.isOverfull && !this.#isClosed) {
-      this.#parts.log.warn("too much incomplete request data is buffered for the connection");
+    if (this.#deps.budget.isOverfull && !this.#isClosed) {
+      this.#deps.log.warn("too much incomplete request data is buffered for the connection");
       this.#close();
     }
   }
@@ -135,11 +135,11 @@ export class RequestStream {
       try {
         pair = this.#reader.take();
         if (pair === undefined) return this.#consume();
-        this.#parts.budget.hold(-pair.length);
+        this.#deps.budget.hold(-pair.length);
         this.#serve(pair);
       } catch (error) {
         if (!(error instanceof DecodeError)) throw error;
-        this.#parts.log.warn("a request could not be read", { error: error.message });
+        this.#deps.log.warn("a request could not be read", { error: error.message });
         return this.#close();
       }
     }
@@ -154,7 +154,7 @@ export class RequestStream {
   }
 
   #serve(pair: Uint8Array): void {
-    const { service, metrics, budget } = this.#parts;
+    const { service, metrics, budget } = this.#deps;
     const reader = new MsgpackReader(pair);
     const header = readRequestHeader(reader);
     metrics.count("rpc.request");
@@ -189,7 +189,7 @@ export class RequestStream {
     names: ReadonlySet<string>,
     pair: Uint8Array,
   ): ((reply: unknown) => unknown) | undefined {
-    const { healthFilter, unknownFields } = this.#parts;
+    const { healthFilter, unknownFields } = this.#deps;
     const field = healthFilter.fieldIn(method, names);
     const ignored = [...names].filter((name) => name !== field?.name);
     if (ignored.length > 0) unknownFields.report(method, ignored);
@@ -197,7 +197,7 @@ export class RequestStream {
   }
 
   #reply(header: RequestHeader, method: RpcMethod<unknown, unknown>, reply: unknown): void {
-    const { writer } = this.#parts;
+    const { writer } = this.#deps;
     if (!this.#isClosed) {
       try {
         writer.raw(frameHeadroom);
@@ -215,7 +215,7 @@ export class RequestStream {
   #failed(header: RequestHeader, error: unknown): void {
     const text = messageOf(error);
     if (!(error instanceof ProconsulError)) {
-      this.#parts.log.error("an RPC method failed unexpectedly", {
+      this.#deps.log.error("an RPC method failed unexpectedly", {
         method: header.ServiceMethod,
         error: error instanceof Error ? (error.stack ?? text) : text,
       });
@@ -226,12 +226,12 @@ export class RequestStream {
 
   #done(): void {
     this.#isBusy = false;
-    this.#parts.budget.end();
+    this.#deps.budget.end();
     this.#next();
   }
 
   #fail(header: RequestHeader, text: string): void {
-    const { writer, metrics } = this.#parts;
+    const { writer, metrics } = this.#deps;
     metrics.count("rpc.request_error");
     writer.raw(frameHeadroom);
     // An empty string would mean success.
@@ -255,7 +255,7 @@ export class RequestStream {
 
   #forget(): void {
     this.#isClosed = true;
-    this.#parts.budget.hold(-this.#reader.heldBytes);
+    this.#deps.budget.hold(-this.#reader.heldBytes);
     this.#gone.abort();
   }
 }

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { ManualClock, settled } from "../lib/testing/manual-clock.ts";
 import { connectionPair } from "../lib/testing/memory-connection.ts";
-import type { Connection, Net } from "../lib/ports/net.ts";
+import type { Connection, Net } from "../lib/net.ts";
 import { RpcConnectionError } from "../wire/rpc/error-text.ts";
 import { statusLeader } from "../wire/rpc/methods.ts";
 import { DCSpecificRequest } from "../wire/structs/common.ts";

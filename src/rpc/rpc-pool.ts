@@ -5,7 +5,7 @@
  * pool never retries: only the caller knows whether that is safe. Source: protocol reference, RPC section 1.
  */
 import type { Clock } from "../lib/clock.ts";
-import { hostPort, type Connection, type Net, type NetAddress } from "../lib/ports/net.ts";
+import { hostPort, type Connection, type Net, type NetAddress } from "../lib/net.ts";
 import { MsgpackWriter } from "../wire/msgpack/writer.ts";
 import { dialError, gettingClientPrefix, RpcConnectionError } from "../wire/rpc/error-text.ts";
 import type { RpcMethod } from "../wire/rpc/method.ts";
@@ -53,7 +53,7 @@ export type DialByName = (
   timeoutMs: number,
 ) => Promise<Connection> | undefined;
 
-export interface RpcPoolParts {
+export interface RpcPoolDeps {
   readonly net: Net;
   /**
    * Dials a server that has no directly reachable address, selecting the protocol `firstByte`. Returns `undefined` for
@@ -84,7 +84,7 @@ interface PendingDial {
 const lostDialTimeoutMs = 1_000;
 
 export class RpcPool {
-  readonly #parts: RpcPoolParts;
+  readonly #deps: RpcPoolDeps;
   readonly #options: RpcPoolOptions;
   readonly #connections = new Map<string, PoolConnection>();
   readonly #dialling = new Map<string, PendingDial>();
@@ -94,8 +94,8 @@ export class RpcPool {
   #seq = 0;
   #isClosed = false;
 
-  constructor(parts: RpcPoolParts, options: RpcPoolOptions) {
-    this.#parts = parts;
+  constructor(deps: RpcPoolDeps, options: RpcPoolOptions) {
+    this.#deps = deps;
     this.#options = options;
   }
 
@@ -134,9 +134,9 @@ export class RpcPool {
     try {
       const isLost = this.#lost.has(hostPort(server.rpc));
       const timeoutMs = isLost ? lostDialTimeoutMs : this.#options.dialTimeoutMs;
-      const named = this.#parts.byName?.(server, firstByte, timeoutMs);
+      const named = this.#deps.byName?.(server, firstByte, timeoutMs);
       if (named !== undefined) return await named;
-      const connection = await this.#parts.net.connect(server.rpc, {
+      const connection = await this.#deps.net.connect(server.rpc, {
         timeoutMs,
         ...(server.datacenter === undefined ? {} : { datacenter: server.datacenter }),
       });
@@ -205,7 +205,7 @@ export class RpcPool {
   }
 
   async #dial(server: RpcServer): Promise<PoolConnection> {
-    const { clock, defer } = this.#parts;
+    const { clock, defer } = this.#deps;
     const { yamux, idleStreamsMax, idleTimeoutMs, responseBytesMax } = this.#options;
     const connection = await this.dial(server, rpcType.multiplex);
     return new PoolConnection({

@@ -7,11 +7,11 @@
  * Anything else is closed. Source: protocol reference, RPC section 1.
  */
 import { messageOf } from "../lib/errors.ts";
-import { hostPort, type Connection, type Net, type NetAddress, type NetListener } from "../lib/ports/net.ts";
+import { hostPort, type Connection, type Net, type NetAddress, type NetListener } from "../lib/net.ts";
 import { TlsHandshakeError } from "../lib/errors/tls-refusal.ts";
 import { defaultYamuxOptions } from "../wire/yamux/options.ts";
 import { ConnectionLimiter, type CountedConnection } from "./connection-limiter.ts";
-import { ConnectionServers, type ServingLimits, type ServingParts } from "./connection-servers.ts";
+import { ConnectionServers, type ServingLimits, type ServingDeps } from "./connection-servers.ts";
 import type { RpcTls, SecureConnection, SecureRequest } from "./rpc-tls.ts";
 import { otherRpcTypes, rpcProtocols, rpcType, rpcTypeMax } from "../wire/rpc/rpc-type.ts";
 import type { RpcService, SnapshotService } from "./service.ts";
@@ -34,7 +34,7 @@ export const defaultRpcListenerOptions: RpcListenerOptions = {
   yamux: defaultYamuxOptions,
 };
 
-export interface RpcListenerParts extends ServingParts {
+export interface RpcListenerDeps extends ServingDeps {
   readonly service: RpcService;
   readonly snapshots: SnapshotService;
   /** Absent means plaintext only. */
@@ -63,7 +63,7 @@ interface Caller {
 }
 
 export class RpcListener {
-  readonly #parts: RpcListenerParts;
+  readonly #deps: RpcListenerDeps;
   readonly #options: RpcListenerOptions;
   readonly #handlers = new Map<number, Registration>();
   readonly #clients: ConnectionLimiter;
@@ -73,13 +73,13 @@ export class RpcListener {
   readonly #loggedTypes = new Set<number>();
   #isClosed = false;
 
-  constructor(parts: RpcListenerParts, options: RpcListenerOptions = defaultRpcListenerOptions) {
-    this.#parts = parts;
+  constructor(deps: RpcListenerDeps, options: RpcListenerOptions = defaultRpcListenerOptions) {
+    this.#deps = deps;
     this.#options = options;
     this.#clients = new ConnectionLimiter(options.connectionsPerClientMax);
-    const servers = new ConnectionServers(parts, options);
+    const servers = new ConnectionServers(deps, options);
     this.#servers = servers;
-    const { service, snapshots } = parts;
+    const { service, snapshots } = deps;
     this.register(rpcType.single, (connection, rest) => servers.serveSingle(service, connection, rest));
     this.register(rpcType.multiplex, (connection, rest) => servers.serveMultiplex(service, connection, rest));
     this.register(rpcType.snapshot, (connection, rest) => servers.serveSnapshot(snapshots, connection, rest));
@@ -100,7 +100,7 @@ export class RpcListener {
   }
 
   accept(raw: Connection): void {
-    const { log, metrics } = this.#parts;
+    const { log, metrics } = this.#deps;
     const from = hostPort(raw.remote);
     if (this.#isClosed) return raw.destroy();
     const connection = this.#clients.admit(raw, () => this.#open.delete(connection ?? raw));
@@ -130,7 +130,7 @@ export class RpcListener {
   }
 
   #awaitType(caller: Caller): void {
-    const { clock, log } = this.#parts;
+    const { clock, log } = this.#deps;
     const { connection, from } = caller;
     const timer = clock.after(this.#options.firstByteTimeoutMs, () => {
       log.warn("an RPC connection sent no data", { from });
@@ -152,7 +152,7 @@ export class RpcListener {
 
   /** Dispatches a connection on its first byte. `bytes` includes that byte. */
   #dispatch(caller: Caller, first: number, bytes: Uint8Array): void {
-    const { log, tls } = this.#parts;
+    const { log, tls } = this.#deps;
     const { connection, from, secure } = caller;
     const rest = bytes.subarray(1);
     if (tls !== undefined && secure === undefined) {
@@ -166,7 +166,7 @@ export class RpcListener {
       }
     }
     const isRelayable = secure === undefined && first === rpcType.multiplex;
-    const relayed = isRelayable ? this.#parts.relay?.(connection.beneath) : undefined;
+    const relayed = isRelayable ? this.#deps.relay?.(connection.beneath) : undefined;
     if (relayed !== undefined) connection.replace(relayed);
     this.#take(caller, first, rest);
   }
@@ -179,7 +179,7 @@ export class RpcListener {
     }
     const problem = taker.isForServers ? secure?.serverProblem() : undefined;
     if (problem === undefined) return taker.take(connection, rest);
-    this.#parts.log.warn("refused a connection that only servers may make", { from, reason: problem });
+    this.#deps.log.warn("refused a connection that only servers may make", { from, reason: problem });
     connection.destroy();
   }
 
@@ -196,7 +196,7 @@ export class RpcListener {
         const reason = messageOf(error);
         // Closing the listener aborts its handshakes.
         if (!this.#isClosed)
-          this.#parts.log.error("refused a TLS connection", { from: caller.from, certificate, reason });
+          this.#deps.log.error("refused a TLS connection", { from: caller.from, certificate, reason });
         connection.closed(undefined);
       },
     );
@@ -205,7 +205,7 @@ export class RpcListener {
   /** Continues after the TLS handshake. */
   #afterHandshake(caller: Caller, mode: SecureRequest["mode"]): void {
     const { connection, from, secure } = caller;
-    const { log, enrolment } = this.#parts;
+    const { log, enrolment } = this.#deps;
     const nothing = new Uint8Array(0);
     if (mode === "typed") return this.#awaitType(caller);
     if (mode === "native") {
@@ -221,7 +221,7 @@ export class RpcListener {
 
   /** Warns only once per known but unsupported type, since peers retry every few seconds. */
   #refuse(byte: number, from: string): void {
-    const { log } = this.#parts;
+    const { log } = this.#deps;
     const kind = otherRpcTypes.get(byte);
     if (kind === undefined) return log.error("unrecognized RPC byte", { byte, from });
     const message = "unsupported RPC connection type";

@@ -1,5 +1,5 @@
 /** TLS interface of the RPC listener, implemented by `src/runtime/tls/rpc-tls.ts`. */
-import type { Connection } from "../lib/ports/net.ts";
+import type { Connection } from "../lib/net.ts";
 
 /**
  * Ways to start TLS:

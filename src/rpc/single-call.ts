@@ -1,5 +1,5 @@
 import type { Clock } from "../lib/clock.ts";
-import type { Connection } from "../lib/ports/net.ts";
+import type { Connection } from "../lib/net.ts";
 import { MsgpackWriter } from "../wire/msgpack/writer.ts";
 import { frameHeaderBytes } from "../wire/yamux/frame.ts";
 import { ClientStream, type ClientCall } from "./client-stream.ts";

@@ -2,7 +2,7 @@
 import type { Clock } from "../lib/clock.ts";
 import { millisecondNs } from "../lib/duration.ts";
 import { DecodeError } from "../lib/errors.ts";
-import type { Connection } from "../lib/ports/net.ts";
+import type { Connection } from "../lib/net.ts";
 import { PermissionDeniedError, RpcError } from "../wire/rpc/method.ts";
 import { isDenial, RpcConnectionError, staleRestoreText } from "../wire/rpc/error-text.ts";
 import { PairReader } from "../wire/rpc/framing.ts";
@@ -15,7 +15,7 @@ import type { RpcServer, SavedSnapshot, SnapshotTarget } from "./service.ts";
 
 const responseBytesMax = 64 * 1024;
 
-export interface SnapshotClientParts {
+export interface SnapshotClientDeps {
   readonly pool: RpcPool;
   readonly clock: Clock;
   readonly archiveBytesMax: number;
@@ -25,10 +25,10 @@ export interface SnapshotClientParts {
 
 /** Saves and restores snapshots on a remote server. */
 export class SnapshotClient {
-  readonly #parts: SnapshotClientParts;
+  readonly #deps: SnapshotClientDeps;
 
-  constructor(parts: SnapshotClientParts) {
-    this.#parts = parts;
+  constructor(deps: SnapshotClientDeps) {
+    this.#deps = deps;
   }
 
   /** Rejects with `RpcError`, `PermissionDeniedError` or `RpcConnectionError`. */
@@ -65,8 +65,8 @@ export class SnapshotClient {
     request: SnapshotRequest,
     archive: Uint8Array | undefined,
   ): Promise<Answer> {
-    const connection = await this.#parts.pool.dial(server, rpcType.snapshot);
-    const answer = new SnapshotResponseReader(connection, this.#parts);
+    const connection = await this.#deps.pool.dial(server, rpcType.snapshot);
+    const answer = new SnapshotResponseReader(connection, this.#deps);
     connection.write(encodeMsgpack(SnapshotRequest, request));
     if (archive !== undefined) {
       await sendArchive(connection, archive, answer);
@@ -91,7 +91,7 @@ interface Answer {
 class SnapshotResponseReader {
   readonly whole: Promise<Answer>;
   readonly #connection: Connection;
-  readonly #parts: SnapshotClientParts;
+  readonly #deps: SnapshotClientDeps;
   readonly #header = new PairReader(responseBytesMax, 1);
   readonly #archive: ArchiveBuffer;
   #response: SnapshotResponse | undefined;
@@ -101,10 +101,10 @@ class SnapshotResponseReader {
   #isClosed = false;
   #idleTimer: Disposable | undefined;
 
-  constructor(connection: Connection, parts: SnapshotClientParts) {
+  constructor(connection: Connection, deps: SnapshotClientDeps) {
     this.#connection = connection;
-    this.#parts = parts;
-    this.#archive = new ArchiveBuffer(parts.archiveBytesMax);
+    this.#deps = deps;
+    this.#archive = new ArchiveBuffer(deps.archiveBytesMax);
     this.whole = new Promise((resolve, reject) => {
       this.#resolve = resolve;
       this.#reject = reject;
@@ -169,7 +169,7 @@ class SnapshotResponseReader {
   #resetIdleTimer(): void {
     this.#idleTimer?.[Symbol.dispose]();
     if (this.#isClosed) return;
-    this.#idleTimer = this.#parts.clock.after(this.#parts.silenceMs, () => {
+    this.#idleTimer = this.#deps.clock.after(this.#deps.silenceMs, () => {
       this.#fail(new RpcConnectionError("timed out waiting for the server", arrived));
     });
   }

@@ -7,7 +7,7 @@ import type { Clock } from "../lib/clock.ts";
 import { millisecondNs } from "../lib/duration.ts";
 import { DecodeError, ProconsulError, messageOf } from "../lib/errors.ts";
 import type { Log } from "../lib/log.ts";
-import type { Connection } from "../lib/ports/net.ts";
+import type { Connection } from "../lib/net.ts";
 import { RpcError } from "../wire/rpc/method.ts";
 import { PairReader } from "../wire/rpc/framing.ts";
 import { decodeMsgpack, encodeMsgpack } from "../wire/schema/codec.ts";

@@ -123,7 +123,7 @@ function served(
 }
 
 async function events(call: TestCall, rpc: Rpc): Promise<string[]> {
-  const parts = {
+  const deps = {
     rpc,
     service: testService([]),
     others: refuseOthers,
@@ -131,7 +131,7 @@ async function events(call: TestCall, rpc: Rpc): Promise<string[]> {
     clock: new ManualClock(),
     log: silentLog,
   };
-  const serving = serveGrpcCall(parts, call);
+  const serving = serveGrpcCall(deps, call);
   await settled();
   call.leave();
   await serving;

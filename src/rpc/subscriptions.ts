@@ -23,25 +23,25 @@ import type { GrpcCall } from "./grpc-call.ts";
 /** Maximum changes per event; larger snapshots are split. */
 const batchMax = 256;
 
-export interface SubscriptionParts {
+export interface SubscriptionDeps {
   readonly rpc: Rpc;
   readonly datacenter: string;
 }
 
 /** Serves a `subscribePath` call until the subscriber disconnects. Rejects like `Rpc`, or with `DecodeError`. */
 export async function serveSubscription(
-  parts: SubscriptionParts,
+  deps: SubscriptionDeps,
   call: GrpcCall,
   message: Uint8Array,
 ): Promise<void> {
   const request = decodeSubscribeRequest(message);
-  const refusal = refusalOf(parts, request);
+  const refusal = refusalOf(deps, request);
   if (refusal !== undefined) return call.end(refusal.status, refusal.text);
-  await subscribe(parts, call, request);
+  await subscribe(deps, call, request);
 }
 
 function refusalOf(
-  { datacenter }: SubscriptionParts,
+  { datacenter }: SubscriptionDeps,
   request: SubscribeRequest,
 ): { readonly status: number; readonly text: string } | undefined {
   if (request.datacenter !== "" && request.datacenter !== datacenter) {
@@ -58,7 +58,7 @@ function refusalOf(
 }
 
 async function subscribe(
-  { rpc }: SubscriptionParts,
+  { rpc }: SubscriptionDeps,
   call: GrpcCall,
   request: SubscribeRequest,
 ): Promise<void> {

@@ -5,7 +5,7 @@
  */
 import { InFlightMap } from "../lib/collections/in-flight-map.ts";
 import type { Clock } from "../lib/clock.ts";
-import type { Connection } from "../lib/ports/net.ts";
+import type { Connection } from "../lib/net.ts";
 import { must } from "../lib/assert.ts";
 import { joinBytes } from "../lib/bytes/join-bytes.ts";
 import { defaultYamuxOptions, type YamuxOptions } from "../wire/yamux/options.ts";
@@ -29,7 +29,7 @@ export interface YamuxStreamHandler {
   drained?(): void;
 }
 
-export interface YamuxConnectionParts {
+export interface YamuxConnectionDeps {
   readonly connection: Connection;
   readonly role: "dialler" | "acceptor";
   readonly clock: Clock;
@@ -43,7 +43,7 @@ export interface YamuxConnectionParts {
 }
 
 export class YamuxConnection {
-  readonly #parts: YamuxConnectionParts;
+  readonly #deps: YamuxConnectionDeps;
   readonly #session: YamuxSession;
   readonly #handlers = new InFlightMap<number, YamuxStreamHandler>();
   #timer: Disposable | undefined;
@@ -54,9 +54,9 @@ export class YamuxConnection {
   #isClosed = false;
 
   /** Takes ownership of the connection. `rest` holds bytes already read. */
-  constructor(parts: YamuxConnectionParts, rest?: Uint8Array) {
-    this.#parts = parts;
-    const { connection, role, clock, options = defaultYamuxOptions, defer = queueMicrotask } = parts;
+  constructor(deps: YamuxConnectionDeps, rest?: Uint8Array) {
+    this.#deps = deps;
+    const { connection, role, clock, options = defaultYamuxOptions, defer = queueMicrotask } = deps;
     this.#defer = defer;
     this.#session = new YamuxSession(role, options, clock.monotonicMs());
     connection.handle({
@@ -79,7 +79,7 @@ export class YamuxConnection {
 
   /** Opens a stream that is writable immediately. Requires `canOpen`. */
   open(handlerOf: (stream: YamuxStream) => YamuxStreamHandler): YamuxStream {
-    const stream = new YamuxStream(this, this.#session.open(this.#parts.clock.monotonicMs()));
+    const stream = new YamuxStream(this, this.#session.open(this.#deps.clock.monotonicMs()));
     this.#handlers.set(stream.id, handlerOf(stream));
     this.#scheduleFlush();
     return stream;
@@ -113,7 +113,7 @@ export class YamuxConnection {
 
   /** For `YamuxStream`. */
   end(streamId: number): void {
-    this.#session.end(streamId, this.#parts.clock.monotonicMs());
+    this.#session.end(streamId, this.#deps.clock.monotonicMs());
     this.#scheduleFlush();
   }
 
@@ -126,7 +126,7 @@ export class YamuxConnection {
 
   #receive(bytes: Uint8Array): void {
     if (this.#isClosed) return;
-    this.#session.receive(bytes, this.#parts.clock.monotonicMs());
+    this.#session.receive(bytes, this.#deps.clock.monotonicMs());
     this.#dispatch();
     if (this.#session.hasOutput) this.#scheduleFlush();
   }
@@ -164,7 +164,7 @@ export class YamuxConnection {
   }
 
   #opened(streamId: number): void {
-    const { accept } = this.#parts;
+    const { accept } = this.#deps;
     if (accept === undefined) return this.#session.reset(streamId);
     this.#session.accept(streamId);
     this.#handlers.set(streamId, accept(new YamuxStream(this, streamId)));
@@ -192,8 +192,8 @@ export class YamuxConnection {
 
   #write(bytes: Uint8Array): void {
     if (this.#isBlocked) this.#blockedBytes += bytes.length;
-    if (this.#parts.connection.write(bytes)) return;
-    if (!this.#isBlocked) this.#session.setWritable(false, this.#parts.clock.monotonicMs());
+    if (this.#deps.connection.write(bytes)) return;
+    if (!this.#isBlocked) this.#session.setWritable(false, this.#deps.clock.monotonicMs());
     this.#isBlocked = true;
     if (this.#blockedBytes > blockedBytesMax) this.#close("the peer is not reading from the connection");
   }
@@ -202,13 +202,13 @@ export class YamuxConnection {
     if (!this.#isBlocked || this.#isClosed) return;
     this.#isBlocked = false;
     this.#blockedBytes = 0;
-    this.#session.setWritable(true, this.#parts.clock.monotonicMs());
+    this.#session.setWritable(true, this.#deps.clock.monotonicMs());
     this.#dispatch();
     this.#flush();
   }
 
   #arm(): void {
-    const { clock } = this.#parts;
+    const { clock } = this.#deps;
     const delayMs = Math.max(0, this.#session.wakeAtMs - clock.monotonicMs());
     this.#timer = clock.after(delayMs, () => {
       if (this.#isClosed) return;
@@ -223,7 +223,7 @@ export class YamuxConnection {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#timer?.[Symbol.dispose]();
-    const { connection, clock, closed } = this.#parts;
+    const { connection, clock, closed } = this.#deps;
     connection.end();
     // Let the last write flush, but do not let a peer that never closes hold the socket.
     clock.after(lingerMs, () => connection.destroy());

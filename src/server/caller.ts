@@ -1,14 +1,14 @@
 /** Resolves a request's token and tracks its permissions for the duration of the request. */
 import { unknownToken, type Access } from "../acl/access.ts";
 import { allowAll, type Authorizer } from "../acl/authorizer.ts";
-import { NoLeaderError } from "../lib/ports/consensus.ts";
+import { NoLeaderError } from "../ports/consensus.ts";
 import { messageOf } from "../lib/errors.ts";
 import type { Caller } from "./context.ts";
 import { PermissionsChangedError } from "./reauthorize.ts";
 import type { Scope } from "../state/store/scope.ts";
 import { aclTokens, aclPolicies, aclRoles } from "../state/acl/tables.ts";
 
-interface CallerParts {
+interface CallerDeps {
   readonly access: Access | undefined;
   readonly signal: AbortSignal | undefined;
   readonly scope: Scope;
@@ -30,7 +30,7 @@ export class TokenCaller implements Caller {
   /** The permissions that the endpoint has checked. */
   #firstAuthorizer: Authorizer | undefined;
 
-  constructor(request: unknown, { access, signal, scope }: CallerParts) {
+  constructor(request: unknown, { access, signal, scope }: CallerDeps) {
     this.secret = secretOfRequest(request);
     this.signal = signal;
     this.scope = scope;

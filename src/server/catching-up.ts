@@ -1,4 +1,4 @@
-import type { Consensus } from "../lib/ports/consensus.ts";
+import type { Consensus } from "../ports/consensus.ts";
 
 /**
  * Returns a predicate that becomes true once the FSM has applied the log as of this call. Until then, a restarted

@@ -2,9 +2,9 @@
 import type { Access, IntentionSettings } from "../acl/access.ts";
 import type { Authorizer } from "../acl/authorizer.ts";
 import type { Clock } from "../lib/clock.ts";
-import type { Consensus } from "../lib/ports/consensus.ts";
+import type { Consensus } from "../ports/consensus.ts";
 import type { Log } from "../lib/log.ts";
-import type { Member, MemberPool } from "../lib/ports/members.ts";
+import type { Member, MemberPool } from "../ports/members.ts";
 import type { Metrics } from "../lib/metrics.ts";
 import type { Locality } from "../wire/definitions/service.ts";
 import type { Rpc, RpcMethod } from "../wire/rpc/method.ts";
@@ -17,7 +17,7 @@ import type {
 } from "../wire/structs/prepared-query.ts";
 import type { AclReplicationTracker } from "./leader/acl-replication/status.ts";
 import type { ClusterView } from "./leader/autopilot/autopilot-core.ts";
-import type { PeeringParts } from "./peering/parts.ts";
+import type { PeeringDeps } from "./peering/deps.ts";
 import type { WriteThrough } from "./federation/write-through.ts";
 import type { Scope } from "../state/store/scope.ts";
 
@@ -82,7 +82,7 @@ export interface ServerContext {
   /** The Connect CA; absent if the service mesh is disabled. */
   readonly authority?: CaService;
   /** Cluster peering; absent if `peering.enabled` is off. */
-  readonly peering?: PeeringParts;
+  readonly peering?: PeeringDeps;
   /** Failover targets of prepared queries; absent without a WAN pool. */
   readonly otherDatacenters?: QueryDatacenters;
 }

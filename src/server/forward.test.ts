@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { NoLeaderError, type ConsensusStatus } from "../lib/ports/consensus.ts";
+import { NoLeaderError, type ConsensusStatus } from "../ports/consensus.ts";
 import { byteString } from "../lib/bytes/byte-string.ts";
 import { silentLog } from "../lib/log.ts";
 import { MemoryNet } from "../lib/testing/memory-net.ts";

@@ -1,6 +1,6 @@
 /** The servers in the LAN pool, as used by autopilot and the operator endpoints. */
-import type { Member, MemberPool, MemberStatus } from "../lib/ports/members.ts";
-import { hostPort } from "../lib/ports/net.ts";
+import type { Member, MemberPool, MemberStatus } from "../ports/members.ts";
+import { hostPort } from "../lib/net.ts";
 import {
   featureLevels,
   findNonProconsulServer,

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { propose, proposeEncoded } from "../fsm/propose.ts";
-import type { Consensus, ConsensusStatus, StateMachine } from "../lib/ports/consensus.ts";
-import type { Member } from "../lib/ports/members.ts";
+import type { Consensus, ConsensusStatus, StateMachine } from "../ports/consensus.ts";
+import type { Member } from "../ports/members.ts";
 import { rejection } from "../lib/testing/rejection.ts";
 import { StateStore } from "../state/store/store.ts";
 import { list } from "../wire/schema/collections.ts";

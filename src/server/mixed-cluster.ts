@@ -3,8 +3,8 @@
  * fields silently, so its state would differ, and an inverted match or a templated policy would change its meaning.
  */
 import type { Proposer } from "../fsm/propose.ts";
-import type { Consensus } from "../lib/ports/consensus.ts";
-import type { Member } from "../lib/ports/members.ts";
+import type { Consensus } from "../ports/consensus.ts";
+import type { Member } from "../ports/members.ts";
 import {
   featureLevelOf,
   featureLevels,

@@ -49,7 +49,7 @@ function operationOf(method: string): Operation {
   return method.startsWith("Operator.") || method.startsWith("Status.") ? "exempt" : "read";
 }
 
-export interface LimiterParts {
+export interface LimiterDeps {
   readonly clock: Clock;
   readonly log: Log;
   readonly metrics: Metrics;
@@ -57,12 +57,12 @@ export interface LimiterParts {
 }
 
 export class RequestLimiter {
-  readonly #parts: LimiterParts;
+  readonly #deps: LimiterDeps;
   readonly #buckets: Readonly<Record<"read" | "write", TokenBucket>>;
   #mode: RequestLimits["mode"];
 
-  constructor(parts: LimiterParts, limits: RequestLimits) {
-    this.#parts = parts;
+  constructor(deps: LimiterDeps, limits: RequestLimits) {
+    this.#deps = deps;
     this.#mode = limits.mode;
     this.#buckets = {
       read: new TokenBucket(bucketOptions(limits.readRate)),
@@ -84,8 +84,8 @@ export class RequestLimiter {
   admit(method: string): void {
     if (!this.isOn) return;
     const operation = operationOf(method);
-    if (operation === "exempt" || this.#buckets[operation].take(this.#parts.clock.monotonicMs())) return;
-    const { log, metrics } = this.#parts;
+    if (operation === "exempt" || this.#buckets[operation].take(this.#deps.clock.monotonicMs())) return;
+    const { log, metrics } = this.#deps;
     const type = `global/${operation}`;
     log.debug("RPC exceeded allowed rate limit", {
       rpc: method,
@@ -98,7 +98,7 @@ export class RequestLimiter {
       { name: "mode", value: this.#mode },
     ]);
     if (this.#mode !== "enforcing") return;
-    const isLeadersWork = operation === "write" && this.#parts.isLeader();
+    const isLeadersWork = operation === "write" && this.#deps.isLeader();
     throw new RateLimitedError(isLeadersWork ? tryLaterText : tryElsewhereText);
   }
 }

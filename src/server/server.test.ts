@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { monotonicMs, type Clock } from "../lib/clock.ts";
-import { NoLeaderError, type Consensus, type ConsensusStatus } from "../lib/ports/consensus.ts";
+import { NoLeaderError, type Consensus, type ConsensusStatus } from "../ports/consensus.ts";
 import { ensureNode } from "../state/catalog/nodes.ts";
 import { StateStore } from "../state/store/store.ts";
 import { catalogNodes, catalogNodeServices, statusLeader } from "../wire/rpc/methods.ts";

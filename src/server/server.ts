@@ -11,7 +11,7 @@ import {
   NoLeaderError,
   NotLeaderError,
   transferInProgressText,
-} from "../lib/ports/consensus.ts";
+} from "../ports/consensus.ts";
 import { millisecondNs } from "../lib/duration.ts";
 import { messageOf, ProconsulError } from "../lib/errors.ts";
 import { pauseOrChange } from "../lib/async/pause.ts";

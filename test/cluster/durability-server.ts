@@ -7,7 +7,7 @@
 import { writeSync } from "node:fs";
 import { join } from "node:path";
 import { DecodeError } from "../../src/lib/errors.ts";
-import type { StateMachine } from "../../src/lib/ports/consensus.ts";
+import type { StateMachine } from "../../src/ports/consensus.ts";
 import { silentLog } from "../../src/lib/log.ts";
 import { noMetrics } from "../../src/lib/metrics.ts";
 import { seededRng } from "../../src/lib/rng.ts";

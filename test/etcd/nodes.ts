@@ -2,8 +2,8 @@
 import { EtcdClient, type ChannelCall, type EtcdChannel } from "../../src/etcd/client.ts";
 import { EtcdNode } from "../../src/etcd/etcd-node.ts";
 import { LogSpace } from "../../src/etcd/log-space.ts";
-import type { EtcdNodeOptions, SnapshotSchedule } from "../../src/etcd/parts.ts";
-import type { PeerPosition } from "../../src/lib/ports/consensus.ts";
+import type { EtcdNodeOptions, SnapshotSchedule } from "../../src/etcd/deps.ts";
+import type { PeerPosition } from "../../src/ports/consensus.ts";
 import { silentLog, type Log } from "../../src/lib/log.ts";
 import { noMetrics } from "../../src/lib/metrics.ts";
 import { ListMachine } from "../../src/raft/node/testing/kit.ts";

@@ -13,7 +13,7 @@ export interface Seen {
   readonly text: string;
 }
 
-export interface ReaderParts {
+export interface ReaderDeps {
   readonly agents: readonly ClusterAgent[];
   readonly ids: Ids;
   readonly token: string;
@@ -39,18 +39,18 @@ async function untilAll(all: readonly Open[], isReady: (one: Open) => boolean): 
 }
 
 export class Reader implements Disposable {
-  readonly #parts: ReaderParts;
+  readonly #deps: ReaderDeps;
   /** Blocking requests that succeeded, with the index to wait on. */
   readonly #indexed: (readonly [ClusterAgent, Read, string])[] = [];
   readonly #open: Open[] = [];
 
-  constructor(parts: ReaderParts) {
-    this.#parts = parts;
+  constructor(deps: ReaderDeps) {
+    this.#deps = deps;
   }
 
   /** Reads every route, topic and command once. A topic is read from its start, and resumed. */
   async readAll(): Promise<readonly Seen[]> {
-    const each = this.#parts.agents.map(async (agent) => [
+    const each = this.#deps.agents.map(async (agent) => [
       ...(await this.#routes(agent)),
       ...(await this.topics(agent)),
     ]);
@@ -62,7 +62,7 @@ export class Reader implements Disposable {
     for (const [agent, read, index] of this.#indexed)
       this.#open.push(this.#send(agent, { ...read, path: `${read.path}&index=${index}` }));
     const endless = endlessPaths.map((path) => ({ covers: path, method: "GET", path }));
-    const streams = this.#parts.agents.flatMap((agent) =>
+    const streams = this.#deps.agents.flatMap((agent) =>
       [...this.#streams(), ...endless].map((read) => this.#send(agent, read)),
     );
     this.#open.push(...streams);
@@ -80,12 +80,12 @@ export class Reader implements Disposable {
   }
 
   async #routes(agent: ClusterAgent): Promise<readonly Seen[]> {
-    const { ids, name, token } = this.#parts;
+    const { ids, name, token } = this.#deps;
     const seen: Seen[] = [];
     for (const read of routeReads(ids, name)) {
       const { covers, method, path, body = null, blocks } = read;
       const isLeasable =
-        agent === this.#parts.agents[0] && /^\/v1\/(?:kv|catalog|health)\/.*\?(?:recurse)?$/u.test(path);
+        agent === this.#deps.agents[0] && /^\/v1\/(?:kv|catalog|health)\/.*\?(?:recurse)?$/u.test(path);
       for (let left = isLeasable ? leaseRepeats : 1; left > 0; left -= 1) {
         const response = await fetch(agent.url + path, {
           method,
@@ -104,7 +104,7 @@ export class Reader implements Disposable {
   }
 
   #streams(): readonly Read[] {
-    return Object.entries(topicsOf(this.#parts.name)).flatMap(([kind, topics]) =>
+    return Object.entries(topicsOf(this.#deps.name)).flatMap(([kind, topics]) =>
       topics.map((topic) => ({ covers: `topic ${kind}`, method: "GET", path: `/v1/stream?topic=${topic}` })),
     );
   }
@@ -112,7 +112,7 @@ export class Reader implements Disposable {
   async topics(agent: ClusterAgent): Promise<readonly Seen[]> {
     const reads = this.#streams().flatMap((read) => [
       read,
-      { ...read, path: `${read.path}&index=${this.#parts.resumeAt}` },
+      { ...read, path: `${read.path}&index=${this.#deps.resumeAt}` },
     ]);
     const all = reads.map((read) => this.#send(agent, read));
     // The first ID follows the snapshot, or is part of the one chunk of replayed changes.
@@ -123,7 +123,7 @@ export class Reader implements Disposable {
 
   async #commands(): Promise<readonly Seen[]> {
     const seen: Seen[] = [];
-    for (const [covers, lines] of Object.entries(commandReads(this.#parts.ids, this.#parts.name))) {
+    for (const [covers, lines] of Object.entries(commandReads(this.#deps.ids, this.#deps.name))) {
       for (const asked of lines.map((line) => `${covers} ${line}`.trim()))
         seen.push({ covers, asked, text: await this.#run(asked) });
     }
@@ -132,7 +132,7 @@ export class Reader implements Disposable {
 
   /** Runs a command against the last agent. `watch` retries a refusal for ever, so that ends the run. */
   #run(line: string): Promise<string> {
-    const { agents, token } = this.#parts;
+    const { agents, token } = this.#deps;
     return new Promise((resolve, reject) => {
       const answer = async ({ method, target, headers, body }: SentRequest): Promise<FakeReply> => {
         const response = await fetch(`${agents.at(-1)?.url}${target}`, {
@@ -168,7 +168,7 @@ export class Reader implements Disposable {
       hasEnded: false,
       [Symbol.dispose]: () => void socket.destroy(),
     };
-    const head = `${method} ${path} HTTP/1.0\r\nX-Consul-Token: ${this.#parts.token}\r\nContent-Length: ${body.length}`;
+    const head = `${method} ${path} HTTP/1.0\r\nX-Consul-Token: ${this.#deps.token}\r\nContent-Length: ${body.length}`;
     socket.write(`${head}\r\n\r\n${body}`, () => (open.isSent = true));
     socket.on("data", (bytes: Buffer) => (open.text += String(bytes)));
     socket.on("end", () => (open.hasEnded = true));

@@ -4,7 +4,7 @@ import { allowAll, type Authorizer } from "../../src/acl/authorizer.ts";
 import { silentLog } from "../../src/lib/log.ts";
 import { noMetrics } from "../../src/lib/metrics.ts";
 import { ManualClock } from "../../src/lib/testing/manual-clock.ts";
-import { renderSpiffeId, trustDomainOf } from "../../src/lib/tls/spiffe.ts";
+import { renderSpiffeId, trustDomainOf } from "../../src/domain/spiffe.ts";
 import { outsideHost } from "../../src/runtime/certificates/outside-host.ts";
 import { leafTools } from "../../src/runtime/certificates/leaf-tools.ts";
 import type { ExternalHost } from "../../src/server/authority/external.ts";

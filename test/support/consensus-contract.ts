@@ -1,6 +1,6 @@
-/** The behaviour that `src/lib/ports/consensus.ts` promises. Every engine runs these tests. */
+/** The behaviour that `src/ports/consensus.ts` promises. Every engine runs these tests. */
 import { expect, test } from "bun:test";
-import { LeadershipLostError, NotLeaderError, type Consensus } from "../../src/lib/ports/consensus.ts";
+import { LeadershipLostError, NotLeaderError, type Consensus } from "../../src/ports/consensus.ts";
 import { DecodeError } from "../../src/lib/errors.ts";
 import { rejection } from "../../src/lib/testing/rejection.ts";
 import { text, type ListMachine } from "../../src/raft/node/testing/kit.ts";

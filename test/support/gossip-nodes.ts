@@ -1,6 +1,6 @@
 /** Gossip nodes on the loopback with short intervals, for tests. */
 import { silentLog } from "../../src/lib/log.ts";
-import type { Member, MemberStatus } from "../../src/lib/ports/members.ts";
+import type { Member, MemberStatus } from "../../src/ports/members.ts";
 import { noMetrics } from "../../src/lib/metrics.ts";
 import { seededRng } from "../../src/lib/rng.ts";
 import { messageOf } from "../../src/lib/errors.ts";
@@ -11,7 +11,7 @@ import { serfLanDefaults } from "../../src/gossip/core/serf/options.ts";
 import { consulLanOptions } from "../../src/gossip/core/swim/options.ts";
 import type { SnapshotFile } from "../../src/gossip/node/gossip-files.ts";
 import { GossipNode } from "../../src/gossip/node/gossip-node.ts";
-import type { GossipNodeOptions, GossipNodeParts } from "../../src/gossip/node/gossip-options.ts";
+import type { GossipNodeOptions, GossipNodeDeps } from "../../src/gossip/node/gossip-options.ts";
 
 /** Consul's rules at ten times the speed. */
 export const quickSwim = {
@@ -35,13 +35,13 @@ const quickSerf = {
 
 export interface NodeSetup {
   readonly options?: Partial<GossipNodeOptions>;
-  readonly parts?: Partial<GossipNodeParts>;
+  readonly deps?: Partial<GossipNodeDeps>;
 }
 
 let seed = 0;
 
 /** Starts a node on a free port of 127.0.0.1. Stop it with `shutdown` or `await using`. */
-export async function startNode(name: string, { options = {}, parts = {} }: NodeSetup = {}) {
+export async function startNode(name: string, { options = {}, deps = {} }: NodeSetup = {}) {
   seed += 1;
   const node = await GossipNode.start(
     {
@@ -67,7 +67,7 @@ export async function startNode(name: string, { options = {}, parts = {} }: Node
       memberlistLog: silentLog,
       serfLog: silentLog,
       metrics: noMetrics,
-      ...parts,
+      ...deps,
     },
   );
   return Object.assign(node, { [Symbol.asyncDispose]: () => node.shutdown() });

@@ -16,7 +16,7 @@ import { consulLanOptions } from "../../src/gossip/core/swim/options.ts";
 import { Swim } from "../../src/gossip/core/swim/swim.ts";
 import { must, unreachable } from "../../src/lib/assert.ts";
 import { monotonicMs } from "../../src/lib/clock.ts";
-import { hostPort, parseHostPort, type NetAddress } from "../../src/lib/ports/net.ts";
+import { hostPort, parseHostPort, type NetAddress } from "../../src/lib/net.ts";
 import { GoRegexp } from "../../src/lib/go/regexp.ts";
 import type { Rng } from "../../src/lib/rng.ts";
 import { decodeMessage, encodeMessage } from "../../src/wire/gossip/bodies.ts";

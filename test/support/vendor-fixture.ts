@@ -4,20 +4,20 @@ import { silentLog, type Log } from "../../src/lib/log.ts";
 import { ManualClock, settled } from "../../src/lib/testing/manual-clock.ts";
 import { NetworkError } from "../../src/lib/errors/network-error.ts";
 import { seededRng } from "../../src/lib/rng.ts";
-import type { VendorCall } from "../../src/lib/vendor-host.ts";
+import type { VendorCall } from "../../src/ports/vendor-host.ts";
 import type {
   OutsideConnection,
   ExternalHost,
-  ExternalProviderParts,
+  ExternalProviderDeps,
 } from "../../src/server/authority/external.ts";
 import { replyText, parseMockRequest, type MockHandler } from "./mocks/mock-ca.ts";
 
 /** Longer than any backoff or poll, and shorter than the leases in tests. */
 const shortWaitMs = 20_000;
 
-export class VendorFixture implements ExternalProviderParts {
+export class VendorFixture implements ExternalProviderDeps {
   readonly clock: ManualClock = new ManualClock(Date.now());
-  readonly rng: ExternalProviderParts["rng"] = seededRng(1);
+  readonly rng: ExternalProviderDeps["rng"] = seededRng(1);
   readonly env: Record<string, string> = {};
   readonly files: Record<string, string> = {};
   /** Mock servers by origin. */

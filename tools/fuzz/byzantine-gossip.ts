@@ -1,6 +1,6 @@
 /** Byzantine gossip peer: sends conflicting claims about a few nodes, mutated recorded packets, and Serf messages. */
 import { must } from "../../src/lib/assert.ts";
-import type { NetAddress } from "../../src/lib/ports/net.ts";
+import type { NetAddress } from "../../src/lib/net.ts";
 import { decodeMessage } from "../../src/wire/gossip/bodies.ts";
 import type {
   AliveMessage,

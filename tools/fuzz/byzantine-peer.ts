@@ -2,7 +2,7 @@
  * Byzantine Raft peer. Most messages are plausible for the server's current state, so that it accepts them; some
  * violate the protocol.
  */
-import { logIndex, term, type LogIndex, type Term } from "../../src/lib/log-index.ts";
+import { logIndex, term, type LogIndex, type Term } from "../../src/domain/log-index.ts";
 import { entryType, serverId, type Configuration, type Entry } from "../../src/raft/core/entry.ts";
 import {
   protocolVersion,

@@ -1,5 +1,5 @@
 /** Fake connection: records what the server writes, and delivers what the test feeds it. */
-import type { Connection, ConnectionHandler, NetAddress } from "../../src/lib/ports/net.ts";
+import type { Connection, ConnectionHandler, NetAddress } from "../../src/lib/net.ts";
 import { must } from "../../src/lib/assert.ts";
 import type { Choices } from "./choices.ts";
 

@@ -6,7 +6,7 @@ import { must } from "../../src/lib/assert.ts";
 import type { Clock } from "../../src/lib/clock.ts";
 import { silentLog } from "../../src/lib/log.ts";
 import { noMetrics } from "../../src/lib/metrics.ts";
-import type { Connection, Net, UdpSocket } from "../../src/lib/ports/net.ts";
+import type { Connection, Net, UdpSocket } from "../../src/lib/net.ts";
 import { seededRng } from "../../src/lib/rng.ts";
 import { SimHost } from "../../sim/cluster/host.ts";
 import { SimNetwork } from "../../sim/cluster/network.ts";

@@ -1,6 +1,6 @@
 /** Fuzz scenario for one Raft core: Byzantine peers, crashes, proposals and timers. */
 import { must, unreachable } from "../../src/lib/assert.ts";
-import { logIndex, term } from "../../src/lib/log-index.ts";
+import { logIndex, term } from "../../src/domain/log-index.ts";
 import type { Effects, Input, OutgoingRequest } from "../../src/raft/core/effects.ts";
 import { serverId, type SnapshotEnd, type SnapshotMark } from "../../src/raft/core/entry.ts";
 import { indexMax, termMax } from "../../src/raft/core/message-problem.ts";

@@ -1,19 +1,19 @@
 /** Fuzz scenario for a Raft node behind its network transport: raw bytes, restarts and timers. */
 import { must } from "../../src/lib/assert.ts";
-import type { ConsensusServer } from "../../src/lib/ports/consensus.ts";
-import { logIndex, type LogIndex, type Term } from "../../src/lib/log-index.ts";
+import type { ConsensusServer } from "../../src/ports/consensus.ts";
+import { logIndex, type LogIndex, type Term } from "../../src/domain/log-index.ts";
 import { silentLog } from "../../src/lib/log.ts";
 import { ManualClock } from "../../src/lib/testing/manual-clock.ts";
 import { noMetrics } from "../../src/lib/metrics.ts";
 import { NetworkError } from "../../src/lib/errors/network-error.ts";
-import type { Net } from "../../src/lib/ports/net.ts";
+import type { Net } from "../../src/lib/net.ts";
 import { seededRng } from "../../src/lib/rng.ts";
 import { indexMax, termMax } from "../../src/raft/core/message-problem.ts";
 import type { RaftRequest } from "../../src/raft/core/messages.ts";
 import { defaultRaftOptions } from "../../src/raft/core/options.ts";
 import type { RaftStatus } from "../../src/raft/core/status.ts";
 import { configurationCodec } from "../../src/raft/node/configuration-codec.ts";
-import { defaultNodeSettings, type NodeParts } from "../../src/raft/node/driver.ts";
+import { defaultNodeSettings, type NodeDeps } from "../../src/raft/node/driver.ts";
 import { MemoryLogStore } from "../../src/raft/node/memory-log-store.ts";
 import { MemorySnapshotStore } from "../../src/raft/node/memory-snapshot-store.ts";
 import { encodeRequest } from "../../src/raft/node/transport/message-codec.ts";
@@ -135,8 +135,8 @@ export class RaftNodeScenario {
   }
 
   #open(): void {
-    const parts = this.#parts();
-    const opened = openRaftNode(parts, {
+    const deps = this.#deps();
+    const opened = openRaftNode(deps, {
       id: "n1",
       address: "n1:8300",
       raft: { ...defaultRaftOptions, trailingLogs: 4 },
@@ -152,7 +152,7 @@ export class RaftNodeScenario {
     if (this.#failure !== undefined) throw this.#failure;
   }
 
-  #parts(): NodeParts {
+  #deps(): NodeDeps {
     this.#machine = new ListMachine();
     const common = { clock: this.#clock, log: silentLog, metrics: noMetrics };
     this.#transport = new NetTransport({ ...common, net: nowhere, leadingByte: null });

@@ -7,7 +7,7 @@ import type { MonotonicMs } from "../../src/lib/clock.ts";
 import { silentLog } from "../../src/lib/log.ts";
 import { ManualClock } from "../../src/lib/testing/manual-clock.ts";
 import { noMetrics } from "../../src/lib/metrics.ts";
-import type { Connection, ConnectionHandler } from "../../src/lib/ports/net.ts";
+import type { Connection, ConnectionHandler } from "../../src/lib/net.ts";
 import { defaultRpcListenerOptions, RpcListener } from "../../src/rpc/rpc-server.ts";
 import type { RpcTls } from "../../src/rpc/rpc-tls.ts";
 import { rpcType } from "../../src/wire/rpc/rpc-type.ts";

@@ -1,6 +1,6 @@
 /** Fuzz targets: code that takes external bytes and must accept or reject them without crashing. */
 import { ProconsulError } from "../../src/lib/errors.ts";
-import { HilError } from "../../src/lib/go/hil/parse.ts";
+import { HilError } from "../../src/domain/hil/parse.ts";
 
 /** Selects the mutation strategy. `course` inputs are read as scenario decisions. */
 export type InputForm = "bytes" | "msgpack" | "text" | "course";

@@ -40,7 +40,7 @@ export function etcdFlags({ endpoints }: EtcdCluster, number: number): readonly 
   ];
 }
 
-interface EtcdFaultParts {
+interface EtcdFaultDeps {
   readonly servers: Servers;
   readonly etcd?: EtcdCluster | undefined;
   readonly rng: Rng;
@@ -48,7 +48,7 @@ interface EtcdFaultParts {
 
 /** `victims` number the members, or the servers for `replace`. More than one member costs etcd its quorum. */
 export async function doEtcdFault(
-  { servers, etcd: given, rng }: EtcdFaultParts,
+  { servers, etcd: given, rng }: EtcdFaultDeps,
   name: EtcdFaultName,
   victims: readonly number[],
 ): Promise<void> {

@@ -60,7 +60,7 @@ export function faultMissing(name: FaultName, serverCount: number): string | und
   }
 }
 
-export interface FaultParts {
+export interface FaultDeps {
   readonly servers: Servers;
   /** Absent with Raft. */
   readonly etcd?: EtcdCluster | undefined;
@@ -73,31 +73,31 @@ export interface FaultParts {
 }
 
 /** Injects faults one at a time until `isOver`, which gets their number. Each is undone before the next. */
-export async function injectFaults(parts: FaultParts, isOver: (count: number) => boolean): Promise<void> {
-  const { rng, names, storage } = parts;
+export async function injectFaults(deps: FaultDeps, isOver: (count: number) => boolean): Promise<void> {
+  const { rng, names, storage } = deps;
   for (let count = 0; ;) {
     await Bun.sleep(draw(rng, quietMs));
     if (isOver(count)) return;
     storage.restartExited();
     const name = names[rng.below(names.length)];
     // Always drawn, so that enabling or disabling a fault kind does not change the rest.
-    const candidates = await chooseVictims(parts);
+    const candidates = await chooseVictims(deps);
     if (name === undefined || (isStorageFault(name) && storage.isBlocked(name))) continue;
     const isForAll = name === "restart" || name === "recover";
     if (isForAll && names.some(isStorageFault)) await storage.settle();
     const victims = isForAll
-      ? parts.servers.numbers()
-      : candidates.slice(0, victimsMax(name, parts.servers.count));
-    const startUs = Math.floor(parts.recorder.nowUs());
-    parts.say(isStorageFault(name) ? name : `${name} of ${victims.join(" and ")}`);
-    await doFault(parts, name, victims);
+      ? deps.servers.numbers()
+      : candidates.slice(0, victimsMax(name, deps.servers.count));
+    const startUs = Math.floor(deps.recorder.nowUs());
+    deps.say(isStorageFault(name) ? name : `${name} of ${victims.join(" and ")}`);
+    await doFault(deps, name, victims);
     count += 1;
-    parts.recorder.fault({ name, servers: victims, startUs, endUs: Math.ceil(parts.recorder.nowUs()) });
+    deps.recorder.fault({ name, servers: victims, startUs, endUs: Math.ceil(deps.recorder.nowUs()) });
   }
 }
 
 /** Often picks the leader, which hurts most. Occasionally picks enough servers to lose quorum, or all. */
-async function chooseVictims({ servers, rng }: FaultParts): Promise<readonly number[]> {
+async function chooseVictims({ servers, rng }: FaultDeps): Promise<readonly number[]> {
   const wantsLeader = rng.chance(1, 2);
   const wantsMany = rng.chance(1, 5);
   const start = rng.below(servers.count);
@@ -114,8 +114,8 @@ function victimsMax(name: FaultName, serverCount: number): number {
   return name === "partition" ? serverCount - 1 : serverCount;
 }
 
-async function doFault(parts: FaultParts, name: FaultName, victims: readonly number[]): Promise<void> {
-  const { servers, rng } = parts;
+async function doFault(deps: FaultDeps, name: FaultName, victims: readonly number[]): Promise<void> {
+  const { servers, rng } = deps;
   switch (name) {
     case "kill": {
       const ms = draw(rng, killedMs);
@@ -154,12 +154,12 @@ async function doFault(parts: FaultParts, name: FaultName, victims: readonly num
     case "etcd-partition":
     case "etcd-compact":
     case "replace":
-      return doEtcdFault(parts, name, victims);
+      return doEtcdFault(deps, name, victims);
     case "damage":
     case "live-damage":
     case "wipe":
     case "sync":
-      return parts.storage.inject(name, victims[0] ?? 1);
+      return deps.storage.inject(name, victims[0] ?? 1);
     case "restart":
       return rollingRestart(servers, rng);
     case "recover":

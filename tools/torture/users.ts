@@ -9,14 +9,14 @@ const httpPort = 8500;
 const timeoutMs = 3_000;
 const refusal = /Permission denied|ACL not found/u;
 
-export interface UsersParts {
+export interface UsersDeps {
   readonly servers: Servers;
   readonly recorder: Recorder;
   readonly rng: Rng;
 }
 
 /** Starts the ACL clients. */
-export function startUsers({ servers, recorder, rng }: UsersParts): AclClients {
+export function startUsers({ servers, recorder, rng }: UsersDeps): AclClients {
   const ways = rng.fork("ways");
   const ask = (request: Request): ReturnType<typeof exchange> => {
     const { address } = servers.endpoint(1 + ways.below(servers.count));

@@ -20,7 +20,7 @@ const sessionTimeoutMs = 3_000;
 /** Avoids a tight loop on a server that fails immediately. */
 const refusedMs = 50;
 
-export interface WorkloadParts {
+export interface WorkloadDeps {
   readonly recorder: Recorder;
   readonly rng: Rng;
   readonly clients: number;
@@ -48,17 +48,17 @@ export interface Workload {
 }
 
 /** Starts the clients. */
-export function startWorkload(parts: WorkloadParts): Workload {
+export function startWorkload(deps: WorkloadDeps): Workload {
   const state = { isStopped: false };
   const keys = new KeySpace("k/", operationsPerKey);
   const locks = new KeySpace(lockPrefix, operationsPerLock);
   const running: Promise<void>[] = [];
-  for (let client = 1; client <= parts.clients; client += 1) {
-    const one = new KeyClient(parts, { client, keys });
+  for (let client = 1; client <= deps.clients; client += 1) {
+    const one = new KeyClient(deps, { client, keys });
     running.push(repeat(state, () => one.step()));
   }
-  for (let n = 1; n <= parts.lockClients; n += 1) {
-    const one = new LockClient(parts, { client: parts.clients + n, keys: locks });
+  for (let n = 1; n <= deps.lockClients; n += 1) {
+    const one = new LockClient(deps, { client: deps.clients + n, keys: locks });
     running.push(repeat(state, () => one.step()));
   }
   return {
@@ -106,24 +106,24 @@ interface Identity {
 
 /** Reads in every consistency mode, and writes with and without CAS. */
 class KeyClient {
-  readonly #parts: WorkloadParts;
+  readonly #deps: WorkloadDeps;
   readonly #me: Identity;
   readonly #rng: Rng;
   /** Last index seen, by key. */
   readonly #seen = new Map<string, number>();
   #writes = 0;
 
-  constructor(parts: WorkloadParts, me: Identity) {
-    this.#parts = parts;
+  constructor(deps: WorkloadDeps, me: Identity) {
+    this.#deps = deps;
     this.#me = me;
-    this.#rng = parts.rng.fork(`client ${me.client}`);
+    this.#rng = deps.rng.fork(`client ${me.client}`);
   }
 
   async step(): Promise<void> {
     const key = this.#me.keys.use(this.#rng.below(keysAtOnce));
     const { client } = this.#me;
-    const { recorder } = this.#parts;
-    const operation = await recorder.operate(pick(this.#parts, this.#rng, this.#me.client), {
+    const { recorder } = this.#deps;
+    const operation = await recorder.operate(pick(this.#deps, this.#rng, this.#me.client), {
       client,
       key,
       action: this.#action(key),
@@ -162,16 +162,16 @@ class KeyClient {
 
 /** Acquires a lock, holds it briefly, then releases it or destroys its session. */
 class LockClient {
-  readonly #parts: WorkloadParts;
+  readonly #deps: WorkloadDeps;
   readonly #me: Identity;
   readonly #rng: Rng;
   #held: { readonly key: string; readonly session: string } | undefined;
   #count = 0;
 
-  constructor(parts: WorkloadParts, me: Identity) {
-    this.#parts = parts;
+  constructor(deps: WorkloadDeps, me: Identity) {
+    this.#deps = deps;
     this.#me = me;
-    this.#rng = parts.rng.fork(`client ${me.client}`);
+    this.#rng = deps.rng.fork(`client ${me.client}`);
   }
 
   async step(): Promise<void> {
@@ -198,9 +198,9 @@ class LockClient {
   }
 
   async #operate(key: string, action: Action): Promise<Operation["result"]> {
-    const { recorder } = this.#parts;
+    const { recorder } = this.#deps;
     const asked = { client: this.#me.client, key, action };
-    return (await recorder.operate(pick(this.#parts, this.#rng, this.#me.client), asked)).result;
+    return (await recorder.operate(pick(this.#deps, this.#rng, this.#me.client), asked)).result;
   }
 
   /**
@@ -208,7 +208,7 @@ class LockClient {
    * that stays down, and its node's sessions with it.
    */
   async #openSession(key: string): Promise<{ readonly key: string; readonly session: string } | undefined> {
-    const { address } = pick(this.#parts, this.#rng, this.#me.client);
+    const { address } = pick(this.#deps, this.#rng, this.#me.client);
     const body = JSON.stringify({ Name: key, Node: lockNode, NodeChecks: [], LockDelay: "0s" });
     const request = { method: "PUT", path: "/v1/session/create", body } as const;
     const outcome = await exchange({ address, port: httpPort }, request, sessionTimeoutMs);
@@ -223,7 +223,7 @@ class LockClient {
 }
 
 /** Prefers the client's own server, so that in a partition each side has clients that are not blocked on the other. */
-function pick({ endpoints }: WorkloadParts, rng: Rng, client: number): Endpoint {
+function pick({ endpoints }: WorkloadDeps, rng: Rng, client: number): Endpoint {
   const all = endpoints();
   const one = all[rng.chance(4, 5) ? client % all.length : rng.below(all.length)];
   if (one === undefined) throw new Error("there is no server to ask");

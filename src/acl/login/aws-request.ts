@@ -7,7 +7,7 @@
  *
  * Source: Consul's consul-awsauth library; AWS, "Signature Version 4".
  */
-import { partitionOf } from "../../lib/aws/partitions.ts";
+import { partitionOf } from "../../aws/partitions.ts";
 import { fromBase64 } from "../../lib/bytes/base64.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { quoteGo } from "../../lib/go/quote.ts";

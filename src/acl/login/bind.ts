@@ -4,7 +4,7 @@
  * A bind name may contain variables (`web-${value.team}`). For a templated policy the bind name is the template's, and
  * `BindVars.Name` takes the variables instead. Source: Consul's auth/binder.go, and its documentation of binding rules.
  */
-import { HilError } from "../../lib/go/hil/parse.ts";
+import { HilError } from "../../domain/hil/parse.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import {
   AclTemplatedPolicy,

@@ -1,5 +1,5 @@
-import { HilError } from "../../lib/go/hil/parse.ts";
-import { HilTemplate } from "../../lib/go/hil/template.ts";
+import { HilError } from "../../domain/hil/parse.ts";
+import { HilTemplate } from "../../domain/hil/template.ts";
 
 /** Replaces each `${variable}` in a template. Values are not interpolated again. Throws `HilError`. */
 export function interpolate(template: string, variables: Readonly<Record<string, string>>): string {

@@ -1,5 +1,5 @@
 /** Names the token of a login by its auth method's `TokenNameFormat`. */
-import { HilTemplate } from "../../lib/go/hil/template.ts";
+import { HilTemplate } from "../../domain/hil/template.ts";
 import type { AclAuthMethod } from "../../wire/structs/acl.ts";
 import type { Identity } from "./identity.ts";
 import { interpolate } from "./interpolate.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { reservedIdPrefix } from "../../lib/well-known-names.ts";
+import { reservedIdPrefix } from "../../domain/well-known-names.ts";
 import { builtInPolicies, nodeIdentityPolicy, serviceIdentityPolicy } from "./built-in.ts";
 
 test("the built-in policies are byte-identical to Consul's", () => {

@@ -6,7 +6,7 @@
  */
 import { quoteGo } from "../../lib/go/quote.ts";
 import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
-import { sidecarSuffix } from "../../lib/well-known-names.ts";
+import { sidecarSuffix } from "../../domain/well-known-names.ts";
 
 export interface BuiltInPolicy {
   readonly id: string;

@@ -5,7 +5,7 @@
  * `builtin/api-gateway`, nor any template ID but the first.
  */
 import { quoteGo } from "../../lib/go/quote.ts";
-import { reservedIdPrefix } from "../../lib/well-known-names.ts";
+import { reservedIdPrefix } from "../../domain/well-known-names.ts";
 import type { AclTemplatedPolicy } from "../../wire/structs/acl.ts";
 import {
   nodeIdentityRules,

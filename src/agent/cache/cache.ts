@@ -7,7 +7,7 @@
  */
 import type { Access } from "../../acl/access.ts";
 import { millisecondNs } from "../../lib/duration.ts";
-import { CacheEntry, type EntryParts } from "./entry.ts";
+import { CacheEntry, type EntryDeps } from "./entry.ts";
 import type { CacheableRequest, CacheType } from "../../wire/rpc/cache-types.ts";
 import type { RetainedReply } from "../../wire/rpc/method.ts";
 import type { Rate } from "./rate-limit.ts";
@@ -25,7 +25,7 @@ const entriesMax = 10_000;
 /** As in Consul: a burst of two and no rate limit. */
 export const defaultCacheRate: Rate = { burst: 2, perSecond: undefined };
 
-export interface CacheParts extends Omit<EntryParts, "rate"> {
+export interface CacheDeps extends Omit<EntryDeps, "rate"> {
   readonly rate: Rate;
   /** Absent if ACLs are disabled. */
   readonly access?: Access | undefined;
@@ -55,7 +55,7 @@ interface CacheSlot {
 }
 
 export class AgentCache {
-  readonly #parts: EntryParts;
+  readonly #deps: EntryDeps;
   readonly #revisions: TokenRevisions | undefined;
   #rate: Rate;
   readonly #entries = new Map<string, CacheSlot>();
@@ -64,10 +64,10 @@ export class AgentCache {
   #sweeping: Disposable | undefined;
   #isClosed = false;
 
-  constructor({ rate, access, ...parts }: CacheParts) {
-    this.#revisions = access && new TokenRevisions(access, parts.clock);
+  constructor({ rate, access, ...deps }: CacheDeps) {
+    this.#revisions = access && new TokenRevisions(access, deps.clock);
     this.#rate = rate;
-    this.#parts = { ...parts, random: (limit) => parts.random(limit), rate: () => this.#rate };
+    this.#deps = { ...deps, random: (limit) => deps.random(limit), rate: () => this.#rate };
   }
 
   get size(): number {
@@ -88,7 +88,7 @@ export class AgentCache {
     request: Q,
     signal?: AbortSignal,
   ): Promise<CachedReply<R>> {
-    const { clock } = this.#parts;
+    const { clock } = this.#deps;
     const waitMs = request.MaxQueryTime / millisecondNs;
     let deadlineMs = waitMs > 0 ? clock.monotonicMs() + waitMs : Number.POSITIVE_INFINITY;
     let epoch: number | undefined;
@@ -184,7 +184,7 @@ export class AgentCache {
   }
 
   #newSlot<Q extends CacheableRequest, R>(type: CacheType<Q, R>, request: Q): CacheSlot {
-    const entry = new CacheEntry(this.#parts, type, request);
+    const entry = new CacheEntry(this.#deps, type, request);
     return { entry: entry as unknown as AnyEntry, askedAtMs: Number.NEGATIVE_INFINITY };
   }
 
@@ -192,7 +192,7 @@ export class AgentCache {
   #unfollow(key: string, slot: CacheSlot): void {
     if (this.#followed.get(key) !== slot) return;
     this.#followed.delete(key);
-    if (slot.askedAtMs > this.#parts.clock.monotonicMs() - idleMs) {
+    if (slot.askedAtMs > this.#deps.clock.monotonicMs() - idleMs) {
       this.#entries.set(key, slot);
       this.#sweepLater();
     } else slot.entry.end();
@@ -200,7 +200,7 @@ export class AgentCache {
 
   #entryFor<Q extends CacheableRequest, R>(type: CacheType<Q, R>, request: Q): CacheEntry<Q, R> {
     const key = keyOf(type, request);
-    const askedAtMs = this.#parts.clock.monotonicMs();
+    const askedAtMs = this.#deps.clock.monotonicMs();
     const followed = this.#followed.get(key);
     if (followed !== undefined) {
       followed.askedAtMs = askedAtMs;
@@ -224,7 +224,7 @@ export class AgentCache {
 
   /** Resolves when a fetch ends, or the caller times out or aborts. */
   #fetched(entry: AnyEntry, leftMs: number, signal: AbortSignal | undefined): Promise<void> {
-    const { clock } = this.#parts;
+    const { clock } = this.#deps;
     return new Promise((resolve) => {
       const done = (): void => {
         waiting[Symbol.dispose]();
@@ -240,19 +240,19 @@ export class AgentCache {
   }
 
   #evict(): void {
-    const oldestMs = this.#parts.clock.monotonicMs() - idleMs;
+    const oldestMs = this.#deps.clock.monotonicMs() - idleMs;
     for (const [key, { entry, askedAtMs }] of this.#entries) {
       if (this.#entries.size <= entriesMax && askedAtMs > oldestMs) break;
       this.#entries.delete(key);
       entry.end();
-      this.#parts.metrics.count("cache.evict_expired");
+      this.#deps.metrics.count("cache.evict_expired");
     }
-    this.#parts.metrics.gauge("cache.entries_count", this.size);
+    this.#deps.metrics.gauge("cache.entries_count", this.size);
   }
 
   #sweepLater(): void {
     if (this.#isClosed) return;
-    this.#sweeping ??= this.#parts.clock.after(sweepMs, () => {
+    this.#sweeping ??= this.#deps.clock.after(sweepMs, () => {
       this.#sweeping = undefined;
       this.#evict();
       if (this.#entries.size > 0) this.#sweepLater();
@@ -260,7 +260,7 @@ export class AgentCache {
   }
 
   #count({ name }: { readonly name: string }, what: string): void {
-    this.#parts.metrics.count(`cache.${name}.${what}`);
+    this.#deps.metrics.count(`cache.${name}.${what}`);
   }
 }
 

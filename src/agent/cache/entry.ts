@@ -22,7 +22,7 @@ const failuresBeforeBackoff = 3;
 const backoffMaxMs = 60_000;
 const waitAfterRestoreMs = 1000;
 
-export interface EntryParts {
+export interface EntryDeps {
   readonly rpc: Rpc;
   readonly clock: Clock;
   readonly metrics: Metrics;
@@ -32,7 +32,7 @@ export interface EntryParts {
 }
 
 export class CacheEntry<Q extends CacheableRequest, R> {
-  readonly #parts: EntryParts;
+  readonly #deps: EntryDeps;
   readonly #type: CacheType<Q, R>;
   readonly #request: Q;
   readonly #limit: RateLimit;
@@ -57,11 +57,11 @@ export class CacheEntry<Q extends CacheableRequest, R> {
   #isRunning = false;
   #endPause: (() => void) | undefined;
 
-  constructor(parts: EntryParts, type: CacheType<Q, R>, request: Q) {
-    this.#parts = parts;
+  constructor(deps: EntryDeps, type: CacheType<Q, R>, request: Q) {
+    this.#deps = deps;
     this.#type = type;
     this.#request = request;
-    this.#limit = new RateLimit(parts.clock, parts.rate());
+    this.#limit = new RateLimit(deps.clock, deps.rate());
   }
 
   /** The value, unless it is withheld. */
@@ -102,7 +102,7 @@ export class CacheEntry<Q extends CacheableRequest, R> {
    * as the restore is ago: the waits double until they no longer matter.
    */
   get waitMaxMs(): number {
-    return Math.max(waitAfterRestoreMs, this.#parts.clock.monotonicMs() - this.#restoredAtMs);
+    return Math.max(waitAfterRestoreMs, this.#deps.clock.monotonicMs() - this.#restoredAtMs);
   }
 
   /** If set, it is newer than the value. */
@@ -113,7 +113,7 @@ export class CacheEntry<Q extends CacheableRequest, R> {
   /** Time since contact was lost for a background-refreshed entry, else since the last fetch. */
   get ageMs(): number {
     const sinceMs = this.#type.isRefreshed ? this.#lostContactAtMs : this.#fetchedAtMs;
-    return sinceMs === undefined ? 0 : this.#parts.clock.monotonicMs() - sinceMs;
+    return sinceMs === undefined ? 0 : this.#deps.clock.monotonicMs() - sinceMs;
   }
 
   /** Calls `done` when the current fetch ends, starting one if needed. */
@@ -162,9 +162,9 @@ export class CacheEntry<Q extends CacheableRequest, R> {
 
   /** Returns `superseded` if the token's permissions changed during the fetch, which voids its result. */
   async #fetch(): Promise<"done" | "superseded"> {
-    const { rpc, clock, metrics } = this.#parts;
+    const { rpc, clock, metrics } = this.#deps;
     const { method, name, isRefreshed } = this.#type;
-    const waitMs = this.#limit.take(this.#parts.rate());
+    const waitMs = this.#limit.take(this.#deps.rate());
     if (waitMs > 0) await this.#pause(waitMs, { mayEnd: false });
     if (this.#ended.signal.aborted) return "done";
     const { signal } = (this.#fetching = new AbortController());
@@ -205,7 +205,7 @@ export class CacheEntry<Q extends CacheableRequest, R> {
       index === this.#index ? contentOf(value) !== contentOf(this.#value) : index < this.#index;
     if (isRestored) {
       this.#epoch += 1;
-      this.#restoredAtMs = this.#parts.clock.monotonicMs();
+      this.#restoredAtMs = this.#deps.clock.monotonicMs();
     }
     this.#value = value;
     this.#index = index;
@@ -226,7 +226,7 @@ export class CacheEntry<Q extends CacheableRequest, R> {
     const beyond = this.#failures - failuresBeforeBackoff;
     if (beyond <= 0) return 0;
     const pauseMs = Math.min(backoffMaxMs, 1000 * 2 ** Math.min(beyond, 16));
-    return pauseMs + this.#parts.random(pauseMs);
+    return pauseMs + this.#deps.random(pauseMs);
   }
 
   /** `fetchNow` cuts the delay short unless `mayEnd` is false. */
@@ -239,7 +239,7 @@ export class CacheEntry<Q extends CacheableRequest, R> {
         this.#endPause = undefined;
         resolve();
       };
-      const timer = this.#parts.clock.after(delayMs, done);
+      const timer = this.#deps.clock.after(delayMs, done);
       this.#ended.signal.addEventListener("abort", done);
       if (mayEnd) this.#endPause = done;
     });

@@ -9,7 +9,7 @@ import { millisecondNs } from "../../lib/duration.ts";
 import { healthServiceNodes, catalogNodeServices } from "../../wire/rpc/methods.ts";
 import type { RetainedReply, Rpc, RpcMethod } from "../../wire/rpc/method.ts";
 
-export interface SharedParts {
+export interface SharedDeps {
   readonly rpc: Rpc;
   readonly clock: Clock;
   /** Runs a callback at the end of the current event loop iteration. */
@@ -46,7 +46,7 @@ const versionAgeMsMax = 1_000;
 const seenMax = 8_192;
 
 export class SharedRpc implements Rpc {
-  readonly #parts: SharedParts;
+  readonly #deps: SharedDeps;
   readonly #inFlight = new Map<string, Promise<unknown>>();
   /** Current and previous generation of replies. A whole generation is dropped at once. */
   #seen = new Map<string, Seen>();
@@ -56,22 +56,22 @@ export class SharedRpc implements Rpc {
   #turn = 0;
   #isTurnEnding = false;
 
-  constructor(parts: SharedParts) {
-    this.#parts = parts;
+  constructor(deps: SharedDeps) {
+    this.#deps = deps;
   }
 
   call<Q, R>(method: RpcMethod<Q, R>, request: Q, signal?: AbortSignal): Promise<R> {
     if (signal !== undefined || !isShared(method, request))
-      return this.#parts.rpc.call(method, request, signal);
+      return this.#deps.rpc.call(method, request, signal);
     return this.#share(keyOf(method, request), method, request);
   }
 
   callNow<Q, R>(method: RpcMethod<Q, R>, request: Q): R | undefined {
-    return this.#parts.rpc.callNow?.(method, request);
+    return this.#deps.rpc.callNow?.(method, request);
   }
 
   keep<Q, R>(method: RpcMethod<Q, R>, request: Q): RetainedReply<R> | undefined {
-    const retained = this.#parts.rpc.keep?.(method, request);
+    const retained = this.#deps.rpc.keep?.(method, request);
     if (retained !== undefined || !isShared(method, request)) return retained;
     const key = keyOf(method, request);
     const first = this.#fresh(key);
@@ -101,7 +101,7 @@ export class SharedRpc implements Rpc {
 
   async #ask<Q, R>(key: string, method: RpcMethod<Q, R>, request: Q): Promise<R> {
     try {
-      const reply = await this.#parts.rpc.call(method, request);
+      const reply = await this.#deps.rpc.call(method, request);
       this.#note(key, reply as SharedReply);
       return reply;
     } finally {
@@ -116,7 +116,7 @@ export class SharedRpc implements Rpc {
   }
 
   #note(key: string, reply: SharedReply): void {
-    const nowMs = this.#parts.clock.monotonicMs();
+    const nowMs = this.#deps.clock.monotonicMs();
     this.#forgetOld(nowMs);
     const { Index: index = 0 } = reply;
     const before = this.#seen.get(key) ?? this.#seenBefore.get(key);
@@ -127,7 +127,7 @@ export class SharedRpc implements Rpc {
     if (this.#isTurnEnding) return;
     this.#isTurnEnding = true;
     // Deferred, so that the reply's waiters run first.
-    this.#parts.defer(() => {
+    this.#deps.defer(() => {
       this.#isTurnEnding = false;
       this.#turn += 1;
     });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
-import { splitHoldNote } from "../../lib/hold-note.ts";
+import { splitHoldNote } from "../../domain/hold-note.ts";
 import { silentLog } from "../../lib/log.ts";
 import { noMetrics } from "../../lib/metrics.ts";
 import { rejection } from "../../lib/testing/rejection.ts";

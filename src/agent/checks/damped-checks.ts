@@ -1,6 +1,6 @@
 /** Stands between the runners and the local state, and holds the status of flapping checks that have `Damping`. */
 import type { Clock } from "../../lib/clock.ts";
-import { withHoldNote } from "../../lib/hold-note.ts";
+import { withHoldNote } from "../../domain/hold-note.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Metrics } from "../../lib/metrics.ts";
 import { dampingRule, type CheckDamping } from "../../wire/definitions/check-damping.ts";

@@ -15,7 +15,7 @@ export interface PortRange {
   readonly max: number;
 }
 
-export interface ExposedChecksParts {
+export interface ExposedChecksDeps {
   readonly state: LocalState;
   readonly runners: Pick<RunnerTable, "start" | "stop">;
   readonly log: Log;
@@ -33,7 +33,7 @@ interface RoutedCheck {
 }
 
 export class ExposedChecks implements Disposable {
-  readonly #parts: ExposedChecksParts;
+  readonly #deps: ExposedChecksDeps;
   /** HTTP and gRPC service checks by check ID. */
   readonly #routed = new Map<string, RoutedCheck>();
   /** Exposed checks by service ID. */
@@ -41,9 +41,9 @@ export class ExposedChecks implements Disposable {
   readonly #ports = new Map<string, number>();
   readonly #watching: Disposable;
 
-  constructor(parts: ExposedChecksParts) {
-    this.#parts = parts;
-    this.#watching = parts.state.watchProxies((serviceId) => this.#proxyChanged(serviceId));
+  constructor(deps: ExposedChecksDeps) {
+    this.#deps = deps;
+    this.#watching = deps.state.watchProxies((serviceId) => this.#proxyChanged(serviceId));
   }
 
   [Symbol.dispose](): void {
@@ -57,21 +57,21 @@ export class ExposedChecks implements Disposable {
 
   /** Starts a check from the local state, rerouted if its proxy exposes it. */
   start(wanted: StartCheck): void {
-    const serviceId = this.#parts.state.check(wanted.checkId)?.ServiceID ?? "";
+    const serviceId = this.#deps.state.check(wanted.checkId)?.ServiceID ?? "";
     if (serviceId !== "" && isExposable(wanted.type)) this.#reroute(serviceId, wanted);
     else {
       this.#forget(wanted.checkId);
-      this.#parts.runners.start(wanted);
+      this.#deps.runners.start(wanted);
     }
   }
 
   stop(checkId: string): void {
     this.#forget(checkId);
-    this.#parts.runners.stop(checkId);
+    this.#deps.runners.stop(checkId);
   }
 
   #proxyChanged(serviceId: string): void {
-    for (const { CheckID: checkId } of this.#parts.state.checksOf(serviceId, false)) {
+    for (const { CheckID: checkId } of this.#deps.state.checksOf(serviceId, false)) {
       const led = this.#routed.get(checkId);
       if (led === undefined) continue;
       const { type } = this.#routeOf(serviceId, led.wanted);
@@ -81,7 +81,7 @@ export class ExposedChecks implements Disposable {
   }
 
   #reroute(serviceId: string, wanted: StartCheck): void {
-    const { state, runners } = this.#parts;
+    const { state, runners } = this.#deps;
     const route = this.#routeOf(serviceId, wanted);
     this.#routed.set(wanted.checkId, { wanted, serviceId, ...route });
     this.#list(serviceId);
@@ -93,7 +93,7 @@ export class ExposedChecks implements Disposable {
   }
 
   #routeOf(serviceId: string, { checkId, type }: StartCheck): Pick<RoutedCheck, "port" | "type"> {
-    const proxy = this.#parts.state.proxyFor(serviceId);
+    const proxy = this.#deps.state.proxyFor(serviceId);
     const port = proxy?.Proxy.Expose.Checks === true ? this.#portOf(checkId) : undefined;
     if (proxy !== undefined && port !== undefined) return { port, type: viaProxy(type, proxy.Address, port) };
     this.#ports.delete(checkId);
@@ -101,7 +101,7 @@ export class ExposedChecks implements Disposable {
   }
 
   #portOf(checkId: string): number | undefined {
-    const { ports, log } = this.#parts;
+    const { ports, log } = this.#deps;
     const own = this.#ports.get(checkId);
     if (own !== undefined) return own;
     const taken = new Set(this.#ports.values());
@@ -122,7 +122,7 @@ export class ExposedChecks implements Disposable {
   }
 
   #list(serviceId: string): void {
-    const checks = this.#parts.state.checksOf(serviceId, false);
+    const checks = this.#deps.state.checksOf(serviceId, false);
     const led = checks.map(({ CheckID }) => this.#routed.get(CheckID)).filter((one) => one !== undefined);
     const open = led.filter(({ port }) => port !== 0).map(({ type }) => type);
     if (open.length === 0) this.#exposed.delete(serviceId);

@@ -1,7 +1,7 @@
 /** Signed calls to EC2 and ECS. */
-import type { AwsCredentials } from "../../lib/aws/keys.ts";
-import { serviceUrl } from "../../lib/aws/partitions.ts";
-import { signAwsRequest } from "../../lib/aws/signature.ts";
+import type { AwsCredentials } from "../../aws/keys.ts";
+import { serviceUrl } from "../../aws/partitions.ts";
+import { signAwsRequest } from "../../aws/signature.ts";
 import type { CloudCall, CloudHost } from "./host.ts";
 
 export interface AwsAccess {

@@ -3,12 +3,12 @@
  *
  * Sources: the Amazon EC2 API reference (DescribeInstances); Consul's cloud auto-join documentation.
  */
-import { findAwsCredentials } from "../../lib/aws/credentials.ts";
-import { credentialsOf, type AwsCredentials } from "../../lib/aws/keys.ts";
-import { metadataRegion } from "../../lib/aws/metadata.ts";
-import { findAwsRegion } from "../../lib/aws/profiles.ts";
-import { awsProblem } from "../../lib/aws/replies.ts";
-import { awsFormHeaders } from "../../lib/aws/signature.ts";
+import { findAwsCredentials } from "../../aws/credentials.ts";
+import { credentialsOf, type AwsCredentials } from "../../aws/keys.ts";
+import { metadataRegion } from "../../aws/metadata.ts";
+import { findAwsRegion } from "../../aws/profiles.ts";
+import { awsProblem } from "../../aws/replies.ts";
+import { awsFormHeaders } from "../../aws/signature.ts";
 import { signedCall, type AwsAccess } from "./aws-call.ts";
 import {
   allPages,

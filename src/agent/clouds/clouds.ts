@@ -5,7 +5,7 @@
  */
 import { parseJoinQuery, type JoinQuery } from "../../config/join-query.ts";
 import { isSecret, withoutPasswords } from "../../lib/text/secret-text.ts";
-import { isAwsThrottling } from "../../lib/aws/replies.ts";
+import { isAwsThrottling } from "../../aws/replies.ts";
 import { DecodeError, ProconsulError } from "../../lib/errors.ts";
 import { withRetries, type RetryPolicy } from "../../lib/http-retry.ts";
 import { DiscoveryError, redactSecrets, type CloudHost, type Discover } from "./host.ts";

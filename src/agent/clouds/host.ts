@@ -5,7 +5,7 @@ import { FileError } from "../../lib/errors/file-error.ts";
 import type { HttpReply, Sleeper } from "../../lib/http-retry.ts";
 import { textAt, tryParseJson } from "../../lib/text/json-path.ts";
 import type { Log } from "../../lib/log.ts";
-import type { VendorCall, VendorHost } from "../../lib/vendor-host.ts";
+import type { VendorCall, VendorHost } from "../../ports/vendor-host.ts";
 
 /** CA, client certificate and key in PEM. "" means none. */
 export interface CloudTls {

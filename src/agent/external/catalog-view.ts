@@ -10,7 +10,7 @@ import { catalogNodes, healthChecksInState, kvsList } from "../../wire/rpc/metho
 import { ChecksInStateRequest } from "../../wire/structs/catalog.ts";
 import { DCSpecificRequest } from "../../wire/structs/common.ts";
 import { KeyRequest, type DirEntry } from "../../wire/structs/kv.ts";
-import { requestFields, type MonitorParts } from "./parts.ts";
+import { requestFields, type MonitorDeps } from "./deps.ts";
 
 /** Minimum time between two replies to one query, which bounds the load of a busy catalog. */
 const spacingMs = 1_000;
@@ -26,11 +26,11 @@ export interface CatalogView extends ExternalCatalog {
 
 /** Calls `changed` after each change, once all queries have a result, until `signal` aborts. */
 export function followCatalog(
-  parts: MonitorParts,
+  deps: MonitorDeps,
   changed: (view: CatalogView) => void,
   signal: AbortSignal,
 ): void {
-  const { nodeMeta: NodeMetaFilters, kvPath } = parts.config;
+  const { nodeMeta: NodeMetaFilters, kvPath } = deps.config;
   const follow = <Q, R extends { readonly Index: number }>(
     method: RpcMethod<Q, R>,
     request: Q,
@@ -40,7 +40,7 @@ export function followCatalog(
       followed.reply = reply;
       publish();
     };
-    void repeat(parts, { method, request, take }, signal);
+    void repeat(deps, { method, request, take }, signal);
     return followed;
   };
   const keys = follow(kvsList, KeyRequest.make({ Key: utf8ByteString(kvPath) }));
@@ -72,16 +72,16 @@ interface Query<Q, R> {
 }
 
 async function repeat<Q, R extends { readonly Index: number }>(
-  parts: MonitorParts,
+  deps: MonitorDeps,
   query: Query<Q, R>,
   signal: AbortSignal,
 ): Promise<void> {
-  const { rpc, clock, log } = parts;
+  const { rpc, clock, log } = deps;
   let MinQueryIndex = 0;
   let isFailing = false;
   while (!signal.aborted) {
     try {
-      const request = { ...query.request, ...requestFields(parts), MinQueryIndex, MaxQueryTime: waitNs };
+      const request = { ...query.request, ...requestFields(deps), MinQueryIndex, MaxQueryTime: waitNs };
       const reply: R = await rpc.call(query.method, request, signal);
       MinQueryIndex = Math.max(1, reply.Index);
       isFailing = false;

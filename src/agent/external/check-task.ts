@@ -8,7 +8,7 @@ import { refusedAddressText } from "../../wire/external/networks.ts";
 import type { HealthCheck, Node } from "../../wire/structs/catalog.ts";
 import { TxnOp } from "../../wire/structs/txn.ts";
 import type { PollResult } from "../checks/poll.ts";
-import type { MonitorParts } from "./parts.ts";
+import type { MonitorDeps } from "./deps.ts";
 import { externalPoll } from "./probes.ts";
 
 const intervalDefaultMs = 30_000;
@@ -17,7 +17,7 @@ const intervalMinMs = 1_000;
 const firstDelayMaxMs = 5_000;
 
 export class CheckTask {
-  readonly #parts: MonitorParts;
+  readonly #deps: MonitorDeps;
   readonly #probe: ExternalProbe;
   readonly #stop = new AbortController();
   #check: HealthCheck;
@@ -31,8 +31,8 @@ export class CheckTask {
   #criticalSinceMs: number | undefined;
   #outputDueMs = 0;
 
-  constructor(parts: MonitorParts, probe: ExternalProbe, check: HealthCheck) {
-    this.#parts = parts;
+  constructor(deps: MonitorDeps, probe: ExternalProbe, check: HealthCheck) {
+    this.#deps = deps;
     this.#probe = probe;
     this.#check = check;
     this.#observed = check;
@@ -58,7 +58,7 @@ export class CheckTask {
 
   /** Takes the row that a write stored. */
   written(check: HealthCheck): void {
-    const { clock, random, outputIntervalMs } = this.#parts;
+    const { clock, random, outputIntervalMs } = this.#deps;
     if (check.ModifyIndex >= this.#check.ModifyIndex) this.#check = check;
     this.#outputDueMs = clock.monotonicMs() + outputIntervalMs / 2 + random(Math.ceil(outputIntervalMs) + 1);
   }
@@ -73,8 +73,7 @@ export class CheckTask {
     const result = this.#result;
     const check = this.#check;
     if (result === undefined) return [];
-    const isOutputDue =
-      result.output !== check.Output && this.#parts.clock.monotonicMs() >= this.#outputDueMs;
+    const isOutputDue = result.output !== check.Output && this.#deps.clock.monotonicMs() >= this.#outputDueMs;
     const isChanged = result.status !== check.Status || isOutputDue;
     const removal = isChanged || result.output.includes(refusedAddressText) ? undefined : this.#removal();
     if (!isChanged && removal === undefined) return [];
@@ -84,7 +83,7 @@ export class CheckTask {
 
   /** Returns the operation that deregisters the node or service, if it has been critical for too long. */
   #removal(): TxnOp | undefined {
-    const { clock, config } = this.#parts;
+    const { clock, config } = this.#deps;
     const { Node: node, ServiceID: ID, ServiceName, Definition, LastTransition } = this.#check;
     if (this.#criticalSinceMs === undefined) return undefined;
     const criticalMs = clock.monotonicMs() - this.#criticalSinceMs;
@@ -101,10 +100,10 @@ export class CheckTask {
   }
 
   async #run(): Promise<void> {
-    const { clock, config, random, outputBytesMax } = this.#parts;
+    const { clock, config, random, outputBytesMax } = this.#deps;
     const { signal } = this.#stop;
     const { Definition } = this.#check;
-    const poll = externalPoll(this.#parts, this.#probe, Definition);
+    const poll = externalPoll(this.#deps, this.#probe, Definition);
     const givenMs =
       this.#probe.kind === "ping" ? config.nodeProbeIntervalMs : Definition.Interval / millisecondNs;
     const intervalMs = Math.max(intervalMinMs, givenMs > 0 ? givenMs : intervalDefaultMs);
@@ -121,7 +120,7 @@ export class CheckTask {
 
   /** Applies the thresholds as consul-esm documents them. They do not apply to pings. */
   #record(result: PollResult): void {
-    const { clock, config } = this.#parts;
+    const { clock, config } = this.#deps;
     const threshold = result.status === "passing" ? config.passingThreshold : config.criticalThreshold;
     this.#criticalSinceMs = result.status === "critical" ? this.#criticalSinceMs : undefined;
     if (result.status === (this.#result?.status ?? this.#check.Status))

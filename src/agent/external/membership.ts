@@ -4,7 +4,7 @@
  */
 import { pause } from "../../lib/async/pause.ts";
 import { messageOf } from "../../lib/errors.ts";
-import { gossipCheckId } from "../../lib/well-known-names.ts";
+import { gossipCheckId } from "../../domain/well-known-names.ts";
 import { monitorKey } from "../../wire/external/monitors.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { sessionApply, sessionRenew, txnApply } from "../../wire/rpc/methods.ts";
@@ -12,7 +12,7 @@ import { ExternalMonitor } from "../../wire/structs/external-checks.ts";
 import { DirEntry } from "../../wire/structs/kv.ts";
 import { Session, SessionRequest, SessionSpecificRequest } from "../../wire/structs/session.ts";
 import { TxnOp, TxnRequest } from "../../wire/structs/txn.ts";
-import { requestFields, type MonitorParts } from "./parts.ts";
+import { requestFields, type MonitorDeps } from "./deps.ts";
 
 /** Servers end a session after twice its TTL. */
 const sessionTtl = "10s";
@@ -27,13 +27,13 @@ interface MonitorState {
 }
 
 export class Membership {
-  readonly #parts: MonitorParts;
+  readonly #deps: MonitorDeps;
   #session = "";
   #ttl = sessionTtl;
   #lastError = "";
 
-  constructor(parts: MonitorParts) {
-    this.#parts = parts;
+  constructor(deps: MonitorDeps) {
+    this.#deps = deps;
   }
 
   /** Returns the own entry, if this monitor's session holds it. */
@@ -49,7 +49,7 @@ export class Membership {
 
   /** Keeps the entry until `signal` aborts, then removes it. Never rejects. */
   async run(current: () => MonitorState | undefined, signal: AbortSignal): Promise<void> {
-    const { clock } = this.#parts;
+    const { clock } = this.#deps;
     while (!signal.aborted) {
       const state = current();
       if (state !== undefined) await this.#refresh(state, signal);
@@ -57,12 +57,12 @@ export class Membership {
     }
     if (this.#session === "") return;
     await this.#apply("destroy", Session.make({ ID: this.#session })).catch((error: unknown) =>
-      this.#parts.log.debug("failed to destroy the session", { error: messageOf(error) }),
+      this.#deps.log.debug("failed to destroy the session", { error: messageOf(error) }),
     );
   }
 
   async #refresh({ entries, problem: Problem }: MonitorState, signal: AbortSignal): Promise<void> {
-    const { config, nodeName: Node } = this.#parts;
+    const { config, nodeName: Node } = this.#deps;
     const { nodeMeta: NodeMeta, allowedNetworks: AllowedNetworks } = config;
     const value = ExternalMonitor.json({ Node, NodeMeta, AllowedNetworks, Problem });
     try {
@@ -76,10 +76,10 @@ export class Membership {
   }
 
   async #renew(): Promise<void> {
-    const { rpc, nodeName: Node } = this.#parts;
+    const { rpc, nodeName: Node } = this.#deps;
     if (this.#session !== "") {
       const request = SessionSpecificRequest.make({
-        ...requestFields(this.#parts),
+        ...requestFields(this.#deps),
         SessionID: this.#session,
       });
       if (((await rpc.call(sessionRenew, request)).Sessions ?? []).length > 0) return;
@@ -93,9 +93,9 @@ export class Membership {
   async #announce(value: string): Promise<void> {
     const DirEnt = { ...this.#entry(), Value: new TextEncoder().encode(value) };
     const Ops = ["delete", "lock"].map((Verb) => TxnOp.make({ KV: { Verb, DirEnt } }));
-    const { Errors } = await this.#parts.rpc.call(
+    const { Errors } = await this.#deps.rpc.call(
       txnApply,
-      TxnRequest.make({ ...requestFields(this.#parts), Ops }),
+      TxnRequest.make({ ...requestFields(this.#deps), Ops }),
     );
     if (Errors?.[0] !== undefined) throw new RpcError(Errors[0].What);
   }
@@ -104,19 +104,19 @@ export class Membership {
     // The servers' `session_ttl_min` is above the default.
     this.#ttl = /Invalid Session TTL .* between \[([^=]+)=/u.exec(error)?.[1] ?? this.#ttl;
     if (error !== this.#lastError)
-      this.#parts.log.warn("cannot take part in external checks, will retry", { error });
+      this.#deps.log.warn("cannot take part in external checks, will retry", { error });
     this.#lastError = error;
   }
 
   #apply(Op: string, session: Session): Promise<string> {
-    return this.#parts.rpc.call(
+    return this.#deps.rpc.call(
       sessionApply,
-      SessionRequest.make({ ...requestFields(this.#parts), Op, Session: session }),
+      SessionRequest.make({ ...requestFields(this.#deps), Op, Session: session }),
     );
   }
 
   #entry(): DirEntry {
-    const { config, nodeName } = this.#parts;
+    const { config, nodeName } = this.#deps;
     return DirEntry.make({ Key: monitorKey(config.kvPath, nodeName), Session: this.#session });
   }
 }

@@ -6,19 +6,19 @@ import { parseMonitors } from "../../wire/external/monitors.ts";
 import { followCatalog, type CatalogView } from "./catalog-view.ts";
 import { CheckTask } from "./check-task.ts";
 import { Membership } from "./membership.ts";
-import type { MonitorParts } from "./parts.ts";
+import type { MonitorDeps } from "./deps.ts";
 import { ResultWriter } from "./result-writer.ts";
 
 const flushIntervalMs = 500;
 const tasksMax = 10_000;
 
 /** Resolves once `signal` has aborted and the agent has withdrawn. Never rejects. */
-export function runMonitor(parts: MonitorParts, signal: AbortSignal): Promise<void> {
-  return new Monitor(parts).run(signal);
+export function runMonitor(deps: MonitorDeps, signal: AbortSignal): Promise<void> {
+  return new Monitor(deps).run(signal);
 }
 
 class Monitor {
-  readonly #parts: MonitorParts;
+  readonly #deps: MonitorDeps;
   readonly #membership: Membership;
   readonly #writer: ResultWriter;
   /** Keyed by check, service and definition, so that a change of either starts a new task. */
@@ -27,15 +27,15 @@ class Monitor {
   #assignedCount = 0;
   #hasEsm = false;
 
-  constructor(parts: MonitorParts) {
-    this.#parts = parts;
-    this.#membership = new Membership(parts);
-    this.#writer = new ResultWriter(parts);
+  constructor(deps: MonitorDeps) {
+    this.#deps = deps;
+    this.#membership = new Membership(deps);
+    this.#writer = new ResultWriter(deps);
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    const { clock, metrics } = this.#parts;
-    followCatalog(this.#parts, (view) => this.#assign(view), signal);
+    const { clock, metrics } = this.#deps;
+    followCatalog(this.#deps, (view) => this.#assign(view), signal);
     signal.addEventListener("abort", () => this.#replaceTasks(new Map()));
     // An agent that cannot read the catalog must not be assigned any check.
     const member = this.#membership.run(
@@ -52,7 +52,7 @@ class Monitor {
   }
 
   #assign(view: CatalogView): void {
-    const { config, nodeName, log } = this.#parts;
+    const { config, nodeName, log } = this.#deps;
     this.#view = view;
     const monitors = parseMonitors(view.entries, config.kvPath);
     if (monitors.hasEsm !== this.#hasEsm)
@@ -70,7 +70,7 @@ class Monitor {
       const created = probe.kind === "ping" ? node?.CreateIndex : check.CreateIndex;
       const definition = HealthCheckDefinition.json(check.Definition);
       const key = [checkKey(check), created, check.ServiceID, probe.target, definition].join("\n");
-      const task = this.#tasks.get(key) ?? new CheckTask(this.#parts, probe, check);
+      const task = this.#tasks.get(key) ?? new CheckTask(this.#deps, probe, check);
       task.observe(check, node);
       tasks.set(key, task);
     }

@@ -37,14 +37,14 @@ function run(
   settings: Partial<typeof defaults> = {},
 ): Promise<PollResult> {
   const definition = HealthCheckDefinition.make(given);
-  const parts = {
+  const deps = {
     config: { ...defaults, ...settings },
     io: system,
     icmp: noIcmp,
     resolve: async () => [],
     outputBytesMax: 99,
   };
-  return externalPoll(parts, probeOf(definition) as ExternalProbe, definition)(signal);
+  return externalPoll(deps, probeOf(definition) as ExternalProbe, definition)(signal);
 }
 
 test.each(["TCP", "UDP", "GRPC", "H2PING", "HTTP"])(
@@ -79,7 +79,7 @@ test.each([
     ...system,
     tcp: () => Promise.reject(new Error(error)),
   };
-  const parts = { config: defaults, io, icmp: noIcmp, resolve: async () => ["10.0.0.9"], outputBytesMax: 99 };
-  const poll = externalPoll(parts, { kind: "ping", target: "db" }, HealthCheckDefinition.zero);
+  const deps = { config: defaults, io, icmp: noIcmp, resolve: async () => ["10.0.0.9"], outputBytesMax: 99 };
+  const poll = externalPoll(deps, { kind: "ping", target: "db" }, HealthCheckDefinition.zero);
   expect((await poll(signal)).status).toBe(status);
 });

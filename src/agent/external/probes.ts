@@ -3,7 +3,7 @@
  * addresses and the output are restricted.
  */
 import { messageOf } from "../../lib/errors.ts";
-import { hostPort } from "../../lib/ports/net.ts";
+import { hostPort } from "../../lib/net.ts";
 import { CheckType, type HealthCheckDefinition } from "../../wire/definitions/check.ts";
 import type { ExternalProbe } from "../../wire/external/assignment.ts";
 import { addressFilter, refusedAddressText } from "../../wire/external/networks.ts";
@@ -11,9 +11,9 @@ import type { CheckIo } from "../checks/io.ts";
 import { grpcPoll, h2pingPoll, udpPoll } from "../checks/network-polls.ts";
 import { httpPoll, tcpPoll } from "../checks/poll-runner.ts";
 import type { Poll } from "../checks/poll.ts";
-import type { MonitorParts } from "./parts.ts";
+import type { MonitorDeps } from "./deps.ts";
 
-type ProbeParts = Pick<MonitorParts, "config" | "io" | "icmp" | "resolve" | "outputBytesMax">;
+type ProbeDeps = Pick<MonitorDeps, "config" | "io" | "icmp" | "resolve" | "outputBytesMax">;
 
 const polls = { http: httpPoll, tcp: tcpPoll, grpc: grpcPoll, udp: udpPoll, h2ping: h2pingPoll } as const;
 const pingTimeoutMs = 5_000;
@@ -21,17 +21,13 @@ const pingTimeoutMs = 5_000;
 const alive = { status: "passing", output: "Node alive or reachable" };
 const unreachable = { status: "critical", output: "Node not live or unreachable" };
 
-export function externalPoll(
-  parts: ProbeParts,
-  probe: ExternalProbe,
-  definition: HealthCheckDefinition,
-): Poll {
-  if (probe.kind === "ping") return pingPoll(parts, probe.target);
-  const bytesMax = Math.min(parts.outputBytesMax, definition.OutputMaxSize || Infinity);
-  return polls[probe.kind](restrictedIo(parts), { ...CheckType.zero, ...definition }, bytesMax);
+export function externalPoll(deps: ProbeDeps, probe: ExternalProbe, definition: HealthCheckDefinition): Poll {
+  if (probe.kind === "ping") return pingPoll(deps, probe.target);
+  const bytesMax = Math.min(deps.outputBytesMax, definition.OutputMaxSize || Infinity);
+  return polls[probe.kind](restrictedIo(deps), { ...CheckType.zero, ...definition }, bytesMax);
 }
 
-function restrictedIo({ io, config }: ProbeParts): CheckIo {
+function restrictedIo({ io, config }: ProbeDeps): CheckIo {
   const isAllowed = addressFilter(config.allowedNetworks);
   const refuse = (): Promise<never> => Promise.reject(new Error("external checks never run commands"));
   return {
@@ -59,7 +55,7 @@ function hideResponse(error: unknown): never {
   );
 }
 
-function pingPoll({ io, icmp, config, resolve }: ProbeParts, host: string): Poll {
+function pingPoll({ io, icmp, config, resolve }: ProbeDeps, host: string): Poll {
   const isAllowed = addressFilter(config.allowedNetworks);
   const tcp = (address: string, signal: AbortSignal): Promise<boolean> => {
     const tls = { tls: false, tlsServerName: "", tlsSkipVerify: false };

@@ -5,7 +5,7 @@ import { isDenial } from "../../wire/rpc/error-text.ts";
 import { txnApply } from "../../wire/rpc/methods.ts";
 import { TxnRequest, type TxnOp, type TxnResponse } from "../../wire/structs/txn.ts";
 import type { CheckTask } from "./check-task.ts";
-import { requestFields, type MonitorParts } from "./parts.ts";
+import { requestFields, type MonitorDeps } from "./deps.ts";
 
 /** Checks per transaction. */
 const batchMax = 64;
@@ -16,12 +16,12 @@ interface Write {
 }
 
 export class ResultWriter {
-  readonly #parts: MonitorParts;
+  readonly #deps: MonitorDeps;
   /** Tasks whose last write the token did not allow. */
   readonly denied = new WeakSet<CheckTask>();
 
-  constructor(parts: MonitorParts) {
-    this.#parts = parts;
+  constructor(deps: MonitorDeps) {
+    this.#deps = deps;
   }
 
   /** Writes all due results. `fence` fails a transaction once other monitors have taken over. Never rejects. */
@@ -30,7 +30,7 @@ export class ResultWriter {
     try {
       while (queue.length > 0) queue.unshift(...(await this.#send(queue.splice(0, batchMax), fence)));
     } catch (error) {
-      this.#parts.log.warn("failed to write the results of external checks", { error: messageOf(error) });
+      this.#deps.log.warn("failed to write the results of external checks", { error: messageOf(error) });
       // An agent that cannot reach the servers may not have reached the services either.
       for (const task of tasks) task.discard();
     }
@@ -38,9 +38,9 @@ export class ResultWriter {
 
   /** Returns the writes that were rolled back because of others. */
   async #send(batch: readonly Write[], fence: TxnOp): Promise<readonly Write[]> {
-    const { rpc, log, metrics } = this.#parts;
+    const { rpc, log, metrics } = this.#deps;
     const Ops = [...batch.flatMap(({ ops }) => ops), fence];
-    const reply = await rpc.call(txnApply, TxnRequest.make({ ...requestFields(this.#parts), Ops }));
+    const reply = await rpc.call(txnApply, TxnRequest.make({ ...requestFields(this.#deps), Ops }));
     const errors = reply.Errors ?? [];
     if (errors.length === 0) {
       metrics.count("external_checks.written", batch.length);
@@ -62,7 +62,7 @@ export class ResultWriter {
   }
 
   #committed(batch: readonly Write[], { Results }: TxnResponse): void {
-    const { log } = this.#parts;
+    const { log } = this.#deps;
     const rows = new Map(
       (Results ?? []).flatMap(({ Check }) => (Check === null ? [] : [[checkKey(Check), Check]])),
     );

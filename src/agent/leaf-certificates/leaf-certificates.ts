@@ -9,7 +9,7 @@ import type { Clock } from "../../lib/clock.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { pause } from "../../lib/async/pause.ts";
 import type { Metrics } from "../../lib/metrics.ts";
-import { renderSpiffeId, type SpiffeId } from "../../lib/tls/spiffe.ts";
+import { renderSpiffeId, type SpiffeId } from "../../domain/spiffe.ts";
 import { connectCaRootsCache } from "../../wire/rpc/cache-types.ts";
 import { caNotReadyText, connectCaSign, otherTrustDomainText } from "../../wire/rpc/connect-ca-methods.ts";
 import { signRateText } from "../../wire/rpc/error-text.ts";
@@ -52,7 +52,7 @@ export interface LeafTools {
   signerOf(certificate: string): string;
 }
 
-export interface LeafParts {
+export interface LeafDeps {
   readonly datacenter: string;
   readonly rpc: Rpc;
   readonly cache: Pick<AgentCache, "get">;
@@ -107,19 +107,19 @@ const changeTriesMax = 3;
 const retryMs = 5_000;
 
 export class LeafCertificates {
-  readonly #parts: LeafParts;
+  readonly #deps: LeafDeps;
   /** In LRU order. */
   readonly #entries = new Map<string, { readonly entry: Entry; askedAtMs: number }>();
   readonly #signingSlots = new ConcurrencyLimit(signingMax);
   #lastRoots: IndexedCaRoots = IndexedCaRoots.zero;
 
-  constructor(parts: LeafParts) {
-    this.#parts = parts;
+  constructor(deps: LeafDeps) {
+    this.#deps = deps;
   }
 
   /** Rejects with a `ProconsulError` if there is no certificate and none can be signed. */
   async get(request: LeafRequest, signal?: AbortSignal): Promise<LeafReply> {
-    const { clock } = this.#parts;
+    const { clock } = this.#deps;
     const entry = this.#entryFor(request);
     const before = entry.leaf;
     const deadlineMs = clock.monotonicMs() + (request.waitMs > 0 ? request.waitMs : waitDefaultMs);
@@ -134,7 +134,7 @@ export class LeafCertificates {
 
   /** Sets the gauges of the certificates in use. Others are not renewed, so their expiry is no cause for an alert. */
   reportMetrics(): void {
-    const { clock } = this.#parts;
+    const { clock } = this.#deps;
     const leaves = [...this.#entries.values()].flatMap(({ entry, askedAtMs }): readonly LeafStatus[] => {
       const { subject, leaf, failure, refusals, waiting } = entry;
       const endsMs = leaf?.ValidBefore ?? undefined;
@@ -150,7 +150,7 @@ export class LeafCertificates {
         },
       ];
     });
-    reportLeaves(this.#parts, leaves, clock.wallMs());
+    reportLeaves(this.#deps, leaves, clock.wallMs());
   }
 
   /** Waits for a certificate newer than the caller's. */
@@ -163,7 +163,7 @@ export class LeafCertificates {
     },
     signal: AbortSignal | undefined,
   ): Promise<void> {
-    const { clock } = this.#parts;
+    const { clock } = this.#deps;
     const { entry, request, deadlineMs } = o;
     let { roots } = o;
     const before = entry.leaf;
@@ -200,7 +200,7 @@ export class LeafCertificates {
 
   #entryFor({ subject, dnsNames = [], ipAddresses = [], token }: LeafRequest): Entry {
     const key = JSON.stringify([subject, dnsNames, ipAddresses, token]);
-    const askedAtMs = this.#parts.clock.monotonicMs();
+    const askedAtMs = this.#deps.clock.monotonicMs();
     const known = this.#entries.get(key);
     const entry = known?.entry ?? {
       subject,
@@ -220,7 +220,7 @@ export class LeafCertificates {
       if (this.#entries.size <= entriesMax && lastMs > askedAtMs - idleMs) break;
       this.#entries.delete(old);
     }
-    this.#parts.metrics.gauge("leaf-certs.entries_count", this.#entries.size);
+    this.#deps.metrics.gauge("leaf-certs.entries_count", this.#entries.size);
     return entry;
   }
 
@@ -234,23 +234,23 @@ export class LeafCertificates {
     signal: AbortSignal | undefined,
   ): Promise<IndexedCaRoots> {
     const request = DCSpecificRequest.make({
-      Datacenter: this.#parts.datacenter,
+      Datacenter: this.#deps.datacenter,
       MinQueryIndex: index,
       MaxQueryTime: Math.round(waitMs * 1e6),
     });
     try {
-      const { reply } = await this.#parts.cache.get(connectCaRootsCache, request, signal);
+      const { reply } = await this.#deps.cache.get(connectCaRootsCache, request, signal);
       this.#lastRoots = reply;
     } catch (error) {
       const isForeseen = error instanceof ProconsulError || signal?.aborted === true;
       if (entry.leaf === undefined || !isForeseen) throw error;
-      await pause(this.#parts.clock, Math.min(waitMs, retryMs), signal);
+      await pause(this.#deps.clock, Math.min(waitMs, retryMs), signal);
     }
     return this.#lastRoots;
   }
 
   #isDue({ leaf, dueMs }: Entry): boolean {
-    return leaf === undefined || this.#parts.clock.wallMs() >= dueMs;
+    return leaf === undefined || this.#deps.clock.wallMs() >= dueMs;
   }
 
   /**
@@ -262,7 +262,7 @@ export class LeafCertificates {
     if (active === undefined || active.SigningKeyID === entry.signerId) return;
     if (!(Roots ?? []).some(({ ID }) => ID === entry.rootId)) entry.leaf = undefined;
     if (entry.leaf === undefined || entry.refusals > 0) return;
-    const { clock, random } = this.#parts;
+    const { clock, random } = this.#deps;
     const soonMs = clock.wallMs() + (isAtOnce ? 0 : random(rotationSpreadMs));
     entry.dueMs = Math.min(entry.dueMs, soonMs);
   }
@@ -276,7 +276,7 @@ export class LeafCertificates {
       await entry.signing;
     } catch (error) {
       if (entry.leaf === undefined || !(error instanceof ProconsulError)) throw error;
-      const { clock, random } = this.#parts;
+      const { clock, random } = this.#deps;
       const isBusy = isRateLimited(error);
       entry.refusals += isBusy ? 1 : 0;
       entry.dueMs = clock.wallMs() + (isBusy ? rotationSpreadMs + random(rotationSpreadMs) : retryMs);
@@ -285,7 +285,7 @@ export class LeafCertificates {
 
   /** Retries transient failures, but only while the entry has no certificate. */
   async #signWithRetries(entry: Entry, request: LeafRequest, first: IndexedCaRoots): Promise<void> {
-    const { clock, random, metrics } = this.#parts;
+    const { clock, random, metrics } = this.#deps;
     for (let tries = 0, roots = first; ; tries += 1) {
       try {
         await this.#sign(entry, request, roots);
@@ -306,8 +306,8 @@ export class LeafCertificates {
 
   async #sign(entry: Entry, request: LeafRequest, roots: IndexedCaRoots): Promise<void> {
     const { TrustDomain: host, ActiveRootID } = roots;
-    const { datacenter, rpc, clock, random } = this.#parts;
-    const tools = await this.#parts.tools();
+    const { datacenter, rpc, clock, random } = this.#deps;
+    const tools = await this.#deps.tools();
     const made = await tools.request({
       uri: renderSpiffeId({ ...request.subject, host } as SpiffeId),
       dnsNames: request.dnsNames ?? [],

@@ -26,10 +26,10 @@ import { terminatingGatewayState } from "./gateways/terminating.ts";
 import { catalogRegistration, localRegistration } from "./registrations.ts";
 import { sidecarState } from "./sidecar.ts";
 import { Sources } from "./sources.ts";
-import type { StateParts } from "./state-parts.ts";
+import type { StateDeps } from "./state-deps.ts";
 import { WatchedProxy } from "./watched-proxy.ts";
 
-export interface ProxyStatesParts extends IntentionSettings {
+export interface ProxyStatesDeps extends IntentionSettings {
   readonly nodeName: string;
   readonly datacenter: string;
   /** The cluster's DNS domains, without a trailing dot. */
@@ -64,13 +64,13 @@ function withDefaults(look: ReadSource, sources: Sources, service: NodeService):
 }
 
 export class AgentProxyStates implements ProxyStates {
-  readonly #parts: ProxyStatesParts;
+  readonly #deps: ProxyStatesDeps;
   readonly #turns: TimeSlicer;
   readonly #proxies = new Map<string, { readonly proxy: WatchedProxy; readers: number }>();
 
-  constructor(parts: ProxyStatesParts) {
-    this.#parts = parts;
-    this.#turns = new TimeSlicer({ ...parts, roundMs });
+  constructor(deps: ProxyStatesDeps) {
+    this.#deps = deps;
+    this.#turns = new TimeSlicer({ ...deps, roundMs });
   }
 
   /** Number of proxies with a stream. */
@@ -79,7 +79,7 @@ export class AgentProxyStates implements ProxyStates {
   }
 
   async *watch(query: ProxyQuery, signal: AbortSignal): AsyncGenerator<ProxyState> {
-    using streamSlot = this.#isLocal(query) ? undefined : this.#parts.places?.take();
+    using streamSlot = this.#isLocal(query) ? undefined : this.#deps.places?.take();
     const ending = streamSlot === undefined ? signal : AbortSignal.any([signal, streamSlot.lost]);
     const { proxy, leave } = this.#join(query);
     try {
@@ -115,7 +115,7 @@ export class AgentProxyStates implements ProxyStates {
           done(() => resolve(state as ProxyState));
       };
       const watching = proxy.watch(look);
-      const timer = this.#parts.clock.after(reauthorizeMs, () => {
+      const timer = this.#deps.clock.after(reauthorizeMs, () => {
         isLate = true;
         look();
       });
@@ -125,7 +125,7 @@ export class AgentProxyStates implements ProxyStates {
   }
 
   async #authorize(token: string, state: ProxyState): Promise<void> {
-    const { access } = this.#parts;
+    const { access } = this.#deps;
     if (access === undefined) return;
     const name = state.kind === "connect-proxy" ? state.proxy.DestinationServiceName : state.service.Service;
     requirePermission(access.authorizerNow(token) ?? (await access.authorizer(token)), "service:write", name);
@@ -146,7 +146,7 @@ export class AgentProxyStates implements ProxyStates {
   }
 
   #follow(query: ProxyQuery): WatchedProxy {
-    const { clock, log } = this.#parts;
+    const { clock, log } = this.#deps;
     // The rest of the proxy works, so this log line is the only trace of the missing part.
     const lacks = (reason: string): void =>
       log.warn("failed to fetch part of a proxy's configuration", { proxy: query.id, reason });
@@ -155,18 +155,18 @@ export class AgentProxyStates implements ProxyStates {
 
   /** A server also serves agentless proxies, some of which claim the server's own node. */
   #isLocal({ id, node }: ProxyQuery): boolean {
-    const { nodeName, state } = this.#parts;
+    const { nodeName, state } = this.#deps;
     return node === "" || (node === nodeName && state.service(id) !== undefined);
   }
 
   #make(look: ReadSource, query: ProxyQuery): ProxyState | undefined {
-    const { nodeName, datacenter, access } = this.#parts;
+    const { nodeName, datacenter, access } = this.#deps;
     const isLocal = this.#isLocal(query);
     const registration = look(
-      isLocal ? localRegistration(this.#parts, query.id) : catalogRegistration(this.#parts, query),
+      isLocal ? localRegistration(this.#deps, query.id) : catalogRegistration(this.#deps, query),
     );
     if (registration === undefined) return undefined;
-    const sources = new Sources(this.#parts, registration.token);
+    const sources = new Sources(this.#deps, registration.token);
     const service = isLocal ? registration.service : withDefaults(look, sources, registration.service);
     if (service === undefined) return undefined;
     return stateOf({
@@ -175,27 +175,27 @@ export class AgentProxyStates implements ProxyStates {
       sources,
       node: isLocal ? nodeName : query.node,
       datacenter,
-      agent: isLocal ? this.#parts : undefined,
-      domains: this.#parts.domains,
-      isAllowedByDefault: allowsUnmatched(this.#parts, access),
+      agent: isLocal ? this.#deps : undefined,
+      domains: this.#deps.domains,
+      isAllowedByDefault: allowsUnmatched(this.#deps, access),
     });
   }
 }
 
 /** Returns `undefined` until enough data has arrived. Throws `UnknownProxyError` if the service is not a proxy. */
-function stateOf(parts: StateParts): ProxyState | undefined {
-  switch (parts.service.Kind) {
+function stateOf(deps: StateDeps): ProxyState | undefined {
+  switch (deps.service.Kind) {
     case "connect-proxy":
-      return sidecarState(parts);
+      return sidecarState(deps);
     case "terminating-gateway":
-      return terminatingGatewayState(parts);
+      return terminatingGatewayState(deps);
     case "ingress-gateway":
-      return ingressGatewayState(parts);
+      return ingressGatewayState(deps);
     case "mesh-gateway":
-      return meshGatewayState(parts);
+      return meshGatewayState(deps);
     case "api-gateway":
-      return apiGatewayState(parts);
+      return apiGatewayState(deps);
     default:
-      throw new UnknownProxyError(`${JSON.stringify(parts.service.ID)} is not a proxy`);
+      throw new UnknownProxyError(`${JSON.stringify(deps.service.ID)} is not a proxy`);
   }
 }

@@ -2,32 +2,32 @@
 import type { SidecarState } from "../../mesh/proxy-state.ts";
 import { collectorUpstream } from "./derived-upstreams.ts";
 import { exposedChecksSource } from "./exposed-checks.ts";
-import { commonState, type StateParts } from "./state-parts.ts";
+import { commonState, type StateDeps } from "./state-deps.ts";
 import { destinationStates, hasLocalBind, impliedUpstreams } from "./transparent.ts";
 import { upstreamState } from "./upstreams.ts";
 
-export function sidecarState(parts: StateParts): SidecarState | undefined {
-  const { look, sources, agent } = parts;
+export function sidecarState(deps: StateDeps): SidecarState | undefined {
+  const { look, sources, agent } = deps;
   const {
     DestinationServiceName: service,
     DestinationServiceID: id,
     Upstreams,
     Expose,
     Mode,
-  } = parts.service.Proxy;
+  } = deps.service.Proxy;
   const isTransparent = Mode === "transparent";
-  const common = commonState(parts);
+  const common = commonState(deps);
   const leaf = look(sources.leaf(service));
   const intentions = look(sources.intentions(service));
   const inboundPeers = look(sources.peers.callersOf(service));
   // Skips entries that only carry upstream defaults.
   const written = (Upstreams ?? []).filter((one) => !one.CentrallyConfigured && one.DestinationName !== "*");
-  const collector = collectorUpstream(parts.service);
+  const collector = collectorUpstream(deps.service);
   const upstreams = [...written, ...(collector === undefined ? [] : [collector])]
     .filter((one) => !isTransparent || hasLocalBind(one))
-    .map((upstream) => upstreamState(parts, upstream));
-  const implied = isTransparent ? impliedUpstreams(parts) : [];
-  const destinations = isTransparent ? destinationStates(parts) : [];
+    .map((upstream) => upstreamState(deps, upstream));
+  const implied = isTransparent ? impliedUpstreams(deps) : [];
+  const destinations = isTransparent ? destinationStates(deps) : [];
   const checks = agent === undefined || !Expose.Checks ? undefined : look(exposedChecksSource(agent, id));
   if (common === undefined || leaf === undefined || intentions === undefined) return undefined;
   return {

@@ -55,7 +55,7 @@ export interface InstancesQuery {
   readonly peer?: string;
 }
 
-export interface SourceParts {
+export interface SourceDeps {
   readonly cache: Pick<AgentCache, "follow" | "get">;
   readonly leaves: Pick<LeafCertificates, "get">;
   readonly clock: Clock;
@@ -73,16 +73,16 @@ const pollNs = pollMs * millisecondNs;
 
 /** Creates the sources for one token. */
 export class Sources {
-  readonly #parts: SourceParts;
+  readonly #deps: SourceDeps;
   readonly #token: string;
   readonly #known: SourceCache;
   readonly peers: PeerSources;
 
-  constructor(parts: SourceParts, token: string) {
-    this.#parts = parts;
+  constructor(deps: SourceDeps, token: string) {
+    this.#deps = deps;
     this.#token = token;
-    this.#known = SourceCache.of(parts, token);
-    this.peers = new PeerSources(parts.cache, this.#common());
+    this.#known = SourceCache.of(deps, token);
+    this.peers = new PeerSources(deps.cache, this.#common());
   }
 
   roots(): Source<IndexedCaRoots> {
@@ -93,19 +93,19 @@ export class Sources {
     service: string,
     { dnsNames = [] }: { readonly dnsNames?: readonly string[] } = {},
   ): Source<IssuedCert> {
-    const { datacenter } = this.#parts;
+    const { datacenter } = this.#deps;
     const scope = { partition: "default", namespace: "default", datacenter } as const;
     return this.#leaf({ kind: "service", ...scope, service }, dnsNames);
   }
 
   /** The leaf certificate with the mesh gateway identity of this datacenter. */
   gatewayLeaf(): Source<IssuedCert> {
-    const { datacenter } = this.#parts;
+    const { datacenter } = this.#deps;
     return this.#leaf({ kind: "mesh-gateway", partition: "default", datacenter }, []);
   }
 
   #leaf(subject: LeafSubject, dnsNames: readonly string[]): Source<IssuedCert> {
-    const { leaves, clock } = this.#parts;
+    const { leaves, clock } = this.#deps;
     const token = this.#token;
     const next = async (last: IssuedCert | undefined, signal: AbortSignal): Promise<IssuedCert> => {
       const minIndex = last?.ModifyIndex ?? 0;
@@ -174,13 +174,13 @@ export class Sources {
 
   /** Results of a prepared query, from any datacenter. */
   found(query: string, datacenter: string): Source<readonly CheckServiceNode[]> {
-    const { cache, clock, nodeName } = this.#parts;
+    const { cache, clock, nodeName } = this.#deps;
     const request = PreparedQueryExecuteRequest.make({
       Datacenter: datacenter,
       Token: this.#token,
       QueryIDOrName: query,
       Connect: true,
-      Source: { Datacenter: this.#parts.datacenter, Segment: "", Node: nodeName, Ip: "" },
+      Source: { Datacenter: this.#deps.datacenter, Segment: "", Node: nodeName, Ip: "" },
       MaxAge: pollNs,
     });
     const next = async (
@@ -231,7 +231,7 @@ export class Sources {
   }
 
   datacenters(): Source<readonly string[]> {
-    const { cache, clock } = this.#parts;
+    const { cache, clock } = this.#deps;
     const request = { ...catalogDatacenters.request.zero, MaxAge: pollNs };
     const next = async (
       last: readonly string[] | undefined,
@@ -245,10 +245,10 @@ export class Sources {
   }
 
   #common(): { readonly Datacenter: string; readonly Token: string } {
-    return { Datacenter: this.#parts.datacenter, Token: this.#token };
+    return { Datacenter: this.#deps.datacenter, Token: this.#token };
   }
 
   #asked<Q extends CacheableRequest, R>(type: CacheType<Q, R>, request: Q): Source<R> {
-    return cachedSource(this.#parts.cache, type, request);
+    return cachedSource(this.#deps.cache, type, request);
   }
 }

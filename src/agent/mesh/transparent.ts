@@ -6,12 +6,12 @@ import { Upstream } from "../../wire/definitions/proxy.ts";
 import type { CheckServiceNode } from "../../wire/structs/catalog.ts";
 import type { DiscoveryTarget } from "../../wire/structs/discovery-chain.ts";
 import { derivedUpstream } from "./derived-upstreams.ts";
-import type { StateParts } from "./state-parts.ts";
+import type { StateDeps } from "./state-deps.ts";
 import { upstreamState } from "./upstreams.ts";
 
 /** Returns the implicit upstreams, with the upstream defaults applied. */
-export function impliedUpstreams(parts: StateParts): readonly UpstreamState[] {
-  const { look, sources, datacenter, service } = parts;
+export function impliedUpstreams(deps: StateDeps): readonly UpstreamState[] {
+  const { look, sources, datacenter, service } = deps;
   const { DestinationServiceName, Upstreams, MeshGateway } = service.Proxy;
   const isHere = ({ DestinationType, Datacenter }: Upstream): boolean =>
     DestinationType !== "prepared_query" && (Datacenter === "" || Datacenter === datacenter);
@@ -24,7 +24,7 @@ export function impliedUpstreams(parts: StateParts): readonly UpstreamState[] {
     const settings = known.get(upstreamId(Upstream.make(named))) ?? known.get("*");
     if (settings !== undefined && hasLocalBind(settings)) return [];
     const upstream = derivedUpstream(settings ?? service, named, settings ?? { MeshGateway });
-    const found = upstreamState(parts, upstream);
+    const found = upstreamState(deps, upstream);
     return found === undefined ? [] : [{ ...found, isImplied: true }];
   });
   return upstreams.map((upstream) => ({
@@ -65,7 +65,7 @@ export function destinationStates({
   sources,
   datacenter,
   service,
-}: StateParts): readonly DestinationState[] {
+}: StateDeps): readonly DestinationState[] {
   const names = look(sources.intendedUpstreams(service.Proxy.DestinationServiceName, "places")) ?? [];
   return names.flatMap((name) => {
     const defaults = look(sources.entry("service-defaults", name));

@@ -7,13 +7,13 @@ import type { Upstream } from "../../wire/definitions/proxy.ts";
 import type { CheckServiceNode } from "../../wire/structs/catalog.ts";
 import type { CompiledDiscoveryChain } from "../../wire/structs/discovery-chain.ts";
 import type { PeeringTrustBundle } from "../../wire/peering/structs.ts";
-import type { StateParts } from "./state-parts.ts";
+import type { StateDeps } from "./state-deps.ts";
 
 /** Returns `undefined` until the upstream's discovery chain is known. */
-export function upstreamState(parts: StateParts, upstream: Upstream): UpstreamState | undefined {
-  if (upstream.DestinationType === "prepared_query") return queryState(parts, upstream);
-  if (upstream.DestinationPeer !== "") return peeredState(parts, upstream);
-  const { look, sources, datacenter } = parts;
+export function upstreamState(deps: StateDeps, upstream: Upstream): UpstreamState | undefined {
+  if (upstream.DestinationType === "prepared_query") return queryState(deps, upstream);
+  if (upstream.DestinationPeer !== "") return peeredState(deps, upstream);
+  const { look, sources, datacenter } = deps;
   // Invalid settings are ignored here. The Envoy config generator reports them.
   const settings = knownUpstreamSettings(upstream.Config);
   const chain = look(
@@ -26,12 +26,12 @@ export function upstreamState(parts: StateParts, upstream: Upstream): UpstreamSt
     }),
   );
   if (chain === undefined) return undefined;
-  return { upstream, isImplied: false, chain, directAddresses: new Map(), ...chainEndpoints(parts, chain) };
+  return { upstream, isImplied: false, chain, directAddresses: new Map(), ...chainEndpoints(deps, chain) };
 }
 
 /** Returns the instances of each target, with the mesh gateways and trust bundles needed to reach them. */
 export function chainEndpoints(
-  { look, sources, datacenter: here, service: proxy }: StateParts,
+  { look, sources, datacenter: here, service: proxy }: StateDeps,
   chain: CompiledDiscoveryChain,
 ): Pick<UpstreamState, "instances" | "gateways" | "bundles"> {
   const instances = new Map<string, readonly CheckServiceNode[]>();
@@ -59,7 +59,7 @@ export function chainEndpoints(
 }
 
 /** A peered upstream has no discovery chain: the peer's config entries apply, not ours. */
-function peeredState({ look, sources, datacenter }: StateParts, upstream: Upstream): UpstreamState {
+function peeredState({ look, sources, datacenter }: StateDeps, upstream: Upstream): UpstreamState {
   const { DestinationName: service, DestinationPeer: peer, MeshGateway } = upstream;
   const target = { ...peerTargetKeyOf(service, peer), MeshGateway };
   const bundle = look(sources.peers.trustBundle(peer));
@@ -78,7 +78,7 @@ function peeredState({ look, sources, datacenter }: StateParts, upstream: Upstre
   };
 }
 
-function queryState({ look, sources, datacenter }: StateParts, upstream: Upstream): UpstreamState {
+function queryState({ look, sources, datacenter }: StateDeps, upstream: Upstream): UpstreamState {
   const found = look(sources.found(upstream.DestinationName, upstream.Datacenter || datacenter)) ?? [];
   // The query may have failed over to a peer.
   const peer = found[0]?.Node?.PeerName ?? "";

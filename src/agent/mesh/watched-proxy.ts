@@ -13,7 +13,7 @@ const coalesceMs = 10;
  */
 const pendingTimeoutMs = 10_000;
 
-export interface WatchedProxyParts {
+export interface WatchedProxyDeps {
   readonly clock: Clock;
   /** Scheduler shared by all proxies. */
   readonly turns: TimeSlicer;
@@ -39,10 +39,7 @@ export class WatchedProxy implements Disposable {
   /** Last reported reason for an incomplete state. */
   #gap: string | undefined;
 
-  constructor(
-    { clock, turns, lacks }: WatchedProxyParts,
-    make: (look: ReadSource) => ProxyState | undefined,
-  ) {
+  constructor({ clock, turns, lacks }: WatchedProxyDeps, make: (look: ReadSource) => ProxyState | undefined) {
     this.#clock = clock;
     this.#turns = turns;
     this.#lacks = lacks;

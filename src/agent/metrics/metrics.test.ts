@@ -279,8 +279,8 @@ describe("sinks", () => {
       packets.push(utf8.decode(bytes));
     });
     const registry = new MetricsRegistry(clock);
-    const parts = { net: memory.host("10.0.0.1"), clock, log: silentLog, openUnix: noUnix };
-    const sink = new StatsdSink(parts, "10.0.0.2:8125", { kind: "statsd" });
+    const deps = { net: memory.host("10.0.0.1"), clock, log: silentLog, openUnix: noUnix };
+    const sink = new StatsdSink(deps, "10.0.0.2:8125", { kind: "statsd" });
     registry.addSink(sink);
     registry.count("lost");
     await settled();
@@ -311,8 +311,8 @@ describe("sinks", () => {
     let found = ["10.0.0.2"];
     const net = { ...memory.host("10.0.0.1"), resolve: () => Promise.resolve(found) };
     const registry = new MetricsRegistry(clock);
-    const parts = { net, clock, log: silentLog, openUnix: noUnix };
-    using sink = new StatsdSink(parts, "stats:8125", { kind: "statsd" });
+    const deps = { net, clock, log: silentLog, openUnix: noUnix };
+    using sink = new StatsdSink(deps, "stats:8125", { kind: "statsd" });
     registry.addSink(sink);
     await settled();
     for (const addresses of [["10.0.0.2"], ["10.0.0.3"], []]) {
@@ -337,9 +337,9 @@ describe("sinks", () => {
       };
       return Promise.resolve(asked.length === 1 ? undefined : carrier);
     };
-    const parts = { net: new MemoryNet().host("10.0.0.1"), clock, log: silentLog, openUnix };
+    const deps = { net: new MemoryNet().host("10.0.0.1"), clock, log: silentLog, openUnix };
     const flavour: StatsdFlavour = { kind: "dogstatsd", tags: [], hostName: "h" };
-    using sink = new StatsdSink(parts, "unix:///run/stats.sock", flavour);
+    using sink = new StatsdSink(deps, "unix:///run/stats.sock", flavour);
     const registry = new MetricsRegistry(clock);
     registry.addSink(sink);
     await clock.pass(5_000);
@@ -352,9 +352,9 @@ describe("sinks", () => {
     const clock = new ManualClock();
     const memory = new MemoryNet();
     let received = "";
-    const parts = { net: memory.host("10.0.0.1"), clock, log: silentLog, openUnix: noUnix };
+    const deps = { net: memory.host("10.0.0.1"), clock, log: silentLog, openUnix: noUnix };
     const registry = new MetricsRegistry(clock);
-    using sink = new StatsdSink(parts, "10.0.0.2:8125", { kind: "statsite" });
+    using sink = new StatsdSink(deps, "10.0.0.2:8125", { kind: "statsite" });
     registry.addSink(sink);
     await clock.pass(1_000);
     registry.count("lost");

@@ -9,7 +9,7 @@ import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
-import { hostPort, parseHostPort, type Net, type NetAddress } from "../../lib/ports/net.ts";
+import { hostPort, parseHostPort, type Net, type NetAddress } from "../../lib/net.ts";
 import type { Measurement, MetricKind, MetricSink } from "./sink.ts";
 
 const flushMs = 100;
@@ -27,7 +27,7 @@ export type StatsdFlavour =
   | { readonly kind: "statsite" }
   | { readonly kind: "dogstatsd"; readonly tags: readonly string[]; readonly hostName: string };
 
-export interface StatsdParts {
+export interface StatsdDeps {
   readonly net: Net;
   /** Opens a Unix datagram socket. Returns `undefined` if there is no listener. */
   readonly openUnix: (path: string) => Promise<UnixTransport | undefined>;
@@ -80,7 +80,7 @@ interface Transport {
 
 /** A sink that connects and reconnects in the background. */
 export class StatsdSink implements MetricSink, Disposable {
-  readonly #parts: StatsdParts;
+  readonly #deps: StatsdDeps;
   readonly #address: string;
   readonly #flavour: StatsdFlavour;
   readonly #utf8 = new TextEncoder();
@@ -91,8 +91,8 @@ export class StatsdSink implements MetricSink, Disposable {
   #isClosed = false;
 
   /** Starts connecting to `address` (host:port). Failures are logged and retried. */
-  constructor(parts: StatsdParts, address: string, flavour: StatsdFlavour) {
-    this.#parts = parts;
+  constructor(deps: StatsdDeps, address: string, flavour: StatsdFlavour) {
+    this.#deps = deps;
     this.#address = address;
     this.#flavour = flavour;
     void this.#connect();
@@ -139,20 +139,20 @@ export class StatsdSink implements MetricSink, Disposable {
   }
 
   async #resolved({ host, port }: NetAddress): Promise<NetAddress> {
-    const [found] = await this.#parts.net.resolve(host === "" ? "127.0.0.1" : host);
+    const [found] = await this.#deps.net.resolve(host === "" ? "127.0.0.1" : host);
     if (found === undefined) throw new Error(`lookup ${host}: no such host`);
     return { host: found, port };
   }
 
   async #openUnix(): Promise<Transport> {
     const path = this.#address.slice(unixPrefix.length);
-    const socket = await this.#parts.openUnix(path);
+    const socket = await this.#deps.openUnix(path);
     if (socket === undefined) throw new Error(`dial unixgram ${path}: no process is listening`);
     return { send: (bytes) => void socket.send(bytes), close: () => socket[Symbol.dispose]() };
   }
 
   async #openDatagrams(named: NetAddress, first: NetAddress): Promise<Transport> {
-    const { net, clock } = this.#parts;
+    const { net, clock } = this.#deps;
     const any = first.host.includes(":") ? "::" : "0.0.0.0";
     const socket = await net.bindUdp({ host: any, port: 0 }, () => undefined);
     let target = first;
@@ -182,7 +182,7 @@ export class StatsdSink implements MetricSink, Disposable {
   }
 
   async #openStream(target: NetAddress): Promise<Transport> {
-    const connection = await this.#parts.net.connect(target, { timeoutMs: connectTimeoutMs });
+    const connection = await this.#deps.net.connect(target, { timeoutMs: connectTimeoutMs });
     let isFull = false;
     connection.handle({
       data: () => undefined,
@@ -201,7 +201,7 @@ export class StatsdSink implements MetricSink, Disposable {
 
   #reconnectLater(error: unknown): void {
     if (this.#isClosed) return;
-    const { log, clock } = this.#parts;
+    const { log, clock } = this.#deps;
     const reason = messageOf(error);
     log.warn(`Error connecting to ${this.#flavour.kind}`, { address: this.#address, error: reason });
     this.#transport = undefined;
@@ -212,7 +212,7 @@ export class StatsdSink implements MetricSink, Disposable {
   }
 
   #tick(): void {
-    this.#timer = this.#parts.clock.after(flushMs, () => {
+    this.#timer = this.#deps.clock.after(flushMs, () => {
       this.#flush();
       if (this.#transport !== undefined) this.#tick();
     });

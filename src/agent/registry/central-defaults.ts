@@ -15,7 +15,7 @@ import type { AgentCache, CacheSubscription } from "../cache/cache.ts";
 import { sameService } from "../same.ts";
 import type { LocalState, Origin } from "./local-state.ts";
 
-export interface CentralDefaultsParts {
+export interface CentralDefaultsDeps {
   readonly state: LocalState;
   readonly cache: Pick<AgentCache, "follow">;
   readonly clock: Clock;
@@ -45,11 +45,11 @@ interface Proxy {
 const prefetchMaxMs = 500;
 
 export class CentralDefaults {
-  readonly #parts: CentralDefaultsParts;
+  readonly #deps: CentralDefaultsDeps;
   readonly #proxies = new Map<string, Proxy>();
 
-  constructor(parts: CentralDefaultsParts) {
-    this.#parts = parts;
+  constructor(deps: CentralDefaultsDeps) {
+    this.#deps = deps;
   }
 
   /**
@@ -59,7 +59,7 @@ export class CentralDefaults {
     if (!this.#hasDefaults(service)) return undefined;
     const { promise: ready, resolve } = Promise.withResolvers<void>();
     const defaults = this.#follow(service, token, resolve);
-    const late = this.#parts.clock.after(prefetchMaxMs, resolve);
+    const late = this.#deps.clock.after(prefetchMaxMs, resolve);
     if (defaults.reply !== undefined) resolve();
     return {
       ready,
@@ -72,7 +72,7 @@ export class CentralDefaults {
 
   /** Stores a service in the local state, merging the available defaults into a proxy. */
   put(service: NodeService, origin: Origin): void {
-    const { state, submit } = this.#parts;
+    const { state, submit } = this.#deps;
     const changed = (): void => submit(() => this.#merge(service.ID));
     // Subscribes before unsubscribing, or the cache would drop the defaults of a re-registered proxy.
     const defaults = this.#hasDefaults(service) ? this.#follow(service, origin.token, changed) : undefined;
@@ -89,7 +89,7 @@ export class CentralDefaults {
   }
 
   #hasDefaults({ Kind }: NodeService): boolean {
-    return this.#parts.isOn && Kind !== "" && Kind !== "typical";
+    return this.#deps.isOn && Kind !== "" && Kind !== "typical";
   }
 
   #follow(
@@ -97,17 +97,17 @@ export class CentralDefaults {
     token: string,
     changed: () => void,
   ): CacheSubscription<ServiceConfigResponse> {
-    const { cache, datacenter } = this.#parts;
+    const { cache, datacenter } = this.#deps;
     const request = ServiceConfigRequest.make({
       ...queryFor(service),
       Datacenter: datacenter,
-      Token: token === "" ? this.#parts.token() : token,
+      Token: token === "" ? this.#deps.token() : token,
     });
     return cache.follow(serviceConfigCache, request, changed);
   }
 
   #merge(id: string): void {
-    const { state, log } = this.#parts;
+    const { state, log } = this.#deps;
     const [proxy, present] = [this.#proxies.get(id), state.service(id)];
     if (proxy === undefined || present === undefined) return;
     const { error } = proxy.defaults;

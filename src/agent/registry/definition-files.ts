@@ -7,7 +7,7 @@
 import type { Clock } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
-import { inRegistrationOrder } from "../../lib/registration-order.ts";
+import { inRegistrationOrder } from "../../domain/registration-order.ts";
 import type { AgentFiles } from "../files.ts";
 import { checkKey, serviceKey } from "./keys.ts";
 

@@ -1,5 +1,5 @@
 /** Maintenance mode is a critical check without a runner. IDs and messages match Consul's. */
-import { nodeMaintenanceId, serviceMaintenancePrefix } from "../../lib/well-known-names.ts";
+import { nodeMaintenanceId, serviceMaintenancePrefix } from "../../domain/well-known-names.ts";
 import { HealthCheck } from "../../wire/structs/catalog.ts";
 
 /** Returns the maintenance check of a service, or that of the node for the id "". */

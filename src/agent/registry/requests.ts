@@ -3,7 +3,7 @@
  *
  * All functions throw `InvalidDefinitionError`.
  */
-import { serviceMetaProblem } from "../../lib/metadata-rules.ts";
+import { serviceMetaProblem } from "../../domain/metadata-rules.ts";
 import { checkProblem, checkStatuses } from "../../wire/definitions/check-rules.ts";
 import type { CheckType } from "../../wire/definitions/check.ts";
 import { checksOfDefinition, toNodeService } from "../../wire/definitions/node-service.ts";

@@ -1,6 +1,6 @@
 /** Sidecar proxies that are registered as part of their service. Source: Consul's sidecar_service. */
-import { serviceMetaProblem } from "../../lib/metadata-rules.ts";
-import { sidecarSuffix } from "../../lib/well-known-names.ts";
+import { serviceMetaProblem } from "../../domain/metadata-rules.ts";
+import { sidecarSuffix } from "../../domain/well-known-names.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { checksOfDefinition, toNodeService } from "../../wire/definitions/node-service.ts";
 import { CheckType } from "../../wire/definitions/check.ts";

@@ -1,5 +1,5 @@
 /** Index of ids by their lower case. Ids that differ only in case share one row of the catalog. */
-import { lowerName } from "../../lib/text/lower-name.ts";
+import { lowerName } from "../../domain/lower-name.ts";
 
 export class Spellings {
   /** Holds only the ids that differ from their lower case. */

@@ -7,7 +7,7 @@ const pieceBytes = 4 * 1024;
 const idleMs = 500;
 const numberDigits = 5;
 
-export interface UploadParts {
+export interface UploadDeps {
   readonly clock: Clock;
   readonly heartbeatMs: number;
   /** Resolves to false if no further writes are possible. */
@@ -15,7 +15,7 @@ export interface UploadParts {
 }
 
 export class OutputUpload {
-  readonly #parts: UploadParts;
+  readonly #deps: UploadDeps;
   #buffered: Uint8Array[] = [];
   #bufferedBytes = 0;
   #count = 0;
@@ -24,8 +24,8 @@ export class OutputUpload {
   #written: Promise<void> = Promise.resolve();
   #timer: Disposable | undefined;
 
-  constructor(parts: UploadParts) {
-    this.#parts = parts;
+  constructor(deps: UploadDeps) {
+    this.#deps = deps;
     this.#scheduleFlush();
   }
 
@@ -48,7 +48,7 @@ export class OutputUpload {
 
   /** Schedules a flush of buffered output, or a heartbeat if there is none. */
   #scheduleFlush(): void {
-    const { clock, heartbeatMs: lifeSignMs } = this.#parts;
+    const { clock, heartbeatMs: lifeSignMs } = this.#deps;
     this.#timer?.[Symbol.dispose]();
     this.#timer = clock.after(this.#bufferedBytes > 0 ? idleMs : lifeSignMs, () => {
       this.#flush();
@@ -69,7 +69,7 @@ export class OutputUpload {
     this.#count += 1;
     this.#written = this.#written.then(async () => {
       // After a failed write, the process keeps running and its output is dropped.
-      if (this.#isWhole) this.#isWhole = await this.#parts.write(name, piece);
+      if (this.#isWhole) this.#isWhole = await this.#deps.write(name, piece);
     });
   }
 }

@@ -46,7 +46,7 @@ async function obey({ job, run, writesMax = 100 }: World, clock = new ManualCloc
       return true as never;
     },
   };
-  const parts = {
+  const deps = {
     rpc,
     clock,
     log: silentLog,
@@ -59,7 +59,7 @@ async function obey({ job, run, writesMax = 100 }: World, clock = new ManualCloc
     token: () => "agent-secret",
   };
   const Payload = utf8.encode('{"Prefix":"_rexec","Session":"s1"}');
-  await handleRemoteExec(parts, {
+  await handleRemoteExec(deps, {
     ID: "e1",
     Name: "_rexec",
     Payload,

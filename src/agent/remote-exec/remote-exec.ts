@@ -29,7 +29,7 @@ export type RunProgram = (
   print: (bytes: Uint8Array) => Promise<void>,
 ) => Promise<number>;
 
-export interface RemoteExecParts {
+export interface RemoteExecDeps {
   readonly rpc: Rpc;
   readonly clock: Clock;
   readonly log: Log;
@@ -44,24 +44,24 @@ const notStartedCode = 255;
 const utf8 = new TextEncoder();
 
 /** Handles a remote exec event. Logs failures and never rejects. */
-export async function handleRemoteExec(parts: RemoteExecParts, event: UserEvent): Promise<void> {
-  const { log, clock, run } = parts;
+export async function handleRemoteExec(deps: RemoteExecDeps, event: UserEvent): Promise<void> {
+  const { log, clock, run } = deps;
   log.debug("received remote exec event", { id: event.ID });
   const order = parseJobLocation(event.Payload);
   if (order === undefined) return log.error("failed to decode remote exec event");
   const folder = posix.join(order.prefix, order.session);
   /** Returns false if the write failed, as it does once the session has ended. */
   const write = async (name: string, value: Uint8Array): Promise<boolean> => {
-    const key = posix.join(folder, parts.nodeName, name);
+    const key = posix.join(folder, deps.nodeName, name);
     try {
-      return await lockKey(parts, { key, value, session: order.session });
+      return await lockKey(deps, { key, value, session: order.session });
     } catch (error) {
       log.error("failed to write for remote exec job", { key, error: messageOf(error) });
       return false;
     }
   };
   try {
-    const job = await findJob(parts, posix.join(folder, "job"));
+    const job = await findJob(deps, posix.join(folder, "job"));
     if (job === undefined || !(await write("ack", new Uint8Array(0)))) return;
     log.info("remote exec script", { script: shown(job.program) });
     const upload = new OutputUpload({ clock, heartbeatMs: job.heartbeatMs, write });
@@ -90,8 +90,8 @@ function shown(program: RemoteProgram): string {
 }
 
 /** Reads the job with a stale read, then from the leader if it is missing. */
-async function findJob(parts: RemoteExecParts, path: string): Promise<ReturnType<typeof readJob>> {
-  const { rpc, datacenter, token, log } = parts;
+async function findJob(deps: RemoteExecDeps, path: string): Promise<ReturnType<typeof readJob>> {
+  const { rpc, datacenter, token, log } = deps;
   for (const AllowStale of [true, false]) {
     const wanted = { Datacenter: datacenter, Key: utf8ByteString(path), Token: token(), AllowStale };
     const { Entries } = await rpc.call(kvsGet, KeyRequest.make(wanted));
@@ -106,7 +106,7 @@ async function findJob(parts: RemoteExecParts, path: string): Promise<ReturnType
 }
 
 async function lockKey(
-  { rpc, datacenter, token, log }: RemoteExecParts,
+  { rpc, datacenter, token, log }: RemoteExecDeps,
   { key, value, session }: { readonly key: string; readonly value: Uint8Array; readonly session: string },
 ): Promise<boolean> {
   const DirEnt = DirEntry.make({ Key: utf8ByteString(key), Value: value, Session: session });

@@ -12,11 +12,11 @@ test("replaces cloud queries with their results, and logs failures without secre
     return query.includes("aws") ? ["10.0.0.2", "10.0.0.3"] : [];
   };
   const aborter = new AbortController();
-  const parts = { log, ask, signal: aborter.signal };
+  const deps = { log, ask, signal: aborter.signal };
   const refused = "provider=linode api_token=s";
   const addresses = ["10.0.0.1", "provider=aws tag_value=b", "provider=os password=s", refused, "b.example"];
   const found = ["10.0.0.1", "10.0.0.2", "10.0.0.3", "b.example"];
-  expect(await withCloudAddresses(parts, addresses)).toEqual(found);
+  expect(await withCloudAddresses(deps, addresses)).toEqual(found);
   const address = "provider=linode api_token=hidden";
   expect(lines).toEqual([
     ["Discovered servers", { servers: "10.0.0.2 10.0.0.3" }],
@@ -24,6 +24,6 @@ test("replaces cloud queries with their results, and logs failures without secre
     ["Cannot discover address", { address, error: "discover-linode: no" }],
   ]);
   aborter.abort();
-  expect(await withCloudAddresses(parts, [refused])).toEqual([]);
+  expect(await withCloudAddresses(deps, [refused])).toEqual([]);
   expect(lines).toHaveLength(3);
 });

@@ -7,7 +7,7 @@ import type { Log } from "../../lib/log.ts";
 /** Resolves a cloud query. Rejects with a `ProconsulError` whose message contains no secret. */
 export type DiscoverCloud = (query: string) => Promise<readonly string[]>;
 
-export interface CloudAddressesParts {
+export interface CloudAddressesDeps {
   readonly log: Log;
   readonly ask: DiscoverCloud;
   /** Suppresses error logs once aborted. */
@@ -16,7 +16,7 @@ export interface CloudAddressesParts {
 
 /** Queries on every call, because instances change. A failed query is logged and skipped. */
 export async function withCloudAddresses(
-  { log, ask, signal }: CloudAddressesParts,
+  { log, ask, signal }: CloudAddressesDeps,
   addresses: readonly string[],
 ): Promise<readonly string[]> {
   const found = await Promise.all(

@@ -6,7 +6,7 @@
  * whole pool, so members of a larger pool retry less often, which bounds the DNS load.
  */
 import type { Clock } from "../../lib/clock.ts";
-import type { ConsensusStatus } from "../../lib/ports/consensus.ts";
+import type { ConsensusStatus } from "../../ports/consensus.ts";
 import { pause } from "../../lib/async/pause.ts";
 
 export interface RediscoveryOptions {

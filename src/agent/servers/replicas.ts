@@ -19,7 +19,7 @@ const lastContactMaxMs = 2_000;
 /** The default of `autopilot.max_trailing_logs`, which agents cannot read without `operator:read`. */
 const trailingLogsMax = 250;
 
-export interface ReplicasParts {
+export interface ReplicasDeps {
   readonly router: Pick<Router, "servers" | "findVoter">;
   readonly datacenter: string;
   /** Number of members in the LAN pool. */
@@ -37,15 +37,15 @@ interface HealthyReplica {
 }
 
 export class Replicas implements Disposable {
-  readonly #parts: ReplicasParts;
+  readonly #deps: ReplicasDeps;
   /** By name. The first is next. */
   readonly #healthy = new Map<string, HealthyReplica>();
   #isPresent = false;
   #timer: Disposable;
   #isStopped = false;
 
-  constructor(parts: ReplicasParts) {
-    this.#parts = parts;
+  constructor(deps: ReplicasDeps) {
+    this.#deps = deps;
     this.#timer = this.#schedulePoll(pollMinMs);
   }
 
@@ -56,7 +56,7 @@ export class Replicas implements Disposable {
 
   /** Stays true once a replica was seen, since a client may hold an index from a replica that is gone. */
   serves(datacenter: string): boolean {
-    return this.#isPresent && datacenter === this.#parts.datacenter;
+    return this.#isPresent && datacenter === this.#deps.datacenter;
   }
 
   /** Picks the next healthy replica. Calls `cancel` if it turns unhealthy before the result is disposed. */
@@ -82,15 +82,15 @@ export class Replicas implements Disposable {
     const replica = this.#healthy.get(name);
     if (replica === undefined) return;
     this.#healthy.delete(name);
-    this.#parts.log.warn("not using read replica", { server: name, reason });
+    this.#deps.log.warn("not using read replica", { server: name, reason });
     for (const cancel of replica.cancels) cancel();
   }
 
   #schedulePoll(delayMs: number): Disposable {
-    return this.#parts.clock.after(delayMs, () => {
+    return this.#deps.clock.after(delayMs, () => {
       void this.#poll().then(() => {
         if (this.#isStopped) return;
-        const nodeCount = this.#isPresent ? this.#parts.nodeCount() : 0;
+        const nodeCount = this.#isPresent ? this.#deps.nodeCount() : 0;
         this.#timer = this.#schedulePoll(Math.max(pollMinMs, nodeCount * pollMsPerNode));
       });
     });
@@ -98,7 +98,7 @@ export class Replicas implements Disposable {
 
   /** Never rejects. */
   async #poll(): Promise<void> {
-    const { router, raftStats } = this.#parts;
+    const { router, raftStats } = this.#deps;
     const replicas = router.servers.filter(({ nonVoter }) => nonVoter);
     for (const { server } of this.#healthy.values())
       if (!replicas.some(({ name }) => name === server.name)) this.withdraw(server, "it left or failed");
@@ -118,7 +118,7 @@ export class Replicas implements Disposable {
 
   #use(server: ServerInfo): void {
     const known = this.#healthy.get(server.name);
-    if (known === undefined) this.#parts.log.info("using read replica", { server: server.name });
+    if (known === undefined) this.#deps.log.info("using read replica", { server: server.name });
     this.#healthy.set(server.name, { server, cancels: known?.cancels ?? new Set() });
   }
 }

@@ -7,8 +7,8 @@
  */
 import type { Clock } from "../../lib/clock.ts";
 import type { Log } from "../../lib/log.ts";
-import type { Member, MemberEvent, MemberPool } from "../../lib/ports/members.ts";
-import { hostPort } from "../../lib/ports/net.ts";
+import type { Member, MemberEvent, MemberPool } from "../../ports/members.ts";
+import { hostPort } from "../../lib/net.ts";
 import { parseServer, type ServerInfo } from "../../wire/gossip/agent-tags.ts";
 
 const rebalanceMinMs = 120_000;
@@ -16,7 +16,7 @@ const rebalanceJitterMs = 60_000;
 /** Rebalance interval per node and server, which applies once it exceeds the minimum. */
 const rebalanceMsPerNode = 15.625;
 
-export interface RouterParts {
+export interface RouterDeps {
   readonly members: MemberPool;
   /** Servers of other datacenters are ignored. */
   readonly datacenter: string;
@@ -29,17 +29,17 @@ export interface RouterParts {
 }
 
 export class Router implements Disposable {
-  readonly #parts: RouterParts;
+  readonly #deps: RouterDeps;
   readonly #watching: Disposable;
   readonly #waiting = new Set<() => void>();
   #servers: readonly ServerInfo[] = [];
   #timer: Disposable;
   #isStopped = false;
 
-  constructor(parts: RouterParts) {
-    this.#parts = parts;
-    for (const member of parts.members.members()) if (member.status === "alive") this.#add(member);
-    this.#watching = parts.members.onMember((event) => this.#changed(event));
+  constructor(deps: RouterDeps) {
+    this.#deps = deps;
+    for (const member of deps.members.members()) if (member.status === "alive") this.#add(member);
+    this.#watching = deps.members.onMember((event) => this.#changed(event));
     this.#timer = this.#arm();
   }
 
@@ -63,7 +63,7 @@ export class Router implements Disposable {
     const failed = [this.findServer(), this.findVoter()].find((one) => one?.name === name);
     if (failed === undefined || this.#servers.length === 1) return;
     this.#servers = [...this.#servers.filter((one) => one !== failed), failed];
-    this.#parts.log.debug("cycled away from server", { server: shown(failed) });
+    this.#deps.log.debug("cycled away from server", { server: shown(failed) });
   }
 
   /** Calls `wake` once, when the list stops being empty. Disposing cancels that. */
@@ -74,7 +74,7 @@ export class Router implements Disposable {
 
   /** Shuffles the list and puts a responsive server first. Changes nothing if none responds. */
   async rebalance(): Promise<void> {
-    const { log, ping } = this.#parts;
+    const { log, ping } = this.#deps;
     const order = this.#shuffled();
     for (const candidate of order) {
       if (!(await ping(candidate))) {
@@ -119,8 +119,8 @@ export class Router implements Disposable {
   #add(member: Member): void {
     const server = parseServer(member);
     if (server === undefined) return;
-    if (server.datacenter !== this.#parts.datacenter) {
-      this.#parts.log.warn("server has joined the wrong cluster: wrong datacenter", {
+    if (server.datacenter !== this.#deps.datacenter) {
+      this.#deps.log.warn("server has joined the wrong cluster: wrong datacenter", {
         server: shown(server),
       });
       return;
@@ -131,9 +131,9 @@ export class Router implements Disposable {
       return;
     }
     // A random position spreads agents over the servers before the first rebalance.
-    const position = this.#parts.random(this.#servers.length + 1);
+    const position = this.#deps.random(this.#servers.length + 1);
     this.#servers = [...this.#servers.slice(0, position), server, ...this.#servers.slice(position)];
-    this.#parts.log.info("adding server", { server: shown(server) });
+    this.#deps.log.info("adding server", { server: shown(server) });
     if (this.#servers.length > 1) return;
     const waiting = [...this.#waiting];
     this.#waiting.clear();
@@ -143,14 +143,14 @@ export class Router implements Disposable {
   #shuffled(): ServerInfo[] {
     const order = [...this.#servers];
     for (let i = order.length - 1; i > 0; i -= 1) {
-      const j = this.#parts.random(i + 1);
+      const j = this.#deps.random(i + 1);
       [order[i], order[j]] = [order[j] as ServerInfo, order[i] as ServerInfo];
     }
     return order;
   }
 
   #arm(): Disposable {
-    const { clock, random, members, log } = this.#parts;
+    const { clock, random, members, log } = this.#deps;
     const delayMs = rebalanceDelayMs({
       serverCount: this.#servers.length,
       nodeCount: members.members().length,

@@ -1,11 +1,11 @@
 import { describe, expect, test } from "bun:test";
 import type { Log, LogFields } from "../../lib/log.ts";
 import { ProconsulError } from "../../lib/errors.ts";
-import type { WatchMark, WatchSource } from "../../lib/watches/watch-plan.ts";
-import type { Watch, WatchParams } from "../../lib/watches/watch-spec.ts";
+import type { WatchMark, WatchSource } from "../../domain/watches/watch-plan.ts";
+import type { Watch, WatchParams } from "../../domain/watches/watch-spec.ts";
 import type { CommandProbe, HttpProbe } from "../checks/io.ts";
 import { ManualClock, settled } from "../../lib/testing/manual-clock.ts";
-import { AgentWatches, type AgentWatchParts } from "./agent-watches.ts";
+import { AgentWatches, type AgentWatchDeps } from "./agent-watches.ts";
 import { readAgentWatches } from "./watch-stanza.ts";
 
 const key = { type: "key", key: "a" };
@@ -81,10 +81,10 @@ class World {
   }
 
   watches(): AgentWatches {
-    return new AgentWatches(this.parts());
+    return new AgentWatches(this.deps());
   }
 
-  parts(): AgentWatchParts {
+  deps(): AgentWatchDeps {
     const output = { tail: new TextEncoder().encode("said"), bytesTotal: 9 };
     return {
       clock: this.clock,
@@ -274,7 +274,7 @@ test("a reload keeps an unchanged watch without rerunning its handler", async ()
 });
 
 test("watches require an HTTP listener", () => {
-  const watches = new AgentWatches({ ...new World().parts(), hasHttp: false });
+  const watches = new AgentWatches({ ...new World().deps(), hasHttp: false });
   expect(() => watches.replace([{ ...key, args: ["x"] }])).toThrow(
     "watch plans require an HTTP or HTTPS endpoint",
   );

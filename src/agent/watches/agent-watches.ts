@@ -3,12 +3,12 @@ import { stringifyExact } from "../../lib/text/stringify-exact.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { renderGoDurationMs } from "../../lib/go/duration.ts";
 import { pause } from "../../lib/async/pause.ts";
-import { runWatch, type WatchSource } from "../../lib/watches/watch-plan.ts";
-import { WatchSpecError, type Watch, type WatchParams } from "../../lib/watches/watch-spec.ts";
-import { callHandler, type HandlerParts } from "./watch-handler.ts";
+import { runWatch, type WatchSource } from "../../domain/watches/watch-plan.ts";
+import { WatchSpecError, type Watch, type WatchParams } from "../../domain/watches/watch-spec.ts";
+import { callHandler, type HandlerDeps } from "./watch-handler.ts";
 import { readAgentWatches, type AgentWatch } from "./watch-stanza.ts";
 
-export interface AgentWatchParts extends HandlerParts {
+export interface AgentWatchDeps extends HandlerDeps {
   readonly clock: Clock;
   /** True if the agent has an HTTP listener. Consul's watches use it, so one is required. */
   readonly hasHttp: boolean;
@@ -18,14 +18,14 @@ export interface AgentWatchParts extends HandlerParts {
 
 /** No watch runs before `replace` is called. */
 export class AgentWatches implements Disposable {
-  readonly #parts: AgentWatchParts;
+  readonly #deps: AgentWatchDeps;
   /** Watches that are backing off. */
   readonly #waiting = new Set<AbortController>();
   /** Abort controllers by stanza. A duplicate stanza runs twice. */
   #running: ReadonlyMap<string, AbortController> = new Map();
 
-  constructor(parts: AgentWatchParts) {
-    this.#parts = parts;
+  constructor(deps: AgentWatchDeps) {
+    this.#deps = deps;
   }
 
   /**
@@ -70,7 +70,7 @@ export class AgentWatches implements Disposable {
   }
 
   #parse(stanzas: readonly WatchParams[]): readonly AgentWatch[] {
-    if (stanzas.length > 0 && !this.#parts.hasHttp) {
+    if (stanzas.length > 0 && !this.#deps.hasHttp) {
       throw new WatchSpecError("watch plans require an HTTP or HTTPS endpoint");
     }
     return readAgentWatches(stanzas);
@@ -78,17 +78,17 @@ export class AgentWatches implements Disposable {
 
   /** Returns the controller that stops the watch. */
   #start({ watch, handler }: AgentWatch): AbortController {
-    const { clock, log } = this.#parts;
+    const { clock, log } = this.#deps;
     const ending = new AbortController();
     const watchLog = log.named("watch");
     if (handler.kind === "script") {
       log.warn("The 'handler' field in watches has been deprecated and replaced with the 'args' field");
     }
     const running = runWatch({
-      source: this.#parts.open(watch),
+      source: this.#deps.open(watch),
       clock,
       signal: ending.signal,
-      handle: (view) => callHandler(this.#parts, handler, view),
+      handle: (view) => callHandler(this.#deps, handler, view),
       pauseRetry: (retryMs, over) => this.#pauseRetry(retryMs, over),
       failed: (reason, retryMs) =>
         watchLog.error("Watch errored", {
@@ -106,7 +106,7 @@ export class AgentWatches implements Disposable {
     const wake = (): void => waiting.abort();
     over.addEventListener("abort", wake);
     this.#waiting.add(waiting);
-    await pause(this.#parts.clock, retryMs, waiting.signal);
+    await pause(this.#deps.clock, retryMs, waiting.signal);
     this.#waiting.delete(waiting);
     over.removeEventListener("abort", wake);
     return waiting.signal.aborted ? "news" : "time";

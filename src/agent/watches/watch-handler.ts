@@ -2,13 +2,13 @@
 import { unreachable } from "../../lib/assert.ts";
 import type { Log } from "../../lib/log.ts";
 import type { CapturedOutput } from "../../lib/collections/tail-buffer.ts";
-import type { WatchView } from "../../lib/watches/watch-plan.ts";
-import type { HttpHandlerConfig } from "../../lib/watches/watch-spec.ts";
+import type { WatchView } from "../../domain/watches/watch-plan.ts";
+import type { HttpHandlerConfig } from "../../domain/watches/watch-spec.ts";
 import { redactPassword } from "../../wire/http/client-url.ts";
 import type { CheckIo, CommandResult } from "../checks/io.ts";
 import type { WatchHandler } from "./watch-stanza.ts";
 
-export interface HandlerParts {
+export interface HandlerDeps {
   readonly io: Pick<CheckIo, "http" | "run">;
   readonly log: Log;
   /** Shell for script handlers, such as "/bin/sh". */
@@ -20,18 +20,14 @@ const outputBytesMax = 4_096;
 const userAgent = "Proconsul Watch";
 
 /** Never rejects. A failure is logged and the watch continues. */
-export async function callHandler(
-  parts: HandlerParts,
-  handler: WatchHandler,
-  view: WatchView,
-): Promise<void> {
+export async function callHandler(deps: HandlerDeps, handler: WatchHandler, view: WatchView): Promise<void> {
   switch (handler.kind) {
     case "args":
-      return runCommand(parts, { argv: handler.argv, shown: handler.argv.join(" ") }, view);
+      return runCommand(deps, { argv: handler.argv, shown: handler.argv.join(" ") }, view);
     case "script":
-      return runCommand(parts, { argv: [parts.shell, "-c", handler.line], shown: handler.line }, view);
+      return runCommand(deps, { argv: [deps.shell, "-c", handler.line], shown: handler.line }, view);
     case "http":
-      return post(parts, handler.config, view);
+      return post(deps, handler.config, view);
     default:
       return unreachable(handler);
   }
@@ -43,7 +39,7 @@ function indexOf(view: WatchView): string {
 }
 
 async function runCommand(
-  { io, log }: HandlerParts,
+  { io, log }: HandlerDeps,
   command: { readonly argv: readonly string[]; readonly shown: string },
   view: WatchView,
 ): Promise<void> {
@@ -74,7 +70,7 @@ async function runCommand(
   log.debug("watch handler output", { watch_handler: shown, output: outputText(result.output) });
 }
 
-async function post({ io, log }: HandlerParts, config: HttpHandlerConfig, view: WatchView): Promise<void> {
+async function post({ io, log }: HandlerDeps, config: HttpHandlerConfig, view: WatchView): Promise<void> {
   const { url, method, timeoutMs, headers, tlsSkipVerify } = config;
   const watch = redactPassword(url);
   const never = new AbortController().signal;

@@ -6,7 +6,7 @@ import {
   type HttpHandlerConfig,
   type Watch,
   type WatchParams,
-} from "../../lib/watches/watch-spec.ts";
+} from "../../domain/watches/watch-spec.ts";
 
 /** The handler to invoke on a change. */
 export type WatchHandler =

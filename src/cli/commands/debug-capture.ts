@@ -33,9 +33,9 @@ export class Capture {
   readonly #plan: CapturePlan;
   readonly #names: string[] = [];
 
-  constructor(parts: { readonly client: HttpClient; readonly files: CliFiles }, plan: CapturePlan) {
-    this.#client = parts.client;
-    this.#files = parts.files;
+  constructor(deps: { readonly client: HttpClient; readonly files: CliFiles }, plan: CapturePlan) {
+    this.#client = deps.client;
+    this.#files = deps.files;
     this.#plan = plan;
   }
 

@@ -2,7 +2,7 @@
 import { agentIdentity } from "../../client/agent/agent.ts";
 import { coordinateDatacenters, coordinateNodes, type Coordinate } from "../../client/catalog/coordinate.ts";
 import type { HttpClient } from "../../client/http/http-client.ts";
-import { distanceSeconds } from "../../lib/round-trip.ts";
+import { distanceSeconds } from "../../domain/round-trip.ts";
 import { clientFlags, connect } from "../client-flags.ts";
 import { CommandFailure, defineCommand, orFail } from "../command.ts";
 import { boolFlag } from "../../lib/go/flag-table.ts";

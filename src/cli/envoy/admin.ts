@@ -1,7 +1,7 @@
 /** Client for a local Envoy's admin API. */
 import { ProconsulError } from "../../lib/errors.ts";
 import { stringFlag, type FlagTable } from "../../lib/go/flag-table.ts";
-import { hostPort, parseHostPort } from "../../lib/ports/net.ts";
+import { hostPort, parseHostPort } from "../../lib/net.ts";
 import { CommandFailure, orFail } from "../command.ts";
 import type { CliHost } from "../host.ts";
 import { httpRequest } from "../http-request.ts";

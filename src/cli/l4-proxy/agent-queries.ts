@@ -12,7 +12,7 @@ import type { L4Upstream, Target } from "./plan.ts";
 import { resolvePeerTargets } from "./peer-targets.ts";
 import { targetsOf } from "./targets.ts";
 
-export interface AgentQueriesParts {
+export interface AgentQueriesDeps {
   readonly client: HttpClient;
   readonly clock: Clock;
   readonly signal: AbortSignal;
@@ -21,20 +21,20 @@ export interface AgentQueriesParts {
 const retryMs = 250;
 
 export class AgentQueries {
-  readonly #parts: AgentQueriesParts;
+  readonly #deps: AgentQueriesDeps;
   readonly #open = new Map<string, Promise<unknown>>();
   /** Last successful result per upstream. */
   readonly #known = new Map<string, readonly Target[]>();
 
-  constructor(parts: AgentQueriesParts) {
-    this.#parts = parts;
+  constructor(deps: AgentQueriesDeps) {
+    this.#deps = deps;
   }
 
   /** Resolves an upstream. Falls back to the last result while the agent is unavailable. */
   async targets(upstream: L4Upstream, trustDomain: string): Promise<readonly Target[]> {
     const { kind, name, datacenter, peer } = upstream;
     const key = JSON.stringify([kind, name, datacenter, peer]);
-    const { client } = this.#parts;
+    const { client } = this.#deps;
     const ask = (): Promise<readonly Target[]> =>
       peer === "" ? targetsOf(client, upstream, trustDomain) : resolvePeerTargets(client, upstream);
     try {
@@ -50,7 +50,7 @@ export class AgentQueries {
 
   /** Returns the agent's denial reason, or `undefined` if authorized. Rejects on timeout, so the proxy fails closed. */
   async refusal(service: string, { uri, serial }: MeshPeer, timeoutMs: number): Promise<string | undefined> {
-    const { client, clock, signal } = this.#parts;
+    const { client, clock, signal } = this.#deps;
     const json = { Target: service, ClientCertURI: uri, ClientCertSerial: serial };
     const path = "/v1/agent/connect/authorize";
     const deadlineMs = clock.monotonicMs() + timeoutMs;

@@ -3,11 +3,11 @@ import { agentDeregisterService, agentRegisterService } from "../../client/agent
 import type { HttpClient } from "../../client/http/http-client.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { messageOf, ProconsulError } from "../../lib/errors.ts";
-import type { NetAddress } from "../../lib/ports/net.ts";
+import type { NetAddress } from "../../lib/net.ts";
 import { pause } from "../../lib/async/pause.ts";
 import type { ProxyLog } from "./log.ts";
 
-export interface HeartbeatParts {
+export interface HeartbeatDeps {
   readonly client: HttpClient;
   readonly clock: Clock;
   readonly log: ProxyLog;
@@ -18,7 +18,7 @@ const ttlSeconds = 30;
 
 /** Settles when the proxy is deregistered, after `signal` has aborted. */
 export async function keepRegistered(
-  { client, clock, log, signal }: HeartbeatParts,
+  { client, clock, log, signal }: HeartbeatDeps,
   proxy: { readonly service: string; readonly idSuffix: string; readonly at: NetAddress },
 ): Promise<void> {
   const name = `${proxy.service}-proxy`;

@@ -4,14 +4,14 @@ import { textField, toList, toRecord, textListField } from "../../client/json/sh
 import { watchSource } from "../../client/watch/watch-source.ts";
 import { pause } from "../../lib/async/pause.ts";
 import type { Clock } from "../../lib/clock.ts";
-import { runWatch, type WatchSource } from "../../lib/watches/watch-plan.ts";
-import type { WatchSpec } from "../../lib/watches/watch-spec.ts";
+import { runWatch, type WatchSource } from "../../domain/watches/watch-plan.ts";
+import type { WatchSpec } from "../../domain/watches/watch-spec.ts";
 import type { MeshIdentity, PeerTrust } from "../host.ts";
 import type { ProxyLog } from "./log.ts";
 
 const retryMaxMs = 5_000;
 
-export interface IdentityParts {
+export interface IdentityDeps {
   readonly client: HttpClient;
   readonly clock: Clock;
   readonly signal: AbortSignal;
@@ -29,21 +29,21 @@ export class Identity {
   /** The cluster's trust domain, as used in SPIFFE IDs. */
   trustDomain = "";
 
-  constructor(service: string, parts: IdentityParts) {
+  constructor(service: string, deps: IdentityDeps) {
     this.ready = new Promise((resolve) => (this.#resolve = resolve));
-    follow(parts, { kind: "connect_roots" }, (view) => {
+    follow(deps, { kind: "connect_roots" }, (view) => {
       const { Roots, TrustDomain } = toRecord(view);
       this.trustDomain = typeof TrustDomain === "string" ? TrustDomain : "";
       this.#authorities = toList(Roots, "Roots").map((root) => textField(toRecord(root), "RootCert"));
       this.#renew();
     });
-    follow(parts, { kind: "connect_leaf", service }, (view) => {
+    follow(deps, { kind: "connect_leaf", service }, (view) => {
       const leaf = toRecord(view);
       this.#leaf = { cert: textField(leaf, "CertPEM"), key: textField(leaf, "PrivateKeyPEM") };
       this.#renew();
     });
-    const { client } = parts;
-    followSource(parts, { name: "callers", source: callersSource(client, service) }, (view) => {
+    const { client } = deps;
+    followSource(deps, { name: "callers", source: callersSource(client, service) }, (view) => {
       this.#callers = toCallers(view);
       this.#renew();
     });
@@ -62,12 +62,12 @@ export class Identity {
 }
 
 /** Calls `changed` with the initial result and on every change. */
-export function follow(parts: IdentityParts, spec: WatchSpec, changed: (view: unknown) => void): void {
-  followSource(parts, { name: spec.kind, source: watchSource(parts.client, spec) }, changed);
+export function follow(deps: IdentityDeps, spec: WatchSpec, changed: (view: unknown) => void): void {
+  followSource(deps, { name: spec.kind, source: watchSource(deps.client, spec) }, changed);
 }
 
 function followSource(
-  { clock, signal, log }: IdentityParts,
+  { clock, signal, log }: IdentityDeps,
   { name, source }: { readonly name: string; readonly source: WatchSource },
   changed: (view: unknown) => void,
 ): void {

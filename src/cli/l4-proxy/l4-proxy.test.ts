@@ -2,7 +2,7 @@ import { afterEach, describe, expect, test } from "bun:test";
 import type { HttpRequest, HttpTransport } from "../../client/http/transport.ts";
 import { ManualClock, settled } from "../../lib/testing/manual-clock.ts";
 import { MemoryNet } from "../../lib/testing/memory-net.ts";
-import type { Connection, Net } from "../../lib/ports/net.ts";
+import type { Connection, Net } from "../../lib/net.ts";
 import type { MeshNet } from "../host.ts";
 import { L4Proxy } from "./l4-proxy.ts";
 import { publicListenerAt, parseUpstream, planOfService, type L4Plan } from "./plan.ts";

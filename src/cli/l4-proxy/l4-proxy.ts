@@ -14,7 +14,7 @@ import {
   type NetAddress,
   type NetListener,
   type ConnectionHandler,
-} from "../../lib/ports/net.ts";
+} from "../../lib/net.ts";
 import { isGatewayOf, relayRequests } from "../../mesh/gateway-requests/relay.ts";
 import type { MeshNet, MeshPeer } from "../host.ts";
 import { AgentQueries } from "./agent-queries.ts";
@@ -22,7 +22,7 @@ import { Identity } from "./identity.ts";
 import type { ProxyLog } from "./log.ts";
 import { upstreamText, type L4PublicListener, type L4Plan, type L4Upstream } from "./plan.ts";
 
-export interface L4ProxyParts {
+export interface L4ProxyDeps {
   readonly client: HttpClient;
   readonly net: MeshNet;
   readonly clock: Clock;
@@ -38,19 +38,19 @@ const triesMax = 3;
 const handshakesMax = 64;
 
 export class L4Proxy {
-  readonly #parts: L4ProxyParts;
+  readonly #deps: L4ProxyDeps;
   readonly #identity: Identity;
   readonly #queries: AgentQueries;
   readonly #service: string;
   readonly #listeners = new Map<string, Promise<NetListener | undefined>>();
   readonly #open = new Set<Connection>();
 
-  constructor(service: string, parts: L4ProxyParts) {
-    this.#parts = parts;
+  constructor(service: string, deps: L4ProxyDeps) {
+    this.#deps = deps;
     this.#service = service;
-    this.#identity = new Identity(service, parts);
-    this.#queries = new AgentQueries(parts);
-    parts.signal.addEventListener("abort", () => void this.#close());
+    this.#identity = new Identity(service, deps);
+    this.#queries = new AgentQueries(deps);
+    deps.signal.addEventListener("abort", () => void this.#close());
   }
 
   /** Applies a new plan. Unchanged listeners stay open. */
@@ -83,7 +83,7 @@ export class L4Proxy {
     at: NetAddress,
     serve: (client: Connection) => Promise<void>,
   ): Promise<NetListener | undefined> {
-    const { net, log } = this.#parts;
+    const { net, log } = this.#deps;
     try {
       const opened = await net.listen(at, (client) => {
         this.#open.add(client);
@@ -110,7 +110,7 @@ export class L4Proxy {
     client: Connection,
     { service, connectTimeoutMs, handshakeTimeoutMs }: L4PublicListener,
   ): Promise<void> {
-    const { net, log } = this.#parts;
+    const { net, log } = this.#deps;
     const identity = this.#identity.current;
     if (identity === undefined) return client.destroy();
     const secured = await net.accept(client, identity, handshakeTimeoutMs).catch((error: unknown) => {
@@ -140,13 +140,13 @@ export class L4Proxy {
 
   async #authorize(peer: MeshPeer, timeoutMs: number): Promise<boolean> {
     const reason = await this.#queries.refusal(this.#service, peer, timeoutMs);
-    if (reason !== undefined) this.#parts.log("warn", "refused a caller", { client: peer.uri, reason });
+    if (reason !== undefined) this.#deps.log("warn", "refused a caller", { client: peer.uri, reason });
     return reason === undefined;
   }
 
   /** Dials instances in random order. */
   async #dialUpstream(upstream: L4Upstream): Promise<Connection> {
-    const { net, random } = this.#parts;
+    const { net, random } = this.#deps;
     const identity = this.#identity.current;
     const left = [...(await this.#queries.targets(upstream, this.#identity.trustDomain))];
     let last: unknown = new Error(`no healthy instance of ${upstream.name} is in the mesh`);

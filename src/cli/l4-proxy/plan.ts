@@ -1,5 +1,5 @@
 /** Configuration of the built-in proxy: service, public listener and upstreams. */
-import { hostPort, parseHostPort, type NetAddress } from "../../lib/ports/net.ts";
+import { hostPort, parseHostPort, type NetAddress } from "../../lib/net.ts";
 import { numberField, textField, toList, toRecord, type JsonRecord } from "../../client/json/shape.ts";
 import { DecodeError } from "../../lib/errors.ts";
 

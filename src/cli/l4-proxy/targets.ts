@@ -1,7 +1,7 @@
 /** Resolves an upstream to addresses and expected identities. */
 import type { HttpClient } from "../../client/http/http-client.ts";
 import { numberField, textField, toList, toRecord, type JsonRecord } from "../../client/json/shape.ts";
-import { renderSpiffeId } from "../../lib/tls/spiffe.ts";
+import { renderSpiffeId } from "../../domain/spiffe.ts";
 import { targetKeyOf, sniOf } from "../../mesh/chain/targets.ts";
 import { targetsOfPeer } from "./peer-targets.ts";
 import type { L4Upstream, Target } from "./plan.ts";

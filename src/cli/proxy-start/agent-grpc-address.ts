@@ -4,7 +4,7 @@ import { StatusError } from "../../client/http/errors.ts";
 import type { HttpClient } from "../../client/http/http-client.ts";
 import { numberField, toRecord } from "../../client/json/shape.ts";
 import { ProconsulError } from "../../lib/errors.ts";
-import { parseHostPort, type NetAddress } from "../../lib/ports/net.ts";
+import { parseHostPort, type NetAddress } from "../../lib/net.ts";
 import { CommandFailure, orFail } from "../command.ts";
 import type { CliHost } from "../host.ts";
 

@@ -1,7 +1,7 @@
 /** Registers a gateway before its Envoy is started. */
 import type { HostNetwork } from "../../config/address/host-network.ts";
 import type { JsonRecord } from "../../client/json/shape.ts";
-import { hostPort } from "../../lib/ports/net.ts";
+import { hostPort } from "../../lib/net.ts";
 import { CommandFailure } from "../command.ts";
 import { isOwnAddress, serviceAddress, type ServiceAddress } from "./service-address.ts";
 

@@ -5,7 +5,7 @@ import type { HttpClient } from "../../client/http/http-client.ts";
 import { readCaCertificates, type ClientSettings } from "../../client/http/settings.ts";
 import { toRecord, type JsonRecord } from "../../client/json/shape.ts";
 import { messageOf, ProconsulError } from "../../lib/errors.ts";
-import { hostPort, parseHostPort, type NetAddress } from "../../lib/ports/net.ts";
+import { hostPort, parseHostPort, type NetAddress } from "../../lib/net.ts";
 import { bootstrapText } from "../../mesh/bootstrap/bootstrap.ts";
 import type { BootstrapArgs } from "../../mesh/bootstrap/args.ts";
 import { CommandFailure, orFail } from "../command.ts";

@@ -3,7 +3,7 @@ import { expandAddressTemplate } from "../../config/address/address-template.ts"
 import type { HostNetwork } from "../../config/address/host-network.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { parseIp } from "../../lib/ip.ts";
-import { parseHostPort } from "../../lib/ports/net.ts";
+import { parseHostPort } from "../../lib/net.ts";
 import { CommandFailure } from "../command.ts";
 
 export interface ServiceAddress {

@@ -13,7 +13,7 @@ import { listOf, number, objectOf, text, type Read } from "../../client/json/rea
 import { must } from "../../lib/assert.ts";
 import { Crc64 } from "../../lib/bytes/crc64.ts";
 import { ProconsulError } from "../../lib/errors.ts";
-import { parseHostPort } from "../../lib/ports/net.ts";
+import { parseHostPort } from "../../lib/net.ts";
 import { toDataReport, type DataReport, type NamedReport } from "./report.ts";
 
 /** Exceeds what lost servers may have written unseen, so that no index that clients hold is used twice. */

@@ -9,7 +9,7 @@ import {
   type JsonRecord,
 } from "../../client/json/shape.ts";
 import { ProconsulError } from "../../lib/errors.ts";
-import { parseHostPort } from "../../lib/ports/net.ts";
+import { parseHostPort } from "../../lib/net.ts";
 import { defaultOutboundPort, type Redirection } from "./rules.ts";
 
 /** The proxy does not exist, or its registration is malformed. */

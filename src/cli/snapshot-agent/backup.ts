@@ -5,7 +5,7 @@ import { readSnapshotBytes } from "../../client/operator/snapshot-archive.ts";
 import { snapshotSave } from "../../client/operator/snapshot.ts";
 import { originOf, unknownOrigin, type Origin } from "../../client/snapshot/origin.ts";
 import { unreachable } from "../../lib/assert.ts";
-import { BackupError, backupName, type BackupStore, type Destination } from "../../lib/ports/backup-store.ts";
+import { BackupError, backupName, type BackupStore, type Destination } from "../../ports/backup-store.ts";
 import { sameBytes } from "../../lib/bytes/same-bytes.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { ProconsulError } from "../../lib/errors.ts";

@@ -1,7 +1,7 @@
 /** Merges the snapshot agent's files and flags, and validates the result. */
 import type { JsonRecord } from "../../client/json/shape.ts";
 import { unreachable } from "../../lib/assert.ts";
-import type { Destination } from "../../lib/ports/backup-store.ts";
+import type { Destination } from "../../ports/backup-store.ts";
 import type { Environment } from "../../lib/environment.ts";
 import { suggestWord } from "../../lib/text/near-word.ts";
 import { CommandFailure } from "../command.ts";

@@ -4,7 +4,7 @@ import { KeyLock } from "../../client/locks/key-lock.ts";
 
 import { pause } from "../../lib/async/pause.ts";
 import { messageOf, ProconsulError } from "../../lib/errors.ts";
-import { attempt, type AgentParts } from "./parts.ts";
+import { attempt, type AgentDeps } from "./deps.ts";
 import type { Registration, SavingState } from "./registration.ts";
 import { Rounds } from "./rounds.ts";
 
@@ -23,7 +23,7 @@ interface HeldLock {
 }
 
 export class Daemon {
-  readonly #parts: AgentParts;
+  readonly #deps: AgentDeps;
   readonly #registration: Registration;
   readonly #rounds: Rounds;
   /** Monotonic time of the newest verified backup; before the first, that of the first leadership. */
@@ -31,15 +31,15 @@ export class Daemon {
   #verifiedId: string | undefined;
   #problems: readonly string[] = [];
 
-  constructor(parts: AgentParts, registration: Registration) {
-    this.#parts = parts;
+  constructor(deps: AgentDeps, registration: Registration) {
+    this.#deps = deps;
     this.#registration = registration;
-    this.#rounds = new Rounds(parts);
+    this.#rounds = new Rounds(deps);
   }
 
   /** Runs until the agent stops. No failure of the cluster or of a destination ends it. */
   async run(): Promise<void> {
-    const { clock, log, stop } = this.#parts;
+    const { clock, log, stop } = this.#deps;
     while (!stop.aborted) {
       log.info("Waiting to obtain leadership...");
       const held = await this.#acquire();
@@ -57,7 +57,7 @@ export class Daemon {
 
   /** Returns `undefined` if the agent stops first. */
   async #acquire(): Promise<HeldLock | undefined> {
-    const { clock, log, stop } = this.#parts;
+    const { clock, log, stop } = this.#deps;
     for (let failureCount = 0; !stop.aborted;) {
       const held = await attempt(this.#contend());
       if (held instanceof ProconsulError) {
@@ -77,7 +77,7 @@ export class Daemon {
 
   /** Waits for the lock for a limited time. */
   async #contend(): Promise<HeldLock | undefined> {
-    const { clock, config, login, stop } = this.#parts;
+    const { clock, config, login, stop } = this.#deps;
     const lock = new KeyLock(config.snapshot.lock_key, {
       client: login.client,
       clock,
@@ -95,7 +95,7 @@ export class Daemon {
 
   /** Saves until the lock is lost or the agent stops. Returns true if it gives up after too many failures. */
   async #lead(lost: AbortSignal): Promise<boolean> {
-    const { clock, config, log, stop } = this.#parts;
+    const { clock, config, log, stop } = this.#deps;
     const over = AbortSignal.any([lost, stop]);
     this.#freshAtMs ??= clock.monotonicMs();
     await this.#registration.setSaving(() => this.#state());
@@ -120,7 +120,7 @@ export class Daemon {
   }
 
   #state(): SavingState {
-    const { clock, config } = this.#parts;
+    const { clock, config } = this.#deps;
     const nowMs = clock.monotonicMs();
     const newest =
       this.#verifiedId === undefined

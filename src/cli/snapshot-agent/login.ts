@@ -5,14 +5,14 @@ import { RequestTimeout } from "../../client/http/request-timeout.ts";
 import type { ClientSettings } from "../../client/http/settings.ts";
 import type { HttpReply, HttpRequest, HttpTransport } from "../../client/http/transport.ts";
 import { pause } from "../../lib/async/pause.ts";
-import { BackupError } from "../../lib/ports/backup-store.ts";
+import { BackupError } from "../../ports/backup-store.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import { decodeTextFile } from "../../lib/text/text-file.ts";
 import type { CliHost } from "../host.ts";
 import type { SnapshotAgentConfig } from "./config.ts";
 
-export interface LoginParts {
+export interface LoginDeps {
   readonly host: { readonly clock: CliHost["clock"]; readonly files: Pick<CliHost["files"], "read"> };
   readonly transport: HttpTransport;
   readonly settings: ClientSettings;
@@ -33,26 +33,26 @@ interface Grant {
 export class Login {
   /** Logs in on demand. Each request gets the current token, so a lock outlives the token that acquired it. */
   readonly client: HttpClient;
-  readonly #parts: LoginParts;
+  readonly #deps: LoginDeps;
   #grant: Promise<Grant> | undefined;
 
-  constructor(parts: LoginParts) {
-    const { transport, settings, config } = parts;
-    this.#parts = parts;
+  constructor(deps: LoginDeps) {
+    const { transport, settings, config } = deps;
+    this.#deps = deps;
     const withLogin = { send: (request: HttpRequest) => this.#send(request), close: () => undefined };
     this.client = new HttpClient(config.auth_method === "" ? transport : withLogin, settings);
   }
 
   /** Destroys the token of a login. Rejects with a `ProconsulError`. */
   async end(): Promise<void> {
-    const { transport, settings } = this.#parts;
+    const { transport, settings } = this.#deps;
     const grant = await this.#grant;
     if (grant !== undefined) await logOut(new HttpClient(transport, { ...settings, token: grant.token }));
   }
 
   /** An unknown token is tried again if it is new, since it may not be replicated yet. An older one has expired. */
   async #send(request: HttpRequest): Promise<HttpReply> {
-    const { host, transport, stop } = this.#parts;
+    const { host, transport, stop } = this.#deps;
     for (let isRenewed = false; ;) {
       const granting = (this.#grant ??= this.#logIn());
       const { token, atMs } = await granting;
@@ -80,7 +80,7 @@ export class Login {
   }
 
   async #logIn(): Promise<Grant> {
-    const { host, transport, settings, config, log, stop } = this.#parts;
+    const { host, transport, settings, config, log, stop } = this.#deps;
     using timeout = new RequestTimeout(host.clock, stop, replicationMs);
     const bounded: HttpTransport = {
       send: (request) => transport.send({ ...request, signal: timeout.signal }),

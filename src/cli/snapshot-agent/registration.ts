@@ -4,7 +4,7 @@ import { RequestTimeout } from "../../client/http/request-timeout.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { millisecondNs, renderDuration } from "../../lib/duration.ts";
 import { ProconsulError } from "../../lib/errors.ts";
-import { attempt, requestMsMax, type AgentParts } from "./parts.ts";
+import { attempt, requestMsMax, type AgentDeps } from "./deps.ts";
 
 export interface SavingState {
   readonly status: "passing" | "warning" | "critical";
@@ -16,7 +16,7 @@ const heartbeatMs = 10_000;
 
 /** Requests go one at a time, so that a heartbeat cannot revive a check that was just deregistered. */
 export class Registration {
-  readonly #parts: AgentParts;
+  readonly #deps: AgentDeps;
   readonly #id: string;
   /** Set while this instance leads. */
   #saving: (() => SavingState) | undefined;
@@ -25,14 +25,14 @@ export class Registration {
   #lastProblem = "";
   #queue: Promise<void> = Promise.resolve();
 
-  constructor(parts: AgentParts, id: string) {
-    this.#parts = parts;
+  constructor(deps: AgentDeps, id: string) {
+    this.#deps = deps;
     this.#id = id;
   }
 
   /** Heartbeats until the agent stops. */
   async keepAlive(): Promise<void> {
-    const { clock, stop } = this.#parts;
+    const { clock, stop } = this.#deps;
     while (!stop.aborted) {
       await this.sync();
       await pause(clock, heartbeatMs, stop);
@@ -47,7 +47,7 @@ export class Registration {
 
   /** Updates the checks. Logs a failure; the next heartbeat registers everything again. */
   sync(): Promise<void> {
-    const { log, stop } = this.#parts;
+    const { log, stop } = this.#deps;
     this.#queue = this.#queue.then(async () => {
       if (stop.aborted) return;
       const failure = await attempt(this.#update());
@@ -63,7 +63,7 @@ export class Registration {
   /** Removes the service with its checks. Rejects with a `ProconsulError`. */
   async deregister(): Promise<void> {
     await this.#queue;
-    await this.#parts.login.client.send({
+    await this.#deps.login.client.send({
       method: "PUT",
       path: `/v1/agent/service/deregister/${this.#id}`,
       accept: [200, 404],
@@ -71,7 +71,7 @@ export class Registration {
   }
 
   async #update(): Promise<void> {
-    const { service, deregister_after } = this.#parts.config.snapshot;
+    const { service, deregister_after } = this.#deps.config.snapshot;
     const [aliveId, savingId] = [`${this.#id}:alive`, `${this.#id}:saving`];
     if (this.#isRegistered) await this.#send({ path: `/v1/agent/check/pass/${aliveId}` });
     else {
@@ -115,7 +115,7 @@ export class Registration {
   }
 
   async #send(request: Pick<ApiRequest, "path" | "query" | "json">): Promise<void> {
-    const { clock, login, stop } = this.#parts;
+    const { clock, login, stop } = this.#deps;
 
     using timeout = new RequestTimeout(clock, stop, requestMsMax);
     await login.client.send({ ...request, method: "PUT", signal: timeout.signal });

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import type { Origin } from "../../client/snapshot/origin.ts";
 import { encodeState, packArchive } from "../../client/snapshot/testing/archives.ts";
-import { backupName } from "../../lib/ports/backup-store.ts";
+import { backupName } from "../../ports/backup-store.ts";
 import { Rotation } from "./rotation.ts";
 import { MemoryStore } from "./testing/memory-store.ts";
 

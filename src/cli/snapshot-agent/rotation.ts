@@ -1,10 +1,10 @@
 /** Deletes the old backups that a new one supersedes. */
 import { readSnapshotBytes } from "../../client/operator/snapshot-archive.ts";
 import { originOf, unknownOrigin, whyUnrelated, type Origin } from "../../client/snapshot/origin.ts";
-import { backupName, isBackupName, UnavailableBackup } from "../../lib/ports/backup-store.ts";
+import { backupName, isBackupName, UnavailableBackup } from "../../ports/backup-store.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import type { TakenSnapshot, Target } from "./backup.ts";
-import { attempt } from "./parts.ts";
+import { attempt } from "./deps.ts";
 
 export interface RotationOutcome {
   readonly deleted: readonly string[];

@@ -2,7 +2,7 @@
 import { RequestTimeout } from "../../client/http/request-timeout.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { millisecondNs, renderDuration } from "../../lib/duration.ts";
-import { attempt, requestMsMax, type AgentParts } from "./parts.ts";
+import { attempt, requestMsMax, type AgentDeps } from "./deps.ts";
 import { storeVerified, takeSnapshot, type TakenSnapshot, type Target } from "./backup.ts";
 import { Rotation } from "./rotation.ts";
 
@@ -28,17 +28,17 @@ const serverRetryMsMax = 60_000;
 
 /** Each destination has its own schedule: retries for a failing one must not rotate away the history of the others. */
 export class Rounds {
-  readonly #parts: AgentParts;
+  readonly #deps: AgentDeps;
   readonly #schedules: readonly Schedule[];
   #serverFailureCount = 0;
   #hasWarned = false;
 
-  constructor(parts: AgentParts) {
-    this.#parts = parts;
-    this.#schedules = parts.targets.map((target) => ({
+  constructor(deps: AgentDeps) {
+    this.#deps = deps;
+    this.#schedules = deps.targets.map((target) => ({
       target,
-      rotation: new Rotation(target, parts.config.snapshot.retain),
-      dueMs: parts.clock.monotonicMs(),
+      rotation: new Rotation(target, deps.config.snapshot.retain),
+      dueMs: deps.clock.monotonicMs(),
       failureCount: 0,
     }));
   }
@@ -47,13 +47,13 @@ export class Rounds {
   get waitMs(): number {
     return Math.max(
       0,
-      Math.min(...this.#schedules.map(({ dueMs }) => dueMs)) - this.#parts.clock.monotonicMs(),
+      Math.min(...this.#schedules.map(({ dueMs }) => dueMs)) - this.#deps.clock.monotonicMs(),
     );
   }
 
   /** Saves one snapshot to the destinations that are due. */
   async run(): Promise<RoundOutcome> {
-    const { clock, config, log, login, stop, load } = this.#parts;
+    const { clock, config, log, login, stop, load } = this.#deps;
     const startMs = clock.monotonicMs();
     const due = this.#schedules.filter(({ dueMs }) => dueMs <= startMs);
     const source = { clock, stale: config.snapshot.stale, signal: stop, load };
@@ -76,11 +76,11 @@ export class Rounds {
   }
 
   #backoffMs(failureCount: number): number {
-    return Math.min(this.#parts.config.snapshot.interval, firstRetryMs * 2 ** failureCount);
+    return Math.min(this.#deps.config.snapshot.interval, firstRetryMs * 2 ** failureCount);
   }
 
   async #save(schedule: Schedule, snapshot: TakenSnapshot, startMs: number): Promise<readonly string[]> {
-    const { clock, config, log } = this.#parts;
+    const { clock, config, log } = this.#deps;
     const { target } = schedule;
     const destination = target.label;
     const failure = await attempt(storeVerified(target, snapshot));
@@ -101,7 +101,7 @@ export class Rounds {
   }
 
   async #rotate({ target, rotation }: Schedule, snapshot: TakenSnapshot): Promise<readonly string[]> {
-    const { log } = this.#parts;
+    const { log } = this.#deps;
     const destination = target.label;
     const outcome = await attempt(rotation.run(snapshot));
     const { deleted, spared, failures } =
@@ -121,7 +121,7 @@ export class Rounds {
 
   /** Tells the servers, which export the backup's age even after this process is gone. */
   async #report(): Promise<void> {
-    const { clock, config, log, login, stop } = this.#parts;
+    const { clock, config, log, login, stop } = this.#deps;
     using timeout = new RequestTimeout(clock, stop, requestMsMax);
     const json = { MaxAge: renderDuration(config.snapshot.max_age * millisecondNs) };
     const reply = await attempt(

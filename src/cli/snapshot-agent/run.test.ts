@@ -4,7 +4,7 @@ import { resolveClientSettings } from "../../client/http/settings.ts";
 import type { HttpReply, HttpRequest } from "../../client/http/transport.ts";
 import { packArchive } from "../../client/snapshot/testing/archives.ts";
 import { FakeAgent } from "../../client/testing/fake-agent.ts";
-import type { BackupStore } from "../../lib/ports/backup-store.ts";
+import type { BackupStore } from "../../ports/backup-store.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { textAt } from "../../lib/text/json-path.ts";
 import { silentLog } from "../../lib/log.ts";

@@ -1,7 +1,7 @@
 /** Runs the snapshot agent, once or as a daemon, and cleans up after it. */
 import { pause } from "../../lib/async/pause.ts";
 import { Daemon } from "./daemon.ts";
-import { attempt, type AgentParts } from "./parts.ts";
+import { attempt, type AgentDeps } from "./deps.ts";
 import { Registration } from "./registration.ts";
 import { Rounds } from "./rounds.ts";
 
@@ -9,8 +9,8 @@ import { Rounds } from "./rounds.ts";
 const cleanupMsMax = 10_000;
 
 /** `instanceId` distinguishes the services of several instances on one node. Returns the exit code. */
-export async function runSnapshotAgent(parts: AgentParts, instanceId: string): Promise<number> {
-  const { clock, log, stop } = parts;
+export async function runSnapshotAgent(deps: AgentDeps, instanceId: string): Promise<number> {
+  const { clock, log, stop } = deps;
   log.info("Snapshot agent running");
   const done = new AbortController();
   const overdue = async (): Promise<number> => {
@@ -20,7 +20,7 @@ export async function runSnapshotAgent(parts: AgentParts, instanceId: string): P
   };
   try {
     return await Promise.race([
-      parts.config.snapshot.interval === 0 ? runOnce(parts) : runDaemon(parts, instanceId),
+      deps.config.snapshot.interval === 0 ? runOnce(deps) : runDaemon(deps, instanceId),
       overdue(),
     ]);
   } finally {
@@ -28,17 +28,17 @@ export async function runSnapshotAgent(parts: AgentParts, instanceId: string): P
   }
 }
 
-async function runOnce(parts: AgentParts): Promise<number> {
-  const { problems } = await new Rounds(parts).run();
-  await attempt(parts.login.end());
+async function runOnce(deps: AgentDeps): Promise<number> {
+  const { problems } = await new Rounds(deps).run();
+  await attempt(deps.login.end());
   return problems.length === 0 ? 0 : 1;
 }
 
-async function runDaemon(parts: AgentParts, instanceId: string): Promise<number> {
-  const registration = new Registration(parts, `${parts.config.snapshot.service}:${instanceId}`);
-  await Promise.all([registration.keepAlive(), new Daemon(parts, registration).run()]);
+async function runDaemon(deps: AgentDeps, instanceId: string): Promise<number> {
+  const registration = new Registration(deps, `${deps.config.snapshot.service}:${instanceId}`);
+  await Promise.all([registration.keepAlive(), new Daemon(deps, registration).run()]);
   await attempt(registration.deregister());
-  await attempt(parts.login.end());
-  parts.log.info("Snapshot agent stopped");
+  await attempt(deps.login.end());
+  deps.log.info("Snapshot agent stopped");
   return 0;
 }

@@ -8,7 +8,7 @@ import { monotonicMs, wallMs, type Clock } from "../../lib/clock.ts";
 import { CertificateError } from "../../lib/errors/certificate-error.ts";
 import { FileError } from "../../lib/errors/file-error.ts";
 import { parseIp } from "../../lib/ip.ts";
-import type { NetAddress } from "../../lib/ports/net.ts";
+import type { NetAddress } from "../../lib/net.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";
 import { orAborted } from "../../lib/async/or-aborted.ts";
 import type {

@@ -49,7 +49,7 @@ export class RemoteExecError extends ProconsulError {
 }
 
 /** Dependencies of `remoteExec`. */
-export interface RemoteExecParts {
+export interface RemoteExecDeps {
   readonly client: HttpClient;
   readonly clock: Clock;
   /** Aborting cancels the job and ends the event stream. */
@@ -57,8 +57,8 @@ export interface RemoteExecParts {
 }
 
 /** Runs a job and yields its events until the idle timeout. Rejects with `RemoteExecError`. */
-export async function* remoteExec(parts: RemoteExecParts, job: RemoteJob): AsyncGenerator<RemoteExecEvent> {
-  const { client, clock, stop } = parts;
+export async function* remoteExec(deps: RemoteExecDeps, job: RemoteJob): AsyncGenerator<RemoteExecEvent> {
+  const { client, clock, stop } = deps;
   const wanted: NewSession = {
     name: "Remote Exec",
     ttl: "15s",
@@ -77,7 +77,7 @@ export async function* remoteExec(parts: RemoteExecParts, job: RemoteJob): Async
     const payload = encoded({ Prefix: job.prefix, Session: session.id });
     const event = { name: "_rexec", payload, nodeFilter, serviceFilter, tagFilter };
     yield { kind: "fired", id: await step("fire event", eventFire(client, event)) };
-    yield* follow(parts, folder, job.quietMs);
+    yield* follow(deps, folder, job.quietMs);
   } finally {
     // End the session first, so no node can write after the keys are deleted.
     await session.end();
@@ -107,7 +107,7 @@ function commandFields(command: RemoteCommand): object {
 }
 
 async function* follow(
-  { client, clock, stop }: RemoteExecParts,
+  { client, clock, stop }: RemoteExecDeps,
   folder: string,
   quietMs: number,
 ): AsyncGenerator<RemoteExecEvent> {

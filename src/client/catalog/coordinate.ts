@@ -1,4 +1,4 @@
-/** Network coordinates, which estimate round-trip times (see `lib/round-trip.ts`). */
+/** Network coordinates, which estimate round-trip times (see `domain/round-trip.ts`). */
 import type * as wire from "../../wire/structs/operator.ts";
 import { readQuery, readRequest, type HttpClient, type ReadOptions } from "../http/http-client.ts";
 import { numberField, textField, toList, toRecord } from "../json/shape.ts";

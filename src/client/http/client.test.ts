@@ -2,7 +2,7 @@ import { describe, expect, test } from "bun:test";
 import { FileError } from "../../lib/errors/file-error.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";
 import { renderPem } from "../../lib/tls/pem.ts";
-import { distanceSeconds } from "../../lib/round-trip.ts";
+import { distanceSeconds } from "../../domain/round-trip.ts";
 import type { Coordinate } from "../catalog/coordinate.ts";
 import { deleteEntry } from "../mesh/config-entries.ts";
 import { parseAddress } from "./address.ts";

@@ -11,7 +11,7 @@ import { parseGoBool } from "../../lib/go/flags.ts";
 import { isLeftoverFile } from "../../lib/leftover-file.ts";
 import { parseCertificateFile, parseKeyFile } from "../../lib/tls/pem-file.ts";
 import { decodeTextFile } from "../../lib/text/text-file.ts";
-import { parseToken } from "../../lib/text/token-text.ts";
+import { parseToken } from "../../domain/token-text.ts";
 import { parseAddress } from "./address.ts";
 import { ClientSettingsError } from "./errors.ts";
 import type { HttpEndpoint, TlsMaterial } from "./transport.ts";

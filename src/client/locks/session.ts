@@ -64,7 +64,7 @@ const retryMs = 1_000;
 const destroyMs = 5_000;
 
 /** Dependencies of `RenewedSession`. */
-export interface SessionParts {
+export interface SessionDeps {
   readonly client: HttpClient;
   readonly clock: Clock;
 }
@@ -75,22 +75,22 @@ export interface SessionParts {
  */
 export class RenewedSession {
   readonly id: string;
-  readonly #parts: SessionParts;
+  readonly #deps: SessionDeps;
   readonly #over = new AbortController();
   readonly #expired = new AbortController();
   readonly #renewing: Promise<void>;
   /** The agent reported that the session does not exist. */
   #isGone = false;
 
-  private constructor(parts: SessionParts, id: string, ttl: string) {
-    this.#parts = parts;
+  private constructor(deps: SessionDeps, id: string, ttl: string) {
+    this.#deps = deps;
     this.id = id;
     this.#renewing = this.#renew(parseGoDurationMs(ttl));
   }
 
   /** Creates a session and starts renewing it. Rejects like `sessionCreate`. */
-  static async open(parts: SessionParts, session: NewSession): Promise<RenewedSession> {
-    return new RenewedSession(parts, await sessionCreate(parts.client, session), session.ttl);
+  static async open(deps: SessionDeps, session: NewSession): Promise<RenewedSession> {
+    return new RenewedSession(deps, await sessionCreate(deps.client, session), session.ttl);
   }
 
   /** Aborts when the session is invalidated, or no renewal has succeeded for a whole TTL. */
@@ -103,7 +103,7 @@ export class RenewedSession {
     this.#over.abort();
     await this.#renewing;
     if (this.#isGone) return;
-    const { client, clock } = this.#parts;
+    const { client, clock } = this.#deps;
     const late = new AbortController();
     const timer = clock.after(destroyMs, () => late.abort());
     await unlessItFails(sessionDestroy(client, this.id, late.signal));
@@ -111,7 +111,7 @@ export class RenewedSession {
   }
 
   async #renew(initialTtlMs: number): Promise<void> {
-    const { client, clock } = this.#parts;
+    const { client, clock } = this.#deps;
     const { signal } = this.#over;
     let ttlMs = initialTtlMs;
     let waitMs = ttlMs / 2;

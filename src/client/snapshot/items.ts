@@ -4,7 +4,7 @@ import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { DecodeError } from "../../lib/errors.ts";
 import { at, textAt } from "../../lib/text/json-path.ts";
-import { backupRecordKey, historyIdKey } from "../../lib/well-known-names.ts";
+import { backupRecordKey, historyIdKey } from "../../domain/well-known-names.ts";
 import { MsgpackReader } from "../../wire/msgpack/reader.ts";
 import { renderRecord } from "../../wire/snapshot/record-json.ts";
 import { RecordSplitter, type RawRecord } from "../../wire/snapshot/record-splitter.ts";

@@ -1,6 +1,6 @@
 /** The kinds that a partial restore writes one by one: their routes, their identity and their writable fields. */
 import { listAt, textAt } from "../../lib/text/json-path.ts";
-import { reservedIdPrefix } from "../../lib/well-known-names.ts";
+import { reservedIdPrefix } from "../../domain/well-known-names.ts";
 import type { ApiPath } from "../../wire/api/table.ts";
 import { configKinds, hasStatus } from "../../wire/structs/config/entry.ts";
 import type { JsonRecord } from "../json/shape.ts";

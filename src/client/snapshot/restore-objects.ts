@@ -1,6 +1,6 @@
 /** Plans the restore of config entries, ACL objects and prepared queries, from two snapshots' items. */
 import { listAt, textAt } from "../../lib/text/json-path.ts";
-import { reservedIdPrefix } from "../../lib/well-known-names.ts";
+import { reservedIdPrefix } from "../../domain/well-known-names.ts";
 import type { JsonRecord } from "../json/shape.ts";
 import { changedPaths, withoutDerived } from "./fields.ts";
 import { fieldsOf, type StateItems } from "./items.ts";

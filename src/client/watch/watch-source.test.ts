@@ -1,8 +1,8 @@
 import { rejection } from "../../lib/testing/rejection.ts";
 import { describe, expect, test } from "bun:test";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
-import { runWatch, type WatchMark } from "../../lib/watches/watch-plan.ts";
-import type { WatchSpec } from "../../lib/watches/watch-spec.ts";
+import { runWatch, type WatchMark } from "../../domain/watches/watch-plan.ts";
+import type { WatchSpec } from "../../domain/watches/watch-spec.ts";
 import { renderGoJson, toGoJson } from "../go/go-json.ts";
 import { goFlag, goList, goMap, goNumber, goPointer, goStruct, goText, shapeGo } from "../go/go-shape.ts";
 import { HttpClient } from "../http/http-client.ts";

@@ -1,7 +1,7 @@
 /** Views of the cluster for watches, read over HTTP with blocking queries. */
 import { unreachable } from "../../lib/assert.ts";
-import type { WatchMark, WatchSource, WatchView } from "../../lib/watches/watch-plan.ts";
-import type { WatchSpec } from "../../lib/watches/watch-spec.ts";
+import type { WatchMark, WatchSource, WatchView } from "../../domain/watches/watch-plan.ts";
+import type { WatchSpec } from "../../domain/watches/watch-spec.ts";
 import type { ApiPath } from "../../wire/api/table.ts";
 import {
   agentServiceShape,

@@ -7,7 +7,7 @@ import * as checkStructs from "../../wire/definitions/check.ts";
 import * as serviceStructs from "../../wire/definitions/service.ts";
 import { serviceProblem, weightsProblem } from "../../wire/definitions/service-rules.ts";
 import type { CheckDefinition, ServiceDefinition } from "../definitions.ts";
-import { serviceMetaProblem } from "../../lib/metadata-rules.ts";
+import { serviceMetaProblem } from "../../domain/metadata-rules.ts";
 import { Problems } from "../problems.ts";
 import { readDurationMs } from "../readers.ts";
 

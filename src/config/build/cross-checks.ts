@@ -7,7 +7,7 @@ import { checkAutoConfig } from "./check-auto-config.ts";
 import { checkLogStore } from "./build-cluster.ts";
 import { warnBadIps } from "./build-listeners.ts";
 import { initialCaConfig } from "./initial-ca-config.ts";
-import { metaProblem } from "../../lib/metadata-rules.ts";
+import { metaProblem } from "../../domain/metadata-rules.ts";
 import { nodeIdProblem } from "../node-id.ts";
 import { allKeys, type KeyPath } from "../keys/keys.ts";
 import { durationMs, type BuildContext } from "../readers.ts";

@@ -16,19 +16,19 @@ import { DCSpecificRequest } from "../../wire/structs/common.ts";
 import type { CatalogReader, ReadContext } from "../catalog-reader.ts";
 import { hasTagBelow } from "../implicit-tags.ts";
 import { branchLocality, parseLookup, type Locality, type Lookup } from "../lookup.ts";
-import type { ResolverParts } from "../resolver-parts.ts";
+import type { ResolverDeps } from "../resolver-deps.ts";
 import type { DnsSettings } from "../settings.ts";
 
 /** Rate limit for dotted node name searches, which scan all nodes on a server. Beyond it the answer is NXDOMAIN. */
 const nodeScans = { burst: 200, rate: 20 } as const;
 
 export class NonTerminals {
-  readonly #parts: ResolverParts;
+  readonly #deps: ResolverDeps;
   readonly #catalog: CatalogReader;
   readonly #scans: TokenBucket;
 
-  constructor(parts: ResolverParts, catalog: CatalogReader) {
-    this.#parts = parts;
+  constructor(deps: ResolverDeps, catalog: CatalogReader) {
+    this.#deps = deps;
     this.#catalog = catalog;
     this.#scans = new TokenBucket(nodeScans);
   }
@@ -81,13 +81,13 @@ export class NonTerminals {
   }
 
   async #isDatacenter(name: string): Promise<boolean> {
-    const known = await this.#parts.rpc.call(catalogDatacenters, catalogDatacenters.request.zero);
+    const known = await this.#deps.rpc.call(catalogDatacenters, catalogDatacenters.request.zero);
     return known?.includes(name) === true;
   }
 
   async #isPeer({ allowStale }: DnsSettings, Name: string): Promise<boolean> {
-    const request = PeeringReadRequest.make({ Name, AllowStale: allowStale, Token: this.#parts.token() });
-    return (await this.#parts.rpc.call(peeringRead, request)).Peering !== null;
+    const request = PeeringReadRequest.make({ Name, AllowStale: allowStale, Token: this.#deps.token() });
+    return (await this.#deps.rpc.call(peeringRead, request)).Peering !== null;
   }
 
   async #hasNodeBelow(
@@ -96,15 +96,15 @@ export class NonTerminals {
     locality: Locality,
   ): Promise<boolean> {
     sources?.invalidate();
-    if (!/^[\w.-]+$/u.test(suffix) || !this.#scans.take(this.#parts.clock.monotonicMs())) return false;
+    if (!/^[\w.-]+$/u.test(suffix) || !this.#scans.take(this.#deps.clock.monotonicMs())) return false;
     const request = DCSpecificRequest.make({
       Datacenter: locality.datacenter ?? settings.datacenter,
       PeerName: locality.peer ?? "",
       Filter: `Node matches \`(?i)${`.${suffix}`.replaceAll(".", "[.]")}$\``,
       AllowStale: settings.allowStale,
-      Token: this.#parts.token(),
+      Token: this.#deps.token(),
     });
-    return ((await this.#parts.rpc.call(catalogNodes, request)).Nodes ?? []).length > 0;
+    return ((await this.#deps.rpc.call(catalogNodes, request)).Nodes ?? []).length > 0;
   }
 }
 

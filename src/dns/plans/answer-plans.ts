@@ -10,13 +10,13 @@ import { DnsEncodeError } from "../../wire/dns/name.ts";
 import { AnswerPlan } from "./answer-plan.ts";
 import { AnswerWriter } from "./answer-writer.ts";
 import { parseSimpleQuery, type SimpleQuery } from "../simple-query.ts";
-import type { ResolverParts } from "../resolver-parts.ts";
+import type { ResolverDeps } from "../resolver-deps.ts";
 import type { DnsSettings } from "../settings.ts";
 import { AnswerDependencies } from "./sources.ts";
 import type { DnsNetwork } from "../answers/trim.ts";
 
-export type PlansParts = Pick<
-  ResolverParts,
+export type PlansDeps = Pick<
+  ResolverDeps,
   "settings" | "token" | "rpc" | "clock" | "metrics" | "timerLabels" | "planAfter" | "random"
 >;
 
@@ -42,7 +42,7 @@ const frequencySlots = 16_384;
 const frequencyWindowMs = 1_000;
 
 export class AnswerPlans {
-  readonly #parts: PlansParts;
+  readonly #deps: PlansDeps;
   readonly #writer = new AnswerWriter();
   /** Keyed by question hash; only one of two colliding questions is cached. */
   readonly #entries = new Map<number, Entry>();
@@ -52,8 +52,8 @@ export class AnswerPlans {
   readonly #recentCounts = new Uint8Array(frequencySlots);
   #windowStartMs = 0;
 
-  constructor(parts: PlansParts) {
-    this.#parts = parts;
+  constructor(deps: PlansDeps) {
+    this.#deps = deps;
   }
 
   get size(): number {
@@ -65,7 +65,7 @@ export class AnswerPlans {
     const hash = hashOf(bytes, query.questionEnd);
     const entry = this.#entries.get(hash);
     if (entry === undefined || !isQuestion(entry.question, bytes, query)) return undefined;
-    const startMs = this.#parts.clock.monotonicMs();
+    const startMs = this.#deps.clock.monotonicMs();
     if (!this.#isFresh(entry, startMs) || !entry.sources.isCurrent()) {
       // Keep the entry, so that the question is cached again right away.
       if (!entry.sources.isRefreshable) entry.sources.invalidate();
@@ -84,7 +84,7 @@ export class AnswerPlans {
     const hash = hashOf(bytes, query.questionEnd);
     const entry = this.#entries.get(hash);
     if (entry?.sources.isRefreshable !== true || !isQuestion(entry.question, bytes, query)) return undefined;
-    const startMs = this.#parts.clock.monotonicMs();
+    const startMs = this.#deps.clock.monotonicMs();
     if (!this.#isFresh(entry, startMs)) return undefined;
     const { sources, settings } = entry;
     await sources.refresh();
@@ -96,7 +96,7 @@ export class AnswerPlans {
     { hash, entry, startMs }: { readonly hash: number; readonly entry: Entry; readonly startMs: number },
     query: SimpleQuery,
   ): Uint8Array | undefined {
-    const { clock, metrics, timerLabels } = this.#parts;
+    const { clock, metrics, timerLabels } = this.#deps;
     try {
       const answer = entry.plan.write(this.#writer, query, Math.floor(clock.wallMs() / 1_000));
       if (answer === undefined) return undefined;
@@ -114,8 +114,8 @@ export class AnswerPlans {
   /** Returns a dependency tracker if the question should be cached. */
   sourcesFor(bytes: Uint8Array, network: DnsNetwork): AnswerDependencies | undefined {
     const query = parseSimpleQuery(bytes, network);
-    if (query === undefined || this.#parts.rpc.keep === undefined) return undefined;
-    if (this.shouldCache(bytes, query)) return new AnswerDependencies(this.#parts.rpc);
+    if (query === undefined || this.#deps.rpc.keep === undefined) return undefined;
+    if (this.shouldCache(bytes, query)) return new AnswerDependencies(this.#deps.rpc);
     this.countQuery(bytes, query);
     const hash = hashOf(bytes, query.questionEnd);
     this.#forget(hash, this.#entries.get(hash));
@@ -126,10 +126,10 @@ export class AnswerPlans {
   shouldCache(
     bytes: Uint8Array,
     { questionEnd }: SimpleQuery,
-    planAfter: number = this.#parts.planAfter,
+    planAfter: number = this.#deps.planAfter,
   ): boolean {
     const hash = hashOf(bytes, questionEnd);
-    const nowMs = this.#parts.clock.monotonicMs();
+    const nowMs = this.#deps.clock.monotonicMs();
     const entry = this.#entries.get(hash);
     // An expired entry is recreated if it was used often enough.
     if (entry !== undefined && (this.#isFresh(entry, nowMs) || entry.useCount >= planAfter)) return true;
@@ -159,14 +159,14 @@ export class AnswerPlans {
       return;
     }
     const question = bytes.slice(questionStart, query.questionEnd);
-    const { clock, random } = this.#parts;
-    const settings = this.#parts.settings();
+    const { clock, random } = this.#deps;
+    const settings = this.#deps.settings();
     try {
       const content = { message, choice: sources.choice, settings, question };
-      const plan = new AnswerPlan(content, (limit) => random.call(this.#parts, limit));
+      const plan = new AnswerPlan(content, (limit) => random.call(this.#deps, limit));
       const hash = hashOf(bytes, query.questionEnd);
       this.#forget(hash, this.#entries.get(hash));
-      const token = this.#parts.token();
+      const token = this.#deps.token();
       const lastContactMs = sources.isRefreshable ? undefined : sources.lastContactMs;
       const madeMs = clock.monotonicMs();
       this.#entries.set(hash, {
@@ -195,8 +195,8 @@ export class AnswerPlans {
     return (
       ageMs < planAgeMsMax &&
       !isTooStale &&
-      settings === this.#parts.settings() &&
-      token === this.#parts.token()
+      settings === this.#deps.settings() &&
+      token === this.#deps.token()
     );
   }
 

@@ -14,12 +14,12 @@ import type { SimpleQuery } from "../simple-query.ts";
 import type { HealthyInstances } from "../healthy.ts";
 import { branchLocality, parseLookup, zoneLabels, type Locality, type Lookup } from "../lookup.ts";
 import { serviceRequest } from "../requests.ts";
-import type { ResolverParts } from "../resolver-parts.ts";
+import type { ResolverDeps } from "../resolver-deps.ts";
 import { isTooStale, type DnsSettings } from "../settings.ts";
 import { soaRecord } from "../answers/soa.ts";
 
-export type MissingParts = Pick<
-  ResolverParts,
+export type MissingDeps = Pick<
+  ResolverDeps,
   "settings" | "token" | "rpc" | "clock" | "metrics" | "timerLabels"
 >;
 
@@ -52,22 +52,22 @@ const ascii = new TextDecoder();
 const zoneTypes: readonly number[] = [dnsType.SOA, dnsType.NS, dnsType.AXFR];
 
 export class NxdomainFastPath {
-  readonly #parts: MissingParts;
+  readonly #deps: MissingDeps;
   readonly #healthy: HealthyInstances;
   #settings: DnsSettings | undefined;
   /** Derived from `#settings`. */
   #zones: readonly Zone[] = [];
 
-  constructor(parts: MissingParts, healthy: HealthyInstances) {
-    this.#parts = parts;
+  constructor(deps: MissingDeps, healthy: HealthyInstances) {
+    this.#deps = deps;
     this.#healthy = healthy;
   }
 
   /** Returns the NXDOMAIN response if the name is simple and known to be missing. */
   answer(bytes: Uint8Array, asked: SimpleQuery): Uint8Array | undefined {
-    const { clock, rpc, timerLabels } = this.#parts;
+    const { clock, rpc, timerLabels } = this.#deps;
     if (rpc.callNow === undefined || zoneTypes.includes(asked.questionType)) return undefined;
-    const settings = this.#parts.settings();
+    const settings = this.#deps.settings();
     if (settings !== this.#settings) {
       this.#settings = settings;
       this.#zones = zonesOf(settings);
@@ -88,7 +88,7 @@ export class NxdomainFastPath {
       if (!this.#isMissing(settings, asked.questionType, name)) return undefined;
       const timeSeconds = Math.floor(clock.wallMs() / 1_000);
       const answer = write(bytes, asked, { zone, zoneAt, domainAt, timeSeconds, settings });
-      this.#parts.metrics.timer("dns.domain_query", clock.monotonicMs() - startMs, timerLabels);
+      this.#deps.metrics.timer("dns.domain_query", clock.monotonicMs() - startMs, timerLabels);
       return answer;
     }
     return undefined;
@@ -106,7 +106,7 @@ export class NxdomainFastPath {
   }
 
   #isMissingHere(settings: DnsSettings, lookup: Lookup): boolean {
-    const { rpc, token } = this.#parts;
+    const { rpc, token } = this.#deps;
     const { datacenter } = settings;
     // A missing tag or node may be an empty non-terminal, which the resolver finds out.
     if (

@@ -13,7 +13,7 @@ import type { SerfSnapshot } from "../core/serf/snapshot.ts";
 import type { SwimInput, SwimOutcome } from "../core/swim/effects.ts";
 import { Swim } from "../core/swim/swim.ts";
 import { Cores } from "./cores.ts";
-import type { GossipNodeOptions, GossipNodeParts } from "./gossip-options.ts";
+import type { GossipNodeOptions, GossipNodeDeps } from "./gossip-options.ts";
 import { openGossipSockets, type GossipSockets } from "./gossip-sockets.ts";
 import { InboundStreams, type InboundRequest } from "./inbound-streams.ts";
 import { Joiner } from "./joiner.ts";
@@ -24,7 +24,7 @@ import { StreamClient } from "./stream-client.ts";
 import { SwimEffectRunner } from "./swim-effect-runner.ts";
 
 /** Components of one running node. */
-export interface GossipParts {
+export interface GossipDeps {
   readonly sockets: GossipSockets;
   readonly swim: Swim;
   readonly serf: Serf;
@@ -52,20 +52,20 @@ interface Intake {
 /** Resolves once the cores are running. Rejects with `GossipError` if the sockets cannot be bound. */
 export async function assembleGossip(
   options: GossipNodeOptions,
-  parts: GossipNodeParts,
+  deps: GossipNodeDeps,
   extras: AssemblyExtras,
-): Promise<GossipParts> {
-  const { clock, metrics, net, memberlistLog: log, serfLog, snapshotFile } = parts;
-  const keys = new KeyringHolder(options.keyring, parts.keyringFile);
-  const security = securityOf(options, parts, keys);
+): Promise<GossipDeps> {
+  const { clock, metrics, net, memberlistLog: log, serfLog, snapshotFile } = deps;
+  const keys = new KeyringHolder(options.keyring, deps.keyringFile);
+  const security = securityOf(options, deps, keys);
   const codec = new PacketCodec(security);
   // The cores need the bound port, so the sockets open first. Traffic that arrives in between is dropped.
   const later: { cores: Cores | undefined } = { cores: undefined };
   const input = (one: SwimInput): void => later.cores?.input(one);
-  const { inbound, sockets } = await openSockets(options, parts, { codec, security, input });
+  const { inbound, sockets } = await openSockets(options, deps, { codec, security, input });
   const client = new StreamClient({ net, clock, metrics, security, localHost: undefined });
   const bindPort = sockets.address.port;
-  const { swim, serf } = makeCores(options, parts, { bindPort, snapshot: extras.snapshot });
+  const { swim, serf } = makeCores(options, deps, { bindPort, snapshot: extras.snapshot });
   const joiner = new Joiner({ net, log, portDefault: bindPort, input });
   const carrier: SerfEffectRunner = new SerfEffectRunner({
     cores: () => cores,
@@ -104,7 +104,7 @@ export async function assembleGossip(
 
 async function openSockets(
   options: GossipNodeOptions,
-  { net, clock, metrics, memberlistLog: log }: GossipNodeParts,
+  { net, clock, metrics, memberlistLog: log }: GossipNodeDeps,
   { codec, security, input }: Intake,
 ): Promise<{ readonly inbound: InboundStreams; readonly sockets: GossipSockets }> {
   const packets = new PacketIntake({
@@ -157,7 +157,7 @@ function settle(outcome: SwimOutcome, joiner: Joiner, carrier: SerfEffectRunner)
 
 function securityOf(
   options: GossipNodeOptions,
-  { aead, nonces }: GossipNodeParts,
+  { aead, nonces }: GossipNodeDeps,
   keys: KeyringHolder,
 ): () => GossipSecurity {
   const { verifyIncoming, verifyOutgoing, label, compression } = options;
@@ -170,7 +170,7 @@ function securityOf(
 
 function makeCores(
   options: GossipNodeOptions,
-  { clock, rng }: GossipNodeParts,
+  { clock, rng }: GossipNodeDeps,
   { bindPort, snapshot }: { readonly bindPort: number; readonly snapshot: SerfSnapshot | undefined },
 ): { readonly swim: Swim; readonly serf: Serf } {
   const { allowedNetworks, check } = options;

@@ -14,7 +14,7 @@ import type { Serf } from "../core/serf/serf.ts";
 import type { SwimEffects, SwimInput } from "../core/swim/effects.ts";
 import type { Swim } from "../core/swim/swim.ts";
 
-export interface CoresParts {
+export interface CoresDeps {
   readonly swim: Swim;
   readonly serf: Serf;
   readonly clock: Clock;
@@ -25,14 +25,14 @@ export interface CoresParts {
 }
 
 export class Cores {
-  readonly #parts: CoresParts;
+  readonly #deps: CoresDeps;
   #inputs: SwimInput[] = [];
   #isLooping = false;
   #isStopped = false;
   #timer: { readonly atMs: number; readonly handle: Disposable } | undefined;
 
-  constructor(parts: CoresParts) {
-    this.#parts = parts;
+  constructor(deps: CoresDeps) {
+    this.#deps = deps;
   }
 
   /** Submits an input to SWIM. Ignored once stopped. */
@@ -44,7 +44,7 @@ export class Cores {
 
   /** Advances serf's clock, runs `call` and executes the resulting effects. */
   serf<T>(call: (serf: Serf) => T): T {
-    const { serf, clock } = this.#parts;
+    const { serf, clock } = this.#deps;
     serf.clock(clock.monotonicMs());
     const answer = call(serf);
     if (!this.#isStopped) this.#runLoop();
@@ -72,7 +72,7 @@ export class Cores {
 
   /** Runs one SWIM step and drains serf's effects. Returns the next wake-up time. */
   #step(): MonotonicMs {
-    const { swim, serf, clock, swimEffects, serfEffect } = this.#parts;
+    const { swim, serf, clock, swimEffects, serfEffect } = this.#deps;
     const inputs = this.#inputs;
     this.#inputs = [];
     const nowMs = clock.monotonicMs();
@@ -91,8 +91,8 @@ export class Cores {
     if (this.#timer !== undefined && this.#timer.atMs <= atMs) return;
     this.#timer?.handle[Symbol.dispose]();
     // Round up, because a timer that fires slightly early would only be rearmed.
-    const delayMs = Math.max(1, Math.ceil(atMs - this.#parts.clock.monotonicMs()));
-    const handle = this.#parts.clock.after(delayMs, () => {
+    const delayMs = Math.max(1, Math.ceil(atMs - this.#deps.clock.monotonicMs()));
+    const handle = this.#deps.clock.after(delayMs, () => {
       this.#timer = undefined;
       this.#runLoop();
     });

@@ -2,11 +2,11 @@
 import { describe, expect, setDefaultTimeout, test } from "bun:test";
 import { createSocket } from "node:dgram";
 import { connect } from "node:net";
-import type { MemberEvent } from "../../lib/ports/members.ts";
+import type { MemberEvent } from "../../ports/members.ts";
 import type { Metrics } from "../../lib/metrics.ts";
 import { parseCidr } from "../../lib/ip.ts";
 import { silentLog } from "../../lib/log.ts";
-import type { Net } from "../../lib/ports/net.ts";
+import type { Net } from "../../lib/net.ts";
 import { systemNet } from "../../runtime/net/system-net.ts";
 import { noMetrics } from "../../lib/metrics.ts";
 import { Keyring } from "../../wire/gossip/keyring.ts";
@@ -153,8 +153,8 @@ describe("a node", () => {
       ...systemNet,
       bindUdp: async (at, receive) => ({ ...(await systemNet.bindUdp(at, receive)), send: () => undefined }),
     };
-    await using a = await startNode("a", { parts: { memberlistLog } });
-    await using mute = await startNode("mute", { parts: { net } });
+    await using a = await startNode("a", { deps: { memberlistLog } });
+    await using mute = await startNode("mute", { deps: { net } });
     await mute.join([addressOf(a)], true);
     await until(
       "a reached it over TCP a few times",
@@ -312,7 +312,7 @@ describe("encryption", () => {
     const count: Metrics["count"] = (name, _, labels) => {
       if (name === "memberlist.udp.dropped") drops.push(labels);
     };
-    await using a = await startNode("a", { ...encrypted(1), parts: { metrics: { ...noMetrics, count } } });
+    await using a = await startNode("a", { ...encrypted(1), deps: { metrics: { ...noMetrics, count } } });
     const answers: unknown[] = [];
     const socket = createSocket("udp4").on("message", (bytes) => answers.push(bytes));
     // A plaintext ping, which an unencrypted pool would ack.
@@ -337,7 +337,7 @@ describe("encryption", () => {
   test("keys are rotated and persisted on every node", async () => {
     const files: string[] = [];
     const keyringFile = { write: (text: string) => Promise.resolve(void files.push(text)) };
-    await using a = await startNode("a", { ...encrypted(1), parts: { keyringFile } });
+    await using a = await startNode("a", { ...encrypted(1), deps: { keyringFile } });
     await using b = await startNode("b", encrypted(1));
     await b.join([addressOf(a)], true);
     await untilStatus(b, "a", "alive");
@@ -380,14 +380,14 @@ describe("a restart", () => {
   test("rejoins the pool from the snapshot", async () => {
     const snapshotFile = memorySnapshot();
     await using a = await startNode("a");
-    const b = await startNode("b", { parts: { snapshotFile } });
+    const b = await startNode("b", { deps: { snapshotFile } });
     await b.join([addressOf(a)], true);
     await untilStatus(a, "b", "alive");
     await b.shutdown();
     expect(snapshotFile.text).toContain(`alive: a ${addressOf(a)}\n`);
     await untilStatus(a, "b", "failed");
     await using again = await startNode("b", {
-      parts: { snapshotFile },
+      deps: { snapshotFile },
       options: { bind: b.address },
     });
     await untilStatus(again, "a", "alive");
@@ -397,12 +397,12 @@ describe("a restart", () => {
   test("after a leave does not rejoin by default", async () => {
     const snapshotFile = memorySnapshot();
     await using a = await startNode("a");
-    const b = await startNode("b", { parts: { snapshotFile } });
+    const b = await startNode("b", { deps: { snapshotFile } });
     await b.join([addressOf(a)], true);
     await b.leave();
     await b.shutdown();
     expect(snapshotFile.text).toMatch(/\nleave\n$/);
-    await using again = await startNode("b", { parts: { snapshotFile } });
+    await using again = await startNode("b", { deps: { snapshotFile } });
     expect(seen(again)).toEqual(["b=alive"]);
     await untilStatus(a, "b", "left");
   });
@@ -423,7 +423,7 @@ describe("a restart", () => {
 test("a round of gossip is timed", async () => {
   const timers = new Map<string, number>();
   const metrics: Metrics = { ...noMetrics, timer: (name, ms) => void timers.set(name, ms) };
-  await using a = await startNode("a", { parts: { metrics } });
+  await using a = await startNode("a", { deps: { metrics } });
   await until("a round is over", () => timers.has("memberlist.gossip"));
   expect(a.members().length).toBe(1);
   expect(timers.get("memberlist.gossip")).toBeGreaterThanOrEqual(0);
@@ -436,7 +436,7 @@ describe("hostile and foreign input", () => {
       ...noMetrics,
       count: (name, by = 1) => void counts.set(name, (counts.get(name) ?? 0) + by),
     };
-    await using a = await startNode("a", { parts: { metrics } });
+    await using a = await startNode("a", { deps: { metrics } });
     await using b = await startNode("b");
     await b.join([addressOf(a)], true);
     const socket = createSocket("udp4");

@@ -8,30 +8,30 @@
  * It runs from `start` until `shutdown`. Call `leave` first for a graceful departure.
  */
 import { must } from "../../lib/assert.ts";
-import type { KeyringResult } from "../../lib/ports/keyring-pool.ts";
-import type { Member, MemberEvent, MemberPool } from "../../lib/ports/members.ts";
-import type { NetAddress } from "../../lib/ports/net.ts";
+import type { KeyringResult } from "../../ports/keyring-pool.ts";
+import type { Member, MemberEvent, MemberPool } from "../../ports/members.ts";
+import type { NetAddress } from "../../lib/net.ts";
 import type { Coordinate } from "../core/coordinates/coordinate.ts";
 import type { ReceivedUserEvent, KeyringRequest, QueryRequest } from "../core/serf/effects.ts";
 import { SerfSnapshot } from "../core/serf/snapshot.ts";
-import { assembleGossip, type GossipParts } from "./assemble.ts";
+import { assembleGossip, type GossipDeps } from "./assemble.ts";
 import { GossipError } from "./gossip-error.ts";
-import type { GossipNodeOptions, GossipNodeParts } from "./gossip-options.ts";
+import type { GossipNodeOptions, GossipNodeDeps } from "./gossip-options.ts";
 import { joinFailures } from "./join-address.ts";
 import type { IncomingQuery, QueryResult } from "./serf-effect-runner.ts";
 
 const stopped = "the node was shut down";
 
 export class GossipNode implements MemberPool {
-  readonly #parts: GossipNodeParts;
-  readonly #running: GossipParts;
+  readonly #deps: GossipNodeDeps;
+  readonly #running: GossipDeps;
   /** Serializes joins, because `ignoreOld` applies to all joins in progress. */
   #joining: Promise<unknown> = Promise.resolve();
   #leaving: Promise<void> | undefined;
   #stopping: Promise<void> | undefined;
 
-  private constructor(parts: GossipNodeParts, running: GossipParts) {
-    this.#parts = parts;
+  private constructor(deps: GossipNodeDeps, running: GossipDeps) {
+    this.#deps = deps;
     this.#running = running;
   }
 
@@ -39,15 +39,15 @@ export class GossipNode implements MemberPool {
    * Binds the sockets, starts a single-node pool and rejoins the snapshot's members in the background. Rejects with
    * `GossipError` if the address cannot be bound, or `FileError` if the snapshot cannot be read.
    */
-  static async start(options: GossipNodeOptions, parts: GossipNodeParts): Promise<GossipNode> {
-    const text = (await parts.snapshotFile?.read()) ?? "";
+  static async start(options: GossipNodeOptions, deps: GossipNodeDeps): Promise<GossipNode> {
+    const text = (await deps.snapshotFile?.read()) ?? "";
     const snapshot = new SerfSnapshot({ text, rejoinAfterLeave: options.rejoinAfterLeave });
-    const previous = snapshot.previousNodes(parts.rng.fork("rejoin"), options.name);
-    const running = await assembleGossip(options, parts, {
-      snapshot: parts.snapshotFile === undefined ? undefined : snapshot,
+    const previous = snapshot.previousNodes(deps.rng.fork("rejoin"), options.name);
+    const running = await assembleGossip(options, deps, {
+      snapshot: deps.snapshotFile === undefined ? undefined : snapshot,
       stop: () => void node.shutdown(),
     });
-    const node = new GossipNode(parts, running);
+    const node = new GossipNode(deps, running);
     if (previous.length > 0) void node.#rejoin(previous);
     return node;
   }
@@ -195,12 +195,12 @@ export class GossipNode implements MemberPool {
     client.close();
     carrier.close(stopped);
     await sockets.close();
-    await this.#parts.snapshotFile?.close();
+    await this.#deps.snapshotFile?.close();
   }
 
   /** Tries the previously known nodes in order until one join succeeds. */
   async #rejoin(previous: readonly string[]): Promise<void> {
-    const { serfLog } = this.#parts;
+    const { serfLog } = this.#deps;
     for (const address of previous) {
       const shown = address.replace("/", ": ");
       serfLog.info(`serf: Attempting re-join to previously known node: ${shown}`);

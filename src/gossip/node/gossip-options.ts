@@ -3,7 +3,7 @@ import type { Clock } from "../../lib/clock.ts";
 import type { IpNetwork } from "../../lib/ip.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Metrics } from "../../lib/metrics.ts";
-import type { Net, NetAddress } from "../../lib/ports/net.ts";
+import type { Net, NetAddress } from "../../lib/net.ts";
 import type { Rng } from "../../lib/rng.ts";
 import type { Aead } from "../../wire/gossip/encryption.ts";
 import type { Keyring } from "../../wire/gossip/keyring.ts";
@@ -46,7 +46,7 @@ export interface GossipNodeOptions {
   readonly rejoinAfterLeave: boolean;
 }
 
-export interface GossipNodeParts {
+export interface GossipNodeDeps {
   readonly net: Net;
   readonly clock: Clock;
   readonly rng: Rng;

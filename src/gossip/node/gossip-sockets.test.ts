@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { MemoryNet } from "../../lib/testing/memory-net.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";
-import type { Net } from "../../lib/ports/net.ts";
+import type { Net } from "../../lib/net.ts";
 import { systemNet } from "../../runtime/net/system-net.ts";
 import { failureOf } from "../../../test/support/gossip-nodes.ts";
 import { openGossipSockets } from "./gossip-sockets.ts";

@@ -9,7 +9,7 @@ import {
   type NetAddress,
   type NetListener,
   type UdpSocket,
-} from "../../lib/ports/net.ts";
+} from "../../lib/net.ts";
 import { GossipError } from "./gossip-error.ts";
 
 /** Maximum attempts to find an ephemeral port that is also free for UDP. */

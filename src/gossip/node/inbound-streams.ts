@@ -8,7 +8,7 @@ import { unreachable } from "../../lib/assert.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Metrics } from "../../lib/metrics.ts";
-import { hostPort, type Connection, type NetAddress } from "../../lib/ports/net.ts";
+import { hostPort, type Connection, type NetAddress } from "../../lib/net.ts";
 import type { PingMessage, PushPullMessage, StreamMessage, UserMessage } from "../../wire/gossip/messages.ts";
 import type { GossipSecurity } from "../../wire/gossip/packet-codec.ts";
 import { encodeStream, StreamAssembler, type StreamProgress } from "../../wire/gossip/stream-codec.ts";
@@ -23,7 +23,7 @@ export interface InboundRequest {
   readonly message: PingMessage | PushPullMessage | UserMessage;
 }
 
-export interface InboundStreamsParts {
+export interface InboundStreamsDeps {
   readonly clock: Clock;
   readonly log: Log;
   readonly metrics: Metrics;
@@ -40,17 +40,17 @@ interface Inbound {
 }
 
 export class InboundStreams {
-  readonly #parts: InboundStreamsParts;
+  readonly #deps: InboundStreamsDeps;
   readonly #open = new Map<number, Inbound>();
   #lastId = 0;
 
-  constructor(parts: InboundStreamsParts) {
-    this.#parts = parts;
+  constructor(deps: InboundStreamsDeps) {
+    this.#deps = deps;
   }
 
   /** Handles an accepted connection. */
   accept(connection: Connection): void {
-    const { clock, log, metrics, security, timeoutMs } = this.#parts;
+    const { clock, log, metrics, security, timeoutMs } = this.#deps;
     metrics.count("memberlist.tcp.accept");
     log.debug(`memberlist: Stream connection ${from(connection)}`);
     if (this.#open.size >= inboundStreamsMax) {
@@ -92,8 +92,8 @@ export class InboundStreams {
     const inbound = this.#open.get(inboundId);
     if (inbound === undefined) return;
     if (message !== undefined) {
-      const bytes = encodeStream(this.#parts.security(), message, "listener");
-      this.#parts.metrics.count("memberlist.tcp.sent", bytes.length);
+      const bytes = encodeStream(this.#deps.security(), message, "listener");
+      this.#deps.metrics.count("memberlist.tcp.sent", bytes.length);
       inbound.connection.write(bytes);
     }
     inbound.connection.end();
@@ -108,7 +108,7 @@ export class InboundStreams {
   }
 
   #take(inboundId: number, connection: Connection, progress: StreamProgress): void {
-    const { log, metrics } = this.#parts;
+    const { log, metrics } = this.#deps;
     switch (progress.kind) {
       case "needMore":
         return;
@@ -127,15 +127,15 @@ export class InboundStreams {
     switch (message.kind) {
       case "ack":
       case "error":
-        this.#parts.log.error(`memberlist: Received invalid msgType (${message.kind}) ${from(connection)}`);
-        this.#parts.metrics.count("memberlist.tcp.unreadable");
+        this.#deps.log.error(`memberlist: Received invalid msgType (${message.kind}) ${from(connection)}`);
+        this.#deps.metrics.count("memberlist.tcp.unreadable");
         return this.reply(inboundId, undefined);
       case "user":
         this.reply(inboundId, undefined);
-        return this.#parts.request({ inboundId, from: connection.remote, message });
+        return this.#deps.request({ inboundId, from: connection.remote, message });
       case "ping":
       case "pushPull":
-        return this.#parts.request({ inboundId, from: connection.remote, message });
+        return this.#deps.request({ inboundId, from: connection.remote, message });
       default:
         return unreachable(message);
     }

@@ -4,7 +4,7 @@
  * Source: memberlist's resolveAddr.
  */
 import { parseIp, renderIp } from "../../lib/ip.ts";
-import type { Net, NetAddress } from "../../lib/ports/net.ts";
+import type { Net, NetAddress } from "../../lib/net.ts";
 import { GossipError } from "./gossip-error.ts";
 import { lookupText } from "./network-text.ts";
 

@@ -5,7 +5,7 @@
  */
 import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
-import { hostPort, type Net } from "../../lib/ports/net.ts";
+import { hostPort, type Net } from "../../lib/net.ts";
 import type { SwimInput } from "../core/swim/effects.ts";
 import { resolveJoinAddress, type JoinTarget } from "./join-address.ts";
 import { Pending } from "./pending.ts";
@@ -17,7 +17,7 @@ export interface JoinTally {
   readonly problems: readonly string[];
 }
 
-export interface JoinerParts {
+export interface JoinerDeps {
   readonly net: Net;
   readonly log: Log;
   readonly portDefault: number;
@@ -25,17 +25,17 @@ export interface JoinerParts {
 }
 
 export class Joiner {
-  readonly #parts: JoinerParts;
+  readonly #deps: JoinerDeps;
   /** Each join resolves to an error message, or `undefined` on success. */
   readonly #pending = new Pending<string | undefined>();
 
-  constructor(parts: JoinerParts) {
-    this.#parts = parts;
+  constructor(deps: JoinerDeps) {
+    this.#deps = deps;
   }
 
   /** Tries every resolved address sequentially. Never rejects. */
   async joinAll(texts: readonly string[]): Promise<JoinTally> {
-    const { net, log, portDefault } = this.#parts;
+    const { net, log, portDefault } = this.#deps;
     const problems: string[] = [];
     let joinedCount = 0;
     for (const text of texts) {
@@ -63,7 +63,7 @@ export class Joiner {
   /** Resolves to an error message, or `undefined` on success. Never rejects. */
   joinOne({ to, node }: JoinTarget): Promise<string | undefined> {
     return this.#pending.open((joinId) =>
-      this.#parts.input({ kind: "join", joinId, to, ...(node === undefined ? {} : { node }) }),
+      this.#deps.input({ kind: "join", joinId, to, ...(node === undefined ? {} : { node }) }),
     );
   }
 

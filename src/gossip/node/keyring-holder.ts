@@ -4,7 +4,7 @@
  * Error messages match Consul's, because `consul keyring` prints them.
  */
 import { messageOf } from "../../lib/errors.ts";
-import type { KeyOperationKind } from "../../lib/ports/keyring-pool.ts";
+import type { KeyOperationKind } from "../../ports/keyring-pool.ts";
 import { unreachable } from "../../lib/assert.ts";
 import { toBase64 } from "../../lib/bytes/base64.ts";
 import { renderKeyringFile, type Keyring, type KeyringChange } from "../../wire/gossip/keyring.ts";

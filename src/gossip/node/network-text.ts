@@ -1,7 +1,7 @@
 /** Formats network errors like Go's `net` package, because Consul operators search for those messages. */
 import { messageOf } from "../../lib/errors.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";
-import { hostPort, type Connection, type NetAddress } from "../../lib/ports/net.ts";
+import { hostPort, type Connection, type NetAddress } from "../../lib/net.ts";
 
 const dialTexts: Readonly<Record<string, string>> = {
   ECONNREFUSED: "connect: connection refused",

@@ -2,14 +2,14 @@
 import type { Clock } from "../../lib/clock.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Metrics } from "../../lib/metrics.ts";
-import { hostPort, type NetAddress } from "../../lib/ports/net.ts";
+import { hostPort, type NetAddress } from "../../lib/net.ts";
 import type { GossipMessage } from "../../wire/gossip/messages.ts";
 import type { PacketCodec, PacketDrop, PacketDropReason } from "../../wire/gossip/packet-codec.ts";
 
 /** Minimum interval between log lines per drop reason. Any host can send packets. */
 const logIntervalMs = 1000;
 
-export interface PacketIntakeParts {
+export interface PacketIntakeDeps {
   readonly codec: PacketCodec;
   readonly clock: Clock;
   readonly log: Log;
@@ -18,16 +18,16 @@ export interface PacketIntakeParts {
 }
 
 export class PacketIntake {
-  readonly #parts: PacketIntakeParts;
+  readonly #deps: PacketIntakeDeps;
   readonly #loggedAtMs = new Map<PacketDropReason, number>();
 
-  constructor(parts: PacketIntakeParts) {
-    this.#parts = parts;
+  constructor(deps: PacketIntakeDeps) {
+    this.#deps = deps;
   }
 
   /** Handles one datagram. Never throws on malformed content. */
   take(bytes: Uint8Array, from: NetAddress): void {
-    const { codec, metrics, deliver } = this.#parts;
+    const { codec, metrics, deliver } = this.#deps;
     metrics.count("memberlist.udp.received", bytes.length);
     const { messages, drops } = codec.decode(bytes);
     for (const drop of drops) this.#recordDrop(drop, from);
@@ -35,7 +35,7 @@ export class PacketIntake {
   }
 
   #recordDrop({ reason, text }: PacketDrop, from: NetAddress): void {
-    const { metrics, clock, log } = this.#parts;
+    const { metrics, clock, log } = this.#deps;
     metrics.count("memberlist.udp.dropped", 1, [{ name: "reason", value: reason }]);
     const nowMs = clock.monotonicMs();
     if (nowMs - (this.#loggedAtMs.get(reason) ?? -Infinity) < logIntervalMs) return;

@@ -3,9 +3,9 @@
  */
 import { unreachable } from "../../lib/assert.ts";
 import type { Clock } from "../../lib/clock.ts";
-import type { KeyOperationKind, KeyringResult } from "../../lib/ports/keyring-pool.ts";
+import type { KeyOperationKind, KeyringResult } from "../../ports/keyring-pool.ts";
 import type { Log } from "../../lib/log.ts";
-import type { MemberEvent } from "../../lib/ports/members.ts";
+import type { MemberEvent } from "../../ports/members.ts";
 import type { Metrics } from "../../lib/metrics.ts";
 import type {
   ReceivedQuery,
@@ -36,7 +36,7 @@ export interface QueryResult {
   readonly responses: readonly { readonly from: string; readonly payload: Uint8Array }[];
 }
 
-export interface SerfEffectRunnerParts {
+export interface SerfEffectRunnerDeps {
   readonly cores: () => Cores;
   readonly clock: Clock;
   readonly joiner: Joiner;
@@ -67,7 +67,7 @@ export class SerfEffectRunner {
   readonly eventListeners: Listeners<ReceivedUserEvent>;
   readonly queryListeners: Listeners<IncomingQuery>;
   readonly shutdownListeners: Listeners<void>;
-  readonly #parts: SerfEffectRunnerParts;
+  readonly #deps: SerfEffectRunnerDeps;
   readonly #collected = new Map<number, Collected>();
   readonly #queries = new Pending<QueryResult | Refusal>();
   readonly #keyrings = new Pending<KeyringResult | Refusal>();
@@ -81,12 +81,12 @@ export class SerfEffectRunner {
   /** Timeout of the SWIM leave in progress. */
   #swimLeave: Disposable | undefined;
 
-  constructor(parts: SerfEffectRunnerParts) {
-    this.#parts = parts;
-    this.memberListeners = new Listeners(parts.log);
-    this.eventListeners = new Listeners(parts.log);
-    this.queryListeners = new Listeners(parts.log);
-    this.shutdownListeners = new Listeners(parts.log);
+  constructor(deps: SerfEffectRunnerDeps) {
+    this.#deps = deps;
+    this.memberListeners = new Listeners(deps.log);
+    this.eventListeners = new Listeners(deps.log);
+    this.queryListeners = new Listeners(deps.log);
+    this.shutdownListeners = new Listeners(deps.log);
   }
 
   /** Runs a query and collects its responses. Rejects with `GossipError`. */
@@ -94,7 +94,7 @@ export class SerfEffectRunner {
     return accepted(
       await this.#queries.open((queryId) => {
         this.#collected.set(queryId, { acks: [], responses: [] });
-        const problem = this.#parts.cores().serf((serf) => serf.query({ ...request, queryId }));
+        const problem = this.#deps.cores().serf((serf) => serf.query({ ...request, queryId }));
         if (problem !== undefined) this.#endQuery(queryId, { refusal: problem });
       }),
     );
@@ -104,7 +104,7 @@ export class SerfEffectRunner {
   async keyring(request: Omit<KeyringRequest, "requestId">): Promise<KeyringResult> {
     return accepted(
       await this.#keyrings.open((requestId) => {
-        const problem = this.#parts.cores().serf((serf) => serf.keyring({ ...request, requestId }));
+        const problem = this.#deps.cores().serf((serf) => serf.keyring({ ...request, requestId }));
         if (problem !== undefined) this.#keyrings.settle(requestId, { refusal: problem });
       }),
     );
@@ -115,7 +115,7 @@ export class SerfEffectRunner {
     refuse(
       await this.#leaves.open((id) => {
         this.#leaveId = id;
-        const problem = this.#parts.cores().serf((serf) => serf.beginLeave());
+        const problem = this.#deps.cores().serf((serf) => serf.beginLeave());
         if (problem !== undefined) this.#leaves.settle(id, problem);
       }),
     );
@@ -125,14 +125,14 @@ export class SerfEffectRunner {
   async forceLeave(node: string, prune: boolean): Promise<void> {
     refuse(
       await this.#forced.open((requestId) =>
-        this.#parts.cores().serf((serf) => serf.forceLeave({ requestId, node, prune })),
+        this.#deps.cores().serf((serf) => serf.forceLeave({ requestId, node, prune })),
       ),
     );
   }
 
   /** Resolves once the new tags were broadcast. Rejects with `GossipError`. */
   async setTags(tags: Readonly<Record<string, string>>): Promise<void> {
-    const { cores, clock } = this.#parts;
+    const { cores, clock } = this.#deps;
     let timer: Disposable | undefined;
     const problem = await this.#updates.open((id) => {
       this.#announcing.push(id);
@@ -158,7 +158,7 @@ export class SerfEffectRunner {
     if (this.#swimLeave === undefined) return;
     this.#swimLeave[Symbol.dispose]();
     this.#swimLeave = undefined;
-    this.#parts.cores().serf((serf) => serf.swimHasLeft());
+    this.#deps.cores().serf((serf) => serf.swimHasLeft());
   }
 
   /** Fails all pending and future requests. */
@@ -175,7 +175,7 @@ export class SerfEffectRunner {
 
   /** Executes one effect without blocking. Asynchronous results return as calls into serf. */
   carryOut(effect: SerfEffect): void {
-    const { cores, joiner, log, metrics, snapshotFile } = this.#parts;
+    const { cores, joiner, log, metrics, snapshotFile } = this.#deps;
     switch (effect.kind) {
       case "member":
         return this.memberListeners.notify(effect.event);
@@ -208,7 +208,7 @@ export class SerfEffectRunner {
       case "left":
         return this.#leaves.settle(this.#leaveId ?? 0, undefined);
       case "shutdown":
-        this.#parts.stop();
+        this.#deps.stop();
         return this.shutdownListeners.notify();
       case "snapshotAppend":
         return snapshotFile?.append(effect.text);
@@ -226,7 +226,7 @@ export class SerfEffectRunner {
   }
 
   #leaveSwim(): void {
-    const { cores, clock, log } = this.#parts;
+    const { cores, clock, log } = this.#deps;
     this.#swimLeave = clock.after(leaveTimeoutMs, () => {
       log.warn("serf: timeout waiting for leave broadcast");
       this.swimHasLeft();
@@ -237,7 +237,7 @@ export class SerfEffectRunner {
   #ask(query: ReceivedQuery): void {
     this.queryListeners.notify({
       query,
-      respond: (payload) => refuse(this.#parts.cores().serf((serf) => serf.respond(query, payload))),
+      respond: (payload) => refuse(this.#deps.cores().serf((serf) => serf.respond(query, payload))),
     });
   }
 
@@ -247,8 +247,8 @@ export class SerfEffectRunner {
   }
 
   async #operate(operationId: number, operation: KeyOperationKind, key: Uint8Array): Promise<void> {
-    const result = await this.#parts.keys.operate(operation, key);
-    this.#parts.cores().serf((serf) => serf.keyOperationDone(operationId, result));
+    const result = await this.#deps.keys.operate(operation, key);
+    this.#deps.cores().serf((serf) => serf.keyOperationDone(operationId, result));
   }
 }
 

@@ -5,7 +5,7 @@
  */
 import type { Clock } from "../../lib/clock.ts";
 import type { Metrics } from "../../lib/metrics.ts";
-import type { Connection, Net, NetAddress } from "../../lib/ports/net.ts";
+import type { Connection, Net, NetAddress } from "../../lib/net.ts";
 import type { StreamMessage } from "../../wire/gossip/messages.ts";
 import type { GossipSecurity } from "../../wire/gossip/packet-codec.ts";
 import { encodeStream, StreamAssembler } from "../../wire/gossip/stream-codec.ts";
@@ -27,7 +27,7 @@ export interface StreamCall {
   readonly timeoutMs: number;
 }
 
-export interface StreamClientParts {
+export interface StreamClientDeps {
   readonly net: Net;
   readonly clock: Clock;
   readonly metrics: Metrics;
@@ -38,17 +38,17 @@ export interface StreamClientParts {
 }
 
 export class StreamClient {
-  readonly #parts: StreamClientParts;
+  readonly #deps: StreamClientDeps;
   readonly #open = new Set<Connection>();
   #isClosed = false;
 
-  constructor(parts: StreamClientParts) {
-    this.#parts = parts;
+  constructor(deps: StreamClientDeps) {
+    this.#deps = deps;
   }
 
   /** Never rejects. */
   async call({ to, node, message, timeoutMs }: StreamCall): Promise<StreamAnswer> {
-    const { net, clock, metrics, security, localHost } = this.#parts;
+    const { net, clock, metrics, security, localHost } = this.#deps;
     const deadlineMs = clock.monotonicMs() + timeoutMs;
     let connection: Connection;
     try {
@@ -77,7 +77,7 @@ export class StreamClient {
   }
 
   #read(connection: Connection, timeoutMs: number): Promise<StreamAnswer> {
-    const assembler = new StreamAssembler(this.#parts.security(), "listener");
+    const assembler = new StreamAssembler(this.#deps.security(), "listener");
     this.#open.add(connection);
     return new Promise((resolve) => {
       const finish = (answer: StreamAnswer): void => {
@@ -87,7 +87,7 @@ export class StreamClient {
         resolve(answer);
       };
       const broken = (error: unknown): void => finish({ kind: "broken", text: readText(connection, error) });
-      const timer = this.#parts.clock.after(Math.max(0, timeoutMs), () => broken("timeout"));
+      const timer = this.#deps.clock.after(Math.max(0, timeoutMs), () => broken("timeout"));
       connection.handle({
         data: (bytes) => {
           const progress = assembler.feed(bytes);

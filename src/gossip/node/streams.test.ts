@@ -4,7 +4,7 @@ import type { Clock } from "../../lib/clock.ts";
 import { silentLog } from "../../lib/log.ts";
 import { MemoryNet } from "../../lib/testing/memory-net.ts";
 import { noMetrics } from "../../lib/metrics.ts";
-import type { Connection } from "../../lib/ports/net.ts";
+import type { Connection } from "../../lib/net.ts";
 import { systemAead, systemNonces } from "../../runtime/aead.ts";
 import { systemClock } from "../../runtime/clock.ts";
 import { Keyring } from "../../wire/gossip/keyring.ts";

@@ -3,7 +3,7 @@ import { unreachable } from "../../lib/assert.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Metrics } from "../../lib/metrics.ts";
-import type { NetAddress } from "../../lib/ports/net.ts";
+import type { NetAddress } from "../../lib/net.ts";
 import type { PacketCodec } from "../../wire/gossip/packet-codec.ts";
 import type {
   Datagram,
@@ -17,7 +17,7 @@ import type {
 import type { InboundStreams } from "./inbound-streams.ts";
 import type { StreamClient } from "./stream-client.ts";
 
-export interface SwimEffectRunnerParts {
+export interface SwimEffectRunnerDeps {
   readonly clock: Clock;
   readonly codec: PacketCodec;
   readonly send: (to: NetAddress, bytes: Uint8Array, node: string) => void;
@@ -30,15 +30,15 @@ export interface SwimEffectRunnerParts {
 }
 
 export class SwimEffectRunner {
-  readonly #parts: SwimEffectRunnerParts;
+  readonly #deps: SwimEffectRunnerDeps;
 
-  constructor(parts: SwimEffectRunnerParts) {
-    this.#parts = parts;
+  constructor(deps: SwimEffectRunnerDeps) {
+    this.#deps = deps;
   }
 
   /** Executes effects without blocking. Asynchronous results return as inputs. */
   carryOut(effects: SwimEffects): void {
-    const { clock, log, metrics, inbound, outcome } = this.#parts;
+    const { clock, log, metrics, inbound, outcome } = this.#deps;
     for (const line of effects.logs) log[line.level](`memberlist: ${line.text}`);
     for (const metric of effects.metrics) this.#measure(metric);
     const startedMs = clock.monotonicMs();
@@ -52,13 +52,13 @@ export class SwimEffectRunner {
   }
 
   #send({ to, node, messages, crc }: Datagram): void {
-    const bytes = this.#parts.codec.encode(messages, { crc });
-    this.#parts.metrics.count("memberlist.udp.sent", bytes.length);
-    this.#parts.send(to, bytes, node);
+    const bytes = this.#deps.codec.encode(messages, { crc });
+    this.#deps.metrics.count("memberlist.udp.sent", bytes.length);
+    this.#deps.send(to, bytes, node);
   }
 
   async #ping({ seqNo, to, node, message, timeoutMs }: StreamPing): Promise<void> {
-    const { client, input } = this.#parts;
+    const { client, input } = this.#deps;
     const answer = await client.call({ to, node, message, timeoutMs });
     switch (answer.kind) {
       case "answered":
@@ -74,7 +74,7 @@ export class SwimEffectRunner {
   }
 
   async #exchange({ exchangeId, to, node, message, timeoutMs }: Exchange): Promise<void> {
-    const { client, input, log } = this.#parts;
+    const { client, input, log } = this.#deps;
     log.debug(`memberlist: Initiating push/pull sync with: ${node ?? ""} ${to.host}:${to.port}`);
     const answer = await client.call({ to, node, message, timeoutMs });
     if (answer.kind === "answered") input({ kind: "exchangeAnswered", exchangeId, message: answer.message });
@@ -82,7 +82,7 @@ export class SwimEffectRunner {
   }
 
   #measure(metric: SwimMetric): void {
-    const { metrics } = this.#parts;
+    const { metrics } = this.#deps;
     switch (metric.kind) {
       case "count":
         return metrics.count(metric.name, metric.by);

@@ -21,7 +21,7 @@ import { type EncodeMessage, versioned } from "./resources.ts";
 import { type Resources, Session } from "./session.ts";
 import type { Resource } from "./subscription.ts";
 
-export interface StreamParts {
+export interface StreamDeps {
   readonly call: GrpcCall;
   readonly encode: EncodeMessage;
   /** True for state-of-the-world xDS, false for delta xDS. */
@@ -38,7 +38,7 @@ export interface StreamParts {
 const providerRetryMs = 30_000;
 
 export class ProxyStream {
-  readonly #parts: StreamParts;
+  readonly #deps: StreamDeps;
   readonly #session: Session;
   #node: ProxyNode | undefined;
   #receiver: Receiver | undefined;
@@ -49,10 +49,10 @@ export class ProxyStream {
   /** Messages already logged, so that they are not repeated on every update. */
   readonly #logged = new Set<string>();
 
-  constructor(parts: StreamParts) {
-    this.#parts = parts;
+  constructor(deps: StreamDeps) {
+    this.#deps = deps;
     this.#session = new Session({
-      isSotw: parts.isSotw,
+      isSotw: deps.isSotw,
       encode: (kind, name, resource) => this.#encode(kind, name, resource),
     });
   }
@@ -62,7 +62,7 @@ export class ProxyStream {
    * `GrpcError`.
    */
   async receive(message: ProtoMessage): Promise<ProxyNode | undefined> {
-    const request = this.#parts.isSotw ? this.#handleSotw(message) : this.#handleDelta(message);
+    const request = this.#deps.isSotw ? this.#handleSotw(message) : this.#handleDelta(message);
     if (request.type === "") throw new GrpcError("invalidArgument", "type URL is required for ADS");
     this.#node ??= request.node;
     await this.#send();
@@ -104,14 +104,14 @@ export class ProxyStream {
     for (const { Name } of refused)
       this.#logOnce("error", `Envoy cannot load the JWT provider ${Name}, so its tokens are rejected`);
     this.#update({ ...state, jwtProviders: state.jwtProviders.filter((one) => !refused.includes(one)) });
-    this.#retry ??= this.#parts.clock.after(providerRetryMs, () => {
+    this.#retry ??= this.#deps.clock.after(providerRetryMs, () => {
       this.show(state).catch((error: unknown) => this.#logOnce("warn", messageOf(error)));
     });
   }
 
   /** Returns `undefined` if an extension error blocks the update; the proxy then keeps its configuration. */
   #resources(state: ProxyState): Resources | undefined {
-    const { encode, consulVersion, systemRoots } = this.#parts;
+    const { encode, consulVersion, systemRoots } = this.#deps;
     this.#receiver ??= {
       envoyVersion: this.#node?.version,
       consulVersion,
@@ -145,7 +145,7 @@ export class ProxyStream {
   }
 
   #reportNack(kind: ResourceKind, { refusal = "" }: DiscoveryRequest): void {
-    this.#parts.metrics.count("xds.server.refused", 1, [{ name: "kind", value: kind }]);
+    this.#deps.metrics.count("xds.server.refused", 1, [{ name: "kind", value: kind }]);
     const reason = nackReason(refusal);
     this.#logOnce("error", `Envoy rejected a ${kind} and keeps its previous configuration: ${reason}`);
     if (kind === "listener") this.#withdrawProviders(reason);
@@ -154,7 +154,7 @@ export class ProxyStream {
   #encode(kind: ResourceKind, name: string, resource: Resource): Uint8Array | undefined {
     let bytes = kind === "endpoint" ? sharedBytes.get(resource) : undefined;
     if (bytes !== undefined) return bytes;
-    const encodeFailure = encodeError(() => (bytes = this.#parts.encode(resourceTypes[kind], resource.json)));
+    const encodeFailure = encodeError(() => (bytes = this.#deps.encode(resourceTypes[kind], resource.json)));
     if (encodeFailure !== undefined)
       this.#logOnce("error", `the ${kind} ${JSON.stringify(name)} is ignored: ${encodeFailure}`);
     if (kind === "endpoint" && bytes !== undefined) sharedBytes.set(resource, bytes);
@@ -165,17 +165,17 @@ export class ProxyStream {
     if (this.#logged.has(text)) return;
     if (this.#logged.size >= loggedMax) this.#logged.clear();
     this.#logged.add(text);
-    this.#parts.log[level](text, { service_id: this.#node?.id });
+    this.#deps.log[level](text, { service_id: this.#node?.id });
   }
 
   /** Runs one send loop at a time; a concurrent call leaves its work to the running loop. */
   async #send(): Promise<void> {
     if (this.#isSending) return;
     this.#isSending = true;
-    const write = this.#parts.isSotw ? writeSotw : writeDelta;
+    const write = this.#deps.isSotw ? writeSotw : writeDelta;
     try {
       for (let next = this.#session.next(); next !== undefined; next = this.#session.next())
-        await reply(this.#parts.call, write(next));
+        await reply(this.#deps.call, write(next));
     } finally {
       this.#isSending = false;
     }

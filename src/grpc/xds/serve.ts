@@ -15,12 +15,12 @@ import { ProxyStream } from "./proxy-stream.ts";
 import type { UnservedProxyLog } from "./unserved.ts";
 import type { EncodeMessage } from "./resources.ts";
 
-export interface ServeParts extends DiscoveryParts {
+export interface ServeDeps extends DiscoveryDeps {
   /** Shared by all streams. */
   readonly unserved: UnservedProxyLog;
 }
 
-export interface DiscoveryParts {
+export interface DiscoveryDeps {
   /** Enforces the caller's ACLs for the lifetime of the stream. */
   readonly states: ProxyStates;
   /** Loads the encoder on first use, since few agents need it. Rejects with `ProconsulError` if it is unavailable. */
@@ -38,19 +38,19 @@ export interface DiscoveryParts {
 const minorVersionMin = 23;
 
 /** Resolves when the proxy disconnects. Rejects with the error that ended its watch. */
-export async function serve(parts: ServeParts, call: GrpcCall, isSotw: boolean): Promise<void> {
-  const startMs = parts.clock.monotonicMs();
+export async function serve(deps: ServeDeps, call: GrpcCall, isSotw: boolean): Promise<void> {
+  const startMs = deps.clock.monotonicMs();
   const ending = new AbortController();
   const end = (): void => ending.abort();
   call.signal.addEventListener("abort", end);
-  const encode = await parts.encoder();
-  const stream = new ProxyStream({ ...parts, call, encode, isSotw });
+  const encode = await deps.encoder();
+  const stream = new ProxyStream({ ...deps, call, encode, isSotw });
   const watchProxy = async (proxy: ProxyQuery): Promise<void> => {
     let isFirst = true;
-    for await (const state of parts.states.watch(proxy, ending.signal)) {
+    for await (const state of deps.states.watch(proxy, ending.signal)) {
       if (isFirst) {
-        parts.metrics.timer("xds.server.streamStart", parts.clock.monotonicMs() - startMs);
-        parts.unserved.served(proxy.id);
+        deps.metrics.timer("xds.server.streamStart", deps.clock.monotonicMs() - startMs);
+        deps.unserved.served(proxy.id);
       }
       isFirst = false;
       await stream.show(state);
@@ -74,7 +74,7 @@ export async function serve(parts: ServeParts, call: GrpcCall, isSotw: boolean):
   } catch (error) {
     // A proxy that is shed from a full server will be served by another.
     const isServed = call.signal.aborted || error instanceof FullServerError;
-    if (!isServed) parts.unserved.refused(id, messageOf(error));
+    if (!isServed) deps.unserved.refused(id, messageOf(error));
     throw error;
   } finally {
     call.signal.removeEventListener("abort", end);

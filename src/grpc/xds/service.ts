@@ -3,18 +3,18 @@ import type { Metrics } from "../../lib/metrics.ts";
 import { tokenOf } from "../auth.ts";
 import { streaming, type GrpcMethod, type GrpcService } from "../service.ts";
 import { UnservedProxyLog } from "./unserved.ts";
-import type { DiscoveryParts } from "./serve.ts";
+import type { DiscoveryDeps } from "./serve.ts";
 
-export function discoveryService(parts: DiscoveryParts): GrpcService {
-  const counted = streamCounts(parts.metrics);
-  const unserved = new UnservedProxyLog(parts.log);
+export function discoveryService(deps: DiscoveryDeps): GrpcService {
+  const counted = streamCounts(deps.metrics);
+  const unserved = new UnservedProxyLog(deps.log);
   const method = (isSotw: boolean): GrpcMethod =>
     streaming(async (call) => {
       using counting = counted(tokenOf(call) === "");
       void counting;
       // Loaded lazily: most agents have no proxies and do not need the resource generators.
       const { serve } = await import("./serve.ts");
-      await serve({ ...parts, unserved }, call, isSotw);
+      await serve({ ...deps, unserved }, call, isSotw);
     });
   return {
     name: "envoy.service.discovery.v3.AggregatedDiscoveryService",

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { UnknownMemberError } from "../../main/gossip/force-leave.ts";
-import { gossipCheckId } from "../../lib/well-known-names.ts";
+import { gossipCheckId } from "../../domain/well-known-names.ts";
 import { HealthCheck } from "../../wire/structs/catalog.ts";
 import { forceLeave } from "./force-leave.ts";
 import type { HttpContext, RoutedRequest } from "../types.ts";

@@ -1,7 +1,7 @@
 /** `PUT /v1/agent/force-leave/{node}`: marks a failed member as left. */
 import type { Agent } from "../../agent/agent.ts";
 import { messageOf, ProconsulError } from "../../lib/errors.ts";
-import { gossipCheckId } from "../../lib/well-known-names.ts";
+import { gossipCheckId } from "../../domain/well-known-names.ts";
 import { catalogDeregister, healthNodeChecks } from "../../wire/rpc/methods.ts";
 import { DeregisterRequest } from "../../wire/structs/catalog.ts";
 import { NodeSpecificRequest } from "../../wire/structs/common.ts";

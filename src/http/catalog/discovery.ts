@@ -1,7 +1,7 @@
 /** Helpers shared by the catalog and health handlers: parameters, error headers and cached renderings. */
 import type { CacheableRequest, CacheType } from "../../wire/rpc/cache-types.ts";
 import { displayText } from "../../lib/bytes/byte-string.ts";
-import { NoLeaderError } from "../../lib/ports/consensus.ts";
+import { NoLeaderError } from "../../ports/consensus.ts";
 import { parseIp, renderIp } from "../../lib/ip.ts";
 import { PermissionDeniedError, RpcError, type RpcMethod } from "../../wire/rpc/method.ts";
 import { ServiceSpecificRequest } from "../../wire/structs/catalog.ts";

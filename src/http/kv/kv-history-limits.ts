@@ -1,6 +1,6 @@
 /** Parses the body of `PUT /v1/kv-history/limits`. */
 import { DecodeError } from "../../lib/errors.ts";
-import { defaultHistoryRule, defaultHistoryTotalBytes } from "../../lib/kv-history-defaults.ts";
+import { defaultHistoryRule, defaultHistoryTotalBytes } from "../../domain/kv-history-defaults.ts";
 import type { JsonObject, JsonValue } from "../../wire/schema/codec.ts";
 import { asObject, isJsonArray } from "../../wire/schema/collections.ts";
 import { fromJsonValue, type StructCodec } from "../../wire/schema/struct.ts";

@@ -1,6 +1,6 @@
 /** Tests the KV, session and transaction routes against an in-process server with a manual clock. */
 import { describe, expect, test } from "bun:test";
-import type { Consensus } from "../../lib/ports/consensus.ts";
+import type { Consensus } from "../../ports/consensus.ts";
 import { silentLog } from "../../lib/log.ts";
 import { noMetrics } from "../../lib/metrics.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";

@@ -3,7 +3,7 @@ import { missingUnitText } from "../../lib/duration.ts";
 import { displayText } from "../../lib/bytes/byte-string.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { parseGoDuration } from "../../lib/go/duration.ts";
-import { gossipCheckId } from "../../lib/well-known-names.ts";
+import { gossipCheckId } from "../../domain/well-known-names.ts";
 import { sessionApi } from "../../wire/api/keys.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { sessionApply, sessionGet, sessionList, sessionNode, sessionRenew } from "../../wire/rpc/methods.ts";

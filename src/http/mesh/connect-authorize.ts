@@ -3,7 +3,7 @@ import { allowsUnmatched } from "../../acl/access.ts";
 import { requirePermission } from "../../acl/authorizer.ts";
 import type { Agent } from "../../agent/agent.ts";
 import { DecodeError } from "../../lib/errors.ts";
-import { parseSpiffeId, SpiffeError, type SpiffeId } from "../../lib/tls/spiffe.ts";
+import { parseSpiffeId, SpiffeError, type SpiffeId } from "../../domain/spiffe.ts";
 import { decide, describeIntention, hasPermissions } from "../../mesh/intentions/decide.ts";
 import { TrustBundleListRequest } from "../../wire/peering/requests.ts";
 import { isPeeringUnavailable } from "../../wire/peering/unavailable.ts";

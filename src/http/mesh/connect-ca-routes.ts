@@ -3,7 +3,7 @@ import { requirePermission } from "../../acl/authorizer.ts";
 import type { Agent } from "../../agent/agent.ts";
 import { requestAuthorizer } from "../agent/agent-acl.ts";
 import { displayText } from "../../lib/bytes/byte-string.ts";
-import { dayMs } from "../../lib/tls/certificate-expiry.ts";
+import { dayMs } from "../../domain/certificate-expiry.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import { DecodeError, messageOf } from "../../lib/errors.ts";
 import { agentCaApi, caApi } from "../../wire/api/connect-ca.ts";

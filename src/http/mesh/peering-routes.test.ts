@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { peeringState } from "../../lib/peering-state.ts";
+import { peeringState } from "../../domain/peering-state.ts";
 import { silentLog } from "../../lib/log.ts";
 import { noMetrics } from "../../lib/metrics.ts";
 import {

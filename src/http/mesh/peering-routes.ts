@@ -2,7 +2,7 @@
 import { displayText } from "../../lib/bytes/byte-string.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
-import { peeringStateName } from "../../lib/peering-state.ts";
+import { peeringStateName } from "../../domain/peering-state.ts";
 import { PeeringAnswer, peeringApi } from "../../wire/api/peerings.ts";
 import * as requests from "../../wire/peering/requests.ts";
 import { StreamStatus, type Peering } from "../../wire/peering/structs.ts";

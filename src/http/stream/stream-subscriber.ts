@@ -32,7 +32,7 @@ export interface UserEventTopics {
   authorizer(): Promise<Authorizer>;
 }
 
-export interface SubscriberParts {
+export interface SubscriberDeps {
   readonly clock: Clock;
   /** Reads changes from a server; `undefined` if only user events are subscribed. */
   readonly read: ((options: Partial<StreamRequest>) => Promise<StreamReply>) | undefined;
@@ -54,7 +54,7 @@ type Next =
   | { readonly kind: "time" };
 
 export class StreamSubscriber {
-  readonly #parts: SubscriberParts;
+  readonly #deps: SubscriberDeps;
   #index: number;
   #epoch: string;
   #event: string;
@@ -65,19 +65,19 @@ export class StreamSubscriber {
   /** True once the initial snapshot and events have been sent. */
   #begun = false;
 
-  constructor(parts: SubscriberParts) {
-    this.#parts = parts;
-    this.#index = parts.start?.index ?? 0;
-    this.#epoch = parts.start?.epoch ?? "";
-    const received = parts.changesOnly ? parts.events?.log.list("").at(-1)?.ID : undefined;
-    this.#event = parts.start?.event ?? received ?? "";
+  constructor(deps: SubscriberDeps) {
+    this.#deps = deps;
+    this.#index = deps.start?.index ?? 0;
+    this.#epoch = deps.start?.epoch ?? "";
+    const received = deps.changesOnly ? deps.events?.log.list("").at(-1)?.ID : undefined;
+    this.#event = deps.start?.event ?? received ?? "";
   }
 
   /**
    * Makes the first read before the response starts, so that a failure can be an HTTP error. Rejects as `read` does.
    */
   async begin(): Promise<StreamReply | undefined> {
-    const { read, start, events } = this.#parts;
+    const { read, start, events } = this.#deps;
     this.#authorizer = await events?.authorizer();
     if (read === undefined) return undefined;
     // A resuming client gets an immediate reply, so it knows that it is connected even if nothing changed.
@@ -87,7 +87,7 @@ export class StreamSubscriber {
 
   /** Yields response chunks on demand. Ends when the client disconnects or is too slow, or a server fails. */
   async *parts(first: StreamReply | undefined): AsyncGenerator<string | Uint8Array> {
-    const { clock, signal } = this.#parts;
+    const { clock, signal } = this.#deps;
     if (first !== undefined) yield* this.#renderReply(first);
     const received = first === undefined ? this.#newUserEvents() : await this.#userEventsAfterSnapshot();
     // The stream may stay idle for long, so confirm the connection with a heartbeat.
@@ -133,7 +133,7 @@ export class StreamSubscriber {
 
   /** Reports whether the next changes have left the change log. Otherwise saves the reply for the next iteration. */
   async #isBehind(): Promise<boolean> {
-    if (this.#parts.read === undefined) return false;
+    if (this.#deps.read === undefined) return false;
     const next = await this.#poll({ MaxQueryTime: 1 });
     if (next.kind === "reply" && next.reply.IsLate) return true;
     this.#inFlight = Promise.resolve(next);
@@ -141,7 +141,7 @@ export class StreamSubscriber {
   }
 
   #poll(options: Partial<StreamRequest>): Promise<Next> {
-    const { read } = this.#parts;
+    const { read } = this.#deps;
     if (read === undefined) return new Promise(() => undefined);
     return read({
       ...this.#resume(),
@@ -155,7 +155,7 @@ export class StreamSubscriber {
   }
 
   async #nextAuthorized(): Promise<Next> {
-    const { events } = this.#parts;
+    const { events } = this.#deps;
     const next = await this.#next();
     try {
       if (events !== undefined) this.#authorizer = await events.authorizer();
@@ -167,7 +167,7 @@ export class StreamSubscriber {
 
   /** Waits for a reply or a user event. Empty replies trigger heartbeats; without a server, a timer does. */
   async #next(): Promise<Next> {
-    const { read, events, clock, signal } = this.#parts;
+    const { read, events, clock, signal } = this.#deps;
     if (events === undefined) return this.#takeReply();
     if (this.#pendingUserEvents().length > 0) return { kind: "events" };
     const ended: (() => void)[] = [];
@@ -216,11 +216,11 @@ export class StreamSubscriber {
   }
 
   *#snapshot(reply: StreamReply, events: readonly StreamEvent[]): Generator<string | Uint8Array> {
-    const reset = this.#begun || this.#parts.start !== undefined;
+    const reset = this.#begun || this.#deps.start !== undefined;
     const about = JSON.stringify({ index: reply.Index, snapshot: true, reset });
     yield renderEvent({ event: "snapshot-begin", data: about });
     let part = "";
-    for (const { Op, Data } of this.#parts.changesOnly ? [] : events) {
+    for (const { Op, Data } of this.#deps.changesOnly ? [] : events) {
       part += renderEvent({ event: Op, data: Data });
       if (part.length < unitsInOnePart) continue;
       yield part;
@@ -235,7 +235,7 @@ export class StreamSubscriber {
    * Returns user events after the last one sent, oldest first. If that one was evicted, returns all buffered events.
    */
   #pendingUserEvents(): readonly UserEvent[] {
-    const { events } = this.#parts;
+    const { events } = this.#deps;
     if (events === undefined) return [];
     const all = events.log.list("");
     const seen = all.findIndex(({ ID }) => ID === this.#event);
@@ -247,7 +247,7 @@ export class StreamSubscriber {
 
   /** A slow client may take long to read a snapshot. A refusal is left for the next iteration to report. */
   async #userEventsAfterSnapshot(): Promise<string> {
-    this.#authorizer = await this.#parts.events?.authorizer().catch(() => undefined);
+    this.#authorizer = await this.#deps.events?.authorizer().catch(() => undefined);
     return this.#newUserEvents();
   }
 

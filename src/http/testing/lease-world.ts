@@ -1,6 +1,6 @@
 /** One in-process server with leases, its HTTP API and a manual clock. */
 import { testAccess } from "../../acl/testing/kit.ts";
-import type { Member } from "../../lib/ports/members.ts";
+import type { Member } from "../../ports/members.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import type { ServerContext } from "../../server/context.ts";
 import type { LeaderRoutine } from "../../server/leader/leader-routine.ts";

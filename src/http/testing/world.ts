@@ -1,7 +1,7 @@
 /** One server with its HTTP routes, in process and on a manual clock, for tests. */
 import { testAccess } from "../../acl/testing/kit.ts";
 import { silentLog } from "../../lib/log.ts";
-import type { Member } from "../../lib/ports/members.ts";
+import type { Member } from "../../ports/members.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import type { ServerContext } from "../../server/context.ts";
 import { serverEndpoints } from "../../server/server-endpoints.ts";

@@ -5,7 +5,7 @@
  */
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
-import { noLeaderText } from "../../lib/ports/consensus.ts";
+import { noLeaderText } from "../../ports/consensus.ts";
 import { uiApi } from "../../wire/api/catalog.ts";
 import {
   internalCatalogOverview,

@@ -1,5 +1,5 @@
 /** An in-memory connection pair with socket semantics. See `memory-net.ts`. */
-import type { Connection, ConnectionHandler, NetAddress } from "../ports/net.ts";
+import type { Connection, ConnectionHandler, NetAddress } from "../net.ts";
 import { NetworkError } from "../errors/network-error.ts";
 
 /** Bytes in flight above which `write` returns false. */

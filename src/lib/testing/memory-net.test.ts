@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { MemoryNet } from "./memory-net.ts";
-import type { Connection } from "../ports/net.ts";
+import type { Connection } from "../net.ts";
 import { NetworkError } from "../errors/network-error.ts";
 
 const settled = (): Promise<void> => new Promise((turn) => void setImmediate(turn));

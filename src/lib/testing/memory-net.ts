@@ -8,8 +8,8 @@
  * partitioned host loses datagrams, cannot be connected to, and its streams go silent.
  */
 import { NetworkError } from "../errors/network-error.ts";
-import { hostPort, type Connection, type ConnectOptions, type Net, type NetAddress } from "../ports/net.ts";
-import type { NetListener, UdpSocket } from "../ports/net.ts";
+import { hostPort, type Connection, type ConnectOptions, type Net, type NetAddress } from "../net.ts";
+import type { NetListener, UdpSocket } from "../net.ts";
 import { connectionPair } from "./memory-connection.ts";
 
 /** First ephemeral port. */

@@ -5,7 +5,7 @@
 import type { Config } from "../../config/config.ts";
 import { initialCaConfig } from "../../config/build/initial-ca-config.ts";
 import type { Authorizer } from "../../acl/authorizer.ts";
-import type { Consensus } from "../../lib/ports/consensus.ts";
+import type { Consensus } from "../../ports/consensus.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Metrics } from "../../lib/metrics.ts";
 import type { Clock } from "../../lib/clock.ts";
@@ -16,7 +16,7 @@ import type { PrimaryCaClient } from "../../server/authority/secondary.ts";
 import type { StateStore } from "../../state/store/store.ts";
 import type { CaConfiguration, IssuedCert } from "../../wire/structs/connect-ca.ts";
 
-export interface AuthorityParts {
+export interface AuthorityDeps {
   readonly config: Config;
   readonly clock: Clock;
   readonly log: Log;
@@ -29,12 +29,12 @@ export interface AuthorityParts {
 
 /** A lazily loaded CA that the leader starts and stops. */
 export class ServerCa implements CaService {
-  readonly #parts: AuthorityParts;
+  readonly #deps: AuthorityDeps;
   #loaded: Promise<CaManager> | undefined;
   #isLeading = false;
 
-  constructor(parts: AuthorityParts) {
-    this.#parts = parts;
+  constructor(deps: AuthorityDeps) {
+    this.#deps = deps;
   }
 
   /** Starts the CA without waiting until it can sign. */
@@ -72,7 +72,7 @@ export class ServerCa implements CaService {
 
   async #open(): Promise<CaManager> {
     const { openAuthority } = await import("./open-authority.ts");
-    const { config, clock, metrics, consensus, store } = this.#parts;
+    const { config, clock, metrics, consensus, store } = this.#deps;
     return openAuthority({
       datacenter: config.datacenter,
       monitoring: config.telemetry.certificate,
@@ -81,10 +81,10 @@ export class ServerCa implements CaService {
       metrics,
       consensus,
       store,
-      log: this.#parts.log.named("server.connect"),
+      log: this.#deps.log.named("server.connect"),
       initial: initialCaConfig(config.settings),
       uuid: systemUuid,
-      primary: this.#parts.primary,
+      primary: this.#deps.primary,
     });
   }
 }

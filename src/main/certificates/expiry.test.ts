@@ -6,7 +6,7 @@ import { silentLog, type LogFields } from "../../lib/log.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { noMetrics } from "../../lib/metrics.ts";
 import { AgentTls } from "../../runtime/tls/agent-tls.ts";
-import { expiryLevel } from "../../lib/tls/certificate-expiry.ts";
+import { expiryLevel } from "../../domain/certificate-expiry.ts";
 import { testAuthority, tlsConfig } from "../../runtime/tls/testing/authority.ts";
 import { CertificateExpiry } from "./expiry.ts";
 

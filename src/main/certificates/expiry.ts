@@ -6,7 +6,7 @@ import {
   logExpiry,
   type CertificateMonitoring,
   type MonitoredCertificate,
-} from "../../lib/tls/certificate-expiry.ts";
+} from "../../domain/certificate-expiry.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Metrics } from "../../lib/metrics.ts";
 import type { AgentTls } from "../../runtime/tls/agent-tls.ts";
@@ -16,7 +16,7 @@ import { readTlsFiles } from "../../runtime/tls/options.ts";
 /** Matches the metrics aggregation interval. */
 const reportMs = 10_000;
 
-export interface ExpiryParts {
+export interface ExpiryDeps {
   readonly tls: Pick<AgentTls, "certificate">;
   readonly leaves: { reportMetrics(): void };
   readonly clock: Clock;
@@ -25,7 +25,7 @@ export interface ExpiryParts {
 }
 
 export class CertificateExpiry implements Disposable {
-  readonly #parts: ExpiryParts;
+  readonly #deps: ExpiryDeps;
   readonly #monitoring: CertificateMonitoring;
   /** True if the servers issue the RPC certificate. */
   readonly #isAutomatic: boolean;
@@ -33,8 +33,8 @@ export class CertificateExpiry implements Disposable {
   #https: string | undefined;
   #warnedMs = Number.NEGATIVE_INFINITY;
 
-  constructor(parts: ExpiryParts, config: Config) {
-    this.#parts = parts;
+  constructor(deps: ExpiryDeps, config: Config) {
+    this.#deps = deps;
     this.#monitoring = config.telemetry.certificate;
     this.#isAutomatic = config.tls.internalRpc.certFile === undefined;
     this.prepareReload(config)();
@@ -55,7 +55,7 @@ export class CertificateExpiry implements Disposable {
   }
 
   #report(): void {
-    const { clock, leaves } = this.#parts;
+    const { clock, leaves } = this.#deps;
     leaves.reportMetrics();
     if (this.#monitoring.isEnabled) this.#reportOwn();
     this.#timer?.[Symbol.dispose]();
@@ -63,7 +63,7 @@ export class CertificateExpiry implements Disposable {
   }
 
   #reportOwn(): void {
-    const { clock, metrics, tls } = this.#parts;
+    const { clock, metrics, tls } = this.#deps;
     const { certificate } = tls;
     const own = certificate === undefined ? undefined : validityOf(certificate);
     const nowMs = clock.wallMs();
@@ -76,7 +76,7 @@ export class CertificateExpiry implements Disposable {
   }
 
   #log(stanza: string, certificate: MonitoredCertificate): void {
-    const { log, clock } = this.#parts;
+    const { log, clock } = this.#deps;
     const fields = { certificate: stanza, suggested_action: "manually rotate this agent's certificate" };
     const subject = "agent TLS certificate";
     logExpiry({ log, monitoring: this.#monitoring }, { ...certificate, subject, fields }, clock.wallMs());

@@ -18,7 +18,7 @@ const waitMaxMs = 300_000;
 /** Minimum time between two renewals by age, even of a short-lived certificate. */
 const lifeMinMs = 60_000;
 
-export interface RenewalParts {
+export interface RenewalDeps {
   readonly config: Config;
   readonly rpc: Rpc;
   readonly tls: Pick<AgentTls, "use">;
@@ -39,19 +39,19 @@ export interface AgentIdentity {
 
 /** Runs until `signal` aborts. */
 export async function followRoots(
-  parts: RenewalParts,
+  deps: RenewalDeps,
   identity: AgentIdentity,
   signal: AbortSignal,
 ): Promise<void> {
-  const { config, rpc, clock, log } = parts;
-  let dueMs = dueOf(parts, identity);
+  const { config, rpc, clock, log } = deps;
+  let dueMs = dueOf(deps, identity);
   let index = 0;
   while (!signal.aborted) {
     try {
       // Comes first, because an expired certificate cannot query the roots.
       if (clock.wallMs() >= dueMs) {
         await identity.renew(signal);
-        dueMs = Math.max(dueOf(parts, identity), clock.wallMs() + lifeMinMs);
+        dueMs = Math.max(dueOf(deps, identity), clock.wallMs() + lifeMinMs);
         log.info("renewed the certificate of this agent");
       }
       const waitMs = Math.min(waitMaxMs, Math.max(1_000, dueMs - clock.wallMs()));
@@ -63,7 +63,7 @@ export async function followRoots(
       const roots = await rpc.call(connectCaRoots, request, signal);
       const isOther = roots.ActiveRootID !== identity.activeRootId();
       // Spread out renewals after a root rotation, because servers rate-limit signing.
-      if (isOther) dueMs = Math.min(dueMs, clock.wallMs() + parts.random(rotationSpreadMs));
+      if (isOther) dueMs = Math.min(dueMs, clock.wallMs() + deps.random(rotationSpreadMs));
       if (roots.Index !== index || isOther) await identity.useRoots(roots);
       index = roots.Index;
     } catch (error) {
@@ -71,12 +71,12 @@ export async function followRoots(
       // Failures before renewal is due are harmless: no server may be known yet.
       const level = clock.wallMs() < dueMs ? "debug" : "warn";
       log[level]("the agent certificate has not been renewed yet, will retry", { error: messageOf(error) });
-      await pause(clock, retryMs + parts.random(retryMs), signal);
+      await pause(clock, retryMs + deps.random(retryMs), signal);
     }
   }
 }
 
-function dueOf({ clock, random }: RenewalParts, identity: AgentIdentity): number {
+function dueOf({ clock, random }: RenewalDeps, identity: AgentIdentity): number {
   const nowMs = clock.wallMs();
   const issued = identity.validity();
   const life = { fromMs: issued?.ValidAfter ?? nowMs, toMs: issued?.ValidBefore ?? nowMs };

@@ -11,7 +11,7 @@ import { testAuthority } from "../../runtime/tls/testing/authority.ts";
 import { connectCaRoots } from "../../wire/rpc/connect-ca-methods.ts";
 import type { Rpc } from "../../wire/rpc/method.ts";
 import { IndexedCaRoots, IssuedCert } from "../../wire/structs/connect-ca.ts";
-import { ListenerCertificate, type ListenerCertificateParts } from "./listener-certificate.ts";
+import { ListenerCertificate, type ListenerCertificateDeps } from "./listener-certificate.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "door-"));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -25,10 +25,10 @@ function configOf(file: object, flags = ""): Config {
   return testLoad(`${flags} -config-file f.json`, { "f.json": { ports: { https: 8501 }, ...file } }).config;
 }
 
-function open(config: Config, parts: Partial<ListenerCertificateParts> = {}): ListenerCertificate {
+function open(config: Config, deps: Partial<ListenerCertificateDeps> = {}): ListenerCertificate {
   const rules = { isOpen: true, handshakeTimeoutMs: 1 };
   const nobody = (): Promise<never> => Promise.reject(new Error("nobody is asked"));
-  const whole = { config, rpc: { call: nobody }, leaves: { get: nobody }, given: () => nothing, ...parts };
+  const whole = { config, rpc: { call: nobody }, leaves: { get: nobody }, given: () => nothing, ...deps };
   return new ListenerCertificate(whole, { stanza: "https", rules: () => rules });
 }
 
@@ -67,7 +67,7 @@ test("a server without certificate files presents one from the mesh CA", async (
   };
   const asked: unknown[] = [];
   const leaf = IssuedCert.make({ CertPEM: first.cert, PrivateKeyPEM: first.key });
-  const leaves: ListenerCertificateParts["leaves"] = {
+  const leaves: ListenerCertificateDeps["leaves"] = {
     get: async ({ dnsNames }) => {
       asked.push(dnsNames);
       return { leaf, isHit: false, ageMs: 0 };

@@ -2,7 +2,7 @@
 import type { LeafCertificates } from "../../agent/leaf-certificates/leaf-certificates.ts";
 import type { Config, TlsProtocolConfig } from "../../config/config.ts";
 import { ProconsulError } from "../../lib/errors.ts";
-import { peeringServerName } from "../../lib/tls/spiffe.ts";
+import { peeringServerName } from "../../domain/spiffe.ts";
 import type { TlsMaterial } from "../../runtime/checks/tls.ts";
 import { isCertifiedByServers, type DynamicTls } from "../../runtime/tls/agent-tls.ts";
 import {
@@ -16,7 +16,7 @@ import { connectCaRoots } from "../../wire/rpc/connect-ca-methods.ts";
 import type { Rpc } from "../../wire/rpc/method.ts";
 import { DCSpecificRequest } from "../../wire/structs/common.ts";
 
-export interface ListenerCertificateParts {
+export interface ListenerCertificateDeps {
   readonly config: Config;
   readonly rpc: Rpc;
   readonly leaves: Pick<LeafCertificates, "get">;
@@ -39,7 +39,7 @@ class NoCertificateError extends ProconsulError {
 }
 
 export class ListenerCertificate {
-  readonly #parts: ListenerCertificateParts;
+  readonly #deps: ListenerCertificateDeps;
   readonly #listener: ListenerTlsRules;
   #config: Config;
   #material: TlsMaterial;
@@ -47,11 +47,11 @@ export class ListenerCertificate {
   #presented: { readonly cert: string; readonly given: DynamicTls; readonly tls: ListenerTls } | undefined;
 
   /** Throws `TlsSetupError` when a file cannot be used. */
-  constructor(parts: ListenerCertificateParts, listener: ListenerTlsRules) {
-    this.#parts = parts;
+  constructor(deps: ListenerCertificateDeps, listener: ListenerTlsRules) {
+    this.#deps = deps;
     this.#listener = listener;
-    this.#config = parts.config;
-    this.#material = this.#read(parts.config);
+    this.#config = deps.config;
+    this.#material = this.#read(deps.config);
   }
 
   /** Rereads the files, and returns a function that applies `config` to new connections. Throws `TlsSetupError`. */
@@ -67,7 +67,7 @@ export class ListenerCertificate {
 
   /** Returns the TLS settings, cached until they change. Rejects with a `ProconsulError` if there is no certificate. */
   async current(): Promise<ListenerTls> {
-    const given = this.#parts.given();
+    const given = this.#deps.given();
     const pair = pairOf(this.#material) ?? given.issued ?? (await this.#ownLeaf());
     if (this.#presented?.cert !== pair.cert || this.#presented.given !== given) {
       this.#presented = { cert: pair.cert, given, tls: this.#tlsOf(pair, given) };
@@ -122,10 +122,10 @@ export class ListenerCertificate {
         `tls: this listener has no certificate (tls.${this.#listener.stanza}.cert_file)`,
       );
     }
-    const { leaf } = await this.#parts.leaves.get({
+    const { leaf } = await this.#deps.leaves.get({
       subject: { kind: "server", datacenter },
       dnsNames: [await this.#nameForPeers()],
-      token: this.#parts.secret?.() ?? "",
+      token: this.#deps.secret?.() ?? "",
       minIndex: 0,
       waitMs: 0,
     });
@@ -135,7 +135,7 @@ export class ListenerCertificate {
   async #nameForPeers(): Promise<string> {
     const { datacenter } = this.#config;
     const asked = DCSpecificRequest.make({ Datacenter: datacenter });
-    const { TrustDomain } = await this.#parts.rpc.call(connectCaRoots, asked);
+    const { TrustDomain } = await this.#deps.rpc.call(connectCaRoots, asked);
     return peeringServerName(datacenter, TrustDomain);
   }
 }

@@ -1,8 +1,8 @@
 /** Builds the CA with all supported providers. */
 import { readConfigEntry } from "../../state/mesh/config-entries.ts";
-import type { CertificateMonitoring } from "../../lib/tls/certificate-expiry.ts";
+import type { CertificateMonitoring } from "../../domain/certificate-expiry.ts";
 import type { Clock } from "../../lib/clock.ts";
-import type { Consensus } from "../../lib/ports/consensus.ts";
+import type { Consensus } from "../../ports/consensus.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Metrics } from "../../lib/metrics.ts";
 import { keyTools } from "../../runtime/certificates/keys.ts";
@@ -21,7 +21,7 @@ import type { OpenProvider } from "../../server/authority/provider.ts";
 import { VaultProvider } from "../../server/authority/vault/provider.ts";
 import type { Scope } from "../../state/store/scope.ts";
 
-export interface OpenAuthorityParts {
+export interface OpenAuthorityDeps {
   readonly datacenter: string;
   /** DNS domains of the server, if they differ from the default. */
   readonly domains?: readonly string[];
@@ -39,11 +39,11 @@ export interface OpenAuthorityParts {
   readonly host?: ExternalHost;
 }
 
-export function openAuthority(parts: OpenAuthorityParts): CaManager {
-  const { datacenter, clock, log, uuid, host = outsideHost } = parts;
+export function openAuthority(deps: OpenAuthorityDeps): CaManager {
+  const { datacenter, clock, log, uuid, host = outsideHost } = deps;
   const tools = keyTools;
   const rng = systemRng();
-  const ledger = new CaStore(parts);
+  const ledger = new CaStore(deps);
   const open = (provider: string): OpenProvider => {
     const outside = { clock, log: log.named(provider), host, rng, tools, uuid };
     switch (provider) {
@@ -57,16 +57,15 @@ export function openAuthority(parts: OpenAuthorityParts): CaManager {
         throw new CaError(`could not initialize provider: unknown CA provider ${JSON.stringify(provider)}`);
     }
   };
-  const shared = { datacenter, clock, log, metrics: parts.metrics, ledger, tools, open };
-  const roleParts = { ...shared, initial: parts.initial, uuid };
-  const role =
-    parts.primary === undefined ? new PrimaryCa(roleParts) : new SecondaryCa(roleParts, parts.primary);
+  const shared = { datacenter, clock, log, metrics: deps.metrics, ledger, tools, open };
+  const roleDeps = { ...shared, initial: deps.initial, uuid };
+  const role = deps.primary === undefined ? new PrimaryCa(roleDeps) : new SecondaryCa(roleDeps, deps.primary);
   return new CaManager({
     ...shared,
     role,
-    monitoring: parts.monitoring,
-    domains: parts.domains ?? [],
-    ingressGateway: (name) => readConfigEntry(parts.store, { kind: "ingress-gateway", name }),
-    apiGatewayHosts: (name) => apiGatewayHosts(parts.store, name),
+    monitoring: deps.monitoring,
+    domains: deps.domains ?? [],
+    ingressGateway: (name) => readConfigEntry(deps.store, { kind: "ingress-gateway", name }),
+    apiGatewayHosts: (name) => apiGatewayHosts(deps.store, name),
   });
 }

@@ -9,10 +9,10 @@ import type { Config } from "../../config/config.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { DecodeError, ProconsulError } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
-import { hostPort, parseHostPort, type Net, type NetAddress } from "../../lib/ports/net.ts";
+import { hostPort, parseHostPort, type Net, type NetAddress } from "../../lib/net.ts";
 import { pause } from "../../lib/async/pause.ts";
-import { renderSpiffeId } from "../../lib/tls/spiffe.ts";
-import { parseToken } from "../../lib/text/token-text.ts";
+import { renderSpiffeId } from "../../domain/spiffe.ts";
+import { parseToken } from "../../domain/token-text.ts";
 import { callOnce } from "../../rpc/single-call.ts";
 import { readTextIfExists, replaceFile } from "../../runtime/data/gossip-files.ts";
 import { AgentTls, type IssuedTls } from "../../runtime/tls/agent-tls.ts";
@@ -28,7 +28,7 @@ const retryMaxMs = 60_000;
 /** The file holds credentials that allow impersonating the agent. */
 const fileMode = 0o600;
 
-export interface AutoConfigParts {
+export interface AutoConfigDeps {
   readonly config: Config;
   readonly net: Net;
   readonly clock: Clock;
@@ -47,18 +47,18 @@ class AutoConfigError extends ProconsulError {
  * `undefined` if `signal` aborts.
  */
 export async function getConfigured(
-  parts: AutoConfigParts,
+  deps: AutoConfigDeps,
   signal: AbortSignal,
 ): Promise<AutoConfigResponse | undefined> {
-  const { config, clock, log, random } = parts;
-  const kept = await readPersisted(parts);
+  const { config, clock, log, random } = deps;
+  const kept = await readPersisted(deps);
   if (kept !== undefined) return kept;
   log.info("retrieving initial agent auto configuration remotely");
   const tls = new AgentTls(config, log.named("tlsutil"));
   let retryMs = retryMinMs;
   while (!signal.aborted) {
     try {
-      const response = await askServers(parts, tls, signal);
+      const response = await askServers(deps, tls, signal);
       await persistAutoConfig(config, response);
       return response;
     } catch (error) {
@@ -99,7 +99,7 @@ async function readPersisted({
   config,
   clock,
   log,
-}: AutoConfigParts): Promise<AutoConfigResponse | undefined> {
+}: AutoConfigDeps): Promise<AutoConfigResponse | undefined> {
   const path = fileOf(config);
   const text = path === undefined ? undefined : await readTextIfExists(path);
   if (text === undefined) return undefined;
@@ -120,16 +120,16 @@ async function readPersisted({
 
 /** Returns the first successful response. Logs each failure, and rejects if all servers fail. */
 async function askServers(
-  parts: AutoConfigParts,
+  deps: AutoConfigDeps,
   tls: AgentTls,
   signal: AbortSignal,
 ): Promise<AutoConfigResponse> {
-  const { config, clock, log } = parts;
-  const net = fromBindAddress(parts.net, config);
+  const { config, clock, log } = deps;
+  const net = fromBindAddress(deps.net, config);
   const { key, request } = await buildRequest(config);
   for (const address of await resolveJoinAddresses({ clock, log, signal }, config.join.configServers)) {
     try {
-      for (const server of await addressesOf(parts, address)) {
+      for (const server of await addressesOf(deps, address)) {
         signal.throwIfAborted();
         log.debug("making AutoConfig.InitialConfiguration RPC", { addr: hostPort(server) });
         const connection = await tls.connectUncertified(net, server, { timeoutMs: callTimeoutMs });
@@ -182,7 +182,7 @@ async function introToken({ settings }: Config): Promise<string> {
   return token;
 }
 
-async function addressesOf({ config, net }: AutoConfigParts, text: string): Promise<readonly NetAddress[]> {
+async function addressesOf({ config, net }: AutoConfigDeps, text: string): Promise<readonly NetAddress[]> {
   const given = parseHostPort(text) ?? { host: text.replace(/^\[|\]$/gu, ""), port: config.ports.server };
   return (await net.resolve(given.host)).map((host) => ({ host, port: given.port }));
 }

@@ -5,20 +5,20 @@
  */
 import type { Router } from "../../agent/servers/router.ts";
 import { messageOf } from "../../lib/errors.ts";
-import { hostPort, type Net } from "../../lib/ports/net.ts";
+import { hostPort, type Net } from "../../lib/net.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { callOnce } from "../../rpc/single-call.ts";
 import type { AgentTls } from "../../runtime/tls/agent-tls.ts";
 import { autoEncryptSign, type SignedResponse } from "../../wire/rpc/auto-encrypt-methods.ts";
 import { CaSignRequest } from "../../wire/structs/connect-ca.ts";
-import { followRoots, type AgentIdentity, type RenewalParts } from "../certificates/follow-roots.ts";
+import { followRoots, type AgentIdentity, type RenewalDeps } from "../certificates/follow-roots.ts";
 import { certificateRequest } from "./auto-config.ts";
 
 const callTimeoutMs = 30_000;
 const retryMinMs = 1_000;
 const retryMaxMs = 60_000;
 
-export interface AutoEncryptionParts extends RenewalParts {
+export interface AutoEncryptionDeps extends RenewalDeps {
   readonly tls: AgentTls;
   readonly net: Net;
   readonly servers: Pick<Router, "findServer" | "notifyFailedServer" | "onServer">;
@@ -28,21 +28,21 @@ export interface AutoEncryptionParts extends RenewalParts {
 type Certified = SignedResponse & { readonly key: string };
 
 /** Obtains and renews the agent's certificate until disposed. */
-export function autoEncryption(parts: AutoEncryptionParts): Disposable {
+export function autoEncryption(deps: AutoEncryptionDeps): Disposable {
   const ending = new AbortController();
-  keepCertified(parts, ending.signal).catch((error: unknown) =>
-    parts.log.error("certificate requests have stopped", { error: String(error) }),
+  keepCertified(deps, ending.signal).catch((error: unknown) =>
+    deps.log.error("certificate requests have stopped", { error: String(error) }),
   );
   return { [Symbol.dispose]: () => ending.abort() };
 }
 
-async function keepCertified(parts: AutoEncryptionParts, signal: AbortSignal): Promise<void> {
-  const { clock, log, random } = parts;
+async function keepCertified(deps: AutoEncryptionDeps, signal: AbortSignal): Promise<void> {
+  const { clock, log, random } = deps;
   for (let retryMs = retryMinMs; !signal.aborted; retryMs = Math.min(retryMaxMs, retryMs * 2)) {
     try {
-      const identity = identityOf(parts, await getCertificate(parts, signal));
+      const identity = identityOf(deps, await getCertificate(deps, signal));
       log.info("automatically upgraded to TLS");
-      return await followRoots(parts, identity, signal);
+      return await followRoots(deps, identity, signal);
     } catch (error) {
       if (signal.aborted) return;
       log.error("the servers issued no certificate", { error: messageOf(error) });
@@ -52,10 +52,10 @@ async function keepCertified(parts: AutoEncryptionParts, signal: AbortSignal): P
 }
 
 /** Puts the first certificate to use. */
-function identityOf(parts: AutoEncryptionParts, first: Certified): AgentIdentity {
+function identityOf(deps: AutoEncryptionDeps, first: Certified): AgentIdentity {
   let known = first;
   const use = (next: Certified): void => {
-    parts.tls.use({
+    deps.tls.use({
       cert: next.IssuedCert.CertPEM,
       key: next.key,
       serverAuthorities: next.ManualCARoots ?? [],
@@ -69,13 +69,13 @@ function identityOf(parts: AutoEncryptionParts, first: Certified): AgentIdentity
     activeRootId: () => known.ConnectCARoots.ActiveRootID,
     validity: () => known.IssuedCert,
     useRoots: (ConnectCARoots) => Promise.try(() => use({ ...known, ConnectCARoots })),
-    renew: async (signal) => use(await getCertificate(parts, signal)),
+    renew: async (signal) => use(await getCertificate(deps, signal)),
   };
 }
 
-async function getCertificate(parts: AutoEncryptionParts, signal: AbortSignal): Promise<Certified> {
-  const { config, tls, net, clock, log, servers } = parts;
-  const server = await firstServer(parts, signal);
+async function getCertificate(deps: AutoEncryptionDeps, signal: AbortSignal): Promise<Certified> {
+  const { config, tls, net, clock, log, servers } = deps;
+  const server = await firstServer(deps, signal);
   const { datacenter, settings } = config;
   const names = {
     dns: settings.strings("auto_encrypt.dns_san"),
@@ -102,7 +102,7 @@ async function getCertificate(parts: AutoEncryptionParts, signal: AbortSignal): 
 
 /** Waits until a server is known, and returns it. */
 async function firstServer(
-  { servers }: AutoEncryptionParts,
+  { servers }: AutoEncryptionDeps,
   signal: AbortSignal,
 ): Promise<NonNullable<ReturnType<Router["findServer"]>>> {
   for (;;) {

@@ -13,34 +13,34 @@ import { RequestTimeout } from "../../client/http/request-timeout.ts";
 import { statusLeader } from "../../wire/rpc/methods.ts";
 import { DCSpecificRequest } from "../../wire/structs/common.ts";
 import { keepingLastVerdict } from "../../server/quorum/readiness.ts";
-import type { SurveyParts } from "../../server/quorum/survey.ts";
+import type { SurveyDeps } from "../../server/quorum/survey.ts";
 import type { AutoConfigResponse } from "../../wire/structs/auto-config.ts";
 import { clientAccess, withRecorder } from "../access-control.ts";
 import type { AgentCore } from "../agent-core.ts";
 import { autoEncryption } from "./auto-encrypt.ts";
 import { renewCertificates } from "../certificates/renewal.ts";
 import { trackServerFailures } from "../gossip/follow-members.ts";
-import { openLanPool, type PoolParts } from "../gossip/pools.ts";
+import { openLanPool, type PoolDeps } from "../gossip/pools.ts";
 import { lazyGrpcCaller } from "../grpc-caller.ts";
 import { archiveBytesMax, callLimit, ConfiguredTimeouts, snapshotSilenceMs } from "../rpc-settings.ts";
 import { fromBindAddress } from "../rpc-source.ts";
 import { withWriteGate } from "../../wire/rpc/additions.ts";
 import { statusRaftStats } from "../../wire/rpc/status-methods.ts";
 
-export interface ClientCoreParts extends PoolParts {
+export interface ClientCoreDeps extends PoolDeps {
   /** The `auto_config` response. */
   readonly configured?: AutoConfigResponse;
 }
 
 /** Rejects when the gossip address cannot be bound. */
-export async function startClientCore(parts: ClientCoreParts): Promise<AgentCore> {
-  const { config, clock, tls, metrics } = parts;
-  const bound = fromBindAddress(parts.net, config);
+export async function startClientCore(deps: ClientCoreDeps): Promise<AgentCore> {
+  const { config, clock, tls, metrics } = deps;
+  const bound = fromBindAddress(deps.net, config);
   // TLS applies to RPC only. Gossip has its own encryption.
   const net = tls?.secured(bound) ?? bound;
-  const log = parts.log.named("client");
-  const lan = await openLanPool(parts);
-  const rng = parts.rng.fork("client");
+  const log = deps.log.named("client");
+  const lan = await openLanPool(deps);
+  const rng = deps.rng.fork("client");
   const random = (limit: number): number => rng.below(limit);
   const pool = new RpcPool({ net, clock, defer: afterIo }, clientPoolOptions);
   const grpc = lazyGrpcCaller(net);
@@ -53,7 +53,7 @@ export async function startClientCore(parts: ClientCoreParts): Promise<AgentCore
     clock,
     log: log.named("manager"),
   });
-  const replicas = trackReplicas(parts, { router, pool, lan });
+  const replicas = trackReplicas(deps, { router, pool, lan });
   const timeouts = new ConfiguredTimeouts(config);
   const limit = new TokenBucket(callLimit(config));
   const ungated = new ClientRpc({
@@ -74,8 +74,8 @@ export async function startClientCore(parts: ClientCoreParts): Promise<AgentCore
       ? autoEncryption({ config, rpc, tls, net: bound, servers: router, clock, log, random })
       : undefined;
   const renewing =
-    tls !== undefined && parts.configured !== undefined
-      ? renewCertificates({ config, rpc, tls, clock, log, random }, parts.configured)
+    tls !== undefined && deps.configured !== undefined
+      ? renewCertificates({ config, rpc, tls, clock, log, random }, deps.configured)
       : undefined;
   return {
     rpc,
@@ -86,7 +86,7 @@ export async function startClientCore(parts: ClientCoreParts): Promise<AgentCore
     ),
     pools: { lan, wan: undefined },
     consensus: undefined,
-    quorum: clientQuorum(parts, { lan, pool, rpc }),
+    quorum: clientQuorum(deps, { lan, pool, rpc }),
     readyServers: undefined,
     knownServers: () => router.servers.length,
     reload: (next) => {
@@ -104,7 +104,7 @@ export async function startClientCore(parts: ClientCoreParts): Promise<AgentCore
 }
 
 function trackReplicas(
-  { config, clock, log }: ClientCoreParts,
+  { config, clock, log }: ClientCoreDeps,
   { router, pool, lan }: { readonly router: Router; readonly pool: RpcPool; readonly lan: GossipNode },
 ): Replicas {
   const call = {
@@ -126,17 +126,17 @@ function trackReplicas(
 const readyTimeoutMs = 3_000;
 
 function clientQuorum(
-  { config, clock }: ClientCoreParts,
+  { config, clock }: ClientCoreDeps,
   { lan, pool, rpc }: { readonly lan: GossipNode; readonly pool: RpcPool; readonly rpc: AgentCore["rpc"] },
 ): AgentCore["quorum"] {
-  const parts: SurveyParts = {
+  const deps: SurveyDeps = {
     pool: lan,
     clock,
     datacenter: config.datacenter,
     call: (to, call) => pool.call(to, call),
   };
   return {
-    diagnose: async () => (await import("../../server/quorum/diagnosis.ts")).diagnoseCluster(parts),
+    diagnose: async () => (await import("../../server/quorum/diagnosis.ts")).diagnoseCluster(deps),
     readiness: keepingLastVerdict(async () => {
       const request = DCSpecificRequest.make({ Datacenter: config.datacenter });
       using timeout = new RequestTimeout(clock, new AbortController().signal, readyTimeoutMs);

@@ -8,7 +8,7 @@ import { Deadline } from "../../runtime/checks/deadline.ts";
 /** Timeout of one whole query, across all API calls and pages. */
 const timeoutMs = 120_000;
 
-export interface CloudJoinParts {
+export interface CloudJoinDeps {
   readonly clock: Clock;
   readonly log: Log;
   /** Cancels requests in flight. */
@@ -21,7 +21,7 @@ class DiscoveryTimeoutError extends ProconsulError {
 
 /** Returns `addresses` with each `provider=…` entry replaced by the discovered addresses. */
 export function resolveJoinAddresses(
-  { clock, log, signal }: CloudJoinParts,
+  { clock, log, signal }: CloudJoinDeps,
   addresses: readonly string[],
 ): Promise<readonly string[]> {
   const ask = async (query: string): Promise<readonly string[]> => {

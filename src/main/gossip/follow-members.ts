@@ -1,5 +1,5 @@
-import type { MemberPool } from "../../lib/ports/members.ts";
-import { hostPort, type NetAddress } from "../../lib/ports/net.ts";
+import type { MemberPool } from "../../ports/members.ts";
+import { hostPort, type NetAddress } from "../../lib/net.ts";
 import type { GrpcCaller } from "../../rpc/grpc-caller.ts";
 import type { RpcPool } from "../../rpc/rpc-pool.ts";
 import { parseServer } from "../../wire/gossip/agent-tags.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import type { Member } from "../../lib/ports/members.ts";
+import type { Member } from "../../ports/members.ts";
 import { forceLeave, UnknownMemberError } from "./force-leave.ts";
 
 function pools() {

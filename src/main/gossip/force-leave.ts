@@ -1,6 +1,6 @@
 /** Marks failed members as left in both pools. Source: Consul's RemoveFailedNode. */
 import { ProconsulError } from "../../lib/errors.ts";
-import type { MemberPool } from "../../lib/ports/members.ts";
+import type { MemberPool } from "../../ports/members.ts";
 
 /** No pool has such a member. */
 export class UnknownMemberError extends ProconsulError {

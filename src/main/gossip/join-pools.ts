@@ -9,7 +9,7 @@ import type { AgentCore } from "../agent-core.ts";
 import { resolveJoinAddresses } from "./cloud-join.ts";
 import { federationJoin, isFederatedByGateways } from "../server/gateway-federation.ts";
 
-export interface JoinParts {
+export interface JoinDeps {
   readonly config: Config;
   readonly core: AgentCore;
   readonly clock: Clock;
@@ -26,11 +26,11 @@ export interface JoinParts {
  * Joins all pools. With `retry_join`, it keeps rejoining lost servers until `signal` aborts. Rejects
  * with `JoinExhaustedError` when the attempts for a pool run out.
  */
-export async function joinPools(joining: JoinParts): Promise<void> {
+export async function joinPools(joining: JoinDeps): Promise<void> {
   const { config, core, clock, log, joined, signal } = joining;
   const { join } = config;
   const { wan } = core.pools;
-  const parts = { clock, log };
+  const deps = { clock, log };
   const isFederated = isFederatedByGateways(config);
   const find = (addresses: readonly string[]): Promise<readonly string[]> =>
     resolveJoinAddresses({ clock, log, signal }, addresses);
@@ -38,7 +38,7 @@ export async function joinPools(joining: JoinParts): Promise<void> {
     announced(log, { pool: "LAN", addresses, join: () => core.pools.lan.join(addresses, true) });
   await Promise.all([
     retryJoin(
-      parts,
+      deps,
       {
         addresses: join.retryLan,
         intervalMs: join.retryLanIntervalMs,
@@ -57,7 +57,7 @@ export async function joinPools(joining: JoinParts): Promise<void> {
       );
     }),
     retryJoin(
-      parts,
+      deps,
       {
         addresses: wan === undefined ? [] : isFederated ? federationJoin(config) : join.retryWan,
         intervalMs: isFederated ? join.primaryGatewaysIntervalMs : join.retryWanIntervalMs,
@@ -77,7 +77,7 @@ export async function joinPools(joining: JoinParts): Promise<void> {
 
 /** Builds the options with which a client rejoins when it knows no server, and a server when it misses peers. */
 function serversOf(
-  { config, core, random }: JoinParts,
+  { config, core, random }: JoinDeps,
   join: (addresses: readonly string[]) => Promise<number>,
 ): RediscoveryOptions {
   const { lan } = core.pools;

@@ -1,6 +1,6 @@
 /** This agent's member record when it runs without gossip. */
 import type { Config } from "../../config/config.ts";
-import type { Member } from "../../lib/ports/members.ts";
+import type { Member } from "../../ports/members.ts";
 import { lanTags } from "./tags.ts";
 
 /** Builds the only member of a single-member pool. */

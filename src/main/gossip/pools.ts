@@ -17,7 +17,7 @@ import type { Clock } from "../../lib/clock.ts";
 import { parseCidr, type IpNetwork } from "../../lib/ip.ts";
 import type { Log } from "../../lib/log.ts";
 import { labelledMetrics, type Metrics } from "../../lib/metrics.ts";
-import type { Net } from "../../lib/ports/net.ts";
+import type { Net } from "../../lib/net.ts";
 import type { Rng } from "../../lib/rng.ts";
 import { systemAead, systemNonces } from "../../runtime/aead.ts";
 import type { AgentTls } from "../../runtime/tls/agent-tls.ts";
@@ -26,7 +26,7 @@ import { parseServer } from "../../wire/gossip/agent-tags.ts";
 import { openKeyring } from "./keyring.ts";
 import { lanTags, wanTags } from "./tags.ts";
 
-export interface PoolParts {
+export interface PoolDeps {
   readonly config: Config;
   readonly nodeId: string;
   /** The compatible Consul version. */
@@ -45,17 +45,17 @@ export interface PoolParts {
 }
 
 /** Opens the LAN pool. Rejects if the address cannot be bound or a file cannot be read. */
-export async function openLanPool(parts: PoolParts): Promise<GossipNode> {
-  const { config, nodeId } = parts;
+export async function openLanPool(deps: PoolDeps): Promise<GossipNode> {
+  const { config, nodeId } = deps;
   const { nodeName, datacenter, addresses, gossip } = config;
-  const log = config.server ? (parts.logTag ?? "") : undefined;
-  return openPool(parts, {
+  const log = config.server ? (deps.logTag ?? "") : undefined;
+  return openPool(deps, {
     scope: "lan",
     files: "local",
     name: nodeName,
     bind: addresses.serfLanBind,
     advertise: addresses.serfLanAdvertise,
-    tags: lanTags(parts),
+    tags: lanTags(deps),
     check: lanChecks({ nodeName, nodeId, datacenter, segment: "", log }),
     settings: gossip.lan,
     swim: consulLanOptions,
@@ -64,17 +64,17 @@ export async function openLanPool(parts: PoolParts): Promise<GossipNode> {
 }
 
 /** Opens the WAN pool. Returns `undefined` on clients and if the WAN port is disabled. */
-export async function openWanPool(parts: PoolParts): Promise<GossipNode | undefined> {
-  const { nodeName, datacenter, addresses, gossip, server } = parts.config;
+export async function openWanPool(deps: PoolDeps): Promise<GossipNode | undefined> {
+  const { nodeName, datacenter, addresses, gossip, server } = deps.config;
   const { serfWanBind: bind, serfWanAdvertise: advertise } = addresses;
   if (!server || bind === undefined || advertise === undefined) return undefined;
-  return openPool(parts, {
+  return openPool(deps, {
     scope: "wan",
     files: "remote",
     name: `${nodeName}.${datacenter}`,
     bind,
     advertise,
-    tags: wanTags(parts),
+    tags: wanTags(deps),
     check: wanChecks((member) => parseServer(member) !== undefined),
     settings: gossip.wan,
     swim: consulWanOptions,
@@ -95,8 +95,8 @@ interface PoolPlan {
   readonly serf: SerfOptions;
 }
 
-async function openPool(parts: PoolParts, plan: PoolPlan): Promise<GossipNode> {
-  const { config, log } = parts;
+async function openPool(deps: PoolDeps, plan: PoolPlan): Promise<GossipNode> {
+  const { config, log } = deps;
   const role = config.server ? "server" : "client";
   const serfLog = log.named(`${role}.serf.${plan.scope}`);
   const folder = config.dataDir === undefined ? undefined : join(config.dataDir, "serf");
@@ -143,14 +143,14 @@ async function openPool(parts: PoolParts, plan: PoolPlan): Promise<GossipNode> {
       rejoinAfterLeave: config.join.rejoinAfterLeave,
     },
     {
-      net: parts.net,
-      clock: parts.clock,
-      rng: parts.rng.fork(`gossip-${plan.scope}`),
+      net: deps.net,
+      clock: deps.clock,
+      rng: deps.rng.fork(`gossip-${plan.scope}`),
       nonces: systemNonces,
       aead: systemAead,
       memberlistLog: log.named(`${role}.memberlist.${plan.scope}`),
       serfLog,
-      metrics: labelledMetrics(parts.metrics, [{ name: "network", value: plan.scope }]),
+      metrics: labelledMetrics(deps.metrics, [{ name: "network", value: plan.scope }]),
       snapshotFile:
         snapshotPath === undefined
           ? undefined

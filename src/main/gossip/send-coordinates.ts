@@ -9,7 +9,7 @@ import type { AgentCore } from "../agent-core.ts";
 const intervalMinMs = 15_000;
 const rateTarget = 64;
 
-export interface SendCoordinatesParts {
+export interface SendCoordinatesDeps {
   readonly config: Config;
   readonly core: AgentCore;
   readonly clock: Clock;
@@ -28,7 +28,7 @@ export function sendCoordinates({
   log,
   token,
   random,
-}: SendCoordinatesParts): Disposable {
+}: SendCoordinatesDeps): Disposable {
   if (!config.coordinates) return { [Symbol.dispose]: () => undefined };
   const { settings } = config;
   const intervalNs = parseDuration(settings.text("sync_coordinate_interval_min") ?? "");

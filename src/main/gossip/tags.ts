@@ -1,6 +1,6 @@
 /** This agent's gossip tags. Source: protocol reference, gossip-serf section 9. */
 import type { Config } from "../../config/config.ts";
-import { externalLogTag } from "../../lib/ports/members.ts";
+import { externalLogTag } from "../../ports/members.ts";
 import { ownFeatureLevel, proconsulFeatureTag } from "../../wire/gossip/agent-tags.ts";
 
 export interface TagFacts {

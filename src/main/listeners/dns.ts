@@ -7,18 +7,18 @@ import { CallerDns } from "../../dns/caller-dns.ts";
 import { DnsServer } from "../../dns/dns-server.ts";
 import { Recursors } from "../../dns/recursor.ts";
 import { DnsResolver } from "../../dns/resolver.ts";
-import type { DnsClient } from "../../dns/resolver-parts.ts";
+import type { DnsClient } from "../../dns/resolver-deps.ts";
 import type { DnsSettings } from "../../dns/settings.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { KeyedBuckets } from "../../lib/async/keyed-buckets.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Metrics } from "../../lib/metrics.ts";
-import { hostPort, type Net } from "../../lib/ports/net.ts";
+import { hostPort, type Net } from "../../lib/net.ts";
 import { afterIo } from "../../runtime/clock.ts";
 import { fullName } from "../../wire/dns/name.ts";
 import type { Rpc } from "../../wire/rpc/method.ts";
 
-export interface DnsParts {
+export interface DnsDeps {
   readonly config: Config;
   readonly rpc: Rpc;
   /** Serves lookups if `dns_config.use_cache` is set. */
@@ -44,41 +44,41 @@ export interface DnsService {
 const planAfterOnClients = 8;
 
 /** Listens on all addresses or none. Rejects with `NetworkError`. */
-export async function openDns(parts: DnsParts): Promise<DnsService> {
-  const log = parts.log.named("dns");
-  const common = { net: parts.net, clock: parts.clock, log };
-  let settings = dnsSettings(parts.config);
-  const rpc = new CachedRpc(shared(parts), parts.cache, () => settings);
-  const recursors = new Recursors({ ...common, random: (limit) => parts.random(limit) });
-  const sources = new KeyedBuckets(parts.config.limits.dnsRatePerClient);
+export async function openDns(deps: DnsDeps): Promise<DnsService> {
+  const log = deps.log.named("dns");
+  const common = { net: deps.net, clock: deps.clock, log };
+  let settings = dnsSettings(deps.config);
+  const rpc = new CachedRpc(shared(deps), deps.cache, () => settings);
+  const recursors = new Recursors({ ...common, random: (limit) => deps.random(limit) });
+  const sources = new KeyedBuckets(deps.config.limits.dnsRatePerClient);
   const serverFor = (token: () => string, planAfter: number): DnsServer => {
     const resolver = new DnsResolver({
       settings: () => settings,
       rpc,
       recursors,
-      clock: parts.clock,
+      clock: deps.clock,
       log,
-      metrics: parts.metrics,
-      timerLabels: [{ name: "node", value: parts.config.nodeName }],
+      metrics: deps.metrics,
+      timerLabels: [{ name: "node", value: deps.config.nodeName }],
       planAfter,
       token,
-      random: (limit) => parts.random(limit),
+      random: (limit) => deps.random(limit),
     });
     return new DnsServer({
       ...common,
       sources,
-      metrics: parts.metrics,
+      metrics: deps.metrics,
       resolver,
       compression: () => settings.compression,
     });
   };
-  const planAfter = parts.rpc.keep === undefined && !settings.useCache ? planAfterOnClients : 2;
-  const server = serverFor(() => parts.token(), planAfter);
+  const planAfter = deps.rpc.keep === undefined && !settings.useCache ? planAfterOnClients : 2;
+  const server = serverFor(() => deps.token(), planAfter);
   const callers = new CallerDns(server, (token) => serverFor(() => token, Infinity));
   try {
-    for (const address of parts.config.addresses.dns) {
+    for (const address of deps.config.addresses.dns) {
       const bound = await server.listen(address);
-      parts.log.info("Started DNS server", { address: hostPort(bound), network: "tcp and udp" });
+      deps.log.info("Started DNS server", { address: hostPort(bound), network: "tcp and udp" });
     }
   } catch (error) {
     await server.close();
@@ -91,13 +91,13 @@ export async function openDns(parts: DnsParts): Promise<DnsService> {
       const { domain, altDomain } = settings;
       settings = { ...dnsSettings(config), domain, altDomain };
     },
-    ask: (question, client, token) => callers.ask(question, client, parts.config.acl.enabled ? token : ""),
+    ask: (question, client, token) => callers.ask(question, client, deps.config.acl.enabled ? token : ""),
     close: () => server.close(),
   };
 }
 
 /** Servers read their own catalog. Clients coalesce identical concurrent RPCs. */
-function shared({ rpc, clock }: DnsParts): Rpc {
+function shared({ rpc, clock }: DnsDeps): Rpc {
   return rpc.keep === undefined ? new SharedRpc({ rpc, clock, defer: afterIo }) : rpc;
 }
 

@@ -13,7 +13,7 @@ import { serverDiscoveryService, type ReadyServers } from "../../grpc/server-dis
 import type { GrpcService } from "../../grpc/service.ts";
 import type { EncodeMessage } from "../../grpc/xds/resources.ts";
 import { discoveryService } from "../../grpc/xds/service.ts";
-import type { AuditLog } from "../../lib/ports/audit.ts";
+import type { AuditLog } from "../../ports/audit.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { ProxyStates } from "../../mesh/proxy-state.ts";
 import { messageOf } from "../../lib/errors.ts";
@@ -27,12 +27,12 @@ import { listenGrpc, type GrpcListener, type SniRoute } from "../../runtime/net/
 import { ListenError } from "../../runtime/net/listen-target.ts";
 import {
   ListenerCertificate,
-  type ListenerCertificateParts,
+  type ListenerCertificateDeps,
   type ListenerTlsRules,
 } from "../certificates/listener-certificate.ts";
 import { listenTarget, formatListenAddress } from "./http.ts";
 
-export interface GrpcListenerParts extends ListenerCertificateParts {
+export interface GrpcListenerDeps extends ListenerCertificateDeps {
   readonly clock: Clock;
   readonly log: Log;
   readonly metrics: Metrics;
@@ -63,16 +63,16 @@ const tlsRules: ListenerTlsRules = {
 };
 
 /** Listens on all addresses or none. Rejects with `ListenError` or `TlsSetupError`. */
-export async function openGrpcListeners(parts: GrpcListenerParts): Promise<GrpcListeners> {
-  const { config } = parts;
+export async function openGrpcListeners(deps: GrpcListenerDeps): Promise<GrpcListeners> {
+  const { config } = deps;
   const { grpc, grpcTls } = config.addresses;
-  const certificate = new ListenerCertificate(parts, tlsRules);
-  const services = servicesOf(parts);
-  const peerServices = peerServicesOf(parts);
-  const counts = new ConnectionCounts(parts.metrics);
-  const sessions = openSessions(parts, [healthService(services), ...services, ...peerServices], counts);
+  const certificate = new ListenerCertificate(deps, tlsRules);
+  const services = servicesOf(deps);
+  const peerServices = peerServicesOf(deps);
+  const counts = new ConnectionCounts(deps.metrics);
+  const sessions = openSessions(deps, [healthService(services), ...services, ...peerServices], counts);
   // Peer clusters are exempt from client certificates, so they get only the peering services.
-  const others = peerServices.length === 0 ? undefined : openSessions(parts, peerServices, counts);
+  const others = peerServices.length === 0 ? undefined : openSessions(deps, peerServices, counts);
   const clients = new ClientCounts(config.limits.grpcMaxConnsPerClient);
   const listeners: GrpcListener[] = [];
   const close = async (): Promise<void> => {
@@ -81,9 +81,9 @@ export async function openGrpcListeners(parts: GrpcListenerParts): Promise<GrpcL
     others?.close();
   };
   try {
-    for (const address of grpc) listeners.push(...(await listen(parts, { address, sessions, clients })));
+    for (const address of grpc) listeners.push(...(await listen(deps, { address, sessions, clients })));
     for (const address of grpcTls)
-      listeners.push(...(await listen(parts, { address, sessions, others, clients, certificate })));
+      listeners.push(...(await listen(deps, { address, sessions, others, clients, certificate })));
   } catch (error) {
     await close();
     throw error;
@@ -118,7 +118,7 @@ class ConnectionCounts {
 }
 
 function openSessions(
-  { config, metrics, log: all, audit }: GrpcListenerParts,
+  { config, metrics, log: all, audit }: GrpcListenerDeps,
   services: readonly GrpcService[],
   counts: ConnectionCounts,
 ): GrpcSessions {
@@ -132,11 +132,11 @@ function openSessions(
 }
 
 /** Returns the services available to peer clusters. */
-function peerServicesOf({ rpc, peerStreams }: GrpcListenerParts): readonly GrpcService[] {
+function peerServicesOf({ rpc, peerStreams }: GrpcListenerDeps): readonly GrpcService[] {
   return peerStreams === undefined ? [] : [peerStreamService(rpc, peerStreams)];
 }
 
-function servicesOf(tlsRules: GrpcListenerParts): readonly GrpcService[] {
+function servicesOf(tlsRules: GrpcListenerDeps): readonly GrpcService[] {
   const { config, rpc, servers, access, answerDns, proxyStates: states } = tlsRules;
   const { clock, log, metrics } = tlsRules;
   const encoder = openEncoder();
@@ -154,13 +154,13 @@ function servicesOf(tlsRules: GrpcListenerParts): readonly GrpcService[] {
     }),
   ];
   if (servers === undefined) return everywhere;
-  const parts = { rpc, datacenter: config.datacenter, access };
+  const deps = { rpc, datacenter: config.datacenter, access };
   return [
     ...everywhere,
-    aclService(parts),
-    connectCaService(parts),
-    dataplaneService(parts),
-    serverDiscoveryService({ ...parts, servers }),
+    aclService(deps),
+    connectCaService(deps),
+    dataplaneService(deps),
+    serverDiscoveryService({ ...deps, servers }),
   ];
 }
 
@@ -187,8 +187,8 @@ interface Wanted {
 }
 
 /** Opens one listener. Returns none if a default port is in use. */
-async function listen(parts: GrpcListenerParts, wanted: Wanted): Promise<readonly GrpcListener[]> {
-  const { config, log, metrics } = parts;
+async function listen(deps: GrpcListenerDeps, wanted: Wanted): Promise<readonly GrpcListener[]> {
+  const { config, log, metrics } = deps;
   const { address, sessions, others, clients, certificate } = wanted;
   const isTls = certificate !== undefined;
   const refused = (from: string, reason: string): void =>

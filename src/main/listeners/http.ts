@@ -11,7 +11,7 @@ import { listenHttp, type Listener, type ListenSettings } from "../../runtime/ht
 import type { ListenTarget } from "../../runtime/net/listen-target.ts";
 import {
   ListenerCertificate,
-  type ListenerCertificateParts,
+  type ListenerCertificateDeps,
   type ListenerTlsRules,
 } from "../certificates/listener-certificate.ts";
 import { openHttpThreads } from "./http-threads.ts";
@@ -37,14 +37,14 @@ const httpsRules: ListenerTlsRules = {
  */
 export async function openListeners(
   app: App,
-  parts: ListenerCertificateParts & {
+  deps: ListenerCertificateDeps & {
     readonly log: Log;
     readonly metrics: Metrics;
     readonly leases: LeaseTable | undefined;
   },
 ): Promise<HttpListeners> {
-  const { config, log, metrics, leases } = parts;
-  const certificate = new ListenerCertificate(parts, httpsRules);
+  const { config, log, metrics, leases } = deps;
+  const certificate = new ListenerCertificate(deps, httpsRules);
   const listeners: Listener[] = [];
   const callers = new CallerLimits({ clock: systemClock, metrics }, callerRates(config));
   const guarded = callers.guard(app);
@@ -57,7 +57,7 @@ export async function openListeners(
     refused: (from: string, reason: string): void =>
       log.named("http").warn("refused a TLS connection", { from, reason }),
   };
-  const threads = openHttpThreads(parts, { app: guarded, limits, leases, refused, refusedTls: tls.refused });
+  const threads = openHttpThreads(deps, { app: guarded, limits, leases, refused, refusedTls: tls.refused });
   const options = { ...listenSettings(config), ...limits, refused, leases, threads };
   const close = async (): Promise<void> => {
     leases?.revokeAll();

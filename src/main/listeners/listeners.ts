@@ -6,7 +6,7 @@ import type { App } from "../../http/app.ts";
 import { auditedApp } from "../../http/audited-app.ts";
 import { heldApp } from "../../http/held-app.ts";
 import { releasingApp } from "../../http/releasing-app.ts";
-import type { AuditLog } from "../../lib/ports/audit.ts";
+import type { AuditLog } from "../../ports/audit.ts";
 import type { LeaseTable } from "../../lib/lease-table.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Metrics } from "../../lib/metrics.ts";
@@ -15,13 +15,13 @@ import { afterIo, systemClock } from "../../runtime/clock.ts";
 import { systemNet } from "../../runtime/net/system-net.ts";
 import type { AgentTls } from "../../runtime/tls/agent-tls.ts";
 import type { AgentCore } from "../agent-core.ts";
-import { openAudit, type AuditParts } from "../audit.ts";
+import { openAudit, type AuditDeps } from "../audit.ts";
 import { dnsDomains, openDns, type DnsService } from "./dns.ts";
-import type { ListenerCertificateParts } from "../certificates/listener-certificate.ts";
+import type { ListenerCertificateDeps } from "../certificates/listener-certificate.ts";
 import type { GrpcListeners } from "./grpc.ts";
 import { openListeners, type HttpListeners } from "./http.ts";
 
-export interface ClientListenerParts {
+export interface ClientListenerDeps {
   readonly app: App;
   readonly config: Config;
   readonly core: AgentCore;
@@ -41,14 +41,14 @@ export interface ClientListeners {
 }
 
 /** Opens all listeners or none. Rejects if an address cannot be bound or a certificate is invalid. */
-export async function openClientListeners(parts: ClientListenerParts): Promise<ClientListeners> {
-  const { app, config, core, agent, log } = parts;
+export async function openClientListeners(deps: ClientListenerDeps): Promise<ClientListeners> {
+  const { app, config, core, agent, log } = deps;
   const opened: { close(): Promise<void> }[] = [];
   const close = async (): Promise<void> => {
     for (const one of opened.splice(0).reverse()) await one.close();
   };
   try {
-    const audit = await openAudit(config, { log, metrics: parts.metrics, identify: accessorOf(agent) });
+    const audit = await openAudit(config, { log, metrics: deps.metrics, identify: accessorOf(agent) });
     if (audit !== undefined) opened.push(audit);
     const dns = await openDns({
       config,
@@ -57,22 +57,22 @@ export async function openClientListeners(parts: ClientListenerParts): Promise<C
       net: systemNet,
       clock: systemClock,
       log,
-      metrics: parts.metrics,
+      metrics: deps.metrics,
       token: () => agent.tokens.dns,
-      random: (limit) => parts.random(limit),
+      random: (limit) => deps.random(limit),
     });
     opened.push(dns);
-    const grpc = await openGrpc(parts, { dns, audit });
+    const grpc = await openGrpc(deps, { dns, audit });
     opened.push(grpc);
     // Open HTTP last, because clients treat an HTTP response as a sign that the agent is up.
     const releasing = releasingApp(app, systemClock);
     const audited = audit === undefined ? releasing.app : auditedApp(releasing.app, audit);
     const handler = heldApp(audited, core.firstElection?.over);
     const http = await openListeners(handler, {
-      ...certificateParts(parts),
+      ...certificateDeps(deps),
       log,
-      metrics: parts.metrics,
-      leases: parts.leases,
+      metrics: deps.metrics,
+      leases: deps.leases,
     });
     opened.push(http, { close: () => releasing.release() });
     return { http, dns, grpc, close };
@@ -83,7 +83,7 @@ export async function openClientListeners(parts: ClientListenerParts): Promise<C
 }
 
 /** Returns a lookup of the accessor ID for a request's secret. An empty secret means the default token. */
-function accessorOf({ access, tokens }: Agent): AuditParts["identify"] {
+function accessorOf({ access, tokens }: Agent): AuditDeps["identify"] {
   if (access === undefined) return () => undefined;
   return async (secret) => {
     const token = secret === "" ? tokens.user : secret;
@@ -93,29 +93,29 @@ function accessorOf({ access, tokens }: Agent): AuditParts["identify"] {
 
 /** Imports the gRPC code lazily, since few client agents enable it. */
 async function openGrpc(
-  parts: ClientListenerParts,
+  deps: ClientListenerDeps,
   { dns, audit }: { readonly dns: DnsService; readonly audit: AuditLog | undefined },
 ): Promise<GrpcListeners> {
-  const { config, core, log, metrics } = parts;
+  const { config, core, log, metrics } = deps;
   const { grpc, grpcTls } = config.addresses;
   if (grpc.length + grpcTls.length === 0)
     return { prepareReload: () => () => undefined, close: async () => undefined };
   const { openGrpcListeners } = await import("./grpc.ts");
   return openGrpcListeners({
-    ...certificateParts(parts),
-    clock: parts.agent.clock,
+    ...certificateDeps(deps),
+    clock: deps.agent.clock,
     log,
     metrics,
     ...(audit === undefined ? {} : { audit }),
     servers: core.readyServers,
     ...(core.peerStreams === undefined ? {} : { peerStreams: core.peerStreams }),
-    access: parts.agent.access,
-    proxyStates: proxyStatesOf(parts),
+    access: deps.agent.access,
+    proxyStates: proxyStatesOf(deps),
     answerDns: (question, client, token) => dns.ask(question, client, token),
   });
 }
 
-function proxyStatesOf({ config: { dns }, core, agent, log }: ClientListenerParts): ProxyStates {
+function proxyStatesOf({ config: { dns }, core, agent, log }: ClientListenerDeps): ProxyStates {
   const { settings, clock, cache, leaves, state, access, tokens } = agent;
   const { nodeName, datacenter, advertiseAddress } = settings;
   const userToken = (): string => tokens.user;
@@ -138,8 +138,8 @@ function proxyStatesOf({ config: { dns }, core, agent, log }: ClientListenerPart
   });
 }
 
-function certificateParts({ config, core, agent, tls }: ClientListenerParts): ListenerCertificateParts {
+function certificateDeps({ config, core, agent, tls }: ClientListenerDeps): ListenerCertificateDeps {
   const { rpc, ownSecret: secret } = core;
-  const parts = { config, rpc, leaves: agent.leaves, given: () => tls.given };
-  return secret === undefined ? parts : { ...parts, secret };
+  const deps = { config, rpc, leaves: agent.leaves, given: () => tls.given };
+  return secret === undefined ? deps : { ...deps, secret };
 }

@@ -8,7 +8,7 @@ import type { PageData } from "../../http/ui/page-template.ts";
 import type { Guard } from "../../http/table-routes.ts";
 import type { Route } from "../../http/types.ts";
 import type { Log } from "../../lib/log.ts";
-import type { UiPageConfig } from "../../lib/ui-page-config.ts";
+import type { UiPageConfig } from "../../domain/ui-page-config.ts";
 import type { BuildInfo } from "../../runtime/build-info.ts";
 import { builtInFiles } from "../../runtime/ui/built-in.ts";
 import { folderFiles } from "../../runtime/ui/folder.ts";

@@ -5,7 +5,7 @@ import type { Clock } from "../../lib/clock.ts";
 import { parseDuration, secondNs } from "../../lib/duration.ts";
 import { DecodeError, ProconsulError } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
-import { parseSpiffeId, SpiffeError } from "../../lib/tls/spiffe.ts";
+import { parseSpiffeId, SpiffeError } from "../../domain/spiffe.ts";
 import { checkClaims, checkOidcClaims, selectClaims, type ClaimRules } from "../../acl/jwt/claims.ts";
 import { JwtError } from "../../acl/jwt/jwt.ts";
 import { claimsSignedBy } from "../../server/jwt/key-source.ts";
@@ -13,10 +13,10 @@ import { PermissionDeniedError, RpcError } from "../../wire/rpc/method.ts";
 import type { JsonObject } from "../../wire/schema/codec.ts";
 import type { AutoConfigRequest, AutoConfigResponse } from "../../wire/structs/auto-config.ts";
 import { readRequest } from "../../wire/x509/requests.ts";
-import { configurationFor, type ConfigurationParts } from "./auto-config-response.ts";
+import { configurationFor, type ConfigurationDeps } from "./auto-config-response.ts";
 import { tokenKeys, type TokenKeys } from "../certificates/token-keys.ts";
 
-export interface AutoConfigHandlerParts extends ConfigurationParts {
+export interface AutoConfigHandlerDeps extends ConfigurationDeps {
   readonly clock: Clock;
   readonly log: Log;
 }
@@ -25,8 +25,8 @@ export interface AutoConfigHandlerParts extends ConfigurationParts {
 export type AutoConfigHandler = (request: AutoConfigRequest) => Promise<AutoConfigResponse>;
 
 /** Throws `JwtError` if a configured public key is invalid. */
-export function autoConfigHandler(parts: AutoConfigHandlerParts): AutoConfigHandler {
-  const { config, clock, log } = parts;
+export function autoConfigHandler(deps: AutoConfigHandlerDeps): AutoConfigHandler {
+  const { config, clock, log } = deps;
   const { datacenter, settings } = config;
   if (settings.bool("auto_config.authorization.enabled") !== true) {
     return () => Promise.reject(new RpcError("Auto Config is disabled"));
@@ -39,8 +39,8 @@ export function autoConfigHandler(parts: AutoConfigHandlerParts): AutoConfigHand
       );
     }
     try {
-      await authorize(parts, keys, request);
-      const answer = await configurationFor(parts, request);
+      await authorize(deps, keys, request);
+      const answer = await configurationFor(deps, request);
       log.info("issued a configuration to a client", { node: request.Node });
       return answer;
     } catch (error) {
@@ -53,7 +53,7 @@ export function autoConfigHandler(parts: AutoConfigHandlerParts): AutoConfigHand
 
 /** Rejects if the token is not valid for this node. */
 async function authorize(
-  { config, clock }: AutoConfigHandlerParts,
+  { config, clock }: AutoConfigHandlerDeps,
   keys: TokenKeys,
   { JWT: token, Node: node, CSR: csr }: AutoConfigRequest,
 ): Promise<void> {

@@ -5,7 +5,7 @@ import { toBase64 } from "../../lib/bytes/base64.ts";
 import { millisecondNs, renderDuration } from "../../lib/duration.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
-import { hostPort } from "../../lib/ports/net.ts";
+import { hostPort } from "../../lib/net.ts";
 import type { AgentTls } from "../../runtime/tls/agent-tls.ts";
 import { serverMembers } from "../../server/known-servers.ts";
 import { aclTokenSet } from "../../wire/rpc/acl-methods.ts";
@@ -22,7 +22,7 @@ import {
 import { DCSpecificRequest } from "../../wire/structs/common.ts";
 
 /** Sources of the pushed configuration. */
-export interface ConfigurationParts {
+export interface ConfigurationDeps {
   readonly config: Config;
   readonly rpc: Rpc;
   readonly tls: AgentTls;
@@ -33,10 +33,10 @@ export interface ConfigurationParts {
 
 /** Rejects with `RpcError`. */
 export async function configurationFor(
-  parts: ConfigurationParts,
+  deps: ConfigurationDeps,
   { Node: node, CSR: csr }: AutoConfigRequest,
 ): Promise<AutoConfigResponse> {
-  const { config, rpc, tls, lan } = parts;
+  const { config, rpc, tls, lan } = deps;
   const { datacenter, primaryDatacenter, gossip } = config;
   const { verifyOutgoing, verifyServerHostname, cipherSuites, minVersion } = config.tls.internalRpc;
   const key = lan.primaryKey;
@@ -44,7 +44,7 @@ export async function configurationFor(
     Datacenter: datacenter,
     PrimaryDatacenter: primaryDatacenter,
     NodeName: node,
-    ACL: await pushedAcl(parts, node),
+    ACL: await pushedAcl(deps, node),
     Gossip: {
       Encryption:
         key === undefined
@@ -81,8 +81,8 @@ export async function configurationFor(
 }
 
 /** Returns this server's ACL settings, with a new agent token for the client. */
-async function pushedAcl(parts: ConfigurationParts, node: string): Promise<PushedConfig["ACL"]> {
-  const { acl } = parts.config;
+async function pushedAcl(deps: ConfigurationDeps, node: string): Promise<PushedConfig["ACL"]> {
+  const { acl } = deps.config;
   const text = (ms: number): string => renderDuration(ms * millisecondNs);
   return {
     Enabled: acl.enabled,
@@ -93,14 +93,14 @@ async function pushedAcl(parts: ConfigurationParts, node: string): Promise<Pushe
     DefaultPolicy: acl.defaultPolicy,
     EnableKeyListPolicy: acl.keyListPolicy,
     EnableTokenPersistence: false,
-    Tokens: acl.enabled ? { ...noTokens, Agent: await agentToken(parts, node) } : null,
+    Tokens: acl.enabled ? { ...noTokens, Agent: await agentToken(deps, node) } : null,
   };
 }
 
 const noTokens = { InitialManagement: "", Replication: "", AgentRecovery: "", Default: "", Agent: "" };
 
 /** Creates a local token with the node's identity. */
-async function agentToken({ config, rpc, secret }: ConfigurationParts, NodeName: string): Promise<string> {
+async function agentToken({ config, rpc, secret }: ConfigurationDeps, NodeName: string): Promise<string> {
   const { datacenter: Datacenter, primaryDatacenter, acl } = config;
   if (Datacenter !== primaryDatacenter && !acl.tokenReplication) {
     throw new RpcError(

@@ -1,7 +1,7 @@
 /** Opens the consensus engine: Raft in the data directory, unless the server has an external log. */
 import { join } from "node:path";
-import type { StateMachine } from "../../lib/ports/consensus.ts";
-import { hostPort } from "../../lib/ports/net.ts";
+import type { StateMachine } from "../../ports/consensus.ts";
+import { hostPort } from "../../lib/net.ts";
 import { defaultRaftOptions } from "../../raft/core/options.ts";
 import { defaultNodeSettings } from "../../raft/node/driver.ts";
 import { MemoryLogStore } from "../../raft/node/memory-log-store.ts";
@@ -18,7 +18,7 @@ import { knownVotersOf } from "./former-cluster.ts";
 import { withRepairedStores } from "./raft-stores.ts";
 import { applyPendingRecovery, withRecoveryFence } from "./recovery.ts";
 import { askPeerPositions } from "./quorum.ts";
-import type { Engine, ServerParts } from "./server-parts.ts";
+import type { Engine, ServerDeps } from "./server-deps.ts";
 
 /** Builds a state machine, for a recovery. */
 type MachineOf = (store: StateStore) => StateMachine;
@@ -30,18 +30,18 @@ interface Driven {
 }
 
 /** Rejects if the data is unusable. */
-export function openConsensus(parts: ServerParts, driven: Driven, machineOf: MachineOf): Promise<Engine> {
+export function openConsensus(deps: ServerDeps, driven: Driven, machineOf: MachineOf): Promise<Engine> {
   return (
-    parts.external?.open(driven.machine, (servers) => askPeerPositions(parts, servers)) ??
-    openRaft(parts, driven, machineOf)
+    deps.external?.open(driven.machine, (servers) => askPeerPositions(deps, servers)) ??
+    openRaft(deps, driven, machineOf)
   );
 }
 
-async function openRaft(parts: ServerParts, driven: Driven, machineOf: MachineOf): Promise<RaftNode> {
-  const { config, clock, host } = parts;
+async function openRaft(deps: ServerDeps, driven: Driven, machineOf: MachineOf): Promise<RaftNode> {
+  const { config, clock, host } = deps;
   const start = async (stores: Stores, damage?: string): Promise<RaftNode> => {
-    await applyPendingRecovery(parts, stores, machineOf);
-    return startRaft(parts, driven, { stores, damage });
+    await applyPendingRecovery(deps, stores, machineOf);
+    return startRaft(deps, driven, { stores, damage });
   };
   if (host !== undefined) return start(host.stores);
   const { dataDir } = config;
@@ -49,39 +49,39 @@ async function openRaft(parts: ServerParts, driven: Driven, machineOf: MachineOf
     return start({ store: new MemoryLogStore(), snapshots: new MemorySnapshotStore(clock) });
   refuseEtcdMarker(dataDir);
   refuseForeignLog(join(dataDir, "raft"));
-  return withRepairedStores(dataDir, { clock, log: parts.log.named("server.raft") }, start);
+  return withRepairedStores(dataDir, { clock, log: deps.log.named("server.raft") }, start);
 }
 
 async function startRaft(
-  parts: ServerParts,
+  deps: ServerDeps,
   { machine, store }: Driven,
   { stores, damage }: { readonly stores: Stores; readonly damage: string | undefined },
 ): Promise<RaftNode> {
-  const { config, clock, log, host } = parts;
+  const { config, clock, log, host } = deps;
   const address = hostPort(config.addresses.rpcAdvertise);
   const { raft } = config;
-  const formerVoters = knownVotersOf(parts);
+  const formerVoters = knownVotersOf(deps);
   // A former member of a larger cluster asks the others first.
   const bootstraps = config.devMode || (config.bootstrap && (formerVoters ?? []).length === 0);
   const opened: { node?: RaftNode } = {};
   const transport =
-    parts.cluster === undefined
+    deps.cluster === undefined
       ? new MemoryNetwork().connect(address)
-      : withOlderCandidates(parts.cluster, store, config.datacenter);
+      : withOlderCandidates(deps.cluster, store, config.datacenter);
   opened.node = await openRaftNode(
     {
       machine,
       ...stores,
-      transport: withRecoveryFence(transport, { ...parts, store, consensus: () => opened.node }),
+      transport: withRecoveryFence(transport, { ...deps, store, consensus: () => opened.node }),
       clock,
-      rng: parts.rng.fork("raft"),
+      rng: deps.rng.fork("raft"),
       log: log.named("server.raft"),
-      metrics: parts.metrics,
+      metrics: deps.metrics,
       defer: host?.defer ?? afterIo,
       ...(host?.raftRules === undefined ? {} : { rules: host.raftRules }),
     },
     {
-      id: parts.nodeId,
+      id: deps.nodeId,
       address,
       raft: {
         ...defaultRaftOptions,
@@ -89,7 +89,7 @@ async function startRaft(
         electionTimeoutMs: raft.electionTimeoutMs,
         leaderLeaseTimeoutMs: raft.leaderLeaseTimeoutMs,
         trailingLogs: raft.trailingLogs,
-        soleVoterCampaignsAtOnce: parts.defersElection !== true,
+        soleVoterCampaignsAtOnce: deps.defersElection !== true,
         ...host?.raftOptions,
       },
       settings: {
@@ -97,10 +97,10 @@ async function startRaft(
         snapshotIntervalMs: raft.snapshotIntervalMs,
         snapshotThreshold: raft.snapshotThreshold,
       },
-      ...(bootstraps ? { bootstrap: [{ id: parts.nodeId, address, voter: true }] } : {}),
+      ...(bootstraps ? { bootstrap: [{ id: deps.nodeId, address, voter: true }] } : {}),
       wasMember: formerVoters !== undefined,
       damage,
-      onFailed: (error) => parts.failed(error),
+      onFailed: (error) => deps.failed(error),
     },
   );
   return opened.node;

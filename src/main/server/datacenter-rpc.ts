@@ -1,6 +1,6 @@
 /** RPCs to other datacenters, through any alive server in the WAN pool. */
 import { millisecondNs } from "../../lib/duration.ts";
-import type { MemberPool } from "../../lib/ports/members.ts";
+import type { MemberPool } from "../../ports/members.ts";
 import type { Rng } from "../../lib/rng.ts";
 import type { ReadOptions } from "../../server/blocking.ts";
 import { serverMembers } from "../../server/known-servers.ts";
@@ -27,7 +27,7 @@ export type CallServer = <Q, R>(
 const waitMs = 300_000;
 const marginMs = 60_000;
 
-interface OtherDatacenterParts {
+interface OtherDatacenterDeps {
   readonly wan: Pick<MemberPool, "members">;
   readonly call: CallServer;
   readonly rng: Rng;
@@ -35,13 +35,13 @@ interface OtherDatacenterParts {
 
 /** Picks a random alive server of a datacenter. Throws `RpcError` if none is known. */
 export function anyServerOf(
-  { wan, rng }: Pick<OtherDatacenterParts, "wan" | "rng">,
+  { wan, rng }: Pick<OtherDatacenterDeps, "wan" | "rng">,
   datacenter: string,
 ): ServerInfo {
   return anyOf(serversOf(wan, datacenter), rng);
 }
 
-function serversOf(wan: OtherDatacenterParts["wan"], datacenter: string): readonly ServerInfo[] {
+function serversOf(wan: OtherDatacenterDeps["wan"], datacenter: string): readonly ServerInfo[] {
   return serverMembers(wan)
     .filter(({ member, info }) => member.status === "alive" && info.datacenter === datacenter)
     .map(({ info }) => info);
@@ -57,19 +57,19 @@ function anyOf(servers: readonly ServerInfo[], rng: Rng): ServerInfo {
  * Calls a random alive server of a datacenter, and tries another if the request could not be sent, since gossip is slow
  * to detect failures. Rejects like `anyServerOf`, or with the last server's error.
  */
-export function datacenterRpc(parts: OtherDatacenterParts, datacenter: string): Rpc {
+export function datacenterRpc(deps: OtherDatacenterDeps, datacenter: string): Rpc {
   return {
     call: async (method, request, signal) => {
       const { MinQueryIndex = 0, MaxQueryTime = 0 } = request as Partial<ReadOptions>;
       const askedMs = MaxQueryTime > 0 ? MaxQueryTime / millisecondNs : waitMs;
       // Allow for the jitter that servers add to the wait time.
       const timeoutMs = MinQueryIndex === 0 ? undefined : askedMs * 1.1 + marginMs;
-      let left = serversOf(parts.wan, datacenter);
+      let left = serversOf(deps.wan, datacenter);
       for (;;) {
-        const server = anyOf(left, parts.rng);
+        const server = anyOf(left, deps.rng);
         left = left.filter((one) => one !== server);
         try {
-          return await parts.call(server, { method, request, signal, timeoutMs });
+          return await deps.call(server, { method, request, signal, timeoutMs });
         } catch (error) {
           const isUnsent = error instanceof RpcConnectionError && !error.mayHaveArrived;
           if (!isUnsent || left.length === 0 || signal?.aborted === true) throw error;

@@ -4,7 +4,7 @@ import { EtcdClient } from "../../etcd/client.ts";
 import { EtcdNode } from "../../etcd/etcd-node.ts";
 import { LogSpace } from "../../etcd/log-space.ts";
 import { pause } from "../../lib/async/pause.ts";
-import { hostPort } from "../../lib/ports/net.ts";
+import { hostPort } from "../../lib/net.ts";
 import { afterIo } from "../../runtime/clock.ts";
 import { GrpcEtcdChannel } from "../../runtime/etcd/channel.ts";
 import { markerPath, readLogId, refuseRaftData, writeLogId } from "../../runtime/etcd/marker.ts";
@@ -12,10 +12,10 @@ import { readPasswordFile } from "../../runtime/etcd/password-file.ts";
 import { systemUuid } from "../../runtime/random.ts";
 import { systemSha256 } from "../../runtime/sha256.ts";
 import { EtcdError, isWrongLog } from "../../wire/etcd/errors.ts";
-import type { PoolParts } from "../gossip/pools.ts";
-import type { ExternalEngine } from "./server-parts.ts";
+import type { PoolDeps } from "../gossip/pools.ts";
+import type { ExternalEngine } from "./server-deps.ts";
 
-interface EtcdParts extends PoolParts {
+interface EtcdDeps extends PoolDeps {
   failed(error: unknown): void;
   readonly ended?: Promise<unknown> | undefined;
 }
@@ -27,11 +27,11 @@ const overheadBytes = 16 * 1024;
 const roundPauseMs = 500;
 
 /** Finds or creates the log. Rejects if etcd stays unavailable, refuses this server, or holds another log. */
-export async function connectEtcd(parts: EtcdParts, etcd: EtcdConfig): Promise<ExternalEngine> {
-  const { config, net, clock, metrics } = parts;
+export async function connectEtcd(deps: EtcdDeps, etcd: EtcdConfig): Promise<ExternalEngine> {
+  const { config, net, clock, metrics } = deps;
   const { dataDir, datacenter } = config;
   const { endpoints, prefix, leaseTtlMs, username } = etcd;
-  const log = parts.log.named("server.etcd");
+  const log = deps.log.named("server.etcd");
   if (dataDir !== undefined) refuseRaftData(dataDir);
   const client = new EtcdClient({
     endpoints,
@@ -43,7 +43,7 @@ export async function connectEtcd(parts: EtcdParts, etcd: EtcdConfig): Promise<E
   // A quarter of the lease leaves time to try another endpoint twice.
   const space = new LogSpace(client, { prefix, datacenter, probeTimeoutMs: leaseTtlMs / 4 });
   const persist = <T>(attempt: () => Promise<T>): Promise<T> =>
-    untilAvailable({ ...parts, log }, etcd, attempt);
+    untilAvailable({ ...deps, log }, etcd, attempt);
   const logId = await persist(() => findLog(space, dataDir)).catch((error: unknown) => {
     client.close();
     throw error;
@@ -59,13 +59,13 @@ export async function connectEtcd(parts: EtcdParts, etcd: EtcdConfig): Promise<E
         clock,
         log,
         metrics,
-        rng: parts.rng.fork("etcd"),
+        rng: deps.rng.fork("etcd"),
         defer: afterIo,
         sha256: systemSha256,
         schedule: config.raft,
-        onFailed: (error) => parts.failed(error),
+        onFailed: (error) => deps.failed(error),
         options: {
-          id: parts.nodeId,
+          id: deps.nodeId,
           address: hostPort(config.addresses.rpcAdvertise),
           logId,
           mayLead: config.settings.bool("read_replica") !== true,
@@ -106,7 +106,7 @@ async function findLog(space: LogSpace, dataDir: string | undefined): Promise<st
 
 /** Tries the endpoints in turn until the startup timeout. Gives up at once if all of them refuse this server. */
 async function untilAvailable<T>(
-  { clock, log, ended }: EtcdParts,
+  { clock, log, ended }: EtcdDeps,
   { endpoints, startupTimeoutMs }: EtcdConfig,
   attempt: () => Promise<T>,
 ): Promise<T> {

@@ -4,7 +4,7 @@ import { heldApp } from "../../http/held-app.ts";
 import { plainResponse } from "../../http/respond.ts";
 import type { HttpRequest } from "../../http/types.ts";
 import { must } from "../../lib/assert.ts";
-import { NoLeaderError, type ConsensusServer } from "../../lib/ports/consensus.ts";
+import { NoLeaderError, type ConsensusServer } from "../../ports/consensus.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { catalogEndpoints } from "../../server/endpoints/catalog.ts";
 import { Server } from "../../server/server.ts";
@@ -35,8 +35,8 @@ function starting(servers: readonly ConsensusServer[] = [testServer]) {
   const base = testContext(store, consensus);
   const settings = { ...base.settings, rpcHoldTimeoutMs: 0 };
   const server = new Server({ ...base, clock, settings }, catalogEndpoints);
-  const parts = { defersElection: true, nodeId: testServer.id, clock };
-  const election = deferredElection(parts, { consensus, server });
+  const deps = { defersElection: true, nodeId: testServer.id, clock };
+  const election = deferredElection(deps, { consensus, server });
   const seen: unknown[] = [];
   const record: App = ({ path }) => {
     seen.push(path);

@@ -7,7 +7,7 @@
 import { pause } from "../../lib/async/pause.ts";
 import type { Server } from "../../server/server.ts";
 import type { FirstElection } from "../agent-core.ts";
-import type { Engine, ServerParts } from "./server-parts.ts";
+import type { Engine, ServerDeps } from "./server-deps.ts";
 
 /** Limits the wait, so that a server with a full disk or a long log can still be inspected. */
 const waitMsMax = 2_000;
@@ -19,7 +19,7 @@ interface Elected {
 
 /** Returns `undefined` unless this server is a sole voter that waits to campaign. */
 export function deferredElection(
-  { defersElection, nodeId, clock }: Pick<ServerParts, "defersElection" | "nodeId" | "clock">,
+  { defersElection, nodeId, clock }: Pick<ServerDeps, "defersElection" | "nodeId" | "clock">,
   { consensus, server }: Elected,
 ): FirstElection | undefined {
   if (defersElection !== true || consensus.campaignIfAlone === undefined) return undefined;

@@ -6,13 +6,13 @@
 import type { GossipNode } from "../../gossip/node/gossip-node.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { Log } from "../../lib/log.ts";
-import { hostPort } from "../../lib/ports/net.ts";
+import { hostPort } from "../../lib/net.ts";
 import { serverMembers } from "../../server/known-servers.ts";
 import { parseServer } from "../../wire/gossip/agent-tags.ts";
 
 const floodIntervalMs = 60_000;
 
-export interface FloodParts {
+export interface FloodDeps {
   readonly lan: GossipNode;
   readonly wan: GossipNode;
   readonly clock: Clock;
@@ -21,8 +21,8 @@ export interface FloodParts {
 }
 
 /** Runs until disposed. */
-export function floodJoin(parts: FloodParts): Disposable {
-  const { lan, clock } = parts;
+export function floodJoin(deps: FloodDeps): Disposable {
+  const { lan, clock } = deps;
   let timer: Disposable | undefined;
   let isEnded = false;
   let isBusy = false;
@@ -35,7 +35,7 @@ export function floodJoin(parts: FloodParts): Disposable {
     isBusy = true;
     do {
       isWanted = false;
-      await joinMissing(parts);
+      await joinMissing(deps);
     } while (isWanted && !isEnded);
     isBusy = false;
     timer?.[Symbol.dispose]();
@@ -54,7 +54,7 @@ export function floodJoin(parts: FloodParts): Disposable {
   };
 }
 
-async function joinMissing({ lan, wan, log, nodeName }: FloodParts): Promise<void> {
+async function joinMissing({ lan, wan, log, nodeName }: FloodDeps): Promise<void> {
   const known = new Set(wan.members().map(({ name }) => name));
   for (const { member, info } of serverMembers(lan)) {
     const name = `${info.name}.${info.datacenter}`;

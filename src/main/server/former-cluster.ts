@@ -1,24 +1,24 @@
 /** Tells a server with empty Raft stores about the cluster that it belonged to. */
 import { pause } from "../../lib/async/pause.ts";
 import { messageOf } from "../../lib/errors.ts";
-import { hostPort, parseHostPort } from "../../lib/ports/net.ts";
+import { hostPort, parseHostPort } from "../../lib/net.ts";
 import { readKnownVoters } from "../../runtime/raft-store/known-voters.ts";
 import { skippedBootstrapRemedy } from "../../server/leader/absence.ts";
 import { responseTimeoutMs, withTimeout } from "../../server/quorum/survey.ts";
 import { statusRaftStats } from "../../wire/rpc/status-methods.ts";
-import type { Engine, ServerParts } from "./server-parts.ts";
+import type { Engine, ServerDeps } from "./server-deps.ts";
 
 const retryMs = 1_000;
 
 /** Returns the data directory if it holds the log. */
-export function raftDataDir({ config, host }: Pick<ServerParts, "config" | "host">): string | undefined {
+export function raftDataDir({ config, host }: Pick<ServerDeps, "config" | "host">): string | undefined {
   return host === undefined && config.etcd === undefined ? config.dataDir : undefined;
 }
 
 /** Returns the addresses of the other voters as last recorded; `undefined` if this server never was a member. */
-export function knownVotersOf(parts: Pick<ServerParts, "config" | "host">): readonly string[] | undefined {
-  const dataDir = raftDataDir(parts);
-  return dataDir === undefined ? parts.host?.knownVoters : readKnownVoters(dataDir);
+export function knownVotersOf(deps: Pick<ServerDeps, "config" | "host">): readonly string[] | undefined {
+  const dataDir = raftDataDir(deps);
+  return dataDir === undefined ? deps.host?.knownVoters : readKnownVoters(dataDir);
 }
 
 /**
@@ -26,11 +26,11 @@ export function knownVotersOf(parts: Pick<ServerParts, "config" | "host">): read
  * beside a server that has one would overwrite its data. Runs until disposed.
  */
 export function bootstrapAfterFormerCluster(
-  parts: ServerParts,
+  deps: ServerDeps,
   consensus: Pick<Engine, "status" | "bootstrap" | "campaignIfAlone">,
 ): Disposable {
-  const { config, nodeId: id, clock, log } = parts;
-  const voters = knownVotersOf(parts) ?? [];
+  const { config, nodeId: id, clock, log } = deps;
+  const voters = knownVotersOf(deps) ?? [];
   const stopping = new AbortController();
   const isPristine = (): boolean => {
     const { term, repairFromIndex } = consensus.status();
@@ -38,7 +38,7 @@ export function bootstrapAfterFormerCluster(
   };
   const run = async (): Promise<void> => {
     for (let round = 0; isPristine(); round += 1) {
-      const answers = await Promise.all(voters.map((address) => hasLog(parts, address)));
+      const answers = await Promise.all(voters.map((address) => hasLog(deps, address)));
       const server = voters[answers.indexOf(true)];
       if (server !== undefined)
         return log.warn("a server of this one's former cluster is running, disabling bootstrap mode", {
@@ -65,7 +65,7 @@ export function bootstrapAfterFormerCluster(
 }
 
 /** Resolves with `undefined` if the server does not respond. */
-async function hasLog({ cluster, clock }: ServerParts, name: string): Promise<boolean | undefined> {
+async function hasLog({ cluster, clock }: ServerDeps, name: string): Promise<boolean | undefined> {
   const rpc = parseHostPort(name);
   if (cluster === undefined || rpc === undefined) return undefined;
   const call = {

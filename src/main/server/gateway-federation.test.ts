@@ -20,8 +20,8 @@ test("gateways come from cloud auto-join until the primary's federation state ar
     primary_gateways_interval: "10ms",
   };
   const { config } = testLoad("-config-file f.json", { "f.json": file });
-  const parts = { config, net: systemNet, clock: systemClock, rng: seededRng(1), log: silentLog };
-  const { locator, findGateways } = must(openGatewayFederation(parts), "the configuration has gateways");
+  const deps = { config, net: systemNet, clock: systemClock, rng: seededRng(1), log: silentLog };
+  const { locator, findGateways } = must(openGatewayFederation(deps), "the configuration has gateways");
   expect(locator.pick("dc1")).toBe("192.0.2.1:443");
   using _finding = findGateways();
   while (locator.pick("dc1") !== "10.1.0.1:8443") await new Promise((tick) => setTimeout(tick, 1));

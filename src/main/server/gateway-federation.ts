@@ -5,7 +5,7 @@ import { isCloudQuery } from "../../config/join-query.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { parseIp } from "../../lib/ip.ts";
 import type { Log } from "../../lib/log.ts";
-import { parseHostPort, type Connection, type Net, type NetAddress } from "../../lib/ports/net.ts";
+import { parseHostPort, type Connection, type Net, type NetAddress } from "../../lib/net.ts";
 import { pause } from "../../lib/async/pause.ts";
 import type { Rng } from "../../lib/rng.ts";
 import type { RpcListener } from "../../rpc/rpc-server.ts";
@@ -19,7 +19,7 @@ import { resolveJoinAddresses } from "../gossip/cloud-join.ts";
 import { fromBindAddress } from "../rpc-source.ts";
 import type { Scope } from "../../state/store/scope.ts";
 
-export interface FederationParts {
+export interface FederationDeps {
   readonly config: Config;
   readonly net: Net;
   readonly clock: Clock;
@@ -47,11 +47,11 @@ export function isFederatedByGateways({ settings, server }: Config): boolean {
 }
 
 /** Returns `undefined` unless federation through mesh gateways is enabled. */
-export function openGatewayFederation(parts: FederationParts): GatewayFederation | undefined {
-  const { config, net, clock, tls } = parts;
+export function openGatewayFederation(deps: FederationDeps): GatewayFederation | undefined {
+  const { config, net, clock, tls } = deps;
   if (!isFederatedByGateways(config)) return undefined;
   const { datacenter, primaryDatacenter } = config;
-  const rng = parts.rng.fork("gateways");
+  const rng = deps.rng.fork("gateways");
   const random = (limit: number): number => rng.below(limit);
   const locator = new GatewayLocator({ datacenter, primaryDatacenter, random });
   locator.configure(config.join.primaryGateways.filter((gateway) => !isCloudQuery(gateway)));
@@ -71,7 +71,7 @@ export function openGatewayFederation(parts: FederationParts): GatewayFederation
       return dial({ node, datacenter: wanted }, rpcProtocolOf(firstByte), timeoutMs);
     },
     locator,
-    findGateways: () => findGateways(parts, locator),
+    findGateways: () => findGateways(deps, locator),
   };
 }
 
@@ -110,7 +110,7 @@ export function federateByGateways(
 }
 
 /** Polls cloud auto-join for the primary's gateways until its federation state is known. */
-function findGateways({ config, clock, log }: FederationParts, locator: GatewayLocator): Disposable {
+function findGateways({ config, clock, log }: FederationDeps, locator: GatewayLocator): Disposable {
   const ending = new AbortController();
   const { signal } = ending;
   const configured = config.join.primaryGateways;

@@ -11,14 +11,14 @@ import { DCSpecificRequest } from "../../wire/structs/common.ts";
 import type { CaSignRequest } from "../../wire/structs/connect-ca.ts";
 import type { AutoConfigHandler } from "./auto-config-authorizer.ts";
 
-export interface InsecureRpcParts {
+export interface InsecureRpcDeps {
   readonly config: Config;
   readonly rpc: Rpc;
   readonly tls: AgentTls;
 }
 
 /** Builds the RPC service for agents without a certificate: AutoEncrypt and AutoConfig. */
-export function insecureRpcService(parts: InsecureRpcParts, introduce: AutoConfigHandler): RpcService {
+export function insecureRpcService(deps: InsecureRpcDeps, introduce: AutoConfigHandler): RpcService {
   const answers = new Map<
     string,
     readonly [RpcMethod<unknown, unknown>, (request: never) => Promise<unknown>]
@@ -27,7 +27,7 @@ export function insecureRpcService(parts: InsecureRpcParts, introduce: AutoConfi
       autoEncryptSign.name,
       [
         autoEncryptSign as unknown as RpcMethod<unknown, unknown>,
-        (request: CaSignRequest) => sign(parts, request),
+        (request: CaSignRequest) => sign(deps, request),
       ],
     ],
     [autoConfigInitial.name, [autoConfigInitial as unknown as RpcMethod<unknown, unknown>, introduce]],
@@ -43,7 +43,7 @@ export function insecureRpcService(parts: InsecureRpcParts, introduce: AutoConfi
   };
 }
 
-async function sign({ config, rpc, tls }: InsecureRpcParts, request: CaSignRequest): Promise<SignedResponse> {
+async function sign({ config, rpc, tls }: InsecureRpcDeps, request: CaSignRequest): Promise<SignedResponse> {
   if (config.settings.bool("auto_encrypt.allow_tls") !== true)
     throw new RpcError("AutoEncrypt.AllowTLS must be enabled in order to use this endpoint");
   const { datacenter } = config;

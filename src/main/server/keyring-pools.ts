@@ -6,7 +6,7 @@ import type { KeyringPools } from "../../server/endpoints/gossip.ts";
 import { otherDatacenters } from "../../server/federation/other-datacenters.ts";
 import { internalKeyringOperation } from "../../wire/rpc/gossip-methods.ts";
 
-export interface KeyringPoolsParts {
+export interface KeyringPoolsDeps {
   readonly lan: GossipNode;
   readonly wan: GossipNode | undefined;
   readonly pool: RpcPool;
@@ -14,7 +14,7 @@ export interface KeyringPoolsParts {
   readonly rng: Rng;
 }
 
-export function keyringPools({ lan, wan, pool, datacenter, rng }: KeyringPoolsParts): KeyringPools {
+export function keyringPools({ lan, wan, pool, datacenter, rng }: KeyringPoolsDeps): KeyringPools {
   if (wan === undefined) return { lan };
   const picks = rng.fork("keyring");
   const others = otherDatacenters({

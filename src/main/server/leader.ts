@@ -2,7 +2,7 @@
 import type { Config } from "../../config/config.ts";
 import type { PeerStreamAcceptor } from "../../grpc/peer-stream.ts";
 import { serfLanDefaults } from "../../gossip/core/serf/options.ts";
-import type { Consensus } from "../../lib/ports/consensus.ts";
+import type { Consensus } from "../../ports/consensus.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { millisecondNs, parseDuration } from "../../lib/duration.ts";
 import { AclMaintenance } from "../../server/leader/acl-maintenance.ts";
@@ -19,7 +19,7 @@ import {
 import { runLeaderLoop } from "../../server/leader/leader-loop.ts";
 import {
   configEntryReplication,
-  type EntryReplicationParts,
+  type EntryReplicationDeps,
 } from "../../server/leader/mesh/entry-replication.ts";
 import { federationRoutines } from "../../server/leader/mesh/federation-maintenance.ts";
 import type { LeaderRoutine } from "../../server/leader/leader-routine.ts";
@@ -38,11 +38,11 @@ import type { AutopilotConfig } from "../../wire/structs/operator.ts";
 import type { ServerCa } from "../certificates/authority.ts";
 import { peerLines, type OpenedPeering } from "./peering.ts";
 import { withoutLostServers } from "./recovery.ts";
-import type { ServerParts } from "./server-parts.ts";
+import type { ServerDeps } from "./server-deps.ts";
 import { sessions } from "../../state/sessions/table.ts";
 
 /** Components that start and stop with leadership. */
-export interface LeaderParts {
+export interface LeaderDeps {
   readonly context: ServerContext;
   readonly autopilot: Autopilot;
   readonly timers: LeaderSessionTimers;
@@ -65,34 +65,34 @@ export interface Leadership extends Disposable {
 
 /** Runs the leader's tasks whenever this server is the leader, until disposed. */
 export function runLeader(
-  parts: ServerParts,
-  { context, autopilot, timers, gc, access, authority, peering, leases }: LeaderParts,
+  deps: ServerDeps,
+  { context, autopilot, timers, gc, access, authority, peering, leases }: LeaderDeps,
 ): Leadership {
   const { consensus, store, pool, clock, metrics } = context;
-  const log = parts.log.named("leader");
+  const log = deps.log.named("leader");
   const { datacenter, nodeName } = context.settings;
   const shared = { consensus, store, pool, clock, metrics, log };
   const maintenance = new StateMaintenance({ context, gc, log });
-  const peerStreams = openPeerStreams(parts, context, peering);
+  const peerStreams = openPeerStreams(deps, context, peering);
   const background = [
     ...(peerStreams === undefined ? [] : [peerStreams]),
-    ...replicationRoutines(parts, context),
+    ...replicationRoutines(deps, context),
     leaseExpiry(context, leases),
   ];
   const reporting = reportUsage(context, () => timers.count());
-  let { configEntries } = parts.config;
-  const rememberMs = parts.config.gossip.lan.reconnectTimeoutMs ?? serfLanDefaults.reconnectTimeoutMs;
+  let { configEntries } = deps.config;
+  const rememberMs = deps.config.gossip.lan.reconnectTimeoutMs ?? serfLanDefaults.reconnectTimeoutMs;
   const duties = runLeaderLoop({
     ...shared,
     reconciler: new Reconciler({
       ...shared,
-      autopilot: withoutLostServers(autopilot, context, parts.cluster),
+      autopilot: withoutLostServers(autopilot, context, deps.cluster),
       datacenter,
       nodeName,
       rememberMs,
-      ownNode: ownNode(parts),
+      ownNode: ownNode(deps),
     }),
-    announce: () => parts.cluster?.announceLeader(),
+    announce: () => deps.cluster?.announceLeader(),
     establish: async () => {
       timers.startAll(sessions.scan(store).values());
       await maintenance.start();
@@ -137,22 +137,22 @@ export function runLeader(
 }
 
 /** Builds the routines that replicate config entries and federation states between datacenters. */
-function replicationRoutines(parts: ServerParts, context: LeaderParts["context"]): readonly LeaderRoutine[] {
-  const token = (): string => parts.tokens?.of("replication") ?? "";
+function replicationRoutines(deps: ServerDeps, context: LeaderDeps["context"]): readonly LeaderRoutine[] {
+  const token = (): string => deps.tokens?.of("replication") ?? "";
   return [
-    ...entryRoutines(context, { token, log: parts.log.named("leader.replication.config") }),
+    ...entryRoutines(context, { token, log: deps.log.named("leader.replication.config") }),
     ...federationRoutines({
       context,
       token,
-      notes: parts.cluster,
-      log: parts.log.named("leader.federation"),
+      notes: deps.cluster,
+      log: deps.log.named("leader.federation"),
     }),
   ];
 }
 
 /** Builds the peering stream manager. Returns `undefined` if peering is disabled. */
 function openPeerStreams(
-  { log: all }: ServerParts,
+  { log: all }: ServerDeps,
   context: ServerContext,
   peering: OpenedPeering | undefined,
 ): PeeringWork | undefined {
@@ -167,7 +167,7 @@ function openPeerStreams(
 /** Replicates config entries from the primary datacenter. Does nothing in the primary. */
 function entryRoutines(
   context: ServerContext,
-  rest: Pick<EntryReplicationParts, "log" | "token">,
+  rest: Pick<EntryReplicationDeps, "log" | "token">,
 ): readonly LeaderRoutine[] {
   const { primary } = context;
   return primary === undefined ? [] : [configEntryReplication({ context, primary, ...rest })];
@@ -175,7 +175,7 @@ function entryRoutines(
 
 /** Builds the leader's ACL tasks, including replication in secondary datacenters. */
 export function openAclMaintenance(
-  { config, tokens, log: all }: ServerParts,
+  { config, tokens, log: all }: ServerDeps,
   context: ServerContext,
 ): AclMaintenance {
   const log = all.named("leader.acl");
@@ -197,11 +197,11 @@ export function openAclMaintenance(
 
 /** Starts autopilot. It only monitors until reconciliation is enabled. */
 export function openAutopilot(
-  parts: ServerParts,
+  deps: ServerDeps,
   { consensus, store, pool }: Pick<ServerContext, "consensus" | "store" | "pool">,
   isRestartWaiting: () => Promise<boolean>,
 ): Autopilot {
-  const { clock, log, metrics, nodeId, cluster, config } = parts;
+  const { clock, log, metrics, nodeId, cluster, config } = deps;
   return new Autopilot({
     consensus,
     store,
@@ -243,7 +243,7 @@ export function initialAutopilot({ autopilot }: Config): AutopilotConfig {
 
 /** Builds the batcher for coordinate updates. */
 export function openCoordinates(
-  { config, clock, log }: ServerParts,
+  { config, clock, log }: ServerDeps,
   consensus: Pick<Consensus, "propose">,
 ): CoordinateUpdates {
   return new CoordinateUpdates({
@@ -265,7 +265,7 @@ function coordinateLimits({ settings }: Config): CoordinateBatchLimits {
 }
 
 /** Completes the leader's own catalog entry before its agent's first sync. */
-function ownNode({ config, version }: ServerParts): Pick<RegisterRequest, "TaggedAddresses" | "NodeMeta"> {
+function ownNode({ config, version }: ServerDeps): Pick<RegisterRequest, "TaggedAddresses" | "NodeMeta"> {
   return {
     TaggedAddresses: config.addresses.tagged,
     NodeMeta: { ...config.nodeMeta, "consul-network-segment": "", "consul-version": version },

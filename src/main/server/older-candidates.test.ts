@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import type { Member } from "../../lib/ports/members.ts";
+import type { Member } from "../../ports/members.ts";
 import { voteFrom } from "../../raft/core/test-cluster.ts";
 import { MemoryNetwork } from "../../raft/node/transport/memory-transport.ts";
 import { InstantConsensus, testPool } from "../../server/testing/kit.ts";

@@ -6,7 +6,7 @@ import { serverMembers, type ServerMember } from "../../server/known-servers.ts"
 import { olderPeerProblem } from "../../server/mixed-cluster.ts";
 import type { StateStore } from "../../state/store/store.ts";
 import { featureLevelOf, featureLevels } from "../../wire/gossip/agent-tags.ts";
-import type { ServerCluster } from "./server-parts.ts";
+import type { ServerCluster } from "./server-deps.ts";
 
 type Cluster = Pick<ServerCluster, "transport" | "pool" | "membershipOf">;
 

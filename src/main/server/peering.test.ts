@@ -8,11 +8,11 @@ import { AgentCache } from "../../agent/cache/cache.ts";
 import { LeafCertificates } from "../../agent/leaf-certificates/leaf-certificates.ts";
 import { testLoad } from "../../config/testing/kit.ts";
 import { must } from "../../lib/assert.ts";
-import { peeringState } from "../../lib/peering-state.ts";
+import { peeringState } from "../../domain/peering-state.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { silentLog } from "../../lib/log.ts";
 import { noMetrics } from "../../lib/metrics.ts";
-import { parseHostPort } from "../../lib/ports/net.ts";
+import { parseHostPort } from "../../lib/net.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
 import { leafTools } from "../../runtime/certificates/leaf-tools.ts";
 import { systemClock } from "../../runtime/clock.ts";
@@ -49,9 +49,9 @@ async function openCluster(datacenter: string, grpcTls: object = {}): Promise<Te
   const line = `-dev -bind=127.0.0.1 -dns-port=-1 -datacenter=${datacenter} ${ports} -config-file f.json`;
   const { config } = testLoad(line, { "f.json": file });
   const rng = systemRng();
-  const parts = { config, clock: systemClock, log: silentLog, metrics: noMetrics };
+  const deps = { config, clock: systemClock, log: silentLog, metrics: noMetrics };
   const core = await startServerCore({
-    ...parts,
+    ...deps,
     nodeId: systemUuid(),
     version: "1.16.4",
     net: systemNet,
@@ -62,9 +62,9 @@ async function openCluster(datacenter: string, grpcTls: object = {}): Promise<Te
   });
   const { rpc, readyServers, peerStreams, ownSecret: secret } = core;
   const random = (limit: number): number => rng.below(limit);
-  const cache = new AgentCache({ ...parts, rpc, random, rate: { burst: 100, perSecond: undefined } });
+  const cache = new AgentCache({ ...deps, rpc, random, rate: { burst: 100, perSecond: undefined } });
   const leaves = new LeafCertificates({
-    ...parts,
+    ...deps,
     datacenter,
     rpc,
     cache,
@@ -72,7 +72,7 @@ async function openCluster(datacenter: string, grpcTls: object = {}): Promise<Te
     tools: () => Promise.resolve(leafTools),
   });
   const listeners = await openGrpcListeners({
-    ...parts,
+    ...deps,
     rpc,
     leaves,
     ...(secret === undefined ? {} : { secret }),

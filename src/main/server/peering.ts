@@ -2,10 +2,10 @@
 import type { GrpcStreamDialer } from "../../rpc/grpc-stream.ts";
 import { GrpcPeerDialer } from "../../server/peering/dialer.ts";
 import { gatewaysToDial } from "../../server/peering/dial-addresses.ts";
-import type { PeeringParts } from "../../server/peering/parts.ts";
+import type { PeeringDeps } from "../../server/peering/deps.ts";
 import { StreamTracker } from "../../server/peering/tracker.ts";
 import type { StateStore } from "../../state/store/store.ts";
-import type { ServerParts } from "./server-parts.ts";
+import type { ServerDeps } from "./server-deps.ts";
 
 /** gRPC client for peer clusters. Loads HTTP/2 on first use, since most clusters have no peerings. */
 export const peerLines: GrpcStreamDialer = {
@@ -17,13 +17,13 @@ export const peerLines: GrpcStreamDialer = {
 };
 
 /** Peering dependencies of the endpoints, with the stream status tracker. */
-export interface OpenedPeering extends PeeringParts {
+export interface OpenedPeering extends PeeringDeps {
   readonly streams: StreamTracker;
 }
 
 /** Returns `undefined` if peering is disabled, or the service mesh is, whose certificates peering needs. */
 export function openPeering(
-  { config, clock, host }: ServerParts,
+  { config, clock, host }: ServerDeps,
   store: StateStore,
 ): OpenedPeering | undefined {
   // Simulated hosts have no certificates.

@@ -1,13 +1,13 @@
-import type { ConsensusServer, PeerPosition } from "../../lib/ports/consensus.ts";
+import type { ConsensusServer, PeerPosition } from "../../ports/consensus.ts";
 import { parseGoDurationMs } from "../../lib/go/duration.ts";
 import type { ServerContext } from "../../server/context.ts";
 import { ServerQuorum } from "../../server/quorum/server-quorum.ts";
 import { peerPositions } from "../../server/quorum/survey.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
-import type { ServerParts } from "./server-parts.ts";
+import type { ServerDeps } from "./server-deps.ts";
 
 /** Builds a server's quorum diagnosis and restart interlock. */
-export function openQuorum({ config, cluster, nodeId }: ServerParts, context: ServerContext): ServerQuorum {
+export function openQuorum({ config, cluster, nodeId }: ServerDeps, context: ServerContext): ServerQuorum {
   return new ServerQuorum({
     ...context,
     ownId: nodeId,
@@ -19,7 +19,7 @@ export function openQuorum({ config, cluster, nodeId }: ServerParts, context: Se
 
 /** Returns the log positions of the other running servers. */
 export function askPeerPositions(
-  { config: { datacenter }, cluster, clock, nodeId }: ServerParts,
+  { config: { datacenter }, cluster, clock, nodeId }: ServerDeps,
   servers: readonly ConsensusServer[],
 ): Promise<readonly PeerPosition[]> {
   if (cluster === undefined) return Promise.resolve([]);

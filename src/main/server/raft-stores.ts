@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import type { Clock } from "../../lib/clock.ts";
 import type { Log } from "../../lib/log.ts";
-import { logIndex, term } from "../../lib/log-index.ts";
+import { logIndex, term } from "../../domain/log-index.ts";
 import { isDamage, StorageError } from "../../lib/errors/storage-error.ts";
 import type { HardState, LogEnd } from "../../raft/core/entry.ts";
 import { entryCodec } from "../../raft/node/entry-codec.ts";
@@ -20,7 +20,7 @@ import { openSnapshotStore } from "../../runtime/raft-store/snapshots.ts";
 /** Every log begins with the initial configuration. */
 export const firstEntry: LogEnd = { index: logIndex(1), term: term(1) };
 
-interface StoreParts {
+interface StoreDeps {
   readonly clock: Clock;
   readonly log: Log;
 }
@@ -31,7 +31,7 @@ interface StoreParts {
  */
 export async function withRepairedStores<T>(
   dataDir: string,
-  parts: StoreParts,
+  deps: StoreDeps,
   start: (stores: Stores, damage?: string) => Promise<T>,
 ): Promise<T> {
   const raft = join(dataDir, "raft");
@@ -46,7 +46,7 @@ export async function withRepairedStores<T>(
   try {
     requireLog(dataDir);
     const place = await lastSetAside(raft);
-    const stores = await openStores(raft, parts);
+    const stores = await openStores(raft, deps);
     const isPending = place !== undefined && awaitsRepair(stores);
     return await attempt(stores, isPending ? setAsideText(place) : undefined);
   } catch (damage) {
@@ -58,7 +58,7 @@ export async function withRepairedStores<T>(
     const end = readEndMark(logFolderOf(raft))?.end;
     const repair = end !== undefined && end.index > 0 ? end : firstEntry;
     const path = await setFoldersAside(raft, ["snapshots", "log"]);
-    parts.log.error(
+    deps.log.error(
       "found damaged data: setting it aside, and withholding the vote until a leader has sent it again",
       {
         error: damage.message,
@@ -66,7 +66,7 @@ export async function withRepairedStores<T>(
       },
     );
     return attempt(
-      await openStores(raft, parts, { term: term(0), votedFor: undefined, repair }),
+      await openStores(raft, deps, { term: term(0), votedFor: undefined, repair }),
       damage.message,
     );
   }
@@ -82,18 +82,18 @@ export function setAsideText(place: string): string {
 }
 
 /** Opens or creates both stores. Rejects with `StorageError` or `DataDirError`. */
-export async function openStores(raft: string, parts: StoreParts, initial?: HardState): Promise<Stores> {
-  const options = { path: logFolderOf(raft), codec: entryCodec, log: parts.log };
+export async function openStores(raft: string, deps: StoreDeps, initial?: HardState): Promise<Stores> {
+  const options = { path: logFolderOf(raft), codec: entryCodec, log: deps.log };
   const store = await openLmdbLogStore(initial === undefined ? options : { ...options, initial });
   try {
-    return { store, snapshots: await openSnapshots(raft, parts) };
+    return { store, snapshots: await openSnapshots(raft, deps) };
   } catch (error) {
     await store.close();
     throw error;
   }
 }
 
-export function openSnapshots(raft: string, { clock, log }: StoreParts): Promise<SnapshotStore> {
+export function openSnapshots(raft: string, { clock, log }: StoreDeps): Promise<SnapshotStore> {
   return openSnapshotStore({ path: join(raft, "snapshots"), codec: snapshotMetaCodec, clock, log });
 }
 

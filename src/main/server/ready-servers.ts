@@ -1,6 +1,6 @@
 /** Servers that are ready for clients, according to autopilot. */
 import type { ReadyServer, ReadyServers } from "../../grpc/server-discovery.ts";
-import { parseHostPort } from "../../lib/ports/net.ts";
+import { parseHostPort } from "../../lib/net.ts";
 import type { Autopilot } from "../../server/leader/autopilot/autopilot.ts";
 
 /**

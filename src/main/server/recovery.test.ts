@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { logIndex } from "../../lib/log-index.ts";
+import { logIndex } from "../../domain/log-index.ts";
 import { parsePeersJson } from "../../raft/node/peers-json.ts";
 import { readRecoveryMark } from "../../server/quorum/recovery-mark.ts";
 import { StateStore } from "../../state/store/store.ts";

@@ -1,12 +1,12 @@
 /** Applies a pending recovery at startup, and keeps the servers that it declared lost out of the cluster. */
 import { join } from "node:path";
 import { pause } from "../../lib/async/pause.ts";
-import type { Consensus, StateMachine } from "../../lib/ports/consensus.ts";
+import type { Consensus, StateMachine } from "../../ports/consensus.ts";
 import { DecodeError } from "../../lib/errors.ts";
-import { logIndex, term } from "../../lib/log-index.ts";
-import { hostPort } from "../../lib/ports/net.ts";
+import { logIndex, term } from "../../domain/log-index.ts";
+import { hostPort } from "../../lib/net.ts";
 import { fencedTransport } from "../../raft/node/fence.ts";
-import { recoverFromPeersFile, type PlannedRecovery, type RecoveryParts } from "../../raft/node/recovery.ts";
+import { recoverFromPeersFile, type PlannedRecovery, type RecoveryDeps } from "../../raft/node/recovery.ts";
 import { RaftDataError } from "../../raft/node/refusal.ts";
 import type { Transport } from "../../raft/node/transport/transport.ts";
 import { openPeersFile } from "../../runtime/raft-store/peers-file.ts";
@@ -21,7 +21,7 @@ import {
 } from "../../server/quorum/recovery-mark.ts";
 import { StateStore } from "../../state/store/store.ts";
 import type { RecoveryMark } from "../../wire/structs/quorum.ts";
-import type { ServerParts } from "./server-parts.ts";
+import type { ServerDeps } from "./server-deps.ts";
 
 /** A server joins gossip shortly before it serves RPCs. */
 const statsAttemptsMax = 5;
@@ -29,8 +29,8 @@ const statsRetryMs = 500;
 
 /** Applies the configuration in `raft/peers.json`, if the file exists. */
 export async function applyPendingRecovery(
-  { config, clock, log: root, nodeId: ownId }: ServerParts,
-  stores: Pick<RecoveryParts, "store" | "snapshots">,
+  { config, clock, log: root, nodeId: ownId }: ServerDeps,
+  stores: Pick<RecoveryDeps, "store" | "snapshots">,
   machineOf: (store: StateStore) => StateMachine,
 ): Promise<void> {
   if (config.dataDir === undefined) return;
@@ -73,17 +73,17 @@ export function plannedRecovery(
 /** `consensus` is called only once requests flow. */
 export function withRecoveryFence(
   transport: Transport,
-  parts: Pick<ServerParts, "failed"> & { readonly store: StateStore; consensus(): Consensus | undefined },
+  deps: Pick<ServerDeps, "failed"> & { readonly store: StateStore; consensus(): Consensus | undefined },
 ): Transport {
   return fencedTransport(transport, {
     fenceIndexOf: (id) => {
-      const mark = readRecoveryMark(parts.store);
+      const mark = readRecoveryMark(deps.store);
       if (mark?.Lost?.includes(id) !== true) return undefined;
-      const members = parts.consensus()?.status().servers ?? [];
+      const members = deps.consensus()?.status().servers ?? [];
       return members.some((one) => one.id === id) ? undefined : mark.Index;
     },
-    ownLastIndex: () => parts.consensus()?.status().lastIndex ?? Infinity,
-    excluded: (error) => parts.failed(error),
+    ownLastIndex: () => deps.consensus()?.status().lastIndex ?? Infinity,
+    excluded: (error) => deps.failed(error),
   });
 }
 
@@ -91,7 +91,7 @@ export function withRecoveryFence(
 export function withoutLostServers(
   autopilot: Autopilot,
   { store, pool, consensus, clock }: ServerContext,
-  cluster: ServerParts["cluster"],
+  cluster: ServerDeps["cluster"],
 ): Pick<Autopilot, "addServer" | "removeServer"> {
   const lastIndexOf = async (id: string): Promise<number> => {
     const info = serverMembers(pool).findLast(

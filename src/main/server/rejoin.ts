@@ -2,12 +2,12 @@
 import { overdueError, recordLastSeen } from "../../runtime/raft-store/rejoin-age.ts";
 import { mayRejoin } from "../../server/quorum/rejoin.ts";
 import type { ServerQuorum } from "../../server/quorum/server-quorum.ts";
-import type { ServerParts } from "./server-parts.ts";
+import type { ServerDeps } from "./server-deps.ts";
 
 /** Runs until disposed. Calls `failed` if the server was offline for too long, and its cluster was not. */
 export function checkRejoin(
   dataDir: string,
-  { config, clock, log, failed }: Pick<ServerParts, "config" | "clock" | "log" | "failed">,
+  { config, clock, log, failed }: Pick<ServerDeps, "config" | "clock" | "log" | "failed">,
   quorum: Pick<ServerQuorum, "survey" | "markOverdue">,
 ): Disposable {
   const maxMs = config.join.serverRejoinAgeMaxMs;

@@ -9,18 +9,18 @@ import { serveGrpcCall } from "../../rpc/grpc-service.ts";
 import { defaultRpcListenerOptions, RpcListener } from "../../rpc/rpc-server.ts";
 import { rpcType } from "../../wire/rpc/rpc-type.ts";
 import { openGrpcAcceptor } from "../../runtime/net/grpc-acceptor.ts";
-import type { Consensus } from "../../lib/ports/consensus.ts";
+import type { Consensus } from "../../ports/consensus.ts";
 import { openRpcThreads } from "./rpc-threads.ts";
 import type { RpcService } from "../../rpc/service.ts";
 import type { AgentTls } from "../../runtime/tls/agent-tls.ts";
 import { limitedService, RequestLimiter } from "../../server/request-limits.ts";
 import { Snapshots } from "../../server/endpoints/snapshot.ts";
 import { insecureRpcService } from "./insecure-rpc.ts";
-import type { PoolParts } from "../gossip/pools.ts";
+import type { PoolDeps } from "../gossip/pools.ts";
 import { autoConfigHandler, type AutoConfigHandler } from "./auto-config-authorizer.ts";
 import { clientConnectionsMax } from "../rpc-settings.ts";
 
-export interface RpcPortParts {
+export interface RpcPortDeps {
   readonly service: RpcService;
   readonly limiter: RequestLimiter;
   readonly snapshots: Snapshots;
@@ -38,8 +38,8 @@ export interface RpcPort {
 
 /** Builds the RPC port's handler: RPCs, Raft, snapshots and streaming subscriptions of Consul clients. */
 export function openRpcPort(
-  { config, clock, log, metrics, tls }: Pick<PoolParts, "config" | "clock" | "log" | "metrics" | "tls">,
-  { service, limiter, snapshots, transport, lan, secret, access }: RpcPortParts,
+  { config, clock, log, metrics, tls }: Pick<PoolDeps, "config" | "clock" | "log" | "metrics" | "tls">,
+  { service, limiter, snapshots, transport, lan, secret, access }: RpcPortDeps,
   consensus: Pick<Consensus, "status">,
 ): RpcPort {
   const introduce = (own: AgentTls): AutoConfigHandler =>
@@ -88,10 +88,10 @@ export function openRpcPort(
     metrics,
     labels: internalLabels,
   });
-  const grpcParts = { rpc: service, service: limited, others, datacenter, clock, log: grpcLog };
+  const grpcDeps = { rpc: service, service: limited, others, datacenter, clock, log: grpcLog };
   rpcListener.register(
     rpcType.grpc,
-    openGrpcAcceptor((call) => serveGrpcCall(grpcParts, call), grpcLog),
+    openGrpcAcceptor((call) => serveGrpcCall(grpcDeps, call), grpcLog),
   );
   const close = async (): Promise<void> => {
     rpcListener.close();

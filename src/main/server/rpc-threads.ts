@@ -1,8 +1,8 @@
 /** Decides which RPC connections of a server go to threads. */
 import type { Config } from "../../config/config.ts";
-import type { Consensus } from "../../lib/ports/consensus.ts";
+import type { Consensus } from "../../ports/consensus.ts";
 import type { Log } from "../../lib/log.ts";
-import { parseHostPort } from "../../lib/ports/net.ts";
+import { parseHostPort } from "../../lib/net.ts";
 import { RpcThreads } from "../../runtime/net/relay/rpc-threads.ts";
 import { threadBudget } from "../thread-budget.ts";
 

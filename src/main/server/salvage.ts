@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import type { Salvage } from "../../cli/recovery/report.ts";
 import { silentLog } from "../../lib/log.ts";
-import { logIndex, term } from "../../lib/log-index.ts";
+import { logIndex, term } from "../../domain/log-index.ts";
 import { isDamage } from "../../lib/errors/storage-error.ts";
 import type { SnapshotEnd } from "../../raft/core/entry.ts";
 import { entryCodec } from "../../raft/node/entry-codec.ts";

@@ -1,6 +1,6 @@
 /** Wires a server's token resolution and its RPC client for the primary datacenter. */
 import { RemoteAccess } from "../../acl/remote-access.ts";
-import type { Consensus } from "../../lib/ports/consensus.ts";
+import type { Consensus } from "../../ports/consensus.ts";
 import { openBootstrapReset } from "../../runtime/data/bootstrap-reset.ts";
 import { LocalAccess } from "../../server/acl/local-access.ts";
 import { trackCatchUp } from "../../server/catching-up.ts";
@@ -9,7 +9,7 @@ import { AclReplicationTracker } from "../../server/leader/acl-replication/statu
 import { WriteThrough } from "../../server/federation/write-through.ts";
 import type { StateStore } from "../../state/store/store.ts";
 import type { Rpc } from "../../wire/rpc/method.ts";
-import { accessSettings, type AccessParts } from "../access-control.ts";
+import { accessSettings, type AccessDeps } from "../access-control.ts";
 
 export interface AccessSources {
   readonly store: StateStore;
@@ -19,7 +19,7 @@ export interface AccessSources {
 }
 
 export function serverAccess(
-  { config, clock, log }: AccessParts,
+  { config, clock, log }: AccessDeps,
   { store, consensus, primary }: AccessSources,
 ): Pick<ServerContext, "access" | "primary" | "roundRequests" | "bootstrapReset" | "aclReplication"> {
   const settings = accessSettings(config);

@@ -2,8 +2,8 @@
 import type { Config } from "../../config/config.ts";
 import type { GossipNode } from "../../gossip/node/gossip-node.ts";
 import { must } from "../../lib/assert.ts";
-import { hostPort, type NetListener } from "../../lib/ports/net.ts";
-import type { MemberPool } from "../../lib/ports/members.ts";
+import { hostPort, type NetListener } from "../../lib/net.ts";
+import type { MemberPool } from "../../ports/members.ts";
 import { NetTransport } from "../../raft/node/transport/net-transport.ts";
 import { callServer } from "../../rpc/call-server.ts";
 import { LeaderForwarder, LeaderSnapshots } from "../../rpc/leader-forwarder.ts";
@@ -37,7 +37,7 @@ import { deferredElection } from "./first-election.ts";
 import { floodJoin } from "./flood-join.ts";
 import { federateByGateways, openGatewayFederation, type GatewayFederation } from "./gateway-federation.ts";
 import { lazyGrpcCaller } from "../grpc-caller.ts";
-import { openLanPool, openWanPool, type PoolParts } from "../gossip/pools.ts";
+import { openLanPool, openWanPool, type PoolDeps } from "../gossip/pools.ts";
 import { keyringPools } from "./keyring-pools.ts";
 import { readyServers } from "./ready-servers.ts";
 import {
@@ -49,7 +49,7 @@ import {
   unpackedBytesMax,
 } from "../rpc-settings.ts";
 import { fromBindAddress } from "../rpc-source.ts";
-import type { ServerCluster, ServerHost, ServerParts } from "./server-parts.ts";
+import type { ServerCluster, ServerHost, ServerDeps } from "./server-deps.ts";
 import { findOlderServer, refuseSnapshotAdditions } from "../../server/mixed-cluster.ts";
 import { ownFeatureLevel } from "../../wire/gossip/agent-tags.ts";
 import { StateStore } from "../../state/store/store.ts";
@@ -60,8 +60,8 @@ import { watchStorage } from "./storage-watch.ts";
 import { openRpcPort } from "./rpc-port.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
 
-export interface ServerCoreParts extends PoolParts, Pick<ServerParts, "defersElection"> {
-  /** See `ServerParts`. */
+export interface ServerCoreDeps extends PoolDeps, Pick<ServerDeps, "defersElection"> {
+  /** See `ServerDeps`. */
   readonly host?: ServerHost;
   /** Called on a fatal Raft error: a disk failure or a bug. */
   failed(error: unknown): void;
@@ -70,13 +70,13 @@ export interface ServerCoreParts extends PoolParts, Pick<ServerParts, "defersEle
 }
 
 /** Rejects, with nothing left running, if a port cannot be bound or the data cannot be opened. */
-export async function startServerCore(given: ServerCoreParts): Promise<AgentCore> {
+export async function startServerCore(given: ServerCoreDeps): Promise<AgentCore> {
   const { config, net } = given;
   const opened = new Opened();
   // Before gossip, whose tags name the log.
   const external = config.etcd && (await (await import("./etcd.ts")).connectEtcd(given, config.etcd));
   if (external !== undefined) opened.add(() => external.close());
-  const parts = { ...given, external, logTag: external?.logTag };
+  const deps = { ...given, external, logTag: external?.logTag };
   try {
     let rpcListener: RpcListener | undefined;
     const listener: NetListener = await net.listen(config.addresses.rpcBind, (connection) => {
@@ -85,12 +85,12 @@ export async function startServerCore(given: ServerCoreParts): Promise<AgentCore
       else rpcListener.accept(connection);
     });
     opened.add(() => listener.close());
-    const lan = await openLanPool(parts);
+    const lan = await openLanPool(deps);
     opened.add(() => lan.shutdown());
-    const federation = openGatewayFederation(parts);
-    const wan = await openWanPool({ ...parts, net: federation?.net ?? net });
+    const federation = openGatewayFederation(deps);
+    const wan = await openWanPool({ ...deps, net: federation?.net ?? net });
     if (wan !== undefined) opened.add(() => wan.shutdown());
-    return await assemble(parts, {
+    return await assemble(deps, {
       lan,
       wan,
       federation,
@@ -115,15 +115,15 @@ interface Transports {
 }
 
 async function assemble(
-  parts: ServerCoreParts & Pick<ServerParts, "external">,
+  deps: ServerCoreDeps & Pick<ServerDeps, "external">,
   { lan, wan, federation, opened, listener, opens }: Transports,
 ): Promise<AgentCore> {
-  const { config, clock, log, tls } = parts;
-  const bound = fromBindAddress(parts.net, config);
+  const { config, clock, log, tls } = deps;
+  const bound = fromBindAddress(deps.net, config);
   // TLS applies to RPC only. Gossip has its own encryption.
   const net = tls?.secured(bound) ?? bound;
   const { datacenter } = config;
-  const defer = parts.host?.defer ?? afterIo;
+  const defer = deps.host?.defer ?? afterIo;
   const pool = new RpcPool({ net, clock, defer, byName: federation?.byName }, serverPoolOptions);
   const grpc = lazyGrpcCaller(net);
   opened.add(() => {
@@ -132,11 +132,11 @@ async function assemble(
   });
   opened.own(trackServerFailures({ pool, grpc }, lan));
   const timeouts = new ConfiguredTimeouts(config);
-  const transport = raftTransport({ ...parts, net }, lan);
+  const transport = raftTransport({ ...deps, net }, lan);
   const running = await startServer({
-    ...parts,
+    ...deps,
     cluster: {
-      pool: parts.host?.pool(lan) ?? lan,
+      pool: deps.host?.pool(lan) ?? lan,
       ...(wan === undefined
         ? {}
         : { wan: { pool: wan, coordinateOf: (name: string) => wan.coordinateOf(name) } }),
@@ -145,25 +145,25 @@ async function assemble(
       ...statusQueries(pool, datacenter),
       callServer: (server, call) => callServer({ pool, grpc }, server, call),
       remoteQuery: (server, request) => pool.call(server, { method: preparedQueryExecuteRemote, request }),
-      gossip: { events: lan, keyrings: keyringPools({ ...parts, lan, wan, pool, datacenter }) },
+      gossip: { events: lan, keyrings: keyringPools({ ...deps, lan, wan, pool, datacenter }) },
       notePrimary: (isReached) => federation?.locator.noteContact(isReached),
       announceLeader: () => lan.userEvent(newLeaderEvent, new TextEncoder().encode(config.nodeName)),
     },
   });
   opened.add(() => running.close());
-  const firstElection = deferredElection(parts, running);
-  watchRaftData(parts, running, opened);
-  const { service, limiter } = meter(parts, running);
+  const firstElection = deferredElection(deps, running);
+  watchRaftData(deps, running, opened);
+  const { service, limiter } = meter(deps, running);
   const { access } = running.context;
   const secret = (): string => serverSecret(running.context.store);
-  const snapshots = usersSnapshots(parts, running, { pool, wan });
+  const snapshots = usersSnapshots(deps, running, { pool, wan });
   const handlers = { service, limiter, snapshots, transport, lan, secret, access };
-  const { rpcListener, close: closeRpcPort } = openRpcPort(parts, handlers, running.consensus);
+  const { rpcListener, close: closeRpcPort } = openRpcPort(deps, handlers, running.consensus);
   opened.add(closeRpcPort);
   if (federation !== undefined)
     opened.own(federateByGateways(federation, rpcListener, running.context.store));
   opens(rpcListener);
-  for (const task of startTasks(parts, running, { lan, wan, pool })) opened.own(task);
+  for (const task of startTasks(deps, running, { lan, wan, pool })) opened.own(task);
   return {
     rpc: limitedService(service, limiter),
     ...(access === undefined ? {} : { access }),
@@ -172,12 +172,12 @@ async function assemble(
     pools: { lan, wan },
     consensus: running.consensus,
     quorum: running.quorum,
-    ...loadBalancing(running, opened, parts.config),
+    ...loadBalancing(running, opened, deps.config),
     ...(running.peerStreams === undefined ? {} : { peerStreams: running.peerStreams }),
     ...(firstElection === undefined ? {} : { firstElection }),
     knownServers: () => serverMembers(lan).length,
     reload: (next) => reload(next, { limiter, rpcListener, timeouts, running }),
-    leave: () => leave(parts, running, { lan, wan }),
+    leave: () => leave(deps, running, { lan, wan }),
     close: async () => {
       // Close the listener first, so that new callers fail fast and try another server.
       await listener.close();
@@ -187,17 +187,17 @@ async function assemble(
   };
 }
 
-function raftTransport({ net, clock, log, metrics }: ServerCoreParts, lan: MemberPool): NetTransport {
+function raftTransport({ net, clock, log, metrics }: ServerCoreDeps, lan: MemberPool): NetTransport {
   const resolveAddress = (id: string): string | undefined => addressOf(lan, id);
   return new NetTransport({ net, clock, log: log.named("server.raft"), metrics, resolveAddress });
 }
 
-function watchRaftData(parts: ServerCoreParts, { consensus, quorum }: RunningServer, opened: Opened): void {
-  const dataDir = raftDataDir(parts);
+function watchRaftData(deps: ServerCoreDeps, { consensus, quorum }: RunningServer, opened: Opened): void {
+  const dataDir = raftDataDir(deps);
   if (dataDir === undefined) return;
-  const watch = watchStorage(dataDir, { ...parts, log: parts.log.named("server.raft") }, consensus);
+  const watch = watchStorage(dataDir, { ...deps, log: deps.log.named("server.raft") }, consensus);
   opened.add(async () => await watch[Symbol.asyncDispose]());
-  if (!parts.config.devMode) opened.own(checkRejoin(dataDir, parts, quorum));
+  if (!deps.config.devMode) opened.own(checkRejoin(dataDir, deps, quorum));
 }
 
 /** Builds the list of ready servers and this server's share of xDS sessions. */
@@ -214,7 +214,7 @@ function loadBalancing(
 }
 
 function usersSnapshots(
-  { config, clock, rng }: ServerCoreParts,
+  { config, clock, rng }: ServerCoreDeps,
   { consensus, context }: RunningServer,
   { pool, wan }: { readonly pool: RpcPool; readonly wan: GossipNode | undefined },
 ): Snapshots {
@@ -283,7 +283,7 @@ function statusQueries(
 
 /** Wraps the server with RPC metrics, and creates the rate limiter for external requests. */
 function meter(
-  { config, clock, log, metrics }: ServerCoreParts,
+  { config, clock, log, metrics }: ServerCoreDeps,
   { server, consensus }: RunningServer,
 ): { readonly service: MeteredService; readonly limiter: RequestLimiter } {
   const limiter = new RequestLimiter(
@@ -300,7 +300,7 @@ function meter(
 
 /** Starts a server's background tasks. */
 function startTasks(
-  parts: ServerCoreParts,
+  deps: ServerCoreDeps,
   { consensus, quorum, context: { store } }: RunningServer,
   {
     lan,
@@ -308,8 +308,8 @@ function startTasks(
     pool,
   }: { readonly lan: GossipNode; readonly wan: GossipNode | undefined; readonly pool: RpcPool },
 ): readonly Disposable[] {
-  const { config, clock, tls } = parts;
-  const log = parts.log.named("server");
+  const { config, clock, tls } = deps;
+  const log = deps.log.named("server");
   const isIssuing =
     config.settings.bool("auto_encrypt.allow_tls") === true ||
     config.settings.bool("auto_config.authorization.enabled") === true;
@@ -318,13 +318,13 @@ function startTasks(
       ? []
       : [followRoots({ store, log }, (roots) => tls.trustClients(roots))]),
     ...(wan === undefined ? [] : [floodJoin({ lan, wan, clock, log, nodeName: config.nodeName })]),
-    ...awaitServers(parts, { lan, pool, consensus, quorum }),
+    ...awaitServers(deps, { lan, pool, consensus, quorum }),
   ];
 }
 
 /** Logs while there is no leader, and bootstraps the cluster once `bootstrap_expect` servers have joined. */
 function awaitServers(
-  parts: ServerCoreParts,
+  deps: ServerCoreDeps,
   {
     lan,
     pool,
@@ -332,7 +332,7 @@ function awaitServers(
     quorum,
   }: { readonly lan: GossipNode; readonly pool: RpcPool } & Pick<RunningServer, "consensus" | "quorum">,
 ): readonly Disposable[] {
-  const { config, clock, log: root } = parts;
+  const { config, clock, log: root } = deps;
   const { datacenter, bootstrapExpect: expect } = config;
   const shared = { pool: lan, consensus, clock, log: root.named("server"), expect };
   const absence = new LeaderAbsence({
@@ -347,7 +347,7 @@ function awaitServers(
     consensus: { status: () => consensus.status(), bootstrap: write },
     datacenter,
     isReadReplica: config.settings.bool("read_replica") === true,
-    wasMember: knownVotersOf(parts) !== undefined,
+    wasMember: knownVotersOf(deps) !== undefined,
     peersOf: async (server) => {
       const request = DCSpecificRequest.make({ Datacenter: datacenter });
       return (await pool.call(server, { method: statusPeers, request })) ?? [];
@@ -363,7 +363,7 @@ function addressOf(pool: MemberPool, id: string): string | undefined {
 }
 
 function leave(
-  { config, nodeId, clock, log }: ServerCoreParts,
+  { config, nodeId, clock, log }: ServerCoreDeps,
   running: RunningServer,
   { lan, wan }: { readonly lan: GossipNode; readonly wan: GossipNode | undefined },
 ): Promise<void> {

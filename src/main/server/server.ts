@@ -2,10 +2,10 @@
 import type { Config } from "../../config/config.ts";
 import type { RecordedAccess } from "../../acl/recorded-access.ts";
 import type { PeerStreamAcceptor } from "../../grpc/peer-stream.ts";
-import type { StateMachine } from "../../lib/ports/consensus.ts";
-import { soloKeyringPool } from "../../lib/ports/keyring-pool.ts";
-import { soloPool } from "../../lib/ports/solo-pool.ts";
-import { SoloEventPool } from "../../lib/ports/user-events.ts";
+import type { StateMachine } from "../../ports/consensus.ts";
+import { soloKeyringPool } from "../../ports/keyring-pool.ts";
+import { soloPool } from "../../ports/solo-pool.ts";
+import { SoloEventPool } from "../../ports/user-events.ts";
 import { systemUuid } from "../../runtime/random.ts";
 import type { Autopilot } from "../../server/leader/autopilot/autopilot.ts";
 import { aclRecordEndpoints } from "../../server/acl/record.ts";
@@ -38,7 +38,7 @@ import type { Rpc } from "../../wire/rpc/method.ts";
 import { openConsensus } from "./consensus.ts";
 import { bootstrapAfterFormerCluster } from "./former-cluster.ts";
 import { openPeering } from "./peering.ts";
-import type { Engine, ServerParts } from "./server-parts.ts";
+import type { Engine, ServerDeps } from "./server-deps.ts";
 import { openQuorum } from "./quorum.ts";
 import type { ServerQuorum } from "../../server/quorum/server-quorum.ts";
 import { ownMember } from "../gossip/own-member.ts";
@@ -63,14 +63,14 @@ const gapText =
   "skipping log commands that this version does not support: this server should not become leader or serve snapshots";
 
 /** Opens the data and starts serving RPCs. Rejects if the data is unusable. */
-export async function startServer(parts: ServerParts): Promise<RunningServer> {
-  const { config, clock, log } = parts;
+export async function startServer(deps: ServerDeps): Promise<RunningServer> {
+  const { config, clock, log } = deps;
   const lockDelays = createLockDelays(clock);
   const store = new StateStore(lockDelays);
-  const consensus = await openConsensus(parts, { machine: drivenMachine(parts, store), store }, stateMachine);
-  const pool = parts.cluster?.pool ?? soloPool(ownMember(parts));
-  const autopilot = openAutopilot(parts, { consensus, store, pool }, () => quorum.isRestartWaiting());
-  const coordinates = openCoordinates(parts, consensus);
+  const consensus = await openConsensus(deps, { machine: drivenMachine(deps, store), store }, stateMachine);
+  const pool = deps.cluster?.pool ?? soloPool(ownMember(deps));
+  const autopilot = openAutopilot(deps, { consensus, store, pool }, () => quorum.isRestartWaiting());
+  const coordinates = openCoordinates(deps, consensus);
   const gc = createTombstoneGc({ clock, reap: (index) => void reapTombstones(consensus, log, index) });
   const timers = createSessionTimers({
     clock,
@@ -78,21 +78,21 @@ export async function startServer(parts: ServerParts): Promise<RunningServer> {
     expire: (id) =>
       expireSession({ rpc: server, datacenter: config.datacenter, secret: serverSecret(store) }, id),
   });
-  const elsewhere = otherDatacentersOf(parts);
+  const elsewhere = otherDatacentersOf(deps);
   const primary = isPrimary(config) ? undefined : elsewhere?.(config.primaryDatacenter);
-  const authority = openAuthority(parts, { consensus, store, primary });
-  const peering = openPeering(parts, store);
-  const accessible = withRecorder(serverAccess(parts, { store, consensus, primary }), clock);
-  const settings = serverSettings(parts);
+  const authority = openAuthority(deps, { consensus, store, primary });
+  const peering = openPeering(deps, store);
+  const accessible = withRecorder(serverAccess(deps, { store, consensus, primary }), clock);
+  const settings = serverSettings(deps);
   const context: ServerContext = {
     settings,
     consensus: withFieldGate(consensus, { pool, settings, store }),
     store,
     clock,
     log: log.named("server"),
-    metrics: parts.metrics,
-    random: (limit) => parts.rng.below(limit),
-    uuid: () => parts.host?.uuid() ?? systemUuid(),
+    metrics: deps.metrics,
+    random: (limit) => deps.rng.below(limit),
+    uuid: () => deps.host?.uuid() ?? systemUuid(),
     lockDelays,
     sessionTimers: timers,
     autopilot,
@@ -104,18 +104,15 @@ export async function startServer(parts: ServerParts): Promise<RunningServer> {
     ...(elsewhere === undefined ? {} : { elsewhere }),
     ...(authority === undefined ? {} : { authority }),
     ...(peering === undefined ? {} : { peering }),
-    ...wanContext(parts),
+    ...wanContext(deps),
   };
-  const access = openAclMaintenance(parts, context);
-  const quorum: ServerQuorum = openQuorum(parts, context);
+  const access = openAclMaintenance(deps, context);
+  const quorum: ServerQuorum = openQuorum(deps, context);
   const leases = new LeaseStore(context);
-  const endpoints = hostedEndpoints(parts, quorum).concat(
-    leaseEndpoints(leases),
-    recording(accessible, parts),
-  );
-  const server = new Server(context, endpoints, parts.cluster?.forwarder);
-  const leadership = runLeader(parts, { context, autopilot, timers, gc, access, authority, peering, leases });
-  const bootstrap = bootstrapAfterFormerCluster(parts, consensus);
+  const endpoints = hostedEndpoints(deps, quorum).concat(leaseEndpoints(leases), recording(accessible, deps));
+  const server = new Server(context, endpoints, deps.cluster?.forwarder);
+  const leadership = runLeader(deps, { context, autopilot, timers, gc, access, authority, peering, leases });
+  const bootstrap = bootstrapAfterFormerCluster(deps, consensus);
   return {
     server,
     context,
@@ -135,17 +132,17 @@ export async function startServer(parts: ServerParts): Promise<RunningServer> {
 }
 
 /** Returns the endpoints of every server, and those that need its host's network. */
-function hostedEndpoints({ cluster, config }: ServerParts, quorum: ServerQuorum): readonly AnyEndpoint[] {
+function hostedEndpoints({ cluster, config }: ServerDeps, quorum: ServerQuorum): readonly AnyEndpoint[] {
   const gossip = gossipEndpoints(cluster?.gossip ?? soloGossip(config.nodeName));
   return [...serverEndpoints, ...loginEndpoints(loginHttp), ...gossip, quorum.endpoint];
 }
 
 /** Builds the instrumented state machine that the log drives. */
-function drivenMachine(parts: ServerParts, store: StateStore): StateMachine {
+function drivenMachine(deps: ServerDeps, store: StateStore): StateMachine {
   const machine = stateMachine(store);
-  machine.onGap((type) => parts.log.named("server").error(gapText, { type }));
-  const measured = instrumentFsm(machine, parts);
-  return parts.host?.watch(measured, store) ?? measured;
+  machine.onGap((type) => deps.log.named("server").error(gapText, { type }));
+  const measured = instrumentFsm(machine, deps);
+  return deps.host?.watch(measured, store) ?? measured;
 }
 
 function isPrimary({ datacenter, primaryDatacenter }: Config): boolean {
@@ -154,24 +151,24 @@ function isPrimary({ datacenter, primaryDatacenter }: Config): boolean {
 
 /** Creates the service mesh CA. Returns `undefined` if the mesh is disabled. */
 function openAuthority(
-  parts: ServerParts,
+  deps: ServerDeps,
   {
     primary: rpc,
     ...state
   }: { readonly consensus: Engine; readonly store: StateStore; readonly primary: Rpc | undefined },
 ): ServerCa | undefined {
-  const { config, tokens } = parts;
+  const { config, tokens } = deps;
   // Simulated hosts have no keys.
-  if (!config.connectEnabled || parts.host !== undefined) return undefined;
+  if (!config.connectEnabled || deps.host !== undefined) return undefined;
   const token = (): string => tokens?.of("replication") ?? "";
   const primary = rpc && primaryLink(config.primaryDatacenter, rpc, token);
-  return new ServerCa({ ...parts, ...state, primary });
+  return new ServerCa({ ...deps, ...state, primary });
 }
 
 /** Builds the endpoints for ACL recording. */
 function recording(
   { access }: { readonly access?: RecordedAccess },
-  { cluster }: ServerParts,
+  { cluster }: ServerDeps,
 ): ReturnType<typeof aclRecordEndpoints> {
   if (access === undefined) return [];
   const { recorder } = access;
@@ -184,12 +181,12 @@ function recording(
 }
 
 /** Returns an RPC client factory for other datacenters, or `undefined` for a standalone server. */
-function otherDatacentersOf({ cluster, rng }: ServerParts): ((datacenter: string) => Rpc) | undefined {
+function otherDatacentersOf({ cluster, rng }: ServerDeps): ((datacenter: string) => Rpc) | undefined {
   const { wan, callServer: call } = cluster ?? {};
   if (call === undefined) return undefined;
   // Without a WAN pool, RPCs must fail. A secondary datacenter must not fall back to creating its own root.
-  const parts = { wan: wan?.pool ?? { members: () => [] }, call, rng: rng.fork("datacenters") };
-  return (datacenter) => withWriteGate(datacenterRpc(parts, datacenter), { pool: parts.wan, datacenter });
+  const deps = { wan: wan?.pool ?? { members: () => [] }, call, rng: rng.fork("datacenters") };
+  return (datacenter) => withWriteGate(datacenterRpc(deps, datacenter), { pool: deps.wan, datacenter });
 }
 
 /** Builds the endpoints' view of other datacenters, if there is a WAN pool. */
@@ -197,7 +194,7 @@ function wanContext({
   config,
   cluster,
   rng,
-}: ServerParts): Pick<ServerContext, "otherDatacenters" | "wideAreaCoordinates" | "wideAreaMembers"> {
+}: ServerDeps): Pick<ServerContext, "otherDatacenters" | "wideAreaCoordinates" | "wideAreaMembers"> {
   const { wan, remoteQuery: call } = cluster ?? {};
   if (wan === undefined) return {};
   const wideAreaCoordinates = (): ReturnType<typeof datacenterMaps> => datacenterMaps(wan);
@@ -216,7 +213,7 @@ export function soloGossip(nodeName: string): GossipDependencies {
   return { events: new SoloEventPool(), keyrings: { lan: soloKeyringPool(nodeName) } };
 }
 
-function serverSettings({ config, nodeId }: ServerParts): ServerSettings {
+function serverSettings({ config, nodeId }: ServerDeps): ServerSettings {
   const Region = config.settings.text("locality.region") ?? "";
   const Zone = config.settings.text("locality.zone") ?? "";
   return {

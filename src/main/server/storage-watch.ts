@@ -1,15 +1,15 @@
 /** Follows a server's Raft state: records the other voters, and reports a repair of its log. */
-import type { Consensus } from "../../lib/ports/consensus.ts";
+import type { Consensus } from "../../ports/consensus.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { readKnownVoters, writeKnownVoters } from "../../runtime/raft-store/known-voters.ts";
-import type { ServerParts } from "./server-parts.ts";
+import type { ServerDeps } from "./server-deps.ts";
 
 const intervalMs = 1_000;
 
 /** Watches until disposed. */
 export function watchStorage(
   dataDir: string,
-  { nodeId, clock, log, metrics }: Pick<ServerParts, "nodeId" | "clock" | "log" | "metrics">,
+  { nodeId, clock, log, metrics }: Pick<ServerDeps, "nodeId" | "clock" | "log" | "metrics">,
   consensus: Pick<Consensus, "status" | "onLeadership">,
 ): AsyncDisposable {
   let recorded = readKnownVoters(dataDir)?.join();

@@ -1,6 +1,6 @@
 /** Inputs of Envoy's bootstrap configuration, which points it at the agent for xDS. */
 import { ProconsulError } from "../../lib/errors.ts";
-import type { NetAddress } from "../../lib/ports/net.ts";
+import type { NetAddress } from "../../lib/net.ts";
 import type { Message } from "../envoy/proto.ts";
 
 /** An object from `JSON.parse`. */

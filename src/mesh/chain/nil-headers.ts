@@ -2,7 +2,7 @@
  * Finds nested splitters on which Consul 1.16 panics: it merges header modifiers by assigning to the maps of one side,
  * even if they are nil. `normalizeSplitter` avoids nil maps, but entries that a Consul leader stored may have them.
  */
-import { lowerName } from "../../lib/text/lower-name.ts";
+import { lowerName } from "../../domain/lower-name.ts";
 import type { ServiceSplitter } from "../../wire/structs/config/chain.ts";
 import type { HTTPHeaderModifiers } from "../../wire/structs/config/common.ts";
 import { isNone } from "./headers.ts";

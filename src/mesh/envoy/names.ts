@@ -2,7 +2,7 @@
  * Names of clusters, listeners and routes. They match Consul's (agent/connect/sni.go, agent/proxycfg/naming.go), since
  * gateways route on them and dashboards group by them.
  */
-import { renderSpiffeId } from "../../lib/tls/spiffe.ts";
+import { renderSpiffeId } from "../../domain/spiffe.ts";
 import type { Upstream } from "../../wire/definitions/proxy.ts";
 import type { CompiledDiscoveryChain, DiscoveryTarget } from "../../wire/structs/discovery-chain.ts";
 import { defaultTenancy, targetKeyOf, sniOf } from "../chain/targets.ts";

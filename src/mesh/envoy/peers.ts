@@ -1,5 +1,5 @@
 /** Upstreams in peer clusters. The peer supplies the SNI, SPIFFE IDs and protocol with every instance. */
-import { renderSpiffeId } from "../../lib/tls/spiffe.ts";
+import { renderSpiffeId } from "../../domain/spiffe.ts";
 import { PeeringServiceMeta } from "../../wire/definitions/service.ts";
 import type { CheckServiceNode } from "../../wire/structs/catalog.ts";
 import {

@@ -1,7 +1,7 @@
 /**
  * Bidirectional relay: the caller pulls client data chunk by chunk, while server data is piped straight to the client.
  */
-import type { Connection } from "../../lib/ports/net.ts";
+import type { Connection } from "../../lib/net.ts";
 
 export class DuplexRelay {
   readonly #client: Connection;

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { settled } from "../../lib/testing/manual-clock.ts";
 import { MemoryNet } from "../../lib/testing/memory-net.ts";
-import type { Connection } from "../../lib/ports/net.ts";
+import type { Connection } from "../../lib/net.ts";
 import { isGatewayOf, relayRequests } from "./relay.ts";
 
 const uriOf = (service: string): string => `spiffe://2.consul/ns/default/dc/dc1/svc/${service}`;

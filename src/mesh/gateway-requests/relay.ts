@@ -5,8 +5,8 @@
  * connection, so every request is authorized. Requests pass through unchanged.
  */
 import { byteString, bytesOf, type ByteString } from "../../lib/bytes/byte-string.ts";
-import type { Connection } from "../../lib/ports/net.ts";
-import { parseSpiffeId, SpiffeError } from "../../lib/tls/spiffe.ts";
+import type { Connection } from "../../lib/net.ts";
+import { parseSpiffeId, SpiffeError } from "../../domain/spiffe.ts";
 import { parseXfccUri, xfccHeader } from "./forwarded-client-cert.ts";
 import { ChunkedDecoder } from "../../wire/http/chunked.ts";
 import type { BodyFraming } from "../../wire/http/header-fields.ts";

@@ -1,4 +1,4 @@
-import { logIndex, term } from "../../lib/log-index.ts";
+import { logIndex, term } from "../../domain/log-index.ts";
 import { entryType, type Configuration } from "./entry.ts";
 import { isValidConfiguration } from "./membership.ts";
 import type { RaftState } from "./state.ts";

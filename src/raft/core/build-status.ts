@@ -1,4 +1,4 @@
-import { logIndex, term } from "../../lib/log-index.ts";
+import { logIndex, term } from "../../domain/log-index.ts";
 import type { FollowerStatus, Role } from "./effects.ts";
 import type { RaftState } from "./state.ts";
 import type { RaftStatus } from "./status.ts";

@@ -5,7 +5,7 @@
  * therefore never have a gap between them, even after a crash (R9). Source: Ongaro 2014, §5.1.
  */
 import { assert } from "../../lib/assert.ts";
-import { logIndex } from "../../lib/log-index.ts";
+import { logIndex } from "../../domain/log-index.ts";
 import type { SnapshotMark } from "./entry.ts";
 import type { RaftState } from "./state.ts";
 

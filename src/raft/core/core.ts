@@ -13,7 +13,7 @@
  */
 import { assert, must, unreachable } from "../../lib/assert.ts";
 import type { MonotonicMs } from "../../lib/clock.ts";
-import { term as toTerm, type LogIndex, type Term } from "../../lib/log-index.ts";
+import { term as toTerm, type LogIndex, type Term } from "../../domain/log-index.ts";
 import { compactLog, nextSnapshotMark, takeSnapshot } from "./compaction.ts";
 import { acceptEntries, acceptSnapshot, appendResponse, isStaleSnapshot } from "./follower.ts";
 import type { Effects, Input, Leadership, LogWrite, Role } from "./effects.ts";

@@ -16,7 +16,7 @@
  * The core replies to every inbound `request` exactly once, in any order.
  */
 import type { MonotonicMs } from "../../lib/clock.ts";
-import type { LogIndex, Term } from "../../lib/log-index.ts";
+import type { LogIndex, Term } from "../../domain/log-index.ts";
 import type {
   Configuration,
   Entry,

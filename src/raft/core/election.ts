@@ -7,7 +7,7 @@
  * In a real vote the candidate counts its own vote only once it is durable. Otherwise it could crash, vote again in the
  * same term and help to elect a second leader (R2, R3). Source: Ongaro 2014, §3.4 and §9.6.
  */
-import { term } from "../../lib/log-index.ts";
+import { term } from "../../domain/log-index.ts";
 import type { ServerId } from "./entry.ts";
 import type { RequestPreVoteRequest, RequestVoteRequest } from "./messages.ts";
 import { rpcTimeoutMs } from "./options.ts";

@@ -1,7 +1,7 @@
 /** Data types of the replicated log: entries, configurations, snapshot metadata and hard state. */
 import { assert } from "../../lib/assert.ts";
 import type { Brand } from "../../lib/brand.ts";
-import type { LogIndex, Term } from "../../lib/log-index.ts";
+import type { LogIndex, Term } from "../../domain/log-index.ts";
 
 /** Identity of a Raft server; with protocol version 3 the node's UUID. Never an address. */
 export type ServerId = Brand<string, "ServerId">;

@@ -6,7 +6,7 @@
  *
  * Source: protocol/raft.md §3; Ongaro 2014, §3.5, §5.
  */
-import { logIndex, term as toTerm, type LogIndex } from "../../lib/log-index.ts";
+import { logIndex, term as toTerm, type LogIndex } from "../../domain/log-index.ts";
 import type { SnapshotMark } from "./entry.ts";
 import type { AppendEntriesRequest, AppendEntriesResponse, InstallSnapshotRequest } from "./messages.ts";
 import type { RaftState } from "./state.ts";

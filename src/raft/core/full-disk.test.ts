@@ -1,6 +1,6 @@
 /** A server with a full disk acknowledges nothing that needs a write, and transfers leadership. */
 import { describe, expect, test } from "bun:test";
-import { logIndex } from "../../lib/log-index.ts";
+import { logIndex } from "../../domain/log-index.ts";
 import { appendFrom, preVoteFrom, TestServer, voteFrom } from "./test-cluster.ts";
 
 const full = { kind: "diskFull", isFull: true } as const;

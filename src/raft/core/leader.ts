@@ -10,7 +10,7 @@
  * Source: Ongaro 2014, §3.5–3.6, §3.10, §4, §6.2, §6.4.
  */
 import { assert, must } from "../../lib/assert.ts";
-import { logIndex, type LogIndex } from "../../lib/log-index.ts";
+import { logIndex, type LogIndex } from "../../domain/log-index.ts";
 import type { ConfigurationChange, FollowerStatus, Proposal } from "./effects.ts";
 import { entryType, type ServerId, type SnapshotMark } from "./entry.ts";
 import { LeadershipTransfer } from "./leadership-transfer.ts";

@@ -10,7 +10,7 @@
  * Source: Ongaro 2014, §3.10.
  */
 import type { RefusalReason } from "./effects.ts";
-import { logIndex } from "../../lib/log-index.ts";
+import { logIndex } from "../../domain/log-index.ts";
 import type { ServerId } from "./entry.ts";
 import type { Replicator } from "./replicator.ts";
 import type { RaftState } from "./state.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { logIndex } from "../../lib/log-index.ts";
+import { logIndex } from "../../domain/log-index.ts";
 import type { ConfigurationChange } from "./effects.ts";
 import type { ServerId } from "./entry.ts";
 import { changedConfiguration, isValidConfiguration, Membership } from "./membership.ts";

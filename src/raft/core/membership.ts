@@ -8,7 +8,7 @@
  * Source: Ongaro 2014, §4.1.
  */
 import { assert, unreachable } from "../../lib/assert.ts";
-import type { LogIndex } from "../../lib/log-index.ts";
+import type { LogIndex } from "../../domain/log-index.ts";
 import type { ConfigurationChange } from "./effects.ts";
 import type { Configuration, Server, ServerId } from "./entry.ts";
 import type { Rules } from "./rules.ts";

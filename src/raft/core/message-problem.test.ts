@@ -1,6 +1,6 @@
 /** Protocol violations: each is rejected with a reason, is reported, and leaves the server unchanged. */
 import { describe, expect, test } from "bun:test";
-import { logIndex, term } from "../../lib/log-index.ts";
+import { logIndex, term } from "../../domain/log-index.ts";
 import { entryType, type Configuration, type ServerId, type SnapshotMark } from "./entry.ts";
 import { indexMax, termLeapMax, termMax } from "./message-problem.ts";
 import {

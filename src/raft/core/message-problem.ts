@@ -12,7 +12,7 @@
  */
 import { unreachable } from "../../lib/assert.ts";
 import { messageOf } from "../../lib/errors.ts";
-import type { LogIndex, Term } from "../../lib/log-index.ts";
+import type { LogIndex, Term } from "../../domain/log-index.ts";
 import { entryType, type Configuration, type Entry } from "./entry.ts";
 import { isValidConfiguration } from "./membership.ts";
 import type {

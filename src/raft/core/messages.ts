@@ -6,7 +6,7 @@
  *
  * Source: protocol/raft.md §2.
  */
-import type { LogIndex, Term } from "../../lib/log-index.ts";
+import type { LogIndex, Term } from "../../domain/log-index.ts";
 import type { Configuration, Entry, ServerId } from "./entry.ts";
 
 /** Raft protocol version of this server. In version 3, server IDs are distinct from addresses. */

@@ -2,7 +2,7 @@
  * Collects the effects of one step. Separates messages that may be sent immediately from those that must wait until the
  * pending writes are durable (R3).
  */
-import type { LogIndex } from "../../lib/log-index.ts";
+import type { LogIndex } from "../../domain/log-index.ts";
 import type { MonotonicMs } from "../../lib/clock.ts";
 import type {
   Effects,

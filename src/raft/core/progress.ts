@@ -14,7 +14,7 @@
  */
 import { assert } from "../../lib/assert.ts";
 import type { MonotonicMs } from "../../lib/clock.ts";
-import { logIndex, type LogIndex } from "../../lib/log-index.ts";
+import { logIndex, type LogIndex } from "../../domain/log-index.ts";
 import type { RaftOptions } from "./options.ts";
 
 export type ProgressMode = "probe" | "pipeline" | "snapshot";

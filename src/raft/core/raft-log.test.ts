@@ -1,7 +1,7 @@
 /** Tests the log against an array model, with a manually driven disk. */
 import { expect, test } from "bun:test";
 import fc from "fast-check";
-import { logIndex, term, type LogIndex } from "../../lib/log-index.ts";
+import { logIndex, term, type LogIndex } from "../../domain/log-index.ts";
 import type { LogWrite } from "./effects.ts";
 import type { Entry } from "./entry.ts";
 import { defaultRaftOptions } from "./options.ts";

@@ -12,7 +12,7 @@
  * could mark replacement entries at the same indexes as durable before they are written (an ABA problem).
  */
 import { assert, must } from "../../lib/assert.ts";
-import { logIndex, term, type LogIndex, type Term } from "../../lib/log-index.ts";
+import { logIndex, term, type LogIndex, type Term } from "../../domain/log-index.ts";
 import type { Entry, LogView } from "./entry.ts";
 import type { RaftOptions } from "./options.ts";
 

@@ -1,6 +1,6 @@
 /** Tests named after sections of Ongaro, "Consensus: Bridging Theory and Practice" (2014). */
 import { describe, expect, test } from "bun:test";
-import { logIndex, term } from "../../lib/log-index.ts";
+import { logIndex, term } from "../../domain/log-index.ts";
 import { protocolVersion } from "./messages.ts";
 import type { ServerId, SnapshotMark } from "./entry.ts";
 import {

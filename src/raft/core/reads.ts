@@ -9,7 +9,7 @@
  *
  * Source: Ongaro 2014, §6.4.
  */
-import type { LogIndex } from "../../lib/log-index.ts";
+import type { LogIndex } from "../../domain/log-index.ts";
 
 interface WaitingRead {
   readonly proposalId: number;

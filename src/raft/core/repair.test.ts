@@ -1,6 +1,6 @@
 /** A server that has lost its log must not undo what it once acknowledged (R18). */
 import { describe, expect, test } from "bun:test";
-import { logIndex, term } from "../../lib/log-index.ts";
+import { logIndex, term } from "../../domain/log-index.ts";
 import { StorageError } from "../../lib/errors/storage-error.ts";
 import type { OutgoingRequest } from "./effects.ts";
 import type { AppendEntriesResponse, RaftRequest } from "./messages.ts";

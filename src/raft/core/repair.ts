@@ -14,7 +14,7 @@
  * Sources: Liskov and Cowling, "Viewstamped Replication Revisited" (2012), §4.3; Alagappan et al., "Protocol-Aware
  * Recovery for Consensus-Based Storage" (FAST 2018).
  */
-import { logIndex, type LogIndex, type Term } from "../../lib/log-index.ts";
+import { logIndex, type LogIndex, type Term } from "../../domain/log-index.ts";
 import type { LogEnd } from "./entry.ts";
 import type { AppendEntriesRequest } from "./messages.ts";
 

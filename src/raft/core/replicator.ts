@@ -8,7 +8,7 @@
  */
 import { must } from "../../lib/assert.ts";
 import type { MonotonicMs } from "../../lib/clock.ts";
-import { logIndex, term, type LogIndex } from "../../lib/log-index.ts";
+import { logIndex, term, type LogIndex } from "../../domain/log-index.ts";
 import { isDamage } from "../../lib/errors/storage-error.ts";
 import type { FollowerStatus } from "./effects.ts";
 import type { Entry, Server, ServerId } from "./entry.ts";

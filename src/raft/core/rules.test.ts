@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { monotonicMs } from "../../lib/clock.ts";
-import { logIndex, term } from "../../lib/log-index.ts";
+import { logIndex, term } from "../../domain/log-index.ts";
 import type { ServerId } from "./entry.ts";
 import { defaultRules as rules } from "./rules.ts";
 import { commands } from "./test-cluster.ts";

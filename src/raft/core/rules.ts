@@ -7,7 +7,7 @@
  * Source: Ongaro, "Consensus: Bridging Theory and Practice" (2014). Section numbers below refer to it.
  */
 import type { MonotonicMs } from "../../lib/clock.ts";
-import type { LogIndex, Term } from "../../lib/log-index.ts";
+import type { LogIndex, Term } from "../../domain/log-index.ts";
 import type { Entry, LogEnd, ServerId, Server } from "./entry.ts";
 import { majority, reachedByMajority } from "./quorum.ts";
 

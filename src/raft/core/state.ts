@@ -6,7 +6,7 @@
  */
 import { assert, must } from "../../lib/assert.ts";
 import type { MonotonicMs } from "../../lib/clock.ts";
-import { logIndex, term, type LogIndex, type Term } from "../../lib/log-index.ts";
+import { logIndex, term, type LogIndex, type Term } from "../../domain/log-index.ts";
 import type { Rng } from "../../lib/rng.ts";
 import type { Leader } from "./effects.ts";
 import {

@@ -1,6 +1,6 @@
 /** Startup arguments and status of the Raft core. */
 import type { MonotonicMs } from "../../lib/clock.ts";
-import type { LogIndex, Term } from "../../lib/log-index.ts";
+import type { LogIndex, Term } from "../../domain/log-index.ts";
 import type { Rng } from "../../lib/rng.ts";
 import type { FollowerStatus, Leader, Role } from "./effects.ts";
 import type {

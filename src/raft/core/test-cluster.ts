@@ -1,7 +1,7 @@
 /** Test harness for Raft cores. The test triggers every message delivery and disk sync. */
 import { must } from "../../lib/assert.ts";
 import { monotonicMs } from "../../lib/clock.ts";
-import { logIndex, term, type LogIndex, type Term } from "../../lib/log-index.ts";
+import { logIndex, term, type LogIndex, type Term } from "../../domain/log-index.ts";
 import { seededRng } from "../../lib/rng.ts";
 import { RaftCore } from "./core.ts";
 import type {

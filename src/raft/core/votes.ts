@@ -7,7 +7,7 @@
  *
  * Source: protocol/raft.md §3; Ongaro 2014, §3.4, §3.6.1, §9.6.
  */
-import type { LogIndex, Term } from "../../lib/log-index.ts";
+import type { LogIndex, Term } from "../../domain/log-index.ts";
 import type { ServerId } from "./entry.ts";
 import type { RequestPreVoteRequest, RequestPreVoteResponse, RequestVoteRequest } from "./messages.ts";
 import type { RaftState } from "./state.ts";

@@ -5,10 +5,10 @@
  */
 import { must } from "../../lib/assert.ts";
 import type { Clock } from "../../lib/clock.ts";
-import type { StateMachine } from "../../lib/ports/consensus.ts";
+import type { StateMachine } from "../../ports/consensus.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
-import { logIndex, type LogIndex } from "../../lib/log-index.ts";
+import { logIndex, type LogIndex } from "../../domain/log-index.ts";
 import { entryType, type Configuration, type Entry, type SnapshotMark } from "../core/entry.ts";
 import { ChunkAssembler } from "./chunking.ts";
 import type { Commands } from "./commands.ts";
@@ -16,7 +16,7 @@ import { configurationCodec } from "./configuration-codec.ts";
 import type { Pending } from "./pending.ts";
 import { AbortedByRestoreError, NothingToSnapshotError, RaftShutdownError } from "./refusal.ts";
 
-export interface ApplierParts {
+export interface ApplierDeps {
   readonly machine: StateMachine;
   /** Commands already decoded on receipt. */
   readonly commands: Commands;
@@ -48,7 +48,7 @@ interface CaptureWaiter {
 }
 
 export class Applier {
-  readonly #parts: ApplierParts;
+  readonly #deps: ApplierDeps;
   readonly #assembler = new ChunkAssembler();
   readonly #work: Work[] = [];
   /** Position within the first item of `#work`. */
@@ -67,8 +67,8 @@ export class Applier {
   }[] = [];
   #captures: CaptureWaiter[] = [];
 
-  constructor(parts: ApplierParts, mark: SnapshotMark) {
-    this.#parts = parts;
+  constructor(deps: ApplierDeps, mark: SnapshotMark) {
+    this.#deps = deps;
     this.#mark = mark;
   }
 
@@ -99,14 +99,14 @@ export class Applier {
    * changing anything.
    */
   completeRestore(mark: SnapshotMark, state: Uint8Array): void {
-    this.#parts.machine.prepare(state)();
+    this.#deps.machine.prepare(state)();
     this.#work.length = 0;
     this.#at = 0;
     this.#queued = 0;
     this.#assembler.clear();
-    this.#parts.pending.lostThrough(mark.index, () => new AbortedByRestoreError());
+    this.#deps.pending.lostThrough(mark.index, () => new AbortedByRestoreError());
     this.#mark = mark;
-    this.#parts.log.info("restored user snapshot", { index: mark.index, bytes: state.length });
+    this.#deps.log.info("restored user snapshot", { index: mark.index, bytes: state.length });
     this.#wake();
     this.#serveCaptures();
   }
@@ -117,13 +117,13 @@ export class Applier {
     try {
       this.#slice();
     } catch (error) {
-      this.#parts.failed(error);
+      this.#deps.failed(error);
       return;
     }
     this.#wake();
-    if (this.#work.length === 0) return this.#parts.drained();
+    if (this.#work.length === 0) return this.#deps.drained();
     this.#isScheduled = true;
-    this.#parts.defer(() => {
+    this.#deps.defer(() => {
       this.#isScheduled = false;
       this.run();
     });
@@ -155,7 +155,7 @@ export class Applier {
   }
 
   #slice(): void {
-    const { clock, sliceMs } = this.#parts;
+    const { clock, sliceMs } = this.#deps;
     const endMs = clock.monotonicMs() + sliceMs;
     while (this.#work.length > 0) {
       const work = must(this.#work[0], "the queue is not empty");
@@ -190,11 +190,11 @@ export class Applier {
       const { configuration, configurationIndex } = mark;
       this.#mark = { index: entry.index, term: entry.term, configuration, configurationIndex };
     }
-    const settle = this.#parts.pending.take(entry.index, entry.term);
+    const settle = this.#deps.pending.take(entry.index, entry.term);
     try {
       const value =
         entry.type === entryType.command
-          ? this.#command(entry, settle?.decoded ?? this.#parts.commands.take(entry))
+          ? this.#command(entry, settle?.decoded ?? this.#deps.commands.take(entry))
           : undefined;
       settle?.resolve(value);
     } catch (error) {
@@ -203,7 +203,7 @@ export class Applier {
         settle?.reject(new RaftShutdownError());
         throw error;
       }
-      this.#parts.log.error("failed to apply a chunked command", {
+      this.#deps.log.error("failed to apply a chunked command", {
         index: entry.index,
         error: error.message,
       });
@@ -212,7 +212,7 @@ export class Applier {
   }
 
   #command(entry: Entry, decoded: unknown): unknown {
-    const { machine } = this.#parts;
+    const { machine } = this.#deps;
     if (entry.extensions === undefined) return machine.apply(entry.index, entry.data, decoded);
     const whole = this.#assembler.add(entry);
     return whole === undefined ? undefined : machine.apply(entry.index, whole.data, decoded);
@@ -221,9 +221,9 @@ export class Applier {
   #install(mark: SnapshotMark, replace: () => void): void {
     replace();
     this.#assembler.clear();
-    this.#parts.pending.lostThrough(mark.index);
+    this.#deps.pending.lostThrough(mark.index);
     this.#mark = mark;
-    this.#parts.log.info("installed remote snapshot", { index: mark.index });
+    this.#deps.log.info("installed remote snapshot", { index: mark.index });
     this.#serveCaptures();
   }
 
@@ -231,7 +231,7 @@ export class Applier {
     if (this.#captures.length === 0 || !this.#assembler.isEmpty) return;
     for (const waiter of this.#captures.splice(0)) {
       if (this.#mark.index === logIndex(0)) waiter.reject(new NothingToSnapshotError());
-      else waiter.resolve({ mark: this.#mark, chunks: prime(this.#parts.machine.snapshot()) });
+      else waiter.resolve({ mark: this.#mark, chunks: prime(this.#deps.machine.snapshot()) });
     }
   }
 

@@ -8,7 +8,7 @@
  */
 import { assert } from "../../lib/assert.ts";
 import { DecodeError } from "../../lib/errors.ts";
-import type { Term } from "../../lib/log-index.ts";
+import type { Term } from "../../domain/log-index.ts";
 import type { Entry } from "../core/entry.ts";
 import { joinBytes } from "../../lib/bytes/join-bytes.ts";
 

@@ -2,7 +2,7 @@ import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
 import { Crc64 } from "../../lib/bytes/crc64.ts";
 import { DecodeError } from "../../lib/errors.ts";
-import { logIndex, term } from "../../lib/log-index.ts";
+import { logIndex, term } from "../../domain/log-index.ts";
 import { serverId } from "../core/entry.ts";
 import { ChunkAssembler, chunkBytes, decodeChunkInfo, encodeChunkInfo, toChunks } from "./chunking.ts";
 import { configurationCodec } from "./configuration-codec.ts";

@@ -4,7 +4,7 @@
  *
  * The result is cached until the entry is applied, so each command is decoded once.
  */
-import type { StateMachine } from "../../lib/ports/consensus.ts";
+import type { StateMachine } from "../../ports/consensus.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import type { Entry } from "../core/entry.ts";
 

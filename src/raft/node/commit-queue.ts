@@ -7,7 +7,7 @@
  */
 import type { Clock } from "../../lib/clock.ts";
 import { StorageError } from "../../lib/errors/storage-error.ts";
-import type { LogIndex } from "../../lib/log-index.ts";
+import type { LogIndex } from "../../domain/log-index.ts";
 import type { LogWrite } from "../core/effects.ts";
 import type { LogCommit, LogStore } from "./log-store.ts";
 
@@ -35,7 +35,7 @@ export interface CommitEvents {
   failed(error: unknown): void;
 }
 
-export interface CommitQueueParts {
+export interface CommitQueueDeps {
   readonly store: LogStore;
   readonly clock: Clock;
   /** See `LogCommit`. */
@@ -62,7 +62,7 @@ export class CommitQueue {
   /** Interrupts the retry delay. */
   #wake: () => void = ignore;
 
-  constructor({ store, clock, mayBlock: mayHoldUp }: CommitQueueParts, events: CommitEvents) {
+  constructor({ store, clock, mayBlock: mayHoldUp }: CommitQueueDeps, events: CommitEvents) {
     this.#store = store;
     this.#clock = clock;
     this.#mayHoldUp = mayHoldUp;

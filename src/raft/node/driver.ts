@@ -9,9 +9,9 @@
  */
 import { assert, must } from "../../lib/assert.ts";
 import type { Clock, MonotonicMs } from "../../lib/clock.ts";
-import type { StateMachine } from "../../lib/ports/consensus.ts";
+import type { StateMachine } from "../../ports/consensus.ts";
 import type { Log } from "../../lib/log.ts";
-import { logIndex } from "../../lib/log-index.ts";
+import { logIndex } from "../../domain/log-index.ts";
 import type { Metrics } from "../../lib/metrics.ts";
 import type { Rng } from "../../lib/rng.ts";
 import type { RaftCore } from "../core/core.ts";
@@ -40,7 +40,7 @@ const applyBacklogMax = 8_192;
 const batchMsMax = 0.4;
 
 /** Injected dependencies of a node. */
-export interface NodeParts {
+export interface NodeDeps {
   readonly machine: StateMachine;
   readonly store: LogStore;
   readonly snapshots: SnapshotStore;
@@ -81,7 +81,7 @@ export const defaultNodeSettings: NodeSettings = {
   changeTimeoutMs: 10_000,
 };
 
-export interface DriverParts extends NodeParts {
+export interface DriverDeps extends NodeDeps {
   readonly core: RaftCore;
   readonly commands: Commands;
   readonly options: RaftOptions;
@@ -98,7 +98,7 @@ export class Driver {
   readonly applier: Applier;
   readonly snapshotter: Snapshotter;
   readonly scrubber: Scrubber;
-  readonly #parts: DriverParts;
+  readonly #deps: DriverDeps;
   readonly #violations: ViolationReporter;
   readonly #commits: CommitQueue;
   readonly #outbound: Outbound;
@@ -120,17 +120,17 @@ export class Driver {
   /** True if the core has more committed entries to hand out once the backlog drains. */
   #hasMoreCommitted = false;
 
-  constructor(parts: DriverParts) {
-    this.#parts = parts;
-    this.#turnMs = parts.clock.monotonicMs();
+  constructor(deps: DriverDeps) {
+    this.#deps = deps;
+    this.#turnMs = deps.clock.monotonicMs();
     this.#lastHeardMs = this.#turnMs;
-    const { snapshots, clock, log, settings } = parts;
-    this.#violations = new ViolationReporter(parts);
+    const { snapshots, clock, log, settings } = deps;
+    this.#violations = new ViolationReporter(deps);
     const input = (one: Input): void => this.input(one);
     const failed = (error: unknown): void => this.#fail(error);
-    const mayHoldUp = (): boolean => parts.core.isAlone;
+    const mayHoldUp = (): boolean => deps.core.isAlone;
     this.#commits = new CommitQueue(
-      { store: parts.store, clock, mayBlock: mayHoldUp },
+      { store: deps.store, clock, mayBlock: mayHoldUp },
       {
         written: (token) => this.#written(token),
         full: (error) => this.#diskFull(error),
@@ -141,22 +141,22 @@ export class Driver {
     this.#inbound = new Inbound(input);
     this.scrubber = this.#createScrubber();
     const snapshotMissing = (): Promise<void> => this.scrubber.checkSnapshotExists();
-    const { snapshotTimeoutMs } = parts.options;
-    this.#outbound = new Outbound({ ...parts, input, snapshotMissing, snapshotTimeoutMs });
+    const { snapshotTimeoutMs } = deps.options;
+    this.#outbound = new Outbound({ ...deps, input, snapshotMissing, snapshotTimeoutMs });
     const drained = (): void => this.#fetchCommitted();
-    const { machine, commands, defer } = parts;
+    const { machine, commands, defer } = deps;
     const { pending } = this;
     this.applier = new Applier(
       { machine, commands, pending, clock, log, defer, sliceMs: settings.applySliceMs, failed, drained },
-      parts.mark,
+      deps.mark,
     );
     this.snapshotter = new Snapshotter({
-      ...parts,
+      ...deps,
       store: snapshots,
       applier: this.applier,
       complaints: this.#violations,
       input,
-      snapshotIndex: () => parts.core.status().snapshotIndex,
+      snapshotIndex: () => deps.core.status().snapshotIndex,
       intervalMs: settings.snapshotIntervalMs,
       threshold: settings.snapshotThreshold,
       logBytes: settings.snapshotLogBytes,
@@ -164,9 +164,9 @@ export class Driver {
   }
 
   #createScrubber(): Scrubber {
-    const { core } = this.#parts;
+    const { core } = this.#deps;
     return new Scrubber({
-      ...this.#parts,
+      ...this.#deps,
       currentSnapshot: () => ({ index: core.status().snapshotIndex, term: core.status().snapshotTerm }),
       takeSnapshot: () => (this.applier.appliedIndex === 0 ? Promise.resolve() : this.snapshotter.take()),
       compact: () => {
@@ -184,7 +184,7 @@ export class Driver {
 
   /** Starts serving peers and runs the first step. */
   start(): void {
-    this.#serving = this.#parts.transport.serve(this.#inbound);
+    this.#serving = this.#deps.transport.serve(this.#inbound);
     this.snapshotter.start();
     this.scrubber.start();
     this.#step();
@@ -215,7 +215,7 @@ export class Driver {
     proposalId: number,
     user: { readonly mark: SnapshotMark; readonly state: Uint8Array },
   ): boolean {
-    if (this.#isStopped || !this.#parts.core.isRestoring(proposalId)) return false;
+    if (this.#isStopped || !this.#deps.core.isRestoring(proposalId)) return false;
     this.applier.completeRestore(user.mark, user.state);
     // Must precede the queued inputs, so that they are evaluated against the new log.
     this.#inputs.unshift({ kind: "restored", proposalId });
@@ -251,19 +251,19 @@ export class Driver {
 
   #fail(error: unknown): void {
     if (this.#isStopped) return;
-    this.#parts.log.error("fatal raft error", { error: String(error) });
+    this.#deps.log.error("fatal raft error", { error: String(error) });
     this.#halt();
-    this.#parts.failed(error);
+    this.#deps.failed(error);
   }
 
   /** Runs a step after pending I/O. */
   schedule(): void {
     if (this.#isScheduled || this.#isStopped) return;
     this.#isScheduled = true;
-    this.#parts.defer(() => {
+    this.#deps.defer(() => {
       this.#isScheduled = false;
       this.#lastHeardMs = this.#turnMs;
-      this.#turnMs = this.#parts.clock.monotonicMs();
+      this.#turnMs = this.#deps.clock.monotonicMs();
       this.#step();
     });
   }
@@ -276,7 +276,7 @@ export class Driver {
 
   /** An undefined `error` means that the disk has space again. */
   #diskFull(error: Error | undefined): void {
-    const { log } = this.#parts;
+    const { log } = this.#deps;
     if (error === undefined) log.info("disk space is available again: resuming writes");
     else
       log.error("the disk is full: writes are suspended until space is available", { error: error.message });
@@ -284,7 +284,7 @@ export class Driver {
   }
 
   #diskHangs(hangs: boolean): void {
-    const { log } = this.#parts;
+    const { log } = this.#deps;
     this.#isDiskHung = hangs;
     if (hangs) log.error("the disk is unresponsive: suspending writes and transferring leadership");
     else log.info("the disk is responsive again: resuming writes");
@@ -297,12 +297,12 @@ export class Driver {
     this.#isStepping = true;
     try {
       const inputs: Input[] = [
-        { kind: "clock", nowMs: this.#parts.clock.monotonicMs(), lastHeardMs: this.#lastHeardMs },
+        { kind: "clock", nowMs: this.#deps.clock.monotonicMs(), lastHeardMs: this.#lastHeardMs },
       ];
       for (const input of this.#inputs) inputs.push(input);
       this.#inputs = [];
       this.#batchStartMs = undefined;
-      this.#executeEffects(this.#parts.core.step(inputs));
+      this.#executeEffects(this.#deps.core.step(inputs));
       this.snapshotter.received.clear();
     } catch (error) {
       this.#fail(error);
@@ -330,7 +330,7 @@ export class Driver {
     this.#install(effects.installSnapshot);
     if (effects.apply.length > 0) {
       this.applier.pushEntries(effects.apply);
-      this.#parts.metrics.gauge("raft.commitNumLogs", effects.apply.length);
+      this.#deps.metrics.gauge("raft.commitNumLogs", effects.apply.length);
     }
     // Register the waiters before applying, so that each result finds its proposal.
     for (const outcome of effects.outcomes) this.pending.settle(outcome);
@@ -341,7 +341,7 @@ export class Driver {
       );
     if (effects.leadership !== undefined) {
       this.#isLeading = effects.leadership.role === "leader";
-      this.#parts.leadershipChanged(effects.leadership);
+      this.#deps.leadershipChanged(effects.leadership);
     }
     if (effects.compactThrough !== undefined) this.#commits.compact(effects.compactThrough);
     if (effects.hasMore) {
@@ -363,7 +363,7 @@ export class Driver {
   /** Records the leader's batch size and write latency. */
   #measureWrite(entryCount: number): void {
     if (!this.#isLeading || entryCount === 0) return;
-    const { clock, metrics } = this.#parts;
+    const { clock, metrics } = this.#deps;
     const startMs = clock.monotonicMs();
     metrics.gauge("raft.leader.dispatchNumLogs", entryCount);
     this.#commits.afterWrites(() => metrics.timer("raft.leader.dispatchLog", clock.monotonicMs() - startMs));
@@ -374,17 +374,17 @@ export class Driver {
       if (outgoing.kind === "request") this.#outbound.send(outgoing);
       else this.#inbound.reply(outgoing);
     }
-    if (all.length > 0) this.#parts.transport.flush();
+    if (all.length > 0) this.#deps.transport.flush();
   }
 
   #wakeAt(atMs: MonotonicMs | undefined): void {
     if (atMs === undefined) return;
-    const nowMs = this.#parts.clock.monotonicMs();
+    const nowMs = this.#deps.clock.monotonicMs();
     if (atMs <= nowMs) return this.schedule();
     // Keep an earlier timer. A spurious step is cheaper than rearming it.
     if (this.#timer !== undefined && this.#timer.atMs <= atMs) return;
     this.#timer?.handle[Symbol.dispose]();
-    const handle = this.#parts.clock.after(atMs - nowMs, () => {
+    const handle = this.#deps.clock.after(atMs - nowMs, () => {
       this.#timer = undefined;
       this.schedule();
     });

@@ -1,6 +1,6 @@
 /** Encodes entries for the disk and the wire as hashicorp/raft's `Log` struct. Source: protocol/raft.md §2, §5. */
 import { DecodeError } from "../../lib/errors.ts";
-import { logIndex, term } from "../../lib/log-index.ts";
+import { logIndex, term } from "../../domain/log-index.ts";
 import { MsgpackWriter } from "../../wire/msgpack/writer.ts";
 import { decodeMsgpack, type Infer } from "../../wire/schema/codec.ts";
 import { bytes, counter } from "../../wire/schema/scalars.ts";

@@ -1,6 +1,6 @@
 /** A faulty leader's messages are rejected and reported, and leave the node unchanged. */
 import { expect, test } from "bun:test";
-import { logIndex, term } from "../../lib/log-index.ts";
+import { logIndex, term } from "../../domain/log-index.ts";
 import { silentLog, type LogFields } from "../../lib/log.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { noMetrics } from "../../lib/metrics.ts";

@@ -12,7 +12,7 @@ import type { Transport, TransportAnswer, TransportReply } from "./transport/tra
 
 const refusalPattern = /^the sender was declared lost in a recovery at index (\d+)$/u;
 
-export interface FenceParts {
+export interface FenceDeps {
   /** Returns the first index of the recovered log, if `id` was declared lost and is not a member again. */
   fenceIndexOf(id: string): number | undefined;
   ownLastIndex(): number;
@@ -37,10 +37,10 @@ export function interceptedTransport(
   };
 }
 
-export function fencedTransport(inner: Transport, parts: FenceParts): Transport {
+export function fencedTransport(inner: Transport, deps: FenceDeps): Transport {
   const refusing = interceptedTransport(inner, (message, handle) => {
     const { id } = message.header;
-    const index = id === undefined ? undefined : parts.fenceIndexOf(id);
+    const index = id === undefined ? undefined : deps.fenceIndexOf(id);
     if (index === undefined || senderIndexOf(message) >= index) return handle();
     return Promise.resolve({
       kind: "error",
@@ -52,9 +52,9 @@ export function fencedTransport(inner: Transport, parts: FenceParts): Transport 
     if (answer.kind !== "failed" || isExcluded) return;
     const index = refusalPattern.exec(answer.remoteError ?? "")?.[1];
     // A rejoined server's heartbeat is refused too, by a follower that has not stored its membership yet.
-    if (index === undefined || parts.ownLastIndex() >= Number(index)) return;
+    if (index === undefined || deps.ownLastIndex() >= Number(index)) return;
     isExcluded = true;
-    parts.excluded(
+    deps.excluded(
       new RaftDataError(
         `the cluster of ${peer} was recovered without this server, whose log may conflict with it: ` +
           "to rejoin, move the raft directory out of the data directory and start again",

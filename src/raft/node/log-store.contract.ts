@@ -1,7 +1,7 @@
 /** Contract tests that run against every log store, including the in-memory one. */
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
-import { logIndex, term, type LogIndex } from "../../lib/log-index.ts";
+import { logIndex, term, type LogIndex } from "../../domain/log-index.ts";
 import { entryType, type Entry } from "../core/entry.ts";
 import type { LogChange, LogCommit, LogStore } from "./log-store.ts";
 

@@ -4,7 +4,7 @@
  * A commit is atomic, and durable once its promise resolves. The driver batches the writes that arrive during a commit
  * into the next one, so that they share one fsync.
  */
-import type { LogIndex } from "../../lib/log-index.ts";
+import type { LogIndex } from "../../domain/log-index.ts";
 import type { Entry, HardState, LogView } from "../core/entry.ts";
 import type { LogWrite } from "../core/effects.ts";
 import type { Integrity } from "./integrity.ts";

@@ -1,6 +1,6 @@
 /** In-memory log store for `-dev`, tests and the simulator. */
 import { assert, must } from "../../lib/assert.ts";
-import { logIndex, term, type LogIndex, type Term } from "../../lib/log-index.ts";
+import { logIndex, term, type LogIndex, type Term } from "../../domain/log-index.ts";
 import type { Entry, HardState } from "../core/entry.ts";
 import type { LogChange, LogCommit, LogStore } from "./log-store.ts";
 

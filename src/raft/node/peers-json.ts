@@ -6,7 +6,7 @@
  */
 import { DecodeError } from "../../lib/errors.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
-import { parseHostPort } from "../../lib/ports/net.ts";
+import { parseHostPort } from "../../lib/net.ts";
 import type { JsonValue } from "../../wire/schema/codec.ts";
 import { isJsonArray, list } from "../../wire/schema/collections.ts";
 import { parseJsonDocument } from "../../wire/schema/json-document.ts";

@@ -1,8 +1,8 @@
 /** Tracks waiting callers: requests to the core by ID, and appended proposals by log index. */
 import { unreachable } from "../../lib/assert.ts";
 import { InFlightMap } from "../../lib/collections/in-flight-map.ts";
-import { LeadershipLostError } from "../../lib/ports/consensus.ts";
-import type { LogIndex, Term } from "../../lib/log-index.ts";
+import { LeadershipLostError } from "../../ports/consensus.ts";
+import type { LogIndex, Term } from "../../domain/log-index.ts";
 import type { Outcome } from "../core/effects.ts";
 import type { SnapshotMark } from "../core/entry.ts";
 import { refusalError } from "./refusal.ts";

@@ -4,7 +4,7 @@
  * targets driver bugs such as misrouted results and duplicated or skipped entries.
  */
 import { expect, test } from "bun:test";
-import { LeadershipLostError, NotLeaderError } from "../../lib/ports/consensus.ts";
+import { LeadershipLostError, NotLeaderError } from "../../ports/consensus.ts";
 import { seededRng, type Rng } from "../../lib/rng.ts";
 import { chunkBytes } from "./chunking.ts";
 import type { RaftNode } from "./raft-node.ts";

@@ -1,6 +1,6 @@
 import { rejection } from "../../lib/testing/rejection.ts";
 import { describe, expect, test } from "bun:test";
-import { LeadershipLostError, NotLeaderError } from "../../lib/ports/consensus.ts";
+import { LeadershipLostError, NotLeaderError } from "../../ports/consensus.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { chunkBytes } from "./chunking.ts";
 import { NothingToSnapshotError, RaftRefusedError, RaftShutdownError } from "./refusal.ts";

@@ -13,9 +13,9 @@ import {
   type ConsensusSnapshot,
   type ConsensusStatus,
   type FoundDamage,
-} from "../../lib/ports/consensus.ts";
+} from "../../ports/consensus.ts";
 import { must } from "../../lib/assert.ts";
-import { logIndex, term, type LogIndex } from "../../lib/log-index.ts";
+import { logIndex, term, type LogIndex } from "../../domain/log-index.ts";
 import { isDamage, StorageError } from "../../lib/errors/storage-error.ts";
 import { RaftCore } from "../core/core.ts";
 import type { ConfigurationChange, Input, Leadership, Proposal } from "../core/effects.ts";
@@ -25,7 +25,7 @@ import type { RaftStatus } from "../core/status.ts";
 import { chunkBytes, toChunks } from "./chunking.ts";
 import { Commands } from "./commands.ts";
 import { configurationCodec } from "./configuration-codec.ts";
-import { defaultNodeSettings, Driver, type NodeParts, type NodeSettings } from "./driver.ts";
+import { defaultNodeSettings, Driver, type NodeDeps, type NodeSettings } from "./driver.ts";
 import type { EntryWaiter, Settled } from "./pending.ts";
 import { RaftDataError, RaftRefusedError, RaftShutdownError } from "./refusal.ts";
 import { prepareNewest } from "./restore-newest.ts";
@@ -64,7 +64,7 @@ type Request = DistributiveOmit<
 
 /** Made by `openRaftNode`. */
 export class RaftNode implements Consensus {
-  readonly #parts: NodeParts;
+  readonly #deps: NodeDeps;
   readonly #core: RaftCore;
   readonly #settings: NodeSettings;
   readonly #driver: Driver;
@@ -78,16 +78,16 @@ export class RaftNode implements Consensus {
 
   /** For `openRaftNode` only. `mark` is the state machine's position. */
   constructor(
-    parts: NodeParts,
+    deps: NodeDeps,
     start: { core: RaftCore; commands: Commands; mark: SnapshotMark; options: RaftNodeOptions },
   ) {
-    this.#parts = parts;
+    this.#deps = deps;
     this.#core = start.core;
     this.#damageAtStart = start.options.damage;
     this.#term = start.core.status().term;
     this.#settings = start.options.settings ?? defaultNodeSettings;
     this.#driver = new Driver({
-      ...parts,
+      ...deps,
       core: start.core,
       commands: start.commands,
       options: start.options.raft,
@@ -109,7 +109,7 @@ export class RaftNode implements Consensus {
   status(): ConsensusStatus {
     const status = this.#finalStatus ?? this.#core.status();
     const { lastContactMs } = status;
-    const nowMs = this.#parts.clock.monotonicMs();
+    const nowMs = this.#deps.clock.monotonicMs();
     return {
       role: this.#driver.isStopped ? "shutdown" : status.role,
       term: status.term,
@@ -161,12 +161,12 @@ export class RaftNode implements Consensus {
   }
 
   async barrier(): Promise<void> {
-    this.#parts.metrics.count("raft.barrier");
+    this.#deps.metrics.count("raft.barrier");
     await this.verifyLeader();
   }
 
   async verifyLeader(): Promise<void> {
-    this.#parts.metrics.count("raft.verify_leader");
+    this.#deps.metrics.count("raft.verify_leader");
     const settled = await this.#request({ kind: "verifyLeader" });
     if (settled.kind === "verified") await this.#driver.applier.applied(settled.readIndex);
   }
@@ -219,7 +219,7 @@ export class RaftNode implements Consensus {
   async #snapshot(): Promise<ConsensusSnapshot> {
     if (this.#driver.isStopped) throw new RaftShutdownError();
     const meta = await this.#driver.snapshotter.take();
-    await using snapshot = await this.#parts.snapshots.open(meta);
+    await using snapshot = await this.#deps.snapshots.open(meta);
     if (snapshot === undefined)
       throw new StorageError("failed", `snapshot ${meta.id} was replaced while it was read`);
     return toConsensusSnapshot(meta, await readSnapshot(snapshot));
@@ -256,11 +256,11 @@ export class RaftNode implements Consensus {
     this.#report(false, this.#term);
     this.#listeners.clear();
     this.#finalStatus = this.#core.status();
-    await this.#parts.store.close();
+    await this.#deps.store.close();
   }
 
   #propose(entries: readonly Proposal[], decoded?: unknown): Promise<unknown> {
-    const { clock, metrics } = this.#parts;
+    const { clock, metrics } = this.#deps;
     const driver = this.#driver;
     if (driver.isStopped) return Promise.reject(new RaftShutdownError());
     if (!this.#leading) return Promise.reject(new NotLeaderError());
@@ -277,7 +277,7 @@ export class RaftNode implements Consensus {
   }
 
   #pieces(data: Uint8Array): readonly Proposal[] {
-    const random = this.#parts.rng.bytes(8);
+    const random = this.#deps.rng.bytes(8);
     const opNum = new DataView(random.buffer, random.byteOffset).getBigUint64(0) | 1n;
     return toChunks(data, { opNum }).map((piece) => ({ type: entryType.command, ...piece }));
   }
@@ -324,17 +324,17 @@ export class RaftNode implements Consensus {
 
   /** Retries while another change is pending. Resolves when the new configuration is committed. */
   async #change(change: ConfigurationChange): Promise<void> {
-    const endMs = this.#parts.clock.monotonicMs() + this.#settings.changeTimeoutMs;
+    const endMs = this.#deps.clock.monotonicMs() + this.#settings.changeTimeoutMs;
     for (;;) {
       try {
         await this.#changeOnce(change);
         return;
       } catch (error) {
         const mustWait = error instanceof RaftRefusedError && error.reason === "changePending";
-        if (!mustWait || this.#parts.clock.monotonicMs() >= endMs) throw error;
+        if (!mustWait || this.#deps.clock.monotonicMs() >= endMs) throw error;
       }
       await new Promise<void>((resolve) => {
-        this.#parts.clock.after(changeRetryMs, resolve);
+        this.#deps.clock.after(changeRetryMs, resolve);
       });
     }
   }
@@ -350,8 +350,8 @@ export class RaftNode implements Consensus {
 
   #leadershipChanged(leadership: Leadership): void {
     const { role, term: newTerm, leader } = leadership;
-    this.#parts.log.info(`entering ${role} state`, { term: newTerm, leader: leader?.address });
-    const { metrics } = this.#parts;
+    this.#deps.log.info(`entering ${role} state`, { term: newTerm, leader: leader?.address });
+    const { metrics } = this.#deps;
     metrics.count(`raft.state.${role}`);
     // Becoming a candidate counts as a heartbeat timeout.
     if (role === "candidate") metrics.count("raft.transition.heartbeat_timeout");
@@ -367,19 +367,19 @@ export class RaftNode implements Consensus {
 }
 
 /** Opens and starts a node from its stores. Rejects with `StorageError` "corrupt", or with `RaftDataError`. */
-export async function openRaftNode(parts: NodeParts, options: RaftNodeOptions): Promise<RaftNode> {
+export async function openRaftNode(deps: NodeDeps, options: RaftNodeOptions): Promise<RaftNode> {
   const problems = checkOptions(options.raft);
   if (problems.length > 0) throw new RaftDataError(`raft options: ${problems.join("; ")}`);
-  const { store, clock, machine } = parts;
-  const prepared = await prepareNewest(parts, machine);
+  const { store, clock, machine } = deps;
+  const prepared = await prepareNewest(deps, machine);
   const snapshot = prepared?.mark;
   const commands = new Commands(machine);
   const core = new RaftCore({
     id: serverId(options.id),
     address: options.address,
     options: options.raft,
-    ...(parts.rules === undefined ? {} : { rules: parts.rules }),
-    rng: parts.rng.fork("raft-core"),
+    ...(deps.rules === undefined ? {} : { rules: deps.rules }),
+    rng: deps.rng.fork("raft-core"),
     codec: configurationCodec,
     commandProblem: commands.problem,
     log: store,
@@ -391,9 +391,9 @@ export async function openRaftNode(parts: NodeParts, options: RaftNodeOptions): 
   // Only now, since the core has read the whole log: damage must leave the state machine empty.
   prepared?.install();
   const mark = snapshot ?? emptyMark;
-  const node = new RaftNode(parts, { core, commands, mark, options });
+  const node = new RaftNode(deps, { core, commands, mark, options });
   node.start();
-  if (options.damage !== undefined) parts.metrics.count("raft.storage.damage");
+  if (options.damage !== undefined) deps.metrics.count("raft.storage.damage");
   const { term: storedTerm, repair } = store.hardState;
   const isPristine =
     storedTerm === 0 && repair === undefined && store.lastIndex === 0 && snapshot === undefined;

@@ -159,13 +159,13 @@ test.each([
 });
 
 test("a server without any state is not recovered", async () => {
-  const parts = {
+  const deps = {
     store: new MemoryLogStore(),
     snapshots: new MemorySnapshotStore(new ManualClock()),
     machine: new ListMachine(),
     log: silentLog,
   };
-  expect(await rejection(recoverCluster(parts, parsePeersJson('[{"id": "a", "address": "h:1"}]')))).toThrow(
+  expect(await rejection(recoverCluster(deps, parsePeersJson('[{"id": "a", "address": "h:1"}]')))).toThrow(
     "refused to recover cluster with no initial state, this is probably an operator error. If another server has the data, delete peers.json on this one",
   );
 });
@@ -259,13 +259,13 @@ describe("on disk", () => {
       writeFileSync(join(folder, "peers.json"), "[]");
       const stores = await openStores(folder);
       const file = openPeersFile(folder, silentLog);
-      const parts = { ...stores, machine: new ListMachine(), log: silentLog, ownId: "a", ownAddress: "h:1" };
-      expect(await rejection(recoverFromPeersFile(parts, file))).toThrow(RaftDataError);
-      expect(await rejection(recoverFromPeersFile(parts, file))).toThrow(
+      const deps = { ...stores, machine: new ListMachine(), log: silentLog, ownId: "a", ownAddress: "h:1" };
+      expect(await rejection(recoverFromPeersFile(deps, file))).toThrow(RaftDataError);
+      expect(await rejection(recoverFromPeersFile(deps, file))).toThrow(
         "recovery failed to parse peers.json: need at least one voter in configuration: {[]}",
       );
       writeFileSync(join(folder, "peers.json"), '[{"id": "node-name", "address": "h:1"}]');
-      expect(await rejection(recoverFromPeersFile(parts, file))).toThrow(
+      expect(await rejection(recoverFromPeersFile(deps, file))).toThrow(
         'peers.json gives this server (h:1) the id "node-name", but its node ID is "a"',
       );
       expect(existsSync(join(folder, "peers.json"))).toBe(true);

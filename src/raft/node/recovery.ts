@@ -7,10 +7,10 @@
  * file. `operator recover` adds a plan, which also makes their states equal (`src/cli/recovery/plan.ts`). A crash
  * leaves the file in place, and recovery runs again. Source: protocol/raft.md §6.
  */
-import type { StateMachine } from "../../lib/ports/consensus.ts";
+import type { StateMachine } from "../../ports/consensus.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
-import { logIndex, term, type LogIndex } from "../../lib/log-index.ts";
+import { logIndex, term, type LogIndex } from "../../domain/log-index.ts";
 import { must } from "../../lib/assert.ts";
 import { entryType, type Configuration, type Entry, type SnapshotEnd } from "../core/entry.ts";
 import { ChunkAssembler } from "./chunking.ts";
@@ -49,7 +49,7 @@ interface OwnIdentity {
   readonly ownAddress: string;
 }
 
-export interface RecoveryParts {
+export interface RecoveryDeps {
   readonly store: LogStore;
   readonly snapshots: SnapshotStore;
   /** Scratch state machine. The server restores its own from the new snapshot. */
@@ -59,29 +59,26 @@ export interface RecoveryParts {
 }
 
 /** Recovers if there is a `peers.json`, and removes it. Rejects with `RaftDataError`, with the file left in place. */
-export async function recoverFromPeersFile(
-  parts: RecoveryParts & OwnIdentity,
-  file: PeersFile,
-): Promise<void> {
+export async function recoverFromPeersFile(deps: RecoveryDeps & OwnIdentity, file: PeersFile): Promise<void> {
   const text = file.read();
   if (text === undefined) return;
-  parts.log.info("found peers.json file, recovering Raft configuration...");
+  deps.log.info("found peers.json file, recovering Raft configuration...");
   let configuration: Configuration;
   try {
-    configuration = parsePeersJson(text, await lastConfiguration(parts));
+    configuration = parsePeersJson(text, await lastConfiguration(deps));
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
     throw new RaftDataError(`recovery failed to parse peers.json: ${error.message}`, { cause: error });
   }
-  checkOwnEntry(parts, configuration);
-  await recoverCluster(parts, configuration);
+  checkOwnEntry(deps, configuration);
+  await recoverCluster(deps, configuration);
   file.remove();
-  parts.log.info("deleted peers.json file after successful recovery");
+  deps.log.info("deleted peers.json file after successful recovery");
 }
 
 /** Throws `RaftDataError` if this server's address has another ID: that voter could never be reached. */
 function checkOwnEntry(
-  { ownId, ownAddress, log }: Pick<RecoveryParts, "log"> & OwnIdentity,
+  { ownId, ownAddress, log }: Pick<RecoveryDeps, "log"> & OwnIdentity,
   { servers }: Configuration,
 ): void {
   const own = servers.find(({ id }) => id === ownId);
@@ -104,14 +101,14 @@ function checkOwnEntry(
 }
 
 /** Replaces the configuration of a server that has state. Rejects with `RaftDataError`. */
-export async function recoverCluster(parts: RecoveryParts, configuration: Configuration): Promise<void> {
-  const { store, snapshots, machine, planned } = parts;
+export async function recoverCluster(deps: RecoveryDeps, configuration: Configuration): Promise<void> {
+  const { store, snapshots, machine, planned } = deps;
   const voterIds = configuration.servers.flatMap(({ id, suffrage }) => (suffrage === "voter" ? [id] : []));
   if (planned !== undefined && voterIds.join() !== planned.sourceId)
     throw new RaftDataError(
       "recovery failed: peers.json does not match recovery.json: apply the plan again, or delete recovery.json",
     );
-  const prepared = await prepareNewest(parts, machine);
+  const prepared = await prepareNewest(deps, machine);
   prepared?.install();
   const snapshot = prepared?.mark;
   if (snapshot === undefined && store.lastIndex === 0 && store.hardState.term === 0)
@@ -120,7 +117,7 @@ export async function recoverCluster(parts: RecoveryParts, configuration: Config
         "If another server has the data, delete peers.json on this one, and start all servers that the file names",
     );
   const start = { index: snapshot?.index ?? logIndex(0), term: snapshot?.term ?? term(0) };
-  const last = continuesSnapshot(store, snapshot) ? applyAll(parts, start) : start;
+  const last = continuesSnapshot(store, snapshot) ? applyAll(deps, start) : start;
   const end = planned?.end ?? last;
   if (last.index > end.index || last.term > end.term)
     throw new RaftDataError("recovery failed: the log is newer than the plan in recovery.json");
@@ -137,18 +134,16 @@ export async function recoverCluster(parts: RecoveryParts, configuration: Config
 }
 
 /** Applies the newest snapshot and all later entries, committed or not. Rejects with `RaftDataError`. */
-export async function replayAll(
-  parts: Pick<RecoveryParts, "store" | "snapshots" | "machine">,
-): Promise<void> {
-  const prepared = await prepareNewest(parts, parts.machine);
+export async function replayAll(deps: Pick<RecoveryDeps, "store" | "snapshots" | "machine">): Promise<void> {
+  const prepared = await prepareNewest(deps, deps.machine);
   prepared?.install();
   const snapshot = prepared?.mark;
-  if (continuesSnapshot(parts.store, snapshot))
-    applyAll(parts, snapshot ?? { index: logIndex(0), term: term(0) });
+  if (continuesSnapshot(deps.store, snapshot))
+    applyAll(deps, snapshot ?? { index: logIndex(0), term: term(0) });
 }
 
 function applyAll(
-  { store, machine }: Pick<RecoveryParts, "store" | "machine">,
+  { store, machine }: Pick<RecoveryDeps, "store" | "machine">,
   start: Pick<Entry, "index" | "term">,
 ): Pick<Entry, "index" | "term"> {
   const assembler = new ChunkAssembler();

@@ -1,6 +1,6 @@
-/** Raft errors beyond those in `lib/ports/consensus.ts`. */
+/** Raft errors beyond those in `ports/consensus.ts`. */
 import { unreachable } from "../../lib/assert.ts";
-import { LeadershipLostError, NotLeaderError, transferInProgressText } from "../../lib/ports/consensus.ts";
+import { LeadershipLostError, NotLeaderError, transferInProgressText } from "../../ports/consensus.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import type { RefusalReason } from "../core/effects.ts";
 

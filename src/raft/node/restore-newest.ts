@@ -1,5 +1,5 @@
 /** Restores a state machine from the latest snapshot. */
-import type { StateMachine } from "../../lib/ports/consensus.ts";
+import type { StateMachine } from "../../ports/consensus.ts";
 import type { SnapshotMark } from "../core/entry.ts";
 import { RaftDataError } from "./refusal.ts";
 import { readSnapshot } from "./snapshot-store.ts";

@@ -8,10 +8,10 @@
  */
 import { pause } from "../../lib/async/pause.ts";
 import type { Clock } from "../../lib/clock.ts";
-import type { FoundDamage } from "../../lib/ports/consensus.ts";
+import type { FoundDamage } from "../../ports/consensus.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
-import type { LogIndex } from "../../lib/log-index.ts";
+import type { LogIndex } from "../../domain/log-index.ts";
 import type { Metrics } from "../../lib/metrics.ts";
 import { isDamage, StorageError } from "../../lib/errors/storage-error.ts";
 import type { SnapshotEnd } from "../core/entry.ts";
@@ -26,7 +26,7 @@ const averageBytesPerMs = 262;
 const restMsMin = 30_000;
 const retryMs = 5_000;
 
-export interface ScrubberParts {
+export interface ScrubberDeps {
   readonly store: LogStore;
   readonly snapshots: SnapshotStore;
   readonly clock: Clock;
@@ -42,14 +42,14 @@ export interface ScrubberParts {
 }
 
 export class Scrubber {
-  readonly #parts: ScrubberParts;
+  readonly #deps: ScrubberDeps;
   readonly #stopping = new AbortController();
   readonly #unrepaired = new Set<"log" | "snapshot">();
   #repairing: Promise<void> | undefined;
   #message: string | undefined;
 
-  constructor(parts: ScrubberParts) {
-    this.#parts = parts;
+  constructor(deps: ScrubberDeps) {
+    this.#deps = deps;
   }
 
   /** The latest damage, if any. */
@@ -60,7 +60,7 @@ export class Scrubber {
   }
 
   start(): void {
-    const { store, snapshots } = this.#parts;
+    const { store, snapshots } = this.#deps;
     store.integrity?.onDamage((damage) => this.#found("log", damage));
     snapshots.integrity?.onDamage((damage) => this.#found("snapshot", damage));
     if (store.integrity !== undefined || snapshots.integrity !== undefined) void this.#scrubForEver();
@@ -73,7 +73,7 @@ export class Scrubber {
   }
 
   async #scrubForEver(): Promise<void> {
-    const { clock, log, metrics } = this.#parts;
+    const { clock, log, metrics } = this.#deps;
     const { signal } = this.#stopping;
     for (let bytes = 0; ;) {
       await pause(clock, Math.max(restMsMin, Math.ceil(bytes / averageBytesPerMs)), signal);
@@ -90,7 +90,7 @@ export class Scrubber {
 
   /** Verifies everything once, and returns the bytes read. */
   async #scrub(): Promise<number> {
-    const { store, snapshots, clock } = this.#parts;
+    const { store, snapshots, clock } = this.#deps;
     const { signal } = this.#stopping;
     let total = 0;
     let rested = 0;
@@ -110,10 +110,10 @@ export class Scrubber {
 
   /** Reports the snapshot that the log relies on as damaged if it is gone. */
   async checkSnapshotExists(): Promise<void> {
-    const end = this.#parts.currentSnapshot();
+    const end = this.#deps.currentSnapshot();
     if (end.index === 0 || this.#repairing !== undefined) return;
-    await using snapshot = await this.#parts.snapshots.open(end);
-    if (snapshot === undefined && this.#parts.currentSnapshot().index === end.index)
+    await using snapshot = await this.#deps.snapshots.open(end);
+    if (snapshot === undefined && this.#deps.currentSnapshot().index === end.index)
       this.#found(
         "snapshot",
         new StorageError("corrupt", `the snapshot through index ${end.index} is missing`),
@@ -122,7 +122,7 @@ export class Scrubber {
 
   #found(part: "log" | "snapshot", { message }: StorageError): void {
     if (this.#stopping.signal.aborted) return;
-    const { log, metrics } = this.#parts;
+    const { log, metrics } = this.#deps;
     log.error("found damaged data: repairing it from memory", { error: message });
     metrics.count("raft.storage.damage");
     this.#message = message;
@@ -131,7 +131,7 @@ export class Scrubber {
   }
 
   async #repairAll(): Promise<void> {
-    const { clock, log } = this.#parts;
+    const { clock, log } = this.#deps;
     const { signal } = this.#stopping;
     // A read inside a step of the core may have found the damage.
     await pause(clock, 0, signal);
@@ -142,7 +142,7 @@ export class Scrubber {
         await this.#repair(parts.includes("log"));
         log.info("repaired the damaged data");
       } catch (error) {
-        if (isDamage(error)) return this.#parts.failed(error);
+        if (isDamage(error)) return this.#deps.failed(error);
         for (const part of parts) this.#unrepaired.add(part);
         if (!this.#stopping.signal.aborted)
           log.error("failed to repair the damaged data", { error: messageOf(error) });
@@ -153,8 +153,8 @@ export class Scrubber {
   }
 
   async #repair(includesLog: boolean): Promise<void> {
-    await this.#parts.takeSnapshot();
+    await this.#deps.takeSnapshot();
     if (includesLog && !this.#stopping.signal.aborted)
-      await this.#parts.store.integrity?.repair(this.#parts.compact());
+      await this.#deps.store.integrity?.repair(this.#deps.compact());
   }
 }

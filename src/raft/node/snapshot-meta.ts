@@ -5,7 +5,7 @@
  */
 import { crc32 } from "../../lib/bytes/crc32.ts";
 import { DecodeError } from "../../lib/errors.ts";
-import { logIndex, term } from "../../lib/log-index.ts";
+import { logIndex, term } from "../../domain/log-index.ts";
 import {
   configurationStruct,
   encodeLegacyPeers,

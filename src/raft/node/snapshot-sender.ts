@@ -5,7 +5,7 @@
  */
 import type { Clock } from "../../lib/clock.ts";
 import { DecodeError } from "../../lib/errors.ts";
-import type { Connection } from "../../lib/ports/net.ts";
+import type { Connection } from "../../lib/net.ts";
 import { StorageError } from "../../lib/errors/storage-error.ts";
 import { ByteQueue } from "./transport/byte-queue.ts";
 import { decodeReply, encodeRequest } from "./transport/message-codec.ts";
@@ -22,7 +22,7 @@ export function snapshotDeadlineMs(o: { readonly sizeBytes: number; readonly ioT
   return o.ioTimeoutMs * Math.max(1, Math.floor(o.sizeBytes / bytesPerTimeout));
 }
 
-export interface SenderParts {
+export interface SenderDeps {
   readonly connection: Connection;
   readonly clock: Clock;
   readonly preamble: Uint8Array;
@@ -30,8 +30,8 @@ export interface SenderParts {
 }
 
 /** Resolves with the peer's response, or `failed` on a connection error or timeout. Rejects if `chunks` throws. */
-export async function sendSnapshot(parts: SenderParts, transfer: SnapshotTransfer): Promise<TransportAnswer> {
-  const { connection, clock, preamble, deadlineMs } = parts;
+export async function sendSnapshot(deps: SenderDeps, transfer: SnapshotTransfer): Promise<TransportAnswer> {
+  const { connection, clock, preamble, deadlineMs } = deps;
   const exchange = new Exchange(connection);
   const timer = clock.after(deadlineMs, () => exchange.settle({ kind: "failed" }));
   try {

@@ -1,7 +1,7 @@
 /** Contract tests for snapshot stores. */
 import { rejection } from "../../lib/testing/rejection.ts";
 import { describe, expect, test } from "bun:test";
-import { logIndex, term } from "../../lib/log-index.ts";
+import { logIndex, term } from "../../domain/log-index.ts";
 import { serverId, type SnapshotMark } from "../core/entry.ts";
 import { readSnapshot, type SnapshotStore } from "./snapshot-store.ts";
 

@@ -1,5 +1,5 @@
 /** Storage interface for state machine snapshots. */
-import type { LogIndex, Term } from "../../lib/log-index.ts";
+import type { LogIndex, Term } from "../../domain/log-index.ts";
 import { StorageError } from "../../lib/errors/storage-error.ts";
 import type { SnapshotMark } from "../core/entry.ts";
 import type { Integrity } from "./integrity.ts";

@@ -2,7 +2,7 @@
 import { must } from "../../lib/assert.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { Log } from "../../lib/log.ts";
-import type { StateMachine } from "../../lib/ports/consensus.ts";
+import type { StateMachine } from "../../ports/consensus.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import type { Metrics } from "../../lib/metrics.ts";
 import type { Rng } from "../../lib/rng.ts";
@@ -26,7 +26,7 @@ export interface SnapshotPlan {
   readonly threshold: number;
 }
 
-export interface SnapshotterParts extends SnapshotPlan {
+export interface SnapshotterDeps extends SnapshotPlan {
   /** See `NodeSettings.snapshotLogBytes`. */
   readonly logBytes: number;
   readonly store: SnapshotStore;
@@ -43,7 +43,7 @@ export interface SnapshotterParts extends SnapshotPlan {
 }
 
 export class Snapshotter {
-  readonly #parts: SnapshotterParts;
+  readonly #deps: SnapshotterDeps;
   /** Received snapshots that the core may install in its next step. */
   readonly received = new ReceivedStates();
   /** Resolves when the store is idle. */
@@ -56,14 +56,14 @@ export class Snapshotter {
   /** Size of the last local snapshot, and the applier's byte count when it started. */
   #last = { sizeBytes: 0, appliedBytes: 0 };
 
-  constructor(parts: SnapshotterParts) {
-    this.#parts = parts;
-    this.#plan = parts;
+  constructor(deps: SnapshotterDeps) {
+    this.#deps = deps;
+    this.#plan = deps;
   }
 
   /** Starts the periodic check of the snapshot thresholds. */
   start(): void {
-    const { clock, rng } = this.#parts;
+    const { clock, rng } = this.#deps;
     const { intervalMs } = this.#plan;
     // A reload during a snapshot has started a timer already.
     this.#timer?.[Symbol.dispose]();
@@ -84,7 +84,7 @@ export class Snapshotter {
   /** Snapshots the applied state. Returns the existing snapshot if nothing was applied since. */
   take(): Promise<SnapshotMeta> {
     return this.#exclusively(async () => {
-      const { applier, store, log, metrics, clock, input, snapshotIndex } = this.#parts;
+      const { applier, store, log, metrics, clock, input, snapshotIndex } = this.#deps;
       const startMs = clock.monotonicMs();
       const { mark, chunks } = await applier.capture();
       const { appliedBytes } = applier;
@@ -110,17 +110,17 @@ export class Snapshotter {
 
   /** Stores a user snapshot under `mark`. */
   storeUser(mark: SnapshotMark, state: Uint8Array): Promise<SnapshotMeta> {
-    return this.#exclusively(() => this.#parts.store.write(mark, pieces(state)));
+    return this.#exclusively(() => this.#deps.store.write(mark, pieces(state)));
   }
 
   /** Undoes `storeUser`, so that a restart cannot load that snapshot. */
   removeUser(mark: SnapshotMark): Promise<void> {
-    return this.#exclusively(() => this.#parts.store.remove(mark));
+    return this.#exclusively(() => this.#deps.store.remove(mark));
   }
 
   /** Removes a received snapshot that will not be used. */
   drop(end: SnapshotEnd): void {
-    const { store, log } = this.#parts;
+    const { store, log } = this.#deps;
     this.#exclusively(() => store.remove(end)).catch((error: unknown) => {
       log.error("failed to remove a snapshot", { index: end.index, error: String(error) });
     });
@@ -128,7 +128,7 @@ export class Snapshotter {
 
   /** Streams a leader's snapshot to the store, validates it and reports the result to the core. */
   receive(request: ReceiveSnapshot, transfer: SnapshotTransfer | undefined): void {
-    const { store, machine, input } = this.#parts;
+    const { store, machine, input } = this.#deps;
     const { message, inboundId } = request;
     this.#receivedCount += 1;
     const number = this.#receivedCount;
@@ -160,7 +160,7 @@ export class Snapshotter {
   }
 
   #notReceived({ message, from }: ReceiveSnapshot, error: unknown): void {
-    const { log, complaints } = this.#parts;
+    const { log, complaints } = this.#deps;
     if (error instanceof DecodeError) {
       const problem = `a snapshot through ${message.lastLogIndex} that cannot be read: ${error.message}`;
       complaints.add({ from, header: message.header, message: message.kind, problem });
@@ -175,7 +175,7 @@ export class Snapshotter {
   }
 
   async #takeIfGrown(): Promise<void> {
-    const { applier, log, snapshotIndex, logBytes } = this.#parts;
+    const { applier, log, snapshotIndex, logBytes } = this.#deps;
     const { sizeBytes, appliedBytes } = this.#last;
     const isLong = applier.appliedIndex - snapshotIndex() >= this.#plan.threshold;
     if (!isLong && applier.appliedBytes - appliedBytes < Math.max(logBytes, sizeBytes)) return;

@@ -1,5 +1,5 @@
 import { must } from "../../lib/assert.ts";
-import { logIndex } from "../../lib/log-index.ts";
+import { logIndex } from "../../domain/log-index.ts";
 import { StorageError } from "../../lib/errors/storage-error.ts";
 import { entryType, type Configuration, type Entry, type Server } from "../core/entry.ts";
 import { configurationCodec } from "./configuration-codec.ts";

@@ -21,27 +21,27 @@ export interface ProtocolViolation {
   readonly problem: string;
 }
 
-export interface ViolationReporterParts {
+export interface ViolationReporterDeps {
   readonly clock: Clock;
   readonly log: Log;
   readonly metrics: Metrics;
 }
 
 export class ViolationReporter {
-  readonly #parts: ViolationReporterParts;
+  readonly #deps: ViolationReporterDeps;
   /** Per peer: the time of the last log line and the number of lines suppressed since. */
   readonly #lastLogged = new Map<string, { readonly atMs: number; unsaid: number }>();
   #lastEvictionMs = -Infinity;
 
-  constructor(parts: ViolationReporterParts) {
-    this.#parts = parts;
+  constructor(deps: ViolationReporterDeps) {
+    this.#deps = deps;
   }
 
   add(violation: ProtocolViolation): void {
     const { header, message, problem } = violation;
     const peer = header?.id ?? header?.address;
     const from = violation.from ?? peer ?? "unknown";
-    const { clock, log, metrics } = this.#parts;
+    const { clock, log, metrics } = this.#deps;
     metrics.count("raft.peer.refused", 1, [{ name: "message", value: message }]);
     const nowMs = clock.monotonicMs();
     const before = this.#lastLogged.get(from);

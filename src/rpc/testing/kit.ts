@@ -3,7 +3,7 @@ import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { silentLog, type Log } from "../../lib/log.ts";
 import { MemoryNet } from "../../lib/testing/memory-net.ts";
 import { noMetrics, type Metrics } from "../../lib/metrics.ts";
-import type { Net } from "../../lib/ports/net.ts";
+import type { Net } from "../../lib/net.ts";
 import { RpcError, type RpcMethod } from "../../wire/rpc/method.ts";
 import { grpcStatus } from "../../wire/grpc/framing.ts";
 import type { GrpcCall } from "../grpc-call.ts";

@@ -7,7 +7,7 @@
 import { closeSync, mkdirSync, openSync, unlinkSync } from "node:fs";
 import { open, readdir, rm } from "node:fs/promises";
 import { basename, dirname, extname, join } from "node:path";
-import { AuditError } from "../../lib/ports/audit.ts";
+import { AuditError } from "../../ports/audit.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { ProconsulError, messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
@@ -24,7 +24,7 @@ export interface AuditFileOptions {
   readonly filesMax: number | undefined;
 }
 
-export interface AuditFileParts {
+export interface AuditFileDeps {
   readonly clock: Clock;
   readonly log: Log;
   readonly metrics: Metrics;
@@ -49,7 +49,7 @@ interface Line {
 
 export class AuditFile {
   readonly #options: AuditFileOptions;
-  readonly #parts: AuditFileParts;
+  readonly #deps: AuditFileDeps;
   readonly #labels: readonly MetricLabel[];
   #file = "";
   /** True until this process writes to the current file. */
@@ -66,11 +66,11 @@ export class AuditFile {
   #isStuck = false;
 
   /** Checks that the file can be created. Throws `AuditFileError`, except for a full disk, which may recover. */
-  constructor(options: AuditFileOptions, parts: AuditFileParts) {
+  constructor(options: AuditFileOptions, deps: AuditFileDeps) {
     this.#options = options;
-    this.#parts = parts;
+    this.#deps = deps;
     this.#labels = [{ name: "sink", value: options.name }];
-    parts.metrics.declareCounter?.("audit.lost", this.#labels);
+    deps.metrics.declareCounter?.("audit.lost", this.#labels);
     this.#rotate();
     try {
       mkdirSync(dirname(this.#file), { recursive: true, mode: folderMode });
@@ -125,7 +125,7 @@ export class AuditFile {
         const lines = this.#waiting;
         this.#waiting = [];
         this.#waitingBytes = 0;
-        using _ = this.#parts.clock.after(writeTimeoutMs, () => this.#stuck(lines));
+        using _ = this.#deps.clock.after(writeTimeoutMs, () => this.#stuck(lines));
         await this.#write(lines);
         this.#isStuck = false;
       }
@@ -167,7 +167,7 @@ export class AuditFile {
   #needsRotation(text: string): boolean {
     const { rotateBytes, rotateDurationMs } = this.#options;
     const isOld =
-      rotateDurationMs !== undefined && this.#parts.clock.wallMs() - this.#begunMs >= rotateDurationMs;
+      rotateDurationMs !== undefined && this.#deps.clock.wallMs() - this.#begunMs >= rotateDurationMs;
     const isFull =
       rotateBytes !== undefined && this.#bytes > 0 && this.#bytes + Buffer.byteLength(text) > rotateBytes;
     return isOld || isFull;
@@ -199,7 +199,7 @@ export class AuditFile {
   /** Rotates to a new file name. The file is created by its first write. */
   #rotate(): void {
     const { path } = this.#options;
-    this.#begunMs = this.#parts.clock.wallMs();
+    this.#begunMs = this.#deps.clock.wallMs();
     this.#bytes = 0;
     this.#isNew = true;
     if (!this.#isRotated) {
@@ -229,21 +229,21 @@ export class AuditFile {
   #drop(lines: readonly Line[], reason: string): void {
     const error = this.#failed(reason);
     this.#lost += lines.length;
-    this.#parts.metrics.count("audit.lost", lines.length, this.#labels);
+    this.#deps.metrics.count("audit.lost", lines.length, this.#labels);
     for (const { done } of lines) done?.(error);
   }
 
   /** Logs the failure once per outage. */
   #failed(reason: string): AuditError {
     if (this.#failure === undefined) {
-      this.#parts.log.error("the audit log cannot be written", { sink: this.#options.name, error: reason });
+      this.#deps.log.error("the audit log cannot be written", { sink: this.#options.name, error: reason });
     }
     return (this.#failure ??= new AuditError(`the audit log cannot be written: ${reason}`));
   }
 
   #recovered(): void {
     if (this.#failure === undefined) return;
-    this.#parts.log.warn("audit log writes have resumed", { sink: this.#options.name, lost: this.#lost });
+    this.#deps.log.warn("audit log writes have resumed", { sink: this.#options.name, lost: this.#lost });
     this.#failure = undefined;
     this.#lost = 0;
   }

@@ -12,13 +12,13 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { AuditSinkConfig } from "../../config/config.ts";
-import type { AuditedRequest } from "../../lib/ports/audit.ts";
+import type { AuditedRequest } from "../../ports/audit.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { silentLog, type Log } from "../../lib/log.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { noMetrics, type Metrics } from "../../lib/metrics.ts";
 import { AuditFileError } from "./audit-file.ts";
-import { openAuditLog, type AuditLogParts, type OpenAuditLog } from "./audit-log.ts";
+import { openAuditLog, type AuditLogDeps, type OpenAuditLog } from "./audit-log.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "audit log-"));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -35,7 +35,7 @@ const request: AuditedRequest = {
 
 function open(
   sink: Partial<AuditSinkConfig> & { path: string },
-  parts: Partial<AuditLogParts> = {},
+  deps: Partial<AuditLogDeps> = {},
 ): OpenAuditLog {
   const plain = {
     name: "main",
@@ -53,7 +53,7 @@ function open(
     log: silentLog,
     metrics: noMetrics,
     identify: () => undefined,
-    ...parts,
+    ...deps,
   });
 }
 

@@ -1,12 +1,12 @@
 /** Audit log: writes one event at the start and one at the end of a request to every matching sink. */
 import { randomUUID } from "node:crypto";
 import type { AuditSinkConfig } from "../../config/config.ts";
-import type { AuditedRequest, AuditLog, AuditTrail } from "../../lib/ports/audit.ts";
+import type { AuditedRequest, AuditLog, AuditTrail } from "../../ports/audit.ts";
 import { renderAuditEvent } from "../../wire/audit/event.ts";
 import { AuditFilter } from "../../wire/audit/filter.ts";
-import { AuditFile, type AuditFileParts } from "./audit-file.ts";
+import { AuditFile, type AuditFileDeps } from "./audit-file.ts";
 
-export interface AuditLogParts extends AuditFileParts {
+export interface AuditLogDeps extends AuditFileDeps {
   /** Resolves a token's accessor ID. An unknown token or a rejection yields `undefined`. */
   identify(secret: string): Promise<string | undefined> | undefined;
 }
@@ -23,10 +23,10 @@ interface Sink {
 }
 
 /** Throws `AuditFileError`. */
-export function openAuditLog(sinks: readonly AuditSinkConfig[], parts: AuditLogParts): OpenAuditLog {
+export function openAuditLog(sinks: readonly AuditSinkConfig[], deps: AuditLogDeps): OpenAuditLog {
   const open: readonly Sink[] = sinks.map((sink) => ({
     filter: new AuditFilter(sink),
-    file: new AuditFile(sink, parts),
+    file: new AuditFile(sink, deps),
     isEnforced: sink.isEnforced,
   }));
   const identifying = new Set<Promise<void>>();
@@ -34,7 +34,7 @@ export function openAuditLog(sinks: readonly AuditSinkConfig[], parts: AuditLogP
     wants: (operation, endpoint) => open.some(({ filter }) => filter.wants(operation, endpoint)),
     begin: (request) => {
       const wanting = open.filter(({ filter }) => filter.wants(request.operation, request.endpoint));
-      const trail = new Trail(wanting, request, parts);
+      const trail = new Trail(wanting, request, deps);
       const { identified } = trail;
       if (identified !== undefined) {
         identifying.add(identified);
@@ -52,18 +52,18 @@ export function openAuditLog(sinks: readonly AuditSinkConfig[], parts: AuditLogP
 class Trail implements AuditTrail {
   readonly #sinks: readonly Sink[];
   readonly #request: AuditedRequest;
-  readonly #parts: AuditLogParts;
+  readonly #deps: AuditLogDeps;
   readonly #requestId = randomUUID();
   #accessor: string | undefined;
   /** Resolves when the token's accessor ID is known. Absent if no lookup is pending. */
   readonly identified: Promise<void> | undefined;
   readonly admitted: Promise<void> | undefined;
 
-  constructor(sinks: readonly Sink[], request: AuditedRequest, parts: AuditLogParts) {
+  constructor(sinks: readonly Sink[], request: AuditedRequest, deps: AuditLogDeps) {
     this.#sinks = sinks;
     this.#request = request;
-    this.#parts = parts;
-    const accessor = parts.identify(request.secret);
+    this.#deps = deps;
+    const accessor = deps.identify(request.secret);
     this.identified = accessor?.then(
       (found) => void (this.#accessor = found),
       // The request handler reports the token error to the caller.
@@ -75,7 +75,7 @@ class Trail implements AuditTrail {
   }
 
   end(status: string, error: string | undefined): void {
-    const atMs = this.#parts.clock.wallMs();
+    const atMs = this.#deps.clock.wallMs();
     const write = (): void => {
       const wanting = this.#sinks.filter(({ filter }) => filter.wantsStatus(status));
       if (wanting.length === 0) return;
@@ -90,7 +90,7 @@ class Trail implements AuditTrail {
   #start(): Promise<void> | undefined {
     const wanting = this.#sinks.filter(({ filter }) => !filter.needsStatus);
     if (wanting.length === 0) return undefined;
-    const text = this.#event(this.#parts.clock.wallMs(), undefined);
+    const text = this.#event(this.#deps.clock.wallMs(), undefined);
     const written: Promise<void>[] = [];
     for (const { file, isEnforced } of wanting) {
       if (isEnforced) written.push(file.addEnforced(text));

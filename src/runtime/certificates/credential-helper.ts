@@ -1,7 +1,7 @@
 /** Runs programs that print credentials: AWS's `credential_process`, exec plugins of Kubernetes and Google. */
 import { messageOf } from "../../lib/errors.ts";
 import { FileError } from "../../lib/errors/file-error.ts";
-import type { ProgramCall } from "../../lib/vendor-host.ts";
+import type { ProgramCall } from "../../ports/vendor-host.ts";
 import { Deadline } from "../checks/deadline.ts";
 import { readOutput } from "../process/read-output.ts";
 import { errnoOf } from "../process/start-error.ts";

@@ -2,7 +2,7 @@
 import { request } from "node:http";
 import type { Socket } from "node:net";
 import type { DockerReply, DockerRequest } from "../../agent/checks/io.ts";
-import { parseHostPort, type NetAddress } from "../../lib/ports/net.ts";
+import { parseHostPort, type NetAddress } from "../../lib/net.ts";
 import { TailBuffer } from "../../lib/collections/tail-buffer.ts";
 import { CommandOutput } from "../../wire/docker/command-output.ts";
 import { Deadline } from "./deadline.ts";

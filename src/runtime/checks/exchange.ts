@@ -4,7 +4,7 @@
  * TLS negotiates HTTP/2 or HTTP/1.1; plain text uses HTTP/1.1. The proxies of the environment apply.
  */
 import type { HttpProbe } from "../../agent/checks/io.ts";
-import type { NetAddress } from "../../lib/ports/net.ts";
+import type { NetAddress } from "../../lib/net.ts";
 import { parseProxyUrl, proxyOf } from "../../lib/proxy-environment.ts";
 import { authorityOf, parseClientUrl, type ClientUrl } from "../../wire/http/client-url.ts";
 import { dialTarget, dialUnix, startTls } from "./dial.ts";

@@ -4,7 +4,7 @@ import { connect, type ClientHttp2Session, type IncomingHttpHeaders } from "node
 import type { Socket } from "node:net";
 import type { GrpcProbe, Http2Probe } from "../../agent/checks/io.ts";
 import { messageOf } from "../../lib/errors.ts";
-import { hostPort, type NetAddress } from "../../lib/ports/net.ts";
+import { hostPort, type NetAddress } from "../../lib/net.ts";
 import { proxyOf } from "../../lib/proxy-environment.ts";
 import { decodeGrpcMessage, encodeGrpcMessage } from "../../wire/grpc/framing.ts";
 import { decodeProto } from "../../wire/protobuf/decode.ts";

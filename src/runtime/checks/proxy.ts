@@ -1,6 +1,6 @@
 /** Tunnels check connections through a proxy, with HTTP CONNECT or SOCKS5. */
 import type { Socket } from "node:net";
-import { hostPort, type NetAddress } from "../../lib/ports/net.ts";
+import { hostPort, type NetAddress } from "../../lib/net.ts";
 import { dial, startTls, type DialTarget } from "./dial.ts";
 
 const answerBytesMax = 16_384;

@@ -2,7 +2,7 @@
 import { createSocket } from "node:dgram";
 import { isIP } from "node:net";
 import type { TcpProbe, UdpProbe } from "../../agent/checks/io.ts";
-import { hostPort, type NetAddress } from "../../lib/ports/net.ts";
+import { hostPort, type NetAddress } from "../../lib/net.ts";
 import { Deadline } from "./deadline.ts";
 import { dial, dialAddresses, dialTarget, startTls } from "./dial.ts";
 import type { TlsMaterial } from "./tls.ts";

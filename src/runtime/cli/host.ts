@@ -25,7 +25,7 @@ import type {
   WriteOptions,
 } from "../../cli/host.ts";
 import { FileError } from "../../lib/errors/file-error.ts";
-import type { NetAddress } from "../../lib/ports/net.ts";
+import type { NetAddress } from "../../lib/net.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";
 import { pause } from "../../lib/async/pause.ts";
 import type { HttpTransport, TransportOpener } from "../../client/http/transport.ts";
@@ -38,7 +38,7 @@ import { isSpecialFile } from "../data/special-file.ts";
 import { syncAll, syncDirectory } from "../data/sync.ts";
 
 /** Dependencies supplied by the composition root. */
-export interface CliParts {
+export interface CliDeps {
   readonly agent: AgentCommand;
   readonly config: ConfigTools;
   readonly planSalvage: CliHost["planSalvage"];
@@ -273,7 +273,7 @@ async function canConnect(to: NetAddress, timeoutMs: number): Promise<boolean> {
   }
 }
 
-export function openCliHost(parts: CliParts): CliHost {
+export function openCliHost(deps: CliDeps): CliHost {
   const sinks = openFileSinks(1, 2);
   const stdout = sinks.stdout ?? new StandardSink(process.stdout);
   const stderr = sinks.stderr ?? new StandardSink(process.stderr);
@@ -312,10 +312,10 @@ export function openCliHost(parts: CliParts): CliHost {
     mesh: lazyMesh,
     canConnect,
     servePages: async (at, answer) => (await import("./page-server.ts")).servePages(at, answer),
-    agent: parts.agent,
-    config: parts.config,
-    planSalvage: parts.planSalvage,
-    openStoppedServer: parts.openStoppedServer,
-    loadSnapshotTools: parts.loadSnapshotTools,
+    agent: deps.agent,
+    config: deps.config,
+    planSalvage: deps.planSalvage,
+    openStoppedServer: deps.openStoppedServer,
+    loadSnapshotTools: deps.loadSnapshotTools,
   };
 }

@@ -1,7 +1,7 @@
 import { afterAll, expect, test } from "bun:test";
 import type { MeshIdentity } from "../../cli/host.ts";
 import { messageOf } from "../../lib/errors.ts";
-import type { Connection } from "../../lib/ports/net.ts";
+import type { Connection } from "../../lib/net.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
 import { TlsHandshakeError } from "../../lib/errors/tls-refusal.ts";
 import { issueCertificate, readCertificate } from "../../wire/x509/issue.ts";

@@ -8,7 +8,7 @@ import {
 } from "node:tls";
 import type { MeshIdentity, MeshNet, MeshPeer } from "../../cli/host.ts";
 import { assert } from "../../lib/assert.ts";
-import type { Connection } from "../../lib/ports/net.ts";
+import type { Connection } from "../../lib/net.ts";
 import { TlsHandshakeError } from "../../lib/errors/tls-refusal.ts";
 import { toHex } from "../../wire/x509/der.ts";
 import { readLeaf } from "../../wire/x509/read-leaf.ts";

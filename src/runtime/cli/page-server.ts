@@ -4,7 +4,7 @@ import { createServer, type ServerResponse } from "node:http";
 import type { Page, PageServer } from "../../cli/host.ts";
 import { bindErrorMessage } from "../../lib/text/bind-text.ts";
 import { renderHostPort } from "../../lib/ip.ts";
-import type { NetAddress } from "../../lib/ports/net.ts";
+import type { NetAddress } from "../../lib/net.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";
 
 /** Resolves when the page is sent or the browser disconnects. */

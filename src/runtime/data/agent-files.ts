@@ -16,7 +16,7 @@ import type { AgentFileKind, AgentFiles, PersistedFile } from "../../agent/files
 import { forEachConcurrent } from "../../lib/async/for-each-concurrent.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { once } from "../../lib/once.ts";
-import { inRegistrationOrder } from "../../lib/registration-order.ts";
+import { inRegistrationOrder } from "../../domain/registration-order.ts";
 import { DataDirError } from "./data-dir.ts";
 import { tempSuffix, DurableDirectory, makeFolder, padded, pageBytes } from "./durable-folder.ts";
 import { ignoreMissing, isMissing } from "./missing-file.ts";

@@ -1,7 +1,7 @@
 /** Implements `BackupStore` on a local directory. */
 import { open, readdir, readFile, rename, rm, stat } from "node:fs/promises";
 import { join, resolve } from "node:path";
-import { isBackupName, UnavailableBackup, type BackupStore } from "../../lib/ports/backup-store.ts";
+import { isBackupName, UnavailableBackup, type BackupStore } from "../../ports/backup-store.ts";
 import { FileError } from "../../lib/errors/file-error.ts";
 import { systemClock } from "../clock.ts";
 import { makeFolder, tempSuffix } from "./durable-folder.ts";

@@ -4,7 +4,7 @@ import type { EtcdConfig } from "../../config/config.ts";
 import type { ChannelCall, EtcdChannel } from "../../etcd/client.ts";
 import { must } from "../../lib/assert.ts";
 import { messageOf } from "../../lib/errors.ts";
-import { parseHostPort, type Net } from "../../lib/ports/net.ts";
+import { parseHostPort, type Net } from "../../lib/net.ts";
 import { TlsHandshakeError } from "../../lib/errors/tls-refusal.ts";
 import { EtcdError, statusError } from "../../wire/etcd/errors.ts";
 import { encodeGrpcMessage, GrpcFrames } from "../../wire/grpc/framing.ts";

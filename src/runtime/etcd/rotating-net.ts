@@ -1,6 +1,6 @@
 /** Spreads reconnections over the addresses of a name. Otherwise a member that hangs would get every one of them. */
 import { must } from "../../lib/assert.ts";
-import type { Net } from "../../lib/ports/net.ts";
+import type { Net } from "../../lib/net.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";
 
 /** Returns a dialer that begins with address number `turn`, and goes on to the next while connections fail. */

@@ -26,7 +26,7 @@ export interface ConnectionLimits {
 
 export type HttpsOptions = Pick<ListenerHandshakeOptions, "tls" | "refused">;
 
-interface ConnectionsParts {
+interface ConnectionsDeps {
   readonly refused: ConnectionOptions["refused"];
   /** Returns `LeaseTable.words`. Without it, no response is repeated. */
   readonly leaseWords: (() => Int32Array) | undefined;
@@ -39,7 +39,7 @@ export class HttpConnections {
   #handshakes: ListenerHandshakes | undefined;
   #closing: ReturnType<typeof Promise.withResolvers<void>> | undefined;
 
-  constructor(limits: ConnectionLimits, { refused, leaseWords }: ConnectionsParts) {
+  constructor(limits: ConnectionLimits, { refused, leaseWords }: ConnectionsDeps) {
     this.#shared = {
       refused,
       headBytesMax: limits.headerBytesMax ?? headBytesMaxDefault,

@@ -7,7 +7,7 @@
 import { lookup, Resolver } from "node:dns/promises";
 import { readFile } from "node:fs/promises";
 import { isIP } from "node:net";
-import { addressesInHosts, searchNames } from "../../lib/ports/host-files.ts";
+import { addressesInHosts, searchNames } from "./host-files.ts";
 
 /** Errors after which another system source, such as mDNS or LDAP, may still know the host. */
 const notFoundCodes: ReadonlySet<unknown> = new Set(["ENOTFOUND", "ENODATA", "ECONNREFUSED"]);

@@ -16,7 +16,7 @@ const timeoutMs = 30_000;
 /** A page of a thousand instances has several megabytes. */
 const answerBytesMax = 32 * 1024 * 1024;
 
-export interface CloudHostParts {
+export interface CloudHostDeps {
   readonly clock: Clock;
   readonly log: Log;
   /** Cancels all requests. */
@@ -24,7 +24,7 @@ export interface CloudHostParts {
   readonly env: Environment;
 }
 
-export function cloudHost({ clock, log, signal, env }: CloudHostParts): CloudHost {
+export function cloudHost({ clock, log, signal, env }: CloudHostDeps): CloudHost {
   return {
     environment: (name) => environmentValue(env, name),
     readFile: (path) => outsideHost.readFile(path),
@@ -60,15 +60,15 @@ const transferMs = 300_000;
 /** A store that ignores ranges sends a whole backup in one response. */
 const objectBytesMax = 2 ** 31;
 
-export function storageHost(parts: CloudHostParts): StorageHost {
+export function storageHost(deps: CloudHostDeps): StorageHost {
   const limits = {
-    env: parts.env,
-    signal: parts.signal,
+    env: deps.env,
+    signal: deps.signal,
     timeoutMs: transferMs,
     answerBytesMax: objectBytesMax,
   };
   return {
-    ...cloudHost(parts),
+    ...cloudHost(deps),
     partBytes,
     transfer: ({ authority = "", ...call }) =>
       transferOutside(

@@ -1,6 +1,6 @@
 /** Adapts a `Connection` to a Node `Duplex`. */
 import { Duplex } from "node:stream";
-import type { Connection } from "../../lib/ports/net.ts";
+import type { Connection } from "../../lib/net.ts";
 
 /** The stream takes ownership of the connection. `rest` is data already received. */
 export function toDuplex(connection: Connection, rest: Uint8Array): Duplex {

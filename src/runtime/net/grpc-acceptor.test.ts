@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { connect as connectHttp2, type ClientHttp2Session, type ClientHttp2Stream } from "node:http2";
 import { connect as connectTcp, createServer, type AddressInfo, type Socket } from "node:net";
 import { silentLog } from "../../lib/log.ts";
-import type { NetListener } from "../../lib/ports/net.ts";
+import type { NetListener } from "../../lib/net.ts";
 import type { GrpcCall } from "../../rpc/grpc-call.ts";
 import { encodeGrpcMessage, GrpcFrames } from "../../wire/grpc/framing.ts";
 import { ClientCounts } from "./client-counts.ts";

@@ -1,7 +1,7 @@
 /** gRPC server sessions: HTTP/2 over already accepted connections. HTTP/2 is loaded for the first one. */
 import type { Duplex } from "node:stream";
 import type { Log } from "../../lib/log.ts";
-import type { Connection } from "../../lib/ports/net.ts";
+import type { Connection } from "../../lib/net.ts";
 import { once } from "../../lib/once.ts";
 import type { GrpcCall } from "../../rpc/grpc-call.ts";
 import { toDuplex } from "./connection-duplex.ts";

@@ -11,7 +11,7 @@ import {
   type ClientHttp2Stream,
   type IncomingHttpHeaders,
 } from "node:http2";
-import { hostPort, type Connection, type Net } from "../../lib/ports/net.ts";
+import { hostPort, type Connection, type Net } from "../../lib/net.ts";
 import type { GrpcCaller, GrpcReply, GrpcRequest } from "../../rpc/grpc-caller.ts";
 import type { RpcServer } from "../../rpc/service.ts";
 import { decodeGrpcMessage, encodeGrpcMessage, grpcStatus } from "../../wire/grpc/framing.ts";

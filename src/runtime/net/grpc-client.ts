@@ -1,6 +1,6 @@
 /** Streaming gRPC client for peer clusters. Each call has its own connection. */
 import type { ClientHttp2Session, ClientHttp2Stream } from "node:http2";
-import type { Net } from "../../lib/ports/net.ts";
+import type { Net } from "../../lib/net.ts";
 import type { GrpcStreamDialer, GrpcClientStream } from "../../rpc/grpc-stream.ts";
 import { encodeGrpcMessage, grpcStatus } from "../../wire/grpc/framing.ts";
 import { grpcOutcome, type GrpcOutcome } from "../../wire/grpc/outcome.ts";

@@ -2,7 +2,7 @@
 import { connect, type ClientHttp2Session } from "node:http2";
 import { createSecureContext } from "node:tls";
 import { assert } from "../../lib/assert.ts";
-import { hostPort, type Connection, type Net, type NetAddress } from "../../lib/ports/net.ts";
+import { hostPort, type Connection, type Net, type NetAddress } from "../../lib/net.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";
 import { RpcConnectionError } from "../../wire/rpc/error-text.ts";
 import { networkErrorMessage } from "../checks/error-messages.ts";

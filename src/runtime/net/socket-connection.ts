@@ -1,7 +1,7 @@
 /** Implements `Connection` on a plaintext or TLS socket. */
 import type { Socket } from "node:net";
 import { messageOf } from "../../lib/errors.ts";
-import type { Connection, ConnectionHandler, NetAddress } from "../../lib/ports/net.ts";
+import type { Connection, ConnectionHandler, NetAddress } from "../../lib/net.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";
 
 /** Takes ownership of the socket and forwards its events to the handler. */

@@ -1,4 +1,4 @@
-/** Implements `Net` from `lib/ports/net.ts` on real sockets. */
+/** Implements `Net` from `lib/net.ts` on real sockets. */
 import { connect, createServer } from "node:net";
 import { bindErrorMessage } from "../../lib/text/bind-text.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";
@@ -9,7 +9,7 @@ import {
   type Net,
   type NetAddress,
   type NetListener,
-} from "../../lib/ports/net.ts";
+} from "../../lib/net.ts";
 import { hostAddresses } from "./addresses.ts";
 import { SocketConnection, toNetworkError } from "./socket-connection.ts";
 import { bindDatagrams } from "./udp.ts";

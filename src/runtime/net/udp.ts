@@ -1,9 +1,9 @@
 /**
- * Implements the UDP sockets of `lib/ports/net.ts`. On Bun, the datagrams of one tick are sent in one system call. Node
+ * Implements the UDP sockets of `lib/net.ts`. On Bun, the datagrams of one tick are sent in one system call. Node
  * uses `dgram`.
  */
 import { createSocket } from "node:dgram";
-import type { NetAddress, UdpSocket } from "../../lib/ports/net.ts";
+import type { NetAddress, UdpSocket } from "../../lib/net.ts";
 import { DatagramQueue } from "./datagram-queue.ts";
 
 export type Receive = (bytes: Uint8Array, from: NetAddress) => void;

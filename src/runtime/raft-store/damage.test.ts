@@ -13,7 +13,7 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { silentLog } from "../../lib/log.ts";
-import { logIndex, term } from "../../lib/log-index.ts";
+import { logIndex, term } from "../../domain/log-index.ts";
 import { seededRng, type Rng } from "../../lib/rng.ts";
 import { isDamage, type StorageError } from "../../lib/errors/storage-error.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";

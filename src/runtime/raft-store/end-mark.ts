@@ -7,7 +7,7 @@
  */
 import { closeSync, constants, openSync, readFileSync, write, writeSync } from "node:fs";
 import { join } from "node:path";
-import { logIndex, term } from "../../lib/log-index.ts";
+import { logIndex, term } from "../../domain/log-index.ts";
 import type { LogEnd } from "../../raft/core/entry.ts";
 import { isMissing } from "../data/missing-file.ts";
 import { syncData } from "../data/sync.ts";

@@ -10,7 +10,7 @@
  */
 import { must } from "../../lib/assert.ts";
 import { DecodeError } from "../../lib/errors.ts";
-import { logIndex, term, type LogIndex } from "../../lib/log-index.ts";
+import { logIndex, term, type LogIndex } from "../../domain/log-index.ts";
 import type { Entry, HardState, LogEnd } from "../../raft/core/entry.ts";
 import type { EntryCodec, LogCommit } from "../../raft/node/log-store.ts";
 import { crc32 } from "../../lib/bytes/native-crc32.ts";

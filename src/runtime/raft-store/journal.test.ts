@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
-import { logIndex, term } from "../../lib/log-index.ts";
+import { logIndex, term } from "../../domain/log-index.ts";
 import { StorageError } from "../../lib/errors/storage-error.ts";
 import { change, someEntries } from "../../raft/node/log-store.contract.ts";
 import { entryCodec } from "../../raft/node/entry-codec.ts";

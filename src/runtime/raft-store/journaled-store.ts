@@ -13,7 +13,7 @@ import { join } from "node:path";
 import { assert, must } from "../../lib/assert.ts";
 import { DecodeError, messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
-import { logIndex, term, type LogIndex, type Term } from "../../lib/log-index.ts";
+import { logIndex, term, type LogIndex, type Term } from "../../domain/log-index.ts";
 import { isDamage, type StorageError } from "../../lib/errors/storage-error.ts";
 import type { Entry, HardState, LogEnd } from "../../raft/core/entry.ts";
 import type { EntryCodec, LogCommit, LogIntegrity, LogStore } from "../../raft/node/log-store.ts";
@@ -33,7 +33,7 @@ import { LogTail } from "./tail.ts";
 const sliceBytes = 65_536;
 
 /** Components of a journaled store, which owns them once open. */
-export interface JournaledLogStoreParts {
+export interface JournaledLogStoreDeps {
   /** Directory of the files. */
   readonly path: string;
   readonly codec: EntryCodec;
@@ -53,10 +53,10 @@ export interface JournaledLogStoreParts {
 }
 
 /** Replays the journal on top of the table. Throws `StorageError` "corrupt" if they are inconsistent. */
-export function openJournaledLogStore(parts: JournaledLogStoreParts): LogStore {
-  const { table, path, log, mark } = parts;
+export function openJournaledLogStore(deps: JournaledLogStoreDeps): LogStore {
+  const { table, path, log, mark } = deps;
   const { movedThrough } = table;
-  const { journal, commits } = openJournal({ ...parts, movedThrough, acknowledged: mark?.sequence ?? 0 });
+  const { journal, commits } = openJournal({ ...deps, movedThrough, acknowledged: mark?.sequence ?? 0 });
   const tail = new LogTail(table);
   for (const one of commits) {
     if (boundsAfter(tail.bounds, one.commit) === undefined)
@@ -67,7 +67,7 @@ export function openJournaledLogStore(parts: JournaledLogStoreParts): LogStore {
     tail.add(one);
   }
   if (commits.length > 0) log.info("found commits in the journal", { commits: commits.length, path });
-  return new JournaledLogStore(parts, journal, tail);
+  return new JournaledLogStore(deps, journal, tail);
 }
 
 class JournaledLogStore implements LogStore {
@@ -79,7 +79,7 @@ class JournaledLogStore implements LogStore {
     scrub: () => this.#scrub(),
     repair: (compactThrough) => this.#repair(compactThrough),
   };
-  readonly #parts: JournaledLogStoreParts;
+  readonly #deps: JournaledLogStoreDeps;
   readonly #table: LogTable;
   #journal: Journal;
   #tail: LogTail;
@@ -97,14 +97,14 @@ class JournaledLogStore implements LogStore {
   /** The newest entry that was appended, or read at the start. Spares `termAt` the most frequent read. */
   #end: LogEnd;
 
-  constructor(parts: JournaledLogStoreParts, journal: Journal, tail: LogTail) {
-    this.#parts = parts;
-    this.#table = parts.table;
+  constructor(deps: JournaledLogStoreDeps, journal: Journal, tail: LogTail) {
+    this.#deps = deps;
+    this.#table = deps.table;
     this.#journal = journal;
     this.#tail = tail;
-    this.#diskFull = new DiskFullBackoff(parts.path);
+    this.#diskFull = new DiskFullBackoff(deps.path);
     const [last] = this.entries(this.lastIndex, this.lastIndex, 0);
-    const { index, term: lastTerm } = last ?? parts.mark?.end ?? { index: logIndex(0), term: term(0) };
+    const { index, term: lastTerm } = last ?? deps.mark?.end ?? { index: logIndex(0), term: term(0) };
     this.#end = { index, term: lastTerm };
     this.#mark(markLagMs.inline);
     this.#startMoving();
@@ -154,9 +154,9 @@ class JournaledLogStore implements LogStore {
     if (this.#failure === undefined) await this.#move(this.#journal.sequence);
     if (this.#failure === undefined) await this.#replaceLostFiles();
     await this.#table.close();
-    await this.#parts.markWriter.close();
+    await this.#deps.markWriter.close();
     this.#journal.close();
-    this.#parts.release();
+    this.#deps.release();
   }
 
   /** Writes files that were removed since the last scrub again, while their descriptors still hold the data. */
@@ -165,7 +165,7 @@ class JournaledLogStore implements LogStore {
       this.#journal.verify();
       this.#table.verifyFile();
     } catch (damage) {
-      const { log } = this.#parts;
+      const { log } = this.#deps;
       log.error("found damaged data at the stop: repairing it", { error: messageOf(damage) });
       await this.#replaceFiles(logIndex(0)).catch((error: unknown) => {
         log.error("failed to repair the damaged data", { error: messageOf(error) });
@@ -175,7 +175,7 @@ class JournaledLogStore implements LogStore {
 
   async #commit(commit: LogCommit): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure;
-    const logged = toLoggedCommit(commit, this.#parts.codec);
+    const logged = toLoggedCommit(commit, this.#deps.codec);
     // Validates before writing: the journal must never hold a commit that cannot be applied.
     const fits = boundsAfter(this.#tail.bounds, logged) !== undefined;
     assert(fits, "appends must be contiguous, and only existing entries can be truncated");
@@ -195,7 +195,7 @@ class JournaledLogStore implements LogStore {
 
   #mark(lagMs: number): void {
     const mark = { sequence: this.#journal.sequence, end: this.#end, fingerprint: this.#table.fingerprint };
-    this.#parts.markWriter.update(mark, lagMs);
+    this.#deps.markWriter.update(mark, lagMs);
   }
 
   /** Yields the entries of a range within the bounds. The tail's shadow LMDB's. */
@@ -211,12 +211,12 @@ class JournaledLogStore implements LogStore {
 
   #decode(encoded: Uint8Array, index: number): Entry {
     try {
-      const entry = this.#parts.codec.decode(encoded);
+      const entry = this.#deps.codec.decode(encoded);
       if (entry.index !== index)
         throw new DecodeError(`entry ${entry.index} is in the place of entry ${index}`);
       return entry;
     } catch (error) {
-      throw toDamage(error, join(this.#parts.path, tableName));
+      throw toDamage(error, join(this.#deps.path, tableName));
     }
   }
 
@@ -229,7 +229,7 @@ class JournaledLogStore implements LogStore {
     }
     if (this.#failure !== undefined) throw this.#failure;
     if (this.#damage !== undefined) return;
-    if (this.#journal.sealedThrough !== undefined) throw diskFullError(this.#parts.path);
+    if (this.#journal.sealedThrough !== undefined) throw diskFullError(this.#deps.path);
     try {
       this.#journal.rotate();
     } catch (error) {
@@ -263,7 +263,7 @@ class JournaledLogStore implements LogStore {
       const failure = this.#fail(error);
       if (failure.reason === "corrupt") return;
       const shouldLog = failure.reason !== "full" || !this.#diskFull.isFull;
-      if (shouldLog) this.#parts.log.error("failed to checkpoint the journal", { error: failure.message });
+      if (shouldLog) this.#deps.log.error("failed to checkpoint the journal", { error: failure.message });
       // Retried at the next rotation.
       if (failure.reason === "full") this.#diskFull.tried({ foundRoom: false });
     }
@@ -271,7 +271,7 @@ class JournaledLogStore implements LogStore {
 
   /** Each check directly follows a `yield`, where the caller stops before it closes the store. */
   async *#scrub(): AsyncGenerator<number> {
-    const { path } = this.#parts;
+    const { path } = this.#deps;
     let file = path;
     try {
       for (const name of journalNames) yield* reread((file = join(path, name)));
@@ -298,7 +298,7 @@ class JournaledLogStore implements LogStore {
   #repair(compactThrough: LogIndex): Promise<void> {
     assert(this.#repairing === undefined, "repairs run one at a time");
     const repaired = this.#replaceFiles(compactThrough).catch((error: unknown) => {
-      throw toLogStoreError(error, this.#parts.path);
+      throw toLogStoreError(error, this.#deps.path);
     });
     const end = (): void => void (this.#repairing = undefined);
     this.#repairing = repaired.then(end, end);
@@ -306,7 +306,7 @@ class JournaledLogStore implements LogStore {
   }
 
   async #replaceFiles(compactThrough: LogIndex): Promise<void> {
-    const { path, nonce } = this.#parts;
+    const { path, nonce } = this.#deps;
     // The commit's caller gets its failure.
     await this.#committing?.catch(() => undefined);
     await this.#moving;
@@ -323,16 +323,16 @@ class JournaledLogStore implements LogStore {
     );
     this.#tail = new LogTail(this.#table);
     this.#journal.moved(movedThrough);
-    const files = this.#parts.newFiles();
+    const files = this.#deps.newFiles();
     this.#journal.close();
-    this.#journal = openJournal({ ...this.#parts, files, movedThrough, acknowledged: 0 }).journal;
+    this.#journal = openJournal({ ...this.#deps, files, movedThrough, acknowledged: 0 }).journal;
     this.#damage = undefined;
     this.#isSetAside = false;
     this.#mark(markLagMs.onlyCopy);
   }
 
   *#encoded(from: number): Generator<Uint8Array> {
-    for (const entry of this.#read(from, this.lastIndex)) yield* this.#parts.codec.encodeAll([entry]);
+    for (const entry of this.#read(from, this.lastIndex)) yield* this.#deps.codec.encodeAll([entry]);
   }
 
   #damaged(damage: StorageError): void {
@@ -344,7 +344,7 @@ class JournaledLogStore implements LogStore {
   /** A disk error is permanent and fails every later commit. A full disk is retryable, and damage is repairable. */
   #fail(error: unknown): StorageError {
     if (this.#failure !== undefined) return this.#failure;
-    const failure = toLogStoreError(error, this.#parts.path);
+    const failure = toLogStoreError(error, this.#deps.path);
     if (failure.reason === "corrupt") this.#damaged(failure);
     else if (failure.reason !== "full") this.#failure = failure;
     return failure;

@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { silentLog } from "../../lib/log.ts";
-import { logIndex, term } from "../../lib/log-index.ts";
+import { logIndex, term } from "../../domain/log-index.ts";
 import { StorageError } from "../../lib/errors/storage-error.ts";
 import { change, logStoreContract, someEntries } from "../../raft/node/log-store.contract.ts";
 import { entryCodec } from "../../raft/node/entry-codec.ts";

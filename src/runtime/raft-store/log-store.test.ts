@@ -3,7 +3,7 @@ import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { silentLog } from "../../lib/log.ts";
-import { logIndex, term } from "../../lib/log-index.ts";
+import { logIndex, term } from "../../domain/log-index.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
 import { change, logStoreContract, someEntries } from "../../raft/node/log-store.contract.ts";
 import { open as openLmdb } from "lmdb";

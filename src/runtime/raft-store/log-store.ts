@@ -4,7 +4,7 @@ import { mkdirSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { DecodeError } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
-import { term } from "../../lib/log-index.ts";
+import { term } from "../../domain/log-index.ts";
 import { StorageError } from "../../lib/errors/storage-error.ts";
 import type { HardState } from "../../raft/core/entry.ts";
 import type { EntryCodec, LogStore } from "../../raft/node/log-store.ts";

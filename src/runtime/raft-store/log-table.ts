@@ -9,7 +9,7 @@ import { closeSync, fstatSync, openSync, readSync, statSync, writeSync } from "n
 import { mkdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { DecodeError } from "../../lib/errors.ts";
-import { logIndex, type LogIndex } from "../../lib/log-index.ts";
+import { logIndex, type LogIndex } from "../../domain/log-index.ts";
 import type { HardState } from "../../raft/core/entry.ts";
 import { crc32 } from "../../lib/bytes/native-crc32.ts";
 import { isDiskFull } from "../data/disk-full.ts";

@@ -5,7 +5,7 @@
  * commit truncates or compacts is never written.
  */
 import { assert } from "../../lib/assert.ts";
-import { logIndex, type LogIndex } from "../../lib/log-index.ts";
+import { logIndex, type LogIndex } from "../../domain/log-index.ts";
 import type { HardState } from "../../raft/core/entry.ts";
 import type { LoggedChange, LoggedCommit } from "./journal-record.ts";
 

@@ -77,9 +77,9 @@ function dateOf(ms: number): string {
 /** Records the last-seen time now, hourly, after a wall clock jump, and on disposal. */
 export function recordLastSeen(
   dataDir: string,
-  parts: { readonly clock: Clock; readonly log: Log; readonly boot?: () => BootTime | undefined },
+  deps: { readonly clock: Clock; readonly log: Log; readonly boot?: () => BootTime | undefined },
 ): Disposable {
-  const { clock, log, boot = bootTime } = parts;
+  const { clock, log, boot = bootTime } = deps;
   const path = join(dataDir, fileName);
   const aside = `${path}.tmp`;
   let timer: Disposable;

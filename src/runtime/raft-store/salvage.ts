@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { DecodeError } from "../../lib/errors.ts";
-import { logIndex, term } from "../../lib/log-index.ts";
+import { logIndex, term } from "../../domain/log-index.ts";
 import { isDamage } from "../../lib/errors/storage-error.ts";
 import type { Entry, SnapshotEnd } from "../../raft/core/entry.ts";
 import type { EntryCodec } from "../../raft/node/log-store.ts";

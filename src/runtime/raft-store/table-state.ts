@@ -5,7 +5,7 @@
  * log, instead of misreading it.
  */
 import { DecodeError } from "../../lib/errors.ts";
-import { logIndex, term } from "../../lib/log-index.ts";
+import { logIndex, term } from "../../domain/log-index.ts";
 import type { HardState } from "../../raft/core/entry.ts";
 import { dataFormat, refuseNewerFormat } from "../data/data-format.ts";
 import { withChecksum, withoutChecksum } from "./checksum.ts";

@@ -11,7 +11,7 @@ import { testLoad } from "../../config/testing/kit.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { silentLog, type Log } from "../../lib/log.ts";
 import { noMetrics } from "../../lib/metrics.ts";
-import type { NetListener } from "../../lib/ports/net.ts";
+import type { NetListener } from "../../lib/net.ts";
 import { RpcListener, defaultRpcListenerOptions } from "../../rpc/rpc-server.ts";
 import { RpcPool, serverPoolOptions } from "../../rpc/rpc-pool.ts";
 import type { SnapshotService } from "../../rpc/service.ts";

@@ -7,13 +7,7 @@ import { createSecureContext, type SecureContext } from "node:tls";
 import type { Config, TlsProtocolConfig } from "../../config/config.ts";
 import { assert } from "../../lib/assert.ts";
 import type { Log } from "../../lib/log.ts";
-import {
-  hostPort,
-  type Connection,
-  type ConnectOptions,
-  type Net,
-  type NetAddress,
-} from "../../lib/ports/net.ts";
+import { hostPort, type Connection, type ConnectOptions, type Net, type NetAddress } from "../../lib/net.ts";
 import { TlsHandshakeError } from "../../lib/errors/tls-refusal.ts";
 import type { RpcTls, SecureConnection, SecureRequest, RpcTlsMode } from "../../rpc/rpc-tls.ts";
 import { rpcProtocols, rpcType } from "../../wire/rpc/rpc-type.ts";

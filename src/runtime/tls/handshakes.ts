@@ -8,7 +8,7 @@ import {
   type TLSSocket,
   type TlsOptions as ServerOptions,
 } from "node:tls";
-import type { Connection } from "../../lib/ports/net.ts";
+import type { Connection } from "../../lib/net.ts";
 import { TlsHandshakeError } from "../../lib/errors/tls-refusal.ts";
 import { SocketConnection } from "../net/socket-connection.ts";
 import { createHandshakeServer } from "./handshake-server.ts";

@@ -3,7 +3,7 @@ import { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 import type { PeerCertificate, TLSSocket } from "node:tls";
 import { DecodeError } from "../../lib/errors.ts";
-import { parseSpiffeId, SpiffeError, type SpiffeId } from "../../lib/tls/spiffe.ts";
+import { parseSpiffeId, SpiffeError, type SpiffeId } from "../../domain/spiffe.ts";
 import { readLeaf } from "../../wire/x509/read-leaf.ts";
 import { verifyErrorMessage } from "./error-messages.ts";
 

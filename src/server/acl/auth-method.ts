@@ -6,7 +6,7 @@ import { aclAuthMethods } from "../../state/acl/tables.ts";
 import { aclWrites, proposeAcl } from "../../fsm/acl-writes.ts";
 import { renderDuration, secondNs } from "../../lib/duration.ts";
 import { ProconsulError } from "../../lib/errors.ts";
-import { HilError } from "../../lib/go/hil/parse.ts";
+import { HilError } from "../../domain/hil/parse.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import * as methods from "../../wire/rpc/acl-methods.ts";
 import { PermissionDeniedError, RpcError } from "../../wire/rpc/method.ts";

@@ -1,6 +1,6 @@
 /** Helpers shared by the ACL endpoints. */
 import type { Access } from "../../acl/access.ts";
-import { reservedIdPrefix } from "../../lib/well-known-names.ts";
+import { reservedIdPrefix } from "../../domain/well-known-names.ts";
 import { aclTokens } from "../../state/acl/tables.ts";
 import { PermissionDeniedError, RpcError, type RpcMethod } from "../../wire/rpc/method.ts";
 import type { Caller, ServerContext } from "../context.ts";

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { aclTokens } from "../../state/acl/tables.ts";
 import { must } from "../../lib/assert.ts";
-import { NoLeaderError } from "../../lib/ports/consensus.ts";
+import { NoLeaderError } from "../../ports/consensus.ts";
 import { LocalAccess } from "./local-access.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
 import * as methods from "../../wire/rpc/acl-methods.ts";

@@ -16,14 +16,14 @@ import { tokenExpirationMs } from "../../acl/token-expiration.ts";
 import { tokenAuthorizer } from "../../acl/token-authorizer.ts";
 import { aclPolicies, aclRoles, aclTokens } from "../../state/acl/tables.ts";
 import type { Clock } from "../../lib/clock.ts";
-import { NoLeaderError } from "../../lib/ports/consensus.ts";
+import { NoLeaderError } from "../../ports/consensus.ts";
 import { WatchSet } from "../../state/store/watch.ts";
 import { PermissionDeniedError } from "../../wire/rpc/method.ts";
 import { AclToken } from "../../wire/structs/acl.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { getSystemMetadata } from "../../state/cluster/system-metadata.ts";
 
-export interface LocalAccessParts {
+export interface LocalAccessDeps {
   readonly store: Scope;
   readonly clock: Clock;
   readonly settings: AccessSettings;
@@ -54,13 +54,13 @@ interface CacheEntry extends Disposable {
 
 export class LocalAccess implements Access {
   readonly settings: AccessSettings;
-  readonly #parts: LocalAccessParts;
+  readonly #deps: LocalAccessDeps;
   readonly #known = new Map<string, CacheEntry>();
 
-  constructor(parts: LocalAccessParts) {
-    this.#parts = parts;
-    this.settings = parts.settings;
-    if (parts.primary !== undefined) this.#invalidateOnChange(parts.primary);
+  constructor(deps: LocalAccessDeps) {
+    this.#deps = deps;
+    this.settings = deps.settings;
+    if (deps.primary !== undefined) this.#invalidateOnChange(deps.primary);
   }
 
   /** Policies and roles are replicated even where tokens are not: their changes need not wait for a TTL. */
@@ -68,7 +68,7 @@ export class LocalAccess implements Access {
     const watch = new WatchSet();
     watch.topic(aclPolicies.table.topic);
     watch.topic(aclRoles.table.topic);
-    this.#parts.store.watches.watch(watch, () => {
+    this.#deps.store.watches.watch(watch, () => {
       primary.invalidate();
       this.#invalidateOnChange(primary);
     });
@@ -77,21 +77,21 @@ export class LocalAccess implements Access {
   authorizerNow(given: string): Authorizer | undefined {
     const secret = normalizeSecret(given);
     const known = this.#known.get(secret) ?? this.#resolveAndCache(secret);
-    if (known === undefined) return this.#parts.primary?.authorizerNow(given);
-    if (known.expiresMs !== null && known.expiresMs <= this.#parts.clock.wallMs()) throw unknownToken();
+    if (known === undefined) return this.#deps.primary?.authorizerNow(given);
+    if (known.expiresMs !== null && known.expiresMs <= this.#deps.clock.wallMs()) throw unknownToken();
     return known.authorizer;
   }
 
   async authorizer(given: string): Promise<Authorizer> {
     const now = this.authorizerNow(given);
     if (now !== undefined) return now;
-    if (this.#parts.primary === undefined) throw unknownToken();
-    return this.#parts.primary.authorizer(given);
+    if (this.#deps.primary === undefined) throw unknownToken();
+    return this.#deps.primary.authorizer(given);
   }
 
   /** Resolves a token and caches it until a source row changes. Returns `undefined` if the primary must be asked. */
   #resolveAndCache(secret: string): CacheEntry | undefined {
-    const { store } = this.#parts;
+    const { store } = this.#deps;
     if (serverSecret(store) === secret) return serverTokenEntry;
     const token = aclTokens.byAlias(store, secret) ?? this.#handleUnknownSecret(secret);
     if (token === undefined) return undefined;
@@ -116,7 +116,7 @@ export class LocalAccess implements Access {
 
   /** Handles a secret that is not in the store: synthesizes the anonymous token, defers to the primary, or throws. */
   #handleUnknownSecret(secret: string): AclToken | undefined {
-    const { store, primary } = this.#parts;
+    const { store, primary } = this.#deps;
     if (primary !== undefined && aclTokens.index(store) === 0) return undefined;
     if (primary !== undefined && !this.settings.tokenReplication) return undefined;
     if (secret === anonymousSecret && primary === undefined) {
@@ -124,7 +124,7 @@ export class LocalAccess implements Access {
     }
     // The first leader writes the anonymous token last. Until then callers wait, as they do without a leader.
     if (primary === undefined && aclTokens.get(store, anonymousId) === undefined) throw new NoLeaderError();
-    if (this.#parts.hasCaughtUp?.() === false) throw new NoLeaderError();
+    if (this.#deps.hasCaughtUp?.() === false) throw new NoLeaderError();
     const isBootstrapped = store.maxIndex("acl-token-bootstrap") > 0;
     throw isBootstrapped ? unknownToken() : PermissionDeniedError.relayed(notBootstrapped);
   }

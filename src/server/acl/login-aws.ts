@@ -9,7 +9,7 @@ import { NetworkError } from "../../lib/errors/network-error.ts";
 import { pause } from "../../lib/async/pause.ts";
 import type { JsonObject } from "../../wire/schema/codec.ts";
 import type { LoginReply } from "./login-http.ts";
-import type { LoginParts, Validator } from "./login-validator.ts";
+import type { LoginDeps, Validator } from "./login-validator.ts";
 
 /** Caps `MaxRetries`, since a client is waiting and can retry the login itself. */
 const retriesMax = 5;
@@ -20,12 +20,12 @@ const errorLengthMax = 1_000;
 export class AwsValidator implements Validator {
   readonly bindingSchema: BindingSchema;
   readonly #identities: AwsIdentities;
-  readonly #parts: LoginParts;
+  readonly #deps: LoginDeps;
   readonly #settings: AwsSettings;
 
   /** Throws `LoginError` for an invalid `Config`. */
-  constructor(parts: LoginParts, config: JsonObject | null) {
-    this.#parts = parts;
+  constructor(deps: LoginDeps, config: JsonObject | null) {
+    this.#deps = deps;
     this.#settings = awsSettings(config);
     this.#identities = new AwsIdentities(this.#settings);
     this.bindingSchema = this.#identities.bindingSchema;
@@ -56,14 +56,14 @@ export class AwsValidator implements Validator {
     for (let attempt = 0; ; attempt += 1) {
       const isLast = attempt >= retries;
       try {
-        const reply = await this.#parts.http({ method: "POST", url, headers, body }, "");
+        const reply = await this.#deps.http({ method: "POST", url, headers, body }, "");
         if (isLast || (reply.status < 500 && reply.status !== 429)) return answerOf(reply);
       } catch (error) {
         if (isLast && error instanceof NetworkError)
           throw new LoginError(`error making request: ${error.message}`, { cause: error });
         if (isLast || !(error instanceof NetworkError)) throw error;
       }
-      await pause(this.#parts.clock, retryMs * 2 ** attempt);
+      await pause(this.#deps.clock, retryMs * 2 ** attempt);
     }
   }
 }

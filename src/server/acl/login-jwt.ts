@@ -14,25 +14,25 @@ import type { JsonObject } from "../../wire/schema/codec.ts";
 import { claimsSignedBy, fetchedKeys, fixedKeys, type KeySource } from "../jwt/key-source.ts";
 import { textReader } from "./login-http.ts";
 import { IdentityProvider } from "./login-provider.ts";
-import { checkCaCert, type LoginParts, type Validator } from "./login-validator.ts";
+import { checkCaCert, type LoginDeps, type Validator } from "./login-validator.ts";
 
 export class JwtValidator implements Validator {
   readonly bindingSchema: BindingSchema;
   readonly #identities: ClaimIdentities;
   readonly #settings: JwtSettings;
-  readonly #parts: LoginParts;
+  readonly #deps: LoginDeps;
   readonly #provider: IdentityProvider | undefined;
   readonly #keys: KeySource;
 
   /** Throws `LoginError` or `JwtError` for an invalid `Config`. */
-  constructor(parts: LoginParts, config: JsonObject | null) {
+  constructor(deps: LoginDeps, config: JsonObject | null) {
     const settings = jwtSettings(config);
-    this.#parts = parts;
+    this.#deps = deps;
     this.#settings = settings;
     this.#identities = new ClaimIdentities(settings);
     this.bindingSchema = this.#identities.bindingSchema;
-    this.#provider = settings.OIDCDiscoveryURL === "" ? undefined : new IdentityProvider(parts, settings);
-    this.#keys = this.#provider?.keys ?? keysOf(parts, settings);
+    this.#provider = settings.OIDCDiscoveryURL === "" ? undefined : new IdentityProvider(deps, settings);
+    this.#keys = this.#provider?.keys ?? keysOf(deps, settings);
   }
 
   async probe(): Promise<void> {
@@ -52,13 +52,13 @@ export class JwtValidator implements Validator {
     let claims: JsonObject;
     if (this.#provider === undefined) {
       claims = await claimsSignedBy(this.#keys, token, JWTSupportedAlgs);
-      checkClaims(claims, claimRules(this.#settings), this.#parts.clock.wallMs() / 1000);
+      checkClaims(claims, claimRules(this.#settings), this.#deps.clock.wallMs() / 1000);
     } else claims = await this.#provider.claimsOf(token, BoundAudiences);
     return this.#identities.of(selectClaims(claims, { values: ClaimMappings, lists: ListClaimMappings }));
   }
 }
 
-function keysOf({ clock, http }: LoginParts, settings: JwtSettings): KeySource {
+function keysOf({ clock, http }: LoginDeps, settings: JwtSettings): KeySource {
   const { JWTValidationPubKeys, JWKSURL, JWKSCACert } = settings;
   if (JWTValidationPubKeys.length > 0) return fixedKeys(JWTValidationPubKeys);
   checkCaCert(JWKSCACert, "JWKSCACert");

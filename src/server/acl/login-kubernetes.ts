@@ -13,17 +13,17 @@ import { LoginError } from "../../acl/login/method-error.ts";
 import { messageOf, ProconsulError } from "../../lib/errors.ts";
 import type { JsonObject } from "../../wire/schema/codec.ts";
 import { jsonObject } from "../jwt/key-source.ts";
-import { isCertificatePem, type LoginParts, type Validator } from "./login-validator.ts";
+import { isCertificatePem, type LoginDeps, type Validator } from "./login-validator.ts";
 
 export class KubernetesValidator implements Validator {
   readonly #identities = new ServiceAccountIdentities();
   readonly bindingSchema = this.#identities.bindingSchema;
-  readonly #parts: LoginParts;
+  readonly #deps: LoginDeps;
   readonly #settings: KubernetesSettings;
 
   /** Throws `LoginError` for an invalid `Config`. */
-  constructor(parts: LoginParts, config: JsonObject | null) {
-    this.#parts = parts;
+  constructor(deps: LoginDeps, config: JsonObject | null) {
+    this.#deps = deps;
     this.#settings = kubernetesSettings(config);
     if (!isCertificatePem(this.#settings.CACert)) throw invalidCaCertError();
   }
@@ -60,7 +60,7 @@ export class KubernetesValidator implements Validator {
       },
       body: body === undefined ? "" : JSON.stringify(body),
     };
-    const reply = await this.#parts.http(request, CACert);
+    const reply = await this.#deps.http(request, CACert);
     const found = jsonObject(reply.body);
     if (reply.status >= 200 && reply.status < 300) return found;
     // Errors are objects of kind Status.

@@ -9,15 +9,15 @@ import type { LoginHttp } from "./login-http.ts";
 import { JwtValidator } from "./login-jwt.ts";
 import { KubernetesValidator } from "./login-kubernetes.ts";
 import { OidcValidator } from "./login-oidc.ts";
-import type { LoginParts, Validator } from "./login-validator.ts";
+import type { LoginDeps, Validator } from "./login-validator.ts";
 
-type Open = (parts: LoginParts, method: AclAuthMethod) => Validator;
+type Open = (deps: LoginDeps, method: AclAuthMethod) => Validator;
 
 const types: ReadonlyMap<string, Open> = new Map<string, Open>([
-  ["aws-iam", (parts, { Config }) => new AwsValidator(parts, Config)],
-  ["jwt", (parts, { Config }) => new JwtValidator(parts, Config)],
-  ["kubernetes", (parts, { Config }) => new KubernetesValidator(parts, Config)],
-  ["oidc", (parts, { Name, Config }) => new OidcValidator(parts, Name, Config)],
+  ["aws-iam", (deps, { Config }) => new AwsValidator(deps, Config)],
+  ["jwt", (deps, { Config }) => new JwtValidator(deps, Config)],
+  ["kubernetes", (deps, { Config }) => new KubernetesValidator(deps, Config)],
+  ["oidc", (deps, { Name, Config }) => new OidcValidator(deps, Name, Config)],
 ]);
 
 /** The list from Consul CE; clients match on this string. */

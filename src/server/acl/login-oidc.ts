@@ -23,7 +23,7 @@ import { AssertionSigner } from "./login-assertion.ts";
 import type { LoginReply } from "./login-http.ts";
 import { IdentityProvider } from "./login-provider.ts";
 import { challengeOf, freshNonce, openState, sealState, type LoginState } from "./login-state.ts";
-import type { LoginParts, Validator } from "./login-validator.ts";
+import type { LoginDeps, Validator } from "./login-validator.ts";
 
 /** Time allowed to complete a login at the provider. */
 const loginMs = 10 * 60_000;
@@ -46,7 +46,7 @@ export class OidcValidator implements Validator {
   readonly bindingSchema: BindingSchema;
   readonly #identities: ClaimIdentities;
   readonly #name: string;
-  readonly #parts: LoginParts;
+  readonly #deps: LoginDeps;
   readonly #settings: OidcSettings;
   readonly #provider: IdentityProvider;
   readonly #signer: AssertionSigner | undefined;
@@ -54,16 +54,16 @@ export class OidcValidator implements Validator {
   readonly #secret: string;
 
   /** Throws `LoginError` for an invalid `Config`. */
-  constructor(parts: LoginParts, name: string, config: JsonObject | null) {
+  constructor(deps: LoginDeps, name: string, config: JsonObject | null) {
     this.#name = name;
-    this.#parts = parts;
+    this.#deps = deps;
     this.#settings = oidcSettings(config);
     const assertion = clientAssertionOf(this.#settings);
     this.#signer = assertion && new AssertionSigner(this.#settings.OIDCClientID, assertion);
     this.#secret = assertion?.pemKey ?? this.#settings.OIDCClientSecret;
     this.#identities = new ClaimIdentities(this.#settings);
     this.bindingSchema = this.#identities.bindingSchema;
-    this.#provider = new IdentityProvider(parts, this.#settings);
+    this.#provider = new IdentityProvider(deps, this.#settings);
   }
 
   probe(): Promise<void> {
@@ -85,7 +85,7 @@ export class OidcValidator implements Validator {
     const { authorizationUrl } = await this.#provider.facts();
     if (!URL.canParse(authorizationUrl)) throw new LoginError("the provider has no authorization_endpoint");
     const [nonce, verifier] = [freshNonce(), freshNonce()];
-    const until = this.#parts.clock.wallMs() + loginMs;
+    const until = this.#deps.clock.wallMs() + loginMs;
     const state = { until, redirectUri, nonce, verifier, clientNonce, meta };
     const url = new URL(authorizationUrl);
     const query = {
@@ -109,7 +109,7 @@ export class OidcValidator implements Validator {
     const state = openState(end.state, {
       secret: this.#secret,
       method: this.#name,
-      nowMs: this.#parts.clock.wallMs(),
+      nowMs: this.#deps.clock.wallMs(),
     });
     if (state === undefined || state.clientNonce !== end.clientNonce)
       throw failed("Expired or missing OAuth state.");
@@ -133,7 +133,7 @@ export class OidcValidator implements Validator {
     const { OIDCClientID: id, OIDCClientSecret: secret, OIDCClientUsePKCE } = this.#settings;
     const { tokenUrl, takesSecretInBody } = await this.#provider.facts();
     const inBody =
-      this.#signer?.fields(this.#parts.clock.wallMs()) ??
+      this.#signer?.fields(this.#deps.clock.wallMs()) ??
       (takesSecretInBody ? { client_id: id, client_secret: secret } : undefined);
     const form = new URLSearchParams({
       grant_type: "authorization_code",
@@ -169,7 +169,7 @@ export class OidcValidator implements Validator {
     if (claims["nonce"] !== nonce) throw new JwtError("Invalid ID token nonce.");
     const all = { ...claims, ...(await this.#userInfo(tokens["access_token"], claims["sub"])) };
     if (this.#settings.VerboseOIDCLogging)
-      this.#parts.log.debug("OIDC provider response", { method: this.#name, claims: any.json(all) });
+      this.#deps.log.debug("OIDC provider response", { method: this.#name, claims: any.json(all) });
     return this.#identities.of(selectClaims(all, { values: ClaimMappings, lists: ListClaimMappings }));
   }
 
@@ -177,7 +177,7 @@ export class OidcValidator implements Validator {
   async #userInfo(accessToken: unknown, subject: unknown): Promise<JsonObject> {
     const { userInfoUrl: url } = await this.#provider.facts();
     if (url === "" || typeof accessToken !== "string") return {};
-    const log = this.#parts.log;
+    const log = this.#deps.log;
     try {
       const headers = { Authorization: `Bearer ${accessToken}`, Accept: "application/json" };
       const { status, body } = await this.#ask({ method: "GET", url, headers, body: "" });
@@ -192,8 +192,8 @@ export class OidcValidator implements Validator {
     return {};
   }
 
-  #ask(request: Parameters<LoginParts["http"]>[0]): Promise<LoginReply> {
-    return this.#parts.http(request, this.#settings.OIDCDiscoveryCACert);
+  #ask(request: Parameters<LoginDeps["http"]>[0]): Promise<LoginReply> {
+    return this.#deps.http(request, this.#settings.OIDCDiscoveryCACert);
   }
 }
 

@@ -13,22 +13,22 @@ import {
   type ReadText,
 } from "../jwt/key-source.ts";
 import { textReader } from "./login-http.ts";
-import { checkCaCert, type LoginParts } from "./login-validator.ts";
+import { checkCaCert, type LoginDeps } from "./login-validator.ts";
 
 export class IdentityProvider {
   readonly keys: KeySource;
-  readonly #parts: LoginParts;
+  readonly #deps: LoginDeps;
   readonly #settings: ClaimSettings;
   readonly #read: ReadText;
   #facts: Promise<ProviderMetadata> | undefined;
 
   /** Throws `LoginError` for an invalid CA certificate. */
-  constructor(parts: LoginParts, settings: ClaimSettings) {
+  constructor(deps: LoginDeps, settings: ClaimSettings) {
     checkCaCert(settings.OIDCDiscoveryCACert, "OIDCDiscoveryCACert");
-    this.#parts = parts;
+    this.#deps = deps;
     this.#settings = settings;
-    this.#read = textReader(parts.http, settings.OIDCDiscoveryCACert);
-    this.keys = fetchedKeys(parts.clock, async () => this.#read((await this.facts()).keySetUrl));
+    this.#read = textReader(deps.http, settings.OIDCDiscoveryCACert);
+    this.keys = fetchedKeys(deps.clock, async () => this.#read((await this.facts()).keySetUrl));
   }
 
   /** Returns the cached discovery document. Rejects with `JwtError`; failures are not cached. */
@@ -54,7 +54,7 @@ export class IdentityProvider {
   async claimsOf(token: string, audiences: readonly string[]): Promise<JsonObject> {
     const { OIDCDiscoveryURL: issuer, JWTSupportedAlgs: given } = this.#settings;
     const claims = await claimsSignedBy(this.keys, token, given.length === 0 ? ["RS256"] : given);
-    checkOidcClaims(claims, { issuer, audiences }, this.#parts.clock.wallMs() / 1000);
+    checkOidcClaims(claims, { issuer, audiences }, this.#deps.clock.wallMs() / 1000);
     return claims;
   }
 }

@@ -7,7 +7,7 @@ import type { Log } from "../../lib/log.ts";
 import type { LoginHttp } from "./login-http.ts";
 
 /** Dependencies of validators. */
-export interface LoginParts {
+export interface LoginDeps {
   readonly clock: Clock;
   readonly log: Log;
   readonly http: LoginHttp;

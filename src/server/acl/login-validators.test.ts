@@ -20,7 +20,7 @@ import { JwtValidator } from "./login-jwt.ts";
 import { KubernetesValidator } from "./login-kubernetes.ts";
 import { OidcValidator } from "./login-oidc.ts";
 
-const parts = { clock: systemClock, log: silentLog, http: loginHttp };
+const deps = { clock: systemClock, log: silentLog, http: loginHttp };
 
 const ownKeys = generateKeyPairSync("ec", { namedCurve: "P-256" });
 const pem = ownKeys.publicKey.export({ type: "spki", format: "pem" }).toString();
@@ -33,7 +33,7 @@ function ownToken(claims: JsonObject): string {
 }
 
 test("jwt: a token signed by a configured key yields its identity", async () => {
-  const method = new JwtValidator(parts, {
+  const method = new JwtValidator(deps, {
     JWTValidationPubKeys: [pem],
     ClaimMappings: { sub: "who", "/org/unit": "unit", mail: "mail" },
     ListClaimMappings: { groups: "groups" },
@@ -50,12 +50,12 @@ test("jwt: a token signed by a configured key yields its identity", async () => 
 test("jwt: keys can come from a JWKS URL or OIDC discovery", async () => {
   using provider = new MockOidcProvider();
   const shared = { ClaimMappings: { sub: "who" } };
-  const bySet = new JwtValidator(parts, {
+  const bySet = new JwtValidator(deps, {
     ...shared,
     JWKSURL: `${provider.url}/keys`,
     BoundAudiences: ["consul"],
   });
-  const byProvider = new JwtValidator(parts, { ...shared, OIDCDiscoveryURL: provider.url });
+  const byProvider = new JwtValidator(deps, { ...shared, OIDCDiscoveryURL: provider.url });
   for (const method of [bySet, byProvider]) {
     await method.probe();
     expect((await method.identify(provider.token())).variables).toEqual({ "value.who": "ann" });
@@ -68,23 +68,23 @@ test("jwt: keys can come from a JWKS URL or OIDC discovery", async () => {
 
 test("jwt: an unavailable key source is reported when the method is created", async () => {
   using provider = new MockOidcProvider();
-  const missing = new JwtValidator(parts, { JWKSURL: `${provider.url}/none` });
+  const missing = new JwtValidator(deps, { JWKSURL: `${provider.url}/none` });
   expect(await rejection(missing.probe())).toThrow(
     `error checking JWKSURL: ${provider.url}/none returned status 404`,
   );
-  const foreign = new JwtValidator(parts, { OIDCDiscoveryURL: `${provider.url}/` });
+  const foreign = new JwtValidator(deps, { OIDCDiscoveryURL: `${provider.url}/` });
   expect(await rejection(foreign.probe())).toThrow("error checking OIDCDiscoveryURL: the provider at");
 });
 
 test("jwt: a leeway in seconds is refused when the method is set up", async () => {
   using provider = new MockOidcProvider();
-  const method = new JwtValidator(parts, { OIDCDiscoveryURL: provider.url, ClockSkewLeeway: 60 });
+  const method = new JwtValidator(deps, { OIDCDiscoveryURL: provider.url, ClockSkewLeeway: 60 });
   expect(await rejection(method.probe())).toThrow("ClockSkewLeeway: missing unit in duration 60");
 });
 
 test("kubernetes: TokenReview identifies the account, and an annotation can override its name", async () => {
   using cluster = startMockKubernetes();
-  const method = new KubernetesValidator(parts, cluster.config);
+  const method = new KubernetesValidator(deps, cluster.config);
   cluster.users.set(podToken("web"), { username: "system:serviceaccount:shop:web", uid: "u1" });
   cluster.users.set(podToken("node"), { username: "system:node:n1", uid: "u2" });
   cluster.accounts.set("shop/web", {});
@@ -110,10 +110,10 @@ test("kubernetes: TokenReview identifies the account, and an annotation can over
 test("a truncated CA certificate is rejected immediately", () => {
   using cluster = startMockKubernetes();
   const cut = cluster.config.CACert.replace(/\n.*\n/u, "\n");
-  expect(() => new KubernetesValidator(parts, { ...cluster.config, CACert: cut })).toThrow(
+  expect(() => new KubernetesValidator(deps, { ...cluster.config, CACert: cut })).toThrow(
     "error parsing kubernetes ca cert",
   );
-  expect(() => new JwtValidator(parts, { JWKSURL: "https://a", JWKSCACert: cut })).toThrow(
+  expect(() => new JwtValidator(deps, { JWKSURL: "https://a", JWKSCACert: cut })).toThrow(
     "error checking JWKSCACert: could not parse CA PEM value successfully",
   );
 });
@@ -121,7 +121,7 @@ test("a truncated CA certificate is rejected immediately", () => {
 test("kubernetes: an API server certificate from another CA is rejected", async () => {
   using cluster = startMockKubernetes();
   using other = startMockKubernetes();
-  const method = new KubernetesValidator(parts, { ...cluster.config, CACert: other.config.CACert });
+  const method = new KubernetesValidator(deps, { ...cluster.config, CACert: other.config.CACert });
   expect(await rejection(method.identify(podToken("web")))).toThrow(/certificate/iu);
 });
 
@@ -161,7 +161,7 @@ function awsStandIn(): Aws {
 test("aws-iam: the request goes to the configured endpoint with the signed host", async () => {
   using aws = awsStandIn();
   aws.failures = 1;
-  const method = new AwsValidator(parts, {
+  const method = new AwsValidator(deps, {
     BoundIAMPrincipalARNs: ["arn:aws:iam::123456789012:role/teams/*"],
     EnableIAMEntityDetails: true,
     IAMEntityTags: ["team"],
@@ -183,7 +183,7 @@ test("aws-iam: the request goes to the configured endpoint with the signed host"
 
 test("aws-iam: an unbound principal is not trusted", async () => {
   using aws = awsStandIn();
-  const method = new AwsValidator(parts, {
+  const method = new AwsValidator(deps, {
     BoundIAMPrincipalARNs: ["arn:aws:iam::123456789012:role/other"],
     STSEndpoint: aws.url,
   });
@@ -199,7 +199,7 @@ function browserMethod(
   name = "people",
   more: { readonly log?: Log; readonly config?: JsonObject } = {},
 ): OidcValidator {
-  return new OidcValidator({ ...parts, ...(more.log === undefined ? {} : { log: more.log }) }, name, {
+  return new OidcValidator({ ...deps, ...(more.log === undefined ? {} : { log: more.log }) }, name, {
     OIDCDiscoveryURL: provider.url,
     OIDCClientID: provider.clientId,
     OIDCClientSecret: provider.clientSecret,

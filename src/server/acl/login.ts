@@ -12,7 +12,7 @@ import { LoginError } from "../../acl/login/method-error.ts";
 import { loginTokenName } from "../../acl/login/token-name.ts";
 import { aclAuthMethods, aclPolicies, aclRoles, aclTokens } from "../../state/acl/tables.ts";
 import { aclWrites, proposeAcl } from "../../fsm/acl-writes.ts";
-import { HilError } from "../../lib/go/hil/parse.ts";
+import { HilError } from "../../domain/hil/parse.ts";
 import { aclBrowserMethods, aclOidcAuthUrl, aclOidcCallback } from "../../wire/rpc/acl-login-methods.ts";
 import { aclLogin, aclLogout } from "../../wire/rpc/acl-methods.ts";
 import { PermissionDeniedError, RpcError } from "../../wire/rpc/method.ts";

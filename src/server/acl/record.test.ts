@@ -3,12 +3,12 @@ import { allowAll } from "../../acl/authorizer.ts";
 import { AclRecorder } from "../../acl/recorder.ts";
 import { mayOnly } from "../../acl/testing/kit.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
-import type { Member } from "../../lib/ports/members.ts";
+import type { Member } from "../../ports/members.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
 import { aclRecord } from "../../wire/rpc/acl-record-method.ts";
 import { AclRecordRequest, type AclRecordResponse } from "../../wire/structs/acl-recording.ts";
 import type { Caller, Endpoint, ServerContext } from "../context.ts";
-import { aclRecordEndpoints, type RecordParts } from "./record.ts";
+import { aclRecordEndpoints, type RecordDeps } from "./record.ts";
 import { StateStore } from "../../state/store/store.ts";
 
 type Handler = Endpoint<AclRecordRequest, AclRecordResponse>;
@@ -29,8 +29,8 @@ const server = {
   pool: { members: () => members },
 } as unknown as ServerContext;
 
-function endpointOf(parts: RecordParts): Handler {
-  const [only] = aclRecordEndpoints(parts);
+function endpointOf(deps: RecordDeps): Handler {
+  const [only] = aclRecordEndpoints(deps);
   expect(only?.method.name).toBe(aclRecord.name);
   return only as unknown as Handler;
 }

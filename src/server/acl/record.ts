@@ -14,22 +14,22 @@ import type { AclRecordRequest, AclRecordResponse } from "../../wire/structs/acl
 import { endpoint, type AnyEndpoint, type ServerContext } from "../context.ts";
 import { serverMembers } from "../known-servers.ts";
 
-export interface RecordParts {
+export interface RecordDeps {
   readonly recorder: AclRecorder;
   /** Calls another server; absent on a standalone server. */
   readonly call?: (server: ServerInfo, request: AclRecordRequest) => Promise<AclRecordResponse>;
 }
 
-export function aclRecordEndpoints(parts: RecordParts): readonly AnyEndpoint[] {
+export function aclRecordEndpoints(deps: RecordDeps): readonly AnyEndpoint[] {
   return [
     endpoint({
       method: aclRecord,
       kind: "local",
       handle: async (server, request, { authorizer }) => {
-        requirePermission(parts.recorder.unwatched(authorizer), "acl:write");
-        const own = runRecorderCommand(parts.recorder, request, server.settings.nodeName);
+        requirePermission(deps.recorder.unwatched(authorizer), "acl:write");
+        const own = runRecorderCommand(deps.recorder, request, server.settings.nodeName);
         if (request.IsRelayed) return { Tapes: own, Missing: [] };
-        const others = await askOthers(server, request, parts);
+        const others = await askOthers(server, request, deps);
         return {
           Tapes: [...own, ...others.flatMap(({ Tapes }) => Tapes ?? [])],
           Missing: others.flatMap(({ Missing }) => Missing ?? []),
@@ -42,7 +42,7 @@ export function aclRecordEndpoints(parts: RecordParts): readonly AnyEndpoint[] {
 function askOthers(
   { pool, settings }: ServerContext,
   request: AclRecordRequest,
-  { call }: RecordParts,
+  { call }: RecordDeps,
 ): Promise<readonly AclRecordResponse[]> {
   const others = serverMembers(pool).filter(
     ({ member, info }) =>

@@ -31,8 +31,8 @@ test("servers and client agents grant the templates of a token and its roles, in
     TemplatedPolicies: [templated("service", "web", ["dc1"]), templated("service", "far", ["dc2"])],
   });
   const local = requireAcls(world.context);
-  const parts = { rpc: world.server, clock: world.clock, log: silentLog, settings: local.settings };
-  for (const access of [local, new RemoteAccess({ ...parts, role: "client" })]) {
+  const deps = { rpc: world.server, clock: world.clock, log: silentLog, settings: local.settings };
+  for (const access of [local, new RemoteAccess({ ...deps, role: "client" })]) {
     const rights = await access.authorizer(SecretID);
     expect([
       rights.may("service:write", "web"),

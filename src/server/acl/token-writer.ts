@@ -5,7 +5,7 @@
  */
 import { tokenHash } from "../../acl/hashes.ts";
 import { tokenNameLengthMax } from "../../acl/login/token-name.ts";
-import { reservedIdPrefix } from "../../lib/well-known-names.ts";
+import { reservedIdPrefix } from "../../domain/well-known-names.ts";
 import { isExpired, tokenExpirationMs } from "../../acl/token-expiration.ts";
 import { aclPolicies, aclRoles, aclTokens } from "../../state/acl/tables.ts";
 import { aclWrites, proposeAcl } from "../../fsm/acl-writes.ts";

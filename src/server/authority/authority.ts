@@ -12,7 +12,7 @@ import { hexText } from "../../lib/bytes/hex-text.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Metrics } from "../../lib/metrics.ts";
 import { pause } from "../../lib/async/pause.ts";
-import { trustDomainOf } from "../../lib/tls/spiffe.ts";
+import { trustDomainOf } from "../../domain/spiffe.ts";
 import { caNotReadyText } from "../../wire/rpc/connect-ca-methods.ts";
 import { IssuedCert, type CaConfiguration, type CaRoot } from "../../wire/structs/connect-ca.ts";
 import { subjectHosts } from "../../wire/x509/certified-hosts.ts";
@@ -20,7 +20,7 @@ import { readLeaf } from "../../wire/x509/read-leaf.ts";
 import type { KeyTools } from "../../wire/x509/keys.ts";
 import { readRequest } from "../../wire/x509/requests.ts";
 import { chainOf, type Chain } from "./chain.ts";
-import { reportExpiry, type ExpiryParts } from "./expiry.ts";
+import { reportExpiry, type ExpiryDeps } from "./expiry.ts";
 import { checkLeafNames, type NameRules } from "./leaf-names.ts";
 import { checkLeafRequest, type LeafId } from "./leaf-rules.ts";
 import { CaError, type CaStore } from "./ca-store.ts";
@@ -48,8 +48,8 @@ export interface Signing {
   readonly root: CaRoot;
 }
 
-export interface CaManagerParts
-  extends Pick<NameRules, "domains" | "ingressGateway" | "apiGatewayHosts">, Pick<ExpiryParts, "monitoring"> {
+export interface CaManagerDeps
+  extends Pick<NameRules, "domains" | "ingressGateway" | "apiGatewayHosts">, Pick<ExpiryDeps, "monitoring"> {
   readonly datacenter: string;
   readonly clock: Clock;
   readonly log: Log;
@@ -65,7 +65,7 @@ const retryMs = { min: 2_000, max: 256_000 } as const;
 const initTimeoutMs = 500;
 
 export class CaManager {
-  readonly #parts: CaManagerParts;
+  readonly #deps: CaManagerDeps;
   readonly #limits: SignLimits;
   #signing: Signing | undefined;
   /** Cached across signing requests. */
@@ -80,16 +80,16 @@ export class CaManager {
   #lastChange: Promise<unknown> = Promise.resolve();
   readonly #waiting = new Set<() => void>();
 
-  constructor(parts: CaManagerParts) {
-    this.#parts = parts;
-    this.#limits = new SignLimits(parts.clock);
+  constructor(deps: CaManagerDeps) {
+    this.#deps = deps;
+    this.#limits = new SignLimits(deps.clock);
   }
 
   /** Initializes the CA in the background, retrying until it succeeds. Called on gaining leadership. */
   start(): void {
     this.stop();
     this.#isLeading = true;
-    this.#reporting = reportExpiry(this.#parts, () =>
+    this.#reporting = reportExpiry(this.#deps, () =>
       this.#signing === undefined ? undefined : this.#chainOf(this.#signing.root),
     );
     void this.#setUp(this.#generation, retryMs.min);
@@ -110,7 +110,7 @@ export class CaManager {
   }
 
   async #setUp(tenure: number, pauseMs: number): Promise<void> {
-    const { log, role, clock } = this.#parts;
+    const { log, role, clock } = this.#deps;
     try {
       await this.#change(tenure, () => (this.#signing === undefined ? role.initialize() : undefined));
       if (tenure !== this.#generation) return;
@@ -144,11 +144,11 @@ export class CaManager {
 
   /** Schedules the hourly renewal check and root pruning. */
   #scheduleMaintenance(tenure: number): void {
-    this.#timer = this.#parts.clock.after(renewalCheckMs, () => void this.#maintain(tenure));
+    this.#timer = this.#deps.clock.after(renewalCheckMs, () => void this.#maintain(tenure));
   }
 
   async #maintain(tenure: number): Promise<void> {
-    const { log } = this.#parts;
+    const { log } = this.#deps;
     try {
       await this.#renew(tenure);
       await this.#pruneRoots();
@@ -161,7 +161,7 @@ export class CaManager {
 
   /** Renews whenever the primary's roots change, until leadership ends. */
   async #watchPrimaryRoots(tenure: number): Promise<void> {
-    const { role, log, clock } = this.#parts;
+    const { role, log, clock } = this.#deps;
     if (role.changed === undefined) return;
     const { signal } = this.#ending;
     while (tenure === this.#generation) {
@@ -177,12 +177,12 @@ export class CaManager {
   }
 
   #renew(tenure: number): Promise<void> {
-    const { role } = this.#parts;
+    const { role } = this.#deps;
     return this.#change(tenure, () => (this.#signing === undefined ? undefined : role.renew(this.#signing)));
   }
 
   async #pruneRoots(): Promise<void> {
-    const { ledger, clock, log } = this.#parts;
+    const { ledger, clock, log } = this.#deps;
     const { index, roots } = ledger.roots();
     const { leafTtlMs } = commonSettings({ ...ledger.config()?.Config, SkipValidate: true });
     const living = retainedRoots(roots, { leafTtlMs, nowMs: clock.wallMs() });
@@ -194,7 +194,7 @@ export class CaManager {
 
   /** Authorizes a CSR and signs a leaf certificate. Rejects with a `ProconsulError`. */
   async sign(pem: string, authorizer: Authorizer): Promise<IssuedCert> {
-    const { ledger, datacenter, tools, clock } = this.#parts;
+    const { ledger, datacenter, tools, clock } = this.#deps;
     await this.#ready();
     const config = ledger.config();
     if (config === undefined) throw notReady();
@@ -204,7 +204,7 @@ export class CaManager {
     // External providers get the CSR unchanged and copy its common name.
     const commonNames = config.Provider === "consul" ? [] : subjectHosts(asked.subject);
     const names = { ...asked, dnsNames: [...asked.dnsNames, ...commonNames] };
-    checkLeafNames(id, names, { ...this.#parts, authorizer });
+    checkLeafNames(id, names, { ...this.#deps, authorizer });
     return this.#limits.run(signingLimits(config.Config ?? {}), async () => {
       // The provider may have changed during rate limiting.
       const signing = await this.#ready();
@@ -217,7 +217,7 @@ export class CaManager {
   }
 
   #chainOf(root: CaRoot): Chain {
-    const nowMs = this.#parts.clock.wallMs();
+    const nowMs = this.#deps.clock.wallMs();
     const known = this.#chain;
     if (known !== undefined && known.root === root && nowMs < known.chain.changesMs) return known.chain;
     const chain = chainOf(root, nowMs);
@@ -234,7 +234,7 @@ export class CaManager {
 
   /** Applies a new configuration. After a root rotation, leaf certificates migrate gradually. */
   configure(wanted: CaConfiguration): Promise<void> {
-    return this.#change(this.#generation, () => this.#parts.role.configure(this.#signing, wanted));
+    return this.#change(this.#generation, () => this.#deps.role.configure(this.#signing, wanted));
   }
 
   /** Returns the active signer, waiting briefly if the leader is still initializing. */
@@ -251,7 +251,7 @@ export class CaManager {
         this.#waiting.delete(done);
         resolve();
       };
-      const timer = this.#parts.clock.after(initTimeoutMs, done);
+      const timer = this.#deps.clock.after(initTimeoutMs, done);
       this.#waiting.add(done);
     });
   }

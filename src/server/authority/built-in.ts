@@ -5,7 +5,7 @@
  */
 import { builtInSettings, type BuiltInSettings } from "../../config/build/ca-settings.ts";
 import type { Clock } from "../../lib/clock.ts";
-import { renderSpiffeId, trustDomainOf } from "../../lib/tls/spiffe.ts";
+import { renderSpiffeId, trustDomainOf } from "../../domain/spiffe.ts";
 import type { JsonObject } from "../../wire/schema/codec.ts";
 import type { CaProviderState } from "../../wire/structs/connect-ca.ts";
 import { crossSign, issueCertificate, readCertificate } from "../../wire/x509/issue.ts";
@@ -18,7 +18,7 @@ import { CaError, type CaStore } from "./ca-store.ts";
 import { caCommonName, formerStateIds, providerStateId, serialBytes } from "./names.ts";
 import type { CaProvider, ProviderConfig } from "./provider.ts";
 
-export interface BuiltInParts {
+export interface BuiltInDeps {
   readonly ledger: CaStore;
   readonly tools: KeyTools;
   readonly clock: Pick<Clock, "wallMs">;
@@ -42,15 +42,15 @@ interface Signer {
 export class BuiltInProvider implements CaProvider {
   readonly state: CaProvider["state"];
   readonly supportsCrossSigning: boolean;
-  readonly #parts: BuiltInParts;
+  readonly #deps: BuiltInDeps;
   readonly #config: ProviderConfig;
   readonly #settings: BuiltInSettings;
   readonly #id: string;
   #signer: Signer | undefined;
 
-  private constructor(parts: BuiltInParts, config: ProviderConfig) {
+  private constructor(deps: BuiltInDeps, config: ProviderConfig) {
     const settings = builtInSettings(config.settings);
-    this.#parts = parts;
+    this.#deps = deps;
     this.#config = config;
     this.#settings = settings;
     this.state = testState(config.settings) ?? config.state;
@@ -61,19 +61,19 @@ export class BuiltInProvider implements CaProvider {
   #idOf({ privateKey, rootCert, key }: BuiltInSettings): string {
     const { isPrimary } = this.#config;
     const of = { privateKey, rootCert, keyType: key.type, keyBits: key.bits, isPrimary };
-    return providerStateId(this.#parts.tools, of);
+    return providerStateId(this.#deps.tools, of);
   }
 
   /** Rejects with `AuthoritySettingsError` or a Raft proposal error. */
-  static async open(parts: BuiltInParts, config: ProviderConfig): Promise<BuiltInProvider> {
-    const provider = new BuiltInProvider(parts, config);
+  static async open(deps: BuiltInDeps, config: ProviderConfig): Promise<BuiltInProvider> {
+    const provider = new BuiltInProvider(deps, config);
     await provider.#claimState();
     return provider;
   }
 
   /** Ensures that a provider state row exists, migrating one with a legacy ID. */
   async #claimState(): Promise<void> {
-    const { ledger, tools } = this.#parts;
+    const { ledger, tools } = this.#deps;
     if (ledger.providerState(this.#id) !== undefined) return;
     const { privateKey, rootCert } = this.#settings;
     const former = formerStateIds(tools, { privateKey, rootCert, isPrimary: this.#config.isPrimary })
@@ -87,7 +87,7 @@ export class BuiltInProvider implements CaProvider {
     const state = this.#storedState();
     if (!this.#config.isPrimary) throw new CaError("provider is not the root certificate authority");
     if (state.RootCert !== "") return state.RootCert;
-    const { ledger, tools } = this.#parts;
+    const { ledger, tools } = this.#deps;
     const { key, privateKey, rootCert } = this.#settings;
     const PrivateKey = privateKey === "" ? await tools.generate(key) : privateKey;
     const RootCert = rootCert === "" ? await this.#newRoot(tools.open(PrivateKey)) : rootCert;
@@ -96,7 +96,7 @@ export class BuiltInProvider implements CaProvider {
   }
 
   async #newRoot(key: SigningKey): Promise<string> {
-    const { ledger, tools } = this.#parts;
+    const { ledger, tools } = this.#deps;
     const subject = this.#newName(true);
     const keyId = tools.sha256(key.publicKey);
     return issueCertificate(key, {
@@ -115,7 +115,7 @@ export class BuiltInProvider implements CaProvider {
 
   #newName(isPrimary: boolean): Uint8Array {
     const { clusterId } = this.#config;
-    const uniqueId = this.#parts.uuid();
+    const uniqueId = this.#deps.uuid();
     return encodeSubject({
       commonName: caCommonName({ provider: "consul", uniqueId, clusterId, isPrimary }),
     });
@@ -127,7 +127,7 @@ export class BuiltInProvider implements CaProvider {
   }
 
   async sign(request: ParsedCsr): Promise<string> {
-    const { tools, ledger } = this.#parts;
+    const { tools, ledger } = this.#deps;
     const { key, keyId, certificate } = this.#openSigner();
     return issueCertificate(key, {
       ...noNames,
@@ -148,7 +148,7 @@ export class BuiltInProvider implements CaProvider {
   }
 
   async signIntermediate(request: ParsedCsr): Promise<string> {
-    const { tools, ledger } = this.#parts;
+    const { tools, ledger } = this.#deps;
     checkIntermediateRequest(request, this.#ownUri());
     const { key, certificate } = this.#openSigner();
     return issueCertificate(key, {
@@ -170,12 +170,12 @@ export class BuiltInProvider implements CaProvider {
   async crossSign(root: string): Promise<string> {
     if (!this.supportsCrossSigning) throw new CaError("cross-signing disabled");
     const { key, certificate } = this.#openSigner();
-    const serial = serialBytes(await this.#parts.ledger.nextSerial());
+    const serial = serialBytes(await this.#deps.ledger.nextSerial());
     return crossSign(key, root, { ...this.#validFor(crossSignedMs), serial, issuer: certificate });
   }
 
   async requestIntermediate(): Promise<{ readonly request: string; readonly opaque: string }> {
-    const { ledger, tools } = this.#parts;
+    const { ledger, tools } = this.#deps;
     if (this.#config.isPrimary) {
       const why = "provider is the root certificate authority, cannot generate an intermediate CSR";
       throw new CaError(why);
@@ -195,7 +195,7 @@ export class BuiltInProvider implements CaProvider {
     readonly intermediate: string;
     readonly root: string;
   }): Promise<void> {
-    const { ledger, tools } = this.#parts;
+    const { ledger, tools } = this.#deps;
     if (this.#config.isPrimary) {
       const why = "cannot set an intermediate using another root in the primary datacenter";
       throw new CaError(why);
@@ -209,7 +209,7 @@ export class BuiltInProvider implements CaProvider {
   async cleanup({ isOther, settings }: Parameters<CaProvider["cleanup"]>[0]): Promise<void> {
     // Keep the state if the new configuration uses the same key and root.
     if (!isOther && this.#idOf(builtInSettings(settings)) === this.#id) return;
-    await this.#parts.ledger.deleteProviderState(this.#id);
+    await this.#deps.ledger.deleteProviderState(this.#id);
   }
 
   stop(): void {
@@ -221,12 +221,12 @@ export class BuiltInProvider implements CaProvider {
   }
 
   #validFor(ttlMs: number): { readonly notBeforeMs: number; readonly notAfterMs: number } {
-    const notBeforeMs = this.#parts.clock.wallMs() - driftMs;
+    const notBeforeMs = this.#deps.clock.wallMs() - driftMs;
     return { notBeforeMs, notAfterMs: notBeforeMs + ttlMs };
   }
 
   #storedState(): CaProviderState {
-    const state = this.#parts.ledger.providerState(this.#id);
+    const state = this.#deps.ledger.providerState(this.#id);
     if (state === undefined) throw new CaError("provider not initialized");
     return state;
   }
@@ -238,7 +238,7 @@ export class BuiltInProvider implements CaProvider {
     if (known !== undefined && known.state.ModifyIndex === state.ModifyIndex) return known;
     const pem = this.#config.isPrimary ? state.RootCert : state.IntermediateCert;
     if (state.PrivateKey === "" || pem === "") throw new CaError("provider not initialized");
-    const { tools } = this.#parts;
+    const { tools } = this.#deps;
     const key = tools.open(state.PrivateKey);
     const signer = { state, key, keyId: tools.sha256(key.publicKey), certificate: readCertificate(pem) };
     this.#signer = signer;

@@ -1,6 +1,6 @@
 /** The leader's access to the replicated CA state. */
 import { proposeCa, proposeCaLeaf } from "../../fsm/ca-commands.ts";
-import type { Consensus } from "../../lib/ports/consensus.ts";
+import type { Consensus } from "../../ports/consensus.ts";
 import { DecodeError, ProconsulError } from "../../lib/errors.ts";
 import type { JsonObject } from "../../wire/schema/codec.ts";
 import { normalized } from "../../wire/schema/free-form.ts";
@@ -15,7 +15,7 @@ export class CaError extends ProconsulError {
   readonly code = "authority";
 }
 
-export interface CaStoreParts {
+export interface CaStoreDeps {
   readonly consensus: Pick<Consensus, "propose">;
   readonly store: Scope;
   readonly datacenter: string;
@@ -23,18 +23,18 @@ export interface CaStoreParts {
 
 /** Writes reject with a Raft proposal error, or with `CaError` if the FSM refuses them. */
 export class CaStore {
-  readonly #parts: CaStoreParts;
+  readonly #deps: CaStoreDeps;
 
-  constructor(parts: CaStoreParts) {
-    this.#parts = parts;
+  constructor(deps: CaStoreDeps) {
+    this.#deps = deps;
   }
 
   config(): CaConfiguration | undefined {
-    return readCaConfig(this.#parts.store);
+    return readCaConfig(this.#deps.store);
   }
 
   roots(): ReturnType<typeof readCaRoots> {
-    return readCaRoots(this.#parts.store);
+    return readCaRoots(this.#deps.store);
   }
 
   activeRoot(): CaRoot | undefined {
@@ -42,7 +42,7 @@ export class CaStore {
   }
 
   providerState(id: string): CaProviderState | undefined {
-    return readCaProviderState(this.#parts.store, id);
+    return readCaProviderState(this.#deps.store, id);
   }
 
   /** Acts as check-and-set if `ModifyIndex` is set. */
@@ -81,7 +81,7 @@ export class CaStore {
 
   /** Allocates the Raft index of a new leaf certificate. */
   async nextLeafIndex(): Promise<number> {
-    const { consensus, datacenter } = this.#parts;
+    const { consensus, datacenter } = this.#deps;
     return Number(await proposeCaLeaf(consensus, datacenter));
   }
 
@@ -89,7 +89,7 @@ export class CaStore {
     const { Config } = request;
     const origin =
       Config && !hasRefusedChange(this.config()?.Config ?? {}, Config.Config ?? {}) ? "copy" : "input";
-    const answer = await proposeCa(this.#parts.consensus, request, origin);
+    const answer = await proposeCa(this.#deps.consensus, request, origin);
     if (answer instanceof Refusal) throw new CaError(answer.text);
     return answer;
   }

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { dayMs, type CertificateMonitoring } from "../../lib/tls/certificate-expiry.ts";
+import { dayMs, type CertificateMonitoring } from "../../domain/certificate-expiry.ts";
 import { silentLog } from "../../lib/log.ts";
 import { noMetrics } from "../../lib/metrics.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";

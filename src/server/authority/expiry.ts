@@ -3,7 +3,7 @@ import {
   expiryLogIntervalMs,
   logExpiry,
   type CertificateMonitoring,
-} from "../../lib/tls/certificate-expiry.ts";
+} from "../../domain/certificate-expiry.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Metrics } from "../../lib/metrics.ts";
@@ -12,7 +12,7 @@ import type { Chain } from "./chain.ts";
 /** Matches the metrics aggregation interval. */
 const reportMs = 10_000;
 
-export interface ExpiryParts {
+export interface ExpiryDeps {
   readonly clock: Clock;
   readonly metrics: Metrics;
   readonly log: Log;
@@ -21,7 +21,7 @@ export interface ExpiryParts {
 
 /** Reports until disposed. Emits nothing while there is no chain. */
 export function reportExpiry(
-  { clock, metrics, log, monitoring = { isEnabled: true } }: ExpiryParts,
+  { clock, metrics, log, monitoring = { isEnabled: true } }: ExpiryDeps,
   chain: () => Chain | undefined,
 ): Disposable {
   let timer: Disposable | undefined;

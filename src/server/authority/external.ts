@@ -3,7 +3,7 @@ import type { Clock } from "../../lib/clock.ts";
 import type { HttpReply } from "../../lib/http-retry.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Rng } from "../../lib/rng.ts";
-import type { VendorCall, VendorHost } from "../../lib/vendor-host.ts";
+import type { VendorCall, VendorHost } from "../../ports/vendor-host.ts";
 import { CaError } from "./ca-store.ts";
 
 /** Route and TLS settings of a request; "" counts as absent. */
@@ -41,7 +41,7 @@ export interface ExternalHost extends Pick<VendorHost, "environment" | "readFile
 }
 
 /** Dependencies of the Vault and AWS providers. */
-export interface ExternalProviderParts {
+export interface ExternalProviderDeps {
   readonly clock: Clock;
   readonly log: Log;
   readonly host: ExternalHost;

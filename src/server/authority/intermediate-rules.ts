@@ -1,5 +1,5 @@
 /** Validates a secondary datacenter's intermediate CSR and certificate. */
-import { parseSpiffeId, renderSpiffeId } from "../../lib/tls/spiffe.ts";
+import { parseSpiffeId, renderSpiffeId } from "../../domain/spiffe.ts";
 import { readCertificate } from "../../wire/x509/issue.ts";
 import { certificateBytes } from "../../wire/x509/pem-certificate.ts";
 import type { KeyTools } from "../../wire/x509/keys.ts";

@@ -3,7 +3,7 @@ import { CaFixture, testClusterId } from "../../../test/support/ca-fixture.ts";
 import { allowAll } from "../../acl/authorizer.ts";
 import { mayOnly } from "../../acl/testing/kit.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
-import { parseSpiffeId } from "../../lib/tls/spiffe.ts";
+import { parseSpiffeId } from "../../domain/spiffe.ts";
 import { leafTools } from "../../runtime/certificates/leaf-tools.ts";
 import { IngressGateway } from "../../wire/structs/config/gateways.ts";
 import { checkLeafNames, type NameRules } from "./leaf-names.ts";

@@ -4,9 +4,9 @@
  */
 import { requirePermission, permissionDenied, type Authorizer } from "../../acl/authorizer.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
-import { consulService } from "../../lib/well-known-names.ts";
+import { consulService } from "../../domain/well-known-names.ts";
 import { unreachable } from "../../lib/assert.ts";
-import type { SpiffeId } from "../../lib/tls/spiffe.ts";
+import type { SpiffeId } from "../../domain/spiffe.ts";
 import type { IngressGateway } from "../../wire/structs/config/gateways.ts";
 import type { AlternativeNames } from "../../wire/x509/extensions.ts";
 import { CaError } from "./ca-store.ts";

@@ -1,6 +1,6 @@
 /** Authorizes and validates leaf certificate requests. Source: Consul's AuthorizeAndSignCertificate. */
 import { requirePermission, type Authorizer } from "../../acl/authorizer.ts";
-import { parseSpiffeId, renderSpiffeId, type SpiffeId } from "../../lib/tls/spiffe.ts";
+import { parseSpiffeId, renderSpiffeId, type SpiffeId } from "../../domain/spiffe.ts";
 import { otherTrustDomainText } from "../../wire/rpc/connect-ca-methods.ts";
 import type { KeyTools } from "../../wire/x509/keys.ts";
 import type { ParsedCsr } from "../../wire/x509/requests.ts";

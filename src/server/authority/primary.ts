@@ -11,7 +11,7 @@ import { CaError, type CaStore } from "./ca-store.ts";
 import { stopOnFailure, type CaProvider, type OpenProvider } from "./provider.ts";
 import { describeRoot, rotatedRoots, withSigner } from "./roots.ts";
 
-export interface RoleParts {
+export interface RoleDeps {
   readonly datacenter: string;
   readonly clock: Clock;
   readonly log: Log;
@@ -29,21 +29,21 @@ const noCrossSigning =
   "disruption - see documentation for more.";
 
 export class PrimaryCa implements CaRole {
-  readonly #parts: RoleParts;
+  readonly #deps: RoleDeps;
 
-  constructor(parts: RoleParts) {
-    this.#parts = parts;
+  constructor(deps: RoleDeps) {
+    this.#deps = deps;
   }
 
   async initialize(): Promise<Signing> {
-    const { ledger, uuid, initial } = this.#parts;
+    const { ledger, uuid, initial } = this.#deps;
     const config = await loadOrCreateConfig(ledger, { ...initial, clusterId: initial.clusterId ?? uuid() });
     const provider = await this.#open(config);
     return stopOnFailure(provider, this.#activate(provider, config));
   }
 
   async #activate(provider: CaProvider, config: CaConfiguration): Promise<Signing> {
-    const { ledger, log } = this.#parts;
+    const { ledger, log } = this.#deps;
     const next = await this.#describe(provider, config);
     const active = ledger.activeRoot();
     if (active !== undefined && (await isSigner(provider, active))) {
@@ -62,7 +62,7 @@ export class PrimaryCa implements CaRole {
   }
 
   async configure(now: Signing | undefined, wanted: CaConfiguration): Promise<Signing> {
-    const { ledger, log } = this.#parts;
+    const { ledger, log } = this.#deps;
     const current = ledger.config();
     if (current === undefined) throw new CaError("CA has not finished initializing");
     checkUpdate(wanted, current);
@@ -102,12 +102,12 @@ export class PrimaryCa implements CaRole {
   }
 
   async renew({ provider, root }: Signing): Promise<Signing | undefined> {
-    const { clock, log } = this.#parts;
+    const { clock, log } = this.#deps;
     if (provider.renewSigning === undefined) return undefined;
     const { notBeforeMs, notAfterMs } = readCertificate(await provider.signingCertificate());
     if (clock.wallMs() < (notBeforeMs + notAfterMs) / 2) return undefined;
     const next = await this.#withNewSigner(provider, root);
-    const { ledger } = this.#parts;
+    const { ledger } = this.#deps;
     const config = ledger.config();
     if (config === undefined) return undefined;
     await this.#write(next, { ...config, State: provider.state });
@@ -116,9 +116,9 @@ export class PrimaryCa implements CaRole {
   }
 
   #open(config: CaConfiguration): Promise<CaProvider> {
-    return this.#parts.open(config.Provider)({
+    return this.#deps.open(config.Provider)({
       clusterId: config.ClusterID,
-      datacenter: this.#parts.datacenter,
+      datacenter: this.#deps.datacenter,
       isPrimary: true,
       settings: config.Config ?? {},
       state: config.State,
@@ -127,12 +127,12 @@ export class PrimaryCa implements CaRole {
 
   async #describe(provider: CaProvider, config: CaConfiguration): Promise<CaRoot> {
     const pem = await provider.root();
-    return describeRoot(this.#parts.tools, { pem, provider: config.Provider, clusterId: config.ClusterID });
+    return describeRoot(this.#deps.tools, { pem, provider: config.Provider, clusterId: config.ClusterID });
   }
 
   async #withNewSigner(provider: CaProvider, root: CaRoot): Promise<CaRoot> {
     if (provider.renewSigning === undefined) return root;
-    return withSigner(root, await provider.renewSigning(), this.#parts.clock.wallMs());
+    return withSigner(root, await provider.renewSigning(), this.#deps.clock.wallMs());
   }
 
   /** Adds a cross-signed certificate to the new root, for clients that trust only the old one. */
@@ -146,7 +146,7 @@ export class PrimaryCa implements CaRole {
     // Without an active root, no leaf certificates are in use.
     if (active === undefined) return next;
     if (isForced) {
-      this.#parts.log.warn("ForceWithoutCrossSigning set, CA reconfiguration skipping cross-signing");
+      this.#deps.log.warn("ForceWithoutCrossSigning set, CA reconfiguration skipping cross-signing");
       return next;
     }
     if (now === undefined) throw new CaError("internal error: CA provider is nil");
@@ -155,7 +155,7 @@ export class PrimaryCa implements CaRole {
   }
 
   async #write(root: CaRoot, config: CaConfiguration): Promise<void> {
-    const { ledger, clock } = this.#parts;
+    const { ledger, clock } = this.#deps;
     const { index, roots } = ledger.roots();
     const { ModifyIndex } = ledger.config() ?? CaConfiguration.zero;
     const next = rotatedRoots(roots, root, clock.wallMs());
@@ -173,7 +173,7 @@ export class PrimaryCa implements CaRole {
     try {
       await provider?.cleanup({ isOther, settings: config.Config ?? {} });
     } catch (error) {
-      this.#parts.log.warn("failed to clean up old provider", { error: String(error) });
+      this.#deps.log.warn("failed to clean up old provider", { error: String(error) });
     }
   }
 }

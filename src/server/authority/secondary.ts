@@ -8,7 +8,7 @@ import { readCertificate } from "../../wire/x509/issue.ts";
 import type { CaRole, Signing } from "./authority.ts";
 import { checkUpdate, isSameConfig, loadOrCreateConfig } from "./configuration.ts";
 import { CaError } from "./ca-store.ts";
-import type { RoleParts } from "./primary.ts";
+import type { RoleDeps } from "./primary.ts";
 import { stopOnFailure, type CaProvider } from "./provider.ts";
 import { rotatedRoots, withSigner } from "./roots.ts";
 
@@ -21,18 +21,18 @@ export interface PrimaryCaClient {
 }
 
 export class SecondaryCa implements CaRole {
-  readonly #parts: RoleParts;
+  readonly #deps: RoleDeps;
   readonly #primary: PrimaryCaClient;
   /** Index of the last replicated roots. */
   #seenIndex = 0;
 
-  constructor(parts: RoleParts, primary: PrimaryCaClient) {
-    this.#parts = parts;
+  constructor(deps: RoleDeps, primary: PrimaryCaClient) {
+    this.#deps = deps;
     this.#primary = primary;
   }
 
   async initialize(): Promise<Signing> {
-    const { ledger, initial, log } = this.#parts;
+    const { ledger, initial, log } = this.#deps;
     const config = await loadOrCreateConfig(ledger, { ...initial, clusterId: undefined });
     const roots = await this.#primary.roots(0);
     const provider = await this.#open(config, roots);
@@ -42,7 +42,7 @@ export class SecondaryCa implements CaRole {
   }
 
   async configure(now: Signing | undefined, wanted: CaConfiguration): Promise<Signing> {
-    const { ledger, log } = this.#parts;
+    const { ledger, log } = this.#deps;
     const current = ledger.config();
     if (current === undefined) throw new CaError("CA has not finished initializing");
     checkUpdate(wanted, current);
@@ -58,7 +58,7 @@ export class SecondaryCa implements CaRole {
   }
 
   async renew({ provider, root }: Signing): Promise<Signing | undefined> {
-    const { ledger, clock } = this.#parts;
+    const { ledger, clock } = this.#deps;
     const roots = await this.#primary.roots(0);
     const config = ledger.config();
     if (config === undefined) return undefined;
@@ -77,9 +77,9 @@ export class SecondaryCa implements CaRole {
   #open(config: CaConfiguration, { TrustDomain }: IndexedCaRoots): Promise<CaProvider> {
     const [clusterId = ""] = TrustDomain.split(".");
     if (clusterId === "") throw new CaError("trust domain from primary datacenter is not initialized");
-    return this.#parts.open(config.Provider)({
+    return this.#deps.open(config.Provider)({
       clusterId,
-      datacenter: this.#parts.datacenter,
+      datacenter: this.#deps.datacenter,
       isPrimary: false,
       settings: config.Config ?? {},
       state: config.State,
@@ -91,7 +91,7 @@ export class SecondaryCa implements CaRole {
     provider: CaProvider,
     o: { readonly roots: IndexedCaRoots; readonly config: CaConfiguration; readonly isDue: boolean },
   ): Promise<Signing> {
-    const { ledger } = this.#parts;
+    const { ledger } = this.#deps;
     const next = (o.roots.Roots ?? []).find(({ Active }) => Active);
     if (next === undefined)
       throw new CaError("primary datacenter does not have an active root CA for Connect");
@@ -110,7 +110,7 @@ export class SecondaryCa implements CaRole {
   }
 
   async #newIntermediate(provider: CaProvider, next: CaRoot): Promise<CaRoot> {
-    const { log, clock } = this.#parts;
+    const { log, clock } = this.#deps;
     const { request, opaque } = await provider.requestIntermediate();
     const intermediate = await this.#primary.signIntermediate(request);
     await provider.acceptIntermediate({ intermediate, root: next.RootCert, opaque });
@@ -119,7 +119,7 @@ export class SecondaryCa implements CaRole {
   }
 
   async #write(root: CaRoot, config: CaConfiguration): Promise<void> {
-    const { ledger, clock } = this.#parts;
+    const { ledger, clock } = this.#deps;
     const { index, roots } = ledger.roots();
     const { ModifyIndex } = ledger.config() ?? CaConfiguration.zero;
     await ledger.setRootsAndConfig({

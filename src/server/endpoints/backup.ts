@@ -7,7 +7,7 @@ import { requirePermission } from "../../acl/authorizer.ts";
 import { propose } from "../../fsm/propose.ts";
 import { systemMetadataCommand } from "../../fsm/system-commands.ts";
 import { millisecondNs } from "../../lib/duration.ts";
-import { backupRecordKey } from "../../lib/well-known-names.ts";
+import { backupRecordKey } from "../../domain/well-known-names.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { operatorReportBackup } from "../../wire/rpc/operator-methods.ts";
 import { SystemMetadataEntry, SystemMetadataRequest } from "../../wire/structs/operator.ts";

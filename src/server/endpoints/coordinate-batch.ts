@@ -7,7 +7,7 @@
 import { coordinateCommand } from "../../fsm/coordinate-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import type { Clock } from "../../lib/clock.ts";
-import type { Consensus } from "../../lib/ports/consensus.ts";
+import type { Consensus } from "../../ports/consensus.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Coordinate } from "../../wire/structs/operator.ts";
@@ -28,7 +28,7 @@ export const defaultCoordinateLimits: CoordinateBatchLimits = {
   batchCountMax: 5,
 };
 
-export interface CoordinateUpdatesParts {
+export interface CoordinateUpdatesDeps {
   readonly consensus: Pick<Consensus, "propose">;
   readonly clock: Clock;
   readonly log: Log;
@@ -37,18 +37,18 @@ export interface CoordinateUpdatesParts {
 
 /** Buffers coordinates until the next flush. */
 export class CoordinateUpdates implements Disposable {
-  readonly #parts: CoordinateUpdatesParts;
+  readonly #deps: CoordinateUpdatesDeps;
   readonly #pending = new Map<string, Coordinate>();
   #timer: Disposable | undefined;
 
-  constructor(parts: CoordinateUpdatesParts) {
-    this.#parts = parts;
+  constructor(deps: CoordinateUpdatesDeps) {
+    this.#deps = deps;
   }
 
   /** Queues a coordinate, replacing an earlier one of the same node and segment. */
   add(row: Coordinate): void {
     this.#pending.set(`${row.Node}:${row.Segment}`, row);
-    const { clock, limits } = this.#parts;
+    const { clock, limits } = this.#deps;
     this.#timer ??= clock.after(limits.periodMs, () => void this.#flush());
   }
 
@@ -59,7 +59,7 @@ export class CoordinateUpdates implements Disposable {
   }
 
   async #flush(): Promise<void> {
-    const { limits, log } = this.#parts;
+    const { limits, log } = this.#deps;
     this.#timer = undefined;
     const rows = [...this.#pending.values()];
     this.#pending.clear();
@@ -69,7 +69,7 @@ export class CoordinateUpdates implements Disposable {
     }
     try {
       for (let start = 0; start < accepted.length; start += limits.batchSizeMax) {
-        await proposeCoordinates(this.#parts.consensus, accepted.slice(start, start + limits.batchSizeMax));
+        await proposeCoordinates(this.#deps.consensus, accepted.slice(start, start + limits.batchSizeMax));
       }
     } catch (error) {
       log.warn("Batch update failed", { error: messageOf(error) });

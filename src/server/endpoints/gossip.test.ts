@@ -6,7 +6,7 @@ import {
   type KeyringCall,
   type KeyringPool,
   soloKeyringPool,
-} from "../../lib/ports/keyring-pool.ts";
+} from "../../ports/keyring-pool.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { internalEventFire, internalKeyringOperation } from "../../wire/rpc/gossip-methods.ts";
 import { decodeMsgpack, encodeMsgpack } from "../../wire/schema/codec.ts";

@@ -2,8 +2,8 @@
 import { requirePermission, permissionDenied, type Authorizer } from "../../acl/authorizer.ts";
 import { fromBase64 } from "../../lib/bytes/base64.ts";
 import { ProconsulError, DecodeError } from "../../lib/errors.ts";
-import type { KeyOperationKind, KeyringCall, KeyringPool } from "../../lib/ports/keyring-pool.ts";
-import type { UserEventPool } from "../../lib/ports/user-events.ts";
+import type { KeyOperationKind, KeyringCall, KeyringPool } from "../../ports/keyring-pool.ts";
+import type { UserEventPool } from "../../ports/user-events.ts";
 import { decodeRemoval, nodeOfFilter } from "../../wire/gossip/deregister-event.ts";
 import { userEventPrefix, decodeUserEvent, deregisterEvent } from "../../wire/gossip/serf-user-events.ts";
 import { internalEventFire, internalKeyringOperation } from "../../wire/rpc/gossip-methods.ts";

@@ -1,5 +1,5 @@
 /** Sorts results by network distance. Source: Consul's RTT sort. */
-import { distanceSeconds } from "../../lib/round-trip.ts";
+import { distanceSeconds } from "../../domain/round-trip.ts";
 import { nodeCoordinates } from "../../state/catalog/coordinates.ts";
 import type { Coordinate } from "../../wire/structs/operator.ts";
 import type { Scope } from "../../state/store/scope.ts";

@@ -3,12 +3,8 @@ import { requirePermission } from "../../acl/authorizer.ts";
 import { autopilotCommand } from "../../fsm/autopilot-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import { getAutopilotConfig } from "../../state/cluster/autopilot.ts";
-import {
-  describeExternalLog,
-  type ConsensusServer,
-  type ConsensusStatus,
-} from "../../lib/ports/consensus.ts";
-import { consulService } from "../../lib/well-known-names.ts";
+import { describeExternalLog, type ConsensusServer, type ConsensusStatus } from "../../ports/consensus.ts";
+import { consulService } from "../../domain/well-known-names.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import * as methods from "../../wire/rpc/methods.ts";
 import {

@@ -4,7 +4,7 @@ import { propose } from "../../fsm/propose.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { costOf, partsMax } from "../../lib/go/regexp.ts";
 import { parseGoDuration } from "../../lib/go/duration.ts";
-import { metaProblem } from "../../lib/metadata-rules.ts";
+import { metaProblem } from "../../domain/metadata-rules.ts";
 import {
   preparedQueryGet,
   preparedQueryList,
@@ -150,13 +150,13 @@ const execute = endpoint({
     const meta = aclFilter.markFiltered(readMeta(server, request, noIndex));
     const reply = PreparedQueryExecuteResponse.make({ ...here, ...meta });
     const isFound = (reply.Nodes ?? []).length > 0;
-    const final = isFound ? reply : await failOver(failoverParts(server, caller), { query, request, reply });
+    const final = isFound ? reply : await failOver(failoverDeps(server, caller), { query, request, reply });
     server.metrics.timer("prepared-query.execute", server.clock.monotonicMs() - startMs);
     return final;
   },
 });
 
-function failoverParts(server: ServerContext, caller: Caller): Parameters<typeof failOver>[0] {
+function failoverDeps(server: ServerContext, caller: Caller): Parameters<typeof failOver>[0] {
   const { otherDatacenters: others, settings, log } = server;
   const own = settings.datacenter;
   return {

@@ -14,7 +14,7 @@ import type {
   QueryFailoverTarget,
 } from "../../wire/structs/prepared-query.ts";
 
-export interface FailoverParts {
+export interface FailoverDeps {
   readonly log: Log;
   readonly ownDatacenter: string;
   /** The other datacenters, the nearest first. */
@@ -51,24 +51,24 @@ export function failoverTargets(
 
 /** Returns the first non-empty response, or else the last. `Failovers` counts the targets tried. */
 export async function failOver(
-  parts: FailoverParts,
+  deps: FailoverDeps,
   { query, request, reply }: FailoverQuestion,
 ): Promise<PreparedQueryExecuteResponse> {
   let found: PreparedQueryExecuteResponse = { ...reply, Nodes: null };
   let count = 0;
-  for (const target of failoverTargets(query, parts.others)) {
+  for (const target of failoverTargets(query, deps.others)) {
     count += 1;
     const { QueryIDOrName: _, Source: _source, Agent: _agent, ...options } = request;
     const remote: PreparedQueryExecuteRemoteRequest = {
       ...options,
-      Datacenter: target.Peer === "" ? target.Datacenter : parts.ownDatacenter,
+      Datacenter: target.Peer === "" ? target.Datacenter : deps.ownDatacenter,
       Query: { ...query, Service: { ...query.Service, Peer: target.Peer } },
     };
     try {
-      found = await parts.execute(remote);
+      found = await deps.execute(remote);
     } catch (error) {
       if (!(error instanceof ProconsulError)) throw error;
-      parts.log.warn("Failed querying for service in datacenter", {
+      deps.log.warn("Failed querying for service in datacenter", {
         service: query.Service.Service,
         peerName: target.Peer,
         datacenter: remote.Datacenter,

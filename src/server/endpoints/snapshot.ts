@@ -1,7 +1,7 @@
 /** Saves and restores snapshot archives for users. Source: Consul's snapshot endpoint. */
 import type { Access } from "../../acl/access.ts";
 import { requirePermission } from "../../acl/authorizer.ts";
-import { NoLeaderError, type Consensus, type ConsensusStatus } from "../../lib/ports/consensus.ts";
+import { NoLeaderError, type Consensus, type ConsensusStatus } from "../../ports/consensus.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import type { SavedSnapshot, SnapshotTarget } from "../../rpc/service.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import type { Member, MemberStatus } from "../../lib/ports/members.ts";
+import type { Member, MemberStatus } from "../../ports/members.ts";
 import { datacenterMaps } from "./datacenter-maps.ts";
 import { testPool } from "../testing/kit.ts";
 

@@ -1,5 +1,5 @@
 /** WAN coordinates of the servers, grouped by datacenter. Source: Consul's router. */
-import type { MemberPool } from "../../lib/ports/members.ts";
+import type { MemberPool } from "../../ports/members.ts";
 import type { Coordinate } from "../../wire/structs/operator.ts";
 import type { DatacenterMap } from "../../wire/structs/operator-state.ts";
 import { serverMembers } from "../known-servers.ts";

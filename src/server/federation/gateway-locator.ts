@@ -4,7 +4,7 @@
  * Servers normally use a local gateway. A secondary datacenter may have none yet, because its proxies need certificates
  * from the primary. Until then its servers dial the primary's gateways directly. Source: Consul's gateway_locator.go.
  */
-import { hostPort } from "../../lib/ports/net.ts";
+import { hostPort } from "../../lib/net.ts";
 import { bestAddress } from "../../mesh/envoy/endpoints.ts";
 import type { CheckServiceNode } from "../../wire/structs/catalog.ts";
 import type { FederationState } from "../../wire/structs/federation-state.ts";

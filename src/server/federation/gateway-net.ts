@@ -9,14 +9,7 @@
  */
 import type { Clock } from "../../lib/clock.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";
-import type {
-  Connection,
-  ConnectOptions,
-  Net,
-  NetAddress,
-  NetListener,
-  UdpSocket,
-} from "../../lib/ports/net.ts";
+import type { Connection, ConnectOptions, Net, NetAddress, NetListener, UdpSocket } from "../../lib/net.ts";
 import { PacketFrames, framedPacket } from "./packet-frames.ts";
 
 /** ALPN protocol names. */
@@ -37,7 +30,7 @@ export interface RemoteServer {
   readonly datacenter: string;
 }
 
-export interface GatewayNetParts {
+export interface GatewayNetDeps {
   readonly net: Net;
   readonly clock: Clock;
   readonly datacenter: string;
@@ -53,33 +46,33 @@ export function remoteServerOf(member: string, ownDatacenter: string): RemoteSer
 }
 
 export class GatewayNet implements Net {
-  readonly #parts: GatewayNetParts;
+  readonly #deps: GatewayNetDeps;
   readonly #lines = new Map<string, PacketConnection>();
   #receive: (bytes: Uint8Array, from: NetAddress) => void = () => undefined;
   #accept: (connection: Connection) => void = (connection) => connection.destroy();
 
-  constructor(parts: GatewayNetParts) {
-    this.#parts = parts;
+  constructor(deps: GatewayNetDeps) {
+    this.#deps = deps;
   }
 
   connect(to: NetAddress, options: ConnectOptions): Promise<Connection> {
-    const far = remoteServerOf(options.node ?? "", this.#parts.datacenter);
-    if (far === undefined) return this.#parts.net.connect(to, options);
-    return this.#parts.dial(far, gossipProtocols.stream, options.timeoutMs);
+    const far = remoteServerOf(options.node ?? "", this.#deps.datacenter);
+    if (far === undefined) return this.#deps.net.connect(to, options);
+    return this.#deps.dial(far, gossipProtocols.stream, options.timeoutMs);
   }
 
   listen(at: NetAddress, accept: (connection: Connection) => void): Promise<NetListener> {
     this.#accept = accept;
-    return this.#parts.net.listen(at, accept);
+    return this.#deps.net.listen(at, accept);
   }
 
   async bindUdp(at: NetAddress, receive: (bytes: Uint8Array, from: NetAddress) => void): Promise<UdpSocket> {
     this.#receive = receive;
-    const socket = await this.#parts.net.bindUdp(at, receive);
+    const socket = await this.#deps.net.bindUdp(at, receive);
     return {
       address: socket.address,
       send: (to, bytes, node = "") => {
-        const far = remoteServerOf(node, this.#parts.datacenter);
+        const far = remoteServerOf(node, this.#deps.datacenter);
         if (far === undefined) socket.send(to, bytes);
         else this.#lineTo(node, far).send(bytes);
       },
@@ -91,7 +84,7 @@ export class GatewayNet implements Net {
   }
 
   resolve(host: string): Promise<readonly string[]> {
-    return this.#parts.net.resolve(host);
+    return this.#deps.net.resolve(host);
   }
 
   /** Accepts an inbound gossip stream from a gateway. */
@@ -101,7 +94,7 @@ export class GatewayNet implements Net {
 
   /** Accepts an inbound packet connection from a gateway. */
   takePackets(connection: Connection): void {
-    const { clock } = this.#parts;
+    const { clock } = this.#deps;
     const frames = new PacketFrames();
     const arm = (): Disposable => clock.after(idleMs, () => connection.destroy());
     let timer = arm();
@@ -122,8 +115,8 @@ export class GatewayNet implements Net {
     const known = this.#lines.get(name);
     if (known !== undefined) return known;
     const line = new PacketConnection({
-      clock: this.#parts.clock,
-      dial: () => this.#parts.dial(to, gossipProtocols.packets, dialMs),
+      clock: this.#deps.clock,
+      dial: () => this.#deps.dial(to, gossipProtocols.packets, dialMs),
       closed: () => this.#lines.delete(name),
     });
     this.#lines.set(name, line);
@@ -131,7 +124,7 @@ export class GatewayNet implements Net {
   }
 }
 
-interface PacketConnectionParts {
+interface PacketConnectionDeps {
   readonly clock: Clock;
   dial(): Promise<Connection>;
   closed(): void;
@@ -139,15 +132,15 @@ interface PacketConnectionParts {
 
 /** The outbound packet connection to one server. */
 class PacketConnection {
-  readonly #parts: PacketConnectionParts;
+  readonly #deps: PacketConnectionDeps;
   #connection: Connection | undefined;
   #waiting: Uint8Array[] = [];
   #isFull = false;
   #isClosed = false;
   #timer: Disposable | undefined;
 
-  constructor(parts: PacketConnectionParts) {
-    this.#parts = parts;
+  constructor(deps: PacketConnectionDeps) {
+    this.#deps = deps;
     void this.#open();
   }
 
@@ -169,10 +162,10 @@ class PacketConnection {
   async #open(): Promise<void> {
     let connection: Connection;
     try {
-      connection = await this.#parts.dial();
+      connection = await this.#deps.dial();
     } catch {
       // Gossip detects the failure through missing acks.
-      this.#parts.closed();
+      this.#deps.closed();
       return;
     }
     if (this.#isClosed) return connection.destroy();
@@ -181,7 +174,7 @@ class PacketConnection {
       ended: () => connection.destroy(),
       closed: () => {
         this.#timer?.[Symbol.dispose]();
-        this.#parts.closed();
+        this.#deps.closed();
       },
       drained: () => (this.#isFull = false),
     });
@@ -194,7 +187,7 @@ class PacketConnection {
 
   #arm(): void {
     this.#timer?.[Symbol.dispose]();
-    this.#timer = this.#parts.clock.after(idleMs, () => this.close());
+    this.#timer = this.#deps.clock.after(idleMs, () => this.close());
   }
 }
 

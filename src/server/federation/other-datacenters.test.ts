@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import type { Member, MemberStatus } from "../../lib/ports/members.ts";
+import type { Member, MemberStatus } from "../../ports/members.ts";
 import { KeyringOperationRequest, KeyringResponses } from "../../wire/structs/gossip.ts";
 import { otherDatacenters } from "./other-datacenters.ts";
 

@@ -1,5 +1,5 @@
 /** Routes keyring operations to other datacenters through any alive server in the WAN pool. */
-import type { MemberPool } from "../../lib/ports/members.ts";
+import type { MemberPool } from "../../ports/members.ts";
 import { noPathToDatacenter } from "../../wire/rpc/error-text.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { ServerInfo } from "../../wire/gossip/agent-tags.ts";
@@ -7,7 +7,7 @@ import type { KeyringOperationRequest, KeyringResponses } from "../../wire/struc
 import type { OtherDatacenters } from "../endpoints/gossip.ts";
 import { serverMembers } from "../known-servers.ts";
 
-export interface OtherDatacentersParts {
+export interface OtherDatacentersDeps {
   readonly wan: Pick<MemberPool, "members">;
   readonly ownDatacenter: string;
   /** Calls Internal.KeyringOperation of a server. Rejects with a `ProconsulError`. */
@@ -17,8 +17,8 @@ export interface OtherDatacentersParts {
 }
 
 /** `names` returns the other datacenters, sorted. */
-export function otherDatacenters(parts: OtherDatacentersParts): OtherDatacenters {
-  const { wan, ownDatacenter, call, random } = parts;
+export function otherDatacenters(deps: OtherDatacentersDeps): OtherDatacenters {
+  const { wan, ownDatacenter, call, random } = deps;
   const known = (): readonly ServerInfo[] =>
     serverMembers(wan)
       .filter(({ member, info }) => member.status !== "left" && info.datacenter !== ownDatacenter)

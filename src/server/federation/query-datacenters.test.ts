@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import type { Member, MemberStatus } from "../../lib/ports/members.ts";
+import type { Member, MemberStatus } from "../../ports/members.ts";
 import type { Coordinate } from "../../wire/structs/operator.ts";
 import {
   PreparedQueryExecuteRemoteRequest,

@@ -4,7 +4,7 @@
  * Datacenters are sorted by the median distance of their servers, then by name. Unknown distances sort last. Source:
  * Consul's router.
  */
-import { distanceSeconds } from "../../lib/round-trip.ts";
+import { distanceSeconds } from "../../domain/round-trip.ts";
 import { noPathToDatacenter } from "../../wire/rpc/error-text.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { ServerInfo } from "../../wire/gossip/agent-tags.ts";
@@ -22,7 +22,7 @@ export type RemoteQuery = (
   request: PreparedQueryExecuteRemoteRequest,
 ) => Promise<PreparedQueryExecuteResponse>;
 
-export interface QueryDatacentersParts {
+export interface QueryDatacentersDeps {
   readonly wan: WanPool;
   readonly ownDatacenter: string;
   /** This server's name in the WAN pool. */
@@ -32,11 +32,11 @@ export interface QueryDatacentersParts {
   readonly random: (limit: number) => number;
 }
 
-export function queryDatacenters(parts: QueryDatacentersParts): QueryDatacenters {
-  const { wan, ownDatacenter, call, random } = parts;
+export function queryDatacenters(deps: QueryDatacentersDeps): QueryDatacenters {
+  const { wan, ownDatacenter, call, random } = deps;
   return {
     byDistance: () =>
-      [...distances(parts)]
+      [...distances(deps)]
         .filter(([name]) => name !== ownDatacenter)
         .sort(([a, near], [b, far]) => (near === far ? (a < b ? -1 : 1) : near - far))
         .map(([name]) => name),
@@ -52,7 +52,7 @@ export function queryDatacenters(parts: QueryDatacentersParts): QueryDatacenters
 }
 
 /** Returns the median distance in seconds by datacenter. */
-function distances({ wan, ownMember }: QueryDatacentersParts): ReadonlyMap<string, number> {
+function distances({ wan, ownMember }: QueryDatacentersDeps): ReadonlyMap<string, number> {
   const own = wan.coordinateOf(ownMember);
   const measured = new Map<string, number[]>();
   for (const { member, info } of serverMembers(wan.pool)) {

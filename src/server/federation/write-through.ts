@@ -29,7 +29,7 @@ function rows(
   return methods.map(({ name }) => [name, kinds]);
 }
 
-interface WriteThroughParts {
+interface WriteThroughDeps {
   readonly primary: Rpc;
   readonly clock: Clock;
   /** Called after each ACL write, to invalidate cached authorizers. */
@@ -45,18 +45,18 @@ export class WriteThrough implements Rpc {
     tokens: new RoundRequests(),
     entries: new RoundRequests(),
   };
-  readonly #parts: WriteThroughParts;
+  readonly #deps: WriteThroughDeps;
 
-  constructor(parts: WriteThroughParts) {
-    this.#parts = parts;
+  constructor(deps: WriteThroughDeps) {
+    this.#deps = deps;
   }
 
   async call<Q, R>(method: RpcMethod<Q, R>, request: Q, signal?: AbortSignal): Promise<R> {
-    const { primary, clock } = this.#parts;
+    const { primary, clock } = this.#deps;
     const reply = await primary.call(method, request, signal);
     const kinds = replicatedBy.get(method.name);
     if (kinds === undefined) return reply;
-    if (!kinds.includes("entries")) this.#parts.onAclWrite?.();
+    if (!kinds.includes("entries")) this.#deps.onAclWrite?.();
     const replicated = (wake: () => void): Disposable => {
       void Promise.all(kinds.map((kind) => this.requests[kind].request())).then(wake);
       return { [Symbol.dispose]: () => undefined };

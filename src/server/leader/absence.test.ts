@@ -1,8 +1,8 @@
 import { describe, expect, test } from "bun:test";
-import type { ConsensusServer } from "../../lib/ports/consensus.ts";
+import type { ConsensusServer } from "../../ports/consensus.ts";
 import { silentLog } from "../../lib/log.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
-import type { Member, MemberStatus } from "../../lib/ports/members.ts";
+import type { Member, MemberStatus } from "../../ports/members.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { LeaderAbsence, leaderlessReason, skippedBootstrapRemedy } from "./absence.ts";
 import { InstantConsensus, testPool } from "../testing/kit.ts";

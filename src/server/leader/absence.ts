@@ -9,10 +9,10 @@ import {
   type Consensus,
   type ConsensusServer,
   type ExternalLog,
-} from "../../lib/ports/consensus.ts";
+} from "../../ports/consensus.ts";
 import { millisecondNs, renderDuration } from "../../lib/duration.ts";
 import type { Log } from "../../lib/log.ts";
-import type { MemberPool } from "../../lib/ports/members.ts";
+import type { MemberPool } from "../../ports/members.ts";
 import { quorumOf } from "./autopilot/autopilot-core.ts";
 import { serverMembers } from "../known-servers.ts";
 
@@ -27,7 +27,7 @@ const repeatMaxMs = 3_600_000;
 export const skippedBootstrapRemedy =
   'Start its servers, and join them with "proconsul join ADDRESS". To start a new cluster instead, delete known-voters in the data directory, and restart the server.';
 
-export interface LeaderAbsenceParts {
+export interface LeaderAbsenceDeps {
   readonly consensus: Pick<Consensus, "status">;
   readonly pool: Pick<MemberPool, "members">;
   readonly clock: Clock;
@@ -82,7 +82,7 @@ export function leaderlessReason({ configuration, present, names, expect, extern
 
 /** Watches until disposed. */
 export class LeaderAbsence implements Disposable {
-  readonly #parts: LeaderAbsenceParts;
+  readonly #deps: LeaderAbsenceDeps;
   #timer: Disposable;
   #sinceMs: number;
   /** Time of the next warning, and the interval after it. */
@@ -92,9 +92,9 @@ export class LeaderAbsence implements Disposable {
   #isDisposed = false;
   #gossipDueMs: number | undefined;
 
-  constructor(parts: LeaderAbsenceParts) {
-    this.#parts = parts;
-    this.#sinceMs = parts.clock.monotonicMs();
+  constructor(deps: LeaderAbsenceDeps) {
+    this.#deps = deps;
+    this.#sinceMs = deps.clock.monotonicMs();
     this.#dueMs = this.#sinceMs + electionMaxMs;
     this.#timer = this.#scheduleCheck();
   }
@@ -105,14 +105,14 @@ export class LeaderAbsence implements Disposable {
   }
 
   #scheduleCheck(): Disposable {
-    return this.#parts.clock.after(checkIntervalMs, () => {
+    return this.#deps.clock.after(checkIntervalMs, () => {
       this.#check();
       this.#timer = this.#scheduleCheck();
     });
   }
 
   #check(): void {
-    const { clock, consensus, log } = this.#parts;
+    const { clock, consensus, log } = this.#deps;
     const nowMs = clock.monotonicMs();
     const { leaderId, leaderAddress } = consensus.status();
     const leader = this.#nameOf(leaderId) ?? leaderAddress ?? leaderId;
@@ -130,7 +130,7 @@ export class LeaderAbsence implements Disposable {
 
   /** An external log makes this server a follower even without gossip, but the leader then misses its members. */
   #checkGossip(nowMs: number): void {
-    const { consensus, log } = this.#parts;
+    const { consensus, log } = this.#deps;
     const status = consensus.status();
     if (serversFormQuorum(status) || this.#nameOf(status.leaderId) !== undefined) {
       this.#gossipDueMs = undefined;
@@ -145,7 +145,7 @@ export class LeaderAbsence implements Disposable {
   }
 
   #warn(nowMs: number): void {
-    const { clock, consensus, pool, log, expect, askCause } = this.#parts;
+    const { clock, consensus, pool, log, expect, askCause } = this.#deps;
     const here = serverMembers(pool).filter(
       ({ member }) => member.status === "alive" || member.status === "leaving",
     );
@@ -173,7 +173,7 @@ export class LeaderAbsence implements Disposable {
 
   #nameOf(id: string | undefined): string | undefined {
     if (id === undefined) return undefined;
-    return serverMembers(this.#parts.pool).find(({ info }) => info.id === id)?.info.name;
+    return serverMembers(this.#deps.pool).find(({ info }) => info.id === id)?.info.name;
   }
 
   #age(nowMs: number): string {

@@ -23,7 +23,7 @@ import { unlessRefused } from "../refused.ts";
 import type { AclReplicator } from "./acl-replication/replicator.ts";
 import { TokenReaper } from "./token-reaper.ts";
 
-export interface AclMaintenanceParts {
+export interface AclMaintenanceDeps {
   readonly context: ServerContext;
   readonly log: Log;
   /** The secret of the configured initial management token. */
@@ -33,14 +33,14 @@ export interface AclMaintenanceParts {
 }
 
 export class AclMaintenance {
-  readonly #parts: AclMaintenanceParts;
+  readonly #deps: AclMaintenanceDeps;
   readonly #reaper: TokenReaper | undefined;
   /** Counts `stop` calls, to detect a loss of leadership during `start`. */
   #ends = 0;
 
-  constructor(parts: AclMaintenanceParts) {
-    this.#parts = parts;
-    const { context, log } = parts;
+  constructor(deps: AclMaintenanceDeps) {
+    this.#deps = deps;
+    const { context, log } = deps;
     if (context.access === undefined || !hasLocalTokens(context)) return;
     const localities = isPrimary(context) ? [true, false] : [true];
     this.#reaper = new TokenReaper({ context, log, localities });
@@ -51,7 +51,7 @@ export class AclMaintenance {
    * fails.
    */
   async start(): Promise<void> {
-    const { context } = this.#parts;
+    const { context } = this.#deps;
     if (context.access === undefined) return;
     this.stop();
     const ends = this.#ends;
@@ -60,7 +60,7 @@ export class AclMaintenance {
       await this.#writeInitialToken();
       await this.#writeAnonymousToken();
     }
-    if (ends === this.#ends) this.#parts.copy?.start();
+    if (ends === this.#ends) this.#deps.copy?.start();
     const Entry = SystemMetadataEntry.make({ Key: serverTokenKey, Value: context.uuid() });
     const body = SystemMetadataRequest.make({ Op: "upsert", Entry });
     await propose(context.consensus, systemMetadataCommand, body);
@@ -71,12 +71,12 @@ export class AclMaintenance {
   stop(): void {
     this.#ends += 1;
     this.#reaper?.stop();
-    this.#parts.copy?.stop();
+    this.#deps.copy?.stop();
   }
 
   /** Writes a built-in policy if it is missing or its rules differ. Keeps a user-set name and description. */
   async #writePolicy({ id: ID, name, description, rules: Rules }: BuiltInPolicy): Promise<void> {
-    const { context, log } = this.#parts;
+    const { context, log } = this.#deps;
     const before = aclPolicies.get(context.store, ID);
     if (before?.Rules === Rules) return;
     const { Name, Description } = before ?? { Name: name, Description: description };
@@ -87,7 +87,7 @@ export class AclMaintenance {
   }
 
   async #writeInitialToken(): Promise<void> {
-    const { context, log, initialManagement: SecretID } = this.#parts;
+    const { context, log, initialManagement: SecretID } = this.#deps;
     const { store, consensus } = context;
     if (SecretID === undefined) return;
     if (!isUuid(SecretID)) log.warn("Configuring a non-UUID management token is deprecated");
@@ -104,7 +104,7 @@ export class AclMaintenance {
   }
 
   async #writeAnonymousToken(): Promise<void> {
-    const { context, log } = this.#parts;
+    const { context, log } = this.#deps;
     if (aclTokens.byAlias(context.store, anonymousSecret) !== undefined) return;
     const given = { AccessorID: anonymousId, SecretID: anonymousSecret, Description: "Anonymous Token" };
     const token = AclToken.make({ ...given, CreateTime: exactOfMs(context.clock.wallMs()) });

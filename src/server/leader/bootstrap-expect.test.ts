@@ -1,9 +1,9 @@
 import { describe, expect, test } from "bun:test";
 import type { Clock } from "../../lib/clock.ts";
 import { monotonicMs, wallMs } from "../../lib/clock.ts";
-import type { ConsensusServer } from "../../lib/ports/consensus.ts";
+import type { ConsensusServer } from "../../ports/consensus.ts";
 import { silentLog, type Log } from "../../lib/log.ts";
-import type { Member, MemberEvent, MemberPool } from "../../lib/ports/members.ts";
+import type { Member, MemberEvent, MemberPool } from "../../ports/members.ts";
 import { BootstrapExpect, bootstrapConfiguration, decideBootstrap } from "./bootstrap-expect.ts";
 import { parseServer } from "../../wire/gossip/agent-tags.ts";
 

@@ -7,10 +7,10 @@
  */
 import { unreachable } from "../../lib/assert.ts";
 import type { Clock } from "../../lib/clock.ts";
-import type { Consensus, ConsensusServer } from "../../lib/ports/consensus.ts";
+import type { Consensus, ConsensusServer } from "../../ports/consensus.ts";
 import type { Log } from "../../lib/log.ts";
-import type { Member, MemberPool } from "../../lib/ports/members.ts";
-import { hostPort } from "../../lib/ports/net.ts";
+import type { Member, MemberPool } from "../../ports/members.ts";
+import { hostPort } from "../../lib/net.ts";
 import { parseServer, type ServerInfo } from "../../wire/gossip/agent-tags.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 
@@ -73,7 +73,7 @@ export function bootstrapConfiguration(servers: readonly ServerInfo[]): readonly
   });
 }
 
-export interface BootstrapParts {
+export interface BootstrapDeps {
   readonly pool: MemberPool;
   readonly consensus: Pick<Consensus, "status"> & {
     bootstrap(servers: readonly ConsensusServer[]): Promise<void>;
@@ -91,7 +91,7 @@ export interface BootstrapParts {
 
 /** Watches the pool until it bootstraps or finds an existing cluster. Disposing stops it. */
 export class BootstrapExpect implements Disposable {
-  readonly #parts: BootstrapParts;
+  readonly #deps: BootstrapDeps;
   readonly #watching: Disposable;
   #isDone = false;
   #isEvaluating = false;
@@ -99,9 +99,9 @@ export class BootstrapExpect implements Disposable {
   #mustReevaluate = false;
   #pause: { readonly timer: Disposable; readonly end: () => void } | undefined;
 
-  constructor(parts: BootstrapParts) {
-    this.#parts = parts;
-    this.#watching = parts.pool.onMember(({ kind }) => {
+  constructor(deps: BootstrapDeps) {
+    this.#deps = deps;
+    this.#watching = deps.pool.onMember(({ kind }) => {
       if (kind === "join" || kind === "update") this.#evaluate();
     });
     this.#evaluate();
@@ -126,7 +126,7 @@ export class BootstrapExpect implements Disposable {
     this.#isEvaluating = true;
     this.#evaluateOnce()
       .catch((error: unknown) =>
-        this.#parts.log.error("Failed to bootstrap cluster", { error: String(error) }),
+        this.#deps.log.error("Failed to bootstrap cluster", { error: String(error) }),
       )
       .finally(() => {
         this.#isEvaluating = false;
@@ -135,7 +135,7 @@ export class BootstrapExpect implements Disposable {
   }
 
   async #evaluateOnce(): Promise<void> {
-    const { pool, consensus, datacenter, expect, isReadReplica, log } = this.#parts;
+    const { pool, consensus, datacenter, expect, isReadReplica, log } = this.#deps;
     const { lastIndex, repairFromIndex = 0 } = consensus.status();
     const decision = decideBootstrap({
       members: pool.members(),
@@ -162,7 +162,7 @@ export class BootstrapExpect implements Disposable {
   }
 
   #explain(reason: Extract<BootstrapDecision, { kind: "wait" }>["reason"], member: string | undefined): void {
-    const { log } = this.#parts;
+    const { log } = this.#deps;
     switch (reason) {
       case "tooFew":
         return;
@@ -180,7 +180,7 @@ export class BootstrapExpect implements Disposable {
   }
 
   async #bootstrap(servers: readonly ServerInfo[]): Promise<void> {
-    const { log, consensus } = this.#parts;
+    const { log, consensus } = this.#deps;
     for (const server of servers) {
       const peers = await this.#peersOf(server);
       if (this.#isDone) return;
@@ -201,7 +201,7 @@ export class BootstrapExpect implements Disposable {
 
   /** Returns no peers if the server stays unreachable: it is new too, or unusable. A former member rejects instead. */
   async #peersOf(server: ServerInfo): Promise<readonly string[]> {
-    const { peersOf, log } = this.#parts;
+    const { peersOf, log } = this.#deps;
     for (let attempt = 0; attempt < peerAttemptsMax && !this.#isDone; attempt += 1) {
       try {
         return await peersOf(server);
@@ -215,7 +215,7 @@ export class BootstrapExpect implements Disposable {
         await this.#sleep(retryMs);
       }
     }
-    if (this.#parts.wasMember !== true || this.#isDone) return [];
+    if (this.#deps.wasMember !== true || this.#isDone) return [];
     this.#mustReevaluate = true;
     throw new RpcError(
       `${server.name} does not respond, and may have the data: start it, or run "force-leave -prune" on it`,
@@ -224,7 +224,7 @@ export class BootstrapExpect implements Disposable {
 
   #sleep(ms: number): Promise<void> {
     return new Promise((resolve) => {
-      this.#pause = { timer: this.#parts.clock.after(ms, resolve), end: resolve };
+      this.#pause = { timer: this.#deps.clock.after(ms, resolve), end: resolve };
     });
   }
 }

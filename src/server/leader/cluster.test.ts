@@ -1,15 +1,9 @@
 /** Multi-server tests in one process: real Raft over an in-memory network, fake gossip and a manual clock. */
 import { afterEach, describe, expect, test } from "bun:test";
 import { must } from "../../lib/assert.ts";
-import type { Consensus, ConsensusServer } from "../../lib/ports/consensus.ts";
+import type { Consensus, ConsensusServer } from "../../ports/consensus.ts";
 import { silentLog } from "../../lib/log.ts";
-import type {
-  Member,
-  MemberEvent,
-  MemberEventKind,
-  MemberPool,
-  MemberStatus,
-} from "../../lib/ports/members.ts";
+import type { Member, MemberEvent, MemberEventKind, MemberPool, MemberStatus } from "../../ports/members.ts";
 import { noMetrics } from "../../lib/metrics.ts";
 import { seededRng } from "../../lib/rng.ts";
 import { deregisterCommand, registerCommand } from "../../fsm/catalog-commands.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import type { Consensus, ConsensusStatus } from "../../lib/ports/consensus.ts";
+import type { Consensus, ConsensusStatus } from "../../ports/consensus.ts";
 import { silentLog } from "../../lib/log.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { handOver } from "./hand-over.ts";

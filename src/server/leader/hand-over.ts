@@ -4,7 +4,7 @@
  * Unlike a leave, the server stays in the Raft configuration and in gossip.
  */
 import type { Clock } from "../../lib/clock.ts";
-import type { Consensus } from "../../lib/ports/consensus.ts";
+import type { Consensus } from "../../ports/consensus.ts";
 import type { Log } from "../../lib/log.ts";
 import { pause } from "../../lib/async/pause.ts";
 
@@ -16,7 +16,7 @@ const pollMs = 20;
 /** Time for the last responses to be sent. */
 const drainMs = 250;
 
-export interface HandOverParts {
+export interface HandOverDeps {
   readonly consensus: Consensus;
   readonly clock: Clock;
   readonly log: Log;
@@ -33,7 +33,7 @@ export interface HandOverParts {
 }
 
 /** Never rejects; afterwards the server can be closed. */
-export async function handOver({ consensus, clock, log, server, service }: HandOverParts): Promise<void> {
+export async function handOver({ consensus, clock, log, server, service }: HandOverDeps): Promise<void> {
   const { role, servers } = consensus.status();
   // A single server has no one to hand over to, so a retry of its waiting queries would fail.
   if (servers.length < 2) return server.releaseQueries() > 0 ? pause(clock, drainMs) : undefined;

@@ -1,7 +1,7 @@
 /** Names the cluster's sequence of writes, so that an index of another cluster is not mistaken for one of its own. */
 import { propose } from "../../fsm/propose.ts";
 import { systemMetadataCommand } from "../../fsm/system-commands.ts";
-import { historyIdKey } from "../../lib/well-known-names.ts";
+import { historyIdKey } from "../../domain/well-known-names.ts";
 import { SystemMetadataEntry, SystemMetadataRequest } from "../../wire/structs/operator.ts";
 import type { ServerContext } from "../context.ts";
 import type { Scope } from "../../state/store/scope.ts";

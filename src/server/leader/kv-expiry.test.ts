@@ -3,7 +3,7 @@ import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { describe, expect, test } from "bun:test";
 import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
 import { silentLog } from "../../lib/log.ts";
-import type { Member } from "../../lib/ports/members.ts";
+import type { Member } from "../../ports/members.ts";
 import { kvGet } from "../../state/kv/kv.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { encodeMsgpack } from "../../wire/schema/codec.ts";

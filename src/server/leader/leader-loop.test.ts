@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { silentLog } from "../../lib/log.ts";
-import type { Member, MemberEvent, MemberPool } from "../../lib/ports/members.ts";
+import type { Member, MemberEvent, MemberPool } from "../../ports/members.ts";
 import { noMetrics } from "../../lib/metrics.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { StateStore } from "../../state/store/store.ts";

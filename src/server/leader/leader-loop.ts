@@ -6,10 +6,10 @@
  * establish leadership transfers it. Source: Consul's leader loop.
  */
 import type { Clock } from "../../lib/clock.ts";
-import type { Consensus } from "../../lib/ports/consensus.ts";
+import type { Consensus } from "../../ports/consensus.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
-import type { MemberPool } from "../../lib/ports/members.ts";
+import type { MemberPool } from "../../ports/members.ts";
 import type { Metrics } from "../../lib/metrics.ts";
 import type { Rpc } from "../../wire/rpc/method.ts";
 import { sessionApply } from "../../wire/rpc/methods.ts";
@@ -31,7 +31,7 @@ const busyRetryMs = 1_000;
 const establishRetryMs = 5_000;
 const transferAttemptsMax = 3;
 
-export interface LeaderLoopParts {
+export interface LeaderLoopDeps {
   readonly consensus: Consensus;
   readonly clock: Clock;
   readonly log: Log;
@@ -49,17 +49,17 @@ export interface LeaderLoopParts {
 }
 
 /** Runs the leader loop whenever this server is the leader, until disposed. */
-export function runLeaderLoop(parts: LeaderLoopParts): Disposable {
+export function runLeaderLoop(deps: LeaderLoopDeps): Disposable {
   let tenure: LeaderTerm | undefined;
-  const listening = parts.consensus.onLeadership((leading, term) => {
-    if (!leading && tenure !== undefined) parts.log.info("cluster leadership lost");
+  const listening = deps.consensus.onLeadership((leading, term) => {
+    if (!leading && tenure !== undefined) deps.log.info("cluster leadership lost");
     tenure?.end();
-    tenure = leading ? new LeaderTerm(parts, term) : undefined;
+    tenure = leading ? new LeaderTerm(deps, term) : undefined;
   });
   let reporting: Disposable | undefined;
   const report = (): void => {
-    parts.metrics.gauge("server.isLeader", tenure === undefined ? 0 : 1);
-    reporting = parts.clock.after(reportIntervalMs, report);
+    deps.metrics.gauge("server.isLeader", tenure === undefined ? 0 : 1);
+    reporting = deps.clock.after(reportIntervalMs, report);
   };
   report();
   return {
@@ -73,7 +73,7 @@ export function runLeaderLoop(parts: LeaderLoopParts): Disposable {
 
 /** The state of one period of leadership. */
 class LeaderTerm {
-  readonly #parts: LeaderLoopParts;
+  readonly #deps: LeaderLoopDeps;
   readonly #queue = new ReconcileQueue();
   readonly #listening: readonly Disposable[];
   #timer: Disposable | undefined;
@@ -88,15 +88,15 @@ class LeaderTerm {
   #busy = false;
   #ended = false;
 
-  constructor(parts: LeaderLoopParts, term: number) {
-    this.#parts = parts;
-    parts.log.info("cluster leadership acquired", { term });
-    parts.announce();
-    const members = parts.pool.onMember(({ kind, member }) => {
+  constructor(deps: LeaderLoopDeps, term: number) {
+    this.#deps = deps;
+    deps.log.info("cluster leadership acquired", { term });
+    deps.announce();
+    const members = deps.pool.onMember(({ kind, member }) => {
       this.#queue.add({ member, reaped: kind === "reap" });
       if (this.#established && !this.#busy) void this.#drain();
     });
-    this.#listening = [members, parts.onReplaced(() => this.#startOver())];
+    this.#listening = [members, deps.onReplaced(() => this.#startOver())];
     void this.#round();
   }
 
@@ -104,7 +104,7 @@ class LeaderTerm {
     this.#ended = true;
     for (const listening of this.#listening) listening[Symbol.dispose]();
     this.#timer?.[Symbol.dispose]();
-    this.#parts.revoke();
+    this.#deps.revoke();
   }
 
   /** Re-establishes leadership after a restore, since the running routines refer to the old state. */
@@ -112,7 +112,7 @@ class LeaderTerm {
     this.#replacements += 1;
     this.#mustAnnounce = true;
     this.#established = false;
-    this.#parts.revoke();
+    this.#deps.revoke();
     this.#scheduleRound(0);
   }
 
@@ -121,13 +121,13 @@ class LeaderTerm {
     this.#busy = true;
     const ready = (await this.#caughtUp()) && (await this.#establish());
     if (ready) {
-      const leaderForMs = this.#parts.clock.monotonicMs() - this.#establishedMs;
-      const succeeded = await this.#parts.reconciler.reconcileAll(leaderForMs);
+      const leaderForMs = this.#deps.clock.monotonicMs() - this.#establishedMs;
+      const succeeded = await this.#deps.reconciler.reconcileAll(leaderForMs);
       this.#failures = succeeded ? 0 : this.#failures + 1;
       // Announce only now: agents cannot register until the restored nodes have their current IDs.
       if (this.#mustAnnounce && this.#established) {
         this.#mustAnnounce = false;
-        this.#parts.announce();
+        this.#deps.announce();
       }
       this.#scheduleRound(this.#pauseMs());
     }
@@ -143,7 +143,7 @@ class LeaderTerm {
 
   /** Applies all earlier entries before session timers start, so that destroyed sessions get none. */
   async #caughtUp(): Promise<boolean> {
-    const { consensus, clock, metrics } = this.#parts;
+    const { consensus, clock, metrics } = this.#deps;
     const startMs = clock.monotonicMs();
     try {
       await consensus.barrier();
@@ -158,7 +158,7 @@ class LeaderTerm {
 
   async #establish(): Promise<boolean> {
     if (this.#established) return true;
-    const { establish, revoke } = this.#parts;
+    const { establish, revoke } = this.#deps;
     const replacements = this.#replacements;
     try {
       await establish();
@@ -173,14 +173,14 @@ class LeaderTerm {
     // If leadership was lost or the state restored meanwhile, stop what was just started.
     this.#established = !this.#ended && replacements === this.#replacements;
     if (!this.#established) revoke();
-    this.#establishedMs = this.#parts.clock.monotonicMs();
+    this.#establishedMs = this.#deps.clock.monotonicMs();
     return this.#established;
   }
 
   async #transferLeadership(): Promise<void> {
     for (let attempt = 0; attempt < transferAttemptsMax && !this.#ended; attempt += 1) {
       try {
-        await this.#parts.consensus.transferLeadership();
+        await this.#deps.consensus.transferLeadership();
         return;
       } catch (error) {
         this.#failed("failed to transfer leadership", error);
@@ -193,7 +193,7 @@ class LeaderTerm {
     this.#busy = true;
     for (let target = this.#queue.next(); target !== undefined; target = this.#queue.next()) {
       if (this.#ended) return;
-      if (await this.#parts.reconciler.reconcile(target)) continue;
+      if (await this.#deps.reconciler.reconcile(target)) continue;
       this.#failures = Math.max(1, this.#failures);
       this.#scheduleRound(this.#pauseMs());
     }
@@ -206,7 +206,7 @@ class LeaderTerm {
   #scheduleRound(delayMs: number): void {
     if (this.#ended) return;
     this.#timer?.[Symbol.dispose]();
-    this.#timer = this.#parts.clock.after(delayMs, () => {
+    this.#timer = this.#deps.clock.after(delayMs, () => {
       if (this.#busy) this.#scheduleRound(busyRetryMs);
       else void this.#round();
     });
@@ -214,7 +214,7 @@ class LeaderTerm {
 
   #failed(what: string, error: unknown): void {
     if (this.#ended) return;
-    this.#parts.log.error(what, { error: messageOf(error) });
+    this.#deps.log.error(what, { error: messageOf(error) });
   }
 }
 

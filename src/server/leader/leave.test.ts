@@ -1,10 +1,10 @@
 import { expect, test } from "bun:test";
-import type { ConsensusServer, ConsensusStatus } from "../../lib/ports/consensus.ts";
+import type { ConsensusServer, ConsensusStatus } from "../../ports/consensus.ts";
 import { silentLog } from "../../lib/log.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { settled } from "../../raft/node/testing/kit.ts";
 import { StateStore } from "../../state/store/store.ts";
-import { leaveServer, type LeaveParts } from "./leave.ts";
+import { leaveServer, type LeaveDeps } from "./leave.ts";
 import { InstantConsensus } from "../testing/kit.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
 
@@ -34,10 +34,10 @@ interface Outcome {
 }
 
 /** Runs a leave. With `removed`, the others remove the server after its gossip leave. */
-async function leave(consensus: Member, over: Partial<LeaveParts> = {}, removed = true): Promise<Outcome> {
+async function leave(consensus: Member, over: Partial<LeaveDeps> = {}, removed = true): Promise<Outcome> {
   const clock = new ManualClock();
   const steps: string[] = [];
-  const parts: LeaveParts = {
+  const deps: LeaveDeps = {
     consensus,
     clock,
     log: { ...silentLog, warn: (text) => steps.push(text), error: (text) => steps.push(text) },
@@ -53,7 +53,7 @@ async function leave(consensus: Member, over: Partial<LeaveParts> = {}, removed 
     ...over,
   };
   const startMs = clock.monotonicMs();
-  await settled(clock, leaveServer(parts));
+  await settled(clock, leaveServer(deps));
   const ids = consensus.status().servers.map(({ id }) => id);
   return { steps, tookMs: clock.monotonicMs() - startMs, ids };
 }

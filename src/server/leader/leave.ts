@@ -5,7 +5,7 @@
  * leaves gossip, and the leader removes it. Source: Consul's Server.Leave.
  */
 import type { Clock } from "../../lib/clock.ts";
-import type { Consensus } from "../../lib/ports/consensus.ts";
+import type { Consensus } from "../../ports/consensus.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import { pause } from "../../lib/async/pause.ts";
@@ -14,7 +14,7 @@ import { pause } from "../../lib/async/pause.ts";
 const removalGraceMs = 5_000;
 const removalPollMs = 50;
 
-export interface LeaveParts {
+export interface LeaveDeps {
   readonly consensus: Consensus;
   readonly clock: Clock;
   readonly log: Log;
@@ -29,27 +29,27 @@ export interface LeaveParts {
 }
 
 /** Leaves the cluster; the server can then be closed. Never rejects: failures are logged. */
-export async function leaveServer(parts: LeaveParts): Promise<void> {
-  const { consensus, clock, log } = parts;
+export async function leaveServer(deps: LeaveDeps): Promise<void> {
+  const { consensus, clock, log } = deps;
   log.info("server starting leave");
-  const removedItself = await stepDown(parts);
-  if (parts.leaveWan !== undefined) {
-    await attempt(log, "failed to leave WAN Serf cluster", parts.leaveWan);
+  const removedItself = await stepDown(deps);
+  if (deps.leaveWan !== undefined) {
+    await attempt(log, "failed to leave WAN Serf cluster", deps.leaveWan);
   }
-  await attempt(log, "failed to leave LAN Serf cluster", () => parts.leaveLan());
+  await attempt(log, "failed to leave LAN Serf cluster", () => deps.leaveLan());
   // Only after leaving gossip, so that rejected clients already see that this server has left.
-  log.info("Waiting to drain RPC traffic", { drain_time: `${parts.drainMs}ms` });
-  parts.refuseRequests();
-  await pause(clock, parts.drainMs);
+  log.info("Waiting to drain RPC traffic", { drain_time: `${deps.drainMs}ms` });
+  deps.refuseRequests();
+  await pause(clock, deps.drainMs);
   // If this server is still the leader, no other can remove it.
   if (removedItself || consensus.status().role === "leader") return;
-  if (!(await waitForRemoval(parts))) {
+  if (!(await waitForRemoval(deps))) {
     log.warn("failed to leave raft configuration gracefully, timeout");
   }
 }
 
 /** Gives up leadership if there are other voters. Returns true if it removed itself from the configuration. */
-async function stepDown({ consensus, log, nodeId }: LeaveParts): Promise<boolean> {
+async function stepDown({ consensus, log, nodeId }: LeaveDeps): Promise<boolean> {
   const { role, servers } = consensus.status();
   if (role !== "leader" || servers.filter(({ voter }) => voter).length < 2) return false;
   try {
@@ -62,7 +62,7 @@ async function stepDown({ consensus, log, nodeId }: LeaveParts): Promise<boolean
 }
 
 /** Waits for this server's removal from the Raft configuration. Returns false on timeout. */
-async function waitForRemoval({ consensus, clock, nodeId }: LeaveParts): Promise<boolean> {
+async function waitForRemoval({ consensus, clock, nodeId }: LeaveDeps): Promise<boolean> {
   const endMs = clock.monotonicMs() + removalGraceMs;
   const isMember = (): boolean => consensus.status().servers.some(({ id }) => id === nodeId);
   while (isMember() && clock.monotonicMs() < endMs) await pause(clock, removalPollMs);

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import type { Member } from "../../lib/ports/members.ts";
+import type { Member } from "../../ports/members.ts";
 import { HealthCheck, Node } from "../../wire/structs/catalog.ts";
 import { NodeService } from "../../wire/definitions/service.ts";
 import { memberActions, unknownNodeActions, type MemberAction, type MemberFacts } from "./members.ts";

@@ -4,9 +4,9 @@
  * These are pure functions; the reconciler executes the result. Source: Consul's leader.go; protocol reference,
  * gossip-serf section 9.
  */
-import type { Member, MemberStatus } from "../../lib/ports/members.ts";
-import { hostPort } from "../../lib/ports/net.ts";
-import { consulService, gossipCheckId } from "../../lib/well-known-names.ts";
+import type { Member, MemberStatus } from "../../ports/members.ts";
+import { hostPort } from "../../lib/net.ts";
+import { consulService, gossipCheckId } from "../../domain/well-known-names.ts";
 import { parseServer, type ServerInfo } from "../../wire/gossip/agent-tags.ts";
 import { DeregisterRequest, HealthCheck, RegisterRequest, type Node } from "../../wire/structs/catalog.ts";
 import { NodeService } from "../../wire/definitions/service.ts";

@@ -6,12 +6,12 @@
 import { deregisterCommand, registerCommand } from "../../fsm/catalog-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import type { Clock } from "../../lib/clock.ts";
-import type { Consensus } from "../../lib/ports/consensus.ts";
+import type { Consensus } from "../../ports/consensus.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
-import type { Member, MemberPool } from "../../lib/ports/members.ts";
+import type { Member, MemberPool } from "../../ports/members.ts";
 import type { Metrics } from "../../lib/metrics.ts";
-import { consulService, gossipCheckId } from "../../lib/well-known-names.ts";
+import { consulService, gossipCheckId } from "../../domain/well-known-names.ts";
 import { featureLevelOf } from "../../wire/gossip/agent-tags.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { Autopilot } from "./autopilot/autopilot.ts";
@@ -43,7 +43,7 @@ export interface ReconcileTarget {
   readonly reaped: boolean;
 }
 
-export interface ReconcilerParts {
+export interface ReconcilerDeps {
   readonly consensus: Consensus;
   readonly store: Scope;
   readonly pool: MemberPool;
@@ -60,12 +60,12 @@ export interface ReconcilerParts {
 }
 
 export class Reconciler {
-  readonly #parts: ReconcilerParts;
+  readonly #deps: ReconcilerDeps;
   /** Feature level with which each peer was admitted. Nothing that it lacks can be stored while it is known. */
   readonly #admittedLevels = new Map<string, number>();
 
-  constructor(parts: ReconcilerParts) {
-    this.#parts = parts;
+  constructor(deps: ReconcilerDeps) {
+    this.#deps = deps;
   }
 
   /**
@@ -73,7 +73,7 @@ export class Reconciler {
    * established. Returns false if work remains.
    */
   async reconcileAll(leaderForMs: number): Promise<boolean> {
-    const { pool, clock, metrics } = this.#parts;
+    const { pool, clock, metrics } = this.#deps;
     const startMs = clock.monotonicMs();
     const members = pool.members();
     let succeeded = true;
@@ -90,7 +90,7 @@ export class Reconciler {
 
   /** Reconciles one member. Logs a failure and returns false. */
   async reconcile(target: ReconcileTarget): Promise<boolean> {
-    const { clock, metrics } = this.#parts;
+    const { clock, metrics } = this.#deps;
     const startMs = clock.monotonicMs();
     const done = await this.#executeAll(target.member.name, memberActions(this.#facts(target)));
     metrics.timer("leader.reconcileMember", clock.monotonicMs() - startMs);
@@ -98,7 +98,7 @@ export class Reconciler {
   }
 
   async #reconcileUnknown(members: readonly Member[], leaderForMs: number): Promise<boolean> {
-    const { store, datacenter, nodeName: ownName, clock, rememberMs } = this.#parts;
+    const { store, datacenter, nodeName: ownName, clock, rememberMs } = this.#deps;
     const known = new Set(members.map(({ name }) => name.toLowerCase()));
     const unknown = nodes.all(store).flatMap((node) => {
       const gossipCheck = known.has(node.Node.toLowerCase())
@@ -114,7 +114,7 @@ export class Reconciler {
   }
 
   #facts({ member, reaped }: ReconcileTarget): MemberFacts {
-    const { store, pool, datacenter, nodeName, ownNode } = this.#parts;
+    const { store, pool, datacenter, nodeName, ownNode } = this.#deps;
     const isOwn = sameName(member.name, nodeName);
     return {
       member,
@@ -137,14 +137,14 @@ export class Reconciler {
       return true;
     } catch (error) {
       const text = messageOf(error);
-      this.#parts.log.error("failed to reconcile member", { member: name, error: text });
+      this.#deps.log.error("failed to reconcile member", { member: name, error: text });
       return false;
     }
   }
 
   /** Rejects with `RpcError` if the server with this ID would lose stored data, and removes it if it is a peer. */
   async #admit(id: string): Promise<void> {
-    const { consensus, autopilot, pool, store, datacenter } = this.#parts;
+    const { consensus, autopilot, pool, store, datacenter } = this.#deps;
     const isPeer = consensus.status().servers.some((peer) => peer.id === id);
     for (const { member, info } of serverMembers(pool)) {
       if (info.id !== id || member.status !== "alive") continue;
@@ -160,7 +160,7 @@ export class Reconciler {
   }
 
   async #do(member: string, action: MemberAction): Promise<void> {
-    const { autopilot, log } = this.#parts;
+    const { autopilot, log } = this.#deps;
     switch (action.kind) {
       case "joinServer":
         await this.#admit(action.id);
@@ -169,14 +169,14 @@ export class Reconciler {
         return autopilot.removeServer(action.id);
       case "register": {
         log.info(action.because, { member });
-        const request = stamped(action.request, this.#parts.clock.wallMs());
-        const refusal = await propose(this.#parts.consensus, registerCommand, request);
+        const request = stamped(action.request, this.#deps.clock.wallMs());
+        const refusal = await propose(this.#deps.consensus, registerCommand, request);
         if (refusal !== undefined) throw new RpcError(refusal.text);
         return;
       }
       case "deregister":
         log.info("deregistering member", { member, reason: action.because });
-        await propose(this.#parts.consensus, deregisterCommand, action.request);
+        await propose(this.#deps.consensus, deregisterCommand, action.request);
         return;
       case "report":
         log[action.level](action.text, { member });

@@ -5,7 +5,7 @@ import { kvsCommand } from "../../fsm/kv-commands.ts";
 import { sessionCommand } from "../../fsm/session-commands.ts";
 import { silentLog } from "../../lib/log.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
-import type { Member } from "../../lib/ports/members.ts";
+import type { Member } from "../../ports/members.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { DeregisterRequest, RegisterRequest } from "../../wire/structs/catalog.ts";
 import { DirEntry, KVSRequest } from "../../wire/structs/kv.ts";

@@ -22,7 +22,7 @@ import { virtualIpRelease } from "./mesh/virtual-ip-release.ts";
 import type { LeaderRoutine } from "./leader-routine.ts";
 import { nodes } from "../../state/catalog/tables.ts";
 
-export interface StateMaintenanceParts {
+export interface StateMaintenanceDeps {
   readonly context: ServerContext;
   readonly gc: TombstoneGc;
   readonly log: Log;
@@ -37,7 +37,7 @@ async function endLegacyRules({ store, consensus }: ServerContext): Promise<void
 }
 
 export class StateMaintenance {
-  readonly #parts: StateMaintenanceParts;
+  readonly #deps: StateMaintenanceDeps;
   readonly #expiry: KvExpiry;
   readonly #flags: VirtualIpFlags;
   readonly #binding: LeaderRoutine;
@@ -47,9 +47,9 @@ export class StateMaintenance {
   readonly #floors: FloorMonitor;
   #watching: Disposable | undefined;
 
-  constructor(parts: StateMaintenanceParts) {
-    this.#parts = parts;
-    const { context, log } = parts;
+  constructor(deps: StateMaintenanceDeps) {
+    this.#deps = deps;
+    const { context, log } = deps;
     const { clock, store } = context;
     this.#expiry = new KvExpiry({ clock, store, log, remove: (entry) => removeExpired(context, entry) });
     this.#flags = new VirtualIpFlags(context, log);
@@ -69,7 +69,7 @@ export class StateMaintenance {
     this.#trim.start();
     this.#recording.start();
     this.#floors.start();
-    const { context, log } = this.#parts;
+    const { context, log } = this.#deps;
     await endLegacyRules(context);
     if (context.authority !== undefined) {
       this.#binding.start();
@@ -89,12 +89,12 @@ export class StateMaintenance {
     this.#trim.stop();
     this.#recording.stop();
     this.#floors.stop();
-    this.#parts.gc.stop();
+    this.#deps.gc.stop();
   }
 
   /** Reports new tombstones from any command to the GC. Those of earlier leaders get a full TTL again. */
   #followTombstones(): void {
-    const { context, gc } = this.#parts;
+    const { context, gc } = this.#deps;
     gc.hint(context.store.maxIndex("tombstones"));
     const set = new WatchSet();
     set.topic(tombstoneAddedTopic);

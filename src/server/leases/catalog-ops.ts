@@ -4,7 +4,7 @@
  */
 import type { Authorizer } from "../../acl/authorizer.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
-import { gossipCheckId } from "../../lib/well-known-names.ts";
+import { gossipCheckId } from "../../domain/well-known-names.ts";
 import {
   checksOfService,
   getCheck,

@@ -1,8 +1,8 @@
 /** Validates a lease registration, and converts it to catalog rows. Throws `RpcError`. */
 import { renderDuration, secondNs } from "../../lib/duration.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
-import { metaProblem, serviceMetaProblem } from "../../lib/metadata-rules.ts";
-import { consulService } from "../../lib/well-known-names.ts";
+import { metaProblem, serviceMetaProblem } from "../../domain/metadata-rules.ts";
+import { consulService } from "../../domain/well-known-names.ts";
 import { foldName } from "../../state/store/fold-name.ts";
 import { checkKind } from "../../wire/definitions/check-kinds.ts";
 import { checkProblem, checkStatuses } from "../../wire/definitions/check-rules.ts";

@@ -1,6 +1,6 @@
 /** Caches compiled discovery chains until a config entry they depend on changes. */
 import { entriesOf } from "../../state/mesh/config-entries.ts";
-import { trustDomainOf } from "../../lib/tls/spiffe.ts";
+import { trustDomainOf } from "../../domain/spiffe.ts";
 import { compileChain, type ChainRequest } from "../../mesh/chain/compile.ts";
 import { ChainError } from "../../mesh/chain/error.ts";
 import { getPeering } from "../../state/mesh/peerings.ts";

@@ -12,7 +12,7 @@ import type { ServerContext } from "../context.ts";
 import { countUsage } from "../endpoints/operator.ts";
 import type { Scope } from "../../state/store/scope.ts";
 
-export interface ProxyShareParts {
+export interface ProxyShareDeps {
   readonly clock: Clock;
   readonly metrics: Metrics;
   readonly log: Log;
@@ -28,16 +28,16 @@ const spareShare = 0.1;
 const reviewMs = 10_000;
 
 export class ProxyShare implements XdsStreamLimiter, Disposable {
-  readonly #parts: ProxyShareParts;
+  readonly #deps: ProxyShareDeps;
   readonly #taken = new Set<AbortController>();
   /** `undefined`: no limit is known yet. */
   #max: number | undefined;
   #loggedMax: number | undefined;
   #timer: Disposable;
 
-  constructor(parts: ProxyShareParts) {
-    this.#parts = parts;
-    this.#timer = parts.clock.after(reviewMs, () => this.#rebalance());
+  constructor(deps: ProxyShareDeps) {
+    this.#deps = deps;
+    this.#timer = deps.clock.after(reviewMs, () => this.#rebalance());
   }
 
   take(): XdsStreamSlot {
@@ -62,12 +62,12 @@ export class ProxyShare implements XdsStreamLimiter, Disposable {
     this.#loggedMax = this.#max;
     const text =
       "this server has reached its limit of agentless proxies: further ones must connect to other servers";
-    this.#parts.log.info(text, { share: this.#max });
+    this.#deps.log.info(text, { share: this.#max });
   }
 
   /** Drains one stream if over the limit, so that the other servers take them over gradually. */
   #rebalance(): void {
-    const { clock, metrics, random } = this.#parts;
+    const { clock, metrics, random } = this.#deps;
     const proxies = this.#updateLimit();
     const excess = this.#taken.size - (this.#max ?? Infinity);
     if (excess > 0) {
@@ -82,7 +82,7 @@ export class ProxyShare implements XdsStreamLimiter, Disposable {
 
   /** Recomputes the limit and returns the number of proxies. */
   #updateLimit(): number {
-    const { metrics, proxies, servers } = this.#parts;
+    const { metrics, proxies, servers } = this.#deps;
     const [all, among] = [proxies(), servers()];
     if (all === 0 || among === 0) return all;
     const max = Math.ceil((all / among) * (1 + spareShare));

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { peeringState } from "../../lib/peering-state.ts";
+import { peeringState } from "../../domain/peering-state.ts";
 import { peeringSecrets, peerings } from "../../state/mesh/peerings.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { Peering, PeeringSecrets } from "../../wire/peering/structs.ts";

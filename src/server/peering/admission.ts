@@ -1,5 +1,5 @@
 /** Authenticates inbound peering streams. Source: StreamResources in Consul's peerstream service. */
-import { isPeeringLive, peeringState } from "../../lib/peering-state.ts";
+import { isPeeringLive, peeringState } from "../../domain/peering-state.ts";
 import { isSameSecret } from "../../lib/bytes/same-secret.ts";
 import { getPeeringById, getPeeringSecrets } from "../../state/mesh/peerings.ts";
 import { grpcStatus } from "../../wire/grpc/framing.ts";

@@ -1,5 +1,5 @@
 /** Addresses for dialing a peer. Source: Consul's peering_backend.go. */
-import { addressesToDial } from "../../lib/peering-state.ts";
+import { addressesToDial } from "../../domain/peering-state.ts";
 import type { Peering } from "../../wire/peering/structs.ts";
 import { gatewayAddresses, peersThroughGateways } from "./own-addresses.ts";
 import type { Scope } from "../../state/store/scope.ts";

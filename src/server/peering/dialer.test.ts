@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { ManualClock, settled } from "../../lib/testing/manual-clock.ts";
-import { hostPort } from "../../lib/ports/net.ts";
+import { hostPort } from "../../lib/net.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
 import type { GrpcStreamDialer, GrpcClientStream } from "../../rpc/grpc-stream.ts";

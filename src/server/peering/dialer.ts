@@ -1,8 +1,8 @@
 /** Exchanges a peering token's establishment secret with the peer before a stream exists. */
-import { addressesToDial } from "../../lib/peering-state.ts";
+import { addressesToDial } from "../../domain/peering-state.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
-import { parseHostPort } from "../../lib/ports/net.ts";
+import { parseHostPort } from "../../lib/net.ts";
 import { pause } from "../../lib/async/pause.ts";
 import type { GrpcStreamDialer, GrpcTarget } from "../../rpc/grpc-stream.ts";
 import { grpcStatus } from "../../wire/grpc/framing.ts";
@@ -12,7 +12,7 @@ import { exchangeSecretPath } from "../../wire/peering/stream.ts";
 import type { Peering } from "../../wire/peering/structs.ts";
 import { structMessage } from "../../wire/protobuf/struct-message.ts";
 import { PermissionDeniedError, RpcError } from "../../wire/rpc/method.ts";
-import type { PeerDialer } from "./parts.ts";
+import type { PeerDialer } from "./deps.ts";
 
 /** Retry window and retry interval, as in Consul. */
 const exchangeMs = 3_000;
@@ -20,7 +20,7 @@ const retryIntervalMs = 150;
 /** Time for mesh gateways to learn the route to a new peering. */
 const gatewayWaitMs = 1_000;
 
-export interface PeerDialerParts {
+export interface PeerDialerDeps {
   readonly lines: GrpcStreamDialer;
   readonly clock: Clock;
   /** Returns the local mesh gateway addresses, if peering goes through them. */
@@ -31,18 +31,18 @@ const request = structMessage(ExchangeSecretRequest);
 const response = structMessage(ExchangeSecretResponse);
 
 export class GrpcPeerDialer implements PeerDialer {
-  readonly #parts: PeerDialerParts;
+  readonly #deps: PeerDialerDeps;
 
-  constructor(parts: PeerDialerParts) {
-    this.#parts = parts;
+  constructor(deps: PeerDialerDeps) {
+    this.#deps = deps;
   }
 
   async exchangeSecret(peering: Peering, EstablishmentSecret: string): Promise<string> {
-    const gateways = this.#parts.gateways();
+    const gateways = this.#deps.gateways();
     const addresses = addressesToDial(peering);
     const message = request.encode({ PeerID: peering.PeerID, EstablishmentSecret });
     if (gateways.length > 0) {
-      await pause(this.#parts.clock, gatewayWaitMs);
+      await pause(this.#deps.clock, gatewayWaitMs);
       const secret = await this.#tryAll(peering, gateways, message);
       if (typeof secret === "string") return secret;
     }
@@ -60,7 +60,7 @@ export class GrpcPeerDialer implements PeerDialer {
     addresses: readonly string[],
     message: Uint8Array,
   ): Promise<string | ReadonlyMap<string, string>> {
-    const { clock } = this.#parts;
+    const { clock } = this.#deps;
     const endMs = clock.monotonicMs() + exchangeMs;
     const reasons = new Map<string, string>();
     for (let count = 0; addresses.length > 0 && clock.monotonicMs() < endMs; count += 1) {
@@ -79,8 +79,8 @@ export class GrpcPeerDialer implements PeerDialer {
   }
 
   async #ask(target: GrpcTarget, message: Uint8Array, timeoutMs: number): Promise<string> {
-    const stream = await this.#parts.lines.open(target, exchangeSecretPath, timeoutMs);
-    using late = this.#parts.clock.after(timeoutMs, () => stream.close());
+    const stream = await this.#deps.lines.open(target, exchangeSecretPath, timeoutMs);
+    using late = this.#deps.clock.after(timeoutMs, () => stream.close());
     void late;
     try {
       await stream.send(message);

@@ -1,6 +1,6 @@
 /** The addresses at which peers reach this cluster. Source: Consul's peering_backend.go. */
 import { readConfigEntry } from "../../state/mesh/config-entries.ts";
-import { hostPort } from "../../lib/ports/net.ts";
+import { hostPort } from "../../lib/net.ts";
 import { bestAddress } from "../../mesh/envoy/endpoints.ts";
 import { findInstances, type Instance } from "../../state/catalog/reads.ts";
 import { serviceDump } from "../../state/catalog/dumps.ts";

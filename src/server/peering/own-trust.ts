@@ -1,5 +1,5 @@
 /** The data with which peers verify this cluster. */
-import { peeringServerName, trustDomainOf } from "../../lib/tls/spiffe.ts";
+import { peeringServerName, trustDomainOf } from "../../domain/spiffe.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { readCaConfig, readCaRoots } from "../../state/mesh/ca.ts";
 import type { Scope } from "../../state/store/scope.ts";

@@ -1,14 +1,14 @@
 /** The open peering streams of this server, at most one per peering. */
 import { GrpcError } from "../../wire/grpc/grpc-error.ts";
-import { RunningStream, type OpenedCall, type StreamParts } from "./running-stream.ts";
+import { RunningStream, type OpenedCall, type StreamDeps } from "./running-stream.ts";
 
 export class PeeringStreams {
-  readonly #parts: StreamParts;
+  readonly #deps: StreamDeps;
   readonly #open = new Map<string, RunningStream>();
   #isLeading = false;
 
-  constructor(parts: StreamParts) {
-    this.#parts = parts;
+  constructor(deps: StreamDeps) {
+    this.#deps = deps;
   }
 
   /** Only the leader may have streams, since only it can store imports. */
@@ -39,7 +39,7 @@ export class PeeringStreams {
     const { ID } = call.peering;
     if (!this.#isLeading) throw new GrpcError("failedPrecondition", "this server is not the leader");
     this.#open.get(ID)?.fail(new GrpcError("aborted", "another stream of this peering was opened"));
-    const stream = new RunningStream(this.#parts, call);
+    const stream = new RunningStream(this.#deps, call);
     this.#open.set(ID, stream);
     try {
       await stream.run();

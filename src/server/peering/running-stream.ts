@@ -6,7 +6,7 @@ import type { Log, LogFields } from "../../lib/log.ts";
 import { ReplicationMessage } from "../../wire/peering/stream.ts";
 import type { Peering } from "../../wire/peering/structs.ts";
 import { structMessage } from "../../wire/protobuf/struct-message.ts";
-import type { PeerExports, PeerImports } from "./parts.ts";
+import type { PeerExports, PeerImports } from "./deps.ts";
 import { PeerSession, type ReceivedResource, type SessionEffect } from "./session.ts";
 import type { StreamTracker } from "./tracker.ts";
 
@@ -16,7 +16,7 @@ const done = Promise.resolve();
 
 export const replicationMessage = structMessage(ReplicationMessage);
 
-export interface StreamParts {
+export interface StreamDeps {
   readonly clock: Clock;
   readonly log: Log;
   readonly tracker: StreamTracker;
@@ -38,7 +38,7 @@ export interface OpenedCall {
 }
 
 export class RunningStream {
-  readonly #parts: StreamParts;
+  readonly #deps: StreamDeps;
   readonly #call: OpenedCall;
   readonly #session: PeerSession;
   #settle: (error: Error | undefined) => void = () => undefined;
@@ -48,10 +48,10 @@ export class RunningStream {
   #terminated: Promise<void> = Promise.resolve();
   #timer: { readonly atMs: number; readonly handle: Disposable } | undefined;
 
-  constructor(parts: StreamParts, call: OpenedCall) {
-    this.#parts = parts;
+  constructor(deps: StreamDeps, call: OpenedCall) {
+    this.#deps = deps;
     this.#call = call;
-    this.#session = new PeerSession({ remoteId: call.remoteId, nowMs: parts.clock.monotonicMs() });
+    this.#session = new PeerSession({ remoteId: call.remoteId, nowMs: deps.clock.monotonicMs() });
   }
 
   /** Settles once all received resources are stored. */
@@ -63,7 +63,7 @@ export class RunningStream {
   run(): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#settle = (error) => (error === undefined ? resolve() : reject(error));
-      this.#parts.imports.begin(this.#call.peering);
+      this.#deps.imports.begin(this.#call.peering);
       void this.#execute(this.#session.begin());
       void this.#read();
     });
@@ -71,7 +71,7 @@ export class RunningStream {
 
   /** Handles the local deletion of the peering. */
   delete(): void {
-    void this.#execute(this.#session.delete(this.#parts.clock.monotonicMs()));
+    void this.#execute(this.#session.delete(this.#deps.clock.monotonicMs()));
   }
 
   fail(error: Error): void {
@@ -82,7 +82,7 @@ export class RunningStream {
     try {
       for await (const bytes of this.#call.messages) {
         const message = replicationMessage.decode(bytes);
-        void this.#execute(this.#session.receive(message, this.#parts.clock.monotonicMs()));
+        void this.#execute(this.#session.receive(message, this.#deps.clock.monotonicMs()));
         // Backpressure applies to imports only. Waiting on sends could deadlock both sides.
         if (this.#storing.size >= storingMax) await Promise.race(this.#storing);
       }
@@ -113,7 +113,7 @@ export class RunningStream {
         this.#terminated = this.#terminate();
         return done;
       case "note":
-        this.#parts.tracker.note(this.#call.peering.ID, effect.event);
+        this.#deps.tracker.note(this.#call.peering.ID, effect.event);
         if (effect.event.kind === "connected") this.#log("info", "peering stream established", {});
         return done;
       case "drain":
@@ -131,7 +131,7 @@ export class RunningStream {
   async #follow(url: string): Promise<void> {
     const { signal } = this.#following;
     try {
-      for await (const resource of this.#parts.exports.follow(this.#call.peering, url, signal)) {
+      for await (const resource of this.#deps.exports.follow(this.#call.peering, url, signal)) {
         await this.#execute(this.#session.publish(resource));
         if (signal.aborted) return;
       }
@@ -146,7 +146,7 @@ export class RunningStream {
   }
 
   async #put(received: ReceivedResource): Promise<void> {
-    const problem = await this.#parts.imports.put(this.#call.peering, received.resource).then(
+    const problem = await this.#deps.imports.put(this.#call.peering, received.resource).then(
       () => undefined,
       (error: unknown) => messageOf(error),
     );
@@ -160,7 +160,7 @@ export class RunningStream {
     await this.stored();
     this.#log("info", "the peer deleted the peering: removing imported data", {});
     try {
-      await this.#parts.terminate(this.#call.peering.ID);
+      await this.#deps.terminate(this.#call.peering.ID);
     } catch (error) {
       this.#log("error", "failed to mark a peering as terminated", { error: messageOf(error) });
     }
@@ -177,7 +177,7 @@ export class RunningStream {
   }
 
   #log(level: "info" | "warn" | "error", message: string, fields: LogFields): void {
-    this.#parts.log[level](message, { peer: this.#call.peering.Name, ...fields });
+    this.#deps.log[level](message, { peer: this.#call.peering.Name, ...fields });
   }
 
   /** Schedules the session's next timer. */
@@ -187,7 +187,7 @@ export class RunningStream {
     this.#timer?.handle[Symbol.dispose]();
     this.#timer = undefined;
     if (atMs === undefined) return;
-    const { clock } = this.#parts;
+    const { clock } = this.#deps;
     const handle = clock.after(Math.max(0, atMs - clock.monotonicMs()), () => {
       this.#timer = undefined;
       void this.#execute(this.#session.clock(clock.monotonicMs()));

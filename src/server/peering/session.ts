@@ -21,7 +21,7 @@ import {
   upsertOperation,
 } from "../../wire/peering/stream.ts";
 import { structMessage } from "../../wire/protobuf/struct-message.ts";
-import type { PeerResource } from "./parts.ts";
+import type { PeerResource } from "./deps.ts";
 import type { StreamEvent } from "./tracker.ts";
 
 /** Heartbeat interval. */

@@ -1,6 +1,6 @@
 /** Tracks the status of peering streams since this server started. */
 import { unreachable } from "../../lib/assert.ts";
-import type { PeerStreams, PeerStreamState } from "./parts.ts";
+import type { PeerStreams, PeerStreamState } from "./deps.ts";
 
 /** An event on a peering stream. */
 export type StreamEvent =

@@ -6,15 +6,15 @@ import { clusterFacts, voterProblem, type ClusterFacts } from "./cluster-facts.t
 import { finding } from "./finding.ts";
 import { externalLogFindings, leaderlessFindings } from "./leaderless-findings.ts";
 import { serverFindings } from "./server-findings.ts";
-import { survey, type SurveyParts } from "./survey.ts";
+import { survey, type SurveyDeps } from "./survey.ts";
 
 /** Includes the time that a server needs to ping the others. */
 const surveyTimeoutMs = 4_000;
 const severities = ["critical", "warning", "info"];
 
 /** Surveys the servers and diagnoses them. `own` is this agent's report, if it is a server. */
-export async function diagnoseCluster(parts: SurveyParts, own?: ServerReport): Promise<QuorumDiagnosis> {
-  return diagnose(await survey(parts, { own, probe: true, timeoutMs: surveyTimeoutMs }));
+export async function diagnoseCluster(deps: SurveyDeps, own?: ServerReport): Promise<QuorumDiagnosis> {
+  return diagnose(await survey(deps, { own, probe: true, timeoutMs: surveyTimeoutMs }));
 }
 
 export function diagnose(servers: readonly SurveyedServer[]): QuorumDiagnosis {

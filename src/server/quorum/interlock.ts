@@ -29,7 +29,7 @@ export interface StopRequest {
   readonly signal?: AbortSignal | undefined;
 }
 
-export interface InterlockParts {
+export interface InterlockDeps {
   readonly ownId: string;
   readonly clock: Clock;
   readonly log: Log;
@@ -50,16 +50,16 @@ interface Announcement {
 }
 
 export class Interlock {
-  readonly #parts: InterlockParts;
+  readonly #deps: InterlockDeps;
   readonly #announcements = new Set<Announcement>();
 
-  constructor(parts: InterlockParts) {
-    this.#parts = parts;
+  constructor(deps: InterlockDeps) {
+    this.#deps = deps;
   }
 
   /** The fields of this server's report that announce a stop. */
   get announced(): Pick<ServerReport, "Stop" | "ShuttingDown" | "Leaves"> {
-    const nowMs = this.#parts.clock.monotonicMs();
+    const nowMs = this.#deps.clock.monotonicMs();
     for (const one of this.#announcements) if (one.endMs <= nowMs) this.#announcements.delete(one);
     const all = [...this.#announcements];
     const strongest = ["granted", "waiting"].find((state) => all.some((one) => one.state === state));
@@ -72,7 +72,7 @@ export class Interlock {
 
   /** Resolves once the server may stop, or with a refusal when the wait is over. Never rejects. */
   async request(request: StopRequest): Promise<StopVerdict> {
-    const { clock, log } = this.#parts;
+    const { clock, log } = this.#deps;
     const { kind, leaves, holdMs = 0 } = request;
     const shutsDown = kind === "signal" || kind === "leave";
     const own: Announcement = { state: undefined, shutsDown, leaves, endMs: Infinity };
@@ -87,17 +87,17 @@ export class Interlock {
   }
 
   async #wait(request: StopRequest, own: Announcement): Promise<StopVerdict> {
-    const { clock, log, ownId } = this.#parts;
-    const { leaves, signal, waitMs = this.#parts.waitMs } = request;
+    const { clock, log, ownId } = this.#deps;
+    const { leaves, signal, waitMs = this.#deps.waitMs } = request;
     const { shutsDown } = own;
     if (shutsDown && waitMs === 0) return { MayStop: true, Reason: "the interlock is disabled" };
-    const exemption = this.#parts.exemption({ leaves, shutsDown });
+    const exemption = this.#deps.exemption({ leaves, shutsDown });
     if (exemption !== undefined) return { MayStop: true, Reason: exemption };
     const deadline = new Deadline(clock, waitMs);
     let committedIndex: number | undefined;
     own.state = "granted";
     for (let round = 0; ; round += 1) {
-      const servers = await this.#parts.survey();
+      const servers = await this.#deps.survey();
       // Under load a healthy follower trails a little, so later rounds compare with the round before.
       const latest = Math.max(0, ...servers.map(({ Report }) => Report?.CommitIndex ?? 0));
       const verdict = judgeStop(servers, {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { silentLog } from "../../lib/log.ts";
-import type { Member } from "../../lib/ports/members.ts";
+import type { Member } from "../../ports/members.ts";
 import { ManualClock, settled } from "../../lib/testing/manual-clock.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { RecoveryMark, ServerReport, SurveyedServer } from "../../wire/structs/quorum.ts";

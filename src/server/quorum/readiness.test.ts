@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import type { ConsensusStatus } from "../../lib/ports/consensus.ts";
+import type { ConsensusStatus } from "../../ports/consensus.ts";
 import { ManualClock, settled } from "../../lib/testing/manual-clock.ts";
 import { checkServer, keepingLastVerdict } from "./readiness.ts";
 

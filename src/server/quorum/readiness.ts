@@ -1,7 +1,7 @@
 /** Decides whether an agent should get traffic, and whether a rolling restart may go on after it. */
 import { pause } from "../../lib/async/pause.ts";
 import type { Clock } from "../../lib/clock.ts";
-import { serversFormQuorum, type Consensus } from "../../lib/ports/consensus.ts";
+import { serversFormQuorum, type Consensus } from "../../ports/consensus.ts";
 import type { ReadyVerdict } from "../../wire/structs/quorum.ts";
 
 /** Returns `undefined` if no leader responds. Never rejects. */
@@ -23,7 +23,7 @@ export function keepingLastVerdict(check: ReadyCheck): () => Promise<ReadyVerdic
   return () => (running ??= run().finally(() => (running = undefined)));
 }
 
-export interface ServerReadinessParts {
+export interface ServerReadinessDeps {
   readonly ownId: string;
   readonly consensus: Pick<Consensus, "status">;
   readonly clock: Clock;
@@ -38,11 +38,11 @@ const catchUpMs = 1_500;
 const pollMs = 50;
 
 /** Compares with the leader's own index, because a follower's commit index ends at the entries that it has. */
-export async function checkServer(parts: ServerReadinessParts): Promise<ReadyVerdict | undefined> {
-  const { ownId, consensus, clock } = parts;
+export async function checkServer(deps: ServerReadinessDeps): Promise<ReadyVerdict | undefined> {
+  const { ownId, consensus, clock } = deps;
   const { role, lastIndex, leaderAddress } = consensus.status();
   if (leaderAddress === undefined) return undefined;
-  const target = role === "leader" ? lastIndex : await parts.lastIndexAt(leaderAddress);
+  const target = role === "leader" ? lastIndex : await deps.lastIndexAt(leaderAddress);
   if (target === undefined) return undefined;
   for (let waitedMs = 0; consensus.status().appliedIndex < target && waitedMs < catchUpMs; waitedMs += pollMs)
     await pause(clock, pollMs, new AbortController().signal);
@@ -57,7 +57,7 @@ export async function checkServer(parts: ServerReadinessParts): Promise<ReadyVer
   if (status.repairFromIndex !== undefined)
     return { Ready: false, Reason: "this server's log is not complete yet" };
   const isVoter = status.servers.some(({ id, voter }) => id === ownId && voter);
-  return isVoter || !serversFormQuorum(status) || parts.mayStandBy()
+  return isVoter || !serversFormQuorum(status) || deps.mayStandBy()
     ? { Ready: true, Reason: "this server has caught up with the leader" }
     : { Ready: false, Reason: "this server is not a voter yet" };
 }

@@ -4,7 +4,7 @@ import {
   serversFormQuorum,
   type Consensus,
   type ConsensusStatus,
-} from "../../lib/ports/consensus.ts";
+} from "../../ports/consensus.ts";
 import type { Log } from "../../lib/log.ts";
 import { getAutopilotConfig } from "../../state/cluster/autopilot.ts";
 import { statusReport } from "../../wire/rpc/status-methods.ts";
@@ -28,7 +28,7 @@ import {
   responseTimeoutMs,
   survey,
   toConfiguredServer,
-  type SurveyParts,
+  type SurveyDeps,
 } from "./survey.ts";
 import type { Scope } from "../../state/store/scope.ts";
 
@@ -39,7 +39,7 @@ export interface QuorumService {
   requestStop(request: StopRequest): Promise<StopVerdict>;
 }
 
-export interface ServerQuorumParts extends SurveyParts {
+export interface ServerQuorumDeps extends SurveyDeps {
   readonly ownId: string;
   readonly consensus: Pick<Consensus, "status">;
   readonly store: Scope;
@@ -49,22 +49,22 @@ export interface ServerQuorumParts extends SurveyParts {
 }
 
 export class ServerQuorum implements QuorumService {
-  readonly #parts: ServerQuorumParts;
+  readonly #deps: ServerQuorumDeps;
   readonly #interlock: Interlock;
   readonly readiness = keepingLastVerdict(() =>
     checkServer({
-      ...this.#parts,
-      lastIndexAt: (address) => lastIndexAt(this.#parts, address),
+      ...this.#deps,
+      lastIndexAt: (address) => lastIndexAt(this.#deps, address),
       mayStandBy: () => this.#mayStandBy(),
     }),
   );
   #overdueUntilMs = -Infinity;
 
-  constructor(parts: ServerQuorumParts) {
-    this.#parts = parts;
+  constructor(deps: ServerQuorumDeps) {
+    this.#deps = deps;
     this.#interlock = new Interlock({
-      ...parts,
-      exemption: (question) => localExemption(parts.consensus.status(), question),
+      ...deps,
+      exemption: (question) => localExemption(deps.consensus.status(), question),
       survey: () => this.survey(),
     });
   }
@@ -81,7 +81,7 @@ export class ServerQuorum implements QuorumService {
 
   async diagnose(): Promise<QuorumDiagnosis> {
     const { diagnoseCluster } = await import("./diagnosis.ts");
-    return diagnoseCluster(this.#parts, await this.#probedReport());
+    return diagnoseCluster(this.#deps, await this.#probedReport());
   }
 
   requestStop(request: StopRequest): Promise<StopVerdict> {
@@ -94,7 +94,7 @@ export class ServerQuorum implements QuorumService {
   }
 
   #mayStandBy(): boolean {
-    const { ownId, pool, store } = this.#parts;
+    const { ownId, pool, store } = this.#deps;
     const { RedundancyZoneTag = "", UpgradeVersionTag = "" } = getAutopilotConfig(store) ?? {};
     const isReadReplica = serverMembers(pool).some(({ info }) => info.id === ownId && info.nonVoter);
     return isReadReplica || RedundancyZoneTag !== "" || UpgradeVersionTag !== "";
@@ -102,21 +102,21 @@ export class ServerQuorum implements QuorumService {
 
   /** Reports for `forMs` that this server has returned from an outage longer than `server_rejoin_age_max`. */
   markOverdue(forMs: number): void {
-    this.#overdueUntilMs = this.#parts.clock.monotonicMs() + forMs;
+    this.#overdueUntilMs = this.#deps.clock.monotonicMs() + forMs;
   }
 
   /** Asks all servers for their reports. Never rejects. */
   survey(): Promise<readonly SurveyedServer[]> {
-    return survey(this.#parts, { own: this.#report(), timeoutMs: responseTimeoutMs });
+    return survey(this.#deps, { own: this.#report(), timeoutMs: responseTimeoutMs });
   }
 
   async #probedReport(): Promise<ServerReport> {
-    const Unreachable = await probeServers(this.#parts, this.#report(), responseTimeoutMs);
+    const Unreachable = await probeServers(this.#deps, this.#report(), responseTimeoutMs);
     return { ...this.#report(), Unreachable };
   }
 
   #report(): ServerReport {
-    const { ownId, consensus, pool, store } = this.#parts;
+    const { ownId, consensus, pool, store } = this.#deps;
     const status = consensus.status();
     return ServerReport.make({
       ID: ownId,
@@ -134,7 +134,7 @@ export class ServerQuorum implements QuorumService {
       Repairing: status.repairFromIndex !== undefined,
       Damage: status.damage?.message ?? "",
       DamageRepaired: status.damage?.isRepaired === true,
-      WasOverdue: this.#parts.clock.monotonicMs() < this.#overdueUntilMs,
+      WasOverdue: this.#deps.clock.monotonicMs() < this.#overdueUntilMs,
       ...this.#interlock.announced,
       ExternalLog: describeExternalLog(status),
       ExternalLogError: status.externalLog?.problem ?? "",

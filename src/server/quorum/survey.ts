@@ -7,10 +7,10 @@
 import { must } from "../../lib/assert.ts";
 import { pause } from "../../lib/async/pause.ts";
 import type { Clock } from "../../lib/clock.ts";
-import type { ConsensusServer, PeerPosition } from "../../lib/ports/consensus.ts";
+import type { ConsensusServer, PeerPosition } from "../../ports/consensus.ts";
 import { messageOf } from "../../lib/errors.ts";
-import type { MemberPool } from "../../lib/ports/members.ts";
-import { parseHostPort } from "../../lib/ports/net.ts";
+import type { MemberPool } from "../../ports/members.ts";
+import { parseHostPort } from "../../lib/net.ts";
 import type { RpcServer } from "../../rpc/service.ts";
 import { featureLevels, proconsulFeatureTag } from "../../wire/gossip/agent-tags.ts";
 import { gettingClientPrefix, makingCallPrefix } from "../../wire/rpc/error-text.ts";
@@ -27,7 +27,7 @@ export type CallOneServer = <Q, R>(
   call: { readonly method: RpcMethod<Q, R>; readonly request: Q; readonly timeoutMs: number },
 ) => Promise<R>;
 
-export interface SurveyParts {
+export interface SurveyDeps {
   readonly pool: Pick<MemberPool, "members">;
   readonly clock: Clock;
   readonly datacenter: string;
@@ -46,24 +46,24 @@ export interface SurveyOptions {
 export const responseTimeoutMs = 1_500;
 
 /** Returns the servers sorted by name. Takes at most twice the timeout, and never rejects. */
-export async function survey(parts: SurveyParts, options: SurveyOptions): Promise<readonly SurveyedServer[]> {
+export async function survey(deps: SurveyDeps, options: SurveyOptions): Promise<readonly SurveyedServer[]> {
   const ask = (servers: readonly SurveyedServer[]): Promise<SurveyedServer[]> =>
-    Promise.all(servers.map((server) => askServer(parts, server, options)));
-  const first = await ask(knownServers(parts, options.own?.Configuration ?? []));
+    Promise.all(servers.map((server) => askServer(deps, server, options)));
+  const first = await ask(knownServers(deps, options.own?.Configuration ?? []));
   const configured = first.flatMap(({ Report }) => Report?.Configuration ?? []);
-  const others = knownServers(parts, configured).filter(({ ID }) => !first.some((one) => one.ID === ID));
+  const others = knownServers(deps, configured).filter(({ ID }) => !first.some((one) => one.ID === ID));
   return [...first, ...(await ask(others))].toSorted((a, b) => (a.Name < b.Name ? -1 : 1));
 }
 
 /** Returns the positions of the other responding servers that use an external log. Never rejects. */
 export async function peerPositions(
-  parts: SurveyParts,
+  deps: SurveyDeps,
   ownId: string,
   configured: readonly ConsensusServer[],
 ): Promise<readonly PeerPosition[]> {
   const Configuration = configured.map(toConfiguredServer);
   const own = ServerReport.make({ ID: ownId, Configuration });
-  return (await survey(parts, { own, timeoutMs: responseTimeoutMs })).flatMap(({ Name: name, Report }) =>
+  return (await survey(deps, { own, timeoutMs: responseTimeoutMs })).flatMap(({ Name: name, Report }) =>
     Report === null || Report.ExternalLog === ""
       ? []
       : [{ name, index: Report.LastIndex, term: Report.LastTerm }],
@@ -71,17 +71,17 @@ export async function peerPositions(
 }
 
 /** Returns the last log index of the server at `address`, or `undefined` if it does not respond. */
-export function lastIndexAt(parts: SurveyParts, address: string): Promise<number | undefined> {
+export function lastIndexAt(deps: SurveyDeps, address: string): Promise<number | undefined> {
   const call = {
     method: statusRaftStats,
     request: statusRaftStats.request.zero,
     timeoutMs: responseTimeoutMs,
   };
-  const server = knownServers(parts, [{ ID: address, Address: address, Voter: true }]).findLast(
+  const server = knownServers(deps, [{ ID: address, Address: address, Voter: true }]).findLast(
     ({ Address }) => Address === address,
   );
-  return withTimeout(parts.clock, responseTimeoutMs, () =>
-    parts.call(rpcServerOf(must(server, "it is configured")), call),
+  return withTimeout(deps.clock, responseTimeoutMs, () =>
+    deps.call(rpcServerOf(must(server, "it is configured")), call),
   ).then(
     ({ LastIndex }) => LastIndex,
     () => undefined,
@@ -94,14 +94,14 @@ export function toConfiguredServer({ id, address, voter }: ConsensusServer): Con
 
 /** Pings the other servers, and returns the failures. */
 export async function probeServers(
-  parts: SurveyParts,
+  deps: SurveyDeps,
   own: ServerReport,
   timeoutMs: number,
 ): Promise<ServerReport["Unreachable"]> {
-  const others = knownServers(parts, own.Configuration ?? []).filter(({ ID }) => ID !== own.ID);
+  const others = knownServers(deps, own.Configuration ?? []).filter(({ ID }) => ID !== own.ID);
   const ping = { method: statusPing, request: statusPing.request.zero, timeoutMs };
   const failures = others.map((server) =>
-    withTimeout(parts.clock, timeoutMs, () => parts.call(rpcServerOf(server), ping)).then(
+    withTimeout(deps.clock, timeoutMs, () => deps.call(rpcServerOf(server), ping)).then(
       () => [],
       (error: unknown) => [{ ID: server.ID, Error: causeOf(error) }],
     ),
@@ -110,21 +110,18 @@ export async function probeServers(
 }
 
 /** Lists the datacenter's servers in gossip, live ones last: a renamed server has one ID under two names. */
-function localMembers({ pool, datacenter }: SurveyParts): readonly ServerMember[] {
+function localMembers({ pool, datacenter }: SurveyDeps): readonly ServerMember[] {
   return serverMembers(pool)
     .filter(({ info }) => info.datacenter === datacenter)
     .toSorted((a, b) => Number(a.member.status === "alive") - Number(b.member.status === "alive"));
 }
 
 /** Merges gossip with Raft configurations. Gossip has the current address, which Raft dials too. */
-function knownServers(
-  parts: SurveyParts,
-  configured: readonly ConfiguredServer[],
-): readonly SurveyedServer[] {
+function knownServers(deps: SurveyDeps, configured: readonly ConfiguredServer[]): readonly SurveyedServer[] {
   const known = new Map<string, SurveyedServer>();
   for (const { ID, Address } of configured)
     known.set(ID, SurveyedServer.make({ ID, Name: Address, Address, Gossip: "unknown" }));
-  for (const { member, info, address } of localMembers(parts)) {
+  for (const { member, info, address } of localMembers(deps)) {
     if (member.status === "left" && !known.has(info.id)) continue;
     const server = SurveyedServer.make({
       ID: info.id,
@@ -141,15 +138,13 @@ function knownServers(
 }
 
 async function askServer(
-  parts: SurveyParts,
+  deps: SurveyDeps,
   server: SurveyedServer,
   options: SurveyOptions,
 ): Promise<SurveyedServer> {
   if (server.ID === options.own?.ID) return { ...server, Partial: false, Report: options.own };
   try {
-    const answer = await withTimeout(parts.clock, options.timeoutMs, () =>
-      fetchReport(parts, server, options),
-    );
+    const answer = await withTimeout(deps.clock, options.timeoutMs, () => fetchReport(deps, server, options));
     if (answer.Report.ID === server.ID) return { ...server, ...answer };
     return { ...server, Error: `its address belongs to the server with the ID ${answer.Report.ID}` };
   } catch (error) {
@@ -158,35 +153,35 @@ async function askServer(
 }
 
 async function fetchReport(
-  parts: SurveyParts,
+  deps: SurveyDeps,
   server: SurveyedServer,
   { probe = false, timeoutMs }: SurveyOptions,
 ): Promise<{ readonly Report: ServerReport; readonly Partial: boolean }> {
   if (!server.Partial) {
     try {
       const call = { method: statusReport, request: { Probe: probe }, timeoutMs };
-      return { Report: await parts.call(rpcServerOf(server), call), Partial: false };
+      return { Report: await deps.call(rpcServerOf(server), call), Partial: false };
     } catch (error) {
       if (!messageOf(error).includes("can't find method")) throw error;
     }
   }
-  return { Report: await fetchPartialReport(parts, server, timeoutMs), Partial: true };
+  return { Report: await fetchPartialReport(deps, server, timeoutMs), Partial: true };
 }
 
 /** Takes IDs and suffrage from gossip, because `Status.Peers` has only addresses. */
 async function fetchPartialReport(
-  parts: SurveyParts,
+  deps: SurveyDeps,
   server: SurveyedServer,
   timeoutMs: number,
 ): Promise<ServerReport> {
   const to = rpcServerOf(server);
-  const request = DCSpecificRequest.make({ Datacenter: parts.datacenter });
+  const request = DCSpecificRequest.make({ Datacenter: deps.datacenter });
   const [stats, leader, peers] = await Promise.all([
-    parts.call(to, { method: statusRaftStats, request: statusRaftStats.request.zero, timeoutMs }),
-    parts.call(to, { method: statusLeader, request, timeoutMs }),
-    parts.call(to, { method: statusPeers, request, timeoutMs }),
+    deps.call(to, { method: statusRaftStats, request: statusRaftStats.request.zero, timeoutMs }),
+    deps.call(to, { method: statusLeader, request, timeoutMs }),
+    deps.call(to, { method: statusPeers, request, timeoutMs }),
   ]);
-  const members = new Map(localMembers(parts).map(({ address, info }) => [address, info]));
+  const members = new Map(localMembers(deps).map(({ address, info }) => [address, info]));
   return ServerReport.make({
     ...stats,
     ID: server.Gossip === "alive" ? server.ID : (members.get(server.Address)?.id ?? server.ID),

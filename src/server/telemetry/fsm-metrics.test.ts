@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import type { StateMachine } from "../../lib/ports/consensus.ts";
+import type { StateMachine } from "../../ports/consensus.ts";
 import { labelledMetrics, noMetrics } from "../../lib/metrics.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { instrumentFsm } from "./fsm-metrics.ts";

@@ -1,7 +1,7 @@
 /** FSM wrapper that times each command, using Consul's metric names. */
 import { commandType, ignoreUnknownTypeFlag } from "../../fsm/command.ts";
 import type { Clock } from "../../lib/clock.ts";
-import type { StateMachine } from "../../lib/ports/consensus.ts";
+import type { StateMachine } from "../../ports/consensus.ts";
 import type { MetricLabel, Metrics } from "../../lib/metrics.ts";
 
 const names: ReadonlyMap<number, string> = new Map([

@@ -4,7 +4,7 @@ import type { MetricLabel, Metrics } from "../../lib/metrics.ts";
 import type { RpcService } from "../../rpc/service.ts";
 import type { ReplyLease, RetainedReply, RpcMethod } from "../../wire/rpc/method.ts";
 
-export interface MeterParts {
+export interface MeterDeps {
   readonly clock: Clock;
   readonly metrics: Metrics;
 }
@@ -41,16 +41,16 @@ const noLabels: readonly MetricLabel[] = [];
 
 export class MeteredService implements RpcService {
   readonly #inner: RpcService;
-  readonly #parts: MeterParts;
+  readonly #deps: MeterDeps;
   #blockingCount = 0;
   #writeCount = 0;
   /** One label array per service, so that its series is found by identity. */
   readonly #labels = new Map<string, readonly MetricLabel[]>();
   #labelsSinceMs = 0;
 
-  constructor(inner: RpcService, parts: MeterParts) {
+  constructor(inner: RpcService, deps: MeterDeps) {
     this.#inner = inner;
-    this.#parts = parts;
+    this.#deps = deps;
   }
 
   /** In-flight requests that are not safe to retry. */
@@ -71,7 +71,7 @@ export class MeteredService implements RpcService {
   }
 
   async call<Q, R>(method: RpcMethod<Q, R>, request: Q, signal?: AbortSignal): Promise<R> {
-    const { clock, metrics } = this.#parts;
+    const { clock, metrics } = this.#deps;
     const seen = request as SeenRequest;
     const isRead = seen.MinQueryIndex !== undefined;
     const isBlocking = isRead && (seen.MinQueryIndex ?? 0) > 0;
@@ -97,7 +97,7 @@ export class MeteredService implements RpcService {
     const reply = this.#inner.callNow(method, request);
     // The request falls back to `call` and is counted there.
     if (reply === undefined) return undefined;
-    this.#parts.metrics.count("rpc.query");
+    this.#deps.metrics.count("rpc.query");
     this.#countServiceQuery(method.name, request as SeenRequest, reply);
     return reply;
   }
@@ -109,7 +109,7 @@ export class MeteredService implements RpcService {
   lease<Q, R>(method: RpcMethod<Q, R>, request: Q, revoke: () => void): ReplyLease<R> | undefined {
     const lease = this.#inner.lease?.(method, request, revoke);
     const measureRepeat = (reply: R): void => {
-      this.#parts.metrics.count("rpc.query");
+      this.#deps.metrics.count("rpc.query");
       this.#countServiceQuery(method.name, request as SeenRequest, reply);
     };
     return lease && { ...lease, measureRepeat };
@@ -117,14 +117,14 @@ export class MeteredService implements RpcService {
 
   #blocking(by: number): void {
     this.#blockingCount += by;
-    this.#parts.metrics.gauge("rpc.queries_blocking", this.#blockingCount);
+    this.#deps.metrics.gauge("rpc.queries_blocking", this.#blockingCount);
   }
 
   /** Counts a service query, its tags, and an empty result. */
   #countServiceQuery(method: string, { ServiceName = "", ServiceTags }: SeenRequest, reply: unknown): void {
     const prefix = serviceReads.get(method);
     if (prefix === undefined || ServiceName === "") return;
-    const { metrics } = this.#parts;
+    const { metrics } = this.#deps;
     const labels = ServiceName.length > labelLengthMax ? noLabels : this.#labelsOf(ServiceName);
     metrics.count(`${prefix}.query`, 1, labels);
     const tags = ServiceTags ?? [];
@@ -139,7 +139,7 @@ export class MeteredService implements RpcService {
   #labelsOf(service: string): readonly MetricLabel[] {
     const known = this.#labels.get(service);
     if (known !== undefined) return known;
-    const nowMs = this.#parts.clock.monotonicMs();
+    const nowMs = this.#deps.clock.monotonicMs();
     if (nowMs - this.#labelsSinceMs >= labelsAgeMsMax) {
       this.#labels.clear();
       this.#labelsSinceMs = nowMs;

@@ -1,5 +1,5 @@
 /** Converts to and from the Raft stats that servers exchange. Source: Consul's Status.RaftStats. */
-import type { ConsensusStatus } from "../../lib/ports/consensus.ts";
+import type { ConsensusStatus } from "../../ports/consensus.ts";
 import { parseDuration, millisecondNs } from "../../lib/duration.ts";
 import { renderGoDurationMs } from "../../lib/go/duration.ts";
 import type { RaftStats } from "../../wire/rpc/status-methods.ts";

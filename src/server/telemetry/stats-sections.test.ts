@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import type { ConsensusStatus } from "../../lib/ports/consensus.ts";
+import type { ConsensusStatus } from "../../ports/consensus.ts";
 import { clientSection, raftSection, serverSection } from "./stats-sections.ts";
 
 const status: ConsensusStatus = {

@@ -1,5 +1,5 @@
 /** The `consul` and `raft` sections of agent stats. Source: Consul's Stats methods of servers and clients. */
-import type { ConsensusRole, ConsensusServer, ConsensusStatus } from "../../lib/ports/consensus.ts";
+import type { ConsensusRole, ConsensusServer, ConsensusStatus } from "../../ports/consensus.ts";
 import { lastContactText } from "./raft-stats.ts";
 
 export type StatsSection = Readonly<Record<string, string>>;

@@ -1,10 +1,10 @@
 /** Test fixture: an in-memory server with single-member consensus that commits immediately. */
 import { monotonicMs, wallMs, type Clock } from "../../lib/clock.ts";
-import type { Consensus, ConsensusServer, ConsensusStatus, StateMachine } from "../../lib/ports/consensus.ts";
+import type { Consensus, ConsensusServer, ConsensusStatus, StateMachine } from "../../ports/consensus.ts";
 import { silentLog } from "../../lib/log.ts";
-import type { MemberPool } from "../../lib/ports/members.ts";
+import type { MemberPool } from "../../ports/members.ts";
 import { noMetrics } from "../../lib/metrics.ts";
-import { soloPool } from "../../lib/ports/solo-pool.ts";
+import { soloPool } from "../../ports/solo-pool.ts";
 import { defaultAutopilotConfig } from "../../state/cluster/autopilot.ts";
 import { ownFeatureLevel } from "../../wire/gossip/agent-tags.ts";
 import { Autopilot } from "../leader/autopilot/autopilot.ts";

@@ -3,7 +3,7 @@ import { allowAll, type Authorizer } from "../../acl/authorizer.ts";
 import { ruleAuthorizer } from "../../acl/rules/authorizer.ts";
 import { parseRules } from "../../acl/rules/parse.ts";
 import { testAccess } from "../../acl/testing/kit.ts";
-import { soloKeyringPool } from "../../lib/ports/keyring-pool.ts";
+import { soloKeyringPool } from "../../ports/keyring-pool.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { catalogRegister } from "../../wire/rpc/methods.ts";
 import { RegisterRequest } from "../../wire/structs/catalog.ts";

@@ -3,7 +3,7 @@
  *
  * A removed share stays as "0", so that the query index of the service never goes back.
  */
-import { serviceMaintenancePrefix } from "../../lib/well-known-names.ts";
+import { serviceMaintenancePrefix } from "../../domain/well-known-names.ts";
 import type { CheckServiceNode } from "../../wire/structs/catalog.ts";
 import { getCheck } from "./tables.ts";
 import { foldName } from "../store/fold-name.ts";

@@ -3,7 +3,7 @@
  *
  * Rules and error messages follow Consul's ensureNodeTxn, deleteNodeTxn and ensureRegistrationTxn.
  */
-import { gossipCheckId } from "../../lib/well-known-names.ts";
+import { gossipCheckId } from "../../domain/well-known-names.ts";
 import type { HealthCheck, Node, RegisterRequest } from "../../wire/structs/catalog.ts";
 import { checkKeyProblem, deleteCheck, ensureCheck } from "./checks.ts";
 import {

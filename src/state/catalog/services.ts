@@ -1,6 +1,6 @@
 /** Service instance mutations. Source: Consul's ensureServiceTxn and deleteServiceTxn. */
-import { metaProblem, serviceMetaProblem } from "../../lib/metadata-rules.ts";
-import { consulService } from "../../lib/well-known-names.ts";
+import { metaProblem, serviceMetaProblem } from "../../domain/metadata-rules.ts";
+import { consulService } from "../../domain/well-known-names.ts";
 import type { NodeService, Weights } from "../../wire/definitions/service.ts";
 import { deleteCheck } from "./checks.ts";
 import { checksOfService, getNode, getService, missingNodeText, rowKey, services, checks } from "./tables.ts";

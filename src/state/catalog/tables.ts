@@ -5,7 +5,7 @@
  * write to a node or check fires for every service that it affects. The same write raises those services' last indexes,
  * whose names follow Consul's state store.
  */
-import { lowerName } from "../../lib/text/lower-name.ts";
+import { lowerName } from "../../domain/lower-name.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
 import type { HealthCheck, Node } from "../../wire/structs/catalog.ts";
 import { hasLegacyRules } from "../cluster/legacy-rules.ts";

@@ -3,7 +3,7 @@
  * gateways. Source: Consul's insertConfigEntryWithTxn and deleteConfigEntryTxn.
  */
 import { services as serviceTable, instancesOf, hasInstances, isInMesh } from "../catalog/tables.ts";
-import { virtualIpTag } from "../../lib/virtual-ip-tag.ts";
+import { virtualIpTag } from "../../domain/virtual-ip-tag.ts";
 import {
   assignVirtualIp,
   freeVirtualIp,

@@ -1,5 +1,5 @@
 /** Federation states, which list each datacenter's mesh gateways. */
-import { lowerName } from "../../lib/text/lower-name.ts";
+import { lowerName } from "../../domain/lower-name.ts";
 import { encodedCodec, type Encoded } from "../../wire/schema/encoded.ts";
 import { FederationState, FederationStateRequest } from "../../wire/structs/federation-state.ts";
 import type { Scope } from "../store/scope.ts";

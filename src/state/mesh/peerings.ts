@@ -5,7 +5,7 @@
  * deleted the imported data. Rules and error messages follow Consul's state/peering.go.
  */
 import { quoteGo } from "../../lib/go/quote.ts";
-import { isDialer, isPeeringLive, peeringState, peeringStateName } from "../../lib/peering-state.ts";
+import { isDialer, isPeeringLive, peeringState, peeringStateName } from "../../domain/peering-state.ts";
 import {
   Peering,
   PeeringSecrets,

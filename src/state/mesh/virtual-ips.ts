@@ -8,7 +8,7 @@
  */
 import { DecodeError } from "../../lib/errors.ts";
 import { renderIp } from "../../lib/ip.ts";
-import { virtualIpTag } from "../../lib/virtual-ip-tag.ts";
+import { virtualIpTag } from "../../domain/virtual-ip-tag.ts";
 import type { KindWith } from "../../wire/structs/config/entry.ts";
 import { FreeVirtualIp, ServiceVirtualIp } from "../../wire/structs/virtual-ip.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";

@@ -6,7 +6,7 @@
  * Source: Consul's state/prepared_query.go.
  */
 import { PreparedQuery } from "../../wire/structs/prepared-query.ts";
-import { lowerName } from "../../lib/text/lower-name.ts";
+import { lowerName } from "../../domain/lower-name.ts";
 import { QueryTemplate, TemplateProblem, isTemplate, type StoredQuery } from "./query-template.ts";
 import { Refusal } from "../store/refusal.ts";
 import { uuidProblem } from "../store/uuid-index.ts";

@@ -6,8 +6,8 @@
  * Error messages follow Consul's prepared query templates.
  */
 import { must } from "../../lib/assert.ts";
-import { HilError } from "../../lib/go/hil/parse.ts";
-import { HilTemplate, type HilNames, type HilScope } from "../../lib/go/hil/template.ts";
+import { HilError } from "../../domain/hil/parse.ts";
+import { HilTemplate, type HilNames, type HilScope } from "../../domain/hil/template.ts";
 import { GoRegexp } from "../../lib/go/regexp.ts";
 import type { PreparedQuery, ServiceQuery } from "../../wire/structs/prepared-query.ts";
 

@@ -1,5 +1,5 @@
 /** Case-insensitive keys, folded as Consul's memdb indexes fold them. */
-import { lowerName } from "../../lib/text/lower-name.ts";
+import { lowerName } from "../../domain/lower-name.ts";
 
 /** Most names have none of these, and one test costs less than the three passes of folding. */
 const mayFold = /[\u0000A-Z\u0080-\uffff]/;

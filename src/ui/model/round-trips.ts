@@ -1,6 +1,6 @@
 /** Estimates round-trip times from network coordinates. */
 import type { NodeCoordinate } from "../../client/catalog/coordinate.ts";
-import { distanceSeconds } from "../../lib/round-trip.ts";
+import { distanceSeconds } from "../../domain/round-trip.ts";
 
 export interface RoundTrip {
   readonly node: string;

@@ -1,7 +1,7 @@
 /** Health checks with their output, failing ones first. */
 import type { ComponentChildren, JSX } from "preact";
 import type { Check } from "../../client/catalog/rows.ts";
-import { splitHoldNote, type HoldNote } from "../../lib/hold-note.ts";
+import { splitHoldNote, type HoldNote } from "../../domain/hold-note.ts";
 import { failureOfCheck } from "../model/health/faults.ts";
 import { compareChecks, markOfCheck } from "../model/health/health.ts";
 import { splitLinks } from "../model/web-links.ts";

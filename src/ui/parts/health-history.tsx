@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 import type { HealthHistory as History, Transition } from "../../client/catalog/health-history.ts";
 import type { Check } from "../../client/catalog/rows.ts";
-import { splitHoldNote } from "../../lib/hold-note.ts";
+import { splitHoldNote } from "../../domain/hold-note.ts";
 import { historyOf, type HistoryScope } from "../data/sources/health-history.ts";
 import type { Mark } from "../model/health/health.ts";
 import { timelinesOf } from "../model/health/timeline.ts";

@@ -4,7 +4,7 @@
  * The fields follow the documentation of Consul Enterprise. Proconsul adds `request.query` and `request.id`, which is
  * the same in a request's start and completion events.
  */
-import type { AuditedRequest } from "../../lib/ports/audit.ts";
+import type { AuditedRequest } from "../../ports/audit.ts";
 
 export interface AuditEventFields {
   /** Unique per event. */

@@ -1,5 +1,5 @@
 /** The keys and values of a datacenter in etcd. This is a stored format: see docs/internals/etcd.md. */
-import type { ConsensusServer } from "../../lib/ports/consensus.ts";
+import type { ConsensusServer } from "../../ports/consensus.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { ProtoWriter } from "../protobuf/encode.ts";
 import { ProtoMessage } from "../protobuf/message.ts";

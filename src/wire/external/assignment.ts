@@ -4,8 +4,8 @@
  */
 import { crc32 } from "../../lib/bytes/crc32.ts";
 import { parseIp } from "../../lib/ip.ts";
-import { lowerName } from "../../lib/text/lower-name.ts";
-import { gossipCheckId } from "../../lib/well-known-names.ts";
+import { lowerName } from "../../domain/lower-name.ts";
+import { gossipCheckId } from "../../domain/well-known-names.ts";
 import { HealthCheck, type Node } from "../structs/catalog.ts";
 import { hasMeta, isLeaseCheck, leaseCheckId, pingCheckId, probedNodeMeta } from "./marks.ts";
 import type { Monitors } from "./monitors.ts";

@@ -1,6 +1,6 @@
 /** Parses the Serf tags that agents advertise. Source: protocol reference, gossip-serf section 9. */
-import type { Member } from "../../lib/ports/members.ts";
-import type { NetAddress } from "../../lib/ports/net.ts";
+import type { Member } from "../../ports/members.ts";
+import type { NetAddress } from "../../lib/net.ts";
 
 /** Marks a Proconsul agent. Consul treats `ft_` tags that it does not know as unknown features. */
 export const proconsulFeatureTag = "ft_proconsul";

@@ -6,7 +6,7 @@
 import { assert, unreachable } from "../../lib/assert.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { isIpv4, parseIp, renderIp } from "../../lib/ip.ts";
-import type { NetAddress } from "../../lib/ports/net.ts";
+import type { NetAddress } from "../../lib/net.ts";
 import { MsgpackReader } from "../msgpack/reader.ts";
 import { MsgpackWriter } from "../msgpack/writer.ts";
 import type { Codec } from "../schema/codec.ts";

@@ -1,5 +1,5 @@
 /** memberlist message types. Source: protocol reference, gossip-memberlist section 3. */
-import type { NetAddress } from "../../lib/ports/net.ts";
+import type { NetAddress } from "../../lib/net.ts";
 
 /** [protocolMin, protocolMax, protocolCur, delegateMin, delegateMax, delegateCur]; six numbers, each 0…255. */
 export type VersionVector = readonly number[];

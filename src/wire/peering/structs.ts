@@ -39,7 +39,7 @@ export const Peering = struct("Peering", {
   Partition: field(str, at(3)),
   DeletedAt: field(time, at(4)),
   Meta: field(map(str), at(5)),
-  /** One of `peeringState` of `lib/peering-state.ts`. */
+  /** One of `peeringState` of `domain/peering-state.ts`. */
   State: field(int, at(6)),
   /** The peer's ID for this peering; "" on the acceptor. */
   PeerID: field(str, at(7)),

@@ -1,5 +1,5 @@
 /** Keeps writes away from servers that would silently drop their fields and values from after Consul 1.16. */
-import type { MemberPool } from "../../lib/ports/members.ts";
+import type { MemberPool } from "../../ports/members.ts";
 import { featureLevels, findNonProconsulServer } from "../gossip/agent-tags.ts";
 import { MsgpackWriter, type AddedField } from "../msgpack/writer.ts";
 import type { Codec } from "../schema/codec.ts";

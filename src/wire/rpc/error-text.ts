@@ -4,7 +4,7 @@
  * Errors travel as strings and every hop adds a prefix, so matching is by substring. Source: protocol reference, RPC
  * section 3.
  */
-import { noLeaderText, transferInProgressText } from "../../lib/ports/consensus.ts";
+import { noLeaderText, transferInProgressText } from "../../ports/consensus.ts";
 import { messageOf, ProconsulError } from "../../lib/errors.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";
 import { PermissionDeniedError, RpcError } from "./method.ts";

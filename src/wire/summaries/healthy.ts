@@ -1,5 +1,5 @@
 /** Decides which instances discovery returns: the healthy ones, and those that a minimum healthy share keeps. */
-import { gossipCheckId, nodeMaintenanceId, serviceMaintenancePrefix } from "../../lib/well-known-names.ts";
+import { gossipCheckId, nodeMaintenanceId, serviceMaintenancePrefix } from "../../domain/well-known-names.ts";
 import { isExpiredLease, pingCheckId } from "../external/marks.ts";
 import type { CheckServiceNode, HealthCheck } from "../structs/catalog.ts";
 import type { HealthFloor } from "../structs/health-floor.ts";

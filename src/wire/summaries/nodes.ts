@@ -1,5 +1,5 @@
 /** Summarizes nodes for the web UI. */
-import { consulService, gossipCheckId } from "../../lib/well-known-names.ts";
+import { consulService, gossipCheckId } from "../../domain/well-known-names.ts";
 import type { NodeInfo } from "../structs/dump.ts";
 import type { NodeState } from "../structs/node-state.ts";
 import { countChecks } from "./checks.ts";

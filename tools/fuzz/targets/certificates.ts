@@ -1,7 +1,7 @@
 /** Fuzz targets for certificates, CSRs, SPIFFE IDs and CA settings. */
 import { deepEqual } from "node:assert/strict";
 import { builtInSettings } from "../../../src/config/build/ca-settings.ts";
-import { parseSpiffeId, renderSpiffeId } from "../../../src/lib/tls/spiffe.ts";
+import { parseSpiffeId, renderSpiffeId } from "../../../src/domain/spiffe.ts";
 import { keyTools } from "../../../src/runtime/certificates/keys.ts";
 import { testCertificates } from "../../../src/runtime/test-certificates.ts";
 import type { JsonObject } from "../../../src/wire/schema/codec.ts";

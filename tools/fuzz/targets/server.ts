@@ -2,7 +2,7 @@
 import type { Rpc, RpcMethod } from "../../../src/wire/rpc/method.ts";
 import { ProconsulError } from "../../../src/lib/errors.ts";
 import { StateStore } from "../../../src/state/store/store.ts";
-import type { DnsReply } from "../../../src/dns/resolver-parts.ts";
+import type { DnsReply } from "../../../src/dns/resolver-deps.ts";
 import { decodeMsgpack, encodeMsgpack } from "../../../src/wire/schema/codec.ts";
 import * as gossipMethods from "../../../src/wire/rpc/gossip-methods.ts";
 import * as methods from "../../../src/wire/rpc/methods.ts";

@@ -3,7 +3,7 @@ import { explain } from "../../../src/acl/rules/explain.ts";
 import { parseRules } from "../../../src/acl/rules/parse.ts";
 import { renderRules } from "../../../src/acl/rules/render.ts";
 import { parseSource } from "../../../src/config/sources.ts";
-import { HilTemplate } from "../../../src/lib/go/hil/template.ts";
+import { HilTemplate } from "../../../src/domain/hil/template.ts";
 import { GoRegexp } from "../../../src/lib/go/regexp.ts";
 import { compileFilter } from "../../../src/wire/filter/compile.ts";
 import { parseHcl } from "../../../src/wire/hcl/parse.ts";

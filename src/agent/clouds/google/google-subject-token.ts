@@ -3,9 +3,9 @@
  *
  * Sources: AIP-4117, "External Account Credentials"; the package golang.org/x/oauth2/google.
  */
-import { environmentCredentials } from "../../../lib/aws/credentials.ts";
-import { parseRoleCredentials } from "../../../lib/aws/metadata.ts";
-import { signAwsRequest } from "../../../lib/aws/signature.ts";
+import { environmentCredentials } from "../../../aws/credentials.ts";
+import { parseRoleCredentials } from "../../../aws/metadata.ts";
+import { signAwsRequest } from "../../../aws/signature.ts";
 import { at, textAt, tryParseJson } from "../../../lib/text/json-path.ts";
 import { once } from "../../../lib/once.ts";
 import { requestText, DiscoveryError, metadataHost, readOptionalFile, type CloudHost } from "../host.ts";

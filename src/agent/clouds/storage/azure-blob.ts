@@ -5,7 +5,7 @@
  * "Authorize with Shared Key".
  */
 import { createHmac } from "node:crypto";
-import { BackupError, type AzureDestination, type BackupStore } from "../../../lib/ports/backup-store.ts";
+import { BackupError, type AzureDestination, type BackupStore } from "../../../ports/backup-store.ts";
 import { azureCloud, azureToken } from "../azure/azure-access.ts";
 import { allPages } from "../host.ts";
 import { below, parseXml, textBelow } from "../xml.ts";

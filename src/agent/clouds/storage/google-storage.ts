@@ -3,7 +3,7 @@
  *
  * Source: the JSON API (objects: insert, get, list, delete), and "Perform resumable uploads".
  */
-import type { BackupStore, GoogleDestination } from "../../../lib/ports/backup-store.ts";
+import type { BackupStore, GoogleDestination } from "../../../ports/backup-store.ts";
 import { listAt, textAt, tryParseJson } from "../../../lib/text/json-path.ts";
 import { googleToken } from "../google/google-access.ts";
 import { allPages } from "../host.ts";

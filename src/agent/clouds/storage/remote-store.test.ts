@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
-import { signAwsRequest } from "../../../lib/aws/signature.ts";
-import type { AzureDestination, S3Destination } from "../../../lib/ports/backup-store.ts";
+import { signAwsRequest } from "../../../aws/signature.ts";
+import type { AzureDestination, S3Destination } from "../../../ports/backup-store.ts";
 import { NetworkError } from "../../../lib/errors/network-error.ts";
 import { rejection } from "../../../lib/testing/rejection.ts";
 import { stringToSign } from "./azure-blob.ts";

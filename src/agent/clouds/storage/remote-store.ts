@@ -1,5 +1,5 @@
 import { unreachable } from "../../../lib/assert.ts";
-import type { BackupStore, RemoteDestination } from "../../../lib/ports/backup-store.ts";
+import type { BackupStore, RemoteDestination } from "../../../ports/backup-store.ts";
 import { AzureBlobStore } from "./azure-blob.ts";
 import { GoogleStore } from "./google-storage.ts";
 import { S3Store } from "./s3.ts";

@@ -1,10 +1,10 @@
 /** Resolves the region, endpoint, CA and credentials of an S3 destination, with the AWS SDKs' settings as defaults. */
-import { findAwsCredentials } from "../../../lib/aws/credentials.ts";
-import { AwsCredentialsError, type AwsCredentials } from "../../../lib/aws/keys.ts";
-import { isAwsRegion, serviceUrl } from "../../../lib/aws/partitions.ts";
-import { environmentWithProfile, findAwsRegion } from "../../../lib/aws/profiles.ts";
-import { assumeRole, assumeRoleWithWebIdentity } from "../../../lib/aws/sts.ts";
-import { BackupError, type S3Destination } from "../../../lib/ports/backup-store.ts";
+import { findAwsCredentials } from "../../../aws/credentials.ts";
+import { AwsCredentialsError, type AwsCredentials } from "../../../aws/keys.ts";
+import { isAwsRegion, serviceUrl } from "../../../aws/partitions.ts";
+import { environmentWithProfile, findAwsRegion } from "../../../aws/profiles.ts";
+import { assumeRole, assumeRoleWithWebIdentity } from "../../../aws/sts.ts";
+import { BackupError, type S3Destination } from "../../../ports/backup-store.ts";
 import { parseIp } from "../../../lib/ip.ts";
 import { withCallOptions, type CloudHost } from "../host.ts";
 import { endpointUrl, withVariables } from "./transfer.ts";

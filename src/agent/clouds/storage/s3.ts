@@ -4,10 +4,10 @@
  * Source: the S3 API reference (PutObject, the multipart upload, GetObject, ListObjectsV2, DeleteObject).
  */
 import { createHash } from "node:crypto";
-import { SigningClock } from "../../../lib/aws/clock-skew.ts";
-import { awsProblem, xmlText } from "../../../lib/aws/replies.ts";
-import { signAwsRequest } from "../../../lib/aws/signature.ts";
-import type { BackupStore, S3Destination } from "../../../lib/ports/backup-store.ts";
+import { SigningClock } from "../../../aws/clock-skew.ts";
+import { awsProblem, xmlText } from "../../../aws/replies.ts";
+import { signAwsRequest } from "../../../aws/signature.ts";
+import type { BackupStore, S3Destination } from "../../../ports/backup-store.ts";
 import type { HttpReply, RetryPolicy } from "../../../lib/http-retry.ts";
 import { allPages, bestEffort } from "../host.ts";
 import { below, escapeXml, textBelow } from "../xml.ts";

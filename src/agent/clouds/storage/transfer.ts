@@ -1,7 +1,7 @@
 /** Requests to object stores: retries, ranged downloads and short-lived credentials. */
 import { createHash } from "node:crypto";
 import type { Element } from "@xmldom/xmldom";
-import { BackupError, UnavailableBackup } from "../../../lib/ports/backup-store.ts";
+import { BackupError, UnavailableBackup } from "../../../ports/backup-store.ts";
 import { joinBytes } from "../../../lib/bytes/join-bytes.ts";
 import { withRetries, type HttpReply, type RetryPolicy } from "../../../lib/http-retry.ts";
 import { NetworkError } from "../../../lib/errors/network-error.ts";

@@ -5,7 +5,7 @@ import type { HttpReply } from "../../../lib/http-retry.ts";
 import { silentLog } from "../../../lib/log.ts";
 import { NetworkError } from "../../../lib/errors/network-error.ts";
 import { seededRng } from "../../../lib/rng.ts";
-import type { ProgramCall } from "../../../lib/vendor-host.ts";
+import type { ProgramCall } from "../../../ports/vendor-host.ts";
 import type { CloudCall, CloudHost } from "../host.ts";
 
 export interface CloudWorld {

@@ -11,27 +11,27 @@ import {
   type BoundAPIGateway,
 } from "../../../wire/structs/config/api-gateway.ts";
 import { certifiedHosts } from "../../../wire/x509/certified-hosts.ts";
-import { commonState, type StateParts } from "../state-parts.ts";
+import { commonState, type StateDeps } from "../state-deps.ts";
 import { upstreamState } from "../upstreams.ts";
 
 type OpenListener = ApiGatewayState["listeners"][number];
 type BoundListener = NonNullable<BoundAPIGateway["Listeners"]>[number];
 
-export function apiGatewayState(parts: StateParts): ApiGatewayState | undefined {
-  const { look, sources, service } = parts;
-  const common = commonState(parts);
+export function apiGatewayState(deps: StateDeps): ApiGatewayState | undefined {
+  const { look, sources, service } = deps;
+  const common = commonState(deps);
   const gateway = look(sources.entry("api-gateway", service.Service));
   const bound = look(sources.entry("bound-api-gateway", service.Service));
   if (gateway === undefined || bound === undefined) return undefined;
   const listeners = (gateway?.Listeners ?? []).flatMap((listener): readonly OpenListener[] => {
     const uses = bound?.Listeners?.find(({ Name }) => Name === listener.Name);
     if (gateway === null || uses === undefined || isInConflict(gateway, listener.Name)) return [];
-    return [{ listener, routes: routesOf(parts, uses), certificates: certificatesOf(parts, uses) }];
+    return [{ listener, routes: routesOf(deps, uses), certificates: certificatesOf(deps, uses) }];
   });
-  const dnsNames = gateway?.TLS.Enabled === true ? leafNames(listeners, parts) : [];
+  const dnsNames = gateway?.TLS.Enabled === true ? leafNames(listeners, deps) : [];
   const leaf = look(sources.leaf(service.Service, { dnsNames }));
   const services = new Set(listeners.flatMap(({ routes }) => routes.flatMap(servicesOfRoute)));
-  const upstreams = [...services].map((name) => upstreamState(parts, upstreamTo(name)));
+  const upstreams = [...services].map((name) => upstreamState(deps, upstreamTo(name)));
   if (common === undefined || leaf === undefined) return undefined;
   return {
     ...common,
@@ -46,7 +46,7 @@ export function apiGatewayState(parts: StateParts): ApiGatewayState | undefined 
 /** Returns the DNS SANs for clients outside the mesh. */
 function leafNames(
   listeners: readonly OpenListener[],
-  { domains, datacenter }: StateParts,
+  { domains, datacenter }: StateDeps,
 ): readonly string[] {
   const usual = domains.flatMap((domain) => [
     `*.api-gateway.${domain}`,
@@ -55,7 +55,7 @@ function leafNames(
   return [...new Set([...usual, ...leafHosts(listeners)])];
 }
 
-function routesOf({ look, sources }: StateParts, { Routes }: BoundListener): OpenListener["routes"] {
+function routesOf({ look, sources }: StateDeps, { Routes }: BoundListener): OpenListener["routes"] {
   return (Routes ?? []).flatMap(({ Kind, Name }) => {
     const route = look(sources.entry(Kind === "tcp-route" ? "tcp-route" : "http-route", Name));
     return route === undefined || route === null ? [] : [route];
@@ -63,7 +63,7 @@ function routesOf({ look, sources }: StateParts, { Routes }: BoundListener): Ope
 }
 
 function certificatesOf(
-  { look, sources }: StateParts,
+  { look, sources }: StateDeps,
   { Certificates }: BoundListener,
 ): OpenListener["certificates"] {
   return (Certificates ?? []).flatMap((reference) => {

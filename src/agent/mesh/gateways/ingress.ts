@@ -3,22 +3,22 @@ import type { IngressGatewayState, IngressServiceState } from "../../../mesh/pro
 import { Upstream } from "../../../wire/definitions/proxy.ts";
 import type { IngressGateway, IngressListener } from "../../../wire/structs/config/gateways.ts";
 import type { GatewayService } from "../../../wire/structs/operator-state.ts";
-import { commonState, type StateParts } from "../state-parts.ts";
+import { commonState, type StateDeps } from "../state-deps.ts";
 import { chainEndpoints } from "../upstreams.ts";
 
-export function ingressGatewayState(parts: StateParts): IngressGatewayState | undefined {
-  const { look, sources, service } = parts;
-  const common = commonState(parts);
+export function ingressGatewayState(deps: StateDeps): IngressGatewayState | undefined {
+  const { look, sources, service } = deps;
+  const common = commonState(deps);
   const entry = look(sources.entry("ingress-gateway", service.Service));
   const links = look(sources.gatewayServices(service.Service));
   if (entry === undefined || links === undefined) return undefined;
   // The certificate must cover the hostnames that external clients use.
-  const leaf = look(sources.leaf(service.Service, { dnsNames: dnsNames(entry, links, parts) }));
+  const leaf = look(sources.leaf(service.Service, { dnsNames: dnsNames(entry, links, deps) }));
   const listeners = (entry?.Listeners ?? []).map((listener) => ({
     listener,
     services: links
       .filter(({ Port, Protocol }) => Port === listener.Port && Protocol === listener.Protocol)
-      .map((link) => ingressServiceState(parts, listener, link))
+      .map((link) => ingressServiceState(deps, listener, link))
       .filter((one) => one !== undefined),
   }));
   if (common === undefined || leaf === undefined) return undefined;
@@ -27,11 +27,11 @@ export function ingressGatewayState(parts: StateParts): IngressGatewayState | un
 
 /** Returns `undefined` until the service's discovery chain is known. */
 function ingressServiceState(
-  parts: StateParts,
+  deps: StateDeps,
   { Services, Protocol }: IngressListener,
   { Service: { Name }, Port, Hosts }: GatewayService,
 ): IngressServiceState | undefined {
-  const { look, sources, datacenter } = parts;
+  const { look, sources, datacenter } = deps;
   const named =
     (Services ?? []).find((one) => one.Name === Name) ?? Services?.find((one) => one.Name === "*");
   const chain = look(sources.chain({ Name, EvaluateInDatacenter: datacenter }));
@@ -49,7 +49,7 @@ function ingressServiceState(
     isImplied: false,
     chain,
     directAddresses: new Map(),
-    ...chainEndpoints(parts, chain),
+    ...chainEndpoints(deps, chain),
   };
   return { service: { ...named, Name }, upstream: state };
 }
@@ -58,7 +58,7 @@ function ingressServiceState(
 function dnsNames(
   entry: IngressGateway | null,
   links: readonly GatewayService[],
-  { domains, datacenter }: StateParts,
+  { domains, datacenter }: StateDeps,
 ): readonly string[] {
   const isTls = entry?.TLS.Enabled === true || entry?.Listeners?.some(({ TLS }) => TLS?.Enabled === true);
   if (isTls !== true || links.length === 0) return [];

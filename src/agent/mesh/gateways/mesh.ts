@@ -1,14 +1,14 @@
 /** Builds the state of a mesh gateway, for WAN federation and cluster peering. */
 import type { MeshGatewayState, ExportedServiceState } from "../../../mesh/proxy-state.ts";
 import type { PeeringTrustBundle } from "../../../wire/peering/structs.ts";
-import { commonState, type StateParts } from "../state-parts.ts";
+import { commonState, type StateDeps } from "../state-deps.ts";
 
 /** Consul's metadata key that enables WAN federation through this gateway. */
 const federationMeta = "consul-wan-federation";
 
-export function meshGatewayState(parts: StateParts): MeshGatewayState | undefined {
-  const { look, sources, service, datacenter, domains } = parts;
-  const common = commonState(parts);
+export function meshGatewayState(deps: StateDeps): MeshGatewayState | undefined {
+  const { look, sources, service, datacenter, domains } = deps;
+  const common = commonState(deps);
   const names = look(sources.serviceNames());
   const resolvers = look(sources.entries("service-resolver"));
   const defaults = look(sources.entry("service-defaults", service.Service));
@@ -29,7 +29,7 @@ export function meshGatewayState(parts: StateParts): MeshGatewayState | undefine
   const isPeeringHere = common?.mesh?.Peering?.PeerThroughMeshGateways === true;
   const query = { service: "consul", datacenter, filter: "", isConnect: false };
   const servers = isFederated || isPeeringHere ? (look(sources.instances(query)) ?? []) : [];
-  const peered = exportsAndImports(parts);
+  const peered = exportsAndImports(deps);
   const dialed = isPeeringHere ? (look(sources.peers.all()) ?? []) : [];
   if (common === undefined || names === undefined) return undefined;
   return {
@@ -45,22 +45,22 @@ export function meshGatewayState(parts: StateParts): MeshGatewayState | undefine
 }
 
 /** Collects the services that the gateway exports to and imports from peer clusters. */
-function exportsAndImports(parts: StateParts): Pick<MeshGatewayState, "leaf" | "exports" | "imports"> {
-  const { look, sources, service } = parts;
+function exportsAndImports(deps: StateDeps): Pick<MeshGatewayState, "leaf" | "exports" | "imports"> {
+  const { look, sources, service } = deps;
   const bundles = look(sources.peers.trustBundles(service.Service)) ?? [];
-  const exports = exportedServices(parts, bundles);
+  const exports = exportedServices(deps, bundles);
   return {
     leaf: exports.length === 0 ? undefined : look(sources.gatewayLeaf()),
     exports,
-    imports: bundles.flatMap(({ PeerName: peer }) => importedServices(parts, peer)),
+    imports: bundles.flatMap(({ PeerName: peer }) => importedServices(deps, peer)),
   };
 }
 
 function exportedServices(
-  parts: StateParts,
+  deps: StateDeps,
   bundles: readonly PeeringTrustBundle[],
 ): readonly ExportedServiceState[] {
-  const { look, sources, datacenter } = parts;
+  const { look, sources, datacenter } = deps;
   const peersOf = new Map<string, PeeringTrustBundle[]>();
   for (const [peer, services] of look(sources.peers.exports()) ?? []) {
     const bundle = bundles.find(({ PeerName }) => PeerName === peer);
@@ -84,7 +84,7 @@ function exportedServices(
 const byPeer = (a: PeeringTrustBundle, b: PeeringTrustBundle): number => (a.PeerName < b.PeerName ? -1 : 1);
 
 function importedServices(
-  { look, sources, datacenter }: StateParts,
+  { look, sources, datacenter }: StateDeps,
   peer: string,
 ): MeshGatewayState["imports"] {
   return (look(sources.peers.imports(peer)) ?? []).flatMap((service) => {

@@ -2,16 +2,16 @@
 import type { LinkedServiceState, TerminatingGatewayState } from "../../../mesh/proxy-state.ts";
 import type { TerminatingGateway } from "../../../wire/structs/config/gateways.ts";
 import type { GatewayService } from "../../../wire/structs/operator-state.ts";
-import { commonState, type StateParts } from "../state-parts.ts";
+import { commonState, type StateDeps } from "../state-deps.ts";
 
-export function terminatingGatewayState(parts: StateParts): TerminatingGatewayState | undefined {
-  const { look, sources, service } = parts;
-  const common = commonState(parts);
+export function terminatingGatewayState(deps: StateDeps): TerminatingGatewayState | undefined {
+  const { look, sources, service } = deps;
+  const common = commonState(deps);
   const links = look(sources.gatewayServices(service.Service));
   const entry = look(sources.entry("terminating-gateway", service.Service));
   const services = (links ?? [])
     .filter(({ GatewayKind }) => GatewayKind !== "api-gateway")
-    .map((link) => linkedService(parts, link, entry?.Services ?? []));
+    .map((link) => linkedService(deps, link, entry?.Services ?? []));
   if (common === undefined || links === undefined || entry === undefined) return undefined;
   return {
     ...common,
@@ -22,7 +22,7 @@ export function terminatingGatewayState(parts: StateParts): TerminatingGatewaySt
 
 /** Returns `undefined` until the service's certificate, intentions and defaults are known. */
 function linkedService(
-  { look, sources, datacenter }: StateParts,
+  { look, sources, datacenter }: StateDeps,
   link: GatewayService,
   listed: NonNullable<TerminatingGateway["Services"]>,
 ): LinkedServiceState | undefined {

@@ -3,13 +3,13 @@ import type { HttpClient } from "../../../client/http/http-client.ts";
 import { toRecord } from "../../../client/json/shape.ts";
 import { DecodeError, messageOf } from "../../../lib/errors.ts";
 import { boolFlag, deprecated, listFlag, stringFlag } from "../../../lib/go/flag-table.ts";
-import { hostPort, parseHostPort, type NetAddress } from "../../../lib/ports/net.ts";
+import { hostPort, parseHostPort, type NetAddress } from "../../../lib/net.ts";
 import { Interrupts } from "../../child.ts";
 import { clientFlags, connect, serverFlags } from "../../client-flags.ts";
 import { CommandFailure, defineCommand, type CommandContext } from "../../command.ts";
 import { keepRegistered } from "../../l4-proxy/heartbeat.ts";
 import { follow } from "../../l4-proxy/identity.ts";
-import { L4Proxy, type L4ProxyParts } from "../../l4-proxy/l4-proxy.ts";
+import { L4Proxy, type L4ProxyDeps } from "../../l4-proxy/l4-proxy.ts";
 import { parseLogLevel, proxyLog } from "../../l4-proxy/log.ts";
 import {
   publicListenerAt,
@@ -73,10 +73,10 @@ must have service:write for the service.`,
     const random = (limit: number): number =>
       host.randomBytes(4).reduce((number, byte) => number * 256 + byte, 0) % limit;
     out("Consul Connect proxy starting...");
-    const parts = { client, clock: host.clock, net: host.mesh, log, signal, random };
+    const deps = { client, clock: host.clock, net: host.mesh, log, signal, random };
     const id = await idOf(context, client);
     const done = new Promise<void>((resolve) => signal.addEventListener("abort", () => resolve()));
-    await Promise.all([done, id === "" ? runFlags(context, parts) : runRegistered(context, parts, id)]);
+    await Promise.all([done, id === "" ? runFlags(context, deps) : runRegistered(context, deps, id)]);
     out("Consul Connect proxy shutdown");
     return 0;
   },
@@ -89,30 +89,30 @@ async function idOf({ flags: given, host }: Context, client: HttpClient): Promis
 }
 
 /** Configures the proxy from its registration and watches it for changes. */
-async function runRegistered({ out }: Context, parts: L4ProxyParts, id: string): Promise<void> {
+async function runRegistered({ out }: Context, deps: L4ProxyDeps, id: string): Promise<void> {
   out(`Configuration mode: Agent API\n          Proxy ID: ${id}`);
   let proxy: L4Proxy | undefined;
   let service = "";
-  follow(parts, { kind: "agent_service", serviceId: id }, (view) => {
+  follow(deps, { kind: "agent_service", serviceId: id }, (view) => {
     try {
       const { plan, problems } = planOfService(toRecord(view));
-      for (const problem of problems) parts.log("error", problem);
+      for (const problem of problems) deps.log("error", problem);
       if (service !== "" && plan.service !== service)
-        return parts.log("error", "the proxy now belongs to another service: restart it", {
+        return deps.log("error", "the proxy now belongs to another service: restart it", {
           service: plan.service,
         });
       service = plan.service;
-      proxy ??= new L4Proxy(service, parts);
+      proxy ??= new L4Proxy(service, deps);
       void proxy.follow(plan);
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
-      parts.log("error", messageOf(error), { service_id: id });
+      deps.log("error", messageOf(error), { service_id: id });
     }
   });
 }
 
 /** Configures the proxy from flags only. */
-async function runFlags(context: Context, parts: L4ProxyParts): Promise<void> {
+async function runFlags(context: Context, deps: L4ProxyDeps): Promise<void> {
   const { flags: given, out } = context;
   const plan = planOfFlags(given);
   out(`Configuration mode: Flags\n           Service: ${plan.service}`);
@@ -123,13 +123,13 @@ async function runFlags(context: Context, parts: L4ProxyParts): Promise<void> {
       ? "Disabled"
       : `${hostPort(inboundListener.at)} => ${hostPort(inboundListener.service)}`;
   out(`   Public listener: ${publicListener}`);
-  void new L4Proxy(plan.service, parts).follow(plan);
+  void new L4Proxy(plan.service, deps).follow(plan);
   if (!given.register) return;
   if (inboundListener === undefined)
     throw new CommandFailure(
       "Failed initializing registration: -register may only be specified with -service and -listen",
     );
-  await keepRegistered(parts, {
+  await keepRegistered(deps, {
     service: plan.service,
     idSuffix: given["register-id"],
     at: inboundListener.at,

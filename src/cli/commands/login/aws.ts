@@ -3,16 +3,16 @@
  *
  * Sources: Consul's aws-iam auth method; the API references of STS and IAM.
  */
-import { findAwsCredentials } from "../../../lib/aws/credentials.ts";
-import { callerIdentityBody, goHeadersJson, identityProof } from "../../../lib/aws/identity-proof.ts";
-import type { AwsCredentials } from "../../../lib/aws/keys.ts";
-import { iamUrl, partitionOf, stsUrl } from "../../../lib/aws/partitions.ts";
-import { findAwsRegion } from "../../../lib/aws/profiles.ts";
-import { awsProblem, xmlText } from "../../../lib/aws/replies.ts";
-import { awsFormHeaders, signAwsRequest, type AwsRequest } from "../../../lib/aws/signature.ts";
+import { findAwsCredentials } from "../../../aws/credentials.ts";
+import { callerIdentityBody, goHeadersJson, identityProof } from "../../../aws/identity-proof.ts";
+import type { AwsCredentials } from "../../../aws/keys.ts";
+import { iamUrl, partitionOf, stsUrl } from "../../../aws/partitions.ts";
+import { findAwsRegion } from "../../../aws/profiles.ts";
+import { awsProblem, xmlText } from "../../../aws/replies.ts";
+import { awsFormHeaders, signAwsRequest, type AwsRequest } from "../../../aws/signature.ts";
 import { ProconsulError } from "../../../lib/errors.ts";
 import { decodeTextFile } from "../../../lib/text/text-file.ts";
-import type { VendorHost } from "../../../lib/vendor-host.ts";
+import type { VendorHost } from "../../../ports/vendor-host.ts";
 import { CommandFailure } from "../../command.ts";
 import type { CliHost } from "../../host.ts";
 import type { AwsFlagValues } from "./aws-flags.ts";

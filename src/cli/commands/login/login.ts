@@ -2,7 +2,7 @@
 import { logIn } from "../../../client/acl/login.ts";
 import type { AclToken } from "../../../client/acl/rows.ts";
 import { mapFlag, stringFlag } from "../../../lib/go/flag-table.ts";
-import { parseToken } from "../../../lib/text/token-text.ts";
+import { parseToken } from "../../../domain/token-text.ts";
 import { clientFlags, connectAnonymously, serverFlags, tenancyFlags } from "../../client-flags.ts";
 import { CommandFailure, defineCommand, orFail, type CommandContext } from "../../command.ts";
 import { textOfSource } from "../../data-source.ts";

@@ -6,7 +6,7 @@ import type { HttpClient } from "../../../client/http/http-client.ts";
 import { ChildError } from "../../../lib/errors/child-error.ts";
 import { ProconsulError } from "../../../lib/errors.ts";
 import { renderHostPort } from "../../../lib/ip.ts";
-import type { NetAddress } from "../../../lib/ports/net.ts";
+import type { NetAddress } from "../../../lib/net.ts";
 import { Interrupts, unlessAborted } from "../../child.ts";
 import { CommandFailure, orFail, type CommandContext } from "../../command.ts";
 import type { CliHost, Page } from "../../host.ts";

@@ -1,6 +1,6 @@
 /** Explains the state of the quorum, and answers whether a server may stop. */
 import { diagnoseQuorum, mayStop, type Diagnosis } from "../../../client/operator/diagnose.ts";
-import { noLeaderText } from "../../../lib/ports/consensus.ts";
+import { noLeaderText } from "../../../ports/consensus.ts";
 import { renderGoDuration } from "../../../lib/go/duration.ts";
 import { boolFlag, durationFlag } from "../../../lib/go/flag-table.ts";
 import { clientFlags, connect } from "../../client-flags.ts";

@@ -2,7 +2,7 @@
 import type { Reader } from "../../../client/json/reader.ts";
 import { parseUserJson } from "../../../client/json/user-json.ts";
 import { boolFlag, listFlag, mapFlag, stringFlag } from "../../../lib/go/flag-table.ts";
-import { parseHostPort } from "../../../lib/ports/net.ts";
+import { parseHostPort } from "../../../lib/net.ts";
 import { decodeTextFile } from "../../../lib/text/text-file.ts";
 import { CommandFailure, defineCommand, orFail, takeArgument, type CommandContext } from "../../command.ts";
 import { confirm } from "../../confirm.ts";

@@ -10,7 +10,7 @@ import { configError, readLayers } from "../../snapshot-agent/config-files.ts";
 import { buildConfig } from "../../snapshot-agent/config.ts";
 import { keyFlags } from "../../snapshot-agent/keys.ts";
 import { Login } from "../../snapshot-agent/login.ts";
-import { attempt } from "../../snapshot-agent/parts.ts";
+import { attempt } from "../../snapshot-agent/deps.ts";
 import { runSnapshotAgent } from "../../snapshot-agent/run.ts";
 
 /** `snapshot agent` */

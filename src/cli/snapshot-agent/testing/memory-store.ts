@@ -1,5 +1,5 @@
 /** A destination in memory, with faults. */
-import { BackupError, UnavailableBackup, type BackupStore } from "../../../lib/ports/backup-store.ts";
+import { BackupError, UnavailableBackup, type BackupStore } from "../../../ports/backup-store.ts";
 
 export class MemoryStore implements BackupStore {
   readonly objects = new Map<string, Uint8Array>();

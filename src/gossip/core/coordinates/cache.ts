@@ -1,6 +1,6 @@
 /** Vivaldi state of a pool: the local coordinate, which is sent in probe acks, and each peer's latest coordinate. */
 import { DecodeError } from "../../../lib/errors.ts";
-import { distanceSeconds } from "../../../lib/round-trip.ts";
+import { distanceSeconds } from "../../../domain/round-trip.ts";
 import { CoordinateClient } from "./client.ts";
 import type { Coordinate } from "./coordinate.ts";
 import type { SerfContext } from "../serf/context.ts";

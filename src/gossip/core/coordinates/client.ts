@@ -9,7 +9,7 @@
  */
 import { assert } from "../../../lib/assert.ts";
 import type { Rng } from "../../../lib/rng.ts";
-import { distanceSeconds, rawDistanceSeconds } from "../../../lib/round-trip.ts";
+import { distanceSeconds, rawDistanceSeconds } from "../../../domain/round-trip.ts";
 import { applyForce, errorMax, isValidCoordinate, originCoordinate, type Coordinate } from "./coordinate.ts";
 
 /** Vivaldi tuning constants: ce for the error estimate, cc for the position. */

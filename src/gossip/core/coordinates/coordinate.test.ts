@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
 import { seededRng } from "../../../lib/rng.ts";
-import { distanceSeconds } from "../../../lib/round-trip.ts";
+import { distanceSeconds } from "../../../domain/round-trip.ts";
 import { CoordinateClient } from "./client.ts";
 import { isValidCoordinate, originCoordinate, type Coordinate } from "./coordinate.ts";
 import { vectorsOf } from "../../../../tools/recordings.ts";

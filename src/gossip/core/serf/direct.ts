@@ -1,7 +1,7 @@
 /** Unicast messages: query responses, and copies of them relayed through other members. */
-import type { Member } from "../../../lib/ports/members.ts";
+import type { Member } from "../../../ports/members.ts";
 import { packIp } from "../../../lib/ip.ts";
-import type { NetAddress } from "../../../lib/ports/net.ts";
+import type { NetAddress } from "../../../lib/net.ts";
 import type { SerfContext } from "./context.ts";
 
 /** Lowest protocol version that supports relaying. Compared against the memberlist version, as serf does. */

@@ -12,9 +12,9 @@
  */
 import type { MonotonicMs } from "../../../lib/clock.ts";
 import type { LogLevel } from "../../../lib/log.ts";
-import type { KeyOperationKind, KeyringResult, KeyringCall } from "../../../lib/ports/keyring-pool.ts";
-import type { MemberEvent } from "../../../lib/ports/members.ts";
-import type { NetAddress } from "../../../lib/ports/net.ts";
+import type { KeyOperationKind, KeyringResult, KeyringCall } from "../../../ports/keyring-pool.ts";
+import type { MemberEvent } from "../../../ports/members.ts";
+import type { NetAddress } from "../../../lib/net.ts";
 import type { LamportTime } from "./lamport.ts";
 
 /** A user event, delivered on first receipt. */

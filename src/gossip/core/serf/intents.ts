@@ -12,7 +12,7 @@ import type { SerfContext } from "./context.ts";
 import type { Departure } from "./departure.ts";
 import type { BroadcastQueues } from "./broadcast-queues.ts";
 
-export interface IntentParts {
+export interface IntentDeps {
   readonly members: MemberTable;
   readonly lanes: BroadcastQueues;
   readonly departure: Departure;
@@ -22,18 +22,18 @@ export class Intents {
   /** Member Lamport clock. */
   readonly clock = new LamportClock();
   readonly #context: SerfContext;
-  readonly #parts: IntentParts;
+  readonly #deps: IntentDeps;
 
-  constructor(context: SerfContext, parts: IntentParts) {
+  constructor(context: SerfContext, deps: IntentDeps) {
     this.#context = context;
-    this.#parts = parts;
+    this.#deps = deps;
   }
 
   /** Handles a leave intent, refuting it if it names this running node. Returns true if it should be rebroadcast. */
   handleLeaveIntent({ Node, LTime, Prune }: LeaveIntent): boolean {
     const time = lamportTime(LTime);
     this.clock.witness(time);
-    const { members, departure } = this.#parts;
+    const { members, departure } = this.#deps;
     const outcome = members.leaveIntent({ node: Node, time, prune: Prune }, departure.state === "running");
     if (outcome === "refute") {
       this.#context.log("debug", "Refuting an older leave intent");
@@ -46,7 +46,7 @@ export class Intents {
   handleJoinIntent(node: string, LTime: number): boolean {
     const time = lamportTime(LTime);
     this.clock.witness(time);
-    return this.#parts.members.joinIntent(node, time) === "applied";
+    return this.#deps.members.joinIntent(node, time) === "applied";
   }
 
   /**
@@ -57,7 +57,7 @@ export class Intents {
    * handle this case.
    */
   mergeStatusTime(node: string, LTime: number): void {
-    const { members, departure } = this.#parts;
+    const { members, departure } = this.#deps;
     const isMissed =
       node === this.#context.nodeName && departure.state === "running" && LTime > members.statusTime(node);
     this.handleJoinIntent(node, LTime);
@@ -71,12 +71,12 @@ export class Intents {
   announceJoin(): void {
     const body = { LTime: this.clock.time, Node: this.#context.nodeName };
     this.handleJoinIntent(body.Node, body.LTime);
-    this.#parts.lanes.add("intent", this.#context.encode({ kind: "join", body }));
+    this.#deps.lanes.add("intent", this.#context.encode({ kind: "join", body }));
   }
 
   /** Starts a graceful leave. Returns serf's error message on failure. */
   leave(): string | undefined {
-    const problem = this.#parts.departure.begin();
+    const problem = this.#deps.departure.begin();
     if (problem === undefined)
       this.#broadcastLeave({ Node: this.#context.nodeName, Prune: false }, undefined);
     return problem;
@@ -88,7 +88,7 @@ export class Intents {
   }
 
   #broadcastLeave(intent: Pick<LeaveIntent, "Node" | "Prune">, requestId: number | undefined): void {
-    const { members, lanes, departure } = this.#parts;
+    const { members, lanes, departure } = this.#deps;
     // Check before applying the intent: the target may be the only other alive member, and only it can refute.
     const hasAliveOthers = members.hasAliveOthers();
     const body = { ...intent, LTime: this.clock.time };

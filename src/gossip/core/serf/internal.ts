@@ -1,5 +1,5 @@
 /** Serf's internal queries: ping, name conflict resolution and keyring management. They never reach the application. */
-import type { KeyOperationKind } from "../../../lib/ports/keyring-pool.ts";
+import type { KeyOperationKind } from "../../../ports/keyring-pool.ts";
 import type { SwimNode } from "../swim/delegate.ts";
 import type { MemberTable } from "./member-table.ts";
 import { ConflictVote, toConflictMember } from "./name-conflict.ts";
@@ -22,7 +22,7 @@ const keyOperations = new Map(
   (Object.entries(keyNames) as [KeyOperationKind, string][]).map(([operation, name]) => [name, operation]),
 );
 
-export interface InternalParts {
+export interface InternalDeps {
   readonly members: MemberTable;
   readonly queries: QueryTracker;
   readonly isEncrypted: boolean;
@@ -34,14 +34,14 @@ export interface InternalParts {
 
 export class InternalQueries {
   readonly #context: SerfContext;
-  readonly #parts: InternalParts;
+  readonly #deps: InternalDeps;
   readonly #keys: KeyResponder;
   #isVoting = false;
 
-  constructor(context: SerfContext, parts: InternalParts) {
+  constructor(context: SerfContext, deps: InternalDeps) {
     this.#context = context;
-    this.#parts = parts;
-    this.#keys = new KeyResponder(context, parts.queries, parts.isEncrypted);
+    this.#deps = deps;
+    this.#keys = new KeyResponder(context, deps.queries, deps.isEncrypted);
   }
 
   /** Handles an internal query whose filters match this node. */
@@ -56,7 +56,7 @@ export class InternalQueries {
 
   /** Starts a key operation on every node. Returns an error message on failure. */
   keyring(request: KeyringRequest): string | undefined {
-    const { members, queries, ask } = this.#parts;
+    const { members, queries, ask } = this.#deps;
     const { operation, key, relayFactor = 0 } = request;
     const collector = new KeyCollector(this.#context, request, {
       nodeCount: members.presentCount,
@@ -75,12 +75,12 @@ export class InternalQueries {
   vote({ name, address }: SwimNode): void {
     if (this.#isVoting) return;
     const vote = new ConflictVote(this.#context, address, {
-      lost: this.#parts.lost,
+      lost: this.#deps.lost,
       over: () => {
         this.#isVoting = false;
       },
     });
-    const problem = this.#parts.ask({ name: conflictName, payload: new TextEncoder().encode(name) }, vote);
+    const problem = this.#deps.ask({ name: conflictName, payload: new TextEncoder().encode(name) }, vote);
     this.#isVoting = problem === undefined;
     if (problem !== undefined)
       this.#context.log("error", `Failed to start name resolution query: ${problem}`);
@@ -91,10 +91,10 @@ export class InternalQueries {
     // The contested node does not vote.
     if (name === this.#context.nodeName) return;
     this.#context.log("debug", `Got conflict resolution query for '${name}'`);
-    const member = this.#parts.members.get(name);
+    const member = this.#deps.members.get(name);
     const body = member === undefined ? null : toConflictMember(member);
     const answer = this.#context.encode({ kind: "conflictResponse", body });
-    const problem = this.#parts.queries.respond(query, answer);
+    const problem = this.#deps.queries.respond(query, answer);
     if (problem !== undefined) this.#context.log("error", `Failed to respond to conflict query: ${problem}`);
   }
 }

@@ -10,7 +10,7 @@
  * Source: protocol reference, gossip-serf section 6, keyring.
  */
 import { DecodeError } from "../../../lib/errors.ts";
-import { noKeyring, type KeyOperationKind, type KeyringResult } from "../../../lib/ports/keyring-pool.ts";
+import { noKeyring, type KeyOperationKind, type KeyringResult } from "../../../ports/keyring-pool.ts";
 import type { KeyResponse } from "../../../wire/gossip/serf-messages.ts";
 import type { SerfContext } from "./context.ts";
 import type { ReceivedQuery, KeyOperationResult, KeyringRequest } from "./effects.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import type { Member } from "../../../lib/ports/members.ts";
+import type { Member } from "../../../ports/members.ts";
 import { monotonicMs } from "../../../lib/clock.ts";
 import { serfCodec } from "../../../wire/gossip/serf-codec.ts";
 import { lanChecks } from "./lan-checks.ts";

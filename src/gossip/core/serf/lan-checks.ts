@@ -10,7 +10,7 @@
  *
  * Source: protocol reference, gossip-serf section 9. Error messages are Consul's.
  */
-import { externalLogTag, type Member } from "../../../lib/ports/members.ts";
+import { externalLogTag, type Member } from "../../../ports/members.ts";
 import type { KnownMember, MemberCheck } from "./member-checks.ts";
 
 export interface LanIdentity {

@@ -1,5 +1,5 @@
 /** Admission check type. Runs on every alive message, and on all members of a joining push/pull as one batch. */
-import type { Member } from "../../../lib/ports/members.ts";
+import type { Member } from "../../../ports/members.ts";
 
 /** Looks up a member in the local member table. */
 export type KnownMember = (name: string) => Member | undefined;

@@ -17,8 +17,8 @@
 import type { MonotonicMs } from "../../../lib/clock.ts";
 import { parseGoDurationMs } from "../../../lib/go/duration.ts";
 import { DecodeError } from "../../../lib/errors.ts";
-import type { Member, MemberEventKind, MemberStatus } from "../../../lib/ports/members.ts";
-import { hostPort } from "../../../lib/ports/net.ts";
+import type { Member, MemberEventKind, MemberStatus } from "../../../ports/members.ts";
+import { hostPort } from "../../../lib/net.ts";
 import type { SwimNode } from "../swim/delegate.ts";
 import type { LamportTime } from "./lamport.ts";
 import type { SerfContext } from "./context.ts";

@@ -1,6 +1,6 @@
 /** Converts SWIM nodes to serf members by decoding their metadata as tags. */
 import { DecodeError } from "../../../lib/errors.ts";
-import type { Member, MemberStatus } from "../../../lib/ports/members.ts";
+import type { Member, MemberStatus } from "../../../ports/members.ts";
 import type { SerfCodec } from "../../../wire/gossip/serf-codec.ts";
 import type { AliveMessage } from "../../../wire/gossip/messages.ts";
 import type { SwimNode } from "../swim/delegate.ts";

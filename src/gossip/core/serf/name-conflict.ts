@@ -6,8 +6,8 @@
  */
 import { DecodeError } from "../../../lib/errors.ts";
 import { packIp, unpackIp } from "../../../lib/ip.ts";
-import { namedMember, type Member } from "../../../lib/ports/members.ts";
-import type { NetAddress } from "../../../lib/ports/net.ts";
+import { namedMember, type Member } from "../../../ports/members.ts";
+import type { NetAddress } from "../../../lib/net.ts";
 import type { ConflictMember } from "../../../wire/gossip/serf-messages.ts";
 import type { SerfContext } from "./context.ts";
 import type { QueryListener } from "./query-tracker.ts";

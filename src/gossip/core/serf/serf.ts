@@ -15,7 +15,7 @@ import { assert, unreachable } from "../../../lib/assert.ts";
 import type { MonotonicMs } from "../../../lib/clock.ts";
 import { DecodeError } from "../../../lib/errors.ts";
 import { unpackIp } from "../../../lib/ip.ts";
-import type { Member } from "../../../lib/ports/members.ts";
+import type { Member } from "../../../ports/members.ts";
 import type { AliveMessage } from "../../../wire/gossip/messages.ts";
 import type {
   RelayHeader,

@@ -11,8 +11,8 @@
  * ignored. Source: protocol reference, gossip-serf section 11.
  */
 import type { MonotonicMs } from "../../../lib/clock.ts";
-import type { MemberEvent } from "../../../lib/ports/members.ts";
-import { hostPort } from "../../../lib/ports/net.ts";
+import type { MemberEvent } from "../../../ports/members.ts";
+import { hostPort } from "../../../lib/net.ts";
 import type { Rng } from "../../../lib/rng.ts";
 import { lamportTimeMax, type LamportTime } from "./lamport.ts";
 

@@ -1,7 +1,7 @@
 /** Test harness: several serf cores over a fake, lossless SWIM that delivers on demand. */
 import { monotonicMs } from "../../../lib/clock.ts";
-import type { Member } from "../../../lib/ports/members.ts";
-import { hostPort } from "../../../lib/ports/net.ts";
+import type { Member } from "../../../ports/members.ts";
+import { hostPort } from "../../../lib/net.ts";
 import { seededRng } from "../../../lib/rng.ts";
 import type { SerfCodec } from "../../../wire/gossip/serf-codec.ts";
 import type { SwimNode } from "../swim/delegate.ts";

@@ -1,7 +1,7 @@
 /**
  * Admission check for the WAN pool: servers only. Source: protocol reference, gossip-serf section 9; Consul's message.
  */
-import type { Member } from "../../../lib/ports/members.ts";
+import type { Member } from "../../../ports/members.ts";
 import type { MemberCheck } from "./member-checks.ts";
 
 /** `isServer` identifies a server by its tags. */

@@ -6,7 +6,7 @@
  *
  * Source: protocol reference, gossip-memberlist sections 5 and 6.
  */
-import type { NetAddress } from "../../../lib/ports/net.ts";
+import type { NetAddress } from "../../../lib/net.ts";
 import type { MonotonicMs } from "../../../lib/clock.ts";
 import type { AliveMessage, NodeState, VersionVector } from "../../../wire/gossip/messages.ts";
 

@@ -17,7 +17,7 @@
  * Source: SWIM (2002) section 3.1; Lifeguard (2018), LHA-Probe; gossip-memberlist section 6.
  */
 import type { MonotonicMs } from "../../../lib/clock.ts";
-import type { NetAddress } from "../../../lib/ports/net.ts";
+import type { NetAddress } from "../../../lib/net.ts";
 import type { PingMessage, StreamMessage } from "../../../wire/gossip/messages.ts";
 import { lastAliveMessage, isDeadOrLeft, toSwimNode, type NodeRecord } from "./node-state.ts";
 import type { Dissemination } from "./dissemination.ts";
@@ -45,7 +45,7 @@ interface Probe {
 }
 
 /** Dependencies of the detector. */
-export interface DetectorParts {
+export interface DetectorDeps {
   readonly state: SwimState;
   readonly news: Dissemination;
   readonly membership: Membership;
@@ -61,7 +61,7 @@ export class Detector {
   #isTickDue = false;
 
   /** Staggers the first tick randomly within one interval, so that nodes started together do not probe in lockstep. */
-  constructor({ state, news: dissemination, membership }: DetectorParts) {
+  constructor({ state, news: dissemination, membership }: DetectorDeps) {
     this.#state = state;
     this.#dissemination = dissemination;
     this.#membership = membership;

@@ -12,7 +12,7 @@
  * Source: protocol reference, gossip-memberlist sections 2 and 6.
  */
 import type { MonotonicMs } from "../../../lib/clock.ts";
-import type { NetAddress } from "../../../lib/ports/net.ts";
+import type { NetAddress } from "../../../lib/net.ts";
 import type {
   AliveMessage,
   DeadMessage,

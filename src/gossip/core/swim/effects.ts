@@ -16,7 +16,7 @@
  * - never modify message bytes in effects, which are shared with the core's queues.
  */
 import type { MonotonicMs } from "../../../lib/clock.ts";
-import type { NetAddress } from "../../../lib/ports/net.ts";
+import type { NetAddress } from "../../../lib/net.ts";
 import type {
   AckMessage,
   GossipMessage,

@@ -13,7 +13,7 @@
  */
 import { unreachable } from "../../../lib/assert.ts";
 import type { MonotonicMs } from "../../../lib/clock.ts";
-import type { NetAddress } from "../../../lib/ports/net.ts";
+import type { NetAddress } from "../../../lib/net.ts";
 import type {
   NodeState,
   PushNodeState,

@@ -19,7 +19,7 @@
  */
 import { assert } from "../../../lib/assert.ts";
 import type { MonotonicMs } from "../../../lib/clock.ts";
-import type { NetAddress } from "../../../lib/ports/net.ts";
+import type { NetAddress } from "../../../lib/net.ts";
 import type { AliveMessage, DeadMessage, SuspectMessage } from "../../../wire/gossip/messages.ts";
 import {
   lastAliveMessage,

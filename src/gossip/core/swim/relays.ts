@@ -11,7 +11,7 @@
  * Source: SWIM section 3.1; Lifeguard, LHA-Probe.
  */
 import type { MonotonicMs } from "../../../lib/clock.ts";
-import type { NetAddress } from "../../../lib/ports/net.ts";
+import type { NetAddress } from "../../../lib/net.ts";
 import type { IndirectPingMessage, PingMessage } from "../../../wire/gossip/messages.ts";
 import type { Dissemination, Receiver } from "./dissemination.ts";
 import type { SwimState } from "./state.ts";

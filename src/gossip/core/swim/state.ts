@@ -1,7 +1,7 @@
 /** State shared by the SWIM components: node identity, membership list, health score and pending effects. */
 import { assert, must } from "../../../lib/assert.ts";
 import { monotonicMs, type MonotonicMs } from "../../../lib/clock.ts";
-import type { NetAddress } from "../../../lib/ports/net.ts";
+import type { NetAddress } from "../../../lib/net.ts";
 import type { Rng } from "../../../lib/rng.ts";
 import type { AliveMessage, GossipMessage } from "../../../wire/gossip/messages.ts";
 import { Awareness } from "./awareness.ts";

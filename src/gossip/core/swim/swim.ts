@@ -11,7 +11,7 @@
  */
 import { assert, must, unreachable } from "../../../lib/assert.ts";
 import type { MonotonicMs } from "../../../lib/clock.ts";
-import type { NetAddress } from "../../../lib/ports/net.ts";
+import type { NetAddress } from "../../../lib/net.ts";
 import type { GossipMessage, NodeState } from "../../../wire/gossip/messages.ts";
 import { toSwimNode } from "./node-state.ts";
 import type { SwimNode } from "./delegate.ts";

@@ -1,7 +1,7 @@
 /** Test helpers for SWIM: a recording delegate and a node with a manual clock. */
 import { must } from "../../../lib/assert.ts";
 import { monotonicMs, type MonotonicMs } from "../../../lib/clock.ts";
-import type { NetAddress } from "../../../lib/ports/net.ts";
+import type { NetAddress } from "../../../lib/net.ts";
 import { seededRng } from "../../../lib/rng.ts";
 import type { AliveMessage, GossipMessage } from "../../../wire/gossip/messages.ts";
 import type { SwimDelegate, SwimNode } from "./delegate.ts";

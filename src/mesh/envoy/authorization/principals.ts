@@ -4,7 +4,7 @@
  * For HTTP traffic from a peer, a local mesh gateway terminates TLS and forwards the caller's identity in the
  * x-forwarded-client-cert (XFCC) header. The header is trusted only on connections from that gateway.
  */
-import { renderSpiffeId } from "../../../lib/tls/spiffe.ts";
+import { renderSpiffeId } from "../../../domain/spiffe.ts";
 import type { PeeringTrustBundle } from "../../../wire/peering/structs.ts";
 import { principals } from "../logic.ts";
 import { defaultTenancy } from "../../chain/targets.ts";

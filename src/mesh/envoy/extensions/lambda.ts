@@ -1,7 +1,7 @@
 /**
  * The `builtin/aws/lambda` extension: a Lambda function replaces the service, and the calling proxy signs the requests.
  */
-import { serviceHost } from "../../../lib/aws/partitions.ts";
+import { serviceHost } from "../../../aws/partitions.ts";
 import type { EnvoyExtension } from "../../../wire/definitions/proxy.ts";
 import { LambdaArguments, readArguments } from "../../../wire/structs/config/extensions.ts";
 import { isL7Protocol } from "../../chain/entries.ts";

@@ -1,8 +1,8 @@
 /** Mesh gateway resources for cluster peering: imported services and server-to-server traffic. */
-import { addressesToDial, isDialer } from "../../../lib/peering-state.ts";
+import { addressesToDial, isDialer } from "../../../domain/peering-state.ts";
 import { parseIp } from "../../../lib/ip.ts";
-import { parseHostPort, type NetAddress } from "../../../lib/ports/net.ts";
-import { peeringServerName } from "../../../lib/tls/spiffe.ts";
+import { parseHostPort, type NetAddress } from "../../../lib/net.ts";
+import { peeringServerName } from "../../../domain/spiffe.ts";
 import type { Peering } from "../../../wire/peering/structs.ts";
 import type { CheckServiceNode } from "../../../wire/structs/catalog.ts";
 import type { MeshGatewayState } from "../../proxy-state.ts";

@@ -8,7 +8,7 @@ import type { ConfigEntry } from "../../../wire/structs/config/entry.ts";
 import { entryFromJson } from "../../../wire/structs/config/from-json.ts";
 import type { JsonObject } from "../../../wire/schema/codec.ts";
 import { CaRoot, IndexedCaRoots, IssuedCert } from "../../../wire/structs/connect-ca.ts";
-import { virtualIpTag } from "../../../lib/virtual-ip-tag.ts";
+import { virtualIpTag } from "../../../domain/virtual-ip-tag.ts";
 import { compileChain } from "../../chain/compile.ts";
 import { entriesIn } from "../../chain/entries.ts";
 import { idOf, peerTargetKeyOf } from "../../chain/targets.ts";

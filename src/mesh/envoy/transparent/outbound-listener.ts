@@ -2,7 +2,7 @@
  * The transparent proxy's outbound listener. The host redirects all outbound connections to it, and the original
  * destination selects the upstream.
  */
-import { virtualIpTag } from "../../../lib/virtual-ip-tag.ts";
+import { virtualIpTag } from "../../../domain/virtual-ip-tag.ts";
 import type { CompiledDiscoveryChain } from "../../../wire/structs/discovery-chain.ts";
 import { idOf } from "../../chain/targets.ts";
 import type { SidecarState, UpstreamState } from "../../proxy-state.ts";

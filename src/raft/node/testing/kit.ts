@@ -1,12 +1,12 @@
 /** Test helpers for the node: a manual clock, a simple state machine and an in-process cluster. */
 import { ManualClock } from "../../../lib/testing/manual-clock.ts";
-import type { ConsensusServer, StateMachine } from "../../../lib/ports/consensus.ts";
+import type { ConsensusServer, StateMachine } from "../../../ports/consensus.ts";
 import { DecodeError } from "../../../lib/errors.ts";
 import { silentLog } from "../../../lib/log.ts";
 import { noMetrics } from "../../../lib/metrics.ts";
 import { seededRng } from "../../../lib/rng.ts";
 import { defaultRaftOptions, type RaftOptions } from "../../core/options.ts";
-import { defaultNodeSettings, type NodeParts, type NodeSettings } from "../driver.ts";
+import { defaultNodeSettings, type NodeDeps, type NodeSettings } from "../driver.ts";
 import { MemoryLogStore } from "../memory-log-store.ts";
 import { MemorySnapshotStore } from "../memory-snapshot-store.ts";
 import { MemoryNetwork } from "../transport/memory-transport.ts";
@@ -141,7 +141,7 @@ export class TestCluster implements AsyncDisposable {
 
   async open(member: Member, extra: Partial<RaftNodeOptions> = {}): Promise<RaftNode> {
     member.machine = new ListMachine();
-    const parts: NodeParts = {
+    const deps: NodeDeps = {
       machine: member.machine,
       store: member.store,
       snapshots: member.snapshots,
@@ -152,7 +152,7 @@ export class TestCluster implements AsyncDisposable {
       metrics: noMetrics,
       defer: (run) => setImmediate(run),
     };
-    member.node = await openRaftNode(parts, {
+    member.node = await openRaftNode(deps, {
       id: member.id,
       address: member.address,
       raft: { ...defaultRaftOptions, ...this.#options.raft },

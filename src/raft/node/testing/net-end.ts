@@ -2,10 +2,10 @@
 import type { Clock } from "../../../lib/clock.ts";
 import { silentLog } from "../../../lib/log.ts";
 import { noMetrics } from "../../../lib/metrics.ts";
-import { hostPort, type Connection, type NetListener } from "../../../lib/ports/net.ts";
+import { hostPort, type Connection, type NetListener } from "../../../lib/net.ts";
 import { systemClock } from "../../../runtime/clock.ts";
 import { systemNet } from "../../../runtime/net/system-net.ts";
-import { NetTransport, raftLeadingByte, type NetTransportParts } from "../transport/net-transport.ts";
+import { NetTransport, raftLeadingByte, type NetTransportDeps } from "../transport/net-transport.ts";
 
 /** A transport with a listener that strips the leading byte. */
 export class NetEnd implements AsyncDisposable {
@@ -34,7 +34,7 @@ export class NetEnd implements AsyncDisposable {
   }
 }
 
-export async function openNetEnd(options: Partial<NetTransportParts> = {}): Promise<NetEnd> {
+export async function openNetEnd(options: Partial<NetTransportDeps> = {}): Promise<NetEnd> {
   const clock: Clock = options.clock ?? systemClock;
   const transport = new NetTransport({
     net: systemNet,

@@ -9,14 +9,14 @@ import { assert } from "../../../lib/assert.ts";
 const heldBytesMax = 1024 * 1024;
 const heldBytesMin = 256 * 1024;
 
-export interface PipeParts {
+export interface PipeDeps {
   /** Called when the buffer exceeds the high watermark. */
   readonly pause: () => void;
   readonly resume: () => void;
 }
 
 export class ChunkPipe {
-  readonly #parts: PipeParts;
+  readonly #deps: PipeDeps;
   readonly #pieces: Uint8Array[] = [];
   #held = 0;
   #missing: number;
@@ -25,9 +25,9 @@ export class ChunkPipe {
   #error: Error | undefined;
   #wake: (() => void) | undefined;
 
-  constructor(sizeBytes: number, parts: PipeParts) {
+  constructor(sizeBytes: number, deps: PipeDeps) {
     this.#missing = sizeBytes;
-    this.#parts = parts;
+    this.#deps = deps;
   }
 
   /** Bytes that have not arrived yet. */
@@ -50,7 +50,7 @@ export class ChunkPipe {
       this.#held += bytes.length;
       if (this.#held > heldBytesMax && !this.#isPaused && this.#missing > 0) {
         this.#isPaused = true;
-        this.#parts.pause();
+        this.#deps.pause();
       }
     }
     this.#notify();
@@ -91,7 +91,7 @@ export class ChunkPipe {
   #relieve(): void {
     if (!this.#isPaused) return;
     this.#isPaused = false;
-    this.#parts.resume();
+    this.#deps.resume();
   }
 
   #notify(): void {

@@ -1,6 +1,6 @@
 /** Connection pool for votes and TimeoutNow. Each connection carries one request at a time. */
 import { AnswerTimeoutError, RequestLane, toTransportAnswer } from "./request-lane.ts";
-import type { LaneAnswer, LaneParts, LaneRequest } from "./request-lane.ts";
+import type { LaneAnswer, LaneDeps, LaneRequest } from "./request-lane.ts";
 import type { TransportAnswer } from "./transport.ts";
 
 /** Same pool size as in Consul. */
@@ -11,18 +11,18 @@ const busyMax = 16;
 const unexpectedCommand = "unexpected command";
 
 export class ControlPool {
-  readonly #parts: LaneParts;
+  readonly #deps: LaneDeps;
   readonly #idle: RequestLane[] = [];
   readonly #busy = new Set<RequestLane>();
   #isClosed = false;
 
-  constructor(parts: LaneParts) {
+  constructor(deps: LaneDeps) {
     const lost = (lane: RequestLane, error: Error): void => {
       const at = this.#idle.indexOf(lane);
       if (at >= 0) this.#idle.splice(at, 1);
-      else if (error instanceof AnswerTimeoutError) parts.lost(lane, error);
+      else if (error instanceof AnswerTimeoutError) deps.lost(lane, error);
     };
-    this.#parts = { ...parts, lost };
+    this.#deps = { ...deps, lost };
   }
 
   /** Sends without waiting for a flush. Never rejects. */
@@ -34,7 +34,7 @@ export class ControlPool {
       // The pooled connection may be stale after a peer restart. Raft RPCs are idempotent, so retry on a new one.
       if (answer.kind !== "gone" || this.#isClosed) return toTransportAnswer(answer);
     }
-    const answer = await this.#sendOn(new RequestLane(this.#parts), request);
+    const answer = await this.#sendOn(new RequestLane(this.#deps), request);
     // Peers without pre-vote support close the connection. That must not block this server's election.
     if (answer.kind === "gone" && request.kind === "requestPreVote")
       return { kind: "failed", remoteError: unexpectedCommand };

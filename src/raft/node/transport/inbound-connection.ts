@@ -12,7 +12,7 @@ import { assert } from "../../../lib/assert.ts";
 import type { Clock } from "../../../lib/clock.ts";
 import { DecodeError } from "../../../lib/errors.ts";
 import type { Log } from "../../../lib/log.ts";
-import { hostPort, type Connection } from "../../../lib/ports/net.ts";
+import { hostPort, type Connection } from "../../../lib/net.ts";
 import type { InstallSnapshotRequest, RaftRequest } from "../../core/messages.ts";
 import { ByteQueue } from "./byte-queue.ts";
 import { joinBytes } from "../../../lib/bytes/join-bytes.ts";
@@ -26,7 +26,7 @@ const unansweredMax = 128;
 /** Smaller requests are exempt from the buffer limit shared by all peers. */
 const largeBytes = 64 * 1024;
 
-export interface InboundParts {
+export interface InboundDeps {
   readonly connection: Connection;
   readonly handler: TransportHandler;
   readonly clock: Clock;
@@ -54,7 +54,7 @@ interface Body {
 }
 
 export class InboundConnection {
-  readonly #parts: InboundParts;
+  readonly #deps: InboundDeps;
   readonly #received = new ByteQueue();
   readonly #scanner = new ValueScanner();
   readonly #slots: Slot[] = [];
@@ -70,9 +70,9 @@ export class InboundConnection {
   #lastReceivedMs: number;
   #silence: Disposable | undefined;
 
-  constructor(parts: InboundParts) {
-    this.#parts = parts;
-    this.#lastReceivedMs = parts.clock.monotonicMs();
+  constructor(deps: InboundDeps) {
+    this.#deps = deps;
+    this.#lastReceivedMs = deps.clock.monotonicMs();
   }
 
   /** Buffered bytes of incomplete requests. */
@@ -86,7 +86,7 @@ export class InboundConnection {
 
   /** Takes over the connection. `rest` holds the bytes already read from it. */
   start(rest: Uint8Array): void {
-    this.#parts.connection.handle({
+    this.#deps.connection.handle({
       data: (bytes) => this.#take(bytes),
       ended: () => {
         this.#isEnded = true;
@@ -103,13 +103,13 @@ export class InboundConnection {
 
   /** Closes the connection immediately. */
   destroy(): void {
-    this.#parts.connection.destroy();
+    this.#deps.connection.destroy();
     this.#close(undefined);
   }
 
   #take(bytes: Uint8Array): void {
     if (this.#isClosed) return;
-    this.#lastReceivedMs = this.#parts.clock.monotonicMs();
+    this.#lastReceivedMs = this.#deps.clock.monotonicMs();
     this.#received.push(bytes);
     this.#advance();
   }
@@ -122,7 +122,7 @@ export class InboundConnection {
       );
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
-      this.#parts.refused(error.message);
+      this.#deps.refused(error.message);
       return this.destroy();
     }
     if (!this.#isClosed) this.#setPaused();
@@ -141,7 +141,7 @@ export class InboundConnection {
     }
     const end = this.#scanner.scan(bytes);
     if (end === undefined) {
-      const { requestBytesMax, mayHold } = this.#parts;
+      const { requestBytesMax, mayHold } = this.#deps;
       if (bytes.length > requestBytesMax) throw new DecodeError("request too large");
       if (bytes.length > largeBytes && !mayHold()) throw new DecodeError("too many large requests");
       return false;
@@ -156,8 +156,8 @@ export class InboundConnection {
   #ask(message: Exclude<RaftRequest, InstallSnapshotRequest>): void {
     const slot: Slot = { reply: undefined };
     this.#slots.push(slot);
-    void this.#parts.handler
-      .request(message, this.#parts.connection.remote.host)
+    void this.#deps.handler
+      .request(message, this.#deps.connection.remote.host)
       .then((reply) => this.#reply(slot, reply));
   }
 
@@ -165,7 +165,7 @@ export class InboundConnection {
     const pipe = new ChunkPipe(message.sizeBytes, {
       pause: () => this.#setPaused(),
       resume: () => {
-        this.#lastReceivedMs = this.#parts.clock.monotonicMs();
+        this.#lastReceivedMs = this.#deps.clock.monotonicMs();
         this.#setPaused();
       },
     });
@@ -174,7 +174,7 @@ export class InboundConnection {
     this.#body = body;
     this.#watchSilence();
     const transfer = { message, chunks: pipe.chunks };
-    void this.#parts.handler.snapshot(transfer, this.#parts.connection.remote.host).then((reply) => {
+    void this.#deps.handler.snapshot(transfer, this.#deps.connection.remote.host).then((reply) => {
       body.reply = reply;
       // Drain a rejected snapshot too, because the peer sends all of it before reading the response.
       pipe.drop();
@@ -200,7 +200,7 @@ export class InboundConnection {
   }
 
   #watchSilence(): void {
-    const { clock, ioTimeoutMs } = this.#parts;
+    const { clock, ioTimeoutMs } = this.#deps;
     this.#silence = clock.after(ioTimeoutMs, () => {
       const body = this.#body;
       if (body === undefined || this.#isClosed) return;
@@ -227,7 +227,7 @@ export class InboundConnection {
       ready.push(first.reply);
       this.#slots.shift();
     }
-    if (ready.length > 0 && !this.#parts.connection.write(joinBytes(ready))) this.#isWriteBlocked = true;
+    if (ready.length > 0 && !this.#deps.connection.write(joinBytes(ready))) this.#isWriteBlocked = true;
     this.#endIfDone();
     this.#advance();
   }
@@ -238,12 +238,12 @@ export class InboundConnection {
       (this.#body === undefined ? this.#slots.length >= unansweredMax : this.#body.pipe.isPaused);
     if (mustPause === this.#isPaused || this.#isClosed) return;
     this.#isPaused = mustPause;
-    if (mustPause) this.#parts.connection.pause();
-    else this.#parts.connection.resume();
+    if (mustPause) this.#deps.connection.pause();
+    else this.#deps.connection.resume();
   }
 
   #giveUp(): void {
-    const { log, connection } = this.#parts;
+    const { log, connection } = this.#deps;
     log.error("timed out waiting for snapshot data", { from: hostPort(connection.remote) });
     this.destroy();
   }
@@ -260,7 +260,7 @@ export class InboundConnection {
     this.#silence?.[Symbol.dispose]();
     this.#body?.pipe.fail(error ?? new Error("the snapshot's sender disconnected"));
     assert(this.#slots.length <= unansweredMax + 1, "pending responses must be bounded");
-    this.#parts.closed(this);
+    this.#deps.closed(this);
   }
 }
 

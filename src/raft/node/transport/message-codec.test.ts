@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
 import { DecodeError } from "../../../lib/errors.ts";
-import { logIndex, term } from "../../../lib/log-index.ts";
+import { logIndex, term } from "../../../domain/log-index.ts";
 import { serverId } from "../../core/entry.ts";
 import type { RaftRequest } from "../../core/messages.ts";
 import { AppendCache } from "../append-cache.ts";

@@ -11,7 +11,7 @@
  */
 import { unreachable } from "../../../lib/assert.ts";
 import { DecodeError } from "../../../lib/errors.ts";
-import { logIndex, term } from "../../../lib/log-index.ts";
+import { logIndex, term } from "../../../domain/log-index.ts";
 import { MsgpackReader } from "../../../wire/msgpack/reader.ts";
 import { MsgpackWriter } from "../../../wire/msgpack/writer.ts";
 import type { Codec, Infer } from "../../../wire/schema/codec.ts";

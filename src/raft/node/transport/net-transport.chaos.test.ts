@@ -3,7 +3,7 @@
  * write. Targets mismatched responses, lanes that never reconnect and partial snapshots.
  */
 import { expect, test } from "bun:test";
-import { LeadershipLostError, NotLeaderError } from "../../../lib/ports/consensus.ts";
+import { LeadershipLostError, NotLeaderError } from "../../../ports/consensus.ts";
 import { seededRng } from "../../../lib/rng.ts";
 import { openNetEnd, type NetEnd } from "../testing/net-end.ts";
 import type { RaftNode } from "../raft-node.ts";

@@ -1,9 +1,9 @@
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
 import { silentLog } from "../../../lib/log.ts";
-import { parseHostPort, type Connection } from "../../../lib/ports/net.ts";
+import { parseHostPort, type Connection } from "../../../lib/net.ts";
 import { systemNet } from "../../../runtime/net/system-net.ts";
-import { logIndex, term } from "../../../lib/log-index.ts";
+import { logIndex, term } from "../../../domain/log-index.ts";
 import { serverId } from "../../core/entry.ts";
 import type { RaftRequest } from "../../core/messages.ts";
 import { decodeReply, encodeRequest } from "./message-codec.ts";

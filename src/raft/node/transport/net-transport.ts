@@ -12,7 +12,7 @@ import type { Clock } from "../../../lib/clock.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import type { Log } from "../../../lib/log.ts";
 import type { Metrics } from "../../../lib/metrics.ts";
-import { parseHostPort, type Connection, type Net } from "../../../lib/ports/net.ts";
+import { parseHostPort, type Connection, type Net } from "../../../lib/net.ts";
 import { NetworkError } from "../../../lib/errors/network-error.ts";
 import type { RaftRequest } from "../../core/messages.ts";
 import { AppendCache } from "../append-cache.ts";
@@ -55,7 +55,7 @@ export const defaultNetTransportSettings: NetTransportSettings = {
   idleTimeoutMs: 60_000,
 };
 
-export interface NetTransportParts {
+export interface NetTransportDeps {
   readonly net: Net;
   readonly clock: Clock;
   readonly log: Log;
@@ -77,7 +77,7 @@ interface Peer {
 const noAnswer: TransportAnswer = { kind: "failed" };
 
 export class NetTransport implements Transport {
-  readonly #parts: NetTransportParts;
+  readonly #deps: NetTransportDeps;
   readonly #settings: NetTransportSettings;
   readonly #violations: ViolationReporter;
   readonly #preamble: Uint8Array;
@@ -89,11 +89,11 @@ export class NetTransport implements Transport {
   #handler: TransportHandler | undefined;
   #sweep: Disposable | undefined;
 
-  constructor(parts: NetTransportParts) {
-    this.#parts = parts;
-    this.#violations = new ViolationReporter(parts);
-    this.#settings = { ...defaultNetTransportSettings, ...parts.settings };
-    const { leadingByte = raftLeadingByte } = parts;
+  constructor(deps: NetTransportDeps) {
+    this.#deps = deps;
+    this.#violations = new ViolationReporter(deps);
+    this.#settings = { ...defaultNetTransportSettings, ...deps.settings };
+    const { leadingByte = raftLeadingByte } = deps;
     this.#preamble = leadingByte === null ? new Uint8Array(0) : Uint8Array.of(leadingByte);
   }
 
@@ -119,7 +119,7 @@ export class NetTransport implements Transport {
   }
 
   async sendSnapshot(to: Destination, transfer: SnapshotTransfer): Promise<TransportAnswer> {
-    const { clock, log } = this.#parts;
+    const { clock, log } = this.#deps;
     const { ioTimeoutMs } = this.#settings;
     let connection: Connection | undefined;
     try {
@@ -152,7 +152,7 @@ export class NetTransport implements Transport {
     const handler = this.#handler;
     if (handler === undefined) return connection.destroy();
     if (this.#inbound.size >= this.#settings.inboundMax) this.#closeLongestIdle();
-    const { clock, log } = this.#parts;
+    const { clock, log } = this.#deps;
     const { requestBytesMax, ioTimeoutMs } = this.#settings;
     const from = connection.remote.host;
     const refused = (problem: string): void => this.#violations.add({ from, message: "unreadable", problem });
@@ -189,7 +189,7 @@ export class NetTransport implements Transport {
   }
 
   #addressOf(to: Destination): string {
-    return this.#parts.resolveAddress?.(to.id) ?? to.address;
+    return this.#deps.resolveAddress?.(to.id) ?? to.address;
   }
 
   #peer(to: Destination): Peer {
@@ -198,17 +198,17 @@ export class NetTransport implements Transport {
     if (known?.address === address) return known;
     if (known !== undefined) closePeer(known);
     const lost = (lane: RequestLane, error: Error): void => this.#lost(to.id, lane, error);
-    const parts = {
-      clock: this.#parts.clock,
+    const deps = {
+      clock: this.#deps.clock,
       dial: () => this.#dial(address),
       preamble: this.#preamble,
       lost,
     };
     const peer: Peer = {
       address,
-      heartbeat: new RequestLane(parts),
-      replicate: new RequestLane(parts),
-      control: new ControlPool(parts),
+      heartbeat: new RequestLane(deps),
+      replicate: new RequestLane(deps),
+      control: new ControlPool(deps),
     };
     this.#peers.set(to.id, peer);
     this.#watchIdle();
@@ -219,11 +219,11 @@ export class NetTransport implements Transport {
     const to = parseHostPort(address);
     if (to === undefined)
       throw new NetworkError(`no address: ${address}`, { errno: "", address, cause: undefined });
-    return this.#parts.net.connect(to, { timeoutMs: this.#settings.ioTimeoutMs });
+    return this.#deps.net.connect(to, { timeoutMs: this.#settings.ioTimeoutMs });
   }
 
   #lost(id: string, lane: RequestLane, error: Error): void {
-    const { log } = this.#parts;
+    const { log } = this.#deps;
     const peer = this.#peers.get(id);
     log.debug("lost a raft connection", { peer: id, error: messageOf(error) });
     if (peer === undefined || !(error instanceof AnswerTimeoutError)) return;
@@ -233,7 +233,7 @@ export class NetTransport implements Transport {
   }
 
   #watchIdle(): void {
-    const { clock } = this.#parts;
+    const { clock } = this.#deps;
     const { idleTimeoutMs } = this.#settings;
     this.#sweep ??= clock.after(idleTimeoutMs / 2, () => {
       this.#sweep = undefined;
@@ -248,7 +248,7 @@ export class NetTransport implements Transport {
 
   #closeLongestIdle(): void {
     const [oldest] = [...this.#inbound].toSorted((a, b) => a.lastReceivedMs - b.lastReceivedMs);
-    this.#parts.log.warn("too many raft connections: closing the one that was idle longest");
+    this.#deps.log.warn("too many raft connections: closing the one that was idle longest");
     oldest?.destroy();
   }
 

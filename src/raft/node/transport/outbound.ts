@@ -11,7 +11,7 @@ import type { Transport, TransportAnswer } from "./transport.ts";
 const sweepMs = 250;
 const noAnswer: TransportAnswer = { kind: "failed" };
 
-export interface OutboundParts {
+export interface OutboundDeps {
   readonly transport: Transport;
   readonly snapshots: SnapshotStore;
   readonly clock: Clock;
@@ -29,25 +29,25 @@ interface Asked {
 }
 
 export class Outbound {
-  readonly #parts: OutboundParts;
+  readonly #deps: OutboundDeps;
   /** Deadline by request. */
   readonly #inFlight = new Map<number, number>();
   #sweep: Disposable | undefined;
   #isStopped = false;
 
-  constructor(parts: OutboundParts) {
-    this.#parts = parts;
+  constructor(deps: OutboundDeps) {
+    this.#deps = deps;
   }
 
   send(request: OutgoingRequest): void {
     const { requestId, to, address, lane, timeoutMs, message } = request;
     this.#track(requestId, timeoutMs);
-    const answer = this.#parts.transport.send({ id: to, address, lane, timeoutMs }, message);
+    const answer = this.#deps.transport.send({ id: to, address, lane, timeoutMs }, message);
     this.#follow({ requestId, to }, answer);
   }
 
   sendSnapshot(send: SendSnapshot): void {
-    this.#track(send.requestId, this.#parts.snapshotTimeoutMs);
+    this.#track(send.requestId, this.#deps.snapshotTimeoutMs);
     this.#follow(send, this.#streamSnapshot(send));
   }
 
@@ -58,11 +58,11 @@ export class Outbound {
   }
 
   async #streamSnapshot(send: SendSnapshot): Promise<TransportAnswer> {
-    const { snapshots, transport, log, snapshotTimeoutMs } = this.#parts;
+    const { snapshots, transport, log, snapshotTimeoutMs } = this.#deps;
     const { lastLogIndex, lastLogTerm } = send.message;
     await using snapshot = await snapshots.open({ index: lastLogIndex, term: lastLogTerm });
     // Usually a newer snapshot has replaced this one. The core retries with that.
-    if (snapshot === undefined) return this.#parts.snapshotMissing().then(() => noAnswer);
+    if (snapshot === undefined) return this.#deps.snapshotMissing().then(() => noAnswer);
     log.info("sending snapshot", { peer: send.to, id: snapshot.meta.id, bytes: snapshot.meta.sizeBytes });
     const to = { id: send.to, address: send.address, lane: "control", timeoutMs: snapshotTimeoutMs } as const;
     const { sizeBytes, crc } = snapshot.meta;
@@ -74,7 +74,7 @@ export class Outbound {
     answer.then(
       (settled) => this.#settle(request, settled),
       (error: unknown) => {
-        this.#parts.log.warn("request to a peer failed", { error: String(error) });
+        this.#deps.log.warn("request to a peer failed", { error: String(error) });
         this.#settle(request, noAnswer);
       },
     );
@@ -82,7 +82,7 @@ export class Outbound {
 
   #settle({ requestId, to }: Asked, answer: TransportAnswer): void {
     if (!this.#inFlight.delete(requestId)) return;
-    this.#parts.input(
+    this.#deps.input(
       answer.kind === "response"
         ? { kind: "response", requestId, message: answer.message, from: to }
         : { ...answer, requestId },
@@ -90,17 +90,17 @@ export class Outbound {
   }
 
   #track(requestId: number, timeoutMs: number): void {
-    this.#inFlight.set(requestId, this.#parts.clock.monotonicMs() + timeoutMs);
-    this.#sweep ??= this.#parts.clock.after(sweepMs, () => this.#sweepNow());
+    this.#inFlight.set(requestId, this.#deps.clock.monotonicMs() + timeoutMs);
+    this.#sweep ??= this.#deps.clock.after(sweepMs, () => this.#sweepNow());
   }
 
   #sweepNow(): void {
     this.#sweep = undefined;
     if (this.#isStopped) return;
-    const nowMs = this.#parts.clock.monotonicMs();
+    const nowMs = this.#deps.clock.monotonicMs();
     for (const [requestId, deadlineMs] of this.#inFlight) {
       if (deadlineMs <= nowMs) this.#settle({ requestId }, noAnswer);
     }
-    if (this.#inFlight.size > 0) this.#sweep = this.#parts.clock.after(sweepMs, () => this.#sweepNow());
+    if (this.#inFlight.size > 0) this.#sweep = this.#deps.clock.after(sweepMs, () => this.#sweepNow());
   }
 }

@@ -6,7 +6,7 @@
  */
 import type { Clock } from "../../../lib/clock.ts";
 import { DecodeError } from "../../../lib/errors.ts";
-import type { Connection } from "../../../lib/ports/net.ts";
+import type { Connection } from "../../../lib/net.ts";
 import type { RaftRequest } from "../../core/messages.ts";
 import { ByteQueue } from "./byte-queue.ts";
 import { joinBytes } from "../../../lib/bytes/join-bytes.ts";
@@ -21,7 +21,7 @@ const answerBytesMax = 1024 * 1024;
 /** A response consists of an error string and a body. */
 const valuesOfAnswer = 2;
 
-export interface LaneParts {
+export interface LaneDeps {
   readonly clock: Clock;
   /** Opens a connection on which nothing has been sent yet. */
   readonly dial: () => Promise<Connection>;
@@ -59,7 +59,7 @@ export class AnswerTimeoutError extends Error {
 }
 
 export class RequestLane {
-  readonly #parts: LaneParts;
+  readonly #deps: LaneDeps;
   readonly #slots: Slot[] = [];
   readonly #scanner = new ValueScanner();
   #received = new ByteQueue();
@@ -72,9 +72,9 @@ export class RequestLane {
   #lastUsedMs: number;
   #lastReceivedMs = 0;
 
-  constructor(parts: LaneParts) {
-    this.#parts = parts;
-    this.#lastUsedMs = parts.clock.monotonicMs();
+  constructor(deps: LaneDeps) {
+    this.#deps = deps;
+    this.#lastUsedMs = deps.clock.monotonicMs();
   }
 
   /** Time of the last send. */
@@ -96,7 +96,7 @@ export class RequestLane {
   /** Queues a request until `flush`. Never rejects; settles within `timeoutMs`. */
   send(request: LaneRequest): Promise<LaneAnswer> {
     if (this.#slots.length >= unansweredMax) return Promise.resolve({ kind: "failed" });
-    const nowMs = this.#parts.clock.monotonicMs();
+    const nowMs = this.#deps.clock.monotonicMs();
     this.#lastUsedMs = nowMs;
     this.#outgoing.push(request.bytes);
     return new Promise((resolve) => {
@@ -125,7 +125,7 @@ export class RequestLane {
     this.#isDialling = true;
     this.#attempt += 1;
     const attempt = this.#attempt;
-    this.#parts.dial().then(
+    this.#deps.dial().then(
       (connection) => {
         if (attempt !== this.#attempt) return connection.destroy();
         this.#isDialling = false;
@@ -153,12 +153,12 @@ export class RequestLane {
         if (attempt === this.#attempt) this.#gone(error ?? new Error("the connection was closed"));
       },
     });
-    if (this.#parts.preamble.length > 0) this.#outgoing.unshift(this.#parts.preamble);
+    if (this.#deps.preamble.length > 0) this.#outgoing.unshift(this.#deps.preamble);
     this.flush();
   }
 
   #take(bytes: Uint8Array): void {
-    this.#lastReceivedMs = this.#parts.clock.monotonicMs();
+    this.#lastReceivedMs = this.#deps.clock.monotonicMs();
     this.#received.push(bytes);
     try {
       for (;;) {
@@ -189,7 +189,7 @@ export class RequestLane {
 
   #lost(error: Error, answer: LaneAnswer = { kind: "failed" }): void {
     this.#drop(answer);
-    this.#parts.lost(this, error);
+    this.#deps.lost(this, error);
   }
 
   #drop(answer: LaneAnswer): void {
@@ -208,7 +208,7 @@ export class RequestLane {
     const oldest = this.#slots[0];
     // Keep a running timer. It rechecks when it fires, which is cheaper than rearming it per response.
     if (oldest === undefined || this.#timer !== undefined) return;
-    const { clock } = this.#parts;
+    const { clock } = this.#deps;
     this.#timer = clock.after(Math.max(0, oldest.deadlineMs - clock.monotonicMs()), () => {
       this.#timer = undefined;
       const first = this.#slots[0];

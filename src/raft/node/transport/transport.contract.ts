@@ -1,6 +1,6 @@
 /** Contract tests that run against every transport. */
 import { describe, expect, test } from "bun:test";
-import { logIndex, term } from "../../../lib/log-index.ts";
+import { logIndex, term } from "../../../domain/log-index.ts";
 import { serverId } from "../../core/entry.ts";
 import type {
   AppendEntriesRequest,

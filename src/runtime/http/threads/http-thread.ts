@@ -7,7 +7,7 @@ import { SocketThread, type OwnedSocket } from "../../threads/socket-thread.ts";
 import type { ListenerTls } from "../../tls/listener-tls.ts";
 import type { HttpRefusal } from "../connection.ts";
 import type { ThreadData, ToMain, ToThread } from "./messages.ts";
-import { RemoteConnection, type RemoteParts } from "./remote-connection.ts";
+import { RemoteConnection, type RemoteDeps } from "./remote-connection.ts";
 
 /** A detached socket. Exactly one of `closed` and `returned` is called. */
 export interface HandedSocket extends OwnedSocket {
@@ -34,7 +34,7 @@ export class HttpThread {
   isReady = false;
   readonly #events: ThreadEvents;
   readonly #port: BatchPort<ToThread, ToMain>;
-  readonly #remote: RemoteParts;
+  readonly #remote: RemoteDeps;
   readonly #thread: SocketThread<HandedSocket>;
   readonly #connections = new Map<number, RemoteConnection>();
   readonly #syncing: (() => void)[] = [];

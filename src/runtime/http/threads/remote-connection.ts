@@ -7,7 +7,7 @@ import { RequestHeadParser, type RequestHead } from "../../../wire/http/request-
 import { HeadRequest } from "../connection-request.ts";
 import type { Chunk, FromConnection, ToConnection } from "./messages.ts";
 
-export interface RemoteParts {
+export interface RemoteDeps {
   readonly app: App;
   readonly send: (message: ToConnection) => void;
 }
@@ -25,7 +25,7 @@ interface Peer {
 
 export class RemoteConnection {
   readonly peer: Peer;
-  readonly #parts: RemoteParts;
+  readonly #deps: RemoteDeps;
   readonly #heads = new RequestHeadParser();
   #abort: AbortController | undefined;
   #isGone = false;
@@ -40,9 +40,9 @@ export class RemoteConnection {
   #aheadLength = 0;
   #isPumping = false;
 
-  constructor(peer: Peer, parts: RemoteParts) {
+  constructor(peer: Peer, deps: RemoteDeps) {
     this.peer = peer;
-    this.#parts = parts;
+    this.#deps = deps;
   }
 
   get signal(): AbortSignal {
@@ -79,7 +79,7 @@ export class RemoteConnection {
   read(bytesMax: number): Promise<Uint8Array> {
     if (this.#isClosed) return Promise.reject(new DecodeError("unexpected EOF"));
     this.#reading = { ...Promise.withResolvers(), bytesMax };
-    this.#parts.send(["read", this.peer.id, bytesMax]);
+    this.#deps.send(["read", this.peer.id, bytesMax]);
     return this.#reading.promise;
   }
 
@@ -105,14 +105,14 @@ export class RemoteConnection {
   }
 
   #handle(request: HttpRequest): void {
-    const answer = this.#parts.app(request);
+    const answer = this.#deps.app(request);
     if (answer instanceof Promise) void answer.then((one) => this.#respond(request, one));
     else this.#respond(request, answer);
   }
 
   #respond({ repeat }: HttpRequest, { status, headers, body }: HttpResponse): void {
     if (this.#isClosed) return;
-    const { send } = this.#parts;
+    const { send } = this.#deps;
     const isWhole = typeof body === "string" || body instanceof Uint8Array;
     this.#stream = isWhole ? undefined : body;
     this.#streaming = undefined;
@@ -129,7 +129,7 @@ export class RemoteConnection {
 
   /** Sends parts until the window is full or the body has ended. */
   async #pump(stream: AsyncIterable<Chunk>): Promise<void> {
-    const { send } = this.#parts;
+    const { send } = this.#deps;
     this.#isPumping = true;
     try {
       this.#streaming ??= stream[Symbol.asyncIterator]();

@@ -2,7 +2,7 @@
 import { parentPort, workerData } from "node:worker_threads";
 import { must } from "../../../lib/assert.ts";
 import { messageOf } from "../../../lib/errors.ts";
-import type { Connection } from "../../../lib/ports/net.ts";
+import type { Connection } from "../../../lib/net.ts";
 import { TlsHandshakeError } from "../../../lib/errors/tls-refusal.ts";
 import type { RpcTlsMode } from "../../../rpc/rpc-tls.ts";
 import { BatchPort } from "../../threads/batch-port.ts";

@@ -1,5 +1,5 @@
 /** The main thread's side of a connection whose socket is on an RPC thread. */
-import type { Connection, ConnectionHandler, NetAddress } from "../../../lib/ports/net.ts";
+import type { Connection, ConnectionHandler, NetAddress } from "../../../lib/net.ts";
 import { acknowledgedBytesMin, toPayload, windowBytes, type ToConnection } from "./messages.ts";
 
 type Input = Uint8Array | "ended" | { readonly error: Error | undefined };

@@ -1,7 +1,7 @@
 /** The main thread's handle on one RPC thread. */
 import type { Worker } from "node:worker_threads";
 import { must, unreachable } from "../../../lib/assert.ts";
-import type { Connection } from "../../../lib/ports/net.ts";
+import type { Connection } from "../../../lib/net.ts";
 import { NetworkError } from "../../../lib/errors/network-error.ts";
 import { TlsHandshakeError } from "../../../lib/errors/tls-refusal.ts";
 import type { RpcTlsMode, SecureConnection } from "../../../rpc/rpc-tls.ts";

@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { must } from "../../../lib/assert.ts";
-import type { Connection } from "../../../lib/ports/net.ts";
+import type { Connection } from "../../../lib/net.ts";
 import { rejection } from "../../../lib/testing/rejection.ts";
 import type { AcceptRules } from "../../tls/rpc-acceptor.ts";
 import { canHandOffSockets } from "../socket-handoff.ts";

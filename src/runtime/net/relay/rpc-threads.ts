@@ -1,5 +1,5 @@
 /** Moves incoming RPC connections to threads, which run their sockets and TLS. See docs/internals/threads.md. */
-import type { Connection } from "../../../lib/ports/net.ts";
+import type { Connection } from "../../../lib/net.ts";
 import type { SecureConnection } from "../../../rpc/rpc-tls.ts";
 import { ThreadGroup, type ThreadGroupOptions } from "../../threads/thread-group.ts";
 import { SocketConnection } from "../socket-connection.ts";

@@ -1,5 +1,5 @@
 /** An RPC thread's side of a connection: relays it to and from its `RelayedConnection`. */
-import type { Connection } from "../../../lib/ports/net.ts";
+import type { Connection } from "../../../lib/net.ts";
 import {
   acknowledgedBytesMin,
   fromPayload,

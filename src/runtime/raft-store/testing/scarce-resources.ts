@@ -3,7 +3,7 @@ import { closeSync, mkdirSync, openSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../../lib/assert.ts";
 import { silentLog } from "../../../lib/log.ts";
-import { logIndex, term } from "../../../lib/log-index.ts";
+import { logIndex, term } from "../../../domain/log-index.ts";
 import { StorageError } from "../../../lib/errors/storage-error.ts";
 import { entryCodec } from "../../../raft/node/entry-codec.ts";
 import type { LogStore } from "../../../raft/node/log-store.ts";

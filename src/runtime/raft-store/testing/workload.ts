@@ -3,7 +3,7 @@ import { rmSync, statfsSync, statSync, truncateSync, writeFileSync } from "node:
 import { join } from "node:path";
 import { assert, must } from "../../../lib/assert.ts";
 import { silentLog } from "../../../lib/log.ts";
-import { logIndex, term } from "../../../lib/log-index.ts";
+import { logIndex, term } from "../../../domain/log-index.ts";
 import { seededRng, type Rng } from "../../../lib/rng.ts";
 import { StorageError } from "../../../lib/errors/storage-error.ts";
 import type { Entry } from "../../../raft/core/entry.ts";

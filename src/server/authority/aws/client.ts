@@ -4,19 +4,19 @@
  * Credentials come from the host, never from the CA configuration, which would put them into the replicated state.
  * Source: AWS Private CA's API reference.
  */
-import { SigningClock } from "../../../lib/aws/clock-skew.ts";
-import { AwsCredentialCache } from "../../../lib/aws/credential-cache.ts";
-import type { AwsCredentials } from "../../../lib/aws/keys.ts";
-import { metadataRegion } from "../../../lib/aws/metadata.ts";
-import { regionOfArn, serviceUrl } from "../../../lib/aws/partitions.ts";
-import { findAwsRegion } from "../../../lib/aws/profiles.ts";
-import { awsErrorCode, isAwsThrottling } from "../../../lib/aws/replies.ts";
-import { signAwsRequest } from "../../../lib/aws/signature.ts";
+import { SigningClock } from "../../../aws/clock-skew.ts";
+import { AwsCredentialCache } from "../../../aws/credential-cache.ts";
+import type { AwsCredentials } from "../../../aws/keys.ts";
+import { metadataRegion } from "../../../aws/metadata.ts";
+import { regionOfArn, serviceUrl } from "../../../aws/partitions.ts";
+import { findAwsRegion } from "../../../aws/profiles.ts";
+import { awsErrorCode, isAwsThrottling } from "../../../aws/replies.ts";
+import { signAwsRequest } from "../../../aws/signature.ts";
 import type { HttpReply } from "../../../lib/http-retry.ts";
 import { textAt, tryParseJson } from "../../../lib/text/json-path.ts";
-import type { VendorHost } from "../../../lib/vendor-host.ts";
+import type { VendorHost } from "../../../ports/vendor-host.ts";
 import { CaError } from "../ca-store.ts";
-import { parseReply, type ExternalProviderParts } from "../external.ts";
+import { parseReply, type ExternalProviderDeps } from "../external.ts";
 import { awsHost } from "./host.ts";
 
 /** An error reply of AWS. */
@@ -57,9 +57,9 @@ export class AwsClient {
   }
 
   /** Finds the region; `arn` is that of the CA, or "". Rejects with a `ProconsulError`. */
-  static async open(parts: ExternalProviderParts, arn: string): Promise<AwsClient> {
+  static async open(deps: ExternalProviderDeps, arn: string): Promise<AwsClient> {
     const stopping = new AbortController();
-    const host = awsHost(parts, stopping.signal);
+    const host = awsHost(deps, stopping.signal);
     const region = (await findAwsRegion(host)) ?? (regionOfArn(arn) || (await metadataRegion(host)));
     if (region === undefined) throw new CaError("no AWS region: set AWS_REGION");
     return new AwsClient(host, region, stopping);

@@ -8,17 +8,17 @@ import {
   commonSettings,
   type CommonCaSettings,
 } from "../../../config/build/ca-settings.ts";
-import { partitionOf } from "../../../lib/aws/partitions.ts";
+import { partitionOf } from "../../../aws/partitions.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import { pause } from "../../../lib/async/pause.ts";
-import { renderSpiffeId, trustDomainOf } from "../../../lib/tls/spiffe.ts";
+import { renderSpiffeId, trustDomainOf } from "../../../domain/spiffe.ts";
 import { signRateText } from "../../../wire/rpc/error-text.ts";
 import type { JsonObject } from "../../../wire/schema/codec.ts";
 import type { ParsedCsr } from "../../../wire/x509/requests.ts";
 import { checkIntermediateRequest } from "../intermediate-rules.ts";
 import { CaError } from "../ca-store.ts";
 import { caCommonName } from "../names.ts";
-import { textIn, type ExternalProviderParts } from "../external.ts";
+import { textIn, type ExternalProviderDeps } from "../external.ts";
 import type { CaProvider, ProviderConfig, ProviderState } from "../provider.ts";
 import { withLineEnd } from "../roots.ts";
 import { AwsClient, AwsError } from "./client.ts";
@@ -53,23 +53,23 @@ function awsSettings(given: JsonObject): AwsSettings {
 export class AwsProvider implements CaProvider {
   /** AWS Private CA cannot cross-sign another root. */
   readonly supportsCrossSigning = false;
-  readonly #parts: ExternalProviderParts;
+  readonly #deps: ExternalProviderDeps;
   readonly #config: ProviderConfig;
   readonly #settings: AwsSettings;
   readonly #client: AwsClient;
   #arn = "";
 
-  private constructor(parts: ExternalProviderParts, config: ProviderConfig, client: AwsClient) {
-    this.#parts = parts;
+  private constructor(deps: ExternalProviderDeps, config: ProviderConfig, client: AwsClient) {
+    this.#deps = deps;
     this.#config = config;
     this.#settings = awsSettings(config.settings);
     this.#client = client;
   }
 
   /** Finds or creates the CA. Rejects with a `ProconsulError`. */
-  static async open(parts: ExternalProviderParts, config: ProviderConfig): Promise<AwsProvider> {
+  static async open(deps: ExternalProviderDeps, config: ProviderConfig): Promise<AwsProvider> {
     const arn = awsSettings(config.settings).existingArn || (config.state?.[arnKey] ?? "");
-    const provider = new AwsProvider(parts, config, await AwsClient.open(parts, arn));
+    const provider = new AwsProvider(deps, config, await AwsClient.open(deps, arn));
     await provider.#ensure(arn);
     return provider;
   }
@@ -92,7 +92,7 @@ export class AwsProvider implements CaProvider {
   async #create(): Promise<string> {
     const { clusterId, datacenter, isPrimary } = this.#config;
     const { key } = this.#settings;
-    const uniqueId = this.#parts.uuid();
+    const uniqueId = this.#deps.uuid();
     const made = await this.#client.call("CreateCertificateAuthority", {
       CertificateAuthorityType: isPrimary ? "ROOT" : "SUBORDINATE",
       CertificateAuthorityConfiguration: {
@@ -167,7 +167,7 @@ export class AwsProvider implements CaProvider {
         SigningAlgorithm: this.#algorithm(),
         TemplateArn: `arn:${partitionOf(this.#client.region).id}:acm-pca:::template/${template}/V1`,
         // A retry must not issue a second certificate: each one is billed.
-        IdempotencyToken: this.#parts.uuid(),
+        IdempotencyToken: this.#deps.uuid(),
         Validity: { Value: Math.max(1, Math.floor(ttlMs / dayMs)), Type: "DAYS" },
       });
       return await this.#poll(`certificate ${String(CertificateArn)}`, async () => {
@@ -184,7 +184,7 @@ export class AwsProvider implements CaProvider {
 
   /** Polls until `ask` has a result. */
   async #poll<T>(what: string, ask: () => Promise<T | undefined>): Promise<T> {
-    const { clock } = this.#parts;
+    const { clock } = this.#deps;
     const endMs = clock.monotonicMs() + pollTimeoutMs;
     for (let turn = 0; clock.monotonicMs() < endMs && !this.#client.stopped.aborted; turn += 1) {
       await pause(clock, pollsMs[Math.min(turn, pollsMs.length - 1)] ?? 0, this.#client.stopped);
@@ -223,7 +223,7 @@ export class AwsProvider implements CaProvider {
       await this.#call("UpdateCertificateAuthority", { Status: "DISABLED" });
       await this.#call("DeleteCertificateAuthority", { PermanentDeletionTimeInDays: 7 });
     } catch (error) {
-      this.#parts.log.error("failed to delete PCA", { pca: this.#arn, error: messageOf(error) });
+      this.#deps.log.error("failed to delete PCA", { pca: this.#arn, error: messageOf(error) });
     } finally {
       // Last, because a stopped client does not retry.
       this.stop();

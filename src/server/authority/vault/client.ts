@@ -2,7 +2,7 @@
 import type { HttpReply } from "../../../lib/http-retry.ts";
 import { at } from "../../../lib/text/json-path.ts";
 import type { JsonObject } from "../../../wire/schema/codec.ts";
-import type { ExternalProviderParts } from "../external.ts";
+import type { ExternalProviderDeps } from "../external.ts";
 import { withVaultEnvironment } from "./environment.ts";
 import type { VaultMount, VaultSettings } from "./settings.ts";
 import { VaultToken } from "./token.ts";
@@ -15,15 +15,15 @@ export class VaultClient {
   readonly #send: SendToVault;
   readonly #token: VaultToken;
 
-  private constructor(parts: ExternalProviderParts, settings: VaultSettings) {
+  private constructor(deps: ExternalProviderDeps, settings: VaultSettings) {
     const stopped = this.#stopping.signal;
-    this.#send = vaultTransport(parts, settings, stopped);
-    this.#token = new VaultToken({ parts, address: settings.address, stopped }, settings, this.#send);
+    this.#send = vaultTransport(deps, settings, stopped);
+    this.#token = new VaultToken({ deps, address: settings.address, stopped }, settings, this.#send);
   }
 
   /** Obtains a token and keeps it valid until `stop`. */
-  static async open(parts: ExternalProviderParts, settings: VaultSettings): Promise<VaultClient> {
-    const client = new VaultClient(parts, withVaultEnvironment(settings, parts.host));
+  static async open(deps: ExternalProviderDeps, settings: VaultSettings): Promise<VaultClient> {
+    const client = new VaultClient(deps, withVaultEnvironment(settings, deps.host));
     await client.#token.start();
     return client;
   }

@@ -3,20 +3,20 @@
  *
  * Sources: Vault's API documentation of these methods; Consul 1.16 for the names of the parameters.
  */
-import { findAwsCredentials, webIdentityCredentials } from "../../../lib/aws/credentials.ts";
-import { callerIdentityBody, identityProof } from "../../../lib/aws/identity-proof.ts";
-import { credentialsOf } from "../../../lib/aws/keys.ts";
-import { stsUrl } from "../../../lib/aws/partitions.ts";
-import { awsFormHeaders, signAwsRequest } from "../../../lib/aws/signature.ts";
+import { findAwsCredentials, webIdentityCredentials } from "../../../aws/credentials.ts";
+import { callerIdentityBody, identityProof } from "../../../aws/identity-proof.ts";
+import { credentialsOf } from "../../../aws/keys.ts";
+import { stsUrl } from "../../../aws/partitions.ts";
+import { awsFormHeaders, signAwsRequest } from "../../../aws/signature.ts";
 import { textAt, tryParseJson } from "../../../lib/text/json-path.ts";
-import type { VendorHost } from "../../../lib/vendor-host.ts";
+import type { VendorHost } from "../../../ports/vendor-host.ts";
 import type { JsonObject } from "../../../wire/schema/codec.ts";
 import { awsHost } from "../aws/host.ts";
 import { CaError } from "../ca-store.ts";
-import type { ExternalProviderParts } from "../external.ts";
+import type { ExternalProviderDeps } from "../external.ts";
 
 export interface LoginContext {
-  readonly parts: ExternalProviderParts;
+  readonly deps: ExternalProviderDeps;
   /** Vault's address, without a trailing slash. */
   readonly address: string;
   /** Cancels retries. */
@@ -37,8 +37,8 @@ const awsParams: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** Signs an `sts:GetCallerIdentity` request with the keys in the parameters, a web identity or the chain. */
-export async function awsLogin(text: Param, { parts, stopped }: LoginContext): Promise<JsonObject> {
-  const machine = awsHost(parts, stopped);
+export async function awsLogin(text: Param, { deps, stopped }: LoginContext): Promise<JsonObject> {
+  const machine = awsHost(deps, stopped);
   const host: VendorHost = {
     ...machine,
     environment: (name) => text(awsParams.get(name) ?? "") || machine.environment(name),
@@ -98,7 +98,7 @@ export async function azureLogin(
 
 /** Gets an instance identity token from the metadata server of Compute Engine. */
 export async function gceLogin(role: string, context: LoginContext): Promise<JsonObject> {
-  const server = context.parts.host.environment("GCE_METADATA_HOST") || "metadata.google.internal";
+  const server = context.deps.host.environment("GCE_METADATA_HOST") || "metadata.google.internal";
   const query = new URLSearchParams({ audience: `${context.address}/vault/${role}`, format: "full" });
   const url = `http://${server}/computeMetadata/v1/instance/service-accounts/default/identity?${query.toString()}`;
   return { role, jwt: await readMetadata(url, { "Metadata-Flavor": "Google" }, context) };
@@ -109,10 +109,10 @@ const metadataTimeoutMs = 5_000;
 async function readMetadata(
   url: string,
   headers: Readonly<Record<string, string>>,
-  { parts }: LoginContext,
+  { deps }: LoginContext,
 ): Promise<string> {
   const call = { method: "GET", url, headers, body: "", bypassProxy: true, timeoutMs: metadataTimeoutMs };
-  const { status, body } = await parts.host.http(call);
+  const { status, body } = await deps.host.http(call);
   if (status !== 200)
     throw new CaError(`the metadata service returned status ${status} for ${new URL(url).pathname}`);
   return body;

@@ -24,7 +24,7 @@ export async function loginRequest(
   { type, mountPath, params }: VaultLogin,
   context: LoginContext,
 ): Promise<{ readonly path: string; readonly body: JsonObject }> {
-  const { host } = context.parts;
+  const { host } = context.deps;
   const path = `auth/${mountPath}/login`;
   const text = (name: string): string => {
     const value = params[name];

@@ -3,7 +3,7 @@
  * mounts are created. Source: Vault's API documentation of the PKI secrets engine, and Consul's provider.
  */
 import { renderGoDurationMs } from "../../../lib/go/duration.ts";
-import { renderSpiffeId, trustDomainOf } from "../../../lib/tls/spiffe.ts";
+import { renderSpiffeId, trustDomainOf } from "../../../domain/spiffe.ts";
 import { signRateText } from "../../../wire/rpc/error-text.ts";
 import { readCertificate } from "../../../wire/x509/issue.ts";
 import type { KeyTools } from "../../../wire/x509/keys.ts";
@@ -11,14 +11,14 @@ import type { ParsedCsr } from "../../../wire/x509/requests.ts";
 import { checkIntermediateRequest } from "../intermediate-rules.ts";
 import { CaError } from "../ca-store.ts";
 import { caCommonName } from "../names.ts";
-import { textIn, type ExternalProviderParts } from "../external.ts";
+import { textIn, type ExternalProviderDeps } from "../external.ts";
 import type { CaProvider, ProviderConfig } from "../provider.ts";
 import { withLineEnd } from "../roots.ts";
 import { VaultClient } from "./client.ts";
 import { vaultSettings, type VaultMount, type VaultSettings } from "./settings.ts";
 import { VaultError } from "./transport.ts";
 
-export interface VaultParts extends ExternalProviderParts {
+export interface VaultDeps extends ExternalProviderDeps {
   readonly tools: KeyTools;
 }
 
@@ -28,13 +28,13 @@ export class VaultProvider implements CaProvider {
   readonly state = null;
   readonly supportsCrossSigning = true;
   readonly renewSigning: (() => Promise<string>) | undefined;
-  readonly #parts: VaultParts;
+  readonly #deps: VaultDeps;
   readonly #config: ProviderConfig;
   readonly #settings: VaultSettings;
   readonly #client: VaultClient;
 
-  private constructor(parts: VaultParts, config: ProviderConfig, client: VaultClient) {
-    this.#parts = parts;
+  private constructor(deps: VaultDeps, config: ProviderConfig, client: VaultClient) {
+    this.#deps = deps;
     this.#config = config;
     this.#settings = vaultSettings(config.settings);
     this.#client = client;
@@ -42,9 +42,9 @@ export class VaultProvider implements CaProvider {
   }
 
   /** Logs in and prepares the mount of the intermediate certificate. Rejects with a `ProconsulError`. */
-  static async open(parts: VaultParts, config: ProviderConfig): Promise<VaultProvider> {
-    const client = await VaultClient.open(parts, vaultSettings(config.settings));
-    const provider = new VaultProvider(parts, config, client);
+  static async open(deps: VaultDeps, config: ProviderConfig): Promise<VaultProvider> {
+    const client = await VaultClient.open(deps, vaultSettings(config.settings));
+    const provider = new VaultProvider(deps, config, client);
     try {
       await provider.#prepareIntermediate();
     } catch (error) {
@@ -82,7 +82,7 @@ export class VaultProvider implements CaProvider {
       await call();
     } catch (error) {
       if (!(error instanceof CaError)) throw error;
-      this.#parts.log.debug("Vault rejected an optional setting", { error: error.message });
+      this.#deps.log.debug("Vault rejected an optional setting", { error: error.message });
     }
   }
 
@@ -108,7 +108,7 @@ export class VaultProvider implements CaProvider {
   #newAuthority(): Record<string, string | number> {
     const { clusterId, isPrimary } = this.#config;
     const { key } = this.#settings;
-    const uniqueId = this.#parts.uuid();
+    const uniqueId = this.#deps.uuid();
     return {
       common_name: caCommonName({ provider: "vault", uniqueId, clusterId, isPrimary }),
       uri_sans: this.#ownUri(),
@@ -202,7 +202,7 @@ export class VaultProvider implements CaProvider {
   async crossSign(certificate: string): Promise<string> {
     const { root } = this.#settings;
     const own = (await this.#client.text(root, "ca/pem")) ?? "";
-    if (own === "" || readCertificate(own).notAfterMs < this.#parts.clock.wallMs())
+    if (own === "" || readCertificate(own).notAfterMs < this.#deps.clock.wallMs())
       throw new CaError("root certificate is expired");
     const signed = await this.#client.write(root, "root/sign-self-issued", { certificate });
     return withLineEnd(textOf(signed, "certificate"));

@@ -63,7 +63,7 @@ export class VaultToken {
   async replace(denied: string): Promise<boolean> {
     const { login, namespace } = this.#settings;
     if (login === undefined) return false;
-    if (this.#context.parts.clock.monotonicMs() - this.#loggedInAtMs < recentLoginMs) {
+    if (this.#context.deps.clock.monotonicMs() - this.#loggedInAtMs < recentLoginMs) {
       // A denial by policy must not cost a token, or a use of the secret ID, for every call.
       const { status } = await this.#send({ method: "GET", path: lookupPath, namespace }, denied);
       if (status !== 403) return denied !== this.#secret;
@@ -75,7 +75,7 @@ export class VaultToken {
   /** Concurrent callers share one login. The old token stays in use until it succeeds. */
   #logIn(login: VaultLogin): Promise<void> {
     const logIn = async (): Promise<void> => {
-      const { clock, log } = this.#context.parts;
+      const { clock, log } = this.#context.deps;
       const { path, body } = await loginRequest(login, this.#context);
       const reply = await this.#send({ method: "PUT", path, namespace: this.#settings.namespace, body }, "");
       const auth = at(successJson(reply, path), "auth");
@@ -100,11 +100,11 @@ export class VaultToken {
   #schedule(delayMs: number, failures: number): void {
     this.#timer?.[Symbol.dispose]();
     if (!this.#context.stopped.aborted)
-      this.#timer = this.#context.parts.clock.after(delayMs, () => void this.#refresh(failures));
+      this.#timer = this.#context.deps.clock.after(delayMs, () => void this.#refresh(failures));
   }
 
   async #refresh(failures: number): Promise<void> {
-    const { log, rng } = this.#context.parts;
+    const { log, rng } = this.#context.deps;
     const { login } = this.#settings;
     const secret = this.#secret;
     try {
@@ -119,7 +119,7 @@ export class VaultToken {
   async #renewConfigured(): Promise<void> {
     const lease = await this.#renew();
     if (lease.ttlMs < this.#lease.ttlMs)
-      this.#context.parts.log.warn(
+      this.#context.deps.log.warn(
         "The Vault token nears its max TTL: use a periodic token or an AuthMethod",
         {
           expires_in: `${lease.ttlMs / 1_000}s`,
@@ -132,7 +132,7 @@ export class VaultToken {
     const { ttlMs, isRenewable } = this.#lease;
     const secret = this.#secret;
     const unrenewed = (error: unknown): undefined => {
-      this.#context.parts.log.debug("Vault did not renew the token", { error: messageOf(error) });
+      this.#context.deps.log.debug("Vault did not renew the token", { error: messageOf(error) });
     };
     const lease = isRenewable ? await this.#renew().catch(unrenewed) : undefined;
     if (this.#context.stopped.aborted || secret !== this.#secret) return;

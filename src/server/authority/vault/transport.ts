@@ -3,7 +3,7 @@ import { sleeperOf, withRetries, type HttpReply, type RetryPolicy } from "../../
 import { listAt, tryParseJson } from "../../../lib/text/json-path.ts";
 import type { JsonObject } from "../../../wire/schema/codec.ts";
 import { CaError } from "../ca-store.ts";
-import { parseReply, type ExternalProviderParts } from "../external.ts";
+import { parseReply, type ExternalProviderDeps } from "../external.ts";
 import { canonicalPath } from "./paths.ts";
 import type { VaultSettings } from "./settings.ts";
 
@@ -39,7 +39,7 @@ export type SendToVault = (call: VaultCall, token: string) => Promise<HttpReply>
 
 /** `stopped` cancels retries. */
 export function vaultTransport(
-  { host, clock, rng }: ExternalProviderParts,
+  { host, clock, rng }: ExternalProviderDeps,
   { address, connection }: VaultSettings,
   stopped: AbortSignal,
 ): SendToVault {

@@ -5,7 +5,7 @@ import { proposeCa } from "../../../fsm/ca-commands.ts";
 import { proposeConfigEntry } from "../../../fsm/config-commands.ts";
 import { secondNs } from "../../../lib/duration.ts";
 import { utf8ByteString } from "../../../lib/bytes/byte-string.ts";
-import type { Member } from "../../../lib/ports/members.ts";
+import type { Member } from "../../../ports/members.ts";
 import { rejection } from "../../../lib/testing/rejection.ts";
 import { StateStore } from "../../../state/store/store.ts";
 import * as methods from "../../../wire/rpc/config-entry-methods.ts";

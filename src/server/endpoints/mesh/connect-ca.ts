@@ -1,6 +1,6 @@
 /** The `ConnectCA.*` endpoints. Source: Consul's ConnectCA service. */
 import { requirePermission } from "../../../acl/authorizer.ts";
-import { trustDomainOf } from "../../../lib/tls/spiffe.ts";
+import { trustDomainOf } from "../../../domain/spiffe.ts";
 import * as methods from "../../../wire/rpc/connect-ca-methods.ts";
 import { connectOffText } from "../../../wire/rpc/error-text.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";

@@ -1,6 +1,6 @@
 /** Lists the services that the cluster exports to peers and imports from them. */
 import { requirePermission } from "../../../acl/authorizer.ts";
-import { isPeeringLive } from "../../../lib/peering-state.ts";
+import { isPeeringLive } from "../../../domain/peering-state.ts";
 import { meshServices, namesOfKinds } from "../../../state/catalog/reads.ts";
 import { listPeerings } from "../../../state/mesh/peerings.ts";
 import type { RpcMethod } from "../../../wire/rpc/method.ts";

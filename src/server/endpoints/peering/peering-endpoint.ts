@@ -2,13 +2,13 @@
 import { GrpcError } from "../../../wire/grpc/grpc-error.ts";
 import { connectOffText } from "../../../wire/rpc/error-text.ts";
 import { endpoint, type AnyEndpoint, type Caller, type Endpoint, type ServerContext } from "../../context.ts";
-import type { PeeringParts } from "../../peering/parts.ts";
+import type { PeeringDeps } from "../../peering/deps.ts";
 
 /** The context of a peering request. */
 export interface PeeringCall {
   readonly server: ServerContext;
   readonly caller: Caller;
-  readonly parts: PeeringParts;
+  readonly deps: PeeringDeps;
 }
 
 interface PeeringEndpoint<Q, R> extends Pick<Endpoint<Q, R>, "method" | "kind"> {
@@ -28,10 +28,10 @@ export function peeringEndpoint<Q extends { readonly Partition: string }, R>({
     method,
     kind,
     handle: async (server, request, caller) => {
-      const parts = partsOf(server);
+      const deps = depsOf(server);
       checkPartition(request);
       const startMs = server.clock.monotonicMs();
-      const reply = await answer({ server, caller, parts }, request);
+      const reply = await answer({ server, caller, deps }, request);
       server.metrics.timer(`peering.${timer}`, server.clock.monotonicMs() - startMs);
       return reply;
     },
@@ -39,7 +39,7 @@ export function peeringEndpoint<Q extends { readonly Partition: string }, R>({
 }
 
 /** Throws `GrpcError` if peering is disabled, or the service mesh whose certificates it needs. */
-function partsOf({ peering, authority }: ServerContext): PeeringParts {
+function depsOf({ peering, authority }: ServerContext): PeeringDeps {
   if (peering !== undefined) return peering;
   const text = authority === undefined ? connectOffText : "peering must be enabled to use this endpoint";
   throw new GrpcError("failedPrecondition", text);

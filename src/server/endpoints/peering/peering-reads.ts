@@ -1,6 +1,6 @@
 /** Read endpoints for peerings and trust bundles. Source: Consul's agent/rpc/peering/service.go. */
 import { requirePermission, permissionDenied } from "../../../acl/authorizer.ts";
-import { isPeeringLive, peeringState } from "../../../lib/peering-state.ts";
+import { isPeeringLive, peeringState } from "../../../domain/peering-state.ts";
 import {
   getPeering,
   getTrustBundle,
@@ -14,7 +14,7 @@ import * as methods from "../../../wire/rpc/peering-methods.ts";
 import { blockingRead } from "../../blocking.ts";
 import type { AnyEndpoint } from "../../context.ts";
 import { withStableIndex } from "../../steady-read.ts";
-import type { PeerStreamState } from "../../peering/parts.ts";
+import type { PeerStreamState } from "../../peering/deps.ts";
 import { trustBundlesFor } from "../../peering/exports/exported-services.ts";
 import { peeringEndpoint } from "./peering-endpoint.ts";
 import type { Scope } from "../../../state/store/scope.ts";
@@ -23,12 +23,12 @@ const read = peeringEndpoint({
   method: methods.peeringRead,
   kind: "read",
   timer: "read",
-  answer: async ({ server, caller, parts }, request) => {
+  answer: async ({ server, caller, deps }, request) => {
     requirePermission(caller.authorizer, "peering:read");
     const find = steady((scope) => getPeering(scope, request.Name));
     const { value, meta } = await blockingRead({ server, caller }, request, find);
     return {
-      Peering: value === undefined ? null : withStream(value, parts.streams.stateOf(value.ID)),
+      Peering: value === undefined ? null : withStream(value, deps.streams.stateOf(value.ID)),
       ...meta,
     };
   },
@@ -38,10 +38,10 @@ const list = peeringEndpoint({
   method: methods.peeringList,
   kind: "read",
   timer: "list",
-  answer: async ({ server, caller, parts }, request) => {
+  answer: async ({ server, caller, deps }, request) => {
     requirePermission(caller.authorizer, "peering:read");
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => listPeerings(scope));
-    const Peerings = value.map((peering) => withStream(peering, parts.streams.stateOf(peering.ID)));
+    const Peerings = value.map((peering) => withStream(peering, deps.streams.stateOf(peering.ID)));
     return { Peerings, OBSOLETE_Index: meta.Index, ...meta };
   },
 });

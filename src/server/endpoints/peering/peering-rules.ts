@@ -1,9 +1,9 @@
 /** Validates peering names, metadata and tokens. Source: Consul's agent/rpc/peering/validate.go. */
-import { addressesToDial, isDialer } from "../../../lib/peering-state.ts";
+import { addressesToDial, isDialer } from "../../../domain/peering-state.ts";
 import { DecodeError } from "../../../lib/errors.ts";
 import { quoteGo } from "../../../lib/go/quote.ts";
-import { parseHostPort } from "../../../lib/ports/net.ts";
-import { metaProblem } from "../../../lib/metadata-rules.ts";
+import { parseHostPort } from "../../../lib/net.ts";
+import { metaProblem } from "../../../domain/metadata-rules.ts";
 import type { Peering } from "../../../wire/peering/structs.ts";
 import { parsePeeringToken, type PeeringToken } from "../../../wire/peering/token.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";

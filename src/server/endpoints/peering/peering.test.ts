@@ -3,7 +3,7 @@ import { mayOnly, testAccess } from "../../../acl/testing/kit.ts";
 import { proposeCa } from "../../../fsm/ca-commands.ts";
 import { peeringTerminate } from "../../../fsm/peering-commands.ts";
 import { propose } from "../../../fsm/propose.ts";
-import { peeringState } from "../../../lib/peering-state.ts";
+import { peeringState } from "../../../domain/peering-state.ts";
 import { secondNs } from "../../../lib/duration.ts";
 import { rejection } from "../../../lib/testing/rejection.ts";
 import { testCertificates } from "../../../runtime/test-certificates.ts";
@@ -23,7 +23,7 @@ import { parsePeeringToken, renderPeeringToken, type PeeringToken } from "../../
 import * as methods from "../../../wire/rpc/peering-methods.ts";
 import { CaRoot } from "../../../wire/structs/connect-ca.ts";
 import type { ServerContext } from "../../context.ts";
-import type { PeeringParts, PeerStreamState } from "../../peering/parts.ts";
+import type { PeeringDeps, PeerStreamState } from "../../peering/deps.ts";
 import { TestCluster } from "../../peering/testing/kit.ts";
 import { Server } from "../../server.ts";
 import { InstantConsensus, testContext } from "../../testing/kit.ts";
@@ -60,7 +60,7 @@ async function open(clusterId: string, more: Partial<ServerContext> = {}): Promi
   });
   const streams = new Map<string, PeerStreamState>();
   const shown: string[] = [];
-  const peering: PeeringParts = {
+  const peering: PeeringDeps = {
     streams: { stateOf: (id) => streams.get(id) },
     dialer: {
       exchangeSecret: async (_, secret) => {

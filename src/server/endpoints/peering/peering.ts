@@ -2,7 +2,7 @@
 import { requirePermission } from "../../../acl/authorizer.ts";
 import { peeringWrite } from "../../../fsm/peering-commands.ts";
 import { propose } from "../../../fsm/propose.ts";
-import { peeringState } from "../../../lib/peering-state.ts";
+import { peeringState } from "../../../domain/peering-state.ts";
 import { getPeering, getPeeringById, isSecretFree } from "../../../state/mesh/peerings.ts";
 import type { EstablishRequest, GenerateTokenRequest } from "../../../wire/peering/requests.ts";
 import { Peering, PeeringWriteRequest, SecretsWriteRequest } from "../../../wire/peering/structs.ts";
@@ -22,10 +22,10 @@ const generateToken = peeringEndpoint({
   method: methods.peeringGenerateToken,
   kind: "write",
   timer: "generate_token",
-  answer: async ({ server, caller, parts }, request) => {
+  answer: async ({ server, caller, deps }, request) => {
     checkNewPeer(request);
     requirePermission(caller.authorizer, "peering:write");
-    if (parts.grpcTlsPort <= 0)
+    if (deps.grpcTlsPort <= 0)
       throw new RpcError("TLS for gRPC must be enabled when generating peering tokens");
     const { settings, store } = server;
     const { serverName, rootPems } = ownTrust(store, settings.datacenter);
@@ -82,7 +82,7 @@ const establish = peeringEndpoint({
   kind: "write",
   timer: "establish",
   answer: async (call, request) => {
-    const { server, caller, parts } = call;
+    const { server, caller, deps } = call;
     checkNewPeer(request);
     const token = await readToken(request.PeeringToken);
     requirePermission(caller.authorizer, "peering:write");
@@ -97,7 +97,7 @@ const establish = peeringEndpoint({
     // Write the peering first, because mesh gateways need it to route to the peer. Keep it on failure: it may be a
     // working peering that is being given a new token.
     await writePeering(server, { Peering: peering });
-    const ActiveStreamSecret = await parts.dialer.exchangeSecret(peering, token.EstablishmentSecret);
+    const ActiveStreamSecret = await deps.dialer.exchangeSecret(peering, token.EstablishmentSecret);
     await writePeering(server, {
       Peering: { ...peering, State: peeringState.establishing },
       SecretsRequest: SecretsWriteRequest.make({ PeerID: peering.ID, Establish: { ActiveStreamSecret } }),
@@ -107,7 +107,7 @@ const establish = peeringEndpoint({
 });
 
 function dialingPeering(
-  { server, parts }: PeeringCall,
+  { server, deps }: PeeringCall,
   given: {
     readonly request: EstablishRequest;
     readonly token: PeeringToken;
@@ -116,7 +116,7 @@ function dialingPeering(
 ): Peering {
   const { request, token, existing } = given;
   // Addresses received over the stream are newer than the token's.
-  const isConnected = existing !== undefined && parts.streams.stateOf(existing.ID)?.isConnected === true;
+  const isConnected = existing !== undefined && deps.streams.stateOf(existing.ID)?.isConnected === true;
   return Peering.make({
     ID: existing?.ID ?? freshPeeringId(server),
     Name: request.PeerName,

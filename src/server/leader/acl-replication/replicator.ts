@@ -27,7 +27,7 @@ const deletionsMax = 4096;
 /** Delay between writes, so that a large sync does not starve other Raft traffic. */
 const writeMs = 10;
 
-export interface AclReplicatorParts {
+export interface AclReplicatorDeps {
   readonly context: Pick<
     ServerContext,
     "clock" | "consensus" | "metrics" | "pool" | "roundRequests" | "settings" | "store"
@@ -42,16 +42,16 @@ export interface AclReplicatorParts {
 }
 
 export class AclReplicator {
-  readonly #parts: AclReplicatorParts;
+  readonly #deps: AclReplicatorDeps;
   #ending: AbortController | undefined;
 
-  constructor(parts: AclReplicatorParts) {
-    this.#parts = parts;
+  constructor(deps: AclReplicatorDeps) {
+    this.#deps = deps;
   }
 
   start(): void {
     this.stop();
-    const { report, primaryDatacenter, withTokens } = this.#parts;
+    const { report, primaryDatacenter, withTokens } = this.#deps;
     this.#ending = new AbortController();
     report.started(primaryDatacenter, withTokens ? "tokens" : "policies");
     const kinds = [policyReplication, roleReplication, ...(withTokens ? [tokenReplicationKind] : [])];
@@ -63,15 +63,15 @@ export class AclReplicator {
     if (this.#ending === undefined) return;
     this.#ending.abort();
     this.#ending = undefined;
-    this.#parts.report.stopped();
+    this.#deps.report.stopped();
   }
 
   /** Never rejects. */
   #run(kind: ReplicatedKind, signal: AbortSignal): Promise<void> {
-    const { context, report, log } = this.#parts;
+    const { context, report, log } = this.#deps;
     const metric = `leader.replication.acl-${kind.kind}`;
     const round = async (given: Round): Promise<number> => {
-      if (this.#parts.token() === "") return given.seenIndex;
+      if (this.#deps.token() === "") return given.seenIndex;
       const index = await this.#round(kind, given);
       report.copied(kind.kind, index);
       context.metrics.gauge(`${metric}.status`, 1);
@@ -90,9 +90,9 @@ export class AclReplicator {
 
   /** Runs one round and returns the replicated index. Rejects if any write fails. */
   async #round(kind: ReplicatedKind, { seenIndex, allowStale, listing, signal }: Round): Promise<number> {
-    const { context, log, primary, primaryDatacenter: Datacenter } = this.#parts;
+    const { context, log, primary, primaryDatacenter: Datacenter } = this.#deps;
     const { consensus, store, clock } = context;
-    const question: PrimaryQuery = { Datacenter, Token: this.#parts.token(), AllowStale: allowStale };
+    const question: PrimaryQuery = { Datacenter, Token: this.#deps.token(), AllowStale: allowStale };
     const there = await kind.list(primary, question, { seenIndex, signal: listing });
     const hasOlderServer = findOlderServer(context) !== undefined;
     const storable = (marks: readonly RowDigest[]): readonly RowDigest[] =>

@@ -1,7 +1,7 @@
 /** The autopilot configuration: from the replicated state, or this server's until the first leader stores one. */
 import { autopilotCommand } from "../../../fsm/autopilot-commands.ts";
 import { propose } from "../../../fsm/propose.ts";
-import type { Consensus } from "../../../lib/ports/consensus.ts";
+import type { Consensus } from "../../../ports/consensus.ts";
 import { millisecondNs } from "../../../lib/duration.ts";
 import { getAutopilotConfig } from "../../../state/cluster/autopilot.ts";
 import { AutopilotSetConfigRequest, type AutopilotConfig } from "../../../wire/structs/operator.ts";

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
 import { monotonicMs, wallMs } from "../../../lib/clock.ts";
-import type { ConsensusServer } from "../../../lib/ports/consensus.ts";
+import type { ConsensusServer } from "../../../ports/consensus.ts";
 import {
   isHealthy,
   nextView,

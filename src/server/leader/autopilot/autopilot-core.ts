@@ -5,7 +5,7 @@
  * little. Source: hashicorp/raft-autopilot (state.go).
  */
 import type { MonotonicMs, WallMs } from "../../../lib/clock.ts";
-import type { ConsensusServer } from "../../../lib/ports/consensus.ts";
+import type { ConsensusServer } from "../../../ports/consensus.ts";
 
 /** A server's gossip status. `leaving` counts as alive, so that it is not removed too early. */
 export type NodeStatus = "unknown" | "alive" | "failed" | "left";

@@ -1,5 +1,5 @@
 /** Plans Raft configuration changes: removal of dead servers and addition of new ones. */
-import type { ConsensusServer } from "../../../lib/ports/consensus.ts";
+import type { ConsensusServer } from "../../../ports/consensus.ts";
 import { quorumOf, type AutopilotSettings, type KnownServer } from "./autopilot-core.ts";
 
 /** Dead servers in the Raft configuration, each list sorted by ID. */

@@ -10,10 +10,10 @@ import {
   type Consensus,
   type ConsensusServer,
   type ConsensusStatus,
-} from "../../../lib/ports/consensus.ts";
+} from "../../../ports/consensus.ts";
 import { ProconsulError, messageOf } from "../../../lib/errors.ts";
 import type { Log } from "../../../lib/log.ts";
-import type { MemberPool } from "../../../lib/ports/members.ts";
+import type { MemberPool } from "../../../ports/members.ts";
 import type { Metrics } from "../../../lib/metrics.ts";
 import { getAutopilotConfig } from "../../../state/cluster/autopilot.ts";
 import type { ServerInfo } from "../../../wire/gossip/agent-tags.ts";
@@ -55,7 +55,7 @@ export interface ClusterMembership {
   readonly peers: readonly string[];
 }
 
-export interface AutopilotParts {
+export interface AutopilotDeps {
   readonly consensus: Consensus;
   readonly store: Scope;
   readonly pool: MemberPool;
@@ -78,7 +78,7 @@ export interface AutopilotParts {
 const unknownMembership: ClusterMembership = { leader: "", peers: [] };
 
 export class Autopilot implements Disposable {
-  readonly #parts: AutopilotParts;
+  readonly #deps: AutopilotDeps;
   readonly #fetcher: StatsFetcher;
   readonly #isolation = new IsolationDetector();
   #view: ClusterView | undefined;
@@ -93,9 +93,9 @@ export class Autopilot implements Disposable {
   #ended = false;
 
   /** Starts monitoring. Changes nothing until `enableReconciliation`. */
-  constructor(parts: AutopilotParts) {
-    this.#parts = parts;
-    this.#fetcher = new StatsFetcher(parts);
+  constructor(deps: AutopilotDeps) {
+    this.#deps = deps;
+    this.#fetcher = new StatsFetcher(deps);
     void this.#update();
     this.#updateLater();
   }
@@ -124,7 +124,7 @@ export class Autopilot implements Disposable {
   }
 
   #isCurrent(view: ClusterView): boolean {
-    const { servers } = this.#parts.consensus.status();
+    const { servers } = this.#deps.consensus.status();
     const hasRole = ({ id, voter }: ConsensusServer): boolean => {
       const state = view.servers.get(id)?.state;
       return state === "leader" || state === (voter ? "voter" : "non-voter");
@@ -140,7 +140,7 @@ export class Autopilot implements Disposable {
   /** Enables role changes and dead server cleanup. Called on the leader once its state is up to date. */
   enableReconciliation(): void {
     if (this.#reconcileTimer !== undefined || this.#ended) return;
-    this.#parts.log.info("reconciliation now enabled");
+    this.#deps.log.info("reconciliation now enabled");
     // Updating at the leadership change would be too early: followers would lack the new term and look unhealthy.
     void this.#update();
     this.#reconcileLater();
@@ -148,7 +148,7 @@ export class Autopilot implements Disposable {
 
   disableReconciliation(): void {
     if (this.#reconcileTimer === undefined) return;
-    this.#parts.log.info("reconciliation now disabled");
+    this.#deps.log.info("reconciliation now disabled");
     this.#reconcileTimer[Symbol.dispose]();
     this.#reconcileTimer = undefined;
   }
@@ -158,7 +158,7 @@ export class Autopilot implements Disposable {
    * that endangers quorum, or with a `Consensus` error.
    */
   async addServer(server: Pick<ConsensusServer, "id" | "address">): Promise<void> {
-    const { consensus, log } = this.#parts;
+    const { consensus, log } = this.#deps;
     const plan = joinPlan(consensus.status().servers, server, this.#settings());
     if (plan.kind === "none") return;
     if (plan.kind === "refuse") throw new JoinRefusedError(plan.why);
@@ -176,13 +176,13 @@ export class Autopilot implements Disposable {
    * configuration belongs to another cluster. An unresponsive server is accepted.
    */
   async #refuseOtherCluster({ id, address }: Pick<ConsensusServer, "id" | "address">): Promise<void> {
-    const { consensus, pool } = this.#parts;
+    const { consensus, pool } = this.#deps;
     const { servers } = consensus.status();
     const info = serverMembers(pool).find((one) => one.info.id === id)?.info;
     // With an external log, gossip admits only servers of the same log.
     if (info === undefined || servers.some((one) => one.id === id) || !serversFormQuorum(consensus.status()))
       return;
-    const { leader, peers } = await this.#parts.membershipOf(info).catch(() => unknownMembership);
+    const { leader, peers } = await this.#deps.membershipOf(info).catch(() => unknownMembership);
     const isOurs = (other: string): boolean => servers.some((one) => one.address === other);
     // A server alone in its configuration is, or soon will be, its own leader.
     const isAlone = peers.length === 1 && peers[0] === address;
@@ -195,7 +195,7 @@ export class Autopilot implements Disposable {
 
   /** Removes a server from the Raft configuration, if present. Rejects with a `Consensus` error. */
   async removeServer(id: string): Promise<void> {
-    const { consensus, log } = this.#parts;
+    const { consensus, log } = this.#deps;
     if (!consensus.status().servers.some((one) => one.id === id)) return;
     await consensus.removeServer(id);
     log.info("removed server", { id });
@@ -203,7 +203,7 @@ export class Autopilot implements Disposable {
 
   #updateLater(): void {
     if (this.#ended) return;
-    const { clock, updateIntervalMs } = this.#parts;
+    const { clock, updateIntervalMs } = this.#deps;
     this.#updateTimer = clock.after(Math.max(updateIntervalMs, updateIntervalMinMs), () => {
       void this.#update();
       this.#updateLater();
@@ -217,7 +217,7 @@ export class Autopilot implements Disposable {
   }
 
   async #nextView(): Promise<ClusterView> {
-    const { clock, consensus, metrics } = this.#parts;
+    const { clock, consensus, metrics } = this.#deps;
     const status = consensus.status();
     const known = this.#known();
     const stats = await this.#stats(status);
@@ -247,7 +247,7 @@ export class Autopilot implements Disposable {
 
   /** A Raft leader steps down without a quorum, but an external log does not notice that its leader is cut off. */
   #checkIsolation(responded: ReadonlyMap<string, unknown>): void {
-    const { clock, consensus, log, nodeId } = this.#parts;
+    const { clock, consensus, log, nodeId } = this.#deps;
     const { role, servers } = consensus.status();
     const otherVoterIds = servers.filter(({ id, voter }) => voter && id !== nodeId).map(({ id }) => id);
     const poll = { nowMs: clock.monotonicMs(), isLeader: role === "leader", otherVoterIds, responded };
@@ -260,12 +260,12 @@ export class Autopilot implements Disposable {
 
   /** Logs on followers too, since the leader may be a server that ignores roles. */
   #warn(warnings: readonly string[]): void {
-    for (const text of warnings) if (!this.#warnings.includes(text)) this.#parts.log.warn(text);
+    for (const text of warnings) if (!this.#warnings.includes(text)) this.#deps.log.warn(text);
     this.#warnings = warnings;
   }
 
   async #stats(status: ConsensusStatus): ReturnType<StatsFetcher["fetch"]> {
-    const { nodeId, pool, updateIntervalMs } = this.#parts;
+    const { nodeId, pool, updateIntervalMs } = this.#deps;
     // Only alive servers are polled.
     const others = serverMembers(pool)
       .filter(
@@ -277,7 +277,7 @@ export class Autopilot implements Disposable {
   }
 
   #known(): ReadonlyMap<string, KnownServer> {
-    const { store, pool } = this.#parts;
+    const { store, pool } = this.#deps;
     const servers = serverMembers(pool).map((server) => toKnownServer(store, server));
     const isAlive = ({ nodeStatus }: KnownServer): boolean => nodeStatus === "alive";
     // A renamed server has one ID under two names; the alive member wins.
@@ -286,19 +286,19 @@ export class Autopilot implements Disposable {
   }
 
   #settings(): AutopilotSettings {
-    const { consensus, store, initialConfig } = this.#parts;
+    const { consensus, store, initialConfig } = this.#deps;
     const hasExternalLog = !serversFormQuorum(consensus.status());
     return { ...toAutopilotSettings(getAutopilotConfig(store) ?? initialConfig), hasExternalLog };
   }
 
   #leaderId(): string | undefined {
-    const { leaderId, leaderAddress, servers } = this.#parts.consensus.status();
+    const { leaderId, leaderAddress, servers } = this.#deps.consensus.status();
     if (leaderId !== undefined || leaderAddress === undefined) return leaderId;
     return servers.find(({ address }) => address === leaderAddress)?.id;
   }
 
   #reconcileLater(): void {
-    const { clock } = this.#parts;
+    const { clock } = this.#deps;
     this.#reconcileTimer = clock.after(reconcileIntervalMs, () => {
       this.#reconcileLater();
       void this.#exclusively(() => this.#prune());
@@ -315,7 +315,7 @@ export class Autopilot implements Disposable {
         await task();
       } catch (error) {
         const text = messageOf(error);
-        this.#parts.log.error("Failed to reconcile current state with the desired state", { error: text });
+        this.#deps.log.error("Failed to reconcile current state with the desired state", { error: text });
       }
     };
     this.#reconciling = run();
@@ -324,7 +324,7 @@ export class Autopilot implements Disposable {
 
   /** Does nothing if `view` is outdated, because only that view shows the change to be safe. */
   async #changeRoles(view: ClusterView, change: RoleChange): Promise<void> {
-    const { consensus, log } = this.#parts;
+    const { consensus, log } = this.#deps;
     if (view !== this.#view || !this.#isCurrent(view)) return;
     switch (change.kind) {
       case "none":
@@ -351,8 +351,8 @@ export class Autopilot implements Disposable {
   }
 
   #demote({ id, address, name }: KnownServer): Promise<void> {
-    this.#parts.log.info("Demoting server", { id, address, name });
-    return this.#parts.consensus.demoteServer(id);
+    this.#deps.log.info("Demoting server", { id, address, name });
+    return this.#deps.consensus.demoteServer(id);
   }
 
   async #prune(): Promise<void> {
@@ -360,7 +360,7 @@ export class Autopilot implements Disposable {
     const settings = this.#settings();
     if (!settings.cleanupDeadServers) return;
     const plan = (minQuorum: number): readonly PruneAction[] => {
-      const { servers } = this.#parts.consensus.status();
+      const { servers } = this.#deps.consensus.status();
       const voterCount = servers.filter(({ voter }) => voter).length;
       return pruning(deadServers(servers, this.#known()), { ...settings, minQuorum }, voterCount);
     };
@@ -369,12 +369,12 @@ export class Autopilot implements Disposable {
     // Two voters would need the waiting server. Three have a quorum again as soon as the dead one returns.
     const raised = Math.max(settings.minQuorum, tolerantVotersMin);
     const keepsThird =
-      removals(raised) < removals(settings.minQuorum) && (await this.#parts.isRestartWaiting?.()) === true;
+      removals(raised) < removals(settings.minQuorum) && (await this.#deps.isRestartWaiting?.()) === true;
     for (const action of plan(keepsThird ? raised : settings.minQuorum)) await this.#execute(action);
   }
 
   async #execute(action: PruneAction): Promise<void> {
-    const { log } = this.#parts;
+    const { log } = this.#deps;
     const { id } = action;
     switch (action.kind) {
       case "keep":

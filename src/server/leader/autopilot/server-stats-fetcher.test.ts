@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import type { ConsensusStatus } from "../../../lib/ports/consensus.ts";
+import type { ConsensusStatus } from "../../../ports/consensus.ts";
 import { silentLog } from "../../../lib/log.ts";
 import { must } from "../../../lib/assert.ts";
 import { ManualClock } from "../../../lib/testing/manual-clock.ts";

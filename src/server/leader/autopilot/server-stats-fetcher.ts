@@ -12,7 +12,7 @@ import type { RaftStats } from "../../../wire/rpc/status-methods.ts";
 import type { ServerLogStats } from "./autopilot-core.ts";
 import { toLogStats } from "../../telemetry/raft-stats.ts";
 
-export interface StatsFetcherParts {
+export interface StatsFetcherDeps {
   readonly clock: Clock;
   readonly log: Log;
   /** Calls Status.RaftStats of a server. */
@@ -20,13 +20,13 @@ export interface StatsFetcherParts {
 }
 
 export class StatsFetcher {
-  readonly #parts: StatsFetcherParts;
+  readonly #deps: StatsFetcherDeps;
   readonly #inFlight = new Set<string>();
   /** The last error by server ID, to warn only when it changes. */
   readonly #lastErrors = new Map<string, string>();
 
-  constructor(parts: StatsFetcherParts) {
-    this.#parts = parts;
+  constructor(deps: StatsFetcherDeps) {
+    this.#deps = deps;
   }
 
   /** Returns the stats that arrive within `timeoutMs`, by server ID. Never rejects. */
@@ -54,13 +54,13 @@ export class StatsFetcher {
     const isNew = this.#lastErrors.get(id) !== error;
     this.#lastErrors.set(id, error);
     const text = "error getting server health from server";
-    this.#parts.log[isNew ? "warn" : "debug"](text, { server: name, error });
+    this.#deps.log[isNew ? "warn" : "debug"](text, { server: name, error });
   }
 
   async #ask(server: ServerInfo): Promise<ServerLogStats | undefined> {
     this.#inFlight.add(server.id);
     try {
-      const stats = toLogStats(await this.#parts.raftStats(server));
+      const stats = toLogStats(await this.#deps.raftStats(server));
       this.#lastErrors.delete(server.id);
       return stats;
     } catch (error) {
@@ -73,7 +73,7 @@ export class StatsFetcher {
 
   #within(done: Promise<unknown>, timeoutMs: number): Promise<void> {
     return new Promise((resolve) => {
-      const timer = this.#parts.clock.after(timeoutMs, resolve);
+      const timer = this.#deps.clock.after(timeoutMs, resolve);
       void done.then(() => {
         timer[Symbol.dispose]();
         resolve();

@@ -16,7 +16,7 @@ import { byKey, directSteps, planDetours, takeAll, type Entries, type TakeStep }
 import { LeaderRoutine } from "../leader-routine.ts";
 import { proposeConfigEntry } from "../../../fsm/config-commands.ts";
 
-export interface EntryReplicationParts {
+export interface EntryReplicationDeps {
   readonly context: Pick<
     ServerContext,
     "access" | "clock" | "consensus" | "roundRequests" | "settings" | "store"
@@ -29,8 +29,8 @@ export interface EntryReplicationParts {
 
 const copiedKinds: readonly string[] = configKinds.filter((kind) => rowOfKind(kind).isReplicated);
 
-export function configEntryReplication(parts: EntryReplicationParts): LeaderRoutine {
-  const { context, log, token } = parts;
+export function configEntryReplication(deps: EntryReplicationDeps): LeaderRoutine {
+  const { context, log, token } = deps;
   return new LeaderRoutine((signal) =>
     runReplicationLoop(
       {
@@ -38,7 +38,7 @@ export function configEntryReplication(parts: EntryReplicationParts): LeaderRout
         requests: context.roundRequests?.entries,
         // Skip without a token: an anonymous listing would be nearly empty.
         round: async (round) =>
-          context.access === undefined || token() !== "" ? replicateEntries(parts, round) : round.seenIndex,
+          context.access === undefined || token() !== "" ? replicateEntries(deps, round) : round.seenIndex,
         failed: (error) =>
           log.warn("failed to replicate config entries, will retry", { error: messageOf(error) }),
       },
@@ -48,8 +48,8 @@ export function configEntryReplication(parts: EntryReplicationParts): LeaderRout
 }
 
 /** Returns the primary's index up to which all is replicated. */
-async function replicateEntries(parts: EntryReplicationParts, round: Round): Promise<number> {
-  const { context, log, primary, token } = parts;
+async function replicateEntries(deps: EntryReplicationDeps, round: Round): Promise<number> {
+  const { context, log, primary, token } = deps;
   const request = ConfigEntryListAllRequest.make({
     Datacenter: context.settings.primaryDatacenter,
     Token: token(),
@@ -60,7 +60,7 @@ async function replicateEntries(parts: EntryReplicationParts, round: Round): Pro
   const there = await primary.call(configEntryListAll, request, round.listing);
   const isPart = there.ResultsFilteredByACLs;
   if (isPart) log.warn("the replication token cannot read all config entries; skipping local deletions");
-  await converge(parts, round.signal, (own) =>
+  await converge(deps, round.signal, (own) =>
     byKey([
       ...[...own.values()].filter(({ Kind }) => isPart || !rowOfKind(Kind).isReplicated),
       ...there.Entries,
@@ -71,7 +71,7 @@ async function replicateEntries(parts: EntryReplicationParts, round: Round): Pro
 
 /** Writes until the local entries are the wanted ones. Throws the refusal of an entry that no plan gets in. */
 async function converge(
-  { context: { clock, consensus, settings, store }, log }: EntryReplicationParts,
+  { context: { clock, consensus, settings, store }, log }: EntryReplicationDeps,
   signal: AbortSignal,
   wantedBeside: (own: Entries) => Entries,
 ): Promise<void> {

@@ -22,7 +22,7 @@ import { leaderController } from "../controller.ts";
 import { LeaderRoutine } from "../leader-routine.ts";
 import { proposeFederationState } from "../../../fsm/federation-commands.ts";
 
-export interface FederationParts {
+export interface FederationDeps {
   readonly context: ServerContext;
   readonly log: Log;
   /** The agent's token for the primary datacenter. */
@@ -36,18 +36,18 @@ const pruningMs = 3_600_000;
 const gateways = list(CheckServiceNode);
 
 /** Returns the leader routines for federation states. */
-export function federationRoutines(parts: FederationParts): readonly LeaderRoutine[] {
-  const { primary } = parts.context;
-  return [ownGateways(parts), primary === undefined ? pruning(parts) : copy(parts, primary)];
+export function federationRoutines(deps: FederationDeps): readonly LeaderRoutine[] {
+  const { primary } = deps.context;
+  return [ownGateways(deps), primary === undefined ? pruning(deps) : copy(deps, primary)];
 }
 
 /** With ACLs enabled, the primary rejects requests without a token. */
-function hasPrimaryAccess({ context, token }: FederationParts): boolean {
+function hasPrimaryAccess({ context, token }: FederationDeps): boolean {
   return context.access === undefined || token() !== "";
 }
 
-function ownGateways(parts: FederationParts): LeaderRoutine {
-  const { context, log } = parts;
+function ownGateways(deps: FederationDeps): LeaderRoutine {
+  const { context, log } = deps;
   const { clock, consensus, primary, settings } = context;
   const { datacenter: Datacenter, primaryDatacenter } = settings;
   return leaderController(context, {
@@ -59,8 +59,8 @@ function ownGateways(parts: FederationParts): LeaderRoutine {
       const State = FederationState.make({ Datacenter, MeshGateways, UpdatedAt });
       const change = { Op: "upsert", State };
       if (primary === undefined) return proposeFederationState(consensus, change);
-      if (!hasPrimaryAccess(parts)) return;
-      const request = { ...change, Datacenter: primaryDatacenter, Token: parts.token() };
+      if (!hasPrimaryAccess(deps)) return;
+      const request = { ...change, Datacenter: primaryDatacenter, Token: deps.token() };
       await primary.call(federationStateApply, request, signal);
     },
     failed: (error) =>
@@ -73,15 +73,15 @@ function areSame(one: FederationState["MeshGateways"], other: FederationState["M
   return Buffer.compare(encodeMsgpack(gateways, one), encodeMsgpack(gateways, other)) === 0;
 }
 
-function copy(parts: FederationParts, primary: Rpc): LeaderRoutine {
-  const { context, log } = parts;
+function copy(deps: FederationDeps, primary: Rpc): LeaderRoutine {
+  const { context, log } = deps;
   const { clock, consensus, settings, store } = context;
   const round = async ({ seenIndex: MinQueryIndex, signal }: Round): Promise<number> => {
-    if (!hasPrimaryAccess(parts)) return MinQueryIndex;
-    const question = { Datacenter: settings.primaryDatacenter, AllowStale: true, Token: parts.token() };
+    if (!hasPrimaryAccess(deps)) return MinQueryIndex;
+    const question = { Datacenter: settings.primaryDatacenter, AllowStale: true, Token: deps.token() };
     const request = DCSpecificRequest.make({ ...question, MinQueryIndex });
     const { States, Index } = await primary.call(federationStateList, request, signal);
-    parts.notes?.notePrimary?.(true);
+    deps.notes?.notePrimary?.(true);
     const byName = (states: readonly FederationState[]): ReadonlyMap<string, FederationState> =>
       new Map(states.map((state) => [state.Datacenter, state]));
     const there = byName(States ?? []);
@@ -103,7 +103,7 @@ function copy(parts: FederationParts, primary: Rpc): LeaderRoutine {
     return Index;
   };
   const failed = (error: unknown): void => {
-    parts.notes?.notePrimary?.(false);
+    deps.notes?.notePrimary?.(false);
     log.warn("failed to replicate mesh gateways of other datacenters, will retry", {
       error: messageOf(error),
     });
@@ -111,7 +111,7 @@ function copy(parts: FederationParts, primary: Rpc): LeaderRoutine {
   return new LeaderRoutine((signal) => runReplicationLoop({ clock, round, failed }, signal));
 }
 
-function pruning({ context, log }: FederationParts): LeaderRoutine {
+function pruning({ context, log }: FederationDeps): LeaderRoutine {
   const { clock, consensus, otherDatacenters, settings, store } = context;
   return new LeaderRoutine(async (signal) => {
     for (;;) {

@@ -4,7 +4,7 @@
  * Each peering has a loop that tries its addresses in turn, rereading them each time. A change to the peering cuts the
  * backoff short, since it may fix the failure.
  */
-import { isDialer, isPeeringLive } from "../../../lib/peering-state.ts";
+import { isDialer, isPeeringLive } from "../../../domain/peering-state.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import type { Log } from "../../../lib/log.ts";
 import { pauseOrChange } from "../../../lib/async/pause.ts";
@@ -28,7 +28,7 @@ import type { Scope } from "../../../state/store/scope.ts";
 
 const connectMs = 10_000;
 
-export interface PeeringWorkParts {
+export interface PeeringWorkDeps {
   readonly context: ServerContext;
   readonly log: Log;
   readonly lines: GrpcStreamDialer;
@@ -43,8 +43,8 @@ interface DialParams {
   readonly addresses: readonly string[];
 }
 
-export function peeringDialing(parts: PeeringWorkParts): LeaderRoutine {
-  const { context, log, streams, tracker } = parts;
+export function peeringDialing(deps: PeeringWorkDeps): LeaderRoutine {
+  const { context, log, streams, tracker } = deps;
   const loops = new Map<string, AbortController>();
   return leaderController(context, {
     settle: (scope, signal) => {
@@ -61,7 +61,7 @@ export function peeringDialing(parts: PeeringWorkParts): LeaderRoutine {
         const loop = new AbortController();
         loops.set(ID, loop);
         signal.addEventListener("abort", () => loop.abort(), { once: true, signal: loop.signal });
-        void keepStream(parts, ID, loop.signal).finally(() => loop.abort());
+        void keepStream(deps, ID, loop.signal).finally(() => loop.abort());
       }
       return Promise.resolve();
     },
@@ -84,18 +84,18 @@ function dialParamsOf(scope: Scope, id: string): DialParams | undefined {
 }
 
 /** Redials until the peering is deleted or `signal` aborts. Never rejects. */
-async function keepStream(parts: PeeringWorkParts, id: string, signal: AbortSignal): Promise<void> {
-  const { context, log, tracker } = parts;
+async function keepStream(deps: PeeringWorkDeps, id: string, signal: AbortSignal): Promise<void> {
+  const { context, log, tracker } = deps;
   const { clock } = context;
   let failedCount = 0;
   for (let turn = 0; !signal.aborted; turn += 1) {
-    const dialParams = dialParamsOf(parts.context.store, id);
+    const dialParams = dialParamsOf(deps.context.store, id);
     if (dialParams === undefined) return;
     const beganMs = clock.monotonicMs();
     const peer = dialParams.peering.Name;
     const address = dialParams.addresses[turn % dialParams.addresses.length] ?? "";
     try {
-      await stream(parts, { way: dialParams, address, signal });
+      await stream(deps, { way: dialParams, address, signal });
       log.info("closed outbound stream", { peer });
       return;
     } catch (error) {
@@ -111,14 +111,14 @@ async function keepStream(parts: PeeringWorkParts, id: string, signal: AbortSign
         reason,
         delay_ms: delayMs,
       });
-      if (await sleepUnlessChanged(parts, { id, known: dialParams, delayMs, signal })) failedCount = 0;
+      if (await sleepUnlessChanged(deps, { id, known: dialParams, delayMs, signal })) failedCount = 0;
     }
   }
 }
 
 /** Runs one stream. Resolves when the peering ends; rejects on any other disconnect. */
 async function stream(
-  { context, lines, streams }: PeeringWorkParts,
+  { context, lines, streams }: PeeringWorkDeps,
   {
     way: dialParams,
     address,
@@ -158,10 +158,10 @@ interface Wait {
 
 /** Sleeps for the delay. Returns `true` early if the dial parameters change. */
 async function sleepUnlessChanged(
-  parts: PeeringWorkParts,
+  deps: PeeringWorkDeps,
   { id, known, delayMs, signal }: Wait,
 ): Promise<boolean> {
-  const { clock, store } = parts.context;
+  const { clock, store } = deps.context;
   const endMs = clock.monotonicMs() + delayMs;
   for (;;) {
     const watch = new WatchSet();

@@ -7,7 +7,7 @@
 import { peeringDelete, trustBundleDelete } from "../../../fsm/peering-commands.ts";
 import { propose } from "../../../fsm/propose.ts";
 import { txnCommand } from "../../../fsm/txn-commands.ts";
-import { isPeeringLive, peeringState } from "../../../lib/peering-state.ts";
+import { isPeeringLive, peeringState } from "../../../domain/peering-state.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import { pause } from "../../../lib/async/pause.ts";
 import { listNodes } from "../../../state/catalog/reads.ts";
@@ -16,7 +16,7 @@ import { PeeringNameRequest, type Peering } from "../../../wire/peering/structs.
 import { RpcError } from "../../../wire/rpc/method.ts";
 import { Node } from "../../../wire/structs/catalog.ts";
 import { TxnNodeOp, TxnOp, TxnRequest } from "../../../wire/structs/txn.ts";
-import type { PeeringWorkParts } from "./peering-dialing.ts";
+import type { PeeringWorkDeps } from "./peering-dialing.ts";
 import { leaderController } from "../controller.ts";
 import type { LeaderRoutine } from "../leader-routine.ts";
 
@@ -25,12 +25,12 @@ const batchMax = 256;
 /** Delay between log entries, so that client writes are not starved. */
 const betweenMs = 100;
 
-export function peeringRemoval(parts: PeeringWorkParts): LeaderRoutine {
-  const { context, log } = parts;
+export function peeringRemoval(deps: PeeringWorkDeps): LeaderRoutine {
+  const { context, log } = deps;
   return leaderController(context, {
     settle: async (scope, signal) => {
       for (const peering of listPeerings(scope).value) {
-        if (!isPeeringLive(peering) && !signal.aborted) await remove(parts, peering, signal);
+        if (!isPeeringLive(peering) && !signal.aborted) await remove(deps, peering, signal);
       }
     },
     failed: (error) => log.error("failed to remove data imported from a peer", { error: messageOf(error) }),
@@ -38,8 +38,8 @@ export function peeringRemoval(parts: PeeringWorkParts): LeaderRoutine {
 }
 
 /** Rejects if a Raft proposal fails. */
-async function remove(parts: PeeringWorkParts, peering: Peering, signal: AbortSignal): Promise<void> {
-  const { context, streams } = parts;
+async function remove(deps: PeeringWorkDeps, peering: Peering, signal: AbortSignal): Promise<void> {
+  const { context, streams } = deps;
   const { clock, consensus, settings, store } = context;
   const { ID, Name, Partition, State } = peering;
   // Wait for in-flight imports, or their data would be left behind.

@@ -2,11 +2,11 @@
 import { expect, test } from "bun:test";
 import { peeringWrite } from "../../../fsm/peering-commands.ts";
 import { propose } from "../../../fsm/propose.ts";
-import { peeringState } from "../../../lib/peering-state.ts";
+import { peeringState } from "../../../domain/peering-state.ts";
 import { silentLog } from "../../../lib/log.ts";
 import { ManualClock, settled } from "../../../lib/testing/manual-clock.ts";
 import { noMetrics, type Metrics } from "../../../lib/metrics.ts";
-import { hostPort } from "../../../lib/ports/net.ts";
+import { hostPort } from "../../../lib/net.ts";
 import { rejection } from "../../../lib/testing/rejection.ts";
 import type { GrpcStreamDialer, GrpcClientStream } from "../../../rpc/grpc-stream.ts";
 import { listNodes } from "../../../state/catalog/reads.ts";

@@ -13,7 +13,7 @@ import { notLeader } from "../../peering/not-leader.ts";
 import { PeeringStreams } from "../../peering/peer-streams.ts";
 import type { StreamTracker } from "../../peering/tracker.ts";
 import { LeaderRoutine } from "../leader-routine.ts";
-import { peeringDialing, type PeeringWorkParts } from "./peering-dialing.ts";
+import { peeringDialing, type PeeringWorkDeps } from "./peering-dialing.ts";
 import { peeringRemoval } from "./peering-removal.ts";
 
 export interface PeeringWork {
@@ -38,8 +38,8 @@ export function peeringWork(
     imports: openPeerImports(context),
     terminate: async (ID) => propose(consensus, peeringTerminate, { ID }),
   });
-  const parts: PeeringWorkParts = { ...own, context, streams };
-  const work = [peeringDialing(parts), peeringRemoval(parts), peeringMetrics(parts)];
+  const deps: PeeringWorkDeps = { ...own, context, streams };
+  const work = [peeringDialing(deps), peeringRemoval(deps), peeringMetrics(deps)];
   const acceptance = new StreamAcceptor(context, streams);
   return {
     accept: (line) => acceptance.accept(line),
@@ -57,7 +57,7 @@ export function peeringWork(
 const metricsIntervalMs = 9_000;
 
 /** Emits peering health metrics. Source: Consul's emitPeeringMetricsOnce. */
-function peeringMetrics({ context, tracker }: PeeringWorkParts): LeaderRoutine {
+function peeringMetrics({ context, tracker }: PeeringWorkDeps): LeaderRoutine {
   const { clock, metrics, store } = context;
   return new LeaderRoutine(async (signal) => {
     for (;;) {

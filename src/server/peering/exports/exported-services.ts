@@ -10,7 +10,7 @@ import {
   readConfigEntry,
   readEntriesOf,
 } from "../../../state/mesh/config-entries.ts";
-import { isPeeringLive } from "../../../lib/peering-state.ts";
+import { isPeeringLive } from "../../../domain/peering-state.ts";
 import { isL7Protocol, protocolOf } from "../../../mesh/chain/entries.ts";
 import { meshServices, namesOfKinds } from "../../../state/catalog/reads.ts";
 import { getPeering, getTrustBundle, listPeerings, listTrustBundles } from "../../../state/mesh/peerings.ts";

@@ -1,7 +1,7 @@
 /** Converts instances for export to a peer. Source: Consul's peerstream/subscription_manager.go. */
-import { sidecarSuffix } from "../../../lib/well-known-names.ts";
-import { renderSpiffeId } from "../../../lib/tls/spiffe.ts";
-import { withoutVirtualIps } from "../../../lib/virtual-ip-tag.ts";
+import { sidecarSuffix } from "../../../domain/well-known-names.ts";
+import { renderSpiffeId } from "../../../domain/spiffe.ts";
+import { withoutVirtualIps } from "../../../domain/virtual-ip-tag.ts";
 import { exportedSni, serviceUri, type NameScope } from "../../../mesh/envoy/names.ts";
 import { NodeService } from "../../../wire/definitions/service.ts";
 import { HealthCheck, type CheckServiceNode } from "../../../wire/structs/catalog.ts";

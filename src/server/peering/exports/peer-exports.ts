@@ -5,9 +5,9 @@
  * Both are sent even if empty, since the peer may hold stale data.
  */
 import { messageOf } from "../../../lib/errors.ts";
-import { sidecarSuffix } from "../../../lib/well-known-names.ts";
+import { sidecarSuffix } from "../../../domain/well-known-names.ts";
 import { pause } from "../../../lib/async/pause.ts";
-import { trustDomainOf } from "../../../lib/tls/spiffe.ts";
+import { trustDomainOf } from "../../../domain/spiffe.ts";
 import { serviceDump } from "../../../state/catalog/dumps.ts";
 import { checkServiceNodes } from "../../../state/catalog/health.ts";
 import {
@@ -23,7 +23,7 @@ import type { CheckServiceNode } from "../../../wire/structs/catalog.ts";
 import type { ServerContext } from "../../context.ts";
 import { ownAddresses } from "../own-addresses.ts";
 import { ownTrust } from "../own-trust.ts";
-import type { PeerExports, PeerResource } from "../parts.ts";
+import type { PeerExports, PeerResource } from "../deps.ts";
 import { exportedServices, type ExportedService } from "./exported-services.ts";
 import { watchResources, type Forget, type Source } from "./resource-watch.ts";
 import { gatewayProxies, plainInstances } from "./instances.ts";

@@ -1,7 +1,7 @@
 /** Validates the server addresses received from a peer. */
 import { quoteGo } from "../../../lib/go/quote.ts";
-import { parseHostPort } from "../../../lib/ports/net.ts";
-import { isDialer } from "../../../lib/peering-state.ts";
+import { parseHostPort } from "../../../lib/net.ts";
+import { isDialer } from "../../../domain/peering-state.ts";
 import { ServerAddresses } from "../../../wire/peering/stream.ts";
 import type { Peering } from "../../../wire/peering/structs.ts";
 import { structMessage } from "../../../wire/protobuf/struct-message.ts";

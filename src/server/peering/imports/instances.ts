@@ -1,9 +1,9 @@
 /** Validates instances imported from a peer and converts them to catalog rows. */
 import { quoteGo } from "../../../lib/go/quote.ts";
-import { withoutVirtualIps } from "../../../lib/virtual-ip-tag.ts";
+import { withoutVirtualIps } from "../../../domain/virtual-ip-tag.ts";
 import { rowKey } from "../../../state/catalog/tables.ts";
 import { storedService } from "../../../state/catalog/services.ts";
-import { serviceMetaProblem } from "../../../lib/metadata-rules.ts";
+import { serviceMetaProblem } from "../../../domain/metadata-rules.ts";
 import type { NodeService } from "../../../wire/definitions/service.ts";
 import { exportedServiceMessage } from "../../../wire/peering/stream.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";

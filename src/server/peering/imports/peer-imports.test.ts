@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { peeringWrite } from "../../../fsm/peering-commands.ts";
 import { propose } from "../../../fsm/propose.ts";
-import { peeringState } from "../../../lib/peering-state.ts";
+import { peeringState } from "../../../domain/peering-state.ts";
 import { ManualClock } from "../../../lib/testing/manual-clock.ts";
 import { rejection } from "../../../lib/testing/rejection.ts";
 import { testCertificates } from "../../../runtime/test-certificates.ts";

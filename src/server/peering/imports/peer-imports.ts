@@ -5,9 +5,9 @@
  */
 import { peeringWrite, trustBundleWrite } from "../../../fsm/peering-commands.ts";
 import { propose } from "../../../fsm/propose.ts";
-import { isPeeringLive } from "../../../lib/peering-state.ts";
+import { isPeeringLive } from "../../../domain/peering-state.ts";
 import { quoteGo } from "../../../lib/go/quote.ts";
-import { sidecarSuffix } from "../../../lib/well-known-names.ts";
+import { sidecarSuffix } from "../../../domain/well-known-names.ts";
 import { listServices } from "../../../state/catalog/reads.ts";
 import { getPeering } from "../../../state/mesh/peerings.ts";
 import { proposeTxn } from "../../exact-writes.ts";
@@ -17,7 +17,7 @@ import { structMessage } from "../../../wire/protobuf/struct-message.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
 import type { TxnOp } from "../../../wire/structs/txn.ts";
 import type { ServerContext } from "../../context.ts";
-import type { PeerImports, PeerResource } from "../parts.ts";
+import type { PeerImports, PeerResource } from "../deps.ts";
 import { readServerAddresses } from "./address-update.ts";
 import { Batches, type Work } from "./batches.ts";
 import { readInstances } from "./instances.ts";

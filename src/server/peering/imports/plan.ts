@@ -3,7 +3,7 @@
  *
  * The plan is a diff against the stored rows, so unchanged rows are not written.
  */
-import { withoutVirtualIps } from "../../../lib/virtual-ip-tag.ts";
+import { withoutVirtualIps } from "../../../domain/virtual-ip-tag.ts";
 import {
   checksOfService,
   getCheck,

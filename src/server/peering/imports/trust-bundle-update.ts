@@ -1,6 +1,6 @@
 /** Validates the trust bundle received from a peer. */
 import { quoteGo } from "../../../lib/go/quote.ts";
-import { trustDomainOf } from "../../../lib/tls/spiffe.ts";
+import { trustDomainOf } from "../../../domain/spiffe.ts";
 import { getTrustBundle, listTrustBundles } from "../../../state/mesh/peerings.ts";
 import { PeeringTrustBundle, type Peering } from "../../../wire/peering/structs.ts";
 import { structMessage } from "../../../wire/protobuf/struct-message.ts";

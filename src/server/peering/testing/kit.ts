@@ -4,7 +4,7 @@ import { proposeCa } from "../../../fsm/ca-commands.ts";
 import { proposeConfigEntry } from "../../../fsm/config-commands.ts";
 import { peeringWrite, trustBundleWrite } from "../../../fsm/peering-commands.ts";
 import { propose } from "../../../fsm/propose.ts";
-import { peeringState } from "../../../lib/peering-state.ts";
+import { peeringState } from "../../../domain/peering-state.ts";
 import { must } from "../../../lib/assert.ts";
 import { getPeering } from "../../../state/mesh/peerings.ts";
 import { StateStore } from "../../../state/store/store.ts";

@@ -1,6 +1,6 @@
 /** A config entry as log command 22 and snapshots carry it: a byte value with the kind, then a request. */
 import { DecodeError } from "../../../lib/errors.ts";
-import { lowerName } from "../../../lib/text/lower-name.ts";
+import { lowerName } from "../../../domain/lower-name.ts";
 import { MsgpackReader } from "../../msgpack/reader.ts";
 import { decodeMsgpack, encodeMsgpack, type Codec, type Infer } from "../../schema/codec.ts";
 import { list, map } from "../../schema/collections.ts";

@@ -2,7 +2,7 @@
  * Normalizes and validates gateway and export entries. Source: Consul's config_entry_gateways.go and
  * config_entry_exports.go.
  */
-import { consulService } from "../../../../lib/well-known-names.ts";
+import { consulService } from "../../../../domain/well-known-names.ts";
 import { quoteGo } from "../../../../lib/go/quote.ts";
 import type {
   ExportedServices,

@@ -1,0 +1,38 @@
+import type { CommonState } from "../../mesh/proxy-state.ts";
+import type { NodeService } from "../../wire/definitions/service.ts";
+import type { ReadSource } from "./dependencies.ts";
+import type { ExposedCheckProvider } from "./exposed-checks.ts";
+import type { Sources } from "./sources.ts";
+
+/** Inputs for building the state of any proxy. */
+export interface StateDeps {
+  readonly look: ReadSource;
+  readonly sources: Sources;
+  /** The proxy, with central defaults merged in. */
+  readonly service: NodeService;
+  readonly node: string;
+  readonly datacenter: string;
+  readonly isAllowedByDefault: boolean;
+  /** Set only for a local proxy, since only its own agent runs checks through it. */
+  readonly agent: (ExposedCheckProvider & { readonly advertiseAddress: string }) | undefined;
+  /** The cluster's DNS domains, without a trailing dot. */
+  readonly domains: readonly string[];
+}
+
+/** Builds the part shared by all proxy kinds. Returns `undefined` until the roots are known. */
+export function commonState({ look, sources, service, ...facts }: StateDeps): CommonState | undefined {
+  const roots = look(sources.roots());
+  const mesh = look(sources.entry("mesh", "mesh"));
+  const jwtProviders = look(sources.entries("jwt-provider"));
+  if (roots === undefined) return undefined;
+  return {
+    service,
+    proxy: service.Proxy,
+    node: facts.node,
+    datacenter: facts.datacenter,
+    roots,
+    mesh: mesh ?? undefined,
+    isAllowedByDefault: facts.isAllowedByDefault,
+    jwtProviders: jwtProviders ?? [],
+  };
+}

@@ -1,0 +1,79 @@
+/** The shared `config` and `credentials` files. Source: the AWS SDKs and Tools Reference Guide. */
+import { ProconsulError } from "../lib/errors.ts";
+import type { VendorHost } from "../ports/vendor-host.ts";
+
+/** Returns a setting of a profile; "" if it is absent. */
+export type AwsProfile = (name: string) => string;
+
+type FileHost = Pick<VendorHost, "environment" | "readFile">;
+type Sections = ReadonlyMap<string, ReadonlyMap<string, string>>;
+
+export function selectedProfile({ environment }: FileHost): string {
+  return environment("AWS_PROFILE") || environment("AWS_DEFAULT_PROFILE") || "default";
+}
+
+/** Reads both files; a missing one counts as empty. For a setting in both, `credentials` wins. */
+export async function loadProfiles(host: FileHost): Promise<(profile: string) => AwsProfile> {
+  const { environment } = host;
+  const home = environment("HOME") || environment("USERPROFILE");
+  const read = async (variable: string, name: string): Promise<Sections> => {
+    const path = environment(variable).replace(/^~(?=\/)/u, () => home) || `${home}/.aws/${name}`;
+    try {
+      return parseIni(await host.readFile(path));
+    } catch (error) {
+      if (error instanceof ProconsulError) return new Map();
+      throw error;
+    }
+  };
+  const credentials = await read("AWS_SHARED_CREDENTIALS_FILE", "credentials");
+  const config = await read("AWS_CONFIG_FILE", "config");
+  return (profile) => (name) =>
+    credentials.get(profile)?.get(name) ??
+    config.get(`profile ${profile}`)?.get(name) ??
+    (profile === "default" ? config.get(profile)?.get(name) : undefined) ??
+    "";
+}
+
+function parseIni(text: string): Sections {
+  const sections = new Map<string, Map<string, string>>();
+  let section = new Map<string, string>();
+  // A setting without a value, such as `s3 =`, owns the lines that are indented further.
+  let parentIndent = Infinity;
+  for (const line of text.split(/\r?\n/u)) {
+    const heading = /^\s*\[([^\]]*)\]/u.exec(line)?.[1]?.trim().replaceAll(/\s+/gu, " ");
+    if (heading !== undefined) {
+      section = sections.get(heading) ?? new Map<string, string>();
+      sections.set(heading, section);
+      parentIndent = Infinity;
+    }
+    const [, indent = "", name, rest = ""] = /^(\s*)([\w-]+)\s*=(.*)$/u.exec(line) ?? [];
+    if (name === undefined || indent.length > parentIndent) continue;
+    const value = rest.replace(/\s[#;].*$/u, "").trim();
+    parentIndent = value === "" ? indent.length : Infinity;
+    if (value !== "") section.set(name.toLowerCase(), value);
+  }
+  return sections;
+}
+
+/** Returns the region of the environment or of the selected profile; `undefined` if neither has one. */
+export async function findAwsRegion(host: FileHost): Promise<string | undefined> {
+  const region = host.environment("AWS_REGION") || host.environment("AWS_DEFAULT_REGION");
+  return region || (await loadProfiles(host))(selectedProfile(host))("region") || undefined;
+}
+
+/** Variables for which a profile has a setting of the same name, in lower case and without `AWS_`. */
+const profileVariables: ReadonlySet<string> = new Set([
+  "AWS_CA_BUNDLE",
+  "AWS_ENDPOINT_URL",
+  "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS",
+  "AWS_USE_DUALSTACK_ENDPOINT",
+  "AWS_USE_FIPS_ENDPOINT",
+]);
+
+/** Returns the environment, with the selected profile's endpoint and CA settings as defaults. */
+export async function environmentWithProfile(host: FileHost): Promise<FileHost["environment"]> {
+  const profile = (await loadProfiles(host))(selectedProfile(host));
+  return (name) =>
+    host.environment(name) ||
+    (profileVariables.has(name) ? profile(name.slice("AWS_".length).toLowerCase()) : "");
+}

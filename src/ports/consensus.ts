@@ -1,0 +1,171 @@
+/**
+ * Interfaces between the server layer, the consensus engine and the state machine.
+ *
+ * Code above this interface does not depend on Raft, so the engine can be replaced.
+ */
+import { ProconsulError } from "../lib/errors.ts";
+
+/** Clients match on this text. */
+export const noLeaderText = "No cluster leader";
+
+/** Error for a proposal rejected during a leadership transfer. Peers match on this text. */
+export const transferInProgressText = "leadership transfer in progress";
+
+/** There is no leader, or this server does not know it. */
+export class NoLeaderError extends ProconsulError {
+  readonly code = "no-leader";
+  constructor() {
+    super(noLeaderText);
+  }
+}
+
+/** The proposal was rejected because this server is not the leader. */
+export class NotLeaderError extends ProconsulError {
+  readonly code = "not-leader";
+  constructor() {
+    super("node is not the leader");
+  }
+}
+
+/** Leadership was lost after the proposal was accepted. It may or may not be applied. */
+export class LeadershipLostError extends ProconsulError {
+  readonly code = "leadership-lost";
+  constructor() {
+    super("leadership lost while committing log");
+  }
+}
+
+/** One member of the replicated configuration. */
+export interface ConsensusServer {
+  readonly id: string;
+  /** host:port of its RPC listener. */
+  readonly address: string;
+  readonly voter: boolean;
+}
+
+export type ConsensusRole = "follower" | "candidate" | "leader" | "shutdown";
+
+export interface ConsensusStatus {
+  readonly role: ConsensusRole;
+  readonly term: number;
+  readonly lastIndex: number;
+  readonly lastTerm: number;
+  readonly commitIndex: number;
+  readonly appliedIndex: number;
+  readonly lastSnapshotIndex: number;
+  readonly lastSnapshotTerm: number;
+  readonly leaderId: string | undefined;
+  readonly leaderAddress: string | undefined;
+  readonly servers: readonly ConsensusServer[];
+  readonly configurationIndex: number;
+  /** Milliseconds since the last contact with the leader; 0 on the leader, `undefined` if never. */
+  readonly lastContactMs: number | undefined;
+  /** Address of the candidate that got this server's vote in `term`. */
+  readonly votedFor?: string | undefined;
+  /** Set while this server cannot store entries or votes. */
+  readonly diskProblem?: "full" | "stalled" | undefined;
+  /**
+   * Set while this server withholds its vote until a leader has filled its log: an index that its lost log had reached,
+   * or 0 if the server is new or was wiped.
+   */
+  readonly repairFromIndex?: number | undefined;
+  /** The latest damage of stored data that this process has found. */
+  readonly damage?: FoundDamage | undefined;
+  /** Milliseconds until the leader lease expires unless renewed. Positive only on a leader. */
+  readonly leaseMs?: number;
+  /** Absent if the servers hold the log themselves. */
+  readonly externalLog?: ExternalLog;
+}
+
+export interface FoundDamage {
+  /** Names the file. */
+  readonly message: string;
+  readonly isRepaired: boolean;
+}
+
+/** A store outside the servers that holds the log and provides the quorum. */
+export interface ExternalLog {
+  /** Name of the engine, such as "etcd". */
+  readonly engine: string;
+  /** Endpoints and prefix, for messages. */
+  readonly location: string;
+  /** Reason why this server cannot use the store now; `undefined` if it can. */
+  readonly problem: string | undefined;
+  /** Set if the store has lost entries, so that a restart of this server may destroy their only copy. */
+  readonly hasLostEntries?: boolean;
+}
+
+/** The end of the log that another running server has applied. */
+export interface PeerPosition {
+  readonly name: string;
+  readonly index: number;
+  readonly term: number;
+}
+
+/** Returns engine and location of an external log, for operators; "" if there is none. */
+export function describeExternalLog({ externalLog }: Pick<ConsensusStatus, "externalLog">): string {
+  return externalLog === undefined ? "" : `${externalLog.engine} (${externalLog.location})`;
+}
+
+/**
+ * Reports whether a majority of the voters is needed to elect a leader and to commit. Otherwise the log is external:
+ * any single voter can lead, no server holds data that matters, and there is no quorum of servers to lose or recover.
+ */
+export function serversFormQuorum(status: Pick<ConsensusStatus, "externalLog">): boolean {
+  return status.externalLog === undefined;
+}
+
+/** A replicated log that applies to the local `StateMachine`. */
+export interface Consensus {
+  status(): ConsensusStatus;
+  /**
+   * Replicates a command and resolves with the state machine's result, once it is durable on a quorum and applied
+   * locally. `decoded` may carry the command in memory, to skip decoding. Rejects with `NotLeaderError` or
+   * `LeadershipLostError`.
+   */
+  propose(command: Uint8Array, decoded?: unknown): Promise<unknown>;
+  /** Resolves when everything committed before the call is applied here. */
+  barrier(): Promise<void>;
+  /** Resolves once a quorum has confirmed, after the call, that this server is still the leader. */
+  verifyLeader(): Promise<void>;
+  /** Calls `listener` immediately and on each change. Dispose to unsubscribe. */
+  onLeadership(listener: (leading: boolean, term: number) => void): Disposable;
+  addServer(server: ConsensusServer): Promise<void>;
+  removeServer(id: string): Promise<void>;
+  /** Makes a voter a non-voter, which follows the log but is no candidate. `addServer` never does that. */
+  demoteServer(id: string): Promise<void>;
+  /** Transfers leadership to the given server, or to the most up-to-date voter. */
+  transferLeadership(id?: string): Promise<void>;
+  /** Takes a snapshot and returns its metadata and bytes, for a user's archive. */
+  snapshot(): Promise<ConsensusSnapshot>;
+  /**
+   * Replaces the state on every server, and resolves when a quorum has it. The log continues after `lastIndex`, the
+   * last index that clients of the archive's cluster may have seen. In-flight proposals may be aborted.
+   */
+  restore(state: Uint8Array, lastIndex?: number): Promise<void>;
+  close(): Promise<void>;
+}
+
+export interface ConsensusSnapshot {
+  readonly id: string;
+  readonly index: number;
+  readonly term: number;
+  readonly servers: readonly ConsensusServer[];
+  readonly configurationIndex: number;
+  readonly state: Uint8Array;
+}
+
+/** The deterministic state machine that the log drives. */
+export interface StateMachine {
+  /** Applies one command. Throws only on a bug: rejections are part of the result. */
+  apply(index: number, command: Uint8Array, decoded?: unknown): unknown;
+  /**
+   * Decodes a command for `apply`. Returns `undefined` for an ignored command type. Throws `DecodeError` if it is
+   * invalid.
+   */
+  decode(command: Uint8Array): unknown;
+  /** Returns the chunks of a point-in-time snapshot, unaffected by later applies. */
+  snapshot(): Iterable<Uint8Array>;
+  /** Decodes a snapshot without touching the current state. The returned function installs it. Throws `DecodeError`. */
+  prepare(state: Uint8Array): () => void;
+}
