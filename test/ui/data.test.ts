@@ -15,7 +15,7 @@ import { events } from "../../src/ui/data/sources/events.ts";
 import * as health from "../../src/ui/data/sources/health.ts";
 import { queries } from "../../src/ui/data/sources/queries.ts";
 import { members } from "../../src/ui/data/sources/quorum.ts";
-import { rightsTo } from "../../src/ui/data/sources/rights.ts";
+import { permissionsTo } from "../../src/ui/data/sources/permissions.ts";
 import { sessions } from "../../src/ui/data/sources/sessions.ts";
 import { openTestTab, until } from "../../src/ui/data/testing.ts";
 import { startAgent, type AgentProcess } from "../support/agent-process.ts";
@@ -57,7 +57,7 @@ test("each source loads the agent's data and updates live", async () => {
     shown(members, ([member]) => member?.Name === "n1"),
     shown(servers, ({ Leader }) => Leader !== ""),
     shown(coordinates, (all) => Array.isArray(all)),
-    shown(rightsTo([{ Resource: "key", Access: "write", Segment: "a" }]), ([may]) => may === true),
+    shown(permissionsTo([{ Resource: "key", Access: "write", Segment: "a" }]), ([may]) => may === true),
   ]);
   await register(data.agent, "web", "critical");
   const session = await sessionCreate(data.agent, { name: "lock", ttl: "" });
@@ -99,8 +99,8 @@ const folder: PagesSource<string> = {
   topics: ["kv:big/"],
   readPage: (api, options) =>
     readPage(api, { path: "/v1/kv/big/", query: { keys: "" } }, { ...options, to: listOf(text) }),
-  placeOf: (key) => key,
-  placeOfChange: ({ key }) => key,
+  cursorOf: (key) => key,
+  cursorOfChange: ({ key }) => key,
   hasNamesOnly: true,
 };
 

@@ -29,14 +29,14 @@ interface Member {
 const goneMs = 150_000;
 const leaderEveryMs = 5_000;
 /** Timeout for the leader probe. A slower agent counts as unresponsive. */
-const answerMs = 8_000;
+const responseTimeoutMs = 8_000;
 /** Delay before connecting, so that the sources of a newly opened page share one reconnect. */
 const gatherMs = 10;
 
 export class Feed {
   readonly #parts: FeedParts;
   readonly #members = new Map<TabPort, Member>();
-  #asking = new AbortController();
+  #leaderProbe = new AbortController();
   #connection = new AbortController();
   /** Topics of the current or pending connection. */
   #topics: ReadonlySet<string> = new Set();
@@ -47,12 +47,12 @@ export class Feed {
   #isAbsent = false;
   #hasLeader = true;
   /** True if the last leader probe succeeded. */
-  #hasAnswered = false;
+  #hasResponded = false;
   #lastContactMs: number | undefined;
 
   constructor(parts: FeedParts) {
     this.#parts = parts;
-    this.#ask();
+    this.#startLeaderProbe();
   }
 
   take(tab: TabPort, { topics, isUrgent }: SubscriptionRequest): void {
@@ -66,7 +66,7 @@ export class Feed {
     if (known === undefined) this.#sendState([tab]);
     const isCovered = topics.every((topic) => this.#topics.has(topic));
     const isUnreachable = this.#state.kind === "failure";
-    if (isUnreachable && isUrgent) this.#ask();
+    if (isUnreachable && isUrgent) this.#startLeaderProbe();
     if (isUnreachable ? isUrgent || !isCovered : !isCovered && !this.#isAbsent) this.#connect();
     // The next connection resumes from the current ID and includes the new topics.
     if (added.length > 0 && this.#id !== "") tab.send({ kind: "here", topics: added });
@@ -75,7 +75,7 @@ export class Feed {
   drop(tab: TabPort): void {
     this.#members.get(tab)?.batcher.end();
     if (!this.#members.delete(tab) || this.#members.size > 0) return;
-    this.#asking.abort();
+    this.#leaderProbe.abort();
     this.#connection.abort();
     this.#parts.ended();
   }
@@ -118,7 +118,7 @@ export class Feed {
   #take(event: FollowEvent): void {
     if (event.kind === "failure") {
       // The agent responds but the stream does not, so a proxy is buffering it.
-      if (this.#id === "" && this.#hasAnswered && !this.#isAbsent) return this.#giveUp();
+      if (this.#id === "" && this.#hasResponded && !this.#isAbsent) return this.#giveUp();
       const retryAtMs = this.#parts.clock.wallMs() + event.retryMs;
       return this.#send({ kind: "failure", problem: event.problem, retryAtMs });
     }
@@ -150,16 +150,16 @@ export class Feed {
   }
 
   /** Polls the leader, since stale streams stay open without one. Without a stream, it is also the liveness probe. */
-  #ask(): void {
-    this.#asking.abort();
-    this.#asking = new AbortController();
-    void this.#watchLeader(this.#asking.signal);
+  #startLeaderProbe(): void {
+    this.#leaderProbe.abort();
+    this.#leaderProbe = new AbortController();
+    void this.#watchLeader(this.#leaderProbe.signal);
   }
 
   async #watchLeader(signal: AbortSignal): Promise<void> {
     const { clock, client } = this.#parts;
     const read = async (): Promise<Reading<boolean>> => {
-      using deadline = new RequestTimeout(clock, signal, answerMs);
+      using deadline = new RequestTimeout(clock, signal, responseTimeoutMs);
       return { value: (await statusLeader(client, { signal: deadline.signal })) !== "", index: "0" };
     };
     try {
@@ -178,7 +178,7 @@ export class Feed {
     const isLeaderless = event.kind === "failure" && event.problem.kind === "leaderless";
     const hasLeader = event.kind === "value" ? event.reading.value : this.#hasLeader && !isLeaderless;
     const isNew = hasLeader !== this.#hasLeader;
-    this.#hasAnswered = event.kind === "value";
+    this.#hasResponded = event.kind === "value";
     this.#hasLeader = hasLeader;
     if (!this.#isAbsent && this.#topics.size > 0) {
       if (isNew) this.#sendState(this.#members.keys());

@@ -270,9 +270,9 @@ test("switching tokens clears the previous token's data", async () => {
   await fixture.put("a/1", "x");
   const shown = data.open(applied);
   await fixture.clock.pass(1_000);
-  const asked = data.agent;
+  const previous = data.agent;
   data.move({ token: "other", datacenter: "dc2" });
-  expect(data.agent).not.toBe(asked);
+  expect(data.agent).not.toBe(previous);
   expect(stateOf(shown)).toMatchObject({ value: undefined, isLive: false });
   await fixture.clock.pass(1_000);
   expect(stateOf(shown)).toEqual(live(["a/1=x"]));

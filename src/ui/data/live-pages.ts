@@ -111,7 +111,7 @@ async function readPart<Row>(
   }
   return {
     ...page,
-    value: rows.filter((row) => compareCursors(source.placeOf(row), until) <= 0),
+    value: rows.filter((row) => compareCursors(source.cursorOf(row), until) <= 0),
     next: until,
   };
 }
@@ -124,9 +124,9 @@ function isInPart<Row>(
     page,
   }: { readonly source: PagesSource<Row>; readonly bounds: Bounds; readonly page: Page<Row> },
 ): boolean {
-  const place = source.placeOfChange(change);
-  const isAfter = bounds.after === undefined || compareCursors(place, bounds.after) > 0;
-  if (!isAfter || (bounds.until !== undefined && compareCursors(place, bounds.until) > 0)) return false;
+  const cursor = source.cursorOfChange(change);
+  const isAfter = bounds.after === undefined || compareCursors(cursor, bounds.after) > 0;
+  if (!isAfter || (bounds.until !== undefined && compareCursors(cursor, bounds.until) > 0)) return false;
   if (source.hasNamesOnly !== true || change.op === "delete") return true;
-  return !page.value.some((row) => source.placeOf(row) === place);
+  return !page.value.some((row) => source.cursorOf(row) === cursor);
 }

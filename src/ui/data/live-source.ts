@@ -22,12 +22,12 @@ export class LiveSource<T> {
     const store = new ValueStore(clock, subscriptions, seen);
     this.store = store;
     const isStale = computed(() => !subscriptions.status.value.hasLeader);
-    let asked = subscriptions.client.peek();
+    let lastAgent = subscriptions.client.peek();
     this.stop = effect(() => {
       const agent = subscriptions.client.value;
       // Data of one datacenter or token must not carry over to another.
-      if (agent !== asked) store.clear();
-      asked = agent;
+      if (agent !== lastAgent) store.clear();
+      lastAgent = agent;
       const turn = new AbortController();
       const mode = subscriptions.mode.value;
       const { signal } = turn;

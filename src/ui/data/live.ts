@@ -67,9 +67,9 @@ export interface PagesSource<Row> {
   readonly key: string;
   readonly topics: readonly string[];
   readPage(agent: AgentApi, options: PageOptions): Promise<Page<Row>>;
-  placeOf(row: Row): string;
+  cursorOf(row: Row): string;
   /** Returns the cursor of the changed row. */
-  placeOfChange(change: Change): string;
+  cursorOfChange(change: Change): string;
   /** True if rows are only names, so that only creations and deletions matter. */
   readonly hasNamesOnly?: boolean;
 }

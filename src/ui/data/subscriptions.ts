@@ -119,9 +119,9 @@ export class Subscriptions {
     return effect(() => {
       const isSeen = presence.value === "seen";
       const isGone = presence.value === "gone";
-      const isKept = !isSeen && !isGone && this.#hub.isShared;
-      const timer = isKept ? clock.after(hiddenTimeoutMs, () => this.#setAwake(false)) : undefined;
-      if (!isKept) this.#setAwake(isSeen);
+      const isPersistent = !isSeen && !isGone && this.#hub.isShared;
+      const timer = isPersistent ? clock.after(hiddenTimeoutMs, () => this.#setAwake(false)) : undefined;
+      if (!isPersistent) this.#setAwake(isSeen);
       return () => timer?.[Symbol.dispose]();
     });
   }

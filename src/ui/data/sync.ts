@@ -41,7 +41,7 @@ const beginMs = 250;
 const shortestRestMs = 100;
 const longestRestMs = 3_000;
 /** Minimum interval between blocking queries. */
-const wholeListMs = 1_000;
+const queryIntervalMinMs = 1_000;
 const pollMs = 5_000;
 /** Wait time of blocking queries. */
 const waitMs = 55_000;
@@ -49,7 +49,7 @@ const waitMs = 55_000;
  * Read timeout, after which the read is retried: a network change can drop a connection silently. It doubles on each
  * retry, because a long list may need more time.
  */
-const answerMs = { least: 20_000, most: 160_000 } as const;
+const responseTimeoutMs = { least: 20_000, most: 160_000 } as const;
 /** Retry interval for non-retryable errors, since permissions may be granted later. */
 const nonRetryableMs = 60_000;
 
@@ -90,7 +90,7 @@ class StreamReader<T> {
   /** Changes buffered during a read; `undefined` while no read is in flight. */
   #meanwhile: Change[] | undefined;
   #requestTimeout: RequestTimeout | undefined;
-  #answerMs: number = answerMs.least;
+  #responseTimeoutMs: number = responseTimeoutMs.least;
   /** True if the last read succeeded, so changes can be applied to its value. */
   #isCurrent = false;
   /** Raft index of the last read. */
@@ -107,14 +107,14 @@ class StreamReader<T> {
     const { source, agent, clock, store, isStale, signal } = this.#sync;
     this.#meanwhile = [];
     this.#isCurrent = false;
-    using requestTimeout = new RequestTimeout(clock, signal, this.#answerMs);
+    using requestTimeout = new RequestTimeout(clock, signal, this.#responseTimeoutMs);
     this.#requestTimeout = requestTimeout;
     try {
       const reading = await source.read(agent, { signal: requestTimeout.signal, stale: isStale });
       if (signal.aborted) return undefined;
       this.#isCurrent = true;
       this.#retry.succeeded();
-      this.#answerMs = answerMs.least;
+      this.#responseTimeoutMs = responseTimeoutMs.least;
       this.#index = Number(reading.index);
       const missed = this.#meanwhile;
       this.#meanwhile = undefined;
@@ -126,7 +126,7 @@ class StreamReader<T> {
     } catch (error) {
       if (signal.aborted) return undefined;
       if (requestTimeout.signal.aborted) {
-        this.#answerMs = Math.min(answerMs.most, 2 * this.#answerMs);
+        this.#responseTimeoutMs = Math.min(responseTimeoutMs.most, 2 * this.#responseTimeoutMs);
         return 0;
       }
       this.#meanwhile = undefined;
@@ -179,7 +179,7 @@ export async function syncByQueries<T>(sync: SyncContext<T>, mode: SyncMode): Pr
       for await (const event of watch(read, {
         clock,
         signal,
-        restMs: mayWait ? wholeListMs : pollIntervalMs,
+        restMs: mayWait ? queryIntervalMinMs : pollIntervalMs,
         pollIntervalMs,
       })) {
         if (signal.aborted) return;

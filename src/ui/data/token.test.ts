@@ -15,9 +15,9 @@ test("a token is scoped to the tab unless the user stays logged in", () => {
   const openTab = (tab = openStore()): TokenStore =>
     new TokenStore({ tab: () => tab, browser: () => browser });
   const first = openStore();
-  openTab(first).logIn("a", { isKept: false });
+  openTab(first).logIn("a", { isPersistent: false });
   expect([openTab(first).token.value, openTab().token.value]).toEqual(["a", ""]);
-  openTab(first).logIn("b", { isKept: true });
+  openTab(first).logIn("b", { isPersistent: true });
   expect([openTab(first).token.value, openTab().token.value]).toEqual(["b", "b"]);
   openTab(first).logOut();
   expect([openTab(first).token.value, openTab().token.value]).toEqual(["", ""]);
@@ -28,7 +28,7 @@ test("without storage, a login lasts as long as the page", () => {
     throw new DOMException("denied", "SecurityError");
   };
   const keeper = new TokenStore({ tab: refuse, browser: refuse });
-  keeper.logIn("a", { isKept: true });
+  keeper.logIn("a", { isPersistent: true });
   expect(keeper.token.value).toBe("a");
   keeper.logOut();
   expect(keeper.token.value).toBe("");

@@ -22,15 +22,15 @@ export class TokenStore {
     this.#tab = stores.tab;
     this.#browser = stores.browser;
     this.token = this.#token;
-    const kept = ignoringStorageErrors(() => this.#tab().getItem(name) ?? this.#browser().getItem(name));
-    this.#token.value = kept ?? "";
+    const stored = ignoringStorageErrors(() => this.#tab().getItem(name) ?? this.#browser().getItem(name));
+    this.#token.value = stored ?? "";
   }
 
   /** Logs in. With `isKept`, the login outlives the tab. */
-  logIn(token: string, { isKept }: { readonly isKept: boolean }): void {
+  logIn(token: string, { isPersistent }: { readonly isPersistent: boolean }): void {
     this.logOut();
     this.#token.value = token;
-    ignoringStorageErrors(() => (isKept ? this.#browser() : this.#tab()).setItem(name, token));
+    ignoringStorageErrors(() => (isPersistent ? this.#browser() : this.#tab()).setItem(name, token));
   }
 
   /** Logs out this tab and all tabs opened later. */

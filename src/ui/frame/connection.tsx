@@ -20,10 +20,10 @@ export function DisconnectedBanner(): JSX.Element | null {
   const { asOfMs, problem } = useUi().live.connection.value;
   if (!useIsDisconnected()) return null;
   // The agent answers 500 if it cannot reach the servers. A reverse proxy in front of a dead agent answers 502.
-  const isAnswered = problem?.kind === "refused" && problem.status === 500;
+  const hasResponse = problem?.kind === "refused" && problem.status === 500;
   return (
     <p class="disconnected">
-      <Icon name="alert" /> <strong role="alert">{isAnswered ? words.noData : words.outdated}</strong>{" "}
+      <Icon name="alert" /> <strong role="alert">{hasResponse ? words.noData : words.outdated}</strong>{" "}
       {/* Outside the alert, which a screen reader would repeat every second. */}
       {asOfMs === undefined ? null : (
         <span>

@@ -146,11 +146,11 @@ function DatacenterMenu(): JSX.Element {
   // Stays in the section, but leaves a page of one item, which the other datacenter may not have.
   const section = items.find(({ pages }) => pages.includes(route.page))?.route ?? { page: "overview" };
   const [known, setKnown] = useState<readonly string[]>([datacenter]);
-  const ask = (): void => {
+  const load = (): void => {
     catalogDatacenters(live.agent).then(setKnown, () => setKnown([datacenter]));
   };
   return (
-    <details class="menu datacenter" onToggle={ask}>
+    <details class="menu datacenter" onToggle={load}>
       <summary aria-label={`${words.datacenter}: ${datacenter}`}>
         <Icon name="datacenter" />
         <span>{datacenter}</span>

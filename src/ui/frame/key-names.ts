@@ -15,15 +15,15 @@ export function useKeyNames(typed: string): readonly string[] {
   useEffect(() => {
     if (typed.trim() === "") return setFound([]);
     const over = new AbortController();
-    const question = { path: "/v1/kv/", query: { keys: "", match: typed } } as const;
-    const ask = (): void => {
-      readPage(live.agent, question, { limit: countMax, signal: over.signal, to: names }).then(
+    const request = { path: "/v1/kv/", query: { keys: "", match: typed } } as const;
+    const load = (): void => {
+      readPage(live.agent, request, { limit: countMax, signal: over.signal, to: names }).then(
         ({ value }) => setFound(value),
         // On any error, the palette shows its other results without keys.
         () => setFound([]),
       );
     };
-    const timer = setTimeout(ask, pauseMs);
+    const timer = setTimeout(load, pauseMs);
     return () => {
       clearTimeout(timer);
       over.abort();

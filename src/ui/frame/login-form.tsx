@@ -7,7 +7,7 @@ import { catalogServices } from "../../client/catalog/catalog.ts";
 import { problemOf } from "../../client/http/problem.ts";
 import { openWebClient } from "../../client/http/web-client.ts";
 import { startOidcLogin } from "../parts/browser-login.ts";
-import { Fault } from "../parts/fault.tsx";
+import { ErrorMessage } from "../parts/error-message.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { useProblemText } from "../parts/loaded.tsx";
 import { useText, useUi } from "../parts/ui.ts";
@@ -40,7 +40,7 @@ export function LoginForm(): JSX.Element {
   const words = useText(text);
   const problemText = useProblemText();
   const [token, setToken] = useState("");
-  const [isKept, setKept] = useState(false);
+  const [isPersistent, setPersistent] = useState(false);
   const [fault, setFault] = useState("");
   const field = useFocusFromLink();
   const { datacenter } = router.address.value;
@@ -53,11 +53,11 @@ export function LoginForm(): JSX.Element {
     } catch (error) {
       return setFault(isUnknownToken(error) ? words.wrongToken : problemText(error));
     }
-    access.logIn(secret, { isKept });
+    access.logIn(secret, { isPersistent });
     close();
   };
   const logInBy = (method: string): void => {
-    const login = { method, datacenter, isKept, from: location.href };
+    const login = { method, datacenter, isPersistent, from: location.href };
     const backTo = router.href({ page: "loginEnd" });
     startOidcLogin(login, backTo).catch((error: unknown) => setFault(problemText(error)));
   };
@@ -83,12 +83,16 @@ export function LoginForm(): JSX.Element {
           onInput={(event) => setToken(event.currentTarget.value)}
         />
       </label>
-      <Fault text={fault} />
+      <ErrorMessage text={fault} />
       <label class="choice">
-        <input type="checkbox" checked={isKept} onChange={(event) => setKept(event.currentTarget.checked)} />
+        <input
+          type="checkbox"
+          checked={isPersistent}
+          onChange={(event) => setPersistent(event.currentTarget.checked)}
+        />
         {words.stay}
       </label>
-      {isKept ? <p>{words.stayWhy}</p> : null}
+      {isPersistent ? <p>{words.stayWhy}</p> : null}
       <div class="toolbar">
         <button type="submit" class="main">
           {words.logIn}

@@ -1,5 +1,5 @@
 /** Recent status changes of services and nodes. */
-import { worstOf, type Mark } from "./health/health.ts";
+import { worstOf, type HealthStatus } from "./health/health.ts";
 import { compareNames } from "./names.ts";
 import type { HealthIssue, Facts } from "./health/health-issues.ts";
 
@@ -7,7 +7,7 @@ import type { HealthIssue, Facts } from "./health/health-issues.ts";
 export interface StateChange {
   readonly kind: "service" | "node";
   readonly name: string;
-  readonly mark: Mark;
+  readonly health: HealthStatus;
   readonly atMs: number;
 }
 
@@ -30,12 +30,12 @@ export function latestChanges(
   const unhealthy = new Map(issues.map((issue) => [`${issue.kind} ${issue.name}`, issue]));
   const changeOf = (kind: StateChange["kind"], name: string, row: Row): readonly StateChange[] => {
     const issue = unhealthy.get(`${kind} ${name}`);
-    const mark =
-      issue?.mark ??
+    const health =
+      issue?.health ??
       worstOf({ critical: row.ChecksCritical, warning: row.ChecksWarning, passing: row.ChecksPassing });
     const atMs = issue?.sinceMs ?? row.LastTransition;
-    const isConsequence = issue === undefined && mark !== "passing" && mark !== "unknown";
-    return atMs === undefined || isConsequence ? [] : [{ kind, name, mark, atMs }];
+    const isConsequence = issue === undefined && health !== "passing" && health !== "unknown";
+    return atMs === undefined || isConsequence ? [] : [{ kind, name, health, atMs }];
   };
   return [
     ...services

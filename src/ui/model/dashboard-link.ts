@@ -23,12 +23,12 @@ export function dashboardLink(template: string, facts: DashboardFacts): string |
     ["Service.Name", facts.service],
   ]);
   const missing: string[] = [];
-  const url = template.replace(/\{\{\s*([\w.-]*)\s*\}\}/gu, (whole, name: string) => {
+  const url = template.replace(/\{\{\s*([\w.-]*)\s*\}\}/gu, (raw, name: string) => {
     if (!name.startsWith(metaPrefix)) return encodeURIComponent(values.get(name) ?? "");
     const value = commonestValue(facts.metas, name.slice(metaPrefix.length));
     if (value === undefined) missing.push(name);
     // A template that is only this variable takes the whole URL from the metadata.
-    return whole === template ? (value ?? "") : encodeURIComponent(value ?? "");
+    return raw === template ? (value ?? "") : encodeURIComponent(value ?? "");
   });
   return missing.length === 0 && isWebUrl(url) ? url : undefined;
 }

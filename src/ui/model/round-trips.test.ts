@@ -9,10 +9,10 @@ const at = (Node: string, x: number, Segment = ""): NodeCoordinate => ({
 });
 
 test("the nearest node comes first", () => {
-  const places = [at("a", 0), at("far", 0.5), at("near", -0.1), at("apart", 0, "other")];
-  expect(roundTripsFrom("a", places)).toEqual([
+  const coordinates = [at("a", 0), at("far", 0.5), at("near", -0.1), at("apart", 0, "other")];
+  expect(roundTripsFrom("a", coordinates)).toEqual([
     { node: "near", seconds: 0.1 },
     { node: "far", seconds: 0.5 },
   ]);
-  expect(roundTripsFrom("unknown", places)).toEqual([]);
+  expect(roundTripsFrom("unknown", coordinates)).toEqual([]);
 });

@@ -62,10 +62,10 @@ export function matchesSearch<Row>(
   fields: SearchFields<Row>,
 ): boolean {
   return words.every(({ name, values, isExact, isWanted }) => {
-    const looked = name === "" ? Object.values(fields) : [fields[name] ?? ((): readonly string[] => [])];
+    const searched = name === "" ? Object.values(fields) : [fields[name] ?? ((): readonly string[] => [])];
     const fits = (text: string): boolean =>
       values.some((value) => (isExact ? text === value : text.includes(value)));
-    return looked.some((of) => of(row).some((text) => fits(text.toLowerCase()))) === isWanted;
+    return searched.some((of) => of(row).some((text) => fits(text.toLowerCase()))) === isWanted;
   });
 }
 

@@ -1,12 +1,12 @@
 /** View model for the cluster's servers. */
 import type { ClusterState } from "../../client/operator/servers.ts";
 import { parseDuration, millisecondNs } from "../../lib/duration.ts";
-import type { Mark } from "./health/health.ts";
+import type { HealthStatus } from "./health/health.ts";
 import { compareNames } from "./names.ts";
 
 export interface ServerRow {
   readonly name: string;
-  readonly mark: Mark;
+  readonly health: HealthStatus;
   readonly role: "leader" | "voter" | "learner" | "replica";
   /** Redundancy zone; empty if it has none. */
   readonly zone: string;
@@ -28,7 +28,7 @@ export function serverRows({ Servers, Leader, Voters }: ClusterState): readonly 
       const contactNs = parseDuration(server.LastContact);
       return {
         name: server.Name,
-        mark: server.Healthy ? "passing" : server.NodeStatus === "alive" ? "warning" : "unreachable",
+        health: server.Healthy ? "passing" : server.NodeStatus === "alive" ? "warning" : "unreachable",
         role: isLeader ? "leader" : Voters.includes(server.ID) ? "voter" : passiveRole,
         zone: server.RedundancyZone,
         version: server.Meta["proconsul-version"] ?? server.Version,

@@ -1,7 +1,7 @@
 /** View model for the service list: status and reason per service, with sidecars folded into their service. */
 import type { Check, ServiceSummary } from "../../client/catalog/rows.ts";
 import { checkOutput } from "./health/faults.ts";
-import { compareMarks, isFailing, statusTerms, type Mark } from "./health/health.ts";
+import { compareStatuses, isFailing, statusTerms, type HealthStatus } from "./health/health.ts";
 import { compareNames } from "./names.ts";
 import { summarizeOutput } from "./health/reason.ts";
 import type { SearchFields } from "./search-words.ts";
@@ -36,31 +36,31 @@ function gistOf(check: Check | undefined): string {
 
 /** Sorts full outages first. */
 export function compareSeverity(one: ServiceRow, other: ServiceRow): number {
-  const markOf = ({ worst }: ServiceRow): Mark => (isFailing(worst) ? "critical" : worst);
-  const shareOf = ({ mark, count, total }: ServiceRow): number =>
-    mark === "passing" || total === 0 ? 0 : count / total;
+  const healthOf = ({ worst }: ServiceRow): HealthStatus => (isFailing(worst) ? "critical" : worst);
+  const shareOf = ({ health, count, total }: ServiceRow): number =>
+    health === "passing" || total === 0 ? 0 : count / total;
   return (
     Number(other.isDown) - Number(one.isDown) ||
-    compareMarks(markOf(one), markOf(other)) ||
+    compareStatuses(healthOf(one), healthOf(other)) ||
     shareOf(other) - shareOf(one)
   );
 }
 
 /** Splits a service's instances by status, worst first, omitting empty groups. */
 export function instanceBlocks({
-  mark,
+  health,
   count,
   total,
   maintainedCount,
   summary,
-}: ServiceHealth): readonly (readonly [Mark, number])[] {
-  const critical = isFailing(mark) ? count : 0;
-  const warning = mark === "warning" ? count : (summary.InstancesWarning ?? 0);
+}: ServiceHealth): readonly (readonly [HealthStatus, number])[] {
+  const critical = isFailing(health) ? count : 0;
+  const warning = health === "warning" ? count : (summary.InstancesWarning ?? 0);
   const blocks = [
     ["critical", critical],
     ["warning", warning],
     ["maintenance", maintainedCount],
-    [mark === "unknown" ? mark : "passing", total - critical - warning - maintainedCount],
+    [health === "unknown" ? health : "passing", total - critical - warning - maintainedCount],
   ] as const;
   return blocks.filter(([, size]) => size > 0);
 }
@@ -80,6 +80,6 @@ export const serviceFields: SearchFields<ServiceRow> = {
   port: ({ summary }) => summary.Ports.map(String),
   peer: ({ summary }) => [summary.PeerName],
   kind: kindsOf,
-  status: ({ mark, worst }) => [mark, worst].flatMap(statusTerms),
+  status: ({ health, worst }) => [health, worst].flatMap(statusTerms),
   output: ({ gist }) => [gist],
 };

@@ -4,8 +4,8 @@ import type { Check, Instance, NodeSummary, ServiceSummary } from "../../client/
 
 /** Builds a check; by default a critical one for `web-1` on `n1`. */
 export function check(members: Readonly<Record<string, unknown>> = {}): Check {
-  const usual = { Node: "n1", CheckID: "http", Name: "HTTP", Status: "critical", Output: "down" };
-  return toCheck({ ...usual, ServiceID: "web-1", ServiceName: "web", ...members });
+  const defaults = { Node: "n1", CheckID: "http", Name: "HTTP", Status: "critical", Output: "down" };
+  return toCheck({ ...defaults, ServiceID: "web-1", ServiceName: "web", ...members });
 }
 
 /** Builds the failing `serfHealth` check of an unreachable node. */
@@ -19,8 +19,8 @@ export function service(
   nodes: readonly string[],
   members: Readonly<Record<string, unknown>> = {},
 ): ServiceSummary {
-  const usual = { Name: name, Nodes: nodes, InstanceCount: nodes.length, ChecksPassing: nodes.length };
-  return toServiceSummary({ ...usual, ...members });
+  const defaults = { Name: name, Nodes: nodes, InstanceCount: nodes.length, ChecksPassing: nodes.length };
+  return toServiceSummary({ ...defaults, ...members });
 }
 
 /** Builds a node with one instance. */

@@ -9,7 +9,7 @@ export interface PendingLogin {
   readonly method: string;
   readonly datacenter: string;
   /** True to stay logged in after the tab closes. */
-  readonly isKept: boolean;
+  readonly isPersistent: boolean;
   /** URL to return to after the login. */
   readonly from: string;
   /** Client nonce, which prevents anyone else from completing the login. */
@@ -39,9 +39,9 @@ export async function startOidcLogin(login: Omit<PendingLogin, "nonce">, backTo:
 
 /** Removes and returns this tab's pending login, if any. */
 export function takePendingLogin(): PendingLogin | undefined {
-  const kept = sessionStorage.getItem(storeKey);
+  const stored = sessionStorage.getItem(storeKey);
   sessionStorage.removeItem(storeKey);
-  return kept === null ? undefined : (JSON.parse(kept) as PendingLogin);
+  return stored === null ? undefined : (JSON.parse(stored) as PendingLogin);
 }
 
 /** Exchanges the callback's state and code for the new token's secret. */

@@ -3,13 +3,13 @@ import type { ComponentChildren, JSX } from "preact";
 import type { Check } from "../../client/catalog/rows.ts";
 import { splitHoldNote, type HoldNote } from "../../domain/hold-note.ts";
 import { failureOfCheck } from "../model/health/faults.ts";
-import { compareChecks, markOfCheck } from "../model/health/health.ts";
+import { compareChecks, healthOfCheck } from "../model/health/health.ts";
 import { splitLinks } from "../model/web-links.ts";
 import { renderMoment } from "../text/age.ts";
 import { messages } from "../text/language.ts";
 import { Since } from "./age.tsx";
 import { Advice } from "./faults.tsx";
-import { StateMark } from "./state-mark.tsx";
+import { StatusBadge } from "./status-badge.tsx";
 import { useText, useUi } from "./ui.ts";
 
 const text = messages({
@@ -72,11 +72,11 @@ function CheckBox({
   const words = useText(text);
   const { Name, CheckID, Type, Interval, Notes, LastTransition } = check;
   const { note, rest: Output } = splitHoldNote(check.Output);
-  const state = markOfCheck(check);
+  const state = healthOfCheck(check);
   return (
     <details class={`check check-${state}`} open={state !== "passing"}>
       <summary>
-        <StateMark state={state} />
+        <StatusBadge state={state} />
         <span class="check-name">{Name === "" ? CheckID : Name}</span>
         {aside}
         <HoldTag note={note} />
@@ -101,7 +101,7 @@ function CheckBox({
       )}
       {Notes === "" ? null : <CheckNotes notes={Notes} />}
       {Output === "" ? <p class="quiet">{words.silent}</p> : <OutputBox output={Output} />}
-      {state === "passing" ? null : <Advice mark={state} failure={failureOfCheck(check)} />}
+      {state === "passing" ? null : <Advice health={state} failure={failureOfCheck(check)} />}
     </details>
   );
 }

@@ -3,7 +3,7 @@ import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { problemOf } from "../../client/http/problem.ts";
 import { messages } from "../text/language.ts";
-import { Fault } from "./fault.tsx";
+import { ErrorMessage } from "./error-message.tsx";
 import { useProblemText } from "./loaded.tsx";
 import { MissingRule } from "./missing-rule.tsx";
 import { useText, useUi } from "./ui.ts";
@@ -65,7 +65,7 @@ export function ConfirmDialog({
     <dialog ref={dialog} onClose={closed} aria-labelledby="dialog-title">
       <h2 id="dialog-title">{title}</h2>
       <div class="dialog-body">{children}</div>
-      <Fault text={state.error} />
+      <ErrorMessage text={state.error} />
       <div class="buttons">
         <button type="button" onClick={close}>
           {words.cancel}
@@ -89,11 +89,11 @@ export function NoticeList(): JSX.Element {
   return (
     <>
       <div class="notices" role="status">
-        {notices.shown.value.map(({ id, text: said, isError, act }) => (
+        {notices.shown.value.map(({ id, text: message, isError, act }) => (
           <div key={id} class={isError ? "notice is-error" : "notice"}>
             <div>
-              <span>{said}</span>
-              {isError ? <MissingRule text={said} /> : null}
+              <span>{message}</span>
+              {isError ? <MissingRule text={message} /> : null}
             </div>
             {act === undefined ? null : (
               <button

@@ -65,7 +65,7 @@ export function DataTable<Row>(props: DataTableProps<Row>): JSX.Element {
   useEffect(() => {
     if (lastIndex >= seen.length - 1) props.onEnd?.();
   }, [lastIndex, seen.length]);
-  useMovingMark(list);
+  useScrollingClass(list);
   const move = useArrows({ count: seen.length, active, setActive, show: drawn.show, list });
   if (sorted.length === 0) return <div class="panel">{props.empty}</div>;
   const template = { "--columns": columns.map(({ width }) => width).join(" ") };
@@ -200,21 +200,21 @@ function useStableOrder<Row>(
   isFree: boolean,
 ): StableList<Row> {
   const view = useUi().router.query.value.toString();
-  const kept = useRef<MadeOrder<Row>>(undefined);
-  const before = kept.current;
+  const cached = useRef<MadeOrder<Row>>(undefined);
+  const before = cached.current;
   // Scrolling re-renders the table constantly, so rows are reordered only when the inputs change.
   if (before?.rows !== rows || before.view !== view || before.isFree !== isFree) {
     const byId = new Map(rows.map((row) => [idOf(row), row]));
     const idsBefore = before?.view === view ? before.ids : [];
     const { shown: ids, waitingCount } = stableRows(idsBefore, [...byId.keys()], isFree);
     const seen = ids.flatMap((id) => byId.get(id) ?? []);
-    kept.current = { rows, view, isFree, ids, seen, waitingCount };
+    cached.current = { rows, view, isFree, ids, seen, waitingCount };
   }
   return {
-    seen: kept.current?.seen ?? [],
-    waitingCount: kept.current?.waitingCount ?? 0,
+    seen: cached.current?.seen ?? [],
+    waitingCount: cached.current?.waitingCount ?? 0,
     letIn: () => {
-      kept.current = undefined;
+      cached.current = undefined;
       window.scrollTo({ top: 0 });
     },
   };
@@ -275,19 +275,19 @@ function followRow(event: MouseEvent): void {
 const restMs = 200;
 
 /** Sets the `is-moving` class on the list while the page scrolls. */
-function useMovingMark(list: { readonly current: HTMLElement | null }): void {
+function useScrollingClass(list: { readonly current: HTMLElement | null }): void {
   useEffect(() => {
     let timer: ReturnType<typeof setTimeout> | undefined;
     const rest = (): void => list.current?.classList.remove("is-moving");
-    const mark = (): void => {
+    const onScroll = (): void => {
       clearTimeout(timer);
       list.current?.classList.add("is-moving");
       timer = setTimeout(rest, restMs);
     };
-    window.addEventListener("scroll", mark, { passive: true });
+    window.addEventListener("scroll", onScroll, { passive: true });
     return () => {
       clearTimeout(timer);
-      window.removeEventListener("scroll", mark);
+      window.removeEventListener("scroll", onScroll);
     };
   }, []);
 }

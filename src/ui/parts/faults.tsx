@@ -1,7 +1,7 @@
 /** Failure reasons of health checks, with troubleshooting advice. */
 import type { JSX } from "preact";
 import type { Fault } from "../model/health/faults.ts";
-import type { Mark } from "../model/health/health.ts";
+import type { HealthStatus } from "../model/health/health.ts";
 import type { Failure } from "../model/health/reason.ts";
 import { messages, plural, type Language } from "../text/language.ts";
 import { Since } from "./age.tsx";
@@ -47,19 +47,19 @@ const text = messages({
 });
 
 /** Returns the advice for a failure; "" if it is unclassified. */
-export function adviceFor(mark: Mark, failure: Failure, words: (typeof text)[Language]): string {
-  return mark === "unreachable" || mark === "maintenance" ? words[mark] : words[failure];
+export function adviceFor(health: HealthStatus, failure: Failure, words: (typeof text)[Language]): string {
+  return health === "unreachable" || health === "maintenance" ? words[health] : words[failure];
 }
 
 export function Advice({
-  mark,
+  health,
   failure,
 }: {
-  readonly mark: Mark;
+  readonly health: HealthStatus;
   readonly failure: Failure;
 }): JSX.Element | null {
-  const said = adviceFor(mark, failure, useText(text));
-  return said === "" ? null : <p class="advice">{said}</p>;
+  const caption = adviceFor(health, failure, useText(text));
+  return caption === "" ? null : <p class="advice">{caption}</p>;
 }
 
 /** Lists the first `limit` reasons with their affected instance counts. */
@@ -77,8 +77,8 @@ export function FaultList({
   const hiddenCount = faults.length - limit;
   return (
     <ul class="faults">
-      {faults.slice(0, limit).map(({ mark, failure, gist, target, names, count, sinceMs }) => (
-        <li key={`${mark} ${names.join()} ${gist}`}>
+      {faults.slice(0, limit).map(({ health, failure, gist, target, names, count, sinceMs }) => (
+        <li key={`${health} ${names.join()} ${gist}`}>
           <p class="fault">
             <span class="fault-gist">{gist === "" ? words.silent : gist}</span>
             <span class="quiet">
@@ -93,7 +93,7 @@ export function FaultList({
               ) : null}
             </span>
           </p>
-          <Advice mark={mark} failure={failure} />
+          <Advice health={health} failure={failure} />
         </li>
       ))}
       {hiddenCount > 0 ? <li class="quiet">{words.more(hiddenCount)}</li> : null}

@@ -3,7 +3,7 @@ import type { JSX } from "preact";
 import type { HealthFloor } from "../../client/catalog/health-history.ts";
 import { floorOf } from "../data/sources/health-history.ts";
 import { messages } from "../text/language.ts";
-import { StateMark } from "./state-mark.tsx";
+import { StatusBadge } from "./status-badge.tsx";
 import { useText } from "./ui.ts";
 import { useLive } from "./hooks/use-live.ts";
 
@@ -11,13 +11,13 @@ const text = messages({
   en: {
     title: (percent: number) => `Below the minimum healthy share of ${percent}%`,
     why: ({ Passing, Instances }: HealthFloor) => `${Passing}/${Instances} instances passing.`,
-    kept: (names: string) => `DNS, ?passing and the mesh still return ${names}.`,
+    returned: (names: string) => `DNS, ?passing and the mesh still return ${names}.`,
     more: (count: number) => ` and ${count} more`,
   },
   zh: {
     title: (percent: number) => `低于最低健康比例 ${percent}%`,
     why: ({ Passing, Instances }: HealthFloor) => `${Passing}/${Instances} 个实例正常。`,
-    kept: (names: string) => `DNS、?passing 和服务网格仍会返回 ${names}。`,
+    returned: (names: string) => `DNS、?passing 和服务网格仍会返回 ${names}。`,
     more: (count: number) => ` 及另外 ${count} 个实例`,
   },
 });
@@ -36,18 +36,18 @@ export function FloorBanner({
 }): JSX.Element | null {
   const words = useText(text);
   const floor = useLive(floorOf(service, String(failingCount))).value.value?.[0];
-  const kept = (floor?.Kept ?? []).filter(
+  const returned = (floor?.Kept ?? []).filter(
     ({ Node, ServiceID }) => only === undefined || (Node === only.node && ServiceID === only.id),
   );
-  if (floor === undefined || kept.length === 0) return null;
-  const names = kept
+  if (floor === undefined || returned.length === 0) return null;
+  const names = returned
     .slice(0, namesMax)
     .map(({ Node, ServiceID }) => `${Node}/${ServiceID}`)
     .join(", ");
   return (
     <p class="banner" role="status">
-      <StateMark state="warning" label={words.title(floor.MinHealthyPercent)} /> · {words.why(floor)}{" "}
-      {words.kept(kept.length > namesMax ? names + words.more(kept.length - namesMax) : names)}
+      <StatusBadge state="warning" label={words.title(floor.MinHealthyPercent)} /> · {words.why(floor)}{" "}
+      {words.returned(returned.length > namesMax ? names + words.more(returned.length - namesMax) : names)}
     </p>
   );
 }

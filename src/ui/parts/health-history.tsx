@@ -4,7 +4,7 @@ import type { HealthHistory as History, Transition } from "../../client/catalog/
 import type { Check } from "../../client/catalog/rows.ts";
 import { splitHoldNote } from "../../domain/hold-note.ts";
 import { historyOf, type HistoryScope } from "../data/sources/health-history.ts";
-import type { Mark } from "../model/health/health.ts";
+import type { HealthStatus } from "../model/health/health.ts";
 import { timelinesOf } from "../model/health/timeline.ts";
 import css from "../style/history.css" with { type: "text" };
 import { renderMoment } from "../text/age.ts";
@@ -12,7 +12,7 @@ import { languageTags, messages } from "../text/language.ts";
 import { HoldTag } from "./check-list.tsx";
 import { Loaded } from "./loaded.tsx";
 import { usePageStyle } from "./page-style.ts";
-import { StateMark } from "./state-mark.tsx";
+import { StatusBadge } from "./status-badge.tsx";
 import { useText, useUi } from "./ui.ts";
 import { useLive } from "./hooks/use-live.ts";
 
@@ -72,7 +72,7 @@ export function HealthHistory({ scope, checks }: Props): JSX.Element {
 }
 
 /** The catalog accepts any text as a status. */
-function markOf(status: string): Mark {
+function healthOf(status: string): HealthStatus {
   return status === "passing" || status === "warning" ? status : "critical";
 }
 
@@ -112,7 +112,7 @@ function Timelines({ scope, checks, history }: Props & { readonly history: Histo
               {periods.map(({ status, start, width }, at) => (
                 <span
                   key={at}
-                  class={`period-${markOf(status)}`}
+                  class={`period-${healthOf(status)}`}
                   style={{ left: `${start * 100}%`, width: `${width * 100}%` }}
                 />
               ))}
@@ -160,11 +160,11 @@ function Changes({
               </time>
             )}
             <span>
-              <StateMark state={markOf(one.From)} />{" "}
+              <StatusBadge state={healthOf(one.From)} />{" "}
               <span role="img" aria-label={words.to}>
                 →
               </span>{" "}
-              <StateMark state={markOf(one.To)} />
+              <StatusBadge state={healthOf(one.To)} />
             </span>
             <Detail of={one} scope={scope} />
           </li>

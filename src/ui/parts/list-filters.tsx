@@ -9,7 +9,7 @@ import style from "../style/lists.css" with { type: "text" };
 import { messages, renderCount } from "../text/language.ts";
 import { usePageStyle } from "./page-style.ts";
 import type { Router } from "./router.ts";
-import { StateMark } from "./state-mark.tsx";
+import { StatusBadge } from "./status-badge.tsx";
 import { useText, useUi } from "./ui.ts";
 
 const text = messages({
@@ -89,7 +89,7 @@ export function StatusChips<Row>({
       {status === undefined || status === "imported" ? (
         words[status ?? "all"]
       ) : (
-        <StateMark state={status === "down" ? "critical" : status} label={words[status]} />
+        <StatusBadge state={status === "down" ? "critical" : status} label={words[status]} />
       )}{" "}
       <strong>{renderCount(count, language.value)}</strong>
     </button>

@@ -12,36 +12,36 @@ const text = messages({
     rule: "To allow this, add this rule to one of the token's policies:",
     deniedBy: (rule: string, policy: string) => `Denied by policy ${policy}: ${rule}`,
     anonymous: "You are not logged in. Log in with a token that has this rule:",
-    ask: "Copy access request",
-    requestToken: (asked: string, rule: string) =>
-      `Please issue me a token with the permission ${asked}. This policy rule grants it:\n\n${rule}\n`,
-    request: (accessor: string, asked: string, rule: string) =>
-      `Please grant the token ${accessor} the permission ${asked}. This policy rule grants it:\n\n${rule}\n`,
+    copyRequest: "Copy access request",
+    requestToken: (requested: string, rule: string) =>
+      `Please issue me a token with the permission ${requested}. This policy rule grants it:\n\n${rule}\n`,
+    request: (accessor: string, requested: string, rule: string) =>
+      `Please grant the token ${accessor} the permission ${requested}. This policy rule grants it:\n\n${rule}\n`,
   },
   zh: {
     rule: "在该令牌的某个策略中加入以下规则即可允许：",
     deniedBy: (rule: string, policy: string) => `被策略 ${policy} 拒绝：${rule}`,
     anonymous: "您尚未登录。请在页面顶部用具有以下规则的令牌登录：",
-    ask: "复制权限申请",
-    requestToken: (asked: string, rule: string) =>
-      `请给我一个具有权限 ${asked} 的令牌。在其某个策略中加入以下规则即可：\n\n${rule}\n`,
-    request: (accessor: string, asked: string, rule: string) =>
-      `请授予令牌 ${accessor} 权限 ${asked}。在其某个策略中加入以下规则即可：\n\n${rule}\n`,
+    copyRequest: "复制权限申请",
+    requestToken: (requested: string, rule: string) =>
+      `请给我一个具有权限 ${requested} 的令牌。在其某个策略中加入以下规则即可：\n\n${rule}\n`,
+    request: (accessor: string, requested: string, rule: string) =>
+      `请授予令牌 ${accessor} 权限 ${requested}。在其某个策略中加入以下规则即可：\n\n${rule}\n`,
   },
 });
 
-export function MissingRuleAdvice({ question }: { readonly question: AclExplainQuery }): JSX.Element | null {
+export function MissingRuleAdvice({ request }: { readonly request: AclExplainQuery }): JSX.Element | null {
   const words = useText(text);
   const { live, access } = useUi();
   const [found, setFound] = useState<AclExplanation>();
   useEffect(() => {
     // Consul agents lack this endpoint, so errors are ignored.
-    explainAcl(live.agent, question).then(setFound, () => undefined);
-  }, [JSON.stringify(question)]);
+    explainAcl(live.agent, request).then(setFound, () => undefined);
+  }, [JSON.stringify(request)]);
   const verdict = found?.Rights.find(({ MissingRules }) => MissingRules !== "");
   if (found === undefined || verdict === undefined) return null;
   const isAnonymous = access.token.value === "";
-  const asked = verdict.Name === "" ? verdict.Right : `${verdict.Right} ${JSON.stringify(verdict.Name)}`;
+  const requested = verdict.Name === "" ? verdict.Right : `${verdict.Right} ${JSON.stringify(verdict.Name)}`;
   return (
     <div class="missing-rule">
       {verdict.InTheWay.map(({ Rule, PolicyName }) => (
@@ -52,10 +52,10 @@ export function MissingRuleAdvice({ question }: { readonly question: AclExplainQ
       <CopyButton
         value={
           isAnonymous
-            ? words.requestToken(asked, verdict.MissingRules)
-            : words.request(found.AccessorID, asked, verdict.MissingRules)
+            ? words.requestToken(requested, verdict.MissingRules)
+            : words.request(found.AccessorID, requested, verdict.MissingRules)
         }
-        label={words.ask}
+        label={words.copyRequest}
       />
     </div>
   );

@@ -11,23 +11,25 @@ export function MissingRule({ text }: { readonly text: string }): JSX.Element | 
   )?.groups;
   if (denial !== undefined) {
     const name = unquoted(denial["name"] ?? '""');
-    return name === undefined ? null : <MissingRight key={text} right={denial["right"] ?? ""} name={name} />;
+    return name === undefined ? null : (
+      <MissingPermission key={text} right={denial["right"] ?? ""} name={name} />
+    );
   }
   const request = /Permission denied \((?<method>[A-Z]+) (?<path>\/v1\/\S+)\)/u.exec(text)?.groups;
   if (request === undefined) return null;
   const { method = "", path = "" } = request;
-  return <Advice key={text} question={{ kind: "request", method, path, accessor: undefined }} />;
+  return <Advice key={text} request={{ kind: "request", method, path, accessor: undefined }} />;
 }
 
 /** Shows the rule for a permission known to be missing. `name` is "" for resources without segments. */
-export function MissingRight({
+export function MissingPermission({
   right,
   name,
 }: {
   readonly right: string;
   readonly name: string;
 }): JSX.Element {
-  return <Advice question={{ kind: "right", right, name, isPrefix: false, accessor: undefined }} />;
+  return <Advice request={{ kind: "right", right, name, isPrefix: false, accessor: undefined }} />;
 }
 
 /** Unquotes a Go string, which is usually valid JSON; undefined otherwise. */

@@ -38,12 +38,12 @@ export function createNotices(): Notices {
     // Errors stay until dismissed.
     if (!notice.isError) setTimeout(() => dismiss(id), notice.act === undefined ? shownMs : undoMs);
   };
-  const sayAll = (): void => {
+  const flush = (): void => {
     isResting = waiting.length > 0;
     if (!isResting) return;
     announced.value = waiting.join(". ");
     waiting = [];
-    setTimeout(sayAll, announceEveryMs);
+    setTimeout(flush, announceEveryMs);
   };
   return {
     shown,
@@ -53,7 +53,7 @@ export function createNotices(): Notices {
     fail: (text) => add({ text, isError: true }),
     announce: (text) => {
       waiting.push(text);
-      if (!isResting) sayAll();
+      if (!isResting) flush();
     },
   };
 }

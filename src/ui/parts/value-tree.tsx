@@ -39,6 +39,6 @@ function Line({ value }: { readonly value: unknown }): JSX.Element {
   if (typeof value === "string") {
     return <span class={value.includes("\n") ? "output" : "setting"}>{value}</span>;
   }
-  const said = Array.isArray(value) ? value.map(String).join(", ") : JSON.stringify(value);
-  return <span>{said === "" || said === "{}" ? "–" : said}</span>;
+  const caption = Array.isArray(value) ? value.map(String).join(", ") : JSON.stringify(value);
+  return <span>{caption === "" || caption === "{}" ? "–" : caption}</span>;
 }

@@ -1,5 +1,5 @@
 /** Formats status counts, such as "3/40 failing". */
-import type { Mark } from "../model/health/health.ts";
+import type { HealthStatus } from "../model/health/health.ts";
 import { messages, renderCount, type Language } from "./language.ts";
 
 const text = messages({
@@ -22,9 +22,9 @@ const text = messages({
 });
 
 export function renderShare(
-  { count, total, mark }: { readonly count: number; readonly total: number; readonly mark: Mark },
+  { count, total, health }: { readonly count: number; readonly total: number; readonly health: HealthStatus },
   language: Language,
 ): string {
   const share = [Math.min(count, total), total].map((part) => renderCount(part, language)).join("/");
-  return `${share} ${text[language][mark]}`;
+  return `${share} ${text[language][health]}`;
 }

@@ -34,7 +34,7 @@ export const services: Source<readonly ServiceSummary[]> = {
   key: "services",
   topics: ["services"],
   read: async (agent, options) => onlyLocal(await serviceSummaries(agent, options)),
-  apply: applyTo({ to: toServiceSummary, placeOf: ({ Name }) => Name, placeOfChange: ({ key }) => key }),
+  apply: applyTo({ to: toServiceSummary, cursorOf: ({ Name }) => Name, cursorOfChange: ({ key }) => key }),
 };
 
 /** Summaries of all local nodes, sorted by name. */
@@ -42,10 +42,10 @@ export const nodes: Source<readonly NodeSummary[]> = {
   key: "nodes",
   topics: ["nodes"],
   read: async (agent, options) => onlyLocal(await nodeSummaries(agent, options)),
-  apply: applyTo({ to: toNodeSummary, placeOf: ({ Node }) => Node, placeOfChange: ({ key }) => key }),
+  apply: applyTo({ to: toNodeSummary, cursorOf: ({ Node }) => Node, cursorOfChange: ({ key }) => key }),
 };
 
-const placeOfChange = ({ node = "", key }: { readonly node?: string; readonly key: string }): string =>
+const cursorOfChange = ({ node = "", key }: { readonly node?: string; readonly key: string }): string =>
   `${node}\u0000${key}`;
 
 /** All checks that are not passing. */
@@ -55,8 +55,8 @@ export const nonPassingChecks: Source<readonly Check[]> = {
   read: failingChecks,
   apply: applyTo({
     to: toCheck,
-    placeOf: ({ Node, CheckID }) => placeOfChange({ node: Node, key: CheckID }),
-    placeOfChange,
+    cursorOf: ({ Node, CheckID }) => cursorOfChange({ node: Node, key: CheckID }),
+    cursorOfChange,
   }),
 };
 
@@ -69,8 +69,8 @@ export function instancesOf(service: string, peer: string): Source<readonly Inst
     read: (agent, options) => serviceInstances(agent, service, { ...options, peer }),
     apply: applyTo({
       to: toInstance,
-      placeOf: ({ Node, Service }) => placeOfChange({ node: Node.Node, key: Service.ID }),
-      placeOfChange,
+      cursorOf: ({ Node, Service }) => cursorOfChange({ node: Node.Node, key: Service.ID }),
+      cursorOfChange,
     }),
   };
 }

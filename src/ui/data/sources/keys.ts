@@ -12,8 +12,8 @@ export function childrenOf(prefix: string): PagesSource<string> {
     topics: [`kv:${prefix}`],
     hasNamesOnly: true,
     readPage: (agent, options) => kvChildren(agent, prefix, options),
-    placeOf: (path) => path,
-    placeOfChange: ({ key }) => childOn(prefix, key),
+    cursorOf: (path) => path,
+    cursorOfChange: ({ key }) => childOn(prefix, key),
   };
 }
 

@@ -23,9 +23,9 @@ const meshTopics = ["config", "services"] as const;
 
 function sourceOf<T>(
   key: string,
-  { topics, to, ...question }: ReadTarget & { readonly topics: readonly string[]; readonly to: Reader<T> },
+  { topics, to, ...request }: ReadTarget & { readonly topics: readonly string[]; readonly to: Reader<T> },
 ): Source<T> {
-  return { key, topics, read: (agent, options) => read(agent, question, { ...options, to }) };
+  return { key, topics, read: (agent, options) => read(agent, request, { ...options, to }) };
 }
 
 /** All intentions, highest precedence first. */
@@ -36,22 +36,22 @@ export const intentions: Source<readonly IntentionRow[]> = sourceOf("intentions"
 });
 
 /** Intention with its raw JSON, so that fields unknown to the UI are written back. */
-export interface WholeIntention extends IntentionRow {
-  readonly whole: JsonRecord;
+export interface RawIntention extends IntentionRow {
+  readonly raw: JsonRecord;
 }
 
-export const toWholeIntention: Reader<WholeIntention> = (value) => ({
+export const toRawIntention: Reader<RawIntention> = (value) => ({
   ...toIntention(value),
-  whole: anyObject(value),
+  raw: anyObject(value),
 });
 
-export function intentionOf({ source, destination, peer = "" }: Endpoints): Source<WholeIntention> {
+export function intentionOf({ source, destination, peer = "" }: Endpoints): Source<RawIntention> {
   const from = peer === "" ? source : `peer:${peer}/${source}`;
   return sourceOf(`intention:${JSON.stringify([from, destination])}`, {
     topics: entryTopics,
     path: "/v1/connect/intentions/exact",
     query: { source: from, destination },
-    to: toWholeIntention,
+    to: toRawIntention,
   });
 }
 

@@ -53,14 +53,14 @@ async function hasNoPeerings(agent: AgentApi, options: ReadOptions): Promise<boo
 /** Lists the services imported from `peer`, or from all peers for "". */
 export function importedServices(peer: string): Source<readonly ServiceSummary[]> {
   const wanted = peer === "" ? { filter: 'Node.PeerName != ""' } : { peer };
-  const question = { path: "/v1/internal/ui/services", query: { summary: "", ...wanted } } as const;
+  const request = { path: "/v1/internal/ui/services", query: { summary: "", ...wanted } } as const;
   return {
     key: `imported:${peer}`,
     topics: [],
     pollIntervalMs,
     read: async (agent, options) => {
       if (peer === "" && (await hasNoPeerings(agent, options))) return { value: [], index: "0" };
-      return read(agent, question, { ...options, to: listOf(toServiceSummary) });
+      return read(agent, request, { ...options, to: listOf(toServiceSummary) });
     },
   };
 }
@@ -72,10 +72,10 @@ export const importedNodes: Source<readonly NodeSummary[]> = {
   pollIntervalMs,
   read: async (agent, options) => {
     if (await hasNoPeerings(agent, options)) return { value: [], index: "0" };
-    const question = {
+    const request = {
       path: "/v1/internal/ui/nodes",
       query: { summary: "", filter: 'PeerName != ""' },
     } as const;
-    return read(agent, question, { ...options, to: listOf(toNodeSummary) });
+    return read(agent, request, { ...options, to: listOf(toNodeSummary) });
   },
 };

@@ -5,30 +5,30 @@ import type { Reader } from "../../../client/json/reader.ts";
 /** Identifies the rows of a list. A row and its changes have the same sort key. */
 export interface Rows<Row> {
   readonly to: Reader<Row>;
-  placeOf(row: Row): string;
-  placeOfChange(change: Change): string;
+  cursorOf(row: Row): string;
+  cursorOfChange(change: Change): string;
 }
 
 /**
  * Builds the `apply` function for a list sorted as the agent sorts it. Applies any number of changes in one merge pass.
  */
-export function applyTo<Row>({ to, placeOf, placeOfChange }: Rows<Row>) {
+export function applyTo<Row>({ to, cursorOf, cursorOfChange }: Rows<Row>) {
   return (rows: readonly Row[], changes: readonly Change[]): readonly Row[] => {
-    const changed = new Map(changes.map((change) => [placeOfChange(change), change]));
+    const changed = new Map(changes.map((change) => [cursorOfChange(change), change]));
     const known = new Set<string>();
     for (const row of rows) {
-      const place = placeOf(row);
-      if (changed.has(place)) known.add(place);
+      const cursor = cursorOf(row);
+      if (changed.has(cursor)) known.add(cursor);
     }
     const added = [...changed]
-      .filter(([place, { op }]) => op === "put" && !known.has(place))
+      .filter(([cursor, { op }]) => op === "put" && !known.has(cursor))
       .toSorted(([a], [b]) => (a < b ? -1 : 1));
     const result: Row[] = [];
     let next = 0;
     for (const row of rows) {
-      const place = placeOf(row);
-      for (; (added[next]?.[0] ?? place) < place; next += 1) result.push(to(added[next]?.[1].row));
-      const change = changed.get(place);
+      const cursor = cursorOf(row);
+      for (; (added[next]?.[0] ?? cursor) < cursor; next += 1) result.push(to(added[next]?.[1].row));
+      const change = changed.get(cursor);
       if (change === undefined) result.push(row);
       else if (change.op === "put") result.push(to(change.row));
     }

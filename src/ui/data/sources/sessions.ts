@@ -7,5 +7,5 @@ export const sessions: Source<readonly Session[]> = {
   key: "sessions",
   topics: ["sessions"],
   read: sessionList,
-  apply: applyTo({ to: toSession, placeOf: ({ ID }) => ID, placeOfChange: ({ key }) => key }),
+  apply: applyTo({ to: toSession, cursorOf: ({ ID }) => ID, cursorOfChange: ({ key }) => key }),
 };

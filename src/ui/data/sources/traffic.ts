@@ -15,8 +15,8 @@ async function queryMetrics(
   query: string,
   options: ReadOptions,
 ): Promise<Read<typeof toResult>> {
-  const question = { path: "/v1/internal/ui/metrics-proxy/api/v1/query", query: { query } } as const;
-  return (await read(agent, question, { ...options, to: toAnswer })).value.data.result;
+  const request = { path: "/v1/internal/ui/metrics-proxy/api/v1/query", query: { query } } as const;
+  return (await read(agent, request, { ...options, to: toAnswer })).value.data.result;
 }
 
 export type Traffic = Readonly<Partial<Record<Figure, number>>>;
@@ -43,13 +43,13 @@ export async function readRates(
   datacenter: string,
   options: ReadOptions,
 ): Promise<Reading<Rates>> {
-  const ask = async (query: string): Promise<readonly Sample[]> =>
+  const send = async (query: string): Promise<readonly Sample[]> =>
     samplesIn(await queryMetrics(agent, query, options));
   const queries = rateQueries(datacenter);
   const [requests, forbidden, rejected] = await Promise.all([
-    ask(queries.requests),
-    ask(queries.forbidden),
-    ask(queries.rejected),
+    send(queries.requests),
+    send(queries.forbidden),
+    send(queries.rejected),
   ]);
   return { value: { requests, forbidden, rejected }, index: "0" };
 }

@@ -1,13 +1,13 @@
 /** Groups failing checks by reason, across instances. */
 import type { Check } from "../../../client/catalog/rows.ts";
-import { compareMarks, markOfCheck, type Mark } from "./health.ts";
+import { compareStatuses, healthOfCheck, type HealthStatus } from "./health.ts";
 import { failureOf, summarizeOutput, sameReasonKey, targetOf, type Failure } from "./reason.ts";
 
 /** One failure reason and its extent. */
 export interface Fault {
   /** Grouping key, equal for the same reason on any instance. */
   readonly key: string;
-  readonly mark: Mark;
+  readonly health: HealthStatus;
   readonly failure: Failure;
   /** One-line summary; "" if the check has no output. */
   readonly gist: string;
@@ -35,23 +35,23 @@ export function earliest(times: readonly (number | undefined)[]): number | undef
 /** Groups non-passing checks with equivalent output. Sorts by severity, then by the number of affected instances. */
 export function groupFaults(checks: readonly Check[]): readonly Fault[] {
   const groups = Map.groupBy(
-    checks.filter((check) => markOfCheck(check) !== "passing"),
+    checks.filter((check) => healthOfCheck(check) !== "passing"),
     keyOf,
   );
   return [...groups]
     .map(([key, members]) => toFault(key, members))
-    .toSorted((one, other) => compareMarks(one.mark, other.mark) || other.count - one.count);
+    .toSorted((one, other) => compareStatuses(one.health, other.health) || other.count - one.count);
 }
 
 /** Checks without output are grouped by name. */
 function keyOf(check: Check): string {
   const key = sameReasonKey(checkOutput(check));
-  return `${markOfCheck(check)} ${key === "" ? `\u0000${check.Name}` : key}`;
+  return `${healthOfCheck(check)} ${key === "" ? `\u0000${check.Name}` : key}`;
 }
 
 /** Returns a check's output. Maintenance checks carry their reason in `Notes`. */
 export function checkOutput(check: Check): string {
-  return check.Output === "" && markOfCheck(check) === "maintenance" ? check.Notes : check.Output;
+  return check.Output === "" && healthOfCheck(check) === "maintenance" ? check.Notes : check.Output;
 }
 
 /** Classifies a check's failure. A TTL check without output has never been updated. */
@@ -64,7 +64,7 @@ function toFault(key: string, checks: readonly Check[]): Fault {
   const output = first === undefined ? "" : checkOutput(first);
   return {
     key,
-    mark: first === undefined ? "unknown" : markOfCheck(first),
+    health: first === undefined ? "unknown" : healthOfCheck(first),
     failure: first === undefined ? "other" : failureOfCheck(first),
     gist: summarizeOutput(output),
     target: common(checks.map(({ Output }) => targetOf(Output))),

@@ -6,8 +6,8 @@ import { unreachableCheck, check, node, service } from "../testing.ts";
 import { summaryOf, totalsOf } from "./totals.ts";
 
 const brief = (facts: Facts): readonly string[] =>
-  healthIssuesOf(facts).map(({ name, mark, count, total, lost }) =>
-    [name, mark, `${count}/${total}`, ...lost].join(" "),
+  healthIssuesOf(facts).map(({ name, health, count, total, lost }) =>
+    [name, health, `${count}/${total}`, ...lost].join(" "),
   );
 
 const three = ["n1", "n2", "n3"];
@@ -37,13 +37,13 @@ describe("health issues", () => {
       [service("db", ["n2"], { ChecksCritical: 1, InstancesCritical: 1 })],
       facts.checks,
     );
-    expect(rows).toMatchObject([{ name: "db", mark: "unreachable", count: 1, gist: "n2: gone" }]);
+    expect(rows).toMatchObject([{ name: "db", health: "unreachable", count: 1, gist: "n2: gone" }]);
   });
 
   test("exclude checks that fail during maintenance", () => {
     const maintenance = check({ CheckID: "_service_maintenance:web-1", Output: "", Notes: "new disks" });
     const facts = { services: [service("web", ["n1"])], nodes, checks: [maintenance, check()] };
-    expect(healthIssuesOf(facts)).toMatchObject([{ mark: "maintenance", faults: [{ gist: "new disks" }] }]);
+    expect(healthIssuesOf(facts)).toMatchObject([{ health: "maintenance", faults: [{ gist: "new disks" }] }]);
     expect(summaryOf(healthIssuesOf(facts), totalsOf(facts), false)).toMatchObject({
       failingCount: 0,
       maintenanceCount: 1,
@@ -101,7 +101,7 @@ test("sidecars are folded into their service, and other proxies get their own ro
     ],
     [check({ ServiceName: "web-sidecar-proxy", ServiceID: "web-1-sidecar-proxy" })],
   );
-  expect(rows.map(({ name, mark, worst, sidecar }) => [name, mark, worst, sidecar?.name])).toEqual([
+  expect(rows.map(({ name, health, worst, sidecar }) => [name, health, worst, sidecar?.name])).toEqual([
     ["web", "passing", "critical", "web-sidecar-proxy"],
     ["alone-sidecar-proxy", "passing", "passing", undefined],
   ]);
@@ -109,7 +109,7 @@ test("sidecars are folded into their service, and other proxies get their own ro
 
 test("services have a status even without check details", () => {
   const rows = serviceRows([service("web", three, { ChecksCritical: 2, InstancesCritical: 2 })], undefined);
-  expect(rows).toMatchObject([{ mark: "critical", count: 2, total: 3, gist: "" }]);
+  expect(rows).toMatchObject([{ health: "critical", count: 2, total: 3, gist: "" }]);
 });
 
 test("ten thousand failing instances are all counted", () => {

@@ -6,7 +6,7 @@
  */
 import type { Check, NodeSummary, ServiceSummary } from "../../../client/catalog/rows.ts";
 import { earliest, groupFaults, checkOwnerKey, type Fault } from "./faults.ts";
-import { compareMarks, markOfCheck, verdictOf, type Mark } from "./health.ts";
+import { compareStatuses, healthOfCheck, verdictOf, type HealthStatus } from "./health.ts";
 import { compareNames } from "../names.ts";
 import { healthOfServices, serviceOfSidecar } from "./service-health.ts";
 
@@ -14,7 +14,7 @@ import { healthOfServices, serviceOfSidecar } from "./service-health.ts";
 export interface HealthIssue {
   readonly kind: "service" | "node";
   readonly name: string;
-  readonly mark: Mark;
+  readonly health: HealthStatus;
   /** Number of affected instances. */
   readonly count: number;
   /** Total instances of the service, or on the node. */
@@ -42,14 +42,14 @@ export interface Facts {
 export function healthIssuesOf(facts: Facts): readonly HealthIssue[] {
   const nodes = unhealthyNodes(facts);
   // Every instance on these nodes fails, regardless of its own checks.
-  const suppressed = new Set(nodes.filter(({ mark }) => mark !== "warning").map(({ name }) => name));
+  const suppressed = new Set(nodes.filter(({ health }) => health !== "warning").map(({ name }) => name));
   return [...nodes, ...unhealthyServices(facts, suppressed)].toSorted(compareIssues);
 }
 
 function compareIssues(one: HealthIssue, other: HealthIssue): number {
   return (
     Number(isDown(other)) - Number(isDown(one)) ||
-    compareMarks(one.mark, other.mark) ||
+    compareStatuses(one.health, other.health) ||
     (other.sinceMs ?? 0) - (one.sinceMs ?? 0) ||
     compareNames(one.name, other.name)
   );
@@ -90,7 +90,7 @@ function unhealthyNodes({ nodes, services, checks }: Facts): readonly HealthIssu
   );
   const known = new Map(nodes.map((node) => [node.Node, node]));
   const verdicts = [...byNode].map(([name, own]) => ({ name, own, ...verdictOf(own) }));
-  const down = new Set(verdicts.filter(({ mark }) => mark !== "warning").map(({ name }) => name));
+  const down = new Set(verdicts.filter(({ health }) => health !== "warning").map(({ name }) => name));
   // A cluster-wide outage has thousands of nodes and services, so each service is visited once.
   const hosted = Map.groupBy(
     services
@@ -103,17 +103,17 @@ function unhealthyNodes({ nodes, services, checks }: Facts): readonly HealthIssu
   );
   const namesOn = (node: string, areLost: boolean): readonly string[] =>
     (hosted.get(node) ?? []).filter(({ isLost }) => isLost === areLost).map(({ Name }) => Name);
-  return verdicts.map(({ name, own, mark, sinceMs }) => {
+  return verdicts.map(({ name, own, health, sinceMs }) => {
     const total = known.get(name)?.InstanceCount ?? 0;
     return {
       kind: "node",
       name,
-      mark,
+      health,
       count: total,
       total,
-      faults: groupFaults(own.filter((check) => markOfCheck(check) === mark)),
+      faults: groupFaults(own.filter((check) => healthOfCheck(check) === health)),
       sinceMs,
-      isOutage: mark === "critical" && total > 0,
+      isOutage: health === "critical" && total > 0,
       lost: namesOn(name, true),
       affected: namesOn(name, false),
       isServer: known.get(name)?.IsServer ?? false,
@@ -127,23 +127,25 @@ function unhealthyServices(
 ): readonly HealthIssue[] {
   const own = checks.filter(({ Node, ServiceID }) => ServiceID !== "" && !suppressed.has(Node));
   const known = new Map(services.map((service) => [service.Name, service]));
-  const health = new Map(healthOfServices(services, checks).map((row) => [row.name, row]));
+  const statuses = new Map(healthOfServices(services, checks).map((row) => [row.name, row]));
   return [...Map.groupBy(own, ({ ServiceName }) => ServiceName)].flatMap(([name, all]) => {
     const instances = [...Map.groupBy(all, checkOwnerKey).values()].map((of) => ({ of, ...verdictOf(of) }));
-    const mark = instances.map((instance) => instance.mark).toSorted(compareMarks)[0] ?? "unknown";
-    const affected = instances.filter((instance) => instance.mark === mark);
+    const health = instances.map((instance) => instance.health).toSorted(compareStatuses)[0] ?? "unknown";
+    const affected = instances.filter((instance) => instance.health === health);
     const service = known.get(name);
-    const status = health.get(name);
+    const status = statuses.get(name);
     // Includes instances that fail with their node.
-    const count = status?.mark === mark ? status.count : affected.length;
+    const count = status?.health === health ? status.count : affected.length;
     if (service !== undefined && followsFrom(service, known, all)) return [];
     return {
       kind: "service",
       name,
-      mark,
+      health,
       count,
       total: Math.max(service?.InstanceCount ?? 0, count),
-      faults: groupFaults(affected.flatMap(({ of }) => of.filter((check) => markOfCheck(check) === mark))),
+      faults: groupFaults(
+        affected.flatMap(({ of }) => of.filter((check) => healthOfCheck(check) === health)),
+      ),
       sinceMs: earliest(affected.map(({ sinceMs }) => sinceMs)),
       isOutage: status?.isDown ?? false,
       lost: [],

@@ -8,9 +8,9 @@ export type Health = "critical" | "warning" | "passing";
  * Displayed status: `unreachable` if the node's `serfHealth` check fails, `maintenance` in maintenance mode, `unknown`
  * without checks.
  */
-export type Mark = Health | "unreachable" | "maintenance" | "unknown";
+export type HealthStatus = Health | "unreachable" | "maintenance" | "unknown";
 
-const ranks: Readonly<Record<Mark, number>> = {
+const ranks: Readonly<Record<HealthStatus, number>> = {
   critical: 0,
   unreachable: 1,
   warning: 2,
@@ -20,18 +20,18 @@ const ranks: Readonly<Record<Mark, number>> = {
 };
 
 /** Sorts by severity, worst first. */
-export function compareMarks(one: Mark, other: Mark): number {
+export function compareStatuses(one: HealthStatus, other: HealthStatus): number {
   return ranks[one] - ranks[other];
 }
 
 /** Reports if a status is an unplanned failure. Failing and unreachable instances are equally unavailable. */
-export function isFailing(mark: Mark): boolean {
-  return mark === "critical" || mark === "unreachable";
+export function isFailing(health: HealthStatus): boolean {
+  return health === "critical" || health === "unreachable";
 }
 
 /** Returns the terms that `status:` matches in a search. Bookmarked searches may contain the alias `away`. */
-export function statusTerms(mark: Mark): readonly string[] {
-  return mark === "unreachable" ? [mark, "away"] : [mark];
+export function statusTerms(health: HealthStatus): readonly string[] {
+  return health === "unreachable" ? [health, "away"] : [health];
 }
 
 /** Counts of checks or instances by status. */
@@ -42,7 +42,7 @@ export interface HealthCounts {
 }
 
 /** Returns the worst status with a nonzero count. */
-export function worstOf({ critical, warning, passing }: HealthCounts): Mark {
+export function worstOf({ critical, warning, passing }: HealthCounts): HealthStatus {
   if (critical > 0) return "critical";
   if (warning > 0) return "warning";
   return passing > 0 ? "passing" : "unknown";
@@ -59,7 +59,7 @@ export function isGossipCheck({ CheckID }: Pick<Check, "CheckID">): boolean {
 }
 
 /** Returns a check's displayed status. Gossip and maintenance checks have their own. */
-export function markOfCheck(check: Pick<Check, "CheckID" | "Status">): Mark {
+export function healthOfCheck(check: Pick<Check, "CheckID" | "Status">): HealthStatus {
   const { CheckID } = check;
   const health = toHealth(check.Status);
   if (health === "passing") return health;
@@ -73,7 +73,7 @@ export function markOfCheck(check: Pick<Check, "CheckID" | "Status">): Mark {
 export function compareChecks(one: Check, other: Check): number {
   const latest = Number.MAX_VALUE;
   return (
-    compareMarks(markOfCheck(one), markOfCheck(other)) ||
+    compareStatuses(healthOfCheck(one), healthOfCheck(other)) ||
     (one.LastTransition ?? latest) - (other.LastTransition ?? latest) ||
     (one.Name < other.Name ? -1 : one.Name > other.Name ? 1 : 0)
   );
@@ -81,7 +81,7 @@ export function compareChecks(one: Check, other: Check): number {
 
 /** Aggregated status of an instance or node. */
 export interface Verdict {
-  readonly mark: Mark;
+  readonly health: HealthStatus;
   /** The check that determines the status; undefined if all pass. */
   readonly reason: Check | undefined;
   /** Time of the last transition; undefined if the agent does not report it. */
@@ -93,16 +93,16 @@ export interface Verdict {
  * other failure.
  */
 export function verdictOf(checks: readonly Check[]): Verdict {
-  const marked = (mark: Mark): Check | undefined =>
-    checks.filter((check) => markOfCheck(check) === mark).toSorted(compareChecks)[0];
-  for (const mark of ["unreachable", "maintenance", "critical", "warning"] as const) {
-    const reason = marked(mark);
-    if (reason !== undefined) return { mark, reason, sinceMs: reason.LastTransition };
+  const marked = (health: HealthStatus): Check | undefined =>
+    checks.filter((check) => healthOfCheck(check) === health).toSorted(compareChecks)[0];
+  for (const health of ["unreachable", "maintenance", "critical", "warning"] as const) {
+    const reason = marked(health);
+    if (reason !== undefined) return { health, reason, sinceMs: reason.LastTransition };
   }
-  if (checks.length === 0) return { mark: "unknown", reason: undefined, sinceMs: undefined };
+  if (checks.length === 0) return { health: "unknown", reason: undefined, sinceMs: undefined };
   const changes = checks.flatMap(({ LastTransition }) => LastTransition ?? []);
   return {
-    mark: "passing",
+    health: "passing",
     reason: undefined,
     sinceMs: changes.length === 0 ? undefined : Math.max(...changes),
   };

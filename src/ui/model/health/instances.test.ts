@@ -16,13 +16,13 @@ test("a status search finds unreachable rows by their label and by its alias", (
 
 test("an instance has the status of its worst check, and an unreachable node takes precedence", () => {
   expect(verdictOf([passing, failing])).toEqual({
-    mark: "critical",
+    health: "critical",
     reason: failing,
     sinceMs: Date.parse("2026-12-22T03:12:00Z"),
   });
-  expect(verdictOf([failing, unreachableCheck("n1")]).mark).toBe("unreachable");
-  expect(verdictOf([passing])).toMatchObject({ mark: "passing", sinceMs: passing.LastTransition });
-  expect(verdictOf([]).mark).toBe("unknown");
+  expect(verdictOf([failing, unreachableCheck("n1")]).health).toBe("unreachable");
+  expect(verdictOf([passing])).toMatchObject({ health: "passing", sinceMs: passing.LastTransition });
+  expect(verdictOf([]).health).toBe("unknown");
 });
 
 test("instances are sorted failing first and counted by status", () => {
@@ -48,8 +48,8 @@ test.each([
   [{ Meta: {}, Tags: ["http", "v2"] }, "v2"],
   [{ Meta: {}, Tags: ["version=1.4.2-rc1"] }, "1.4.2-rc1"],
   [{ Meta: {}, Tags: ["http2", "primary"] }, ""],
-])("%j has the version %j", (said, version) => {
-  expect(versionOf(said)).toBe(version);
+])("%j has the version %j", (caption, version) => {
+  expect(versionOf(caption)).toBe(version);
 });
 
 test("quorum lists the unreachable voters", () => {

@@ -1,6 +1,13 @@
 /** View model for the instances of a service. */
 import type { Instance } from "../../../client/catalog/rows.ts";
-import { compareChecks, compareMarks, statusTerms, verdictOf, type Mark, type Verdict } from "./health.ts";
+import {
+  compareChecks,
+  compareStatuses,
+  statusTerms,
+  verdictOf,
+  type HealthStatus,
+  type Verdict,
+} from "./health.ts";
 import { compareNames } from "../names.ts";
 import type { SearchFields } from "../search-words.ts";
 
@@ -52,7 +59,7 @@ export function arrangeInstances(instances: readonly Instance[]): readonly Insta
 function compareInstances(one: InstanceRow, other: InstanceRow): number {
   const byReason =
     one.reason === undefined || other.reason === undefined ? 0 : compareChecks(one.reason, other.reason);
-  return compareMarks(one.mark, other.mark) || byReason || compareNames(one.id, other.id);
+  return compareStatuses(one.health, other.health) || byReason || compareNames(one.id, other.id);
 }
 
 /** Search fields of the instance list. */
@@ -62,7 +69,7 @@ export const instanceFields: SearchFields<InstanceRow> = {
   address: ({ address }) => [address],
   tag: ({ tags }) => tags,
   version: ({ version }) => [version],
-  status: ({ mark }) => statusTerms(mark),
+  status: ({ health }) => statusTerms(health),
   output: ({ reason }) => (reason === undefined ? [] : [reason.Name, reason.Output]),
   meta: ({ instance }) => Object.entries(instance.Service.Meta).map(([name, value]) => `${name}=${value}`),
 };
@@ -71,19 +78,19 @@ export const instanceFields: SearchFields<InstanceRow> = {
 export interface InstanceCounts {
   readonly total: number;
   /** Worst status of any instance. */
-  readonly worst: Mark;
+  readonly worst: HealthStatus;
   /** Number of instances with that status. For `critical`, includes unreachable ones. */
   readonly worstCount: number;
   /** Time at which the set entered that status. */
   readonly sinceMs: number | undefined;
 }
 
-export function countInstances(rows: readonly Pick<InstanceRow, "mark" | "sinceMs">[]): InstanceCounts {
-  const worst = rows.map(({ mark }) => mark).toSorted(compareMarks)[0] ?? "unknown";
+export function countInstances(rows: readonly Pick<InstanceRow, "health" | "sinceMs">[]): InstanceCounts {
+  const worst = rows.map(({ health }) => health).toSorted(compareStatuses)[0] ?? "unknown";
   // Failing and unreachable instances are equally unavailable to clients.
-  const isAffected = (mark: Mark): boolean =>
-    mark === worst || (worst === "critical" && mark === "unreachable");
-  const affected = rows.filter(({ mark }) => isAffected(mark));
+  const isAffected = (health: HealthStatus): boolean =>
+    health === worst || (worst === "critical" && health === "unreachable");
+  const affected = rows.filter(({ health }) => isAffected(health));
   const times = affected.flatMap(({ sinceMs }) => sinceMs ?? []);
   // A service is unhealthy since its first instance failed, and healthy since its last one recovered.
   const edge = worst === "passing" ? Math.max : Math.min;
@@ -132,7 +139,7 @@ export function groupInstances(rows: readonly InstanceRow[], by: Trait): readonl
     .map(([name, members]) => ({ name, ...countInstances(members) }))
     .toSorted(
       (one, other) =>
-        compareMarks(one.worst, other.worst) ||
+        compareStatuses(one.worst, other.worst) ||
         other.worstCount / other.total - one.worstCount / one.total ||
         compareNames(one.name, other.name),
     );

@@ -70,8 +70,8 @@ export function summarizeOutput(output: string): string {
     return preambles.reduce((line, preamble) => line.replace(preamble, ""), firstLine(trimmed));
   }
   // Joins the lines of indented JSON, whose first line is only a brace or a field name.
-  const said = /^\s*[{[]/u.test(body) ? oneLine(body.slice(0, gistLengthMax * 2)) : firstLine(body);
-  return (said === "" ? status.trim() : `${status.trim()}: ${said}`).slice(0, gistLengthMax);
+  const excerpt = /^\s*[{[]/u.test(body) ? oneLine(body.slice(0, gistLengthMax * 2)) : firstLine(body);
+  return (excerpt === "" ? status.trim() : `${status.trim()}: ${excerpt}`).slice(0, gistLengthMax);
 }
 
 function oneLine(text: string): string {
@@ -99,10 +99,10 @@ const variablePatterns: readonly (readonly [RegExp, string])[] = [
  * numbers in the body are masked, but not the status code.
  */
 export function sameReasonKey(output: string): string {
-  const [status, ...said] = summarizeOutput(output).split(": ");
+  const [status, ...excerpt] = summarizeOutput(output).split(": ");
   const isAnswer = httpAnswer.test(output.trim());
   const text = isAnswer
-    ? [status, said.join(": ").replace(/\d+/gu, "0")].join(": ")
+    ? [status, excerpt.join(": ").replace(/\d+/gu, "0")].join(": ")
     : summarizeOutput(output);
   return variablePatterns.reduce((known, [pattern, word]) => known.replace(pattern, word), text);
 }

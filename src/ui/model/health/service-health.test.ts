@@ -44,9 +44,9 @@ test.each<[string, Check[], string]>([
     InstancesWarning: warning,
   });
   const [row] = healthOfServices([summary], checks);
-  expect(`${row?.mark} ${row?.count}${row?.isDown === true ? " down" : ""}`).toBe(expected);
+  expect(`${row?.health} ${row?.count}${row?.isDown === true ? " down" : ""}`).toBe(expected);
   expect(countInstances(instances.map(verdictOf))).toMatchObject({
-    worst: row?.mark,
+    worst: row?.health,
     worstCount: row?.count,
   });
 });
@@ -59,6 +59,6 @@ test("a sidecar does not repeat the failure of its service or node", () => {
   ];
   const alias = check({ ServiceName: "web-sidecar-proxy", ServiceID: "proxy", Type: "alias" });
   expect(healthOfServices(summaries, [check(), alias, unreachableCheck("n2")])).toMatchObject([
-    { mark: "critical", sidecar: { mark: "passing" } },
+    { health: "critical", sidecar: { health: "passing" } },
   ]);
 });

@@ -1,6 +1,6 @@
 /** Status of each service, for the overview, the service list and the mesh map. */
 import type { Check, ServiceSummary } from "../../../client/catalog/rows.ts";
-import { compareMarks, isFailing, verdictOf, worstOf, type Mark, type Verdict } from "./health.ts";
+import { compareStatuses, isFailing, verdictOf, worstOf, type HealthStatus, type Verdict } from "./health.ts";
 
 /** Status of the instances of one service. */
 export interface ServiceStatus extends Verdict {
@@ -16,7 +16,7 @@ export interface ServiceStatus extends Verdict {
 
 export interface ServiceHealth extends ServiceStatus {
   /** The worse status of the service and its sidecar. */
-  readonly worst: Mark;
+  readonly worst: HealthStatus;
   /** Status of the sidecar, without the failures that it shares with the service. */
   readonly sidecar: ServiceStatus | undefined;
   readonly summary: ServiceSummary;
@@ -52,7 +52,8 @@ export function healthOfServices(
         ({ Type }) => Type !== "alias" || summary.ChecksCritical === 0 || status.reason === undefined,
       );
       const sidecar = proxy && statusOf(proxy, checks && unhealthyInstances(proxy, ofProxy, new Map()));
-      const worst = sidecar && compareMarks(sidecar.mark, status.mark) < 0 ? sidecar.mark : status.mark;
+      const worst =
+        sidecar && compareStatuses(sidecar.health, status.health) < 0 ? sidecar.health : status.health;
       return { ...status, worst, sidecar, summary };
     });
 }
@@ -71,7 +72,7 @@ function unhealthyInstances(
   ]
     .map(verdictOf)
     .toSorted(
-      (one, other) => compareMarks(one.mark, other.mark) || (one.sinceMs ?? 0) - (other.sinceMs ?? 0),
+      (one, other) => compareStatuses(one.health, other.health) || (one.sinceMs ?? 0) - (other.sinceMs ?? 0),
     );
 }
 
@@ -86,11 +87,11 @@ function statusOf(summary: ServiceSummary, unhealthy: readonly Verdict[] | undef
   // The agent counts a sidecar's checks with its service's, so the counts alone prove no failure.
   const fallback = unhealthy === undefined || counted === "unknown" ? counted : "passing";
   const [first] = unhealthy ?? [];
-  const mark = first?.mark ?? fallback;
-  const sizeOf = (fits: (mark: Mark) => boolean): number =>
-    unhealthy?.filter((one) => fits(one.mark)).length ?? 0;
+  const health = first?.health ?? fallback;
+  const sizeOf = (fits: (health: HealthStatus) => boolean): number =>
+    unhealthy?.filter((one) => fits(one.health)).length ?? 0;
   // A node can have several instances, which only the agent's counts reveal. Consul's agents have no such counts.
-  const failingCount = isFailing(mark)
+  const failingCount = isFailing(health)
     ? Math.max(1, sizeOf(isFailing), critical - sizeOf((one) => one === "maintenance"))
     : 0;
   const maintainedCount = Math.max(
@@ -103,13 +104,16 @@ function statusOf(summary: ServiceSummary, unhealthy: readonly Verdict[] | undef
     sizeOf((one) => one === "warning"),
   );
   const total = Math.max(summary.InstanceCount, unhealthy?.length ?? 0);
-  const counts: Partial<Record<Mark, number>> = { maintenance: maintainedCount, warning: warnedCount };
+  const counts: Partial<Record<HealthStatus, number>> = {
+    maintenance: maintainedCount,
+    warning: warnedCount,
+  };
   return {
     name: summary.Name,
-    mark,
+    health,
     reason: first?.reason,
     sinceMs: first?.sinceMs ?? summary.LastTransition,
-    count: failingCount > 0 ? failingCount : (counts[mark] ?? total),
+    count: failingCount > 0 ? failingCount : (counts[health] ?? total),
     total,
     maintainedCount,
     isDown: failingCount > 0 && total > 0 && failingCount + maintainedCount >= total,

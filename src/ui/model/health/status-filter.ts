@@ -1,5 +1,5 @@
 /** Status filter of the service and node lists. */
-import type { Mark } from "./health.ts";
+import type { HealthStatus } from "./health.ts";
 
 /** Values of `?status=`, in display order. `down` is a subset of `critical`. */
 export const statusFilters = [
@@ -15,11 +15,11 @@ export type StatusFilter = (typeof statusFilters)[number];
 
 /** Returns the filters that select a row. Imported rows stand apart, so that the counts describe this cluster. */
 export function statusFiltersOf(row: {
-  readonly mark: Mark;
+  readonly health: HealthStatus;
   readonly peer: string;
   readonly isDown?: boolean;
 }): readonly StatusFilter[] {
   if (row.peer !== "") return ["imported"];
-  const own = row.mark === "unreachable" ? "critical" : row.mark;
+  const own = row.health === "unreachable" ? "critical" : row.health;
   return row.isDown === true ? ["down", own] : [own];
 }

@@ -1,6 +1,6 @@
 /** Totals of the overview. They come from the rows and filters of the lists, so that both show the same numbers. */
 import type { Facts, HealthIssue } from "./health-issues.ts";
-import { nodeMarker } from "./node-mark.ts";
+import { nodeHealthLookup } from "./node-health.ts";
 import { healthOfServices } from "./service-health.ts";
 import { instanceBlocks } from "../service-rows.ts";
 import { statusFiltersOf, type StatusFilter } from "./status-filter.ts";
@@ -18,15 +18,15 @@ export interface Totals {
 
 export function totalsOf({ services, checks, nodes }: Facts): Totals {
   const rows = healthOfServices(services, checks);
-  const nodeMark = nodeMarker(checks);
+  const nodeHealth = nodeHealthLookup(checks);
   return {
     services: tallyOf(
-      rows.map(({ worst, isDown }) => [statusFiltersOf({ mark: worst, isDown, peer: "" }), 1]),
+      rows.map(({ worst, isDown }) => [statusFiltersOf({ health: worst, isDown, peer: "" }), 1]),
     ),
     instances: tallyOf(
-      rows.flatMap(instanceBlocks).map(([mark, size]) => [statusFiltersOf({ mark, peer: "" }), size]),
+      rows.flatMap(instanceBlocks).map(([health, size]) => [statusFiltersOf({ health, peer: "" }), size]),
     ),
-    nodes: tallyOf(nodes.map((node) => [statusFiltersOf({ mark: nodeMark(node), peer: "" }), 1])),
+    nodes: tallyOf(nodes.map((node) => [statusFiltersOf({ health: nodeHealth(node), peer: "" }), 1])),
   };
 }
 
@@ -61,11 +61,11 @@ export function summaryOf(issues: readonly HealthIssue[], { services }: Totals, 
   return {
     serviceCount: services.total,
     failingCount: services.critical ?? 0,
-    warnedCount: count(({ mark }) => mark === "warning"),
-    unreachableServerCount: count(({ mark, isServer }) => mark === "unreachable" && isServer),
-    unreachableNodeCount: count(({ mark, isServer }) => mark === "unreachable" && !isServer),
-    failingNodeCount: count(({ kind, mark }) => kind === "node" && mark === "critical"),
-    maintenanceCount: count(({ mark }) => mark === "maintenance"),
+    warnedCount: count(({ health }) => health === "warning"),
+    unreachableServerCount: count(({ health, isServer }) => health === "unreachable" && isServer),
+    unreachableNodeCount: count(({ health, isServer }) => health === "unreachable" && !isServer),
+    failingNodeCount: count(({ kind, health }) => kind === "node" && health === "critical"),
+    maintenanceCount: count(({ health }) => health === "maintenance"),
     isPartial,
   };
 }

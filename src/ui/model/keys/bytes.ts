@@ -24,8 +24,8 @@ export function renderHexTable(bytes: Uint8Array): string {
   for (let at = 0; at < bytes.length; at += rowBytes) {
     const row = bytes.subarray(at, at + rowBytes);
     const readable = [...row].map((byte) => (byte >= 0x20 && byte < 0x7f ? String.fromCharCode(byte) : "."));
-    const place = at.toString(16).padStart(8, "0");
-    lines.push(`${place}  ${pairs(row).padEnd(rowBytes * 3 - 1)}  ${readable.join("")}`);
+    const offset = at.toString(16).padStart(8, "0");
+    lines.push(`${offset}  ${pairs(row).padEnd(rowBytes * 3 - 1)}  ${readable.join("")}`);
   }
   return lines.join("\n");
 }

@@ -57,8 +57,8 @@ export function mergeTexts(
     let to = from;
     for (; next < all.length && (all[next]?.from ?? 0) <= to; next += 1)
       to = Math.max(to, all[next]?.to ?? 0);
-    const place = { from, to };
-    const [own, others] = sides.map((hunks) => versionOf(base, hunks, place));
+    const range = { from, to };
+    const [own, others] = sides.map((hunks) => versionOf(base, hunks, range));
     const old = base.slice(from, to);
     lines.push(...base.slice(at, from));
     at = to;

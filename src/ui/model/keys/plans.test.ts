@@ -6,7 +6,7 @@ import { readKeyFile, renderJsonFile, renderYamlFile } from "./key-file.ts";
 import {
   compareEntries,
   outermost,
-  placeOf,
+  cursorOf,
   planDelete,
   planImport,
   planRestore,
@@ -42,7 +42,7 @@ test.each([
   { typed: "new", chosen: "old/a", key: "old/a", isAlone: false, to: "new/a" },
   { typed: "backup/", chosen: "", key: "a/b", isAlone: true, to: "backup/a/b" },
 ])("$key goes to $to", ({ typed, to, ...chosen }) => {
-  expect(placeOf(typed, chosen)).toBe(to);
+  expect(cursorOf(typed, chosen)).toBe(to);
 });
 
 test("delete and undo use check-and-set", () => {

@@ -13,7 +13,7 @@ export interface Chosen {
 }
 
 /** Returns a key's destination. `typed` is a folder, or the new name of a single selected item. */
-export function placeOf(typed: string, { chosen, key, isAlone }: Chosen): string {
+export function cursorOf(typed: string, { chosen, key, isAlone }: Chosen): string {
   const inside = key.slice(chosen.length);
   if (isAlone && !isFolder(chosen) && !isFolder(typed)) return typed;
   const folder = isFolder(typed) ? typed : `${typed}/`;

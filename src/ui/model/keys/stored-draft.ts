@@ -31,10 +31,10 @@ interface StoredBase {
 
 /** Opens the drafts of a datacenter. */
 export function openDrafts(storage: DraftStorage, datacenter: string): Drafts {
-  const placeOf = (key: string): string => `proconsul-draft ${datacenter} ${key}`;
+  const cursorOf = (key: string): string => `proconsul-draft ${datacenter} ${key}`;
   return {
     get: (key) => {
-      const text = storage.getItem(placeOf(key));
+      const text = storage.getItem(cursorOf(key));
       if (text === null) return undefined;
       const { base, ...draft } = JSON.parse(text) as Omit<Draft, "base"> & { readonly base?: StoredBase };
       return {
@@ -48,15 +48,15 @@ export function openDrafts(storage: DraftStorage, datacenter: string): Drafts {
         flags: String(base.flags),
       };
       try {
-        storage.setItem(placeOf(key), JSON.stringify({ ...draft, base: stored }));
+        storage.setItem(cursorOf(key), JSON.stringify({ ...draft, base: stored }));
         return true;
       } catch (error) {
         // Quota exceeded. Removes any older draft of the key, so that it does not reappear.
         if (!(error instanceof DOMException)) throw error;
-        storage.removeItem(placeOf(key));
+        storage.removeItem(cursorOf(key));
         return false;
       }
     },
-    drop: (key) => storage.removeItem(placeOf(key)),
+    drop: (key) => storage.removeItem(cursorOf(key)),
   };
 }

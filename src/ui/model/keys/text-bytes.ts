@@ -1,6 +1,6 @@
 /** Encodes edited text back to bytes. */
 import { diffLines } from "./line-diff.ts";
-import { mark, type Encoding, type TextForm } from "./value.ts";
+import { byteOrderMark, type Encoding, type TextForm } from "./value.ts";
 
 const encoder = new TextEncoder();
 
@@ -10,12 +10,12 @@ export function bytesOfText(text: string, form: TextForm): Uint8Array {
     typeof form.breaks === "string"
       ? text.replaceAll("\n", form.breaks)
       : withBreaks(text, form.text, form.breaks);
-  return encode((form.hasMark ? mark : "") + body, form.encoding);
+  return encode((form.hasMark ? byteOrderMark : "") + body, form.encoding);
 }
 
 function withBreaks(text: string, before: string, breaks: readonly string[]): string {
   const lines = text.split("\n");
-  const usual = mostFrequent(breaks);
+  const commonest = mostFrequent(breaks);
   const ends: string[] = [];
   let at = 0;
   // A changed line keeps the ending of the line that it replaces.
@@ -25,11 +25,11 @@ function withBreaks(text: string, before: string, breaks: readonly string[]): st
     const old = breaks.slice(at, at + count);
     if (!added) at += count;
     if (!removed)
-      for (let line = 0; line < count; line += 1) ends.push((added ? replaced : old)[line] ?? usual);
+      for (let line = 0; line < count; line += 1) ends.push((added ? replaced : old)[line] ?? commonest);
     replaced = removed ? old : [];
   }
   return lines
-    .map((line, index) => (index === lines.length - 1 ? line : line + (ends[index] ?? usual)))
+    .map((line, index) => (index === lines.length - 1 ? line : line + (ends[index] ?? commonest)))
     .join("");
 }
 

@@ -28,7 +28,7 @@ export type ValueForm = TextForm | { readonly kind: "bytes" };
 const bytesForm: ValueForm = { kind: "bytes" };
 const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 /** Byte-order mark. */
-export const mark = "\ufeff";
+export const byteOrderMark = "\ufeff";
 const anyBreak = /\r\n|\r|\n/u;
 
 /** Classifies `value` as text or binary. */
@@ -58,7 +58,7 @@ function decode(value: Uint8Array, encoding: Encoding): string | undefined {
 }
 
 function toTextForm(raw: string, encoding: Encoding): TextForm {
-  const hasMark = raw.startsWith(mark);
+  const hasMark = raw.startsWith(byteOrderMark);
   const { text, breaks } = splitBreaks(hasMark ? raw.slice(1) : raw);
   return { kind: "text", text, encoding, hasMark, breaks };
 }
@@ -73,7 +73,7 @@ function splitBreaks(raw: string): Pick<TextForm, "text" | "breaks"> {
 const yamlLine = /^(?:---|%YAML|(?:- )?(?:"[^"\n]*"|'[^'\n]*'|[\w./-]+):(?: .*)?$|- \S)/mu;
 
 /** Number of characters inspected to detect the syntax. */
-const looksAt = 4_096;
+const watches = 4_096;
 
 /** Largest value that a folder's table loads and edits. */
 export const inlineBytesMax = 16 * 1024;
@@ -94,7 +94,7 @@ export function syntaxOfEdit(edit: { readonly base: string; readonly text: strin
 export function syntaxOf(text: string, key: string): Syntax {
   const declared = declaredSyntax(key);
   if (declared !== undefined) return declared;
-  const start = text.slice(0, looksAt).trimStart();
+  const start = text.slice(0, watches).trimStart();
   // Another extension, as in `app.ini` or `db.settings`, needs stronger evidence.
   if (/\.\w+$/u.test(key)) return /^(?:\[\s*)?\{\s*"/u.test(start) ? "json" : "text";
   if (/^[[{]/u.test(start)) return "json";

@@ -42,7 +42,7 @@ const graphOf = (facts: Partial<MeshFacts>): Graph =>
   });
 
 const brief = ({ calls }: Graph): readonly string[] =>
-  calls.map(({ from, to, ruling, via }) => `${from} > ${to} ${ruling} ${via}`.trim()).toSorted();
+  calls.map(({ from, to, outcome, via }) => `${from} > ${to} ${outcome} ${via}`.trim()).toSorted();
 
 test("has the mesh's services and their upstreams, decided by the default policy once it is known", () => {
   const graph = graphOf({});

@@ -1,12 +1,24 @@
 /** Builds the mesh's call graph from declared upstreams, gateways, intentions and measured traffic. */
 import type { IntentionRow } from "../../../client/mesh/rows.ts";
-import type { Mark } from "../health/health.ts";
-import { actionOf, anyService, matchingIntention, type Endpoints, type Ruling } from "../mesh/intentions.ts";
+import type { HealthStatus } from "../health/health.ts";
+import {
+  actionOf,
+  anyService,
+  matchingIntention,
+  type Endpoints,
+  type IntentionOutcome,
+} from "../mesh/intentions.ts";
 import type { ServiceHealth } from "../health/service-health.ts";
 import type { Rates, Sample } from "./rates.ts";
-import { gatewayUpstreams, localPlace, targetResolver, type Place, type RoutingEntry } from "./routes.ts";
+import {
+  gatewayUpstreams,
+  localTarget,
+  targetResolver,
+  type ServiceTarget,
+  type RoutingEntry,
+} from "./routes.ts";
 
-export interface MapService extends Place {
+export interface MapService extends ServiceTarget {
   /** The name, followed by the peer or datacenter if the service is remote. */
   readonly id: string;
   /** Undefined if the service is remote, has no instances or is hidden by ACLs. */
@@ -24,7 +36,7 @@ export interface Call {
   /** Declared upstream that routes to the destination; "" if it is the destination itself. */
   readonly via: string;
   /** `unknown` if a peer decides, ACLs hide the intentions, or the default policy is not known yet. */
-  readonly ruling: Ruling | "unknown";
+  readonly outcome: IntentionOutcome | "unknown";
   /** The deciding intention, `default` for the default policy, or undefined if that is unknown. */
   readonly decidedBy: IntentionRow | "default" | undefined;
   /** Per second; 0 if none was measured. */
@@ -49,8 +61,8 @@ export interface MeshFacts {
 }
 
 interface Link {
-  readonly source: Place;
-  readonly target: Place;
+  readonly source: ServiceTarget;
+  readonly target: ServiceTarget;
   readonly origin: Call["origin"];
   readonly via: string;
 }
@@ -61,7 +73,7 @@ export function meshGraph(facts: MeshFacts): Graph {
   const rows = new Map(facts.rows.map((row) => [row.summary.Name, row]));
   const rejected = new Map(rates?.rejected.map(({ source, rate }) => [source, rate]));
   const services = new Map<string, MapService>();
-  const add = ({ name, peer, datacenter: named }: Place): string => {
+  const add = ({ name, peer, datacenter: named }: ServiceTarget): string => {
     const datacenter = peer !== "" || named === facts.datacenter ? "" : named;
     const isLocal = peer === "" && datacenter === "";
     const id = isLocal ? name : `${name} (${peer === "" ? datacenter : `peer ${peer}`})`;
@@ -72,9 +84,10 @@ export function meshGraph(facts: MeshFacts): Graph {
     services.set(id, { id, name, peer, datacenter, ...own });
     return id;
   };
-  const keyOf = (source: Place, target: Place): string => `${add(source)}\u0000${add(target)}`;
+  const keyOf = (source: ServiceTarget, target: ServiceTarget): string =>
+    `${add(source)}\u0000${add(target)}`;
   const byCall = (samples: readonly Sample[] = []): ReadonlyMap<string, number> =>
-    new Map(samples.map((sample) => [keyOf(localPlace(sample.source), targetOf(sample)), sample.rate]));
+    new Map(samples.map((sample) => [keyOf(localTarget(sample.source), targetOf(sample)), sample.rate]));
   const [requests, forbidden] = [byCall(rates?.requests), byCall(rates?.forbidden)];
   const decide = decider(facts, rows);
   const calls = new Map<string, Call>();
@@ -83,11 +96,20 @@ export function meshGraph(facts: MeshFacts): Graph {
     if (calls.has(key)) continue;
     const ends = { source: source.name, destination: target.name, peer: source.peer };
     const decidedBy = target.peer === "" ? decide(ends) : undefined;
-    const ruling = typeof decidedBy === "object" ? actionOf(decidedBy) : "unknown";
+    const outcome = typeof decidedBy === "object" ? actionOf(decidedBy) : "unknown";
     const measured = { rate: requests.get(key) ?? 0, forbiddenRate: forbidden.get(key) ?? 0 };
-    calls.set(key, { from: add(source), to: add(target), ends, origin, via, ruling, decidedBy, ...measured });
+    calls.set(key, {
+      from: add(source),
+      to: add(target),
+      ends,
+      origin,
+      via,
+      outcome,
+      decidedBy,
+      ...measured,
+    });
   }
-  for (const { summary } of facts.rows.filter(isInMesh)) add(localPlace(summary.Name));
+  for (const { summary } of facts.rows.filter(isInMesh)) add(localTarget(summary.Name));
   return { services, calls: [...calls.values()] };
 }
 
@@ -95,7 +117,11 @@ function isInMesh({ summary: { Kind, ConnectedWithProxy, ConnectNative } }: Serv
   return ConnectedWithProxy || ConnectNative || Kind === "ingress-gateway" || Kind === "api-gateway";
 }
 
-const targetOf = ({ destination: name, peer, datacenter }: Sample): Place => ({ name, peer, datacenter });
+const targetOf = ({ destination: name, peer, datacenter }: Sample): ServiceTarget => ({
+  name,
+  peer,
+  datacenter,
+});
 
 /** Lists the evidence of calls, strongest first. */
 function linksOf({ rows, entries, intentions = [], rates }: MeshFacts): readonly Link[] {
@@ -107,17 +133,17 @@ function linksOf({ rows, entries, intentions = [], rates }: MeshFacts): readonly
           [summary.Name, { name: Name, peer: Peer, datacenter: Datacenter }] as const,
       ),
     ),
-    ...gatewayUpstreams(entries).map(([gateway, service]) => [gateway, localPlace(service)] as const),
+    ...gatewayUpstreams(entries).map(([gateway, service]) => [gateway, localTarget(service)] as const),
   ];
   return [
     ...declared.flatMap(([caller, upstream]) =>
       targetsOf(upstream).map((target): Link => {
         const via = target.name === upstream.name ? "" : upstream.name;
-        return { source: localPlace(caller), target, origin: "upstream", via };
+        return { source: localTarget(caller), target, origin: "upstream", via };
       }),
     ),
     ...(rates?.requests ?? []).map((sample): Link => ({
-      source: localPlace(sample.source),
+      source: localTarget(sample.source),
       target: targetOf(sample),
       origin: "traffic",
       via: "",
@@ -127,8 +153,8 @@ function linksOf({ rows, entries, intentions = [], rates }: MeshFacts): readonly
         ({ SourceName, DestinationName }) => SourceName !== anyService && DestinationName !== anyService,
       )
       .map(({ SourceName, SourcePeer: peer, DestinationName }): Link => {
-        const source = { ...localPlace(SourceName), peer };
-        return { source, target: localPlace(DestinationName), origin: "intention", via: "" };
+        const source = { ...localTarget(SourceName), peer };
+        return { source, target: localTarget(DestinationName), origin: "intention", via: "" };
       }),
   ];
 }
@@ -157,20 +183,20 @@ export function defaultProbe({ calls }: Graph): Endpoints | undefined {
 
 export function withDefaultPolicy(graph: Graph, isAllowed: boolean | undefined): Graph {
   if (isAllowed === undefined) return graph;
-  const ruling = isAllowed ? "allow" : "deny";
+  const outcome = isAllowed ? "allow" : "deny";
   return {
     ...graph,
-    calls: graph.calls.map((call) => (call.decidedBy === "default" ? { ...call, ruling } : call)),
+    calls: graph.calls.map((call) => (call.decidedBy === "default" ? { ...call, outcome } : call)),
   };
 }
 
 /** Reports if an intention denies the call, or if 403 responses were measured. */
-export function isDenied({ ruling, forbiddenRate }: Call): boolean {
-  return ruling === "deny" || forbiddenRate > 0;
+export function isDenied({ outcome, forbiddenRate }: Call): boolean {
+  return outcome === "deny" || forbiddenRate > 0;
 }
 
 /** Returns the worse status of a service and its sidecar. */
-export function markOf({ row }: MapService): Mark {
+export function healthOf({ row }: MapService): HealthStatus {
   return row?.worst ?? "unknown";
 }
 
@@ -188,7 +214,7 @@ export function around({ services, calls }: Graph, isChosen: (service: MapServic
 export function problemsOf({ services, calls }: Graph): Graph {
   const all = [...services.values()];
   const unhealthy = new Set(
-    all.filter((one) => markOf(one) !== "passing" && markOf(one) !== "unknown").map(({ id }) => id),
+    all.filter((one) => healthOf(one) !== "passing" && healthOf(one) !== "unknown").map(({ id }) => id),
   );
   const rejecting = all.filter(({ rejectedRate }) => rejectedRate > 0).map(({ id }) => id);
   return subgraph(
@@ -199,6 +225,6 @@ export function problemsOf({ services, calls }: Graph): Graph {
 }
 
 function subgraph(services: Graph["services"], ids: Iterable<string>, calls: readonly Call[]): Graph {
-  const kept = new Set([...ids, ...calls.flatMap(({ from, to }) => [from, to])]);
-  return { services: new Map([...services].filter(([id]) => kept.has(id))), calls };
+  const included = new Set([...ids, ...calls.flatMap(({ from, to }) => [from, to])]);
+  return { services: new Map([...services].filter(([id]) => included.has(id))), calls };
 }

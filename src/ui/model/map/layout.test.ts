@@ -46,10 +46,10 @@ test("any graph gets distinct cells within the grid, whatever the order of the i
       fc.array(fc.record({ from: id, to: id }), { size: "medium" }),
       (ids, edges) => {
         const { cells, columnCount, rowCount } = layOut(ids, edges);
-        const places = [...cells.values()];
-        expect(new Set(places.map(({ column, row }) => `${column} ${row}`)).size).toBe(ids.length);
+        const positions = [...cells.values()];
+        expect(new Set(positions.map(({ column, row }) => `${column} ${row}`)).size).toBe(ids.length);
         expect(
-          places.filter(
+          positions.filter(
             ({ column, row }) => column < 0 || row < 0 || column >= columnCount || row >= rowCount,
           ),
         ).toEqual([]);

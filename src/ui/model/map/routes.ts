@@ -2,13 +2,13 @@
 import { listOf, objectOf, text, type Read } from "../../../client/json/reader.ts";
 
 /** A service of this datacenter, or of the named peer or datacenter. */
-export interface Place {
+export interface ServiceTarget {
   readonly name: string;
   readonly peer: string;
   readonly datacenter: string;
 }
 
-export const localPlace = (name: string): Place => ({ name, peer: "", datacenter: "" });
+export const localTarget = (name: string): ServiceTarget => ({ name, peer: "", datacenter: "" });
 
 const named = listOf(objectOf({ Name: text }));
 const destination = { Service: text, ServiceSubset: text } as const;
@@ -49,29 +49,35 @@ export function gatewayUpstreams(
 }
 
 /** Returns a function that follows routers, splitters and redirects to an upstream's targets. It omits failover. */
-export function targetResolver(entries: readonly RoutingEntry[]): (upstream: Place) => readonly Place[] {
+export function targetResolver(
+  entries: readonly RoutingEntry[],
+): (upstream: ServiceTarget) => readonly ServiceTarget[] {
   const known = new Map(entries.map((entry) => [`${entry.Kind} ${entry.Name}`, entry]));
   // Servers reject cycles, but `path` keeps one from recursing forever.
-  const redirected = (place: Place, path: readonly string[]): Place => {
+  const redirected = (target: ServiceTarget, path: readonly string[]): ServiceTarget => {
     const {
       Service = "",
       Peer: peer = "",
       Datacenter = "",
-    } = known.get(`service-resolver ${place.name}`)?.Redirect ?? {};
-    const next = { name: Service || place.name, peer, datacenter: Datacenter || place.datacenter };
-    return peer !== "" || [...path, place.name].includes(next.name)
+    } = known.get(`service-resolver ${target.name}`)?.Redirect ?? {};
+    const next = { name: Service || target.name, peer, datacenter: Datacenter || target.datacenter };
+    return peer !== "" || [...path, target.name].includes(next.name)
       ? next
-      : redirected(next, [...path, place.name]);
+      : redirected(next, [...path, target.name]);
   };
-  const split = (place: Place, subset: string, path: readonly string[]): readonly Place[] => {
+  const split = (
+    target: ServiceTarget,
+    subset: string,
+    path: readonly string[],
+  ): readonly ServiceTarget[] => {
     const splits =
-      subset === "" && !path.includes(place.name)
-        ? known.get(`service-splitter ${place.name}`)?.Splits
+      subset === "" && !path.includes(target.name)
+        ? known.get(`service-splitter ${target.name}`)?.Splits
         : undefined;
     return (
       splits?.flatMap(({ Service, ServiceSubset }) =>
-        split({ ...place, name: Service || place.name }, ServiceSubset, [...path, place.name]),
-      ) ?? [redirected(place, [])]
+        split({ ...target, name: Service || target.name }, ServiceSubset, [...path, target.name]),
+      ) ?? [redirected(target, [])]
     );
   };
   return (upstream) => {

@@ -25,7 +25,7 @@ export function withSecretsOf(stored: JsonRecord, edited: JsonRecord): JsonRecor
 }
 
 /** Returns the permission that writing an entry requires. */
-export function rightToWrite({ kind, name }: { readonly kind: string; readonly name: string }): Right {
+export function writePermission({ kind, name }: { readonly kind: string; readonly name: string }): Right {
   if (!kind.startsWith("service-")) return { Resource: "mesh", Access: "write" };
   return {
     Resource: kind === "service-intentions" ? "intention" : "service",

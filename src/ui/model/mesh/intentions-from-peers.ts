@@ -26,14 +26,14 @@ export interface IntentionBody {
 /** Returns the entry with this intention added, replacing one for the same source. */
 export function withSource(entry: JsonRecord | undefined, ends: Endpoints, body: IntentionBody): JsonRecord {
   const { Action, Permissions, Description } = body;
-  const said = { Description, ...(Permissions === undefined ? { Action } : { Permissions }) };
-  const fresh = { Name: ends.source, Peer: ends.peer, ...said };
+  const fields = { Description, ...(Permissions === undefined ? { Action } : { Permissions }) };
+  const fresh = { Name: ends.source, Peer: ends.peer, ...fields };
   const sources = sourcesOf(entry);
   const Sources = sources.some((row) => isOf(row, ends))
     ? sources.map((row) => {
         if (!isOf(row, ends)) return row;
         const { Action: _, Permissions: __, ...rest } = row;
-        return { ...rest, ...said };
+        return { ...rest, ...fields };
       })
     : [...sources, fresh];
   return { ...entry, Kind: "service-intentions", Name: ends.destination, Sources };

@@ -52,9 +52,12 @@ export function renderEndpoints({ source, destination, peer = "" }: Endpoints): 
 }
 
 /** Effect of an intention; `requests` means that L7 permissions apply. */
-export type Ruling = "allow" | "deny" | "requests";
+export type IntentionOutcome = "allow" | "deny" | "requests";
 
-export function actionOf({ Action, Permissions }: Pick<IntentionRow, "Action" | "Permissions">): Ruling {
+export function actionOf({
+  Action,
+  Permissions,
+}: Pick<IntentionRow, "Action" | "Permissions">): IntentionOutcome {
   if (Permissions.length > 0) return "requests";
   return Action === "allow" ? "allow" : "deny";
 }

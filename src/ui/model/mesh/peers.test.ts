@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { toPeering } from "../../../client/mesh/peerings.ts";
 import { exportsTo, withExport, withoutExport } from "../../../client/mesh/exported-services.ts";
-import { comparePeerings, lastContactOf, peeringStateOf, markOfPeering } from "./peers.ts";
+import { comparePeerings, lastContactOf, peeringStateOf, healthOfPeering } from "./peers.ts";
 
 const peering = (Name: string, State: string) => toPeering({ Name, State });
 
@@ -16,7 +16,7 @@ test("failing peerings sort first, and unknown states are tolerated", () => {
   ];
   expect(links.toSorted(comparePeerings).map(({ Name }) => Name)).toEqual(["c", "d", "e", "f", "a", "b"]);
   expect(peeringStateOf(peering("g", "SLEEPING"))).toBe("UNDEFINED");
-  expect(markOfPeering(peering("g", "toString"))).toBe("unknown");
+  expect(healthOfPeering(peering("g", "toString"))).toBe("unknown");
   const dialing = toPeering({ State: "PENDING", PeerServerAddresses: ["192.0.2.7:8503"] });
   expect(peeringStateOf(dialing)).toBe("REFUSED");
 });

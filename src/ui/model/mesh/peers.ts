@@ -1,6 +1,6 @@
 /** Peering states and their sort order. */
 import type { PeeringRow } from "../../../client/mesh/peerings.ts";
-import { compareMarks, type Mark } from "../health/health.ts";
+import { compareStatuses, type HealthStatus } from "../health/health.ts";
 import { compareNames } from "../names.ts";
 import type { SearchFields } from "../search-words.ts";
 
@@ -16,7 +16,7 @@ const marks = {
   /** Deleted by the peer. */
   TERMINATED: "unreachable",
   UNDEFINED: "unknown",
-} as const satisfies Readonly<Record<string, Mark>>;
+} as const satisfies Readonly<Record<string, HealthStatus>>;
 
 export type PeeringState = keyof typeof marks;
 
@@ -28,13 +28,13 @@ export function peeringStateOf({ State, PeerServerAddresses }: Facts): PeeringSt
   return Object.hasOwn(marks, State) ? (State as PeeringState) : "UNDEFINED";
 }
 
-export function markOfPeering(peering: Facts): Mark {
+export function healthOfPeering(peering: Facts): HealthStatus {
   return marks[peeringStateOf(peering)];
 }
 
 /** Sorts by severity, then by name. */
 export function comparePeerings(one: PeeringRow, other: PeeringRow): number {
-  return compareMarks(markOfPeering(one), markOfPeering(other)) || compareNames(one.Name, other.Name);
+  return compareStatuses(healthOfPeering(one), healthOfPeering(other)) || compareNames(one.Name, other.Name);
 }
 
 /** Returns the time of the last heartbeat or other message from the peer. */

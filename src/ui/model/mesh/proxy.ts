@@ -28,10 +28,10 @@ export function upstreamsOf({ Proxy }: Pick<Service, "Proxy">): Pairs {
       const { DestinationName, DestinationPort, LocalBindAddress, LocalBindPort, LocalBindSocketPath } =
         upstream;
       const host = LocalBindAddress === "" ? "127.0.0.1" : LocalBindAddress;
-      const elsewhere = upstream.DestinationPeer || upstream.Datacenter;
+      const remote = upstream.DestinationPeer || upstream.Datacenter;
       const name = DestinationPort === "" ? DestinationName : `${DestinationName}:${DestinationPort}`;
       return [
-        elsewhere === "" ? name : `${name} · ${elsewhere}`,
+        remote === "" ? name : `${name} · ${remote}`,
         LocalBindSocketPath === "" ? `${host}:${LocalBindPort}` : LocalBindSocketPath,
       ];
     }),

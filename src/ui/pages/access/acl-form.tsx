@@ -14,18 +14,18 @@ import { RowForm, type RowFormProps } from "../../parts/rows/row-form.tsx";
 import { useDisabledReason } from "../../parts/rows/use-disabled-reason.ts";
 import { useUi } from "../../parts/ui.ts";
 
-const right: Right = { Resource: "acl", Access: "write" };
+const permission: Right = { Resource: "acl", Access: "write" };
 
 /** Returns the reason why ACLs cannot be edited; undefined if there is no known one. */
 export function useAclDisabledReason(): string | undefined {
-  return useDisabledReason(right);
+  return useDisabledReason(permission);
 }
 
 export function AclForm<Row extends { readonly ModifyIndex: number }, Draft extends object>({
   kind,
   id,
   ...rest
-}: Omit<RowFormProps<Row, Draft, AclRequest<Row>>, "store" | "right" | "isNew"> & {
+}: Omit<RowFormProps<Row, Draft, AclRequest<Row>>, "store" | "permission" | "isNew"> & {
   readonly kind: AclKind<Row, unknown>;
   /** Undefined for a new resource. */
   readonly id: string | undefined;
@@ -37,7 +37,7 @@ export function AclForm<Row extends { readonly ModifyIndex: number }, Draft exte
     read: () => aclRead(agent, kind, { key }),
     update: (row: AclRequest<Row>) => aclUpdate(agent, kind, { key, row }),
   };
-  return <RowForm {...rest} store={store} right={right} isNew={id === undefined} />;
+  return <RowForm {...rest} store={store} permission={permission} isNew={id === undefined} />;
 }
 
 export function AclDeleteButton({
@@ -59,7 +59,7 @@ export function AclDeleteButton({
   return (
     <DeleteButton
       name={name}
-      right={right}
+      permission={permission}
       remove={() => aclDelete(live.agent, kind, id)}
       next={{ page: "accessTab", tab }}
     >

@@ -35,7 +35,7 @@ export function Page(): JSX.Element {
     const refusal = brought.get("error_description") ?? brought.get("error");
     if (refusal !== null) return words.refused(refusal);
     if (login === undefined) return words.unknown;
-    access.logIn(await finishLogin(login, brought), { isKept: login.isKept });
+    access.logIn(await finishLogin(login, brought), { isPersistent: login.isPersistent });
     // Replaces the history entry, because the authorization code in this URL is single-use.
     location.replace(login.from);
     return "";

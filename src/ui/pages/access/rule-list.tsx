@@ -150,11 +150,11 @@ function RuleDialog({
   const keep = async (): Promise<void> => {
     const { ID, Description, Selector, BindType, BindName, BindVars } = rule;
     const row = { AuthMethod: method, Description, Selector, BindType, BindName, BindVars };
-    const kept =
+    const unchanged =
       ID === ""
         ? aclCreate(live.agent, aclBindingRules, row)
         : aclUpdate(live.agent, aclBindingRules, { key: ID, row });
-    await kept.catch((error: unknown) => {
+    await unchanged.catch((error: unknown) => {
       throw new Error(serverErrorText(error), { cause: error });
     });
     notices.notify(saved);

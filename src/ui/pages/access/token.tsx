@@ -16,7 +16,7 @@ import { AclDeleteButton, useAclDisabledReason } from "./acl-form.tsx";
 import { RowPage } from "../../parts/rows/row-page.tsx";
 import { NewSecret, useOpenNewToken } from "./new-secret.tsx";
 import { TokenForm } from "./token-form.tsx";
-import { TokenRights } from "./token-rights.tsx";
+import { TokenPermissions } from "./token-permissions.tsx";
 import { text } from "./token-text.ts";
 
 export function TokenPage({ id }: { readonly id: string | undefined }): JSX.Element {
@@ -54,7 +54,7 @@ function KnownToken({ id }: { readonly id: string }): JSX.Element {
         <>
           <NewSecret key={id} id={id} />
           <TokenFacts token={token} />
-          <TokenRights token={token} />
+          <TokenPermissions token={token} />
           <h2 class="part">{words.change}</h2>
           <TokenForm id={id} row={token} />
         </>

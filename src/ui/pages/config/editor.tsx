@@ -7,7 +7,7 @@ import { entryKeyOf, writeEntry, type EntryKey } from "../../../client/mesh/conf
 import { parseEntry } from "../../../client/mesh/entry-parser.ts";
 import { renderEntry, withSecretsOf } from "../../model/mesh/entry-text.ts";
 import { diffLines } from "../../model/keys/line-diff.ts";
-import { Fault } from "../../parts/fault.tsx";
+import { ErrorMessage } from "../../parts/error-message.tsx";
 import { useServerErrorText } from "../../parts/rows/use-disabled-reason.ts";
 import { useText, useUi } from "../../parts/ui.ts";
 import { messages } from "../../text/language.ts";
@@ -176,7 +176,7 @@ function Form({
             onInput={({ currentTarget }) => onChange(currentTarget.value)}
           />
         </label>
-        <Fault text={state.fault} />
+        <ErrorMessage text={state.fault} />
         <div class="toolbar">
           <button type="submit" class="main" data-keys="ctrl+s" disabled={state.isBusy}>
             {act}

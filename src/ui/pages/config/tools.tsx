@@ -4,7 +4,7 @@ import { useRef } from "preact/hooks";
 import { ClientUseError } from "../../../client/http/errors.ts";
 import { numberField, type JsonRecord } from "../../../client/json/shape.ts";
 import { deleteEntry, type EntryKey } from "../../../client/mesh/config-entries.ts";
-import { rightToWrite } from "../../model/mesh/entry-text.ts";
+import { writePermission } from "../../model/mesh/entry-text.ts";
 import { DeleteButton } from "../../parts/rows/delete-button.tsx";
 import { useDisabledReason } from "../../parts/rows/use-disabled-reason.ts";
 import { useText, useUi } from "../../parts/ui.ts";
@@ -19,7 +19,7 @@ export function EntryTools({
 }): JSX.Element {
   const words = useText(text);
   const { router, live } = useUi();
-  const right = rightToWrite(entryKey);
+  const right = writePermission(entryKey);
   const disabledReason = useDisabledReason(right);
   // The version that the user saw when the dialog opened.
   const seen = useRef(entry);
@@ -40,7 +40,7 @@ export function EntryTools({
       </button>
       <DeleteButton
         name={`${entryKey.kind}/${entryKey.name}`}
-        right={right}
+        permission={right}
         onAsk={() => (seen.current = entry)}
         remove={remove}
         next={{ page: "config" }}

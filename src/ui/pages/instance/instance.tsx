@@ -16,7 +16,7 @@ import { Fact, HeadFacts } from "../../parts/head-facts.tsx";
 import { lazy, useLazyModule } from "../../parts/lazy.ts";
 import { Loaded } from "../../parts/loaded.tsx";
 import { PageTitle } from "../../parts/page-title.tsx";
-import { StateMark } from "../../parts/state-mark.tsx";
+import { StatusBadge } from "../../parts/status-badge.tsx";
 import { Tabs } from "../../parts/tabs.tsx";
 import { usePeer, useText, useUi } from "../../parts/ui.ts";
 import { useLastKnown } from "../../parts/hooks/use-last-known.ts";
@@ -36,14 +36,14 @@ export function Page({ route }: { readonly route: Route }): JSX.Element {
   return <Instance service={route.service} node={route.node} id={route.id} tab={tab} />;
 }
 
-interface Place {
+interface InstanceKey {
   readonly service: string;
   readonly node: string;
   readonly id: string;
   readonly tab: string;
 }
 
-function Instance({ service, node, id, tab }: Place): JSX.Element {
+function Instance({ service, node, id, tab }: InstanceKey): JSX.Element {
   const { router } = useUi();
   const words = useText(text);
   const peer = usePeer();
@@ -60,7 +60,7 @@ function Instance({ service, node, id, tab }: Place): JSX.Element {
       <PageTitle title={id}>
         {row === undefined ? null : (
           <p class="title-state">
-            <StateMark state={row.mark} />
+            <StatusBadge state={row.health} />
             <span class="quiet">
               <Since at={row.sinceMs} />
             </span>

@@ -3,7 +3,7 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { agentMaintenance } from "../../../client/agent/agent.ts";
 import { cliCommand } from "../../model/commands.ts";
-import { isGossipCheck, markOfCheck } from "../../model/health/health.ts";
+import { isGossipCheck, healthOfCheck } from "../../model/health/health.ts";
 import type { InstanceRow } from "../../model/health/instances.ts";
 import { CommandLine } from "../../parts/command-line.tsx";
 import { ConfirmDialog } from "../../parts/confirm.tsx";
@@ -20,7 +20,7 @@ export function Maintenance({ row }: { readonly row: InstanceRow }): JSX.Element
   const isOwn = useIsOwnNode(node);
   if (!instance.Checks.some(isGossipCheck)) return null;
   const isOn = instance.Checks.some(
-    (check) => check.ServiceID !== "" && markOfCheck(check) === "maintenance",
+    (check) => check.ServiceID !== "" && healthOfCheck(check) === "maintenance",
   );
   if (!isOwn) return <Elsewhere row={row} isOn={isOn} />;
   const resume = (): void => {
@@ -34,12 +34,18 @@ export function Maintenance({ row }: { readonly row: InstanceRow }): JSX.Element
       <button type="button" data-keys="m" onClick={isOn ? resume : () => setOpen(true)}>
         {isOn ? words.resume : words.maintain}
       </button>
-      {isOpen ? <Question id={id} onClose={() => setOpen(false)} /> : null}
+      {isOpen ? <MaintenanceDialog id={id} onClose={() => setOpen(false)} /> : null}
     </>
   );
 }
 
-function Question({ id, onClose }: { readonly id: string; readonly onClose: () => void }): JSX.Element {
+function MaintenanceDialog({
+  id,
+  onClose,
+}: {
+  readonly id: string;
+  readonly onClose: () => void;
+}): JSX.Element {
   const words = useText(text);
   const { live, notices } = useUi();
   const [reason, setReason] = useState("");

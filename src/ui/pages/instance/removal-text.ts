@@ -4,7 +4,7 @@ export const text = messages({
   en: {
     removeTitle: (id: string) => `Deregister ${id}?`,
     removeNow: "Deregister",
-    asking: "Checking how this instance is registered…",
+    polling: "Checking how this instance is registered…",
     removed: (id: string) => `Deregistered ${id}.`,
     server:
       "This instance is a cluster server. The leader keeps it registered while it is a member. Run “proconsul leave” on its node instead.",
@@ -24,7 +24,7 @@ export const text = messages({
   zh: {
     removeTitle: (id: string) => `注销 ${id}？`,
     removeNow: "注销",
-    asking: "正在检查此实例的注册来源…",
+    polling: "正在检查此实例的注册来源…",
     removed: (id: string) => `已注销 ${id}。`,
     server:
       "此实例是集群的服务器。只要它还是成员，Leader 就会保留其注册。请改为在该节点上运行“proconsul leave”。",

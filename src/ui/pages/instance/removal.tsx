@@ -42,7 +42,7 @@ export function Removal({
       onAct={remove}
       onClose={onClose}
     >
-      <p>{back === undefined ? words.asking : words[back]}</p>
+      <p>{back === undefined ? words.polling : words[back]}</p>
     </ConfirmDialog>
   );
 }

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { toWholeIntention } from "../../data/sources/mesh.ts";
+import { toRawIntention } from "../../data/sources/mesh.ts";
 import { intentionDraftOf, intentionRequest } from "./draft.ts";
 
 const permission = {
@@ -15,7 +15,7 @@ const permission = {
   },
   JWT: { Providers: [{ Name: "okta" }] },
 };
-const row = toWholeIntention({
+const row = toRawIntention({
   SourceName: "web",
   DestinationName: "db",
   Description: "why",
@@ -25,11 +25,11 @@ const row = toWholeIntention({
 });
 
 test("an unedited intention is written back unchanged, including unknown fields", () => {
-  expect(intentionRequest(intentionDraftOf(row), row)).toEqual(row.whole);
+  expect(intentionRequest(intentionDraftOf(row), row)).toEqual(row.raw);
 });
 
 test("an action replaces the permissions", () => {
-  const { Permissions: _, ...rest } = row.whole;
-  const draft = { ...intentionDraftOf(row), ruling: "allow" } as const;
+  const { Permissions: _, ...rest } = row.raw;
+  const draft = { ...intentionDraftOf(row), outcome: "allow" } as const;
   expect(intentionRequest(draft, row)).toEqual({ ...rest, Action: "allow" });
 });

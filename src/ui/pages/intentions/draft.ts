@@ -1,8 +1,8 @@
 /** Form state of an intention. */
 import type { IntentionPermission } from "../../../client/mesh/rows.ts";
 import type { JsonRecord } from "../../../client/json/shape.ts";
-import type { WholeIntention } from "../../data/sources/mesh.ts";
-import { actionOf, type Ruling } from "../../model/mesh/intentions.ts";
+import type { RawIntention } from "../../data/sources/mesh.ts";
+import { actionOf, type IntentionOutcome } from "../../model/mesh/intentions.ts";
 
 export const pathKinds = ["PathExact", "PathPrefix", "PathRegex"] as const;
 export const headerKinds = ["Present", "Exact", "Prefix", "Suffix", "Contains", "Regex"] as const;
@@ -26,7 +26,7 @@ export interface PermissionDraft {
   readonly methods: string;
   readonly headers: readonly HeaderDraft[];
   /** Raw JSON, including fields unknown to the form. */
-  readonly whole: JsonRecord;
+  readonly raw: JsonRecord;
 }
 
 export interface IntentionDraft {
@@ -35,7 +35,7 @@ export interface IntentionDraft {
   readonly peer: string;
   readonly destination: string;
   readonly description: string;
-  readonly ruling: Ruling;
+  readonly outcome: IntentionOutcome;
   readonly permissions: readonly PermissionDraft[];
 }
 
@@ -45,7 +45,7 @@ export const firstPermission: PermissionDraft = {
   path: "/",
   methods: "",
   headers: [],
-  whole: {},
+  raw: {},
 };
 
 export const firstHeader: HeaderDraft = {
@@ -56,19 +56,19 @@ export const firstHeader: HeaderDraft = {
   ignoresCase: false,
 };
 
-export function intentionDraftOf(row: WholeIntention): IntentionDraft {
-  const wholes = Array.isArray(row.whole["Permissions"]) ? (row.whole["Permissions"] as JsonRecord[]) : [];
+export function intentionDraftOf(row: RawIntention): IntentionDraft {
+  const rawRows = Array.isArray(row.raw["Permissions"]) ? (row.raw["Permissions"] as JsonRecord[]) : [];
   return {
     source: row.SourceName,
     peer: row.SourcePeer,
     destination: row.DestinationName,
     description: row.Description,
-    ruling: actionOf(row),
-    permissions: row.Permissions.map((permission, at) => permissionDraftOf(permission, wholes[at] ?? {})),
+    outcome: actionOf(row),
+    permissions: row.Permissions.map((permission, at) => permissionDraftOf(permission, rawRows[at] ?? {})),
   };
 }
 
-function permissionDraftOf({ Action, HTTP }: IntentionPermission, whole: JsonRecord): PermissionDraft {
+function permissionDraftOf({ Action, HTTP }: IntentionPermission, raw: JsonRecord): PermissionDraft {
   const pathKind = pathKinds.find((kind) => HTTP[kind] !== "") ?? "";
   return {
     action: Action === "allow" ? "allow" : "deny",
@@ -85,21 +85,21 @@ function permissionDraftOf({ Action, HTTP }: IntentionPermission, whole: JsonRec
         ignoresCase: header.IgnoreCase,
       };
     }),
-    whole,
+    raw,
   };
 }
 
 /** Builds the request body, preserving the fields of `row` that the form does not know. */
-export function intentionRequest(draft: IntentionDraft, row: WholeIntention): JsonRecord {
-  const { Action: _, Permissions: __, ...rest } = row.whole;
-  const ruling =
-    draft.ruling === "requests"
+export function intentionRequest(draft: IntentionDraft, row: RawIntention): JsonRecord {
+  const { Action: _, Permissions: __, ...rest } = row.raw;
+  const outcome =
+    draft.outcome === "requests"
       ? { Permissions: draft.permissions.map(permissionRequest) }
-      : { Action: draft.ruling };
-  return { ...rest, Description: draft.description, ...ruling };
+      : { Action: draft.outcome };
+  return { ...rest, Description: draft.description, ...outcome };
 }
 
-function permissionRequest({ action, pathKind, path, methods, headers, whole }: PermissionDraft): JsonRecord {
+function permissionRequest({ action, pathKind, path, methods, headers, raw }: PermissionDraft): JsonRecord {
   const Methods = methods
     .toUpperCase()
     .split(/[\s,]+/u)
@@ -109,7 +109,7 @@ function permissionRequest({ action, pathKind, path, methods, headers, whole }: 
     ...(Methods.length === 0 ? {} : { Methods }),
     ...(headers.length === 0 ? {} : { Header: headers.map(headerRequest) }),
   };
-  const { HTTP: _, ...rest } = whole;
+  const { HTTP: _, ...rest } = raw;
   return { ...rest, Action: action, ...(Object.keys(HTTP).length === 0 ? {} : { HTTP }) };
 }
 

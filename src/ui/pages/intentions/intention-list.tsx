@@ -9,14 +9,14 @@ import {
   intentionFields,
   renderEndpoints,
   actionOf,
-  type Ruling,
+  type IntentionOutcome,
 } from "../../model/mesh/intentions.ts";
 import { renderRequests } from "../../../client/mesh/request-summary.ts";
 import { messages } from "../../text/language.ts";
 import { Changing } from "../../parts/changing.tsx";
 import { DataTable, type Column } from "../../parts/data-table.tsx";
 import { EmptyHint } from "../../parts/empty-hint.tsx";
-import { ActionMark } from "../../parts/action-mark.tsx";
+import { ActionBadge } from "../../parts/action-badge.tsx";
 import { NothingFound, SearchField, useSearch } from "../../parts/search-field.tsx";
 import { useTarget } from "../../parts/hooks/use-target.ts";
 import { useText, useUi } from "../../parts/ui.ts";
@@ -26,7 +26,7 @@ export const listText = messages({
   en: {
     intentions: "Intentions",
     create: "New intention",
-    ask: "Test a connection",
+    test: "Test a connection",
     connection: "Source → Destination",
     action: "Action",
     details: "Description",
@@ -36,7 +36,7 @@ export const listText = messages({
   zh: {
     intentions: "意图",
     create: "新建意图",
-    ask: "测试连接",
+    test: "测试连接",
     connection: "来源 → 目标",
     action: "操作",
     details: "描述",
@@ -45,7 +45,7 @@ export const listText = messages({
   },
 });
 
-const order: readonly Ruling[] = ["deny", "requests", "allow"];
+const order: readonly IntentionOutcome[] = ["deny", "requests", "allow"];
 
 export function IntentionList({ rows }: { readonly rows: readonly IntentionRow[] }): JSX.Element {
   const words = useText(listText);
@@ -66,7 +66,7 @@ export function IntentionList({ rows }: { readonly rows: readonly IntentionRow[]
       width: "minmax(120px, 1fr)",
       cell: (row) => (
         <Changing value={actionOf(row)}>
-          <ActionMark ruling={actionOf(row)} />
+          <ActionBadge outcome={actionOf(row)} />
         </Changing>
       ),
       compare: (one, other) => order.indexOf(actionOf(one)) - order.indexOf(actionOf(other)),

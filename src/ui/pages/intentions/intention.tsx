@@ -1,7 +1,7 @@
 /** Page to view, edit or create an intention. */
 import type { JSX } from "preact";
 import type { Right } from "../../../client/acl/acl.ts";
-import { intentionOf, toWholeIntention, type WholeIntention } from "../../data/sources/mesh.ts";
+import { intentionOf, toRawIntention, type RawIntention } from "../../data/sources/mesh.ts";
 import { ClientUseError } from "../../../client/http/errors.ts";
 import { peerings } from "../../data/sources/peers.ts";
 import { cliCommand, curlCommand } from "../../model/commands.ts";
@@ -12,12 +12,12 @@ import {
   renderEndpoints,
   actionOf,
   type Endpoints,
-  type Ruling,
+  type IntentionOutcome,
 } from "../../model/mesh/intentions.ts";
 import { CopyCommands } from "../../parts/copy.tsx";
 import { useMeshStyle } from "../../parts/mesh-style.ts";
 import { PageTitle } from "../../parts/page-title.tsx";
-import { ActionMark } from "../../parts/action-mark.tsx";
+import { ActionBadge } from "../../parts/action-badge.tsx";
 import { DeleteButton } from "../../parts/rows/delete-button.tsx";
 import { RowForm, type RowStore } from "../../parts/rows/row-form.tsx";
 import { RowPage } from "../../parts/rows/row-page.tsx";
@@ -59,7 +59,7 @@ export function IntentionPage({ ends }: { readonly ends: Endpoints | undefined }
       <PageTitle title={words.create} />
       <IntentionForm
         ends={undefined}
-        row={toWholeIntention({ SourceName, SourcePeer, DestinationName, Action })}
+        row={toRawIntention({ SourceName, SourcePeer, DestinationName, Action })}
       />
     </>
   );
@@ -80,7 +80,7 @@ function KnownIntention({ ends }: { readonly ends: Endpoints }): JSX.Element {
       live={live}
       name={name}
       missing={words.missing}
-      state={row === undefined ? null : <ActionMark ruling={actionOf(row)} />}
+      state={row === undefined ? null : <ActionBadge outcome={actionOf(row)} />}
       tools={
         <>
           <CopyCommands
@@ -94,7 +94,7 @@ function KnownIntention({ ends }: { readonly ends: Endpoints }): JSX.Element {
           />
           <DeleteButton
             name={name}
-            right={rightTo(destination)}
+            permission={permissionTo(destination)}
             remove={() => removeIntention(data.agent, ends)}
             next={{ page: "intentions" }}
           >
@@ -109,11 +109,11 @@ function KnownIntention({ ends }: { readonly ends: Endpoints }): JSX.Element {
 }
 
 /** Intentions are authorized against the destination service. */
-function rightTo(destination: string): Right {
+function permissionTo(destination: string): Right {
   return { Resource: "intention", Access: "write", Segment: destination };
 }
 
-const rulings: readonly Ruling[] = ["allow", "deny", "requests"];
+const outcomes: readonly IntentionOutcome[] = ["allow", "deny", "requests"];
 
 function IntentionForm({
   ends,
@@ -121,20 +121,20 @@ function IntentionForm({
 }: {
   /** Undefined for a new intention. */
   readonly ends: Endpoints | undefined;
-  readonly row: WholeIntention;
+  readonly row: RawIntention;
 }): JSX.Element {
   const words = useText(text);
   const { live, router } = useUi();
   const draft = useDraft(row, intentionDraftOf);
-  const { destination, description, ruling, permissions } = draft.value;
-  const store: RowStore<WholeIntention, IntentionDraft> = {
+  const { destination, description, outcome, permissions } = draft.value;
+  const store: RowStore<RawIntention, IntentionDraft> = {
     create: (value) => write(value),
     read: () => readNow(ends ?? draft.value),
     update: (value) => write(value),
   };
-  const readNow = async (at: Endpoints): Promise<WholeIntention> =>
+  const readNow = async (at: Endpoints): Promise<RawIntention> =>
     (await intentionOf(at).read(live.agent, {})).value;
-  const write = async (value: IntentionDraft): Promise<WholeIntention> => {
+  const write = async (value: IntentionDraft): Promise<RawIntention> => {
     const at = { ...value, source: value.source.trim(), destination: value.destination.trim() };
     await writeIntention(live.agent, at, intentionRequest(value, row));
     return readNow(at);
@@ -142,12 +142,12 @@ function IntentionForm({
   return (
     <RowForm
       store={store}
-      right={rightTo(destination.trim() || anyService)}
+      permission={permissionTo(destination.trim() || anyService)}
       isNew={ends === undefined}
       row={row}
       draft={draft}
       toRequest={(value) => {
-        if (value.ruling === "requests" && value.permissions.length === 0)
+        if (value.outcome === "requests" && value.permissions.length === 0)
           throw new ClientUseError(words.noPermission);
         return value;
       }}
@@ -155,7 +155,7 @@ function IntentionForm({
     >
       {ends === undefined ? <EndFields value={draft.value} onChange={draft.change} /> : null}
       <ActionField value={draft.value} onChange={draft.change} />
-      {ruling === "requests" ? (
+      {outcome === "requests" ? (
         <PermissionFields
           permissions={permissions}
           onChange={(changed) => draft.change({ permissions: changed })}
@@ -213,18 +213,18 @@ function EndFields({ value, onChange }: FieldsProps): JSX.Element {
   );
 }
 
-function ActionField({ value: { ruling, permissions }, onChange }: FieldsProps): JSX.Element {
+function ActionField({ value: { outcome, permissions }, onChange }: FieldsProps): JSX.Element {
   const words = useText(text);
-  const choose = (wanted: Ruling): void => {
+  const choose = (wanted: IntentionOutcome): void => {
     const isFirst = wanted === "requests" && permissions.length === 0;
-    onChange({ ruling: wanted, ...(isFirst ? { permissions: [firstPermission] } : {}) });
+    onChange({ outcome: wanted, ...(isFirst ? { permissions: [firstPermission] } : {}) });
   };
   return (
     <fieldset class="field choices">
       <legend>{words.action}</legend>
-      {rulings.map((one) => (
+      {outcomes.map((one) => (
         <label key={one}>
-          <input type="radio" name="ruling" checked={ruling === one} onChange={() => choose(one)} />
+          <input type="radio" name="ruling" checked={outcome === one} onChange={() => choose(one)} />
           {words[one]}
         </label>
       ))}

@@ -12,7 +12,7 @@ import { lazy } from "../../parts/lazy.ts";
 import { IntentionList, listText } from "./intention-list.tsx";
 
 const Intention = lazy(async () => (await import("./intention.tsx")).IntentionPage);
-const Question = lazy(async () => (await import("./question.tsx")).Question);
+const ConnectionTest = lazy(async () => (await import("./connection-test.tsx")).ConnectionTest);
 
 export function Page({ route }: { readonly route: Route }): JSX.Element {
   useMeshStyle();
@@ -33,7 +33,7 @@ function Overview(): JSX.Element {
           {words.create}
         </a>
       </PageTitle>
-      <Question rows={live.value.value ?? []} />
+      <ConnectionTest rows={live.value.value ?? []} />
       <Loaded live={live}>{(rows) => <IntentionList rows={rows} />}</Loaded>
     </>
   );
@@ -56,7 +56,7 @@ export function ServiceIntentions({ service }: { readonly service: string }): JS
           {words.create}
         </a>
         <a class="button" href={router.href({ page: "intentions" }, { to: service })}>
-          {words.ask}
+          {words.test}
         </a>
       </div>
       <Loaded live={live}>

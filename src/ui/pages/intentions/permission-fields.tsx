@@ -80,7 +80,7 @@ function OnePermission({
   readonly onChange: (permission: PermissionDraft) => void;
 }): JSX.Element {
   const words = useText(text);
-  const { action, methods, headers, whole } = permission;
+  const { action, methods, headers, raw } = permission;
   const change = (changes: Partial<PermissionDraft>): void => onChange({ ...permission, ...changes });
   return (
     <fieldset class="permission">
@@ -121,7 +121,7 @@ function OnePermission({
       >
         {words.addHeader}
       </button>
-      {whole["JWT"] === undefined ? null : <p class="quiet">{words.hasTokens}</p>}
+      {raw["JWT"] === undefined ? null : <p class="quiet">{words.hasTokens}</p>}
     </fieldset>
   );
 }

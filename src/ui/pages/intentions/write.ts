@@ -8,21 +8,21 @@ import type { Endpoints } from "../../model/mesh/intentions.ts";
 
 const isElsewhere = ({ peer = "" }: Endpoints): boolean => peer !== "";
 
-const placeOf = ({ destination }: Endpoints): { readonly kind: string; readonly name: string } => ({
+const cursorOf = ({ destination }: Endpoints): { readonly kind: string; readonly name: string } => ({
   kind: "service-intentions",
   name: destination,
 });
 
 export async function writeIntention(agent: AgentApi, ends: Endpoints, request: JsonRecord): Promise<void> {
   if (isElsewhere(ends)) {
-    return changeEntry(agent, placeOf(ends), (entry) => withSource(entry, ends, request));
+    return changeEntry(agent, cursorOf(ends), (entry) => withSource(entry, ends, request));
   }
   return replaceIntention(agent, ends, request);
 }
 
 export async function removeIntention(agent: AgentApi, ends: Endpoints): Promise<void> {
   if (isElsewhere(ends)) {
-    return changeEntry(agent, placeOf(ends), (entry) => withoutSource(entry, ends));
+    return changeEntry(agent, cursorOf(ends), (entry) => withoutSource(entry, ends));
   }
   return deleteIntention(agent, ends);
 }

@@ -141,7 +141,7 @@ function PathRow({
 
 /** Highlights the search terms. */
 function Marked({
-  text: whole,
+  text: raw,
   words,
 }: {
   readonly text: string;
@@ -149,7 +149,7 @@ function Marked({
 }): JSX.Element {
   return (
     <>
-      {markHits(whole, words).map(({ text: part, isHit }, index) =>
+      {markHits(raw, words).map(({ text: part, isHit }, index) =>
         isHit ? <mark key={index}>{part}</mark> : part,
       )}
     </>

@@ -1,6 +1,6 @@
 /** Determines why KV writes are disabled, so that buttons can explain it up front. */
 import type { Right } from "../../../client/acl/acl.ts";
-import { rightsTo } from "../../data/sources/rights.ts";
+import { permissionsTo } from "../../data/sources/permissions.ts";
 import { messages } from "../../text/language.ts";
 import { useLive } from "../../parts/hooks/use-live.ts";
 import { useText, useUi } from "../../parts/ui.ts";
@@ -26,12 +26,12 @@ export function useReadOnlyReasons(paths: readonly string[]): readonly (string |
   const words = useText(text);
   const { live, config } = useUi();
   // Skips the permission check if ACLs are disabled.
-  const asked = (config.aclsEnabled ? paths : []).map((path): Right => ({
+  const requested = (config.aclsEnabled ? paths : []).map((path): Right => ({
     Resource: "key",
     Access: "write",
     Segment: path,
   }));
-  const rights = useLive(rightsTo(asked)).value.value;
+  const rights = useLive(permissionsTo(requested)).value.value;
   const { isStale } = live.connection.value;
   return paths.map((path, at) =>
     isStale ? words.leaderless : rights?.[at] === false ? words.denied(path) : undefined,

@@ -3,12 +3,12 @@ import type { JSX } from "preact";
 import { nonPassingChecks } from "../../data/sources/health.ts";
 import { groupFaults } from "../../model/health/faults.ts";
 import { endpointsOf, intentionId } from "../../model/mesh/intentions.ts";
-import { isDenied, markOf, type Call, type Graph, type MapService } from "../../model/map/graph.ts";
+import { isDenied, healthOf, type Call, type Graph, type MapService } from "../../model/map/graph.ts";
 import { compareNames } from "../../model/names.ts";
-import { ActionMark } from "../../parts/action-mark.tsx";
+import { ActionBadge } from "../../parts/action-badge.tsx";
 import { DataTable } from "../../parts/data-table.tsx";
 import { FaultList } from "../../parts/faults.tsx";
-import { StateMark } from "../../parts/state-mark.tsx";
+import { StatusBadge } from "../../parts/status-badge.tsx";
 import { useText, useUi } from "../../parts/ui.ts";
 import { useLive } from "../../parts/hooks/use-live.ts";
 import { useDescriber } from "./describe.ts";
@@ -29,12 +29,12 @@ export function CallTable({ graph: { services, calls } }: { readonly graph: Grap
   const { state, traffic, focusHref } = useDescriber();
   const named = (id: string): JSX.Element => {
     const service = services.get(id);
-    const mark = service === undefined ? "unknown" : markOf(service);
+    const health = service === undefined ? "unknown" : healthOf(service);
     return (
       <>
         {id}{" "}
-        {service === undefined || mark === "passing" ? null : (
-          <StateMark state={mark} label={state(service)} />
+        {service === undefined || health === "passing" ? null : (
+          <StatusBadge state={health} label={state(service)} />
         )}
       </>
     );
@@ -82,17 +82,17 @@ export function CallTable({ graph: { services, calls } }: { readonly graph: Grap
 }
 
 /** Shows the ruling, linked to the intention that decides. */
-function Decision({ call: { ruling, decidedBy } }: { readonly call: Call }): JSX.Element {
+function Decision({ call: { outcome, decidedBy } }: { readonly call: Call }): JSX.Element {
   const words = useText(text);
   const { router } = useUi();
-  if (ruling === "unknown") return <StateMark state="unknown" label={words.unknown} />;
+  if (outcome === "unknown") return <StatusBadge state="unknown" label={words.unknown} />;
   return typeof decidedBy === "object" ? (
     <a href={router.href({ page: "intention", id: intentionId(endpointsOf(decidedBy)) })}>
-      <ActionMark ruling={ruling} />
+      <ActionBadge outcome={outcome} />
     </a>
   ) : (
     <span>
-      <ActionMark ruling={ruling} /> <span class="quiet">({words.byDefault})</span>
+      <ActionBadge outcome={outcome} /> <span class="quiet">({words.byDefault})</span>
     </span>
   );
 }
@@ -143,7 +143,7 @@ export function FocusPanel({
       </a>
       <h2>{id}</h2>
       <p>
-        <StateMark state={markOf(service)} label={state(service)} />
+        <StatusBadge state={healthOf(service)} label={state(service)} />
       </p>
       <FaultList faults={groupFaults(checks.filter(({ ServiceName }) => ServiceName === id))} limit={2} />
       <p>

@@ -1,7 +1,7 @@
 /** Drawing of the call graph: links for services, above an SVG of the calls. It is one Tab stop with arrow keys. */
 import type { JSX, TargetedKeyboardEvent } from "preact";
 import { useMemo, useState } from "preact/hooks";
-import { isDenied, markOf, type Call, type Graph, type MapService } from "../../model/map/graph.ts";
+import { isDenied, healthOf, type Call, type Graph, type MapService } from "../../model/map/graph.ts";
 import { layOut, nextInDirection, type Cell, type Layout } from "../../model/map/layout.ts";
 import { compareNames } from "../../model/names.ts";
 import { useText, useUi } from "../../parts/ui.ts";
@@ -158,7 +158,7 @@ function Boxes({
         key={id}
         class={[
           "map-node",
-          `is-${markOf(service)}`,
+          `is-${healthOf(service)}`,
           ...Object.entries(flags).flatMap(([name, isSet]) => (isSet ? name : [])),
         ].join(" ")}
         style={{ left: `${x}px`, top: `${y}px`, width: `${box.width}px`, height: `${box.height}px` }}
@@ -175,7 +175,7 @@ function Boxes({
         }}
         onBlur={() => onPoint(undefined)}
       >
-        <span class={`state state-${markOf(service)}`} />
+        <span class={`state state-${healthOf(service)}`} />
         <span class="map-name">{id}</span>
         {rejectedRate > 0 ? <span class="map-rejects" /> : null}
       </a>
@@ -231,7 +231,7 @@ function Arrow({
       : `${curve({ x: x1, y: y1 }, { x: x1 + gap, y: lane })}H${tip - gap}${curve({ x: tip - gap, y: lane }, { x: x2, y: y2 })}`;
   return (
     <g
-      class={`map-call is-${isDenied(call) && call.ruling !== "deny" ? "forbidden" : call.ruling}${isLit ? " is-lit" : ""}`}
+      class={`map-call is-${isDenied(call) && call.outcome !== "deny" ? "forbidden" : call.outcome}${isLit ? " is-lit" : ""}`}
     >
       <path d={`M${x1} ${y1}${way}`} style={{ "--width": Math.min(4.5, 1 + Math.log10(1 + call.rate)) }} />
       <polygon points={`${tip},${y2} ${x2},${y2 - 4} ${x2},${y2 + 4}`} />

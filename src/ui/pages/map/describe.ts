@@ -21,7 +21,7 @@ export function useDescriber(): Describer {
   const health = ({ row, id, name }: MapService): string => {
     if (row === undefined || row.total === 0) return id === name ? words.absent : words.remote;
     if (row.isDown) return words.down;
-    return row.worst !== row.mark ? words.sidecar : renderShare(row, language.value);
+    return row.worst !== row.health ? words.sidecar : renderShare(row, language.value);
   };
   const rated = (rate: number, say: (rate: string) => string): string[] =>
     rate === 0 ? [] : [say(format.format(rate))];

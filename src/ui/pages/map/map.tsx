@@ -1,7 +1,7 @@
 /** Live map of the service mesh. */
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
-import { around, markOf, problemsOf, type Graph, type MapService } from "../../model/map/graph.ts";
+import { around, healthOf, problemsOf, type Graph, type MapService } from "../../model/map/graph.ts";
 import type { SearchFields } from "../../model/search-words.ts";
 import { EmptyHint } from "../../parts/empty-hint.tsx";
 import { lazy } from "../../parts/lazy.ts";
@@ -22,7 +22,7 @@ const FocusPanel = lazy(async () => (await import("./calls.tsx")).FocusPanel);
 const fields: SearchFields<MapService> = {
   name: ({ id }) => [id],
   tag: ({ row }) => row?.summary.Tags ?? [],
-  status: (service) => [markOf(service)],
+  status: (service) => [healthOf(service)],
 };
 
 const example = `echo 'service { name = "web" port = 8080 connect { sidecar_service {} } }' > web.hcl && proconsul services register web.hcl`;

@@ -6,8 +6,8 @@ import type { Live } from "../../data/live.ts";
 import { nodes, nonPassingChecks } from "../../data/sources/health.ts";
 import { importedNodes } from "../../data/sources/peers.ts";
 import { cliCommand, curlCommand } from "../../model/commands.ts";
-import { compareMarks, statusTerms, type Mark } from "../../model/health/health.ts";
-import { nodeMarker } from "../../model/health/node-mark.ts";
+import { compareStatuses, statusTerms, type HealthStatus } from "../../model/health/health.ts";
+import { nodeHealthLookup } from "../../model/health/node-health.ts";
 import type { SearchFields } from "../../model/search-words.ts";
 import { statusFiltersOf, type StatusFilter } from "../../model/health/status-filter.ts";
 import { Age } from "../../parts/age.tsx";
@@ -18,7 +18,7 @@ import { FilterMenu, FilterTags, StatusChips, useStatusFilter } from "../../part
 import { Loaded } from "../../parts/loaded.tsx";
 import { PageTitle } from "../../parts/page-title.tsx";
 import { NothingFound, SearchField, useSearch } from "../../parts/search-field.tsx";
-import { StateMark } from "../../parts/state-mark.tsx";
+import { StatusBadge } from "../../parts/status-badge.tsx";
 import { useLive } from "../../parts/hooks/use-live.ts";
 import { useText, useUi } from "../../parts/ui.ts";
 import { useTarget } from "../../parts/hooks/use-target.ts";
@@ -37,14 +37,14 @@ function metaOf({ Meta }: NodeSummary): readonly string[] {
 
 /** A node with its status. */
 interface NodeRow extends NodeSummary {
-  readonly mark: Mark;
+  readonly health: HealthStatus;
 }
 
 const fields: SearchFields<NodeRow> = {
   name: ({ Node }) => [Node],
   address: ({ Address }) => [Address],
   peer: ({ PeerName }) => [PeerName],
-  status: ({ mark }) => statusTerms(mark),
+  status: ({ health }) => statusTerms(health),
   meta: ({ Meta }) => Object.entries(Meta).map(([name, value]) => `${name}=${value}`),
 };
 
@@ -52,9 +52,9 @@ const compareNames = (one: NodeSummary, other: NodeSummary): number => (one.Node
 const failingCountOf = ({ ChecksCritical, ChecksWarning }: NodeSummary): number =>
   ChecksCritical + ChecksWarning;
 const compareStates = (one: NodeRow, other: NodeRow): number =>
-  compareMarks(one.mark, other.mark) || failingCountOf(other) - failingCountOf(one);
-const filtersOf = ({ mark, PeerName }: NodeRow): readonly StatusFilter[] =>
-  statusFiltersOf({ mark, peer: PeerName });
+  compareStatuses(one.health, other.health) || failingCountOf(other) - failingCountOf(one);
+const filtersOf = ({ health, PeerName }: NodeRow): readonly StatusFilter[] =>
+  statusFiltersOf({ health, peer: PeerName });
 
 export function Page(): JSX.Element {
   const target = useTarget();
@@ -68,10 +68,10 @@ export function Page(): JSX.Element {
   const checks = useLive(nonPassingChecks);
   const unhealthy = checks.value.value;
   const rows = useMemo(() => {
-    const markOf = nodeMarker(unhealthy ?? []);
+    const healthOf = nodeHealthLookup(unhealthy ?? []);
     return [own ?? [], imported ?? []].flatMap((some) =>
       some
-        .map((node) => ({ ...node, mark: markOf(node) }))
+        .map((node) => ({ ...node, health: healthOf(node) }))
         .filter(search.fits)
         .toSorted((one, other) => compareStates(one, other) || compareNames(one, other)),
     );
@@ -79,7 +79,7 @@ export function Page(): JSX.Element {
   // Without the checks, every node would pass.
   const awaited: Live<readonly unknown[]> = own !== undefined && unhealthy === undefined ? checks : live;
   const byStatus = useStatusFilter(rows, filtersOf);
-  const asked = `${search.typed} ${byStatus.chosen ?? ""}`.trim();
+  const requested = `${search.typed} ${byStatus.chosen ?? ""}`.trim();
   return (
     <>
       <PageTitle title={words.nodes}>
@@ -108,10 +108,10 @@ export function Page(): JSX.Element {
               idOf={({ Node, PeerName }) => `${PeerName} ${Node}`}
               hrefOf={({ Node, PeerName }) => router.href({ page: "node", node: Node }, { peer: PeerName })}
               empty={
-                asked === "" ? (
+                requested === "" ? (
                   <p>{words.none}</p>
                 ) : (
-                  <NothingFound typed={asked} others={{ status: undefined }} />
+                  <NothingFound typed={requested} others={{ status: undefined }} />
                 )
               }
             />
@@ -144,8 +144,8 @@ function useColumns(): readonly Column<NodeRow>[] {
       width: "minmax(120px, 4fr)",
       cell: (node) => (
         <>
-          <StateMark state={node.mark} />
-          {failingCountOf(node) === 0 || node.mark !== "passing" ? null : (
+          <StatusBadge state={node.health} />
+          {failingCountOf(node) === 0 || node.health !== "passing" ? null : (
             <span class="quiet after">{words.failingChecks(failingCountOf(node))}</span>
           )}
         </>
@@ -156,7 +156,7 @@ function useColumns(): readonly Column<NodeRow>[] {
       name: "since",
       title: words.since,
       width: "64px",
-      cell: (node) => (node.mark === "passing" ? null : <Age at={node.LastTransition} isSpan />),
+      cell: (node) => (node.health === "passing" ? null : <Age at={node.LastTransition} isSpan />),
     },
     { name: "address", title: words.address, width: "minmax(100px, 1.5fr)", cell: ({ Address }) => Address },
     {

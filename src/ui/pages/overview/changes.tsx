@@ -4,7 +4,7 @@ import { useEffect, useState } from "preact/hooks";
 import { latestChanges } from "../../model/changes.ts";
 import type { HealthIssue, Facts } from "../../model/health/health-issues.ts";
 import { Age } from "../../parts/age.tsx";
-import { StateMark } from "../../parts/state-mark.tsx";
+import { StatusBadge } from "../../parts/status-badge.tsx";
 import { useText, useUi } from "../../parts/ui.ts";
 import { text } from "./changes-text.ts";
 
@@ -20,24 +20,24 @@ export function Changes({
   const words = useText(text);
   const { router } = useUi();
   const changes = latestChanges(facts, issues, shownMax);
-  const lookedMs = useLastVisit();
+  const lastVisitMs = useLastVisit();
   if (facts.services.length === 0) return null;
   return (
     <section class="changes">
       <h2>{words.changes}</h2>
       {changes.length === 0 ? <p class="quiet">{words.noChanges}</p> : null}
-      {lookedMs === undefined || changes.length === 0 ? null : (
+      {lastVisitMs === undefined || changes.length === 0 ? null : (
         <p class="quiet">
-          {(changes[0]?.atMs ?? 0) > lookedMs ? words.looked : words.unchanged} <Age at={lookedMs} />
+          {(changes[0]?.atMs ?? 0) > lastVisitMs ? words.searched : words.unchanged} <Age at={lastVisitMs} />
         </p>
       )}
       <ol class="card" hidden={changes.length === 0}>
-        {changes.map(({ kind, name, mark, atMs }) => (
-          <li key={`${kind} ${name}`} class={lookedMs !== undefined && atMs > lookedMs ? "is-new" : ""}>
+        {changes.map(({ kind, name, health, atMs }) => (
+          <li key={`${kind} ${name}`} class={lastVisitMs !== undefined && atMs > lastVisitMs ? "is-new" : ""}>
             <span class="quiet">
               <Age at={atMs} />
             </span>
-            <StateMark state={mark} />
+            <StatusBadge state={health} />
             <a
               href={router.href(
                 kind === "node" ? { page: "node", node: name } : { page: "service", service: name },

@@ -4,7 +4,7 @@ import { mergeFaults } from "../../model/health/faults.ts";
 import { groupIssues, isDown, type HealthIssue } from "../../model/health/health-issues.ts";
 import { Since } from "../../parts/age.tsx";
 import { FaultList } from "../../parts/faults.tsx";
-import { StateMark } from "../../parts/state-mark.tsx";
+import { StatusBadge } from "../../parts/status-badge.tsx";
 import { useText, useUi } from "../../parts/ui.ts";
 import { renderShare } from "../../text/counts.ts";
 import { text } from "./text.ts";
@@ -46,22 +46,22 @@ export function IssueList({ issues }: { readonly issues: readonly HealthIssue[] 
 /** Row for services that share a failure reason. */
 function Shared({ issues }: { readonly issues: readonly HealthIssue[] }): JSX.Element {
   const words = useText(text);
-  const mark = issues[0]?.mark ?? "unknown";
+  const health = issues[0]?.health ?? "unknown";
   const faults = mergeFaults(issues.flatMap((issue) => issue.faults));
   // Search terms cannot contain quotes, so only the text before the first one is used.
-  const [said = ""] = (faults[0]?.gist ?? "").split('"');
+  const [excerpt = ""] = (faults[0]?.gist ?? "").split('"');
   return (
-    <li class={`issue issue-${mark}`}>
+    <li class={`issue issue-${health}`}>
       <div class="issue-subject">
         <strong>{words.services(issues.length)}</strong>
-        <StateMark state={mark} />
+        <StatusBadge state={health} />
       </div>
       <div class="issue-reason">
         <FaultList faults={faults} limit={1} />
         <p class="issue-names">
           <Names
             names={issues.map(({ name }) => name)}
-            search={said === "" ? "" : `output:"${said.trim()}"`}
+            search={excerpt === "" ? "" : `output:"${excerpt.trim()}"`}
           />
         </p>
       </div>
@@ -106,11 +106,11 @@ function Names({
 function Row({ issue }: { readonly issue: HealthIssue }): JSX.Element {
   const words = useText(text);
   const { router, language } = useUi();
-  const { kind, name, mark, count, total, faults, sinceMs, lost, affected, isServer } = issue;
+  const { kind, name, health, count, total, faults, sinceMs, lost, affected, isServer } = issue;
   const isNode = kind === "node";
   const kindName = isServer ? words.server : words.node;
   return (
-    <li class={`issue issue-${isDown(issue) ? "critical" : mark}`}>
+    <li class={`issue issue-${isDown(issue) ? "critical" : health}`}>
       <div class="issue-subject">
         <a
           class="row-link"
@@ -118,9 +118,9 @@ function Row({ issue }: { readonly issue: HealthIssue }): JSX.Element {
         >
           {name}
         </a>
-        <StateMark
-          state={mark}
-          {...(isNode ? {} : { label: renderShare({ count, total, mark }, language.value) })}
+        <StatusBadge
+          state={health}
+          {...(isNode ? {} : { label: renderShare({ count, total, health }, language.value) })}
         />
         {isNode ? (
           <span class="quiet">

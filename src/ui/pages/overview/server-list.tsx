@@ -5,7 +5,7 @@ import type { Live } from "../../data/live.ts";
 import { serverRows, type ServerRow } from "../../model/servers.ts";
 import { DataTable, type Column } from "../../parts/data-table.tsx";
 import { Loaded } from "../../parts/loaded.tsx";
-import { StateMark } from "../../parts/state-mark.tsx";
+import { StatusBadge } from "../../parts/status-badge.tsx";
 import { useText, useUi } from "../../parts/ui.ts";
 import type { Language } from "../../text/language.ts";
 import { text } from "./text.ts";
@@ -58,7 +58,7 @@ function columnsOf(words: (typeof text)[Language]): readonly Column<ServerRow>[]
       name: "state",
       title: words.state,
       width: "minmax(84px, 1fr)",
-      cell: ({ mark }) => <StateMark state={mark} />,
+      cell: ({ health }) => <StatusBadge state={health} />,
     },
     { name: "role", title: words.role, width: "minmax(64px, 1fr)", cell: ({ role }) => words[role] },
     { name: "zone", title: words.zone, width: "minmax(64px, 1fr)", cell: ({ zone }) => zone },

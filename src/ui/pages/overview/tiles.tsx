@@ -30,7 +30,7 @@ export function Tiles({
         <Tile
           title={words.servers}
           icon="datacenter"
-          tally={tallyOf(serverRows(cluster).map(({ mark }) => [statusFiltersOf({ mark, peer: "" }), 1]))}
+          tally={tallyOf(serverRows(cluster).map(({ health }) => [statusFiltersOf({ health, peer: "" }), 1]))}
         />
       )}
     </ul>

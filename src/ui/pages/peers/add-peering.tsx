@@ -5,10 +5,14 @@ import { generatePeeringToken, establishPeering } from "../../../client/mesh/pee
 import { cliCommand } from "../../model/commands.ts";
 import { CommandLine } from "../../parts/command-line.tsx";
 import { CopyButton } from "../../parts/copy.tsx";
-import { Fault } from "../../parts/fault.tsx";
-import { MissingRight } from "../../parts/missing-rule.tsx";
+import { ErrorMessage } from "../../parts/error-message.tsx";
+import { MissingPermission } from "../../parts/missing-rule.tsx";
 import { TextField } from "../../parts/rows/text-field.tsx";
-import { nameOfRight, useDisabledReason, useServerErrorText } from "../../parts/rows/use-disabled-reason.ts";
+import {
+  permissionName,
+  useDisabledReason,
+  useServerErrorText,
+} from "../../parts/rows/use-disabled-reason.ts";
 import { useText, useUi } from "../../parts/ui.ts";
 import { addText } from "./add-text.ts";
 import { peeringWrite } from "./permissions.ts";
@@ -145,7 +149,7 @@ function ActForm({
       }}
     >
       {children}
-      <Fault text={fault} />
+      <ErrorMessage text={fault} />
       <div class="toolbar">
         <button
           type="submit"
@@ -157,7 +161,9 @@ function ActForm({
         </button>
         {disabledReason === undefined ? null : <span class="quiet">{disabledReason}</span>}
       </div>
-      {disabledReason === undefined ? null : <MissingRight right={nameOfRight(peeringWrite)} name="" />}
+      {disabledReason === undefined ? null : (
+        <MissingPermission right={permissionName(peeringWrite)} name="" />
+      )}
     </form>
   );
 }

@@ -20,7 +20,7 @@ export function DeletePeering({
   return (
     <DeleteButton
       name={Name}
-      right={peeringWrite}
+      permission={peeringWrite}
       remove={() => deletePeering(live.agent, Name)}
       next={{ page: "peers" }}
     >

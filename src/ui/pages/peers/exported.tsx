@@ -17,9 +17,9 @@ import {
 import { compareNames } from "../../model/names.ts";
 import { ConfirmDialog } from "../../parts/confirm.tsx";
 import { DataTable, type Column } from "../../parts/data-table.tsx";
-import { Fault } from "../../parts/fault.tsx";
+import { ErrorMessage } from "../../parts/error-message.tsx";
 import { useDisabledReason, useServerErrorText } from "../../parts/rows/use-disabled-reason.ts";
-import { StateMark } from "../../parts/state-mark.tsx";
+import { StatusBadge } from "../../parts/status-badge.tsx";
 import { useLive } from "../../parts/hooks/use-live.ts";
 import { useText, useUi } from "../../parts/ui.ts";
 import { ServiceNames, serviceNamesId } from "../intentions/service-names.tsx";
@@ -106,7 +106,7 @@ function useColumns(onStop: (service: string) => void): readonly Column<Row>[] {
       title: words.state,
       width: "minmax(160px, 2fr)",
       cell: ({ isSent }) => (
-        <StateMark state={isSent ? "passing" : "unknown"} label={isSent ? words.exported : words.pending} />
+        <StatusBadge state={isSent ? "passing" : "unknown"} label={isSent ? words.exported : words.pending} />
       ),
     },
     {
@@ -169,7 +169,7 @@ function AddExport({ peer }: { readonly peer: string }): JSX.Element {
         {words.export}
       </button>
       {disabledReason === undefined ? null : <span class="quiet">{disabledReason}</span>}
-      <Fault text={fault} />
+      <ErrorMessage text={fault} />
     </form>
   );
 }

@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 import { peerings } from "../../data/sources/peers.ts";
 import { Age } from "../../parts/age.tsx";
-import { StateMark } from "../../parts/state-mark.tsx";
+import { StatusBadge } from "../../parts/status-badge.tsx";
 import { useLive } from "../../parts/hooks/use-live.ts";
 import { useText, useUi } from "../../parts/ui.ts";
 import { messages } from "../../text/language.ts";
@@ -27,9 +27,9 @@ export function FailingPeerings(): JSX.Element | null {
           <li key={ID} class="fault">
             <a href={router.href({ page: "peer", peer: Name })}>{Name}</a>
             {State === "FAILING" ? (
-              <StateMark state="critical" label={words.broken} />
+              <StatusBadge state="critical" label={words.broken} />
             ) : (
-              <StateMark state="unreachable" label={words.ended} />
+              <StatusBadge state="unreachable" label={words.ended} />
             )}
             {LastHeartbeat === undefined ? null : (
               <span class="quiet">

@@ -2,11 +2,11 @@
 import type { JSX } from "preact";
 import { importedServices } from "../../data/sources/peers.ts";
 import type { ServiceSummary } from "../../../client/catalog/rows.ts";
-import { compareMarks, worstOf, type Mark } from "../../model/health/health.ts";
+import { compareStatuses, worstOf, type HealthStatus } from "../../model/health/health.ts";
 import { compareNames } from "../../model/names.ts";
 import { DataTable, type Column } from "../../parts/data-table.tsx";
 import { Loaded } from "../../parts/loaded.tsx";
-import { StateMark } from "../../parts/state-mark.tsx";
+import { StatusBadge } from "../../parts/status-badge.tsx";
 import { useLive } from "../../parts/hooks/use-live.ts";
 import { useText, useUi } from "../../parts/ui.ts";
 import { renderCount } from "../../text/language.ts";
@@ -29,8 +29,8 @@ export function ImportedServices({ peer }: { readonly peer: string }): JSX.Eleme
       name: "state",
       title: words.serviceState,
       width: "minmax(140px, 2fr)",
-      cell: (row) => <StateMark state={markOf(row)} />,
-      compare: (one, other) => compareMarks(markOf(one), markOf(other)),
+      cell: (row) => <StatusBadge state={healthOf(row)} />,
+      compare: (one, other) => compareStatuses(healthOf(one), healthOf(other)),
     },
     {
       name: "instances",
@@ -68,7 +68,7 @@ export function ImportedServices({ peer }: { readonly peer: string }): JSX.Eleme
   );
 }
 
-function markOf({ ChecksCritical, ChecksWarning, ChecksPassing }: ServiceSummary): Mark {
+function healthOf({ ChecksCritical, ChecksWarning, ChecksPassing }: ServiceSummary): HealthStatus {
   return worstOf({ critical: ChecksCritical, warning: ChecksWarning, passing: ChecksPassing });
 }
 
@@ -77,5 +77,5 @@ const isNoSidecar = ({ Kind }: ServiceSummary): boolean => Kind !== "connect-pro
 
 /** Sorts by severity, then by name. */
 function compareServices(one: ServiceSummary, other: ServiceSummary): number {
-  return compareMarks(markOf(one), markOf(other)) || compareNames(one.Name, other.Name);
+  return compareStatuses(healthOf(one), healthOf(other)) || compareNames(one.Name, other.Name);
 }

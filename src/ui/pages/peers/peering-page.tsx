@@ -15,7 +15,7 @@ import { useTarget } from "../../parts/hooks/use-target.ts";
 import { useText, useUi } from "../../parts/ui.ts";
 import { renderCount } from "../../text/language.ts";
 import { ImportedServices } from "./imported.tsx";
-import { PeeringMark } from "./peering-mark.tsx";
+import { PeeringBadge } from "./peering-badge.tsx";
 import { peeringText } from "./peering-text.ts";
 import { Reason } from "./reason.tsx";
 import { text } from "./text.ts";
@@ -39,7 +39,7 @@ export function PeeringPage({ name, tab }: { readonly name: string; readonly tab
         live={live}
         name={name}
         missing={words.missing}
-        state={peering === undefined ? null : <PeeringMark peering={peering} />}
+        state={peering === undefined ? null : <PeeringBadge peering={peering} />}
         tools={
           <>
             <CopyCommands

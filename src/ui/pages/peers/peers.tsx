@@ -4,9 +4,9 @@ import type { PeeringRow } from "../../../client/mesh/peerings.ts";
 import { peerings } from "../../data/sources/peers.ts";
 import type { Route } from "../../model/address.ts";
 import { cliCommand, curlCommand } from "../../model/commands.ts";
-import { compareMarks } from "../../model/health/health.ts";
+import { compareStatuses } from "../../model/health/health.ts";
 import { compareNames } from "../../model/names.ts";
-import { comparePeerings, lastContactOf, peeringFields, markOfPeering } from "../../model/mesh/peers.ts";
+import { comparePeerings, lastContactOf, peeringFields, healthOfPeering } from "../../model/mesh/peers.ts";
 import { Age } from "../../parts/age.tsx";
 import { CopyCommands } from "../../parts/copy.tsx";
 import { DataTable, type Column } from "../../parts/data-table.tsx";
@@ -18,7 +18,7 @@ import { lazy } from "../../parts/lazy.ts";
 import { useTarget } from "../../parts/hooks/use-target.ts";
 import { useText, useUi } from "../../parts/ui.ts";
 import { renderCount } from "../../text/language.ts";
-import { PeeringMark } from "./peering-mark.tsx";
+import { PeeringBadge } from "./peering-badge.tsx";
 import { PeeringPage } from "./peering-page.tsx";
 import { listText, text } from "./text.ts";
 
@@ -104,8 +104,8 @@ function useColumns(): readonly Column<PeeringRow>[] {
       name: "state",
       title: words.state,
       width: "minmax(180px, 2fr)",
-      cell: (row) => <PeeringMark peering={row} />,
-      compare: (one, other) => compareMarks(markOfPeering(one), markOfPeering(other)),
+      cell: (row) => <PeeringBadge peering={row} />,
+      compare: (one, other) => compareStatuses(healthOfPeering(one), healthOfPeering(other)),
     },
     {
       name: "heard",

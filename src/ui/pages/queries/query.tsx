@@ -14,7 +14,7 @@ import type { Route } from "../../model/address.ts";
 import { curlCommand, digCommand, defaultDns } from "../../model/commands.ts";
 import { ConfirmDialog } from "../../parts/confirm.tsx";
 import { CopyCommands } from "../../parts/copy.tsx";
-import { Fault } from "../../parts/fault.tsx";
+import { ErrorMessage } from "../../parts/error-message.tsx";
 import { Loaded } from "../../parts/loaded.tsx";
 import { PageTitle } from "../../parts/page-title.tsx";
 import { useLive } from "../../parts/hooks/use-live.ts";
@@ -100,7 +100,7 @@ function Editor({ first, id }: { readonly first: string; readonly id: string | u
         rows={Math.min(24, draft.split("\n").length + 1)}
         onInput={(event) => setDraft(event.currentTarget.value)}
       />
-      <Fault text={error} />
+      <ErrorMessage text={error} />
       <div class="toolbar">
         <button type="button" class="main" data-keys="ctrl+s" onClick={() => act(save)}>
           {words.save}

@@ -3,7 +3,7 @@ import type { JSX } from "preact";
 import type { InstanceGroup, Trait } from "../../model/health/instances.ts";
 import { compareNames } from "../../model/names.ts";
 import { DataTable, type Column } from "../../parts/data-table.tsx";
-import { StateMark } from "../../parts/state-mark.tsx";
+import { StatusBadge } from "../../parts/status-badge.tsx";
 import { usePeer, useText, useUi } from "../../parts/ui.ts";
 import { renderShare } from "../../text/counts.ts";
 import { text } from "./text.ts";
@@ -34,9 +34,9 @@ export function GroupList({
       title: words.state,
       width: "minmax(140px, 2fr)",
       cell: ({ worst, worstCount, total }) => (
-        <StateMark
+        <StatusBadge
           state={worst}
-          label={renderShare({ count: worstCount, total, mark: worst }, language.value)}
+          label={renderShare({ count: worstCount, total, health: worst }, language.value)}
         />
       ),
     },

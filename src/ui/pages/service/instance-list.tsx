@@ -10,7 +10,7 @@ import {
   type Trait,
 } from "../../model/health/instances.ts";
 import { checkOutput } from "../../model/health/faults.ts";
-import { compareMarks } from "../../model/health/health.ts";
+import { compareStatuses } from "../../model/health/health.ts";
 import { compareNames } from "../../model/names.ts";
 import { otherPortsText } from "../../model/service-traits.ts";
 import { summarizeOutput } from "../../model/health/reason.ts";
@@ -20,7 +20,7 @@ import { DataTable, type Column } from "../../parts/data-table.tsx";
 import { lazy } from "../../parts/lazy.ts";
 import { FilterTags } from "../../parts/list-filters.tsx";
 import { NothingFound, SearchField, useSearch } from "../../parts/search-field.tsx";
-import { StateMark } from "../../parts/state-mark.tsx";
+import { StatusBadge } from "../../parts/status-badge.tsx";
 import { usePeer, useText, useUi } from "../../parts/ui.ts";
 import { renderCount, type Language } from "../../text/language.ts";
 import { GroupList } from "./group-list.tsx";
@@ -104,10 +104,13 @@ function GroupingMenu({ chosen }: { readonly chosen: string }): JSX.Element {
   );
 }
 
-const isDead = ({ mark }: InstanceRow): boolean => mark === "critical" || mark === "unreachable";
+const isDead = ({ health }: InstanceRow): boolean => health === "critical" || health === "unreachable";
 
 /** Offers to deregister failing instances. Healthy ones have the button on their own page only. */
-function removalColumn(words: (typeof text)[Language], ask: (row: InstanceRow) => void): Column<InstanceRow> {
+function removalColumn(
+  words: (typeof text)[Language],
+  onRemove: (row: InstanceRow) => void,
+): Column<InstanceRow> {
   return {
     name: "action",
     title: words.action,
@@ -118,7 +121,7 @@ function removalColumn(words: (typeof text)[Language], ask: (row: InstanceRow) =
           type="button"
           class="quiet-button"
           aria-label={words.deregisterOne(row.id)}
-          onClick={() => ask(row)}
+          onClick={() => onRemove(row)}
         >
           {words.deregister}
         </button>
@@ -157,12 +160,12 @@ function useColumns(): readonly Column<InstanceRow>[] {
       name: "state",
       title: words.state,
       width: "minmax(112px, 1.4fr)",
-      cell: ({ mark }) => (
-        <Changing value={mark}>
-          <StateMark state={mark} />
+      cell: ({ health }) => (
+        <Changing value={health}>
+          <StatusBadge state={health} />
         </Changing>
       ),
-      compare: (one, other) => compareMarks(one.mark, other.mark),
+      compare: (one, other) => compareStatuses(one.health, other.health),
     },
     {
       name: "since",
@@ -215,13 +218,13 @@ function Reason({ row }: { readonly row: InstanceRow }): JSX.Element {
   const { reason, instance } = row;
   const count = instance.Checks.length;
   if (reason === undefined) {
-    const said =
+    const caption =
       count === 0
         ? words.noChecks
         : count === 1
           ? words.check
           : words.checks(renderCount(count, language.value));
-    return <span class="quiet">{said}</span>;
+    return <span class="quiet">{caption}</span>;
   }
   const gist = summarizeOutput(checkOutput(reason));
   return (

@@ -20,7 +20,7 @@ import { Fact, HeadFacts } from "../../parts/head-facts.tsx";
 import { lazy } from "../../parts/lazy.ts";
 import { Loaded } from "../../parts/loaded.tsx";
 import { PageTitle } from "../../parts/page-title.tsx";
-import { StateMark } from "../../parts/state-mark.tsx";
+import { StatusBadge } from "../../parts/status-badge.tsx";
 import { Tabs } from "../../parts/tabs.tsx";
 import { usePeer, useText, useUi } from "../../parts/ui.ts";
 import { useLastKnown } from "../../parts/hooks/use-last-known.ts";
@@ -88,10 +88,10 @@ export function Page({ route }: { readonly route: Route }): JSX.Element {
 function State({ rows }: { readonly rows: readonly InstanceRow[] }): JSX.Element {
   const { language } = useUi();
   const { worst, worstCount, total, sinceMs } = countInstances(rows);
-  const share = renderShare({ count: worstCount, total, mark: worst }, language.value);
+  const share = renderShare({ count: worstCount, total, health: worst }, language.value);
   return (
     <p class="title-state">
-      <StateMark state={worst} label={share} />
+      <StatusBadge state={worst} label={share} />
       {sinceMs === undefined ? null : (
         <span class="quiet">
           <Since at={sinceMs} />
@@ -149,7 +149,10 @@ function Head({
         )}
       </HeadFacts>
       {peer === "" && faults.length > 0 ? (
-        <FloorBanner service={service} failingCount={rows.filter(({ mark }) => mark !== "passing").length} />
+        <FloorBanner
+          service={service}
+          failingCount={rows.filter(({ health }) => health !== "passing").length}
+        />
       ) : null}
       {faults.length === 0 ? null : (
         <div class="reasons">

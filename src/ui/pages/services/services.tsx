@@ -25,7 +25,7 @@ import { FilterMenu, FilterTags, StatusChips, useStatusFilter } from "../../part
 import { Loaded } from "../../parts/loaded.tsx";
 import { PageTitle } from "../../parts/page-title.tsx";
 import { NothingFound, SearchField, useSearch } from "../../parts/search-field.tsx";
-import { StateMark } from "../../parts/state-mark.tsx";
+import { StatusBadge } from "../../parts/status-badge.tsx";
 import { useLive } from "../../parts/hooks/use-live.ts";
 import { useTarget } from "../../parts/hooks/use-target.ts";
 import { useText, useUi } from "../../parts/ui.ts";
@@ -83,7 +83,7 @@ export function Page(): JSX.Element {
 }
 
 const filtersOf = ({ worst, isDown, summary }: ServiceRow): readonly StatusFilter[] =>
-  statusFiltersOf({ mark: worst, isDown, peer: summary.PeerName });
+  statusFiltersOf({ health: worst, isDown, peer: summary.PeerName });
 
 function List({
   rows,
@@ -99,7 +99,7 @@ function List({
   const words = useText(text);
   const { router, language } = useUi();
   const byStatus = useStatusFilter(rows, filtersOf);
-  const asked = `${typed} ${byStatus.chosen ?? ""}`.trim();
+  const requested = `${typed} ${byStatus.chosen ?? ""}`.trim();
   return (
     <div class="one-line">
       <StatusChips byStatus={byStatus}>
@@ -115,10 +115,10 @@ function List({
           router.href({ page: "service", service: name }, { peer: summary.PeerName })
         }
         empty={
-          asked === "" ? (
+          requested === "" ? (
             <None isPartial={isPartial} />
           ) : (
-            <NothingFound typed={asked} others={{ status: undefined }} />
+            <NothingFound typed={requested} others={{ status: undefined }} />
           )
         }
       />
@@ -206,8 +206,8 @@ function Blocks({ row }: { readonly row: ServiceRow }): JSX.Element {
   const eachPx = isBar ? fittingPx : Math.floor(fittingPx);
   return (
     <span class="blocks" aria-hidden="true" style={{ "--block": `${isBar ? 2 * blocksPx : eachPx}px` }}>
-      {instanceBlocks(row).map(([mark, size]) => (
-        <i key={mark} class={`state-${mark}`} style={{ width: `${Math.max(2, size * eachPx)}px` }} />
+      {instanceBlocks(row).map(([health, size]) => (
+        <i key={health} class={`state-${health}`} style={{ width: `${Math.max(2, size * eachPx)}px` }} />
       ))}
     </span>
   );
@@ -217,12 +217,12 @@ function Blocks({ row }: { readonly row: ServiceRow }): JSX.Element {
 function State({ row }: { readonly row: ServiceRow }): JSX.Element {
   const words = useText(text);
   const { router, language } = useUi();
-  const { mark, count, gist, isDown, sidecar, summary } = row;
+  const { health, count, gist, isDown, sidecar, summary } = row;
   const label = isDown ? words.down : renderShare(row, language.value);
   return (
     <>
-      <Changing value={`${mark} ${count}`}>
-        <StateMark state={isDown ? "critical" : mark} {...(isHealthy(row) ? {} : { label })} />
+      <Changing value={`${health} ${count}`}>
+        <StatusBadge state={isDown ? "critical" : health} {...(isHealthy(row) ? {} : { label })} />
       </Changing>
       {sidecar === undefined || isHealthy(sidecar) || isDown ? null : (
         <a
@@ -230,8 +230,8 @@ function State({ row }: { readonly row: ServiceRow }): JSX.Element {
           tabIndex={-1}
           href={router.href({ page: "service", service: sidecar.name }, { peer: summary.PeerName })}
         >
-          <StateMark
-            state={sidecar.mark}
+          <StatusBadge
+            state={sidecar.health}
             label={`${words.sidecar} ${renderShare(sidecar, language.value)}`}
           />
         </a>
@@ -245,7 +245,7 @@ function State({ row }: { readonly row: ServiceRow }): JSX.Element {
   );
 }
 
-const isHealthy = ({ mark }: ServiceStatus): boolean => mark === "passing" || mark === "unknown";
+const isHealthy = ({ health }: ServiceStatus): boolean => health === "passing" || health === "unknown";
 
 /** Width of the tag column in characters, on a laptop. */
 const tagRoom = 30;

@@ -36,7 +36,7 @@ const text = messages({
 
 const levels = ["trace", "debug", "info", "warn", "error"] as const;
 /** Maximum lines retained for searching. */
-const keptMax = 5_000;
+const retainedMax = 5_000;
 /** Maximum lines rendered. */
 const drawnMax = 1_000;
 
@@ -51,7 +51,7 @@ export function Page(): JSX.Element {
   const search = useSearch(fields);
   const { lines, first } = useLines((signal) => agentMonitor(live.agent, { level, json: false, signal }), {
     key: level,
-    countMax: keptMax,
+    countMax: retainedMax,
     isPaused,
   });
   const found = lines

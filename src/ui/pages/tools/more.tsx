@@ -61,7 +61,7 @@ const text = messages({
   },
 });
 
-const places = [
+const pageNames = [
   "sessions",
   "map",
   "intentions",
@@ -82,7 +82,7 @@ export function Page(): JSX.Element {
     <>
       <PageTitle title={words.more} />
       <dl class="facts places">
-        {places.map((name) => (
+        {pageNames.map((name) => (
           <div key={name}>
             <dt>
               <a href={router.href({ page: name })}>{words[name]}</a>

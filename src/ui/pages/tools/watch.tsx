@@ -37,7 +37,7 @@ const text = messages({
 
 const example = "/v1/health/state/critical";
 /** Maximum lines retained. */
-const keptMax = 3_000;
+const retainedMax = 3_000;
 /** Context lines around a change. */
 const aroundCount = 2;
 
@@ -82,30 +82,30 @@ function Changes({ path }: { readonly path: string }): JSX.Element {
   const { live, language } = useUi();
   const [lines, setLines] = useState<readonly BoxLine[]>([]);
   const [error, setError] = useState<unknown>();
-  const question = parseReadTarget(path);
+  const request = parseReadTarget(path);
   useStream(path, async (signal) => {
-    if (question === undefined) return;
+    if (request === undefined) return;
     let before = "";
-    const asking = watch((options) => read(live.agent, question, { ...options, to: anyValue }), {
+    const polling = watch((options) => read(live.agent, request, { ...options, to: anyValue }), {
       clock: webClock,
       signal,
     });
     try {
-      for await (const event of asking) {
+      for await (const event of polling) {
         if (event.kind !== "value") continue;
         setError(undefined);
-        const answer = `${JSON.stringify(event.reading.value, null, 2)}\n`;
+        const response = `${JSON.stringify(event.reading.value, null, 2)}\n`;
         const time = new Date().toLocaleTimeString(languageTags[language.peek()]);
         const head = `${time}  X-Consul-Index: ${event.reading.index}`;
-        const change = differences(before, answer);
-        before = answer;
+        const change = differences(before, response);
+        before = response;
         setLines((known) => numbered(known, [{ text: head, kind: "head" }, ...change]));
       }
     } catch (failure) {
       setError(failure);
     }
   });
-  if (question === undefined) return <p class="panel">{words.notPath}</p>;
+  if (request === undefined) return <p class="panel">{words.notPath}</p>;
   const problem = problemOf(error);
   return (
     <>
@@ -119,7 +119,7 @@ type Line = Pick<BoxLine, "text" | "kind">;
 
 function numbered(known: readonly BoxLine[], more: readonly Line[]): readonly BoxLine[] {
   const next = (known.at(-1)?.id ?? 0) + 1;
-  return [...known, ...more.map((line, at) => ({ ...line, id: next + at }))].slice(-keptMax);
+  return [...known, ...more.map((line, at) => ({ ...line, id: next + at }))].slice(-retainedMax);
 }
 
 function differences(before: string, after: string): readonly Line[] {

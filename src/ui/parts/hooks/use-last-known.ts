@@ -10,14 +10,14 @@ export interface LastKnown<T> {
 
 /** Retains the last value of the resource identified by `key`. */
 export function useLastKnown<T>(key: string, value: T | undefined): LastKnown<T> {
-  const kept = useRef<LastKnown<T> & { readonly key: string }>({
+  const cached = useRef<LastKnown<T> & { readonly key: string }>({
     key,
     value: undefined,
     goneAtMs: undefined,
   });
-  const before = kept.current.key === key ? kept.current : undefined;
-  if (value !== undefined) kept.current = { key, value, goneAtMs: undefined };
-  else if (before?.value === undefined) kept.current = { key, value: undefined, goneAtMs: undefined };
-  else kept.current = { ...before, goneAtMs: before.goneAtMs ?? Date.now() };
-  return kept.current;
+  const before = cached.current.key === key ? cached.current : undefined;
+  if (value !== undefined) cached.current = { key, value, goneAtMs: undefined };
+  else if (before?.value === undefined) cached.current = { key, value: undefined, goneAtMs: undefined };
+  else cached.current = { ...before, goneAtMs: before.goneAtMs ?? Date.now() };
+  return cached.current;
 }

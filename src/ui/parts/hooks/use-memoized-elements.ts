@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 import { useRef } from "preact/hooks";
 
-interface Kept {
+interface Cached {
   readonly inputs: readonly unknown[];
   readonly element: JSX.Element;
 }
@@ -15,15 +15,15 @@ export type KeepElement = (id: string, inputs: readonly unknown[], draw: () => J
 
 /** Evicts elements that the last render did not use. */
 export function useMemoizedElements(): KeepElement {
-  const before = useRef<ReadonlyMap<string, Kept>>(new Map());
+  const before = useRef<ReadonlyMap<string, Cached>>(new Map());
   const known = before.current;
-  const asked = new Map<string, Kept>();
-  before.current = asked;
+  const requested = new Map<string, Cached>();
+  before.current = requested;
   return (id, inputs, draw) => {
     const last = known.get(id);
     const isSame = last !== undefined && last.inputs.every((input, at) => Object.is(input, inputs[at]));
-    const kept = isSame ? last : { inputs, element: draw() };
-    asked.set(id, kept);
-    return kept.element;
+    const cached = isSame ? last : { inputs, element: draw() };
+    requested.set(id, cached);
+    return cached.element;
   };
 }

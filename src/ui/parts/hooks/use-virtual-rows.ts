@@ -41,7 +41,7 @@ const spareCounts = { atTop: 16, ahead: 72, behind: 16 } as const;
 const spareLeastCount = 8;
 
 /** Default row height until the stylesheet can be read. */
-const usualRowPx = 32;
+const defaultRowPx = 32;
 
 interface View {
   readonly topPx: number;
@@ -54,8 +54,8 @@ export function useVirtualRows(
   { count, isBox = false, coveredPx = 0 }: VirtualRowsOptions,
 ): VirtualRows {
   const [, redraw] = useReducer((turn: number) => turn + 1, 0);
-  const kept = useRef<RowHeights>(undefined);
-  const heights = (kept.current ??= new RowHeights(usualRowPx));
+  const cached = useRef<RowHeights>(undefined);
+  const heights = (cached.current ??= new RowHeights(defaultRowPx));
   heights.resize(count);
   const view = viewOf(list.current, isBox);
   const seen = seenRows(heights, view);
@@ -71,35 +71,35 @@ export function useVirtualRows(
   drawn.current = { first, last };
   const firstSeen = useRef(0);
   useLayoutEffect(() => {
-    const look = (): void => {
-      const now = seenRows(kept.current ?? heights, viewOf(list.current, isBox));
+    const onScroll = (): void => {
+      const now = seenRows(cached.current ?? heights, viewOf(list.current, isBox));
       firstSeen.current = now.first;
       const isShortAbove = now.first - spareLeastCount < drawn.current.first && drawn.current.first > 0;
       const isShortBelow = now.last + spareLeastCount > drawn.current.last && drawn.current.last < count - 1;
       if (isShortAbove || isShortBelow) redraw(undefined);
     };
     const target = isBox ? list.current : window;
-    target?.addEventListener("scroll", look, { passive: true });
+    target?.addEventListener("scroll", onScroll, { passive: true });
     // A resize can change every row's height.
     window.addEventListener("resize", redraw);
     return () => {
-      target?.removeEventListener("scroll", look);
+      target?.removeEventListener("scroll", onScroll);
       window.removeEventListener("resize", redraw);
     };
   }, [list.current, isBox, count]);
-  const lostPlace = useRef(0);
+  const anchorOffset = useRef(0);
   useLayoutEffect(() => {
     const rowPx = rowPxOf(list.current);
     if (rowPx !== heights.rowPx) {
       // The row height changed, as on device rotation, so keep the same rows in view.
-      lostPlace.current = firstSeen.current;
-      kept.current = new RowHeights(rowPx);
+      anchorOffset.current = firstSeen.current;
+      cached.current = new RowHeights(rowPx);
       return redraw(undefined);
     }
     if (measureRows(list.current, heights)) redraw(undefined);
-    if (lostPlace.current === 0) return;
-    const byPx = heights.startOf(lostPlace.current) - viewOf(list.current, isBox).topPx;
-    lostPlace.current = 0;
+    if (anchorOffset.current === 0) return;
+    const byPx = heights.startOf(anchorOffset.current) - viewOf(list.current, isBox).topPx;
+    anchorOffset.current = 0;
     (isBox ? list.current : window)?.scrollBy({ top: byPx });
   });
   return {
@@ -135,7 +135,7 @@ function seenRows(
 
 function rowPxOf(list: HTMLElement | null): number {
   const text = list === null ? "" : getComputedStyle(list).getPropertyValue("--row");
-  return Number.parseInt(text, 10) || usualRowPx;
+  return Number.parseInt(text, 10) || defaultRowPx;
 }
 
 /** Measures the rendered rows. Returns true if any height changed. */

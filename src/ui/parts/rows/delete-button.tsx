@@ -10,7 +10,7 @@ import { useDisabledReason, useServerErrorText } from "./use-disabled-reason.ts"
 
 export function DeleteButton({
   name,
-  right,
+  permission,
   remove,
   next,
   onAsk,
@@ -18,7 +18,7 @@ export function DeleteButton({
 }: {
   readonly name: string;
   /** Required permission. */
-  readonly right: Right;
+  readonly permission: Right;
   readonly remove: () => Promise<unknown>;
   /** Route to open after the deletion. */
   readonly next: Route;
@@ -29,9 +29,9 @@ export function DeleteButton({
 }): JSX.Element {
   const words = useText(text);
   const { notices, router } = useUi();
-  const disabledReason = useDisabledReason(right);
+  const disabledReason = useDisabledReason(permission);
   const serverErrorText = useServerErrorText();
-  const [isAsking, setAsking] = useState(false);
+  const [isPending, setPending] = useState(false);
   const act = async (): Promise<void> => {
     await remove().catch((error: unknown) => {
       throw new Error(serverErrorText(error), { cause: error });
@@ -48,18 +48,18 @@ export function DeleteButton({
         title={disabledReason}
         onClick={() => {
           onAsk?.();
-          setAsking(true);
+          setPending(true);
         }}
       >
         {words.delete}
       </button>
-      {isAsking ? (
+      {isPending ? (
         <ConfirmDialog
           title={words.deleteTitle(name)}
           act={words.deleteAct}
           isDangerous
           onAct={act}
-          onClose={() => setAsking(false)}
+          onClose={() => setPending(false)}
         >
           <p>{children}</p>
         </ConfirmDialog>

@@ -2,11 +2,11 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { Right } from "../../../client/acl/acl.ts";
-import { Fault } from "../fault.tsx";
-import { MissingRight } from "../missing-rule.tsx";
+import { ErrorMessage } from "../error-message.tsx";
+import { MissingPermission } from "../missing-rule.tsx";
 import { useText, useUi } from "../ui.ts";
 import { text } from "./text.ts";
-import { nameOfRight, useDisabledReason, useServerErrorText } from "./use-disabled-reason.ts";
+import { permissionName, useDisabledReason, useServerErrorText } from "./use-disabled-reason.ts";
 import type { RowDraft } from "./use-draft.ts";
 
 /** API operations for the edited resource. */
@@ -21,7 +21,7 @@ export interface RowStore<Row, Request> {
 export interface RowFormProps<Row, Draft, Request> {
   readonly store: RowStore<Row, Request>;
   /** Required permission. */
-  readonly right: Right;
+  readonly permission: Right;
   readonly isNew: boolean;
   readonly row: Row;
   readonly draft: RowDraft<Row, Draft>;
@@ -81,9 +81,9 @@ function useSaving<Row extends { readonly ModifyIndex: number }, Draft extends o
 export function RowForm<Row extends { readonly ModifyIndex: number }, Draft extends object, Request>(
   props: RowFormProps<Row, Draft, Request>,
 ): JSX.Element {
-  const { right, isNew, row, draft, children } = props;
+  const { permission, isNew, row, draft, children } = props;
   const words = useText(text);
-  const disabledReason = useDisabledReason(right);
+  const disabledReason = useDisabledReason(permission);
   const { fault, isBusy, run } = useSaving(props);
   return (
     <form
@@ -102,7 +102,7 @@ export function RowForm<Row extends { readonly ModifyIndex: number }, Draft exte
         </p>
       ) : null}
       {children}
-      <Fault text={fault} id="row-fault" />
+      <ErrorMessage text={fault} id="row-fault" />
       <div class="toolbar">
         <button
           type="submit"
@@ -116,7 +116,7 @@ export function RowForm<Row extends { readonly ModifyIndex: number }, Draft exte
         {disabledReason === undefined ? null : <span class="quiet">{disabledReason}</span>}
       </div>
       {disabledReason === undefined ? null : (
-        <MissingRight right={nameOfRight(right)} name={right.Segment ?? ""} />
+        <MissingPermission right={permissionName(permission)} name={permission.Segment ?? ""} />
       )}
     </form>
   );

@@ -1,28 +1,30 @@
 /** Permission checks and error messages for forms and buttons. */
 import type { Right } from "../../../client/acl/acl.ts";
 import { problemOf } from "../../../client/http/problem.ts";
-import { rightsTo } from "../../data/sources/rights.ts";
+import { permissionsTo } from "../../data/sources/permissions.ts";
 import { useProblemText } from "../loaded.tsx";
 import { useLive } from "../hooks/use-live.ts";
 import { useText, useUi } from "../ui.ts";
 import { text } from "./text.ts";
 
 /** Returns the reason why the token lacks `right`; undefined if it has it or the check is pending. */
-export function useDisabledReason(right: Right): string | undefined {
-  return useDisabledReasons([right])[0];
+export function useDisabledReason(permission: Right): string | undefined {
+  return useDisabledReasons([permission])[0];
 }
 
 /** Checks several permissions in one request. */
-export function useDisabledReasons(rights: readonly Right[]): readonly (string | undefined)[] {
+export function useDisabledReasons(permissions: readonly Right[]): readonly (string | undefined)[] {
   const words = useText(text);
   const { config } = useUi();
   // Skips the check if ACLs are disabled.
-  const answers = useLive(rightsTo(config.aclsEnabled ? rights : [])).value.value;
-  return rights.map((right, at) => (answers?.[at] === false ? words.lacks(nameOfRight(right)) : undefined));
+  const granted = useLive(permissionsTo(config.aclsEnabled ? permissions : [])).value.value;
+  return permissions.map((permission, at) =>
+    granted?.[at] === false ? words.lacks(permissionName(permission)) : undefined,
+  );
 }
 
 /** Formats a permission as in ACL errors, such as `acl:write`. */
-export function nameOfRight({ Resource, Access }: Right): string {
+export function permissionName({ Resource, Access }: Right): string {
   return `${Resource}:${Access}`;
 }
 

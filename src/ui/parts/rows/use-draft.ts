@@ -1,7 +1,7 @@
 /** Form draft of a resource that others may change concurrently. */
 import { useState } from "preact/hooks";
 
-interface Kept<Draft> {
+interface Cached<Draft> {
   readonly value: Draft;
   /** ModifyIndex that the draft is based on. */
   readonly index: number;
@@ -25,18 +25,18 @@ export function useDraft<Row extends { readonly ModifyIndex: number }, Draft ext
   row: Row,
   toDraft: (row: Row) => Draft,
 ): RowDraft<Row, Draft> {
-  const first = (from: Row): Kept<Draft> => ({
+  const first = (from: Row): Cached<Draft> => ({
     value: toDraft(from),
     index: from.ModifyIndex,
     isTouched: false,
   });
-  const [kept, setKept] = useState(() => first(row));
-  const isNewer = row.ModifyIndex > kept.index;
-  const shown = isNewer && !kept.isTouched ? first(row) : kept;
+  const [cached, setPersistent] = useState(() => first(row));
+  const isNewer = row.ModifyIndex > cached.index;
+  const shown = isNewer && !cached.isTouched ? first(row) : cached;
   return {
     ...shown,
-    isOutdated: isNewer && kept.isTouched,
-    change: (changes) => setKept({ ...shown, value: { ...shown.value, ...changes }, isTouched: true }),
-    begin: (from) => setKept(first(from)),
+    isOutdated: isNewer && cached.isTouched,
+    change: (changes) => setPersistent({ ...shown, value: { ...shown.value, ...changes }, isTouched: true }),
+    begin: (from) => setPersistent(first(from)),
   };
 }

@@ -2,7 +2,7 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { kvChange, type KvOutcome, type KvStep } from "../../../../client/kv/changes.ts";
-import { Fault } from "../../../parts/fault.tsx";
+import { ErrorMessage } from "../../../parts/error-message.tsx";
 import { useProblemText } from "../../../parts/loaded.tsx";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { renderCount } from "../../../text/language.ts";
@@ -151,7 +151,7 @@ function Report({ run, count }: { readonly run: Run; readonly count: number }): 
     <>
       <progress value={outcomes.length} max={count} aria-label={words.progress} />
       <p role="status">{words.doneOf(number(outcomes.length - refused.length), number(count))}</p>
-      <Fault text={error === "" ? "" : `${error} ${words.lastUnknown}`} />
+      <ErrorMessage text={error === "" ? "" : `${error} ${words.lastUnknown}`} />
       {isOver && refused.length > 0 ? (
         <>
           <p>{words.refused(number(refused.length))}</p>

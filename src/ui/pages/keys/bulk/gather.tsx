@@ -5,7 +5,7 @@ import { kvGet, kvList, type KvPair } from "../../../../client/kv/kv.ts";
 import type { AgentApi } from "../../../data/live.ts";
 import { isFolder } from "../../../model/keys/paths.ts";
 import { outermost } from "../../../model/keys/plans.ts";
-import { Fault } from "../../../parts/fault.tsx";
+import { ErrorMessage } from "../../../parts/error-message.tsx";
 import { useProblemText } from "../../../parts/loaded.tsx";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { renderCount } from "../../../text/language.ts";
@@ -64,7 +64,7 @@ export function Extent({
 }): JSX.Element {
   const words = useText(text);
   const { language } = useUi();
-  if (error !== "") return <Fault text={error} />;
+  if (error !== "") return <ErrorMessage text={error} />;
   if (found === undefined) return <p role="status">{words.counting}</p>;
   const bytes = found.reduce((sum, { pair }) => sum + pair.Value.length, 0);
   const lockedCount = found.filter(({ pair }) => pair.Session !== "").length;

@@ -6,7 +6,7 @@ import { DecodeError } from "../../../../lib/errors.ts";
 import type { AgentApi } from "../../../data/live.ts";
 import { readKeyFile } from "../../../model/keys/key-file.ts";
 import { compareEntries, planImport, type ImportRow } from "../../../model/keys/plans.ts";
-import { Fault } from "../../../parts/fault.tsx";
+import { ErrorMessage } from "../../../parts/error-message.tsx";
 import { useProblemText } from "../../../parts/loaded.tsx";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { renderCount } from "../../../text/language.ts";
@@ -78,7 +78,7 @@ export function ImportDialog({
           {words.importBelow(prefix)}
         </label>
       )}
-      <Fault text={error} />
+      <ErrorMessage text={error} />
       {rows === undefined ? null : <Preview rows={rows} />}
     </Batch>
   );

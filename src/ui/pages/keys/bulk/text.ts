@@ -25,7 +25,7 @@ export const text = messages({
     manyCopied: (_: string, count: number) => `Copied ${plural(count, "key", "keys")}.`,
     manyMoved: (_: string, count: number) => `Moved ${plural(count, "key", "keys")}.`,
     to: "Destination",
-    samePlace: "Enter a path that differs from the current one.",
+    sameTarget: "Enter a path that differs from the current one.",
     replace: (count: number) =>
       `Overwrite ${plural(count, "existing key", "existing keys")} (skipped otherwise)`,
     importKeys: "Import keys",
@@ -70,7 +70,7 @@ export const text = messages({
     manyCopied: (count: string) => `已复制 ${count} 个键。`,
     manyMoved: (count: string) => `已移动 ${count} 个键。`,
     to: "目标",
-    samePlace: "请输入与当前不同的路径。",
+    sameTarget: "请输入与当前不同的路径。",
     replace: (count: number) => `覆盖 ${count} 个已有的键（否则跳过）`,
     importKeys: "导入键",
     write: (count: string) => `导入 ${count} 个键`,

@@ -4,7 +4,7 @@ import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/ho
 import type { KvPair } from "../../../../client/kv/kv.ts";
 import { kvGetMany } from "../../../../client/kv/changes.ts";
 import { duplicateOf, parentOf, pathOf, routeOf, typedPath } from "../../../model/keys/paths.ts";
-import { outermost, placeOf, planTransfer } from "../../../model/keys/plans.ts";
+import { outermost, cursorOf, planTransfer } from "../../../model/keys/plans.ts";
 import { useProblemText } from "../../../parts/loaded.tsx";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { renderCount } from "../../../text/language.ts";
@@ -40,7 +40,7 @@ export function TransferDialog({
       found
         ?.map(({ pair, chosen: from }) => ({
           pair,
-          to: placeOf(typedPath(typed), { chosen: from, key: pair.Key, isAlone }),
+          to: cursorOf(typedPath(typed), { chosen: from, key: pair.Key, isAlone }),
         }))
         .filter(({ pair, to }) => pair.Key !== to && to !== ""),
     [found, typed],
@@ -62,7 +62,7 @@ export function TransferDialog({
         notices.notify(isMove ? words.manyMoved(count, done.length) : words.manyCopied(count, done.length));
         // Follows the open key or folder to its new place.
         if (isAlone && act !== "copy" && pathOf(router.address.peek().route) === first)
-          router.go(routeOf(placeOf(typedPath(typed), { chosen: first, key: first, isAlone })));
+          router.go(routeOf(cursorOf(typedPath(typed), { chosen: first, key: first, isAlone })));
       }}
     >
       <Destination
@@ -71,7 +71,7 @@ export function TransferDialog({
         onChange={setTyped}
       />
       <p class="quiet destination">
-        {transfers?.length === 0 ? words.samePlace : `→ ${transfers?.[0]?.to ?? ""}`}
+        {transfers?.length === 0 ? words.sameTarget : `→ ${transfers?.[0]?.to ?? ""}`}
       </p>
       <Extent found={found} error={error} />
       {present === undefined || present.size === 0 ? null : (
@@ -119,7 +119,7 @@ function Destination({
 }
 
 /** Debounce delay. */
-const askAfterMs = 300;
+const debounceMs = 300;
 
 /** Loads the existing keys at the destinations; `undefined` while loading. */
 function usePresent(keys: readonly string[] | undefined): ReadonlyMap<string, KvPair> | undefined {
@@ -140,7 +140,7 @@ function usePresent(keys: readonly string[] | undefined): ReadonlyMap<string, Kv
         },
         (error: unknown) => notices.fail(problemText(error)),
       );
-    }, askAfterMs);
+    }, debounceMs);
     return () => {
       isWanted = false;
       clearTimeout(timer);

@@ -50,8 +50,8 @@ export function ValueComparison({
             </tr>
           ) : (
             <tr key={index} class={`is-${line.kind}`}>
-              <Side line={line.left} other={line.right} Mark="del" />
-              <Side line={line.right} other={line.left} Mark="ins" />
+              <Side line={line.left} other={line.right} Tag="del" />
+              <Side line={line.right} other={line.left} Tag="ins" />
             </tr>
           ),
         )}
@@ -71,18 +71,18 @@ export function ValueComparison({
 function Side({
   line,
   other,
-  Mark,
+  Tag,
 }: {
   readonly line: string | undefined;
   readonly other: string | undefined;
-  readonly Mark: "del" | "ins";
+  readonly Tag: "del" | "ins";
 }): JSX.Element {
   if (line === undefined || line === other) return <td>{line}</td>;
   const [start, middle, end] = splitChange(line, other ?? "");
   return (
-    <td class={`is-${Mark}`}>
+    <td class={`is-${Tag}`}>
       {start}
-      <Mark>{middle}</Mark>
+      <Tag>{middle}</Tag>
       {end}
     </td>
   );

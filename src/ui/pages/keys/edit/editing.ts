@@ -46,7 +46,7 @@ export class Editing {
   readonly #now;
   /** Content when editing began, or when it was last reconciled with the agent. */
   readonly #base;
-  readonly #isKept = signal(true);
+  readonly #isPersistent = signal(true);
   /** Content to save; `undefined` while the value or flags are invalid. */
   readonly mine: ReadonlySignal<Content | undefined>;
   readonly editState: ReadonlySignal<EditState>;
@@ -95,8 +95,8 @@ export class Editing {
   }
 
   /** False if the draft is too large to survive a reload. */
-  get isKept(): ReadonlySignal<boolean> {
-    return this.#isKept;
+  get isPersistent(): ReadonlySignal<boolean> {
+    return this.#isPersistent;
   }
 
   /** Records typed text. */
@@ -189,7 +189,7 @@ export class Editing {
   readonly keep = (): void => {
     const { drafts, slot } = this.#parts;
     if (this.isIdle) return drafts.drop(slot);
-    this.#isKept.value = drafts.put(slot, {
+    this.#isPersistent.value = drafts.put(slot, {
       base: this.#base.peek(),
       writing: this.#writing.peek(),
       flags: this.#flags.peek(),

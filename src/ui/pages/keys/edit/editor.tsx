@@ -53,7 +53,7 @@ export function Editor({
       {editState === "both" || editState === "theirs" ? (
         <Conflict editing={editing} onGone={onClose} />
       ) : null}
-      {editing.isKept.value ? null : <p class="banner">{words.notKept}</p>}
+      {editing.isPersistent.value ? null : <p class="banner">{words.notPersisted}</p>}
       <CodeField
         text={writing.text}
         turn={editing.turn.value}

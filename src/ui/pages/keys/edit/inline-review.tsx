@@ -15,7 +15,7 @@ import { labelOf } from "../../../model/keys/paths.ts";
 import { bytesOfText } from "../../../model/keys/text-bytes.ts";
 import { findSyntaxProblem, type SyntaxProblem } from "../../../model/keys/validate.ts";
 import { syntaxOfEdit } from "../../../model/keys/value.ts";
-import { Fault } from "../../../parts/fault.tsx";
+import { ErrorMessage } from "../../../parts/error-message.tsx";
 import { reloadOnce } from "../../../parts/lazy.ts";
 import { ProblemPanel, useProblemText } from "../../../parts/loaded.tsx";
 import { useText, useUi } from "../../../parts/ui.ts";
@@ -82,7 +82,7 @@ export function InlineReview({
       onSave={save}
       onClose={onClose}
     >
-      <Fault text={error} />
+      <ErrorMessage text={error} />
       {rows.length > 1 ? <p class="quiet">{words.atomic}</p> : null}
       {pairs === undefined && problem !== undefined ? (
         <ProblemPanel problem={problem} />

@@ -29,7 +29,7 @@ export function SaveTools({ syntax, ...props }: SaveProps & { readonly syntax: S
   const { save, isBusy, ...state } = useSave(props);
   const [review, setReview] = useState<{ readonly problem: SyntaxProblem | undefined }>();
   // The response was lost, but the write succeeded.
-  const said = state.hasFailed && editState === "saved" ? words.saveSucceeded : state.said;
+  const caption = state.hasFailed && editState === "saved" ? words.saveSucceeded : state.caption;
   const disabledReason = useReadOnlyReason(target?.key ?? "");
   const isReady =
     disabledReason === undefined &&
@@ -70,7 +70,7 @@ export function SaveTools({ syntax, ...props }: SaveProps & { readonly syntax: S
         </button>
       )}
       <span class="quiet" role="status">
-        {said === "" && !editing.isIdle ? (disabledReason ?? words.unsaved) : said}
+        {caption === "" && !editing.isIdle ? (disabledReason ?? words.unsaved) : caption}
       </span>
       {review === undefined ? null : (
         <Review {...props} {...review} onSave={save} onClose={() => setReview(undefined)} />
@@ -115,12 +115,12 @@ function Review({
 interface Save {
   readonly save: () => void;
   /** Status message of the last save. */
-  readonly said: string;
+  readonly caption: string;
   readonly hasFailed: boolean;
   readonly isBusy: boolean;
 }
 
-const quiet = { said: "", hasFailed: false, isBusy: false };
+const quiet = { caption: "", hasFailed: false, isBusy: false };
 
 function useSave({ editing, target, onSaved }: SaveProps): Save {
   const words = useText(text);
@@ -132,17 +132,17 @@ function useSave({ editing, target, onSaved }: SaveProps): Save {
   useEffect(() => setState((known) => (known.isBusy ? known : quiet)), [writing]);
   const save = (): void => {
     if (target === undefined) return;
-    setState({ ...quiet, said: words.saving, isBusy: true });
+    setState({ ...quiet, caption: words.saving, isBusy: true });
     editing.save(target).then(
       (outcome) => {
         editing.keep();
         const nowMs = Date.now();
         const at = renderMoment(nowMs, { nowMs, language: language.value });
-        setState({ ...quiet, said: outcome === "saved" ? words.savedAt(at) : "" });
+        setState({ ...quiet, caption: outcome === "saved" ? words.savedAt(at) : "" });
         if (outcome === "saved") onSaved?.(target.key);
       },
       (error: unknown) =>
-        setState({ ...quiet, said: `${words.notSaved} ${problemText(error)}`, hasFailed: true }),
+        setState({ ...quiet, caption: `${words.notSaved} ${problemText(error)}`, hasFailed: true }),
     );
   };
   return { save, ...state };

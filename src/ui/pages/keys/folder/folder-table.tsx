@@ -102,9 +102,9 @@ function useFolderPage(prefix: string): ShownPage {
   const children = useMemo(() => live.openPages(childrenOf(prefix)), [live, prefix]);
   useEffect(() => () => children.close(), [children]);
   const all = children.rows.value ?? [];
-  const asked = Math.max(1, Math.trunc(Number(router.query.value.get("page"))) || 1);
+  const requested = Math.max(1, Math.trunc(Number(router.query.value.get("page"))) || 1);
   const total = children.total.value ?? all.length;
-  const from = (Math.max(1, Math.min(asked, Math.ceil(total / pageRows))) - 1) * pageRows;
+  const from = (Math.max(1, Math.min(requested, Math.ceil(total / pageRows))) - 1) * pageRows;
   const isShort = all.length < from + pageRows && children.hasMore.value;
   useEffect(() => {
     if (isShort) children.more();
@@ -169,7 +169,7 @@ function SaveBar({
         {words.discard}
       </button>
       <span role="status">
-        {words.unsaved(edits.size)} {editing.isKept.value ? "" : words.notKept}
+        {words.unsaved(edits.size)} {editing.isPersistent.value ? "" : words.notPersisted}
       </span>
     </div>
   );

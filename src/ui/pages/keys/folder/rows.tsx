@@ -55,8 +55,8 @@ function RowMenu({ path, ...rest }: RowProps): JSX.Element {
 }
 
 /** Collapses a text to the start of one line. */
-function previewOf(whole: string): string {
-  return whole.slice(0, 1_000).replaceAll(/\s+/gu, " ").slice(0, 200);
+function previewOf(fullText: string): string {
+  return fullText.slice(0, 1_000).replaceAll(/\s+/gu, " ").slice(0, 200);
 }
 
 export function KeyRow({

@@ -6,7 +6,7 @@ import { kvSearch, type KvSearchResult } from "../../../../client/kv/search.ts";
 import { searchWords } from "../../../model/keys/marks.ts";
 import type { TreeRow } from "../../../model/keys/tree.ts";
 import type { AgentApi } from "../../../data/live.ts";
-import { Fault } from "../../../parts/fault.tsx";
+import { ErrorMessage } from "../../../parts/error-message.tsx";
 import { useProblemText } from "../../../parts/loaded.tsx";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { renderCount } from "../../../text/language.ts";
@@ -19,13 +19,13 @@ interface KeySearch extends TreeSource {
   readonly words: readonly string[];
   readonly inValues: boolean;
   /** `undefined` until the first response. */
-  readonly answer: ReadonlySignal<KvSearchResult | undefined>;
+  readonly response: ReadonlySignal<KvSearchResult | undefined>;
   readonly error: ReadonlySignal<unknown>;
 }
 
 const pageRows = 200;
 /** Debounce delay. */
-const askAfterMs = 120;
+const debounceMs = 120;
 
 /** Shows the results for the search in the URL. */
 export function SearchResults({
@@ -43,7 +43,7 @@ export function SearchResults({
     [live, typed, inValues],
   );
   useEffect(() => {
-    const timer = setTimeout(() => search.more(""), askAfterMs);
+    const timer = setTimeout(() => search.more(""), debounceMs);
     return () => {
       clearTimeout(timer);
       stop();
@@ -59,39 +59,39 @@ export function SearchResults({
 
 function openSearch(
   agent: AgentApi,
-  question: { readonly words: readonly string[]; readonly inValues: boolean },
+  request: { readonly words: readonly string[]; readonly inValues: boolean },
 ): { readonly search: KeySearch; readonly stop: () => void } {
-  const answer = signal<KvSearchResult | undefined>(undefined);
+  const response = signal<KvSearchResult | undefined>(undefined);
   const error = signal<unknown>(undefined);
   const over = new AbortController();
-  let isAsking = false;
-  const ask = async (): Promise<void> => {
-    const before = answer.peek();
-    if (isAsking || (before !== undefined && before.next === undefined)) return;
-    isAsking = true;
+  let isLoading = false;
+  const load = async (): Promise<void> => {
+    const before = response.peek();
+    if (isLoading || (before !== undefined && before.next === undefined)) return;
+    isLoading = true;
     try {
       const found = await kvSearch(agent, {
-        ...question,
+        ...request,
         limit: pageRows,
         after: before?.next,
         signal: over.signal,
       });
-      answer.value = { ...found, keys: [...(before?.keys ?? []), ...found.keys] };
+      response.value = { ...found, keys: [...(before?.keys ?? []), ...found.keys] };
     } catch (thrown) {
       if (!over.signal.aborted) error.value = thrown;
     }
-    isAsking = false;
+    isLoading = false;
   };
   const rows = computed((): readonly TreeRow[] => {
     const line = { depth: 0, isOpen: false, restCount: undefined };
-    const keys = answer.value?.keys ?? [];
+    const keys = response.value?.keys ?? [];
     const found = keys.map((path): TreeRow => ({ ...line, kind: "key", path, name: path }));
-    return answer.value?.next === undefined
+    return response.value?.next === undefined
       ? found
       : [...found, { ...line, kind: "more", path: "", name: "" }];
   });
   return {
-    search: { ...question, answer, error, rows, toggle: () => undefined, more: () => void ask() },
+    search: { ...request, response, error, rows, toggle: () => undefined, more: () => void load() },
     stop: () => over.abort(),
   };
 }
@@ -101,18 +101,18 @@ function SearchStatus({ search }: { readonly search: KeySearch }): JSX.Element {
   const words = useText(text);
   const { language } = useUi();
   const problemText = useProblemText();
-  const answer = search.answer.value;
+  const response = search.response.value;
   const { value: error } = search.error;
-  if (error !== undefined) return <Fault text={problemText(error)} />;
-  if (answer === undefined) return <p class="quiet">{words.searching}</p>;
-  const count = renderCount(answer.keys.length, language.value);
+  if (error !== undefined) return <ErrorMessage text={problemText(error)} />;
+  if (response === undefined) return <p class="quiet">{words.searching}</p>;
+  const count = renderCount(response.keys.length, language.value);
   return (
     <p class="quiet" role="status">
-      {answer.keys.length === 0
+      {response.keys.length === 0
         ? words.nothingFound(search.words.join(" "))
-        : words.found(answer.next === undefined ? count : `${count}+`)}
-      {answer.isCutOff ? ` ${words.cutOff}` : ""}
-      {search.inValues && !answer.sawValues ? ` ${words.namesOnly}` : ""}
+        : words.found(response.next === undefined ? count : `${count}+`)}
+      {response.isCutOff ? ` ${words.cutOff}` : ""}
+      {search.inValues && !response.sawValues ? ` ${words.namesOnly}` : ""}
     </p>
   );
 }

@@ -48,7 +48,7 @@ export const text = messages({
     discarded: "Edits discarded.",
     undo: "Undo",
     unsaved: (count: number) => plural(count, "unsaved change", "unsaved changes"),
-    notKept: "(too large to survive a reload)",
+    notPersisted: "(too large to survive a reload)",
   },
   zh: {
     keys: "键值",
@@ -97,6 +97,6 @@ export const text = messages({
     discarded: "已放弃修改。",
     undo: "撤销",
     unsaved: (count: number) => `${count} 处未保存的更改`,
-    notKept: "（内容太大，重新加载页面会丢失）",
+    notPersisted: "（内容太大，重新加载页面会丢失）",
   },
 });

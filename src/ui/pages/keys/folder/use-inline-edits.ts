@@ -13,7 +13,7 @@ import { useUi } from "../../../parts/ui.ts";
 export interface InlineEditing {
   readonly edits: ReadonlySignal<InlineEdits>;
   /** False if the edits do not fit in browser storage. */
-  readonly isKept: ReadonlySignal<boolean>;
+  readonly isPersistent: ReadonlySignal<boolean>;
   /** Records an edit; `undefined` discards it. */
   set(key: string, edit: InlineEdit | undefined): void;
   clear(): void;
@@ -23,14 +23,14 @@ export function useInlineEdits(prefix: string): InlineEditing {
   const slot = `proconsul-edits ${useUi().router.address.value.datacenter} ${prefix}`;
   return useMemo(() => {
     const edits = signal(loadEdits(sessionStorage, slot));
-    const isKept = signal(true);
+    const isPersistent = signal(true);
     const put = (next: InlineEdits): void => {
       edits.value = next;
-      isKept.value = storeEdits(sessionStorage, slot, next);
+      isPersistent.value = storeEdits(sessionStorage, slot, next);
     };
     return {
       edits,
-      isKept,
+      isPersistent,
       set: (key, edit) => put(withEdit(edits.peek(), key, edit)),
       clear: () => put(new Map()),
     };

@@ -36,12 +36,12 @@ export function KeyHistory(props: HistoryProps): JSX.Element {
   return (
     <Loaded live={useLive(versionsOf(name, turn))}>
       {({ found, recording }) => {
-        const asked = (side: string): KvVersion | undefined =>
+        const requested = (side: string): KvVersion | undefined =>
           found.find(({ Version }) => String(Version) === query.get(side));
-        const to = asked("to") ?? found[0];
+        const to = requested("to") ?? found[0];
         if (to === undefined || recording !== "on")
           return <NoHistory recording={recording} empty={words.noVersions} />;
-        const compared = { to, from: asked("from") ?? found[found.indexOf(to) + 1] };
+        const compared = { to, from: requested("from") ?? found[found.indexOf(to) + 1] };
         return (
           <>
             {pair?.ExpiresAt === undefined ? null : <p class="banner">{words.losesTtl}</p>}

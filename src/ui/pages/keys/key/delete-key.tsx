@@ -17,7 +17,7 @@ export function DeleteKey({
 }): JSX.Element {
   const words = useText(text);
   const { live, notices } = useUi();
-  const [asked, setAsked] = useState<KvPair>();
+  const [requested, setAsked] = useState<KvPair>();
   const remove = async ({ Key: key, ModifyIndex }: KvPair): Promise<void> => {
     const isGone = await kvDelete(live.agent, { kind: "cas", key, modifyIndex: BigInt(ModifyIndex) });
     if (isGone) notices.notify(words.deleted(key));
@@ -34,17 +34,17 @@ export function DeleteKey({
       >
         {words.delete}…
       </button>
-      {asked === undefined ? null : (
+      {requested === undefined ? null : (
         <ConfirmDialog
           title={words.deleteKey}
           act={words.delete}
           isDangerous
-          onAct={() => remove(asked)}
+          onAct={() => remove(requested)}
           onClose={() => setAsked(undefined)}
         >
-          <p class="mono">{asked.Key}</p>
+          <p class="mono">{requested.Key}</p>
           <p class="quiet">{words.deleteWhy}</p>
-          {asked.Session === "" ? null : <p class="banner">{words.deleteLocked}</p>}
+          {requested.Session === "" ? null : <p class="banner">{words.deleteLocked}</p>}
         </ConfirmDialog>
       )}
     </>

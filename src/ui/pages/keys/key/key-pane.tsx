@@ -14,7 +14,7 @@ import { Fact, HeadFacts } from "../../../parts/head-facts.tsx";
 import { Icon } from "../../../parts/icon.tsx";
 import { lazy } from "../../../parts/lazy.ts";
 import { Loaded } from "../../../parts/loaded.tsx";
-import { MissingRight } from "../../../parts/missing-rule.tsx";
+import { MissingPermission } from "../../../parts/missing-rule.tsx";
 import { PageTitle } from "../../../parts/page-title.tsx";
 import { Tabs } from "../../../parts/tabs.tsx";
 import { useText, useUi } from "../../../parts/ui.ts";
@@ -140,7 +140,7 @@ function ReadOnlyNotice({
   return (
     <details class="banner">
       <summary>{disabledReason}</summary>
-      <MissingRight right="key:write" name={name} />
+      <MissingPermission right="key:write" name={name} />
     </details>
   );
 }

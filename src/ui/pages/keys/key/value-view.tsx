@@ -40,12 +40,12 @@ export function ValueView({
   const words = useText(text);
   const { router, language } = useUi();
   const views = useMemo(() => viewsOf(value, name), [value, name]);
-  const [isWhole, setWhole] = useState(false);
+  const [isExpanded, setExpanded] = useState(false);
   const names = Object.keys(views) as View[];
-  const asked = router.query.value.get("as") ?? "";
-  const view = names.find((one) => one === asked) ?? names[0] ?? "text";
+  const requested = router.query.value.get("as") ?? "";
+  const view = names.find((one) => one === requested) ?? names[0] ?? "text";
   const shown = useMemo(() => views[view]?.() ?? "", [views, view]);
-  const isCut = !isWhole && shown.length > shownMax;
+  const isCut = !isExpanded && shown.length > shownMax;
   return (
     <div class="value">
       <div class="value-tools">
@@ -74,7 +74,7 @@ export function ValueView({
         </pre>
       )}
       {isCut ? (
-        <button type="button" onClick={() => setWhole(true)}>
+        <button type="button" onClick={() => setExpanded(true)}>
           {words.showRest(renderCount(shown.length - shownMax, language.value))}
         </button>
       ) : null}

@@ -5,7 +5,7 @@ import { anyObject, listOf, number, objectOf, text as textOf } from "../../../..
 import type { JsonRecord } from "../../../../client/json/shape.ts";
 import { writeEntry } from "../../../../client/mesh/config-entries.ts";
 import { configEntryOf } from "../../../data/sources/mesh.ts";
-import { rightToWrite } from "../../../model/mesh/entry-text.ts";
+import { writePermission } from "../../../model/mesh/entry-text.ts";
 import { withWeight } from "../../../model/mesh/split-weights.ts";
 import { ConfirmDialog } from "../../../parts/confirm.tsx";
 import { useDisabledReason } from "../../../parts/rows/use-disabled-reason.ts";
@@ -21,7 +21,7 @@ const text = messages({
     was: (percent: number) => `% (now ${percent})`,
     apply: "Apply…",
     reset: "Reset",
-    ask: (service: string) => `Change the traffic split of ${service}?`,
+    confirmTitle: (service: string) => `Change the traffic split of ${service}?`,
     act: "Apply",
     why: "Proxies apply the new weights within a second.",
     saved: (service: string) => `Saved the traffic split of ${service}.`,
@@ -34,7 +34,7 @@ const text = messages({
     was: (percent: number) => `%（当前 ${percent}）`,
     apply: "应用…",
     reset: "重置",
-    ask: (service: string) => `更改 ${service} 的流量分配？`,
+    confirmTitle: (service: string) => `更改 ${service} 的流量分配？`,
     act: "应用",
     why: "代理会在一秒内应用新的权重。",
     saved: (service: string) => `已保存 ${service} 的流量分配。`,
@@ -47,7 +47,7 @@ const toSplitter = objectOf({
   ModifyIndex: number,
   Splits: listOf(objectOf({ Weight: number, Service: textOf, ServiceSubset: textOf })),
 });
-const toWholeSplits = objectOf({ Splits: listOf(anyObject) });
+const toRawSplits = objectOf({ Splits: listOf(anyObject) });
 const toResolver = objectOf({ DefaultSubset: textOf, Subsets: anyObject });
 
 /** Returns the entry; null if it does not exist, and undefined while that is unknown. */
@@ -92,7 +92,7 @@ interface Draft {
 function Sliders({ stored }: { readonly stored: JsonRecord }): JSX.Element {
   const words = useText(text);
   const [draft, setDraft] = useState<Draft>();
-  const [isAsking, setAsking] = useState(false);
+  const [isConfirming, setConfirming] = useState(false);
   const base = draft?.base ?? stored;
   const { Name: service, Splits: splits, ModifyIndex } = toSplitter(base);
   const before = splits.map(({ Weight }) => Weight);
@@ -102,7 +102,7 @@ function Sliders({ stored }: { readonly stored: JsonRecord }): JSX.Element {
       [Service === service ? "" : Service, ServiceSubset].filter((part) => part !== "").join(" / ") ||
       service,
   );
-  const disabledReason = useDisabledReason(rightToWrite({ kind: "service-splitter", name: service }));
+  const disabledReason = useDisabledReason(writePermission({ kind: "service-splitter", name: service }));
   const isChanged = weights.some((weight, at) => weight !== before[at]);
   const isOutdated = toSplitter(stored).ModifyIndex !== ModifyIndex;
   const change = (at: number, percent: number): void =>
@@ -130,7 +130,7 @@ function Sliders({ stored }: { readonly stored: JsonRecord }): JSX.Element {
           type="button"
           class="main"
           disabled={!isChanged || isOutdated}
-          onClick={() => setAsking(true)}
+          onClick={() => setConfirming(true)}
         >
           {words.apply}
         </button>
@@ -141,12 +141,12 @@ function Sliders({ stored }: { readonly stored: JsonRecord }): JSX.Element {
         )}
         <span class="quiet">{disabledReason}</span>
       </div>
-      {isAsking ? (
+      {isConfirming ? (
         <Confirmation
           draft={{ base, weights }}
           names={names}
           onSaved={() => setDraft(undefined)}
-          onClose={() => setAsking(false)}
+          onClose={() => setConfirming(false)}
         />
       ) : null}
     </section>
@@ -202,13 +202,13 @@ function Confirmation({
   const { live, notices } = useUi();
   const { Name: service, Splits: splits, ModifyIndex } = toSplitter(base);
   const save = async (): Promise<void> => {
-    const Splits = toWholeSplits(base).Splits.map((split, at) => ({ ...split, Weight: weights[at] }));
+    const Splits = toRawSplits(base).Splits.map((split, at) => ({ ...split, Weight: weights[at] }));
     if (!(await writeEntry(live.agent, { ...base, Splits }, ModifyIndex))) throw new Error(words.outdated);
     notices.notify(words.saved(service));
     onSaved();
   };
   return (
-    <ConfirmDialog title={words.ask(service)} act={words.act} onAct={save} onClose={onClose}>
+    <ConfirmDialog title={words.confirmTitle(service)} act={words.act} onAct={save} onClose={onClose}>
       <ul>
         {splits.map(({ Weight }, at) => (
           <li key={at}>

@@ -3,12 +3,12 @@ import type { JSX } from "preact";
 import type { LinkedService } from "../../../../client/mesh/rows.ts";
 import { services } from "../../../data/sources/health.ts";
 import { linkedServicesOf } from "../../../data/sources/mesh.ts";
-import { compareMarks, worstOf, type Mark } from "../../../model/health/health.ts";
+import { compareStatuses, worstOf, type HealthStatus } from "../../../model/health/health.ts";
 import { compareNames } from "../../../model/names.ts";
 import { DataTable, type Column } from "../../../parts/data-table.tsx";
 import { Loaded } from "../../../parts/loaded.tsx";
 import { useMeshStyle } from "../../../parts/mesh-style.ts";
-import { StateMark } from "../../../parts/state-mark.tsx";
+import { StatusBadge } from "../../../parts/status-badge.tsx";
 import { useLive } from "../../../parts/hooks/use-live.ts";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { messages } from "../../../text/language.ts";
@@ -47,7 +47,7 @@ export function LinkedServices({ gateway }: { readonly gateway: string }): JSX.E
   const live = useLive(linkedServicesOf(gateway));
   const { inside, outside } = useKindColumns();
   const summaries = useLive(services).value.value ?? [];
-  const stateOf = ({ Service }: LinkedService): Mark => {
+  const stateOf = ({ Service }: LinkedService): HealthStatus => {
     const found = summaries.find(({ Name }) => Name === Service.Name);
     if (found === undefined) return "unknown";
     const { ChecksCritical: critical, ChecksWarning: warning, ChecksPassing: passing } = found;
@@ -57,8 +57,8 @@ export function LinkedServices({ gateway }: { readonly gateway: string }): JSX.E
     name: "state",
     title: words.state,
     width: "minmax(112px, 1fr)",
-    cell: (row) => <StateMark state={stateOf(row)} />,
-    compare: (one, other) => compareMarks(stateOf(one), stateOf(other)),
+    cell: (row) => <StatusBadge state={stateOf(row)} />,
+    compare: (one, other) => compareStatuses(stateOf(one), stateOf(other)),
   };
   const service: Column<LinkedService> = {
     name: "service",

@@ -6,7 +6,7 @@ import { read } from "../../../../client/http/indexed-read.ts";
 import type { Source } from "../../../data/live.ts";
 import { intentions } from "../../../data/sources/mesh.ts";
 import { anyService, endpointsOf, intentionId, actionOf } from "../../../model/mesh/intentions.ts";
-import { ActionMark } from "../../../parts/action-mark.tsx";
+import { ActionBadge } from "../../../parts/action-badge.tsx";
 import { useLive } from "../../../parts/hooks/use-live.ts";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { text } from "./topology-text.ts";
@@ -50,17 +50,17 @@ export function usePeeredNeighbours(service: string): Readonly<Record<"callers" 
 function Caller({ row }: { readonly row: IntentionRow }): JSX.Element {
   const words = useText(text);
   const { router } = useUi();
-  const ruling = actionOf(row);
+  const outcome = actionOf(row);
   return (
     <li>
-      <article class={`neighbour${ruling === "deny" ? " is-denied" : ""}`}>
+      <article class={`neighbour${outcome === "deny" ? " is-denied" : ""}`}>
         <div class="neighbour-name">
           {row.SourceName}
           <span class="tag after">{row.SourcePeer}</span>
         </div>
         <div class="neighbour-action">
           <a href={router.href({ page: "intention", id: intentionId(endpointsOf(row)) })}>
-            <ActionMark ruling={ruling} />
+            <ActionBadge outcome={outcome} />
           </a>
         </div>
         <span class="quiet">{words.intended}</span>

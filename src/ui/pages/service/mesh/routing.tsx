@@ -136,10 +136,10 @@ function StepBox({ step }: { readonly step: Step }): JSX.Element {
 function BranchLabel({ way, isOnly }: { readonly way: StepEdge; readonly isOnly: boolean }): JSX.Element {
   const words = useText(text);
   const { requests, weight, changes } = way;
-  const said = weight === undefined ? requests || (isOnly ? words.all : words.others) : `${weight} %`;
+  const caption = weight === undefined ? requests || (isOnly ? words.all : words.others) : `${weight} %`;
   return (
     <div class="chain-label">
-      {requests === "" ? <strong>{said}</strong> : <code>{said}</code>}
+      {requests === "" ? <strong>{caption}</strong> : <code>{caption}</code>}
       {weight === undefined ? null : (
         <span class="chain-share" aria-hidden="true">
           <svg viewBox="0 0 100 4" preserveAspectRatio="none">
@@ -158,12 +158,12 @@ function Changes({
   readonly changes: RouteChanges;
 }): JSX.Element | null {
   const words = useText(text);
-  const said = [
+  const caption = [
     rewrite === "" ? "" : words.rewrite(rewrite),
     timeout === "" ? "" : words.timeout(timeout),
     retryCount === 0 ? "" : words.retries(String(retryCount)),
   ].filter((part) => part !== "");
-  return said.length === 0 ? null : <span class="quiet">{said.join(" · ")}</span>;
+  return caption.length === 0 ? null : <span class="quiet">{caption.join(" · ")}</span>;
 }
 
 /** Shows the primary target, then the failover targets. */
@@ -172,11 +172,11 @@ function ResolverTargets({ targets }: { readonly targets: readonly ChainTarget[]
   const [first, ...others] = targets;
   if (first === undefined) return <></>;
   const { Subset, External } = first;
-  const notes = [Subset.Filter, Subset.OnlyPassing ? words.onlyPassing : "", External ? words.outside : ""];
+  const details = [Subset.Filter, Subset.OnlyPassing ? words.onlyPassing : "", External ? words.outside : ""];
   return (
     <div class="chain-targets">
       <Target target={first} />
-      {notes.map((note) =>
+      {details.map((note) =>
         note === "" ? null : (
           <div key={note} class="quiet">
             {note}

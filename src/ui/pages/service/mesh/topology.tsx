@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 import type { Neighbour, Topology as Neighbours } from "../../../../client/mesh/rows.ts";
 import { topologyOf } from "../../../data/sources/mesh.ts";
-import { compareMarks, worstOf } from "../../../model/health/health.ts";
+import { compareStatuses, worstOf } from "../../../model/health/health.ts";
 import {
   countInstances,
   groupInstances,
@@ -14,14 +14,14 @@ import { hasPrometheus } from "../../../model/metrics-provider.ts";
 import { Loaded } from "../../../parts/loaded.tsx";
 import { useMeshStyle } from "../../../parts/mesh-style.ts";
 import { useDisabledReasons } from "../../../parts/rows/use-disabled-reason.ts";
-import { StateMark } from "../../../parts/state-mark.tsx";
+import { StatusBadge } from "../../../parts/status-badge.tsx";
 import { useLive } from "../../../parts/hooks/use-live.ts";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { lazy } from "../../../parts/lazy.ts";
 import { renderShare } from "../../../text/counts.ts";
 import { renderCount } from "../../../text/language.ts";
 import { usePeeredNeighbours } from "./peered-neighbours.tsx";
-import { Ruling } from "./ruling.tsx";
+import { IntentionToggle } from "./intention-toggle.tsx";
 import { text } from "./topology-text.ts";
 
 const Traffic = lazy(async () => (await import("./traffic.tsx")).Traffic);
@@ -73,11 +73,11 @@ function Centre({
     rows.filter(({ version }) => version !== ""),
     "version",
   );
-  const health = (name: string, { worst: mark, worstCount: count, total }: InstanceCounts): JSX.Element => (
+  const badge = (name: string, { worst: health, worstCount: count, total }: InstanceCounts): JSX.Element => (
     <div key={name}>
       <dt>{name}</dt>
       <dd>
-        <StateMark state={mark} label={renderShare({ count, total, mark }, language.value)} />
+        <StatusBadge state={health} label={renderShare({ count, total, health }, language.value)} />
       </dd>
     </div>
   );
@@ -85,10 +85,10 @@ function Centre({
     <section class="topology-self">
       <h2>{service}</h2>
       <dl class="traffic">
-        {health(words.instances, countInstances(rows))}
+        {badge(words.instances, countInstances(rows))}
         {versions.length < 2
           ? null
-          : versions.slice(0, versionsMax).map((group) => health(words.version(group.name), group))}
+          : versions.slice(0, versionsMax).map((group) => badge(words.version(group.name), group))}
         <div>
           <dt>{words.protocol}</dt>
           <dd>{topology.Protocol}</dd>
@@ -119,7 +119,7 @@ function Side({
   const words = useText(text);
   const { language } = useUi();
   const rows = all.toSorted(
-    (one, other) => compareMarks(worst(one), worst(other)) || compareNames(one.Name, other.Name),
+    (one, other) => compareStatuses(worst(one), worst(other)) || compareNames(one.Name, other.Name),
   );
   const [known, others] = [false, true].map((isOther) =>
     rows.filter(({ Source }) => byDefault.has(Source) === isOther),
@@ -196,9 +196,9 @@ function Card({
       <div class="neighbour-name">
         <a href={isHere ? router.href(route) : router.hrefIn(Datacenter, route)}>{Name}</a>
         {isHere ? null : <span class="tag after">{Datacenter}</span>}
-        <StateMark state={worst(row)} />
+        <StatusBadge state={worst(row)} />
       </div>
-      <Ruling ends={ends} intention={Intention} disabledReason={disabledReason} />
+      <IntentionToggle ends={ends} intention={Intention} disabledReason={disabledReason} />
       {reason === undefined ? null : <span class="quiet">{words[reason]}</span>}
     </article>
   );

@@ -3,7 +3,13 @@ import type { JSX } from "preact";
 import { MissingRule } from "./missing-rule.tsx";
 
 /** Renders nothing for "". */
-export function Fault({ text, id }: { readonly text: string; readonly id?: string }): JSX.Element | null {
+export function ErrorMessage({
+  text,
+  id,
+}: {
+  readonly text: string;
+  readonly id?: string;
+}): JSX.Element | null {
   if (text === "") return null;
   return (
     <div class="error" role="alert">

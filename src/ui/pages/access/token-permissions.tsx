@@ -5,13 +5,13 @@ import { explainAcl, resources, type AclExplanation, type AclVerdict } from "../
 import type { AclPolicy, AclRole, ExpandedAclToken } from "../../../client/acl/rows.ts";
 import { templateLabel, templateLabelOf } from "../../../client/acl/templates.ts";
 import { CommandLine } from "../../parts/command-line.tsx";
-import { Fault } from "../../parts/fault.tsx";
+import { ErrorMessage } from "../../parts/error-message.tsx";
 import { useText, useUi } from "../../parts/ui.ts";
 import { renderNode, renderService } from "./identities.ts";
 import { useServerErrorText } from "../../parts/rows/use-disabled-reason.ts";
 import { text } from "./token-text.ts";
 
-export function TokenRights({ token }: { readonly token: ExpandedAclToken }): JSX.Element {
+export function TokenPermissions({ token }: { readonly token: ExpandedAclToken }): JSX.Element {
   const words = useText(text);
   const { ExpandedPolicies: policies = [], ExpandedRoles: roles = [] } = token;
   return (
@@ -30,7 +30,7 @@ export function TokenRights({ token }: { readonly token: ExpandedAclToken }): JS
         ))}
       </ul>
       <p class="quiet">{words.standard(token.AgentACLDefaultPolicy)}</p>
-      <Question accessor={token.AccessorID} />
+      <PermissionTest accessor={token.AccessorID} />
     </section>
   );
 }
@@ -88,17 +88,17 @@ function PolicyRules({
 }
 
 /** Tests a permission on the agent, which returns the matching or missing rule. */
-function Question({ accessor }: { readonly accessor: string }): JSX.Element {
+function PermissionTest({ accessor }: { readonly accessor: string }): JSX.Element {
   const words = useText(text);
   const { live } = useUi();
   const serverErrorText = useServerErrorText();
   const [right, setRight] = useState("key:write");
   const [name, setName] = useState("");
-  const [answer, setAnswer] = useState<AclExplanation | string>("");
+  const [response, setResponse] = useState<AclExplanation | string>("");
   const ask = (): void => {
     explainAcl(live.agent, { kind: "right", right, name, isPrefix: false, accessor }).then(
-      setAnswer,
-      (error: unknown) => setAnswer(serverErrorText(error)),
+      setResponse,
+      (error: unknown) => setResponse(serverErrorText(error)),
     );
   };
   return (
@@ -129,28 +129,29 @@ function Question({ accessor }: { readonly accessor: string }): JSX.Element {
           spellcheck={false}
           onInput={({ currentTarget }) => setName(currentTarget.value)}
         />
-        <button type="submit">{words.ask}</button>
+        <button type="submit">{words.test}</button>
       </div>
       <div aria-live="polite">
-        {typeof answer === "string" ? <Fault text={answer} /> : <Answer answer={answer} />}
+        {typeof response === "string" ? <ErrorMessage text={response} /> : <TestResult response={response} />}
       </div>
     </form>
   );
 }
 
-function Answer({ answer }: { readonly answer: AclExplanation }): JSX.Element {
+function TestResult({ response }: { readonly response: AclExplanation }): JSX.Element {
   const words = useText(text);
-  const said = { yes: words.yes, no: words.no, partly: words.partly }[answer.Allowed] ?? answer.Allowed;
+  const caption =
+    { yes: words.yes, no: words.no, partly: words.partly }[response.Allowed] ?? response.Allowed;
   const reasonOf = ({ DecidedBy }: AclVerdict): string =>
     DecidedBy === undefined
-      ? words.byDefault(answer.DefaultPolicy)
+      ? words.byDefault(response.DefaultPolicy)
       : words.decides(DecidedBy.Rule, DecidedBy.PolicyName);
   return (
     <>
-      {answer.Rights.map((verdict) => (
+      {response.Rights.map((verdict) => (
         <div key={verdict.Right}>
           <p>
-            <b>{said}</b> {reasonOf(verdict)}
+            <b>{caption}</b> {reasonOf(verdict)}
           </p>
           {verdict.MissingRules === "" ? null : (
             <>

@@ -1,6 +1,6 @@
 /** Status badge. It combines shape, label and color, so that it depends on none of them alone. */
 import type { JSX } from "preact";
-import type { Mark } from "../model/health/health.ts";
+import type { HealthStatus } from "../model/health/health.ts";
 import { messages } from "../text/language.ts";
 import { useText } from "./ui.ts";
 
@@ -24,11 +24,11 @@ const text = messages({
 });
 
 /** The shape is drawn in CSS, because long lists have hundreds of badges. */
-export function StateMark({
+export function StatusBadge({
   state,
   label,
 }: {
-  readonly state: Mark;
+  readonly state: HealthStatus;
   /** Replaces the default label, such as "3/40 failing". */
   readonly label?: string;
 }): JSX.Element {

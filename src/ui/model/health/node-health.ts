@@ -1,12 +1,12 @@
 /** Displayed status of a node. */
 import type { Check, NodeSummary } from "../../../client/catalog/rows.ts";
-import { verdictOf, type Mark } from "./health.ts";
+import { verdictOf, type HealthStatus } from "./health.ts";
 
 /**
  * Returns a function that judges a node by its own checks, since a failing service says nothing about its node.
  * `checks` are the non-passing checks of the local cluster.
  */
-export function nodeMarker(checks: readonly Check[]): (node: NodeSummary) => Mark {
+export function nodeHealthLookup(checks: readonly Check[]): (node: NodeSummary) => HealthStatus {
   const byNode = Map.groupBy(
     checks.filter(({ ServiceID }) => ServiceID === ""),
     ({ Node }) => Node,
@@ -14,7 +14,7 @@ export function nodeMarker(checks: readonly Check[]): (node: NodeSummary) => Mar
   return ({ Node, PeerName, AgentStatus, ChecksCritical, ChecksWarning, ChecksPassing }) => {
     if (AgentStatus === "critical") return "unreachable";
     const own = PeerName === "" ? byNode.get(Node) : undefined;
-    if (own !== undefined) return verdictOf(own).mark;
+    if (own !== undefined) return verdictOf(own).health;
     return ChecksCritical + ChecksWarning + ChecksPassing > 0 ? "passing" : "unknown";
   };
 }

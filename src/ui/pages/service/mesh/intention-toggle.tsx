@@ -4,12 +4,12 @@ import { useState } from "preact/hooks";
 import type { Neighbour } from "../../../../client/mesh/rows.ts";
 import { intentionId, renderEndpoints, type Endpoints } from "../../../model/mesh/intentions.ts";
 import { ConfirmDialog } from "../../../parts/confirm.tsx";
-import { ActionMark } from "../../../parts/action-mark.tsx";
+import { ActionBadge } from "../../../parts/action-badge.tsx";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { writeIntention } from "../../intentions/write.ts";
 import { text } from "./topology-text.ts";
 
-export function Ruling({
+export function IntentionToggle({
   ends,
   intention: { Allowed, HasPermissions, HasExact },
   disabledReason,
@@ -22,16 +22,16 @@ export function Ruling({
   const words = useText(text);
   const { live, notices, router } = useUi();
   const { source, destination } = ends;
-  const [isAsking, setAsking] = useState(false);
+  const [isPending, setPending] = useState(false);
   const act = Allowed ? "deny" : "allow";
   const write = async (): Promise<void> => {
     await writeIntention(live.agent, ends, { Action: act });
     notices.notify(words.written(renderEndpoints(ends)));
   };
   const href = router.href({ page: "intention", id: intentionId(ends) });
-  const mark = <ActionMark ruling={HasPermissions ? "requests" : Allowed ? "allow" : "deny"} />;
+  const health = <ActionBadge outcome={HasPermissions ? "requests" : Allowed ? "allow" : "deny"} />;
   if (HasPermissions)
-    return <div class="neighbour-action">{HasExact ? <a href={href}>{mark}</a> : mark}</div>;
+    return <div class="neighbour-action">{HasExact ? <a href={href}>{health}</a> : health}</div>;
   return (
     <div class="neighbour-action">
       <button
@@ -39,17 +39,17 @@ export function Ruling({
         disabled={disabledReason !== undefined}
         title={disabledReason ?? words[act]}
         aria-haspopup="dialog"
-        onClick={() => setAsking(true)}
+        onClick={() => setPending(true)}
       >
-        {mark}
+        {health}
       </button>
-      {isAsking ? (
+      {isPending ? (
         <ConfirmDialog
           title={words[`${act}Title`](source, destination)}
           act={words[`${act}Act`]}
           isDangerous={act === "deny"}
           onAct={write}
-          onClose={() => setAsking(false)}
+          onClose={() => setPending(false)}
         >
           <p>{words[`${act}Why`]}</p>
           {HasExact ? (

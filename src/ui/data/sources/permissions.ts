@@ -2,11 +2,11 @@ import { authorize, type Right } from "../../../client/acl/acl.ts";
 import type { Source } from "../live.ts";
 
 /** Checks each permission for the current token. All are granted if ACLs are disabled. */
-export function rightsTo(rights: readonly Right[]): Source<readonly boolean[]> {
+export function permissionsTo(permissions: readonly Right[]): Source<readonly boolean[]> {
   return {
-    key: `rights:${JSON.stringify(rights)}`,
+    key: `rights:${JSON.stringify(permissions)}`,
     topics: [],
     pollIntervalMs: 60_000,
-    read: async (agent, options) => ({ value: await authorize(agent, rights, options), index: "0" }),
+    read: async (agent, options) => ({ value: await authorize(agent, permissions, options), index: "0" }),
   };
 }

@@ -1,8 +1,8 @@
 /** Status badge for an intention's action. */
 import type { JSX } from "preact";
-import type { Ruling } from "../model/mesh/intentions.ts";
+import type { IntentionOutcome } from "../model/mesh/intentions.ts";
 import { messages } from "../text/language.ts";
-import { StateMark } from "./state-mark.tsx";
+import { StatusBadge } from "./status-badge.tsx";
 import { useText } from "./ui.ts";
 
 const text = messages({
@@ -12,6 +12,6 @@ const text = messages({
 
 const marks = { allow: "passing", deny: "critical", requests: "warning" } as const;
 
-export function ActionMark({ ruling }: { readonly ruling: Ruling }): JSX.Element {
-  return <StateMark state={marks[ruling]} label={useText(text)[ruling]} />;
+export function ActionBadge({ outcome }: { readonly outcome: IntentionOutcome }): JSX.Element {
+  return <StatusBadge state={marks[outcome]} label={useText(text)[outcome]} />;
 }

@@ -8,27 +8,27 @@ import {
   intentionId,
   actionOf,
   type Endpoints,
-  type Ruling,
+  type IntentionOutcome,
 } from "../../model/mesh/intentions.ts";
 import { renderRequests } from "../../../client/mesh/request-summary.ts";
 import { Loaded } from "../../parts/loaded.tsx";
 import { useMeshStyle } from "../../parts/mesh-style.ts";
-import { ActionMark } from "../../parts/action-mark.tsx";
+import { ActionBadge } from "../../parts/action-badge.tsx";
 import { useLive } from "../../parts/hooks/use-live.ts";
 import { useText, useUi } from "../../parts/ui.ts";
 import { ServiceNames, serviceNamesId } from "./service-names.tsx";
 import { text } from "./text.ts";
 
 /** Keeps both names in the URL, so the test can be shared. `rows` holds all intentions. */
-export function Question({ rows }: { readonly rows: readonly IntentionRow[] }): JSX.Element {
+export function ConnectionTest({ rows }: { readonly rows: readonly IntentionRow[] }): JSX.Element {
   useMeshStyle();
   const words = useText(text);
   const { router } = useUi();
   const query = router.query.value;
   const [source = "", destination = ""] = ["from", "to"].map((name) => query.get(name)?.trim() ?? "");
   return (
-    <section class="panel ask" aria-label={words.ask}>
-      <p class="panel-title">{words.ask}</p>
+    <section class="panel ask" aria-label={words.test}>
+      <p class="panel-title">{words.test}</p>
       <div class="ask-ends">
         {(["from", "to"] as const).map((name) => (
           <label key={name}>
@@ -47,13 +47,13 @@ export function Question({ rows }: { readonly rows: readonly IntentionRow[] }): 
       </div>
       <ServiceNames />
       {source === "" || destination === "" ? null : (
-        <Answer key={JSON.stringify([source, destination])} ends={{ source, destination }} rows={rows} />
+        <TestResult key={JSON.stringify([source, destination])} ends={{ source, destination }} rows={rows} />
       )}
     </section>
   );
 }
 
-function Answer({
+function TestResult({
   ends,
   rows,
 }: {
@@ -68,13 +68,13 @@ function Answer({
   return (
     <Loaded live={live}>
       {({ Allowed }) => {
-        const ruling: Ruling =
+        const outcome: IntentionOutcome =
           by !== undefined && actionOf(by) === "requests" ? "requests" : Allowed ? "allow" : "deny";
-        const said = { allow: words.allowed, deny: words.denied, requests: words.depends }[ruling];
+        const caption = { allow: words.allowed, deny: words.denied, requests: words.depends }[outcome];
         return (
           <div role="status">
             <p>
-              <ActionMark ruling={ruling} /> <strong>{said(source, destination)}</strong>
+              <ActionBadge outcome={outcome} /> <strong>{caption(source, destination)}</strong>
             </p>
             {by === undefined ? (
               <p class="quiet">{words.byDefault}</p>
@@ -86,7 +86,7 @@ function Answer({
                 </a>
               </p>
             )}
-            {by === undefined || ruling !== "requests" ? null : (
+            {by === undefined || outcome !== "requests" ? null : (
               <ol class="steps">
                 {by.Permissions.map(({ Action, HTTP }, at) => (
                   <li key={at}>
