@@ -1,6 +1,6 @@
 /** Evaluates clients' authorization requests. Source: Consul's acl.Enforce. */
 import { quoteGo } from "../lib/go/quote.ts";
-import { resources, type Right } from "../wire/acl/right.ts";
+import { resources, type Permission } from "../wire/acl/permission.ts";
 import { RpcError } from "../wire/rpc/method.ts";
 import type { AclAuthorizationRequest, AclAuthorizationResponse } from "../wire/structs/acl-requests.ts";
 import type { Authorizer } from "./authorizer.ts";
@@ -17,7 +17,7 @@ function answer(authorizer: Authorizer, { Resource, Segment, Access }: AclAuthor
   const resource = resources.find((one) => one === Resource);
   if (resource === undefined) throw new RpcError(`Invalid ACL resource requested: ${quoteGo(Resource)}`);
   const level = Access.toLowerCase();
-  if (level === "read" || level === "write") return authorizer.may(`${resource}:${level}` as Right, Segment);
+  if (level === "read" || level === "write") return authorizer.may(`${resource}:${level}` as Permission, Segment);
   if (resource === "key" && level === "list") return authorizer.mayAll("key:list", Segment);
   if (resource === "key" && level === "write-prefix") return authorizer.mayAll("key:write", Segment);
   throw new RpcError(`Invalid access level for ${resource} resource: ${Access}`);

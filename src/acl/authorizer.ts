@@ -1,7 +1,7 @@
 /** A caller's permissions, as endpoints check them. Everything is allowed while ACLs are disabled. */
 import type { ByteString } from "../lib/bytes/byte-string.ts";
 import { quoteGo, quoteGoBytes } from "../lib/go/quote.ts";
-import type { Right } from "../wire/acl/right.ts";
+import type { Permission } from "../wire/acl/permission.ts";
 import { PermissionDeniedError } from "../wire/rpc/method.ts";
 
 /** The accessor ID of the anonymous token. */
@@ -22,11 +22,11 @@ export interface Authorizer {
   /** Everything is allowed, so results need no filtering. */
   readonly isUnlimited: boolean;
   /** `name` is the key, service, node etc. It is omitted for unnamed resources, such as `operator:read`. */
-  may(right: Right, name?: string): boolean;
+  may(permission: Permission, name?: string): boolean;
   /** Checks the permission for every name with the prefix. */
-  mayAll(right: Right, prefix: string): boolean;
+  mayAll(permission: Permission, prefix: string): boolean;
   /** Checks the permission for at least one name. */
-  maySome(right: Right): boolean;
+  maySome(permission: Permission): boolean;
   /**
    * Checks read access to nodes or services imported from peers. Local rules do not cover their names, so access is all
    * or nothing: it requires write on some local service, or read on all nodes or services.
@@ -49,9 +49,9 @@ export const allowAll: Authorizer = {
 /** Returns the caller's authorizer for data imported from `peer`. An empty `peer` is the local cluster. */
 export function peerAuthorizer(authorizer: Authorizer, peer: string): Authorizer {
   if (peer === "" || authorizer.isUnlimited) return authorizer;
-  const may = (right: Right, name?: string): boolean => {
-    if (right === "node:read") return authorizer.mayReadImported("node");
-    return right === "service:read" ? authorizer.mayReadImported("service") : authorizer.may(right, name);
+  const may = (permission: Permission, name?: string): boolean => {
+    if (permission === "node:read") return authorizer.mayReadImported("node");
+    return permission === "service:read" ? authorizer.mayReadImported("service") : authorizer.may(permission, name);
   };
   return {
     accessor: authorizer.accessor,
@@ -64,18 +64,18 @@ export function peerAuthorizer(authorizer: Authorizer, peer: string): Authorizer
 }
 
 /** Throws `PermissionDeniedError` if the caller lacks the permission. */
-export function requirePermission(authorizer: Authorizer, right: Right, name = ""): void {
-  if (!authorizer.may(right, name)) throw permissionDenied(authorizer, right, name);
+export function requirePermission(authorizer: Authorizer, permission: Permission, name = ""): void {
+  if (!authorizer.may(permission, name)) throw permissionDenied(authorizer, permission, name);
 }
 
 /** Builds the error that names the token and the missing permission. Source: Consul's acl/errors.go. */
 export function permissionDenied(
   { accessor }: Pick<Authorizer, "accessor">,
-  right: Right,
+  permission: Permission,
   name = "",
 ): PermissionDeniedError {
-  const onResource = name === "" ? "" : ` on ${quoted(right, name)}`;
-  const lack = `lacks permission '${right}'${onResource}`;
+  const onResource = name === "" ? "" : ` on ${quoted(permission, name)}`;
+  const lack = `lacks permission '${permission}'${onResource}`;
   return new PermissionDeniedError(
     accessor === anonymousId
       ? `anonymous token ${lack}. The anonymous token is used implicitly when a request does not specify a token.`
@@ -84,6 +84,6 @@ export function permissionDenied(
 }
 
 /** Key names are byte strings; all other names are Unicode strings. */
-function quoted(right: Right, name: string): string {
-  return right.startsWith("key:") ? quoteGoBytes(name as ByteString) : quoteGo(name);
+function quoted(permission: Permission, name: string): string {
+  return permission.startsWith("key:") ? quoteGoBytes(name as ByteString) : quoteGo(name);
 }

@@ -5,12 +5,12 @@
  * request records every row that it checks.
  */
 import type { Clock } from "../lib/clock.ts";
-import type { Right } from "../wire/acl/right.ts";
+import type { Permission } from "../wire/acl/permission.ts";
 import type { Authorizer } from "./authorizer.ts";
 
 /** One recorded check. `any` means that one matching name was enough. */
 export interface AclNote {
-  readonly right: Right;
+  readonly right: Permission;
   readonly name: string;
   readonly names: "one" | "all" | "any";
   readonly isAllowed: boolean;

@@ -105,7 +105,7 @@ const samples: Readonly<Record<Parameter["kind"], string>> = {
   flag: "",
   choice: "true",
   text: "x",
-  "whole number": "1",
+  "integer": "1",
   duration: "1s",
 };
 

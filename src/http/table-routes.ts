@@ -1,6 +1,6 @@
 /** Builds routes from the API tables in `src/wire/api`. Operations and handlers must match one to one. */
 import { displayText } from "../lib/bytes/byte-string.ts";
-import type { Right } from "../wire/acl/right.ts";
+import type { Permission } from "../wire/acl/permission.ts";
 import type { Area, Method, Operations, Paths } from "../wire/api/operation.ts";
 import { jsonResponse } from "./respond.ts";
 import { decodePath, HttpError, type Route } from "./types.ts";
@@ -19,7 +19,7 @@ interface Branch {
 }
 
 /** Wraps a handler to enforce the permissions that the table lists. */
-export type Guard = (rights: readonly Right[], handle: Handle) => Handle;
+export type Guard = (permissions: readonly Permission[], handle: Handle) => Handle;
 
 /** Builds the routes of an API area. Routes backed by RPCs need no guard, because servers enforce ACLs. */
 export function routesOf<P extends Paths>(
@@ -46,7 +46,7 @@ function guarded(guard: Guard, handlers: Branch["handlers"], operations: Operati
   return Object.fromEntries(
     Object.entries(handlers).map(([method, handle]) => [
       method,
-      guard(operations[method as Method]?.rights ?? [], handle),
+      guard(operations[method as Method]?.permissions ?? [], handle),
     ]),
   );
 }

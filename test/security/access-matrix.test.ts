@@ -16,7 +16,7 @@ const manager = "5d2c0f1e-8f3b-4d3a-9a3e-2b8f5c1d7e60";
 const levels = ["", "read", "write", "deny"] as const;
 type Level = (typeof levels)[number];
 const entries = areas.flatMap(entriesOf);
-const guarded = entries.filter(({ operation }) => operation.rights.length > 0);
+const guarded = entries.filter(({ operation }) => operation.permissions.length > 0);
 
 let agent: AgentProcess;
 const folder = mkdtempSync(join(tmpdir(), "access-"));
@@ -131,7 +131,7 @@ test.each(guarded.map((entry) => [`${entry.method} ${entry.path}`, entry] as con
   "%s",
   async (name, entry) => {
     const one = accessCases[name] ?? {};
-    const rights = one.rights ?? entry.operation.rights;
+    const rights = one.rights ?? entry.operation.permissions;
     for (const right of rights) {
       const [resource = "", needed] = right.split(":");
       for (const level of levels) {

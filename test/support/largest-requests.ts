@@ -70,7 +70,7 @@ function queriesOf(
 ): Readonly<Record<string, string>> {
   if (parameter.kind === "flag" || parameter.kind === "choice") return { set: `${name}=true` };
   if (name === "filter") {
-    const filters = Object.entries(filtersOn(textFieldOf(operation.answer)));
+    const filters = Object.entries(filtersOn(textFieldOf(operation.response)));
     return Object.fromEntries(filters.map(([title, text]) => [title, `filter=${encodeURIComponent(text)}`]));
   }
   if (parameter.isRepeated === true) {

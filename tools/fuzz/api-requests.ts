@@ -4,7 +4,7 @@ import { areas, entriesOf, type Entry } from "../../src/wire/api/table.ts";
 import type { Codec } from "../../src/wire/schema/codec.ts";
 
 /** A valid value for each kind of parameter. */
-const samples = { flag: "", choice: "true", text: "a", "whole number": "1", duration: "1ms" } as const;
+const samples = { flag: "", choice: "true", text: "a", "integer": "1", duration: "1ms" } as const;
 
 /** Returns a valid request for every operation under one of `starts`: the request line, then the body. */
 export function apiSeeds(starts: readonly string[]): readonly string[] {
@@ -21,7 +21,7 @@ export function apiWords(starts: readonly string[]): readonly string[] {
   for (const { path, method, operation } of entriesBelow(starts)) {
     words.add(`${method} `).add(filled(path));
     for (const name of Object.keys(operation.query ?? {})) words.add(`${name}=`);
-    if (operation.body !== undefined && !("says" in operation.body)) addMembers(operation.body, words);
+    if (operation.body !== undefined && !("description" in operation.body)) addMembers(operation.body, words);
   }
   return [...words];
 }
@@ -35,7 +35,7 @@ function filled(path: string): string {
 }
 
 function sampleOf(body: Content): string {
-  if ("says" in body) return "a";
+  if ("description" in body) return "a";
   return body.zero === null ? "[]" : body.json(body.zero);
 }
 

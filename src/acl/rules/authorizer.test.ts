@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import type { Right } from "../../wire/acl/right.ts";
+import type { Permission } from "../../wire/acl/permission.ts";
 import { peerAuthorizer, type Authorizer } from "../authorizer.ts";
 import { ruleAuthorizer } from "./authorizer.ts";
 import { globalManagement, globalReadOnly } from "./built-in.ts";
@@ -16,8 +16,8 @@ function by(texts: readonly string[], defaultPolicy: "allow" | "deny" = "deny"):
 
 const questions: readonly {
   readonly rules: readonly string[];
-  readonly yes?: readonly (readonly [Right, string?])[];
-  readonly no?: readonly (readonly [Right, string?])[];
+  readonly yes?: readonly (readonly [Permission, string?])[];
+  readonly no?: readonly (readonly [Permission, string?])[];
 }[] = [
   {
     rules: [

@@ -1,5 +1,5 @@
 /** Policy-based authorizer. Source: Consul's acl/policy_authorizer.go. */
-import { resources, type Resource, type Right } from "../../wire/acl/right.ts";
+import { resources, type Resource, type Permission } from "../../wire/acl/permission.ts";
 import type { Authorizer, AuthorizerLinks } from "../authorizer.ts";
 import { mergeRules } from "./merge.ts";
 import type { Level, PolicyRules } from "./rule-set.ts";
@@ -27,12 +27,12 @@ export interface Need {
 }
 
 /** The resource and access level that each permission requires. */
-export const needs: Readonly<Record<Right, Need>> = Object.fromEntries([
+export const needs: Readonly<Record<Permission, Need>> = Object.fromEntries([
   ...resources.flatMap((resource) =>
     (["read", "write"] as const).map((level) => [`${resource}:${level}`, { resource, level }]),
   ),
   ["key:list", { resource: "key", level: "list" }],
-]) as Record<Right, Need>;
+]) as Record<Permission, Need>;
 
 /** Rules by resource. `mesh` and `peering` fall back to the `operator` rules. */
 type RuleTables = Readonly<Record<Resource, RuleTable>>;
@@ -70,24 +70,24 @@ export class RuleAuthorizer implements Authorizer {
     this.isUnlimited = resources.every((resource) => this.tables[resource].all("", "write") === true);
   }
 
-  may(right: Right, name = ""): boolean {
-    const { resource, level } = needs[right];
+  may(permission: Permission, name = ""): boolean {
+    const { resource, level } = needs[permission];
     if (level === "list" && !this.#keyListPolicy) return true;
     // Wildcard destination: reading requires read on any intention, writing requires write on all.
     if (name === "*" && resource === "intention") {
-      return level === "write" ? this.mayAll(right, "") : this.maySome(right);
+      return level === "write" ? this.mayAll(permission, "") : this.maySome(permission);
     }
     const rule = this.tables[resource].ruleFor(name);
     return rule === undefined ? this.#byDefault(resource) : grants(rule.level, level);
   }
 
-  mayAll(right: Right, prefix: string): boolean {
-    const { resource, level } = needs[right];
+  mayAll(permission: Permission, prefix: string): boolean {
+    const { resource, level } = needs[permission];
     return this.tables[resource].all(prefix, level) ?? this.#byDefault(resource);
   }
 
-  maySome(right: Right, prefix = ""): boolean {
-    const { resource, level } = needs[right];
+  maySome(permission: Permission, prefix = ""): boolean {
+    const { resource, level } = needs[permission];
     return this.tables[resource].some(prefix, level) ?? this.#byDefault(resource);
   }
 

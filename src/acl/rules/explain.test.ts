@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
 import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
-import { resources, type Right } from "../../wire/acl/right.ts";
+import { resources, type Permission } from "../../wire/acl/permission.ts";
 import { ruleAuthorizer, type RuleAuthorizerInput } from "./authorizer.ts";
 import { isPlain } from "./blocks.ts";
 import { explain, type AclQuestion } from "./explain.ts";
@@ -91,7 +91,7 @@ const ruleArbitrary: fc.Arbitrary<Rule> = fc
     return resource === "service" && intentions !== undefined ? { ...rule, intentions } : rule;
   });
 
-const permissions: readonly Right[] = [
+const permissions: readonly Permission[] = [
   "key:list",
   ...resources.flatMap((resource) => [`${resource}:read`, `${resource}:write`] as const),
 ];

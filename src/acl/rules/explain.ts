@@ -1,6 +1,6 @@
 /** Explains an ACL decision and computes the minimal rules that would allow the request. */
 import { displayText, type ByteString } from "../../lib/bytes/byte-string.ts";
-import type { Right } from "../../wire/acl/right.ts";
+import type { Permission } from "../../wire/acl/permission.ts";
 import type { AclNamedRule, AclVerdict } from "../../wire/structs/acl-explanation.ts";
 import { needs, RuleAuthorizer, type Need, type RuleAuthorizerInput } from "./authorizer.ts";
 import { isPlain } from "./blocks.ts";
@@ -11,7 +11,7 @@ import { grants } from "./rule-table.ts";
 
 /** A permission check. Key names are byte strings. */
 export interface AclQuestion {
-  readonly right: Right;
+  readonly right: Permission;
   readonly name: string;
   /** `all` checks every name with the prefix `name`; `any` requires one match. */
   readonly names: "one" | "all" | "any";
@@ -43,7 +43,7 @@ function plainQuestion(question: AclQuestion): AclQuestion {
   return { right, name: "", names: right === "intention:write" ? "all" : "any" };
 }
 
-function needsNoRule({ keyListPolicy }: RuleAuthorizerInput, right: Right): boolean {
+function needsNoRule({ keyListPolicy }: RuleAuthorizerInput, right: Permission): boolean {
   return right === "key:list" && !keyListPolicy;
 }
 
@@ -137,7 +137,7 @@ function grantingRule(
   return { resource, scope, name: shown(`${resource}:read`, name), level };
 }
 
-function shown(right: Right, name: string): string {
+function shown(right: Permission, name: string): string {
   return right.startsWith("key:") ? displayText(name as ByteString) : name;
 }
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
-import { resources, type Right } from "../../wire/acl/right.ts";
+import { resources, type Permission } from "../../wire/acl/permission.ts";
 import type { AclNote } from "../recorder.ts";
 import { needs, ruleAuthorizer } from "./authorizer.ts";
 import { isPlain } from "./blocks.ts";
@@ -8,7 +8,7 @@ import { leastPrivilegeRules } from "./least-policy.ts";
 import { renderRules } from "./render.ts";
 import { grants } from "./rule-table.ts";
 
-function noted(right: Right, name = "", isAllowed = true): AclNote {
+function noted(right: Permission, name = "", isAllowed = true): AclNote {
   return { right, name, names: "one", isAllowed };
 }
 
@@ -50,7 +50,7 @@ describe("rules generated from a recording", () => {
 });
 
 const names = ["", "a", "a/", "a/b", "a/c", "b"];
-const permissions: readonly Right[] = [
+const permissions: readonly Permission[] = [
   "key:list",
   ...resources.flatMap((resource) => [`${resource}:read`, `${resource}:write`] as const),
 ];
@@ -73,7 +73,7 @@ const note: fc.Arbitrary<AclNote> = fc
   });
 
 /** Returns true if a note necessarily grants the permission on the name. */
-function implies({ right, name, names: which }: AclNote, wanted: Right, wantedName: string): boolean {
+function implies({ right, name, names: which }: AclNote, wanted: Permission, wantedName: string): boolean {
   const [from, to] = [needs[right], needs[wanted]];
   const isSame =
     (from.resource === to.resource && grants(from.level, to.level)) ||

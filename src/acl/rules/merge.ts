@@ -5,7 +5,7 @@
  * another. Source: Consul's acl/policy_merger.go.
  */
 import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
-import type { Resource } from "../../wire/acl/right.ts";
+import type { Resource } from "../../wire/acl/permission.ts";
 import type { Level, PolicyRules, Rule } from "./rule-set.ts";
 
 /** An effective rule and its source policy. */

@@ -1,5 +1,5 @@
 /** The data model of policy rules. `parse.ts` builds it and `authorizer.ts` evaluates it. */
-import type { Resource } from "../../wire/acl/right.ts";
+import type { Resource } from "../../wire/acl/permission.ts";
 
 /** Access levels in ascending order. Each includes the previous ones. */
 export const levels = ["deny", "read", "list", "write"] as const;

@@ -1,16 +1,16 @@
 /** Fake authorizers for tests. */
-import type { Right } from "../../wire/acl/right.ts";
+import type { Permission } from "../../wire/acl/permission.ts";
 import type { Access } from "../access.ts";
 import type { Authorizer } from "../authorizer.ts";
 
 /** Returns an authorizer backed by the predicate `may`. */
-export function mayOnly(may: (right: Right, name: string) => boolean): Authorizer {
+export function mayOnly(may: (permission: Permission, name: string) => boolean): Authorizer {
   return {
     accessor: "a-few-rights",
     isUnlimited: false,
-    may: (right, name = "") => may(right, name),
+    may: (permission, name = "") => may(permission, name),
     mayAll: may,
-    maySome: (right) => may(right, ""),
+    maySome: (permission) => may(permission, ""),
     mayReadImported: (kind) => may(`${kind}:read`, ""),
   };
 }

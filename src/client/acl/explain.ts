@@ -3,7 +3,7 @@ import { readQuery, type HttpClient, type ReadOptions } from "../http/http-clien
 import { listOf, maybe, objectOf, text, type Read } from "../json/reader.ts";
 
 /** ACL resource types, such as `key`. */
-export { resources } from "../../wire/acl/right.ts";
+export { resources } from "../../wire/acl/permission.ts";
 
 /** A permission or an HTTP request to explain. Applies to the caller's token unless `accessor` is set. */
 export type AclExplainQuery = (

@@ -15,7 +15,7 @@ import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { suggestWord } from "../../lib/text/near-word.ts";
-import type { Right } from "../../wire/acl/right.ts";
+import type { Permission } from "../../wire/acl/permission.ts";
 import { AclExplainQuestion, aclExplainApi } from "../../wire/api/acl-explain.ts";
 import { aclTokenRead } from "../../wire/rpc/acl-methods.ts";
 import type { Infer } from "../../wire/schema/codec.ts";
@@ -98,7 +98,7 @@ function alternativesOf(
   { Right: right, Name, Prefix, Method, Path }: Asked,
 ): AclAlternatives {
   if (right !== "") {
-    if (!isRight(right)) throw new HttpError(400, unknownRight(right));
+    if (!isPermission(right)) throw new HttpError(400, unknownPermission(right));
     const { resource } = needs[right];
     if (resource !== "intention" && isPlain(resource)) return [[{ right, name: "", names: "one" }]];
     const name = resource === "key" ? utf8ByteString(Name) : Name;
@@ -122,11 +122,11 @@ function alternativesOf(
   return ways;
 }
 
-function isRight(text: string): text is Right {
+function isPermission(text: string): text is Permission {
   return Object.hasOwn(needs, text);
 }
 
-function unknownRight(right: string): string {
+function unknownPermission(right: string): string {
   const near = suggestWord(right, Object.keys(needs));
   const hint = near === undefined ? `one of ${Object.keys(needs).join(", ")}` : `did you mean ${near}?`;
   return `Unknown right ${quoteGo(right)}: ${hint}`;

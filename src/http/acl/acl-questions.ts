@@ -9,7 +9,7 @@ import { needs } from "../../acl/rules/authorizer.ts";
 import type { AclQuestion } from "../../acl/rules/explain.ts";
 import { unreachable } from "../../lib/assert.ts";
 import { displayText, utf8ByteString } from "../../lib/bytes/byte-string.ts";
-import type { Right } from "../../wire/acl/right.ts";
+import type { Permission } from "../../wire/acl/permission.ts";
 import { findOperation, type FoundOperation } from "../../wire/api/find-operation.ts";
 import { rawParam } from "../paging.ts";
 import { decodePath } from "../types.ts";
@@ -38,12 +38,12 @@ export function requiredPermissions(request: ExplainedRequest): AclAlternatives 
   if (operation === undefined) return undefined;
   const flags = new Set(search.split("&").map((part) => part.split("=", 1)[0]));
   if (operation.hasPeers && /(?:^|&)peer=[^&]/u.test(search))
-    return importedReadPermissions(operation.rights);
+    return importedReadPermissions(operation.permissions);
   const isTree = flags.has("recurse") || flags.has("keys") || flags.has("deleted");
   const inPath = operation.names["key"];
   const inQuery = path.startsWith("/v1/kv-history/") ? rawParam(search, "key") : undefined;
   const keyName = inPath === undefined ? inQuery : decodePath(inPath);
-  const questions = operation.rights.map((right) =>
+  const questions = operation.permissions.map((right) =>
     questionFor(right, { request, operation, isTree, keyName }),
   );
   const key = questions.find(({ right }) => right === "key:read");
@@ -52,9 +52,9 @@ export function requiredPermissions(request: ExplainedRequest): AclAlternatives 
 }
 
 /** See `mayReadImported` of an `Authorizer`. */
-function importedReadPermissions(rights: readonly Right[]): AclAlternatives {
+function importedReadPermissions(permissions: readonly Permission[]): AclAlternatives {
   return [
-    rights.map((right) => ({ right, name: "", names: "all" })),
+    permissions.map((right) => ({ right, name: "", names: "all" })),
     [{ right: "service:write", name: "", names: "any" }],
   ];
 }
@@ -66,7 +66,7 @@ interface Place {
   readonly keyName: string | undefined;
 }
 
-function questionFor(right: Right, { request, operation, isTree, keyName }: Place): AclQuestion {
+function questionFor(right: Permission, { request, operation, isTree, keyName }: Place): AclQuestion {
   const { resource } = needs[right];
   if (resource !== "intention" && isPlain(resource)) return { right, name: "", names: "one" };
   if (resource === "key" && keyName !== undefined)
@@ -78,7 +78,7 @@ function questionFor(right: Right, { request, operation, isTree, keyName }: Plac
 }
 
 function nameFor(
-  right: Right,
+  right: Permission,
   request: ExplainedRequest,
   { path, names }: FoundOperation,
 ): string | undefined {

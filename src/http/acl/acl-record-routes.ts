@@ -12,7 +12,7 @@ import type { Agent } from "../../agent/agent.ts";
 import { displayText, utf8ByteString } from "../../lib/bytes/byte-string.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { millisecondNs, parseDuration } from "../../lib/duration.ts";
-import type { Right } from "../../wire/acl/right.ts";
+import type { Permission } from "../../wire/acl/permission.ts";
 import { aclRecordApi } from "../../wire/api/acl-explain.ts";
 import { aclTokenRead } from "../../wire/rpc/acl-methods.ts";
 import { aclRecord } from "../../wire/rpc/acl-record-method.ts";
@@ -135,7 +135,7 @@ function mergeNotes(notes: readonly AclNoteRow[]): readonly AclNoteRow[] {
 
 function toNote({ Right: right, Name, Names, Allowed }: AclNoteRow): AclNote {
   return {
-    right: right as Right,
+    right: right as Permission,
     name: right.startsWith("key:") ? utf8ByteString(Name) : Name,
     names: Names === "all" || Names === "any" ? Names : "one",
     isAllowed: Allowed,

@@ -2,7 +2,7 @@
 import type { Agent } from "../../agent/agent.ts";
 import { allowAll, requirePermission, permissionDenied, type Authorizer } from "../../acl/authorizer.ts";
 import { visibleRows, type MayRead, type RowFilter } from "../../acl/visible.ts";
-import type { Right } from "../../wire/acl/right.ts";
+import type { Permission } from "../../wire/acl/permission.ts";
 import { aclFilteredHeaders } from "../read-headers.ts";
 import { givenTokenOf, tokenOf } from "../read-params.ts";
 import type { Guard } from "../table-routes.ts";
@@ -22,12 +22,12 @@ export function tokenAuthorizer({ access }: Agent, secret: string): Authorizer |
 export async function livePermissionCheck(
   agent: Agent,
   request: RoutedRequest,
-): Promise<(right: Right, name: string) => boolean> {
+): Promise<(permission: Permission, name: string) => boolean> {
   let known: Authorizer | undefined = await requestAuthorizer(agent, request);
-  const learned = (rights: Authorizer | undefined): void => {
-    known = rights;
+  const learned = (permissions: Authorizer | undefined): void => {
+    known = permissions;
   };
-  return (right, name) => {
+  return (permission, name) => {
     try {
       const now = requestAuthorizer(agent, request);
       // The token is resolved in the background. The result applies from the next check on.
@@ -36,14 +36,14 @@ export async function livePermissionCheck(
     } catch {
       learned(undefined);
     }
-    return known?.may(right, name) ?? false;
+    return known?.may(permission, name) ?? false;
   };
 }
 
 /** Enforces a route's permissions from the API table, except `node:read`, which filters lists instead. */
 export function agentGuard(agent: Agent): Guard {
-  return (rights, handle) => {
-    const whole = rights.filter((right) => right !== "node:read");
+  return (permissions, handle) => {
+    const whole = permissions.filter((permission) => permission !== "node:read");
     if (whole.length === 0 || agent.access === undefined) return handle;
     return async (request, context) => {
       requireAll(await requestAuthorizer(agent, request), whole, agent.settings.nodeName);
@@ -54,21 +54,21 @@ export function agentGuard(agent: Agent): Guard {
 
 /** Requires a route's permissions on all resources, for responses that cannot be filtered. */
 export function allResourcesGuard(agent: Agent): Guard {
-  return (rights, handle) => {
+  return (permissions, handle) => {
     if (agent.access === undefined) return handle;
     return async (request, context) => {
       const authorizer = await requestAuthorizer(agent, request);
-      const missing = rights.find((right) => !authorizer.mayAll(right, ""));
+      const missing = permissions.find((permission) => !authorizer.mayAll(permission, ""));
       if (missing !== undefined) throw permissionDenied(authorizer, missing, `all ${missing.split(":")[0]}s`);
       return handle(request, context);
     };
   };
 }
 
-function requireAll(authorizer: Authorizer, rights: readonly Right[], nodeName: string): void {
-  for (const right of rights) {
-    const isOfNode = right.startsWith("agent:") || right.startsWith("node:");
-    requirePermission(authorizer, right, isOfNode ? nodeName : "");
+function requireAll(authorizer: Authorizer, permissions: readonly Permission[], nodeName: string): void {
+  for (const permission of permissions) {
+    const isOfNode = permission.startsWith("agent:") || permission.startsWith("node:");
+    requirePermission(authorizer, permission, isOfNode ? nodeName : "");
   }
 }
 

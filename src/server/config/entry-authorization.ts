@@ -2,30 +2,30 @@
 import { requirePermission, type Authorizer } from "../../acl/authorizer.ts";
 import type { FindEntry } from "../../mesh/chain/entries.ts";
 import { PermissionDeniedError } from "../../wire/rpc/method.ts";
-import type { Right } from "../../wire/acl/right.ts";
+import type { Permission } from "../../wire/acl/permission.ts";
 import { emptyEntry, nameOfEntry, rowOfKind, type ConfigEntry } from "../../wire/structs/config/entry.ts";
 import { routingTargets } from "../../wire/structs/config/routing-targets.ts";
 
 /** Pairs a permission with its resource name; `mesh` permissions have none. */
-function scoped(right: Right, entry: ConfigEntry): readonly [Right, string] {
-  return [right, right.startsWith("mesh:") ? "" : nameOfEntry(entry)];
+function scoped(permission: Permission, entry: ConfigEntry): readonly [Permission, string] {
+  return [permission, permission.startsWith("mesh:") ? "" : nameOfEntry(entry)];
 }
 
 /** Returns the permission that this caller needs for reading, if any. */
-function rightToRead(authorizer: Authorizer, entry: ConfigEntry): readonly [Right, string] | undefined {
+function permissionToRead(authorizer: Authorizer, entry: ConfigEntry): readonly [Permission, string] | undefined {
   const { read, isReadByServiceWriters = false } = rowOfKind(entry.Kind).rights;
   if (read === "public" || (isReadByServiceWriters && authorizer.maySome("service:write"))) return undefined;
   return scoped(read, entry);
 }
 
 export function mayRead(authorizer: Authorizer, entry: ConfigEntry): boolean {
-  const needed = rightToRead(authorizer, entry);
+  const needed = permissionToRead(authorizer, entry);
   return needed === undefined || authorizer.may(...needed);
 }
 
 /** Throws `PermissionDeniedError`. */
 export function requireEntryRead(authorizer: Authorizer, entry: ConfigEntry): void {
-  const needed = rightToRead(authorizer, entry);
+  const needed = permissionToRead(authorizer, entry);
   if (needed !== undefined) requirePermission(authorizer, ...needed);
 }
 
@@ -54,7 +54,7 @@ export function requireEntryWrite(authorizer: Authorizer, entry: ConfigEntry): v
 }
 
 /**
- * Demands the right to the name of a stored entry that a write replaces or removes. Entries are found in any letter
+ * Demands the permission to the name of a stored entry that a write replaces or removes. Entries are found in any letter
  * case, while rules match exactly. Throws `PermissionDeniedError`.
  */
 export function demandReplace(authorizer: Authorizer, stored: ConfigEntry | undefined): void {

@@ -31,8 +31,8 @@ export const aclExplainApi = area(
   {
     "/v1/acl/explain": {
       GET: {
-        does: "Reports whether a token has a permission, which rule decides, and which rule is missing.",
-        rights: [],
+        summary: "Reports whether a token has a permission, which rule decides, and which rule is missing.",
+        permissions: [],
         query: {
           right: text("Permission to check, such as `key:write` or `operator:read`."),
           name: text(
@@ -43,15 +43,15 @@ export const aclExplainApi = area(
           path: text("Path of the request to check, such as `/v1/kv/app/x`."),
           ...about,
         },
-        answer: AclExplanation,
+        response: AclExplanation,
         example: "curl 'localhost:8500/v1/acl/explain?method=PUT&path=/v1/kv/app/x'",
       },
       POST: {
-        does: "Explains up to 64 permission checks for one token.",
-        rights: [],
+        summary: "Explains up to 64 permission checks for one token.",
+        permissions: [],
         query: about,
         body: list(AclExplainQuestion),
-        answer: list(AclExplanation),
+        response: list(AclExplanation),
       },
     },
   },
@@ -63,26 +63,26 @@ export const aclRecordApi = area(
   {
     "/v1/acl/record/{accessor}": {
       GET: {
-        does: "Returns the recorded ACL checks and the minimal rules that cover them.",
+        summary: "Returns the recorded ACL checks and the minimal rules that cover them.",
         details: recordingDetails,
-        rights: ["acl:write"],
+        permissions: ["acl:write"],
         query: {
           join: integerParameter(
             "Number of related names that merge into one rule; `0` disables merging. The default is 10.",
           ),
         },
-        answer: AclRecording,
+        response: AclRecording,
       },
       PUT: {
-        does: "Starts recording a token's ACL checks, discarding any earlier recording.",
-        rights: ["acl:write"],
+        summary: "Starts recording a token's ACL checks, discarding any earlier recording.",
+        permissions: ["acl:write"],
         query: { for: duration("Recording duration, at most `168h`. The default is `1h`.") },
-        answer: nothing,
+        response: nothing,
       },
       DELETE: {
-        does: "Stops and discards a recording.",
-        rights: ["acl:write"],
-        answer: nothing,
+        summary: "Stops and discards a recording.",
+        permissions: ["acl:write"],
+        response: nothing,
       },
     },
   },

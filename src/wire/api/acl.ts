@@ -26,8 +26,8 @@ import { datacenter, reads } from "./parameters.ts";
 /** Optional caller-supplied secret for the initial management token. */
 export const AclBootstrapBody = struct("api.BootstrapRequest", { BootstrapSecret: str });
 
-const write = { rights: ["acl:write"] } as const;
-const read = { rights: ["acl:read"], query: reads } as const;
+const write = { permissions: ["acl:write"] } as const;
+const read = { permissions: ["acl:read"], query: reads } as const;
 
 export const aclTokenApi = area(
   "Tokens",
@@ -35,16 +35,16 @@ export const aclTokenApi = area(
   {
     "/v1/acl/bootstrap": {
       PUT: {
-        does: "Creates the initial management token. Works only once per cluster.",
-        rights: [],
+        summary: "Creates the initial management token. Works only once per cluster.",
+        permissions: [],
         body: AclBootstrapBody,
-        answer: AclBootstrapReply,
+        response: AclBootstrapReply,
         example: "curl -X PUT http://127.0.0.1:8500/v1/acl/bootstrap",
       },
     },
     "/v1/acl/tokens": {
       GET: {
-        does: "Lists tokens. Secrets are redacted unless the caller has `acl:write`.",
+        summary: "Lists tokens. Secrets are redacted unless the caller has `acl:write`.",
         ...read,
         query: {
           ...reads,
@@ -55,64 +55,64 @@ export const aclTokenApi = area(
           ),
           authmethod: text("Filters by the auth method that issued the token."),
         },
-        answer: list(AclTokenListStub),
+        response: list(AclTokenListStub),
       },
     },
     "/v1/acl/token": {
       PUT: {
-        does: "Creates a token. Omitted IDs are generated.",
+        summary: "Creates a token. Omitted IDs are generated.",
         details: tokenDetails,
         ...write,
         body: AclToken,
-        answer: AclToken,
+        response: AclToken,
         example: `curl -X PUT -H "X-Consul-Token: $TOKEN" http://127.0.0.1:8500/v1/acl/token \\
   -d '{"Policies":[{"Name":"builtin/global-read-only"}]}'`,
       },
     },
     "/v1/acl/token/self": {
-      GET: { does: "Reads the request's own token.", rights: [], query: reads, answer: AclToken },
+      GET: { summary: "Reads the request's own token.", permissions: [], query: reads, response: AclToken },
     },
     "/v1/acl/token/{accessor}": {
       GET: {
-        does: "Reads a token by accessor ID. The secret is redacted unless the caller has `acl:write`.",
+        summary: "Reads a token by accessor ID. The secret is redacted unless the caller has `acl:write`.",
         ...read,
         query: {
           ...reads,
           expanded: flag("Includes the full policies and roles that apply to the token.", AclTokenExpanded),
         },
-        answer: AclToken,
+        response: AclToken,
       },
       PUT: {
-        does: "Replaces a token's permissions, name and description.",
+        summary: "Replaces a token's permissions, name and description.",
         ...write,
         body: AclToken,
-        answer: AclToken,
+        response: AclToken,
       },
-      DELETE: { does: "Deletes a token.", ...write, answer: bool },
+      DELETE: { summary: "Deletes a token.", ...write, response: bool },
     },
     "/v1/acl/token/{accessor}/clone": {
       PUT: {
-        does: "Clones a token. The body may set a new `Name` and `Description`.",
+        summary: "Clones a token. The body may set a new `Name` and `Description`.",
         ...write,
         body: AclToken,
-        answer: AclToken,
+        response: AclToken,
       },
     },
     "/v1/internal/acl/authorize": {
       POST: {
-        does: "Checks up to 64 permissions of the request's token.",
-        rights: [],
+        summary: "Checks up to 64 permissions of the request's token.",
+        permissions: [],
         query: datacenter,
         body: list(AclAuthorizationRequest),
-        answer: list(AclAuthorizationResponse),
+        response: list(AclAuthorizationResponse),
       },
     },
     "/v1/acl/replication": {
       GET: {
-        does: "Reads the ACL replication status of a secondary datacenter.",
-        rights: [],
+        summary: "Reads the ACL replication status of a secondary datacenter.",
+        permissions: [],
         query: reads,
-        answer: AclReplicationStatus,
+        response: AclReplicationStatus,
       },
     },
   },
@@ -123,43 +123,43 @@ export const aclPolicyApi = area(
   "A policy is a set of ACL rules. A role is a set of policies that tokens can share.",
   {
     "/v1/acl/policies": {
-      GET: { does: "Lists policies, without their rules.", ...read, answer: list(AclPolicyListStub) },
+      GET: { summary: "Lists policies, without their rules.", ...read, response: list(AclPolicyListStub) },
     },
     "/v1/acl/policy": {
       PUT: {
-        does: "Creates a policy.",
+        summary: "Creates a policy.",
         details: policyDetails,
         ...write,
         body: AclPolicy,
-        answer: AclPolicy,
+        response: AclPolicy,
         example: `curl -X PUT -H "X-Consul-Token: $TOKEN" http://127.0.0.1:8500/v1/acl/policy \\
   -d '{"Name":"readers","Rules":"key_prefix \\"\\" { policy = \\"read\\" }"}'`,
       },
     },
     "/v1/acl/policy/{id}": {
-      GET: { does: "Reads a policy.", ...read, answer: AclPolicy },
-      PUT: { does: "Replaces a policy.", ...write, body: AclPolicy, answer: AclPolicy },
-      DELETE: { does: "Deletes a policy. Tokens and roles lose its permissions.", ...write, answer: bool },
+      GET: { summary: "Reads a policy.", ...read, response: AclPolicy },
+      PUT: { summary: "Replaces a policy.", ...write, body: AclPolicy, response: AclPolicy },
+      DELETE: { summary: "Deletes a policy. Tokens and roles lose its permissions.", ...write, response: bool },
     },
     "/v1/acl/policy/name/{name}": {
-      GET: { does: "Reads a policy by name.", ...read, answer: AclPolicy },
+      GET: { summary: "Reads a policy by name.", ...read, response: AclPolicy },
     },
     "/v1/acl/roles": {
       GET: {
-        does: "Lists roles.",
+        summary: "Lists roles.",
         ...read,
         query: { ...reads, policy: text("Filters by policy ID.") },
-        answer: list(AclRole),
+        response: list(AclRole),
       },
     },
-    "/v1/acl/role": { PUT: { does: "Creates a role.", ...write, body: AclRole, answer: AclRole } },
+    "/v1/acl/role": { PUT: { summary: "Creates a role.", ...write, body: AclRole, response: AclRole } },
     "/v1/acl/role/{id}": {
-      GET: { does: "Reads a role.", ...read, answer: AclRole },
-      PUT: { does: "Replaces a role.", ...write, body: AclRole, answer: AclRole },
-      DELETE: { does: "Deletes a role. Tokens lose its permissions.", ...write, answer: bool },
+      GET: { summary: "Reads a role.", ...read, response: AclRole },
+      PUT: { summary: "Replaces a role.", ...write, body: AclRole, response: AclRole },
+      DELETE: { summary: "Deletes a role. Tokens lose its permissions.", ...write, response: bool },
     },
     "/v1/acl/role/name/{name}": {
-      GET: { does: "Reads a role by name.", ...read, answer: AclRole },
+      GET: { summary: "Reads a role by name.", ...read, response: AclRole },
     },
   },
 );
@@ -169,21 +169,21 @@ export const aclTemplateApi = area(
   "A templated policy is a built-in set of rules that tokens and roles list in `TemplatedPolicies`; see [ACLs](../secure/acl.md#templated-policies).",
   {
     "/v1/acl/templated-policies": {
-      GET: { does: "Lists the templates by name.", rights: ["acl:read"], answer: map(AclPolicyTemplate) },
+      GET: { summary: "Lists the templates by name.", permissions: ["acl:read"], response: map(AclPolicyTemplate) },
     },
     "/v1/acl/templated-policy/name/{name}": {
       GET: {
-        does: "Reads a template, such as `builtin/service`.",
-        rights: ["acl:read"],
-        answer: AclPolicyTemplate,
+        summary: "Reads a template, such as `builtin/service`.",
+        permissions: ["acl:read"],
+        response: AclPolicyTemplate,
       },
     },
     "/v1/acl/templated-policy/preview/{name}": {
       POST: {
-        does: "Renders the policy that a template yields for the variables in the body. Stores nothing.",
-        rights: ["acl:read"],
+        summary: "Renders the policy that a template yields for the variables in the body. Stores nothing.",
+        permissions: ["acl:read"],
         body: AclTemplateVariables,
-        answer: AclPolicy,
+        response: AclPolicy,
         example: `curl -H "X-Consul-Token: $TOKEN" http://127.0.0.1:8500/v1/acl/templated-policy/preview/builtin/service \\
   -d '{"Name":"web"}'`,
       },

@@ -43,98 +43,98 @@ const maintenance = {
 export const agentApi = area("Agent", "Status and control of the agent that receives the request.", {
   "/v1/agent/self": {
     GET: {
-      does: "Reads the agent's configuration, gossip member entry, coordinate and statistics.",
-      rights: ["agent:read"],
-      answer: AgentSelf,
+      summary: "Reads the agent's configuration, gossip member entry, coordinate and statistics.",
+      permissions: ["agent:read"],
+      response: AgentSelf,
     },
   },
   "/v1/agent/version": {
     GET: {
-      does: "Reads the agent's version.",
-      rights: [],
-      answer: AgentVersion,
+      summary: "Reads the agent's version.",
+      permissions: [],
+      response: AgentVersion,
     },
   },
   "/v1/agent/host": {
     GET: {
-      does: "Reads information about the agent's host.",
-      rights: ["operator:read"],
-      answer: AgentHost,
+      summary: "Reads information about the agent's host.",
+      permissions: ["operator:read"],
+      response: AgentHost,
     },
   },
   "/v1/agent/members": {
     GET: {
-      does: "Lists the gossip members known to the agent.",
-      rights: ["node:read"],
+      summary: "Lists the gossip members known to the agent.",
+      permissions: ["node:read"],
       query: { ...wan, segment: text("Only `_all` is supported, and has no effect."), ...filter },
-      answer: list(Member),
+      response: list(Member),
     },
   },
   "/v1/agent/metrics": {
     GET: {
-      does: "Reads the metrics of the last completed interval.",
-      rights: ["agent:read"],
+      summary: "Reads the metrics of the last completed interval.",
+      permissions: ["agent:read"],
       query: {
         format: text(
           "`prometheus` selects the Prometheus text format; see [Monitoring](../operate/monitoring.md). Counters start at 0, except that `cache.TYPE.*` and series with an unbounded label appear on their first event. Gauges and timers appear with their first value, and quantiles cover ten seconds.",
           plain("Metrics in the Prometheus text format."),
         ),
       },
-      answer: AgentMetrics,
+      response: AgentMetrics,
     },
   },
   "/v1/agent/metrics/stream": {
     GET: {
-      does: "Streams the metrics of each interval until the client disconnects.",
-      rights: ["agent:read"],
-      answer: plain("One JSON object per line, in the format of `/v1/agent/metrics`."),
+      summary: "Streams the metrics of each interval until the client disconnects.",
+      permissions: ["agent:read"],
+      response: plain("One JSON object per line, in the format of `/v1/agent/metrics`."),
     },
   },
   "/v1/agent/monitor": {
     GET: {
-      does: "Streams the agent's log until the client disconnects.",
-      rights: ["agent:read"],
+      summary: "Streams the agent's log until the client disconnects.",
+      permissions: ["agent:read"],
       query: {
         loglevel: text("Minimum level: `trace`, `debug`, `info`, `warn` or `error`. The default is `info`."),
         logjson: flag("Formats each line as a JSON object."),
       },
-      answer: plain("Log lines."),
+      response: plain("Log lines."),
       example: "curl -N 'http://127.0.0.1:8500/v1/agent/monitor?loglevel=debug'",
     },
   },
   "/v1/agent/join/{address}": {
     PUT: {
-      does: "Joins a cluster through the member at this address.",
-      rights: ["agent:write"],
+      summary: "Joins a cluster through the member at this address.",
+      permissions: ["agent:write"],
       query: wan,
-      answer: nothing,
+      response: nothing,
     },
   },
   "/v1/agent/force-leave/{node}": {
     PUT: {
-      does: "Forces a failed member into the left state.",
-      rights: ["operator:write"],
+      summary: "Forces a failed member into the left state.",
+      permissions: ["operator:write"],
       query: { ...wan, prune: flag("Removes the member from the member list immediately.") },
-      answer: nothing,
+      response: nothing,
     },
   },
   "/v1/agent/leave": {
     PUT: {
-      does: "Gracefully leaves the cluster and shuts the agent down. A server first waits while that would cost the quorum, and responds with 409 after `quorum_wait_time`.",
-      rights: ["agent:write"],
+      summary: "Gracefully leaves the cluster and shuts the agent down. A server first waits while that would cost the quorum, and responds with 409 after `quorum_wait_time`.",
+      permissions: ["agent:write"],
       query: { force: flag("Leaves even if that costs the quorum. A Proconsul extension.") },
-      answer: nothing,
+      response: nothing,
     },
   },
   "/v1/agent/reload": {
-    PUT: { does: "Reloads the agent's configuration.", rights: ["agent:write"], answer: nothing },
+    PUT: { summary: "Reloads the agent's configuration.", permissions: ["agent:write"], response: nothing },
   },
   "/v1/agent/maintenance": {
     PUT: {
-      does: "Enables or disables maintenance mode for the node.",
-      rights: ["node:write"],
+      summary: "Enables or disables maintenance mode for the node.",
+      permissions: ["node:write"],
       query: maintenance,
-      answer: nothing,
+      response: nothing,
       example: "curl -X PUT 'http://127.0.0.1:8500/v1/agent/maintenance?enable=true&reason=new+disk'",
     },
   },
@@ -146,12 +146,12 @@ export const agentTokenApi = area(
   {
     "/v1/agent/token/{kind}": {
       PUT: {
-        does:
+        summary:
           "Updates an agent token: `default`, `agent`, `agent_recovery`, `replication`, `dns` or " +
           "`config_file_service_registration`.",
-        rights: ["agent:write"],
+        permissions: ["agent:write"],
         body: AgentToken,
-        answer: nothing,
+        response: nothing,
       },
     },
   },
@@ -163,64 +163,64 @@ export const agentServiceApi = area(
   {
     "/v1/agent/services": {
       GET: {
-        does: "Lists the agent's services, keyed by ID.",
-        rights: ["service:read"],
+        summary: "Lists the agent's services, keyed by ID.",
+        permissions: ["service:read"],
         query: filter,
-        answer: map(AgentService),
+        response: map(AgentService),
       },
     },
     "/v1/agent/service/{id}": {
       GET: {
-        does: "Reads a service. With `hash`, blocks until it changes.",
-        rights: ["service:read"],
+        summary: "Reads a service. With `hash`, blocks until it changes.",
+        permissions: ["service:read"],
         query: {
           hash: text("Blocks until the service's `ContentHash` differs from this value."),
           wait: duration("Maximum time to block. The default is `5m`, and the limit is `10m`."),
         },
-        answer: AgentService,
+        response: AgentService,
       },
     },
     "/v1/agent/service/register": {
       PUT: {
-        does: "Registers a service with its checks, replacing any service with the same ID.",
+        summary: "Registers a service with its checks, replacing any service with the same ID.",
         details: serviceRegistrationDetails,
-        rights: ["service:write"],
+        permissions: ["service:write"],
         query: {
           "replace-existing-checks": choice(
             "If `true` or empty, removes existing checks that are not in the body.",
           ),
         },
         body: ServiceDefinition,
-        answer: nothing,
+        response: nothing,
         example: `curl -X PUT 'http://127.0.0.1:8500/v1/agent/service/register' \\
   -d '{"Name": "web", "Port": 8080, "Check": {"HTTP": "http://localhost:8080/health", "Interval": "10s"}}'`,
       },
     },
     "/v1/agent/service/deregister/{id}": {
-      PUT: { does: "Deregisters a service and its checks.", rights: ["service:write"], answer: nothing },
+      PUT: { summary: "Deregisters a service and its checks.", permissions: ["service:write"], response: nothing },
     },
     "/v1/agent/service/maintenance/{id}": {
       PUT: {
-        does: "Enables or disables maintenance mode for a service.",
-        rights: ["service:write"],
+        summary: "Enables or disables maintenance mode for a service.",
+        permissions: ["service:write"],
         query: maintenance,
-        answer: nothing,
+        response: nothing,
       },
     },
     "/v1/agent/health/service/id/{id}": {
       GET: {
-        does: "Reports a service's health as a status code: 200 passing, 429 warning, 503 critical, 404 not found.",
-        rights: ["service:read"],
+        summary: "Reports a service's health as a status code: 200 passing, 429 warning, 503 critical, 404 not found.",
+        permissions: ["service:read"],
         query: { format: text("`text` returns only the status, as plain text.", plain("The status.")) },
-        answer: AgentServiceHealth,
+        response: AgentServiceHealth,
       },
     },
     "/v1/agent/health/service/name/{service}": {
       GET: {
-        does: "Reports the worst health of all local instances of a service, with the same status codes as by ID.",
-        rights: ["service:read"],
+        summary: "Reports the worst health of all local instances of a service, with the same status codes as by ID.",
+        permissions: ["service:read"],
         query: { format: text("`text` returns only the status, as plain text.", plain("The status.")) },
-        answer: list(AgentServiceHealth),
+        response: list(AgentServiceHealth),
       },
     },
   },
@@ -230,10 +230,10 @@ const eitherWrite = ["node:write", "service:write"] as const;
 const report = (status: string) =>
   ({
     PUT: {
-      does: `Sets a TTL check to \`${status}\`.`,
-      rights: eitherWrite,
+      summary: `Sets a TTL check to \`${status}\`.`,
+      permissions: eitherWrite,
       query: { note: text("Sets the check's output.") },
-      answer: nothing,
+      response: nothing,
     },
   }) as const;
 
@@ -243,35 +243,35 @@ export const agentCheckApi = area(
   {
     "/v1/agent/checks": {
       GET: {
-        does: "Lists the agent's checks, keyed by ID.",
-        rights: ["node:read", "service:read"],
+        summary: "Lists the agent's checks, keyed by ID.",
+        permissions: ["node:read", "service:read"],
         query: filter,
-        answer: map(HealthCheck),
+        response: map(HealthCheck),
       },
     },
     "/v1/agent/check/register": {
       PUT: {
-        does: "Registers a check. `ServiceID` associates it with a service.",
+        summary: "Registers a check. `ServiceID` associates it with a service.",
         details: checkDetails,
-        rights: eitherWrite,
+        permissions: eitherWrite,
         body: CheckDefinition,
-        answer: nothing,
+        response: nothing,
         example: `curl -X PUT 'http://127.0.0.1:8500/v1/agent/check/register' \\
   -d '{"Name": "disk", "TTL": "30s"}'`,
       },
     },
     "/v1/agent/check/deregister/{id}": {
-      PUT: { does: "Deregisters a check.", rights: eitherWrite, answer: nothing },
+      PUT: { summary: "Deregisters a check.", permissions: eitherWrite, response: nothing },
     },
     "/v1/agent/check/pass/{id}": report("passing"),
     "/v1/agent/check/warn/{id}": report("warning"),
     "/v1/agent/check/fail/{id}": report("critical"),
     "/v1/agent/check/update/{id}": {
       PUT: {
-        does: "Sets the `Status` (`passing`, `warning` or `critical`) and `Output` of a TTL check.",
-        rights: eitherWrite,
+        summary: "Sets the `Status` (`passing`, `warning` or `critical`) and `Output` of a TTL check.",
+        permissions: eitherWrite,
         body: CheckUpdate,
-        answer: nothing,
+        response: nothing,
       },
     },
   },
@@ -283,8 +283,8 @@ export const eventApi = area(
   {
     "/v1/event/fire/{name}": {
       PUT: {
-        does: "Fires a user event.",
-        rights: ["event:write"],
+        summary: "Fires a user event.",
+        permissions: ["event:write"],
         query: {
           ...datacenter,
           node: text("Regular expression that selects nodes by name."),
@@ -292,15 +292,15 @@ export const eventApi = area(
           tag: text("With `service`: regular expression that one of the service's tags must match."),
         },
         body: bytesOf("The payload; a few hundred bytes at most."),
-        answer: UserEvent,
+        response: UserEvent,
       },
     },
     "/v1/event/list": {
       GET: {
-        does: "Lists the last 256 events that the agent received.",
-        rights: ["event:read"],
+        summary: "Lists the last 256 events that the agent received.",
+        permissions: ["event:read"],
         query: { name: text("Filters by event name."), ...blocking },
-        answer: list(UserEvent),
+        response: list(UserEvent),
       },
     },
   },
@@ -309,9 +309,9 @@ export const eventApi = area(
 export const streamApi = area("Change stream", "A Proconsul extension.", {
   "/v1/stream": {
     GET: {
-      does: "Streams the current state and all later changes as server-sent events.",
+      summary: "Streams the current state and all later changes as server-sent events.",
       details: streamDetails,
-      rights: ["event:read", "key:read", "node:read", "service:read", "session:read"],
+      permissions: ["event:read", "key:read", "node:read", "service:read", "session:read"],
       query: {
         topic: texts(
           "`kv:PREFIX`, `folder:PREFIX`, `key:NAME`, `health:SERVICE`, `checks:STATE`, `services`, `nodes`, " +
@@ -322,7 +322,7 @@ export const streamApi = area("Change stream", "A Proconsul extension.", {
         ...datacenter,
         ...consistency,
       },
-      answer: { media: "text/event-stream", says: "See [Watches](../build/watches.md#change-stream)." },
+      response: { media: "text/event-stream", description: "See [Watches](../build/watches.md#change-stream)." },
       example: "curl -N 'http://127.0.0.1:8500/v1/stream?topic=kv:app/&topic=health:web'",
     },
   },
@@ -331,9 +331,9 @@ export const streamApi = area("Change stream", "A Proconsul extension.", {
 export const securityApi = area("Security", "See [Hardening](../secure/checklist.md).", {
   "/v1/agent/security": {
     GET: {
-      does: "Reports weaknesses in the agent's security configuration. A Proconsul extension.",
-      rights: ["agent:read"],
-      answer: list(SecurityPoint),
+      summary: "Reports weaknesses in the agent's security configuration. A Proconsul extension.",
+      permissions: ["agent:read"],
+      response: list(SecurityPoint),
       example: "curl http://127.0.0.1:8500/v1/agent/security",
     },
   },
@@ -345,14 +345,14 @@ export const profileApi = area(
   {
     "/debug/pprof/{profile}": {
       GET: {
-        does: "Captures a profile of the agent: `profile`, `trace`, `heap`, `goroutine` or `cmdline`.",
-        rights: ["operator:read"],
+        summary: "Captures a profile of the agent: `profile`, `trace`, `heap`, `goroutine` or `cmdline`.",
+        permissions: ["operator:read"],
         query: {
           seconds: integerParameter(
             "Duration in seconds. The default is 30 for `profile` and 1 for `trace`.",
           ),
         },
-        answer: bytesOf("A pprof profile, or a trace for `go tool trace`."),
+        response: bytesOf("A pprof profile, or a trace for `go tool trace`."),
       },
     },
   },

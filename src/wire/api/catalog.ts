@@ -62,20 +62,20 @@ export const catalogApi = area(
   {
     "/v1/catalog/register": {
       PUT: {
-        does: "Registers or updates a node, optionally with a service and checks.",
+        summary: "Registers or updates a node, optionally with a service and checks.",
         details: catalogWriteDetails,
-        rights: ["node:write", "service:write"],
+        permissions: ["node:write", "service:write"],
         body: RegisterRequest,
-        answer: bool,
+        response: bool,
         example: `curl -X PUT 'http://127.0.0.1:8500/v1/catalog/register' \\
   -d '{"Node": "printer", "Address": "10.0.0.9", "Service": {"Service": "ipp", "Port": 631}}'`,
       },
     },
     "/v1/catalog/deregister": {
       PUT: {
-        does: "Deregisters a node, or one of its services or checks.",
+        summary: "Deregisters a node, or one of its services or checks.",
         details: stickyDetails,
-        rights: ["node:write", "service:write"],
+        permissions: ["node:write", "service:write"],
         query: {
           sticky: flag(
             "Also deregisters it on the node's agent, so that anti-entropy does not restore it; " +
@@ -83,72 +83,72 @@ export const catalogApi = area(
           ),
         },
         body: DeregisterRequest,
-        answer: bool,
+        response: bool,
       },
     },
     "/v1/catalog/datacenters": {
       GET: {
-        does: "Lists the datacenters, nearest first.",
-        rights: [],
+        summary: "Lists the datacenters, nearest first.",
+        permissions: [],
         query: cached,
-        answer: list(str),
+        response: list(str),
       },
     },
     "/v1/catalog/nodes": {
       GET: {
-        does: "Lists the nodes.",
-        rights: ["node:read"],
+        summary: "Lists the nodes.",
+        permissions: ["node:read"],
         query: { ...reads, ...peer, ...filter, ...nodeMeta, ...near, ...pages },
-        answer: list(Node),
+        response: list(Node),
       },
     },
     "/v1/catalog/services": {
       GET: {
-        does: "Lists all service names with their tags.",
+        summary: "Lists all service names with their tags.",
         details: serviceListDetails,
-        rights: ["service:read"],
+        permissions: ["service:read"],
         query: { ...reads, ...peer, ...filter, ...cached, ...nodeMeta, ...pages },
-        answer: map(list(str)),
+        response: map(list(str)),
       },
     },
     "/v1/catalog/service/{service}": {
       GET: {
-        does: "Lists the instances of a service, regardless of health.",
-        rights: both,
+        summary: "Lists the instances of a service, regardless of health.",
+        permissions: both,
         query: instances,
-        answer: list(ServiceNode),
+        response: list(ServiceNode),
       },
     },
     "/v1/catalog/connect/{service}": {
       GET: {
-        does: "Lists the mesh-capable instances of a service: proxies and Connect-native instances.",
-        rights: both,
+        summary: "Lists the mesh-capable instances of a service: proxies and Connect-native instances.",
+        permissions: both,
         query: instances,
-        answer: list(ServiceNode),
+        response: list(ServiceNode),
       },
     },
     "/v1/catalog/node/{node}": {
       GET: {
-        does: "Reads a node and its services, keyed by ID. Returns `null` if the node does not exist.",
-        rights: both,
+        summary: "Reads a node and its services, keyed by ID. Returns `null` if the node does not exist.",
+        permissions: both,
         query: { ...reads, ...peer, ...filter },
-        answer: ptr(NodeServices),
+        response: ptr(NodeServices),
       },
     },
     "/v1/catalog/node-services/{node}": {
       GET: {
-        does: "Reads a node with its services as a list.",
-        rights: both,
+        summary: "Reads a node with its services as a list.",
+        permissions: both,
         query: { ...reads, ...peer, ...filter, ...centralConfig },
-        answer: NodeServiceList,
+        response: NodeServiceList,
       },
     },
     "/v1/catalog/gateway-services/{gateway}": {
       GET: {
-        does: "Lists the services linked to a gateway.",
-        rights: ["service:read"],
+        summary: "Lists the services linked to a gateway.",
+        permissions: ["service:read"],
         query: reads,
-        answer: list(GatewayService),
+        response: list(GatewayService),
       },
     },
   },
@@ -172,46 +172,46 @@ const healthy = {
 export const healthApi = area("Health", "Health checks and service health across a datacenter.", {
   "/v1/health/service/{service}": {
     GET: {
-      does: "Lists the instances of a service with their nodes and checks.",
-      rights: both,
+      summary: "Lists the instances of a service with their nodes and checks.",
+      permissions: both,
       query: healthy,
-      answer: list(CheckServiceNode),
+      response: list(CheckServiceNode),
       example: "curl 'http://127.0.0.1:8500/v1/health/service/web?passing&near=_agent'",
     },
   },
   "/v1/health/connect/{service}": {
     GET: {
-      does: "Lists the mesh-capable instances of a service with their nodes and checks.",
-      rights: both,
+      summary: "Lists the mesh-capable instances of a service with their nodes and checks.",
+      permissions: both,
       query: healthy,
-      answer: list(CheckServiceNode),
+      response: list(CheckServiceNode),
     },
   },
   "/v1/health/ingress/{service}": {
     GET: {
-      does: "Lists the ingress gateway instances of a service with their nodes and checks.",
-      rights: both,
+      summary: "Lists the ingress gateway instances of a service with their nodes and checks.",
+      permissions: both,
       query: healthy,
-      answer: list(CheckServiceNode),
+      response: list(CheckServiceNode),
     },
   },
   "/v1/health/checks/{service}": {
     GET: {
-      does: "Lists the checks of a service.",
-      rights: both,
+      summary: "Lists the checks of a service.",
+      permissions: both,
       query: { ...checks, ...nodeMeta, ...near },
-      answer: list(HealthCheck),
+      response: list(HealthCheck),
     },
   },
   "/v1/health/node/{node}": {
-    GET: { does: "Lists the checks of a node.", rights: both, query: checks, answer: list(HealthCheck) },
+    GET: { summary: "Lists the checks of a node.", permissions: both, query: checks, response: list(HealthCheck) },
   },
   "/v1/health/state/{state}": {
     GET: {
-      does: "Lists the checks in a state: `passing`, `warning`, `critical` or `any`.",
-      rights: both,
+      summary: "Lists the checks in a state: `passing`, `warning`, `critical` or `any`.",
+      permissions: both,
       query: { ...checks, ...nodeMeta, ...near },
-      answer: list(HealthCheck),
+      response: list(HealthCheck),
     },
   },
 });
@@ -219,11 +219,11 @@ export const healthApi = area("Health", "Health checks and service health across
 export const explainApi = area("Service ownership", "A Proconsul extension.", {
   "/v1/explain/service/{node}/{id}": {
     GET: {
-      does: "Reports a service's owner, and [why it reappears](../build/services.md#why-a-deregistered-service-reappears).",
+      summary: "Reports a service's owner, and [why it reappears](../build/services.md#why-a-deregistered-service-reappears).",
       details: ownershipDetails,
-      rights: both,
+      permissions: both,
       query: { ...datacenter, ...consistency },
-      answer: ServiceExplanation,
+      response: ServiceExplanation,
     },
   },
 });
@@ -237,66 +237,66 @@ export const uiApi = area(
   {
     "/v1/internal/ui/nodes": {
       GET: {
-        does: "Lists nodes with their services and checks, including those imported from peers.",
+        summary: "Lists nodes with their services and checks, including those imported from peers.",
         details: nodeSummaryDetails,
-        rights: both,
+        permissions: both,
         query: { ...lists, summary: flag(shortRows, list(NodeState)) },
-        answer: list(NodeInfo),
+        response: list(NodeInfo),
       },
     },
     "/v1/internal/ui/node/{node}": {
       GET: {
-        does: "Reads a node with its services and checks.",
-        rights: both,
+        summary: "Reads a node with its services and checks.",
+        permissions: both,
         query: { ...reads, ...peer },
-        answer: NodeInfo,
+        response: NodeInfo,
         mayBeAbsent: true,
       },
     },
     "/v1/internal/ui/services": {
       GET: {
-        does: "Lists services with instance and check counts, including those imported from peers.",
+        summary: "Lists services with instance and check counts, including those imported from peers.",
         details: serviceSummaryDetails,
-        rights: both,
+        permissions: both,
         query: { ...lists, summary: flag(shortRows, list(ServiceState)) },
-        answer: list(ServiceSummary),
+        response: list(ServiceSummary),
       },
     },
     "/v1/internal/ui/exported-services": {
       GET: {
-        does: "Lists the names of the services exported to a peer.",
-        rights: ["service:read"],
+        summary: "Lists the names of the services exported to a peer.",
+        permissions: ["service:read"],
         query: { peer: text("Peer name. Required."), ...reads },
-        answer: list(ServiceSummary),
+        response: list(ServiceSummary),
       },
     },
     "/v1/internal/ui/gateway-services-nodes/{gateway}": {
       GET: {
-        does: "Lists the services linked to a gateway, with their gateway addresses.",
-        rights: ["service:read"],
+        summary: "Lists the services linked to a gateway, with their gateway addresses.",
+        permissions: ["service:read"],
         query: reads,
-        answer: list(LinkedServiceSummary),
+        response: list(LinkedServiceSummary),
       },
     },
     "/v1/internal/ui/service-topology/{service}": {
       GET: {
-        does: "Lists the upstreams and downstreams of a mesh service, with their intention decisions.",
-        rights: ["service:read"],
+        summary: "Lists the upstreams and downstreams of a mesh service, with their intention decisions.",
+        permissions: ["service:read"],
         query: {
           kind: text(
             "Service kind: empty for an ordinary service, `ingress-gateway` or `api-gateway`. Required.",
           ),
           ...reads,
         },
-        answer: ServiceTopologyAnswer,
+        response: ServiceTopologyAnswer,
       },
     },
     "/v1/internal/ui/catalog-overview": {
       GET: {
-        does: "Counts nodes, services and checks by health status.",
-        rights: ["operator:read"],
+        summary: "Counts nodes, services and checks by health status.",
+        permissions: ["operator:read"],
         query: { ...datacenter, ...consistency },
-        answer: CatalogSummary,
+        response: CatalogSummary,
       },
     },
   },
@@ -310,10 +310,10 @@ export const uiMetricsApi = area(
   {
     "/v1/internal/ui/metrics-proxy/{path}": {
       GET: {
-        does: "Proxies the path and query to the server at `ui_config.metrics_proxy.base_url`. Send the ACL token in a header: `?token=` grants nothing here, and is forwarded unless it equals that token or the agent's default token.",
-        rights: both,
+        summary: "Proxies the path and query to the server at `ui_config.metrics_proxy.base_url`. Send the ACL token in a header: `?token=` grants nothing here, and is forwarded unless it equals that token or the agent's default token.",
+        permissions: both,
         query: { query: text("Prometheus query. Other parameters are forwarded too.") },
-        answer: plain("The metrics server's response."),
+        response: plain("The metrics server's response."),
       },
     },
   },

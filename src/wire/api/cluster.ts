@@ -25,14 +25,14 @@ const nonBlockingReads = { ...datacenter, ...consistency } as const;
 export const statusApi = area("Status", "The Raft leader and peers of a datacenter.", {
   "/v1/status/leader": {
     GET: {
-      does: "Returns the leader's address, or an empty string if there is no leader.",
-      rights: [],
+      summary: "Returns the leader's address, or an empty string if there is no leader.",
+      permissions: [],
       query: datacenter,
-      answer: str,
+      response: str,
     },
   },
   "/v1/status/peers": {
-    GET: { does: "Lists the addresses of the Raft peers.", rights: [], query: datacenter, answer: list(str) },
+    GET: { summary: "Lists the addresses of the Raft peers.", permissions: [], query: datacenter, response: list(str) },
   },
 });
 
@@ -42,42 +42,42 @@ export const operatorApi = area(
   {
     "/v1/operator/raft/configuration": {
       GET: {
-        does: "Reads the Raft configuration: the servers and their voting status.",
-        rights: ["operator:read"],
+        summary: "Reads the Raft configuration: the servers and their voting status.",
+        permissions: ["operator:read"],
         query: nonBlockingReads,
-        answer: RaftConfigurationResponse,
+        response: RaftConfigurationResponse,
       },
     },
     "/v1/operator/raft/peer": {
       DELETE: {
-        does: "Removes a permanently failed server from the Raft configuration.",
-        rights: ["operator:write"],
+        summary: "Removes a permanently failed server from the Raft configuration.",
+        permissions: ["operator:write"],
         query: {
           ...datacenter,
           id: text("Server ID."),
           address: text("Server address and port, instead of `id`."),
         },
-        answer: nothing,
+        response: nothing,
       },
     },
     "/v1/operator/raft/transfer-leader": {
       POST: {
-        does: "Transfers leadership to another server.",
-        rights: ["operator:write"],
+        summary: "Transfers leadership to another server.",
+        permissions: ["operator:write"],
         query: { ...datacenter, id: text("ID of the server that should become the leader.") },
-        answer: TransferLeaderResponse,
+        response: TransferLeaderResponse,
       },
     },
     "/v1/operator/autopilot/configuration": {
       GET: {
-        does: "Reads the autopilot configuration.",
-        rights: ["operator:read"],
+        summary: "Reads the autopilot configuration.",
+        permissions: ["operator:read"],
         query: nonBlockingReads,
-        answer: AutopilotConfig,
+        response: AutopilotConfig,
       },
       PUT: {
-        does: "Replaces the autopilot configuration.",
-        rights: ["operator:write"],
+        summary: "Replaces the autopilot configuration.",
+        permissions: ["operator:write"],
         query: {
           ...datacenter,
           cas: integerParameter(
@@ -85,55 +85,55 @@ export const operatorApi = area(
           ),
         },
         body: AutopilotConfig,
-        answer: bool,
+        response: bool,
       },
     },
     "/v1/operator/autopilot/health": {
       GET: {
-        does: "Reports the health of all servers. Returns status 429 if any is unhealthy.",
-        rights: ["operator:read"],
+        summary: "Reports the health of all servers. Returns status 429 if any is unhealthy.",
+        permissions: ["operator:read"],
         query: nonBlockingReads,
-        answer: OperatorHealthReply,
+        response: OperatorHealthReply,
       },
     },
     "/v1/operator/autopilot/state": {
       GET: {
-        does: "Reads the full autopilot state.",
-        rights: ["operator:read"],
+        summary: "Reads the full autopilot state.",
+        permissions: ["operator:read"],
         query: nonBlockingReads,
-        answer: AutopilotState,
+        response: AutopilotState,
       },
     },
     "/v1/operator/usage": {
       GET: {
-        does: "Counts nodes, services and instances.",
-        rights: ["operator:read"],
+        summary: "Counts nodes, services and instances.",
+        permissions: ["operator:read"],
         query: { ...consistency, global: flag("Includes all datacenters.") },
-        answer: UsageAnswer,
+        response: UsageAnswer,
       },
     },
     "/v1/operator/backup": {
       PUT: {
-        does: "Records that a backup was verified just now. The servers export its age as a metric.",
-        rights: ["acl:write"],
+        summary: "Records that a backup was verified just now. The servers export its age as a metric.",
+        permissions: ["acl:write"],
         query: datacenter,
         body: BackupReport,
-        answer: bool,
+        response: bool,
       },
     },
     "/v1/operator/features": {
       GET: {
-        does: "Lists the feature gates.",
-        rights: ["operator:read"],
+        summary: "Lists the feature gates.",
+        permissions: ["operator:read"],
         query: reads,
-        answer: list(FeatureGate),
+        response: list(FeatureGate),
       },
     },
     "/v1/operator/feature/{name}": {
-      GET: { does: "Reads a feature gate.", rights: ["operator:read"], query: reads, answer: FeatureGate },
+      GET: { summary: "Reads a feature gate.", permissions: ["operator:read"], query: reads, response: FeatureGate },
       PUT: {
-        does: "Stores the desired state of a feature gate. It changes neither behavior nor `EffectiveEnabled`. `api-gateway-upstream-routing` and `consul-ai` are always enabled; `localized-dns` and `peering-multiport-upstreams` are not implemented. If set otherwise, their `Reason` is `always-enabled` or `not-implemented`.",
-        rights: ["operator:write"],
+        summary: "Stores the desired state of a feature gate. It changes neither behavior nor `EffectiveEnabled`. `api-gateway-upstream-routing` and `consul-ai` are always enabled; `localized-dns` and `peering-multiport-upstreams` are not implemented. If set otherwise, their `Reason` is `always-enabled` or `not-implemented`.",
+        permissions: ["operator:write"],
         query: {
           ...datacenter,
           cas: integerParameter(
@@ -141,7 +141,7 @@ export const operatorApi = area(
           ),
         },
         body: FeatureGateSetting,
-        answer: FeatureGateSetResponse,
+        response: FeatureGateSetResponse,
       },
     },
   },
@@ -150,12 +150,12 @@ export const operatorApi = area(
 const relay = {
   "relay-factor": integerParameter("Also relays responses through this many other nodes, 0 to 5."),
 } as const;
-const keyChange = (does: string): Operation & { readonly rights: readonly ["keyring:write"] } => ({
-  does,
-  rights: ["keyring:write"],
+const keyChange = (summary: string): Operation & { readonly permissions: readonly ["keyring:write"] } => ({
+  summary,
+  permissions: ["keyring:write"],
   query: relay,
   body: KeyringBody,
-  answer: nothing,
+  response: nothing,
 });
 
 export const keyringApi = area(
@@ -164,10 +164,10 @@ export const keyringApi = area(
   {
     "/v1/operator/keyring": {
       GET: {
-        does: "Lists the keys and the number of nodes that have each.",
-        rights: ["keyring:read"],
+        summary: "Lists the keys and the number of nodes that have each.",
+        permissions: ["keyring:read"],
         query: { ...relay, "local-only": choice("If `true`, queries only the local datacenter.") },
-        answer: list(ptr(KeyringResponse)),
+        response: list(ptr(KeyringResponse)),
       },
       POST: keyChange("Installs a key."),
       PUT: keyChange("Makes an installed key the primary encryption key."),
@@ -179,18 +179,18 @@ export const keyringApi = area(
 export const snapshotApi = area("Snapshots", "Backup and restore of the complete server state.", {
   "/v1/snapshot": {
     GET: {
-      does: "Saves a snapshot.",
-      rights: ["acl:write"],
+      summary: "Saves a snapshot.",
+      permissions: ["acl:write"],
       query: { ...datacenter, stale: consistency.stale },
-      answer: { media: "application/x-gzip", says: "The snapshot archive." },
+      response: { media: "application/x-gzip", description: "The snapshot archive." },
       example: "curl -o backup.snap 'http://127.0.0.1:8500/v1/snapshot'",
     },
     PUT: {
-      does: "Restores a snapshot, replacing the current state.",
-      rights: ["acl:write"],
+      summary: "Restores a snapshot, replacing the current state.",
+      permissions: ["acl:write"],
       query: datacenter,
-      body: { media: "application/x-gzip", says: "The snapshot archive." },
-      answer: nothing,
+      body: { media: "application/x-gzip", description: "The snapshot archive." },
+      response: nothing,
       example: "curl -X PUT --data-binary @backup.snap 'http://127.0.0.1:8500/v1/snapshot'",
     },
   },
@@ -204,35 +204,35 @@ export const coordinateApi = area(
   {
     "/v1/coordinate/datacenters": {
       GET: {
-        does: "Lists the servers of every datacenter with their coordinates.",
-        rights: [],
-        answer: list(DatacenterMap),
+        summary: "Lists the servers of every datacenter with their coordinates.",
+        permissions: [],
+        response: list(DatacenterMap),
       },
     },
     "/v1/coordinate/nodes": {
       GET: {
-        does: "Lists the coordinates of all nodes.",
-        rights: ["node:read"],
+        summary: "Lists the coordinates of all nodes.",
+        permissions: ["node:read"],
         query: { ...reads, ...segment },
-        answer: list(Coordinate),
+        response: list(Coordinate),
       },
     },
     "/v1/coordinate/node/{node}": {
       GET: {
-        does: "Reads the coordinate of a node.",
-        rights: ["node:read"],
+        summary: "Reads the coordinate of a node.",
+        permissions: ["node:read"],
         query: { ...reads, ...segment },
-        answer: list(Coordinate),
+        response: list(Coordinate),
         mayBeAbsent: true,
       },
     },
     "/v1/coordinate/update": {
       PUT: {
-        does: "Sets the coordinate of a node that has no agent.",
-        rights: ["node:write"],
+        summary: "Sets the coordinate of a node that has no agent.",
+        permissions: ["node:write"],
         query: datacenter,
         body: CoordinateUpdateRequest,
-        answer: nothing,
+        response: nothing,
       },
     },
   },

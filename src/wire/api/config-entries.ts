@@ -7,11 +7,11 @@ import { datacenter, filter, reads } from "./parameters.ts";
 
 const isLatest = "Check-and-set: applies only if the entry's `ModifyIndex` equals this value";
 
-const entry = (says: string): UnionContent => ({
+const entry = (description: string): UnionContent => ({
   name: "ConfigEntry",
   structs: configStructs,
   isList: false,
-  says,
+  description,
 });
 
 export const configEntryApi = area(
@@ -20,33 +20,33 @@ export const configEntryApi = area(
   {
     "/v1/config": {
       PUT: {
-        does: "Creates or replaces a config entry. Field names may be in snake case, such as `connect_timeout`.",
-        rights: ["service:write", "intention:write", "mesh:write"],
+        summary: "Creates or replaces a config entry. Field names may be in snake case, such as `connect_timeout`.",
+        permissions: ["service:write", "intention:write", "mesh:write"],
         query: { ...datacenter, cas: integerParameter(`${isLatest}; 0 only creates.`) },
         body: entry("The config entry, including `Kind` and `Name`."),
-        answer: bool,
+        response: bool,
         example: `curl -X PUT http://127.0.0.1:8500/v1/config \\
   -d '{"Kind":"service-defaults","Name":"web","Protocol":"http"}'`,
       },
     },
     "/v1/config/{kind}": {
       GET: {
-        does: "Lists the config entries of a kind.",
-        rights: ["service:read", "intention:read"],
+        summary: "Lists the config entries of a kind.",
+        permissions: ["service:read", "intention:read"],
         query: { ...reads, ...filter },
-        answer: { ...entry("A list of config entries."), isList: true },
+        response: { ...entry("A list of config entries."), isList: true },
       },
     },
     "/v1/config/{kind}/{name}": {
       GET: {
-        does: "Reads a config entry. The name is `mesh` for the kind `mesh`, and `global` for `proxy-defaults`.",
-        rights: ["service:read", "intention:read"],
+        summary: "Reads a config entry. The name is `mesh` for the kind `mesh`, and `global` for `proxy-defaults`.",
+        permissions: ["service:read", "intention:read"],
         query: { ...reads, ...filter },
-        answer: entry("The config entry."),
+        response: entry("The config entry."),
       },
       DELETE: {
-        does: "Deletes a config entry.",
-        rights: ["service:write", "intention:write", "mesh:write"],
+        summary: "Deletes a config entry.",
+        permissions: ["service:write", "intention:write", "mesh:write"],
         query: {
           ...datacenter,
           cas: integerParameter(
@@ -54,7 +54,7 @@ export const configEntryApi = area(
             bool,
           ),
         },
-        answer: map(any),
+        response: map(any),
       },
     },
   },

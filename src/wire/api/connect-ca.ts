@@ -12,27 +12,27 @@ export const caApi = area(
   {
     "/v1/connect/ca/roots": {
       GET: {
-        does: "Lists the trusted CA root certificates.",
-        rights: [],
+        summary: "Lists the trusted CA root certificates.",
+        permissions: [],
         query: { ...reads, pem: choice("If `true`, returns only the certificates, as PEM.") },
-        answer: CaRootList,
+        response: CaRootList,
         example: "curl 'http://127.0.0.1:8500/v1/connect/ca/roots?pem=true'",
       },
     },
     "/v1/connect/ca/configuration": {
       GET: {
-        does: "Reads the CA configuration.",
-        rights: ["operator:write"],
+        summary: "Reads the CA configuration.",
+        permissions: ["operator:write"],
         query: datacenter,
-        answer: CaConfiguration,
+        response: CaConfiguration,
       },
       PUT: {
-        does: "Replaces the CA configuration. A new key or provider rotates the root without downtime.",
+        summary: "Replaces the CA configuration. A new key or provider rotates the root without downtime.",
         details: caConfigurationDetails,
-        rights: ["operator:write"],
+        permissions: ["operator:write"],
         query: datacenter,
         body: CaConfiguration,
-        answer: nothing,
+        response: nothing,
       },
     },
   },
@@ -44,36 +44,36 @@ export const agentCaApi = area(
   {
     "/v1/agent/connect/ca/roots": {
       GET: {
-        does: "Lists the trusted CA root certificates.",
-        rights: [],
+        summary: "Lists the trusted CA root certificates.",
+        permissions: [],
         query: reads,
-        answer: CaRootList,
+        response: CaRootList,
       },
     },
     "/v1/agent/connect/ca/peer/{name}": {
       GET: {
-        does: "Reads a peer's trust bundle, for calling its services. A Proconsul extension.",
-        rights: ["service:write"],
+        summary: "Reads a peer's trust bundle, for calling its services. A Proconsul extension.",
+        permissions: ["service:write"],
         query: blocking,
-        answer: PeeringTrustBundle,
+        response: PeeringTrustBundle,
       },
     },
     "/v1/agent/connect/ca/callers/{service}": {
       GET: {
-        does: "Lists the trust bundles of the peers that a service is exported to. A Proconsul extension.",
-        rights: ["service:write"],
+        summary: "Lists the trust bundles of the peers that a service is exported to. A Proconsul extension.",
+        permissions: ["service:write"],
         query: blocking,
-        answer: list(PeeringTrustBundle),
+        response: list(PeeringTrustBundle),
         example: "curl http://127.0.0.1:8500/v1/agent/connect/ca/callers/web",
       },
     },
     "/v1/agent/connect/ca/leaf/{service}": {
       GET: {
-        does: "Returns a service's leaf certificate and private key, renewing them if due.",
+        summary: "Returns a service's leaf certificate and private key, renewing them if due.",
         details: leafDetails,
-        rights: ["service:write"],
+        permissions: ["service:write"],
         query: { ...datacenter, ...blocking },
-        answer: IssuedCert,
+        response: IssuedCert,
         example: "curl http://127.0.0.1:8500/v1/agent/connect/ca/leaf/web",
       },
     },

@@ -15,18 +15,18 @@ export const discoveryChainApi = area(
   {
     "/v1/discovery-chain/{service}": {
       GET: {
-        does: "Compiles the discovery chain of a service.",
-        rights: ["service:read"],
+        summary: "Compiles the discovery chain of a service.",
+        permissions: ["service:read"],
         query,
-        answer: DiscoveryChainAnswer,
+        response: DiscoveryChainAnswer,
         example: "curl http://127.0.0.1:8500/v1/discovery-chain/web",
       },
       POST: {
-        does: "Compiles the discovery chain of a service, with overrides from the body.",
-        rights: ["service:read"],
+        summary: "Compiles the discovery chain of a service, with overrides from the body.",
+        permissions: ["service:read"],
         query,
         body: DiscoveryChainOverrides,
-        answer: DiscoveryChainAnswer,
+        response: DiscoveryChainAnswer,
       },
     },
   },

@@ -30,23 +30,23 @@ export const exportResourceApi = area(
   {
     "/api/multicluster/v2/exportedservices/{name}": {
       GET: {
-        does: "Reads a group of exports.",
-        rights: ["mesh:read"],
+        summary: "Reads a group of exports.",
+        permissions: ["mesh:read"],
         query: datacenter,
-        answer: ExportResource,
+        response: ExportResource,
       },
       PUT: {
-        does: "Exports each of the services to each of the consumers. Returns 409 if the config entry was written directly.",
-        rights: ["mesh:write"],
+        summary: "Exports each of the services to each of the consumers. Returns 409 if the config entry was written directly.",
+        permissions: ["mesh:write"],
         query: datacenter,
         body: ExportResourceWrite,
-        answer: ExportResource,
+        response: ExportResource,
       },
       DELETE: {
-        does: "Deletes a group, and the exports that no other group has.",
-        rights: ["mesh:write"],
+        summary: "Deletes a group, and the exports that no other group has.",
+        permissions: ["mesh:write"],
         query: datacenter,
-        answer: struct("ExportResourceDeleted", {}),
+        response: struct("ExportResourceDeleted", {}),
       },
     },
   },

@@ -13,31 +13,31 @@ export const leaseApi = area(
   {
     "/v1/lease/register": {
       PUT: {
-        does: "Registers a service with a lease, or replaces that registration. Creating or changing the node requires `node:write`.",
+        summary: "Registers a service with a lease, or replaces that registration. Creating or changing the node requires `node:write`.",
         details: leaseDetails,
-        rights: ["service:write", "node:write"],
+        permissions: ["service:write", "node:write"],
         query: datacenter,
         body: LeaseRegistration,
-        answer: Lease,
+        response: Lease,
         example: `curl -X PUT http://127.0.0.1:8500/v1/lease/register \\
   -d '{"Node": "camera-7", "TTL": "30s", "Service": {"Name": "camera", "Port": 554}}'`,
       },
     },
     "/v1/lease/renew/{id}": {
       PUT: {
-        does: "Renews a lease. Status 404 means that the service must register again.",
-        rights: ["service:write"],
+        summary: "Renews a lease. Status 404 means that the service must register again.",
+        permissions: ["service:write"],
         query: datacenter,
         body: LeaseHealth,
-        answer: Lease,
+        response: Lease,
       },
     },
     "/v1/lease/revoke/{id}": {
       PUT: {
-        does: "Ends a lease and deregisters its service. Returns `false` if the lease does not exist.",
-        rights: ["service:write"],
+        summary: "Ends a lease and deregisters its service. Returns `false` if the lease does not exist.",
+        permissions: ["service:write"],
         query: datacenter,
-        answer: bool,
+        response: bool,
       },
     },
   },
@@ -49,11 +49,11 @@ export const externalCheckApi = area(
   {
     "/v1/operator/external-checks": {
       GET: {
-        does: "Lists the external checks that the token may read, each with the agent that runs it, or the reason why none does.",
+        summary: "Lists the external checks that the token may read, each with the agent that runs it, or the reason why none does.",
         details: externalCheckDetails,
-        rights: ["key:read"],
+        permissions: ["key:read"],
         query: datacenter,
-        answer: ExternalChecks,
+        response: ExternalChecks,
         example: "curl http://127.0.0.1:8500/v1/operator/external-checks",
       },
     },

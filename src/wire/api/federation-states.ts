@@ -11,26 +11,26 @@ export const federationStatesApi = area(
   {
     "/v1/internal/federation-states": {
       GET: {
-        does: "Lists the federation states of all datacenters.",
-        rights: ["operator:read"],
+        summary: "Lists the federation states of all datacenters.",
+        permissions: ["operator:read"],
         query: reads,
-        answer: list(FederationState),
+        response: list(FederationState),
       },
     },
     "/v1/internal/federation-states/mesh-gateways": {
       GET: {
-        does: "Lists the mesh gateways of each datacenter that the token may read.",
-        rights: [],
+        summary: "Lists the mesh gateways of each datacenter that the token may read.",
+        permissions: [],
         query: reads,
-        answer: map(list(CheckServiceNode)),
+        response: map(list(CheckServiceNode)),
       },
     },
     "/v1/internal/federation-state/{datacenter}": {
       GET: {
-        does: "Reads the federation state of a datacenter.",
-        rights: ["operator:read"],
+        summary: "Reads the federation state of a datacenter.",
+        permissions: ["operator:read"],
         query: reads,
-        answer: FederationStateAnswer,
+        response: FederationStateAnswer,
         mayBeAbsent: true,
       },
     },

@@ -1,13 +1,13 @@
 /** Matches a request against the API table and extracts its path parameters. */
 import { once } from "../../lib/once.ts";
-import type { Right } from "../acl/right.ts";
+import type { Permission } from "../acl/permission.ts";
 import { peer } from "./parameters.ts";
 import { areas, entriesOf, type Entry } from "./table.ts";
 
 export interface FoundOperation {
   /** Path template, such as `/v1/kv/{key}`. */
   readonly path: string;
-  readonly rights: readonly Right[];
+  readonly permissions: readonly Permission[];
   /** Path parameters, not percent-decoded. */
   readonly names: Readonly<Record<string, string>>;
   /** Names of the accepted query parameters. */
@@ -37,9 +37,9 @@ export function findOperation(method: string, path: string): FoundOperation | un
   for (const { entry, pattern } of candidates()) {
     const found = entry.method === method ? pattern.exec(path) : null;
     if (found === null) continue;
-    const { rights, query = {} } = entry.operation;
+    const { permissions, query = {} } = entry.operation;
     const hasPeers = query["peer"] === peer.peer;
-    return { path: entry.path, rights, names: { ...found.groups }, parameters: Object.keys(query), hasPeers };
+    return { path: entry.path, permissions, names: { ...found.groups }, parameters: Object.keys(query), hasPeers };
   }
   return undefined;
 }

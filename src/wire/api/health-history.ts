@@ -13,9 +13,9 @@ export const healthHistoryApi = area(
   {
     "/v1/health/history": {
       GET: {
-        does: "Lists the last status changes of checks, newest first.",
+        summary: "Lists the last status changes of checks, newest first.",
         details: healthHistoryDetails,
-        rights: ["node:read", "service:read"],
+        permissions: ["node:read", "service:read"],
         query: {
           ...reads,
           ...filter,
@@ -25,32 +25,32 @@ export const healthHistoryApi = area(
           check: text("Selects the checks with this ID."),
           limit: integerParameter("Maximum number of transitions. Default and maximum: 10,000."),
         },
-        answer: list(HealthTransition),
+        response: list(HealthTransition),
         example: "curl 'http://127.0.0.1:8500/v1/health/history?service=web&limit=10'",
       },
     },
     "/v1/health/floors": {
       GET: {
-        does: "Lists the services that have a minimum healthy share, with the failing instances that it keeps.",
-        rights: ["node:read", "service:read"],
+        summary: "Lists the services that have a minimum healthy share, with the failing instances that it keeps.",
+        permissions: ["node:read", "service:read"],
         query: { ...reads, service: text("Selects one service.") },
-        answer: list(HealthFloor),
+        response: list(HealthFloor),
       },
     },
     "/v1/health/floor/{service}": {
       PUT: {
-        does: "Sets the minimum healthy share of a service.",
+        summary: "Sets the minimum healthy share of a service.",
         details: minimumShareDetails,
-        rights: ["service:write"],
+        permissions: ["service:write"],
         query: datacenter,
         body: HealthFloorSetting,
-        answer: bool,
+        response: bool,
       },
       DELETE: {
-        does: "Removes the minimum healthy share of a service.",
-        rights: ["service:write"],
+        summary: "Removes the minimum healthy share of a service.",
+        permissions: ["service:write"],
         query: datacenter,
-        answer: bool,
+        response: bool,
       },
     },
   },

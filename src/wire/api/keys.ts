@@ -34,9 +34,9 @@ export const kvApi = area(
   {
     "/v1/kv/{key}": {
       GET: {
-        does: "Reads a key, or lists the entries or key names under a prefix.",
+        summary: "Reads a key, or lists the entries or key names under a prefix.",
         details: keyReadDetails,
-        rights: ["key:read"],
+        permissions: ["key:read"],
         query: {
           ...reads,
           raw: flag("Returns the raw value without JSON encoding.", plain("The value.")),
@@ -49,14 +49,14 @@ export const kvApi = area(
           ...searches,
           ...history,
         },
-        answer: list(DirEntry),
+        response: list(DirEntry),
         mayBeAbsent: true,
         example: "curl 'http://127.0.0.1:8500/v1/kv/app/color?raw'",
       },
       PUT: {
-        does: "Writes a key. Returns `false` if a check-and-set or lock operation fails.",
+        summary: "Writes a key. Returns `false` if a check-and-set or lock operation fails.",
         details: keyWriteDetails,
-        rights: ["key:write"],
+        permissions: ["key:write"],
         query: {
           ...datacenter,
           flags: integerParameter("An opaque integer stored with the value."),
@@ -68,18 +68,18 @@ export const kvApi = area(
           ttl: duration("Deletes the key after this duration; see [Key TTLs](../build/kv.md#key-ttls)."),
         },
         body: bytesOf("The value."),
-        answer: bool,
+        response: bool,
         example: "curl -X PUT -d blue 'http://127.0.0.1:8500/v1/kv/app/color'",
       },
       DELETE: {
-        does: "Deletes a key, or all keys with a prefix.",
-        rights: ["key:write"],
+        summary: "Deletes a key, or all keys with a prefix.",
+        permissions: ["key:write"],
         query: {
           ...datacenter,
           recurse: flag("Deletes all keys with this prefix."),
           cas: integerParameter("Check-and-set: deletes only if the key's `ModifyIndex` equals this value."),
         },
-        answer: bool,
+        response: bool,
       },
     },
   },
@@ -91,8 +91,8 @@ export const kvHistoryApi = area(
   {
     "/v1/kv-history/revert": {
       PUT: {
-        does: "Restores a version of a key; a deletion deletes it. Returns `false` if the check-and-set fails.",
-        rights: ["key:write"],
+        summary: "Restores a version of a key; a deletion deletes it. Returns `false` if the check-and-set fails.",
+        permissions: ["key:write"],
         query: {
           ...datacenter,
           key: text("The key."),
@@ -101,13 +101,13 @@ export const kvHistoryApi = area(
             "Check-and-set: writes only if the key's `ModifyIndex` equals this value; 0 if it is deleted.",
           ),
         },
-        answer: bool,
+        response: bool,
       },
     },
     "/v1/kv-history/purge": {
       PUT: {
-        does: "Removes the history of a key or a prefix. Current values stay.",
-        rights: ["key:write"],
+        summary: "Removes the history of a key or a prefix. Current values stay.",
+        permissions: ["key:write"],
         query: {
           ...datacenter,
           key: text("The key."),
@@ -115,23 +115,23 @@ export const kvHistoryApi = area(
             "Purges all keys that start with `key`, which may then be empty. Needs `key:write` on all.",
           ),
         },
-        answer: bool,
+        response: bool,
       },
     },
     "/v1/kv-history/limits": {
       GET: {
-        does: "Reads the limits of the key history.",
-        rights: ["operator:read"],
+        summary: "Reads the limits of the key history.",
+        permissions: ["operator:read"],
         query: reads,
-        answer: KeyHistoryLimits,
+        response: KeyHistoryLimits,
       },
       PUT: {
-        does: "Replaces the limits of the key history. Omitted fields get their defaults.",
+        summary: "Replaces the limits of the key history. Omitted fields get their defaults.",
         details: keyHistoryLimitsDetails,
-        rights: ["operator:write"],
+        permissions: ["operator:write"],
         query: datacenter,
         body: KeyHistoryLimits,
-        answer: bool,
+        response: bool,
       },
     },
   },
@@ -140,11 +140,11 @@ export const kvHistoryApi = area(
 export const txnApi = area("Transactions", "A transaction applies up to 128 operations atomically.", {
   "/v1/txn": {
     PUT: {
-      does: "Runs a transaction on keys, nodes, services and checks. Status 409 means that it was rolled back.",
-      rights: ["key:read", "key:write", "node:read", "node:write", "service:read", "service:write"],
+      summary: "Runs a transaction on keys, nodes, services and checks. Status 409 means that it was rolled back.",
+      permissions: ["key:read", "key:write", "node:read", "node:write", "service:read", "service:write"],
       query: { ...datacenter, ...consistency },
       body: list(ApiTxnOp),
-      answer: TxnAnswer,
+      response: TxnAnswer,
       example: `curl -X PUT 'http://127.0.0.1:8500/v1/txn' \\
   -d '[{"KV": {"Verb": "set", "Key": "a", "Value": "MQ=="}}, {"KV": {"Verb": "get", "Key": "a"}}]'`,
     },
@@ -157,38 +157,38 @@ export const sessionApi = area(
   {
     "/v1/session/create": {
       PUT: {
-        does: "Creates a session.",
-        rights: ["session:write"],
+        summary: "Creates a session.",
+        permissions: ["session:write"],
         query: datacenter,
         body: Session,
-        answer: CreatedId,
+        response: CreatedId,
         example: `curl -X PUT -d '{"Name": "my-lock", "TTL": "15s"}' 'http://127.0.0.1:8500/v1/session/create'`,
       },
     },
     "/v1/session/destroy/{id}": {
-      PUT: { does: "Destroys a session.", rights: ["session:write"], query: datacenter, answer: bool },
+      PUT: { summary: "Destroys a session.", permissions: ["session:write"], query: datacenter, response: bool },
     },
     "/v1/session/renew/{id}": {
       PUT: {
-        does: "Renews a session's TTL.",
-        rights: ["session:write"],
+        summary: "Renews a session's TTL.",
+        permissions: ["session:write"],
         query: datacenter,
-        answer: list(Session),
+        response: list(Session),
       },
     },
     "/v1/session/info/{id}": {
-      GET: { does: "Reads a session.", rights: ["session:read"], query: reads, answer: list(Session) },
+      GET: { summary: "Reads a session.", permissions: ["session:read"], query: reads, response: list(Session) },
     },
     "/v1/session/node/{node}": {
       GET: {
-        does: "Lists the sessions of a node.",
-        rights: ["session:read"],
+        summary: "Lists the sessions of a node.",
+        permissions: ["session:read"],
         query: reads,
-        answer: list(Session),
+        response: list(Session),
       },
     },
     "/v1/session/list": {
-      GET: { does: "Lists all sessions.", rights: ["session:read"], query: reads, answer: list(Session) },
+      GET: { summary: "Lists all sessions.", permissions: ["session:read"], query: reads, response: list(Session) },
     },
   },
 );

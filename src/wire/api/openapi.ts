@@ -15,7 +15,7 @@ const parameterTypes: Readonly<Record<Parameter["kind"], JsonObject>> = {
   flag: { type: "boolean" },
   choice: { type: "boolean" },
   text: { type: "string" },
-  "whole number": { type: "integer" },
+  "integer": { type: "integer" },
   duration: { type: "string", examples: ["10s"] },
 };
 
@@ -68,7 +68,7 @@ export function openApiDocument(version: string): JsonObject {
 }
 
 function operationOf({ path, method, operation }: Entry, book: SchemaRegistry): JsonObject {
-  const { does, rights, query = {}, body, answer } = operation;
+  const { summary, permissions, query = {}, body, response } = operation;
   const parameters = [
     ...[...path.matchAll(/\{(\w+)\}/g)].map(([, name = ""]) => pathParameter(name)),
     ...Object.entries(query).map(([name, parameter]) => queryParameter(name, parameter)),
@@ -76,16 +76,16 @@ function operationOf({ path, method, operation }: Entry, book: SchemaRegistry): 
   ];
   return {
     operationId: operationId(method, path),
-    summary: does,
-    ...(rights.length === 0
+    summary,
+    ...(permissions.length === 0
       ? {}
-      : { description: `ACL required: ${rights.join(", ")}.`, "x-rights": rights }),
+      : { description: `ACL required: ${permissions.join(", ")}.`, "x-rights": permissions }),
     parameters,
     ...(body === undefined ? {} : { requestBody: { content: contentOf([body], book) } }),
     responses: {
       "200": {
-        description: "says" in answer && answer.says !== "" ? withoutLinks(answer.says) : "Success.",
-        ...(isOpaqueContent(answer) && answer.media === ""
+        description: "description" in response && response.description !== "" ? withoutLinks(response.description) : "Success.",
+        ...(isOpaqueContent(response) && response.media === ""
           ? {}
           : { content: contentOf(answersOf(operation), book) }),
       },
@@ -105,12 +105,12 @@ function pathParameter(name: string): JsonObject {
   return { name, in: "path", required: true, schema: { type: "string" } };
 }
 
-function queryParameter(name: string, { kind, says, isRepeated }: Parameter): JsonObject {
+function queryParameter(name: string, { kind, description, isRepeated }: Parameter): JsonObject {
   const one = parameterTypes[kind];
   return {
     name,
     in: "query",
-    description: withoutLinks(says),
+    description: withoutLinks(description),
     schema: isRepeated === true ? { type: "array", items: one } : one,
   };
 }
@@ -124,8 +124,8 @@ function withoutLinks(text: string): string {
 }
 
 /** Lists the default response, then those selected by parameters. */
-function answersOf({ answer, query = {} }: Operation): readonly Content[] {
-  return [answer, ...Object.values(query).flatMap(({ answers }) => answers ?? [])];
+function answersOf({ response, query = {} }: Operation): readonly Content[] {
+  return [response, ...Object.values(query).flatMap(({ response }) => response ?? [])];
 }
 
 function contentOf(forms: readonly Content[], book: SchemaRegistry): JsonObject {
@@ -134,7 +134,7 @@ function contentOf(forms: readonly Content[], book: SchemaRegistry): JsonObject 
     const media = isOpaqueContent(form) ? form.media : "application/json";
     const known = schemas.get(media) ?? [];
     schemas.set(media, known);
-    const schema = isOpaqueContent(form) ? { description: withoutLinks(form.says) } : schemaOf(form, book);
+    const schema = isOpaqueContent(form) ? { description: withoutLinks(form.description) } : schemaOf(form, book);
     // Several parameters may select the same schema.
     if (!known.some((one) => JSON.stringify(one) === JSON.stringify(schema))) known.push(schema);
   }

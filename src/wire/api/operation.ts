@@ -2,13 +2,13 @@
  * Types for declaring the HTTP API: paths and their operations by method.
  *
  *     export const kvApi = area("KV store", "…", {
- *       "/v1/kv/{key}": { GET: { does: "Reads a key.", rights: ["key:read"], answer: list(DirEntry) } },
+ *       "/v1/kv/{key}": { GET: { summary: "Reads a key.", permissions: ["key:read"], response: list(DirEntry) } },
  *     });
  *
  * The HTTP server dispatches by these tables (`src/http/table-routes.ts`), so an undocumented path cannot exist. The
  * API reference, the OpenAPI document, the fuzzer and the SDK types also derive from them.
  */
-import type { Right } from "../acl/right.ts";
+import type { Permission } from "../acl/permission.ts";
 import type { Codec } from "../schema/codec.ts";
 
 export type Method = "GET" | "PUT" | "POST" | "DELETE";
@@ -16,37 +16,37 @@ export type Method = "GET" | "PUT" | "POST" | "DELETE";
 /** Type and description of a query parameter. */
 export interface Parameter {
   /** A `flag` is set by its presence; a `choice` takes `true` or `false`. */
-  readonly kind: "flag" | "choice" | "text" | "whole number" | "duration";
-  readonly says: string;
+  readonly kind: "flag" | "choice" | "text" | "integer" | "duration";
+  readonly description: string;
   /** May be given several times. */
   readonly isRepeated?: true;
   /** Response when this parameter is set, if its shape differs from the default. */
-  readonly answers?: Content;
+  readonly response?: Content;
 }
 
 export type Parameters = Readonly<Record<string, Parameter>>;
 
-export const flag = (says: string, answers?: Content): Parameter => ({
+export const flag = (description: string, response?: Content): Parameter => ({
   kind: "flag",
-  says,
-  ...(answers === undefined ? {} : { answers }),
+  description,
+  ...(response === undefined ? {} : { response }),
 });
-export const choice = (says: string): Parameter => ({ kind: "choice", says });
-export const text = (says: string, answers?: Content): Parameter => ({
-  ...flag(says, answers),
+export const choice = (description: string): Parameter => ({ kind: "choice", description });
+export const text = (description: string, response?: Content): Parameter => ({
+  ...flag(description, response),
   kind: "text",
 });
-export const texts = (says: string): Parameter => ({ kind: "text", says, isRepeated: true });
-export const integerParameter = (says: string, answers?: Content): Parameter => ({
-  ...flag(says, answers),
-  kind: "whole number",
+export const texts = (description: string): Parameter => ({ kind: "text", description, isRepeated: true });
+export const integerParameter = (description: string, response?: Content): Parameter => ({
+  ...flag(description, response),
+  kind: "integer",
 });
-export const duration = (says: string): Parameter => ({ kind: "duration", says });
+export const duration = (description: string): Parameter => ({ kind: "duration", description });
 
 /** A request or response body without a schema. */
 export interface OpaqueContent {
   readonly media: string;
-  readonly says: string;
+  readonly description: string;
 }
 
 /** A union of structs discriminated by `Kind`, or a list of them. */
@@ -55,16 +55,16 @@ export interface UnionContent {
   readonly name: string;
   readonly structs: readonly Codec<unknown>[];
   readonly isList: boolean;
-  readonly says: string;
+  readonly description: string;
 }
 
 /** A request or response body. A codec stands for its JSON form. */
 export type Content = Codec<unknown> | OpaqueContent | UnionContent;
 
-export const nothing: OpaqueContent = { media: "", says: "" };
-export const json = (says: string): OpaqueContent => ({ media: "application/json", says });
-export const plain = (says: string): OpaqueContent => ({ media: "text/plain", says });
-export const bytesOf = (says: string): OpaqueContent => ({ media: "application/octet-stream", says });
+export const nothing: OpaqueContent = { media: "", description: "" };
+export const json = (description: string): OpaqueContent => ({ media: "application/json", description });
+export const plain = (description: string): OpaqueContent => ({ media: "text/plain", description });
+export const bytesOf = (description: string): OpaqueContent => ({ media: "application/octet-stream", description });
 
 export function isOpaqueContent(content: Content): content is OpaqueContent {
   return "media" in content;
@@ -76,14 +76,14 @@ export function isUnionContent(content: Content): content is UnionContent {
 
 export interface Operation {
   /** One-sentence summary. */
-  readonly does: string;
+  readonly summary: string;
   /** Settings, rules and edge cases in Markdown. Only the API reference shows them. */
   readonly details?: string;
   /** Required ACL permissions. If several, each applies to the results of its resource. Empty: none required. */
-  readonly rights: readonly Right[];
+  readonly permissions: readonly Permission[];
   readonly query?: Parameters;
   readonly body?: Content;
-  readonly answer: Content;
+  readonly response: Content;
   /** Status 404 with an empty body means that the resource does not exist. */
   readonly mayBeAbsent?: true;
   /** Example shell command. */

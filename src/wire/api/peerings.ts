@@ -59,58 +59,58 @@ export const peeringApi = area(
   {
     "/v1/peering/token": {
       POST: {
-        does: "Generates a peering token for another cluster. Invalidates earlier unused tokens of this peering.",
-        rights: ["peering:write"],
+        summary: "Generates a peering token for another cluster. Invalidates earlier unused tokens of this peering.",
+        permissions: ["peering:write"],
         body: GenerateTokenRequest,
-        answer: GenerateTokenResponse,
+        response: GenerateTokenResponse,
         example: `curl -X POST http://127.0.0.1:8500/v1/peering/token -d '{"PeerName": "west"}'`,
       },
     },
     "/v1/peering/establish": {
       POST: {
-        does: "Establishes a peering with the cluster that generated the token, once that cluster accepts it.",
-        rights: ["peering:write"],
+        summary: "Establishes a peering with the cluster that generated the token, once that cluster accepts it.",
+        permissions: ["peering:write"],
         body: EstablishRequest,
-        answer: PeeringDone,
+        response: PeeringDone,
         example: `curl -X POST http://127.0.0.1:8500/v1/peering/establish \\
   -d '{"PeerName": "east", "PeeringToken": "eyJDQSI6…"}'`,
       },
     },
     "/v1/peering/{name}": {
       GET: {
-        does: "Reads a peering and its stream status.",
-        rights: ["peering:read"],
+        summary: "Reads a peering and its stream status.",
+        permissions: ["peering:read"],
         query: reads,
-        answer: PeeringAnswer,
+        response: PeeringAnswer,
       },
       DELETE: {
-        does: "Terminates a peering on both sides. Imported data is removed asynchronously.",
-        rights: ["peering:write"],
-        answer: nothing,
+        summary: "Terminates a peering on both sides. Imported data is removed asynchronously.",
+        permissions: ["peering:write"],
+        response: nothing,
       },
     },
     "/v1/peerings": {
       GET: {
-        does: "Lists all peerings, sorted by name.",
-        rights: ["peering:read"],
+        summary: "Lists all peerings, sorted by name.",
+        permissions: ["peering:read"],
         query: reads,
-        answer: list(PeeringAnswer),
+        response: list(PeeringAnswer),
       },
     },
     "/v1/exported-services": {
       GET: {
-        does: "Lists the exported services and their consumers, with wildcards resolved.",
-        rights: ["mesh:read"],
+        summary: "Lists the exported services and their consumers, with wildcards resolved.",
+        permissions: ["mesh:read"],
         query: serviceLists,
-        answer: list(ResolvedExportedService),
+        response: list(ResolvedExportedService),
       },
     },
     "/v1/imported-services": {
       GET: {
-        does: "Lists the services that are imported from peers.",
-        rights: ["mesh:read"],
+        summary: "Lists the services that are imported from peers.",
+        permissions: ["mesh:read"],
         query: serviceLists,
-        answer: list(ImportedService),
+        response: list(ImportedService),
       },
     },
   },

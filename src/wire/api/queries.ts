@@ -17,37 +17,37 @@ export const queryApi = area(
   "Stored service lookups that can fail over to other datacenters if no local instance is healthy.",
   {
     "/v1/query": {
-      GET: { does: "Lists prepared queries.", rights: ["query:read"], query: reads, answer: queries },
+      GET: { summary: "Lists prepared queries.", permissions: ["query:read"], query: reads, response: queries },
       POST: {
-        does: "Creates a prepared query.",
-        rights: ["query:write"],
+        summary: "Creates a prepared query.",
+        permissions: ["query:write"],
         query: datacenter,
         body: PreparedQuery,
-        answer: CreatedId,
+        response: CreatedId,
         example: `curl -X POST 'http://127.0.0.1:8500/v1/query' \\
   -d '{"Name": "web", "Service": {"Service": "web", "OnlyPassing": true, "Failover": {"NearestN": 2}}}'`,
       },
     },
     "/v1/query/{id}": {
-      GET: { does: "Reads a prepared query.", rights: ["query:read"], query: reads, answer: queries },
+      GET: { summary: "Reads a prepared query.", permissions: ["query:read"], query: reads, response: queries },
       PUT: {
-        does: "Replaces a prepared query.",
-        rights: ["query:write"],
+        summary: "Replaces a prepared query.",
+        permissions: ["query:write"],
         query: datacenter,
         body: PreparedQuery,
-        answer: nothing,
+        response: nothing,
       },
       DELETE: {
-        does: "Deletes a prepared query.",
-        rights: ["query:write"],
+        summary: "Deletes a prepared query.",
+        permissions: ["query:write"],
         query: datacenter,
-        answer: nothing,
+        response: nothing,
       },
     },
     "/v1/query/{id}/execute": {
       GET: {
-        does: "Executes a prepared query by ID or name.",
-        rights: ["node:read", "service:read"],
+        summary: "Executes a prepared query by ID or name.",
+        permissions: ["node:read", "service:read"],
         query: {
           ...reads,
           ...cached,
@@ -55,15 +55,15 @@ export const queryApi = area(
           limit: integerParameter("Maximum number of instances to return."),
           connect: choice("If `true`, returns only mesh-capable instances."),
         },
-        answer: PreparedQueryExecuteResponse,
+        response: PreparedQueryExecuteResponse,
       },
     },
     "/v1/query/{id}/explain": {
       GET: {
-        does: "Returns the query that a name resolves to, with its template rendered.",
-        rights: ["query:read"],
+        summary: "Returns the query that a name resolves to, with its template rendered.",
+        permissions: ["query:read"],
         query: reads,
-        answer: PreparedQueryExplainResponse,
+        response: PreparedQueryExplainResponse,
       },
     },
   },

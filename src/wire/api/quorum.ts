@@ -13,36 +13,36 @@ export const quorumApi = area(
   {
     "/v1/agent/diagnose": {
       GET: {
-        does: "Queries every server and explains the state of the quorum. Shows every server's name, ID and address, regardless of `node` rules. Between agents, its RPC `Status.Report` needs no token, like the other status RPCs. A Proconsul extension.",
-        rights: ["agent:read"],
-        answer: QuorumDiagnosis,
+        summary: "Queries every server and explains the state of the quorum. Shows every server's name, ID and address, regardless of `node` rules. Between agents, its RPC `Status.Report` needs no token, like the other status RPCs. A Proconsul extension.",
+        permissions: ["agent:read"],
+        response: QuorumDiagnosis,
         example: "curl http://127.0.0.1:8500/v1/agent/diagnose",
       },
     },
     "/v1/agent/ready": {
       GET: {
-        does: "Serves readiness probes: responds with 503 until a server votes and has caught up, or a client knows a leader. Read replicas and standbys need no vote. While no leader responds, the last verdict holds. A Proconsul extension.",
-        rights: [],
-        answer: ReadyVerdict,
+        summary: "Serves readiness probes: responds with 503 until a server votes and has caught up, or a client knows a leader. Read replicas and standbys need no vote. While no leader responds, the last verdict holds. A Proconsul extension.",
+        permissions: [],
+        response: ReadyVerdict,
         example: "curl http://127.0.0.1:8500/v1/agent/ready",
       },
     },
     "/v1/agent/may-stop": {
       GET: {
-        does: "Reports whether this agent can stop without costing the quorum. A Proconsul extension.",
-        rights: ["agent:read"],
+        summary: "Reports whether this agent can stop without costing the quorum. A Proconsul extension.",
+        permissions: ["agent:read"],
         query: stopQuery,
-        answer: StopVerdict,
+        response: StopVerdict,
         example: "curl http://127.0.0.1:8500/v1/agent/may-stop",
       },
       PUT: {
-        does: "Like `GET`, but after a yes the other servers count this one as stopped, until `hold` or the server's process ends. A Proconsul extension.",
-        rights: ["agent:write"],
+        summary: "Like `GET`, but after a yes the other servers count this one as stopped, until `hold` or the server's process ends. A Proconsul extension.",
+        permissions: ["agent:write"],
         query: {
           ...stopQuery,
           hold: duration("Duration of the reservation. The default is `1m`, and the limit is `10m`."),
         },
-        answer: StopVerdict,
+        response: StopVerdict,
       },
     },
   },

@@ -35,9 +35,9 @@ export const openApiArea = area(
   {
     "/v1/openapi.json": {
       GET: {
-        does: "Returns the OpenAPI 3.1 document of this API. A Proconsul extension.",
-        rights: [],
-        answer: json("The OpenAPI document."),
+        summary: "Returns the OpenAPI 3.1 document of this API. A Proconsul extension.",
+        permissions: [],
+        response: json("The OpenAPI document."),
       },
     },
   },

@@ -9,11 +9,11 @@ export const virtualIpApi = area(
   {
     "/v1/internal/service-virtual-ip": {
       PUT: {
-        does: "Replaces a service's manual virtual IPs (up to 8 IPv4 addresses), unassigning them from other services.",
-        rights: ["mesh:write"],
+        summary: "Replaces a service's manual virtual IPs (up to 8 IPv4 addresses), unassigning them from other services.",
+        permissions: ["mesh:write"],
         query: datacenter,
         body: ManualVirtualIps,
-        answer: ManualVirtualIpsResponse,
+        response: ManualVirtualIpsResponse,
         example: `curl -X PUT http://127.0.0.1:8500/v1/internal/service-virtual-ip \\
   -d '{"Service": "web", "ManualVIPs": ["10.0.0.9"]}'`,
       },

@@ -22,8 +22,8 @@ test("required inputs belong to existing routes", () => {
 test("every JSON body and response has a schema, except the OpenAPI document", () => {
   const untyped = areas
     .flatMap(entriesOf)
-    .filter(({ operation: { body, answer } }) =>
-      [body, answer].some(
+    .filter(({ operation: { body, response } }) =>
+      [body, response].some(
         (one) => one !== undefined && isOpaqueContent(one) && one.media === "application/json",
       ),
     );

@@ -45,7 +45,7 @@ const parameterTypes: Readonly<Record<Parameter["kind"], string>> = {
   // Unlike a flag, `false` is sent explicitly.
   choice: '"true" | "false"',
   text: "string",
-  "whole number": "number | string",
+  "integer": "number | string",
   duration: "string",
 };
 
@@ -117,18 +117,18 @@ export function clientTypes(): string {
 }
 
 function routeOf({ path, method, operation }: Entry, structs: Structs): readonly string[] {
-  const { does, query = {}, body, answer, mayBeAbsent } = operation;
+  const { summary, query = {}, body, response, mayBeAbsent } = operation;
   const named = [...path.matchAll(/\{(\w+)\}/gu)].map(([, name = ""]) => name);
   const route = `${method} ${path}`;
   const clash = named.find((name) => Object.hasOwn(query, name));
   assert(clash === undefined, `${path} has two parameters called ${clash}`);
   return [
-    ...comment(does, "    "),
+    ...comment(summary, "    "),
     `    ${method}: {`,
     ...paramsLines(named, query, requiredParameters[route] ?? []),
     ...(body === undefined ? [] : [`      body: ${bodyType(body, structs)};`]),
     ...(body === undefined || optionalBodies.has(route) ? [] : requiredLines(route, body, structs)),
-    `      answer: ${answerType(answer, structs)};`,
+    `      answer: ${answerType(response, structs)};`,
     ...otherAnswers(operation, structs),
     ...(mayBeAbsent === true ? ["      absent: true;"] : []),
     "    };",
@@ -179,13 +179,13 @@ function parameterLines(
   const one = parameterTypes[parameter.kind];
   const type = parameter.isRepeated === true ? `${one} | readonly ${one}[]` : one;
   const declaration = isRequired ? `: ${type}` : `?: ${type} | undefined`;
-  return [...comment(parameter.says, indent), `${indent}${memberName(name)}${declaration};`];
+  return [...comment(parameter.description, indent), `${indent}${memberName(name)}${declaration};`];
 }
 
 /** Renders the response types of parameters that change the response's shape. */
 function otherAnswers({ query = {} }: Operation, structs: Structs): readonly string[] {
-  const others = Object.entries(query).flatMap(([name, { answers }]) =>
-    answers === undefined ? [] : [`        ${memberName(name)}: ${answerType(answers, structs)};`],
+  const others = Object.entries(query).flatMap(([name, { response }]) =>
+    response === undefined ? [] : [`        ${memberName(name)}: ${answerType(response, structs)};`],
   );
   return others.length === 0 ? [] : ["      answerWith: {", ...others, "      };"];
 }
@@ -274,8 +274,8 @@ function memberName(name: string): string {
 }
 
 /** Renders a doc comment. Links to the manual are reduced to their text. */
-function comment(says: string, indent: string): readonly string[] {
-  const plain = says.replaceAll(/\[([^\]]*)\]\([^)]*\)/gu, "$1").replaceAll("*/", "* /");
+function comment(description: string, indent: string): readonly string[] {
+  const plain = description.replaceAll(/\[([^\]]*)\]\([^)]*\)/gu, "$1").replaceAll("*/", "* /");
   const line = `${indent}/** ${plain} */`;
   if (line.length <= columnsMax) return [line];
   const lines = [`${indent} *`];

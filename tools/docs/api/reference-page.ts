@@ -88,13 +88,13 @@ function groupText([title, parameters]: (typeof groupTitles)[number]): string {
 }
 
 function entryText({ path, method, operation }: Entry, objects: ObjectRegistry): string {
-  const { does, details, rights, query = {}, body, answer, example } = operation;
+  const { summary, details, permissions, query = {}, body, response, example } = operation;
   const own = Object.entries(query).filter(([, parameter]) => !shared.has(parameter));
   const common = Object.entries(query).filter(([, parameter]) => shared.has(parameter));
   const facts = [
-    ...(rights.length === 0 ? [] : [`ACL required: ${codes(rights)}`]),
+    ...(permissions.length === 0 ? [] : [`ACL required: ${codes(permissions)}`]),
     ...(body === undefined ? [] : [`Body: ${contentText(body, objects)}`]),
-    `Response: ${contentText(answer, objects)}`,
+    `Response: ${contentText(response, objects)}`,
     ...(common.length === 0
       ? []
       : [`[Common parameters](#common-parameters): ${codes(common.map(([name]) => name))}`]),
@@ -102,7 +102,7 @@ function entryText({ path, method, operation }: Entry, objects: ObjectRegistry):
   const rows = parameterRows(Object.fromEntries(own));
   return [
     `### ${method} ${path}\n`,
-    `${does}\n`,
+    `${summary}\n`,
     `${facts.map((fact) => `* ${fact}`).join("\n")}\n`,
     ...(rows.length === 0 ? [] : [parameterTable(rows)]),
     ...(details === undefined ? [] : [`${details}\n`]),
@@ -112,8 +112,8 @@ function entryText({ path, method, operation }: Entry, objects: ObjectRegistry):
 
 function parameterRows(parameters: Parameters): string[] {
   return Object.entries(parameters).map(
-    ([name, { kind, says, isRepeated }]) =>
-      `| ${code(kind === "flag" ? name : `${name}=`)} | ${cell(says)}${
+    ([name, { kind, description, isRepeated }]) =>
+      `| ${code(kind === "flag" ? name : `${name}=`)} | ${cell(description)}${
         isRepeated === true ? " Repeatable." : ""
       } |`,
   );
@@ -127,18 +127,18 @@ function contentText(content: Content, objects: ObjectRegistry): string {
   if (isUnionContent(content)) return objects.unionName(content);
   if (!isOpaqueContent(content)) return objects.nameOf(content);
   if (content.media === "") return "empty";
-  return content.media === "application/json" ? `JSON: ${content.says}` : content.says;
+  return content.media === "application/json" ? `JSON: ${content.description}` : content.description;
 }
 
 function permissionsTable(): string {
   const requests = new Map<string, string[]>();
   for (const { path, method, operation } of areas.flatMap(entriesOf)) {
-    for (const right of operation.rights.length === 0 ? ["none"] : operation.rights)
-      requests.set(right, [...(requests.get(right) ?? []), code(`${method} ${path}`)]);
+    for (const permission of operation.permissions.length === 0 ? ["none"] : operation.permissions)
+      requests.set(permission, [...(requests.get(permission) ?? []), code(`${method} ${path}`)]);
   }
   const rows = [...requests]
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
-    .map(([right, all]) => `| ${code(right)} | ${all.join(", ")} |`);
+    .map(([permission, all]) => `| ${code(permission)} | ${all.join(", ")} |`);
   return `| Permission | Endpoints |\n|---|---|\n${rows.join("\n")}\n`;
 }
 

@@ -3,7 +3,7 @@ import { requirePermission, type Authorizer } from "../../../acl/authorizer.ts";
 import { displayText, type ByteString } from "../../../lib/bytes/byte-string.ts";
 import type { Topic } from "../../../state/events/change-events.ts";
 import { foldName } from "../../../state/store/fold-name.ts";
-import type { Right } from "../../../wire/acl/right.ts";
+import type { Permission } from "../../../wire/acl/permission.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
 import { quoteJson } from "../../../wire/schema/json-text.ts";
 
@@ -56,7 +56,7 @@ function coversPrefix({ text, topic }: NamedTopic, inner: string): boolean {
 }
 
 /** A permission without which a topic has no readable row. That of a config entry depends on its kind. */
-const neededRights: Readonly<Record<Topic["kind"], Right | undefined>> = {
+const neededPermissions: Readonly<Record<Topic["kind"], Permission | undefined>> = {
   kv: "key:read",
   key: "key:read",
   folder: "key:read",
@@ -79,7 +79,7 @@ export function authorizeTopics(
   if (authorizer.isUnlimited) return topics;
   return topics.filter(({ topic }) => {
     if ("prefix" in topic) requirePermission(authorizer, "key:list", topic.prefix);
-    const right = neededRights[topic.kind];
+    const right = neededPermissions[topic.kind];
     return right === undefined || authorizer.maySome(right);
   });
 }

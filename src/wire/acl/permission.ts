@@ -19,4 +19,4 @@ export const resources = [
 export type Resource = (typeof resources)[number];
 
 /** An ACL permission. `key:list` applies only if `acl.enable_key_list_policy` is set. */
-export type Right = `${Resource}:${"read" | "write"}` | "key:list";
+export type Permission = `${Resource}:${"read" | "write"}` | "key:list";
