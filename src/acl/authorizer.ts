@@ -51,7 +51,9 @@ export function peerAuthorizer(authorizer: Authorizer, peer: string): Authorizer
   if (peer === "" || authorizer.isUnlimited) return authorizer;
   const may = (permission: Permission, name?: string): boolean => {
     if (permission === "node:read") return authorizer.mayReadImported("node");
-    return permission === "service:read" ? authorizer.mayReadImported("service") : authorizer.may(permission, name);
+    return permission === "service:read"
+      ? authorizer.mayReadImported("service")
+      : authorizer.may(permission, name);
   };
   return {
     accessor: authorizer.accessor,

@@ -105,7 +105,7 @@ const samples: Readonly<Record<Parameter["kind"], string>> = {
   flag: "",
   choice: "true",
   text: "x",
-  "integer": "1",
+  integer: "1",
   duration: "1s",
 };
 

@@ -1,6 +1,7 @@
 /** The context available to server endpoints, and the endpoint declaration types. */
 import type { Access, IntentionSettings } from "../acl/access.ts";
-import type { Authorizer } from "../acl/authorizer.ts";
+import { requirePermission, type Authorizer } from "../acl/authorizer.ts";
+import { assert } from "../lib/assert.ts";
 import type { Clock } from "../lib/clock.ts";
 import type { Consensus } from "../ports/consensus.ts";
 import type { Log } from "../lib/log.ts";
@@ -163,8 +164,6 @@ export interface Caller {
 /** An RPC method and its handler. */
 export interface Endpoint<Q, R> {
   readonly method: RpcMethod<Q, R>;
-  /** `local` requests are served by any server; `read` and `write` requests go to the leader. */
-  readonly kind: "read" | "write" | "local";
   /** The request's `PeerName` selects the caller's scope. Otherwise that is the cluster's. */
   readonly readsPeers?: true;
   /** Returns `true` if the request needs no permissions, so that it does not wait for token resolution. */
@@ -180,7 +179,15 @@ export interface Endpoint<Q, R> {
 /** An endpoint of any method, for registries. */
 export type AnyEndpoint = Endpoint<never, unknown>;
 
-/** Declares an endpoint; the one place where its types are erased for the registry. */
+/** Declares an endpoint, which runs after the check of its method's permission. Erases its types for the registry. */
 export function endpoint<Q, R>(declared: Endpoint<Q, R>): AnyEndpoint {
-  return declared as unknown as AnyEndpoint;
+  const { requires } = declared.method;
+  if (requires === undefined) return declared as unknown as AnyEndpoint;
+  assert(declared.now === undefined, "a fast path checks its permission itself");
+  const handle: typeof declared.handle = async (server, request, caller) => {
+    const name = requires.on === undefined ? "" : (request as Record<string, string>)[requires.on];
+    requirePermission(caller.authorizer, requires.permission, name);
+    return declared.handle(server, request, caller);
+  };
+  return { ...declared, handle } as unknown as AnyEndpoint;
 }

@@ -2,6 +2,7 @@ import { describe, expect, test } from "bun:test";
 import { silentLog } from "../lib/log.ts";
 import { noMetrics } from "../lib/metrics.ts";
 import { ManualClock } from "../lib/testing/manual-clock.ts";
+import * as methods from "../wire/rpc/methods.ts";
 import { RequestLimiter, type RequestLimits } from "./request-limits.ts";
 
 function limiter(limits: RequestLimits, isLeader = false) {
@@ -14,7 +15,7 @@ function limiter(limits: RequestLimits, isLeader = false) {
     },
   };
   const made = new RequestLimiter({ clock, log: silentLog, metrics, isLeader: () => isLeader }, limits);
-  const admit = (method: string, times = 1): string => {
+  const admit = (method: Parameters<RequestLimiter["admit"]>[0], times = 1): string => {
     try {
       for (let i = 0; i < times; i += 1) made.admit(method);
       return "admitted";
@@ -31,12 +32,12 @@ const later = "rate limit exceeded for operation that can only be performed by t
 describe("request limits", () => {
   test("reads and writes have separate limits with a ten-second burst; operator requests are exempt", () => {
     const { admit, counted } = limiter({ mode: "enforcing", readRate: 1, writeRate: 2 });
-    expect(admit("KVS.Get", 10)).toBe("admitted");
-    expect(admit("KVS.Get")).toBe(elsewhere);
-    expect(admit("KVS.Apply", 20)).toBe("admitted");
-    expect(admit("KVS.Apply")).toBe(elsewhere);
-    expect(admit("Status.Leader", 100)).toBe("admitted");
-    expect(admit("Operator.RaftGetConfiguration", 100)).toBe("admitted");
+    expect(admit(methods.kvsGet, 10)).toBe("admitted");
+    expect(admit(methods.kvsGet)).toBe(elsewhere);
+    expect(admit(methods.kvsApply, 20)).toBe("admitted");
+    expect(admit(methods.kvsApply)).toBe(elsewhere);
+    expect(admit(methods.statusLeader, 100)).toBe("admitted");
+    expect(admit(methods.raftConfiguration, 100)).toBe("admitted");
     expect(counted).toEqual([
       "rpc.rate_limit.exceeded global/read KVS.Get enforcing",
       "rpc.rate_limit.exceeded global/write KVS.Apply enforcing",
@@ -45,17 +46,17 @@ describe("request limits", () => {
 
   test("a leader tells writers to retry later, not elsewhere", () => {
     const { admit } = limiter({ mode: "enforcing", readRate: 0, writeRate: 0 }, true);
-    expect(admit("Txn.Apply")).toBe(later);
-    expect(admit("Txn.Read")).toBe(elsewhere);
+    expect(admit(methods.txnApply)).toBe(later);
+    expect(admit(methods.txnRead)).toBe(elsewhere);
   });
 
   test("permissive mode only reports; disabled mode does nothing", () => {
     const { admit, counted, made } = limiter({ mode: "permissive", readRate: 0, writeRate: undefined });
-    expect(admit("KVS.Get")).toBe("admitted");
+    expect(admit(methods.kvsGet)).toBe("admitted");
     expect(counted).toEqual(["rpc.rate_limit.exceeded global/read KVS.Get permissive"]);
     made.configure({ mode: "disabled", readRate: 0, writeRate: 0 });
     expect(made.isOn).toBe(false);
-    expect(admit("KVS.Get")).toBe("admitted");
+    expect(admit(methods.kvsGet)).toBe("admitted");
     expect(counted).toHaveLength(1);
   });
 });

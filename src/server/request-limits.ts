@@ -3,7 +3,7 @@
  *
  * As in Consul, they apply to network requests and to those of the server's own agent.
  *
- * Source: Consul's agent/consul/rate, including its classification of methods. Clients match on the error messages.
+ * Source: Consul's agent/consul/rate. Clients match on the error messages.
  */
 import type { Clock } from "../lib/clock.ts";
 import { ProconsulError } from "../lib/errors.ts";
@@ -12,6 +12,7 @@ import type { Metrics } from "../lib/metrics.ts";
 import type { RpcService } from "../rpc/service.ts";
 import { TokenBucket } from "../lib/async/token-bucket.ts";
 import { tryElsewhereText, tryLaterText } from "../wire/rpc/error-text.ts";
+import type { RpcMethod } from "../wire/rpc/method.ts";
 
 /** A request exceeded a rate limit. Another server may serve it, unless it needs the leader. */
 export class RateLimitedError extends ProconsulError {
@@ -28,26 +29,6 @@ export interface RequestLimits {
 
 /** Burst size, in seconds' worth of requests. */
 const burstSeconds = 10;
-
-const writes: ReadonlySet<string> = new Set(
-  [
-    "ACL.AuthMethodDelete ACL.AuthMethodSet ACL.BindingRuleDelete ACL.BindingRuleSet ACL.Login ACL.Logout",
-    "ACL.PolicyDelete ACL.PolicySet ACL.RoleDelete ACL.RoleSet ACL.TokenDelete ACL.TokenSet AutoEncrypt.Sign",
-    "Catalog.Deregister Catalog.Register ConfigEntry.Apply ConfigEntry.Delete ConnectCA.ConfigurationSet",
-    "ConnectCA.Sign ConnectCA.SignIntermediate Coordinate.Update FederationState.Apply FederationState.Delete",
-    "Intention.Apply Internal.EventFire KVS.Apply Peering.Establish Peering.ExchangeSecret Peering.GenerateToken",
-    "Peering.PeeringDelete PreparedQuery.Apply Session.Apply Session.Renew Txn.Apply",
-    "Health.SetFloor KVS.Purge KVS.Revert KVS.SetHistoryLimits Lease.Register Lease.Renew Lease.Revoke",
-  ].flatMap((line) => line.split(" ")),
-);
-
-type Operation = "read" | "write" | "exempt";
-
-function operationOf(method: string): Operation {
-  if (writes.has(method)) return "write";
-  // Operators must be able to reach an overloaded cluster.
-  return method.startsWith("Operator.") || method.startsWith("Status.") ? "exempt" : "read";
-}
 
 export interface LimiterDeps {
   readonly clock: Clock;
@@ -81,12 +62,11 @@ export class RequestLimiter {
   }
 
   /** Counts a request. Throws `RateLimitedError` if it must be rejected. */
-  admit(method: string): void {
+  admit({ name: method, rateClass }: RpcMethod<unknown, unknown>): void {
     if (!this.isOn) return;
-    const operation = operationOf(method);
-    if (operation === "exempt" || this.#buckets[operation].take(this.#deps.clock.monotonicMs())) return;
+    if (rateClass === "exempt" || this.#buckets[rateClass].take(this.#deps.clock.monotonicMs())) return;
     const { log, metrics } = this.#deps;
-    const type = `global/${operation}`;
+    const type = `global/${rateClass}`;
     log.debug("RPC exceeded allowed rate limit", {
       rpc: method,
       limit_type: type,
@@ -98,7 +78,7 @@ export class RequestLimiter {
       { name: "mode", value: this.#mode },
     ]);
     if (this.#mode !== "enforcing") return;
-    const isLeadersWork = operation === "write" && this.#deps.isLeader();
+    const isLeadersWork = rateClass === "write" && this.#deps.isLeader();
     throw new RateLimitedError(isLeadersWork ? tryLaterText : tryElsewhereText);
   }
 }
@@ -106,7 +86,7 @@ export class RequestLimiter {
 /** Wraps a service with rate limiting. While limits are on, the fast paths decline, so that `call` counts all. */
 export function limitedService(service: RpcService, limiter: RequestLimiter): RpcService {
   const admitted: RpcService["call"] = async (method, request, signal) => {
-    limiter.admit(method.name);
+    limiter.admit(method);
     return service.call(method, request, signal);
   };
   return {

@@ -263,8 +263,8 @@ export class Server implements RpcService {
 
   /** Returns true for requests that need no leader: local ones, and stale reads once caught up. */
   #canServeLocally(endpoint: Endpoint<unknown, unknown>, request: unknown): boolean {
-    if (endpoint.kind === "local") return true;
-    if (endpoint.kind !== "read" || (request as CommonRequest).AllowStale !== true) return false;
+    if (endpoint.method.kind === "local") return true;
+    if (endpoint.method.kind !== "read" || (request as CommonRequest).AllowStale !== true) return false;
     const { lastContactMs, repairFromIndex } = this.#context.consensus.status();
     return lastContactMs !== undefined && repairFromIndex === undefined && this.#hasCaughtUp();
   }
@@ -284,7 +284,8 @@ export class Server implements RpcService {
       try {
         return await this.#attempt(endpoint, call, caller);
       } catch (error) {
-        if (!isRetryable(error, endpoint.kind === "read") || caller.signal?.aborted === true) throw error;
+        if (!isRetryable(error, endpoint.method.kind === "read") || caller.signal?.aborted === true)
+          throw error;
         failure = error;
       }
       // Restart the hold timeout for a long blocking query whose leader went away.

@@ -46,7 +46,8 @@ const echoingWrites = words(`
 /** Returns the routes that are neither read by this test nor known to return no stored data. */
 export function unclassifiedRoutes(): readonly string[] {
   const known = new Set([...readingPosts, ...echoingWrites]);
-  const mayReturnData = ({ operation: { response } }: Entry): boolean => response !== bool && response !== nothing;
+  const mayReturnData = ({ operation: { response } }: Entry): boolean =>
+    response !== bool && response !== nothing;
   return entries
     .filter((one) => one.method !== "GET" && mayReturnData(one))
     .map(routeOf)

@@ -16,7 +16,7 @@ import { MsgpackReader } from "../../src/wire/msgpack/reader.ts";
 import { MsgpackWriter } from "../../src/wire/msgpack/writer.ts";
 import { tryElsewhereText } from "../../src/wire/rpc/error-text.ts";
 import { PairReader, readResponseHeader, writeRequest } from "../../src/wire/rpc/framing.ts";
-import { method, RpcError } from "../../src/wire/rpc/method.ts";
+import { read, RpcError } from "../../src/wire/rpc/method.ts";
 import { str } from "../../src/wire/schema/scalars.ts";
 import { defaultYamuxOptions } from "../../src/wire/yamux/options.ts";
 import { YamuxSession } from "../../src/wire/yamux/session.ts";
@@ -30,10 +30,10 @@ const requestsMax = 3;
 const replyBytesMax = 1024 * 1024;
 const longMs = 120_000;
 
-const echo = method("Test.Echo", str, str);
-const later = method("Test.Later", str, str);
-const fail = method("Test.Fail", str, str);
-const absent = method("Test.Absent", str, str);
+const echo = read("Test.Echo", str, str);
+const later = read("Test.Later", str, str);
+const fail = read("Test.Fail", str, str);
+const absent = read("Test.Absent", str, str);
 
 interface Expected {
   readonly seq: number;

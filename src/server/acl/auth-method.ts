@@ -23,7 +23,6 @@ const ttlNsMin = 60 * secondNs;
 
 const read = endpoint({
   method: methods.aclAuthMethodRead,
-  kind: "read",
   handle: async (server, request, caller) => {
     requireLogins(server);
     requirePermission(caller.authorizer, "acl:read");
@@ -37,7 +36,6 @@ const read = endpoint({
 
 const list = endpoint({
   method: methods.aclAuthMethodList,
-  kind: "read",
   handle: async (server, request, caller) => {
     requireLogins(server);
     requirePermission(caller.authorizer, "acl:read");
@@ -113,7 +111,6 @@ export function authMethodEndpoints(known: ValidatorCache): readonly AnyEndpoint
     list,
     endpoint({
       method: methods.aclAuthMethodSet,
-      kind: "write",
       handle: (server, { AuthMethod }, caller) => {
         requireLogins(server);
         requirePermission(caller.authorizer, "acl:write");
@@ -122,7 +119,6 @@ export function authMethodEndpoints(known: ValidatorCache): readonly AnyEndpoint
     }),
     endpoint({
       method: methods.aclAuthMethodDelete,
-      kind: "write",
       handle: async (server, { AuthMethodName: name }, caller) => {
         requireLogins(server);
         requirePermission(caller.authorizer, "acl:write");

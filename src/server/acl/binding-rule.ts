@@ -33,7 +33,6 @@ export function rulesOf(scope: Scope, method: string): readonly AclBindingRule[]
 
 const read = endpoint({
   method: methods.aclBindingRuleRead,
-  kind: "read",
   handle: async (server, request, caller) => {
     requireLogins(server);
     requirePermission(caller.authorizer, "acl:read");
@@ -47,7 +46,6 @@ const read = endpoint({
 
 const list = endpoint({
   method: methods.aclBindingRuleList,
-  kind: "read",
   handle: async (server, request, caller) => {
     requireLogins(server);
     requirePermission(caller.authorizer, "acl:read");
@@ -61,7 +59,6 @@ const list = endpoint({
 
 const remove = endpoint({
   method: methods.aclBindingRuleDelete,
-  kind: "write",
   handle: async (server, { BindingRuleID: id }, caller) => {
     requireLogins(server);
     requirePermission(caller.authorizer, "acl:write");
@@ -111,7 +108,6 @@ async function setRule(
 export function bindingRuleEndpoints(known: ValidatorCache): readonly AnyEndpoint[] {
   const set = endpoint({
     method: methods.aclBindingRuleSet,
-    kind: "write",
     handle: (server, { BindingRule: given }, caller) => {
       requireLogins(server);
       requirePermission(caller.authorizer, "acl:write");

@@ -30,7 +30,6 @@ export function managementToken(
 
 const bootstrap = endpoint({
   method: aclBootstrap,
-  kind: "write",
   handle: async (server, { BootstrapSecret }) => {
     requireAcls(server);
     if (!isPrimary(server))

@@ -11,7 +11,6 @@ import { aclTokenEndpoints } from "./token-endpoints.ts";
 /** Requires no permission: monitoring tools poll it. */
 const replicationStatus = endpoint({
   method: aclReplicationStatus,
-  kind: "write",
   handle: async ({ aclReplication }) => aclReplication?.status ?? AclReplicationStatus.zero,
 });
 

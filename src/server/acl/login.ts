@@ -51,7 +51,6 @@ export function loginEndpoints(http: LoginHttp): readonly AnyEndpoint[] {
 const login = (known: ValidatorCache): AnyEndpoint =>
   endpoint({
     method: aclLogin,
-    kind: "write",
     handle: async (server, { Auth: auth, Token }) => {
       requireLogins(server);
       if (auth === null) throw new RpcError("Invalid Login request: Missing auth parameters");
@@ -111,7 +110,6 @@ function tokenName(server: ServerContext, method: AclAuthMethod, identity: Ident
 
 const logout = endpoint({
   method: aclLogout,
-  kind: "write",
   handle: async (server, request, caller) => {
     requireLogins(server);
     const { Token: secret } = request;
@@ -133,7 +131,6 @@ const logout = endpoint({
 /** Lists the OIDC auth methods. Requires no token. */
 const browserMethods = endpoint({
   method: aclBrowserMethods,
-  kind: "read",
   handle: async (server, request, caller) => {
     requireLogins(server);
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
@@ -163,7 +160,6 @@ function browserMethod(
 const authUrl = (known: ValidatorCache): AnyEndpoint =>
   endpoint({
     method: aclOidcAuthUrl,
-    kind: "write",
     handle: async (server, { AuthMethod, RedirectURI, ClientNonce, Meta }) => {
       const { validator } = browserMethod(server, known, AuthMethod);
       const beginning = { redirectUri: RedirectURI, clientNonce: ClientNonce, meta: Meta };
@@ -174,7 +170,6 @@ const authUrl = (known: ValidatorCache): AnyEndpoint =>
 const callback = (known: ValidatorCache): AnyEndpoint =>
   endpoint({
     method: aclOidcCallback,
-    kind: "write",
     handle: async (server, { AuthMethod, State, Code, ClientNonce }) => {
       const { method, validator } = browserMethod(server, known, AuthMethod);
       const end = { state: State, code: Code, clientNonce: ClientNonce };

@@ -30,10 +30,8 @@ function builtInOf(id: string): BuiltInPolicy | undefined {
 
 const read = endpoint({
   method: methods.aclPolicyRead,
-  kind: "read",
   handle: async (server, request, caller) => {
     requireAcls(server);
-    requirePermission(caller.authorizer, "acl:read");
     const { PolicyID, PolicyName } = request;
     const { value: Policy, meta } = await blockingRead({ server, caller }, request, (scope) => {
       const { store } = server;
@@ -46,10 +44,8 @@ const read = endpoint({
 
 const list = endpoint({
   method: methods.aclPolicyList,
-  kind: "read",
   handle: async (server, request, caller) => {
     requireAcls(server);
-    requirePermission(caller.authorizer, "acl:read");
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
       index: aclPolicies.index(server.store),
       value: aclPolicies.all(scope),
@@ -60,7 +56,6 @@ const list = endpoint({
 
 const batchRead = endpoint({
   method: methods.aclPolicyBatchRead,
-  kind: "read",
   handle: async (server, request, caller) => {
     requireAcls(server);
     const { value: Policies, meta } = await blockingRead({ server, caller }, request, (scope) => {
@@ -74,7 +69,6 @@ const batchRead = endpoint({
 
 const set = endpoint({
   method: methods.aclPolicySet,
-  kind: "write",
   handle: async (server, request, caller) => {
     requireAcls(server);
     if (!isPrimary(server)) return callPrimary({ server, caller }, methods.aclPolicySet, request);
@@ -126,7 +120,6 @@ function checkChange({ store }: ServerContext, given: AclPolicy, namesake: AclPo
 
 const remove = endpoint({
   method: methods.aclPolicyDelete,
-  kind: "write",
   handle: async (server, request, caller) => {
     requireAcls(server);
     if (!isPrimary(server)) return callPrimary({ server, caller }, methods.aclPolicyDelete, request);

@@ -24,7 +24,6 @@ export function aclRecordEndpoints(deps: RecordDeps): readonly AnyEndpoint[] {
   return [
     endpoint({
       method: aclRecord,
-      kind: "local",
       handle: async (server, request, { authorizer }) => {
         requirePermission(deps.recorder.unwatched(authorizer), "acl:write");
         const own = runRecorderCommand(deps.recorder, request, server.settings.nodeName);

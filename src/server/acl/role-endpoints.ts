@@ -33,10 +33,8 @@ function byId(scope: Scope, id: string): AclRole | undefined {
 
 const read = endpoint({
   method: methods.aclRoleRead,
-  kind: "read",
   handle: async (server, request, caller) => {
     requireAcls(server);
-    requirePermission(caller.authorizer, "acl:read");
     const { RoleID, RoleName } = request;
     const { value: Role, meta } = await blockingRead({ server, caller }, request, (scope) => {
       const { store } = server;
@@ -50,10 +48,8 @@ const read = endpoint({
 
 const list = endpoint({
   method: methods.aclRoleList,
-  kind: "read",
   handle: async (server, request, caller) => {
     requireAcls(server);
-    requirePermission(caller.authorizer, "acl:read");
     const { Policy } = request;
     const { value: Roles, meta } = await blockingRead({ server, caller }, request, (scope) => {
       const { store } = server;
@@ -70,7 +66,6 @@ const list = endpoint({
 
 const batchRead = endpoint({
   method: methods.aclRoleBatchRead,
-  kind: "read",
   handle: async (server, request, caller) => {
     requireAcls(server);
     const { value: Roles, meta } = await blockingRead({ server, caller }, request, (scope) => {
@@ -84,7 +79,6 @@ const batchRead = endpoint({
 
 const set = endpoint({
   method: methods.aclRoleSet,
-  kind: "write",
   handle: async (server, request, caller) => {
     requireAcls(server);
     if (!isPrimary(server)) return callPrimary({ server, caller }, methods.aclRoleSet, request);
@@ -140,7 +134,6 @@ function presentId({ store }: ServerContext, { ID, Name }: AclRole): string {
 
 const remove = endpoint({
   method: methods.aclRoleDelete,
-  kind: "write",
   handle: async (server, request, caller) => {
     requireAcls(server);
     if (!isPrimary(server)) return callPrimary({ server, caller }, methods.aclRoleDelete, request);

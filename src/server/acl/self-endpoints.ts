@@ -45,7 +45,6 @@ function chosen<T extends { readonly ID: string }>(
 
 const resolvePolicies = endpoint({
   method: methods.aclPolicyResolve,
-  kind: "read",
   handle: async (server, request, caller) => {
     requireAcls(server);
     const { Token, ExpandedPolicies, ExpandedRoles } = await ownInfo(server, caller);
@@ -59,7 +58,6 @@ const resolvePolicies = endpoint({
 
 const resolveRoles = endpoint({
   method: methods.aclRoleResolve,
-  kind: "read",
   handle: async (server, request, caller) => {
     requireAcls(server);
     const Roles = chosen((await ownInfo(server, caller)).ExpandedRoles, request.RoleIDs).map(
@@ -71,7 +69,6 @@ const resolveRoles = endpoint({
 
 const authorize = endpoint({
   method: methods.aclAuthorize,
-  kind: "read",
   handle: async (server, { Requests }, { authorizer }) => {
     requireAcls(server);
     return authorizeAll(authorizer, Requests ?? []);

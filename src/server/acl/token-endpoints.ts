@@ -45,7 +45,6 @@ type TokenFacts = Pick<AclTokenResponse, "Token" | "Redacted" | "SourceDatacente
 
 const read = endpoint({
   method: methods.aclTokenRead,
-  kind: "read",
   ignoresToken: ({ TokenIDType }) => TokenIDType !== "accessor",
   handle: async (server, request, caller) => {
     requireAcls(server);
@@ -78,7 +77,6 @@ const read = endpoint({
 
 const list = endpoint({
   method: methods.aclTokenList,
-  kind: "read",
   handle: async (server, request, caller) => {
     requireAcls(server);
     if (!hasLocalTokens(server)) {
@@ -97,7 +95,6 @@ const list = endpoint({
 /** Used by token replication, so it includes expired tokens. */
 const batchRead = endpoint({
   method: methods.aclTokenBatchRead,
-  kind: "read",
   handle: async (server, request, caller) => {
     requireAcls(server);
     if (!hasLocalTokens(server)) return callPrimary({ server, caller }, methods.aclTokenBatchRead, request);
@@ -118,7 +115,6 @@ const batchRead = endpoint({
 
 const set = endpoint({
   method: methods.aclTokenSet,
-  kind: "write",
   handle: async (server, request, caller) => {
     requireAcls(server);
     const { ACLToken: token, Create } = request;
@@ -137,7 +133,6 @@ const set = endpoint({
 
 const clone = endpoint({
   method: methods.aclTokenClone,
-  kind: "write",
   handle: async (server, request, caller) => {
     requireAcls(server);
     if (!hasLocalTokens(server)) return callPrimary({ server, caller }, methods.aclTokenClone, request);
@@ -165,7 +160,6 @@ const clone = endpoint({
 
 const remove = endpoint({
   method: methods.aclTokenDelete,
-  kind: "write",
   handle: async (server, request, caller) => {
     requireAcls(server);
     if (!hasLocalTokens(server)) return callPrimary({ server, caller }, methods.aclTokenDelete, request);

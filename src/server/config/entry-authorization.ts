@@ -12,7 +12,10 @@ function scoped(permission: Permission, entry: ConfigEntry): readonly [Permissio
 }
 
 /** Returns the permission that this caller needs for reading, if any. */
-function permissionToRead(authorizer: Authorizer, entry: ConfigEntry): readonly [Permission, string] | undefined {
+function permissionToRead(
+  authorizer: Authorizer,
+  entry: ConfigEntry,
+): readonly [Permission, string] | undefined {
   const { read, isReadByServiceWriters = false } = rowOfKind(entry.Kind).rights;
   if (read === "public" || (isReadByServiceWriters && authorizer.maySome("service:write"))) return undefined;
   return scoped(read, entry);
@@ -54,7 +57,7 @@ export function requireEntryWrite(authorizer: Authorizer, entry: ConfigEntry): v
 }
 
 /**
- * Demands the permission to the name of a stored entry that a write replaces or removes. Entries are found in any letter
+ * Requires write access to the stored entry that a write replaces or removes. Entries are found in any letter
  * case, while rules match exactly. Throws `PermissionDeniedError`.
  */
 export function demandReplace(authorizer: Authorizer, stored: ConfigEntry | undefined): void {

@@ -3,7 +3,6 @@
  *
  * The record is one system metadata entry, which Consul 1.16 replicates too.
  */
-import { requirePermission } from "../../acl/authorizer.ts";
 import { propose } from "../../fsm/propose.ts";
 import { systemMetadataCommand } from "../../fsm/system-commands.ts";
 import { millisecondNs } from "../../lib/duration.ts";
@@ -25,10 +24,7 @@ export function newestBackup(store: Scope): { readonly atMs: number; readonly ma
 
 const report = endpoint({
   method: operatorReportBackup,
-  kind: "write",
-  handle: async ({ consensus, clock }, { MaxAge }, caller) => {
-    // The permission that a snapshot needs.
-    requirePermission(caller.authorizer, "acl:write");
+  handle: async ({ consensus, clock }, { MaxAge }) => {
     if (MaxAge <= 0) throw new RpcError("MaxAge must be positive");
     const Value = `at_ms=${Math.floor(clock.wallMs())}&max_age_ms=${Math.ceil(MaxAge / millisecondNs)}`;
     const Entry = SystemMetadataEntry.make({ Key: backupRecordKey, Value });

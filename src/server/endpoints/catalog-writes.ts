@@ -11,7 +11,6 @@ import { checkServicesOfChecks, completeRegistration, stamped } from "../registr
 
 const register = endpoint({
   method: methods.catalogRegister,
-  kind: "write",
   handle: async (server, request, { authorizer }) => {
     const body = stamped(completeRegistration(request, server.settings.datacenter), server.clock.wallMs());
     checkServicesOfChecks(server.store, body);
@@ -26,7 +25,6 @@ const register = endpoint({
 
 const deregister = endpoint({
   method: methods.catalogDeregister,
-  kind: "write",
   handle: async (server, request, { authorizer }) => {
     if (request.Node === "") throw new RpcError("Must provide node");
     if (request.PeerName !== "") throw new RpcError(importedRemovalText);

@@ -33,7 +33,6 @@ import type { Scope } from "../../state/store/scope.ts";
 
 const datacenters = endpoint({
   method: methods.catalogDatacenters,
-  kind: "local",
   handle: async ({ settings, otherDatacenters }) => [
     settings.datacenter,
     ...(otherDatacenters?.byDistance() ?? []),
@@ -42,7 +41,6 @@ const datacenters = endpoint({
 
 const nodes = endpoint({
   method: methods.catalogNodes,
-  kind: "read",
   readsPeers: true,
   handle: async (server, request, caller) => {
     const filter = rowFilter(server, request, Node);
@@ -65,7 +63,6 @@ const nodes = endpoint({
 
 const services = endpoint({
   method: methods.catalogServices,
-  kind: "read",
   readsPeers: true,
   handle: async (server, request, caller) => {
     const wanted = request.NodeMetaFilters;
@@ -122,7 +119,6 @@ function tagsByName(rows: readonly ServiceNode[]): Readonly<Record<string, reado
 
 const serviceNodes = endpoint({
   method: methods.catalogServiceNodes,
-  kind: "read",
   readsPeers: true,
   handle: async (server, request, caller) => {
     if (request.ServiceName === "" && request.ServiceAddress === "")
@@ -220,9 +216,7 @@ export function metaKey(wanted: Readonly<Record<string, string>> | null): string
 
 const gatewayServices = endpoint({
   method: catalogGatewayServices,
-  kind: "read",
   handle: async (server, request, caller) => {
-    requirePermission(caller.authorizer, "service:read", request.ServiceName);
     const read = withStableIndex(
       (scope) => servicesOfAnyGateway(scope, request.ServiceName),
       (rows) => JSON.stringify(rows),
@@ -239,7 +233,6 @@ const gatewayServices = endpoint({
 /** Looks up the name in this datacenter; Consul also ignores the request's datacenter here. */
 const virtualIp = endpoint({
   method: methods.catalogVirtualIp,
-  kind: "read",
   handle: async (_, { ServiceName: name, PeerName: peer }, { authorizer, scope }) => {
     requirePermission(peerAuthorizer(authorizer, peer), "service:read", name);
     return virtualIpOf(scope, name, peer) ?? "";

@@ -23,7 +23,6 @@ const originHeight = 1e-5;
 
 const nodes = endpoint({
   method: methods.coordinateNodes,
-  kind: "read",
   handle: async (server, request, caller) => {
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
       index: server.store.maxIndex("coordinates"),
@@ -37,9 +36,7 @@ const nodes = endpoint({
 
 const node = endpoint({
   method: methods.coordinateNode,
-  kind: "read",
   handle: async (server, request, caller) => {
-    requirePermission(caller.authorizer, "node:read", request.Node);
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
       index: server.store.maxIndex("coordinates"),
       value: nodeCoordinates(scope, request.Node),
@@ -53,7 +50,6 @@ const node = endpoint({
 
 const update = endpoint({
   method: coordinateUpdate,
-  kind: "write",
   handle: async (server, request, { authorizer }) => {
     const row: Coordinate = { Node: request.Node, Segment: request.Segment, Coord: request.Coord };
     if (!isValidCoordinate(row)) throw new RpcError("invalid coordinate");
@@ -73,7 +69,6 @@ export async function publishOrigin({ consensus, pool, settings, store }: Server
 /** Without a WAN pool, every server is reported at the origin. */
 const datacenters = endpoint({
   method: coordinateDatacenters,
-  kind: "local",
   handle: async (server) =>
     server.wideAreaCoordinates?.() ?? [
       {

@@ -1,5 +1,4 @@
 /** Catalog dump endpoints for the web UI. Source: Consul's Internal service. */
-import { requirePermission } from "../../acl/authorizer.ts";
 import { catalogOverview } from "../../state/catalog/overview.ts";
 import { nodeDump, serviceDump } from "../../state/catalog/dumps.ts";
 import { listPeerings } from "../../state/mesh/peerings.ts";
@@ -25,7 +24,6 @@ const tables = ["nodes", "services", "checks"] as const;
 
 const infoOfNode = endpoint({
   method: internalNodeInfo,
-  kind: "read",
   readsPeers: true,
   handle: async (server, request, caller) => {
     if (request.Node === "") throw new RpcError("Must provide node");
@@ -40,7 +38,6 @@ const infoOfNode = endpoint({
 
 const allNodes = endpoint({
   method: internalNodeDump,
-  kind: "read",
   handle: async (server, request, caller) => {
     const filter = rowFilter(server, request, NodeInfo);
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
@@ -64,7 +61,6 @@ const allNodes = endpoint({
 /** Dumps the local and all imported services, or only those of the given peer. */
 const allServices = endpoint({
   method: internalServiceDump,
-  kind: "read",
   handle: async (server, request, caller) => {
     const filter = rowFilter(server, request, CheckServiceNode);
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) =>
@@ -140,11 +136,7 @@ function orNull<T>(rows: readonly T[]): readonly T[] | null {
 
 const overview = endpoint({
   method: internalCatalogOverview,
-  kind: "read",
-  handle: (_server, _request, { authorizer, scope }) => {
-    requirePermission(authorizer, "operator:read");
-    return Promise.resolve(catalogOverview(scope));
-  },
+  handle: (_server, _request, { scope }) => Promise.resolve(catalogOverview(scope)),
 });
 
 export const dumpEndpoints: readonly AnyEndpoint[] = [infoOfNode, allNodes, allServices, overview];

@@ -4,7 +4,6 @@
  * No gate changes behaviour: a feature is either always available or not implemented. Settings are stored and read
  * back, so that tools that reconcile them converge. They are one system metadata entry, which Consul 1.16 replicates.
  */
-import { requirePermission } from "../../acl/authorizer.ts";
 import { propose } from "../../fsm/propose.ts";
 import { systemMetadataCommand } from "../../fsm/system-commands.ts";
 import { must } from "../../lib/assert.ts";
@@ -72,9 +71,7 @@ function listGates(store: Scope): readonly FeatureGate[] {
 
 const list = endpoint({
   method: operatorFeatureGates,
-  kind: "read",
   handle: async (server, request, caller) => {
-    requirePermission(caller.authorizer, "operator:read");
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
       index: policyIndex(scope),
       value: listGates(scope),
@@ -88,9 +85,7 @@ const lastWrites = new WeakMap<Scope, Promise<unknown>>();
 
 const set = endpoint({
   method: operatorSetFeatureGate,
-  kind: "write",
-  handle: async ({ store, consensus }, { Name, Enabled, ExpectedPolicyIndex }, caller) => {
-    requirePermission(caller.authorizer, "operator:write");
+  handle: async ({ store, consensus }, { Name, Enabled, ExpectedPolicyIndex }) => {
     if (!gates.some(({ name }) => name === Name)) throw new RpcError(unknownGateText(Name));
     const write = async (): Promise<{ readonly Applied: boolean; readonly Feature: FeatureGate }> => {
       const Applied = ExpectedPolicyIndex === 0 || ExpectedPolicyIndex === policyIndex(store);

@@ -49,7 +49,6 @@ const nothing = new Uint8Array();
 export function gossipEndpoints({ events, keyrings }: GossipDependencies): readonly AnyEndpoint[] {
   const eventFire = endpoint({
     method: internalEventFire,
-    kind: "read", // Any server can broadcast the event.
     handle: async (server, { Name: name, Payload }, { authorizer }) => {
       try {
         authorizeEvent(server.store, authorizer, { name, payload: Payload ?? nothing });
@@ -63,7 +62,6 @@ export function gossipEndpoints({ events, keyrings }: GossipDependencies): reado
   });
   const keyringOperation = endpoint({
     method: internalKeyringOperation,
-    kind: "local", // Every server is in every pool, and keys need no leader.
     handle: (server, request, caller) => operate(keyrings, { server, request, caller }),
   });
   return [eventFire, keyringOperation];

@@ -19,7 +19,6 @@ const nameLengthMax = 512;
 
 const list = endpoint({
   method: methods.healthFloors,
-  kind: "read",
   handle: async (server, request, caller) => {
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
       const names = request.Service === "" ? servicesWithFloor(scope) : [request.Service];
@@ -42,7 +41,6 @@ const list = endpoint({
 
 const set = endpoint({
   method: methods.healthSetFloor,
-  kind: "write",
   handle: async (server, { Service, MinHealthyPercent }, { authorizer }) => {
     const { store, consensus } = server;
     requirePermission(authorizer, "service:write", Service);

@@ -54,6 +54,5 @@ function isSelected({ CheckID, ServiceID }: HealthHistoryRequest, one: HealthTra
 
 export const healthHistoryEndpoint: AnyEndpoint = endpoint({
   method: healthHistory,
-  kind: "read",
   handle: read,
 });

@@ -32,7 +32,6 @@ import type { Scope } from "../../state/store/scope.ts";
 
 const checksOfState = endpoint({
   method: methods.healthChecksInState,
-  kind: "read",
   readsPeers: true,
   handle: async (server, request, caller) => {
     const state = request.State;
@@ -49,7 +48,6 @@ const checksOfState = endpoint({
 
 const checksOfNode = endpoint({
   method: methods.healthNodeChecks,
-  kind: "read",
   readsPeers: true,
   handle: async (server, request, caller) => {
     const filter = rowFilter(server, request, HealthCheck);
@@ -66,7 +64,6 @@ const checksOfNode = endpoint({
 
 const checksOfService = endpoint({
   method: methods.healthServiceChecks,
-  kind: "read",
   readsPeers: true,
   handle: async (server, request, caller) => {
     // Consul rejects a tag filter here instead of ignoring it.
@@ -85,7 +82,6 @@ const checksOfService = endpoint({
 
 const serviceNodes = endpoint({
   method: methods.healthServiceNodes,
-  kind: "read",
   readsPeers: true,
   handle: async (server, request, caller) => {
     const read = instancesRead(request, caller);

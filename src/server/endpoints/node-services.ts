@@ -17,7 +17,6 @@ import type { Scope } from "../../state/store/scope.ts";
 
 const servicesOfNode = endpoint({
   method: methods.catalogNodeServices,
-  kind: "read",
   readsPeers: true,
   handle: async (server, request, caller) => {
     const { value, meta } = await readNode(server, request, caller);
@@ -37,7 +36,6 @@ const servicesOfNode = endpoint({
 
 const serviceListOfNode = endpoint({
   method: methods.catalogNodeServiceList,
-  kind: "read",
   readsPeers: true,
   handle: async (server, request, caller) => {
     const { value, meta } = await readNode(server, request, caller);

@@ -1,5 +1,4 @@
 /** The `Operator.*` endpoints. Source: Consul's Operator service; protocol reference, RPC section 8. */
-import { requirePermission } from "../../acl/authorizer.ts";
 import { autopilotCommand } from "../../fsm/autopilot-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import { getAutopilotConfig } from "../../state/cluster/autopilot.ts";
@@ -17,24 +16,14 @@ import type { ServiceUsage } from "../../wire/structs/operator-state.ts";
 import { initializeAutopilot } from "../leader/autopilot/autopilot-config.ts";
 import { healthReply, stateReply } from "../leader/autopilot/autopilot-reports.ts";
 import { blockingRead } from "../blocking.ts";
-import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
+import { endpoint, type AnyEndpoint, type ServerContext } from "../context.ts";
 import { serverMembers } from "../known-servers.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { nodes, services } from "../../state/catalog/tables.ts";
 
-function requireRead({ authorizer }: Caller): void {
-  requirePermission(authorizer, "operator:read");
-}
-
-function requireWrite({ authorizer }: Caller): void {
-  requirePermission(authorizer, "operator:write");
-}
-
 const raftConfiguration = endpoint({
   method: methods.raftConfiguration,
-  kind: "read",
-  handle: async (server, _request, caller) => {
-    requireRead(caller);
+  handle: async (server) => {
     const status = server.consensus.status();
     const members = new Map(serverMembers(server.pool).map((one) => [one.address, one.member]));
     const view = server.autopilot.view;
@@ -63,9 +52,7 @@ function isLeader(status: ConsensusStatus, { id, address }: ConsensusServer): bo
 
 const removePeerByAddress = endpoint({
   method: methods.raftRemovePeerByAddress,
-  kind: "write",
-  handle: async (server, request, caller) => {
-    requireWrite(caller);
+  handle: async (server, request) => {
     const found = server.consensus.status().servers.find(({ address }) => address === request.Address);
     if (found === undefined) throw unknownPeer("address", request.Address);
     return removePeer(server, found.id);
@@ -74,9 +61,7 @@ const removePeerByAddress = endpoint({
 
 const removePeerById = endpoint({
   method: methods.raftRemovePeerById,
-  kind: "write",
-  handle: async (server, request, caller) => {
-    requireWrite(caller);
+  handle: async (server, request) => {
     const found = server.consensus.status().servers.find(({ id }) => id === request.ID);
     if (found === undefined) throw unknownPeer("id", request.ID);
     return removePeer(server, found.id);
@@ -95,9 +80,7 @@ async function removePeer(server: ServerContext, id: string): Promise<Record<str
 
 const transferLeader = endpoint({
   method: operatorTransferLeader,
-  kind: "write",
-  handle: async (server, { ID: id }, caller) => {
-    requireWrite(caller);
+  handle: async (server, { ID: id }) => {
     const { settings, consensus } = server;
     const { servers } = consensus.status();
     if (id !== "" && !servers.some((one) => one.id === id)) {
@@ -112,9 +95,7 @@ const transferLeader = endpoint({
 
 const getConfiguration = endpoint({
   method: methods.autopilotGetConfiguration,
-  kind: "read",
-  handle: async (server, _request, caller) => {
-    requireRead(caller);
+  handle: async (server) => {
     // Return the defaults even if the first leader has not stored them yet.
     if (server.consensus.status().role === "leader") {
       await initializeAutopilot(server, server.initialAutopilot);
@@ -125,36 +106,22 @@ const getConfiguration = endpoint({
 
 const setConfiguration = endpoint({
   method: methods.autopilotSetConfiguration,
-  kind: "write",
-  handle: async (server, request, caller) => {
-    requireWrite(caller);
-    return await propose(server.consensus, autopilotCommand, request);
-  },
+  handle: async (server, request) => propose(server.consensus, autopilotCommand, request),
 });
 
 const health = endpoint({
   method: operatorServerHealth,
-  kind: "write", // Only the leader has this data, so stale reads are not allowed.
-  handle: async (server, _request, caller) => {
-    requireRead(caller);
-    return healthReply(await server.autopilot.freshView());
-  },
+  handle: async (server) => healthReply(await server.autopilot.freshView()),
 });
 
 const state = endpoint({
   method: operatorAutopilotState,
-  kind: "write",
-  handle: async (server, _request, caller) => {
-    requireRead(caller);
-    return stateReply(await server.autopilot.freshView());
-  },
+  handle: async (server) => stateReply(await server.autopilot.freshView()),
 });
 
 const usage = endpoint({
   method: operatorUsage,
-  kind: "read",
   handle: async (server, request, caller) => {
-    requireRead(caller);
     const { settings } = server;
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
       index: scope.maxIndex("nodes", "services"),

@@ -37,7 +37,6 @@ const noIndex = 1;
 
 const apply = endpoint({
   method: methods.preparedQueryApply,
-  kind: "write",
   handle: async (server, request, caller) => {
     const startMs = server.clock.monotonicMs();
     const query = checkedQuery(server, request, caller);
@@ -87,7 +86,6 @@ function freshId(server: ServerContext): string {
 
 const get = endpoint({
   method: methods.preparedQueryGet,
-  kind: "read",
   handle: async (server, request, caller) => {
     const access = queryAccess(caller.authorizer);
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
@@ -104,7 +102,6 @@ const get = endpoint({
 
 const list = endpoint({
   method: methods.preparedQueryList,
-  kind: "read",
   handle: async (server, request, caller) => {
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
       index: preparedQueryMaxIndex(server.store),
@@ -120,7 +117,6 @@ const list = endpoint({
 
 const explain = endpoint({
   method: methods.preparedQueryExplain,
-  kind: "read",
   handle: async (server, request, caller) => {
     const startMs = server.clock.monotonicMs();
     await verified(server, request);
@@ -140,7 +136,6 @@ const explain = endpoint({
 
 const execute = endpoint({
   method: methods.preparedQueryExecute,
-  kind: "read",
   handle: async (server, request, caller) => {
     const startMs = server.clock.monotonicMs();
     await verified(server, request);
@@ -215,7 +210,7 @@ export const preparedQueryEndpoints: readonly AnyEndpoint[] = [
   list,
   explain,
   execute,
-  endpoint({ method: methods.preparedQueryExecuteRemote, kind: "read", handle: executeRemote }),
+  endpoint({ method: methods.preparedQueryExecuteRemote, handle: executeRemote }),
 ];
 
 /** Returns the validation error, if any, as Consul's parseQuery does. The FSM validates the name and template. */

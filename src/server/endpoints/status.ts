@@ -4,7 +4,7 @@ import { statusPing, statusRaftStats } from "../../wire/rpc/status-methods.ts";
 import { raftStatsOf } from "../telemetry/raft-stats.ts";
 import { endpoint, type AnyEndpoint } from "../context.ts";
 
-const unauthenticated = { kind: "local", ignoresToken: () => true } as const;
+const unauthenticated = { ignoresToken: () => true } as const;
 
 const leader = endpoint({
   method: methods.statusLeader,

@@ -15,7 +15,6 @@ export function leaseEndpoints(leases: LeaseStore): readonly AnyEndpoint[] {
   return [
     endpoint({
       method: leaseRegister,
-      kind: "write",
       handle: async (server, { Registration }, { authorizer }) => {
         const rows = parseLease(Registration, server.settings.datacenter);
         requireServiceWrite(authorizer, rows.service);
@@ -25,7 +24,6 @@ export function leaseEndpoints(leases: LeaseStore): readonly AnyEndpoint[] {
     }),
     endpoint({
       method: leaseRenew,
-      kind: "write",
       handle: async (_server, request, { authorizer }) => {
         const lease = await leases.renew(parseLeaseId(request.ID), parseHealth(request), authorizer);
         if (lease !== undefined) return leaseOf(lease);
@@ -34,7 +32,6 @@ export function leaseEndpoints(leases: LeaseStore): readonly AnyEndpoint[] {
     }),
     endpoint({
       method: leaseRevoke,
-      kind: "write",
       handle: (_server, { ID }, { authorizer }) => leases.revoke(parseLeaseId(ID), authorizer),
     }),
   ];

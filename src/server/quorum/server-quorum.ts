@@ -73,7 +73,6 @@ export class ServerQuorum implements QuorumService {
   get endpoint(): AnyEndpoint {
     return endpoint({
       method: statusReport,
-      kind: "local",
       ignoresToken: () => true,
       handle: async (_server, { Probe }) => (Probe ? this.#probedReport() : this.#report()),
     });

@@ -81,7 +81,12 @@ export const aclLoginApi = area(
       },
     },
     "/v1/acl/auth-method/{name}": {
-      GET: { summary: "Reads an auth method.", permissions: ["acl:read"], query: reads, response: AclAuthMethod },
+      GET: {
+        summary: "Reads an auth method.",
+        permissions: ["acl:read"],
+        query: reads,
+        response: AclAuthMethod,
+      },
       PUT: {
         summary: "Replaces an auth method.",
         permissions: ["acl:write"],
@@ -114,7 +119,12 @@ export const aclLoginApi = area(
       },
     },
     "/v1/acl/binding-rule/{id}": {
-      GET: { summary: "Reads a binding rule.", permissions: ["acl:read"], query: reads, response: AclBindingRule },
+      GET: {
+        summary: "Reads a binding rule.",
+        permissions: ["acl:read"],
+        query: reads,
+        response: AclBindingRule,
+      },
       PUT: {
         summary: "Replaces a binding rule.",
         permissions: ["acl:write"],
@@ -122,7 +132,12 @@ export const aclLoginApi = area(
         body: AclBindingRule,
         response: AclBindingRule,
       },
-      DELETE: { summary: "Deletes a binding rule.", permissions: ["acl:write"], query: datacenter, response: bool },
+      DELETE: {
+        summary: "Deletes a binding rule.",
+        permissions: ["acl:write"],
+        query: datacenter,
+        response: bool,
+      },
     },
   },
 );

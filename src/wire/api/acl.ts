@@ -139,7 +139,11 @@ export const aclPolicyApi = area(
     "/v1/acl/policy/{id}": {
       GET: { summary: "Reads a policy.", ...read, response: AclPolicy },
       PUT: { summary: "Replaces a policy.", ...write, body: AclPolicy, response: AclPolicy },
-      DELETE: { summary: "Deletes a policy. Tokens and roles lose its permissions.", ...write, response: bool },
+      DELETE: {
+        summary: "Deletes a policy. Tokens and roles lose its permissions.",
+        ...write,
+        response: bool,
+      },
     },
     "/v1/acl/policy/name/{name}": {
       GET: { summary: "Reads a policy by name.", ...read, response: AclPolicy },
@@ -169,7 +173,11 @@ export const aclTemplateApi = area(
   "A templated policy is a built-in set of rules that tokens and roles list in `TemplatedPolicies`; see [ACLs](../secure/acl.md#templated-policies).",
   {
     "/v1/acl/templated-policies": {
-      GET: { summary: "Lists the templates by name.", permissions: ["acl:read"], response: map(AclPolicyTemplate) },
+      GET: {
+        summary: "Lists the templates by name.",
+        permissions: ["acl:read"],
+        response: map(AclPolicyTemplate),
+      },
     },
     "/v1/acl/templated-policy/name/{name}": {
       GET: {

@@ -120,7 +120,8 @@ export const agentApi = area("Agent", "Status and control of the agent that rece
   },
   "/v1/agent/leave": {
     PUT: {
-      summary: "Gracefully leaves the cluster and shuts the agent down. A server first waits while that would cost the quorum, and responds with 409 after `quorum_wait_time`.",
+      summary:
+        "Gracefully leaves the cluster and shuts the agent down. A server first waits while that would cost the quorum, and responds with 409 after `quorum_wait_time`.",
       permissions: ["agent:write"],
       query: { force: flag("Leaves even if that costs the quorum. A Proconsul extension.") },
       response: nothing,
@@ -197,7 +198,11 @@ export const agentServiceApi = area(
       },
     },
     "/v1/agent/service/deregister/{id}": {
-      PUT: { summary: "Deregisters a service and its checks.", permissions: ["service:write"], response: nothing },
+      PUT: {
+        summary: "Deregisters a service and its checks.",
+        permissions: ["service:write"],
+        response: nothing,
+      },
     },
     "/v1/agent/service/maintenance/{id}": {
       PUT: {
@@ -209,7 +214,8 @@ export const agentServiceApi = area(
     },
     "/v1/agent/health/service/id/{id}": {
       GET: {
-        summary: "Reports a service's health as a status code: 200 passing, 429 warning, 503 critical, 404 not found.",
+        summary:
+          "Reports a service's health as a status code: 200 passing, 429 warning, 503 critical, 404 not found.",
         permissions: ["service:read"],
         query: { format: text("`text` returns only the status, as plain text.", plain("The status.")) },
         response: AgentServiceHealth,
@@ -217,7 +223,8 @@ export const agentServiceApi = area(
     },
     "/v1/agent/health/service/name/{service}": {
       GET: {
-        summary: "Reports the worst health of all local instances of a service, with the same status codes as by ID.",
+        summary:
+          "Reports the worst health of all local instances of a service, with the same status codes as by ID.",
         permissions: ["service:read"],
         query: { format: text("`text` returns only the status, as plain text.", plain("The status.")) },
         response: list(AgentServiceHealth),
@@ -322,7 +329,10 @@ export const streamApi = area("Change stream", "A Proconsul extension.", {
         ...datacenter,
         ...consistency,
       },
-      response: { media: "text/event-stream", description: "See [Watches](../build/watches.md#change-stream)." },
+      response: {
+        media: "text/event-stream",
+        description: "See [Watches](../build/watches.md#change-stream).",
+      },
       example: "curl -N 'http://127.0.0.1:8500/v1/stream?topic=kv:app/&topic=health:web'",
     },
   },

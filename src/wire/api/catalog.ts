@@ -204,7 +204,12 @@ export const healthApi = area("Health", "Health checks and service health across
     },
   },
   "/v1/health/node/{node}": {
-    GET: { summary: "Lists the checks of a node.", permissions: both, query: checks, response: list(HealthCheck) },
+    GET: {
+      summary: "Lists the checks of a node.",
+      permissions: both,
+      query: checks,
+      response: list(HealthCheck),
+    },
   },
   "/v1/health/state/{state}": {
     GET: {
@@ -219,7 +224,8 @@ export const healthApi = area("Health", "Health checks and service health across
 export const explainApi = area("Service ownership", "A Proconsul extension.", {
   "/v1/explain/service/{node}/{id}": {
     GET: {
-      summary: "Reports a service's owner, and [why it reappears](../build/services.md#why-a-deregistered-service-reappears).",
+      summary:
+        "Reports a service's owner, and [why it reappears](../build/services.md#why-a-deregistered-service-reappears).",
       details: ownershipDetails,
       permissions: both,
       query: { ...datacenter, ...consistency },
@@ -310,7 +316,8 @@ export const uiMetricsApi = area(
   {
     "/v1/internal/ui/metrics-proxy/{path}": {
       GET: {
-        summary: "Proxies the path and query to the server at `ui_config.metrics_proxy.base_url`. Send the ACL token in a header: `?token=` grants nothing here, and is forwarded unless it equals that token or the agent's default token.",
+        summary:
+          "Proxies the path and query to the server at `ui_config.metrics_proxy.base_url`. Send the ACL token in a header: `?token=` grants nothing here, and is forwarded unless it equals that token or the agent's default token.",
         permissions: both,
         query: { query: text("Prometheus query. Other parameters are forwarded too.") },
         response: plain("The metrics server's response."),

@@ -32,7 +32,12 @@ export const statusApi = area("Status", "The Raft leader and peers of a datacent
     },
   },
   "/v1/status/peers": {
-    GET: { summary: "Lists the addresses of the Raft peers.", permissions: [], query: datacenter, response: list(str) },
+    GET: {
+      summary: "Lists the addresses of the Raft peers.",
+      permissions: [],
+      query: datacenter,
+      response: list(str),
+    },
   },
 });
 
@@ -130,9 +135,15 @@ export const operatorApi = area(
       },
     },
     "/v1/operator/feature/{name}": {
-      GET: { summary: "Reads a feature gate.", permissions: ["operator:read"], query: reads, response: FeatureGate },
+      GET: {
+        summary: "Reads a feature gate.",
+        permissions: ["operator:read"],
+        query: reads,
+        response: FeatureGate,
+      },
       PUT: {
-        summary: "Stores the desired state of a feature gate. It changes neither behavior nor `EffectiveEnabled`. `api-gateway-upstream-routing` and `consul-ai` are always enabled; `localized-dns` and `peering-multiport-upstreams` are not implemented. If set otherwise, their `Reason` is `always-enabled` or `not-implemented`.",
+        summary:
+          "Stores the desired state of a feature gate. It changes neither behavior nor `EffectiveEnabled`. `api-gateway-upstream-routing` and `consul-ai` are always enabled; `localized-dns` and `peering-multiport-upstreams` are not implemented. If set otherwise, their `Reason` is `always-enabled` or `not-implemented`.",
         permissions: ["operator:write"],
         query: {
           ...datacenter,

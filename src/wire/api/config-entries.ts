@@ -20,7 +20,8 @@ export const configEntryApi = area(
   {
     "/v1/config": {
       PUT: {
-        summary: "Creates or replaces a config entry. Field names may be in snake case, such as `connect_timeout`.",
+        summary:
+          "Creates or replaces a config entry. Field names may be in snake case, such as `connect_timeout`.",
         permissions: ["service:write", "intention:write", "mesh:write"],
         query: { ...datacenter, cas: integerParameter(`${isLatest}; 0 only creates.`) },
         body: entry("The config entry, including `Kind` and `Name`."),
@@ -39,7 +40,8 @@ export const configEntryApi = area(
     },
     "/v1/config/{kind}/{name}": {
       GET: {
-        summary: "Reads a config entry. The name is `mesh` for the kind `mesh`, and `global` for `proxy-defaults`.",
+        summary:
+          "Reads a config entry. The name is `mesh` for the kind `mesh`, and `global` for `proxy-defaults`.",
         permissions: ["service:read", "intention:read"],
         query: { ...reads, ...filter },
         response: entry("The config entry."),

@@ -36,7 +36,8 @@ export const exportResourceApi = area(
         response: ExportResource,
       },
       PUT: {
-        summary: "Exports each of the services to each of the consumers. Returns 409 if the config entry was written directly.",
+        summary:
+          "Exports each of the services to each of the consumers. Returns 409 if the config entry was written directly.",
         permissions: ["mesh:write"],
         query: datacenter,
         body: ExportResourceWrite,

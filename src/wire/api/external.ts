@@ -13,7 +13,8 @@ export const leaseApi = area(
   {
     "/v1/lease/register": {
       PUT: {
-        summary: "Registers a service with a lease, or replaces that registration. Creating or changing the node requires `node:write`.",
+        summary:
+          "Registers a service with a lease, or replaces that registration. Creating or changing the node requires `node:write`.",
         details: leaseDetails,
         permissions: ["service:write", "node:write"],
         query: datacenter,
@@ -49,7 +50,8 @@ export const externalCheckApi = area(
   {
     "/v1/operator/external-checks": {
       GET: {
-        summary: "Lists the external checks that the token may read, each with the agent that runs it, or the reason why none does.",
+        summary:
+          "Lists the external checks that the token may read, each with the agent that runs it, or the reason why none does.",
         details: externalCheckDetails,
         permissions: ["key:read"],
         query: datacenter,

@@ -39,7 +39,13 @@ export function findOperation(method: string, path: string): FoundOperation | un
     if (found === null) continue;
     const { permissions, query = {} } = entry.operation;
     const hasPeers = query["peer"] === peer.peer;
-    return { path: entry.path, permissions, names: { ...found.groups }, parameters: Object.keys(query), hasPeers };
+    return {
+      path: entry.path,
+      permissions,
+      names: { ...found.groups },
+      parameters: Object.keys(query),
+      hasPeers,
+    };
   }
   return undefined;
 }

@@ -31,7 +31,8 @@ export const healthHistoryApi = area(
     },
     "/v1/health/floors": {
       GET: {
-        summary: "Lists the services that have a minimum healthy share, with the failing instances that it keeps.",
+        summary:
+          "Lists the services that have a minimum healthy share, with the failing instances that it keeps.",
         permissions: ["node:read", "service:read"],
         query: { ...reads, service: text("Selects one service.") },
         response: list(HealthFloor),

@@ -43,7 +43,8 @@ export const intentionApi = area(
         response: Intention,
       },
       PUT: {
-        summary: "Creates or replaces an intention by source and destination. Requires `Action` or `Permissions`.",
+        summary:
+          "Creates or replaces an intention by source and destination. Requires `Action` or `Permissions`.",
         permissions: ["intention:write"],
         query: { ...datacenter, ...between },
         body: Intention,
@@ -73,7 +74,8 @@ export const intentionApi = area(
     },
     "/v1/connect/intentions/check": {
       GET: {
-        summary: "Checks whether a service may connect to another. An intention with L7 permissions counts as a denial.",
+        summary:
+          "Checks whether a service may connect to another. An intention with L7 permissions counts as a denial.",
         permissions: ["service:read"],
         query: { ...reads, ...between, "source-type": text("Only `consul` is supported.") },
         response: IntentionQueryCheckResponse,

@@ -91,7 +91,8 @@ export const kvHistoryApi = area(
   {
     "/v1/kv-history/revert": {
       PUT: {
-        summary: "Restores a version of a key; a deletion deletes it. Returns `false` if the check-and-set fails.",
+        summary:
+          "Restores a version of a key; a deletion deletes it. Returns `false` if the check-and-set fails.",
         permissions: ["key:write"],
         query: {
           ...datacenter,
@@ -140,7 +141,8 @@ export const kvHistoryApi = area(
 export const txnApi = area("Transactions", "A transaction applies up to 128 operations atomically.", {
   "/v1/txn": {
     PUT: {
-      summary: "Runs a transaction on keys, nodes, services and checks. Status 409 means that it was rolled back.",
+      summary:
+        "Runs a transaction on keys, nodes, services and checks. Status 409 means that it was rolled back.",
       permissions: ["key:read", "key:write", "node:read", "node:write", "service:read", "service:write"],
       query: { ...datacenter, ...consistency },
       body: list(ApiTxnOp),
@@ -166,7 +168,12 @@ export const sessionApi = area(
       },
     },
     "/v1/session/destroy/{id}": {
-      PUT: { summary: "Destroys a session.", permissions: ["session:write"], query: datacenter, response: bool },
+      PUT: {
+        summary: "Destroys a session.",
+        permissions: ["session:write"],
+        query: datacenter,
+        response: bool,
+      },
     },
     "/v1/session/renew/{id}": {
       PUT: {
@@ -177,7 +184,12 @@ export const sessionApi = area(
       },
     },
     "/v1/session/info/{id}": {
-      GET: { summary: "Reads a session.", permissions: ["session:read"], query: reads, response: list(Session) },
+      GET: {
+        summary: "Reads a session.",
+        permissions: ["session:read"],
+        query: reads,
+        response: list(Session),
+      },
     },
     "/v1/session/node/{node}": {
       GET: {
@@ -188,7 +200,12 @@ export const sessionApi = area(
       },
     },
     "/v1/session/list": {
-      GET: { summary: "Lists all sessions.", permissions: ["session:read"], query: reads, response: list(Session) },
+      GET: {
+        summary: "Lists all sessions.",
+        permissions: ["session:read"],
+        query: reads,
+        response: list(Session),
+      },
     },
   },
 );

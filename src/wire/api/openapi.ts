@@ -15,7 +15,7 @@ const parameterTypes: Readonly<Record<Parameter["kind"], JsonObject>> = {
   flag: { type: "boolean" },
   choice: { type: "boolean" },
   text: { type: "string" },
-  "integer": { type: "integer" },
+  integer: { type: "integer" },
   duration: { type: "string", examples: ["10s"] },
 };
 
@@ -84,7 +84,10 @@ function operationOf({ path, method, operation }: Entry, book: SchemaRegistry): 
     ...(body === undefined ? {} : { requestBody: { content: contentOf([body], book) } }),
     responses: {
       "200": {
-        description: "description" in response && response.description !== "" ? withoutLinks(response.description) : "Success.",
+        description:
+          "description" in response && response.description !== ""
+            ? withoutLinks(response.description)
+            : "Success.",
         ...(isOpaqueContent(response) && response.media === ""
           ? {}
           : { content: contentOf(answersOf(operation), book) }),
@@ -134,7 +137,9 @@ function contentOf(forms: readonly Content[], book: SchemaRegistry): JsonObject 
     const media = isOpaqueContent(form) ? form.media : "application/json";
     const known = schemas.get(media) ?? [];
     schemas.set(media, known);
-    const schema = isOpaqueContent(form) ? { description: withoutLinks(form.description) } : schemaOf(form, book);
+    const schema = isOpaqueContent(form)
+      ? { description: withoutLinks(form.description) }
+      : schemaOf(form, book);
     // Several parameters may select the same schema.
     if (!known.some((one) => JSON.stringify(one) === JSON.stringify(schema))) known.push(schema);
   }

@@ -64,7 +64,10 @@ export type Content = Codec<unknown> | OpaqueContent | UnionContent;
 export const nothing: OpaqueContent = { media: "", description: "" };
 export const json = (description: string): OpaqueContent => ({ media: "application/json", description });
 export const plain = (description: string): OpaqueContent => ({ media: "text/plain", description });
-export const bytesOf = (description: string): OpaqueContent => ({ media: "application/octet-stream", description });
+export const bytesOf = (description: string): OpaqueContent => ({
+  media: "application/octet-stream",
+  description,
+});
 
 export function isOpaqueContent(content: Content): content is OpaqueContent {
   return "media" in content;

@@ -59,7 +59,8 @@ export const peeringApi = area(
   {
     "/v1/peering/token": {
       POST: {
-        summary: "Generates a peering token for another cluster. Invalidates earlier unused tokens of this peering.",
+        summary:
+          "Generates a peering token for another cluster. Invalidates earlier unused tokens of this peering.",
         permissions: ["peering:write"],
         body: GenerateTokenRequest,
         response: GenerateTokenResponse,
@@ -68,7 +69,8 @@ export const peeringApi = area(
     },
     "/v1/peering/establish": {
       POST: {
-        summary: "Establishes a peering with the cluster that generated the token, once that cluster accepts it.",
+        summary:
+          "Establishes a peering with the cluster that generated the token, once that cluster accepts it.",
         permissions: ["peering:write"],
         body: EstablishRequest,
         response: PeeringDone,

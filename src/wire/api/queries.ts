@@ -17,7 +17,12 @@ export const queryApi = area(
   "Stored service lookups that can fail over to other datacenters if no local instance is healthy.",
   {
     "/v1/query": {
-      GET: { summary: "Lists prepared queries.", permissions: ["query:read"], query: reads, response: queries },
+      GET: {
+        summary: "Lists prepared queries.",
+        permissions: ["query:read"],
+        query: reads,
+        response: queries,
+      },
       POST: {
         summary: "Creates a prepared query.",
         permissions: ["query:write"],
@@ -29,7 +34,12 @@ export const queryApi = area(
       },
     },
     "/v1/query/{id}": {
-      GET: { summary: "Reads a prepared query.", permissions: ["query:read"], query: reads, response: queries },
+      GET: {
+        summary: "Reads a prepared query.",
+        permissions: ["query:read"],
+        query: reads,
+        response: queries,
+      },
       PUT: {
         summary: "Replaces a prepared query.",
         permissions: ["query:write"],

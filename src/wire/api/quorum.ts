@@ -13,7 +13,8 @@ export const quorumApi = area(
   {
     "/v1/agent/diagnose": {
       GET: {
-        summary: "Queries every server and explains the state of the quorum. Shows every server's name, ID and address, regardless of `node` rules. Between agents, its RPC `Status.Report` needs no token, like the other status RPCs. A Proconsul extension.",
+        summary:
+          "Queries every server and explains the state of the quorum. Shows every server's name, ID and address, regardless of `node` rules. Between agents, its RPC `Status.Report` needs no token, like the other status RPCs. A Proconsul extension.",
         permissions: ["agent:read"],
         response: QuorumDiagnosis,
         example: "curl http://127.0.0.1:8500/v1/agent/diagnose",
@@ -21,7 +22,8 @@ export const quorumApi = area(
     },
     "/v1/agent/ready": {
       GET: {
-        summary: "Serves readiness probes: responds with 503 until a server votes and has caught up, or a client knows a leader. Read replicas and standbys need no vote. While no leader responds, the last verdict holds. A Proconsul extension.",
+        summary:
+          "Serves readiness probes: responds with 503 until a server votes and has caught up, or a client knows a leader. Read replicas and standbys need no vote. While no leader responds, the last verdict holds. A Proconsul extension.",
         permissions: [],
         response: ReadyVerdict,
         example: "curl http://127.0.0.1:8500/v1/agent/ready",
@@ -36,7 +38,8 @@ export const quorumApi = area(
         example: "curl http://127.0.0.1:8500/v1/agent/may-stop",
       },
       PUT: {
-        summary: "Like `GET`, but after a yes the other servers count this one as stopped, until `hold` or the server's process ends. A Proconsul extension.",
+        summary:
+          "Like `GET`, but after a yes the other servers count this one as stopped, until `hold` or the server's process ends. A Proconsul extension.",
         permissions: ["agent:write"],
         query: {
           ...stopQuery,

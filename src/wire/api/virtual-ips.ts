@@ -9,7 +9,8 @@ export const virtualIpApi = area(
   {
     "/v1/internal/service-virtual-ip": {
       PUT: {
-        summary: "Replaces a service's manual virtual IPs (up to 8 IPv4 addresses), unassigning them from other services.",
+        summary:
+          "Replaces a service's manual virtual IPs (up to 8 IPv4 addresses), unassigning them from other services.",
         permissions: ["mesh:write"],
         query: datacenter,
         body: ManualVirtualIps,

@@ -7,8 +7,11 @@ import {
   AclOidcCallbackRequest,
 } from "../structs/acl-login.ts";
 import { DCSpecificRequest } from "../structs/common.ts";
-import { method } from "./method.ts";
+import { limitedAs, read, write } from "./method.ts";
 
-export const aclOidcAuthUrl = method("ACL.OIDCAuthURL", AclOidcAuthUrlRequest, AclOidcAuthUrlResponse);
-export const aclOidcCallback = method("ACL.OIDCCallback", AclOidcCallbackRequest, AclToken);
-export const aclBrowserMethods = method("ACL.BrowserMethods", DCSpecificRequest, AclBrowserMethodList);
+export const aclOidcAuthUrl = limitedAs(
+  "read",
+  write("ACL.OIDCAuthURL", AclOidcAuthUrlRequest, AclOidcAuthUrlResponse),
+);
+export const aclOidcCallback = limitedAs("read", write("ACL.OIDCCallback", AclOidcCallbackRequest, AclToken));
+export const aclBrowserMethods = read("ACL.BrowserMethods", DCSpecificRequest, AclBrowserMethodList);

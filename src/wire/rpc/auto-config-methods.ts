@@ -2,12 +2,11 @@
 import type { ProtoMessageType } from "../protobuf/typed-message.ts";
 import type { Codec } from "../schema/codec.ts";
 import { AutoConfigRequest, AutoConfigResponse } from "../structs/auto-config.ts";
-import { method } from "./method.ts";
+import { limitedAs, write } from "./method.ts";
 
-export const autoConfigInitial = method(
-  "AutoConfig.InitialConfiguration",
-  inBytes(AutoConfigRequest),
-  inBytes(AutoConfigResponse),
+export const autoConfigInitial = limitedAs(
+  "read",
+  write("AutoConfig.InitialConfiguration", inBytes(AutoConfigRequest), inBytes(AutoConfigResponse)),
 );
 
 /** Wraps a protobuf message in a MessagePack byte string. Never user-visible. */

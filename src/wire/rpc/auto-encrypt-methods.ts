@@ -4,7 +4,7 @@ import { list } from "../schema/collections.ts";
 import { bool, str } from "../schema/scalars.ts";
 import { field, struct } from "../schema/struct.ts";
 import { CaSignRequest, IndexedCaRoots, IssuedCert } from "../structs/connect-ca.ts";
-import { method } from "./method.ts";
+import { write } from "./method.ts";
 
 const maybe = { omitEmptyJson: true } as const;
 
@@ -19,4 +19,4 @@ export const SignedResponse = struct("SignedResponse", {
 });
 export type SignedResponse = Infer<typeof SignedResponse>;
 
-export const autoEncryptSign = method("AutoEncrypt.Sign", CaSignRequest, SignedResponse);
+export const autoEncryptSign = write("AutoEncrypt.Sign", CaSignRequest, SignedResponse);

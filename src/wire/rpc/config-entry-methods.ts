@@ -2,27 +2,27 @@
 import { bool } from "../schema/scalars.ts";
 import * as requests from "../structs/config/requests.ts";
 import { ServiceConfigRequest, ServiceConfigResponse } from "../structs/service-config.ts";
-import { method, withRestrictions } from "./method.ts";
+import { read, requiring, write, withRestrictions } from "./method.ts";
 
-export const configEntryApply = method("ConfigEntry.Apply", requests.ConfigEntryRequest, bool);
-export const configEntryDelete = method(
+export const configEntryApply = write("ConfigEntry.Apply", requests.ConfigEntryRequest, bool);
+export const configEntryDelete = write(
   "ConfigEntry.Delete",
   requests.ConfigEntryRequest,
   requests.ConfigEntryDeleteResponse,
 );
 export const configEntryGet = withRestrictions(
-  method("ConfigEntry.Get", requests.ConfigEntryQuery, requests.ConfigEntryResponse),
+  read("ConfigEntry.Get", requests.ConfigEntryQuery, requests.ConfigEntryResponse),
 );
-export const configEntryList = method(
+export const configEntryList = read(
   "ConfigEntry.List",
   requests.ConfigEntryQuery,
   requests.IndexedConfigEntries,
 );
 export const configEntryListAll = withRestrictions(
-  method("ConfigEntry.ListAll", requests.ConfigEntryListAllRequest, requests.IndexedGenericConfigEntries),
+  read("ConfigEntry.ListAll", requests.ConfigEntryListAllRequest, requests.IndexedGenericConfigEntries),
 );
-export const resolveServiceConfig = method(
-  "ConfigEntry.ResolveServiceConfig",
-  ServiceConfigRequest,
-  ServiceConfigResponse,
+export const resolveServiceConfig = requiring(
+  "service:read",
+  read("ConfigEntry.ResolveServiceConfig", ServiceConfigRequest, ServiceConfigResponse),
+  "Name",
 );

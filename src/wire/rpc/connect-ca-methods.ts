@@ -9,17 +9,17 @@ import {
   IndexedCaRoots,
   IssuedCert,
 } from "../structs/connect-ca.ts";
-import { method } from "./method.ts";
+import { read, write } from "./method.ts";
 
-export const connectCaRoots = method("ConnectCA.Roots", DCSpecificRequest, IndexedCaRoots);
-export const connectCaConfigurationGet = method(
+export const connectCaRoots = read("ConnectCA.Roots", DCSpecificRequest, IndexedCaRoots);
+export const connectCaConfigurationGet = read(
   "ConnectCA.ConfigurationGet",
   DCSpecificRequest,
   CaConfiguration,
 );
-export const connectCaConfigurationSet = method("ConnectCA.ConfigurationSet", CaRequest, any);
-export const connectCaSign = method("ConnectCA.Sign", CaSignRequest, IssuedCert);
-export const connectCaSignIntermediate = method("ConnectCA.SignIntermediate", CaSignRequest, str);
+export const connectCaConfigurationSet = write("ConnectCA.ConfigurationSet", CaRequest, any);
+export const connectCaSign = write("ConnectCA.Sign", CaSignRequest, IssuedCert);
+export const connectCaSignIntermediate = write("ConnectCA.SignIntermediate", CaSignRequest, str);
 
 /** Error messages of `ConnectCA.Sign` that agents match on, as in Consul. */
 export const caNotReadyText = "CA is uninitialized and unable to sign certificates yet";

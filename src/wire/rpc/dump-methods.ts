@@ -6,13 +6,12 @@ import {
   IndexedNodesWithGateways,
   ServiceDumpRequest,
 } from "../structs/dump.ts";
-import { method } from "./method.ts";
+import { read, requiring } from "./method.ts";
 
-export const internalNodeInfo = method("Internal.NodeInfo", NodeSpecificRequest, IndexedNodeDump);
-export const internalNodeDump = method("Internal.NodeDump", DCSpecificRequest, IndexedNodeDump);
-export const internalCatalogOverview = method("Internal.CatalogOverview", DCSpecificRequest, CatalogSummary);
-export const internalServiceDump = method(
-  "Internal.ServiceDump",
-  ServiceDumpRequest,
-  IndexedNodesWithGateways,
+export const internalNodeInfo = read("Internal.NodeInfo", NodeSpecificRequest, IndexedNodeDump);
+export const internalNodeDump = read("Internal.NodeDump", DCSpecificRequest, IndexedNodeDump);
+export const internalCatalogOverview = requiring(
+  "operator:read",
+  read("Internal.CatalogOverview", DCSpecificRequest, CatalogSummary),
 );
+export const internalServiceDump = read("Internal.ServiceDump", ServiceDumpRequest, IndexedNodesWithGateways);

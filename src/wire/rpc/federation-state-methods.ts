@@ -8,16 +8,18 @@ import {
   FederationStateResponse,
   IndexedFederationStates,
 } from "../structs/federation-state.ts";
-import { method } from "./method.ts";
+import { read, requiring, write } from "./method.ts";
 
-export const federationStateApply = method("FederationState.Apply", FederationStateRequest, bool);
-export const federationStateGet = method(
-  "FederationState.Get",
-  FederationStateQuery,
-  FederationStateResponse,
+export const federationStateApply = write("FederationState.Apply", FederationStateRequest, bool);
+export const federationStateGet = requiring(
+  "operator:read",
+  read("FederationState.Get", FederationStateQuery, FederationStateResponse),
 );
-export const federationStateList = method("FederationState.List", DCSpecificRequest, IndexedFederationStates);
-export const federationStateGateways = method(
+export const federationStateList = requiring(
+  "operator:read",
+  read("FederationState.List", DCSpecificRequest, IndexedFederationStates),
+);
+export const federationStateGateways = read(
   "FederationState.ListMeshGateways",
   DCSpecificRequest,
   DatacenterIndexedCheckServiceNodes,

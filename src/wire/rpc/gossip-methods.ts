@@ -5,10 +5,15 @@ import {
   KeyringOperationRequest,
   KeyringResponses,
 } from "../structs/gossip.ts";
-import { method } from "./method.ts";
+import { limitedAs, local, read } from "./method.ts";
 
-export const internalEventFire = method("Internal.EventFire", EventFireRequest, EventFireResponse);
-export const internalKeyringOperation = method(
+/** Any server can broadcast the event. */
+export const internalEventFire = limitedAs(
+  "write",
+  read("Internal.EventFire", EventFireRequest, EventFireResponse),
+);
+/** Every server is in every pool, and keys need no leader. */
+export const internalKeyringOperation = local(
   "Internal.KeyringOperation",
   KeyringOperationRequest,
   KeyringResponses,

@@ -11,15 +11,15 @@ import {
   KeyVersions,
   KeyVersionsRequest,
 } from "../structs/kv-history.ts";
-import { method } from "./method.ts";
+import { read, write } from "./method.ts";
 
-export const kvsVersions = method("KVS.Versions", KeyVersionsRequest, KeyVersions);
-export const kvsDeleted = method("KVS.Deleted", DeletedKeysRequest, DeletedKeys);
+export const kvsVersions = read("KVS.Versions", KeyVersionsRequest, KeyVersions);
+export const kvsDeleted = read("KVS.Deleted", DeletedKeysRequest, DeletedKeys);
 /** Returns false for a failed check-and-set. */
-export const kvsRevert = method("KVS.Revert", KeyRevertRequest, bool);
-export const kvsPurge = method("KVS.Purge", KeyPurgeRequest, bool);
-export const kvsHistoryLimits = method("KVS.HistoryLimits", DCSpecificRequest, IndexedKeyHistoryLimits);
-export const kvsSetHistoryLimits = method("KVS.SetHistoryLimits", KeyHistoryLimitsRequest, bool);
+export const kvsRevert = write("KVS.Revert", KeyRevertRequest, bool);
+export const kvsPurge = write("KVS.Purge", KeyPurgeRequest, bool);
+export const kvsHistoryLimits = read("KVS.HistoryLimits", DCSpecificRequest, IndexedKeyHistoryLimits);
+export const kvsSetHistoryLimits = write("KVS.SetHistoryLimits", KeyHistoryLimitsRequest, bool);
 
 /** Begins the error of KVS.Revert for a version that is not retained. */
 export const unknownVersionText = "Version not found";

@@ -1,12 +1,12 @@
 /** RPCs of leases. Proconsul extensions. */
 import { bool } from "../schema/scalars.ts";
 import { Lease, LeaseRegisterRequest, LeaseRequest } from "../structs/lease.ts";
-import { method } from "./method.ts";
+import { write } from "./method.ts";
 
-export const leaseRegister = method("Lease.Register", LeaseRegisterRequest, Lease);
-export const leaseRenew = method("Lease.Renew", LeaseRequest, Lease);
+export const leaseRegister = write("Lease.Register", LeaseRegisterRequest, Lease);
+export const leaseRenew = write("Lease.Renew", LeaseRequest, Lease);
 /** Returns false if the lease does not exist. */
-export const leaseRevoke = method("Lease.Revoke", LeaseRequest, bool);
+export const leaseRevoke = write("Lease.Revoke", LeaseRequest, bool);
 
 /** These begin the errors of the methods. */
 export const invalidLeaseText = "Invalid lease";

@@ -9,50 +9,50 @@ import {
   IndexedServiceList,
   IndexedServiceTopology,
 } from "../structs/mesh.ts";
-import { method } from "./method.ts";
+import { read } from "./method.ts";
 
-export const internalIntentionUpstreams = method(
+export const internalIntentionUpstreams = read(
   "Internal.IntentionUpstreams",
   ServiceSpecificRequest,
   IndexedServiceList,
 );
-export const internalIntentionUpstreamsDestination = method(
+export const internalIntentionUpstreamsDestination = read(
   "Internal.IntentionUpstreamsDestination",
   ServiceSpecificRequest,
   IndexedServiceList,
 );
 /** Lists the instances of the gateways of one kind that are linked to a service. */
-export const internalServiceGateways = method(
+export const internalServiceGateways = read(
   "Internal.ServiceGateways",
   ServiceSpecificRequest,
   IndexedCheckServiceNodes,
 );
 /** Lists a gateway's linked services with their instances. */
-export const internalGatewayServiceDump = method(
+export const internalGatewayServiceDump = read(
   "Internal.GatewayServiceDump",
   ServiceSpecificRequest,
   IndexedServiceDump,
 );
 /** All services, for mesh gateways. */
-export const catalogServiceList = method("Catalog.ServiceList", DCSpecificRequest, IndexedServiceList);
-export const internalExportedServices = method(
+export const catalogServiceList = read("Catalog.ServiceList", DCSpecificRequest, IndexedServiceList);
+export const internalExportedServices = read(
   "Internal.ExportedPeeredServices",
   DCSpecificRequest,
   IndexedExportedServiceList,
 );
 /** Lists the services exported to one peer. */
-export const internalExportedToPeer = method(
+export const internalExportedToPeer = read(
   "Internal.ExportedServicesForPeer",
   ServiceDumpRequest,
   IndexedServiceList,
 );
 /** Lists the mesh services imported from peers. */
-export const internalPeeredUpstreams = method(
+export const internalPeeredUpstreams = read(
   "Internal.PeeredUpstreams",
   DCSpecificRequest,
   IndexedPeeredServiceList,
 );
-export const internalServiceTopology = method(
+export const internalServiceTopology = read(
   "Internal.ServiceTopology",
   ServiceSpecificRequest,
   IndexedServiceTopology,

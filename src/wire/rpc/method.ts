@@ -1,10 +1,24 @@
-/** An RPC method: its wire name and its request and reply codecs. */
+/** An RPC method: its wire name, kind, rate class, permission and codecs. */
 import { ProconsulError } from "../../lib/errors.ts";
+import type { Permission } from "../acl/permission.ts";
 import type { Codec } from "../schema/codec.ts";
+
+/**
+ * A `write` runs on the leader. So does a `read`, unless it allows stale results, and servers retry it after a lost
+ * connection. Any server handles a `local` method.
+ */
+export type MethodKind = "read" | "write" | "local";
+
+/** The server's global rate limit that counts a call. */
+export type RateClass = "read" | "write" | "exempt";
 
 export interface RpcMethod<Q, R> {
   /** Wire name, such as `KVS.Get`. */
   readonly name: string;
+  readonly kind: MethodKind;
+  readonly rateClass: RateClass;
+  /** Absent if the endpoint checks permissions itself, or needs none. */
+  readonly requires?: { readonly permission: Permission; readonly on: string | undefined };
   readonly request: Codec<Q>;
   readonly reply: Codec<R>;
   /** gRPC path, if the method is called over gRPC. Request and reply are then encoded as protobuf. */
@@ -13,9 +27,43 @@ export interface RpcMethod<Q, R> {
   readonly carriesRestrictions?: true;
 }
 
-export function method<Q, R>(name: string, request: Codec<Q>, reply: Codec<R>): RpcMethod<Q, R> {
-  return { name, request, reply };
+function declare(kind: MethodKind) {
+  const rateClass = kind === "write" ? "write" : "read";
+  return <Q, R>(name: string, request: Codec<Q>, reply: Codec<R>): RpcMethod<Q, R> => ({
+    name,
+    kind,
+    rateClass,
+    request,
+    reply,
+  });
 }
+
+export const read = declare("read");
+export const write = declare("write");
+export const local = declare("local");
+
+/** Overrides the rate class where Consul's differs from the method's kind. Source: Consul's agent/consul/rate. */
+export function limitedAs<Q, R>(rateClass: RateClass, method: RpcMethod<Q, R>): RpcMethod<Q, R> {
+  return { ...method, rateClass };
+}
+
+/** Exempts a method from the rate limits, because operators must be able to reach an overloaded cluster. */
+export function unlimited<Q, R>(method: RpcMethod<Q, R>): RpcMethod<Q, R> {
+  return limitedAs("exempt", method);
+}
+
+/** Declares the permission that servers check before the endpoint runs. `on` is the field that names the resource. */
+export function requiring<Q, R>(
+  permission: Permission,
+  method: RpcMethod<Q, R>,
+  on?: FieldOf<Q, string>,
+): RpcMethod<Q, R> {
+  return { ...method, requires: { permission, on } };
+}
+
+/** Names of the fields of `T` that hold a `Value`. */
+export type FieldOf<T, Value> = { [Name in keyof T & string]: T[Name] extends Value ? Name : never }[keyof T &
+  string];
 
 export function withRestrictions<Q, R>(plain: RpcMethod<Q, R>): RpcMethod<Q, R> {
   return { ...plain, carriesRestrictions: true };

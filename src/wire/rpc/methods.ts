@@ -8,88 +8,87 @@ import * as kv from "../structs/kv.ts";
 import * as operator from "../structs/operator.ts";
 import * as session from "../structs/session.ts";
 import * as txn from "../structs/txn.ts";
-import { method } from "./method.ts";
+import { local, read, requiring, unlimited, write } from "./method.ts";
 
 const Empty = struct("Empty", {});
 const DatacentersRequest = struct("DatacentersRequest", { ...queryOptions });
 
-export const kvsApply = method("KVS.Apply", kv.KVSRequest, bool);
-export const kvsGet = method("KVS.Get", kv.KeyRequest, kv.IndexedDirEntries);
-export const kvsList = method("KVS.List", kv.KeyRequest, kv.IndexedDirEntries);
-export const kvsListKeys = method("KVS.ListKeys", kv.KeyListRequest, kv.IndexedKeyList);
-export const txnApply = method("Txn.Apply", txn.TxnRequest, txn.TxnResponse);
-export const txnRead = method("Txn.Read", txn.TxnReadRequest, txn.TxnReadResponse);
-export const sessionApply = method("Session.Apply", session.SessionRequest, str);
-export const sessionGet = method("Session.Get", session.SessionSpecificRequest, session.IndexedSessions);
-export const sessionList = method("Session.List", session.SessionSpecificRequest, session.IndexedSessions);
-export const sessionNode = method("Session.NodeSessions", NodeSpecificRequest, session.IndexedSessions);
-export const sessionRenew = method("Session.Renew", session.SessionSpecificRequest, session.IndexedSessions);
+export const kvsApply = write("KVS.Apply", kv.KVSRequest, bool);
+export const kvsGet = read("KVS.Get", kv.KeyRequest, kv.IndexedDirEntries);
+export const kvsList = read("KVS.List", kv.KeyRequest, kv.IndexedDirEntries);
+export const kvsListKeys = read("KVS.ListKeys", kv.KeyListRequest, kv.IndexedKeyList);
+export const txnApply = write("Txn.Apply", txn.TxnRequest, txn.TxnResponse);
+export const txnRead = read("Txn.Read", txn.TxnReadRequest, txn.TxnReadResponse);
+export const sessionApply = write("Session.Apply", session.SessionRequest, str);
+export const sessionGet = read("Session.Get", session.SessionSpecificRequest, session.IndexedSessions);
+export const sessionList = read("Session.List", session.SessionSpecificRequest, session.IndexedSessions);
+export const sessionNode = read("Session.NodeSessions", NodeSpecificRequest, session.IndexedSessions);
+export const sessionRenew = write("Session.Renew", session.SessionSpecificRequest, session.IndexedSessions);
 
-export const catalogRegister = method("Catalog.Register", catalog.RegisterRequest, Empty);
-export const catalogDeregister = method("Catalog.Deregister", catalog.DeregisterRequest, Empty);
-export const catalogDatacenters = method("Catalog.ListDatacenters", DatacentersRequest, list(str));
-export const catalogNodes = method("Catalog.ListNodes", DCSpecificRequest, catalog.IndexedNodes);
-export const catalogServices = method("Catalog.ListServices", DCSpecificRequest, catalog.IndexedServices);
-export const catalogServiceNodes = method(
+export const catalogRegister = write("Catalog.Register", catalog.RegisterRequest, Empty);
+export const catalogDeregister = write("Catalog.Deregister", catalog.DeregisterRequest, Empty);
+export const catalogDatacenters = local("Catalog.ListDatacenters", DatacentersRequest, list(str));
+export const catalogNodes = read("Catalog.ListNodes", DCSpecificRequest, catalog.IndexedNodes);
+export const catalogServices = read("Catalog.ListServices", DCSpecificRequest, catalog.IndexedServices);
+export const catalogServiceNodes = read(
   "Catalog.ServiceNodes",
   catalog.ServiceSpecificRequest,
   catalog.IndexedServiceNodes,
 );
-export const catalogNodeServices = method(
+export const catalogNodeServices = read(
   "Catalog.NodeServices",
   NodeSpecificRequest,
   catalog.IndexedNodeServices,
 );
 /** Returns the virtual IP of a mesh service, or "" if it has none. */
-export const catalogVirtualIp = method("Catalog.VirtualIPForService", catalog.ServiceSpecificRequest, str);
-export const catalogNodeServiceList = method(
+export const catalogVirtualIp = read("Catalog.VirtualIPForService", catalog.ServiceSpecificRequest, str);
+export const catalogNodeServiceList = read(
   "Catalog.NodeServiceList",
   NodeSpecificRequest,
   catalog.IndexedNodeServiceList,
 );
-export const healthChecksInState = method(
+export const healthChecksInState = read(
   "Health.ChecksInState",
   catalog.ChecksInStateRequest,
   catalog.IndexedHealthChecks,
 );
-export const healthNodeChecks = method("Health.NodeChecks", NodeSpecificRequest, catalog.IndexedHealthChecks);
-export const healthServiceChecks = method(
+export const healthNodeChecks = read("Health.NodeChecks", NodeSpecificRequest, catalog.IndexedHealthChecks);
+export const healthServiceChecks = read(
   "Health.ServiceChecks",
   catalog.ServiceSpecificRequest,
   catalog.IndexedHealthChecks,
 );
-export const healthServiceNodes = method(
+export const healthServiceNodes = read(
   "Health.ServiceNodes",
   catalog.ServiceSpecificRequest,
   catalog.IndexedCheckServiceNodes,
 );
 
-export const coordinateNodes = method("Coordinate.ListNodes", DCSpecificRequest, operator.IndexedCoordinates);
-export const coordinateNode = method("Coordinate.Node", NodeSpecificRequest, operator.IndexedCoordinates);
-export const statusLeader = method("Status.Leader", DCSpecificRequest, str);
-export const statusPeers = method("Status.Peers", DCSpecificRequest, list(str));
-export const raftConfiguration = method(
-  "Operator.RaftGetConfiguration",
-  DCSpecificRequest,
-  operator.RaftConfigurationResponse,
+export const coordinateNodes = read("Coordinate.ListNodes", DCSpecificRequest, operator.IndexedCoordinates);
+export const coordinateNode = requiring(
+  "node:read",
+  read("Coordinate.Node", NodeSpecificRequest, operator.IndexedCoordinates),
+  "Node",
 );
-export const raftRemovePeerByAddress = method(
-  "Operator.RaftRemovePeerByAddress",
-  operator.RaftRemovePeerRequest,
-  Empty,
+export const statusLeader = unlimited(local("Status.Leader", DCSpecificRequest, str));
+export const statusPeers = unlimited(local("Status.Peers", DCSpecificRequest, list(str)));
+export const raftConfiguration = requiring(
+  "operator:read",
+  unlimited(read("Operator.RaftGetConfiguration", DCSpecificRequest, operator.RaftConfigurationResponse)),
 );
-export const raftRemovePeerById = method(
-  "Operator.RaftRemovePeerByID",
-  operator.RaftRemovePeerRequest,
-  Empty,
+export const raftRemovePeerByAddress = requiring(
+  "operator:write",
+  unlimited(write("Operator.RaftRemovePeerByAddress", operator.RaftRemovePeerRequest, Empty)),
 );
-export const autopilotGetConfiguration = method(
-  "Operator.AutopilotGetConfiguration",
-  DCSpecificRequest,
-  operator.AutopilotConfig,
+export const raftRemovePeerById = requiring(
+  "operator:write",
+  unlimited(write("Operator.RaftRemovePeerByID", operator.RaftRemovePeerRequest, Empty)),
 );
-export const autopilotSetConfiguration = method(
-  "Operator.AutopilotSetConfiguration",
-  operator.AutopilotSetConfigRequest,
-  bool,
+export const autopilotGetConfiguration = requiring(
+  "operator:read",
+  unlimited(read("Operator.AutopilotGetConfiguration", DCSpecificRequest, operator.AutopilotConfig)),
+);
+export const autopilotSetConfiguration = requiring(
+  "operator:write",
+  unlimited(write("Operator.AutopilotSetConfiguration", operator.AutopilotSetConfigRequest, bool)),
 );

@@ -17,32 +17,50 @@ import {
   TransferLeaderResponse,
   Usage,
 } from "../structs/operator-state.ts";
-import { method } from "./method.ts";
+import { local, read, requiring, unlimited, write } from "./method.ts";
 
 const Empty = struct("Empty", {});
 
-export const catalogGatewayServices = method(
-  "Catalog.GatewayServices",
-  ServiceSpecificRequest,
-  IndexedGatewayServices,
+export const catalogGatewayServices = requiring(
+  "service:read",
+  read("Catalog.GatewayServices", ServiceSpecificRequest, IndexedGatewayServices),
+  "ServiceName",
 );
-export const coordinateUpdate = method("Coordinate.Update", CoordinateUpdateRequest, Empty);
-export const coordinateDatacenters = method("Coordinate.ListDatacenters", Empty, list(DatacenterMap));
-export const operatorServerHealth = method("Operator.ServerHealth", DCSpecificRequest, OperatorHealthReply);
-export const operatorAutopilotState = method(
-  "Operator.AutopilotState",
-  DCSpecificRequest,
-  AutopilotStateReply,
+export const coordinateUpdate = write("Coordinate.Update", CoordinateUpdateRequest, Empty);
+export const coordinateDatacenters = local("Coordinate.ListDatacenters", Empty, list(DatacenterMap));
+/** Only the leader has this data, so stale reads are not allowed. */
+export const operatorServerHealth = requiring(
+  "operator:read",
+  unlimited(write("Operator.ServerHealth", DCSpecificRequest, OperatorHealthReply)),
 );
-export const operatorUsage = method("Operator.Usage", OperatorUsageRequest, Usage);
+export const operatorAutopilotState = requiring(
+  "operator:read",
+  unlimited(write("Operator.AutopilotState", DCSpecificRequest, AutopilotStateReply)),
+);
+export const operatorUsage = requiring(
+  "operator:read",
+  unlimited(read("Operator.Usage", OperatorUsageRequest, Usage)),
+);
 export const operatorTransferLeader = {
-  ...method("Operator.TransferLeader", TransferLeaderRequest, TransferLeaderResponse),
+  ...requiring(
+    "operator:write",
+    unlimited(write("Operator.TransferLeader", TransferLeaderRequest, TransferLeaderResponse)),
+  ),
   grpc: "/hashicorp.consul.internal.operator.OperatorService/TransferLeader",
 } as const;
 
-/** Only Proconsul servers have this. */
-export const operatorReportBackup = method("Operator.ReportBackup", BackupReportRequest, bool);
+/** Only Proconsul servers have this. It needs the permission that a snapshot needs. */
+export const operatorReportBackup = requiring(
+  "acl:write",
+  unlimited(write("Operator.ReportBackup", BackupReportRequest, bool)),
+);
 
 /** Only Proconsul servers have these two. The names differ from Consul's, whose messages are not public. */
-export const operatorFeatureGates = method("Operator.ReadGates", DCSpecificRequest, IndexedFeatureGates);
-export const operatorSetFeatureGate = method("Operator.WriteGate", FeatureGateWrite, FeatureGateSetResponse);
+export const operatorFeatureGates = requiring(
+  "operator:read",
+  unlimited(read("Operator.ReadGates", DCSpecificRequest, IndexedFeatureGates)),
+);
+export const operatorSetFeatureGate = requiring(
+  "operator:write",
+  unlimited(write("Operator.WriteGate", FeatureGateWrite, FeatureGateSetResponse)),
+);

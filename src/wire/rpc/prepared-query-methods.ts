@@ -2,31 +2,27 @@
 import { str } from "../schema/scalars.ts";
 import { DCSpecificRequest } from "../structs/common.ts";
 import * as query from "../structs/prepared-query.ts";
-import { method } from "./method.ts";
+import { read, write } from "./method.ts";
 
 /** Returns the query's ID. */
-export const preparedQueryApply = method("PreparedQuery.Apply", query.PreparedQueryRequest, str);
-export const preparedQueryGet = method(
+export const preparedQueryApply = write("PreparedQuery.Apply", query.PreparedQueryRequest, str);
+export const preparedQueryGet = read(
   "PreparedQuery.Get",
   query.PreparedQuerySpecificRequest,
   query.IndexedPreparedQueries,
 );
-export const preparedQueryList = method(
-  "PreparedQuery.List",
-  DCSpecificRequest,
-  query.IndexedPreparedQueries,
-);
-export const preparedQueryExecute = method(
+export const preparedQueryList = read("PreparedQuery.List", DCSpecificRequest, query.IndexedPreparedQueries);
+export const preparedQueryExecute = read(
   "PreparedQuery.Execute",
   query.PreparedQueryExecuteRequest,
   query.PreparedQueryExecuteResponse,
 );
-export const preparedQueryExecuteRemote = method(
+export const preparedQueryExecuteRemote = read(
   "PreparedQuery.ExecuteRemote",
   query.PreparedQueryExecuteRemoteRequest,
   query.PreparedQueryExecuteResponse,
 );
-export const preparedQueryExplain = method(
+export const preparedQueryExplain = read(
   "PreparedQuery.Explain",
   query.PreparedQueryExecuteRequest,
   query.PreparedQueryExplainResponse,

@@ -3,7 +3,7 @@ import type { Infer } from "../schema/codec.ts";
 import { str, uint } from "../schema/scalars.ts";
 import { struct } from "../schema/struct.ts";
 import { ServerReport, ServerReportRequest } from "../structs/quorum.ts";
-import { method } from "./method.ts";
+import { local, unlimited } from "./method.ts";
 
 const Empty = struct("Empty", {});
 
@@ -11,7 +11,7 @@ const Empty = struct("Empty", {});
 export const RaftStats = struct("RaftStats", { LastContact: str, LastTerm: uint, LastIndex: uint });
 export type RaftStats = Infer<typeof RaftStats>;
 
-export const statusPing = method("Status.Ping", Empty, Empty);
-export const statusRaftStats = method("Status.RaftStats", Empty, RaftStats);
+export const statusPing = unlimited(local("Status.Ping", Empty, Empty));
+export const statusRaftStats = unlimited(local("Status.RaftStats", Empty, RaftStats));
 /** A Proconsul extension. */
-export const statusReport = method("Status.Report", ServerReportRequest, ServerReport);
+export const statusReport = unlimited(local("Status.Report", ServerReportRequest, ServerReport));

@@ -1,6 +1,6 @@
 /** Change stream RPC. A Proconsul extension. */
 import { StreamReply, StreamRequest } from "../structs/stream.ts";
-import { method } from "./method.ts";
+import { read } from "./method.ts";
 
 /** Returns rows or changes as soon as there are any, or an empty reply after `MaxQueryTime`. */
-export const streamRead = method("Stream.Read", StreamRequest, StreamReply);
+export const streamRead = read("Stream.Read", StreamRequest, StreamReply);

@@ -1,9 +1,11 @@
 /** RPC for assigning virtual IPs manually. Source: Consul's internal_endpoint.go. */
 import { ManualVirtualIpsRequest, ManualVirtualIpsResponse } from "../structs/virtual-ip.ts";
-import { method } from "./method.ts";
+import { limitedAs, requiring, write } from "./method.ts";
 
-export const internalManualVirtualIps = method(
-  "Internal.AssignManualServiceVIPs",
-  ManualVirtualIpsRequest,
-  ManualVirtualIpsResponse,
+export const internalManualVirtualIps = requiring(
+  "mesh:write",
+  limitedAs(
+    "read",
+    write("Internal.AssignManualServiceVIPs", ManualVirtualIpsRequest, ManualVirtualIpsResponse),
+  ),
 );

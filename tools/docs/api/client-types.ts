@@ -45,7 +45,7 @@ const parameterTypes: Readonly<Record<Parameter["kind"], string>> = {
   // Unlike a flag, `false` is sent explicitly.
   choice: '"true" | "false"',
   text: "string",
-  "integer": "number | string",
+  integer: "number | string",
   duration: "string",
 };
 

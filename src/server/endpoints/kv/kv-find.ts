@@ -37,6 +37,4 @@ async function find(server: ServerContext, request: KeyFindRequest, caller: Call
   return { ...search.found(), ...meta };
 }
 
-export const kvFindEndpoints: readonly AnyEndpoint[] = [
-  endpoint({ method: kvsFind, kind: "read", handle: find }),
-];
+export const kvFindEndpoints: readonly AnyEndpoint[] = [endpoint({ method: kvsFind, handle: find })];

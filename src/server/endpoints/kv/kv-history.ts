@@ -125,7 +125,6 @@ async function setLimits(
 
 const readLimits = endpoint({
   method: methods.kvsHistoryLimits,
-  kind: "read",
   handle: async (server, request, caller) => {
     const { value: Limits, meta } = await blockingRead({ server, caller }, request, (scope) => {
       requirePermission(caller.authorizer, "operator:read");
@@ -136,10 +135,10 @@ const readLimits = endpoint({
 });
 
 export const kvHistoryEndpoints: readonly AnyEndpoint[] = [
-  endpoint({ method: methods.kvsVersions, kind: "read", handle: versions }),
-  endpoint({ method: methods.kvsDeleted, kind: "read", handle: deleted }),
-  endpoint({ method: methods.kvsRevert, kind: "write", handle: revert }),
-  endpoint({ method: methods.kvsPurge, kind: "write", handle: purge }),
-  endpoint({ method: methods.kvsSetHistoryLimits, kind: "write", handle: setLimits }),
+  endpoint({ method: methods.kvsVersions, handle: versions }),
+  endpoint({ method: methods.kvsDeleted, handle: deleted }),
+  endpoint({ method: methods.kvsRevert, handle: revert }),
+  endpoint({ method: methods.kvsPurge, handle: purge }),
+  endpoint({ method: methods.kvsSetHistoryLimits, handle: setLimits }),
   readLimits,
 ];

@@ -141,7 +141,6 @@ function entriesEndpoint(
 ): AnyEndpoint {
   return endpoint<KeyRequest, IndexedDirEntries>({
     method,
-    kind: "read",
     handle: async (server, request, caller) =>
       replyOf(caller, await blockingRead({ server, caller }, request, readOf(server, request, caller))),
     now: (server, request, caller) => {
@@ -185,7 +184,6 @@ function keysReply({ aclFilter }: FilterContext, { value, meta }: Found<ByteStri
 
 const listKeys = endpoint<KeyListRequest, IndexedKeyList>({
   method: kvsListKeys,
-  kind: "read",
   handle: async (server, request, caller) => {
     const filterContext = { aclFilter: new AclFilter(caller) };
     const read = keysRead(server, request, { caller, rights: filterContext });
@@ -235,7 +233,7 @@ function* keysBelow(
 }
 
 export const kvEndpoints: readonly AnyEndpoint[] = [
-  endpoint({ method: kvsApply, kind: "write", handle: apply }),
+  endpoint({ method: kvsApply, handle: apply }),
   entriesEndpoint(kvsGet, keyRead, keyReply),
   entriesEndpoint(kvsList, prefixRead, prefixReply),
   listKeys,

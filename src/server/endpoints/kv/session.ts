@@ -195,9 +195,9 @@ function readable(
 }
 
 export const sessionEndpoints: readonly AnyEndpoint[] = [
-  endpoint({ method: sessionApply, kind: "write", handle: apply }),
-  endpoint({ method: getMethod, kind: "read", handle: get }),
-  endpoint({ method: listMethod, kind: "read", handle: list }),
-  endpoint({ method: sessionNode, kind: "read", handle: ofNode }),
-  endpoint({ method: sessionRenew, kind: "write", handle: renew }),
+  endpoint({ method: sessionApply, handle: apply }),
+  endpoint({ method: getMethod, handle: get }),
+  endpoint({ method: listMethod, handle: list }),
+  endpoint({ method: sessionNode, handle: ofNode }),
+  endpoint({ method: sessionRenew, handle: renew }),
 ];

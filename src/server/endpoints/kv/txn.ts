@@ -62,6 +62,6 @@ function mayRead(authorizer: Authorizer, { KV, Node, Service, Check }: TxnResult
 }
 
 export const txnEndpoints: readonly AnyEndpoint[] = [
-  endpoint({ method: applyMethod, kind: "write", handle: apply }),
-  endpoint({ method: readMethod, kind: "read", handle: read }),
+  endpoint({ method: applyMethod, handle: apply }),
+  endpoint({ method: readMethod, handle: read }),
 ];

@@ -76,7 +76,6 @@ function refuseExports({ Entry, Datacenter }: ConfigEntryRequest): void {
 
 const apply = endpoint({
   method: methods.configEntryApply,
-  kind: "write",
   handle: async (server, request, caller) => {
     // Config entries are global and written in the primary datacenter.
     const { primary } = server;
@@ -106,7 +105,6 @@ const apply = endpoint({
 
 const remove = endpoint({
   method: methods.configEntryDelete,
-  kind: "write",
   handle: async (server, request, caller) => {
     const { primary } = server;
     if (primary !== undefined)
@@ -127,7 +125,6 @@ const remove = endpoint({
 
 const get = endpoint({
   method: methods.configEntryGet,
-  kind: "read",
   handle: async (server, request, caller) => {
     const kind = knownKind(request.Kind);
     requireEntryRead(caller.authorizer, emptyEntry(kind, request.Name));
@@ -175,7 +172,6 @@ function visibleEntries(
 
 const list = endpoint({
   method: methods.configEntryList,
-  kind: "read",
   handle: async (server, request, caller) => {
     const { Kind, Filter } = request;
     if (Kind !== "") knownKind(Kind);
@@ -202,7 +198,6 @@ const oldKinds: readonly string[] = [
 
 const listAll = endpoint({
   method: methods.configEntryListAll,
-  kind: "read",
   handle: async (server, request, caller) => {
     const given = request.Kinds ?? [];
     const kinds = new Set<string>(given.length === 0 ? oldKinds : given);

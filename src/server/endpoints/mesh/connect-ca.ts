@@ -49,7 +49,6 @@ function trustedRoots(scope: Scope): ReadResult<TrustedRoots> {
 
 const roots = endpoint({
   method: methods.connectCaRoots,
-  kind: "read",
   handle: async (server, request, caller) => {
     authorityOf(server);
     const read = (scope: Scope): ReadResult<TrustedRoots> => trustedRoots(scope);
@@ -60,7 +59,6 @@ const roots = endpoint({
 
 const configurationGet = endpoint({
   method: methods.connectCaConfigurationGet,
-  kind: "read",
   handle: async (server, _request, caller) => {
     authorityOf(server);
     requireOperator(caller);
@@ -72,7 +70,6 @@ const configurationGet = endpoint({
 
 const configurationSet = endpoint({
   method: methods.connectCaConfigurationSet,
-  kind: "write",
   handle: async (server, { Config }, caller) => {
     const authority = authorityOf(server);
     requireOperator(caller);
@@ -84,13 +81,11 @@ const configurationSet = endpoint({
 
 const sign = endpoint({
   method: methods.connectCaSign,
-  kind: "write",
   handle: async (server, { CSR }, { authorizer }) => authorityOf(server).sign(CSR, authorizer),
 });
 
 const signIntermediate = endpoint({
   method: methods.connectCaSignIntermediate,
-  kind: "write",
   handle: async (server, { CSR }, { authorizer }) => authorityOf(server).signIntermediate(CSR, authorizer),
 });
 

@@ -18,7 +18,6 @@ const kinds = ["service-defaults", "service-router", "service-splitter", "servic
 
 const get = endpoint({
   method: discoveryChainGet,
-  kind: "read",
   handle: async (server, request, caller) => {
     const { Name: service, EvaluateInDatacenter } = request;
     if (server.authority === undefined) throw new RpcError(connectOffText);

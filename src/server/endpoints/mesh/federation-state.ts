@@ -12,7 +12,6 @@ import { proposeFederationState } from "../../../fsm/federation-commands.ts";
 /** Each datacenter's leader writes its own state, which is forwarded to the primary. */
 const apply = endpoint({
   method: methods.federationStateApply,
-  kind: "write",
   handle: async ({ consensus, clock, primary, settings }, request, { authorizer, signal }) => {
     if (primary !== undefined) {
       const there = { ...request, Datacenter: settings.primaryDatacenter };
@@ -31,9 +30,7 @@ const apply = endpoint({
 
 const get = endpoint({
   method: methods.federationStateGet,
-  kind: "read",
   handle: async (server, request, caller) => {
-    requirePermission(caller.authorizer, "operator:read");
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) =>
       readFederationStates(scope),
     );
@@ -43,9 +40,7 @@ const get = endpoint({
 
 const list = endpoint({
   method: methods.federationStateList,
-  kind: "read",
   handle: async (server, request, caller) => {
-    requirePermission(caller.authorizer, "operator:read");
     const { value: States, meta } = await blockingRead({ server, caller }, request, (scope) =>
       readFederationStates(scope),
     );
@@ -55,7 +50,6 @@ const list = endpoint({
 
 const gateways = endpoint({
   method: methods.federationStateGateways,
-  kind: "read",
   handle: async (server, request, caller) => {
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) =>
       readFederationStates(scope),

@@ -14,7 +14,6 @@ import type { Scope } from "../../../state/store/scope.ts";
 
 const serviceGateways = endpoint({
   method: internalServiceGateways,
-  kind: "read",
   handle: async (server, request, caller) => {
     const { ServiceName: service, ServiceKind: kind } = request;
     if (service === "") throw new RpcError("Must provide gateway name");
@@ -33,7 +32,6 @@ const serviceGateways = endpoint({
 
 const gatewayServiceDump = endpoint({
   method: internalGatewayServiceDump,
-  kind: "read",
   handle: async (server, request, caller) => {
     const { ServiceName: gateway } = request;
     if (gateway === "") throw new RpcError("Must provide gateway name");

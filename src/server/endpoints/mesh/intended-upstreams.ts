@@ -50,13 +50,11 @@ async function upstreams(
 
 const toServices = endpoint({
   method: internalIntentionUpstreams,
-  kind: "read",
   handle: (server, request, caller) => upstreams({ server, caller, toDestinations: false }, request),
 });
 
 const toDestinations = endpoint({
   method: internalIntentionUpstreamsDestination,
-  kind: "read",
   handle: (server, request, caller) => upstreams({ server, caller, toDestinations: true }, request),
 });
 

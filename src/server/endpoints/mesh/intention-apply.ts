@@ -31,7 +31,6 @@ function demandWrite(authorizer: Authorizer, { DestinationName: name }: Intentio
 
 export const intentionApply = endpoint({
   method: methods.intentionApply,
-  kind: "write",
   handle: async (server, request, { authorizer, signal }) => {
     const { authority, primary, settings } = server;
     if (authority === undefined) throw new RpcError(connectOffText);

@@ -56,7 +56,6 @@ function findExact(
 
 const get = endpoint({
   method: methods.intentionGet,
-  kind: "read",
   handle: async (server, request, caller) => {
     requireMesh(server);
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
@@ -71,7 +70,6 @@ const get = endpoint({
 
 const list = endpoint({
   method: methods.intentionList,
-  kind: "read",
   handle: async (server, request, caller) => {
     requireMesh(server);
     const filter = rowFilter(server, request, Intention);
@@ -96,7 +94,6 @@ function stateOf(matches: readonly (readonly Intention[])[]): string {
 
 const match = endpoint({
   method: methods.intentionMatch,
-  kind: "read",
   handle: async (server, request, caller) => {
     requireMesh(server);
     const { Type: side, Entries } = request.Match ?? { Type: "", Entries: null };
@@ -122,7 +119,6 @@ const match = endpoint({
 
 const aboutGateway = endpoint({
   method: methods.internalGatewayIntentions,
-  kind: "read",
   handle: async (server, request, caller) => {
     const { store } = server;
     const [gateway, ...more] = request.Match?.Entries ?? [];
@@ -146,7 +142,6 @@ const aboutGateway = endpoint({
 
 const check = endpoint({
   method: methods.intentionCheck,
-  kind: "read",
   handle: async (server, { Check }, caller) => {
     requireMesh(server);
     if (Check === null) throw new RpcError("Check must be specified on args");

@@ -20,7 +20,6 @@ import type { Scope } from "../../../state/store/scope.ts";
 
 const allServices = endpoint({
   method: catalogServiceList,
-  kind: "read",
   readsPeers: true,
   handle: async (server, request, caller) => {
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
@@ -34,7 +33,6 @@ const allServices = endpoint({
 
 const exportedToAll = endpoint({
   method: internalExportedServices,
-  kind: "read",
   handle: async (server, request, caller) => {
     const read = (scope: Scope): ReadResult<readonly ExportsToPeer[]> => {
       const peerings = listPeerings(scope);
@@ -63,7 +61,6 @@ interface ExportsToPeer {
 
 const exportedToOne = endpoint({
   method: internalExportedToPeer,
-  kind: "read",
   handle: async (server, request, caller) => {
     const { PeerName: peer } = request;
     if (peer === "") throw new RpcError("must provide PeerName");
@@ -101,7 +98,6 @@ const named = (names: readonly string[]): readonly { readonly Name: string }[] =
 /** Intentions do not cross clusters, so any mesh service may have these as upstreams. */
 const peeredUpstreams = endpoint({
   method: internalPeeredUpstreams,
-  kind: "read",
   handle: async (server, request, caller) => {
     const { authorizer } = caller;
     if (!authorizer.maySome("service:write"))

@@ -1,5 +1,4 @@
 /** `ConfigEntry.ResolveServiceConfig`. Source: Consul's config_endpoint.go. */
-import { requirePermission } from "../../../acl/authorizer.ts";
 import { configEntriesIndex, entriesOf } from "../../../state/mesh/config-entries.ts";
 import { resolveServiceConfig } from "../../../mesh/service-config/resolve.ts";
 import * as methods from "../../../wire/rpc/config-entry-methods.ts";
@@ -13,9 +12,7 @@ import type { Scope } from "../../../state/store/scope.ts";
 
 const resolve = endpoint({
   method: methods.resolveServiceConfig,
-  kind: "read",
   handle: async (server, request, caller) => {
-    requirePermission(caller.authorizer, "service:read", request.Name);
     const read = (scope: Scope): ReadResult<ServiceConfigResponse> => {
       const find = entriesOf(scope);
       requireStoredRead(caller.authorizer, find, { service: request.Name, kinds: ["service-defaults"] });

@@ -14,7 +14,6 @@ const kinds: readonly string[] = ["", "ingress-gateway", "api-gateway"];
 
 const topology = endpoint({
   method: internalServiceTopology,
-  kind: "read",
   handle: async (server, request, caller) => {
     const { ServiceName: service, ServiceKind: kind } = request;
     const { store, access, settings } = server;

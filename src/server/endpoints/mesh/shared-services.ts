@@ -1,5 +1,4 @@
 /** Lists the services that the cluster exports to peers and imports from them. */
-import { requirePermission } from "../../../acl/authorizer.ts";
 import { isPeeringLive } from "../../../domain/peering-state.ts";
 import { meshServices, namesOfKinds } from "../../../state/catalog/reads.ts";
 import { listPeerings } from "../../../state/mesh/peerings.ts";
@@ -23,9 +22,7 @@ function listEndpoint<Row>(
 ): AnyEndpoint {
   return endpoint({
     method,
-    kind: "read",
     handle: async (server, request, caller) => {
-      requirePermission(caller.authorizer, "mesh:read");
       const filter = rowFilter(server, request, row) ?? (() => true);
       const read = (scope: Scope): ReadResult<readonly Row[]> => {
         const { index, value } = list(scope);

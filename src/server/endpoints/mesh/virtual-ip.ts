@@ -1,5 +1,4 @@
 /** `Internal.AssignManualServiceVIPs`. Source: Consul's internal_endpoint.go. */
-import { requirePermission } from "../../../acl/authorizer.ts";
 import { propose } from "../../../fsm/propose.ts";
 import { manualVirtualIps } from "../../../fsm/virtual-ip-commands.ts";
 import { quoteGo } from "../../../lib/go/quote.ts";
@@ -13,9 +12,7 @@ const addressesMax = 8;
 
 const assign = endpoint({
   method: internalManualVirtualIps,
-  kind: "write",
-  handle: async ({ consensus }, { Service: name, ManualVIPs: addresses }, { authorizer }) => {
-    requirePermission(authorizer, "mesh:write");
+  handle: async ({ consensus }, { Service: name, ManualVIPs: addresses }) => {
     if ((addresses ?? []).length > addressesMax)
       throw new RpcError(
         `cannot associate more than ${addressesMax} manual virtual IPs with the same service`,

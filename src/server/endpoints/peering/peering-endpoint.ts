@@ -11,7 +11,7 @@ export interface PeeringCall {
   readonly deps: PeeringDeps;
 }
 
-interface PeeringEndpoint<Q, R> extends Pick<Endpoint<Q, R>, "method" | "kind"> {
+interface PeeringEndpoint<Q, R> extends Pick<Endpoint<Q, R>, "method"> {
   /** The request duration is recorded as `peering.NAME`. */
   readonly timer: string;
   answer(call: PeeringCall, request: Q): Promise<R>;
@@ -20,13 +20,11 @@ interface PeeringEndpoint<Q, R> extends Pick<Endpoint<Q, R>, "method" | "kind"> 
 /** Declares an endpoint that rejects all requests if peering is disabled. */
 export function peeringEndpoint<Q extends { readonly Partition: string }, R>({
   method,
-  kind,
   timer,
   answer,
 }: PeeringEndpoint<Q, R>): AnyEndpoint {
   return endpoint({
     method,
-    kind,
     handle: async (server, request, caller) => {
       const deps = depsOf(server);
       checkPartition(request);

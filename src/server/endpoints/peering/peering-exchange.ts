@@ -14,7 +14,6 @@ import { endpoint, type AnyEndpoint } from "../../context.ts";
 
 const exchange = endpoint({
   method: peeringExchangeSecret,
-  kind: "write",
   handle: async ({ clock, consensus, metrics, store, uuid }, { PeerID, EstablishmentSecret }) => {
     const startMs = clock.monotonicMs();
     const known = getPeeringSecrets(store, PeerID)?.Establishment?.SecretID ?? "";

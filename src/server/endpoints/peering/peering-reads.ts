@@ -21,7 +21,6 @@ import type { Scope } from "../../../state/store/scope.ts";
 
 const read = peeringEndpoint({
   method: methods.peeringRead,
-  kind: "read",
   timer: "read",
   answer: async ({ server, caller, deps }, request) => {
     requirePermission(caller.authorizer, "peering:read");
@@ -36,7 +35,6 @@ const read = peeringEndpoint({
 
 const list = peeringEndpoint({
   method: methods.peeringList,
-  kind: "read",
   timer: "list",
   answer: async ({ server, caller, deps }, request) => {
     requirePermission(caller.authorizer, "peering:read");
@@ -80,7 +78,6 @@ function orNull(names: readonly string[]): readonly string[] | null {
 
 const trustBundleRead = peeringEndpoint({
   method: methods.trustBundleRead,
-  kind: "read",
   timer: "trust_bundle_read",
   answer: async ({ server, caller }, request) => {
     const { authorizer } = caller;
@@ -94,7 +91,6 @@ const trustBundleRead = peeringEndpoint({
 
 const trustBundleListByService = peeringEndpoint({
   method: methods.trustBundleListByService,
-  kind: "read",
   timer: "trust_bundle_list_by_service",
   answer: async ({ server, caller }, request) => {
     const { ServiceName: service, Kind } = request;

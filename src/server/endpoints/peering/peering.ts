@@ -20,7 +20,6 @@ const takenNameText = "A peering already exists with the name";
 
 const generateToken = peeringEndpoint({
   method: methods.peeringGenerateToken,
-  kind: "write",
   timer: "generate_token",
   answer: async ({ server, caller, deps }, request) => {
     checkNewPeer(request);
@@ -79,7 +78,6 @@ async function writeAccepting(
 
 const establish = peeringEndpoint({
   method: methods.peeringEstablish,
-  kind: "write",
   timer: "establish",
   answer: async (call, request) => {
     const { server, caller, deps } = call;
@@ -132,7 +130,6 @@ function dialingPeering(
 
 const remove = peeringEndpoint({
   method: methods.peeringDelete,
-  kind: "write",
   timer: "delete",
   answer: async ({ server, caller }, request) => {
     requirePermission(caller.authorizer, "peering:write");

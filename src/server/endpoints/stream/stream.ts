@@ -110,6 +110,4 @@ function onOutdated(server: ServerContext, request: StreamRequest, end: () => vo
   return { [Symbol.dispose]: () => void shared.waiting.delete(end) };
 }
 
-export const streamEndpoints: readonly AnyEndpoint[] = [
-  endpoint({ method: streamRead, kind: "read", handle: read }),
-];
+export const streamEndpoints: readonly AnyEndpoint[] = [endpoint({ method: streamRead, handle: read })];
