@@ -18,9 +18,9 @@ const checkCount = Number(option("--checks", "1000"));
 const intervalSeconds = Number(option("--interval", "10"));
 const seconds = Number(option("--seconds", "30"));
 
-let askedCount = 0;
+let requestCount = 0;
 const server = createServer((_request, response) => {
-  askedCount += 1;
+  requestCount += 1;
   response.end("up and well");
 });
 await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
@@ -47,12 +47,12 @@ async function measure(target: Target): Promise<void> {
     if (!answer.ok) throw new Error(await answer.text());
   }
   await Bun.sleep(intervalSeconds * 1000);
-  askedCount = 0;
+  requestCount = 0;
   const busy = await load(target);
   const percent = (share: number): string => `${(100 * share).toFixed(1)} %`;
-  const asked = (askedCount / seconds).toFixed(0);
+  const request = (requestCount / seconds).toFixed(0);
   const memory = target.memoryMib().toFixed(0);
-  const cells = [target.name, checkCount, asked, percent(idle), percent(busy), memory];
+  const cells = [target.name, checkCount, request, percent(idle), percent(busy), memory];
   console.log(`| ${cells.join(" | ")} |`);
 }
 

@@ -90,10 +90,10 @@ async function main(argv: readonly string[]): Promise<void> {
     seconds: Number(value("--seconds") ?? 3),
     agents: agents === undefined ? undefined : Number(agents),
   };
-  const own = await measure(value("--program") ?? join(import.meta.dirname, "../bin/proconsul"), options);
+  const subject = await measure(value("--program") ?? join(import.meta.dirname, "../bin/proconsul"), options);
   const peer = options.peer === undefined ? [] : await measure(options.peer, options);
   console.log("| three servers, clients | Proconsul | peer | ratio |\n|---|---|---|---|");
-  for (const { name, value: ours, lessIsBetter = false } of own) {
+  for (const { name, value: ours, lessIsBetter = false } of subject) {
     const theirs = peer.find((figure) => figure.name === name)?.value;
     const ratio = theirs === undefined ? "" : `${(lessIsBetter ? theirs / ours : ours / theirs).toFixed(1)}×`;
     console.log(`| ${name} | ${shown(ours)} | ${theirs === undefined ? "" : shown(theirs)} | ${ratio} |`);

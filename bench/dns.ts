@@ -76,12 +76,12 @@ function shown(rate: number): string {
 async function main(): Promise<void> {
   const ask = dnsLoadGenerator();
   const seconds = Number(option("--seconds") ?? 3);
-  const own = option("--program") ?? join(import.meta.dirname, "../bin/proconsul");
+  const ours = option("--program") ?? join(import.meta.dirname, "../bin/proconsul");
   const peer = option("--peer");
   const role = roles.find((one) => one === option("--role")) ?? "leader";
   const settings = { useCache: process.argv.includes("--cache") };
   const programs = [
-    { name: "proconsul", path: own },
+    { name: "proconsul", path: ours },
     ...(peer === undefined ? [] : [{ name: "peer", path: peer }]),
   ];
   const targets: DnsTarget[] = [];

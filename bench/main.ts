@@ -120,9 +120,9 @@ async function main(): Promise<void> {
   const targets: Target[] = [];
   try {
     const https = await (await testAuthority(folder)).issue(["localhost"]);
-    const own = join(import.meta.dirname, "../bin/proconsul");
+    const ours = join(import.meta.dirname, "../bin/proconsul");
     const extra = options.hcl === undefined ? [] : ["-hcl", options.hcl];
-    targets.push(await startTarget("proconsul", own, { https, extra }));
+    targets.push(await startTarget("proconsul", ours, { https, extra }));
     for (const name of ["peer", "before"] as const) {
       const program = options[name];
       if (program !== undefined) targets.push(await startTarget(name, program, { https }));

@@ -30,7 +30,7 @@ for (const path of ["bin", "dist/app", "package.json"])
   cpSync(join(root, path), join(installed, path), { recursive: true });
 symlinkSync(join(root, "node_modules"), join(installed, "node_modules"));
 
-const own = Object.entries({
+const ours = Object.entries({
   executable: join(root, "dist/proconsul"),
   "npm package": join(installed, "bin/proconsul"),
   checkout: join(root, "bin/proconsul"),
@@ -42,7 +42,7 @@ const peer: Row | undefined =
   values.peer === undefined
     ? undefined
     : { name: "peer, server", program: values.peer, extra: [], samples: [] };
-const rows = peer === undefined ? own : [...own, peer];
+const rows = peer === undefined ? ours : [...ours, peer];
 
 function median({ samples }: Row, key: keyof Startup): number {
   return samples.map((sample) => sample[key]).toSorted((a, b) => a - b)[samples.length >> 1] ?? Number.NaN;

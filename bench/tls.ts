@@ -46,9 +46,9 @@ interface Run {
 /** Runs wrk. Throws if any response is unsuccessful. */
 function measure(
   target: Pick<Target, "url" | "cpuSeconds">,
-  { url = target.url, clients, seconds, isKept }: Run,
+  { url = target.url, clients, seconds, isKept: isReused }: Run,
 ): Cost {
-  const header = isKept ? [] : ["-H", "Connection: close"];
+  const header = isReused ? [] : ["-H", "Connection: close"];
   const args = ["-t1", `-c${clients}`, `-d${seconds}s`, ...header, url + path];
   // Warm-up run.
   execFileSync("wrk", args);
@@ -140,8 +140,9 @@ async function main(): Promise<void> {
     console.log(`|---|---|${heads.map(() => "---|").join("")}---|`);
     for (const [at, row] of rows.entries()) {
       const costs = columns.map((column) => column[at] ?? { rate: 0, cpuUs: 0 });
-      const [own, peer] = costs;
-      const ratio = own === undefined || peer === undefined ? "" : `${(peer.cpuUs / own.cpuUs).toFixed(1)}×`;
+      const [ours, peer] = costs;
+      const ratio =
+        ours === undefined || peer === undefined ? "" : `${(peer.cpuUs / ours.cpuUs).toFixed(1)}×`;
       const cells = costs.flatMap(({ rate, cpuUs }) => [rate.toFixed(0), cpuUs.toFixed(1)]);
       console.log(`| ${row} | ${cells.join(" | ")} | ${ratio} |`);
     }

@@ -97,15 +97,15 @@ async function openWorker(browser: Browser): Promise<WorkerMemory> {
     flatten: false,
   });
   let lastId = 0;
-  const ask = async (method: string): Promise<{ readonly result: { readonly usedSize?: number } }> => {
+  const send = async (method: string): Promise<{ readonly result: { readonly usedSize?: number } }> => {
     lastId += 1;
     const id = lastId;
     const answer = new Promise<{ readonly result: { readonly usedSize?: number } }>((resolve) => {
       const consume = ({ message }: { readonly message: string }): void => {
-        const said = JSON.parse(message) as { readonly id?: number; readonly result: object };
-        if (said.id !== id) return;
+        const reply = JSON.parse(message) as { readonly id?: number; readonly result: object };
+        if (reply.id !== id) return;
         session.off("Target.receivedMessageFromTarget", consume);
-        resolve(said);
+        resolve(reply);
       };
       session.on("Target.receivedMessageFromTarget", consume);
     });
@@ -114,8 +114,8 @@ async function openWorker(browser: Browser): Promise<WorkerMemory> {
   };
   return {
     heapMb: async () => {
-      await ask("HeapProfiler.collectGarbage");
-      return ((await ask("Runtime.getHeapUsage")).result.usedSize ?? Number.NaN) / 1e6;
+      await send("HeapProfiler.collectGarbage");
+      return ((await send("Runtime.getHeapUsage")).result.usedSize ?? Number.NaN) / 1e6;
     },
   };
 }

@@ -123,13 +123,13 @@ async function visit(browser: Browser, url: string, text: string): Promise<Visit
   await session.send("Network.enable");
   // Uses thread CPU time, which other load barely affects.
   await session.send("Performance.enable", { timeDomain: "threadTicks" });
-  const own = new Set<string>();
+  const ourFiles = new Set<string>();
   let bytes = 0;
   session.on("Network.requestWillBeSent", ({ requestId, request }) => {
-    if (request.url.startsWith("http") && !request.url.includes("/v1/")) own.add(requestId);
+    if (request.url.startsWith("http") && !request.url.includes("/v1/")) ourFiles.add(requestId);
   });
   session.on("Network.loadingFinished", ({ requestId, encodedDataLength }) => {
-    if (own.has(requestId)) bytes += encodedDataLength;
+    if (ourFiles.has(requestId)) bytes += encodedDataLength;
   });
   await page.addInitScript(watchFor(text));
   await page.goto(url);
@@ -138,7 +138,7 @@ async function visit(browser: Browser, url: string, text: string): Promise<Visit
   const paintMs = await page.evaluate<number>(
     "performance.getEntriesByName('first-contentful-paint')[0]?.startTime ?? 0",
   );
-  return { page, session, seenMs, workMs, paintMs, bytes, requestCount: own.size };
+  return { page, session, seenMs, workMs, paintMs, bytes, requestCount: ourFiles.size };
 }
 
 async function close({ page }: Visit): Promise<void> {
@@ -234,49 +234,52 @@ async function measure(browser: Browser, target: Target, options: Options): Prom
   const { url } = target;
   const services = `${url}/ui/dc1/services`;
   const figures: Record<string, string> = {};
-  const note = (name: string, value: number, digits = 0): void => {
+  const record = (name: string, value: number, digits = 0): void => {
     figures[name] = value.toFixed(digits);
     console.error(`${target.name}: ${name}: ${figures[name]}`);
   };
-  const noteVisit = (name: string, { seenMs, workMs }: Visit): void => {
-    note(`${name}, ms until the first can be read`, seenMs);
-    note(`${name}, ms of work until then`, workMs);
+  const recordVisit = (name: string, { seenMs, workMs }: Visit): void => {
+    record(`${name}, ms until the first can be read`, seenMs);
+    record(`${name}, ms of work until then`, workMs);
   };
-  const noteGrowth = async ({ page }: Visit): Promise<void> => {
+  const recordGrowth = async ({ page }: Visit): Promise<void> => {
     const { changeCount: count, changesPerSecond: perSecond } = options;
     const change = async (at: number): Promise<void> => changeService(url, at);
     const points = await memoryWhileChanging(browser, page, { count, perSecond, change });
     const [before, after] = [points[0], points.at(-1)];
-    note(`${count} changes, MB more`, (after?.heapMb ?? Number.NaN) - (before?.heapMb ?? Number.NaN), 1);
+    record(`${count} changes, MB more`, (after?.heapMb ?? Number.NaN) - (before?.heapMb ?? Number.NaN), 1);
   };
   await forEach(0, 300, async (at) => register(url, serviceName(at)));
   if (options.isOnlyChanges) {
-    await noteGrowth(await visit(browser, services, serviceName(0)));
+    await recordGrowth(await visit(browser, services, serviceName(0)));
     return figures;
   }
   const first = await best(browser, services, serviceName(0));
-  note("first load, kB on the wire", first.bytes / 1_000);
-  note("first load, requests", first.requestCount);
-  note("first content, ms", first.paintMs);
-  noteVisit("300 services", first);
+  record("first load, kB on the wire", first.bytes / 1_000);
+  record("first load, requests", first.requestCount);
+  record("first content, ms", first.paintMs);
+  recordVisit("300 services", first);
   const open = await visit(browser, services, serviceName(0));
-  note("a new service, ms until it can be read", await changeMs(url, open));
-  await noteGrowth(open);
+  record("a new service, ms until it can be read", await changeMs(url, open));
+  await recordGrowth(open);
   await close(open);
   // Registers all again: the changes left some critical, and those sort first.
   await forEach(0, manyServices, async (at) => register(url, serviceName(at)));
-  noteVisit("5,000 services", await best(browser, services, serviceName(0)));
+  recordVisit("5,000 services", await best(browser, services, serviceName(0)));
   const long = await visit(browser, services, serviceName(0));
-  note("scrolling them, ms of work a turn of the wheel", await scrollMs(long), 1);
-  note("scrolling them, elements", await long.page.evaluate<number>("document.querySelectorAll('*').length"));
+  record("scrolling them, ms of work a turn of the wheel", await scrollMs(long), 1);
+  record(
+    "scrolling them, elements",
+    await long.page.evaluate<number>("document.querySelectorAll('*').length"),
+  );
   await long.page.evaluate("scrollTo(0, 0)");
-  note("searching them, ms from key to result", await searchMs(long));
+  record("searching them, ms from key to result", await searchMs(long));
   await close(long);
   await fillKeys(url);
   const folder = `${url}/ui/dc1/kv/many/`;
-  noteVisit("100,000 keys", await best(browser, folder, "key-000000"));
+  recordVisit("100,000 keys", await best(browser, folder, "key-000000"));
   const keys = await visit(browser, folder, "key-000000");
-  note("100,000 keys, MB of memory", await heapMb(keys.session), 1);
+  record("100,000 keys, MB of memory", await heapMb(keys.session), 1);
   await close(keys);
   return figures;
 }

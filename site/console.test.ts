@@ -9,6 +9,6 @@ test("copies the commands but not their output", () => {
     /<span class="vp-copy-ignore">\n<span class="line"><span style="">.*?<\/span><\/span><\/span>/gu,
     "",
   );
-  const kept = [lines[0], lines[1], lines[4]].map((text = "") => line(text)).join("\n");
-  expect(left).toBe(`<div class="language-sh language-console"><code>${kept}</code></div>`);
+  const retained = [lines[0], lines[1], lines[4]].map((text = "") => line(text)).join("\n");
+  expect(left).toBe(`<div class="language-sh language-console"><code>${retained}</code></div>`);
 });

@@ -7,8 +7,8 @@ test.each([
   ["docs/internals/README.md", "internals/index.md"],
   ["bench/README.md", "bench/index.md"],
   ["ARCHITECTURE.md", "ARCHITECTURE.md"],
-])("%s is found at %s", (page, place) => {
-  expect(sitePathOf(page)).toBe(place);
+])("%s is found at %s", (page, location) => {
+  expect(sitePathOf(page)).toBe(location);
 });
 
 test.each([

@@ -32,15 +32,15 @@ async function listening(server: Listening): Promise<string> {
 /** gRPC health handler: every service is healthy except "down". */
 function healthy(stream: unknown): void {
   // Server streams always have this type.
-  const own = stream as ServerHttp2Stream;
+  const http2Stream = stream as ServerHttp2Stream;
   const chunks: Uint8Array[] = [];
-  own.on("error", () => undefined);
-  own.on("data", (chunk: Uint8Array) => chunks.push(chunk));
-  own.on("end", () => {
+  http2Stream.on("error", () => undefined);
+  http2Stream.on("data", (chunk: Uint8Array) => chunks.push(chunk));
+  http2Stream.on("end", () => {
     const isDown = Buffer.concat(chunks).subarray(7).toString() === "down";
-    own.respond({ ":status": 200, "content-type": "application/grpc" }, { waitForTrailers: true });
-    own.on("wantTrailers", () => own.sendTrailers({ "grpc-status": "0" }));
-    own.end(Uint8Array.of(0, 0, 0, 0, 2, 8, isDown ? 2 : 1));
+    http2Stream.respond({ ":status": 200, "content-type": "application/grpc" }, { waitForTrailers: true });
+    http2Stream.on("wantTrailers", () => http2Stream.sendTrailers({ "grpc-status": "0" }));
+    http2Stream.end(Uint8Array.of(0, 0, 0, 0, 2, 8, isDown ? 2 : 1));
   });
 }
 

@@ -63,7 +63,7 @@ const inFiles = ({ file }: FormMember): string | null => file;
 const inJson = ({ file, name }: FormMember): string | null => (file === null ? null : name);
 const everything = ({ name }: FormMember): string => name;
 
-function asking(body: unknown): RoutedRequest {
+function requestWith(body: unknown): RoutedRequest {
   const bytes = new TextEncoder().encode(JSON.stringify(body));
   // Only the body is read here.
   return { body: () => Promise.resolve(bytes) } as unknown as RoutedRequest;
@@ -83,8 +83,8 @@ test("a service means the same in files and in both spellings over HTTP", async 
   const [service] = fromFile({ services: [written] }).services;
   const fromFiles = ServiceDefinition.fromJson(JSON.parse(JSON.stringify(service)), "");
   const spoken = { ...(sample(ServiceDefinition, inJson) as object), Kind: kind.kind };
-  expect(await serviceBody(asking(spoken))).toEqual(fromFiles);
-  expect(await serviceBody(asking(written))).toEqual(fromFiles);
+  expect(await serviceBody(requestWith(spoken))).toEqual(fromFiles);
+  expect(await serviceBody(requestWith(written))).toEqual(fromFiles);
 });
 
 test("a check means the same in files and in both spellings over HTTP", async () => {
@@ -92,8 +92,8 @@ test("a check means the same in files and in both spellings over HTTP", async ()
   const [check] = fromFile({ checks: [written] }).checks;
   const type = CheckType.fromJson(JSON.parse(JSON.stringify(check)), "");
   const expected = { type, serviceId: "x" };
-  expect(await checkBody(asking(sample(CheckDefinition, inJson)))).toEqual(expected);
-  expect(await checkBody(asking(written))).toEqual(expected);
+  expect(await checkBody(requestWith(sample(CheckDefinition, inJson)))).toEqual(expected);
+  expect(await checkBody(requestWith(written))).toEqual(expected);
 });
 
 /** Returns the names of the fields present in `json`, including nested ones. */
@@ -111,13 +111,13 @@ test("every field reaches the catalog and the agent's responses", () => {
   const body = { ...(sample(ServiceDefinition, everything) as object), Kind: kind.kind };
   const service = toNodeService(ServiceDefinition.fromJson(JSON.parse(JSON.stringify(body)), ""));
   expect(decodeMsgpack(NodeService, encodeMsgpack(NodeService, service))).toEqual(service);
-  const said = names(ConnectProxyConfig, sample(ConnectProxyConfig, everything));
-  expect(said.length).toBeGreaterThan(30);
+  const output = names(ConnectProxyConfig, sample(ConnectProxyConfig, everything));
+  expect(output.length).toBeGreaterThan(30);
   const catalog = JSON.parse(NodeService.json(service));
-  expect(names(ConnectProxyConfig, catalog.Proxy)).toEqual(said);
+  expect(names(ConnectProxyConfig, catalog.Proxy)).toEqual(output);
   const agent = JSON.parse(AgentService.json(toAgentService(service, "dc1")));
   // Agents do not report which upstreams are centrally configured.
-  const told = said.filter((name) => name !== "Upstreams.CentrallyConfigured");
+  const told = output.filter((name) => name !== "Upstreams.CentrallyConfigured");
   expect(names(ConnectProxyConfig, agent.Proxy)).toEqual(told);
   const row = JSON.parse(ServiceNode.json(toServiceNode({ node: Node.zero, row: service })));
   for (const name of Object.keys({ ...addressingFields, ...traitFields })) {
@@ -151,6 +151,6 @@ test.each([
   const { tree } = decodeSettings(fileSchema, { services: [definition] });
   buildDefinitions({ settings: new Settings(tree), problems, network: testHost().network });
   expect(() => problems.throwIfAny()).toThrow(problem);
-  const service = await serviceBody(asking(definition));
+  const service = await serviceBody(requestWith(definition));
   expect(() => parseServiceRequest(service, "")).toThrow(problem);
 });

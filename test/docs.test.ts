@@ -21,7 +21,7 @@ const pages = [
 /** The English manual without its index. */
 const manual = pages.filter((path) => /^docs\/(?!zh\/|internals\/).+\//u.test(path));
 /** Source files and their directories. */
-const places = new Set(
+const locations = new Set(
   codeFolders.flatMap((folder) => filesBelow(root, folder)).flatMap((file) => [file, posix.dirname(file)]),
 );
 
@@ -31,8 +31,8 @@ function isKnown(name: string): boolean {
   const pattern = RegExp.escape(name)
     .replaceAll(String.raw`\*`, "[^/]*")
     .replace(/\\\{(.*?)\\\}/gu, (_, names: string) => `(${names.replaceAll(String.raw`\x2c`, "|")})`);
-  const whole = new RegExp(`(^|/)${pattern}$`, "u");
-  return [...places].some((place) => whole.test(place));
+  const full = new RegExp(`(^|/)${pattern}$`, "u");
+  return [...locations].some((location) => full.test(location));
 }
 
 test.each(pages)("%s links to pages and headings that exist", (page) => {
@@ -78,7 +78,7 @@ test.each(filesBelow(root, "docs/zh").filter((path) => !path.endsWith("/README.m
   "%s has the sections and commands of the English page",
   (page) => {
     const outline = (path: string): unknown => ({
-      sections: [...read(path).matchAll(/^#+ /gmu)].map(([marks]) => marks),
+      sections: [...read(path).matchAll(/^#+ /gmu)].map(([hashes]) => hashes),
       blocks: blocksOf(read(path)).map(({ language, text }) => ({ language, text })),
     });
     expect(outline(page)).toEqual(outline(page.replace("/zh/", "/")));

@@ -24,7 +24,7 @@ function writeProject(toolVersion: string): void {
   put("bun/install.js", 'require("fs").writeFileSync("bin/bun.exe", "#!/bin/sh\\necho bun $*\\n");');
   put("tool/package.json", { name: "tool", version: toolVersion });
   for (const name of ["bun", "tool"]) execFileSync("tar", ["-czf", `${name}.tgz`, name], { cwd: tree });
-  const own = {
+  const local = {
     name: "app",
     version: "1.0.0",
     dependencies: { bun: "file:bun.tgz" },
@@ -32,11 +32,11 @@ function writeProject(toolVersion: string): void {
   };
   const { start, test: script } = description.scripts;
   const scripts = { start, test: script, prepack: "node tools/install.mjs" };
-  put("package.json", { ...own, scripts, allowScripts: { "file:bun.tgz": true } });
+  put("package.json", { ...local, scripts, allowScripts: { "file:bun.tgz": true } });
   put("package-lock.json", {
     lockfileVersion: 3,
     packages: {
-      "": own,
+      "": local,
       "node_modules/bun": { ...bun, resolved: "file:bun.tgz", hasInstallScript: true },
       "node_modules/tool": { version: toolVersion, resolved: "file:tool.tgz", dev: true },
     },

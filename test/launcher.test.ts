@@ -71,8 +71,8 @@ async function run(
   child.on("close", resolve);
   child.on("error", reject);
   const [stdout, stderr] = await Promise.all([text(child.stdout), text(child.stderr)]);
-  const said: unknown = stdout === "" ? undefined : JSON.parse(stdout);
-  return { pid: child.pid, code: await code, stderr, said };
+  const output: unknown = stdout === "" ? undefined : JSON.parse(stdout);
+  return { pid: child.pid, code: await code, stderr, said: output };
 }
 
 describe("with bun installed", () => {
@@ -81,8 +81,8 @@ describe("with bun installed", () => {
   test("the program gets the arguments unchanged, the caller's directory and the launcher's pid", async () => {
     mkdirSync(inTree("work"));
     const args = ["agent", "-dev", "--", "two words", "", "*"];
-    const { pid, code, said } = await run(inTree("app/bin/proconsul"), { args, cwd: inTree("work") });
-    expect(said).toMatchObject({ pid, args, cwd: inTree("work"), runtime: "bun" });
+    const { pid, code, said: output } = await run(inTree("app/bin/proconsul"), { args, cwd: inTree("work") });
+    expect(output).toMatchObject({ pid, args, cwd: inTree("work"), runtime: "bun" });
     expect(code).toBe(0);
   });
 
@@ -98,8 +98,8 @@ describe("with bun installed", () => {
     put("work/.env", "FROM_DOTENV=1\n");
     put("work/bunfig.toml", 'preload = ["./surprise.ts"]\n');
     put("work/surprise.ts", "process.exit(9);\n");
-    const { code, said } = await run(inTree("app/bin/proconsul"), { cwd: inTree("work") });
-    expect(said).toMatchObject({ extra: "" });
+    const { code, said: output } = await run(inTree("app/bin/proconsul"), { cwd: inTree("work") });
+    expect(output).toMatchObject({ extra: "" });
     expect(code).toBe(0);
   });
 });
@@ -132,8 +132,8 @@ describe("with a build of the sources", () => {
     { argv: ["kv", "get", "agent"], file: "main.js" },
   ])("$argv runs $file", async ({ argv, file }) => {
     put("app/dist/app/build-1/agent.js", program);
-    const { said } = await run(inTree("app/bin/proconsul"), { args: argv });
-    expect(said).toMatchObject({ from: inTree(`app/dist/app/build-1/${file}`) });
+    const { said: output } = await run(inTree("app/bin/proconsul"), { args: argv });
+    expect(output).toMatchObject({ from: inTree(`app/dist/app/build-1/${file}`) });
   });
 
   test.each([

@@ -76,8 +76,8 @@ test("request bodies are never decompressed: a value is stored as sent, and gzip
   const packed = new Uint8Array(gzipSync("0".repeat(100_000)));
   const headers = { "Content-Encoding": "gzip" };
   expect((await put("/v1/kv/packed", packed, headers)).status).toBe(200);
-  const kept = await (await fetch(`${agent.httpUrl}/v1/kv/packed?raw`)).arrayBuffer();
-  expect(new Uint8Array(kept)).toEqual(packed);
+  const retained = await (await fetch(`${agent.httpUrl}/v1/kv/packed?raw`)).arrayBuffer();
+  expect(new Uint8Array(retained)).toEqual(packed);
   expect((await put("/v1/agent/service/register", packed, headers)).status).toBe(400);
 });
 

@@ -66,9 +66,9 @@ async function keysBelow(prefix: string): Promise<readonly Pair[]> {
 }
 
 test("two agents' locks exclude one another, and leave nothing behind", async () => {
-  const { folder, said, go } = scene("exclude");
+  const { folder, said: output, go } = scene("exclude");
   const first = server.cli("lock", "jobs/a", waiter(folder, "first"));
-  await until("the first runs", () => said().length === 1);
+  await until("the first runs", () => output().length === 1);
   const second = client.cli("lock", "-verbose", "jobs/a", waiter(folder, "second"));
   // With two sessions listed, the second process is waiting for the key.
   await until(
@@ -79,7 +79,7 @@ test("two agents' locks exclude one another, and leave nothing behind", async ()
   expect(await keysBelow("jobs/a")).toMatchObject([
     { Key: "jobs/a/.lock", Flags: Number(0x2ddccbc058a50c18n) },
   ]);
-  expect(said()).toEqual(["first starts"]);
+  expect(output()).toEqual(["first starts"]);
   go();
   expect(await first).toMatchObject({ code: 0, stderr: "" });
   const { code, stdout } = await second;
@@ -87,15 +87,15 @@ test("two agents' locks exclude one another, and leave nothing behind", async ()
     code: 0,
     end: ["Child terminated, releasing lock", "Cleanup succeeded", ""],
   });
-  expect(said()).toEqual(["first starts", "first ends", "second starts", "second ends"]);
+  expect(output()).toEqual(["first starts", "first ends", "second starts", "second ends"]);
   expect(await keysBelow("jobs/a")).toEqual([]);
   expect(await server.json<readonly unknown[]>("/v1/session/list")).toEqual([]);
 }, 180_000);
 
 test("lock gives up after its timeout", async () => {
-  const { folder, said, go } = scene("timeout");
+  const { folder, said: output, go } = scene("timeout");
   const first = server.cli("lock", "jobs/t", waiter(folder, "first"));
-  await until("the first runs", () => said().length === 1);
+  await until("the first runs", () => output().length === 1);
   expect(await client.cli("lock", "-timeout=300ms", "jobs/t", "echo never")).toEqual({
     code: 1,
     stdout: "",
@@ -110,7 +110,7 @@ test("lock gives up after its timeout", async () => {
 }, 180_000);
 
 test("the loss of its session ends the child: with SIGTERM, and if need be with SIGKILL", async () => {
-  const { folder, said } = scene("loss");
+  const { folder, said: output } = scene("loss");
   const child = (name: string, onTerm: string): string =>
     `trap '${onTerm}' TERM; echo $$ > ${folder}/${name}; while :; do sleep 0.05; done`;
   const polite = server.cli(
@@ -129,19 +129,19 @@ test("the loss of its session ends the child: with SIGTERM, and if need be with 
   expect(first).toMatchObject({ code: 0, stderr: "" });
   expect(first.stdout).toContain("Lock lost, killing child\n");
   expect(first.stdout).toContain("Child terminated\n");
-  expect(said()).toEqual(["told"]);
+  expect(output()).toEqual(["told"]);
   const second = await stubborn;
   expect(second).toMatchObject({ code: 0, stderr: "Error running handler: signal: killed\n" });
   expect(second.stdout).toContain("Child did not exit after grace period of 5s\n");
 }, 180_000);
 
 test("a semaphore admits holders up to its limit", async () => {
-  const { folder, said, go } = scene("semaphore");
+  const { folder, said: output, go } = scene("semaphore");
   const names = ["a", "b", "c"];
   const running = names.map((name, at) =>
     (at === 1 ? client : server).cli("lock", "-n=2", "jobs/s", waiter(folder, name)),
   );
-  await until("two run", () => said().length === 2);
+  await until("two run", () => output().length === 2);
   // Three contenders, two of them listed as holders.
   await until("the third waits", async () => (await keysBelow("jobs/s")).length === 4);
   const [list] = (await server.json<readonly { Value: string }[]>("/v1/kv/jobs/s/.lock")).map(({ Value }) =>
@@ -151,14 +151,14 @@ test("a semaphore admits holders up to its limit", async () => {
     limit: 2,
     holders: [true, true],
   });
-  expect(said().length).toBe(2);
+  expect(output().length).toBe(2);
   const other = await client.cli("lock", "-n=3", "jobs/s", "true");
   expect(other.stderr).toBe("Lock acquisition failed: semaphore limit conflict (lock: 2, local: 3)\n");
   go();
   expect((await Promise.all(running)).map(({ code, stderr }) => ({ code, stderr }))).toEqual(
     names.map(() => ({ code: 0, stderr: "" })),
   );
-  expect(said().length).toBe(6);
+  expect(output().length).toBe(6);
   await until("nothing is left", async () => (await keysBelow("jobs/s")).length === 0);
 }, 180_000);
 
@@ -188,13 +188,13 @@ test("an agent's watch runs its handler on changes, and watches another key afte
 }, 180_000);
 
 test("lock terminates its child when the agent dies", async () => {
-  const { folder, said } = scene("gone");
+  const { folder, said: output } = scene("gone");
   const child = `trap 'echo told >> ${folder}/log; exit 0' TERM; echo starts >> ${folder}/log; while :; do sleep 0.05; done`;
   const running = client.cli("lock", "-monitor-retry=1", "jobs/gone", child);
-  await until("the child runs", () => said().length === 1);
+  await until("the child runs", () => output().length === 1);
   await client.end("SIGKILL");
   const { code, stderr } = await running;
   expect(code).toBe(1);
   expect(stderr).toStartWith("Lock release failed: failed to release lock: Put ");
-  expect(said()).toEqual(["starts", "told"]);
+  expect(output()).toEqual(["starts", "told"]);
 }, 180_000);

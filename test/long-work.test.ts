@@ -9,7 +9,7 @@ import { eventually } from "./support/programs.ts";
 const slowMs = 180_000;
 let folder: string;
 let agent: Bun.Server<undefined>;
-let askedCount = 0;
+let requestCount = 0;
 
 beforeAll(() => {
   folder = mkdtempSync(join(tmpdir(), "long-work-"));
@@ -18,7 +18,7 @@ beforeAll(() => {
     port: 0,
     idleTimeout: 0,
     fetch: () => {
-      askedCount += 1;
+      requestCount += 1;
       return new Promise(() => undefined);
     },
   });
@@ -57,10 +57,10 @@ test(
 test(
   "without a terminal it reports only the outcome of an interrupt",
   async () => {
-    const before = askedCount;
+    const before = requestCount;
     const command = Bun.spawn([program, "kv", "export"], { ...options(), stdout: "pipe", stderr: "pipe" });
     await eventually(
-      async () => askedCount,
+      async () => requestCount,
       (count) => count > before,
     );
     command.kill("SIGINT");

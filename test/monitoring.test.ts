@@ -159,11 +159,11 @@ test(
     const ports = `ports { http = ${port} dns = -1 grpc = -1 grpc_tls = -1 serf_lan = ${port + 1} }`;
     const calls = "limits { rpc_rate = 0.001 rpc_max_burst = 50 }";
     {
-      await using _ = new Daemon(program, (own) => [
+      await using _ = new Daemon(program, (local) => [
         "agent",
         "-node=lost",
         "-bind=127.0.0.1",
-        `-data-dir=${own}`,
+        `-data-dir=${local}`,
         `-hcl=${telemetry} ${ports} ${calls}`,
       ]);
       await eventually(

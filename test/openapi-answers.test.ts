@@ -57,11 +57,18 @@ class Document {
 
   /** Returns the validation error for a response, or `undefined` if it is valid. */
   problemOf(method: string, path: string, answer: unknown): string | undefined {
-    const place = ["paths", path, method.toLowerCase(), "responses/200/content", "application/json", "schema"]
+    const fieldPath = [
+      "paths",
+      path,
+      method.toLowerCase(),
+      "responses/200/content",
+      "application/json",
+      "schema",
+    ]
       .map((part) => (part.startsWith("responses") ? part : encodeURIComponent(part.replaceAll("/", "~1"))))
       .join("/");
-    const isValid = this.#known.get(place) ?? this.#ajv.compile({ $ref: `api#/${place}` });
-    this.#known.set(place, isValid);
+    const isValid = this.#known.get(fieldPath) ?? this.#ajv.compile({ $ref: `api#/${fieldPath}` });
+    this.#known.set(fieldPath, isValid);
     if (isValid(answer)) return undefined;
     return this.#ajv.errorsText(isValid.errors, { dataVar: "" });
   }
@@ -103,8 +110,8 @@ test(
       const response = await fetch(agent.httpUrl + path.replaceAll(/\{\w+\}/gu, "none"));
       if (response.status === 404 && (await response.text()) === "") silent.push(path);
     }
-    const said = reads.filter(({ operation }) => operation.mayBeAbsent === true).map(({ path }) => path);
-    expect(silent).toEqual(said);
+    const output = reads.filter(({ operation }) => operation.mayBeAbsent === true).map(({ path }) => path);
+    expect(silent).toEqual(output);
   },
   slowMs,
 );

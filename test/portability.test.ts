@@ -24,37 +24,37 @@ const slowMs = 600_000;
 /** Inside the repository, so that the build finds LMDB, but separate from the output of `npm run build`. */
 let built = "";
 /** Outside the repository and its node_modules. */
-let elsewhere = "";
+let remote = "";
 /** Directory of the build that the launcher uses. */
 let app = "";
 
 beforeAll(async () => {
   mkdirSync(join(root, "dist"), { recursive: true });
   built = mkdtempSync(join(root, "dist/test-"));
-  elsewhere = mkdtempSync(join(tmpdir(), "portability-"));
+  remote = mkdtempSync(join(tmpdir(), "portability-"));
   const { executable, bundle } = await builtFiles(built);
-  copyFileSync(bundle, join(elsewhere, "proconsul.mjs"));
-  copyFileSync(executable, join(elsewhere, "proconsul"));
+  copyFileSync(bundle, join(remote, "proconsul.mjs"));
+  copyFileSync(executable, join(remote, "proconsul"));
   const builds = await builtApp();
   app = join(builds, readFileSync(join(builds, "current"), "utf8").trim());
-  symlinkSync(join(root, "bin/proconsul"), join(elsewhere, "consul"));
+  symlinkSync(join(root, "bin/proconsul"), join(remote, "consul"));
 }, slowMs);
 
 afterAll(() => {
-  for (const folder of [built, elsewhere]) rmSync(folder, { recursive: true, force: true });
+  for (const folder of [built, remote]) rmSync(folder, { recursive: true, force: true });
 });
 
 const ways: readonly { readonly way: string; readonly command: () => readonly [string, ...string[]] }[] = [
   { way: "the sources", command: () => [process.execPath, join(root, "src/main.ts")] },
-  { way: "the launcher, through a symlink of another name", command: () => [join(elsewhere, "consul")] },
-  { way: "the bundle under Node in a folder of its own", command: () => [join(elsewhere, "proconsul.mjs")] },
-  { way: "the executable in a folder of its own", command: () => [join(elsewhere, "proconsul")] },
+  { way: "the launcher, through a symlink of another name", command: () => [join(remote, "consul")] },
+  { way: "the bundle under Node in a folder of its own", command: () => [join(remote, "proconsul.mjs")] },
+  { way: "the executable in a folder of its own", command: () => [join(remote, "proconsul")] },
 ];
 
 describe.each(ways)("$way", ({ command }) => {
   let agent: AgentProcess;
   beforeAll(async () => {
-    agent = await startAgent(command(), { extra: ["-ui"], dataDir: mkdtempSync(join(elsewhere, "data-")) });
+    agent = await startAgent(command(), { extra: ["-ui"], dataDir: mkdtempSync(join(remote, "data-")) });
   }, slowMs);
   afterAll(() => agent[Symbol.asyncDispose]());
 
@@ -71,7 +71,7 @@ describe.each(ways)("$way", ({ command }) => {
     "creates certificates",
     () => {
       const [program, ...before] = command();
-      const folder = mkdtempSync(join(elsewhere, "tls-"));
+      const folder = mkdtempSync(join(remote, "tls-"));
       const run = (...args: readonly string[]): string =>
         execFileSync(program, [...before, "tls", ...args], { encoding: "utf8", cwd: folder });
       expect(run("ca", "create")).toContain("==> Saved consul-agent-ca-key.pem\n");
@@ -115,8 +115,8 @@ describe.each(ways)("$way", ({ command }) => {
 
 describe("without a usable temporary directory", () => {
   const start = (name: string): Promise<AgentProcess> =>
-    startAgent(["env", `TMPDIR=${join(elsewhere, "missing")}`, join(elsewhere, name)], {
-      dataDir: mkdtempSync(join(elsewhere, "data-")),
+    startAgent(["env", `TMPDIR=${join(remote, "missing")}`, join(remote, name)], {
+      dataDir: mkdtempSync(join(remote, "data-")),
     });
 
   test.if(process.platform === "linux")(
@@ -140,7 +140,7 @@ describe("without a usable temporary directory", () => {
 
 test("the build of the sources refers to the launcher as its executable", () => {
   // Uses a separate tree in npm's layout, since the launcher's path is relative to the build's.
-  const tree = mkdtempSync(join(elsewhere, "tree-"));
+  const tree = mkdtempSync(join(remote, "tree-"));
   const folder = join(tree, "dist/app/build-1");
   cpSync(app, folder, { recursive: true });
   cpSync(join(root, "bin"), join(tree, "bin"), { recursive: true });

@@ -116,16 +116,16 @@ function send(method: string, { target, body = "" }: LargeRequest): Promise<stri
 }
 
 /**
- * Describes the cost of a request if it exceeds the budget. `ask` resolves to the response's status, or "" for none.
+ * Describes the cost of a request if it exceeds the budget. `sendRequest` resolves to the response's status, or "" for none.
  *
  * A garbage collection or a Raft snapshot may coincide with a request, and a reset may overtake the refusal of a body.
  */
-async function excessOf(title: string, ask: () => Promise<string>): Promise<string | undefined> {
+async function excessOf(title: string, sendRequest: () => Promise<string>): Promise<string | undefined> {
   for (let attempt = 1; ; attempt += 1) {
     // Resets the peak to the current size.
     writeFileSync(procFile("clear_refs"), "5");
     const [cpuBefore, peakBefore] = [cpuMs(), peakMb()];
-    const status = await ask();
+    const status = await sendRequest();
     const [cpu, grown] = [cpuMs() - cpuBefore, peakMb() - peakBefore].map(Math.round) as [number, number];
     const share = Math.max(cpu / cpuMsMax, grown / grownMbMax);
     if (share <= 1 && status !== "") return undefined;
@@ -234,13 +234,13 @@ describe.skipIf(process.platform !== "linux")("the largest anonymous requests st
       Uint8Array.of(0xdd, 0, 0x20, 0, 0),
       Buffer.alloc(0x20_0000, 0x80),
     ];
-    const ask = (): Promise<string> =>
+    const sendRequest = (): Promise<string> =>
       new Promise((resolve) => {
         const socket = connect(agent.dnsPort + 1, "127.0.0.1");
         socket.on("data", () => socket.destroy()).on("error", () => undefined);
         socket.on("close", () => resolve("closed")).write(Buffer.concat([...header, ...emptyChecks]));
       });
-    expect(await excessOf("empty checks", ask)).toBeUndefined();
+    expect(await excessOf("empty checks", sendRequest)).toBeUndefined();
   }, 180_000);
 
   test("a long request is not retained by the agent cache", async () => {

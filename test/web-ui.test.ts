@@ -19,7 +19,7 @@ async function withConfig(name: string, config: object): Promise<readonly [Agent
   return [await startAgent(undefined, { extra: [`-config-file=${path}`] }), path];
 }
 
-function ask({ httpUrl }: AgentProcess, path: string): Promise<Response> {
+function send({ httpUrl }: AgentProcess, path: string): Promise<Response> {
   return fetch(`${httpUrl}${path}`, { redirect: "manual" });
 }
 
@@ -31,16 +31,16 @@ test(
       http_config: { response_headers: { "content-security-policy": "default-src 'self'" } },
     });
     await using agent = started;
-    expect((await ask(agent, "/")).headers.get("location")).toBe("/tools/consul/");
-    expect((await ask(agent, "/ui/")).status).toBe(404);
-    const answer = await ask(agent, "/tools/consul/dc1/kv/a%2Fb%3F/edit");
+    expect((await send(agent, "/")).headers.get("location")).toBe("/tools/consul/");
+    expect((await send(agent, "/ui/")).status).toBe(404);
+    const answer = await send(agent, "/tools/consul/dc1/kv/a%2Fb%3F/edit");
     expect(answer.headers.get("content-security-policy")).toBe("default-src 'self'");
     const addresses = [...(await answer.text()).matchAll(/(?:src|href)="([^"]+)"/gu)];
     const files = addresses.map(([, file = ""]) => file).filter((file) => !file.startsWith("data:"));
     expect(files.length).toBeGreaterThan(1);
     for (const file of files) {
       expect(file).toStartWith("/tools/consul/");
-      const { status, headers } = await ask(agent, file);
+      const { status, headers } = await send(agent, file);
       expect([file, status, headers.get("cache-control")]).toEqual([
         file,
         200,
@@ -56,8 +56,8 @@ test(
   async () => {
     const [started] = await withConfig("off", { ui_config: { enabled: false } });
     await using agent = started;
-    expect((await ask(agent, "/ui/")).status).toBe(404);
-    expect(await (await ask(agent, "/")).text()).toContain("set ui_config.enabled=true");
+    expect((await send(agent, "/ui/")).status).toBe(404);
+    expect(await (await send(agent, "/")).text()).toContain("set ui_config.enabled=true");
   },
   slowMs,
 );
@@ -85,7 +85,7 @@ test(
     };
     const [started, path] = await withConfig("own", config);
     await using agent = started;
-    const page = async (): Promise<string> => (await ask(agent, "/ui/dc1/any%2Fthing.js")).text();
+    const page = async (): Promise<string> => (await send(agent, "/ui/dc1/any%2Fthing.js")).text();
     expect(await page()).toStartWith("/ui/ dc1 {");
     expect(JSON.parse((await page()).slice("/ui/ dc1 ".length))).toMatchObject({
       ExtraScripts: ["/ui/assets/compiled-metrics-providers.js"],
@@ -97,10 +97,10 @@ test(
       },
     });
     expect(await page()).not.toContain("secret");
-    const script = await ask(agent, "/ui/assets/compiled-metrics-providers.js");
+    const script = await send(agent, "/ui/assets/compiled-metrics-providers.js");
     expect(await script.text()).toBe("// one.js\n\none()\n\n");
-    expect((await ask(agent, "/ui/docs")).headers.get("location")).toBe("/ui/docs/");
-    expect(await (await ask(agent, "/ui/docs/")).text()).toBe("{{ docs }}");
+    expect((await send(agent, "/ui/docs")).headers.get("location")).toBe("/ui/docs/");
+    expect(await (await send(agent, "/ui/docs/")).text()).toBe("{{ docs }}");
     // A custom UI is responsible for its own Content-Security-Policy.
     expect(script.headers.get("content-security-policy")).toBeNull();
 
@@ -159,8 +159,8 @@ test(
       (last) => last === "second-secret",
     );
     const shown = [
-      await (await ask(agent, "/ui/")).text(),
-      await (await ask(agent, "/v1/agent/self")).text(),
+      await (await send(agent, "/ui/")).text(),
+      await (await send(agent, "/v1/agent/self")).text(),
       agent.output(),
     ];
     expect(shown.join("\n")).not.toMatch(/(first|second)-secret|for-the-agent/u);

@@ -116,13 +116,13 @@ async function startFor(setUp: AgentSetUp): Promise<AsyncDisposable & { readonly
     rmSync(folder, { recursive: true, force: true });
   };
   const { token = "", vars = {}, open = true } = setUp;
-  const ask = (path: string): Promise<Response> =>
+  const send = (path: string): Promise<Response> =>
     fetch(agent.httpUrl + path, { headers: { "X-Consul-Token": token } });
   // A server registers itself and initializes its CA shortly after becoming leader.
   const isReady = async (): Promise<boolean> => {
-    const listed = await ask("/v1/health/service/consul?passing");
+    const listed = await send("/v1/health/service/consul?passing");
     if (!listed.ok || ((await listed.json()) as readonly unknown[]).length === 0) return false;
-    const roots = await ask("/v1/connect/ca/roots");
+    const roots = await send("/v1/connect/ca/roots");
     if (!roots.ok) return (await roots.text()).includes(connectOffText);
     return ((await roots.json()) as { readonly ActiveRootID: string }).ActiveRootID !== "";
   };

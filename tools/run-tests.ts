@@ -51,13 +51,13 @@ function runPlainly(args: readonly string[]): Promise<number> {
  * Builds the program that tests start hundreds of times. A full run also builds the executable, which starts fastest; a
  * partial run would not recoup its build time. Returns the environment that selects it.
  */
-async function buildProgram(isWhole: boolean, folder: string): Promise<Readonly<Record<string, string>>> {
+async function buildProgram(isComplete: boolean, folder: string): Promise<Readonly<Record<string, string>>> {
   const entry = join(root, "src/main.ts");
   try {
     const ui = await uiPlugin({ quick: true });
     const options = { entry, outFolder: folder, revision: "", buildDate: "", ui };
     const [executable] = await Promise.all([
-      isWhole ? buildExecutable(options) : undefined,
+      isComplete ? buildExecutable(options) : undefined,
       buildApp({ root, entry, folder: join(root, "dist/app"), ui }),
     ]);
     return executable === undefined ? {} : { [programVariable]: executable };
@@ -71,7 +71,7 @@ async function buildProgram(isWhole: boolean, folder: string): Promise<Readonly<
 /** Runs all files concurrently and reports each group as it finishes. */
 async function runAll(
   files: readonly string[],
-  { isQuick, isWhole }: { readonly isQuick: boolean; readonly isWhole: boolean },
+  { isQuick, isWhole: isComplete }: { readonly isQuick: boolean; readonly isWhole: boolean },
 ): Promise<readonly GroupOutcome[]> {
   const outcomes: GroupOutcome[] = [];
   const folder = mkdtempSync(join(tmpdir(), "test-results-"));
@@ -79,7 +79,7 @@ async function runAll(
   process.on("exit", () => rmSync(folder, { recursive: true, force: true }));
   const waiting = [...groupsOf(files)];
   let running = 0;
-  const built = isQuick ? Promise.resolve({}) : buildProgram(isWhole, folder);
+  const built = isQuick ? Promise.resolve({}) : buildProgram(isComplete, folder);
   const run = async (group: TestGroup): Promise<void> => {
     const program = group.name.startsWith("sim/") ? {} : await built;
     const env = { ...runtimeSettings, ...(group.name.startsWith("test/") && shortLifeSettings), ...program };

@@ -57,9 +57,9 @@ function checkCode(path: string, text: string): readonly string[] {
   const problem = parsed.errors[0];
   if (problem !== undefined) throw new SyntaxError(`${path}: ${problem.message}`);
   const mayBreak = (line: string): boolean => line.length > columnCountMax || blockingMatcher.test(line);
-  const whole = text.split("\n");
+  const rawLines = text.split("\n");
   // Stripping literals keeps the line count and only shortens lines, so most files can skip it.
-  const lines = whole.some(mayBreak) ? withoutLiterals(parsed.program, text).split("\n") : whole;
+  const lines = rawLines.some(mayBreak) ? withoutLiterals(parsed.program, text).split("\n") : rawLines;
   if (lines.length - 1 > lineCountMax && !isLengthExempt(path)) {
     problems.push(`${path}:${lineCountMax}: ${lines.length - 1} lines, at most ${lineCountMax}`);
   }

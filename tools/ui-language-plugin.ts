@@ -8,20 +8,21 @@ export async function languagePlugin(language: Language): Promise<BunPlugin> {
   // Imported lazily, since it may be missing along with the other UI packages.
   const { parseSync, Visitor } = await import("oxc-parser");
   const keepLanguage = (path: string, source: string): string => {
-    let kept = "";
+    let retained = "";
     let copiedUntil = 0;
     new Visitor({
       CallExpression({ callee, arguments: [table], start, end }) {
         if (callee.type !== "Identifier" || callee.name !== "messages") return;
-        const own = (table?.type === "ObjectExpression" ? table.properties : []).find(
+        const translated = (table?.type === "ObjectExpression" ? table.properties : []).find(
           (one) => one.type === "Property" && one.key.type === "Identifier" && one.key.name === language,
         );
-        if (own === undefined) throw new Error(`${path}: messages() needs a literal with "${language}"`);
-        kept += `${source.slice(copiedUntil, start)}({${source.slice(own.start, own.end)}})`;
+        if (translated === undefined)
+          throw new Error(`${path}: messages() needs a literal with "${language}"`);
+        retained += `${source.slice(copiedUntil, start)}({${source.slice(translated.start, translated.end)}})`;
         copiedUntil = end;
       },
     }).visit(parseSync(path, source).program);
-    return kept + source.slice(copiedUntil);
+    return retained + source.slice(copiedUntil);
   };
   return {
     name: "one-language",

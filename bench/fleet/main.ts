@@ -33,10 +33,10 @@ async function longestReadMs({ client }: Fleet, work: Promise<void>): Promise<nu
 }
 
 async function main(): Promise<void> {
-  const own = options.program ?? join(import.meta.dirname, "../../bin/proconsul");
+  const ours = options.program ?? join(import.meta.dirname, "../../bin/proconsul");
   await using stack = new AsyncDisposableStack();
   const servers: { readonly target: Target; readonly fleet: Fleet }[] = [];
-  for (const program of [own, options.peer ?? []].flat()) {
+  for (const program of [ours, options.peer ?? []].flat()) {
     const target = await startTarget(program, resolve(program), {
       extra: ["-log-level=err", "-hcl", settings],
     });

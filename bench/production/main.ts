@@ -72,9 +72,9 @@ async function measureIdle(clusters: readonly ProductionCluster[], when: string)
 }
 
 async function main(): Promise<void> {
-  const own = options.program ?? join(import.meta.dirname, "../../bin/proconsul");
+  const ours = options.program ?? join(import.meta.dirname, "../../bin/proconsul");
   await using stack = new AsyncDisposableStack();
-  const clusters = [own, options.peer ?? []]
+  const clusters = [ours, options.peer ?? []]
     .flat()
     .map((program) => stack.use(new ProductionCluster(resolve(program), Number(options.services ?? 500))));
   for (const cluster of clusters) await cluster.waitUntilReady();

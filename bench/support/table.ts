@@ -15,6 +15,6 @@ export function renderFigure(value: number): string {
 }
 
 /** Returns the factor by which the first value is better than each of the others. */
-export function ratios([own = 0, ...others]: readonly number[], better: "more" | "less"): readonly string[] {
-  return others.map((other) => `${(better === "less" ? other / own : own / other).toFixed(2)}×`);
+export function ratios([ours = 0, ...others]: readonly number[], better: "more" | "less"): readonly string[] {
+  return others.map((other) => `${(better === "less" ? other / ours : ours / other).toFixed(2)}×`);
 }

@@ -27,7 +27,7 @@ interface AnyServer {
   readonly sleep: (ms: number) => Promise<void>;
   /** Resolves with the response or error, or with `undefined` on timeout. */
   readonly ask: <R>(call: (rpc: Rpc) => Promise<R>) => Promise<R | Error | undefined>;
-  /** As `ask`, with `undefined` for an error too. */
+  /** As `send`, with `undefined` for an error too. */
   readonly done: <R>(call: (rpc: Rpc) => Promise<R>) => Promise<R | undefined>;
 }
 
@@ -35,7 +35,7 @@ interface AnyServer {
 export function anyServer({ scheduler, rng, servers }: AclWorldDeps): AnyServer {
   const sleep = (ms: number): Promise<void> =>
     new Promise((resolve) => scheduler.after(ms, undefined, resolve));
-  const ask = <R>(call: (rpc: Rpc) => Promise<R>): Promise<R | Error | undefined> =>
+  const send = <R>(call: (rpc: Rpc) => Promise<R>): Promise<R | Error | undefined> =>
     new Promise((resolve) => {
       const host = servers[rng.below(servers.length)];
       const rpc = host?.core?.rpc;
@@ -47,14 +47,14 @@ export function anyServer({ scheduler, rng, servers }: AclWorldDeps): AnyServer 
       });
     });
   const done = async <R>(call: (rpc: Rpc) => Promise<R>): Promise<R | undefined> => {
-    const answer = await ask(call);
+    const answer = await send(call);
     return answer instanceof Error ? undefined : answer;
   };
-  return { sleep, ask, done };
+  return { sleep, ask: send, done };
 }
 
 export function simAclWorld(deps: AclWorldDeps): AclWorld {
-  const { sleep, ask, done } = anyServer(deps);
+  const { sleep, ask: send, done } = anyServer(deps);
   return {
     nowUs: () => deps.scheduler.nowMs * 1_000,
     sleep,
@@ -65,8 +65,8 @@ export function simAclWorld(deps: AclWorldDeps): AclWorld {
       return done((rpc) => rpc.call(aclTokenSet, { ...write, ACLToken, Create: true }));
     },
     deleteToken: (TokenID) => done((rpc) => rpc.call(aclTokenDelete, { ...write, TokenID })),
-    use: async (question) => {
-      const answer = await ask((rpc) => use(rpc, question));
+    use: async (request) => {
+      const answer = await send((rpc) => use(rpc, request));
       if (answer instanceof Error) return refusal.test(answer.message) ? false : undefined;
       return answer;
     },

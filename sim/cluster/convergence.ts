@@ -45,10 +45,11 @@ function leaderProblem(servers: readonly SimHost[], lagMax: number): string | un
   const roles = rolesProblem(servers, status?.servers ?? []);
   if (roles !== undefined) return roles;
   for (const { name, core } of servers) {
-    const own = core?.consensus?.status();
-    if (own?.leaderId !== status?.leaderId) return `${name} follows ${own?.leaderId ?? "nobody"}`;
-    if ((own?.appliedIndex ?? 0) + lagMax < (status?.commitIndex ?? 0))
-      return `${name} has applied ${own?.appliedIndex} of ${status?.commitIndex}`;
+    const hostStatus = core?.consensus?.status();
+    if (hostStatus?.leaderId !== status?.leaderId)
+      return `${name} follows ${hostStatus?.leaderId ?? "nobody"}`;
+    if ((hostStatus?.appliedIndex ?? 0) + lagMax < (status?.commitIndex ?? 0))
+      return `${name} has applied ${hostStatus?.appliedIndex} of ${status?.commitIndex}`;
   }
   return undefined;
 }

@@ -9,7 +9,7 @@ import { logIndex, type LogIndex, type Term } from "../../src/domain/log-index.t
 import type { Rng } from "../../src/lib/rng.ts";
 import { StorageError } from "../../src/lib/errors/storage-error.ts";
 import { firstEntry } from "../../src/main/server/raft-stores.ts";
-import type { Entry, HardState, LogEnd, SnapshotMark } from "../../src/raft/core/entry.ts";
+import type { Entry, HardState, LogEnd, SnapshotMetadata } from "../../src/raft/core/entry.ts";
 import type { Integrity } from "../../src/raft/node/integrity.ts";
 import type { LogCommit, LogIntegrity, LogStore } from "../../src/raft/node/log-store.ts";
 import { MemoryLogStore } from "../../src/raft/node/memory-log-store.ts";
@@ -276,12 +276,16 @@ class SimSnapshotStore implements SnapshotStore {
   }
 
   /** Atomic: a crash before the final sync leaves nothing. */
-  async write(mark: SnapshotMark, chunks: Chunks): Promise<SnapshotMeta> {
+  async write(snapshotMetadata: SnapshotMetadata, chunks: Chunks): Promise<SnapshotMeta> {
     const copies: Uint8Array[] = [];
     for await (const chunk of chunks) copies.push(chunk.slice());
     await this.#sync();
     const sizeBytes = copies.reduce((sum, { length }) => sum + length, 0);
-    const meta = { ...mark, id: `${mark.term}-${mark.index}-${this.#disk.clock.wallMs()}`, sizeBytes };
+    const meta = {
+      ...snapshotMetadata,
+      id: `${snapshotMetadata.term}-${snapshotMetadata.index}-${this.#disk.clock.wallMs()}`,
+      sizeBytes,
+    };
     this.#data.snapshots = [{ meta, chunks: copies, isDamaged: false }, ...this.#data.snapshots]
       .toSorted((a, b) => b.meta.term - a.meta.term || b.meta.index - a.meta.index)
       .slice(0, snapshotsMax);

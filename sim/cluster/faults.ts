@@ -7,8 +7,8 @@ import { healedNetwork, type ClusterPlan } from "./plan.ts";
 import type { Scheduler } from "./scheduler.ts";
 
 /** A partitioned leader stays leader for its lease, plus a margin for clock skew. */
-const leaseFactor = 1.5;
-const leaseMs = 500;
+const leaderLeaseFactor = 1.5;
+const leaderLeaseMs = 500;
 
 export interface FaultsDeps {
   readonly scheduler: Scheduler;
@@ -130,7 +130,7 @@ export class Faults {
       }
     }
     for (const host of hosts) this.#disturb(kind, host, scheduler.nowMs + cutMs);
-    const endMs = scheduler.nowMs + leaseMs * plan.raftMultiplier * leaseFactor;
+    const endMs = scheduler.nowMs + leaderLeaseMs * plan.raftMultiplier * leaderLeaseFactor;
     this.#record("partition", hosts, endMs);
     this.#cutCount += 1;
     const cut = this.#cutCount;

@@ -222,7 +222,7 @@ export class SimHost {
       const words = Object.entries(fields).map(([name, value]) => `${name}=${String(value)}`);
       const text = [component === "" ? "" : `${component}:`, message, ...words].join(" ");
       this.#world.log(`${this.name} [${level}]${text}`);
-      if (level === "error") this.#lookForBug(message, fields);
+      if (level === "error") this.#detectBug(message, fields);
     };
     return {
       trace: (message, fields) => line("trace", message, fields),
@@ -243,7 +243,7 @@ export class SimHost {
       debug: nothing,
       info: nothing,
       warn: nothing,
-      error: (message, fields) => this.#lookForBug(message, fields ?? {}),
+      error: (message, fields) => this.#detectBug(message, fields ?? {}),
       wants: (level) => level === "error",
       named: () => log,
     };
@@ -251,7 +251,7 @@ export class SimHost {
   }
 
   /** Failed assertions and JavaScript runtime errors are bugs, even if they are caught and logged. */
-  #lookForBug(message: string, fields: LogFields): void {
+  #detectBug(message: string, fields: LogFields): void {
     const text = [message, ...Object.values(fields).map(String)].join(" ");
     const isRefusal = this.#world.peersAreCorrect && refusalText.test(text);
     if (bugText.test(text) || isRefusal) this.#world.failed(this, new Violation(`it logs a bug: ${text}`));

@@ -114,7 +114,7 @@ export class KvClients {
     scheduler.after(1, host.life, () => {
       const isDirty = this.#deps.servesReadsLocally(host);
       const send = (through: Rpc): Promise<Result> =>
-        ask(through, { key, action, isDirty, secret: this.#deps.secret });
+        sendRequest(through, { key, action, isDirty, secret: this.#deps.secret });
       const answer = name === undefined || reads === undefined ? send(rpc) : reads.read(name, rpc, send);
       // The response leaves the host immediately and survives a later crash.
       const answered = (result: Result): void => scheduler.after(1, undefined, () => done(result));
@@ -146,14 +146,17 @@ export class KvClients {
   }
 }
 
-interface Question {
+interface ClientRequest {
   readonly key: string;
   readonly action: Action;
   readonly isDirty: boolean;
   readonly secret: string;
 }
 
-async function ask(rpc: Rpc, { key, action, isDirty, secret: Token }: Question): Promise<Result> {
+async function sendRequest(
+  rpc: Rpc,
+  { key, action, isDirty, secret: Token }: ClientRequest,
+): Promise<Result> {
   const Key = utf8ByteString(key);
   if (action.kind === "get") {
     const request = KeyRequest.make({

@@ -23,11 +23,11 @@ export class RepeatedReads {
 
   async read(request: string, rpc: Rpc, send: (rpc: Rpc) => Promise<Result>): Promise<Result> {
     if (!this.#cache.wantsLease(request)) return send(rpc);
-    const askedMs = this.#clock.monotonicMs();
+    const sentMs = this.#clock.monotonicMs();
     const lease = new ResponseLease(this.#leases, { rpc, metrics: noMetrics });
     const value = await send(lease.context.rpc);
     const ticket = lease.finish({ status: value.kind === "read" && value.seen !== undefined ? 200 : 404 });
-    if (ticket !== undefined) this.#cache.store(request, { value, bytes: 1, ticket, askedMs });
+    if (ticket !== undefined) this.#cache.store(request, { value, bytes: 1, ticket, askedMs: sentMs });
     return value;
   }
 }

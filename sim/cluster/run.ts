@@ -129,14 +129,14 @@ function planOf(
   rng: Rng,
   { brief, hasAcls, hasZones, hasStorageFaults, mutation }: ClusterRunOptions,
 ): ClusterPlan {
-  const usual = drawClusterPlan(seed, rng);
-  const whole = hasStorageFaults === true ? withStorageFaults(usual) : usual;
-  const drawn = brief === true ? briefPlan(whole) : whole;
-  const asked = {
+  const basePlan = drawClusterPlan(seed, rng);
+  const withFaults = hasStorageFaults === true ? withStorageFaults(basePlan) : basePlan;
+  const drawn = brief === true ? briefPlan(withFaults) : withFaults;
+  const request = {
     ...(hasZones === true ? withZones(drawn, seed) : drawn),
     hasAcls: hasAcls ?? drawn.hasAcls,
   };
-  return mutation?.plan?.(asked) ?? asked;
+  return mutation?.plan?.(request) ?? request;
 }
 
 class World {

@@ -57,12 +57,12 @@ export class Watchers {
       const host = servers[rng.below(servers.length)];
       const isStale = rng.chance(1, 2);
       if (host?.core === undefined) return this.#again(watcher, rng);
-      this.#ask({ watcher, rng, host, isStale, index: 0 });
+      this.#send({ watcher, rng, host, isStale, index: 0 });
     });
   }
 
   /** Repeats the blocking query until it fails or the server dies. */
-  #ask(watch: Watch): void {
+  #send(watch: Watch): void {
     const { scheduler } = this.#deps;
     const { watcher, rng, host, isStale, index } = watch;
     const { life, core } = host;
@@ -102,7 +102,7 @@ export class Watchers {
     this.#seen[watch.watcher] = stateOf(reply.Entries ?? []);
     // Reset the index if it goes backwards, as it may with another server or an old leader.
     const index = reply.Index < watch.index ? 0 : reply.Index;
-    this.#ask({ ...watch, index });
+    this.#send({ ...watch, index });
   }
 }
 

@@ -175,11 +175,11 @@ function death(plan: ScenarioPlan): Verdict {
   const diedMs = pool.nowMs;
   const isDone = (): boolean =>
     watch.agreeing >= survivors && [...watch.deaths.values()].every(({ knownBy }) => knownBy >= survivors);
-  let nextLookMs = 0;
+  let nextSampleMs = 0;
   pool.run(deadlineMs, () => {
     // The check is O(deaths), so do not run it every millisecond.
-    if (pool.nowMs < nextLookMs) return false;
-    nextLookMs = pool.nowMs + 50;
+    if (pool.nowMs < nextSampleMs) return false;
+    nextSampleMs = pool.nowMs + 50;
     return isDone();
   });
   const deaths = [...watch.deaths.values()];
@@ -223,13 +223,13 @@ function partition(plan: ScenarioPlan): Verdict {
   const lost = plan.nodeCount - watch.agreeing;
   for (const { index } of cut) pool.network.place(index, 0);
   pool.run(deadlineMs, () => watch.agreeing === plan.nodeCount);
-  const isWhole = watch.agreeing === plan.nodeCount;
+  const hasConverged = watch.agreeing === plan.nodeCount;
   const lines = [
     `${cut.length} of ${plan.nodeCount} nodes cut off for 20 s: by then ${lost} nodes had buried somebody`,
     `everyone knows everyone again ${seconds(pool.nowMs - 25_000)} after the cut healed`,
     mistakes(watch),
   ];
-  return conclude(set, { lines, goalMs: isWhole ? pool.nowMs : undefined, goal: "reunion" });
+  return conclude(set, { lines, goalMs: hasConverged ? pool.nowMs : undefined, goal: "reunion" });
 }
 
 /**

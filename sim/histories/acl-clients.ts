@@ -34,7 +34,7 @@ export interface AclWorld {
   /** Any result but `undefined` means that the token was deleted. */
   deleteToken(accessor: string): Promise<unknown>;
   /** Resolves with whether the request was authorized. */
-  use(question: AclRequest): Promise<boolean | undefined>;
+  use(request: AclRequest): Promise<boolean | undefined>;
 }
 
 export interface AclClientsDeps {

@@ -6,7 +6,7 @@
  * fall below the share.
  */
 import type { Rng } from "../../src/lib/rng.ts";
-import { healthHistoryLimits } from "../../src/state/catalog/health-journal.ts";
+import { healthHistoryLimits } from "../../src/state/catalog/health-change-log.ts";
 
 export const flappingService = "flapping";
 export const minHealthyPercent = 50;
@@ -130,9 +130,9 @@ export function judgeHealth({ checks, histories, passing }: HealthRecord): {
   const violations = new Set<string>();
   for (const { index, rows } of histories) {
     for (const node of nodes) {
-      const own = rows.filter(({ Node }) => Node === node);
+      const nodeRows = rows.filter(({ Node }) => Node === node);
       const seen = changes.filter(({ Node, ModifyIndex }) => Node === node && ModifyIndex <= index);
-      for (const problem of problemsOf(own, seen)) violations.add(`history of ${node}: ${problem}`);
+      for (const problem of problemsOf(nodeRows, seen)) violations.add(`history of ${node}: ${problem}`);
     }
   }
   const least = Math.ceil((nodes.length * minHealthyPercent) / 100);

@@ -90,7 +90,7 @@ async function keysOnDisk({ disk }: SimHost): Promise<string[]> {
   const snapshot = await prepareNewest(disk.offlineStores(), machine);
   snapshot?.install();
   for (const entry of disk.data.log.entries(
-    logIndex((snapshot?.mark.index ?? 0) + 1),
+    logIndex((snapshot?.snapshotMetadata.index ?? 0) + 1),
     disk.data.log.lastIndex,
     Infinity,
   ))
@@ -121,8 +121,8 @@ function checkStates({ hosts }: QuorumWorld, expected: readonly string[]): void 
   const stores = hosts.map(({ store }) => must(store, "a running server has a state"));
   if (new Set(stores.map((store) => digestOf(stateMachine(store)))).size > 1)
     throw new Violation("state: the servers' states differ");
-  const kept = new Set(stores.flatMap(keysOf));
-  const gone = expected.filter((key) => !kept.has(key));
+  const retained = new Set(stores.flatMap(keysOf));
+  const gone = expected.filter((key) => !retained.has(key));
   if (gone.length > 0) throw new Violation(`acknowledged writes are lost: ${gone.join(", ")}`);
 }
 

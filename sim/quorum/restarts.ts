@@ -61,7 +61,7 @@ function quorumProblem({ hosts }: QuorumWorld, stopping: ReadonlySet<SimHost>): 
 }
 
 function checkBoundedWaits(world: QuorumWorld): void {
-  const ask = (hosts: readonly SimHost[], waitMs: number, timeoutMs: number): StopVerdict[] =>
+  const send = (hosts: readonly SimHost[], waitMs: number, timeoutMs: number): StopVerdict[] =>
     world.run(timeoutMs, () =>
       Promise.all(
         hosts.map(({ core }) =>
@@ -74,9 +74,9 @@ function checkBoundedWaits(world: QuorumWorld): void {
   const followers = world.hosts.filter((host) => host !== leader);
   for (const host of followers.splice(0, Math.floor(followers.length / 2)))
     host.crash(world.rng.chance(1, 2));
-  const [verdict] = ask([leader], 2_000, 2_000 + slackMs);
+  const [verdict] = send([leader], 2_000, 2_000 + slackMs);
   if (verdict?.MayStop === true && leader.core?.consensus?.status().servers.length === world.hosts.length)
     throw new Violation(`${leader.name} may stop without a spare voter: ${verdict.Reason}`);
   // With the leader's signal, these make a shutdown of the whole cluster, which waits only for failure detection.
-  ask(followers, healMsMax, detectionMs + slackMs);
+  send(followers, healMsMax, detectionMs + slackMs);
 }

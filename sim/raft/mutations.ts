@@ -118,7 +118,7 @@ export const mutations: readonly Mutation[] = [
   }),
   mutation("ignores its lease", {
     harm: "a leader that is cut off never notices",
-    rules: { leaseHolds: () => true },
+    rules: { leaderLeaseHolds: () => true },
   }),
   mutation("loses the term of a snapshot", {
     harm: "entries after a snapshot attach to nothing",

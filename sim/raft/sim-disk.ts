@@ -7,11 +7,11 @@
 import { assert, must } from "../../src/lib/assert.ts";
 import { logIndex, term, type LogIndex, type Term } from "../../src/domain/log-index.ts";
 import type { LogWrite } from "../../src/raft/core/effects.ts";
-import type { Entry, HardState, LogEnd, LogView, SnapshotMark } from "../../src/raft/core/entry.ts";
+import type { Entry, HardState, LogEnd, LogView, SnapshotMetadata } from "../../src/raft/core/entry.ts";
 
 /** A snapshot with the state machine's content, which is one number here. */
 export interface StoredSnapshot {
-  readonly mark: SnapshotMark;
+  readonly snapshotMetadata: SnapshotMetadata;
   readonly digest: number;
 }
 
@@ -90,7 +90,7 @@ export class SimDisk implements LogView {
 
   /** Reports whether the log or the snapshot has this entry. */
   holds({ index, term: entryTerm }: LogEnd): boolean {
-    return (this.snapshot?.mark.index ?? 0) >= index || this.termAt(index) === entryTerm;
+    return (this.snapshot?.snapshotMetadata.index ?? 0) >= index || this.termAt(index) === entryTerm;
   }
 
   /** Empties the disk. `repair` is the end of a damaged log that was set aside. */
@@ -108,14 +108,14 @@ export class SimDisk implements LogView {
   /** Stores a snapshot, which is durable immediately. */
   storeSnapshot(snapshot: StoredSnapshot): void {
     const newest = this.#snapshots.at(-1);
-    if (newest !== undefined && newest.mark.index >= snapshot.mark.index) return;
+    if (newest !== undefined && newest.snapshotMetadata.index >= snapshot.snapshotMetadata.index) return;
     this.#snapshots.push(snapshot);
     if (this.#snapshots.length > 2) this.#snapshots.shift();
   }
 
   /** The stored snapshot that ends at `index`, if it is still kept. */
   findSnapshot(index: LogIndex): StoredSnapshot | undefined {
-    return this.#snapshots.find((snapshot) => snapshot.mark.index === index);
+    return this.#snapshots.find((snapshot) => snapshot.snapshotMetadata.index === index);
   }
 
   #carryOut(operation: Operation): void {

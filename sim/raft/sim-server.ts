@@ -99,7 +99,7 @@ export class SimServer {
 
   start(nowMs: number, options: RaftOptions, rules: Rules): void {
     const { snapshot, hardState } = this.disk;
-    this.machineIndex = snapshot?.mark.index ?? 0;
+    this.machineIndex = snapshot?.snapshotMetadata.index ?? 0;
     this.machineDigest = snapshot?.digest ?? 0;
     this.role = "follower";
     this.core = new RaftCore({
@@ -111,7 +111,7 @@ export class SimServer {
       codec: simCodec,
       log: this.disk,
       hardState,
-      snapshot: snapshot?.mark,
+      snapshot: snapshot?.snapshotMetadata,
       wasMember: this.wasWiped,
       nowMs: this.clockMs(nowMs),
     });

@@ -14,7 +14,7 @@ import type {
   OutgoingReply,
   SendSnapshot,
 } from "../../src/raft/core/effects.ts";
-import type { Entry, ServerId, SnapshotMark } from "../../src/raft/core/entry.ts";
+import type { Entry, ServerId, SnapshotMetadata } from "../../src/raft/core/entry.ts";
 import { checkInvariants } from "../../src/raft/core/invariants.ts";
 import type { Rules } from "../../src/raft/core/rules.ts";
 import { EventQueue } from "../event-queue.ts";
@@ -126,11 +126,15 @@ export class World {
 
   /** Starts a snapshot of a server's state machine. */
   takeSnapshot(server: SimServer): void {
-    const mark = server.core?.snapshotMark();
-    if (mark === undefined || mark.index === server.disk.snapshot?.mark.index) return;
-    this.note(server, () => `snapshot at ${mark.index}`);
-    const snapshot = { mark, digest: server.machineDigest };
-    this.#own(server, this.#rng.below(20), { kind: "snapshotStored", snapshot, inboundId: undefined });
+    const snapshotMetadata = server.core?.snapshotMetadata();
+    if (
+      snapshotMetadata === undefined ||
+      snapshotMetadata.index === server.disk.snapshot?.snapshotMetadata.index
+    )
+      return;
+    this.note(server, () => `snapshot at ${snapshotMetadata.index}`);
+    const snapshot = { snapshotMetadata, digest: server.machineDigest };
+    this.#localEvent(server, this.#rng.below(20), { kind: "snapshotStored", snapshot, inboundId: undefined });
   }
 
   #start(server: SimServer): void {
@@ -178,7 +182,7 @@ export class World {
         }
         server.disk.storeSnapshot(what.snapshot);
         if (what.inboundId === undefined)
-          return this.input(server, { kind: "snapshotTaken", snapshot: what.snapshot.mark });
+          return this.input(server, { kind: "snapshotTaken", snapshot: what.snapshot.snapshotMetadata });
         return this.input(server, { kind: "snapshotReceived", inboundId: what.inboundId, ok: true });
       case "snapshotBroken":
         return this.input(server, { kind: "snapshotReceived", inboundId: what.inboundId, ok: false });
@@ -187,7 +191,7 @@ export class World {
     }
   }
 
-  #own(server: SimServer, delayMs: number, what: OwnEvent): void {
+  #localEvent(server: SimServer, delayMs: number, what: OwnEvent): void {
     this.#queue.add(this.nowMs + delayMs, { kind: "own", server, incarnation: server.incarnation, what });
   }
 
@@ -200,7 +204,7 @@ export class World {
   #processAt(server: SimServer, atMs: number): void {
     if (server.processAtMs <= atMs) return;
     server.processAtMs = atMs;
-    this.#own(server, atMs - this.nowMs, { kind: "process" });
+    this.#localEvent(server, atMs - this.nowMs, { kind: "process" });
   }
 
   #process(server: SimServer): void {
@@ -263,7 +267,7 @@ export class World {
     }
     server.lastToken = token;
     server.syncDueMs = Math.max(server.syncDueMs, this.nowMs + 1 + this.#rng.below(this.#plan.syncMs));
-    this.#own(server, server.syncDueMs - this.nowMs, { kind: "synced", token });
+    this.#localEvent(server, server.syncDueMs - this.nowMs, { kind: "synced", token });
   }
 
   /** Crashes when the vote is probably durable and sent, but other candidates' requests are still to come. */
@@ -282,7 +286,7 @@ export class World {
     const isFull = this.nowMs < server.diskFullUntilMs;
     if (isFull !== server.knowsDiskFull) this.input(server, { kind: "diskFull", isFull });
     server.knowsDiskFull = isFull;
-    if (isFull) return this.#own(server, 1 + this.#rng.below(diskRetryMs), { kind: "synced", token });
+    if (isFull) return this.#localEvent(server, 1 + this.#rng.below(diskRetryMs), { kind: "synced", token });
     server.disk.sync(token);
     server.syncedToken = token;
     this.input(server, { kind: "written", token });
@@ -363,19 +367,23 @@ export class World {
    */
   #storeRestored(
     server: SimServer,
-    plan: { readonly proposalId: number; readonly mark: SnapshotMark; readonly digest: number },
+    plan: {
+      readonly proposalId: number;
+      readonly snapshotMetadata: SnapshotMetadata;
+      readonly digest: number;
+    },
   ): void {
     const { incarnation } = server;
-    const { proposalId, mark, digest } = plan;
+    const { proposalId, snapshotMetadata, digest } = plan;
     this.#isStoringRestored = true;
     this.later(1 + this.#rng.below(20), () => {
       this.#isStoringRestored = false;
       if (server.incarnation !== incarnation) return;
       if (this.nowMs < server.diskFullUntilMs || !server.running.isRestoring(proposalId))
         return this.input(server, { kind: "restoreFailed", proposalId });
-      server.disk.storeSnapshot({ mark, digest });
-      this.checkers.restored({ index: mark.index, term: mark.term, digest });
-      server.machineIndex = mark.index;
+      server.disk.storeSnapshot({ snapshotMetadata, digest });
+      this.checkers.restored({ index: snapshotMetadata.index, term: snapshotMetadata.term, digest });
+      server.machineIndex = snapshotMetadata.index;
       server.machineDigest = digest;
       server.waiting.set(proposalId, { kind: "other" });
       server.inbox.unshift({ kind: "restored", proposalId });
@@ -465,8 +473,9 @@ export class World {
   #receiveSnapshot(server: SimServer, inboundId: number): void {
     const snapshot = must(this.#arriving.get(inboundId), "snapshots come with their bytes");
     const delayMs = 1 + this.#rng.below(30);
-    if (this.#rng.chance(1, 10)) return this.#own(server, delayMs, { kind: "snapshotBroken", inboundId });
-    this.#own(server, delayMs, { kind: "snapshotStored", snapshot, inboundId });
+    if (this.#rng.chance(1, 10))
+      return this.#localEvent(server, delayMs, { kind: "snapshotBroken", inboundId });
+    this.#localEvent(server, delayMs, { kind: "snapshotStored", snapshot, inboundId });
   }
 
   #answer(rpc: Rpc, reply: OutgoingReply): void {

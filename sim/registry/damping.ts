@@ -4,7 +4,7 @@
  * The agent never reports better than the last result, and no hold outlasts `MaxHold` or deregisters the service. Once
  * the results are steady, the catalog has the last one without a note.
  */
-import { splitHoldNote } from "../../src/domain/hold-note.ts";
+import { splitHoldNotice } from "../../src/domain/hold-notice.ts";
 import { silentLog } from "../../src/lib/log.ts";
 import { seededRng } from "../../src/lib/rng.ts";
 import { checkStatuses } from "../../src/wire/definitions/check-rules.ts";
@@ -61,7 +61,7 @@ export function runDampingSeed(seed: number): number {
     if (shown === undefined) throw new Violation("a hold has deregistered the service");
     const excess = checkStatuses.indexOf(shown.Status) - checkStatuses.indexOf(Status);
     const isInHold = scheduler.nowMs <= (holdStartsMs.at(-1) ?? -Infinity) + maxHoldMs;
-    if (excess < 0 || (excess > 0 && (!isInHold || splitHoldNote(shown.Output).note === undefined)))
+    if (excess < 0 || (excess > 0 && (!isInHold || splitHoldNotice(shown.Output).note === undefined)))
       throw new Violation(`the result is ${Status}, but the check is ${shown.Status}: ${shown.Output}`);
   }
   servers.isHealthy = true;

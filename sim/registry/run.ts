@@ -147,7 +147,7 @@ class World {
     if (!progress.isDone) throw new Violation(`the ${what} never ends`);
   }
 
-  #note(text: string): void {
+  #record(text: string): void {
     this.#options.log?.(`${String(this.#scheduler.nowMs).padStart(6)} ${text}`);
   }
 
@@ -183,7 +183,7 @@ class World {
   }
 
   #restart({ isGraceful }: { readonly isGraceful: boolean }): void {
-    this.#note(isGraceful ? "shutdown" : "crash");
+    this.#record(isGraceful ? "shutdown" : "crash");
     this.#counts.restarts += 1;
     if (isGraceful) this.#finish("shutdown", () => this.#process.agent.stop());
     this.#life.isOver = true;
@@ -262,7 +262,7 @@ class World {
   /** Numbers a call and logs it. */
   #label(text: string): string {
     this.#callCount += 1;
-    this.#note(`call ${this.#callCount}: ${text}`);
+    this.#record(`call ${this.#callCount}: ${text}`);
     return `call ${this.#callCount}`;
   }
 
@@ -273,7 +273,7 @@ class World {
     const status = await answer;
     if (restarts !== this.#counts.restarts) return undefined;
     this.#openCount -= 1;
-    this.#note(`${label}: ${status}`);
+    this.#record(`${label}: ${status}`);
     return status;
   }
 

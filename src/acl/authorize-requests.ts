@@ -8,9 +8,9 @@ import type { Authorizer } from "./authorizer.ts";
 /** Returns each request with its decision. Throws `RpcError` for an unknown resource or access level. */
 export function authorizeAll(
   authorizer: Authorizer,
-  questions: readonly AclAuthorizationRequest[],
+  requests: readonly AclAuthorizationRequest[],
 ): readonly AclAuthorizationResponse[] {
-  return questions.map((question) => ({ ...question, Allow: answer(authorizer, question) }));
+  return requests.map((request) => ({ ...request, Allow: answer(authorizer, request) }));
 }
 
 function answer(authorizer: Authorizer, { Resource, Segment, Access }: AclAuthorizationRequest): boolean {

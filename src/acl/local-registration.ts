@@ -37,35 +37,35 @@ export function authorizeLocalService(
 
 /** Demands the right to a check's service, or to the node if it has none. */
 export function authorizeLocalCheck(
-  own: LocalAclContext,
+  context: LocalAclContext,
   authorizer: Authorizer,
   { ServiceName }: OwnCheck,
 ): void {
-  if (ServiceName === "") requirePermission(authorizer, "node:write", own.settings.nodeName);
+  if (ServiceName === "") requirePermission(authorizer, "node:write", context.settings.nodeName);
   else requirePermission(authorizer, "service:write", ServiceName);
 }
 
 /** Demands the right to a new check, and to the owners of its id. */
 export function demandCheckRegistration(
-  own: LocalAclContext,
+  context: LocalAclContext,
   authorizer: Authorizer,
   check: OwnCheck & Pick<HealthCheck, "CheckID" | "ServiceID">,
 ): void {
-  const reservers = reserversOf(check, (id) => own.state.servicesLike(id).map(({ Service }) => Service));
+  const reservers = reserversOf(check, (id) => context.state.servicesLike(id).map(({ Service }) => Service));
   const owners = [
     check,
-    ...own.state.checksLike(check.CheckID),
+    ...context.state.checksLike(check.CheckID),
     ...reservers.map((ServiceName) => ({ ServiceName })),
   ];
-  for (const owner of owners) authorizeLocalCheck(own, authorizer, owner);
+  for (const owner of owners) authorizeLocalCheck(context, authorizer, owner);
 }
 
 export function mayReadLocalCheck(
-  own: LocalAclContext,
+  context: LocalAclContext,
   authorizer: Authorizer,
   { ServiceName }: OwnCheck,
 ): boolean {
   return ServiceName === ""
-    ? authorizer.may("node:read", own.settings.nodeName)
+    ? authorizer.may("node:read", context.settings.nodeName)
     : authorizer.may("service:read", ServiceName);
 }

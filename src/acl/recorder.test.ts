@@ -36,14 +36,14 @@ test("checks of an unlimited token are recorded too", () => {
 
 test("reading imported data records no extra permission for a token with service:write", () => {
   const recorder = new AclRecorder(new ManualClock());
-  const notes = (mayAll: boolean): unknown => {
+  const permissions = (mayAll: boolean): unknown => {
     recorder.start("a-few-rights", 1_000);
     const authz = { ...mayOnly(() => mayAll), mayReadImported: () => true };
     recorder.watched(authz).mayReadImported("service");
     return recorder.of("a-few-rights")?.notes;
   };
-  expect(notes(false)).toEqual([{ right: "service:write", name: "", names: "any", isAllowed: true }]);
-  expect(notes(true)).toEqual([{ right: "service:read", name: "", names: "all", isAllowed: true }]);
+  expect(permissions(false)).toEqual([{ right: "service:write", name: "", names: "any", isAllowed: true }]);
+  expect(permissions(true)).toEqual([{ right: "service:read", name: "", names: "all", isAllowed: true }]);
 });
 
 test("an expired recording keeps its notes until it is stopped", () => {
@@ -70,7 +70,7 @@ test("a new recording starts empty", () => {
 });
 
 test("notes, names and recordings have limits", () => {
-  const limits = { ...recorderLimits, recordingsMax: 1, notesMax: 2, namesLengthMax: 5 };
+  const limits = { ...recorderLimits, recordingsMax: 1, permissionsMax: 2, namesLengthMax: 5 };
   const recorder = new AclRecorder(new ManualClock(), limits);
   recorder.start("a0", 1000);
   recorder.start("a1", 1000);

@@ -9,7 +9,7 @@ import type { Permission } from "../wire/acl/permission.ts";
 import type { Authorizer } from "./authorizer.ts";
 
 /** One recorded check. `any` means that one matching name was enough. */
-export interface AclNote {
+export interface RecordedPermission {
   readonly right: Permission;
   readonly name: string;
   readonly names: "one" | "all" | "any";
@@ -19,20 +19,20 @@ export interface AclNote {
 /** Limits of recordings. Further notes are counted and dropped. */
 export interface RecorderLimits {
   readonly recordingsMax: number;
-  readonly notesMax: number;
+  readonly permissionsMax: number;
   /** Total length of all names, in characters. */
   readonly namesLengthMax: number;
 }
 export const recorderLimits: RecorderLimits = {
   recordingsMax: 16,
-  notesMax: 20_000,
+  permissionsMax: 20_000,
   namesLengthMax: 4_000_000,
 };
 
 export interface Recording {
   /** False once the duration has elapsed. The notes remain. */
   readonly isRunning: boolean;
-  readonly notes: readonly AclNote[];
+  readonly notes: readonly RecordedPermission[];
   /** Number of checks dropped because of the limits. */
   readonly dropped: number;
 }
@@ -111,7 +111,7 @@ export class AclRecorder {
 
 class RecordingBuffer {
   readonly #limits: RecorderLimits;
-  readonly #notes = new Map<string, AclNote>();
+  readonly #notes = new Map<string, RecordedPermission>();
   #namesLength = 0;
   isRunning = true;
   dropped = 0;
@@ -121,24 +121,24 @@ class RecordingBuffer {
     this.#limits = limits;
   }
 
-  notes(): readonly AclNote[] {
+  notes(): readonly RecordedPermission[] {
     return [...this.#notes.values()];
   }
 
-  add(note: AclNote): boolean {
-    if (!this.isRunning) return note.isAllowed;
-    const key = `${note.right} ${note.names} ${note.name}`;
+  add(permission: RecordedPermission): boolean {
+    if (!this.isRunning) return permission.isAllowed;
+    const key = `${permission.right} ${permission.names} ${permission.name}`;
     const isKnown = this.#notes.has(key);
     const isFull =
-      this.#notes.size >= this.#limits.notesMax ||
-      this.#namesLength + note.name.length > this.#limits.namesLengthMax;
+      this.#notes.size >= this.#limits.permissionsMax ||
+      this.#namesLength + permission.name.length > this.#limits.namesLengthMax;
     if (!isKnown && isFull) {
       this.dropped += 1;
-      return note.isAllowed;
+      return permission.isAllowed;
     }
-    if (!isKnown) this.#namesLength += note.name.length;
-    this.#notes.set(key, note);
-    return note.isAllowed;
+    if (!isKnown) this.#namesLength += permission.name.length;
+    this.#notes.set(key, permission);
+    return permission.isAllowed;
   }
 }
 

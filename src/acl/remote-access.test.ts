@@ -36,13 +36,13 @@ class Servers {
         return AclTokenResponse.make({ Token: this.known, ExpandedPolicies: [reader] }) as never;
       },
     };
-    const { settings: usual } = testAccess(() => mayOnly(() => false));
+    const { settings: defaults } = testAccess(() => mayOnly(() => false));
     this.access = new RemoteAccess({
       rpc,
       clock: this.clock,
       log: silentLog,
       role: "client",
-      settings: { ...usual, ...settings },
+      settings: { ...defaults, ...settings },
     });
   }
 

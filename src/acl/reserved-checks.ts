@@ -19,10 +19,10 @@ export function reserversOf(
   const prefix = [serviceMaintenancePrefix, leaseCheckPrefix].find((one) => id.startsWith(one));
   if (prefix === undefined) return [];
   const named = id.slice(prefix.length);
-  const own = lowerName(ServiceID);
-  if (own !== "" && named === own) return [];
+  const serviceKey = lowerName(ServiceID);
+  if (serviceKey !== "" && named === serviceKey) return [];
   const services = servicesWithId(named);
   if (services.length > 0) return services;
   // The checks of a leased service are `lease:SERVICE-ID:CHECK`.
-  return prefix === leaseCheckPrefix && own !== "" && named.startsWith(`${own}:`) ? [] : [""];
+  return prefix === leaseCheckPrefix && serviceKey !== "" && named.startsWith(`${serviceKey}:`) ? [] : [""];
 }

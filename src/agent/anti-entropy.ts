@@ -340,11 +340,11 @@ export class AntiEntropy {
     const token = this.#tokenOf(row);
     // Piggybacks out-of-sync checks that use the same token. A check that just moved here waits for its former
     // service's RPC, which could overwrite this one.
-    const riders = state
+    const batchedChecks = state
       .checkRowsOf(id)
       .filter(([, check]) => !check.deleted && !check.inSync && this.#tokenOf(check) === token)
       .filter(([checkId]) => !this.#sending.has(checkId));
-    const checks = riders.flatMap(([, check]) => (check.value === undefined ? [] : [check.value]));
+    const checks = batchedChecks.flatMap(([, check]) => (check.value === undefined ? [] : [check.value]));
     const request = {
       ...this.#registration(token),
       Service: row.value ?? null,
@@ -352,12 +352,12 @@ export class AntiEntropy {
         ? { Check: checks[0] ?? null }
         : { Checks: checks.length === 0 ? null : checks }),
     };
-    for (const [checkId] of riders) this.#sending.add(checkId);
+    for (const [checkId] of batchedChecks) this.#sending.add(checkId);
     const refusal = await this.#catchDenied(() => this.#fallback.register(request)).finally(() => {
-      for (const [checkId] of riders) this.#sending.delete(checkId);
+      for (const [checkId] of batchedChecks) this.#sending.delete(checkId);
     });
     if (state.services.get(id) === row) row.inSync = true;
-    for (const [checkId, check] of riders) if (state.checks.get(checkId) === check) markSynced(check);
+    for (const [checkId, check] of batchedChecks) if (state.checks.get(checkId) === check) markSynced(check);
     return refusal;
   }
 
@@ -386,10 +386,10 @@ export class AntiEntropy {
   async #deleteService(id: string, row: ServiceRow): Promise<PermissionDeniedError | undefined> {
     const { state } = this.#deps;
     // A service whose id differs only in case shares the catalog's row: it overwrites it, and the checks go one by one.
-    const [heir] = state.servicesLike(id);
-    const heirRow = heir && state.services.get(heir.ID);
-    if (heir !== undefined && heirRow !== undefined) {
-      const refusal = await this.#syncService(heir.ID, heirRow);
+    const [successor] = state.servicesLike(id);
+    const successorRow = successor && state.services.get(successor.ID);
+    if (successor !== undefined && successorRow !== undefined) {
+      const refusal = await this.#syncService(successor.ID, successorRow);
       if (state.services.get(id) === row) state.services.delete(id);
       return refusal;
     }
@@ -403,11 +403,11 @@ export class AntiEntropy {
 
   async #deleteCheck(id: string, row: CheckRow): Promise<PermissionDeniedError | undefined> {
     const { state } = this.#deps;
-    const [heir] = state.checksLike(id);
-    const heirRow = heir && state.checks.get(heir.CheckID);
-    const refusal = await (heir === undefined || heirRow === undefined
+    const [successor] = state.checksLike(id);
+    const successorRow = successor && state.checks.get(successor.CheckID);
+    const refusal = await (successor === undefined || successorRow === undefined
       ? this.#deregister({ CheckID: id })
-      : this.#syncCheck(heir.CheckID, heirRow));
+      : this.#syncCheck(successor.CheckID, successorRow));
     if (state.checks.get(id) === row) state.dropCheckRow(id);
     return refusal;
   }

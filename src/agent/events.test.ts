@@ -22,8 +22,8 @@ interface Bench {
 function bench(): Bench {
   let count = 0;
   const lines: string[] = [];
-  const note = (line: string): void => void lines.push(line);
-  const noting: Log = { ...silentLog, warn: note, error: note, info: note };
+  const record = (line: string): void => void lines.push(line);
+  const noting: Log = { ...silentLog, warn: record, error: record, info: record };
   const pool = new SoloEventPool();
   const log = new EventLog({
     nodeName: "n1",
@@ -31,7 +31,7 @@ function bench(): Bench {
     log: noting,
     spread: broadcastLocally(pool, "dc1"),
     services: () => [NodeService.make({ ID: "web", Service: "web", Tags: ["a"] })],
-    deregister: ({ Name }) => note(`told to deregister by ${Name}`),
+    deregister: ({ Name }) => record(`told to deregister by ${Name}`),
     newLeader: () => (made.leaders += 1),
   });
   const made: Bench = { log, pool, lines, leaders: 0 };
@@ -130,10 +130,10 @@ describe("other events of the pool", () => {
 });
 
 test("fires events through a server, in any datacenter", async () => {
-  const asked: EventFireRequest[] = [];
+  const requests: EventFireRequest[] = [];
   const rpc: Rpc = {
     call: async (_method, request) => {
-      asked.push(request as EventFireRequest);
+      requests.push(request as EventFireRequest);
       return EventFireResponse.zero as never;
     },
   };
@@ -148,8 +148,8 @@ test("fires events through a server, in any datacenter", async () => {
   });
   await log.fire({ ...input, Payload: utf8.encode("p") }, { datacenter: "dc2", token: "t" });
   expect(log.list("")).toEqual([]);
-  expect(asked).toMatchObject([{ Datacenter: "dc2", Name: "e", Token: "t", AllowStale: true }]);
-  expect(decodeUserEvent(asked[0]?.Payload ?? new Uint8Array())).toMatchObject({
+  expect(requests).toMatchObject([{ Datacenter: "dc2", Name: "e", Token: "t", AllowStale: true }]);
+  expect(decodeUserEvent(requests[0]?.Payload ?? new Uint8Array())).toMatchObject({
     Name: "e",
     Payload: utf8.encode("p"),
     Version: 1,

@@ -17,9 +17,13 @@ export function checksProblem(checks: readonly CheckType[]): string | undefined 
 export function withTaggedAddresses(service: NodeService): NodeService {
   if (parseIp(service.Address) === undefined) return service;
   const family = service.Address.includes(":") ? "ipv6" : "ipv4";
-  const own = { Address: service.Address, Port: service.Port };
+  const serviceAddress = { Address: service.Address, Port: service.Port };
   return {
     ...service,
-    TaggedAddresses: { [`lan_${family}`]: own, [`wan_${family}`]: own, ...service.TaggedAddresses },
+    TaggedAddresses: {
+      [`lan_${family}`]: serviceAddress,
+      [`wan_${family}`]: serviceAddress,
+      ...service.TaggedAddresses,
+    },
   };
 }

@@ -16,13 +16,13 @@ const receivedEvent = (Payload: Uint8Array | null): Parameters<typeof handleDere
 
 function agent(): { readonly gone: string[]; readonly deps: Parameters<typeof handleDeregisterEvent>[0] } {
   const gone: string[] = [];
-  const note =
+  const record =
     (what: string) =>
     (id: string): Promise<void> => {
       gone.push(`${what} ${id}`);
       return Promise.resolve();
     };
-  return { gone, deps: { removeService: note("service"), removeCheck: note("check") } };
+  return { gone, deps: { removeService: record("service"), removeCheck: record("check") } };
 }
 
 describe("a sticky deregistration", () => {
@@ -39,13 +39,13 @@ describe("a sticky deregistration", () => {
     { ServiceID: "web", CheckID: "", gone: ["service web"] },
     { ServiceID: "", CheckID: "c", gone: ["check c"] },
   ])("removes $gone", async ({ gone, ...ids }) => {
-    const own = agent();
+    const local = agent();
     await handleDeregisterEvent(
-      own.deps,
+      local.deps,
       silentLog,
       receivedEvent(buildDeregisterEvent({ Node: "n", ...ids }).Payload),
     );
-    expect(own.gone).toEqual([...gone]);
+    expect(local.gone).toEqual([...gone]);
   });
 
   test("of a whole node is refused", () => {
@@ -55,8 +55,8 @@ describe("a sticky deregistration", () => {
   });
 
   test.each(["", "{", "[1", '{"ServiceID":7}', "null"])("%j removes nothing", async (text) => {
-    const own = agent();
-    await handleDeregisterEvent(own.deps, silentLog, receivedEvent(new TextEncoder().encode(text)));
-    expect(own.gone).toEqual([]);
+    const local = agent();
+    await handleDeregisterEvent(local.deps, silentLog, receivedEvent(new TextEncoder().encode(text)));
+    expect(local.gone).toEqual([]);
   });
 });

@@ -39,7 +39,7 @@ export interface Registrations {
 
 /** Removes the service or check that the event names, if it exists. Never rejects. */
 export async function handleDeregisterEvent(
-  own: Registrations,
+  registrations: Registrations,
   log: Log,
   { Payload, ID }: UserEvent,
 ): Promise<void> {
@@ -47,8 +47,8 @@ export async function handleDeregisterEvent(
   try {
     const { ServiceID, CheckID } = decodeRemoval(Payload);
     log.info("deregistering in response to an event", { ...about, service: ServiceID, check: CheckID });
-    if (ServiceID !== "") await own.removeService(ServiceID);
-    else if (CheckID !== "") await own.removeCheck(CheckID);
+    if (ServiceID !== "") await registrations.removeService(ServiceID);
+    else if (CheckID !== "") await registrations.removeCheck(CheckID);
   } catch (error) {
     log.error("failed to deregister in response to an event", { ...about, error: String(error) });
   }

@@ -37,7 +37,7 @@ function sourcesOf({ env = {}, files = {}, answers }: World, calls: VendorCall[]
 
 const json = JSON.stringify({ Code: "Success", AccessKeyId: "A", SecretAccessKey: "S", Token: "T" });
 const keys = { accessKeyId: "A", secretAccessKey: "S", sessionToken: "T" };
-const kept =
+const retained =
   "[other]\naws_access_key_id = X\r\n[work]\r\naws_access_key_id = A\r\naws_secret_access_key=S\r\n";
 const machine = "http://169.254.169.254/latest";
 
@@ -55,7 +55,7 @@ test.each<{ readonly from: string; readonly world: World; readonly found: unknow
   },
   {
     from: "a profile of the user's file",
-    world: { env: { HOME: "/u", AWS_PROFILE: "work" }, files: { "/u/.aws/credentials": kept } },
+    world: { env: { HOME: "/u", AWS_PROFILE: "work" }, files: { "/u/.aws/credentials": retained } },
     found: { ...keys, sessionToken: "" },
   },
   {

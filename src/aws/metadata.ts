@@ -80,9 +80,9 @@ async function openInstanceMetadata(host: VendorHost): Promise<(path: string) =>
   const unavailable = (): Promise<string> => Promise.resolve("");
   if (isOn("AWS_EC2_METADATA_DISABLED")) return unavailable;
   const isIpv6 = environment("AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE").toLowerCase() === "ipv6";
-  const usual = isIpv6 ? instanceHostIpv6 : instanceHost;
-  const base = (environment("AWS_EC2_METADATA_SERVICE_ENDPOINT") || usual).replace(/\/$/u, "");
-  const ask = async (
+  const defaultHost = isIpv6 ? instanceHostIpv6 : instanceHost;
+  const base = (environment("AWS_EC2_METADATA_SERVICE_ENDPOINT") || defaultHost).replace(/\/$/u, "");
+  const send = async (
     method: string,
     path: string,
     headers: Readonly<Record<string, string>>,
@@ -96,8 +96,8 @@ async function openInstanceMetadata(host: VendorHost): Promise<(path: string) =>
       throw error;
     }
   };
-  const token = await ask("PUT", "/latest/api/token", { "X-aws-ec2-metadata-token-ttl-seconds": "60" });
+  const token = await send("PUT", "/latest/api/token", { "X-aws-ec2-metadata-token-ttl-seconds": "60" });
   // The IMDSv2 token does not reach containers behind an extra hop; IMDSv1 may still answer them.
   if (token === "" && isOn("AWS_EC2_METADATA_V1_DISABLED")) return unavailable;
-  return (path) => ask("GET", path, token === "" ? {} : { "X-aws-ec2-metadata-token": token });
+  return (path) => send("GET", path, token === "" ? {} : { "X-aws-ec2-metadata-token": token });
 }

@@ -82,13 +82,14 @@ export function serviceUrl(host: Pick<VendorHost, "environment">, service: strin
   if (custom !== "" && !isOn("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS")) return custom;
   const [usesFips, usesDualStack] = [isOn("AWS_USE_FIPS_ENDPOINT"), isOn("AWS_USE_DUALSTACK_ENDPOINT")];
   if (service === "sts" && !usesFips && !usesDualStack) return stsUrl(region);
-  const place = region || commercial.globalRegion;
-  const { id } = partitionOf(place);
+  const effectiveRegion = region || commercial.globalRegion;
+  const { id } = partitionOf(effectiveRegion);
   const isOrdinary = id === "aws-us-gov" && fipsInGovCloud.includes(service) && !usesDualStack;
   const name = usesFips && !isOrdinary ? `${service}-fips` : service;
-  if (usesDualStack && service === "s3") return `https://${serviceHost(`${name}.dualstack`, place)}/`;
+  if (usesDualStack && service === "s3")
+    return `https://${serviceHost(`${name}.dualstack`, effectiveRegion)}/`;
   const suffix = usesDualStack ? dualStackSuffixes[id] : undefined;
-  return `https://${suffix === undefined ? serviceHost(name, place) : `${name}.${place}.${suffix}`}/`;
+  return `https://${suffix === undefined ? serviceHost(name, effectiveRegion) : `${name}.${effectiveRegion}.${suffix}`}/`;
 }
 
 /** Services whose ordinary endpoint in GovCloud is the FIPS endpoint. */

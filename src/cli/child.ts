@@ -5,8 +5,8 @@ import type { ChildEnd, CliHost, InterruptSignal, RunningChild } from "./host.ts
 /** Returns the argv for `words`: unchanged, or joined into one line for the user's shell. */
 export function childArgv(host: CliHost, words: readonly string[], shell: boolean): readonly string[] {
   if (!shell) return words;
-  const own = host.env["SHELL"] ?? "";
-  return [own === "" ? "/bin/sh" : own, "-c", words.join(" ")];
+  const userShell = host.env["SHELL"] ?? "";
+  return [userShell === "" ? "/bin/sh" : userShell, "-c", words.join(" ")];
 }
 
 /** Describes a failed exit in Go's wording; `undefined` on success. */

@@ -327,8 +327,8 @@ export function debugConfig(config: Config, facts: DebugFacts): SettingTree {
       TLS: debugTls(config),
     },
   ];
-  const whole = layers.reduce(overlay, fromKeys(config.settings.tree));
-  return sorted(redacted("", whole)) as SettingTree;
+  const merged = layers.reduce(overlay, fromKeys(config.settings.tree));
+  return sorted(redacted("", merged)) as SettingTree;
 }
 
 /** Sorts keys recursively, because Consul builds this response from Go maps. */

@@ -33,7 +33,7 @@ interface Context {
   readonly whole: IntegerType;
 }
 
-interface Place {
+interface Location {
   readonly node: SchemaNode;
   /** Path for messages: `services[0].port`. */
   readonly name: string;
@@ -62,7 +62,7 @@ function decodeScalar(
   place: { kind: Scalar; name: string },
 ): SettingValue {
   const { kind, name } = place;
-  const { whole } = context;
+  const { whole: integral } = context;
   // Settings are doubles; only free-form values keep more than 53 bits.
   const value = typeof given === "bigint" ? Number(given) : given;
   const isNumber = typeof value === "number";
@@ -70,13 +70,13 @@ function decodeScalar(
     kind === "string" ? typeof value === "string" : kind === "bool" ? typeof value === "boolean" : isNumber;
   if (!fits) {
     context.problems.push(
-      `'${name}' expected type '${goTypeOf(kind, name)}', got unconvertible type '${goType(value, whole)}', value: '${goValue(redactedSetting(name, value), whole)}'`,
+      `'${name}' expected type '${goTypeOf(kind, name)}', got unconvertible type '${goType(value, integral)}', value: '${goValue(redactedSetting(name, value), integral)}'`,
     );
     return null;
   }
   if (isNumber && kind === "uint" && value < 0) {
     context.problems.push(
-      `cannot parse '${name}', ${goKind(value, whole) === "int" ? value : value.toFixed(6)} overflows uint`,
+      `cannot parse '${name}', ${goKind(value, integral) === "int" ? value : value.toFixed(6)} overflows uint`,
     );
     return null;
   }
@@ -178,11 +178,11 @@ function emptyValue(node: SchemaNode): SettingValue {
   }
 }
 
-function decodeItem(context: Context, value: SettingValue, place: Place): SettingValue {
+function decodeItem(context: Context, value: SettingValue, place: Location): SettingValue {
   return decodeValue(context, value, place) ?? emptyValue(place.node);
 }
 
-function decodeList(context: Context, list: readonly SettingValue[], place: Place): SettingValue {
+function decodeList(context: Context, list: readonly SettingValue[], place: Location): SettingValue {
   return list.map((item, index) =>
     decodeItem(context, item, { node: place.node, name: `${place.name}[${index}]` }),
   );
@@ -196,7 +196,7 @@ function joinBlocks(list: readonly SettingValue[], node: SchemaNode): SettingVal
 }
 
 /** Decodes one value. Returns `null` if it is unset or invalid; errors are recorded in the context. */
-function decodeValue(context: Context, given: SettingValue, place: Place): SettingValue {
+function decodeValue(context: Context, given: SettingValue, place: Location): SettingValue {
   const { node, name } = place;
   const value = isList(given) && node.kind !== "list" ? joinBlocks(given, node) : given;
   if (value === null) return null;
@@ -232,8 +232,8 @@ export function decodeSettings(
   file: SettingTree,
   format: "hcl" | "json" = "json",
 ): Decoded {
-  const whole = format === "hcl" ? "int" : "float64";
-  const context: Context = { unknownKeys: [], problems: [], warnings: [], format, whole };
+  const integral = format === "hcl" ? "int" : "float64";
+  const context: Context = { unknownKeys: [], problems: [], warnings: [], format, whole: integral };
   const tree = decodeObject(context, file, { node: schema, name: "" });
   return { tree, unknownKeys: context.unknownKeys, problems: context.problems, warnings: context.warnings };
 }

@@ -42,9 +42,9 @@ describe("validation output matches Consul", () => {
   expect(recorded.length).toBeGreaterThan(180);
   test.each(recorded.map(([text, printed]) => ({ text, printed })))("$text", ({ text, printed }) => {
     // Consul names no position for a JSON syntax error.
-    const said = validated(text).replace(/ at line \d+, column \d+$/u, "");
+    const output = validated(text).replace(/ at line \d+, column \d+$/u, "");
     // Consul has no summary of ignored keys.
-    const shared = lines(said).filter((line) => !line.startsWith("keys without effect in this version: "));
+    const shared = lines(output).filter((line) => !line.startsWith("keys without effect in this version: "));
     expect(shared).toEqual(lines(printed).filter((line) => !notOurs.test(line)));
   });
 });
@@ -178,13 +178,17 @@ describe("addresses", () => {
   test("listeners take client_addr, their own addresses, and unix sockets", () => {
     const config = testLoad("-client ::1", {}, {}).config;
     expect(config.addresses.http).toEqual([{ kind: "tcp", host: "::1", port: 8500 }]);
-    const own = testLoad('-hcl {"addresses":{"http":"unix:///run/http.sock\\t10.0.0.5"}}').config;
-    expect(own.addresses.http).toEqual([
+    const local = testLoad('-hcl {"addresses":{"http":"unix:///run/http.sock\\t10.0.0.5"}}').config;
+    expect(local.addresses.http).toEqual([
       { kind: "unix", path: "/run/http.sock" },
       { kind: "tcp", host: "10.0.0.5", port: 8500 },
     ]);
-    expect(own.addresses.dns).toEqual([{ host: "127.0.0.1", port: 8600 }]);
-    expect([own.addresses.https, own.ports.https, own.ports.grpcTls]).toEqual([[], undefined, undefined]);
+    expect(local.addresses.dns).toEqual([{ host: "127.0.0.1", port: 8600 }]);
+    expect([local.addresses.https, local.ports.https, local.ports.grpcTls]).toEqual([
+      [],
+      undefined,
+      undefined,
+    ]);
   });
 });
 

@@ -125,7 +125,7 @@ function mergeSources(
 
 function checkHost({ problems, settings }: BuildContext, sources: ConfigSources, config: Config): void {
   if (config.dataDir !== undefined && !config.devMode) {
-    const found = sources.reader.look(config.dataDir);
+    const found = sources.reader.stat(config.dataDir);
     if (found.kind === "file") problems.stop(`data_dir ${JSON.stringify(config.dataDir)} is not a directory`);
   }
   const connections = settings.number("limits.http_max_conns_per_client") ?? 0;

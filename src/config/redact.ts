@@ -28,8 +28,8 @@ const pair =
 
 /** Redacts secret values in a cloud auto-join string such as "provider=aws secret_key=x". */
 export function redactJoin(text: string): string {
-  const hide = (whole: string, name: string, equal: string): string =>
-    isSecret(name) ? name + equal + hidden : whole;
+  const hide = (matched: string, name: string, equal: string): string =>
+    isSecret(name) ? name + equal + hidden : matched;
   return withoutPasswords(text.replace(pair, hide));
 }
 

@@ -29,10 +29,14 @@ describe("file encodings", () => {
 });
 
 test("the agent's state files are skipped if the config directory is also the data directory", () => {
-  const own = { "d/node-id": "x", "d/server_metadata.json": { last_seen_unix: 1 }, "d/proconsul.lock": "1" };
+  const local = {
+    "d/node-id": "x",
+    "d/server_metadata.json": { last_seen_unix: 1 },
+    "d/proconsul.lock": "1",
+  };
   const files = { "d/agent.json": { node_name: "n" }, "d/serf/local.keyring": "[]" };
   for (const flags of ["-config-dir d", "-config-dir d -config-format json"]) {
-    const { config, warnings } = testLoad(flags, { ...own, ...files });
+    const { config, warnings } = testLoad(flags, { ...local, ...files });
     expect([config.nodeName, ...warnings]).toEqual(["n"]);
   }
   // In any other directory, a file with this name is ordinary configuration.
@@ -89,10 +93,10 @@ test("JSON in an HCL file may have trailing commas, and an object for a list of 
 test.each([
   ["a.json", '{"node_name": "a",\n"node_name": "b"}', "at line 1, column 2 and at line 2, column 1"],
   ["a.hcl", 'node_name = "a"\r\nnode_name = "b"', "at line 1, column 1 and at line 2, column 1"],
-])("a value that %s overrides is reported", (name, text, places) => {
+])("a value that %s overrides is reported", (name, text, locations) => {
   const { config, warnings } = load(name, text);
   expect(config.nodeName).toBe("b");
-  expect(warnings).toEqual([`${name}: key "node_name" is given twice, ${places}: the last value is used`]);
+  expect(warnings).toEqual([`${name}: key "node_name" is given twice, ${locations}: the last value is used`]);
   expect(load(name, text.replace('"a"', '"b"')).warnings).toEqual([]);
 });
 

@@ -27,7 +27,7 @@ export type ConfigPath =
 
 /** Reads configuration files. `bytes` may throw; the message is shown. */
 export interface ConfigReader {
-  look(path: string): ConfigPath;
+  stat(path: string): ConfigPath;
 }
 
 /** Value of `-config-format`, which overrides file extensions. */
@@ -98,7 +98,7 @@ function sourcesInDirectory(
   for (const name of configNames(directory.names).toSorted()) {
     if (isLeftoverFile(name)) continue;
     const path = joinPath(directory.path, name);
-    const found = reader.look(path);
+    const found = reader.stat(path);
     if (found.kind === "directory") continue;
     const fileFormat = format ?? formatOf(path);
     if (fileFormat === undefined) {
@@ -122,7 +122,7 @@ export function findSources(
   const sources: ConfigSource[] = [];
   const warnings: string[] = [];
   for (const path of paths) {
-    const found = reader.look(path);
+    const found = reader.stat(path);
     switch (found.kind) {
       case "failed":
         throw new ConfigError(`config: Open failed on ${path}. open ${path}: ${found.reason}`);

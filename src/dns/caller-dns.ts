@@ -28,11 +28,11 @@ export class CallerDns {
 
   /** Returns `undefined` for non-queries. `token` is "" for none. Never rejects. */
   async ask(question: Uint8Array, client: DnsClient, token: string): Promise<Uint8Array | undefined> {
-    const usual = await this.#agent.ask(question, client);
-    if (token === "" || usual === undefined || hasAnswers(usual)) return usual;
-    const own = await this.#answererFor(token).ask(question, client);
+    const agentReply = await this.#agent.ask(question, client);
+    if (token === "" || agentReply === undefined || hasAnswers(agentReply)) return agentReply;
+    const callerReply = await this.#answererFor(token).ask(question, client);
     // An invalid token must not turn NXDOMAIN into SERVFAIL.
-    return own === undefined || isServerFailure(own) ? usual : own;
+    return callerReply === undefined || isServerFailure(callerReply) ? agentReply : callerReply;
   }
 
   #answererFor(token: string): Answerer {

@@ -65,12 +65,12 @@ async function startServer(
   changed: Partial<DnsSettings> = {},
   { net = systemNet, rpc = catalog(nodes), metrics = noMetrics, sources }: World = {},
 ) {
-  const own = { ...testSettings, ...changed };
+  const local = { ...testSettings, ...changed };
   const rng = seededRng(1);
   const common = { net, clock: systemClock, log: silentLog };
   const random = (limit: number): number => rng.below(limit);
   const resolver = new DnsResolver({
-    settings: () => own,
+    settings: () => local,
     rpc,
     recursors: new Recursors({ ...common, random }),
     clock: systemClock,
@@ -81,7 +81,7 @@ async function startServer(
     token: () => "",
     random,
   });
-  const compression = (): boolean => own.compression;
+  const compression = (): boolean => local.compression;
   const limits = sources === undefined ? {} : { sources };
   const dnsServer = new DnsServer({ ...common, ...limits, metrics, resolver, compression });
   const address = await dnsServer.listen({ host: "127.0.0.1", port: 0 });

@@ -16,8 +16,14 @@ beforeEach(async () => {
   const cluster = await TestCluster.open("");
   for (const [at, PeerName] of ["", "east"].entries()) {
     const common = { PeerName, Datacenter: "dc1" };
-    const service = (own: Partial<NodeService>): NodeService =>
-      NodeService.make({ ID: own.Address ?? "db", Service: "db", Port: 5432 + at, PeerName, ...own });
+    const service = (overrides: Partial<NodeService>): NodeService =>
+      NodeService.make({
+        ID: overrides.Address ?? "db",
+        Service: "db",
+        Port: 5432 + at,
+        PeerName,
+        ...overrides,
+      });
     const node = { Node: "n1", Address: `10.0.${at}.1`, NodeMeta: { cluster: PeerName } };
     await cluster.register({ ...common, ...node, Service: service({ Tags: ["main"] }) });
     if (PeerName !== "")

@@ -93,10 +93,10 @@ async function world(...servers: readonly Answering[]) {
       connection.handle({ data, ended: () => undefined, closed: () => undefined });
     });
   }
-  const own = net.host("192.0.2.100");
+  const local = net.host("192.0.2.100");
   const recursors = new Recursors({
     net: {
-      ...own,
+      ...local,
       resolve: (name) => {
         names.push(name);
         return Promise.resolve(name === "ns.test" ? ["192.0.2.1"] : []);

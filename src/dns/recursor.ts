@@ -116,14 +116,14 @@ export class Recursors {
   ): Promise<Uint8Array> {
     if (this.#exchanges >= exchangesMax) throw new RecursionError("too many queries are in flight");
     const id = this.#deps.random(0x1_0000);
-    const own = withId(query, id);
+    const forwarded = withId(query, id);
     this.#exchanges += 1;
     try {
       const address = await this.#addressOf(to.recursor);
       const answer =
         to.network === "udp"
-          ? await this.#overUdp(own, address, to.timeoutMs)
-          : await this.#overTcp(own, address, to.timeoutMs);
+          ? await this.#overUdp(forwarded, address, to.timeoutMs)
+          : await this.#overTcp(forwarded, address, to.timeoutMs);
       return withId(answer, ((query[0] ?? 0) << 8) | (query[1] ?? 0));
     } finally {
       this.#exchanges -= 1;

@@ -172,7 +172,7 @@ export class DnsResolver {
       sources,
     });
     const needsSoa = found.code === rcode.nameError || found.isEmpty;
-    const whole: DnsMessage = {
+    const full: DnsMessage = {
       ...reply(request, found.code, found.isForSubnet === true ? "subnet" : "everyone"),
       authoritative: true,
       recursionAvailable: settings.recursors.length > 0,
@@ -182,18 +182,18 @@ export class DnsResolver {
         : found.authority,
       additional: found.additional,
     };
-    if (sources !== undefined) this.#plans.remember(bytes, whole, sources);
-    const { message: fitted, trimmed } = trim(request, whole, trimming);
+    if (sources !== undefined) this.#plans.remember(bytes, full, sources);
+    const { message: fitted, trimmed } = trim(request, full, trimming);
     return trimmed && settings.enableTruncate ? { ...fitted, truncated: true } : fitted;
   }
 
-  async #find(asking: QueryContext): Promise<LookupResult> {
-    const { settings, question } = asking;
+  async #find(queryContext: QueryContext): Promise<LookupResult> {
+    const { settings, question } = queryContext;
     const { type } = question;
     if (type === dnsType.AXFR) return { ...noSuchName, code: rcode.notImplemented };
     const name = question.name.toLowerCase();
-    if (name === domainOf(settings, name)) return this.#apex(asking, name);
-    const result = await this.#dispatch(asking);
+    if (name === domainOf(settings, name)) return this.#apex(queryContext, name);
+    const result = await this.#dispatch(queryContext);
     if (result.code !== rcode.noError || result.answers.length > 0) return result;
     // Subzones have no NS records: a resolver would follow them to port 53.
     const isSubzone = name === (result.zone ?? zoneOf(settings, name));
@@ -201,59 +201,59 @@ export class DnsResolver {
     return type === dnsType.SOA || type === dnsType.NS ? { ...result, isEmpty: true } : result;
   }
 
-  async #apex(asking: QueryContext, domain: string): Promise<LookupResult> {
-    const { type } = asking.question;
+  async #apex(queryContext: QueryContext, domain: string): Promise<LookupResult> {
+    const { type } = queryContext.question;
     if (type !== dnsType.SOA && type !== dnsType.NS && type !== dnsType.ANY) return noData;
-    const { names, glue } = await this.#nameservers(asking);
+    const { names, glue } = await this.#nameservers(queryContext);
     if (type === dnsType.NS) return found({ answers: names, additional: glue });
-    return found({ answers: [this.#soa(asking.settings, domain)], authority: names, additional: glue });
+    return found({ answers: [this.#soa(queryContext.settings, domain)], authority: names, additional: glue });
   }
 
-  async #dispatch(asking: QueryContext): Promise<LookupResult> {
-    const { settings, question } = asking;
-    const whole = question.name.toLowerCase();
-    const domain = domainOf(settings, whole);
-    const name = whole.slice(0, -domain.length);
+  async #dispatch(queryContext: QueryContext): Promise<LookupResult> {
+    const { settings, question } = queryContext;
+    const full = question.name.toLowerCase();
+    const domain = domainOf(settings, full);
+    const name = full.slice(0, -domain.length);
     const lookup = parseLookup(name, question.type);
-    const result = await this.#lookupOrFail(asking, lookup);
+    const result = await this.#lookupOrFail(queryContext, lookup);
     if (result.code !== rcode.nameError) return result;
-    if (await this.#nonTerminals.isBranch(asking, name, domain)) {
-      const zone = zoneOf(settings, whole);
-      return { ...noData, zone: zone === domain && !name.startsWith("_") ? whole : zone };
+    if (await this.#nonTerminals.isBranch(queryContext, name, domain)) {
+      const zone = zoneOf(settings, full);
+      return { ...noData, zone: zone === domain && !name.startsWith("_") ? full : zone };
     }
-    if (await this.#nonTerminals.isDottedSuffix(asking, lookup)) return noData;
+    if (await this.#nonTerminals.isDottedSuffix(queryContext, lookup)) return noData;
     if (lookup.kind !== "invalid") return result;
-    if (await this.#nonTerminals.hasOnlySrv(asking, name)) return noData;
+    if (await this.#nonTerminals.hasOnlySrv(queryContext, name)) return noData;
     this.#deps.log.warn("QName invalid", { qname: question.name });
     return result;
   }
 
-  async #lookupOrFail(asking: QueryContext, lookup: Lookup): Promise<LookupResult> {
+  async #lookupOrFail(queryContext: QueryContext, lookup: Lookup): Promise<LookupResult> {
     try {
-      return await this.#lookup(asking, lookup);
+      return await this.#lookup(queryContext, lookup);
     } catch (error) {
-      asking.sources?.invalidate();
+      queryContext.sources?.invalidate();
       if (!(error instanceof ProconsulError)) throw error;
       if (missingTexts.some((text) => error.message.includes(text))) return noSuchName;
-      this.#deps.log.error("rpc error", { name: asking.question.name, error: error.message });
+      this.#deps.log.error("rpc error", { name: queryContext.question.name, error: error.message });
       return { ...noSuchName, code: rcode.serverFailure };
     }
   }
 
-  async #lookup(asking: QueryContext, lookup: Lookup): Promise<LookupResult> {
+  async #lookup(queryContext: QueryContext, lookup: Lookup): Promise<LookupResult> {
     switch (lookup.kind) {
       case "service":
-        return this.#service(asking, lookup);
+        return this.#service(queryContext, lookup);
       case "role":
-        return this.#role(asking, lookup);
+        return this.#role(queryContext, lookup);
       case "node":
-        return this.#node(asking, lookup);
+        return this.#node(queryContext, lookup);
       case "address":
-        return answerAddrLookup(asking.settings, asking.question, lookup.hex);
+        return answerAddrLookup(queryContext.settings, queryContext.question, lookup.hex);
       case "virtual":
-        return this.#virtual(asking, lookup);
+        return this.#virtual(queryContext, lookup);
       case "query":
-        return { ...(await this.#query(asking, lookup)), isForSubnet: true };
+        return { ...(await this.#query(queryContext, lookup)), isForSubnet: true };
       case "invalid":
         return noSuchName;
       default:
@@ -261,17 +261,20 @@ export class DnsResolver {
     }
   }
 
-  async #service(asking: QueryContext, lookup: Extract<Lookup, { kind: "service" }>): Promise<LookupResult> {
-    const { settings, question } = asking;
+  async #service(
+    queryContext: QueryContext,
+    lookup: Extract<Lookup, { kind: "service" }>,
+  ): Promise<LookupResult> {
+    const { settings, question } = queryContext;
     // Connect and gateway lookups ignore the peer.
     const peer = lookup.variant === "plain" ? (lookup.locality.peer ?? "") : "";
     const datacenter = lookup.locality.datacenter ?? settings.datacenter;
     const wanted = { ...lookup, datacenter, peer };
-    const instances = await this.#catalog.instances(asking, wanted);
+    const instances = await this.#catalog.instances(queryContext, wanted);
     if (instances.length === 0) return noSuchName;
     const isGateway = lookup.variant === "ingress" || lookup.variant === "api-gateway";
     const hasListeners = isGateway && question.type === dnsType.SRV;
-    const nodes = hasListeners ? await this.#catalog.listeners(asking, wanted, instances) : instances;
+    const nodes = hasListeners ? await this.#catalog.listeners(queryContext, wanted, instances) : instances;
     const context: RecordContext = {
       settings,
       questionName: question.name,
@@ -279,18 +282,19 @@ export class DnsResolver {
       ...localityOf(datacenter, peer),
       ttl: serviceTtl(settings, lookup.service),
     };
-    const chosen = await this.#chosen(asking, context, shuffled(nodes, this.#random));
-    if (asking.sources !== undefined && !chosen.isEmpty) asking.sources.choice = { nodes, context };
+    const chosen = await this.#chosen(queryContext, context, shuffled(nodes, this.#random));
+    if (queryContext.sources !== undefined && !chosen.isEmpty)
+      queryContext.sources.choice = { nodes, context };
     return chosen;
   }
 
   async #role(
-    asking: QueryContext,
+    queryContext: QueryContext,
     { role, locality }: Extract<Lookup, { kind: "role" }>,
   ): Promise<LookupResult> {
-    const { settings, question } = asking;
+    const { settings, question } = queryContext;
     const { datacenter = settings.datacenter, peer = "" } = locality;
-    const instances = await this.#roles.instances(asking, { role, datacenter, peer });
+    const instances = await this.#roles.instances(queryContext, { role, datacenter, peer });
     if (instances.length === 0) return noSuchName;
     const context: RecordContext = {
       settings,
@@ -300,14 +304,17 @@ export class DnsResolver {
       ttl: serviceTtl(settings, role),
     };
     if (question.type === dnsType.PTR) return found({ answers: serviceNameRecords(context, instances) });
-    return this.#chosen(asking, context, shuffled(instances, this.#random));
+    return this.#chosen(queryContext, context, shuffled(instances, this.#random));
   }
 
   /** Answers a prepared query lookup, preserving the server's result order. */
-  async #query(asking: QueryContext, lookup: Extract<Lookup, { kind: "query" }>): Promise<LookupResult> {
-    const { settings, question } = asking;
-    asking.sources?.invalidate();
-    const reply = await executeQuery(this.#deps, settings, { ...lookup, source: asking.source });
+  async #query(
+    queryContext: QueryContext,
+    lookup: Extract<Lookup, { kind: "query" }>,
+  ): Promise<LookupResult> {
+    const { settings, question } = queryContext;
+    queryContext.sources?.invalidate();
+    const reply = await executeQuery(this.#deps, settings, { ...lookup, source: queryContext.source });
     const nodes = withKeptAsPassing(reply);
     if (nodes.length === 0) return noSuchName;
     const context: RecordContext = {
@@ -317,35 +324,35 @@ export class DnsResolver {
       ...localityOf(reply.Datacenter, reply.PeerName),
       ttl: queryTtl(settings, reply),
     };
-    return this.#chosen(asking, context, nodes);
+    return this.#chosen(queryContext, context, nodes);
   }
 
   #chosen(
-    asking: QueryContext,
+    queryContext: QueryContext,
     context: RecordContext,
     nodes: Iterable<CheckServiceNode>,
   ): Promise<LookupResult> {
     const resolve = (name: string, ttl: number): Promise<readonly DnsRecord[]> =>
-      this.#resolveTarget(asking, name, ttl);
-    return buildInstanceAnswer({ answersMax: asking.answersMax, resolve }, context, nodes);
+      this.#resolveTarget(queryContext, name, ttl);
+    return buildInstanceAnswer({ answersMax: queryContext.answersMax, resolve }, context, nodes);
   }
 
   /** Resolves a host name to the records that accompany its CNAME or SRV record. */
-  async #resolveTarget(asking: QueryContext, name: string, ttl: number): Promise<readonly DnsRecord[]> {
-    const records = await this.#alias(asking, name);
+  async #resolveTarget(queryContext: QueryContext, name: string, ttl: number): Promise<readonly DnsRecord[]> {
+    const records = await this.#alias(queryContext, name);
     const useful = records.filter(
       ({ data: { kind } }) => kind === "CNAME" || kind === "A" || kind === "AAAA",
     );
-    const limited = asking.hasEdns ? useful : useful.slice(0, outsideRecordsMax);
+    const limited = queryContext.hasEdns ? useful : useful.slice(0, outsideRecordsMax);
     return limited.map((record) => ({ ...record, ttl }));
   }
 
-  async #alias(asking: QueryContext, name: string): Promise<readonly DnsRecord[]> {
-    const { settings } = asking;
-    asking.sources?.invalidate();
-    const types = addressTypes(asking.question.type);
+  async #alias(queryContext: QueryContext, name: string): Promise<readonly DnsRecord[]> {
+    const { settings } = queryContext;
+    queryContext.sources?.invalidate();
+    const types = addressTypes(queryContext.question.type);
     if (!isInDomain(settings, name)) return this.#deps.recursors.addresses(name, types, settings);
-    if (asking.depth < 1) {
+    if (queryContext.depth < 1) {
       this.#deps.log.error("Infinite recursion detected for name, won't perform any CNAME resolution.", {
         name,
       });
@@ -353,17 +360,20 @@ export class DnsResolver {
     }
     const question = {
       name,
-      type: types.length === 1 ? asking.question.type : dnsType.ANY,
+      type: types.length === 1 ? queryContext.question.type : dnsType.ANY,
       class: classInternet,
     };
-    const { answers } = await this.#dispatch({ ...asking, question, depth: asking.depth - 1 });
+    const { answers } = await this.#dispatch({ ...queryContext, question, depth: queryContext.depth - 1 });
     return answers;
   }
 
   /** Returns the service's virtual IP regardless of the query type. */
-  async #virtual(asking: QueryContext, lookup: Extract<Lookup, { kind: "virtual" }>): Promise<LookupResult> {
-    const { settings, question } = asking;
-    asking.sources?.invalidate();
+  async #virtual(
+    queryContext: QueryContext,
+    lookup: Extract<Lookup, { kind: "virtual" }>,
+  ): Promise<LookupResult> {
+    const { settings, question } = queryContext;
+    queryContext.sources?.invalidate();
     const address = recordAddress(await this.#catalog.virtualIp(lookup));
     if (address === undefined) return found({ answers: [] });
     const name = normalizeName(settings, question.name);
@@ -371,18 +381,21 @@ export class DnsResolver {
     return found({ answers: [{ name, ttl: seconds(settings.nodeTtlMs), data }] });
   }
 
-  async #node(asking: QueryContext, lookup: Extract<Lookup, { kind: "node" }>): Promise<LookupResult> {
-    const { settings, question } = asking;
+  async #node(queryContext: QueryContext, lookup: Extract<Lookup, { kind: "node" }>): Promise<LookupResult> {
+    const { settings, question } = queryContext;
     const wanted: readonly number[] = [dnsType.ANY, dnsType.A, dnsType.AAAA, dnsType.TXT];
     const { datacenter = settings.datacenter, peer = "" } = lookup.locality;
-    const node = await this.#catalog.node(asking, { node: lookup.node, datacenter, peer });
+    const node = await this.#catalog.node(queryContext, { node: lookup.node, datacenter, peer });
     if (node === undefined) return noSuchName;
     if (!wanted.includes(question.type)) return found({ answers: [] });
     const ttl = seconds(settings.nodeTtlMs);
     const records =
       question.type === dnsType.TXT
         ? []
-        : await this.#nodeRecords(asking, node, { name: question.name, ...localityOf(datacenter, peer) });
+        : await this.#nodeRecords(queryContext, node, {
+            name: question.name,
+            ...localityOf(datacenter, peer),
+          });
     const isMetaAsked = question.type === dnsType.TXT || question.type === dnsType.ANY;
     const meta = isMetaAsked || settings.nodeMetaTxt ? metaRecords(question.name, node.Meta, ttl) : [];
     return found({
@@ -392,11 +405,11 @@ export class DnsResolver {
   }
 
   async #nodeRecords(
-    asking: QueryContext,
+    queryContext: QueryContext,
     node: Node,
     { name, ...locality }: { readonly name: string } & Pick<RecordContext, "datacenter" | "peer">,
   ): Promise<readonly DnsRecord[]> {
-    const { settings, question } = asking;
+    const { settings, question } = queryContext;
     const ttl = seconds(settings.nodeTtlMs);
     const context: RecordContext = {
       settings,
@@ -411,20 +424,20 @@ export class DnsResolver {
       return record === undefined ? [] : [record];
     }
     const target = fullName(node.Address);
-    return [{ name, ttl, data: { kind: "CNAME", target } }, ...(await this.#alias(asking, target))];
+    return [{ name, ttl, data: { kind: "CNAME", target } }, ...(await this.#alias(queryContext, target))];
   }
 
   async #nameservers(
-    asking: QueryContext,
+    queryContext: QueryContext,
   ): Promise<{ readonly names: readonly DnsRecord[]; readonly glue: readonly DnsRecord[] }> {
-    const { settings, question } = asking;
+    const { settings, question } = queryContext;
     const names: DnsRecord[] = [];
     const glue: DnsRecord[] = [];
     let servers: readonly CheckServiceNode[] = [];
     try {
       const { datacenter } = settings;
-      asking.sources?.invalidate();
-      servers = await this.#catalog.instances(asking, {
+      queryContext.sources?.invalidate();
+      servers = await this.#catalog.instances(queryContext, {
         service: "consul",
         tag: "",
         variant: "plain",
@@ -441,7 +454,7 @@ export class DnsResolver {
       const target = `${node.Node}.node.${node.Datacenter}.${zone}`.toLowerCase();
       const ttl = seconds(settings.nodeTtlMs);
       names.push({ name: zone, ttl, data: { kind: "NS", target } });
-      const any = { ...asking, question: { ...question, type: dnsType.ANY } };
+      const any = { ...queryContext, question: { ...question, type: dnsType.ANY } };
       const locality = localityOf(node.Datacenter, "");
       glue.push(...(await this.#nodeRecords(any, node, { name: target, ...locality })));
       if (names.length >= nameserversMax) break;

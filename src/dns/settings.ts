@@ -15,8 +15,8 @@ export interface DnsSettings extends DnsConfig {
 
 /** Returns a service's TTL in seconds: an exact match, or else the longest `prefix*` match. */
 export function serviceTtl({ serviceTtlMs }: DnsSettings, service: string): number {
-  const own = Object.hasOwn(serviceTtlMs, service) ? serviceTtlMs[service] : undefined;
-  if (own !== undefined) return seconds(own);
+  const exact = Object.hasOwn(serviceTtlMs, service) ? serviceTtlMs[service] : undefined;
+  if (exact !== undefined) return seconds(exact);
   let best = "";
   let found = 0;
   for (const [pattern, ttlMs] of Object.entries(serviceTtlMs)) {
@@ -47,8 +47,10 @@ export function countStale(metrics: Metrics, { allowStale }: DnsSettings, lastCo
 export function domainOf({ domain, altDomain }: DnsSettings, name: string): string {
   const lower = name.toLowerCase();
   const candidates = [domain, altDomain].flatMap((one) => {
-    const own = one?.toLowerCase();
-    return own !== undefined && own !== "." && (lower === own || lower.endsWith(`.${own}`)) ? [own] : [];
+    const exact = one?.toLowerCase();
+    return exact !== undefined && exact !== "." && (lower === exact || lower.endsWith(`.${exact}`))
+      ? [exact]
+      : [];
   });
   const longest = candidates.toSorted((a, b) => b.length - a.length)[0];
   return longest === undefined ? domain : name.slice(name.length - longest.length);
@@ -58,8 +60,8 @@ export function domainOf({ domain, altDomain }: DnsSettings, name: string): stri
 export function isInDomain(settings: DnsSettings, name: string): boolean {
   const lower = name.toLowerCase();
   return [settings.domain, settings.altDomain].some((one) => {
-    const own = one?.toLowerCase();
-    return own !== undefined && (lower === own || lower.endsWith(`.${own}`));
+    const exact = one?.toLowerCase();
+    return exact !== undefined && (lower === exact || lower.endsWith(`.${exact}`));
   });
 }
 

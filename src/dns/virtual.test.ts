@@ -4,7 +4,7 @@ import { decodeMessage } from "../wire/dns/decode.ts";
 import { RpcError, type Rpc } from "../wire/rpc/method.ts";
 import { resolverFixture, Catalog, slow } from "./testing-catalog.ts";
 
-interface Asked {
+interface Received {
   readonly ServiceName: string;
   readonly PeerName: string;
   readonly Datacenter: string;
@@ -13,22 +13,25 @@ interface Asked {
 
 /** Fake server with virtual IPs for the local `web` and for `web` imported from peer `p1`. */
 function world(): {
-  readonly asked: Asked[];
+  readonly asked: Received[];
   answer(name: string, type?: number): Promise<ReturnType<typeof decodeMessage>>;
 } {
-  const asked: Asked[] = [];
+  const asked: Received[] = [];
   const rpc: Rpc = {
     call: async ({ name }, request) => {
       if (name !== "Catalog.VirtualIPForService") throw new RpcError(name);
-      const { ServiceName, PeerName, Datacenter, AllowStale } = request as Asked;
+      const { ServiceName, PeerName, Datacenter, AllowStale } = request as Received;
       asked.push({ ServiceName, PeerName, Datacenter, AllowStale });
       if (ServiceName === "broken") throw new RpcError("boom");
       const addresses: Readonly<Record<string, string>> = { "web/": "240.0.0.7", "web/p1": "240.0.0.8" };
       return (addresses[`${ServiceName}/${PeerName}`] ?? "") as never;
     },
   };
-  const own = resolverFixture(new Catalog([]), { nodeTtlMs: 9_000 }, { rpc: () => rpc });
-  return { asked, answer: async (name, type = dnsType.A) => decodeMessage(await slow(own, { name, type })) };
+  const local = resolverFixture(new Catalog([]), { nodeTtlMs: 9_000 }, { rpc: () => rpc });
+  return {
+    asked,
+    answer: async (name, type = dnsType.A) => decodeMessage(await slow(local, { name, type })),
+  };
 }
 
 describe("virtual IPs", () => {

@@ -75,12 +75,12 @@ async function ask(
 ): Promise<DnsMessage> {
   const net = new MemoryNet().host("192.0.2.1");
   const recursors = new SixOnly({ net, clock: new ManualClock(), log: silentLog, random: () => 0 });
-  const own = resolverFixture(
+  const local = resolverFixture(
     new Catalog([]),
     { recursors: ["192.0.2.53"], ...settings },
     { rpc: () => rpc, recursors },
   );
-  return decodeMessage(await slow(own, { name, type: dnsType[type], network: "tcp" }));
+  return decodeMessage(await slow(local, { name, type: dnsType[type], network: "tcp" }));
 }
 
 const owners = (records: readonly DnsRecord[]): readonly string[] =>

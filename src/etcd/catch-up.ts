@@ -19,7 +19,7 @@ export async function readCheckedMeta({ space, replica, options }: EngineDeps): 
   const known = replica.position;
   const meta = await space.readMeta(options.logId);
   requireContinuation(known, meta.head);
-  replica.noteManifest(meta.manifest);
+  replica.recordManifest(meta.manifest);
   return meta;
 }
 

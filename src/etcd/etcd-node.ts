@@ -22,7 +22,7 @@ import { follow } from "./follow.ts";
 import { isBeyond, type Meta } from "./log-space.ts";
 import { retryMs, type EngineDeps, type SnapshotSchedule } from "./deps.ts";
 import { Replica } from "./replica.ts";
-import { Tenure } from "./tenure.ts";
+import { Leadership } from "./leadership.ts";
 
 const backoffMaxMs = 1_000;
 /** Interval at which a lasting problem is logged again. */
@@ -44,7 +44,7 @@ export class EtcdNode implements Consensus {
   readonly #stop = new AbortController();
   readonly #listeners = new Set<(leading: boolean, term: number) => void>();
   #schedule: SnapshotSchedule;
-  #tenure: Tenure | undefined;
+  #leadership: Leadership | undefined;
   /** The leader key as last read. */
   #leader: LeaderClaim | undefined;
   #contactMs: number | undefined;
@@ -76,7 +76,7 @@ export class EtcdNode implements Consensus {
   status(): ConsensusStatus {
     const { clock, options, replica, space } = this.#deps;
     const { position, manifest, configuration } = replica;
-    const isLeading = this.#tenure !== undefined;
+    const isLeading = this.#leadership !== undefined;
     const silentMs = this.#contactMs === undefined ? undefined : clock.monotonicMs() - this.#contactMs;
     const leader = isLeading ? options : this.#otherLeader(silentMs);
     return {
@@ -96,7 +96,7 @@ export class EtcdNode implements Consensus {
       externalLog: {
         engine: "etcd",
         location: space.location,
-        problem: isLeading ? this.#tenure?.problem : this.#problem?.error.message,
+        problem: isLeading ? this.#leadership?.problem : this.#problem?.error.message,
         hasLostEntries: this.#hasLostEntries,
       },
     };
@@ -109,9 +109,9 @@ export class EtcdNode implements Consensus {
   async propose(command: Uint8Array, decoded?: unknown): Promise<unknown> {
     const { clock, metrics } = this.#deps;
     const startMs = clock.monotonicMs();
-    const tenure = this.#leading();
+    const leadership = this.#leading();
     metrics.count("raft.apply");
-    const result = await tenure.append({ kind: entryKind.command, data: command }, decoded);
+    const result = await leadership.append({ kind: entryKind.command, data: command }, decoded);
     metrics.timer("raft.commitTime", clock.monotonicMs() - startMs);
     return result;
   }
@@ -128,10 +128,10 @@ export class EtcdNode implements Consensus {
 
   onLeadership(listener: (leading: boolean, term: number) => void): Disposable {
     // Wrap it, so that one function can hold two independent subscriptions.
-    const own = (leading: boolean, term: number): void => listener(leading, term);
-    this.#listeners.add(own);
-    own(this.#reported.leading, this.#reported.term);
-    return { [Symbol.dispose]: () => this.#listeners.delete(own) };
+    const wrapper = (leading: boolean, term: number): void => listener(leading, term);
+    this.#listeners.add(wrapper);
+    wrapper(this.#reported.leading, this.#reported.term);
+    return { [Symbol.dispose]: () => this.#listeners.delete(wrapper) };
   }
 
   async addServer(server: ConsensusServer): Promise<void> {
@@ -150,11 +150,11 @@ export class EtcdNode implements Consensus {
 
   async transferLeadership(id?: string): Promise<void> {
     const { clock, options, replica } = this.#deps;
-    const tenure = this.#leading();
+    const leadership = this.#leading();
     const isTarget = (other: string): boolean => other !== options.id && other === (id ?? other);
     if (!replica.configuration.servers.some((one) => one.voter && isTarget(one.id)))
       throw new EtcdRefusedError("cannot find peer");
-    await tenure.offer(id ?? anySuccessor);
+    await leadership.offer(id ?? anySuccessor);
     const endMs = clock.monotonicMs() + 2 * transferTimeoutMs;
     const isWaiting = (): boolean => clock.monotonicMs() < endMs && !this.#stop.signal.aborted;
     while (this.status().leaderId === undefined && isWaiting()) await pause(clock, transferPollMs);
@@ -189,14 +189,14 @@ export class EtcdNode implements Consensus {
 
   async #close(): Promise<void> {
     this.#stop.abort();
-    await this.#tenure?.resign();
+    await this.#leadership?.resign();
     this.#listeners.clear();
     this.#deps.space.client.close();
   }
 
-  #leading(): Tenure {
-    if (this.#tenure === undefined) throw new NotLeaderError();
-    return this.#tenure;
+  #leading(): Leadership {
+    if (this.#leadership === undefined) throw new NotLeaderError();
+    return this.#leadership;
   }
 
   /** Returns the holder of the leader key, unless it is handing over, or its lease may have expired unseen. */
@@ -216,7 +216,7 @@ export class EtcdNode implements Consensus {
       } catch (error) {
         if (signal.aborted) return;
         if (!(error instanceof EtcdError)) throw error;
-        this.#noteProblem(error);
+        this.#reportProblem(error);
         if (isWrongLog(error)) space.client.failOver();
         await pause(clock, Math.min(backoffMaxMs, retryMs * this.#failureCount), signal);
       }
@@ -233,18 +233,18 @@ export class EtcdNode implements Consensus {
     if (!this.#isLogTrusted && (meta.leader?.successor ?? "") === "") await this.#requireNoPeerAhead();
     const mandate = await campaign(this.#deps, meta);
     if (mandate === undefined) return;
-    const tenure = new Tenure(this.#deps, mandate, () => {
-      this.#tenure = undefined;
+    const leadership = new Leadership(this.#deps, mandate, () => {
+      this.#leadership = undefined;
       this.#contactMs = this.#deps.clock.monotonicMs();
       this.#report();
     });
-    if (this.#closing !== undefined) return tenure.resign();
-    this.#tenure = tenure;
+    if (this.#closing !== undefined) return leadership.resign();
+    this.#leadership = leadership;
     this.#leader = mandate.claim;
     this.#isLogTrusted = true;
     this.#recovered();
     this.#report();
-    await tenure.ended;
+    await leadership.ended;
   }
 
   /** Rejects with `EtcdError` if a running server has entries that etcd has lost. A new leader would overwrite them. */
@@ -288,7 +288,7 @@ export class EtcdNode implements Consensus {
     return limit.signal.aborted;
   }
 
-  #noteProblem(error: EtcdError): void {
+  #reportProblem(error: EtcdError): void {
     const { clock, log } = this.#deps;
     const nowMs = clock.monotonicMs();
     const last = this.#problem;
@@ -309,7 +309,7 @@ export class EtcdNode implements Consensus {
 
   #report(): void {
     const { log, metrics, replica } = this.#deps;
-    const leading = this.#tenure !== undefined;
+    const leading = this.#leadership !== undefined;
     const { term } = replica.position;
     if (leading === this.#reported.leading && term === this.#reported.term) return;
     this.#reported = { leading, term };

@@ -78,11 +78,11 @@ export class Replica {
     this.#parts = [];
     this.position = manifest.position;
     this.configuration = manifest.configuration;
-    this.noteManifest(manifest);
+    this.recordManifest(manifest);
     replace();
   }
 
-  noteManifest(manifest: Manifest | undefined): void {
+  recordManifest(manifest: Manifest | undefined): void {
     if (manifest === undefined || manifest.position.index <= (this.manifest?.position.index ?? 0)) return;
     this.manifest = manifest;
     this.logBytes = 0;

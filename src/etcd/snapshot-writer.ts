@@ -111,13 +111,13 @@ export class SnapshotWriter {
     ];
   }
 
-  #deleteOtherPieces(keptId: string | undefined): readonly Operation[] {
+  #deleteOtherPieces(retainedId: string | undefined): readonly Operation[] {
     const { keys } = this.#deps.space;
-    if (keptId === undefined) return [{ kind: "delete", ...keys.pieces }];
-    const kept = keys.piecesOf(keptId);
+    if (retainedId === undefined) return [{ kind: "delete", ...keys.pieces }];
+    const retained = keys.piecesOf(retainedId);
     return [
-      { kind: "delete", key: keys.pieces.key, end: kept.key },
-      { kind: "delete", key: kept.end, end: keys.pieces.end },
+      { kind: "delete", key: keys.pieces.key, end: retained.key },
+      { kind: "delete", key: retained.end, end: keys.pieces.end },
     ];
   }
 

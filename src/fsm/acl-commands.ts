@@ -35,58 +35,58 @@ interface Batch<T> {
 }
 
 function upsertAll<T extends RaftIndexes, Group extends string>(
-  store: Scope,
+  scope: Scope,
   { table }: AclTable<T, Group>,
   { index, rows, admit }: Batch<T>,
 ): Refusal | undefined {
   for (const given of rows) {
     const row = admit(given);
     if (typeof row === "string") return new Refusal(row);
-    if (row !== undefined) upsertEncoded(store, table, { row, index });
+    if (row !== undefined) upsertEncoded(scope, table, { row, index });
   }
   return undefined;
 }
 
 function deleteAll<T, Group extends string>(
-  store: Scope,
+  scope: Scope,
   { table }: AclTable<T, Group>,
   [index, ids]: readonly [number, readonly string[] | null],
 ): void {
-  for (const id of ids ?? []) table.delete(store, index, id.toLowerCase());
+  for (const id of ids ?? []) table.delete(scope, index, id.toLowerCase());
 }
 
-function has<T>(store: Scope, { table }: AclTable<T>, id: string): boolean {
-  return table.has(store, id.toLowerCase());
+function has<T>(scope: Scope, { table }: AclTable<T>, id: string): boolean {
+  return table.has(scope, id.toLowerCase());
 }
 
 /** Fills in the current names of the linked policies or roles, as Consul stores them. */
 function withNames<T extends Named>(
-  store: Scope,
+  scope: Scope,
   { table }: AclTable<T>,
   links: readonly Link[],
 ): Uint8Array {
   return encodeList(
     links.map((link) => {
-      const target = table.get(store, link.get("ID").toLowerCase());
+      const target = table.get(scope, link.get("ID").toLowerCase());
       return target === undefined ? link : link.with({}, { Name: target.raw("Name") });
     }),
   );
 }
 
-function tokenWithNames(store: Scope, token: Encoded<AclToken>): Encoded<AclToken> {
+function tokenWithNames(scope: Scope, token: Encoded<AclToken>): Encoded<AclToken> {
   const [policies, roles] = [token.children("Policies", AclLink), token.children("Roles", AclLink)];
   return token.with(
     {},
     {
-      ...(policies.length > 0 && { Policies: withNames(store, aclPolicies, policies) }),
-      ...(roles.length > 0 && { Roles: withNames(store, aclRoles, roles) }),
+      ...(policies.length > 0 && { Policies: withNames(scope, aclPolicies, policies) }),
+      ...(roles.length > 0 && { Roles: withNames(scope, aclRoles, roles) }),
     },
   );
 }
 
 /** Compares ModifyIndex with the stored token. Index 0 means that it must not exist. */
-function isUnchanged(store: Scope, token: Encoded<AclToken>): boolean {
-  const present = aclTokens.table.get(store, aclTokens.table.spec.key(token));
+function isUnchanged(scope: Scope, token: Encoded<AclToken>): boolean {
+  const present = aclTokens.table.get(scope, aclTokens.table.spec.key(token));
   const seen = token.get("ModifyIndex");
   return present === undefined ? seen === 0 : seen !== 0 && present.get("ModifyIndex") === seen;
 }
@@ -98,7 +98,7 @@ interface TokenRules {
 }
 
 function tokenProblem(
-  store: Scope,
+  scope: Scope,
   token: Encoded<AclToken>,
   { isReplicated = false, allowsMissingLinks = false, needsPrivileges = false }: TokenRules,
 ): string | undefined {
@@ -106,73 +106,73 @@ function tokenProblem(
   if (secret === "") return "Missing ACL Token SecretID";
   if (accessor === "") return "Missing ACL Token AccessorID";
   if (isReplicated && token.get("Local")) return "Cannot replicate local tokens";
-  const toPolicies = resolveLinks(store, aclPolicies, token.children("Policies", AclLink));
-  const toRoles = resolveLinks(store, aclRoles, token.children("Roles", AclLink));
+  const toPolicies = resolveLinks(scope, aclPolicies, token.children("Policies", AclLink));
+  const toRoles = resolveLinks(scope, aclRoles, token.children("Roles", AclLink));
   if (!allowsMissingLinks) {
     if (toPolicies.missing !== undefined) return `No such policy with ID: ${toPolicies.missing}`;
     if (toRoles.missing !== undefined) return `No such role with ID: ${toRoles.missing}`;
   }
   const method = token.get("AuthMethod");
-  if (method !== "" && !isReplicated && !has(store, aclAuthMethods, method))
+  if (method !== "" && !isReplicated && !has(scope, aclAuthMethods, method))
     return `No such auth method with Name: ${method}`;
   const grants = ["ServiceIdentities", "NodeIdentities", "TemplatedPolicies"] as const;
   const hasGrant = (): boolean => grants.some((field) => (token.get(field)?.length ?? 0) > 0);
   if (needsPrivileges && toPolicies.found + toRoles.found === 0 && !hasGrant())
     return "Token has no privileges";
-  const stored = aclTokens.table.get(store, accessor.toLowerCase());
+  const stored = aclTokens.table.get(scope, accessor.toLowerCase());
   if (stored === undefined) return undefined;
-  if (!isSameId(store, stored.get("AccessorID"), accessor))
+  if (!isSameId(scope, stored.get("AccessorID"), accessor))
     return "The ACL Token AccessorID field is immutable";
   return stored.get("SecretID") === secret ? undefined : "The ACL Token SecretID field is immutable";
 }
 
 /** Consul looks rows up by ID ignoring case, but then compares the IDs exactly. */
-function isSameId(store: Scope, stored: string, given: string): boolean {
-  return hasLegacyRules(store) ? stored.toLowerCase() === given.toLowerCase() : stored === given;
+function isSameId(scope: Scope, stored: string, given: string): boolean {
+  return hasLegacyRules(scope) ? stored.toLowerCase() === given.toLowerCase() : stored === given;
 }
 
 /** Counts the links that resolve, and returns the first ID that does not. */
 function resolveLinks<T>(
-  store: Scope,
+  scope: Scope,
   table: AclTable<T>,
   links: readonly Link[],
 ): { readonly found: number; readonly missing: string | undefined } {
-  const missing = links.map((link) => link.get("ID")).filter((id) => !has(store, table, id));
+  const missing = links.map((link) => link.get("ID")).filter((id) => !has(scope, table, id));
   return { found: links.length - missing.length, missing: missing[0] };
 }
 
 /** Requires an ID and a unique name for a policy or role. */
 function nameProblem<T extends Named>(
-  store: Scope,
+  scope: Scope,
   row: Encoded<T>,
   [{ table }, title]: readonly [AclTable<T>, "Policy" | "Role"],
 ): string | undefined {
   const [id, name] = [row.get("ID"), row.get("Name")];
   if (id === "") return `Missing ACL ${title} ID`;
   if (name === "") return `Missing ACL ${title} Name`;
-  const sameName = table.find(store, "byAlias", name.toLowerCase());
-  if (sameName === undefined || isSameId(store, sameName.get("ID"), id)) return undefined;
+  const sameName = table.find(scope, "byAlias", name.toLowerCase());
+  if (sameName === undefined || isSameId(scope, sameName.get("ID"), id)) return undefined;
   return `A ${title.toLowerCase()} with name ${quoteGo(name)} already exists`;
 }
 
 function admitRole(
-  store: Scope,
+  scope: Scope,
   role: Encoded<AclRole>,
   allowsMissingLinks: boolean,
 ): Encoded<AclRole> | string {
-  const problem = nameProblem(store, role, [aclRoles, "Role"]);
+  const problem = nameProblem(scope, role, [aclRoles, "Role"]);
   if (problem !== undefined) return problem;
   const links = role.children("Policies", AclLink);
-  const { missing } = resolveLinks(store, aclPolicies, links);
+  const { missing } = resolveLinks(scope, aclPolicies, links);
   if (missing !== undefined && !allowsMissingLinks) return `No such policy with ID: ${missing}`;
-  return links.length === 0 ? role : role.with({}, { Policies: withNames(store, aclPolicies, links) });
+  return links.length === 0 ? role : role.with({}, { Policies: withNames(scope, aclPolicies, links) });
 }
 
-function bindingRuleProblem(store: Scope, rule: Encoded<AclBindingRule>): string | undefined {
+function bindingRuleProblem(scope: Scope, rule: Encoded<AclBindingRule>): string | undefined {
   if (rule.get("ID") === "") return "Missing ACL Binding Rule ID";
   const method = rule.get("AuthMethod");
   if (method === "") return "Missing ACL Binding Rule Auth Method";
-  return has(store, aclAuthMethods, method)
+  return has(scope, aclAuthMethods, method)
     ? undefined
     : "failed inserting acl binding rule: auth method not found";
 }
@@ -183,94 +183,94 @@ function authMethodProblem(method: Encoded<AclAuthMethod>): string | undefined {
 }
 
 /** Also deletes the method's binding rules and its tokens: global ones if its TokenLocality says so, else local. */
-function deleteAuthMethod(store: Scope, index: number, key: string): void {
-  const method = aclAuthMethods.table.delete(store, index, key);
+function deleteAuthMethod(scope: Scope, index: number, key: string): void {
+  const method = aclAuthMethods.table.delete(scope, index, key);
   if (method === undefined) return;
   const isLocal = method.get("TokenLocality") !== "global";
   const rules = aclBindingRules.table
-    .all(store)
+    .all(scope)
     .filter((rule) => rule.get("AuthMethod").toLowerCase() === key);
-  deleteAll(store, aclBindingRules, [index, rules.map((rule) => rule.get("ID"))]);
+  deleteAll(scope, aclBindingRules, [index, rules.map((rule) => rule.get("ID"))]);
   const tokens = aclTokens.table
-    .all(store)
+    .all(scope)
     .filter((token) => token.get("AuthMethod").toLowerCase() === key && token.get("Local") === isLocal);
-  deleteAll(store, aclTokens, [index, tokens.map((token) => token.get("AccessorID"))]);
+  deleteAll(scope, aclTokens, [index, tokens.map((token) => token.get("AccessorID"))]);
 }
 
 export const aclCommands: readonly AnyCommand[] = [
-  encodedCommand(aclWrites.bootstrap, (store, index, request) => {
-    const [done, reset] = [store.maxIndex(bootstrapIndex), request.get("ResetIndex")];
+  encodedCommand(aclWrites.bootstrap, (scope, index, request) => {
+    const [done, reset] = [scope.maxIndex(bootstrapIndex), request.get("ResetIndex")];
     if (done !== 0 && reset !== done)
       return new Refusal(
         reset === 0 ? "ACL bootstrap no longer allowed" : "Invalid ACL bootstrap reset index",
       );
     const token = request.child("Token", AclToken);
-    const problem = tokenProblem(store, token, {});
+    const problem = tokenProblem(scope, token, {});
     if (problem !== undefined) return new Refusal(`failed inserting bootstrap token: ${problem}`);
-    upsertEncoded(store, aclTokens.table, { row: tokenWithNames(store, token), index });
-    store.setIndex(bootstrapIndex, index);
+    upsertEncoded(scope, aclTokens.table, { row: tokenWithNames(scope, token), index });
+    scope.setIndex(bootstrapIndex, index);
     return undefined;
   }),
-  encodedCommand(aclWrites.setTokens, (store, index, request) => {
+  encodedCommand(aclWrites.setTokens, (scope, index, request) => {
     const isCas = request.get("CAS");
     const rules = {
       isReplicated: request.get("FromReplication"),
       allowsMissingLinks: request.get("AllowMissingLinks"),
       needsPrivileges: request.get("ProhibitUnprivileged"),
     };
-    return upsertAll(store, aclTokens, {
+    return upsertAll(scope, aclTokens, {
       index,
       rows: request.children("Tokens", AclToken),
       admit: (token) =>
-        isCas && !isUnchanged(store, token)
+        isCas && !isUnchanged(scope, token)
           ? undefined
-          : (tokenProblem(store, token, rules) ?? tokenWithNames(store, token)),
+          : (tokenProblem(scope, token, rules) ?? tokenWithNames(scope, token)),
     });
   }),
-  encodedCommand(aclWrites.setPolicies, (store, index, request) =>
-    upsertAll(store, aclPolicies, {
+  encodedCommand(aclWrites.setPolicies, (scope, index, request) =>
+    upsertAll(scope, aclPolicies, {
       index,
       rows: request.children("Policies", AclPolicy),
-      admit: (policy) => nameProblem(store, policy, [aclPolicies, "Policy"]) ?? policy,
+      admit: (policy) => nameProblem(scope, policy, [aclPolicies, "Policy"]) ?? policy,
     }),
   ),
-  encodedCommand(aclWrites.setRoles, (store, index, request) => {
+  encodedCommand(aclWrites.setRoles, (scope, index, request) => {
     const allowsMissingLinks = request.get("AllowMissingLinks");
     const rows = request.children("Roles", AclRole);
-    return upsertAll(store, aclRoles, {
+    return upsertAll(scope, aclRoles, {
       index,
       rows,
-      admit: (role) => admitRole(store, role, allowsMissingLinks),
+      admit: (role) => admitRole(scope, role, allowsMissingLinks),
     });
   }),
-  encodedCommand(aclWrites.setBindingRules, (store, index, request) =>
-    upsertAll(store, aclBindingRules, {
+  encodedCommand(aclWrites.setBindingRules, (scope, index, request) =>
+    upsertAll(scope, aclBindingRules, {
       index,
       rows: request.children("BindingRules", AclBindingRule),
-      admit: (rule) => bindingRuleProblem(store, rule) ?? rule,
+      admit: (rule) => bindingRuleProblem(scope, rule) ?? rule,
     }),
   ),
-  encodedCommand(aclWrites.setAuthMethods, (store, index, request) =>
-    upsertAll(store, aclAuthMethods, {
+  encodedCommand(aclWrites.setAuthMethods, (scope, index, request) =>
+    upsertAll(scope, aclAuthMethods, {
       index,
       rows: request.children("AuthMethods", AclAuthMethod),
       admit: (method) => authMethodProblem(method) ?? method,
     }),
   ),
-  encodedCommand(aclWrites.deleteTokens, (store, index, request) =>
-    deleteAll(store, aclTokens, [index, request.get("TokenIDs")]),
+  encodedCommand(aclWrites.deleteTokens, (scope, index, request) =>
+    deleteAll(scope, aclTokens, [index, request.get("TokenIDs")]),
   ),
-  encodedCommand(aclWrites.deletePolicies, (store, index, request) =>
-    deleteAll(store, aclPolicies, [index, request.get("PolicyIDs")]),
+  encodedCommand(aclWrites.deletePolicies, (scope, index, request) =>
+    deleteAll(scope, aclPolicies, [index, request.get("PolicyIDs")]),
   ),
-  encodedCommand(aclWrites.deleteRoles, (store, index, request) =>
-    deleteAll(store, aclRoles, [index, request.get("RoleIDs")]),
+  encodedCommand(aclWrites.deleteRoles, (scope, index, request) =>
+    deleteAll(scope, aclRoles, [index, request.get("RoleIDs")]),
   ),
-  encodedCommand(aclWrites.deleteBindingRules, (store, index, request) =>
-    deleteAll(store, aclBindingRules, [index, request.get("BindingRuleIDs")]),
+  encodedCommand(aclWrites.deleteBindingRules, (scope, index, request) =>
+    deleteAll(scope, aclBindingRules, [index, request.get("BindingRuleIDs")]),
   ),
-  encodedCommand(aclWrites.deleteAuthMethods, (store, index, request) => {
+  encodedCommand(aclWrites.deleteAuthMethods, (scope, index, request) => {
     for (const name of request.get("AuthMethodNames") ?? [])
-      deleteAuthMethod(store, index, name.toLowerCase());
+      deleteAuthMethod(scope, index, name.toLowerCase());
   }),
 ];

@@ -38,26 +38,26 @@ export function proposeCaLeaf(consensus: Pick<Consensus, "propose">, datacenter:
 }
 
 /** Returns what Consul does: true, or the new serial number. */
-function applyCa(store: Scope, index: number, request: Encoded<CaRequest>): true | number | Refusal {
+function applyCa(scope: Scope, index: number, request: Encoded<CaRequest>): true | number | Refusal {
   const op = request.get("Op");
   const config = request.child("Config", CaConfiguration);
   const providerState = request.child("ProviderState", CaProviderState);
   switch (op) {
     case "set-config":
-      return setConfig(store, index, { config, isCas: config.get("ModifyIndex") !== 0 });
+      return setConfig(scope, index, { config, isCas: config.get("ModifyIndex") !== 0 });
     case "set-roots":
-      return setRoots(store, index, request) ?? true;
+      return setRoots(scope, index, request) ?? true;
     case "set-roots-config":
-      return setRoots(store, index, request) ?? setConfig(store, index, { config, isCas: true });
+      return setRoots(scope, index, request) ?? setConfig(scope, index, { config, isCas: true });
     case "set-provider-state":
-      upsertEncoded(store, caProviderStates, { row: providerState, index });
+      upsertEncoded(scope, caProviderStates, { row: providerState, index });
       return true;
     case "delete-provider-state":
-      caProviderStates.delete(store, index, providerState.get("ID"));
+      caProviderStates.delete(scope, index, providerState.get("ID"));
       return true;
     case "increment-provider-serial": {
-      const next = (store.maxIndex(serialIndex) || caProviderStates.lastIndex(store)) + 1;
-      store.setIndex(serialIndex, next);
+      const next = (scope.maxIndex(serialIndex) || caProviderStates.lastIndex(scope)) + 1;
+      scope.setIndex(serialIndex, next);
       return next;
     }
     default:
@@ -66,41 +66,41 @@ function applyCa(store: Scope, index: number, request: Encoded<CaRequest>): true
 }
 
 function setConfig(
-  store: Scope,
+  scope: Scope,
   index: number,
   { config, isCas }: { readonly config: Encoded<CaConfiguration>; readonly isCas: boolean },
 ): true | Refusal {
-  const before = caConfigs.get(store, caConfigKey);
+  const before = caConfigs.get(scope, caConfigKey);
   if (isCas && (before?.get("ModifyIndex") ?? 0) !== config.get("ModifyIndex"))
     return new Refusal("ModifyIndex did not match existing", { keepsChanges: true });
   // An empty ClusterID keeps the existing one.
   const keepsId = before !== undefined && config.get("ClusterID") === "";
   const row = keepsId ? config.with({}, { ClusterID: before.raw("ClusterID") }) : config;
-  upsertEncoded(store, caConfigs, { row, index });
+  upsertEncoded(scope, caConfigs, { row, index });
   return true;
 }
 
 /** Replaces all roots by check-and-set. Like Consul, does not refuse an index that does not match. */
-function setRoots(store: Scope, index: number, request: Encoded<CaRequest>): Refusal | undefined {
+function setRoots(scope: Scope, index: number, request: Encoded<CaRequest>): Refusal | undefined {
   const roots = request.children("Roots", CaRoot);
   if (roots.filter((root) => root.get("Active")).length !== 1)
     return new Refusal("there must be exactly one active CA");
-  if (caRoots.lastIndex(store) !== request.get("Index")) return undefined;
+  if (caRoots.lastIndex(scope) !== request.get("Index")) return undefined;
   const ids = roots.map(caRoots.spec.key);
   if (ids.includes("")) return new Refusal("Missing CA Root ID");
-  for (const id of caRoots.all(store).map(caRoots.spec.key))
-    if (!ids.includes(id)) caRoots.delete(store, index, id);
-  for (const row of roots) upsertEncoded(store, caRoots, { row, index });
+  for (const id of caRoots.all(scope).map(caRoots.spec.key))
+    if (!ids.includes(id)) caRoots.delete(scope, index, id);
+  for (const row of roots) upsertEncoded(scope, caRoots, { row, index });
   return undefined;
 }
 
 export const caCommands: readonly AnyCommand[] = [
   encodedCommand(caWrite, applyCa),
   // Records the log index as the leaf certificate index and returns it.
-  encodedCommand(leafWrite, (store, index, request) => {
+  encodedCommand(leafWrite, (scope, index, request) => {
     const op = request.get("Op");
     if (op !== "increment-index") return new Refusal(`Invalid CA operation '${op}'`);
-    store.setIndex(leafIndex, index);
+    scope.setIndex(leafIndex, index);
     return index;
   }),
 ];

@@ -3,7 +3,7 @@ import { archiveTools } from "../client/operator/archive-tools.ts";
 import { StateStore } from "../state/store/store.ts";
 import { MsgpackReader } from "../wire/msgpack/reader.ts";
 import { encodeMsgpack, type Codec } from "../wire/schema/codec.ts";
-import { readWholeArchive } from "../wire/snapshot/archive.ts";
+import { readFullArchive } from "../wire/snapshot/archive.ts";
 import { DeregisterRequest, HealthCheck, RegisterRequest } from "../wire/structs/catalog.ts";
 import { IndexEntry, SystemMetadataEntry, SystemMetadataRequest } from "../wire/structs/operator.ts";
 import { NodeService } from "../wire/definitions/service.ts";
@@ -69,7 +69,7 @@ describe("a snapshot written by Consul", () => {
   test("is read from its archive", async () => {
     const packed =
       vectorsOf<Vector>("fsm_snapshot.json").find(({ name }) => name === "archive")?.tgz_base64 ?? "";
-    const { meta, state } = await readWholeArchive(archiveTools, Buffer.from(packed, "base64"));
+    const { meta, state } = await readFullArchive(archiveTools, Buffer.from(packed, "base64"));
     expect(meta).toMatchObject({ Version: 1, ID: "2-68-1795347930120", Index: 68, Term: 2 });
     expect(state.length).toBe(meta.Size);
   });

@@ -54,27 +54,27 @@ export interface Command<Body, Result> {
   /** The log omits zero fields. Consul must decode the body into a new struct that has no decoder of its own. */
   readonly isSparse?: boolean;
   /** Mutates the store at `index` and returns its result or a `Refusal`. Does not fire watches. */
-  readonly apply: (store: StateStore, index: number, body: Body) => Result;
+  readonly apply: (scope: StateStore, index: number, body: Body) => Result;
 }
 /** Type-erased command, for the registry. */
 export interface AnyCommand {
   readonly type: number;
   readonly codec: Pick<Codec<unknown>, "decode">;
-  readonly apply: (store: StateStore, index: number, body: never) => unknown;
+  readonly apply: (scope: StateStore, index: number, body: never) => unknown;
 }
 
 /** Declares a command that reads its body lazily. It changes nothing if it refuses, or cannot decode a field. */
 export function lazyCommand(
   type: number,
-  apply: (store: Scope, index: number, body: Uint8Array) => unknown,
+  apply: (scope: Scope, index: number, body: Uint8Array) => unknown,
 ): AnyCommand {
   return {
     type,
     codec: rawValueCodec,
-    apply: (store, index, body: Uint8Array) => {
+    apply: (scope, index, body: Uint8Array) => {
       try {
-        return store.atomically(
-          () => apply(store, index, body),
+        return scope.atomically(
+          () => apply(scope, index, body),
           (result) => result instanceof Refusal && !result.keepsChanges,
         );
       } catch (error) {
@@ -88,9 +88,9 @@ export function lazyCommand(
 /** Declares a `lazyCommand` whose rows stay encoded, so that they keep the fields of a newer server. */
 export function encodedCommand<Body>(
   { type, codec }: { readonly type: number; readonly codec: StructCodec<Body> },
-  apply: (store: Scope, index: number, request: Encoded<Body>) => unknown,
+  apply: (scope: Scope, index: number, request: Encoded<Body>) => unknown,
 ): AnyCommand {
-  return lazyCommand(type, (store, index, body) => apply(store, index, new Encoded(codec, body)));
+  return lazyCommand(type, (scope, index, body) => apply(scope, index, new Encoded(codec, body)));
 }
 
 /** Writes and reads the snapshot records of one part of the state. */
@@ -115,8 +115,8 @@ export type RestoreRecord<T> = {
   readonly type: number;
   readonly codec: Pick<Codec<T>, "decode">;
 } & (
-  | { put(store: StateStore, record: T, lastIndex: number): void }
-  | { putAll(store: StateStore, records: readonly T[]): void }
+  | { put(scope: StateStore, record: T, lastIndex: number): void }
+  | { putAll(scope: StateStore, records: readonly T[]): void }
 );
 /** Declares how a record is restored; erases its type. */
 export function restoreRecord<T>(declared: RestoreRecord<T>): RestoreRecord<never> {
@@ -133,6 +133,6 @@ export function tablePart<Row, Group extends string, Unique extends string>(
     *records(view) {
       for (const row of table.scan(view).values()) yield snapshotRecord(record.type, record.codec, row);
     },
-    restore: [restoreRecord({ ...record, putAll: (store, rows) => table.restore(store, rows) })],
+    restore: [restoreRecord({ ...record, putAll: (scope, rows) => table.restore(scope, rows) })],
   };
 }

@@ -68,13 +68,13 @@ describe("the log of a Consul server", () => {
   test("yields the records in its snapshot", () => {
     expect(theirs.length).toBeGreaterThan(12);
     for (const type of types) {
-      const own = ours.filter((row) => row.type === type).map(({ body }) => sorted(type, body));
+      const local = ours.filter((row) => row.type === type).map(({ body }) => sorted(type, body));
       const wanted = theirs.filter((row) => row.type === type).map(({ body }) => sorted(type, body));
       // Consul 1.9 forgets all auth methods but the first in its snapshots.
-      if (type === 27) expect(own).toContain(wanted[0]!);
+      if (type === 27) expect(local).toContain(wanted[0]!);
       // The recorded log leaves out the entry that wrote one of the config entries.
-      else if (type === 22) expect(wanted).toEqual(expect.arrayContaining(own));
-      else expect(own.sort(), `records of type ${type}`).toEqual(wanted.sort());
+      else if (type === 22) expect(wanted).toEqual(expect.arrayContaining(local));
+      else expect(local.sort(), `records of type ${type}`).toEqual(wanted.sort());
     }
   });
 

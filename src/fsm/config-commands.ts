@@ -28,31 +28,31 @@ import { encodeCommand, proposeEncoded, type CommandOrigin } from "./propose.ts"
  * migrates them and sends `delete-all`. After that, a `Mutation` changes the service-intentions entries.
  */
 function applyIntention(
-  store: Scope,
+  scope: Scope,
   index: number,
   request: Encoded<IntentionRequest>,
 ): boolean | Refusal | undefined {
   const op = request.get("Op");
   if (!request.isNil("Mutation")) {
-    const change = entryChangeOf(store, request.decode());
+    const change = entryChangeOf(scope, request.decode());
     if (change === undefined || change instanceof Refusal) return change;
-    const result = applyConfigEntry(store, index, encodeMsgpack(ConfigEntryRequest, change));
+    const result = applyConfigEntry(scope, index, encodeMsgpack(ConfigEntryRequest, change));
     return result === true ? undefined : result;
   }
   const row = request.child("Intention", Intention);
   switch (op) {
     case "create":
     case "update":
-      upsertEncoded(store, legacyIntentions, { row, index });
+      upsertEncoded(scope, legacyIntentions, { row, index });
       return undefined;
     case "delete":
-      legacyIntentions.delete(store, index, row.get("ID"));
+      legacyIntentions.delete(scope, index, row.get("ID"));
       return undefined;
     case "delete-all":
-      for (const one of legacyIntentions.all(store)) legacyIntentions.delete(store, index, one.get("ID"));
-      legacyIntentions.touch(store, index);
-      configEntries.touch(store, index);
-      setSystemMetadata(store, index, { Key: "intention-format", Value: "config-entry" });
+      for (const one of legacyIntentions.all(scope)) legacyIntentions.delete(scope, index, one.get("ID"));
+      legacyIntentions.touch(scope, index);
+      configEntries.touch(scope, index);
+      setSystemMetadata(scope, index, { Key: "intention-format", Value: "config-entry" });
       return undefined;
     default:
       return new Refusal(`Invalid Intention operation '${op}'`);
@@ -60,31 +60,31 @@ function applyIntention(
 }
 
 /** Validates writing or deleting the entry against the others. */
-function checkGraph(store: Scope, { entry }: StoredConfigEntry, isGone: boolean): Refusal | undefined {
+function checkGraph(scope: Scope, { entry }: StoredConfigEntry, isGone: boolean): Refusal | undefined {
   // Consul leaders validate with the Protocol field, and derive it from Config only when storing the entry.
   const validated =
     entry?.Kind === "proxy-defaults" && !isGone
       ? { ...entry, Config: { ...entry.Config, protocol: entry.Protocol } }
       : entry;
-  const problem = validated && graphProblem(store, { entry: validated, isGone });
+  const problem = validated && graphProblem(scope, { entry: validated, isGone });
   return problem === undefined ? undefined : new Refusal(problem);
 }
 
 /** Returns false if a check-and-set does not match. */
-function applyConfigEntry(store: Scope, index: number, body: Uint8Array): boolean | Refusal {
+function applyConfigEntry(scope: Scope, index: number, body: Uint8Array): boolean | Refusal {
   const given = new StoredConfigEntry(body);
-  const before = configEntries.get(store, given.key);
+  const before = configEntries.get(scope, given.key);
   const isSeen = (before?.fields.get("ModifyIndex") ?? 0) === given.fields.get("ModifyIndex");
   switch (given.op) {
     case "upsert-cas":
     case "upsert-with-status-cas":
-      return isSeen && upsertEntry(store, index, given);
+      return isSeen && upsertEntry(scope, index, given);
     case "upsert":
-      return upsertEntry(store, index, given);
+      return upsertEntry(scope, index, given);
     case "delete-cas":
-      return isSeen && before !== undefined && deleteEntry(store, index, given);
+      return isSeen && before !== undefined && deleteEntry(scope, index, given);
     case "delete":
-      return before === undefined || deleteEntry(store, index, given);
+      return before === undefined || deleteEntry(scope, index, given);
     default:
       return new Refusal(`invalid config entry operation type: ${given.op}`);
   }
@@ -92,14 +92,14 @@ function applyConfigEntry(store: Scope, index: number, body: Uint8Array): boolea
 
 const noStatus = encodeMsgpack(struct("Status", { Conditions: ptr(rawValueCodec) }), { Conditions: null });
 
-function upsertEntry(store: Scope, index: number, given: StoredConfigEntry): true | Refusal {
-  const refusal = checkGraph(store, given, false);
+function upsertEntry(scope: Scope, index: number, given: StoredConfigEntry): true | Refusal {
+  const refusal = checkGraph(scope, given, false);
   if (refusal !== undefined) return refusal;
   const { kind, fields } = given;
   const protocol = kind === "proxy-defaults" ? protocolOf(fields) : "";
-  if (protocol === undefined && !hasLegacyRules(store))
+  if (protocol === undefined && !hasLegacyRules(scope))
     return new Refusal("'protocol' expected type 'string'");
-  const before = configEntries.get(store, given.key);
+  const before = configEntries.get(scope, given.key);
   const keepsStatus = given.op !== "upsert-with-status-cas" && hasStatus(kind);
   const stored = fields.with(
     {
@@ -109,16 +109,16 @@ function upsertEntry(store: Scope, index: number, given: StoredConfigEntry): tru
     },
     keepsStatus ? { Status: before?.fields.raw("Status") ?? noStatus } : {},
   );
-  linkConfig(store, index, { ...configLinkOf(given), replaced: before && replacedGateway(before, given) });
-  configEntries.put(store, index, given.withFields(stored));
+  linkConfig(scope, index, { ...configLinkOf(given), replaced: before && replacedGateway(before, given) });
+  configEntries.put(scope, index, given.withFields(stored));
   return true;
 }
 
-function deleteEntry(store: Scope, index: number, given: StoredConfigEntry): true | Refusal {
-  const refusal = checkGraph(store, given, true);
+function deleteEntry(scope: Scope, index: number, given: StoredConfigEntry): true | Refusal {
+  const refusal = checkGraph(scope, given, true);
   if (refusal !== undefined) return refusal;
-  configEntries.delete(store, index, given.key);
-  unlinkConfig(store, index, given);
+  configEntries.delete(scope, index, given.key);
+  unlinkConfig(scope, index, given);
   return true;
 }
 

@@ -32,17 +32,17 @@ const datacenter = "dc1";
 const namelessText = "failed inserting config entry: object missing primary index";
 
 /** Returns the first validation error that the change would cause. */
-export function graphProblem(store: Scope, change: Change): string | undefined {
-  const [problem] = graphProblems(store, change);
+export function graphProblem(scope: Scope, change: Change): string | undefined {
+  const [problem] = graphProblems(scope, change);
   return problem;
 }
 
-function* graphProblems(store: Scope, change: Change): Problems {
+function* graphProblems(scope: Scope, change: Change): Problems {
   const { entry, isGone } = change;
   if (!isGone && (entry.Kind === "service-defaults" || entry.Kind === "proxy-defaults"))
-    yield* permissiveProblems(store, entry);
+    yield* permissiveProblems(scope, entry);
   const listed: ListEntries = (kind) => {
-    const stored = readEntriesOf(store, kind);
+    const stored = readEntriesOf(scope, kind);
     if (!isOf(kind, entry)) return stored;
     const others = stored.filter((one) => !isSame(one, entry));
     return isGone ? others : [...others, entry];
@@ -52,11 +52,11 @@ function* graphProblems(store: Scope, change: Change): Problems {
     yield* missingProviderProblems(listed("jwt-provider"), entry);
     yield* clashProblems(listed, entry);
   }
-  const leadingTo = (service: string): readonly string[] => servicesRoutingTo(store, service);
-  const problemsOf = hasLegacyRules(store) ? chainProblems : graphCheckProblems;
-  yield* problemsOf({ ...change, datacenter, before: entriesOf(store), listed, leadingTo });
+  const leadingTo = (service: string): readonly string[] => servicesRoutingTo(scope, service);
+  const problemsOf = hasLegacyRules(scope) ? chainProblems : graphCheckProblems;
+  yield* problemsOf({ ...change, datacenter, before: entriesOf(scope), listed, leadingTo });
   // Consul cannot index it, and panics on a snapshot that holds one.
-  if (!isGone && nameOfEntry(entry) === "" && !hasLegacyRules(store)) yield namelessText;
+  if (!isGone && nameOfEntry(entry) === "" && !hasLegacyRules(scope)) yield namelessText;
 }
 
 const isOf = <K extends ConfigEntry["Kind"]>(
@@ -70,12 +70,12 @@ const isSame = (one: ConfigEntry, other: ConfigEntry): boolean =>
 const permissive = "permissive";
 
 function* permissiveProblems(
-  store: Scope,
+  scope: Scope,
   entry: Extract<ConfigEntry, { readonly Kind: "service-defaults" | "proxy-defaults" }>,
 ): Problems {
   if (entry.MutualTLSMode !== permissive) return;
-  const before = readConfigEntry(store, { kind: entry.Kind, name: entry.Name });
-  const mesh = readConfigEntry(store, { kind: "mesh", name: "mesh" });
+  const before = readConfigEntry(scope, { kind: entry.Kind, name: entry.Name });
+  const mesh = readConfigEntry(scope, { kind: "mesh", name: "mesh" });
   if (before?.MutualTLSMode === permissive || mesh?.AllowEnablingPermissiveMutualTLS === true) return;
   const why = "AllowEnablingPermissiveMutualTLS=false in the mesh config entry";
   yield `cannot set MutualTLSMode=permissive because ${why}`;

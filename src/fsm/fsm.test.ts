@@ -114,12 +114,12 @@ test("a snapshot is a point-in-time view, unaffected by commands applied while i
 test("a damaged snapshot is refused or read, never half restored", () => {
   const fsm = machine();
   fsm.apply(1, encodeCommand(registerCommand, RegisterRequest.make({ Node: "n1", Address: "x" })));
-  const whole = Buffer.from(snapshotOf(fsm), "hex");
-  for (let at = 1; at < whole.length; at += 1) {
+  const full = Buffer.from(snapshotOf(fsm), "hex");
+  for (let at = 1; at < full.length; at += 1) {
     const target = machine();
     const before = snapshotOf(target);
     try {
-      target.restore(whole.subarray(0, at));
+      target.restore(full.subarray(0, at));
     } catch {
       expect(snapshotOf(target)).toBe(before);
     }

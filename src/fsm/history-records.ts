@@ -7,8 +7,8 @@
 import type { Infer } from "../wire/schema/codec.ts";
 import { ptr } from "../wire/schema/collections.ts";
 import { field, struct } from "../wire/schema/struct.ts";
-import { HealthJournalRecord } from "../wire/structs/health-history.ts";
-import { KeyJournalRecord } from "../wire/structs/kv-history.ts";
+import { HealthHistoryRecord } from "../wire/structs/health-history.ts";
+import { KeyHistoryRecord } from "../wire/structs/kv-history.ts";
 import {
   commandType,
   restoreRecord,
@@ -16,14 +16,14 @@ import {
   type SnapshotPart,
   type SnapshotRecord,
 } from "./command.ts";
-import { ownedValue, kvJournal } from "../state/kv/tables.ts";
+import { ownedValue, kvChangeLog } from "../state/kv/tables.ts";
 import type { Scope } from "../state/store/scope.ts";
-import { healthJournal } from "../state/catalog/health-history.ts";
+import { healthChangeLog } from "../state/catalog/health-history.ts";
 
 /** Snapshot record 29. Consul reads its own `ChunkMap` from it and ignores these fields. */
 const ChunkingRecord = struct("ChunkingRecord", {
-  KeyJournal: ptr(KeyJournalRecord),
-  HealthJournal: field(ptr(HealthJournalRecord), { omitEmptyWire: true }),
+  KeyJournal: ptr(KeyHistoryRecord),
+  HealthJournal: field(ptr(HealthHistoryRecord), { omitEmptyWire: true }),
 });
 type ChunkingRecord = Infer<typeof ChunkingRecord>;
 
@@ -51,35 +51,35 @@ function recordOf(fields: Partial<ChunkingRecord>): SnapshotRecord {
 }
 
 function* keyRecords(view: Scope): Iterable<SnapshotRecord> {
-  const journal = kvJournal.read(view);
-  if (journal.timeMs === 0) return;
-  const changes = journal.filter(() => true);
+  const history = kvChangeLog.read(view);
+  if (history.timeMs === 0) return;
+  const changes = history.filter(() => true);
   for (const Changes of runsOf(changes, ({ Before }) => Before?.Value?.length ?? 0))
-    yield recordOf({ KeyJournal: { Time: journal.timeMs, CompactAtBytes: journal.compactAtBytes, Changes } });
+    yield recordOf({ KeyJournal: { Time: history.timeMs, CompactAtBytes: history.compactAtBytes, Changes } });
 }
 
 function* healthRecords(view: Scope): Iterable<SnapshotRecord> {
-  const journal = healthJournal.read(view);
-  if (journal.bytes === 0) return;
-  const transitions = journal.filter(() => true);
+  const history = healthChangeLog.read(view);
+  if (history.bytes === 0) return;
+  const transitions = history.filter(() => true);
   for (const Transitions of runsOf(transitions, ({ Output }) => Output.length))
-    yield recordOf({ HealthJournal: { CompactAtBytes: journal.compactAtBytes, Transitions } });
+    yield recordOf({ HealthJournal: { CompactAtBytes: history.compactAtBytes, Transitions } });
 }
 
-function restore(store: Scope, { KeyJournal, HealthJournal }: ChunkingRecord): void {
+function restore(scope: Scope, { KeyJournal, HealthJournal: HealthChangeLog }: ChunkingRecord): void {
   if (KeyJournal !== null) {
-    const journal = kvJournal.write(store);
-    journal.timeMs = KeyJournal.Time;
-    journal.compactAtBytes = KeyJournal.CompactAtBytes;
+    const history = kvChangeLog.write(scope);
+    history.timeMs = KeyJournal.Time;
+    history.compactAtBytes = KeyJournal.CompactAtBytes;
     for (const { Key, Index, Stamp, Before } of KeyJournal.Changes ?? []) {
       const owned = Before && { ...Before, Key, Value: ownedValue(Before.Value) };
-      journal.restore({ Key, Index, Stamp, Before: owned });
+      history.restore({ Key, Index, Stamp, Before: owned });
     }
   }
-  if (HealthJournal !== null) {
-    const journal = healthJournal.write(store);
-    journal.compactAtBytes = HealthJournal.CompactAtBytes;
-    for (const transition of HealthJournal.Transitions ?? []) journal.restore(transition);
+  if (HealthChangeLog !== null) {
+    const history = healthChangeLog.write(scope);
+    history.compactAtBytes = HealthChangeLog.CompactAtBytes;
+    for (const transition of HealthChangeLog.Transitions ?? []) history.restore(transition);
   }
 }
 

@@ -12,14 +12,14 @@ import { Refusal } from "../state/store/refusal.ts";
 
 /** Translates a mutation into a config entry request. Returns `undefined` for a no-op. */
 export function entryChangeOf(
-  store: Scope,
+  scope: Scope,
   { Op: op, Mutation: mutation }: IntentionRequest,
 ): ConfigEntryRequest | Refusal | undefined {
   if (mutation === null) return new Refusal(`Invalid Intention operation '${op}'`);
   const before =
-    isByLegacyId(op, mutation) && op !== "create" ? findEntryByLegacyId(store, mutation.ID) : undefined;
+    isByLegacyId(op, mutation) && op !== "create" ? findEntryByLegacyId(scope, mutation.ID) : undefined;
   const name = before?.Name ?? mutation.Destination.Name;
-  const present = before ?? readConfigEntry(store, { kind: "service-intentions", name });
+  const present = before ?? readConfigEntry(scope, { kind: "service-intentions", name });
   const changed = changedIntentions(present, op, mutation);
   if (changed.kind === "refused") return new Refusal(changed.why);
   const { entry } = changed;
@@ -30,8 +30,8 @@ export function entryChangeOf(
 }
 
 /** Finds the entry that contains the intention with this legacy id. */
-function findEntryByLegacyId(store: Scope, id: string): ServiceIntentions | undefined {
-  return readConfigEntries(store, "service-intentions").find(
+function findEntryByLegacyId(scope: Scope, id: string): ServiceIntentions | undefined {
+  return readConfigEntries(scope, "service-intentions").find(
     (entry): entry is ServiceIntentions =>
       entry.Kind === "service-intentions" && (entry.Sources ?? []).some(({ LegacyID }) => LegacyID === id),
   );

@@ -27,8 +27,8 @@ const opaqueRecords = new Table<OpaqueRecord>({
   hasNoLastIndex: true,
 });
 
-function keepOpaque(store: Scope, type: number, body: Uint8Array): void {
-  opaqueRecords.put(store, 0, { type, position: opaqueRecords.scan(store).size, body: new Uint8Array(body) });
+function keepOpaque(scope: Scope, type: number, body: Uint8Array): void {
+  opaqueRecords.put(scope, 0, { type, position: opaqueRecords.scan(scope).size, body: new Uint8Array(body) });
 }
 
 /** Returns the part for a record type that is never interpreted. */
@@ -37,7 +37,7 @@ export function opaquePart(type: number): SnapshotPart {
     records: (view) =>
       opaqueRecords.ownedBy(view, `${type}`).map(({ body }) => snapshotRecord(type, rawValueCodec, body)),
     restore: [
-      restoreRecord({ type, codec: rawValueCodec, put: (store, body) => keepOpaque(store, type, body) }),
+      restoreRecord({ type, codec: rawValueCodec, put: (scope, body) => keepOpaque(scope, type, body) }),
     ],
   };
 }
@@ -57,10 +57,10 @@ export function tolerantPart<Row, Group extends string, Unique extends string>(
       throw error;
     }
   };
-  const put = (store: Scope, body: Uint8Array): void => {
+  const put = (scope: Scope, body: Uint8Array): void => {
     const row = decode(body);
-    if (row === undefined) keepOpaque(store, record.type, body);
-    else table.put(store, record.indexOf?.(row) ?? 0, row);
+    if (row === undefined) keepOpaque(scope, record.type, body);
+    else table.put(scope, record.indexOf?.(row) ?? 0, row);
   };
   return {
     *records(view, lastIndex) {

@@ -6,8 +6,8 @@ import { commandType } from "./command.ts";
 import { stateMachine } from "./state-machine.ts";
 
 /** Returns the snapshot's records, without the last indexes and the closing record. */
-export function recordsOf(store: Scope): readonly { readonly type: number; readonly body: Uint8Array }[] {
-  const reader = new MsgpackReader(Buffer.concat([...stateMachine(StateStore.copyOf(store)).snapshot()]));
+export function recordsOf(scope: Scope): readonly { readonly type: number; readonly body: Uint8Array }[] {
+  const reader = new MsgpackReader(Buffer.concat([...stateMachine(StateStore.copyOf(scope)).snapshot()]));
   const records = [];
   for (reader.skip(); !reader.atEnd;) records.push({ type: reader.byte(), body: reader.unread() });
   return records.filter(({ type }) => type !== commandType.index && type !== commandType.chunkingState);

@@ -47,11 +47,11 @@ export function aclService({ rpc, datacenter }: AclServiceDeps): GrpcService {
 }
 
 /** Matches on the message, since errors forwarded from the leader lose their type. */
-function toGrpcError(error: unknown, usual: "unauthenticated" | "internal"): unknown {
+function toGrpcError(error: unknown, fallback: "unauthenticated" | "internal"): unknown {
   const reason = messageOf(error);
   const off = ["ACL support disabled", "oken replication is required for auth methods to function"];
   if (off.some((one) => reason.includes(one))) return new GrpcError("failedPrecondition", reason);
   // Leave these to the default status mapping, for example "no leader".
   if (error instanceof PermissionDeniedError || mayRetry(error, false)) return error;
-  return new GrpcError(usual, reason);
+  return new GrpcError(fallback, reason);
 }

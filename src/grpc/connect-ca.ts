@@ -68,8 +68,8 @@ export function connectCaService(deps: ConnectCaDeps): GrpcService {
         const csr = request.text(1);
         if (csr === "") throw new GrpcError("invalidArgument", "CSR is required");
         await validateCsr(csr);
-        const asked = CaSignRequest.make({ Datacenter: datacenter, CSR: csr, Token: tokenOf(call) });
-        const { CertPEM } = await rpc.call(connectCaSign, asked, call.signal).catch(throwSignError);
+        const requested = CaSignRequest.make({ Datacenter: datacenter, CSR: csr, Token: tokenOf(call) });
+        const { CertPEM } = await rpc.call(connectCaSign, requested, call.signal).catch(throwSignError);
         const writer = new ProtoWriter();
         writer.text(2, CertPEM);
         return writer.bytes();

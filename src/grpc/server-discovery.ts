@@ -23,8 +23,8 @@ export interface ReadyServer {
 export interface ReadyServers {
   /** Empty until there is a leader. */
   current(): readonly ReadyServer[];
-  /** Calls `look` whenever the list may have changed. */
-  watch(look: () => void): Disposable;
+  /** Calls `onChange` whenever the list may have changed. */
+  watch(onChange: () => void): Disposable;
 }
 
 export interface ServerDiscoveryDeps extends AuthDeps {

@@ -246,8 +246,8 @@ describe("discovery reads", () => {
   const read = async (url: string, given: HttpContext): Promise<ReadParams> => {
     let seen: ReadParams | undefined;
     const pattern = url.split("?")[0] ?? "";
-    const handle: Route["handle"] = (one, own) => {
-      seen = readParams(one, own);
+    const handle: Route["handle"] = (one, local) => {
+      seen = readParams(one, local);
       return { status: 200, headers: {}, body: "" };
     };
     const reading = createApp({

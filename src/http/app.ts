@@ -9,7 +9,7 @@ import { displayText } from "../lib/bytes/byte-string.ts";
 import {
   invalidTemplatedPolicyText,
   rateExceededText,
-  tryElsewhereText,
+  tryOtherServerText,
   tryLaterText,
   unstorableText,
 } from "../wire/rpc/error-text.ts";
@@ -90,13 +90,13 @@ export function createApp(options: AppOptions): App {
       const failed = (error: unknown): HttpResponse => headersOf.all(failure(error, request, log));
       return settled(() => ui.answer(request), { whole: headersOf.all, failed });
     }
-    const place = resolveRoute(request, setUp);
-    if (!("route" in place)) return headersOf.all(place);
+    const resolved = resolveRoute(request, setUp);
+    if (!("route" in resolved)) return headersOf.all(resolved);
     const answered = log.begin(request);
     const { leases } = options;
     const isLeased = leases !== undefined && wantsLease(request) && !log.wants(request);
     const lease = isLeased ? new ResponseLease(leases, options.context) : undefined;
-    const whole = (response: HttpResponse): HttpResponse => {
+    const complete = (response: HttpResponse): HttpResponse => {
       answered?.();
       if (request.repeat !== undefined) request.repeat.ticket = lease?.finish(response);
       return headersOf.all(headersOf.api(response));
@@ -104,20 +104,20 @@ export function createApp(options: AppOptions): App {
     const failed = (error: unknown): HttpResponse => {
       const response = failure(error, request, log);
       if (response.status === 413) options.context.metrics.count("http.refused", 1, tooLarge);
-      return whole(response);
+      return complete(response);
     };
     return settled(
-      () => dispatch(request, { route: place.route, context: lease?.context ?? options.context }, setUp),
-      { whole, failed },
+      () => dispatch(request, { route: resolved.route, context: lease?.context ?? options.context }, setUp),
+      { whole: complete, failed },
     );
   };
 }
 
-/** Runs a handler, and passes its response to `whole` or its error to `failed`. */
+/** Runs a handler, and passes its response to `complete` or its error to `failed`. */
 function settled(
   run: () => Promise<HttpResponse> | HttpResponse,
   {
-    whole,
+    whole: complete,
     failed,
   }: {
     readonly whole: (response: HttpResponse) => HttpResponse;
@@ -126,7 +126,7 @@ function settled(
 ): Promise<HttpResponse> | HttpResponse {
   try {
     const response = run();
-    return response instanceof Promise ? response.then(whole, failed) : whole(response);
+    return response instanceof Promise ? response.then(complete, failed) : complete(response);
   } catch (error) {
     return failed(error);
   }
@@ -297,18 +297,18 @@ function unknownPath({ path }: HttpRequest, uiPath: string | undefined): HttpRes
 }
 
 function redirect(request: HttpRequest): HttpResponse {
-  const kept: string[] = [];
+  const retained: string[] = [];
   for (const segment of request.path.split("/")) {
-    if (segment === "..") kept.pop();
-    else if (segment !== "" && segment !== ".") kept.push(segment);
+    if (segment === "..") retained.pop();
+    else if (segment !== "" && segment !== ".") retained.push(segment);
   }
-  const slash = request.path.endsWith("/") && kept.length > 0 ? "/" : "";
-  return redirectTo(`/${kept.join("/")}${slash}`, request.search);
+  const slash = request.path.endsWith("/") && retained.length > 0 ? "/" : "";
+  return redirectTo(`/${retained.join("/")}${slash}`, request.search);
 }
 
 /** Matches on the message, because errors from other servers arrive as strings. */
 function failureStatus(text: string): number {
-  if (text.includes(rateExceededText) || text.includes(tryElsewhereText)) return 429;
+  if (text.includes(rateExceededText) || text.includes(tryOtherServerText)) return 429;
   if (text.includes(unstorableText) || text.includes(invalidTemplatedPolicyText)) return 400;
   return text.includes(tryLaterText) ? 503 : 500;
 }

@@ -16,7 +16,7 @@ function setup(rates: Partial<CallerRates>) {
   const none = { perClient: undefined, perToken: undefined };
   const limits = new CallerLimits({ clock: new ManualClock(), metrics }, { ...none, ...rates });
   const app = limits.guard(() => plainResponse(200, "answered"));
-  const ask = async (remoteAddress: string, token = "", path = "/v1/kv/a"): Promise<number> => {
+  const send = async (remoteAddress: string, token = "", path = "/v1/kv/a"): Promise<number> => {
     const request: HttpRequest = {
       method: "GET",
       path,
@@ -29,30 +29,32 @@ function setup(rates: Partial<CallerRates>) {
     const response: HttpResponse = await app(request);
     return response.status;
   };
-  return { ask, refused, limits };
+  return { ask: send, refused, limits };
 }
 
 test("only the client address that exceeds its rate is rejected", async () => {
-  const { ask, refused, limits } = setup({ perClient: 0.1 });
-  expect([await ask("192.0.2.1"), await ask("192.0.2.1"), await ask("192.0.2.2")]).toEqual([200, 429, 200]);
+  const { ask: send, refused, limits } = setup({ perClient: 0.1 });
+  expect([await send("192.0.2.1"), await send("192.0.2.1"), await send("192.0.2.2")]).toEqual([
+    200, 429, 200,
+  ]);
   expect(refused).toEqual(["http.refused rate"]);
   // Operator endpoints, the web UI and Unix sockets are exempt.
   expect([
-    await ask("192.0.2.1", "", "/v1/operator/raft/configuration"),
-    await ask("192.0.2.1", "", "/ui/"),
-    await ask(""),
-    await ask(""),
+    await send("192.0.2.1", "", "/v1/operator/raft/configuration"),
+    await send("192.0.2.1", "", "/ui/"),
+    await send(""),
+    await send(""),
   ]).toEqual([200, 200, 200, 200]);
   limits.configure({ perClient: undefined, perToken: undefined });
-  expect(await ask("192.0.2.1")).toBe(200);
+  expect(await send("192.0.2.1")).toBe(200);
 });
 
 test("a token's limit is shared across client addresses", async () => {
-  const { ask } = setup({ perToken: 0.1 });
+  const { ask: send } = setup({ perToken: 0.1 });
   expect([
-    await ask("192.0.2.1", "one"),
-    await ask("192.0.2.2", "one"),
-    await ask("192.0.2.1", "two"),
+    await send("192.0.2.1", "one"),
+    await send("192.0.2.2", "one"),
+    await send("192.0.2.1", "two"),
   ]).toEqual([200, 429, 200]);
-  expect([await ask("192.0.2.1"), await ask("192.0.2.1")]).toEqual([200, 200]);
+  expect([await send("192.0.2.1"), await send("192.0.2.1")]).toEqual([200, 200]);
 });

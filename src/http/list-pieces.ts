@@ -32,7 +32,7 @@ export class ListPieces<T extends object> {
   readonly #json: (row: T) => string;
   readonly #limits: PieceLimits;
   /** Weak, so that a full garbage collection releases the pieces while no list is being sent. */
-  #kept: WeakRef<Cache<T>> | undefined;
+  #cached: WeakRef<Cache<T>> | undefined;
 
   constructor(json: (row: T) => string, limits: PieceLimits = defaultLimits) {
     this.#json = json;
@@ -42,18 +42,18 @@ export class ListPieces<T extends object> {
   /** Yields the JSON array of `rows`. */
   async *render(rows: readonly T[]): AsyncGenerator<Uint8Array | string> {
     const { rowsMin, bytesMax } = this.#limits;
-    const kept = this.#cache();
+    const cached = this.#cache();
     let sentBytes = 0;
     yield "[";
     for (let at = 0; at < rows.length;) {
-      let piece = keptPieceAt(kept, rows, at);
+      let piece = cachedPieceAt(cached, rows, at);
       if (piece === undefined) {
-        piece = this.#renderPiece(kept, rows, at);
+        piece = this.#renderPiece(cached, rows, at);
         const { length } = piece.bytes;
-        const fits = sentBytes + length <= bytesMax / 2 && kept.bytes < bytesMax;
+        const fits = sentBytes + length <= bytesMax / 2 && cached.bytes < bytesMax;
         if (fits && piece.rows.length >= rowsMin) {
-          kept.byFirstRow.set(rows[at] as T, piece);
-          kept.bytes += length;
+          cached.byFirstRow.set(rows[at] as T, piece);
+          cached.bytes += length;
         }
       }
       yield at === 0 ? piece.bytes.subarray(1) : piece.bytes;
@@ -64,29 +64,33 @@ export class ListPieces<T extends object> {
   }
 
   #cache(): Cache<T> {
-    const known = this.#kept?.deref();
+    const known = this.#cached?.deref();
     if (known !== undefined && known.bytes < this.#limits.bytesMax) return known;
     const made = { byFirstRow: new WeakMap<T, Piece<T>>(), bytes: 0 };
     // Empties a full cache in place, because lists that are still being sent hold it.
     if (known !== undefined) return Object.assign(known, made);
-    this.#kept = new WeakRef(made);
+    this.#cached = new WeakRef(made);
     return made;
   }
 
   /** Renders the rows from `start` up to the next reusable piece. */
-  #renderPiece(kept: Cache<T>, rows: readonly T[], start: number): Piece<T> {
+  #renderPiece(cached: Cache<T>, rows: readonly T[], start: number): Piece<T> {
     const endMax = Math.min(rows.length, start + this.#limits.rowsMax);
     let text = "";
     let end = start;
     do {
       text += `,${this.#json(rows[end] as T)}`;
       end += 1;
-    } while (end < endMax && keptPieceAt(kept, rows, end) === undefined);
+    } while (end < endMax && cachedPieceAt(cached, rows, end) === undefined);
     return { rows: rows.slice(start, end), bytes: utf8.encode(text) };
   }
 }
 
-function keptPieceAt<T extends object>(kept: Cache<T>, rows: readonly T[], at: number): Piece<T> | undefined {
-  const piece = kept.byFirstRow.get(rows[at] as T);
+function cachedPieceAt<T extends object>(
+  cached: Cache<T>,
+  rows: readonly T[],
+  at: number,
+): Piece<T> | undefined {
+  const piece = cached.byFirstRow.get(rows[at] as T);
   return piece?.rows.every((row, offset) => row === rows[at + offset]) === true ? piece : undefined;
 }

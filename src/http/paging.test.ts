@@ -4,7 +4,7 @@ import { byteString, type ByteString } from "../lib/bytes/byte-string.ts";
 import { pageOf, cursorOf } from "./paging.ts";
 import { QueryParams, type RoutedRequest } from "./types.ts";
 
-function asking(search: string): RoutedRequest {
+function requestWith(search: string): RoutedRequest {
   return { search, query: new QueryParams(search) } as unknown as RoutedRequest;
 }
 
@@ -21,7 +21,7 @@ describe("pagination", () => {
           let search = `limit=${limit}`;
           for (let pages = 0; pages <= keys.length; pages += 1) {
             const page = pageOf(
-              asking(search),
+              requestWith(search),
               () => keys,
               (key) => key,
             );
@@ -41,7 +41,7 @@ describe("pagination", () => {
     const rows = ["a", "c", "d"].map((one) => cursorOf(one));
     expect(
       pageOf(
-        asking("limit=1&after=b"),
+        requestWith("limit=1&after=b"),
         () => rows,
         (row) => row,
       )?.rows,
@@ -50,7 +50,7 @@ describe("pagination", () => {
 
   test("limit=0 returns only the total count", () => {
     const page = pageOf(
-      asking("limit=0"),
+      requestWith("limit=0"),
       () => ["a", "b"],
       (row) => cursorOf(row),
     );
@@ -58,10 +58,12 @@ describe("pagination", () => {
   });
 
   test("applies only if requested", () => {
-    expect(pageOf(asking("recurse"), () => ["a"], cursorOf)).toBeUndefined();
+    expect(pageOf(requestWith("recurse"), () => ["a"], cursorOf)).toBeUndefined();
   });
 
   test.each(["limit=x", "limit=-1", "limit=1&near=_agent"])("%s is refused", (search) => {
-    expect(() => pageOf(asking(search), () => ["a"], cursorOf)).toThrow(/^(Invalid limit|Cannot specify)/);
+    expect(() => pageOf(requestWith(search), () => ["a"], cursorOf)).toThrow(
+      /^(Invalid limit|Cannot specify)/,
+    );
   });
 });

@@ -30,7 +30,7 @@ export function pageOf<T>(
   const rows = list();
   const placed = inOrder(rows.map((row) => ({ place: cursorOf(row), row })));
   const after = rawParam(request.search, "after");
-  const start = after === undefined ? 0 : placed.findIndex(({ place }) => place > after);
+  const start = after === undefined ? 0 : placed.findIndex(({ place: cursor }) => cursor > after);
   const found = start < 0 ? [] : placed.slice(start, start + limit);
   const last = found.at(-1);
   const hasMore = last !== undefined && last !== placed.at(-1);
@@ -70,7 +70,9 @@ interface Placed<T> {
 }
 
 function inOrder<T>(placed: readonly Placed<T>[]): readonly Placed<T>[] {
-  const isSorted = placed.every(({ place }, at) => at === 0 || (placed[at - 1] as Placed<T>).place <= place);
+  const isSorted = placed.every(
+    ({ place: cursor }, at) => at === 0 || (placed[at - 1] as Placed<T>).place <= cursor,
+  );
   if (isSorted) return placed;
   return placed.toSorted((a, b) => (a.place < b.place ? -1 : a.place > b.place ? 1 : 0));
 }
@@ -83,9 +85,9 @@ export function rawParam(search: string, name: string): ByteString | undefined {
 }
 
 /** Percent-encodes a cursor for `after=`. */
-export function escapeCursor(place: ByteString): string {
+export function escapeCursor(cursor: ByteString): string {
   let text = "";
-  for (const byte of bytesOf(place)) {
+  for (const byte of bytesOf(cursor)) {
     const unit = String.fromCharCode(byte);
     text += /[A-Za-z0-9_.~-]/.test(unit) ? unit : `%${byte.toString(16).toUpperCase().padStart(2, "0")}`;
   }

@@ -22,8 +22,8 @@ test.each([
 ])("$what", ({ take }) => {
   Bun.gc(true);
   const before = process.memoryUsage().rss;
-  const kept = Array.from({ length: count }, (_, index) => take(index));
+  const retained = Array.from({ length: count }, (_, index) => take(index));
   Bun.gc(true);
   expect((process.memoryUsage().rss - before) / padding.length).toBeLessThan(count / 3);
-  expect(new Set(kept).size).toBe(count);
+  expect(new Set(retained).size).toBe(count);
 });

@@ -82,21 +82,21 @@ const context: HttpContext = {
 
 /** Records which parameters a handler reads. */
 class WatchedParams extends QueryParams {
-  readonly #asked: Set<string>;
-  constructor(search: string, asked: Set<string>) {
+  readonly #requests: Set<string>;
+  constructor(search: string, requests: Set<string>) {
     super(search);
-    this.#asked = asked;
+    this.#requests = requests;
   }
   override has(name: string): boolean {
-    this.#asked.add(name);
+    this.#requests.add(name);
     return super.has(name);
   }
   override get(name: string): string {
-    this.#asked.add(name);
+    this.#requests.add(name);
     return super.get(name);
   }
   override all(name: string): readonly string[] {
-    this.#asked.add(name);
+    this.#requests.add(name);
     return super.all(name);
   }
 }
@@ -118,8 +118,8 @@ function routeOf(path: string): Route {
 }
 
 /** Returns the parameters that a handler reads when called with none, with all, and with each alone. */
-async function askedBy({ path, method, operation }: Entry): Promise<ReadonlySet<string>> {
-  const asked = new Set<string>();
+async function parametersReadBy({ path, method, operation }: Entry): Promise<ReadonlySet<string>> {
+  const requests = new Set<string>();
   const pairs = Object.entries(operation.query ?? {}).map(([name, { kind }]) => `${name}=${samples[kind]}`);
   // The path must name a real profile. This one reads `?seconds`.
   const filled = path.replace("{profile}", "profile").replace(/\{\w+\}/g, "x");
@@ -135,7 +135,7 @@ async function askedBy({ path, method, operation }: Entry): Promise<ReadonlySet<
       signal: AbortSignal.abort(),
       remoteAddress: "127.0.0.1",
       rest: filled.slice(route.pattern.length),
-      query: new WatchedParams(search, asked),
+      query: new WatchedParams(search, requests),
       isPretty: false,
       agentToken: "",
     };
@@ -145,7 +145,7 @@ async function askedBy({ path, method, operation }: Entry): Promise<ReadonlySet<
       // Errors are tested elsewhere. Only the parameters read matter here.
     }
   }
-  return asked;
+  return requests;
 }
 
 function bodyOf({ body }: Operation): string {
@@ -178,18 +178,18 @@ const unnamed: Readonly<Record<string, readonly string[]>> = {
 
 describe("the table names the parameters that are read", () => {
   test.each(entries)("$name", async (entry) => {
-    const asked = await askedBy(entry);
+    const requests = await parametersReadBy(entry);
     const named = Object.keys(entry.operation.query ?? {});
     // This one hands its whole query on.
     const isHandedOn = entry.path.startsWith("/v1/internal/ui/metrics-proxy/");
-    expect(named.filter((name) => !asked.has(name) && !isHandedOn)).toEqual([]);
+    expect(named.filter((name) => !requests.has(name) && !isHandedOn)).toEqual([]);
     const passedOver = new Set([
       ...named,
       ...Object.keys(ofEveryRead),
       ...refused,
       ...(unnamed[entry.name] ?? []),
     ]);
-    expect([...asked].filter((name) => !passedOver.has(name))).toEqual([]);
+    expect([...requests].filter((name) => !passedOver.has(name))).toEqual([]);
   });
 });
 

@@ -27,16 +27,16 @@ export const noMetrics: Metrics = { count: nothing, gauge: nothing, timer: nothi
 export function labelledMetrics(metrics: Metrics, labels: readonly MetricLabel[]): Metrics {
   // Memoized, because series are looked up by the identity of the label list.
   const joined = new WeakMap<readonly MetricLabel[], readonly MetricLabel[]>();
-  const all = (own: readonly MetricLabel[] | undefined): readonly MetricLabel[] => {
-    if (own === undefined) return labels;
-    let both = joined.get(own);
-    if (both === undefined) joined.set(own, (both = [...labels, ...own]));
+  const all = (extra: readonly MetricLabel[] | undefined): readonly MetricLabel[] => {
+    if (extra === undefined) return labels;
+    let both = joined.get(extra);
+    if (both === undefined) joined.set(extra, (both = [...labels, ...extra]));
     return both;
   };
   return {
-    count: (name, by, own) => metrics.count(name, by, all(own)),
-    declareCounter: (name, own) => metrics.declareCounter?.(name, all(own)),
-    gauge: (name, value, own) => metrics.gauge(name, value, all(own)),
-    timer: (name, ms, own) => metrics.timer(name, ms, all(own)),
+    count: (name, by, extra) => metrics.count(name, by, all(extra)),
+    declareCounter: (name, extra) => metrics.declareCounter?.(name, all(extra)),
+    gauge: (name, value, extra) => metrics.gauge(name, value, all(extra)),
+    timer: (name, ms, extra) => metrics.timer(name, ms, all(extra)),
   };
 }

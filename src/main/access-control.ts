@@ -40,10 +40,10 @@ export function configuredTokens({ acl: { tokens } }: Config): TokenSecrets {
 
 /** Loads the agent's tokens, including persisted ones. */
 export async function openTokens(config: Config, log: Log): Promise<AgentTokens> {
-  const isKept = config.acl.tokenPersistence && config.dataDir !== undefined;
+  const isPersisted = config.acl.tokenPersistence && config.dataDir !== undefined;
   const tokens = new AgentTokens(
     configuredTokens(config),
-    isKept ? openTokenFile(config.dataDir) : undefined,
+    isPersisted ? openTokenFile(config.dataDir) : undefined,
   );
   await tokens.load(log);
   return tokens;

@@ -227,8 +227,11 @@ class Session implements Disposable {
     const rng = systemRng();
     const log = this.#log.named("auto_config");
     const random = (limit: number): number => rng.below(limit);
-    const asking = getConfigured({ config, net: systemNet, clock: systemClock, log, random }, ending.signal);
-    const first = await Promise.race([asking, ended]);
+    const configuring = getConfigured(
+      { config, net: systemNet, clock: systemClock, log, random },
+      ending.signal,
+    );
+    const first = await Promise.race([configuring, ended]);
     ending.abort();
     if (typeof first === "number" || first === undefined) return first;
     if (first.Config !== null) this.#autoConfigSettings = autoConfigSettings(first.Config);
@@ -308,12 +311,12 @@ class Session implements Disposable {
   /** Opens the log file for the whole run: a second writer would overtake the first. Throws `LogFileError`. */
   #openLogFile({ log }: Config): void {
     if (log.file === undefined) return;
-    const kept = log.rotateFilesMax;
+    const filesMax = log.rotateFilesMax;
     this.#logFile = openLogFile({
       path: log.file,
       rotateBytes: log.rotateBytes,
       rotateDurationMs: log.rotateDurationMs,
-      retainedMax: kept.kind === "all" ? undefined : kept.kind === "none" ? 0 : kept.count,
+      retainedMax: filesMax.kind === "all" ? undefined : filesMax.kind === "none" ? 0 : filesMax.count,
     });
   }
 

@@ -32,7 +32,7 @@ export interface AgentCore {
   /** Servers that clients can be directed to. Servers only. */
   readonly readyServers: ReadyServers | undefined;
   /** Limits the xDS sessions of proxies that can use any server. Servers only. */
-  readonly proxyPlaces?: XdsStreamLimiter;
+  readonly proxyStreamLimiter?: XdsStreamLimiter;
   /** Accepts peering streams. Absent on clients and if peering is disabled. */
   readonly peerStreams?: PeerStreamAcceptor;
   /** Present on a sole voter that has deferred its election. */

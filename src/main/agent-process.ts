@@ -169,20 +169,20 @@ async function startCore(
 /** Starts the server or client core. */
 async function openCore(
   { config, configured, nodeId, build, failed, ended }: AgentProcessDeps,
-  own: Pick<Assembly, "log" | "rng" | "tls"> & {
+  base: Pick<Assembly, "log" | "rng" | "tls"> & {
     readonly registry: Telemetry["registry"];
     readonly tokens: AgentTokens;
   },
 ): Promise<AgentCore> {
   const coreDeps = {
-    ...own,
+    ...base,
     config,
     nodeId,
     version: build.compatibleVersion,
     net: systemNet,
     clock: systemClock,
-    rng: own.rng.fork("core"),
-    metrics: own.registry,
+    rng: base.rng.fork("core"),
+    metrics: base.registry,
     failed: (error: unknown) => failed(error),
     ended,
   };

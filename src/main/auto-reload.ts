@@ -22,16 +22,16 @@ export function contentsOf({ args, config }: ConfigFiles): string {
 /** Calls `changed` when the files differ from `contents`, and on each later change, until disposed. */
 export function watchContents(files: ConfigFiles, contents: string, changed: () => void): Disposable {
   let known = contents;
-  const look = (): void => {
+  const check = (): void => {
     const now = contentsOf(files);
     if (now === known) return;
     known = now;
     changed();
   };
   const paths = [...files.args.configPaths, ...certificatesOf(files.config)];
-  const watching = watchFiles(paths, { clock: systemClock, changed: look });
+  const watching = watchFiles(paths, { clock: systemClock, changed: check });
   // The files may have changed during startup.
-  look();
+  check();
   return watching;
 }
 
@@ -70,7 +70,7 @@ function sourceTexts(args: AgentArgs): readonly string[] {
 }
 
 function textAt(path: string): string {
-  const found = fileConfigReader.look(path);
+  const found = fileConfigReader.stat(path);
   try {
     return found.kind === "file" ? Buffer.from(found.bytes()).toString("latin1") : found.kind;
   } catch (error) {

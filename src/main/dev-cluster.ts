@@ -69,9 +69,9 @@ export async function runTrialCluster(
   host.stdout.write(summary(servers));
   const join = servers.map(({ ports }) => `-retry-join=127.0.0.1:${ports.get("serf-lan-port")}`);
   const codes = servers.map(({ name, ports }) => {
-    const own = [...ports].map(([flag, port]) => `-${flag}=${port}`);
+    const portArgs = [...ports].map(([flag, port]) => `-${flag}=${port}`);
     const stdout = labelled(host.stdout, name);
-    return run([...data(`${folder}/${name}`), `-node=${name}`, ...own, ...join], { ...host, stdout });
+    return run([...data(`${folder}/${name}`), `-node=${name}`, ...portArgs, ...join], { ...host, stdout });
   });
   const { promise: failed, resolve: fail } = Promise.withResolvers<number>();
   const all = Promise.all(

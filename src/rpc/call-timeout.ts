@@ -22,7 +22,7 @@ interface BlockingRequest {
 export function callTimeoutMs(request: unknown, timeouts: CallTimeouts): number {
   const { MinQueryIndex = 0, MaxQueryTime = 0 } = request as BlockingRequest;
   if (MinQueryIndex <= 0) return timeouts.rpcClientTimeoutMs;
-  const asked = MaxQueryTime <= 0 ? timeouts.defaultQueryTimeMs : MaxQueryTime / millisecondNs;
-  const waitMs = Math.min(asked, timeouts.maxQueryTimeMs);
+  const requestedMs = MaxQueryTime <= 0 ? timeouts.defaultQueryTimeMs : MaxQueryTime / millisecondNs;
+  const waitMs = Math.min(requestedMs, timeouts.maxQueryTimeMs);
   return waitMs + waitMs / jitterFraction + timeouts.rpcHoldTimeoutMs;
 }

@@ -66,8 +66,9 @@ export class ClientRpc implements Rpc {
     deps.metrics.count("client.rpc");
     if (!suitsReplicas(deps.replicas, method, request)) return this.#send({ method, request, signal }, "any");
     admit(deps, deps.clock.monotonicMs());
-    const askVoters = (variant: Q): Promise<R> => this.#send({ method, request: variant, signal }, "voters");
-    return readStale(deps, { method, request, signal, askVoters });
+    const sendToVoters = (variant: Q): Promise<R> =>
+      this.#send({ method, request: variant, signal }, "voters");
+    return readStale(deps, { method, request, signal, sendToVoters });
   }
 
   /** With `voters`, asks a read replica only after all voters have failed; the first attempt is already admitted. */
@@ -75,9 +76,9 @@ export class ClientRpc implements Rpc {
     const { servers, clock, log, metrics, timeouts } = this.#deps;
     const timeoutMs = callTimeoutMs(request, timeouts);
     let sinceMs = clock.monotonicMs();
-    const asked = new Set<string>();
+    const tried = new Set<string>();
     for (let attempt = 1; ; attempt += 1) {
-      const server = (to === "voters" ? servers.findVoter(asked) : undefined) ?? servers.findServer();
+      const server = (to === "voters" ? servers.findVoter(tried) : undefined) ?? servers.findServer();
       if (server === undefined) {
         metrics.count("client.rpc.failed");
         throw new NoServersError();
@@ -93,8 +94,8 @@ export class ClientRpc implements Rpc {
         const nowMs = clock.monotonicMs();
         // Restart the retry window after a long blocking query whose server went away, or after a slow first attempt to
         // reach a server that is down.
-        const isFirst = !asked.has(server.name);
-        asked.add(server.name);
+        const isFirst = !tried.has(server.name);
+        tried.add(server.name);
         const isRetryable = wasInFlight(error) || (isFirst && error instanceof RpcConnectionError);
         if (isRetryable && nowMs - startMs > timeouts.rpcHoldTimeoutMs) sinceMs = nowMs;
         const text = messageOf(error);
@@ -141,25 +142,25 @@ export class ClientSnapshots implements SnapshotService {
   }
 
   save(target: SnapshotTarget): Promise<SavedSnapshot> {
-    return this.#ask((server) => this.#client.save(server, target));
+    return this.#sendRequest((server) => this.#client.save(server, target));
   }
 
   authorize(target: SnapshotTarget): Promise<void> {
-    return this.#ask((server) => this.#client.authorize(server, target));
+    return this.#sendRequest((server) => this.#client.authorize(server, target));
   }
 
   restore(archive: Uint8Array, target: SnapshotTarget): Promise<void> {
-    return this.#ask((server) => this.#client.restore(server, archive, target));
+    return this.#sendRequest((server) => this.#client.restore(server, archive, target));
   }
 
-  async #ask<T>(ask: (server: RpcServer) => Promise<T>): Promise<T> {
+  async #sendRequest<T>(sendRequest: (server: RpcServer) => Promise<T>): Promise<T> {
     const { servers, clock, metrics } = this.#deps;
     const server = servers.findServer();
     if (server === undefined) throw new NoServersError();
     metrics.count("client.rpc");
     admit(this.#deps, clock.monotonicMs());
     try {
-      return await ask(server);
+      return await sendRequest(server);
     } catch (error) {
       if (isServerFailure(error)) servers.notifyFailedServer(server);
       throw error;

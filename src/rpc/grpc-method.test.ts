@@ -66,7 +66,7 @@ const request = PeeringReadRequest.make({
 
 test("query options and query metadata travel as gRPC metadata", async () => {
   const { pool, server } = await startTestRpcServer({ methods: [] });
-  const asked: PeeringReadRequest[] = [];
+  const requests: PeeringReadRequest[] = [];
   const answer = PeeringReadResponse.make({
     Peering: Peering.make({ ID: "1", Name: "west" }),
     Index: 9,
@@ -75,12 +75,12 @@ test("query options and query metadata travel as gRPC metadata", async () => {
   });
   const { caller: grpc, sent } = bridge([
     answers(peeringRead, (given) => {
-      asked.push(given);
+      requests.push(given);
       return Promise.resolve(answer);
     }),
   ]);
   expect(await callServer({ pool, grpc }, server, { method: peeringRead, request })).toEqual(answer);
-  expect(asked).toEqual([request]);
+  expect(requests).toEqual([request]);
   expect(sent).toEqual([
     {
       "x-consul-token": "secret",
@@ -124,15 +124,15 @@ test("a blocking query on a disabled feature fails only after its wait time", as
 
 test("leadership transfer uses gRPC, as Consul servers expect", async () => {
   const { pool, server } = await startTestRpcServer({ methods: [] });
-  const asked: unknown[] = [];
+  const requests: unknown[] = [];
   const { caller: grpc } = bridge([
     answers(operatorTransferLeader, ({ ID, Token }) => {
-      asked.push([ID, Token]);
+      requests.push([ID, Token]);
       return Promise.resolve({ Success: true });
     }),
   ]);
   const transfer = TransferLeaderRequest.make({ ID: "id-2", Token: "secret" });
   const call = { method: operatorTransferLeader, request: transfer };
   expect(await callServer({ pool, grpc }, server, call)).toEqual({ Success: true });
-  expect(asked).toEqual([["id-2", "secret"]]);
+  expect(requests).toEqual([["id-2", "secret"]]);
 });

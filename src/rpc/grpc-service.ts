@@ -7,7 +7,7 @@ import { pause } from "../lib/async/pause.ts";
 import { decodeGrpcMessage, grpcStatus } from "../wire/grpc/framing.ts";
 import { GrpcError } from "../wire/grpc/grpc-error.ts";
 import { withOptions } from "../wire/grpc/query-metadata.ts";
-import { mayRetry, tryElsewhereText, tryLaterText } from "../wire/rpc/error-text.ts";
+import { mayRetry, tryOtherServerText, tryLaterText } from "../wire/rpc/error-text.ts";
 import { PermissionDeniedError, type Rpc } from "../wire/rpc/method.ts";
 import { struct } from "../wire/schema/struct.ts";
 import { queryOptions } from "../wire/structs/common.ts";
@@ -73,6 +73,6 @@ function statusOf(error: unknown): number {
   if (error instanceof DecodeError) return grpcStatus.invalidArgument;
   if (error instanceof PermissionDeniedError) return grpcStatus.permissionDenied;
   const text = messageOf(error);
-  if (text.includes(tryElsewhereText)) return grpcStatus.resourceExhausted;
+  if (text.includes(tryOtherServerText)) return grpcStatus.resourceExhausted;
   return mayRetry(error, true) || text.includes(tryLaterText) ? grpcStatus.unavailable : grpcStatus.unknown;
 }

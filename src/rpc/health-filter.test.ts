@@ -13,7 +13,7 @@ const Nodes = statuses.map((Status) => CheckServiceNode.make({ Checks: [HealthCh
 const method = { ...healthServiceNodes, request: struct("Newer", { ServiceName: str, Invented: any }) };
 
 /** Returns the statuses in the response to each value of the field, and the logged fields. */
-async function ask(
+async function send(
   healthFilterField: HealthFilterField | undefined,
   values: readonly (bigint | boolean | string)[],
 ): Promise<unknown> {
@@ -33,7 +33,7 @@ async function ask(
 }
 
 test("a field that nobody named is reported and filters nothing", async () => {
-  expect(await ask(undefined, [1n])).toEqual({
+  expect(await send(undefined, [1n])).toEqual({
     found: [statuses],
     logged: [{ method: "Health.ServiceNodes", field: "Invented" }],
   });
@@ -41,7 +41,7 @@ test("a field that nobody named is reported and filters nothing", async () => {
 
 test("the named field drops instances by its value, and is not reported as unknown", async () => {
   const usable = ["passing", "warning"];
-  expect(await ask({ name: "Invented", passingValues: ["7"] }, [0n, false, 3n, 3n, "text", 7n])).toEqual({
+  expect(await send({ name: "Invented", passingValues: ["7"] }, [0n, false, 3n, 3n, "text", 7n])).toEqual({
     found: [statuses, statuses, usable, usable, usable, ["passing"]],
     logged: [
       { field: "Invented", value: "3" },

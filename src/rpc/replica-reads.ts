@@ -49,7 +49,7 @@ export interface StaleRead<Q, R> {
   readonly request: Q;
   readonly signal: AbortSignal | undefined;
   /** Sends a variant of the request to the voters, with retries. */
-  askVoters(request: Q): Promise<R>;
+  sendToVoters(request: Q): Promise<R>;
 }
 
 /** Reports whether a replica may serve the request. Firing an event allows staleness, but must not be repeated. */
@@ -62,23 +62,23 @@ export function suitsReplicas(
   return AllowStale === true && replicas.serves(Datacenter) && method.name !== internalEventFire.name;
 }
 
-/** Rejects with an endpoint's error, or as `askVoters` does. */
+/** Rejects with an endpoint's error, or as `sendToVoters` does. */
 export async function readStale<Q, R>(deps: ReplicaReadDeps, read: StaleRead<Q, R>): Promise<R> {
   const { clock } = deps;
-  const { request, askVoters } = read;
+  const { request, sendToVoters } = read;
   const startMs = clock.monotonicMs();
-  const { reply } = (await askReplica(deps, read)) ?? {
-    reply: await askVoters(withWaitSpent(request, clock.monotonicMs() - startMs)),
+  const { reply } = (await sendToReplica(deps, read)) ?? {
+    reply: await sendToVoters(withWaitSpent(request, clock.monotonicMs() - startMs)),
   };
   const { MinQueryIndex = 0 } = request as ReadRequest;
   const { Index = MinQueryIndex } = (reply ?? {}) as ReadReply;
   if (Index >= MinQueryIndex || read.signal?.aborted === true) return reply;
   // The leader's index is lower too only after a restore, which the client must see.
-  return askVoters({ ...request, AllowStale: false, MaxQueryTime: 1 });
+  return sendToVoters({ ...request, AllowStale: false, MaxQueryTime: 1 });
 }
 
 /** Returns `undefined` if there is no healthy replica, or if it fails or lags. */
-async function askReplica<Q, R>(
+async function sendToReplica<Q, R>(
   deps: ReplicaReadDeps,
   { method, request, signal }: StaleRead<Q, R>,
 ): Promise<{ readonly reply: R } | undefined> {

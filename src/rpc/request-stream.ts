@@ -11,7 +11,7 @@ import type { Metrics } from "../lib/metrics.ts";
 import { featureLevels } from "../wire/gossip/agent-tags.ts";
 import { MsgpackReader } from "../wire/msgpack/reader.ts";
 import { MsgpackWriter } from "../wire/msgpack/writer.ts";
-import { tryElsewhereText } from "../wire/rpc/error-text.ts";
+import { tryOtherServerText } from "../wire/rpc/error-text.ts";
 import { PairReader, readRequestHeader, writeErrorReply, writeReply } from "../wire/rpc/framing.ts";
 import type { RequestHeader } from "../wire/rpc/framing.ts";
 import type { RpcMethod } from "../wire/rpc/method.ts";
@@ -169,7 +169,7 @@ export class RequestStream {
       if (!(error instanceof DecodeError)) throw error;
       return this.#refuse(header, error.message);
     }
-    if (budget.isBusy) return this.#fail(header, tryElsewhereText);
+    if (budget.isBusy) return this.#fail(header, tryOtherServerText);
     this.#isBusy = true;
     budget.begin();
     const isOlder = method.carriesRestrictions === true && header.FeatureLevel < featureLevels.addedFields;

@@ -39,25 +39,27 @@ const failure = (promise: Promise<unknown>): Promise<unknown> =>
     () => "no failure",
     (error: unknown) => error,
   );
-const askLeader = ({ pool, server }: TestRpcServer): Promise<string> =>
+const callLeader = ({ pool, server }: TestRpcServer): Promise<string> =>
   pool.call(server, { method: statusLeader, request });
 
 describe("calls", () => {
   test("go over one connection and reuse its streams", async () => {
     const rpcServer = await startTestRpcServer({ methods: [leader] });
-    const many = await Promise.all(Array.from({ length: 50 }, () => askLeader(rpcServer)));
+    const many = await Promise.all(Array.from({ length: 50 }, () => callLeader(rpcServer)));
     expect(new Set(many)).toEqual(new Set(["10.0.0.1:8300"]));
-    expect(await askLeader(rpcServer)).toBe("10.0.0.1:8300");
+    expect(await callLeader(rpcServer)).toBe("10.0.0.1:8300");
     expect(rpcServer.pool.connectionCount).toBe(1);
   });
 
   test("carry requests and responses of any size", async () => {
     const sizes = fc.array(fc.tuple(fc.nat(3), fc.nat(400_000)), { minLength: 1, maxLength: 6 });
-    const list = answers(kvsList, (asked) =>
+    const list = answers(kvsList, (requested) =>
       Promise.resolve(
         IndexedDirEntries.make({
-          Entries: [DirEntry.make({ Key: asked.Key, Value: new Uint8Array(asked.Key.length).fill(7) })],
-          Index: asked.MinQueryIndex,
+          Entries: [
+            DirEntry.make({ Key: requested.Key, Value: new Uint8Array(requested.Key.length).fill(7) }),
+          ],
+          Index: requested.MinQueryIndex,
         }),
       ),
     );
@@ -96,7 +98,7 @@ describe("calls", () => {
     expect((get as Error).message).toBe("rpc error making call: Permission denied: no");
     const list = await failure(pool.call(server, { method: kvsList, request: key("a") }));
     expect((list as Error).message).toBe("rpc error making call: unknown error");
-    expect(await askLeader(rpcServer)).toBe("10.0.0.1:8300");
+    expect(await callLeader(rpcServer)).toBe("10.0.0.1:8300");
     const unknown = await failure(
       pool.call(server, { method: { ...statusLeader, name: "Status.Nope" }, request }),
     );
@@ -119,7 +121,7 @@ describe("calls", () => {
     expect(await failed).toBeInstanceOf(RpcConnectionError);
     await settled();
     expect(seen).toEqual(["asked a", "gone a"]);
-    expect(await askLeader(rpcServer)).toBe("10.0.0.1:8300");
+    expect(await callLeader(rpcServer)).toBe("10.0.0.1:8300");
   });
 
   test("time out", async () => {
@@ -147,7 +149,7 @@ describe("calls", () => {
     expect(seen).toEqual(["asked a", "gone a"]);
     expect(rpcServer.pool.connectionCount).toBe(0);
     const again = await failure(
-      askLeader({ ...rpcServer, server: { name: "x", rpc: { host: "10.0.0.9", port: 1 } } }),
+      callLeader({ ...rpcServer, server: { name: "x", rpc: { host: "10.0.0.9", port: 1 } } }),
     );
     expect((again as RpcConnectionError).message).toBe(
       "rpc error getting client: failed to get conn: dial tcp 10.0.0.9:1: connect: connection refused",
@@ -161,7 +163,7 @@ describe("calls", () => {
       methods: [leader, waiting(seen)],
       pool: { idleTimeoutMs: 5_000 },
     });
-    await askLeader(rpcServer);
+    await callLeader(rpcServer);
     const call = failure(
       rpcServer.pool.call(rpcServer.server, { method: kvsGet, request: key("a"), timeoutMs: 20_000 }),
     );
@@ -170,16 +172,16 @@ describe("calls", () => {
     await rpcServer.clock.pass(12_000);
     await call;
     expect(rpcServer.pool.connectionCount).toBe(0);
-    expect(await askLeader(rpcServer)).toBe("10.0.0.1:8300");
+    expect(await callLeader(rpcServer)).toBe("10.0.0.1:8300");
   });
 
   test("keep few idle streams once a burst is over", async () => {
     const rpcServer = await startTestRpcServer({ methods: [leader], pool: { idleStreamsMax: 2 } });
-    await Promise.all(Array.from({ length: 20 }, () => askLeader(rpcServer)));
+    await Promise.all(Array.from({ length: 20 }, () => callLeader(rpcServer)));
     const timersBefore = rpcServer.clock.timerCount;
     await rpcServer.clock.pass(1_001);
     expect(rpcServer.clock.timerCount).toBe(timersBefore - 1);
-    expect(await Promise.all([askLeader(rpcServer), askLeader(rpcServer)])).toHaveLength(2);
+    expect(await Promise.all([callLeader(rpcServer), callLeader(rpcServer)])).toHaveLength(2);
     expect(rpcServer.clock.timerCount).toBe(timersBefore - 1);
   });
 
@@ -216,10 +218,10 @@ describe("the RPC server", () => {
 
   test("serves requests sequentially on a non-multiplexed connection", async () => {
     const order: string[] = [];
-    const list = answers(kvsList, async (asked) => {
-      order.push(`begin ${asked.Key}`);
+    const list = answers(kvsList, async (requested) => {
+      order.push(`begin ${requested.Key}`);
       await settled();
-      order.push(`end ${asked.Key}`);
+      order.push(`end ${requested.Key}`);
       return IndexedDirEntries.zero;
     });
     const rpcServer = await startTestRpcServer({ methods: [list] });
@@ -266,10 +268,10 @@ describe("the RPC server", () => {
     const seen = listening(connection);
     const writer = new MsgpackWriter();
     writeRequest(writer, { seq: 4, method: { ...statusLeader, name: method }, request });
-    const whole = writer.take();
-    const reader = new MsgpackReader(whole);
+    const full = writer.take();
+    const reader = new MsgpackReader(full);
     reader.skip();
-    connection.write(Uint8Array.from([...whole.subarray(0, reader.position), ...body]));
+    connection.write(Uint8Array.from([...full.subarray(0, reader.position), ...body]));
     await settled();
     expect(seen.events).toEqual(["ended"]);
     const header = readResponseHeader(new MsgpackReader(seen.bytes[0] ?? new Uint8Array()));
@@ -290,7 +292,7 @@ describe("the RPC server", () => {
     expect(third.events).toEqual(["ended"]);
     await rpcServer.clock.pass(5_001);
     expect(silent.map(({ events }) => events)).toEqual([["ended"], ["ended"]]);
-    expect(await askLeader(rpcServer)).toBe("10.0.0.1:8300");
+    expect(await callLeader(rpcServer)).toBe("10.0.0.1:8300");
   });
 
   test("a changed connection limit applies to new connections", async () => {
@@ -328,7 +330,7 @@ describe("the RPC server", () => {
     });
     const held = failure(rpcServer.pool.call(rpcServer.server, { method: kvsGet, request: key("a") }));
     await settled();
-    const refused = await failure(askLeader(rpcServer));
+    const refused = await failure(callLeader(rpcServer));
     expect((refused as Error).message).toEndWith("try again later or against a different server");
     rpcServer.pool.close();
     await held;
@@ -366,7 +368,7 @@ describe("the RPC server", () => {
     await settled();
     expect(seen.events).toEqual(["ended"]);
     const two = await raw(rpcServer, 0, 0xc0, 0xdb, 0, 0, 0xff, 0xff, ...new Uint8Array(900));
-    expect(await askLeader(rpcServer)).toBe("10.0.0.1:8300");
+    expect(await callLeader(rpcServer)).toBe("10.0.0.1:8300");
     two.destroy();
   });
 
@@ -384,7 +386,7 @@ describe("the RPC server", () => {
       }),
       { numRuns: 30 },
     );
-    expect(await askLeader(rpcServer)).toBe("10.0.0.1:8300");
+    expect(await callLeader(rpcServer)).toBe("10.0.0.1:8300");
   });
 });
 
@@ -397,13 +399,13 @@ describe("snapshots", () => {
     const rpcServer = await startTestRpcServer({
       methods: [],
       snapshots: {
-        save: (asked) => {
-          seen.push(asked);
+        save: (requested) => {
+          seen.push(requested);
           return Promise.resolve({ archive, index: 57, knownLeader: true, lastContactMs: 3 });
         },
         authorize: () => Promise.resolve(),
-        restore: (bytes, asked) => {
-          seen.push(asked, Buffer.compare(bytes, archive));
+        restore: (bytes, requested) => {
+          seen.push(requested, Buffer.compare(bytes, archive));
           return Promise.resolve();
         },
       },

@@ -109,17 +109,17 @@ const instance = (id: string, checks = 1): CheckServiceNode =>
 function served(
   replies: readonly { readonly index: number; readonly nodes: readonly CheckServiceNode[] }[],
 ): { rpc: Rpc; asked: ServiceSpecificRequest[] } {
-  const asked: ServiceSpecificRequest[] = [];
+  const requests: ServiceSpecificRequest[] = [];
   const rpc: Rpc = {
     call: <Q, R>(_: unknown, request: Q, signal?: AbortSignal): Promise<R> => {
-      const reply = replies[asked.length];
-      asked.push(request as unknown as ServiceSpecificRequest);
+      const reply = replies[requests.length];
+      requests.push(request as unknown as ServiceSpecificRequest);
       const answer = IndexedCheckServiceNodes.make({ Index: reply?.index ?? 0, Nodes: reply?.nodes ?? null });
       if (reply !== undefined) return Promise.resolve(answer as R);
       return new Promise((resolve) => signal?.addEventListener("abort", () => resolve(answer as R)));
     },
   };
-  return { rpc, asked };
+  return { rpc, asked: requests };
 }
 
 async function events(call: TestCall, rpc: Rpc): Promise<string[]> {
@@ -142,7 +142,7 @@ describe("a subscription", () => {
   test("starts with a snapshot and continues with changes", async () => {
     const [a, b, c] = [instance("a"), instance("b"), instance("c")];
     const changed = { ...b, Checks: [HealthCheck.make({ Status: "critical" })] };
-    const { rpc, asked } = served([
+    const { rpc, asked: requests } = served([
       { index: 5, nodes: [a, b] },
       { index: 7, nodes: [a, changed, c] },
       { index: 7, nodes: [a, changed, c] },
@@ -156,15 +156,15 @@ describe("a subscription", () => {
       "9 -a(1) -b(1)",
       "end 0 ",
     ]);
-    expect(asked.map(({ MinQueryIndex }) => MinQueryIndex)).toEqual([0, 5, 7, 7, 9]);
-    expect(asked[0]).toMatchObject({ ServiceName: "web", Connect: false, AllowStale: true });
+    expect(requests.map(({ MinQueryIndex }) => MinQueryIndex)).toEqual([0, 5, 7, 7, 9]);
+    expect(requests[0]).toMatchObject({ ServiceName: "web", Connect: false, AllowStale: true });
   });
 
   test("to an imported service passes the peer name", async () => {
-    const { rpc, asked } = served([{ index: 5, nodes: [instance("a")] }]);
+    const { rpc, asked: requests } = served([{ index: 5, nodes: [instance("a")] }]);
     const body = requestBytes({ named: "db", peer: "east" });
     await events(new TestCall(encodeGrpcMessage(body)), rpc);
-    expect(asked[0]).toMatchObject({ ServiceName: "db", PeerName: "east" });
+    expect(requests[0]).toMatchObject({ ServiceName: "db", PeerName: "east" });
   });
 
   test("of a service without instances is an empty snapshot", async () => {

@@ -27,8 +27,8 @@ async function run(argv: readonly string[], print: (bytes: Uint8Array) => Promis
 
 /** Command lines and scripts run in the user's shell. */
 export const runProgram: RunProgram = async (program, print) => {
-  const own = process.env["SHELL"] ?? "";
-  const shell = own === "" ? "/bin/sh" : own;
+  const userShell = process.env["SHELL"] ?? "";
+  const shell = userShell === "" ? "/bin/sh" : userShell;
   switch (program.kind) {
     case "program":
       return run(program.argv, print);

@@ -71,8 +71,8 @@ function issue({ name, names, by }: Wanted): TestCertificate & { readonly author
     der(0xa3, sequence(...extensions)),
   );
   const signature = sign("sha256", signed, signer.key);
-  const whole = sequence(signed, ecdsaSha256, der(0x03, Uint8Array.of(0), signature));
-  const base64 = Buffer.from(whole).toString("base64").replace(/.{64}/gu, "$&\n");
+  const certificateDer = sequence(signed, ecdsaSha256, der(0x03, Uint8Array.of(0), signature));
+  const base64 = Buffer.from(certificateDer).toString("base64").replace(/.{64}/gu, "$&\n");
   return {
     cert: `-----BEGIN CERTIFICATE-----\n${base64}\n-----END CERTIFICATE-----\n`,
     key: privateKey.export({ type: "pkcs8", format: "pem" }).toString(),

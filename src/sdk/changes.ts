@@ -5,7 +5,7 @@ import { watch } from "../client/watch/watch.ts";
 import { pause } from "../lib/async/pause.ts";
 import { consulErrorOf, toConsulError, type Call } from "./failures.ts";
 import type { FollowOptions, WatchOptions } from "./options.ts";
-import { callerSignal, clock } from "./surroundings.ts";
+import { callerSignal, clock } from "./runtime.ts";
 
 /** Result of one blocking query. */
 export interface Snapshot<T> {

@@ -8,7 +8,7 @@ import { findOperation } from "../wire/api/find-operation.ts";
 import { areas, entriesOf } from "../wire/api/table.ts";
 import { Consul } from "./consul.ts";
 import type { ConsulOptions } from "./options.ts";
-import { clock } from "./surroundings.ts";
+import { clock } from "./runtime.ts";
 
 type Answer = () => Response | Promise<Response>;
 
@@ -17,7 +17,7 @@ function consulWith(
   answers: readonly Answer[],
   options: ConsulOptions = {},
 ): { readonly consul: Consul; readonly asked: readonly string[]; readonly heads: readonly Headers[] } {
-  const asked: string[] = [];
+  const requests: string[] = [];
   const heads: Headers[] = [];
   const silent = ({ signal }: RequestInit): Promise<Response> =>
     new Promise((_, reject) => {
@@ -29,14 +29,14 @@ function consulWith(
     address: "http://agent:8500/under",
     token: "t",
     fetch: async (url, init) => {
-      const answer = answers[asked.length];
-      asked.push(`${init.method} ${url.replace("http://agent:8500/under", "")}`);
+      const answer = answers[requests.length];
+      requests.push(`${init.method} ${url.replace("http://agent:8500/under", "")}`);
       heads.push(new Headers(init.headers));
       return answer?.() ?? silent(init);
     },
     ...options,
   });
-  return { consul, asked, heads };
+  return { consul, asked: requests, heads };
 }
 
 const json = (value: unknown, index = "0"): Answer => {
@@ -47,7 +47,7 @@ const failed = (status: number, text: string): Answer => {
 };
 
 test("places parameters in path or query, and omits false flags", async () => {
-  const { consul, asked, heads } = consulWith([json(true), json([]), json(true)]);
+  const { consul, asked: requests, heads } = consulWith([json(true), json([]), json(true)]);
   await consul.delete("/v1/kv/{key}", { key: "a b/?", recurse: false, cas: 7 });
   const filter = { tag: ["a", "b&c"], passing: true };
   await consul.get(
@@ -56,7 +56,7 @@ test("places parameters in path or query, and omits false flags", async () => {
     { token: "other", datacenter: "dc2", consistency: "stale" },
   );
   await consul.put("/v1/agent/service/register", { body: { Name: "web", Check: { TTL: "10s" } } });
-  expect(asked).toEqual([
+  expect(requests).toEqual([
     "DELETE /v1/kv/a%20b/%3F?cas=7",
     "GET /v1/health/service/web?dc=dc2&passing=&stale=&tag=a&tag=b%26c",
     "PUT /v1/agent/service/register",
@@ -65,7 +65,7 @@ test("places parameters in path or query, and omits false flags", async () => {
 });
 
 test("the types know every route", async () => {
-  const { consul, asked } = consulWith([json([]), json(true), json("leader"), json({ web: [] })]);
+  const { consul, asked: requests } = consulWith([json([]), json(true), json("leader"), json({ web: [] })]);
   // @ts-expect-error -- a misspelt parameter
   await consul.get("/v1/catalog/nodes", { nearest: "_agent" });
   // @ts-expect-error -- the node is missing
@@ -76,11 +76,11 @@ test("the types know every route", async () => {
   await consul.get("/v1/status/follower");
   const services: Record<string, string[] | null> = await consul.get("/v1/catalog/services");
   expect(services).toEqual({ web: [] });
-  expect(asked).toHaveLength(4);
+  expect(requests).toHaveLength(4);
 });
 
 test("the types require bodies, fields and parameters that the agent requires", async () => {
-  const { consul, asked } = consulWith(Array.from({ length: 8 }, () => json(true)));
+  const { consul, asked: requests } = consulWith(Array.from({ length: 8 }, () => json(true)));
   // @ts-expect-error -- no body
   await consul.put("/v1/agent/service/register");
   // @ts-expect-error -- no name
@@ -94,18 +94,18 @@ test("the types require bodies, fields and parameters that the agent requires", 
   await consul.put("/v1/config", { body: { Kind: "mesh" } });
   await consul.post("/v1/query", { body: { Service: { Service: "web" } } });
   await consul.put("/v1/session/create");
-  expect(asked).toHaveLength(8);
+  expect(requests).toHaveLength(8);
 });
 
 test("every route of the table can be called, and no other", async () => {
   const routes = areas.flatMap(entriesOf).map(({ method, path }) => ({ method, path }));
-  const { consul, asked } = consulWith(routes.map(() => json("")));
+  const { consul, asked: requests } = consulWith(routes.map(() => json("")));
   for (const { method, path } of routes) {
     const call = consul[method.toLowerCase() as "get"] as (path: string, names: object) => Promise<unknown>;
     const names = [...path.matchAll(/\{(\w+)\}/gu)].map(([, name = ""]) => [name, "x"] as const);
     await call(path, Object.fromEntries(names));
   }
-  const found = asked.map((line) => {
+  const found = requests.map((line) => {
     const [method = "", path = ""] = line.split(" ");
     return { method, path: findOperation(method, path)?.path };
   });
@@ -139,16 +139,16 @@ test("a config entry has the type of its kind", async () => {
 });
 
 test("rejects invalid parameters before sending", async () => {
-  const { consul, asked } = consulWith([]);
+  const { consul, asked: requests } = consulWith([]);
   const untyped = consul.put as (path: string, parameters?: unknown) => Promise<unknown>;
   expect(await rejection(untyped("/v1/session/destroy/{id}"))).toThrow("id is missing");
   expect(await rejection(untyped("/v1/session/destroy/{id}", { id: ".." }))).toThrow("id cannot be ..");
-  expect(asked).toEqual([]);
+  expect(requests).toEqual([]);
 });
 
 test("retries reads on transient errors, never writes", async () => {
   const noLeader = failed(500, "No cluster leader");
-  const { consul, asked } = consulWith([
+  const { consul, asked: requests } = consulWith([
     noLeader,
     failed(503, ""),
     json(["dc1"]),
@@ -169,7 +169,7 @@ test("retries reads on transient errors, never writes", async () => {
   expect(await rejection(consul.get("/v1/catalog/datacenters"))).toThrow(
     expect.objectContaining({ kind: "denied", mayPass: false }),
   );
-  expect(asked).toHaveLength(5);
+  expect(requests).toHaveLength(5);
 });
 
 test("a call times out, or aborts with the caller's reason", async () => {
@@ -191,7 +191,7 @@ test("waiting for a lock can be aborted while the agent hangs", async () => {
 });
 
 test("a watch yields only changes, across failures and index resets", async () => {
-  const { consul, asked } = consulWith([
+  const { consul, asked: requests } = consulWith([
     json({ a: [] }, "7"),
     json({ a: [] }, "8"),
     failed(500, "No cluster leader"),
@@ -210,7 +210,7 @@ test("a watch yields only changes, across failures and index resets", async () =
     if (seen.length === 3) break;
   }
   expect({ seen, troubles }).toEqual({ seen: ["a", "a,b", "a"], troubles: ["leaderless"] });
-  expect(asked.map((url) => /index=(\d+)/u.exec(url)?.[1])).toEqual([undefined, "7", "8", undefined, "9"]);
+  expect(requests.map((url) => /index=(\d+)/u.exec(url)?.[1])).toEqual([undefined, "7", "8", undefined, "9"]);
 });
 
 test("a stream emits reset when delivered rows are invalid", async () => {
@@ -222,7 +222,7 @@ test("a stream emits reset when delivered rows are invalid", async () => {
     `event: ${op}\ndata: ${JSON.stringify({ op, key, index: 1 })}\n\n`;
   const begin = "event: snapshot-begin\ndata: {}\n\n";
   const end = "event: snapshot-end\nid: 5\ndata: {}\n\n";
-  const { consul, asked } = consulWith([
+  const { consul, asked: requests } = consulWith([
     stream(begin, row("put", "a")),
     stream(begin, row("put", "b"), end, row("delete", "b")),
   ]);
@@ -232,22 +232,22 @@ test("a stream emits reset when delivered rows are invalid", async () => {
     if (event.op === "delete") break;
   }
   expect(seen).toEqual(["put a", "reset", "put b", "ready", "delete b"]);
-  expect(asked).toEqual(["GET /v1/stream?topic=kv%3A", "GET /v1/stream?topic=kv%3A"]);
+  expect(requests).toEqual(["GET /v1/stream?topic=kv%3A", "GET /v1/stream?topic=kv%3A"]);
 });
 
 test("errors show neither an invalid token nor the credentials of an address", async () => {
-  const { consul, asked } = consulWith([json(true)]);
+  const { consul, asked: requests } = consulWith([json(true)]);
   const error = await rejection(consul.kv.watch("a", { token: "secret\nrest" }).next());
   expect(error).toThrow(/^kv.watch a: Invalid character \S+ in the header X-Consul-Token$/u);
-  expect(asked).toEqual([]);
+  expect(requests).toEqual([]);
   expect(await consul.kv.put("a", "", { token: "secret\n" })).toBe(true);
   expect(() => new Consul("ftp://user:secret@agent?token=secret")).toThrow(/not ftp:\/\/agent$/u);
 });
 
 test("accepts an address with capitals or surrounding space", async () => {
-  const { consul, asked } = consulWith([json(true)], { address: " HTTP://agent:8500/under/\n" });
+  const { consul, asked: requests } = consulWith([json(true)], { address: " HTTP://agent:8500/under/\n" });
   await consul.kv.delete("a");
-  expect(asked).toEqual(["DELETE /v1/kv/a"]);
+  expect(requests).toEqual(["DELETE /v1/kv/a"]);
 });
 
 test("sends binary bodies and bigint parameters unchanged", async () => {
@@ -284,7 +284,7 @@ test("a streamed body fails like a call, and leaves no listener on the signal", 
 });
 
 test("a watch pauses when a route returns the same index without blocking", async () => {
-  const { consul, asked } = consulWith([json(1, "7"), json(2, "7"), json(3, "7")]);
+  const { consul, asked: requests } = consulWith([json(1, "7"), json(2, "7"), json(3, "7")]);
   const stop = new AbortController();
   const results = consul.watch("/v1/catalog/services", {}, { signal: stop.signal });
   await results.next();
@@ -296,7 +296,7 @@ test("a watch pauses when a route returns the same index without blocking", asyn
   // Ends the minimum interval, which is 0.
   timers.mock.calls[0]?.[1]();
   await setImmediate();
-  expect(asked).toHaveLength(2);
+  expect(requests).toHaveLength(2);
   stop.abort();
   expect((await third).done).toBe(true);
 });

@@ -7,7 +7,7 @@ import type { Call, Method, ParametersOf, PathOf, ResponseOf, Watch } from "./ca
 import { discover } from "./discover.ts";
 import { Exchange } from "./exchange.ts";
 import type { HeldLock, LeadOptions, LockOptions, SemaphoreSlot } from "./held.ts";
-import { instancesQuestion, toInstances } from "./instances.ts";
+import { instancesCall, toInstances } from "./instances.ts";
 import { textCodec } from "./kv-codecs.ts";
 import { Kv } from "./kv.ts";
 import { acquireLock, acquireSlot, lead, runLocked } from "./locks.ts";
@@ -20,7 +20,7 @@ import type {
   StreamOptions,
   WatchOptions,
 } from "./options.ts";
-import type { Question } from "./question.ts";
+import type { RouteCall } from "./route-call.ts";
 import { register } from "./register.ts";
 import type {
   DiscoverOptions,
@@ -60,10 +60,7 @@ export class Consul {
 
   /** Lists the healthy instances of a service once. */
   async instances(service: string, options: InstanceOptions = {}): Promise<Instance[]> {
-    return toInstances(
-      (await this.#exchange.ask(instancesQuestion(service, options), options)).value,
-      options,
-    );
+    return toInstances((await this.#exchange.ask(instancesCall(service, options), options)).value, options);
   }
 
   /** Sends a GET request: `consul.get("/v1/health/service/{service}", { service: "web", passing: true })`. */
@@ -144,7 +141,7 @@ export class Consul {
   #call<M extends Method>(method: M): Call<M, CallOptions> {
     const call = async (
       path: string,
-      parameters: Question["parameters"] = {},
+      parameters: RouteCall["parameters"] = {},
       options: CallOptions = {},
     ): Promise<unknown> => (await this.#exchange.ask({ method, path, parameters }, options)).value;
     return call as Call<M, CallOptions>;
@@ -152,6 +149,6 @@ export class Consul {
 }
 
 /** Route parameters are always a record, but the compiler cannot prove that generically. */
-function named(parameters: unknown): Question["parameters"] {
-  return parameters as Question["parameters"];
+function named(parameters: unknown): RouteCall["parameters"] {
+  return parameters as RouteCall["parameters"];
 }

@@ -4,10 +4,10 @@ import { Balancer } from "./balancer.ts";
 import { ConsulError } from "./errors.ts";
 import type { Exchange } from "./exchange.ts";
 import { systemErrorOf } from "./failures.ts";
-import { instancesQuestion, toInstances } from "./instances.ts";
+import { instancesCall, toInstances } from "./instances.ts";
 import type { CallOptions } from "./options.ts";
 import type { DiscoverOptions, Discovery, Instance } from "./service-types.ts";
-import { clock, notify } from "./surroundings.ts";
+import { clock, notify } from "./runtime.ts";
 
 /** Delay after an error that ends a watch, such as a denied token. */
 const restartMs = 5_000;
@@ -17,7 +17,7 @@ export async function discover(
   name: string,
   options: DiscoverOptions,
 ): Promise<Discovery> {
-  const { value } = await exchange.ask(instancesQuestion(name, options), options);
+  const { value } = await exchange.ask(instancesCall(name, options), options);
   return new ServiceDiscovery({ exchange, name, options }, toInstances(value, options));
 }
 
@@ -110,7 +110,7 @@ class ServiceDiscovery implements Discovery {
     const onError = (error: ConsulError): void => notify(options.onError, error);
     while (!signal.aborted) {
       try {
-        const changes = exchange.watch(instancesQuestion(name, options), { ...options, signal, onError });
+        const changes = exchange.watch(instancesCall(name, options), { ...options, signal, onError });
         for await (const rows of changes) this.#update(toInstances(rows, options));
       } catch (error) {
         if (!(error instanceof ConsulError)) throw error;

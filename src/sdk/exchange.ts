@@ -16,8 +16,8 @@ import { ConsulError } from "./errors.ts";
 import { toConsulError, type Call } from "./failures.ts";
 import type { CallDefaults, CallOptions, ConsulOptions, OpenReply, Reply, WatchOptions } from "./options.ts";
 import type { PlainRequest } from "./put-sync.ts";
-import { toRequest, type Question } from "./question.ts";
-import { callerSignal, clock, timerMsMax, variable } from "./surroundings.ts";
+import { toRequest, type RouteCall } from "./route-call.ts";
+import { callerSignal, clock, timerMsMax, variable } from "./runtime.ts";
 
 /** A decoded response and its source text. */
 interface Read extends Reply<unknown> {
@@ -118,21 +118,21 @@ export class Exchange {
   }
 
   /** Sends a request with retries. Rejects with `ConsulError`, or with the reason of the caller's signal. */
-  ask(question: Question, options: CallOptions): Promise<Reply<unknown>> {
-    return this.#within(planOf(question), options, async (deadline) => {
-      const { value, index, header } = await this.#read(question, options, deadline.signal);
+  ask(routeCall: RouteCall, options: CallOptions): Promise<Reply<unknown>> {
+    return this.#within(planOf(routeCall), options, async (deadline) => {
+      const { value, index, header } = await this.#read(routeCall, options, deadline.signal);
       return { value, index, header };
     });
   }
 
   /** Like `ask`, for a streamed response. The timeout covers only the time until the headers arrive. */
-  open(question: Question, options: CallOptions): Promise<OpenReply> {
+  open(routeCall: RouteCall, options: CallOptions): Promise<OpenReply> {
     const forGood = new AbortController();
-    const plan = planOf(question);
+    const plan = planOf(routeCall);
     return this.#within(plan, options, async (deadline) => {
       const end = (): void => forGood.abort();
       deadline.signal.addEventListener("abort", end);
-      const reply = await this.#send(question, options, forGood.signal);
+      const reply = await this.#send(routeCall, options, forGood.signal);
       if (reply.status === 404) throw new StatusError(404, decoder.decode(await readAll(reply.body)).trim());
       deadline.signal.removeEventListener("abort", end);
       const body = bodyOf(reply.body, { call: this.call(plan.name), signal: options.signal, end });
@@ -159,13 +159,13 @@ export class Exchange {
   }
 
   /** Yields the response to a GET request, then each changed one. */
-  watch(question: Question, options: WatchOptions): AsyncGenerator<unknown, void, void> {
+  watch(routeCall: RouteCall, options: WatchOptions): AsyncGenerator<unknown, void, void> {
     const read = async ({ index, waitMs, signal }: ReadOptions & { readonly signal: AbortSignal }) => {
-      const parameters = { wait: `${waitMs}ms`, ...question.parameters, index };
-      const reply = await this.#read({ ...question, parameters }, options, signal);
+      const parameters = { wait: `${waitMs}ms`, ...routeCall.parameters, index };
+      const reply = await this.#read({ ...routeCall, parameters }, options, signal);
       return { ...reply, identity: reply.value === undefined ? "nothing" : `: ${reply.text}` };
     };
-    return watchChanges(this.call(`GET ${question.path}`), read, options);
+    return watchChanges(this.call(`GET ${routeCall.path}`), read, options);
   }
 
   #token({ token }: CallDefaults): string {
@@ -173,8 +173,8 @@ export class Exchange {
   }
 
   /** Makes one attempt. Rejects with the underlying client's errors. */
-  async #read(question: Question, options: CallDefaults, signal: AbortSignal): Promise<Read> {
-    const reply = await this.#send(question, options, signal);
+  async #read(routeCall: RouteCall, options: CallDefaults, signal: AbortSignal): Promise<Read> {
+    const reply = await this.#send(routeCall, options, signal);
     const bytes = await readAll(reply.body);
     const type = reply.header("content-type") ?? "";
     const isJson = type.startsWith("application/json");
@@ -189,8 +189,8 @@ export class Exchange {
     return { ...about, value: isJson ? parse(text) : text === "" ? bytes : text };
   }
 
-  #send(question: Question, options: CallDefaults, signal: AbortSignal): Promise<ApiReply> {
-    const request = toRequest(question, options.consistency ?? this.#defaults.consistency);
+  #send(routeCall: RouteCall, options: CallDefaults, signal: AbortSignal): Promise<ApiReply> {
+    const request = toRequest(routeCall, options.consistency ?? this.#defaults.consistency);
     return this.client(options).request({ ...request, signal });
   }
 
@@ -251,7 +251,7 @@ function bodyOf(
   })();
 }
 
-function planOf({ method, path, parameters }: Question): Plan {
+function planOf({ method, path, parameters }: RouteCall): Plan {
   return { name: `${method} ${path}`, isRead: method === "GET", waitMs: waitMsOf(parameters) };
 }
 
@@ -261,7 +261,7 @@ function timeoutError({ name, host }: Call, timeMs: number, cause: unknown): Con
 }
 
 /** Returns the extra time that a blocking query may take. */
-function waitMsOf({ index, wait }: Question["parameters"]): number {
+function waitMsOf({ index, wait }: RouteCall["parameters"]): number {
   if (index === undefined || index === 0 || index === "0") return 0;
   return waitSpread * (typeof wait === "string" ? parseGoDurationMs(wait) : agentWaitMs);
 }

@@ -4,7 +4,7 @@
  */
 import { pause } from "../lib/async/pause.ts";
 import { putSync, type PlainRequest } from "./put-sync.ts";
-import { clock, hostProcess } from "./surroundings.ts";
+import { clock, hostProcess } from "./runtime.ts";
 
 export interface ExitHook {
   /** A PUT request to send synchronously; `undefined` if only `run` can send it. */

@@ -1,14 +1,14 @@
 /** Queries the healthy instances of a service. */
-import type { Question } from "./question.ts";
+import type { RouteCall } from "./route-call.ts";
 import type { CheckServiceNode } from "./routes.schema.ts";
 import type { Instance, InstanceOptions } from "./service-types.ts";
 
-export function instancesQuestion(service: string, { tag, filter, peer }: InstanceOptions): Question {
+export function instancesCall(service: string, { tag, filter, peer }: InstanceOptions): RouteCall {
   const parameters = { service, passing: true, tag, filter, peer };
   return { method: "GET", path: "/v1/health/service/{service}", parameters };
 }
 
-/** Converts the response to `instancesQuestion`. */
+/** Converts the response to `instancesCall`. */
 export function toInstances(rows: unknown, { port: portName, scheme = "http" }: InstanceOptions): Instance[] {
   return ((rows ?? []) as readonly CheckServiceNode[]).flatMap(({ Node, Service }) => {
     if (Node === null || Service === null) return [];

@@ -29,7 +29,7 @@ import type {
   Parser,
 } from "./kv-types.ts";
 import type { CallOptions, WatchOptions } from "./options.ts";
-import { clock } from "./surroundings.ts";
+import { clock } from "./runtime.ts";
 
 /** Bounds of the random delay after a check-and-set conflict. The bound doubles with each conflict. */
 const backoffMs = { first: 10, max: 500 };

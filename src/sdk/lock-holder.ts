@@ -15,8 +15,8 @@ export async function describeHolder(exchange: Exchange, key: string, options: L
       (await exchange.query(`kv.get ${key}`, settings, (client) => kvGet(client, key)))?.Session ?? "";
     if (id === "") return "nobody holds it now; the lock delay of a lost holder may be in force";
     description = `held by session ${id}`;
-    const question = { method: "GET", path: "/v1/session/info/{id}", parameters: { id } } as const;
-    const [session] = ((await exchange.ask(question, settings)).value ?? []) as readonly Session[];
+    const routeCall = { method: "GET", path: "/v1/session/info/{id}", parameters: { id } } as const;
+    const [session] = ((await exchange.ask(routeCall, settings)).value ?? []) as readonly Session[];
     return session === undefined
       ? description
       : `held by "${session.Name}" on node ${session.Node} (session ${id})`;

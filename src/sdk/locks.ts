@@ -16,7 +16,7 @@ import { toConsulError, type Call } from "./failures.ts";
 import type { HeldLock, LeadOptions, LockOptions, SemaphoreSlot } from "./held.ts";
 import { toKey } from "./keys.ts";
 import { describeHolder } from "./lock-holder.ts";
-import { callerSignal, clock } from "./surroundings.ts";
+import { callerSignal, clock } from "./runtime.ts";
 
 /** Consecutive monitoring failures tolerated before a lock counts as lost. Same as the CLI's default. */
 const monitorRetryCount = 3;

@@ -1,5 +1,5 @@
 /** Blocking HTTP requests for `exit` listeners: a worker thread sends them while this thread waits. */
-import { hostProcess } from "./surroundings.ts";
+import { hostProcess } from "./runtime.ts";
 
 export interface PlainRequest {
   readonly url: string;

@@ -13,7 +13,7 @@ import {
   type RegistrationApi,
 } from "./service-definition.ts";
 import type { RegisterOptions, Registration, Service } from "./service-types.ts";
-import { backgroundClock, clock, notify } from "./surroundings.ts";
+import { backgroundClock, clock, notify } from "./runtime.ts";
 
 const heartbeatsPerTtl = 3;
 const retryMs = 1_000;

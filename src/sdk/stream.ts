@@ -6,7 +6,7 @@ import { errorListenerOf } from "./changes.ts";
 import type { Exchange } from "./exchange.ts";
 import { consulErrorOf, toConsulError } from "./failures.ts";
 import type { StreamEvent, StreamOptions } from "./options.ts";
-import { callerSignal, clock } from "./surroundings.ts";
+import { callerSignal, clock } from "./runtime.ts";
 
 /** Yields the current rows of `topics`, then their changes. */
 export async function* streamRows(

@@ -38,8 +38,8 @@ test(
       expect(term.fence).toBeGreaterThan(first.fence);
       break;
     }
-    await using place = await consul.semaphore("jobs/places", 1);
-    expect(place.signal.aborted).toBe(false);
+    await using location = await consul.semaphore("jobs/places", 1);
+    expect(location.signal.aborted).toBe(false);
     expect(await rejection(consul.semaphore("jobs/places", 1, { waitMs: 50 }))).toThrow(
       "not acquired within 50 ms",
     );

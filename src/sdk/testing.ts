@@ -111,14 +111,14 @@ interface Started extends TestAgent {
   hasEnded(): boolean;
 }
 
-interface Place {
+interface AgentLocation {
   readonly name: string;
   /** First of the agent's consecutive ports. */
   readonly firstPort: number;
   readonly mode: readonly string[];
 }
 
-function start({ name, firstPort, mode }: Place, options: AgentOptions): Started {
+function start({ name, firstPort, mode }: AgentLocation, options: AgentOptions): Started {
   const folder = mkdtempSync(join(tmpdir(), "proconsul-test-"));
   const settings = [quick, options.config ?? {}].map((values, index) => {
     const file = join(folder, `settings-${index}.json`);

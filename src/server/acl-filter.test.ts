@@ -64,7 +64,7 @@ const cases: readonly Case[] = [
 
 const [hit, miss] = await Promise.all([worldWith("guess"), worldWith("other")]);
 
-function ask({ server }: RulesWorld, [method, given]: Case, token = Token): Promise<unknown> {
+function send({ server }: RulesWorld, [method, given]: Case, token = Token): Promise<unknown> {
   const request = { ...(method.request.zero as object), ...given, Datacenter: "dc1", Token: token };
   return server.call(method, request as never);
 }
@@ -72,16 +72,16 @@ function ask({ server }: RulesWorld, [method, given]: Case, token = Token): Prom
 test.each(cases.map((one) => [one[0].name, JSON.stringify(one[1]), one] as const))(
   "%s %s reveals nothing of hidden rows",
   async (_name, _request, one) => {
-    expect(await ask(hit, one, "")).not.toEqual(await ask(miss, one, ""));
-    const reply = await ask(hit, one);
-    expect(reply).toEqual(await ask(miss, one));
+    expect(await send(hit, one, "")).not.toEqual(await send(miss, one, ""));
+    const reply = await send(hit, one);
+    expect(reply).toEqual(await send(miss, one));
     expect(reply).toMatchObject({ ResultsFilteredByACLs: true });
   },
 );
 
 test("the service list can be filtered by tag without node permissions", async () => {
   const byTag = as(methods.catalogServices, { Filter: "public in ServiceTags" });
-  expect(await ask(hit, byTag, 'service_prefix "" { policy = "read" }')).toMatchObject({
+  expect(await send(hit, byTag, 'service_prefix "" { policy = "read" }')).toMatchObject({
     Services: { web: ["public"] },
   });
 });

@@ -180,8 +180,8 @@ function lastRestoreMs({ store, clock }: ServerContext): number {
 
 function waitMs(server: ServerContext, options: ReadOptions): number {
   const { defaultQueryTimeMs, maxQueryTimeMs } = server.settings;
-  const asked = options.MaxQueryTime <= 0 ? defaultQueryTimeMs : options.MaxQueryTime / millisecondNs;
-  const wait = Math.min(asked, maxQueryTimeMs);
+  const requestedMs = options.MaxQueryTime <= 0 ? defaultQueryTimeMs : options.MaxQueryTime / millisecondNs;
+  const wait = Math.min(requestedMs, maxQueryTimeMs);
   return wait + server.random(Math.max(1, Math.floor(wait / jitterFraction)));
 }
 

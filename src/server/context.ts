@@ -69,7 +69,7 @@ export interface ServerContext {
   /** Token resolver; absent if ACLs are disabled. */
   readonly access?: Access;
   /** Returns an RPC client for another datacenter; absent without a WAN pool. */
-  readonly elsewhere?: (datacenter: string) => Rpc;
+  readonly remoteDatacenter?: (datacenter: string) => Rpc;
   /** RPC client for the primary datacenter; absent in the primary itself. */
   readonly primary?: Rpc;
   /** Connects the replication loops with the writes that wait for them; absent in the primary datacenter. */

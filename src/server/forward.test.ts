@@ -266,8 +266,8 @@ test("errors returned by the leader are not retried", async () => {
     server.call(kvsApply, KVSRequest.make({ Datacenter: "dc1", Op: "set" })),
   )) as Error;
   expect(refused.message).toBe("rpc error making call: Must provide key");
-  const elsewhere = (await failure(server.call(kvsGet, read({ Datacenter: "dc2" })))) as Error;
-  expect(elsewhere.message).toBe("No path to datacenter");
+  const remote = (await failure(server.call(kvsGet, read({ Datacenter: "dc2" })))) as Error;
+  expect(remote.message).toBe("No path to datacenter");
 });
 
 describe("snapshots", () => {
@@ -313,8 +313,8 @@ describe("snapshots", () => {
 
   test("fail without a leader or route, and for a stale restore", async () => {
     expect(await failure(snapshotsOf(leaderless).save(target))).toBeInstanceOf(NoLeaderError);
-    const elsewhere = await failure(snapshotsOf(leaderStatus).save({ ...target, datacenter: "dc2" }));
-    expect((elsewhere as Error).message).toBe("No path to datacenter");
+    const remote = await failure(snapshotsOf(leaderStatus).save({ ...target, datacenter: "dc2" }));
+    expect((remote as Error).message).toBe("No path to datacenter");
     const stale = await failure(
       snapshotsOf(followerStatus).restore(Uint8Array.of(1), { ...target, allowStale: true }),
     );

@@ -56,8 +56,8 @@ test.each(["", "large/"])("folders under '%s' cover all keys", async (prefix) =>
   const { server, clock, keys } = serverOf();
   const cut = (key: string): string => /^[^/]*\/?/.exec(key.slice(prefix.length))![0];
   const wanted = new Set(keys.filter((key) => key.startsWith(prefix)).map((key) => prefix + cut(key)));
-  const asked = KeyListRequest.make({ Prefix: prefix as ByteString, Seperator: "/" as ByteString });
-  expect((await clock.finish(server.call(kvsListKeys, asked))).Keys).toEqual([...wanted] as never);
+  const request = KeyListRequest.make({ Prefix: prefix as ByteString, Seperator: "/" as ByteString });
+  expect((await clock.finish(server.call(kvsListKeys, request))).Keys).toEqual([...wanted] as never);
 });
 
 test("a listing is a point-in-time view, and its index does not cover concurrent writes", async () => {

@@ -35,13 +35,13 @@ const Inner = struct("Inner", {
   Later: field(str, added("proconsul", featureLevels.operations)),
 });
 const Outer = struct("Outer", { Items: list(Inner) });
-const [own] = testPool.members() as [Member];
-const { ft_proconsul: _, ...consulTags } = own.tags;
+const [self] = testPool.members() as [Member];
+const { ft_proconsul: _, ...consulTags } = self.tags;
 
 /** Proposes a command with a nested added field beside another server. */
 function proposeBeside(other: Partial<Member>, Fresh: string, Later = ""): Promise<unknown> {
   const consensus = new InstantConsensus({ apply: () => "applied" } as unknown as StateMachine);
-  const pool = { ...testPool, members: () => [own, { ...own, name: "other", ...other }] };
+  const pool = { ...testPool, members: () => [self, { ...self, name: "other", ...other }] };
   const gated = withFieldGate(consensus, { ...testContext(new StateStore(), consensus), pool });
   return proposeEncoded(gated, { type: 1, codec: Outer }, { Items: [{ Old: "a", Fresh, Later }] });
 }
@@ -49,7 +49,7 @@ function proposeBeside(other: Partial<Member>, Fresh: string, Later = ""): Promi
 test.each<[string, Partial<Member>]>([
   ["a Consul server", { tags: consulTags }],
   ["a failed Consul server", { tags: consulTags, status: "failed" }],
-  ["an earlier Proconsul release", { tags: { ...own.tags, ft_proconsul: "2" } }],
+  ["an earlier Proconsul release", { tags: { ...self.tags, ft_proconsul: "2" } }],
 ])("an added field is refused beside %s, unless it is empty", async (_name, other) => {
   expect(await rejection(proposeBeside(other, "b"))).toThrow(
     "The field Fresh requires all servers to run a current Proconsul: other does not",
@@ -66,17 +66,17 @@ test.each<[string, Partial<Member>]>([
 });
 
 test("a server of an earlier feature level is older only for the fields of later levels", async () => {
-  const earlier = { tags: { ...own.tags, ft_proconsul: "3" } };
+  const earlier = { tags: { ...self.tags, ft_proconsul: "3" } };
   expect(await proposeBeside(earlier, "b")).toBe("applied");
   expect(await rejection(proposeBeside(earlier, "b", "c"))).toThrow("The field Later requires all servers");
   expect(await proposeBeside({}, "b", "c")).toBe("applied");
   const { store, consensus } = open();
   await proposeConfigEntry(consensus, requestOf(mesh));
-  expect(olderPeerProblem(store, { ...own, ...earlier }, "dc1")).toBeUndefined();
+  expect(olderPeerProblem(store, { ...self, ...earlier }, "dc1")).toBeUndefined();
 });
 
-const consul: Member = { ...own, name: "other", tags: { ...consulTags, id: "other" } };
-const mixedPool = { ...testPool, members: () => [own, consul] };
+const consul: Member = { ...self, name: "other", tags: { ...consulTags, id: "other" } };
+const mixedPool = { ...testPool, members: () => [self, consul] };
 
 function open(): { readonly store: StateStore; readonly consensus: InstantConsensus } {
   const store = new StateStore();
@@ -108,8 +108,8 @@ test.each<[string, JsonObject]>([
 test("a peer that returns as Consul while a newer field is stored is removed", async () => {
   const { store, consensus } = open();
   await proposeConfigEntry(consensus, requestOf(mesh));
-  let other: Member = { ...consul, tags: { ...own.tags, id: "other" } };
-  const pool = { ...testPool, members: () => [own, other] };
+  let other: Member = { ...consul, tags: { ...self.tags, id: "other" } };
+  const pool = { ...testPool, members: () => [self, other] };
   const peers = { ...consensus.status(), servers: [{ id: "other", address: "h:8300", voter: true }] };
   const calls: string[] = [];
   const reconciler = new Reconciler({
@@ -121,7 +121,7 @@ test("a peer that returns as Consul while a newer field is stored is removed", a
       removeServer: async (id) => void calls.push(`remove ${id}`),
     },
     datacenter: "dc1",
-    nodeName: own.name,
+    nodeName: self.name,
     rememberMs: 0,
   });
   expect(await reconciler.reconcile({ member: other, reaped: false })).toBe(true);
@@ -183,7 +183,7 @@ test.each<[string, (log: Consensus) => Promise<unknown>]>([
   expect(() => refuseSnapshotAdditions(store, { ...testContext(store, consensus), pool: mixedPool })).toThrow(
     clause,
   );
-  expect(olderPeerProblem(store, own, "dc1")).toBeUndefined();
+  expect(olderPeerProblem(store, self, "dc1")).toBeUndefined();
 });
 
 test("a Raft peer that gossip does not know blocks only the first addition", async () => {

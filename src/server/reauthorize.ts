@@ -38,9 +38,9 @@ async function handleBlocking(server: ServerContext, call: EndpointCall): Promis
   const { clock, settings } = server;
   const { endpoint, caller } = call;
   let request = call.request as ReadOptions;
-  const askedMs =
+  const requestedWaitMs =
     request.MaxQueryTime <= 0 ? settings.defaultQueryTimeMs : request.MaxQueryTime / millisecondNs;
-  const deadlineMs = clock.monotonicMs() + Math.min(askedMs, settings.maxQueryTimeMs);
+  const deadlineMs = clock.monotonicMs() + Math.min(requestedWaitMs, settings.maxQueryTimeMs);
   for (;;) {
     try {
       return await endpoint.handle(server, request, caller);

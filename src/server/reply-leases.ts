@@ -71,13 +71,13 @@ export class ReplyLeases {
     if (validForMs <= 0) return undefined;
     depends(request, scope);
     const watching = store.watches.watchFirst(watch, revoke);
-    const own = (): void => revoke();
-    this.#revokers.add(own);
+    const wrapper = (): void => revoke();
+    this.#revokers.add(wrapper);
     return {
       validForMs,
       [Symbol.dispose]: () => {
         watching[Symbol.dispose]();
-        this.#revokers.delete(own);
+        this.#revokers.delete(wrapper);
       },
     };
   }

@@ -11,7 +11,7 @@ import type { Log } from "../lib/log.ts";
 import type { Metrics } from "../lib/metrics.ts";
 import type { RpcService } from "../rpc/service.ts";
 import { TokenBucket } from "../lib/async/token-bucket.ts";
-import { tryElsewhereText, tryLaterText } from "../wire/rpc/error-text.ts";
+import { tryOtherServerText, tryLaterText } from "../wire/rpc/error-text.ts";
 import type { RpcMethod } from "../wire/rpc/method.ts";
 
 /** A request exceeded a rate limit. Another server may serve it, unless it needs the leader. */
@@ -79,7 +79,7 @@ export class RequestLimiter {
     ]);
     if (this.#mode !== "enforcing") return;
     const isLeadersWork = rateClass === "write" && this.#deps.isLeader();
-    throw new RateLimitedError(isLeadersWork ? tryLaterText : tryElsewhereText);
+    throw new RateLimitedError(isLeadersWork ? tryLaterText : tryOtherServerText);
   }
 }
 

@@ -152,11 +152,11 @@ export class Server implements RpcService {
     const endpoint = this.#endpoints.get(method.name);
     if (endpoint === undefined) throw new RpcError(`rpc: can't find method ${method.name}`);
     const datacenter = datacenterOf(request);
-    const { settings, elsewhere } = this.#context;
+    const { settings, remoteDatacenter } = this.#context;
     if (datacenter !== undefined && datacenter !== "" && datacenter !== settings.datacenter) {
-      if (elsewhere === undefined) throw new RpcError(noPathToDatacenter);
+      if (remoteDatacenter === undefined) throw new RpcError(noPathToDatacenter);
       // The remote servers enforce ACLs and forward to their leader.
-      return elsewhere(datacenter).call(method, request, signal);
+      return remoteDatacenter(datacenter).call(method, request, signal);
     }
     const caller = this.#callerOf(method, request, { signal });
     if (!caller.isKnown && endpoint.ignoresToken?.(request) !== true) await caller.learn();

@@ -64,19 +64,19 @@ describe("a server alone", () => {
         expect(await exitOf(server)).toBe(1);
         return server.output();
       };
-      const mark = join(server.dataDir, "data-format");
-      const format = readFileSync(mark, "utf8");
-      writeFileSync(mark, `${Number(format) + 1}\r\n`);
-      expect(await refusal()).toContain(`${mark} shows data format ${Number(format) + 1}`);
-      writeFileSync(mark, format);
+      const marker = join(server.dataDir, "data-format");
+      const format = readFileSync(marker, "utf8");
+      writeFileSync(marker, `${Number(format) + 1}\r\n`);
+      expect(await refusal()).toContain(`${marker} shows data format ${Number(format) + 1}`);
+      writeFileSync(marker, format);
       const table = logFile(server, "data.mdb");
       const intact = readFileSync(table);
       rmSync(table);
       expect(await refusal()).toContain(`${table} is missing`);
       writeFileSync(table, intact);
       truncateSync(table, 8_192);
-      const look = await server.cli("operator", "recover", "inspect", server.dataDir);
-      expect([look.code, look.stderr]).toEqual([1, expect.stringContaining(`${table} is damaged`)]);
+      const inspect = await server.cli("operator", "recover", "inspect", server.dataDir);
+      expect([inspect.code, inspect.stderr]).toEqual([1, expect.stringContaining(`${table} is damaged`)]);
       writeFileSync(table, intact);
       flip(table);
       expect(await refusal()).toMatch(

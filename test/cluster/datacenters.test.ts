@@ -7,7 +7,7 @@ import { program } from "../support/program.ts";
 let here: AgentProcess;
 let there: AgentProcess;
 
-const ask = async (path: string, body?: string): Promise<string> => {
+const send = async (path: string, body?: string): Promise<string> => {
   const answer = await fetch(here.httpUrl + path, body === undefined ? {} : { method: "PUT", body });
   return answer.text();
 };
@@ -18,9 +18,9 @@ beforeAll(async () => {
   const members = (await (await fetch(`${there.httpUrl}/v1/agent/members?wan=1`)).json()) as readonly {
     readonly Port: number;
   }[];
-  await ask(`/v1/agent/join/127.0.0.1:${members[0]?.Port}?wan=1`, "");
+  await send(`/v1/agent/join/127.0.0.1:${members[0]?.Port}?wan=1`, "");
   await until("both datacenters are known", async () =>
-    (await ask("/v1/catalog/datacenters")).includes("dc2"),
+    (await send("/v1/catalog/datacenters")).includes("dc2"),
   );
 }, 120_000);
 
@@ -30,17 +30,17 @@ afterAll(async () => {
 });
 
 test("keys, services and names of the other datacenter", async () => {
-  expect(await ask("/v1/kv/far?dc=dc2", "away")).toContain("true");
+  expect(await send("/v1/kv/far?dc=dc2", "away")).toContain("true");
   expect(await (await fetch(`${there.httpUrl}/v1/kv/far?raw`)).text()).toBe("away");
-  expect(await ask("/v1/kv/far?raw&dc=dc2")).toBe("away");
-  expect(await ask("/v1/kv/far?raw")).toBe("");
-  expect(await ask("/v1/catalog/nodes?dc=dc2")).toContain('"n2"');
-  expect(await ask("/v1/catalog/nodes?dc=nowhere")).toBe("No path to datacenter");
+  expect(await send("/v1/kv/far?raw&dc=dc2")).toBe("away");
+  expect(await send("/v1/kv/far?raw")).toBe("");
+  expect(await send("/v1/catalog/nodes?dc=dc2")).toContain('"n2"');
+  expect(await send("/v1/catalog/nodes?dc=nowhere")).toBe("No path to datacenter");
 });
 
 test("a blocking query wakes on a change in the other datacenter", async () => {
   const { headers } = await fetch(`${here.httpUrl}/v1/kv/far?dc=dc2`);
-  const waiting = ask(`/v1/kv/far?dc=dc2&raw&wait=60s&index=${headers.get("x-consul-index")}`);
+  const waiting = send(`/v1/kv/far?dc=dc2&raw&wait=60s&index=${headers.get("x-consul-index")}`);
   await fetch(`${there.httpUrl}/v1/kv/far`, { method: "PUT", body: "new" });
   expect(await waiting).toBe("new");
 });

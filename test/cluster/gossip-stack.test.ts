@@ -46,20 +46,20 @@ describe.each(cases)(
       const stack = startPool(seed, arrivePercent, size);
       const all = Object.fromEntries(stack.nodes.map(({ name }) => [name, "alive"]));
       expect(agreed(stack)).toEqual({ views: 1, view: all });
-      const [asker, leaver, victim, teller, tagged] = stack.nodes;
-      if (!asker || !leaver || !victim || !teller || !tagged) throw new Error("too few nodes");
+      const [requester, leaver, victim, teller, tagged] = stack.nodes;
+      if (!requester || !leaver || !victim || !teller || !tagged) throw new Error("too few nodes");
 
       const query = { queryId: 1, name: "q", payload: utf8.encode("?"), ack: true, relayFactor: 3 };
-      stack.act(asker, (serf) => void serf.query(query));
+      stack.act(requester, (serf) => void serf.query(query));
       stack.pass(10_000);
       // Packet loss can make the query miss a node; responses are sent redundantly.
       const least = arrivePercent === 100 ? size : size - 2;
-      expect(new Set(asker.answers).size).toBe(asker.answers.length);
-      expect(asker.answers.length).toBeGreaterThanOrEqual(least);
-      expect(asker.acks.length).toBeGreaterThanOrEqual(least);
+      expect(new Set(requester.answers).size).toBe(requester.answers.length);
+      expect(requester.answers.length).toBeGreaterThanOrEqual(least);
+      expect(requester.acks.length).toBeGreaterThanOrEqual(least);
 
       for (let count = 0; count < 20; count += 1) {
-        const node = stack.nodes[count % stack.nodes.length] ?? asker;
+        const node = stack.nodes[count % stack.nodes.length] ?? requester;
         stack.act(node, (serf) => void serf.userEvent(`e${count}`, utf8.encode("payload")));
         stack.pass(300);
       }
@@ -91,7 +91,7 @@ describe.each(cases)(
       expect(agreed(stack).view[victim.name]).toBe("left");
       expect(agreed(stack).views).toBe(1);
       const returned = stack.start(victim.name, victim);
-      stack.join(returned, asker);
+      stack.join(returned, requester);
       stack.pass(60_000);
       const { [leaver.name]: _, ...present } = all;
       // A new node never learns of members that left earlier.

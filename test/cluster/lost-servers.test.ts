@@ -145,20 +145,20 @@ test(
     await until("the dead one is seen as failed", async () => (await statusOf(s1, last.name)) === "failed");
 
     await s1.end("SIGTERM");
-    const kept = [s1, last];
-    const peers = kept.map((one) => ({
+    const retained = [s1, last];
+    const peers = retained.map((one) => ({
       id: Servers.find(({ Node }) => Node === one.name)?.ID,
       address: `${one.address}:8300`,
       non_voter: false,
     }));
-    const files = kept.map(({ dataDir }) => join(dataDir, "raft", "peers.json"));
+    const files = retained.map(({ dataDir }) => join(dataDir, "raft", "peers.json"));
     for (const file of files) writeFileSync(file, JSON.stringify(peers));
     const args = ["-server", `-retry-join=${s1.address}`, ...fast(cluster)];
-    const again = kept.map(({ name, host }) => cluster.start({ name, host, args }));
+    const again = retained.map(({ name, host }) => cluster.start({ name, host, args }));
     const [r1] = again as [ClusterAgent];
     await until("a write again", () => put(r1, "again", "1"), { explain: outputs(again) });
     expect(await get(r1, "after")).toBe("3");
-    expect((await voters(r1)).toSorted()).toEqual(kept.map(({ name }) => name).toSorted());
+    expect((await voters(r1)).toSorted()).toEqual(retained.map(({ name }) => name).toSorted());
     expect(files.filter((file) => existsSync(file))).toEqual([]);
   },
   slowMs,

@@ -47,11 +47,11 @@ test("a server waits for the quorum, and a survivor recovers the cluster", async
   await three.end("SIGTERM");
   await until("a leader", async () => (await diagnosis(one)).Status === "warning");
 
-  const [asked, left] = await Promise.all([
+  const [request, left] = await Promise.all([
     one.cli("operator", "may-stop", recoveryToken),
     one.cli("leave", recoveryToken),
   ]);
-  expect(asked).toMatchObject({ code: 2, stdout: expect.stringMatching(/^No: /u) });
+  expect(request).toMatchObject({ code: 2, stdout: expect.stringMatching(/^No: /u) });
   expect(left).toMatchObject({
     code: 1,
     stderr: expect.stringContaining("409 (Leaving would cost the quorum"),

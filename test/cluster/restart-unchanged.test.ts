@@ -32,8 +32,8 @@ function randomService(values: Values, ID: string): JsonValue {
   const given: Record<string, JsonValue> = isObject(value) ? value : {};
   const { Checks: _, Connect: connect, ...rest } = given;
   if (isObject(rest["Proxy"]) && values.rng.chance(2, 3)) {
-    const own = { ...rest["Proxy"], Config: values.of({ additionalProperties: {} }) };
-    rest["Proxy"] = values.mutated(own, { $ref: "ConnectProxyConfig" });
+    const local = { ...rest["Proxy"], Config: values.of({ additionalProperties: {} }) };
+    rest["Proxy"] = values.mutated(local, { $ref: "ConnectProxyConfig" });
   }
   return {
     ...rest,

@@ -57,14 +57,14 @@ async function nodeIdOf(url: string): Promise<string> {
 test(
   "acknowledged registrations survive kill -9 and the removal of the raft directory",
   async () => {
-    const own = join(folder, "without-raft");
-    await using first = await startAgent(undefined, { dataDir: own });
+    const local = join(folder, "without-raft");
+    await using first = await startAgent(undefined, { dataDir: local });
     const names = Array.from({ length: 40 }, (_, at) => `web-${at}`);
     for (const Name of names) await put(first.httpUrl, "/agent/service/register", { Name });
     await put(first.httpUrl, `/agent/service/deregister/${names.shift()}`);
     await first.end("SIGKILL");
-    rmSync(join(own, "raft"), { recursive: true });
-    await using second = await startAgent(undefined, { dataDir: own });
+    rmSync(join(local, "raft"), { recursive: true });
+    await using second = await startAgent(undefined, { dataDir: local });
     const services = JSON.parse(await get(second.httpUrl, "/agent/services")) as object;
     expect(Object.keys(services).sort()).toEqual(names.sort());
   },

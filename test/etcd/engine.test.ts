@@ -303,9 +303,9 @@ describe.skipIf(!hasEtcd)("prefixes", () => {
 
 describe.skipIf(!hasEtcd)("etcd's own failures", () => {
   test("an etcd that went back to a backup is detected, and a rescued snapshot brings all back", async () => {
-    await using own = await startEtcd();
-    await using nodes = await start(2, noSnapshots, own);
-    const member = own.members[0]!;
+    await using local = await startEtcd();
+    await using nodes = await start(2, noSnapshots, local);
+    const member = local.members[0]!;
     const swap = async (from: string, to: string): Promise<void> => {
       await member.kill();
       rmSync(to, { recursive: true, force: true });
@@ -340,29 +340,31 @@ describe.skipIf(!hasEtcd)("etcd's own failures", () => {
   });
 
   test.concurrent("a quota that the live log fills needs a higher quota, as the error says", async () => {
-    await using own = await startEtcd({ args: ["--quota-backend-bytes=1000000", "--backend-batch-limit=1"] });
-    await using nodes = await start(1, noSnapshots, own);
+    await using local = await startEtcd({
+      args: ["--quota-backend-bytes=1000000", "--backend-batch-limit=1"],
+    });
+    await using nodes = await start(1, noSnapshots, local);
     const refusal = (): Promise<Error> =>
       write(nodes.leader, Array(50).fill("x".repeat(100_000))).then(
         () => expect.unreachable(),
         (error: Error) => error,
       );
     expect((await refusal()).message).toContain("higher --quota-backend-bytes");
-    await own.members[0]!.kill();
-    own.members[0]!.start(["--quota-backend-bytes=100000000"]);
-    await own.ready();
-    await own.ctl("alarm", "disarm");
+    await local.members[0]!.kill();
+    local.members[0]!.start(["--quota-backend-bytes=100000000"]);
+    await local.ready();
+    await local.ctl("alarm", "disarm");
     await until("writes resume", () => nodes.leader.node.propose(text("again")).then(() => true));
   });
 
   test.concurrent("the CORRUPT alarm fails writes with its remedy, until it is disarmed", async () => {
-    await using own = await startEtcd();
-    await using nodes = await start(1, noSnapshots, own);
+    await using local = await startEtcd();
+    await using nodes = await start(1, noSnapshots, local);
     const body = JSON.stringify({ action: "ACTIVATE", memberID: "1", alarm: "CORRUPT" });
-    await fetch(`${own.endpoints[0]}/v3/maintenance/alarm`, { method: "POST", body });
+    await fetch(`${local.endpoints[0]}/v3/maintenance/alarm`, { method: "POST", body });
     expect(await rejection(nodes.leader.node.propose(text("a")))).toThrow("etcdctl alarm list");
     expect(problemOf(nodes.leader)).toContain("corrupt cluster");
-    await own.ctl("alarm", "disarm");
+    await local.ctl("alarm", "disarm");
     await until("writes resume", () => nodes.leader.node.propose(text("again")).then(() => true));
   });
 
@@ -403,28 +405,30 @@ describe.skipIf(!hasEtcd)("etcd's own failures", () => {
   });
 
   test("over the quota, writes fail with advice, reads continue, and writes resume after the cleanup", async () => {
-    await using own = await startEtcd({ args: ["--quota-backend-bytes=2000000", "--backend-batch-limit=1"] });
-    await using nodes = await start(2, noSnapshots, own);
+    await using local = await startEtcd({
+      args: ["--quota-backend-bytes=2000000", "--backend-batch-limit=1"],
+    });
+    await using nodes = await start(2, noSnapshots, local);
     const { node, machine } = nodes.leader;
     let refusal = "";
     for (let at = 0; refusal === ""; at += 1) {
-      await own.ctl("put", "ballast", "x".repeat(100_000)).catch(String);
+      await local.ctl("put", "ballast", "x".repeat(100_000)).catch(String);
       await node.propose(text(`item ${at}`)).catch((error: unknown) => (refusal = String(error)));
     }
     expect(refusal).toMatch(/may still be applied.*database space exceeded.*alarm disarm/u);
     await node.verifyLeader();
     expect(await rejection(node.propose(text("refused")))).toThrow("database space exceeded");
-    await own.compact();
-    await own.ctl("defrag");
-    await own.ctl("alarm", "disarm");
+    await local.compact();
+    await local.ctl("defrag");
+    await local.ctl("alarm", "disarm");
     await until("writes resume", () => node.propose(text("again")));
     await expectEverywhere(nodes, [...numbered(machine.items.length - 1), "again"]);
   });
 
   test("writes continue when the member in use is paused, and when the next is killed", async () => {
-    await using own = await startEtcd({ count: 3 });
-    await using nodes = await start(2, {}, own);
-    const [first, second] = own.members;
+    await using local = await startEtcd({ count: 3 });
+    await using nodes = await start(2, {}, local);
+    const [first, second] = local.members;
     first!.signal("SIGSTOP");
     await write(nodes.leader, ["a"]);
     await expectEverywhere(nodes, ["a"]);

@@ -88,8 +88,8 @@ export class EtcdNodes implements ContractCluster {
     return this;
   }
 
-  async add(own: Partial<EtcdNodeOptions> = {}): Promise<EtcdServer> {
-    const { id = `n${this.servers.length + 1}` } = own;
+  async add(overrides: Partial<EtcdNodeOptions> = {}): Promise<EtcdServer> {
+    const { id = `n${this.servers.length + 1}` } = overrides;
     const { datacenter = "dc1", log = silentLog, schedule, ...shared } = this.#options;
     const link = new Link();
     const open = (endpoint: string, turn: number): EtcdChannel => link.open(endpoint, turn);
@@ -116,7 +116,7 @@ export class EtcdNodes implements ContractCluster {
         defer: afterIo,
         sha256: systemSha256,
         schedule: { snapshotIntervalMs: 20, snapshotThreshold: 10, trailingLogs: 2, ...schedule },
-        options: { ...defaults, ...timing, ...shared, ...own },
+        options: { ...defaults, ...timing, ...shared, ...overrides },
         peerPositions: () => Promise.resolve(this.isPartitioned ? [] : this.#positions()),
         onFailed: (error) => this.failures.push(error),
       });

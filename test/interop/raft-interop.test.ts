@@ -12,10 +12,10 @@ import { have } from "../support/needs.ts";
 
 const giveUpMs = 20_000;
 
-async function when<T>(what: string, look: () => T | undefined | Promise<T | undefined>): Promise<T> {
+async function when<T>(what: string, inspect: () => T | undefined | Promise<T | undefined>): Promise<T> {
   const endMs = performance.now() + giveUpMs;
   while (performance.now() < endMs) {
-    const found = await look();
+    const found = await inspect();
     if (found !== undefined && found !== false) return found;
     await new Promise((resolve) => setTimeout(resolve, 10));
   }
@@ -88,8 +88,8 @@ class Mixed implements AsyncDisposable {
 
   async #propose(command: string): Promise<void> {
     const leader = await this.leaderId();
-    const own = this.own.find(({ id }) => id === leader);
-    if (own !== undefined) await own.node.propose(text(command));
+    const local = this.own.find(({ id }) => id === leader);
+    if (local !== undefined) await local.node.propose(text(command));
     else await this.go.find(({ id }) => id === leader)!.run(`apply ${command}`);
   }
 
@@ -101,12 +101,12 @@ class Mixed implements AsyncDisposable {
     return when(`${id} leads`, async () => {
       const leader = await this.leaderId();
       if (leader === id) return true;
-      const own = this.own.find((peer) => peer.id === leader);
+      const local = this.own.find((peer) => peer.id === leader);
       const target = [...this.own, ...this.go].find((peer) => peer.id === id)!;
       const transfer =
-        own === undefined
+        local === undefined
           ? this.go.find((peer) => peer.id === leader)!.run(`transfer ${id} ${target.address}`)
-          : own.node.transferLeadership(id);
+          : local.node.transferLeadership(id);
       await transfer.catch(() => undefined);
       return undefined;
     });
@@ -164,11 +164,11 @@ for (const { version, modules } of libraries) {
     test("batches of entries replicate in both directions", async () => {
       for (const id of ["own-1", "go-1"]) {
         await cluster!.transferTo(id);
-        const own = cluster!.own.find((peer) => peer.id === id);
+        const local = cluster!.own.find((peer) => peer.id === id);
         const batch = Array.from({ length: 500 }, (_one, at) => `${id}-${at}-${"x".repeat(200)}`);
-        if (own !== undefined) await Promise.all(batch.map((word) => own.node.propose(text(word))));
+        if (local !== undefined) await Promise.all(batch.map((word) => local.node.propose(text(word))));
         else for (const word of batch.slice(0, 100)) await cluster!.go[0]!.run(`apply ${word}`);
-        words.push(...(own === undefined ? batch.slice(0, 100) : batch));
+        words.push(...(local === undefined ? batch.slice(0, 100) : batch));
       }
       await cluster!.agrees(words);
     }, 180_000);

@@ -188,9 +188,9 @@ describe("metrics", () => {
 `,
       );
       await put("/v1/kv/scraped", {});
-      await using server = new Daemon("prometheus", (own) => [
+      await using server = new Daemon("prometheus", (local) => [
         `--config.file=${file}`,
-        `--storage.tsdb.path=${join(own, "data")}`,
+        `--storage.tsdb.path=${join(local, "data")}`,
         `--web.listen-address=127.0.0.1:${port}`,
       ]);
       const query = async (text: string): Promise<number | undefined> => {

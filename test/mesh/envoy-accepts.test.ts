@@ -132,8 +132,8 @@ function validationError(program: string, some: readonly string[]): string {
     const argv = ["--mode", "validate", "--log-level", "critical", "--concurrency", "1", "-c", path];
     const options = { cwd: scratch, encoding: "utf8", timeout: 60_000 } as const;
     const { status, stdout, stderr } = spawnSync(program, argv, options);
-    const said = `${stdout}${stderr}`.trim();
-    return status === 0 && said === `configuration '${path}' OK` ? "" : `code ${status}: ${said}`;
+    const output = `${stdout}${stderr}`.trim();
+    return status === 0 && output === `configuration '${path}' OK` ? "" : `code ${status}: ${output}`;
   } finally {
     rmSync(scratch, { recursive: true, force: true });
   }

@@ -82,8 +82,8 @@ describe.skipIf(envoys.length < envoyVersions.length)("a gateway at a client age
       });
       await mesh.addGateway("ingress", "public");
       const ca = await mesh.api("/connect/ca/roots?pem=true");
-      await mesh.until(() => ask({ port, ca }), by("db"));
-      expect(await rejection(ask({ port, ca, name: "other.example" }))).toThrow(/does not match/u);
+      await mesh.until(() => send({ port, ca }), by("db"));
+      expect(await rejection(send({ port, ca, name: "other.example" }))).toThrow(/does not match/u);
     },
     timeoutMs,
   );
@@ -112,8 +112,8 @@ describe.skipIf(envoys.length < envoyVersions.length)("a gateway at a client age
       });
       await mesh.addGateway("api", "front");
       const ca = text("authority.pem");
-      await mesh.until(() => ask({ port, ca, path: "/shop/1" }), by("db"));
-      expect(await ask({ port, ca, path: "/" })).toStartWith("404");
+      await mesh.until(() => send({ port, ca, path: "/shop/1" }), by("db"));
+      expect(await send({ port, ca, path: "/" })).toStartWith("404");
     },
     timeoutMs,
   );
@@ -204,9 +204,9 @@ describe.skipIf(envoys.length < envoyVersions.length)("a gateway at a client age
           ],
         },
       );
-      await mesh.until(() => ask({ ...open, path: "/routed/exact" }), by("web"));
+      await mesh.until(() => send({ ...open, path: "/routed/exact" }), by("web"));
       await mesh.until(
-        () => ask({ ...guarded, path: "/plain", headers: bearer({ team: "shop", role: "user" }) }),
+        () => send({ ...guarded, path: "/plain", headers: bearer({ team: "shop", role: "user" }) }),
         by("db"),
       );
     }, timeoutMs);
@@ -439,7 +439,7 @@ describe.skipIf(envoys.length < envoyVersions.length)("a gateway at a client age
 });
 
 /** Returns the service's reply, or the status and body of an error. */
-async function ask(target: Omit<GatewayRequest, "name"> & Partial<GatewayRequest>): Promise<CallResult> {
+async function send(target: Omit<GatewayRequest, "name"> & Partial<GatewayRequest>): Promise<CallResult> {
   const { status, body } = await requestGateway({ name: host, ...target });
   return status === 200 ? (JSON.parse(body) as ServiceReply) : `${status} ${body}`;
 }

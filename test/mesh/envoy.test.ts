@@ -14,12 +14,12 @@ const pauseMs = 10;
 
 describe.skipIf(envoys.length < envoyVersions.length)("a mesh", () => {
   const mesh = new Mesh(envoys);
-  const ask = (path = "/", headers: Readonly<Record<string, string>> = {}): Promise<CallResult> =>
+  const send = (path = "/", headers: Readonly<Record<string, string>> = {}): Promise<CallResult> =>
     mesh.call("web", "db", { path, headers });
   /** Returns the backends that serve several requests. A single request may still follow the previous test's route. */
   const respondingBackends = async (): Promise<string> => {
     const ids = new Set<string>();
-    for (let turn = 0; turn < 8; turn += 1) ids.add(idOf(await ask()));
+    for (let turn = 0; turn < 8; turn += 1) ids.add(idOf(await send()));
     return [...ids].toSorted().join(" ");
   };
   const subsets = {
@@ -39,12 +39,12 @@ describe.skipIf(envoys.length < envoyVersions.length)("a mesh", () => {
     await mesh.add({ name: "db", id: "db2", meta: { version: "2" } });
     await mesh.add({ name: "spare" });
     await mesh.add({ name: "echo", isEcho: true, ports: ["admin"] });
-    await mesh.until(ask, isAnswer);
+    await mesh.until(send, isAnswer);
   }, 300_000);
   afterAll(() => mesh[Symbol.asyncDispose](), 60_000);
 
   test("uses mutual TLS", async () => {
-    const answer = await mesh.until(ask, isAnswer);
+    const answer = await mesh.until(send, isAnswer);
     expect(answer).toMatchObject({ caller: expect.stringMatching(/URI=spiffe:.*\/svc\/web/u) as string });
   });
 
@@ -78,7 +78,7 @@ describe.skipIf(envoys.length < envoyVersions.length)("a mesh", () => {
             (answer) => answer === "403 RBAC: access denied",
           );
       }
-      await mesh.until(ask, isAnswer);
+      await mesh.until(send, isAnswer);
       expect(await listeners()).toBe(before);
     },
     timeoutMs,
@@ -99,7 +99,7 @@ describe.skipIf(envoys.length < envoyVersions.length)("a mesh", () => {
       void entries;
       await mesh.until(
         async () => {
-          const answers = [await ask("/new/1"), await ask("/old"), await ask("/", { "x-try": "2" })];
+          const answers = [await send("/new/1"), await send("/old"), await send("/", { "x-try": "2" })];
           return answers.map(idOf).join(" ");
         },
         (ids) => ids === "db2 db1 db2",
@@ -120,9 +120,9 @@ describe.skipIf(envoys.length < envoyVersions.length)("a mesh", () => {
         { Kind: "service-splitter", Name: "db", Splits },
       );
       void entries;
-      await mesh.until(ask, (answer) => idOf(answer) === "spare");
+      await mesh.until(send, (answer) => idOf(answer) === "spare");
       const ids = new Set<string>();
-      for (let turn = 0; turn < 40; turn += 1) ids.add(idOf(await ask()));
+      for (let turn = 0; turn < 40; turn += 1) ids.add(idOf(await send()));
       expect(ids).toEqual(new Set(["db1", "spare"]));
     },
     timeoutMs,
@@ -166,8 +166,8 @@ describe.skipIf(envoys.length < envoyVersions.length)("a mesh", () => {
       await mesh.api("/config", { ...defaults("db"), EnvoyExtensions });
       const refusal =
         /Envoy rejected a listener and keeps its previous configuration: .*script load error.*service_id=db1-proxy/u;
-      await mesh.until(ask, () => refusal.test(mesh.agentLog));
-      expect(isAnswer(await ask())).toBe(true);
+      await mesh.until(send, () => refusal.test(mesh.agentLog));
+      expect(isAnswer(await send())).toBe(true);
       await mesh.api("/config", defaults("db"));
     },
     timeoutMs,
@@ -179,7 +179,7 @@ describe.skipIf(envoys.length < envoyVersions.length)("a mesh", () => {
       await mesh.restartProxy("spare");
       await using entries = await mesh.entries({ ...resolver, Redirect: { Service: "spare" } });
       void entries;
-      await mesh.until(ask, (answer) => idOf(answer) === "spare");
+      await mesh.until(send, (answer) => idOf(answer) === "spare");
     },
     timeoutMs,
   );
@@ -191,7 +191,7 @@ describe.skipIf(envoys.length < envoyVersions.length)("a mesh", () => {
       let isOver = false;
       const callers = Array.from({ length: 2 }, async () => {
         while (!isOver) {
-          const answer = await ask();
+          const answer = await send();
           if (typeof answer === "string") lost.push(answer);
           await Bun.sleep(pauseMs);
         }
@@ -210,13 +210,13 @@ describe.skipIf(envoys.length < envoyVersions.length)("a mesh", () => {
     test(
       "during root and leaf certificate rotation",
       async () => {
-        const before = certificateOf(await ask());
+        const before = certificateOf(await send());
         const lost = await lostDuring(async () => {
           const Config = { PrivateKeyType: "ec", PrivateKeyBits: 384 };
           await mesh.api("/connect/ca/configuration", { Provider: "consul", Config });
           // Leaf certificates rotate within 30 s, or immediately on request.
           for (const name of ["web", "db", "echo"]) await mesh.api(`/agent/connect/ca/leaf/${name}`);
-          await mesh.until(ask, (answer) => !["", before].includes(certificateOf(answer)));
+          await mesh.until(send, (answer) => !["", before].includes(certificateOf(answer)));
         });
         expect(lost).toEqual([]);
       },
@@ -230,7 +230,7 @@ describe.skipIf(envoys.length < envoyVersions.length)("a mesh", () => {
           await mesh.killAgent();
           await mesh.startAgent();
           await mesh.api("/config", { ...resolver, Redirect: { Service: "spare" } });
-          await mesh.until(ask, (answer) => idOf(answer) === "spare");
+          await mesh.until(send, (answer) => idOf(answer) === "spare");
         });
         expect(lost).toEqual([]);
         await mesh.api("/config/service-resolver/db", undefined, "DELETE");

@@ -139,7 +139,7 @@ describe.skipIf(envoys.length < envoyVersions.length)("between peered clusters",
       const Listeners = [{ Port, Protocol: "http", Services: [{ Name: "store", Hosts: ["*"] }] }];
       await west.api("/config", { Kind: "ingress-gateway", Name: "in", Listeners });
       await west.addGateway("ingress", "in");
-      await west.until(() => ask(Port), by("shop-east"));
+      await west.until(() => send(Port), by("shop-east"));
     },
     timeoutMs,
   );
@@ -160,7 +160,7 @@ describe.skipIf(envoys.length < envoyVersions.length)("between peered clusters",
       });
       const argv = ["connect", "proxy", `-http-addr=${west.httpUrl}`, "-proxy-id=plain"];
       proxy = spawn(program, argv, { stdio: "ignore" });
-      const answer = await west.until(() => ask(port), by("db-east"));
+      const answer = await west.until(() => send(port), by("db-east"));
       expect(answer).toMatchObject({ caller: "" });
     },
     timeoutMs,
@@ -184,7 +184,7 @@ describe.skipIf(envoys.length < envoyVersions.length)("between peered clusters",
   );
 });
 
-async function ask(port: number): Promise<CallResult> {
+async function send(port: number): Promise<CallResult> {
   try {
     const answer = await fetch(`http://127.0.0.1:${port}`, { headers: { connection: "close" } });
     return answer.ok ? ((await answer.json()) as CallResult) : `${answer.status} ${await answer.text()}`;

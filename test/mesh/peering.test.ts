@@ -40,8 +40,8 @@ interface Instance {
 async function found(path = "/health/service/db?peer=east"): Promise<readonly string[]> {
   const instances = (await (await api(west, `GET ${path}`)).json()) as readonly Instance[];
   const shown = instances.map(({ Service, Checks }) => {
-    const own = Checks.filter(({ ServiceID }) => ServiceID !== "");
-    return [Service.Port, ...own.map(({ Status }) => Status)].join(" ");
+    const local = Checks.filter(({ ServiceID }) => ServiceID !== "");
+    return [Service.Port, ...local.map(({ Status }) => Status)].join(" ");
   });
   return shown.toSorted();
 }
@@ -75,8 +75,8 @@ test(
       () => type(east, "peering", "generate-token", "-name=west"),
       () => true,
     );
-    const said = await type(west, "peering", "establish", "-name=east", `-peering-token=${token}`);
-    expect(said).toContain("east");
+    const output = await type(west, "peering", "establish", "-name=east", `-peering-token=${token}`);
+    expect(output).toContain("east");
     for (const agent of [east, west])
       await eventually(
         () => type(agent, "peering", "list"),

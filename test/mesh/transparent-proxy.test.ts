@@ -16,9 +16,9 @@ test.skipIf(envoy === undefined)(
   "local services, peered services and external addresses are reached through the mesh",
   async () => {
     const script = join(import.meta.dirname, "../support/transparent-mesh.ts");
-    const said = await run("unshare", ["--net", "--mount", process.execPath, script, envoy ?? ""]);
+    const output = await run("unshare", ["--net", "--mount", process.execPath, script, envoy ?? ""]);
     const greeting = (id: string): string => JSON.stringify({ id, caller: "" });
-    expect(JSON.parse(said)).toEqual({
+    expect(JSON.parse(output)).toEqual({
       service: greeting("db"),
       far: "from outside",
       beyond: greeting("shop"),

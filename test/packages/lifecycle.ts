@@ -30,7 +30,7 @@ import { SystemRoot } from "./system-root.ts";
 
 const root = join(import.meta.dirname, "../..");
 const slowMs = 900_000;
-const kept = join(root, "dist/build-tools");
+const cached = join(root, "dist/build-tools");
 const arch = process.arch === "arm64" ? "arm64" : "amd64";
 const versions = ["0.0.1", "0.0.2"] as const;
 
@@ -50,7 +50,7 @@ beforeAll(async () => {
     const target = join(built, version);
     mkdirSync(target);
     const request = { root, content, version, arch, timeS: commitTimeS(root), target };
-    for (const { packager } of managers) makePackage(findNfpm(kept), packager, request);
+    for (const { packager } of managers) makePackage(findNfpm(cached), packager, request);
   }
 }, slowMs);
 
@@ -276,7 +276,7 @@ test("the same sources give the same bytes, whenever they are built", () => {
       utimesSync(join(content, name), time, time);
     }
     const request = { root, content, version: "1.2.3", arch, timeS: 1_000_000_000, target: folder };
-    for (const packager of ["deb", "rpm"] as const) makePackage(findNfpm(kept), packager, request);
+    for (const packager of ["deb", "rpm"] as const) makePackage(findNfpm(cached), packager, request);
     return readdirSync(folder)
       .filter((name) => name !== "content")
       .map((name) => [

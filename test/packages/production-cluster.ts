@@ -11,7 +11,7 @@ import { blocksOf, idPattern, isShown, matchIds, stepsOfBlock, type Step } from 
 import { Terminal, type Outcome } from "../support/manual/terminal.ts";
 import { namespaceNetwork, type TestNetwork } from "../support/test-network.ts";
 import { Service } from "./service.ts";
-import { SystemRoot, usualPrograms } from "./system-root.ts";
+import { SystemRoot, basePrograms } from "./system-root.ts";
 import { openTunnel } from "./tunnel.ts";
 
 const page = "docs/start/production-cluster.md";
@@ -28,7 +28,7 @@ const browserHeading = "(your computer)";
 /** Idempotent commands, whose output may differ while the cluster forms. */
 const repeatable = /^(curl|dig|proconsul (members|operator))/u;
 const programs = [
-  ...usualPrograms,
+  ...basePrograms,
   "bash",
   "mkdir",
   "mv",
@@ -137,7 +137,7 @@ export async function followProductionCluster(
   };
 
   let output = "";
-  for (const { host, place, command, shown } of stepsOfPage()) {
+  for (const { host, place: location, command, shown } of stepsOfPage()) {
     const machine = machineOf(host);
     const isRight = async (): Promise<boolean> => {
       const outcome = await perform(machine, command);
@@ -145,7 +145,7 @@ export async function followProductionCluster(
       return outcome.isFine && (shown === undefined || isShown(output, localize(shown)));
     };
     const explain = (): string =>
-      `${place}, machine ${host}: ${command}\n── printed\n${output}\n── the page shows\n${shown ?? ""}\n── log\n${machine.service?.output ?? ""}`;
+      `${location}, machine ${host}: ${command}\n── printed\n${output}\n── the page shows\n${shown ?? ""}\n── log\n${machine.service?.output ?? ""}`;
     if (repeatable.test(command))
       await until("the output of the page", isRight, { explain, timeoutMs: 60_000 });
     else if (!(await isRight())) throw new Error(explain());

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 
 /** Executables that the package scripts and the agent need. */
-export const usualPrograms = [
+export const basePrograms = [
   "sh",
   "useradd",
   "groupadd",
@@ -43,7 +43,7 @@ export class SystemRoot implements Disposable {
   readonly #launcher: readonly string[];
 
   /** An empty `programs` gives a chroot without a shell. `launcher` prefixes each command, to enter namespaces. */
-  constructor(programs: readonly string[] = usualPrograms, launcher: readonly string[] = []) {
+  constructor(programs: readonly string[] = basePrograms, launcher: readonly string[] = []) {
     this.#launcher = launcher;
     for (const name of ["bin", "sbin", "lib", "lib64"]) {
       mkdirSync(join(this.folder, "usr", name), { recursive: true });

@@ -124,8 +124,8 @@ export class Reader implements Disposable {
   async #commands(): Promise<readonly Seen[]> {
     const seen: Seen[] = [];
     for (const [covers, lines] of Object.entries(commandReads(this.#deps.ids, this.#deps.name))) {
-      for (const asked of lines.map((line) => `${covers} ${line}`.trim()))
-        seen.push({ covers, asked, text: await this.#run(asked) });
+      for (const request of lines.map((line) => `${covers} ${line}`.trim()))
+        seen.push({ covers, asked: request, text: await this.#run(request) });
     }
     return seen;
   }
@@ -159,10 +159,10 @@ export class Reader implements Disposable {
   /** Uses HTTP/1.0 on a socket of its own: `fetch` limits connections, and chunk headers could split a secret. */
   #send(agent: ClusterAgent, { covers, method, path, body = "" }: Read): Open {
     const socket = connect(8500, agent.address);
-    const asked = `${agent.name}: ${method} ${path}`;
+    const request = `${agent.name}: ${method} ${path}`;
     const open = {
       covers,
-      asked,
+      asked: request,
       text: "",
       isSent: false,
       hasEnded: false,

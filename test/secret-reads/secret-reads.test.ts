@@ -27,7 +27,7 @@ const root = "7c1d0a52-0000-4000-8000-000000000001";
 const cluster = new Cluster(loopbackNetwork(2));
 afterAll(() => cluster[Symbol.asyncDispose]());
 
-function start(name: string, host: number, own: object): ClusterAgent {
+function start(name: string, host: number, overrides: object): ClusterAgent {
   const file = join(cluster.folder, `${name}.json`);
   const tokens = { agent: root, ...(host === 1 && { initial_management: root }) };
   // A client agent authorizes its own routes with a token that it caches for this long.
@@ -38,7 +38,7 @@ function start(name: string, host: number, own: object): ClusterAgent {
     token_ttl: "100ms",
     tokens,
   };
-  writeFileSync(file, JSON.stringify({ acl, limits: { http_max_conns_per_client: 2000 }, ...own }));
+  writeFileSync(file, JSON.stringify({ acl, limits: { http_max_conns_per_client: 2000 }, ...overrides }));
   return cluster.start({ name, host, args: [...fast(cluster), `-config-file=${file}`] });
 }
 
@@ -94,7 +94,7 @@ const readerOf = (token: string, name = "vault"): Reader =>
 
 function revealing(seen: readonly Seen[], ...secrets: readonly string[]): readonly string[] {
   const found = seen.filter(({ text }) => secrets.some((secret) => reveals(text, secret)));
-  return [...new Set(found.map(({ asked }) => asked))];
+  return [...new Set(found.map(({ asked: request }) => request))];
 }
 
 test("every route and command is covered", () => {

@@ -34,7 +34,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-interface Asked {
+interface TestRequest {
   readonly method: string;
   readonly path: string;
   readonly token: string;
@@ -43,7 +43,13 @@ interface Asked {
 }
 
 /** Returns the status and body; for a streaming response, only its beginning. */
-async function ask({ method, path, token, body, readTo }: Asked): Promise<{ status: number; text: string }> {
+async function send({
+  method,
+  path,
+  token,
+  body,
+  readTo,
+}: TestRequest): Promise<{ status: number; text: string }> {
   const ending = new AbortController();
   const response = await fetch(agent.httpUrl + path, {
     method,
@@ -62,7 +68,7 @@ async function ask({ method, path, token, body, readTo }: Asked): Promise<{ stat
 }
 
 const manage: Manage = async (method, path, body) => {
-  const { status, text } = await ask({ method, path, token: manager, body });
+  const { status, text } = await send({ method, path, token: manager, body });
   if (status !== 200) throw new Error(`${method} ${path}: ${status} ${text}`);
   try {
     return JSON.parse(text) as unknown;
@@ -108,7 +114,7 @@ async function isAllowed({ method, path }: Entry, one: AccessCase, token: string
   const filled = path.replace(/\{\w+\}/gu, () => names.shift() ?? "");
   const target = one.query === undefined ? filled : `${filled}?${one.query}`;
   const body = await one.body?.(manage);
-  const answer = await ask({
+  const answer = await send({
     method,
     path: target,
     token,
@@ -166,7 +172,7 @@ test("a transaction with a spoofed service name changes nothing", async () => {
       const Check = { Node: "ext", CheckID: "c1", ServiceID: "v1", ServiceName: name, Status: "critical" };
       const Service = { Verb, Node: "ext", Service: { ID: "v1", Service: name } };
       for (const op of [{ Service }, { Check: { Verb, Check } }]) {
-        const { status, text } = await ask({ method: "PUT", path: "/v1/txn", token, body: [op] });
+        const { status, text } = await send({ method: "PUT", path: "/v1/txn", token, body: [op] });
         expect({ op, status, text }).toEqual({
           op,
           status: 409,
@@ -184,7 +190,7 @@ test("a service that the token may not read is explained like an absent one", as
   const token = await tokenWith('node_prefix "" { policy = "read" } service "mine" { policy = "read" }');
   const explained = async (id: string, as: string): Promise<string> => {
     const path = `/v1/explain/service/${Config.NodeName}/${id}`;
-    return (await ask({ method: "GET", path, token: as })).text.replaceAll(id, "ID");
+    return (await send({ method: "GET", path, token: as })).text.replaceAll(id, "ID");
   };
   expect(await explained("hidden", token)).toBe(await explained("absent", token));
   expect(await explained("hidden", manager)).toContain('"Source": "api"');
@@ -192,16 +198,16 @@ test("a service that the token may not read is explained like an absent one", as
 
 test("the metrics proxy does not accept a token in the query string", async () => {
   const path = `/v1/internal/ui/metrics-proxy/api/v1/query?token=${manager}`;
-  expect((await ask({ method: "GET", path, token: "" })).status).toBe(403);
+  expect((await send({ method: "GET", path, token: "" })).status).toBe(403);
   const other = "/v1/internal/ui/metrics-proxy/api/v1/query?token=of-the-metrics-server";
-  expect((await ask({ method: "GET", path: other, token: manager })).status).toBe(404);
+  expect((await send({ method: "GET", path: other, token: manager })).status).toBe(404);
 });
 
 test.each(["/v1/catalog/register", "/v1/coordinate/update"])(
   "100,000 nested brackets to %s give 400",
   async (path) => {
     const body = "[".repeat(100_000) + "]".repeat(100_000);
-    expect((await ask({ method: "PUT", path, token: "", body })).status).toBe(400);
+    expect((await send({ method: "PUT", path, token: "", body })).status).toBe(400);
   },
 );
 
@@ -228,10 +234,10 @@ test.each(["is deleted", "loses the right"])("?cached shows nothing once the tok
     Address: "192.0.2.2",
     Service: { Service: "m-web" },
   });
-  const asked = { method: "GET", path: "/v1/health/service/m-web?cached", token };
-  expect((await ask(asked)).text).toContain("192.0.2.2");
+  const request = { method: "GET", path: "/v1/health/service/m-web?cached", token };
+  expect((await send(request)).text).toContain("192.0.2.2");
   await revoke(how);
-  const { status, text } = await ask(asked);
+  const { status, text } = await send(request);
   expect([status, text.trim()]).toEqual(how === "is deleted" ? [403, "ACL not found"] : [200, "[]"]);
 });
 
@@ -244,7 +250,7 @@ test.each([
   const response = await fetch(agent.httpUrl + path, { headers: { "X-Consul-Token": token } });
   expect(response.status).toBe(200);
   await revoke(how);
-  await ask({ method: "GET", path: "/v1/kv/after-the-end", token: manager });
+  await send({ method: "GET", path: "/v1/kv/after-the-end", token: manager });
   expect(await response.text()).not.toContain("after-the-end");
 });
 
@@ -268,7 +274,7 @@ test("registering a service on the agent cannot take over another service's chec
   const token = await tokenWith('service "mine" { policy = "write" } # at the agent');
   const register = async (CheckID: string): Promise<number> => {
     const body = { Name: "mine", Check: { CheckID, TTL: "1h" } };
-    return (await ask({ method: "PUT", path: "/v1/agent/service/register", token, body })).status;
+    return (await send({ method: "PUT", path: "/v1/agent/service/register", token, body })).status;
   };
   expect([await register("theirs"), await register("own"), await register("own")]).toEqual([403, 200, 200]);
 });

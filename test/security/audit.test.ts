@@ -74,14 +74,14 @@ test("HTTP and gRPC requests are audited without their tokens", async () => {
 });
 
 test("an unavailable enforced sink rejects only the requests that it would record", async () => {
-  const ask = async (method: string): Promise<readonly [number, string]> => {
+  const send = async (method: string): Promise<readonly [number, string]> => {
     const answer = await fetch(`${agent.httpUrl}/v1/kv/two`, { method });
     return [answer.status, (await answer.text()).trim()];
   };
   renameSync(join(folder, "sure"), join(folder, "away"));
-  const [status, text] = await ask("PUT");
+  const [status, text] = await send("PUT");
   expect([status, text.split(": ")[0]]).toEqual([503, "the audit log cannot be written"]);
-  expect((await ask("GET"))[0]).toBe(404);
+  expect((await send("GET"))[0]).toBe(404);
   renameSync(join(folder, "away"), join(folder, "sure"));
-  expect(await ask("PUT")).toEqual([200, "true"]);
+  expect(await send("PUT")).toEqual([200, "true"]);
 });

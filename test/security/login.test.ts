@@ -96,10 +96,10 @@ test("deleting an auth method deletes its tokens", async () => {
   await set("/v1/acl/binding-rule", { AuthMethod: "short", BindType: "node", BindName: "n1" });
   const body = { AuthMethod: "short", BearerToken: podToken("web") };
   const { json: token } = await call("POST", "/v1/acl/login", { body });
-  const own = { token: String(token["SecretID"]) };
-  expect((await call("GET", "/v1/acl/token/self", own)).status).toBe(200);
+  const local = { token: String(token["SecretID"]) };
+  expect((await call("GET", "/v1/acl/token/self", local)).status).toBe(200);
   expect((await call("DELETE", "/v1/acl/auth-method/short", { token: management })).status).toBe(200);
-  expect((await call("GET", "/v1/acl/token/self", own)).status).toBe(403);
+  expect((await call("GET", "/v1/acl/token/self", local)).status).toBe(403);
   const { text } = await call("GET", "/v1/acl/binding-rules?authmethod=short", { token: management });
   expect(JSON.parse(text)).toEqual([]);
 }, 60_000);

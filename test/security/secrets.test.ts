@@ -14,9 +14,9 @@ const folder = mkdtempSync(join(tmpdir(), "secrets-"));
 
 /** Each secret is unique, so a leak identifies its source. */
 const secrets = new Map<string, string>();
-function secret(place: string): string {
+function secret(location: string): string {
   const text = crypto.randomUUID();
-  secrets.set(place, text);
+  secrets.set(location, text);
   return text;
 }
 const gossipKey = Buffer.from(crypto.getRandomValues(new Uint8Array(32))).toString("base64");
@@ -94,8 +94,8 @@ afterAll(async () => {
 
 /** Returns the sources of the secrets that appear in `text`. */
 function found(text: string): readonly string[] {
-  return [...secrets].flatMap(([place, value]) =>
-    [value, encodeURIComponent(value)].some((form) => text.includes(form)) ? [place] : [],
+  return [...secrets].flatMap(([location, value]) =>
+    [value, encodeURIComponent(value)].some((form) => text.includes(form)) ? [location] : [],
   );
 }
 
@@ -126,7 +126,7 @@ test(
     const env = { ...process.env, CONSUL_HTTP_TOKEN: management };
     const { stdout, stderr } = await run(program, ["debug", "-archive=false", ...flags], { env });
 
-    const places: Record<string, readonly string[]> = {
+    const locations: Record<string, readonly string[]> = {
       "standard output": found(agent.output()),
       "output of debug": found(stdout + stderr),
     };
@@ -140,14 +140,14 @@ test(
       "/v1/operator/raft/configuration",
       "/ui/",
     ])
-      places[path] = found(await get(path));
+      locations[path] = found(await get(path));
     const files = readdirSync(debug, { recursive: true, withFileTypes: true })
       .filter((entry) => entry.isFile())
       .map((entry) => join(entry.parentPath, entry.name));
     for (const file of [...files, join(folder, "agent.log"), join(folder, "audit.json")])
-      places[file.slice(folder.length)] = found(readFileSync(file, "latin1"));
-    expect(Object.entries(places).filter(([, secretPlaces]) => secretPlaces.length > 0)).toEqual([]);
-    expect(Object.keys(places).length).toBeGreaterThan(16);
+      locations[file.slice(folder.length)] = found(readFileSync(file, "latin1"));
+    expect(Object.entries(locations).filter(([, secretPlaces]) => secretPlaces.length > 0)).toEqual([]);
+    expect(Object.keys(locations).length).toBeGreaterThan(16);
     // Confirms that the outputs were really searched, and that the audit log has the accessor.
     const { AccessorID: accessor } = JSON.parse(await get("/v1/acl/token/self")) as { AccessorID: string };
     expect(readFileSync(join(folder, "audit.json"), "utf8")).toContain(`"accessor_id":"${accessor}"`);
@@ -164,18 +164,18 @@ test("agent data, snapshots and keys are readable only by their owner", async ()
   expect((await put("/v1/agent/check/register", { Name: "kept", TTL: "1m" })).status).toBe(200);
   expect((await put("/v1/agent/token/replication", { Token: secret("kept token") })).status).toBe(200);
   const env = { ...process.env, CONSUL_HTTP_TOKEN: management, CONSUL_HTTP_ADDR: agent.httpUrl };
-  const own = join(folder, "own");
-  mkdirSync(own);
-  await run(program, ["snapshot", "save", join(own, "backup.snap")], { env });
-  await run(program, ["tls", "ca", "create"], { cwd: own });
+  const local = join(folder, "own");
+  mkdirSync(local);
+  await run(program, ["snapshot", "save", join(local, "backup.snap")], { env });
+  await run(program, ["tls", "ca", "create"], { cwd: local });
 
   const data = join(folder, "data");
   const names = ["", ...readdirSync(data, { recursive: true }).map(String)];
   expect(names.filter((name) => (statSync(join(data, name)).mode & 0o077) !== 0)).toEqual([]);
   const kinds = ["services/", "checks/", "acl-tokens.json", "serf/local.keyring", "raft/log/data.mdb"];
   expect(kinds.filter((kind) => !names.some((name) => name.startsWith(kind)))).toEqual([]);
-  const secretFiles = readdirSync(own).filter((name) => !name.endsWith("-ca.pem"));
-  expect(secretFiles.map((name) => (statSync(join(own, name)).mode & 0o777).toString(8))).toEqual([
+  const secretFiles = readdirSync(local).filter((name) => !name.endsWith("-ca.pem"));
+  expect(secretFiles.map((name) => (statSync(join(local, name)).mode & 0o777).toString(8))).toEqual([
     "600",
     "600",
   ]);

@@ -87,6 +87,6 @@ const hasOpenssl = haveProgram("openssl", ["version"]);
 test.skipIf(!hasOpenssl)("OpenSSL verifies the certificates in strict mode", () => {
   const leaves = ["server", "client", "cli"].map((kind) => `dc1-${kind}-consul-0.pem`);
   const args = ["verify", "-x509_strict", "-CAfile", "consul-agent-ca.pem", ...leaves];
-  const said = execFileSync("openssl", args, { encoding: "utf8", cwd: folder });
-  expect(said).toBe(leaves.map((name) => `${name}: OK\n`).join(""));
+  const output = execFileSync("openssl", args, { encoding: "utf8", cwd: folder });
+  expect(output).toBe(leaves.map((name) => `${name}: OK\n`).join(""));
 });

@@ -52,12 +52,12 @@ export class AdsProxy implements Disposable {
     });
     this.#stream = stream;
     const frames = new GrpcFrames(answerBytesMax);
-    const note = (headers: IncomingHttpHeaders): void => {
+    const onHeaders = (headers: IncomingHttpHeaders): void => {
       const { "grpc-status": code, "grpc-message": text } = headers;
       if (typeof code !== "string") return;
       this.#end = `${code} ${decodeURIComponent(typeof text === "string" ? text : "")}`;
     };
-    stream.on("response", note).on("trailers", note);
+    stream.on("response", onHeaders).on("trailers", onHeaders);
     stream.on("data", (piece: Uint8Array) => {
       for (const message of frames.push(piece)) this.#handleResponse(new ProtoMessage(message));
     });
@@ -88,15 +88,15 @@ export class AdsProxy implements Disposable {
   /** Resolves as soon as `predicate` holds, checked now and after each message. Rejects if the stream ends first. */
   until(predicate: () => boolean): Promise<void> {
     return new Promise((resolve, reject) => {
-      const look = (): void => {
+      const check = (): void => {
         const hasCome = predicate();
         if (!hasCome && this.#end === undefined) return;
-        this.#watchers.delete(look);
+        this.#watchers.delete(check);
         if (hasCome) resolve();
         else reject(new Error(`the stream ended: ${this.#end}`));
       };
-      this.#watchers.add(look);
-      look();
+      this.#watchers.add(check);
+      check();
     });
   }
 
@@ -142,7 +142,7 @@ export class AdsProxy implements Disposable {
   }
 
   #wake(): void {
-    for (const look of this.#watchers) look();
+    for (const check of this.#watchers) check();
   }
 }
 

@@ -183,19 +183,19 @@ const interrupted = "net::ERR_NETWORK_CHANGED";
 
 /** Loads a page, retrying when Chromium aborts because another test changed the network interfaces. */
 async function loadWithRetry(page: Page, url: string): Promise<void> {
-  let isWhole = false;
-  const note = (request: Request): void => {
-    if (request.failure()?.errorText === interrupted) isWhole = false;
+  let isComplete = false;
+  const record = (request: Request): void => {
+    if (request.failure()?.errorText === interrupted) isComplete = false;
   };
-  page.on("requestfailed", note);
-  while (!isWhole) {
-    isWhole = true;
+  page.on("requestfailed", record);
+  while (!isComplete) {
+    isComplete = true;
     await page.goto(url).catch((error: unknown) => {
       if (!String(error).includes(interrupted)) throw error;
-      isWhole = false;
+      isComplete = false;
     });
   }
-  page.off("requestfailed", note);
+  page.off("requestfailed", record);
 }
 
 const axeSource = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");

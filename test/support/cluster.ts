@@ -97,7 +97,7 @@ export class Cluster implements AsyncDisposable {
       child.once("exit", () => resolve());
     }).then(() => this.#children.delete(child));
     const url = `http://${address}:8500`;
-    const ask: ClusterAgent["ask"] = async (path, { timeoutMs = 15_000, ...init } = {}) => {
+    const send: ClusterAgent["ask"] = async (path, { timeoutMs = 15_000, ...init } = {}) => {
       const answer = await fetch(`${url}${path}`, { ...init, signal: AbortSignal.timeout(timeoutMs) });
       return { status: answer.status, text: await answer.text(), headers: answer.headers };
     };
@@ -116,9 +116,9 @@ export class Cluster implements AsyncDisposable {
         await gone;
         return child.exitCode;
       },
-      ask,
+      ask: send,
       json: async <T>(path: string) => {
-        const { status, text } = await ask(path);
+        const { status, text } = await send(path);
         if (status !== 200) throw new Error(`${path} answered ${status}: ${text}`);
         return JSON.parse(text) as T;
       },
@@ -183,7 +183,7 @@ export async function until<T>(
   let last: unknown;
   let pauseMs: number = pollMs.first;
   for (;;) {
-    const askedMs = performance.now();
+    const sentMs = performance.now();
     try {
       const value = await condition();
       if (value !== undefined && value !== false) return value;
@@ -191,7 +191,7 @@ export async function until<T>(
     } catch (error) {
       last = error;
     }
-    const tookMs = performance.now() - askedMs;
+    const tookMs = performance.now() - sentMs;
     if (performance.now() > deadline) {
       throw new Error(`waited ${timeoutMs} ms for ${what}; last: ${String(last)}\n${explain?.() ?? ""}`);
     }

@@ -20,7 +20,7 @@ export interface EtcdOptions {
   readonly placement?: { readonly network: TestNetwork; readonly firstHost: number };
 }
 
-interface Place {
+interface MemberAddress {
   readonly url: string;
   readonly peerUrl: string;
   readonly wrap: (argv: readonly [string, ...string[]]) => readonly [string, ...string[]];
@@ -34,7 +34,7 @@ export class EtcdMember {
   #child: ChildProcess | undefined;
   #exited: Promise<unknown> = Promise.resolve();
 
-  constructor({ url, peerUrl, wrap }: Place, dataDir: string, args: readonly string[]) {
+  constructor({ url, peerUrl, wrap }: MemberAddress, dataDir: string, args: readonly string[]) {
     this.url = url;
     this.dataDir = dataDir;
     const urls = [`--listen-client-urls=${url}`, `--advertise-client-urls=${url}`];
@@ -67,14 +67,14 @@ export class EtcdCluster implements AsyncDisposable {
   readonly members: readonly EtcdMember[];
   readonly #options: EtcdOptions;
 
-  constructor(places: readonly Place[], options: EtcdOptions) {
+  constructor(memberAddresses: readonly MemberAddress[], options: EtcdOptions) {
     this.#options = options;
-    const peers = places.map(({ peerUrl }, at) => `e${at}=${peerUrl}`).join(",");
+    const peers = memberAddresses.map(({ peerUrl }, at) => `e${at}=${peerUrl}`).join(",");
     // Short elections lower etcd's minimum lease, and its time to start.
     const shared = [`--initial-cluster=${peers}`, "--heartbeat-interval=50", "--election-timeout=500"];
-    this.members = places.map(
-      (place, at) =>
-        new EtcdMember(place, join(this.folder, `e${at}`), [
+    this.members = memberAddresses.map(
+      (location, at) =>
+        new EtcdMember(location, join(this.folder, `e${at}`), [
           `--name=e${at}`,
           ...shared,
           ...(options.args ?? []),
@@ -130,7 +130,7 @@ export class EtcdCluster implements AsyncDisposable {
 export async function startEtcd(options: EtcdOptions = {}): Promise<EtcdCluster> {
   const { count = 1, placement, isSecure = false } = options;
   const firstPort = placement === undefined ? await freePortRun(2 * count) : 2_379;
-  const places = Array.from({ length: count }, (_, at): Place => {
+  const memberAddresses = Array.from({ length: count }, (_, at): MemberAddress => {
     const host = (placement?.firstHost ?? 0) + at;
     const address = placement?.network.address(host) ?? "127.0.0.1";
     const port = placement === undefined ? firstPort + 2 * at : firstPort;
@@ -140,7 +140,7 @@ export async function startEtcd(options: EtcdOptions = {}): Promise<EtcdCluster>
       wrap: (argv) => placement?.network.on(host, argv) ?? argv,
     };
   });
-  const cluster = new EtcdCluster(places, options);
+  const cluster = new EtcdCluster(memberAddresses, options);
   for (const member of cluster.members) member.start();
   try {
     await cluster.ready();

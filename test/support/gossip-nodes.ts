@@ -112,7 +112,7 @@ export function memorySnapshot(): SnapshotFile & { readonly text: string } {
     },
     read: () => Promise.resolve(text),
     append: (more) => void (text += more),
-    replace: (whole) => void (text = whole),
+    replace: (full) => void (text = full),
     close: () => Promise.resolve(),
   };
 }

@@ -29,13 +29,13 @@ export class GrpcClient implements Disposable {
       te: "trailers",
     });
     let status: string | undefined;
-    const note = (headers: IncomingHttpHeaders): void => {
+    const onHeaders = (headers: IncomingHttpHeaders): void => {
       const { "grpc-status": code, "grpc-message": text } = headers;
       if (typeof code !== "string") return;
       status = `status ${code}: ${decodeURIComponent(typeof text === "string" ? text : "")}`;
     };
-    stream.on("response", note);
-    stream.on("trailers", note);
+    stream.on("response", onHeaders);
+    stream.on("trailers", onHeaders);
     stream.end(encodeGrpcMessage(request));
     const frames = new GrpcFrames(answerBytesMax);
     try {

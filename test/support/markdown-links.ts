@@ -4,26 +4,26 @@ import { join, posix } from "node:path";
 import { headingAnchor } from "../../site/pages.ts";
 
 /** A page's path within a root directory: the repository or the package. */
-export interface Place {
+export interface LinkTarget {
   readonly folder: string;
   readonly page: string;
 }
 
 const withoutBlocks = (text: string): string => text.replace(/^ *```.*?^ *```/gmsu, "");
 
-function textOf({ folder, page }: Place): string {
+function textOf({ folder, page }: LinkTarget): string {
   return withoutBlocks(readFileSync(join(folder, page), "utf8"));
 }
 
 /** Returns the anchors of a page's headings. */
-function anchorsOf(place: Place): ReadonlySet<string> {
+function anchorsOf(location: LinkTarget): ReadonlySet<string> {
   return new Set(
-    Array.from(textOf(place).matchAll(/^#+ (.+)$/gmu), ([, title = ""]) => headingAnchor(title)),
+    Array.from(textOf(location).matchAll(/^#+ (.+)$/gmu), ([, title = ""]) => headingAnchor(title)),
   );
 }
 
 /** Reports whether a link's file or heading is missing. Absolute URLs are not checked. */
-export function isDeadLink({ folder, page }: Place, link: string): boolean {
+export function isDeadLink({ folder, page }: LinkTarget, link: string): boolean {
   if (/^[a-z]+:/u.test(link)) return false;
   const [file = "", fragment] = link.split("#");
   const target = file === "" ? page : posix.join(posix.dirname(page), file);

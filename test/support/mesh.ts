@@ -196,8 +196,18 @@ export class Mesh implements AsyncDisposable {
   ): Promise<string> {
     const first = await freePortRun(2);
     const address = `127.0.0.1:${first}`;
-    const own = [`-gateway=${kind}`, "-register", `-service=${name}`, `-address=${address}`, ...flags];
-    this.#addProxy(name, first + 1, kind === "mesh" ? [...own, `-wan-address=${address}`] : own);
+    const gatewayArgs = [
+      `-gateway=${kind}`,
+      "-register",
+      `-service=${name}`,
+      `-address=${address}`,
+      ...flags,
+    ];
+    this.#addProxy(
+      name,
+      first + 1,
+      kind === "mesh" ? [...gatewayArgs, `-wan-address=${address}`] : gatewayArgs,
+    );
     return address;
   }
 
@@ -240,7 +250,10 @@ export class Mesh implements AsyncDisposable {
       (text) => text !== "",
     );
     const rows = stats.split("\n").map((row) => row.split(": "));
-    return rows.reduce((sum, [own = "", count = ""]) => sum + (name.test(own) ? Number(count) : 0), 0);
+    return rows.reduce(
+      (sum, [gatewayArgs = "", count = ""]) => sum + (name.test(gatewayArgs) ? Number(count) : 0),
+      0,
+    );
   }
 
   /** Sends an HTTP request from `from` to its upstream. */
@@ -274,8 +287,8 @@ export class Mesh implements AsyncDisposable {
     try {
       return await eventually(async () => (last = await call()), isWanted, timeoutMs);
     } catch {
-      const said = `${this.#proxyOutput}\n${this.agentLog}`;
-      throw new Error(`the last answer was ${JSON.stringify(last)}\n${said}`);
+      const output = `${this.#proxyOutput}\n${this.agentLog}`;
+      throw new Error(`the last answer was ${JSON.stringify(last)}\n${output}`);
     }
   }
 

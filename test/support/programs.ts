@@ -49,7 +49,7 @@ const untilMs = 60_000;
 
 /** Polls until the result satisfies `predicate` and returns it. Rejects with the last result after `forMs`. */
 export async function eventually<T>(
-  ask: () => Promise<T>,
+  send: () => Promise<T>,
   predicate: (answer: T) => boolean,
   forMs: number = untilMs,
 ): Promise<T> {
@@ -57,7 +57,7 @@ export async function eventually<T>(
   let last: unknown;
   while (performance.now() < deadlineMs) {
     try {
-      const answer = await ask();
+      const answer = await send();
       if (predicate(answer)) return answer;
       last = answer;
     } catch (error) {

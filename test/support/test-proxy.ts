@@ -39,8 +39,8 @@ export function startTestProxy(target: string): TestProxy {
 
 async function forward(gate: TestProxy, request: Request): Promise<Response> {
   const url = new URL(request.url);
-  const own = await gate.answer(url, request);
-  if (own !== undefined) return own;
+  const intercepted = await gate.answer(url, request);
+  if (intercepted !== undefined) return intercepted;
   const { method, headers, body, signal } = request;
   const reply = await fetch(gate.target + url.pathname + url.search, {
     method,

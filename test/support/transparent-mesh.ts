@@ -15,7 +15,7 @@ const [, , ...envoys] = process.argv;
 const nobody = 65_534;
 
 /** Fetches `url` as an ordinary user with no proxy settings. Rejects on failure. */
-function ask(url: string): Promise<string> {
+function send(url: string): Promise<string> {
   const argv = [
     `--reuid=${nobody}`,
     "--clear-groups",
@@ -30,7 +30,7 @@ function ask(url: string): Promise<string> {
 }
 
 /** Local address that simulates an external destination. */
-const place = "10.0.0.9";
+const location = "10.0.0.9";
 const folder = mkdtempSync(join(tmpdir(), "transparent-"));
 const names = join(folder, "resolv.conf");
 writeFileSync(names, "nameserver 127.0.0.1\n");
@@ -39,13 +39,13 @@ for (const argv of [
   ["ip", "link", "set", "lo", "up"],
   ["ip", "link", "add", "out", "type", "bridge"],
   ["ip", "address", "add", "10.0.0.1/8", "dev", "out"],
-  ["ip", "address", "add", place, "dev", "out"],
+  ["ip", "address", "add", location, "dev", "out"],
   ["ip", "link", "set", "out", "up"],
   ["ip", "route", "add", "default", "dev", "out"],
   ["mount", "--bind", names, "/etc/resolv.conf"],
 ])
   await run(argv[0] ?? "", argv.slice(1));
-const outside = Bun.serve({ hostname: place, port: 0, fetch: () => new Response("from outside") });
+const outside = Bun.serve({ hostname: location, port: 0, fetch: () => new Response("from outside") });
 const mesh = new Mesh(envoys);
 const east = new Mesh(envoys);
 try {
@@ -63,7 +63,7 @@ try {
     Kind: "service-defaults",
     Name: "far",
     Protocol: "tcp",
-    Destination: { Addresses: [place], Port: outside.port },
+    Destination: { Addresses: [location], Port: outside.port },
   });
   await mesh.api("/config", { Kind: "terminating-gateway", Name: "out", Services: [{ Name: "far" }] });
   await mesh.addGateway("terminating", "out");
@@ -74,19 +74,19 @@ try {
   ];
   await run(program, ["connect", "redirect-traffic", ...agent, "-proxy-uid=0", "-proxy-id=web-proxy"]);
   const service = await eventually(
-    () => ask("http://db.virtual.consul"),
+    () => send("http://db.virtual.consul"),
     () => true,
   );
   // Until the proxy learns of the gateway, it passes the connection through directly.
   const far = await eventually(
     async () => {
-      const answer = await ask(`http://${place}:${outside.port}`);
+      const answer = await send(`http://${location}:${outside.port}`);
       return (await mesh.counter("out", /^tcp\..*downstream_cx_total$/u)) > 0 ? answer : "";
     },
     (answer) => answer !== "",
   );
   const beyond = await eventually(
-    () => ask("http://shop.virtual.east.consul"),
+    () => send("http://shop.virtual.east.consul"),
     () => true,
   );
   console.log(JSON.stringify({ service, far, beyond }));

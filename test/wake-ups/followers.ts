@@ -135,8 +135,10 @@ export class StreamFollower implements Follower {
     const rows = new Map<string, string>();
     applyEvents(rows, await this.#read(server, {}));
     // Transitions are only added, while the history drops old ones.
-    const kept = [...this.#rows].filter(([key]) => rows.has(key) || !this.covers.startsWith("transitions"));
-    const [held, fresh = ""] = [kept, [...rows]].map((all) => all.map(String).sort().join("\n"));
+    const retained = [...this.#rows].filter(
+      ([key]) => rows.has(key) || !this.covers.startsWith("transitions"),
+    );
+    const [held, fresh = ""] = [retained, [...rows]].map((all) => all.map(String).sort().join("\n"));
     if (fresh !== this.#last) this.changeCount += 1;
     this.#last = fresh;
     return held === fresh ? undefined : `missed a change:\n  holds ${held}\n  fresh ${fresh}`;

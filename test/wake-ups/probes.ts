@@ -2,9 +2,9 @@
 import type { Topic } from "../../src/state/events/change-topics.ts";
 import { blocking, consistency, datacenter } from "../../src/wire/api/parameters.ts";
 import { areas, entriesOf, type Entry } from "../../src/wire/api/table.ts";
-import type { Asked } from "./world.ts";
+import type { TestRequest } from "./world.ts";
 
-export interface Probe extends Asked {
+export interface Probe extends TestRequest {
   /** Method and path template. */
   readonly route: string;
 }
@@ -160,8 +160,8 @@ function probeOf(entry: Entry, path: string): Probe {
 
 function targetsOf({ path, operation }: Entry, { at, always = "", filter, queries = [] }: Sample): string[] {
   if (at === undefined && path.includes("{")) throw new Error(`${path} needs a sample of its path`);
-  const own = filter === undefined ? queries : [...queries, `filter=${encodeURIComponent(filter)}`];
-  const given = new URLSearchParams([always, ...own].join("&"));
+  const filtered = filter === undefined ? queries : [...queries, `filter=${encodeURIComponent(filter)}`];
+  const given = new URLSearchParams([always, ...filtered].join("&"));
   const shared = Object.keys(operation.query ?? {})
     .filter((name) => !neutral.has(name) && !given.has(name))
     .flatMap((name) => {
@@ -172,7 +172,7 @@ function targetsOf({ path, operation }: Entry, { at, always = "", filter, querie
   const plain = given.has("node-meta") ? ["", "node-meta=env:prod"] : [""];
   return (at ?? [""]).flatMap((name, position) =>
     // A route's own queries select different reads, so they apply to each name.
-    [...plain, ...own, ...(position === 0 ? shared : [])].map(
+    [...plain, ...filtered, ...(position === 0 ? shared : [])].map(
       (query) => `${path.replace(/\{.*\}/u, name)}?${[always, query].filter(Boolean).join("&")}`,
     ),
   );

@@ -39,7 +39,7 @@ export interface Answer {
   readonly index: bigint | undefined;
 }
 
-export interface Asked {
+export interface TestRequest {
   readonly method: string;
   /** The path with its query. */
   readonly path: string;
@@ -67,15 +67,15 @@ function accessOf(store: Scope): LocalAccess {
 }
 
 function serverOf(context: ServerContext): Server {
-  const own = [...loginEndpoints(refuse), ...gossipEndpoints(soloGossip("n1"))];
-  return new Server(context, [...serverEndpoints, ...own, ...leaseEndpoints(new LeaseStore(context))]);
+  const extra = [...loginEndpoints(refuse), ...gossipEndpoints(soloGossip("n1"))];
+  return new Server(context, [...serverEndpoints, ...extra, ...leaseEndpoints(new LeaseStore(context))]);
 }
 
 export class World {
   readonly context: ServerContext;
   readonly server: Server;
   /** Sends a request with the management token. */
-  readonly ask: (asked: Asked) => Promise<Answer>;
+  readonly ask: (request: TestRequest) => Promise<Answer>;
   readonly #agent: ReturnType<typeof createAgent>;
   readonly #uuid: () => string;
   readonly #authority: ReturnType<typeof openAuthority>;

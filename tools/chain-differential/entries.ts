@@ -103,9 +103,9 @@ export interface Write {
   readonly isGone: boolean;
 }
 
-const usual = fc.oneof(splitter, splitter, router, redirect, resolver, resolver);
+const common = fc.oneof(splitter, splitter, router, redirect, resolver, resolver);
 
 export const write: fc.Arbitrary<Write> = fc.record({
-  entry: fc.oneof(usual, usual, fc.oneof(defaults, gateway, intentions, exported)),
+  entry: fc.oneof(common, common, fc.oneof(defaults, gateway, intentions, exported)),
   isGone: fc.constantFrom(true, false, false, false, false),
 });

@@ -47,20 +47,20 @@ const count = Number(option("--writes") ?? 300);
 await using ours = await startAgent([program]);
 await using theirs = await startAgent([peer]);
 const agents = [ours.httpUrl, theirs.httpUrl] as const;
-const usual: JsonObject = { Kind: "proxy-defaults", Name: "global", Config: { protocol: "http" } };
-const first = { entry: usual as Write["entry"], isGone: false };
+const proxyDefaults: JsonObject = { Kind: "proxy-defaults", Name: "global", Config: { protocol: "http" } };
+const first = { entry: proxyDefaults as Write["entry"], isGone: false };
 const all = [first, ...fc.sample(write, { numRuns: count, seed })];
 let chainCount = 0;
 let refusedCount = 0;
 for (const [at, one] of all.entries()) {
-  const [own = "", other = ""] = await Promise.all(agents.map((agent) => send(agent, one)));
+  const [subject = "", other = ""] = await Promise.all(agents.map((agent) => send(agent, one)));
   const what = `seed ${seed}, write ${at}: ${one.isGone ? "delete " : ""}${JSON.stringify(one.entry)}`;
-  if ((own === "written") !== (other === "written")) {
-    console.log(`${what}\n    ours: ${own}\n    theirs: ${other}`);
+  if ((subject === "written") !== (other === "written")) {
+    console.log(`${what}\n    ours: ${subject}\n    theirs: ${other}`);
     process.exitCode = 1;
     break;
   }
-  if (own !== "written") refusedCount += 1;
+  if (subject !== "written") refusedCount += 1;
   for (const service of services) {
     const [chain, wanted] = await Promise.all(agents.map((agent) => chainAt(agent, service)));
     chainCount += 1;

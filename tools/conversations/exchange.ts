@@ -54,7 +54,7 @@ export function failure(error: unknown): NoAnswer {
   return { kind: "error", error: error instanceof Error ? error.message : String(error) };
 }
 
-export interface HttpQuestion {
+export interface HttpStepRequest {
   readonly port: number;
   readonly method: string;
   /** Sent verbatim. */
@@ -66,7 +66,7 @@ export interface HttpQuestion {
 /** Keep-alive connection pool. */
 const connections = new Agent({ keepAlive: true });
 
-export function sendHttp({ port, method, path, headers, body }: HttpQuestion): Exchange {
+export function sendHttp({ port, method, path, headers, body }: HttpStepRequest): Exchange {
   const { promise, resolve } = Promise.withResolvers<Answer>();
   const length = body === undefined ? {} : { "Content-Length": String(body.length) };
   const options = {
@@ -122,10 +122,10 @@ function packetOf({ name, type, class: kind = 1, rd = true, edns }: DnsQuestion)
   };
 }
 
-export function sendDns(port: number, question: DnsQuestion): Exchange {
-  const query = encode(packetOf(question));
+export function sendDns(port: number, requested: DnsQuestion): Exchange {
+  const query = encode(packetOf(requested));
   const { promise, resolve } = Promise.withResolvers<Answer>();
-  const over = (question.tcp === true ? overTcp : overUdp)({ port, query, resolve });
+  const over = (requested.tcp === true ? overTcp : overUdp)({ port, query, resolve });
   const timer = setTimeout(() => resolve(failure("timeout")), dnsTimeoutMs);
   const answer = promise.finally(() => {
     clearTimeout(timer);

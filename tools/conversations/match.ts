@@ -87,9 +87,9 @@ export function textProblem(expected: string, actual: string, labels: Labels): s
   let source = "";
   let end = 0;
   for (const found of expected.matchAll(pattern)) {
-    const [whole, kind = "", argument] = found;
+    const [matched, kind = "", argument] = found;
     source += RegExp.escape(expected.slice(end, found.index));
-    end = found.index + whole.length;
+    end = found.index + matched.length;
     source += (sources[kind] ?? RegExp.escape)(argument ?? "");
     if (kind === "uuid" || kind === "index") labelled.push({ kind, label: argument });
   }

@@ -63,11 +63,11 @@ async function agentVariables({ httpPort, dnsPort, token }: Target): Promise<Var
   };
   if (token === undefined) return known;
   const headers: Readonly<Record<string, string>> = token === "" ? {} : { "X-Consul-Token": token };
-  const question = { port: httpPort, method: "GET", path: "/v1/agent/self", headers, body: undefined };
-  const answer = await sendHttp(question).answer;
+  const request = { port: httpPort, method: "GET", path: "/v1/agent/self", headers, body: undefined };
+  const answer = await sendHttp(request).answer;
   if (answer.kind !== "http" || answer.status !== 200) throw new Error("the agent does not answer");
   const self: unknown = JSON.parse(answer.body.toString());
-  const fact = (place: string): string => String(valueAt(self, place));
+  const fact = (fieldPath: string): string => String(valueAt(self, fieldPath));
   return {
     ...known,
     dc: fact("Config.Datacenter"),
@@ -95,7 +95,7 @@ class Player {
     try {
       await this.#play(step);
     } catch (error) {
-      this.#note(step, `could not run: ${messageOf(error)}`);
+      this.#record(step, `could not run: ${messageOf(error)}`);
     }
   }
 
@@ -104,7 +104,7 @@ class Player {
     for (const step of cleanup) await this.#begin(step).answer;
   }
 
-  #note(step: Step, problem: string): void {
+  #record(step: Step, problem: string): void {
     this.mismatches.push({ step: step.id ?? "", problem });
   }
 
@@ -119,12 +119,12 @@ class Player {
     }
     if (step.pending !== undefined) {
       const early = await this.#within(step.pending, step.for ?? pendingMs);
-      if (early !== undefined) this.#note(step, `${step.pending} returned early`);
+      if (early !== undefined) this.#record(step, `${step.pending} returned early`);
       return;
     }
     if (step.await !== undefined) {
       const answer = await this.#within(step.await, step.within ?? awaitMs);
-      if (answer === undefined) this.#note(step, `${step.await} did not return in time`);
+      if (answer === undefined) this.#record(step, `${step.await} did not return in time`);
       else this.#verify(step, { answer, tookMs: 0 });
       return;
     }
@@ -206,14 +206,14 @@ class Player {
       step.expect === undefined
         ? []
         : checkAnswer(step.expect, answer, { variables: this.#variables, labels: this.#labels });
-    for (const problem of problems.length > 0 ? problems : missing) this.#note(step, problem);
+    for (const problem of problems.length > 0 ? problems : missing) this.#record(step, problem);
     const { minMs = 0, maxMs = Number.POSITIVE_INFINITY } = step;
-    if (tookMs < minMs || tookMs > maxMs) this.#note(step, `took ${Math.round(tookMs)} ms`);
+    if (tookMs < minMs || tookMs > maxMs) this.#record(step, `took ${Math.round(tookMs)} ms`);
     this.#verifyAsserts(step);
   }
 
   #verifyAsserts(step: Step): void {
-    for (const text of checkAsserts(step, this.#variables)) this.#note(step, `does not hold: ${text}`);
+    for (const text of checkAsserts(step, this.#variables)) this.#record(step, `does not hold: ${text}`);
   }
 }
 
@@ -244,17 +244,17 @@ function captured(
 ): { readonly found: Variables; readonly missing: readonly string[] } {
   const found: Record<string, string | number> = {};
   const missing: string[] = [];
-  for (const [name, place] of Object.entries(capture)) {
-    const value = valueIn(answer, place);
-    if (value === undefined || value === null) missing.push(`nothing at ${place} for ${name}`);
+  for (const [name, fieldPath] of Object.entries(capture)) {
+    const value = valueIn(answer, fieldPath);
+    if (value === undefined || value === null) missing.push(`nothing at ${fieldPath} for ${name}`);
     found[name] =
       typeof value === "number" || typeof value === "string" ? value : JSON.stringify(value ?? "");
   }
   return { found, missing };
 }
 
-function valueIn(answer: Answer, place: string): unknown {
-  const [, kind, argument = ""] = /^(\w+):([\s\S]*)$/.exec(place) ?? [];
+function valueIn(answer: Answer, fieldPath: string): unknown {
+  const [, kind, argument = ""] = /^(\w+):([\s\S]*)$/.exec(fieldPath) ?? [];
   if (kind === "header") return answer.kind === "http" ? answer.headers[argument.toLowerCase()] : undefined;
   const text = answer.kind === "http" ? answer.body.toString() : answer.kind === "cli" ? answer.stdout : "";
   if (kind === "regex") {

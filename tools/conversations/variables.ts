@@ -50,9 +50,9 @@ function fillJson(value: JsonValue, variables: Variables): JsonValue {
 }
 
 /** Returns the value at a path such as `0.Meta.a`. `\.` is a literal dot. */
-export function valueAt(root: unknown, place: string): unknown {
+export function valueAt(root: unknown, path: string): unknown {
   let value = root;
-  for (const part of place.split(/(?<!\\)\./)) {
+  for (const part of path.split(/(?<!\\)\./)) {
     if (value === null || typeof value !== "object") return undefined;
     value = (value as Readonly<Record<string, unknown>>)[part.replaceAll("\\.", ".")];
   }

@@ -97,9 +97,9 @@ export function differences(
     ...(hasLostEdns ? ["edns", "size", "answerCount", "answers", "additional", "truncated"] : []),
   ];
   return [...new Set([...Object.keys(a), ...Object.keys(b)])].flatMap((key) => {
-    const [own, other] = [JSON.stringify(a[key]), JSON.stringify(b[key])];
-    if (own === other || excused.includes(key)) return [];
-    return [`${key}: ours ${own?.slice(0, 400)}, theirs ${other?.slice(0, 400)}`];
+    const [subject, other] = [JSON.stringify(a[key]), JSON.stringify(b[key])];
+    if (subject === other || excused.includes(key)) return [];
+    return [`${key}: ours ${subject?.slice(0, 400)}, theirs ${other?.slice(0, 400)}`];
   });
 }
 
@@ -122,11 +122,11 @@ const nonTerminal = new RegExp(
 function intended(ours: NormalizedResponse, theirs: NormalizedResponse): readonly string[] {
   const [, name = "", typeText] = /^(.*) (\d+) \d+$/u.exec(ours.questions?.[0] ?? "") ?? [];
   const type = Number(typeText);
-  const [own = [], other = []] = [ours.answers, theirs.answers];
+  const [subject = [], other = []] = [ours.answers, theirs.answers];
   const sections = ["answerCount", "answers", "authority", "additional", "truncated", "size"];
   // Consul answers SOA and NS of the domain for any name, and for `alt_domain` the SOA of the main one.
-  if (type === dnsType.SOA || (type === dnsType.NS && !own.some((one) => one.includes(" NS"))))
-    if (!own.some((one) => other.includes(one))) return ["rcode", ...sections];
+  if (type === dnsType.SOA || (type === dnsType.NS && !subject.some((one) => one.includes(" NS"))))
+    if (!subject.some((one) => other.includes(one))) return ["rcode", ...sections];
   if (ours.rcode === rcode.noError && theirs.rcode === rcode.nameError)
     return nonTerminal.test(name) ? ["rcode", ...sections] : [];
   // Consul looks for a node only when asked for a type that nodes have.
@@ -134,18 +134,21 @@ function intended(ours: NormalizedResponse, theirs: NormalizedResponse): readonl
   if (ours.rcode === rcode.nameError && theirs.rcode === rcode.noError)
     return /\.node\./iu.test(name) && !isNodeType ? ["rcode", "authority", "size"] : [];
   // Consul adds records of other types than the question's to a CNAME.
-  if ((type === dnsType.A || type === dnsType.AAAA) && own.some((one) => one.includes("CNAME")))
-    return own.every((one) => other.includes(one)) ? ["answerCount", "answers", "truncated", "size"] : [];
+  if ((type === dnsType.A || type === dnsType.AAAA) && subject.some((one) => one.includes("CNAME")))
+    return subject.every((one) => other.includes(one)) ? ["answerCount", "answers", "truncated", "size"] : [];
   return hasNearerSoa(name, ours, theirs) ? ["authority", "size"] : [];
 }
 
 /** Returns `true` for negative answers whose SOA records differ only in names, ours being of a zone above `name`. */
 function hasNearerSoa(name: string, ours: NormalizedResponse, theirs: NormalizedResponse): boolean {
-  const [own = "", other = ""] = [ours.authority?.join(), theirs.authority?.join()];
+  const [subject = "", other = ""] = [ours.authority?.join(), theirs.authority?.join()];
   const withoutNames = (text: string): string => text.replaceAll(/\S+\.(?= )/gu, "");
-  const [owner = ""] = own.split(" ");
-  const isAbove = own.includes("×") || `.${name.toLowerCase()}`.endsWith(`.${owner}`);
+  const [owner = ""] = subject.split(" ");
+  const isAbove = subject.includes("×") || `.${name.toLowerCase()}`.endsWith(`.${owner}`);
   return (
-    ours.answers?.length === 0 && own.includes("SOA") && isAbove && withoutNames(own) === withoutNames(other)
+    ours.answers?.length === 0 &&
+    subject.includes("SOA") &&
+    isAbove &&
+    withoutNames(subject) === withoutNames(other)
   );
 }

@@ -237,8 +237,8 @@ async function compareOne(
   bytes: Uint8Array,
   how: NormalizeOptions & { readonly way: Transport; readonly plainLimit: number | undefined },
 ): Promise<readonly string[]> {
-  const [own, other] = await Promise.all([ours.ask(bytes, how.way), theirs.ask(bytes, how.way)]);
-  return differences(normalize(own, how), normalize(other, how), how.plainLimit);
+  const [subject, other] = await Promise.all([ours.ask(bytes, how.way), theirs.ask(bytes, how.way)]);
+  return differences(normalize(subject, how), normalize(other, how), how.plainLimit);
 }
 
 function isZoneType(type: number): boolean {
@@ -247,10 +247,10 @@ function isZoneType(type: number): boolean {
 
 /** Runs one setup. Returns the number of queries and of differing responses. */
 async function run(name: string, setup: Setup, only: string): Promise<readonly [number, number]> {
-  const own = join(import.meta.dirname, "../../bin/proconsul");
+  const subject = join(import.meta.dirname, "../../bin/proconsul");
   const { settings } = setup;
   const role = roles.find((one) => one === option("--role")) ?? "leader";
-  await using ours = await startDnsAgent({ name: "ours", path: own, settings }, role);
+  await using ours = await startDnsAgent({ name: "ours", path: subject, settings }, role);
   await using theirs = await startDnsAgent(
     { name: "theirs", path: option("--peer") ?? "consul", settings },
     role,
@@ -273,12 +273,15 @@ async function run(name: string, setup: Setup, only: string): Promise<readonly [
   const worker = async (): Promise<void> => {
     for (let question = questions[next++]; question !== undefined; question = questions[next++]) {
       const { way, ednsBytes, type } = question;
-      const look = { isChoice: choiceNames.test(question.name), isUneven: unevenNames.test(question.name) };
+      const inspect = {
+        isChoice: choiceNames.test(question.name),
+        isUneven: unevenNames.test(question.name),
+      };
       const plainLimit =
-        way === "udp" && ednsBytes <= 512 && (!look.isChoice || isZoneType(type))
+        way === "udp" && ednsBytes <= 512 && (!inspect.isChoice || isZoneType(type))
           ? setup.plainLimit
           : undefined;
-      const lines = await compareOne({ ours, theirs }, encoded(question), { way, plainLimit, ...look });
+      const lines = await compareOne({ ours, theirs }, encoded(question), { way, plainLimit, ...inspect });
       const more = `${question.hasSubnet === true ? " subnet" : ""}${question.class === undefined ? "" : ` class ${question.class}`}`;
       report(`${question.name} ${typeName(type)} ${way} ${ednsBytes}${more}`, lines);
     }

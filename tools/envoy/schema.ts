@@ -107,11 +107,11 @@ function parse(folders: readonly string[], wanted: readonly string[]): Parsed {
   const read = (path: string): void => {
     if (seen.has(path)) return;
     seen.add(path);
-    const place = folders.map((folder) => join(folder, path)).find((one) => existsSync(one));
-    if (place === undefined || isAnnotation.test(path)) return;
+    const location = folders.map((folder) => join(folder, path)).find((one) => existsSync(one));
+    if (location === undefined || isAnnotation.test(path)) return;
     // protobufjs takes each message's file name from this property, which its types omit.
     Object.assign(protobuf.parse, { filename: path });
-    const { imports } = protobuf.parse(readFileSync(place, "utf8"), root, { keepCase: true });
+    const { imports } = protobuf.parse(readFileSync(location, "utf8"), root, { keepCase: true });
     for (const one of imports ?? []) read(one);
     found.set(path, imports ?? []);
   };
@@ -130,16 +130,16 @@ function describe(
   const isCarried = (path: string): boolean =>
     imports.has(path) || wellKnown.some(({ name }) => name === path);
   return [...imports].map(([name, imported]) => {
-    const own = all.filter((one) => one.filename === name && !(one.parent instanceof protobuf.Type));
+    const declared = all.filter((one) => one.filename === name && !(one.parent instanceof protobuf.Type));
     return create(FileDescriptorProtoSchema, {
       name,
-      package: own[0]?.parent === undefined ? "" : nameOf(own[0].parent ?? root),
+      package: declared[0]?.parent === undefined ? "" : nameOf(declared[0].parent ?? root),
       syntax: "proto3",
       dependency: imported.filter(isCarried),
-      messageType: own.flatMap((one) =>
+      messageType: declared.flatMap((one) =>
         one instanceof protobuf.Type && types.has(one) ? [messageOf(one, types)] : [],
       ),
-      enumType: own.flatMap((one) => (one instanceof protobuf.Enum ? [enumOf(one)] : [])),
+      enumType: declared.flatMap((one) => (one instanceof protobuf.Enum ? [enumOf(one)] : [])),
     });
   });
 }
@@ -202,9 +202,9 @@ function messageOf(type: protobuf.Type, types: TypeNames): DescriptorProto {
   const groups = [...type.oneofsArray].sort((a, b) => Number(isSynthetic(a)) - Number(isSynthetic(b)));
   const field = type.fieldsArray.map((one): FieldDescriptorProto => {
     const oneofIndex = groups.findIndex((group) => group.fieldsArray.includes(one));
-    const place = oneofIndex < 0 ? {} : { oneofIndex, proto3Optional: isSynthetic(groups[oneofIndex]) };
+    const location = oneofIndex < 0 ? {} : { oneofIndex, proto3Optional: isSynthetic(groups[oneofIndex]) };
     if (!(one instanceof protobuf.MapField))
-      return fieldOf(one, one.repeated, { ...types.typeOf(one), ...place });
+      return fieldOf(one, one.repeated, { ...types.typeOf(one), ...location });
     const name = `${one.name.replace(/(?:^|_)(.)/gu, (_, letter: string) => letter.toUpperCase())}Entry`;
     entries.push(
       create(DescriptorProtoSchema, {

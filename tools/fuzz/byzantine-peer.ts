@@ -60,8 +60,8 @@ export class ByzantinePeer {
 
   /** Returns the AppendEntries request of a correct new leader that has the server's log. */
   honest(): AppendEntriesRequest {
-    const { lastIndex, lastTerm, term: own } = this.#listener.status();
-    const newTerm = term(own + 1);
+    const { lastIndex, lastTerm, term: currentTerm } = this.#listener.status();
+    const newTerm = term(currentTerm + 1);
     const index = logIndex(lastIndex + 1);
     return {
       kind: "appendEntries",
@@ -90,8 +90,8 @@ export class ByzantinePeer {
   #append(): AppendEntriesRequest {
     const choices = this.#choices;
     const { lastIndex, commitIndex } = this.#listener.status();
-    const own = this.#term(0);
-    const from = this.#sender(own);
+    const currentTerm = this.#term(0);
+    const from = this.#sender(currentTerm);
     const previous = choices.chance(1, 2) ? lastIndex : this.#index();
     const previousTerm = this.#termOf(previous);
     const count = choices.chance(1, 3) ? 0 : choices.below(5);
@@ -99,14 +99,14 @@ export class ByzantinePeer {
     let before: number = previousTerm;
     for (let at = 0; at < count; at += 1) {
       const index = choices.chance(1, 30) ? choices.number(previous) : previous + 1 + at;
-      before = this.#entryTerm(index, before, own);
+      before = this.#entryTerm(index, before, currentTerm);
       entries.push(this.#entry(Math.min(index, Number.MAX_SAFE_INTEGER), before));
     }
     const commit = choices.pick([0, commitIndex, lastIndex, previous + count, choices.number(commitIndex)]);
     return {
       kind: "appendEntries",
       header: this.#header(from),
-      term: own,
+      term: currentTerm,
       leader: from === "" ? "" : `${from}:8300`,
       prevLogIndex: previous,
       prevLogTerm: previousTerm,
@@ -115,22 +115,28 @@ export class ByzantinePeer {
     };
   }
 
-  #entryTerm(index: number, before: number, own: number): number {
+  #entryTerm(index: number, before: number, currentTerm: number): number {
     const choices = this.#choices;
     const known = index <= Number.MAX_SAFE_INTEGER ? this.#listener.termAt(logIndex(index)) : undefined;
     if (known !== undefined && choices.chance(1, 2)) return known;
-    return choices.pick([own, own, before, Math.max(0, own - 1), choices.number(own)]);
+    return choices.pick([
+      currentTerm,
+      currentTerm,
+      before,
+      Math.max(0, currentTerm - 1),
+      choices.number(currentTerm),
+    ]);
   }
 
   #entry(index: number, entryTerm: number): Entry {
     const choices = this.#choices;
     const { encode, commands } = this.#options;
-    const place = { index: logIndex(index), term: term(entryTerm) };
+    const location = { index: logIndex(index), term: term(entryTerm) };
     switch (choices.below(8)) {
       case 0:
-        return { ...place, type: entryType.configuration, data: encode(this.configuration()) };
+        return { ...location, type: entryType.configuration, data: encode(this.configuration()) };
       case 1:
-        return { ...place, type: choices.pick([1, 2, 3, 4, 5, 9]), data: choices.bytes(choices.below(4)) };
+        return { ...location, type: choices.pick([1, 2, 3, 4, 5, 9]), data: choices.bytes(choices.below(4)) };
       case 2: {
         const info = {
           opNum: BigInt(choices.below(3)),
@@ -138,10 +144,10 @@ export class ByzantinePeer {
           count: 1 + choices.below(3),
         };
         const extensions = encodeChunkInfo({ ...info, next: choices.bytes(choices.below(2)) });
-        return { ...place, type: entryType.command, data: choices.pick(commands), extensions };
+        return { ...location, type: entryType.command, data: choices.pick(commands), extensions };
       }
       default:
-        return { ...place, type: entryType.command, data: choices.pick(commands) };
+        return { ...location, type: entryType.command, data: choices.pick(commands) };
     }
   }
 
@@ -165,13 +171,13 @@ export class ByzantinePeer {
 
   #snapshot(): InstallSnapshotRequest {
     const choices = this.#choices;
-    const own = this.#term(0);
-    const from = this.#sender(own);
+    const currentTerm = this.#term(0);
+    const from = this.#sender(currentTerm);
     const { lastLogIndex, lastLogTerm } = this.#logEnd();
     return {
       kind: "installSnapshot",
       header: this.#header(from),
-      term: own,
+      term: currentTerm,
       leader: from === "" ? "" : `${from}:8300`,
       lastLogIndex,
       lastLogTerm,
@@ -183,22 +189,24 @@ export class ByzantinePeer {
 
   #logEnd(): { lastLogIndex: LogIndex; lastLogTerm: Term } {
     const choices = this.#choices;
-    const { lastIndex, lastTerm, term: own } = this.#listener.status();
+    const { lastIndex, lastTerm, term: currentTerm } = this.#listener.status();
     const lastLogIndex = choices.chance(1, 2)
       ? logIndex(Math.min(lastIndex + choices.below(9), 2 ** 53 - 1))
       : this.#index();
     return {
       lastLogIndex,
-      lastLogTerm: term(choices.pick([lastTerm, own, this.#termOf(lastLogIndex), choices.number(own)])),
+      lastLogTerm: term(
+        choices.pick([lastTerm, currentTerm, this.#termOf(lastLogIndex), choices.number(currentTerm)]),
+      ),
     };
   }
 
   /** Returns a term near the server's own, plus `ahead` for a candidate. */
   #term(ahead: number): Term {
     const choices = this.#choices;
-    const { term: own } = this.#listener.status();
-    if (choices.chance(1, 8)) return term(choices.number(own));
-    return term(Math.min(own + ahead + choices.pick([0, 0, 0, 0, 1, 2]), Number.MAX_SAFE_INTEGER));
+    const { term: currentTerm } = this.#listener.status();
+    if (choices.chance(1, 8)) return term(choices.number(currentTerm));
+    return term(Math.min(currentTerm + ahead + choices.pick([0, 0, 0, 0, 1, 2]), Number.MAX_SAFE_INTEGER));
   }
 
   #index(): LogIndex {

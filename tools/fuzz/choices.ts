@@ -47,9 +47,9 @@ export class Choices {
     return (this.byte() * 16_777_216 + this.byte() * 65_536 + this.byte() * 256 + this.byte()) % limit;
   }
 
-  /** Returns true with probability `part` / `whole`; false past the end. */
-  chance(part: number, whole: number): boolean {
-    return this.below(whole) >= whole - part;
+  /** Returns true with probability `part` / `total`; false past the end. */
+  chance(part: number, total: number): boolean {
+    return this.below(total) >= total - part;
   }
 
   pick<T>(items: readonly T[]): T {

@@ -28,13 +28,13 @@ const shared = {
 export function runHttpScenario(input: Uint8Array): void {
   const seed = createHash("sha1").update(input).digest().readUInt32BE(0);
   const rng = seededRng(seed);
-  const whole = answersTo(input, () => input.length);
+  const full = answersTo(input, () => input.length);
   const cuts = [(): number => 1 + rng.below(40), (): number => (rng.chance(1, 2) ? 1 : 1 + rng.below(700))];
   for (const cut of cuts) {
     const cutAnswers = answersTo(input, cut, rng);
-    if (Bun.deepEquals(whole, cutAnswers) || dependsOnTime.test(Buffer.from(input).toString("latin1")))
+    if (Bun.deepEquals(full, cutAnswers) || dependsOnTime.test(Buffer.from(input).toString("latin1")))
       continue;
-    throw new Error(`${JSON.stringify(whole)} in one piece, ${JSON.stringify(cutAnswers)} in many`);
+    throw new Error(`${JSON.stringify(full)} in one piece, ${JSON.stringify(cutAnswers)} in many`);
   }
 }
 

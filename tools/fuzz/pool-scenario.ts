@@ -44,7 +44,7 @@ export class PoolScenario {
   #cores!: Cores;
   #snapshotText = "";
   #open: SwimInput[] = [];
-  #asked: ReceivedQuery[] = [];
+  #requests: ReceivedQuery[] = [];
   #operations: number[] = [];
   readonly #awaited = new Set<string>();
   #id = 0;
@@ -117,7 +117,7 @@ export class PoolScenario {
         return this.#answer();
       case 4:
       case 5:
-        return this.#own();
+        return this.#localEvent();
       case 6:
       case 7: {
         const messages = Array.from({ length: 1 + choices.below(8) }, () => ({
@@ -146,7 +146,7 @@ export class PoolScenario {
   }
 
   /** Performs a random local operation. */
-  #own(): void {
+  #localEvent(): void {
     const choices = this.#choices;
     this.#id += 1;
     const id = this.#id;
@@ -165,7 +165,7 @@ export class PoolScenario {
           }),
         );
       case 2: {
-        const [query] = this.#asked.splice(0, 1);
+        const [query] = this.#requests.splice(0, 1);
         return query === undefined
           ? undefined
           : void this.#cores.serf((serf) => serf.respond(query, choices.bytes(4)));
@@ -198,10 +198,10 @@ export class PoolScenario {
     }
   }
 
-  #accepted(what: string, ask: (serf: Serf) => string | undefined): void {
+  #accepted(what: string, send: (serf: Serf) => string | undefined): void {
     // Registers first: the request may complete before the call returns.
     this.#awaited.add(what);
-    if (this.#cores.serf(ask) !== undefined) this.#awaited.delete(what);
+    if (this.#cores.serf(send) !== undefined) this.#awaited.delete(what);
   }
 
   #join(ignoreOld: boolean): void {
@@ -222,7 +222,7 @@ export class PoolScenario {
   #restart(): void {
     this.#cores.stop();
     this.#open = [];
-    this.#asked = [];
+    this.#requests = [];
     this.#operations = [];
     this.#awaited.clear();
     this.#start();
@@ -246,7 +246,7 @@ export class PoolScenario {
   #serfEffect(effect: SerfEffect): void {
     switch (effect.kind) {
       case "query":
-        return void this.#asked.push(effect.query);
+        return void this.#requests.push(effect.query);
       case "queryDone":
         return this.#told(`query ${effect.queryId}`);
       case "keyringAnswered":

@@ -7,7 +7,7 @@ import { mock } from "bun:test";
 import * as original from "fast-check";
 
 /** fast-check's default run count. */
-const usualCount = 100;
+const defaultCount = 100;
 
 const runCount = Number(process.env["FUZZ_RUNS"]);
 if (!Number.isSafeInteger(runCount) || runCount < 1) throw new Error("FUZZ_RUNS is a positive whole number");
@@ -17,7 +17,7 @@ const done = new WeakSet<object>();
 
 function longer<Given extends { readonly numRuns?: number }>(given: Given | undefined): Given {
   if (given !== undefined && done.has(given)) return given;
-  const numRuns = Math.ceil(((given?.numRuns ?? usualCount) * runCount) / usualCount);
+  const numRuns = Math.ceil(((given?.numRuns ?? defaultCount) * runCount) / defaultCount);
   const result = { ...given, numRuns } as Given;
   done.add(result);
   return result;

@@ -2,7 +2,7 @@
 import { must, unreachable } from "../../src/lib/assert.ts";
 import { logIndex, term } from "../../src/domain/log-index.ts";
 import type { Effects, Input, OutgoingRequest } from "../../src/raft/core/effects.ts";
-import { serverId, type SnapshotEnd, type SnapshotMark } from "../../src/raft/core/entry.ts";
+import { serverId, type SnapshotEnd, type SnapshotMetadata } from "../../src/raft/core/entry.ts";
 import { indexMax, termMax } from "../../src/raft/core/message-problem.ts";
 import { protocolVersion, type RaftRequest, type RaftResponse } from "../../src/raft/core/messages.ts";
 import type { RaftStatus } from "../../src/raft/core/status.ts";
@@ -24,33 +24,33 @@ const options = {
 };
 
 /** Serializes the state that a rejected message must not change. */
-function kept({
+function retained({
   role,
-  term: own,
+  term: currentTerm,
   votedFor,
   leader,
   lastIndex,
   commitIndex,
   configurationIndex,
 }: RaftStatus): string {
-  return JSON.stringify([role, own, votedFor, leader, lastIndex, commitIndex, configurationIndex]);
+  return JSON.stringify([role, currentTerm, votedFor, leader, lastIndex, commitIndex, configurationIndex]);
 }
 
 export class RaftCoreScenario {
   readonly #choices: Choices;
   readonly #peer: ByzantinePeer;
   #server: TestServer;
-  #snapshots: SnapshotMark[] = [];
-  #receiving = new Map<number, SnapshotMark>();
+  #snapshots: SnapshotMetadata[] = [];
+  #receiving = new Map<number, SnapshotMetadata>();
   #open: OutgoingRequest[] = [];
-  #asked = new Set<number>();
+  #requests = new Set<number>();
   #appliedIndex = 0;
   #terms = new Map<number, number>();
   #commitIndex = 0;
   #term = 0;
   #inboundId = 0;
   #proposalId = 0;
-  #plan: { readonly proposalId: number; readonly mark: SnapshotMark } | undefined;
+  #plan: { readonly proposalId: number; readonly snapshotMetadata: SnapshotMetadata } | undefined;
 
   constructor(choices: Choices) {
     this.#choices = choices;
@@ -90,7 +90,7 @@ export class RaftCoreScenario {
       case 2:
         return this.#answer();
       case 3:
-        return this.#own();
+        return this.#currentTerm();
       case 4:
         return this.#transferred();
       case 5:
@@ -101,17 +101,17 @@ export class RaftCoreScenario {
       case 8:
         return this.#sync();
       default:
-        return this.#ask(this.#peer.request());
+        return this.#send(this.#peer.request());
     }
   }
 
-  #ask(message: RaftRequest): void {
+  #send(message: RaftRequest): void {
     this.#inboundId += 1;
-    this.#asked.add(this.#inboundId);
-    const before = kept(this.#server.core.status());
+    this.#requests.add(this.#inboundId);
+    const before = retained(this.#server.core.status());
     const effects = this.#step({ kind: "request", inboundId: this.#inboundId, message });
     this.#expect(
-      effects.refused.length === 0 || before === kept(this.#server.core.status()),
+      effects.refused.length === 0 || before === retained(this.#server.core.status()),
       "a refused request changes nothing",
     );
   }
@@ -124,11 +124,11 @@ export class RaftCoreScenario {
       const remoteError = this.#choices.pick(["unexpected command", "nonsense"]);
       return void this.#step({ kind: "failed", requestId, remoteError });
     }
-    const before = kept(this.#server.core.status());
+    const before = retained(this.#server.core.status());
     const { refused } = this.#step({ kind: "response", requestId, message: this.#response(request) });
     // A rejected response counts as lost: at most it ends a transfer or slows a follower.
     this.#expect(
-      refused.length === 0 || before === kept(this.#server.core.status()),
+      refused.length === 0 || before === retained(this.#server.core.status()),
       "a refused answer changes nothing",
     );
   }
@@ -136,8 +136,8 @@ export class RaftCoreScenario {
   #response({ to, message }: OutgoingRequest): RaftResponse {
     const choices = this.#choices;
     const header = { protocolVersion, id: to };
-    const own = "term" in message ? message.term : this.#server.core.status().term;
-    const common = { header, term: term(choices.chance(1, 6) ? choices.number(own) : own) };
+    const currentTerm = "term" in message ? message.term : this.#server.core.status().term;
+    const common = { header, term: term(choices.chance(1, 6) ? choices.number(currentTerm) : currentTerm) };
     const yes = choices.chance(2, 3);
     switch (message.kind) {
       case "appendEntries": {
@@ -161,7 +161,7 @@ export class RaftCoreScenario {
   }
 
   /** Performs a random local operation. */
-  #own(): void {
+  #currentTerm(): void {
     const choices = this.#choices;
     this.#proposalId += 1;
     const proposalId = this.#proposalId;
@@ -179,45 +179,45 @@ export class RaftCoreScenario {
     const { outcomes } = this.#step(choices.pick(wishes));
     for (const outcome of outcomes)
       if (outcome.kind === "restorePlanned")
-        this.#plan = { proposalId: outcome.proposalId, mark: outcome.mark };
+        this.#plan = { proposalId: outcome.proposalId, snapshotMetadata: outcome.snapshotMetadata };
     if (this.#plan === undefined || choices.chance(1, 2)) return;
     const plan = this.#plan;
     this.#plan = undefined;
     if (!this.#server.core.isRestoring(plan.proposalId) || choices.chance(1, 4))
       return void this.#step({ kind: "restoreFailed", proposalId: plan.proposalId });
-    this.#keep(plan.mark);
-    this.#appliedIndex = plan.mark.index;
+    this.#keep(plan.snapshotMetadata);
+    this.#appliedIndex = plan.snapshotMetadata.index;
     this.#step({ kind: "restored", proposalId: plan.proposalId });
   }
 
   /** Completes or fails a snapshot transfer. */
   #transferred(): void {
     const inboundId = this.#choices.pick([...this.#receiving.keys()]);
-    const mark = this.#receiving.get(inboundId);
-    if (mark === undefined) return;
+    const snapshotMetadata = this.#receiving.get(inboundId);
+    if (snapshotMetadata === undefined) return;
     this.#receiving.delete(inboundId);
     const ok = this.#choices.chance(4, 5);
-    if (ok) this.#keep(mark);
+    if (ok) this.#keep(snapshotMetadata);
     this.#step({ kind: "snapshotReceived", inboundId, ok });
   }
 
   #snapshot(): void {
-    const snapshot = this.#server.core.snapshotMark();
+    const snapshot = this.#server.core.snapshotMetadata();
     if (snapshot === undefined) return;
     this.#keep(snapshot);
     this.#step({ kind: "snapshotTaken", snapshot });
   }
 
   /** Retains the two newest snapshots by term and index, like the real store. */
-  #keep(mark: SnapshotMark): void {
-    this.#snapshots = [mark, ...this.#snapshots]
+  #keep(snapshotMetadata: SnapshotMetadata): void {
+    this.#snapshots = [snapshotMetadata, ...this.#snapshots]
       .toSorted((a, b) => b.term - a.term || b.index - a.index)
       .slice(0, snapshotsMax);
   }
 
   #drop(end: SnapshotEnd): void {
     this.#snapshots = this.#snapshots.filter(
-      ({ index, term: own }) => index !== end.index || own !== end.term,
+      ({ index, term: currentTerm }) => index !== end.index || currentTerm !== end.term,
     );
   }
 
@@ -236,7 +236,7 @@ export class RaftCoreScenario {
     this.#server = this.#begin({ ...start, hardState: hard });
     this.#server.nowMs = nowMs;
     this.#open = [];
-    this.#asked.clear();
+    this.#requests.clear();
     this.#receiving.clear();
     // Entries that a Byzantine leader reported as committed may not have been.
     this.#terms.clear();
@@ -282,10 +282,13 @@ export class RaftCoreScenario {
         message,
       });
     this.#take();
-    const { term: own, commitIndex } = this.#server.core.status();
-    this.#expect(own >= this.#term && own <= termMax, `term ${own} after ${this.#term}`);
+    const { term: currentTerm, commitIndex } = this.#server.core.status();
+    this.#expect(
+      currentTerm >= this.#term && currentTerm <= termMax,
+      `term ${currentTerm} after ${this.#term}`,
+    );
     this.#expect(commitIndex >= this.#commitIndex, `commit index ${commitIndex} after ${this.#commitIndex}`);
-    this.#term = own;
+    this.#term = currentTerm;
     this.#commitIndex = commitIndex;
   }
 
@@ -293,7 +296,7 @@ export class RaftCoreScenario {
   #take(): void {
     for (const outgoing of this.#server.sent.splice(0)) {
       if (outgoing.kind === "request") this.#open.push(outgoing);
-      else this.#expect(this.#asked.delete(outgoing.inboundId), `${outgoing.inboundId} is answered once`);
+      else this.#expect(this.#requests.delete(outgoing.inboundId), `${outgoing.inboundId} is answered once`);
     }
     // Fails the oldest requests when too many are open.
     while (this.#open.length > requestsMax) {
@@ -305,7 +308,7 @@ export class RaftCoreScenario {
   /** After a sync, every request must be answered, applied entries unchanged, and a correct leader accepted. */
   #settle(): void {
     for (let turn = 0; turn < 3; turn += 1) this.#sync();
-    for (const inboundId of this.#asked)
+    for (const inboundId of this.#requests)
       this.#expect(this.#receiving.has(inboundId), `${inboundId} has no answer`);
     for (const [index, entryTerm] of this.#terms) {
       const now = this.#server.core.termAt(logIndex(index));
@@ -317,7 +320,7 @@ export class RaftCoreScenario {
     const honest = this.#peer.honest();
     const before = this.#server.effects.refused.length;
     this.#expect(before === 0, "nothing is refused without a message");
-    this.#ask(honest);
+    this.#send(honest);
     this.#sync();
     const { commitIndex } = this.#server.core.status();
     this.#expect(

@@ -14,7 +14,7 @@ import { rpcType } from "../../src/wire/rpc/rpc-type.ts";
 import { answers, testService } from "../../src/rpc/testing/kit.ts";
 import { MsgpackReader } from "../../src/wire/msgpack/reader.ts";
 import { MsgpackWriter } from "../../src/wire/msgpack/writer.ts";
-import { tryElsewhereText } from "../../src/wire/rpc/error-text.ts";
+import { tryOtherServerText } from "../../src/wire/rpc/error-text.ts";
 import { PairReader, readResponseHeader, writeRequest } from "../../src/wire/rpc/framing.ts";
 import { read, RpcError } from "../../src/wire/rpc/method.ts";
 import { str } from "../../src/wire/schema/scalars.ts";
@@ -296,7 +296,7 @@ export class RpcScenario {
         stream.isOver = true;
         return;
       }
-      if (header.Error === tryElsewhereText) continue;
+      if (header.Error === tryOtherServerText) continue;
       const failure = kind === "fail" ? (text === "" ? "unknown error" : text) : "";
       expect(header.Error === failure, `${kind} failed: ${header.Error}`);
       if (kind !== "fail") expect(str.decode(reader) === text, `${kind} answers something else`);

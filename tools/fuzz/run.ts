@@ -56,7 +56,7 @@ export async function fuzz(plan: FuzzTargetPlan, limits: FuzzLimits): Promise<Fu
   let rssMax = process.memoryUsage.rss();
   while (inputCount < limits.inputsMax && elapsedS() < limits.seconds && crashes.length < crashesMax) {
     const input = makeInput(rng, { form: plan.form, seeds: target.seeds, words: plan.words ?? [] });
-    const kept = input.slice();
+    const retained = input.slice();
     inputCount += 1;
     inputBytes += input.length;
     const { what, tookMs } = attempt(target, input);
@@ -67,10 +67,14 @@ export async function fuzz(plan: FuzzTargetPlan, limits: FuzzLimits): Promise<Fu
       await new Promise((resolve) => void setImmediate(resolve));
     }
     // Retries a slow input, since a busy host can delay any single run.
-    const isSlow = tookMs > slowMs && attempt(plan.open(), kept.slice()).tookMs > slowMs;
+    const isSlow = tookMs > slowMs && attempt(plan.open(), retained.slice()).tookMs > slowMs;
     if (what === undefined && !isSlow) continue;
     crashes.push(
-      save(plan.name, { number: inputCount, input: kept, what: what ?? `it took ${Math.round(tookMs)} ms` }),
+      save(plan.name, {
+        number: inputCount,
+        input: retained,
+        what: what ?? `it took ${Math.round(tookMs)} ms`,
+      }),
     );
     target = plan.open();
   }

@@ -50,7 +50,7 @@ export class SwimScenario {
       case 4:
         return this.#answer();
       case 5:
-        return this.#own();
+        return this.#localEvent();
       default:
         return this.#step({
           kind: "datagram",
@@ -87,7 +87,7 @@ export class SwimScenario {
     this.#step(input);
   }
 
-  #own(): void {
+  #localEvent(): void {
     const choices = this.#choices;
     this.#id += 1;
     const name = this.#peer.name();

@@ -241,8 +241,8 @@ function newStream(): Stream {
   return { sent: 0, received: 0, unconsumed: 0, hasEnded: false, hasHeardEnd: false, isOver: false };
 }
 
-function byteAt(id: number, place: number): number {
-  return (id * 31 + place * 7) & 255;
+function byteAt(id: number, position: number): number {
+  return (id * 31 + position * 7) & 255;
 }
 
 function joined(parts: readonly Uint8Array[]): Uint8Array {

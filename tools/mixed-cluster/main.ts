@@ -90,24 +90,30 @@ function run(path: string, args: readonly string[], server: MixedServer): Promis
 /** Runs all steps against one server and returns the responses in order. */
 async function play(
   taken: readonly Step[],
-  { asked, shell, pair }: { readonly asked: MixedServer; readonly shell: string; readonly pair: Pair },
+  {
+    asked: request,
+    shell,
+    pair,
+  }: { readonly asked: MixedServer; readonly shell: string; readonly pair: Pair },
 ): Promise<readonly string[]> {
-  const roots = JSON.parse((await asked.ask("GET", "/v1/connect/ca/roots")).text) as { TrustDomain: string };
+  const roots = JSON.parse((await request.ask("GET", "/v1/connect/ca/roots")).text) as {
+    TrustDomain: string;
+  };
   const known: Record<string, string> = { trust: roots.TrustDomain };
   const fill = (text: string): string =>
     text.replaceAll(/\{(ID|trust)\}/gu, (_, name: string) => known[name] ?? name);
   const answers: string[] = [];
   for (const step of taken) {
     const [method, ...rest] = step;
-    if (method === "cli") answers.push(normalize(await run(shell, (rest as string[]).map(fill), asked)));
+    if (method === "cli") answers.push(normalize(await run(shell, (rest as string[]).map(fill), request)));
     else {
       const [path = "", body] = rest as [string?, unknown?];
       const filled = body === undefined ? undefined : (JSON.parse(fill(JSON.stringify(body))) as unknown);
-      const { status, text } = await asked.ask(method, fill(path), filled);
+      const { status, text } = await request.ask(method, fill(path), filled);
       if (method === "POST" && status === 200) known["ID"] ??= (JSON.parse(text) as { ID?: string }).ID ?? "";
       answers.push(normalize(`${status} ${text}`));
     }
-    if (method !== "GET") await waitForSync(`${asked.name}: ${textOf(step)}`, pair);
+    if (method !== "GET") await waitForSync(`${request.name}: ${textOf(step)}`, pair);
   }
   return answers;
 }
@@ -126,13 +132,13 @@ async function checkPersistence(pair: Pair): Promise<void> {
     if (after !== before) differ(`${what}: something is lost`, before, after);
     else console.log(`${what}: all is there`);
   };
-  for (const asked of [leader, follower]) {
-    const archive = await asked.snapshot();
-    await play(cleaning, { asked, shell, pair });
+  for (const request of [leader, follower]) {
+    const archive = await request.snapshot();
+    await play(cleaning, { asked: request, shell, pair });
     for (const restoring of [leader, follower]) {
       const { status, text } = await restoring.ask("PUT", "/v1/snapshot", archive);
-      if (status !== 200) differ(`${restoring.name} takes no snapshot of ${asked.name}`, text);
-      await compare(`snapshot of ${asked.name}, restored by ${restoring.name}`);
+      if (status !== 200) differ(`${restoring.name} takes no snapshot of ${request.name}`, text);
+      await compare(`snapshot of ${request.name}, restored by ${restoring.name}`);
     }
   }
   await Promise.all([leader.stop(), follower.stop()]);
@@ -169,13 +175,13 @@ for (const [first, second] of [
   );
   const pair = { leader, follower };
   await waitForSync("at the start", pair);
-  for (const [asked, shell] of [
+  for (const [request, shell] of [
     [leader, follower.path],
     [follower, leader.path],
   ] as const) {
-    const answers = await play([...steps, ...cleaning], { asked, shell, pair });
+    const answers = await play([...steps, ...cleaning], { asked: request, shell, pair });
     expected ??= answers;
-    const where = `${first} leads, ${asked.name} asked`;
+    const where = `${first} leads, ${request.name} asked`;
     let differing = 0;
     for (const [at, step] of [...steps, ...cleaning].entries()) {
       if (answers[at] === expected[at]) continue;

@@ -16,7 +16,7 @@ export function randomChange(rng: Rng): readonly [method: string, path: string, 
 function randomEntry(rng: Rng): Entry {
   const pick = <T>(choices: readonly T[]): T => choices[rng.below(choices.length)] as T;
   const service = (): string => pick(services);
-  const place = (): JsonObject => ({ Service: service(), ServiceSubset: pick(["", "", "v1"]) });
+  const location = (): JsonObject => ({ Service: service(), ServiceSubset: pick(["", "", "v1"]) });
   const Name = service();
   const gateway = pick(["gw", "gw2"]);
   const makers: readonly (() => Entry)[] = [
@@ -25,18 +25,18 @@ function randomEntry(rng: Rng): Entry {
     () => ({
       Kind: "service-router",
       Name,
-      Routes: [{ Match: { HTTP: { PathPrefix: "/x" } }, Destination: place() }],
+      Routes: [{ Match: { HTTP: { PathPrefix: "/x" } }, Destination: location() }],
     }),
     () => ({
       Kind: "service-splitter",
       Name,
       Splits: [
-        { ...half, ...place() },
-        { ...half, ...place() },
+        { ...half, ...location() },
+        { ...half, ...location() },
       ],
     }),
-    () => ({ Kind: "service-resolver", Name, Redirect: place() }),
-    () => ({ Kind: "service-resolver", Name, Failover: { "*": place() } }),
+    () => ({ Kind: "service-resolver", Name, Redirect: location() }),
+    () => ({ Kind: "service-resolver", Name, Failover: { "*": location() } }),
     () => ({ Kind: "service-resolver", Name, Subsets: { v1: { Filter: "Service.Meta.v == 1" } } }),
     () => ({
       Kind: "ingress-gateway",

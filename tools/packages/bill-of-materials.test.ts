@@ -3,13 +3,13 @@ import description from "../../package.json" with { type: "json" };
 import { onlyUsed } from "./bill-of-materials.ts";
 
 test("the SBOM lists transitive runtime dependencies and no build tools", () => {
-  const own = `proconsul@${description.version}`;
+  const rootId = `proconsul@${description.version}`;
   const component = (name: string): { "bom-ref": string; name: string } => ({ "bom-ref": `${name}@1`, name });
   const bill = {
     metadata: { component: { name: "some-folder" } },
     components: ["used", "below", "tool", "of-tool"].map(component),
     dependencies: [
-      { ref: own, dependsOn: ["used@1", "tool@1"] },
+      { ref: rootId, dependsOn: ["used@1", "tool@1"] },
       { ref: "used@1", dependsOn: ["below@1"] },
       { ref: "tool@1", dependsOn: ["of-tool@1"] },
     ],
@@ -18,7 +18,7 @@ test("the SBOM lists transitive runtime dependencies and no build tools", () => 
     metadata: { component: { name: "proconsul", version: "1.2.3" } },
     components: [{ name: "used" }, { name: "below" }],
     dependencies: [
-      { ref: own, dependsOn: ["used@1"] },
+      { ref: rootId, dependsOn: ["used@1"] },
       { ref: "used@1", dependsOn: ["below@1"] },
     ],
   });

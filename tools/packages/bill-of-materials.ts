@@ -28,23 +28,26 @@ export function billOfMaterials(root: string, version: string): string {
 /** Keeps the packages in `used` and their transitive dependencies. */
 export function onlyUsed(bill: Bill, used: ReadonlySet<string>, version: string): object {
   const needs = new Map(bill.dependencies.map(({ ref, dependsOn }) => [ref, dependsOn]));
-  const own = `${description.name}@${description.version}`;
+  const rootId = `${description.name}@${description.version}`;
   const names = new Map(bill.components.map((one) => [one["bom-ref"], one.name]));
-  const direct = (needs.get(own) ?? []).filter((ref) => used.has(names.get(ref) ?? ""));
-  const kept = new Set(direct);
+  const direct = (needs.get(rootId) ?? []).filter((ref) => used.has(names.get(ref) ?? ""));
+  const cached = new Set(direct);
   // Iteration also visits the entries added here.
-  for (const ref of kept) for (const next of needs.get(ref) ?? []) kept.add(next);
+  for (const ref of cached) for (const next of needs.get(ref) ?? []) cached.add(next);
   return {
     bomFormat: "CycloneDX",
     specVersion: "1.5",
     version: 1,
     metadata: {
-      component: { ...bill.metadata.component, "bom-ref": own, name: description.name, version },
+      component: { ...bill.metadata.component, "bom-ref": rootId, name: description.name, version },
     },
     components: bill.components
-      .filter((one) => kept.has(one["bom-ref"]))
+      .filter((one) => cached.has(one["bom-ref"]))
       .map((one) => ({ ...one, scope: "required", properties: [] })),
-    dependencies: [{ ref: own, dependsOn: direct }, ...bill.dependencies.filter(({ ref }) => kept.has(ref))],
+    dependencies: [
+      { ref: rootId, dependsOn: direct },
+      ...bill.dependencies.filter(({ ref }) => cached.has(ref)),
+    ],
   };
 }
 

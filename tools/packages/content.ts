@@ -35,10 +35,10 @@ export async function writeTexts({ root, version }: Sources, folder: string): Pr
 
 /** Writes the executable for one platform, replacing the previous one. */
 export async function writeExecutable(
-  { root, kept, ui }: Sources,
+  { root, kept: cached, ui }: Sources,
   folder: string,
   name: PlatformName,
 ): Promise<void> {
   const options = { entry: join(root, "src/main.ts"), outFolder: folder, ...commitOf(root), ui };
-  await buildExecutable(options, fetchPlatform(name, { root, folder: kept }));
+  await buildExecutable(options, fetchPlatform(name, { root, folder: cached }));
 }

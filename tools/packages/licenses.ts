@@ -37,8 +37,13 @@ export function thirdPartyLicenses(root: string): string {
   }
   const sections = [...paths].toSorted().map((path) => {
     const name = path.replace(/^.*node_modules\//u, "");
-    const own = readdirSync(join(root, path)).filter((file) => /^(?:licen[sc]e|copying|notice)/iu.test(file));
-    const files = [...own.toSorted().map((file) => `${path}/${file}`), ...(nativeLicenses[name] ?? [])];
+    const licenseFiles = readdirSync(join(root, path)).filter((file) =>
+      /^(?:licen[sc]e|copying|notice)/iu.test(file),
+    );
+    const files = [
+      ...licenseFiles.toSorted().map((file) => `${path}/${file}`),
+      ...(nativeLicenses[name] ?? []),
+    ];
     const { version, license = "see below" } = packages[path] ?? { version: "" };
     return [
       `==== ${name} ${version} (${license})`,

@@ -24,8 +24,8 @@ export interface PackageRequest {
 /** Returns nfpm from the PATH, or builds it with Go into `folder`. Throws if neither is available. */
 export function findNfpm(folder: string): string {
   if (spawnSync("nfpm", ["--version"]).status === 0) return "nfpm";
-  const kept = join(folder, "nfpm");
-  if (existsSync(kept)) return kept;
+  const cached = join(folder, "nfpm");
+  if (existsSync(cached)) return cached;
   mkdirSync(folder, { recursive: true });
   const argv = ["install", `github.com/goreleaser/nfpm/v2/cmd/nfpm@v${version}`];
   const { error, status, stderr } = spawnSync("go", argv, {
@@ -34,7 +34,7 @@ export function findNfpm(folder: string): string {
   });
   if (error !== undefined) throw new Error("packages need nfpm, or Go to build it");
   if (status !== 0) throw new Error(`Go cannot build nfpm: ${stderr}`);
-  return kept;
+  return cached;
 }
 
 /** Writes one package. */

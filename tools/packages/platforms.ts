@@ -81,8 +81,8 @@ function fetchPackage(name: string, { root, folder }: Folders): string {
   const lock = JSON.parse(readFileSync(join(root, "package-lock.json"), "utf8")) as Lockfile;
   const locked = lock.packages[`node_modules/${name}`];
   if (locked === undefined) throw new Error(`package-lock.json does not hold ${name}`);
-  const kept = join(folder, `${name.replace(/^@|\//gu, "-")}-${locked.version}`);
-  if (existsSync(kept)) return kept;
+  const cached = join(folder, `${name.replace(/^@|\//gu, "-")}-${locked.version}`);
+  if (existsSync(cached)) return cached;
   mkdirSync(folder, { recursive: true });
   const scratch = mkdtempSync(join(folder, ".fetch-"));
   try {
@@ -92,9 +92,9 @@ function fetchPackage(name: string, { root, folder }: Folders): string {
     if (found !== locked.integrity)
       throw new Error(`${name} is not the package that package-lock.json names`);
     execFileSync("tar", ["-xzf", archive, "-C", scratch]);
-    renameSync(join(scratch, "package"), kept);
+    renameSync(join(scratch, "package"), cached);
   } finally {
     rmSync(scratch, { recursive: true, force: true });
   }
-  return kept;
+  return cached;
 }

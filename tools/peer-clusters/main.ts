@@ -52,16 +52,16 @@ interface Seen {
   readonly view: View;
 }
 
-async function look({ east, west }: Pair): Promise<View> {
+async function inspect({ east, west }: Pair): Promise<View> {
   const views = await Promise.all([viewOf(east, west.name), viewOf(west, east.name)]);
   return new Map(views.flatMap((view) => [...view]));
 }
 
 /** Polls until `predicate` holds or the step times out. Returns the last view. */
-async function lookAfter({ breaks }: Step, pair: Pair, predicate: (view: View) => boolean): Promise<View> {
+async function inspectAfter({ breaks }: Step, pair: Pair, predicate: (view: View) => boolean): Promise<View> {
   const deadlineMs = performance.now() + (breaks ? settledMs.reconnecting : settledMs.usual);
   for (;;) {
-    const view = await look(pair);
+    const view = await inspect(pair);
     if (predicate(view) || performance.now() > deadlineMs) return view;
     await Bun.sleep(300);
   }
@@ -73,7 +73,7 @@ async function settle(pair: Pair, step: Step): Promise<View> {
   let before: View = new Map();
   let same = 0;
   let moved: readonly string[] = [];
-  const view = await lookAfter(step, pair, (seen) => {
+  const view = await inspectAfter(step, pair, (seen) => {
     const moving = unlike(seen, before);
     if (moving.length > 0)
       moved = moving.map((key) => `${key}\n    ${before.get(key)}\n    ${seen.get(key)}`);
@@ -125,7 +125,7 @@ async function play([east, west]: readonly [Servers, Servers], expected?: readon
     const view =
       wanted === undefined
         ? await settle(pair, step)
-        : await lookAfter(step, pair, (found) => faults(step, wanted.view, found).length === 0);
+        : await inspectAfter(step, pair, (found) => faults(step, wanted.view, found).length === 0);
     seen.push({ answer, view });
     const differing = wanted === undefined ? [] : faults(step, wanted.view, view);
     const seconds = ((performance.now() - startedMs) / 1000).toFixed(1);
@@ -158,15 +158,18 @@ const titleOf = ([east, west]: readonly [Servers, Servers]): string => `${east.j
 
 /** Returns the baseline, from the cache file if present. */
 async function loadBaseline(): Promise<readonly Seen[]> {
-  type Kept = readonly { readonly answer: string; readonly view: readonly (readonly [string, string])[] }[];
+  type Recording = readonly {
+    readonly answer: string;
+    readonly view: readonly (readonly [string, string])[];
+  }[];
   if (given.keep !== "" && existsSync(given.keep)) {
-    const kept = JSON.parse(readFileSync(given.keep, "utf8")) as Kept;
-    return kept.map(({ answer, view }) => ({ answer, view: new Map(view) }));
+    const retained = JSON.parse(readFileSync(given.keep, "utf8")) as Recording;
+    return retained.map(({ answer, view }) => ({ answer, view: new Map(view) }));
   }
   console.log(`${titleOf([reference, reference])}, which the others must be like`);
   const seen = await play([reference, reference]);
-  const kept: Kept = seen.map(({ answer, view }) => ({ answer, view: [...view] }));
-  if (given.keep !== "") writeFileSync(given.keep, JSON.stringify(kept, null, 1));
+  const retained: Recording = seen.map(({ answer, view }) => ({ answer, view: [...view] }));
+  if (given.keep !== "") writeFileSync(given.keep, JSON.stringify(retained, null, 1));
   return seen;
 }
 

@@ -21,17 +21,17 @@ export interface Step {
 /** Condition on the responses of all servers of a cluster to one request. */
 export type Condition = (view: View) => boolean;
 
-function sign(cluster: string, asked: string, wanted: (answer: string) => boolean): Condition {
+function sign(cluster: string, request: string, wanted: (answer: string) => boolean): Condition {
   return (view) => {
-    const answers = [...view].filter(([key]) => key.startsWith(cluster) && key.endsWith(asked));
-    if (answers.length === 0) throw new Error(`nobody asks ${cluster} for ${asked}`);
+    const answers = [...view].filter(([key]) => key.startsWith(cluster) && key.endsWith(request));
+    if (answers.length === 0) throw new Error(`nobody asks ${cluster} for ${request}`);
     return answers.every(([, answer]) => wanted(answer));
   };
 }
-const has = (cluster: string, asked: string, text: string): Condition =>
-  sign(cluster, asked, (answer) => answer.includes(text));
-const lacks = (cluster: string, asked: string, text: string): Condition =>
-  sign(cluster, asked, (answer) => !answer.includes(text));
+const has = (cluster: string, request: string, text: string): Condition =>
+  sign(cluster, request, (answer) => answer.includes(text));
+const lacks = (cluster: string, request: string, text: string): Condition =>
+  sign(cluster, request, (answer) => !answer.includes(text));
 
 const linked = [has("east", "/v1/peerings", '"ACTIVE"'), has("west", "/v1/peerings", '"ACTIVE"')];
 const dbInWest = "/v1/health/service/db?peer=east";

@@ -30,13 +30,13 @@ const names = (peer: string): readonly string[] => [
 export async function viewOf({ name, servers }: PeerCluster, peer: string): Promise<View> {
   const seen = await Promise.all(
     servers.map(async (server, at) => {
-      const asked = `${name}-s${at + 1}`;
+      const request = `${name}-s${at + 1}`;
       const answers = paths(peer).map(async (path): Promise<[string, string]> => {
         const { status, text } = await server.ask("GET", path);
-        return [`${asked} GET ${path}`, `${status} ${normalize(text)}`];
+        return [`${request} GET ${path}`, `${status} ${normalize(text)}`];
       });
       const found = names(peer).map(async (host): Promise<[string, string]> => [
-        `${asked} DNS ${host}`,
+        `${request} DNS ${host}`,
         await addresses(server, host),
       ]);
       return Promise.all([...answers, ...found]);
@@ -50,9 +50,9 @@ async function addresses({ dnsPort }: MixedServer, host: string): Promise<string
   resolver.setServers([`127.0.0.1:${dnsPort}`]);
   try {
     const records = await resolver.resolveSrv(host);
-    const places = records.map(({ name, port }) => `${name}:${port}`);
+    const destinations = records.map(({ name, port }) => `${name}:${port}`);
     // Records come in random order.
-    return [...(await resolver.resolve4(host)), ...places].toSorted().join(" ");
+    return [...(await resolver.resolve4(host)), ...destinations].toSorted().join(" ");
   } catch (error) {
     return (error as NodeJS.ErrnoException).code ?? String(error);
   }
@@ -65,8 +65,8 @@ export function normalize(text: string): string {
       .replaceAll("rpc error making call: ", "")
       .replaceAll(/-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----/gsu, "PEM")
       .replaceAll(/"(Last(?:Heartbeat|Receive|Send))": ?(?:null|"[^"]*")/gu, '"$1":"TIME"')
-      .replaceAll(/"(\w+)": ?"\d{4}-\d\d-\d\dT[^"]*"/gu, (whole, key: string) =>
-        whole.includes("0001-01-01") ? whole : `"${key}":"TIME"`,
+      .replaceAll(/"(\w+)": ?"\d{4}-\d\d-\d\dT[^"]*"/gu, (matched, key: string) =>
+        matched.includes("0001-01-01") ? matched : `"${key}":"TIME"`,
       )
       // The final stream status of a deleted peering is racy.
       .replaceAll(/("State":"TERMINATED"[^{}]*"StreamStatus":\{)[^{}]*/gu, "$1")

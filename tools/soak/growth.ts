@@ -21,12 +21,15 @@ export interface Growth {
  * Compares the last two quarters. State with a retention time, such as tombstones (15 minutes), has leveled off by the
  * middle of a 30-minute soak.
  */
-export function growthOf(looks: readonly Sample[], slackOf: (name: string) => Tolerance): readonly Growth[] {
-  const third = looks.slice(Math.floor(looks.length / 2), Math.floor((looks.length * 3) / 4));
-  const last = looks.slice(Math.floor((looks.length * 3) / 4));
-  return Object.keys(looks.at(-1) ?? {}).map((name) => {
-    const before = median(third.map((look) => look[name] ?? 0));
-    const after = median(last.map((look) => look[name] ?? 0));
+export function growthOf(
+  samples: readonly Sample[],
+  slackOf: (name: string) => Tolerance,
+): readonly Growth[] {
+  const third = samples.slice(Math.floor(samples.length / 2), Math.floor((samples.length * 3) / 4));
+  const last = samples.slice(Math.floor((samples.length * 3) / 4));
+  return Object.keys(samples.at(-1) ?? {}).map((name) => {
+    const before = median(third.map((sample) => sample[name] ?? 0));
+    const after = median(last.map((sample) => sample[name] ?? 0));
     const { share, count } = slackOf(name);
     return { name, before, after, hasGrown: after - before > before * share + count };
   });

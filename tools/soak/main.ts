@@ -24,8 +24,8 @@ import { growthOf, type Sample, type Tolerance } from "./growth.ts";
 import type { HeapReport } from "./probe.ts";
 import { Workload } from "./workload.ts";
 
-const looksAtLeast = 16;
-const lookEveryMs = 60_000;
+const samplesMin = 16;
+const sampleEveryMs = 60_000;
 const reportTimeoutMs = 30_000;
 
 /** Noise tolerance by metric. Object counts use `otherSlack`. */
@@ -118,20 +118,20 @@ async function main(minutes: number, rate: number): Promise<boolean> {
   try {
     const workload = new Workload({ ...target, configFile: join(configDir, "services.json") });
     await workload.fill();
-    const looks: Sample[] = [];
+    const samples: Sample[] = [];
     const startMs = performance.now();
     const endMs = startMs + minutes * 60_000;
-    const everyMs = Math.min(lookEveryMs, (minutes * 60_000) / looksAtLeast);
-    let nextLookMs = startMs + everyMs;
+    const everyMs = Math.min(sampleEveryMs, (minutes * 60_000) / samplesMin);
+    let nextSampleMs = startMs + everyMs;
     for (let turn = 0; performance.now() < endMs; turn += 1) {
       await Promise.all([workload.turn(turn), Bun.sleep(1000 / rate)]);
-      if (performance.now() < nextLookMs) continue;
-      nextLookMs += everyMs;
-      looks.push(await takeSample(target, reportFile));
-      console.log(line((performance.now() - startMs) / 60_000, looks.at(-1) as Sample, workload));
+      if (performance.now() < nextSampleMs) continue;
+      nextSampleMs += everyMs;
+      samples.push(await takeSample(target, reportFile));
+      console.log(line((performance.now() - startMs) / 60_000, samples.at(-1) as Sample, workload));
     }
     for (const what of workload.failed) console.log(`failed: ${what}`);
-    const grown = growthOf(looks, (name) => slacks[name] ?? otherSlack).filter(({ hasGrown }) => hasGrown);
+    const grown = growthOf(samples, (name) => slacks[name] ?? otherSlack).filter(({ hasGrown }) => hasGrown);
     for (const { name, before, after } of grown)
       console.log(`grew: ${name} from ${before.toFixed(1)} to ${after.toFixed(1)}`);
     if (grown.length === 0) console.log("flat");

@@ -41,7 +41,7 @@ export class Workload {
   async turn(turn: number): Promise<void> {
     const name = nameOf(turn);
     await this.#make(turn, name);
-    await Promise.all([this.#read(name), this.#ask(name), this.#hangUp(name)]);
+    await Promise.all([this.#read(name), this.#sendRequest(name), this.#hangUp(name)]);
     if (turn >= aliveTurns) await this.#remove(turn - aliveTurns);
     if (turn % turnsToReload === 0) await this.#reload(name);
   }
@@ -91,9 +91,9 @@ export class Workload {
   }
 
   /** Resolves existing and nonexistent names. */
-  async #ask(name: string): Promise<void> {
-    for (const asked of [`${name}.service`, `node-${name}.node`, `none-${name}.service`, `${name}.query`])
-      await this.#resolver.resolve4(`${asked}.consul`).catch(() => undefined);
+  async #sendRequest(name: string): Promise<void> {
+    for (const request of [`${name}.service`, `node-${name}.node`, `none-${name}.service`, `${name}.query`])
+      await this.#resolver.resolve4(`${request}.consul`).catch(() => undefined);
   }
 
   /** Disconnects during blocking queries, a stream and a request body. */

@@ -12,13 +12,13 @@ export interface Difference {
 /** With `isLoose`, a zero value equals an absent one: Proconsul and Consul omit different fields. */
 export function differences(left: Rows, right: Rows, isLoose: boolean): readonly Difference[] {
   const found: Difference[] = [];
-  const walk = (place: string, a: JsonValue | undefined, b: JsonValue | undefined): void => {
+  const walk = (path: string, a: JsonValue | undefined, b: JsonValue | undefined): void => {
     if (Object.is(a, b) || (isLoose && isZero(a) && isZero(b))) return;
     if (!isContainer(a) || !isContainer(b) || Array.isArray(a) !== Array.isArray(b))
-      return void found.push({ place, left: a, right: b });
+      return void found.push({ place: path, left: a, right: b });
     const [ofA, ofB] = [new Map(Object.entries(a)), new Map(Object.entries(b))];
     for (const key of new Set([...ofA.keys(), ...ofB.keys()]))
-      walk(`${place}.${key}`, ofA.get(key), ofB.get(key));
+      walk(`${path}.${key}`, ofA.get(key), ofB.get(key));
   };
   for (const name of new Set([...left.keys(), ...right.keys()]))
     walk(`${name}:`, left.get(name), right.get(name));
@@ -34,7 +34,7 @@ function isZero(value: JsonValue | undefined): boolean {
   return value === undefined || value === null || value === "" || value === 0 || value === false;
 }
 
-export function differenceText({ place, left, right }: Difference): string {
+export function differenceText({ place: path, left, right }: Difference): string {
   const shown = (value: JsonValue | undefined): string => JSON.stringify(value)?.slice(0, 400) ?? "absent";
-  return `${place.slice(0, 300)}\n      ${shown(left)}\n      ${shown(right)}`;
+  return `${path.slice(0, 300)}\n      ${shown(left)}\n      ${shown(right)}`;
 }

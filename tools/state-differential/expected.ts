@@ -144,6 +144,6 @@ export function isWithheld({ method, path, body = "" }: Write, consulLeads: bool
   );
 }
 
-export function isExpected({ place }: Difference, across: readonly Across[]): boolean {
-  return expected.some((one) => across.includes(one.across) && one.place.test(place));
+export function isExpected({ place: fieldPath }: Difference, across: readonly Across[]): boolean {
+  return expected.some((one) => across.includes(one.across) && one.place.test(fieldPath));
 }

@@ -84,7 +84,7 @@ class DifferentialRun {
   readonly #writes: Writes;
   readonly #isMixed: boolean;
   readonly #counts: Counts = { requests: 0, accepted: 0, comparisons: 0, differences: 0 };
-  #marks = 0;
+  #markerCount = 0;
 
   constructor(options: DifferentialOptions, leader: MixedServer, follower: MixedServer) {
     this.#options = options;
@@ -251,19 +251,19 @@ class DifferentialRun {
       await this.#leader.ask("POST", "/v1/operator/raft/transfer-leader");
       return false;
     });
-    this.#marks += 1;
-    const mark = Buffer.from(String(this.#marks));
+    this.#markerCount += 1;
+    const marker = Buffer.from(String(this.#markerCount));
     const path = "/v1/kv/state-differential-mark";
     await this.#leader.until(
       "a write",
-      async () => (await this.#leader.ask("PUT", path, mark)).status === 200,
+      async () => (await this.#leader.ask("PUT", path, marker)).status === 200,
     );
     // A server that is catching up forwards stale reads, so the mark alone proves nothing.
     const index = await appliedIndex(this.#leader);
     await this.#follower.until("the log", async () => (await appliedIndex(this.#follower)) >= index);
     await this.#follower.until(
       "the mark",
-      async () => (await this.#follower.ask("GET", `${path}?stale&raw`)).text === mark.toString(),
+      async () => (await this.#follower.ask("GET", `${path}?stale&raw`)).text === marker.toString(),
     );
   }
 
@@ -278,7 +278,7 @@ class DifferentialRun {
     this.#counts.differences += found.length;
     if (found.length === 0) return;
     // HTTP reads duplicate the differences in snapshot records.
-    const records = found.filter(({ place }) => !place.startsWith("GET "));
+    const records = found.filter(({ place: fieldPath }) => !fieldPath.startsWith("GET "));
     const title = `request ${this.#counts.requests}: ${what}: ${found.length} differences`;
     this.#options.report(
       [title, ...(records.length > 0 ? records : found).slice(0, shownMax).map(differenceText)].join("\n  "),

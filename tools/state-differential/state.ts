@@ -9,7 +9,7 @@ import { archiveTools } from "../../src/client/operator/archive-tools.ts";
 import { MsgpackReader } from "../../src/wire/msgpack/reader.ts";
 import type { JsonObject, JsonValue } from "../../src/wire/schema/codec.ts";
 import { isJsonArray } from "../../src/wire/schema/collections.ts";
-import { readWholeArchive } from "../../src/wire/snapshot/archive.ts";
+import { readFullArchive } from "../../src/wire/snapshot/archive.ts";
 import { configKinds } from "../../src/wire/structs/config/entry.ts";
 import type { MixedServer } from "../mixed-cluster/servers.ts";
 import { isObject, pools } from "./values.ts";
@@ -83,7 +83,7 @@ const reads = [
 /** Reads a server's own state, also from a follower. */
 export async function stateOf(server: MixedServer): Promise<State> {
   const archive = await server.snapshot("?stale");
-  const { meta, state } = await readWholeArchive(archiveTools, archive);
+  const { meta, state } = await readFullArchive(archiveTools, archive);
   const rows = snapshotRows(state);
   const answers = await Promise.all(
     reads.map(async (path) => ({

@@ -27,15 +27,15 @@ function indexed<T>(answer: Answer | undefined): Indexed<T> | undefined {
 /** Starts the clients, which use the servers' default token. */
 export function startHealthClients(servers: Servers, rng: Rng): HealthClients {
   const ways = rng.fork("ways");
-  const ask = async (request: Request): Promise<Answer | undefined> => {
+  const send = async (request: Request): Promise<Answer | undefined> => {
     const { address } = servers.endpoint(1 + ways.below(servers.count));
     const answer = await exchange({ address, port: httpPort }, request, timeoutMs);
     return answer.kind === "answer" && answer.status === 200 ? answer : undefined;
   };
   const put = (path: string, body: unknown): Promise<unknown> =>
-    ask({ method: "PUT", path, body: JSON.stringify(body) });
+    send({ method: "PUT", path, body: JSON.stringify(body) });
   const get = (path: string): Promise<Answer | undefined> =>
-    ask({ method: "GET", path: path + (ways.chance(1, 2) ? "&stale" : "") });
+    send({ method: "GET", path: path + (ways.chance(1, 2) ? "&stale" : "") });
   return new HealthClients(
     {
       sleep: (ms) => Bun.sleep(ms),

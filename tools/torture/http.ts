@@ -79,8 +79,8 @@ export function parseResponse(received: Buffer, isClosed: boolean): Answer | und
   if (!Number.isInteger(status)) return undefined;
   const body = received.subarray(headEnd + 4);
   if (/^transfer-encoding:\s*chunked/im.test(head)) {
-    const whole = joinChunks(body);
-    return whole === undefined ? undefined : { status, head, body: whole };
+    const joined = joinChunks(body);
+    return joined === undefined ? undefined : { status, head, body: joined };
   }
   const length = /^content-length:\s*(\d+)/im.exec(head)?.[1];
   if (length === undefined) return isClosed ? { status, head, body: body.toString() } : undefined;

@@ -25,11 +25,11 @@ export function damageRaftFile(dataDir: string, rng: Rng): string {
   }
 }
 
-/** Removes `raft`, or with `isWhole` everything but the node ID. Returns a description. */
-export function wipe(dataDir: string, isWhole: boolean): string {
-  const names = isWhole ? readdirSync(dataDir).filter((name) => name !== "node-id") : ["raft"];
+/** Removes `raft`, or with `isComplete` everything but the node ID. Returns a description. */
+export function wipe(dataDir: string, isComplete: boolean): string {
+  const names = isComplete ? readdirSync(dataDir).filter((name) => name !== "node-id") : ["raft"];
   for (const name of names) rmSync(join(dataDir, name), { recursive: true });
-  return isWhole ? "removed all but node-id" : "removed raft";
+  return isComplete ? "removed all but node-id" : "removed raft";
 }
 
 function listFiles(folder: string): readonly string[] {

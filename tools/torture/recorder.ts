@@ -64,14 +64,22 @@ export class Recorder implements Disposable {
   }
 
   /** Runs an operation on `endpoint` and records its outcome. Server and network failures do not reject. */
-  async operate(endpoint: Endpoint, asked: OperationRequest): Promise<Operation> {
+  async operate(endpoint: Endpoint, requested: OperationRequest): Promise<Operation> {
     const { server, incarnation } = endpoint;
     const startUs = Math.floor(this.nowUs());
-    const request = toRequest(asked.key, asked.action);
+    const request = toRequest(requested.key, requested.action);
     const outcome = await exchange({ address: endpoint.address, port: httpPort }, request, this.#timeoutMs);
-    const result = toResult(asked.action, outcome);
+    const result = toResult(requested.action, outcome);
     const endUs = Math.ceil(this.nowUs());
-    const operation: Operation = { kind: "operation", ...asked, server, incarnation, startUs, endUs, result };
+    const operation: Operation = {
+      kind: "operation",
+      ...requested,
+      server,
+      incarnation,
+      startUs,
+      endUs,
+      result,
+    };
     this.#operations.push(operation);
     this.#add(renderRecord(operation));
     return operation;

@@ -148,13 +148,13 @@ function openNetwork({ servers, hasEtcd }: RunOptions, faults: readonly FaultNam
   return isCut ? namespaceNetwork(hostCount) : loopbackNetwork(hostCount);
 }
 
-interface Surroundings {
+interface Runtime {
   readonly names: readonly FaultName[];
   readonly network: TestNetwork;
   readonly etcd: Awaited<ReturnType<typeof startMembers>> | undefined;
 }
 
-function createServers(options: RunOptions, { names, network, etcd }: Surroundings): Servers {
+function createServers(options: RunOptions, { names, network, etcd }: Runtime): Servers {
   return new Servers({
     engineFlags: etcd && ((number) => etcdFlags(etcd, number)),
     count: options.servers,

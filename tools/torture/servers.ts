@@ -236,11 +236,11 @@ export class Servers implements AsyncDisposable {
   /** Writes each server's output to `server-N.log` in `folder`. */
   keepOutput(folder: string): void {
     for (const number of this.numbers())
-      writeFileSync(join(folder, `server-${number}.log`), this.wholeOutput(number));
+      writeFileSync(join(folder, `server-${number}.log`), this.fullOutput(number));
   }
 
   /** Returns the output of all incarnations of a server. */
-  wholeOutput(number: number): string {
+  fullOutput(number: number): string {
     const { agent, earlier } = this.#slot(number);
     return earlier + (agent?.output() ?? "");
   }

@@ -8,7 +8,7 @@
 import { join } from "node:path";
 import { must, unreachable } from "../../src/lib/assert.ts";
 import type { Rng } from "../../src/lib/rng.ts";
-import { readEndMark } from "../../src/runtime/raft-store/end-mark.ts";
+import { readEndMarker } from "../../src/runtime/raft-store/end-marker.ts";
 import { logFolderOf } from "../../src/runtime/raft-store/journal-file.ts";
 import type { QuorumDiagnosis } from "../../src/wire/structs/quorum.ts";
 import { until } from "../../test/support/cluster.ts";
@@ -246,7 +246,7 @@ export class StorageFaults {
 
   /** Reports whether the stopped servers have no entry of a later leader, so that `leader` has all that they had. */
   #hasLedThroughout(leader: Leader, stopped: readonly number[]): boolean {
-    return stopped.every((number) => readEndMark(this.#logFolder(number))?.end.term === leader.term);
+    return stopped.every((number) => readEndMarker(this.#logFolder(number))?.end.term === leader.term);
   }
 
   /** Returns the leader if all servers follow it, none is under repair, and the voters can spare one. */
@@ -278,6 +278,6 @@ export class StorageFaults {
   }
 
   #logged(number: number, text: string): number {
-    return this.#servers.wholeOutput(number).split(text).length - 1;
+    return this.#servers.fullOutput(number).split(text).length - 1;
   }
 }

@@ -18,21 +18,21 @@ export interface UsersDeps {
 /** Starts the ACL clients. */
 export function startUsers({ servers, recorder, rng }: UsersDeps): AclClients {
   const ways = rng.fork("ways");
-  const ask = (request: Request): ReturnType<typeof exchange> => {
+  const send = (request: Request): ReturnType<typeof exchange> => {
     const { address } = servers.endpoint(1 + ways.below(servers.count));
     return exchange({ address, port: httpPort }, request, timeoutMs);
   };
   /** Uses the servers' default token. */
   const manage = async (method: Request["method"], path: string, given?: unknown): Promise<unknown> => {
     const body = given === undefined ? {} : { body: JSON.stringify(given) };
-    const answer = await ask({ method, path: `/v1/acl/${path}`, ...body });
+    const answer = await send({ method, path: `/v1/acl/${path}`, ...body });
     return answer.kind === "answer" && answer.status === 200 ? JSON.parse(answer.body) : undefined;
   };
   const use = async ({ key, secret, action }: AclRequest): Promise<boolean | undefined> => {
     const path = `/v1/kv/${key}${action === "stale" || action === "consistent" ? `?${action}` : ""}`;
     const request =
       action === "write" ? ({ method: "PUT", body: "x" } as const) : ({ method: "GET" } as const);
-    const answer = await ask({ ...request, path, secret });
+    const answer = await send({ ...request, path, secret });
     if (answer.kind !== "answer") return undefined;
     if (answer.status === 403 && refusal.test(answer.body)) return false;
     return answer.status === 200 || (answer.status === 404 && action !== "write") ? true : undefined;

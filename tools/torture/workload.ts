@@ -199,8 +199,8 @@ class LockClient {
 
   async #operate(key: string, action: Action): Promise<Operation["result"]> {
     const { recorder } = this.#deps;
-    const asked = { client: this.#me.client, key, action };
-    return (await recorder.operate(pick(this.#deps, this.#rng, this.#me.client), asked)).result;
+    const requested = { client: this.#me.client, key, action };
+    return (await recorder.operate(pick(this.#deps, this.#rng, this.#me.client), requested)).result;
   }
 
   /**

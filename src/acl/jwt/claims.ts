@@ -126,15 +126,15 @@ function failKind(source: string, kind: string): never {
 
 /** Looks up a claim by name, or by JSON pointer (RFC 6901) if `source` starts with "/". */
 function claimAt(claims: JsonObject, source: string): JsonValue {
-  if (!source.startsWith("/")) return own(claims, source);
+  if (!source.startsWith("/")) return ownProperty(claims, source);
   const names = source
     .slice(1)
     .split("/")
     .map((name) => name.replaceAll("~1", "/").replaceAll("~0", "~"));
-  return names.reduce<JsonValue>(own, claims);
+  return names.reduce<JsonValue>(ownProperty, claims);
 }
 
-function own(within: JsonValue, name: string): JsonValue {
+function ownProperty(within: JsonValue, name: string): JsonValue {
   if (typeof within !== "object" || within === null || !Object.hasOwn(within, name)) return null;
   return (within as JsonObject)[name] ?? null;
 }

@@ -50,8 +50,8 @@ export function readSignedLogin(shown: string, settings: AwsSettings): SignedLog
     throw new LoginError("iam_http_request_method must be POST");
   const target = targetOf(url, "STS", settings.STSEndpoint);
   const body = part("iam_request_body");
-  const asked = fieldsOf(body, "iam_request_body error");
-  if (asked.get("Action") !== "GetCallerIdentity" || !onlyHas(asked, ["Action", "Version"]))
+  const parameters = fieldsOf(body, "iam_request_body error");
+  if (parameters.get("Action") !== "GetCallerIdentity" || !onlyHas(parameters, ["Action", "Version"]))
     throw new LoginError("iam_request_body error: the only action must be GetCallerIdentity");
   checkAmazonHeaders(headers, settings.AllowedSTSHeaderValues);
   const details = settings.EnableIAMEntityDetails ? detailsRequest(headers, settings) : undefined;
@@ -75,10 +75,12 @@ function detailsRequest(outer: Headers, settings: AwsSettings): SignedLogin["det
   const body = only(entityHeader("Body"));
   const target = targetOf(url, "IAM", settings.IAMEndpoint);
   const errorPrefix = `iam_request_headers[${entityHeader("Body")}] error`;
-  const asked = fieldsOf(body, errorPrefix);
-  const isUser = asked.get("Action") === "GetUser" && onlyHas(asked, ["Action", "Version", "UserName"]);
-  const isRole = asked.get("Action") === "GetRole" && onlyHas(asked, ["Action", "Version", "RoleName"]);
-  if (!(isUser && asked.has("UserName")) && !(isRole && asked.has("RoleName")))
+  const parameters = fieldsOf(body, errorPrefix);
+  const isUser =
+    parameters.get("Action") === "GetUser" && onlyHas(parameters, ["Action", "Version", "UserName"]);
+  const isRole =
+    parameters.get("Action") === "GetRole" && onlyHas(parameters, ["Action", "Version", "RoleName"]);
+  if (!(isUser && parameters.has("UserName")) && !(isRole && parameters.has("RoleName")))
     throw new LoginError(`${errorPrefix}: the request must be for exactly one user or role`);
   checkServerId(headers, settings.ServerIDHeaderValue);
   return { url: target, headers: sentHeaders(headers, url), body, action: isUser ? "GetUser" : "GetRole" };

@@ -32,8 +32,8 @@ test.each([
 });
 
 test("the configured endpoint is used, with the signed Host header", () => {
-  const own = awsSettings({ ...principals, STSEndpoint: "http://127.0.0.1:1/" });
-  const { whoami, details } = readSignedLogin(awsBearerToken(), own);
+  const local = awsSettings({ ...principals, STSEndpoint: "http://127.0.0.1:1/" });
+  const { whoami, details } = readSignedLogin(awsBearerToken(), local);
   expect(whoami).toEqual({
     url: "http://127.0.0.1:1/",
     headers: {

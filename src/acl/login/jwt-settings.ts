@@ -131,8 +131,8 @@ export function checkLeewayUnits(settings: JwtSettings): void {
 
 /** Converts leeways from nanoseconds to seconds. 0 selects the default; a negative value disables the leeway. */
 export function claimRules(settings: JwtSettings): ClaimRules {
-  const seconds = (leeway: number, usual: number): number =>
-    leeway === 0 ? usual : Math.max(0, leeway / 1e9);
+  const seconds = (leeway: number, fallback: number): number =>
+    leeway === 0 ? fallback : Math.max(0, leeway / 1e9);
   return {
     issuer: settings.BoundIssuer,
     audiences: settings.BoundAudiences,

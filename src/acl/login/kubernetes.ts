@@ -101,9 +101,9 @@ export class ServiceAccountIdentities {
   /** `found` is the ServiceAccount object from the API server. */
   of(account: ServiceAccount, found: JsonObject): Identity {
     const annotations = objectAt(objectAt(found, "metadata"), "annotations");
-    const own = Object.hasOwn(annotations, nameAnnotation) ? annotations[nameAnnotation] : undefined;
+    const annotated = Object.hasOwn(annotations, nameAnnotation) ? annotations[nameAnnotation] : undefined;
     const { namespace, uid } = account;
-    const name = typeof own === "string" ? own : account.name;
+    const name = typeof annotated === "string" ? annotated : account.name;
     return this.#fields.identity(
       { serviceaccount: { namespace, name, uid } },
       {

@@ -14,7 +14,7 @@ function by(texts: readonly string[], defaultPolicy: "allow" | "deny" = "deny"):
   return ruleAuthorizer({ accessor: "a", policies, defaultPolicy, keyListPolicy: true });
 }
 
-const questions: readonly {
+const requests: readonly {
   readonly rules: readonly string[];
   readonly yes?: readonly (readonly [Permission, string?])[];
   readonly no?: readonly (readonly [Permission, string?])[];
@@ -80,7 +80,7 @@ const questions: readonly {
 ];
 
 describe("a token may", () => {
-  for (const { rules, yes = [], no = [] } of questions) {
+  for (const { rules, yes = [], no = [] } of requests) {
     const authorizer = by(rules);
     test.each(yes.map(([right, name]) => [right, name] as const))(
       `do %s on %p by ${rules.join(" + ")}`,

@@ -4,7 +4,7 @@ import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
 import { resources, type Permission } from "../../wire/acl/permission.ts";
 import { ruleAuthorizer, type RuleAuthorizerInput } from "./authorizer.ts";
 import { isPlain } from "./blocks.ts";
-import { explain, type AclQuestion } from "./explain.ts";
+import { explain, type PermissionQuery } from "./explain.ts";
 import { parseRules } from "./parse.ts";
 import { renderRule } from "./render.ts";
 import { levels, type Rule, type RuleResource } from "./rule-set.ts";
@@ -105,7 +105,7 @@ test("rules round-trip through rendering and parsing", () => {
 });
 
 test("applying an explanation grants the permission", () => {
-  const question = fc.record({
+  const query = fc.record({
     right: fc.constantFrom(...permissions),
     name: fc.constantFrom(...names),
     names: fc.constantFrom("one" as const, "all" as const),
@@ -114,20 +114,20 @@ test("applying an explanation grants the permission", () => {
   fc.assert(
     fc.property(
       sets,
-      question,
+      query,
       fc.constantFrom("allow", "deny"),
       (policies, { right, name, names }, defaultPolicy) => {
         const resource = right.slice(0, right.indexOf(":")) as RuleResource;
-        const asked: AclQuestion = isPlain(resource)
+        const request: PermissionQuery = isPlain(resource)
           ? { right, name: "", names: "one" }
           : { right, name: right.startsWith("key:") ? utf8ByteString(name) : name, names };
         const may = (sources: readonly (readonly Rule[])[]): boolean => {
           const authorizer = ruleAuthorizer(inputOf(sources, defaultPolicy));
-          return asked.names === "all"
-            ? authorizer.mayAll(right, asked.name)
-            : authorizer.may(right, asked.name);
+          return request.names === "all"
+            ? authorizer.mayAll(right, request.name)
+            : authorizer.may(right, request.name);
         };
-        const verdict = explain(inputOf(policies, defaultPolicy), asked);
+        const verdict = explain(inputOf(policies, defaultPolicy), request);
         expect(verdict.Allowed === "yes").toBe(may(policies));
         const blockingRules = new Set((verdict.InTheWay ?? []).map((rule) => rule.Rule));
         const cleared = policies.map((rules) => rules.filter((rule) => !blockingRules.has(renderRule(rule))));

@@ -10,21 +10,21 @@ import type { Level, PolicyRules, Rule } from "./rule-set.ts";
 import { grants } from "./rule-table.ts";
 
 /** A permission check. Key names are byte strings. */
-export interface AclQuestion {
+export interface PermissionQuery {
   readonly right: Permission;
   readonly name: string;
   /** `all` checks every name with the prefix `name`; `any` requires one match. */
   readonly names: "one" | "all" | "any";
 }
 
-export function explain(input: RuleAuthorizerInput, asked: AclQuestion): AclVerdict {
-  const question = plainQuestion(asked);
-  const { right, name, names } = question;
+export function explain(input: RuleAuthorizerInput, request: PermissionQuery): AclVerdict {
+  const query = normalizeQuery(request);
+  const { right, name, names } = query;
   const authorizer = new RuleAuthorizer(input);
-  const isAllowed = answer(authorizer, question);
+  const isAllowed = answer(authorizer, query);
   const isPartly = !isAllowed && names === "all" && authorizer.maySome(right, name);
-  const deciding = needsNoRule(input, right) ? undefined : decidingRule(authorizer, question, isAllowed);
-  const missing = isAllowed ? undefined : missingRules(input, question);
+  const deciding = needsNoRule(input, right) ? undefined : decidingRule(authorizer, query, isAllowed);
+  const missing = isAllowed ? undefined : missingRules(input, query);
   return {
     Right: right,
     Name: shown(right, name),
@@ -37,9 +37,9 @@ export function explain(input: RuleAuthorizerInput, asked: AclQuestion): AclVerd
 }
 
 /** Rewrites checks on the wildcard intention the way the authorizer evaluates them. */
-function plainQuestion(question: AclQuestion): AclQuestion {
-  const { right, name, names } = question;
-  if (names !== "one" || name !== "*" || !right.startsWith("intention:")) return question;
+function normalizeQuery(query: PermissionQuery): PermissionQuery {
+  const { right, name, names } = query;
+  if (names !== "one" || name !== "*" || !right.startsWith("intention:")) return query;
   return { right, name: "", names: right === "intention:write" ? "all" : "any" };
 }
 
@@ -47,7 +47,7 @@ function needsNoRule({ keyListPolicy }: RuleAuthorizerInput, right: Permission):
   return right === "key:list" && !keyListPolicy;
 }
 
-function answer(authorizer: RuleAuthorizer, { right, name, names }: AclQuestion): boolean {
+function answer(authorizer: RuleAuthorizer, { right, name, names }: PermissionQuery): boolean {
   if (names === "one") return authorizer.may(right, name);
   return names === "all" ? authorizer.mayAll(right, name) : authorizer.maySome(right, name);
 }
@@ -55,7 +55,7 @@ function answer(authorizer: RuleAuthorizer, { right, name, names }: AclQuestion)
 /** Returns the deciding rule, or `undefined` if the default policy decides. */
 function decidingRule(
   { tables }: RuleAuthorizer,
-  { right, name, names }: AclQuestion,
+  { right, name, names }: PermissionQuery,
   isAllowed: boolean,
 ): MergedRule | undefined {
   const { resource, level } = needs[right];
@@ -75,8 +75,8 @@ interface Missing {
 }
 
 /** Computes the rules to add, and the deny rules to remove because nothing can override them. */
-function missingRules(input: RuleAuthorizerInput, question: AclQuestion): Missing {
-  const isBlocking = (rule: Rule): boolean => isBlockingDeny(rule, question);
+function missingRules(input: RuleAuthorizerInput, query: PermissionQuery): Missing {
+  const isBlocking = (rule: Rule): boolean => isBlockingDeny(rule, query);
   const blockingRules = input.policies.flatMap((policy) =>
     policy.rules.rules.filter(isBlocking).map((rule) => named(policy, rule)),
   );
@@ -85,12 +85,12 @@ function missingRules(input: RuleAuthorizerInput, question: AclQuestion): Missin
     rules: { rules: policy.rules.rules.filter((rule) => !isBlocking(rule)) },
   }));
   const authorizer = new RuleAuthorizer({ ...input, policies });
-  if (answer(authorizer, question)) return { rules: [], blockingRules };
-  return { rules: grantingRules(authorizer, question), blockingRules };
+  if (answer(authorizer, query)) return { rules: [], blockingRules };
+  return { rules: grantingRules(authorizer, query), blockingRules };
 }
 
 /** Returns true for a deny rule with the same name as a rule that would be added. */
-function isBlockingDeny(rule: Rule, { right, name, names }: AclQuestion): boolean {
+function isBlockingDeny(rule: Rule, { right, name, names }: PermissionQuery): boolean {
   const { resource } = needs[right];
   const isService = resource === "intention";
   if (rule.resource !== (isService ? "service" : resource)) return false;
@@ -102,7 +102,7 @@ function isBlockingDeny(rule: Rule, { right, name, names }: AclQuestion): boolea
   return rule.name === its && rule.scope === "exact";
 }
 
-function grantingRules(authorizer: RuleAuthorizer, { right, name, names }: AclQuestion): readonly Rule[] {
+function grantingRules(authorizer: RuleAuthorizer, { right, name, names }: PermissionQuery): readonly Rule[] {
   const need = needs[right];
   const table = authorizer.tables[need.resource];
   if (names === "one") {
@@ -111,14 +111,14 @@ function grantingRules(authorizer: RuleAuthorizer, { right, name, names }: AclQu
     return [grantingRule(authorizer, need, { name, isPrefix })];
   }
   if (names === "any") return [grantingRule(authorizer, need, { name: nameToFill, isPrefix: false })];
-  const whole = grantingRule(authorizer, need, { name, isPrefix: true });
+  const prefixRule = grantingRule(authorizer, need, { name, isPrefix: true });
   const base = table.ruleBelow(name);
   const exceptions = table
     .rulesIn(name)
     .filter((rule) => !grants(rule.level, need.level) && !(rule.isPrefix && rule.name === name))
     .map((rule) => grantingRule(authorizer, need, rule));
-  const isWholeGiven = base === undefined ? authorizer.isDefaultAllow : grants(base.level, need.level);
-  return isWholeGiven ? exceptions : [whole, ...exceptions];
+  const isPrefixGranted = base === undefined ? authorizer.isDefaultAllow : grants(base.level, need.level);
+  return isPrefixGranted ? exceptions : [prefixRule, ...exceptions];
 }
 
 /** Builds a rule that grants the needed level for a name and changes nothing else. */
@@ -130,8 +130,8 @@ function grantingRule(
   const scope = isPrefix ? "prefix" : "exact";
   if (resource === "intention") {
     const service = isPrefix ? tables.service.ruleBelow(name) : tables.service.ruleFor(name);
-    const own: Level = service?.level ?? (isDefaultAllow ? "write" : "deny");
-    return { resource: "service", scope, name, level: own, intentions: level };
+    const serviceLevel: Level = service?.level ?? (isDefaultAllow ? "write" : "deny");
+    return { resource: "service", scope, name, level: serviceLevel, intentions: level };
   }
   if (isPlain(resource)) return { resource, scope: "all", name: "", level };
   return { resource, scope, name: shown(`${resource}:read`, name), level };

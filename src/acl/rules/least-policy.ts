@@ -9,7 +9,7 @@
  * Writes are merged only within key folders. Nothing is merged across a denied check.
  */
 import { displayText, type ByteString } from "../../lib/bytes/byte-string.ts";
-import type { AclNote } from "../recorder.ts";
+import type { RecordedPermission } from "../recorder.ts";
 import { needs } from "./authorizer.ts";
 import { isPlain } from "./blocks.ts";
 import { levels, type Level, type Rule, type RuleResource } from "./rule-set.ts";
@@ -22,10 +22,13 @@ export interface MergeOptions {
 }
 
 /** Returns sorted rules for the allowed checks. */
-export function leastPrivilegeRules(notes: readonly AclNote[], { namesMin }: MergeOptions): readonly Rule[] {
+export function leastPrivilegeRules(
+  permissions: readonly RecordedPermission[],
+  { namesMin }: MergeOptions,
+): readonly Rule[] {
   const wanted = new GrantSet();
-  for (const note of notes) if (note.isAllowed) wanted.add(note);
-  if (namesMin !== undefined) wanted.join(namesMin, denials(notes));
+  for (const permission of permissions) if (permission.isAllowed) wanted.add(permission);
+  if (namesMin !== undefined) wanted.join(namesMin, denials(permissions));
   return wanted.rules();
 }
 
@@ -40,7 +43,7 @@ interface Grant {
 class GrantSet {
   readonly #wants = new Map<string, Grant>();
 
-  add({ right, name, names }: AclNote): void {
+  add({ right, name, names }: RecordedPermission): void {
     const { resource, level } = needs[right];
     // An "any" check is satisfied by the name in another note.
     if (names === "any") return;
@@ -110,9 +113,9 @@ interface Denial {
   readonly level: Level;
 }
 
-function denials(notes: readonly AclNote[]): readonly Denial[] {
-  return notes
-    .filter((note) => !note.isAllowed)
+function denials(permissions: readonly RecordedPermission[]): readonly Denial[] {
+  return permissions
+    .filter((permission) => !permission.isAllowed)
     .map(({ right, name }) => {
       const { resource, level } = needs[right];
       return { resource, level, name: resource === "key" ? displayText(name as ByteString) : name };

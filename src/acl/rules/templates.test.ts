@@ -9,7 +9,7 @@ const use = (name: string, Name?: string): TemplateUse => ({
   TemplateVariables: Name === undefined ? null : { Name },
 });
 
-const questions = [
+const requests = [
   ["acl:write", ""],
   ["agent:read", "x"],
   ["key:read", "x"],
@@ -37,7 +37,7 @@ test.each<[TemplateUse, string]>([
   expect(templateUseProblem(given)).toBeUndefined();
   const policies = [{ id: "", name: "", rules: parseStoredRules(templatedPolicy(given)?.rules ?? "") }];
   const rights = ruleAuthorizer({ accessor: "", policies, defaultPolicy: "deny", keyListPolicy: false });
-  const allowed = questions.filter(([right, name]) => rights.may(right, name));
+  const allowed = requests.filter(([right, name]) => rights.may(right, name));
   expect(allowed.map((one) => one.join(" ").trim()).join(", ")).toBe(granted);
 });
 

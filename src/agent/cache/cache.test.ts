@@ -251,10 +251,10 @@ describe("an entry without background refresh", () => {
 
   test.each([{ MaxAge: 9e9 }, { MustRevalidate: true }])("is refetched for %j", async (options) => {
     const world = await cached();
-    const asked = world.datacenters(options);
+    const requested = world.datacenters(options);
     await settled();
     await world.answer(["dc1", "dc2"]);
-    expect(await asked).toEqual({ reply: ["dc1", "dc2"], isHit: false, ageMs: 0 });
+    expect(await requested).toEqual({ reply: ["dc1", "dc2"], isHit: false, ageMs: 0 });
   });
 
   test("is served stale on error within StaleIfError", async () => {

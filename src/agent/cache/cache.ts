@@ -51,7 +51,7 @@ type AnyEntry = CacheEntry<CacheableRequest, unknown>;
 interface CacheSlot {
   readonly entry: AnyEntry;
   /** Time of the last request, or -Infinity for an entry that was only watched. */
-  askedAtMs: number;
+  requestedAtMs: number;
 }
 
 export class AgentCache {
@@ -96,7 +96,7 @@ export class AgentCache {
       const known = this.#revisions?.of(request.Token);
       const revision = known instanceof Promise ? await known : known;
       const entry = this.#entryFor(type, request);
-      entry.noteRevision(revision);
+      entry.recordRevision(revision);
       epoch ??= entry.epoch;
       if (isFirst) deadlineMs = Math.min(deadlineMs, clock.monotonicMs() + entry.waitMaxMs);
       const isReplaced = entry.epoch > epoch && entry.value !== undefined;
@@ -178,21 +178,21 @@ export class AgentCache {
   }
 
   /** Does not block. If the servers must resolve the token, the result applies from the next check. */
-  #checkTokenRevision(entry: { noteRevision(revision: Revision): void }, token: string): void {
+  #checkTokenRevision(entry: { recordRevision(revision: Revision): void }, token: string): void {
     const known = this.#revisions?.of(token);
-    if (!(known instanceof Promise)) entry.noteRevision(known);
+    if (!(known instanceof Promise)) entry.recordRevision(known);
   }
 
   #newSlot<Q extends CacheableRequest, R>(type: CacheType<Q, R>, request: Q): CacheSlot {
     const entry = new CacheEntry(this.#deps, type, request);
-    return { entry: entry as unknown as AnyEntry, askedAtMs: Number.NEGATIVE_INFINITY };
+    return { entry: entry as unknown as AnyEntry, requestedAtMs: Number.NEGATIVE_INFINITY };
   }
 
   /** An entry that was also requested recently stays cached. */
   #unfollow(key: string, slot: CacheSlot): void {
     if (this.#followed.get(key) !== slot) return;
     this.#followed.delete(key);
-    if (slot.askedAtMs > this.#deps.clock.monotonicMs() - idleMs) {
+    if (slot.requestedAtMs > this.#deps.clock.monotonicMs() - idleMs) {
       this.#entries.set(key, slot);
       this.#sweepLater();
     } else slot.entry.end();
@@ -200,10 +200,10 @@ export class AgentCache {
 
   #entryFor<Q extends CacheableRequest, R>(type: CacheType<Q, R>, request: Q): CacheEntry<Q, R> {
     const key = keyOf(type, request);
-    const askedAtMs = this.#deps.clock.monotonicMs();
+    const requestedAtMs = this.#deps.clock.monotonicMs();
     const followed = this.#followed.get(key);
     if (followed !== undefined) {
-      followed.askedAtMs = askedAtMs;
+      followed.requestedAtMs = requestedAtMs;
       return followed.entry as unknown as CacheEntry<Q, R>;
     }
     const known = this.#entries.get(key);
@@ -211,11 +211,11 @@ export class AgentCache {
       // Reinserts to keep the map in LRU order.
       this.#entries.delete(key);
       this.#entries.set(key, known);
-      known.askedAtMs = askedAtMs;
+      known.requestedAtMs = requestedAtMs;
       return known.entry as unknown as CacheEntry<Q, R>;
     }
     const slot = this.#newSlot(type, request);
-    slot.askedAtMs = askedAtMs;
+    slot.requestedAtMs = requestedAtMs;
     this.#entries.set(key, slot);
     this.#evict();
     this.#sweepLater();
@@ -241,8 +241,8 @@ export class AgentCache {
 
   #evict(): void {
     const oldestMs = this.#deps.clock.monotonicMs() - idleMs;
-    for (const [key, { entry, askedAtMs }] of this.#entries) {
-      if (this.#entries.size <= entriesMax && askedAtMs > oldestMs) break;
+    for (const [key, { entry, requestedAtMs }] of this.#entries) {
+      if (this.#entries.size <= entriesMax && requestedAtMs > oldestMs) break;
       this.#entries.delete(key);
       entry.end();
       this.#deps.metrics.count("cache.evict_expired");

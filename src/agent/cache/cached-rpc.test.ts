@@ -7,32 +7,32 @@ import { CachedRpc } from "./cached-rpc.ts";
 const stale = { ...healthServiceNodes.request.zero, AllowStale: true };
 
 function world(useCache: boolean): { readonly asked: string[]; readonly rpc: CachedRpc } {
-  const asked: string[] = [];
+  const requests: string[] = [];
   const direct = {
-    call: ({ name }: { name: string }) => Promise.resolve(void asked.push(`server ${name}`)),
-    callNow: ({ name }: { name: string }) => void asked.push(`now ${name}`),
-    keep: ({ name }: { name: string }) => void asked.push(`keep ${name}`),
+    call: ({ name }: { name: string }) => Promise.resolve(void requests.push(`server ${name}`)),
+    callNow: ({ name }: { name: string }) => void requests.push(`now ${name}`),
+    keep: ({ name }: { name: string }) => void requests.push(`keep ${name}`),
   } as unknown as Rpc;
   const cache = {
     peek: ({ name }: { name: string }, { MaxAge }: { MaxAge: number }) =>
-      void asked.push(`peek ${name} ${MaxAge}`),
+      void requests.push(`peek ${name} ${MaxAge}`),
     get: ({ name }: { name: string }, { MaxAge }: { MaxAge: number }) => {
-      asked.push(`cache ${name} ${MaxAge}`);
+      requests.push(`cache ${name} ${MaxAge}`);
       return Promise.resolve({ reply: undefined, isHit: true, ageMs: 0 });
     },
   } as unknown as AgentCache;
-  return { asked, rpc: new CachedRpc(direct, cache, () => ({ useCache, cacheMaxAgeMs: 5 })) };
+  return { asked: requests, rpc: new CachedRpc(direct, cache, () => ({ useCache, cacheMaxAgeMs: 5 })) };
 }
 
 test("serves cacheable RPCs from the cache if the caller allows stale reads", async () => {
-  const { asked, rpc } = world(true);
+  const { asked: requests, rpc } = world(true);
   rpc.callNow(healthServiceNodes, stale);
   rpc.keep(healthServiceNodes, stale);
   await rpc.call(healthServiceNodes, stale);
   await rpc.call(healthServiceNodes, { ...stale, AllowStale: false });
   await rpc.call(catalogNodeServices, { ...catalogNodeServices.request.zero, AllowStale: true });
   await rpc.call(catalogNodes, { ...catalogNodes.request.zero, AllowStale: true });
-  expect(asked).toEqual([
+  expect(requests).toEqual([
     "peek health-services 5000000",
     "peek health-services 5000000",
     "cache health-services 5000000",
@@ -43,11 +43,11 @@ test("serves cacheable RPCs from the cache if the caller allows stale reads", as
 });
 
 test("sends everything to the servers when disabled", async () => {
-  const { asked, rpc } = world(false);
+  const { asked: requests, rpc } = world(false);
   rpc.callNow(healthServiceNodes, stale);
   rpc.keep(healthServiceNodes, stale);
   await rpc.call(healthServiceNodes, stale);
-  expect(asked).toEqual([
+  expect(requests).toEqual([
     "now Health.ServiceNodes",
     "keep Health.ServiceNodes",
     "server Health.ServiceNodes",

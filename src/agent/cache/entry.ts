@@ -75,7 +75,7 @@ export class CacheEntry<Q extends CacheableRequest, R> {
   }
 
   /** Withholds and refetches the value if the token's permissions have changed since it was fetched. */
-  noteRevision(revision: Revision): void {
+  recordRevision(revision: Revision): void {
     if (revision === undefined || revision === this.#revision) return;
     this.#revision = revision;
     this.#withhold();

@@ -28,9 +28,9 @@ class World {
 
   /** Sends a request and responds with this index. */
   async ask(index: number, LastContact = 0): Promise<void> {
-    const asking = this.rpc.call(healthServiceNodes, web);
+    const pending = this.rpc.call(healthServiceNodes, web);
     this.calls.at(-1)?.resolve(IndexedCheckServiceNodes.make({ Nodes: [], Index: index, LastContact }));
-    await asking;
+    await pending;
   }
 
   endTurn(): void {
@@ -147,8 +147,8 @@ describe("a reply", () => {
 
   test("of an in-process server is passed through", () => {
     const retained = { reply: {}, isCurrent: () => true, [Symbol.dispose]: () => undefined };
-    const own = { keep: () => retained, callNow: () => "now" } as unknown as Rpc;
-    const rpc = new SharedRpc({ rpc: own, clock: new ManualClock(), defer: () => undefined });
+    const local = { keep: () => retained, callNow: () => "now" } as unknown as Rpc;
+    const rpc = new SharedRpc({ rpc: local, clock: new ManualClock(), defer: () => undefined });
     expect(rpc.keep(healthServiceNodes, web)).toBe(retained as never);
     expect(rpc.callNow(healthServiceNodes, web)).toBe("now" as never);
   });

@@ -94,15 +94,15 @@ export class SharedRpc implements Rpc {
   #share<Q, R>(key: string, method: RpcMethod<Q, R>, request: Q): Promise<R> {
     const known = this.#inFlight.get(key);
     if (known !== undefined) return known as Promise<R>;
-    const call = this.#ask(key, method, request);
+    const call = this.#send(key, method, request);
     this.#inFlight.set(key, call);
     return call;
   }
 
-  async #ask<Q, R>(key: string, method: RpcMethod<Q, R>, request: Q): Promise<R> {
+  async #send<Q, R>(key: string, method: RpcMethod<Q, R>, request: Q): Promise<R> {
     try {
       const reply = await this.#deps.rpc.call(method, request);
-      this.#note(key, reply as SharedReply);
+      this.#recordReply(key, reply as SharedReply);
       return reply;
     } finally {
       this.#inFlight.delete(key);
@@ -115,7 +115,7 @@ export class SharedRpc implements Rpc {
     return seen?.turn === this.#turn ? seen : undefined;
   }
 
-  #note(key: string, reply: SharedReply): void {
+  #recordReply(key: string, reply: SharedReply): void {
     const nowMs = this.#deps.clock.monotonicMs();
     this.#forgetOld(nowMs);
     const { Index: index = 0 } = reply;

@@ -170,12 +170,12 @@ export function aliasStatus(
   let found = false;
   for (const check of checks) {
     if (target.node !== "" && target.node.toLowerCase() !== check.Node.toLowerCase()) continue;
-    const own = check.ServiceID === target.serviceId;
-    if (check.ServiceID !== "" && !own) continue;
+    const isOfService = check.ServiceID === target.serviceId;
+    if (check.ServiceID !== "" && !isOfService) continue;
     // An alias of a whole remote node includes that node's aliases.
     const isFollowed = target.serviceId === "" && check.Node !== target.ownNode;
     if (check.ServiceID === "" && check.Type === "alias" && !isFollowed) continue;
-    found ||= own;
+    found ||= isOfService;
     if (check.Status === "critical" || check.Status === "warning") {
       status = check.Status;
       output = `Aliased check ${JSON.stringify(check.Name)} failing: ${check.Output}`;

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
-import { splitHoldNote } from "../../domain/hold-note.ts";
+import { splitHoldNotice } from "../../domain/hold-notice.ts";
 import { silentLog } from "../../lib/log.ts";
 import { noMetrics } from "../../lib/metrics.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
@@ -45,10 +45,10 @@ describe("the damper", () => {
 describe("a damped check", () => {
   function observed(): TestAgent & { readonly lines: string[]; readonly gauges: number[] } {
     const [lines, gauges]: [string[], number[]] = [[], []];
-    const note = (line: string): void => void (/flapping|held/u.test(line) && lines.push(line));
+    const record = (line: string): void => void (/flapping|held/u.test(line) && lines.push(line));
     const gauge = (name: string, value: number): void =>
       void (name.includes("damping") && gauges.push(value));
-    const log = { ...silentLog, info: note, warn: note };
+    const log = { ...silentLog, info: record, warn: record };
     return { ...testAgent({ log, metrics: { ...noMetrics, gauge } }), lines, gauges };
   }
 
@@ -69,9 +69,9 @@ describe("a damped check", () => {
     const parts = observed();
     await addCheck(parts, { ...ttl, Damping });
     expect(await report(parts, ...flaps)).toBe("critical");
-    const { note, rest } = splitHoldNote(parts.agent.state.check("c")?.Output ?? "");
+    const { note: record, rest } = splitHoldNotice(parts.agent.state.check("c")?.Output ?? "");
     const nowMs = parts.clock.wallMs();
-    expect(note).toEqual({
+    expect(record).toEqual({
       status: "critical",
       penalty: 4000,
       untilMs: nowMs + 25_000,

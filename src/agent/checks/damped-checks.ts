@@ -1,6 +1,6 @@
 /** Stands between the runners and the local state, and holds the status of flapping checks that have `Damping`. */
 import type { Clock } from "../../lib/clock.ts";
-import { withHoldNote } from "../../domain/hold-note.ts";
+import { withHoldNotice } from "../../domain/hold-notice.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Metrics } from "../../lib/metrics.ts";
 import { dampingRule, type CheckDamping } from "../../wire/definitions/check-damping.ts";
@@ -89,8 +89,8 @@ export class DampedChecks {
     if (held === undefined) state.updateCheck(checkId, result.status, result.output);
     else {
       const { untilMs, latestMs, status } = held.hold;
-      const note = { ...held.hold, untilMs: untilMs + held.offsetMs, latestMs: latestMs + held.offsetMs };
-      state.updateCheck(checkId, status, withHoldNote(note, result.output));
+      const notice = { ...held.hold, untilMs: untilMs + held.offsetMs, latestMs: latestMs + held.offsetMs };
+      state.updateCheck(checkId, status, withHoldNotice(notice, result.output));
     }
     if ((before === undefined) === (hold === undefined)) return;
     // The end of a hold may change only the output, which would wait for `check_update_interval`.

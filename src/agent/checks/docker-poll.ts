@@ -43,7 +43,7 @@ class DockerExec {
   /** Creates an exec and returns its ID. */
   async create(command: readonly string[], signal: AbortSignal): Promise<string> {
     const container = this.#container;
-    const reply = await this.#ask("create", signal, {
+    const reply = await this.#send("create", signal, {
       method: "POST",
       path: `/containers/${encodeURIComponent(container)}/exec`,
       body: { AttachStdin: false, AttachStdout: true, AttachStderr: true, Tty: false, Cmd: command },
@@ -66,7 +66,7 @@ class DockerExec {
   /** Returns the output. With `Tty`, the daemon would drop the stderr of a command without a terminal. */
   async start(id: string, signal: AbortSignal): Promise<DockerReply["output"]> {
     const container = this.#container;
-    const reply = await this.#ask("start", signal, {
+    const reply = await this.#send("start", signal, {
       method: "POST",
       path: `/exec/${id}/start`,
       body: { Detach: false, Tty: false },
@@ -87,7 +87,7 @@ class DockerExec {
   }
 
   async exitCode(id: string, signal: AbortSignal): Promise<number> {
-    const reply = await this.#ask("inspect", signal, { method: "GET", path: `/exec/${id}/json` });
+    const reply = await this.#send("inspect", signal, { method: "GET", path: `/exec/${id}/json` });
     switch (reply.status) {
       case 200: {
         const code = this.#field(reply, "inspect", "ExitCode");
@@ -101,7 +101,7 @@ class DockerExec {
     }
   }
 
-  async #ask(
+  async #send(
     step: string,
     signal: AbortSignal,
     request: Omit<DockerRequest, keyof Limits>,

@@ -5,22 +5,22 @@ import type { ServiceDefinition } from "../../wire/definitions/service.ts";
 import { addService, testAgent, type TestAgent } from "../testing/kit.ts";
 
 let world: TestAgent;
-let asked: string[];
-const note =
+let requests: string[];
+const record =
   (status: number) =>
   (probe: {
     readonly url?: string;
     readonly address?: string;
     readonly service?: string;
   }): Promise<never> => {
-    asked.push(probe.url ?? `${probe.address}/${probe.service}`);
+    requests.push(probe.url ?? `${probe.address}/${probe.service}`);
     return Promise.reject(new Error(String(status)));
   };
 
 beforeEach(() => {
-  asked = [];
+  requests = [];
   const exposedPorts = { min: 21_500, max: 21_501 };
-  world = testAgent({ settings: { exposedPorts }, io: { http: note(1), grpc: note(2) } });
+  world = testAgent({ settings: { exposedPorts }, io: { http: record(1), grpc: record(2) } });
 });
 afterEach(() => world.agent.registrar.stop());
 
@@ -51,10 +51,10 @@ const proxy = (Checks: boolean, changes: Partial<ServiceDefinition> = {}): Promi
 
 /** Returns the targets of the next probes, and the exposed ports in the local state. */
 async function checkRoutes(): Promise<readonly unknown[]> {
-  asked = [];
+  requests = [];
   await world.clock.pass(10_000);
   const ports = world.agent.state.checksOf("web", false).map(({ ExposedPort }) => ExposedPort);
-  return [[...new Set(asked)].toSorted(), ports];
+  return [[...new Set(requests)].toSorted(), ports];
 }
 
 const web = [

@@ -102,8 +102,8 @@ export class ExposedChecks implements Disposable {
 
   #portOf(checkId: string): number | undefined {
     const { ports, log } = this.#deps;
-    const own = this.#ports.get(checkId);
-    if (own !== undefined) return own;
+    const assigned = this.#ports.get(checkId);
+    if (assigned !== undefined) return assigned;
     const taken = new Set(this.#ports.values());
     for (let port = ports?.min ?? 1; port <= (ports?.max ?? 0); port += 1) {
       if (taken.has(port)) continue;

@@ -63,11 +63,11 @@ test("a script that cannot be started is critical immediately, whatever the thre
 test("logs each result, and an unchanged status only at debug level", async () => {
   const { agent, clock, catalog } = testAgent();
   const lines: string[] = [];
-  const note =
+  const record =
     (level: string) =>
     (message: string): void =>
       void lines.push(`${level} ${message}`);
-  const log = { ...silentLog, debug: note("debug"), warn: note("warn") };
+  const log = { ...silentLog, debug: record("debug"), warn: record("warn") };
   const results = ["critical", "critical", "critical", "passing", "passing"];
   const runner = new PollRunner(
     { clock, random: () => 0, log, rpc: catalog, io: noIo, state: agent.state, datacenter: "dc1" },

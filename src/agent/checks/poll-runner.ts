@@ -26,7 +26,7 @@ export class PollRunner implements CheckRunner {
   readonly #abort = new AbortController();
   /** Resolves on the first result, or on stop. */
   readonly hasResult: Promise<void>;
-  #noteResult: () => void = () => undefined;
+  #onResult: () => void = () => undefined;
   #timer: Disposable;
   /** The last logged status. */
   #loggedStatus: string | undefined;
@@ -34,7 +34,7 @@ export class PollRunner implements CheckRunner {
   constructor(deps: RunnerDeps, options: PollOptions) {
     this.#deps = deps;
     this.#options = options;
-    this.hasResult = new Promise((resolve) => (this.#noteResult = resolve));
+    this.hasResult = new Promise((resolve) => (this.#onResult = resolve));
     this.#timer = deps.clock.after(deps.random(options.firstMaxMs), () => void this.#runOnce());
   }
 
@@ -45,7 +45,7 @@ export class PollRunner implements CheckRunner {
   stop(): void {
     this.#abort.abort();
     this.#timer[Symbol.dispose]();
-    this.#noteResult();
+    this.#onResult();
   }
 
   /** Uses Consul's messages, which operators search for. An unchanged status is logged at debug level. */
@@ -76,7 +76,7 @@ export class PollRunner implements CheckRunner {
     const status = result.final === true ? result.status : counter.next(result.status);
     this.#log(result.status, status);
     if (status !== undefined) this.#deps.state.updateCheck(checkId, status, result.output);
-    this.#noteResult();
+    this.#onResult();
     if (result.rest !== undefined) {
       await result.rest;
       if (signal.aborted) return;
@@ -143,8 +143,8 @@ export function scriptPoll(io: CheckIo, check: CheckType, outputBytesMax: number
     const text = capturedText(output);
     if (timedOut) {
       const late = `Timed out (${renderDuration(timeoutMs * millisecondNs)}) running check`;
-      const whole = text === "" ? late : `${late}\n\n${text}`;
-      return { status: "critical", output: whole, final: true, rest: gone };
+      const fullOutput = text === "" ? late : `${late}\n\n${text}`;
+      return { status: "critical", output: fullOutput, final: true, rest: gone };
     }
     if (exitCode === 0) return { status: "passing", output: text };
     return { status: exitCode === 1 ? "warning" : "critical", output: text };

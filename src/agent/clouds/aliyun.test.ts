@@ -26,10 +26,10 @@ test("requests are signed as Alibaba Cloud's own library signs them", async () =
 });
 
 test("finds instances by tag", async () => {
-  const asked: URLSearchParams[] = [];
+  const requests: URLSearchParams[] = [];
   const answer = ({ url }: CloudCall): object => {
     const query = new URL(url).searchParams;
-    asked.push(query);
+    requests.push(query);
     const IpAddress = [`10.0.0.${query.get("PageNumber")}`];
     const Instance =
       query.get("PageNumber") === "1"
@@ -45,7 +45,7 @@ test("finds instances by tag", async () => {
   const query =
     "provider=aliyun region=cn-beijing tag_key=consul tag_value=server access_key_id=i access_key_secret=s";
   expect(await discoverAddresses(query, host)).toEqual(["10.0.0.1", "10.0.0.2"]);
-  expect(Object.fromEntries(asked[0] ?? [])).toMatchObject({
+  expect(Object.fromEntries(requests[0] ?? [])).toMatchObject({
     "Tag.1.Key": "consul",
     "Tag.1.Value": "server",
     Status: "Running",

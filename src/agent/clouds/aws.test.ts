@@ -111,9 +111,9 @@ test.each<{ readonly from: string; readonly world: CloudWorld; readonly key: str
 });
 
 test("uses a custom endpoint and the query's keys", async () => {
-  const own = `${query} access_key_id=OWN secret_access_key=S endpoint=https://ec2.test:8443`;
+  const local = `${query} access_key_id=OWN secret_access_key=S endpoint=https://ec2.test:8443`;
   const host = fakeCloudHost({ env: keys, answers: { "POST https://ec2.test:8443/": machines(first) } });
-  expect(await discoverAddresses(own, host)).toEqual(["10.0.0.1"]);
+  expect(await discoverAddresses(local, host)).toEqual(["10.0.0.1"]);
   expect(host.calls[0]?.headers["authorization"]).toContain("Credential=OWN/");
 });
 
@@ -194,7 +194,7 @@ test.each<{ readonly asked?: string; readonly world: CloudWorld; readonly proble
     world: {},
     problem: "the region, access key ID or session token contains invalid characters",
   },
-])("$problem", async ({ asked = query, world, problem }) => {
-  const failure = await rejection(discoverAddresses(asked, fakeCloudHost(world)));
+])("$problem", async ({ asked: request = query, world, problem }) => {
+  const failure = await rejection(discoverAddresses(request, fakeCloudHost(world)));
   expect(failure).toThrow(new DiscoveryError(`discover-aws: ${problem}`));
 });

@@ -44,8 +44,8 @@ function endpointOf(text: string): string {
 }
 
 async function loadCredentials(setting: Setting, host: CloudHost): Promise<AwsCredentials> {
-  const own = credentialsOf(setting, ["access_key_id", "secret_access_key", "session_token"]);
-  const found = own ?? (await findAwsCredentials(host));
+  const configured = credentialsOf(setting, ["access_key_id", "secret_access_key", "session_token"]);
+  const found = configured ?? (await findAwsCredentials(host));
   if (found === undefined)
     throw new DiscoveryError(
       "no AWS credentials: attach an instance role, or set access_key_id and secret_access_key",

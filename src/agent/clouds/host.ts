@@ -163,8 +163,8 @@ export function responseError(call: CloudCall, { status }: HttpReply, reason: st
 
 /** Replaces secrets with "hidden". Matches whole words only, since a short secret may occur inside others. */
 export function redactSecrets(text: string, secrets: readonly string[]): string {
-  const hide = (found: string, start: number, whole: string): string =>
-    /\w/u.test(whole.charAt(start - 1) + whole.charAt(start + found.length)) ? found : "hidden";
+  const hide = (found: string, start: number, matched: string): string =>
+    /\w/u.test(matched.charAt(start - 1) + matched.charAt(start + found.length)) ? found : "hidden";
   return secrets.reduce((left, secret) => (secret === "" ? left : left.replaceAll(secret, hide)), text);
 }
 
@@ -185,8 +185,8 @@ const errorMessagePaths = [
 
 function reasonIn(answer: unknown): string {
   for (const fieldPath of errorMessagePaths) {
-    const said = textAt(answer, ...fieldPath);
-    if (said !== "") return said;
+    const detail = textAt(answer, ...fieldPath);
+    if (detail !== "") return detail;
   }
   return "";
 }

@@ -116,14 +116,14 @@ async function credentialsOf(
   const file = textAt(user, "tokenFile");
   const token = file === "" ? textAt(user, "token") : (await host.readFile(resolvePath(entry, file))).trim();
   const name = textAt(user, "username");
-  const own = {
+  const fromKubeconfig = {
     headers: token === "" && name !== "" ? basicAuthHeader(name, textAt(user, "password")) : bearer(token),
     certificate: await readPem(entry, "client-certificate", host),
     key: await readPem(entry, "client-key", host),
   };
   // As in client-go, static credentials win over the plugin.
-  const hasOwn = token !== "" || name !== "" || own.certificate !== "";
-  return hasOwn || (at(user, "exec") ?? null) === null ? own : fromProgram(entry, cluster, host);
+  const hasOwn = token !== "" || name !== "" || fromKubeconfig.certificate !== "";
+  return hasOwn || (at(user, "exec") ?? null) === null ? fromKubeconfig : fromProgram(entry, cluster, host);
 }
 
 /** Runs an exec credential plugin, as managed clusters use for short-lived tokens. */
@@ -140,7 +140,7 @@ async function fromProgram(
     ...listAt(exec, "args").map(String),
   ];
   const env = listAt(exec, "env").map((one) => [textAt(one, "name"), textAt(one, "value")] as const);
-  const asked = {
+  const request = {
     apiVersion: textAt(exec, "apiVersion"),
     kind: "ExecCredential",
     spec: {
@@ -150,7 +150,7 @@ async function fromProgram(
   };
   const printed = await host.run({
     argv,
-    env: { ...Object.fromEntries(env), KUBERNETES_EXEC_INFO: JSON.stringify(asked) },
+    env: { ...Object.fromEntries(env), KUBERNETES_EXEC_INFO: JSON.stringify(request) },
   });
   const status = at(tryParseJson(printed), "status");
   if (status === undefined) throw new DiscoveryError(`${argv[0]} returned no credentials`);

@@ -200,8 +200,8 @@ test.each<{ readonly asked?: string; readonly world: CloudWorld; readonly proble
     },
     problem: "10.96.0.1 returned status 403: pods is forbidden",
   },
-])("$problem", async ({ asked = "provider=k8s", world, problem }) => {
-  const failure = await rejection(discoverAddresses(asked, fakeCloudHost(world)));
+])("$problem", async ({ asked: request = "provider=k8s", world, problem }) => {
+  const failure = await rejection(discoverAddresses(request, fakeCloudHost(world)));
   expect(failure).toThrow(new DiscoveryError(`discover-k8s: ${problem}`));
 });
 

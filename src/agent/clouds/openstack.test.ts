@@ -64,13 +64,13 @@ test.each<{ readonly asked: string; readonly env?: CloudWorld["env"]; readonly i
     asked: `${tag} auth_url=${cloud}/identity/v2.0/ project_id=p1 token=t1`,
     identity: { methods: ["token"], token: { id: "t1" } },
   },
-])("finds servers by metadata: $asked", async ({ asked, env = {}, identity }) => {
+])("finds servers by metadata: $asked", async ({ asked: request, env = {}, identity }) => {
   const host = fakeCloudHost({ env, answers, headers: { "x-subject-token": "session" } });
-  expect(await discoverAddresses(asked, host)).toEqual(["10.0.0.1", "10.0.0.3"]);
+  expect(await discoverAddresses(request, host)).toEqual(["10.0.0.1", "10.0.0.3"]);
   expect(JSON.parse(host.calls[0]?.body ?? "")).toEqual({ auth: { identity, scope } });
   expect(host.calls[1]?.headers["X-Auth-Token"]).toBe("session");
   expect(host.calls.map(({ tls }) => tls?.skipsVerify)).toEqual(
-    Array.from({ length: 3 }, () => asked.includes("insecure")),
+    Array.from({ length: 3 }, () => request.includes("insecure")),
   );
 });
 
@@ -130,8 +130,8 @@ test.each<{ readonly asked: string; readonly world: CloudWorld; readonly problem
     },
     problem: "127.0.0.1:1 returned status 401: u may not use hidden",
   },
-])("$problem", async ({ asked, world, problem }) => {
-  const failure = await rejection(discoverAddresses(asked, fakeCloudHost(world)));
+])("$problem", async ({ asked: request, world, problem }) => {
+  const failure = await rejection(discoverAddresses(request, fakeCloudHost(world)));
   expect(failure).toThrow(new DiscoveryError(`discover-os: ${problem}`));
 });
 

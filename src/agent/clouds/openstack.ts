@@ -136,7 +136,7 @@ async function scopeOf(settingOrEnv: SettingOrEnv, host: CloudHost): Promise<obj
 
 /** Falls back to the domain that every Keystone has. */
 function domainOf(settingOrEnv: SettingOrEnv, owner: "USER" | "PROJECT"): object {
-  const own = {
+  const configured = {
     id: settingOrEnv("", `OS_${owner}_DOMAIN_ID`),
     name: settingOrEnv("", `OS_${owner}_DOMAIN_NAME`),
   };
@@ -145,7 +145,7 @@ function domainOf(settingOrEnv: SettingOrEnv, owner: "USER" | "PROJECT"): object
     name: settingOrEnv("domain_name", "OS_DOMAIN_NAME"),
   };
   // `domain_id` and `domain_name` describe the user, as in Consul.
-  const [first, second] = owner === "USER" ? [general, own] : [own, general];
+  const [first, second] = owner === "USER" ? [general, configured] : [configured, general];
   const [id, name] = [first.id || second.id, first.name || second.name];
   if (id !== "") return { id };
   return name === "" ? { id: "default" } : { name };

@@ -25,7 +25,7 @@ export async function guestAddresses(
   machines: readonly string[],
 ): Promise<readonly string[]> {
   let cookie = "";
-  const ask = async (action: string, on: string, rest = ""): Promise<Element> => {
+  const send = async (action: string, on: string, rest = ""): Promise<Element> => {
     const call = {
       method: "POST",
       url,
@@ -43,24 +43,24 @@ export async function guestAddresses(
     cookie = /vmware_soap_session=[^;,]+/u.exec(reply.headers["set-cookie"] ?? "")?.[0] ?? cookie;
     return below(body, `${action}Response`)[0] ?? nothing(url);
   };
-  const content = await ask("RetrieveServiceContent", self("ServiceInstance", "ServiceInstance"));
+  const content = await send("RetrieveServiceContent", self("ServiceInstance", "ServiceInstance"));
   const sessions = self("SessionManager", textBelow(content, "returnval", "sessionManager"));
   const collector = self("PropertyCollector", textBelow(content, "returnval", "propertyCollector"));
   const login = `<userName>${escapeXml(user.name)}</userName><password>${escapeXml(user.password)}</password>`;
-  await ask("Login", sessions, login);
+  await send("Login", sessions, login);
   try {
     const wanted = "<propSet><type>VirtualMachine</type><pathSet>guest.net</pathSet></propSet>";
     const objects = machines.map(
       (id) => `<objectSet><obj type="VirtualMachine">${escapeXml(id)}</obj></objectSet>`,
     );
     const set = `<specSet>${wanted}${objects.join("")}</specSet>`;
-    const found = await ask("RetrieveProperties", collector, set);
+    const found = await send("RetrieveProperties", collector, set);
     const cards = below(found, "returnval", "propSet", "val", "GuestNicInfo");
     return cards
       .flatMap((card) => below(card, "ipConfig", "ipAddress"))
       .map((address) => textBelow(address, "ipAddress"));
   } finally {
-    await bestEffort(ask("Logout", sessions));
+    await bestEffort(send("Logout", sessions));
   }
 }
 

@@ -19,7 +19,7 @@ const card = (...addresses: readonly string[]): string =>
   `<GuestNicInfo><ipAddress>x</ipAddress><ipConfig>${addresses
     .map((one) => `<ipAddress><ipAddress>${one}</ipAddress><prefixLength>24</prefixLength></ipAddress>`)
     .join("")}</ipConfig></GuestNicInfo>`;
-const said: Readonly<Record<string, string>> = {
+const output: Readonly<Record<string, string>> = {
   RetrieveServiceContent:
     "<returnval><sessionManager>sessions</sessionManager><propertyCollector>pc</propertyCollector></returnval>",
   RetrieveProperties: `<returnval><obj type="VirtualMachine">vm-1</obj><propSet><name>guest.net</name>
@@ -44,7 +44,7 @@ const answers = {
   },
   [`POST ${server}/sdk`]: (call: CloudCall): string => {
     const action = actionOf(call);
-    return soap(`<${action}Response xmlns="urn:vim25">${said[action] ?? ""}</${action}Response>`);
+    return soap(`<${action}Response xmlns="urn:vim25">${output[action] ?? ""}</${action}Response>`);
   },
 };
 const headers = { "set-cookie": 'vmware_soap_session="s1"; Path=/; HttpOnly' };
@@ -84,9 +84,9 @@ test.each<{ readonly asked?: string; readonly world: CloudWorld; readonly proble
     world: { answers: { ...answers, [`POST ${server}/sdk`]: "<html/>" } },
     problem: "127.0.0.1:1 did not return a vCenter response",
   },
-])("$problem", async ({ asked = query, world, problem }) => {
+])("$problem", async ({ asked: request = query, world, problem }) => {
   const host = fakeCloudHost(world);
-  const failure = await rejection(discoverAddresses(asked, host));
+  const failure = await rejection(discoverAddresses(request, host));
   expect(failure).toThrow(new DiscoveryError(`discover-vsphere: ${problem}`));
   // Every session is logged out.
   const count = (method: string): number =>

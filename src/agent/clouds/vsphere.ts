@@ -41,13 +41,13 @@ export const discoverVsphere: Discover = async (setting, host) => {
 };
 
 /** Sends a `GET`, or a `POST` if `posted` is given, even as null. Returns the response's `value`. */
-type AskRest = (path: string, posted?: object | null) => Promise<unknown>;
+type RestCall = (path: string, posted?: object | null) => Promise<unknown>;
 
 async function openRest(
   host: CloudHost,
   base: string,
   { name, password }: VsphereUser,
-): Promise<{ readonly ask: AskRest; close(): Promise<void> }> {
+): Promise<{ readonly ask: RestCall; close(): Promise<void> }> {
   const session = {
     method: "POST",
     url: `${base}/session`,
@@ -71,19 +71,19 @@ async function openRest(
 
 /** Returns the IDs of the tagged VMs. */
 async function taggedMachines(
-  ask: AskRest,
+  send: RestCall,
   names: { readonly category: string; readonly tag: string },
 ): Promise<readonly string[]> {
   const named = async (kind: "category" | "tag", ids: unknown): Promise<string> => {
     for (const id of listAt(ids).map(String))
-      if (textAt(await ask(`${kind}/id:${encodeURIComponent(id)}`), "name") === names[kind]) return id;
+      if (textAt(await send(`${kind}/id:${encodeURIComponent(id)}`), "name") === names[kind]) return id;
     throw new DiscoveryError(`${kind} name ${JSON.stringify(names[kind])} not found`);
   };
-  const category = await named("category", await ask("category"));
+  const category = await named("category", await send("category"));
   const inCategory = `tag/id:${encodeURIComponent(category)}?~action=list-tags-for-category`;
-  const tag = await named("tag", await ask(inCategory, { category_id: category }));
+  const tag = await named("tag", await send(inCategory, { category_id: category }));
   const association = `tag-association/id:${encodeURIComponent(tag)}`;
-  const objects = await ask(`${association}?~action=list-attached-objects`, null);
+  const objects = await send(`${association}?~action=list-attached-objects`, null);
   return listAt(objects)
     .filter((object) => textAt(object, "type") === "VirtualMachine")
     .map((object) => textAt(object, "id"));

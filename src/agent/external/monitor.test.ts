@@ -33,8 +33,8 @@ class World extends LeaseWorld {
     const config = { ...defaults, ...settings };
     const { rpc, clock } = this;
     const rest = { log: silentLog, metrics: noMetrics, outputBytesMax: 4096, outputIntervalMs: 300_000 };
-    const own = { config, nodeName, datacenter: "dc1", token: () => config.token, rpc, io, icmp, clock };
-    void runMonitor({ ...own, ...rest, resolve: async (host) => [host], random: () => 0 }, stop.signal);
+    const local = { config, nodeName, datacenter: "dc1", token: () => config.token, rpc, io, icmp, clock };
+    void runMonitor({ ...local, ...rest, resolve: async (host) => [host], random: () => 0 }, stop.signal);
     return stop;
   }
 

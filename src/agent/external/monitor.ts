@@ -61,10 +61,12 @@ class Monitor {
       );
     this.#hasEsm = monitors.hasEsm;
     const isMember = this.#membership.ownEntry(view.entries) !== undefined;
-    const own = isMember ? assignChecks(view, monitors).filter(({ monitor }) => monitor === nodeName) : [];
-    this.#assignedCount = own.length;
+    const assigned = isMember
+      ? assignChecks(view, monitors).filter(({ monitor }) => monitor === nodeName)
+      : [];
+    this.#assignedCount = assigned.length;
     const tasks = new Map<string, CheckTask>();
-    for (const { check, node, probe } of own.slice(0, tasksMax)) {
+    for (const { check, node, probe } of assigned.slice(0, tasksMax)) {
       if (typeof probe === "string") continue;
       // The first result of a ping creates its check.
       const created = probe.kind === "ping" ? node?.CreateIndex : check.CreateIndex;

@@ -18,7 +18,7 @@ import { DCSpecificRequest } from "../../wire/structs/common.ts";
 import { CaSignRequest, IndexedCaRoots, type IssuedCert } from "../../wire/structs/connect-ca.ts";
 import type { AgentCache } from "../cache/cache.ts";
 import { reportLeaves, type LeafStatus, type RenewalFailure } from "./leaf-metrics.ts";
-import { ConcurrencyLimit } from "./places.ts";
+import { ConcurrencyLimit } from "./concurrency-limit.ts";
 import { renewalWindow, rotationSpreadMs } from "./renewal.ts";
 
 /** A SPIFFE ID without its trust domain, which the cluster supplies. */
@@ -109,7 +109,7 @@ const retryMs = 5_000;
 export class LeafCertificates {
   readonly #deps: LeafDeps;
   /** In LRU order. */
-  readonly #entries = new Map<string, { readonly entry: Entry; askedAtMs: number }>();
+  readonly #entries = new Map<string, { readonly entry: Entry; requestedAtMs: number }>();
   readonly #signingSlots = new ConcurrencyLimit(signingMax);
   #lastRoots: IndexedCaRoots = IndexedCaRoots.zero;
 
@@ -135,10 +135,10 @@ export class LeafCertificates {
   /** Sets the gauges of the certificates in use. Others are not renewed, so their expiry is no cause for an alert. */
   reportMetrics(): void {
     const { clock } = this.#deps;
-    const leaves = [...this.#entries.values()].flatMap(({ entry, askedAtMs }): readonly LeafStatus[] => {
+    const leaves = [...this.#entries.values()].flatMap(({ entry, requestedAtMs }): readonly LeafStatus[] => {
       const { subject, leaf, failure, refusals, waiting } = entry;
       const endsMs = leaf?.ValidBefore ?? undefined;
-      if (endsMs === undefined || (waiting.size === 0 && clock.monotonicMs() - askedAtMs > inUseMs))
+      if (endsMs === undefined || (waiting.size === 0 && clock.monotonicMs() - requestedAtMs > inUseMs))
         return [];
       return [
         {
@@ -200,7 +200,7 @@ export class LeafCertificates {
 
   #entryFor({ subject, dnsNames = [], ipAddresses = [], token }: LeafRequest): Entry {
     const key = JSON.stringify([subject, dnsNames, ipAddresses, token]);
-    const askedAtMs = this.#deps.clock.monotonicMs();
+    const requestedAtMs = this.#deps.clock.monotonicMs();
     const known = this.#entries.get(key);
     const entry = known?.entry ?? {
       subject,
@@ -215,9 +215,9 @@ export class LeafCertificates {
       waiting: new Set(),
     };
     this.#entries.delete(key);
-    this.#entries.set(key, { entry, askedAtMs });
-    for (const [old, { askedAtMs: lastMs }] of this.#entries) {
-      if (this.#entries.size <= entriesMax && lastMs > askedAtMs - idleMs) break;
+    this.#entries.set(key, { entry, requestedAtMs });
+    for (const [old, { requestedAtMs: lastMs }] of this.#entries) {
+      if (this.#entries.size <= entriesMax && lastMs > requestedAtMs - idleMs) break;
       this.#entries.delete(old);
     }
     this.#deps.metrics.gauge("leaf-certs.entries_count", this.#entries.size);
@@ -313,8 +313,8 @@ export class LeafCertificates {
       dnsNames: request.dnsNames ?? [],
       ipAddresses: request.ipAddresses ?? [],
     });
-    const asked = CaSignRequest.make({ Datacenter: datacenter, CSR: made.request, Token: request.token });
-    const signed = await rpc.call(connectCaSign, asked);
+    const requested = CaSignRequest.make({ Datacenter: datacenter, CSR: made.request, Token: request.token });
+    const signed = await rpc.call(connectCaSign, requested);
     const nowMs = clock.wallMs();
     const lives = { fromMs: signed.ValidAfter ?? nowMs, toMs: signed.ValidBefore ?? nowMs };
     const { fromMs, toMs } = renewalWindow(lives, nowMs);

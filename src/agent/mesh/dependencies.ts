@@ -51,11 +51,11 @@ export class Dependencies implements Disposable {
   }
 
   /** Runs `make` and watches the sources that it read. A thrown `ProconsulError` becomes the `refusal`. */
-  run<T>(make: (look: ReadSource) => T): Outcome<T> {
+  run<T>(make: (read: ReadSource) => T): Outcome<T> {
     const seen = new Map<string, unknown>();
     let isWaiting = false;
     let refusal: unknown;
-    const look: ReadSource = <R>(source: Source<R>): R | undefined => {
+    const read: ReadSource = <R>(source: Source<R>): R | undefined => {
       const { reply, error } = this.#hold(source);
       seen.set(source.key, reply);
       if (reply !== undefined) return reply;
@@ -65,7 +65,7 @@ export class Dependencies implements Disposable {
     };
     let value: T | undefined;
     try {
-      value = make(look);
+      value = make(read);
     } catch (error) {
       if (!(error instanceof ProconsulError)) throw error;
       refusal = error;

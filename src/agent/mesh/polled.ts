@@ -6,12 +6,12 @@ import type { CacheSubscription } from "../cache/cache.ts";
 const retryMs = { first: 500, most: 10_000 } as const;
 
 /**
- * Calls `ask` with the last value in a loop until disposed, backing off after errors. `ask` should block until there is
+ * Calls `poll` with the last value in a loop until disposed, backing off after errors. `poll` should block until there is
  * a new value.
  */
 export function polled<R>(
   clock: Clock,
-  ask: (last: R | undefined, signal: AbortSignal) => Promise<R>,
+  poll: (last: R | undefined, signal: AbortSignal) => Promise<R>,
   changed: () => void,
 ): CacheSubscription<R> {
   const ending = new AbortController();
@@ -21,7 +21,7 @@ export function polled<R>(
   const run = async (): Promise<void> => {
     for (let failures = 0; !signal.aborted;) {
       try {
-        const next = await ask(reply, signal);
+        const next = await poll(reply, signal);
         if (signal.aborted) return;
         const isNew = next !== reply;
         [reply, error, failures] = [next, undefined, 0];

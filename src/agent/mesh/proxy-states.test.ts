@@ -138,9 +138,9 @@ test("agentless proxies come from the catalog, with the stream's token", async (
   const reader = world.watch({ node: "other", token: "streams" });
   const state = await world.next(reader);
   expect([state.node, state.service.Port, world.leafTokens.at(-1)]).toEqual(["other", 1, "streams"]);
-  const own = world.watch();
-  await world.next(own);
-  const [coming, staying] = [rejection(reader.next()), own.next()];
+  const local = world.watch();
+  await world.next(local);
+  const [coming, staying] = [rejection(reader.next()), local.next()];
   world.slotRevoked.abort(new FullServerError());
   expect(await coming).toThrow(new FullServerError());
   world.ending.abort();

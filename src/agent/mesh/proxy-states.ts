@@ -58,8 +58,8 @@ const roundMs = 2;
 const reauthorizeMs = 300_000;
 
 /** Merges central defaults into a catalog service. Local services already have them. */
-function withDefaults(look: ReadSource, sources: Sources, service: NodeService): NodeService | undefined {
-  const defaults = look(sources.defaults(queryFor(service)));
+function withDefaults(read: ReadSource, sources: Sources, service: NodeService): NodeService | undefined {
+  const defaults = read(sources.defaults(queryFor(service)));
   return defaults === undefined ? undefined : mergeServiceConfig(service, defaults);
 }
 
@@ -104,23 +104,23 @@ export class AgentProxyStates implements ProxyStates {
       const done = (settle: () => void): void => {
         watching[Symbol.dispose]();
         timer[Symbol.dispose]();
-        signal.removeEventListener("abort", look);
+        signal.removeEventListener("abort", read);
         settle();
       };
       let isLate = false;
-      const look = (): void => {
+      const read = (): void => {
         const { state, refusal } = proxy;
         if (refusal !== undefined) done(() => reject(refusal as Error));
         else if (signal.aborted || (state !== undefined && (isLate || state !== last)))
           done(() => resolve(state as ProxyState));
       };
-      const watching = proxy.watch(look);
+      const watching = proxy.watch(read);
       const timer = this.#deps.clock.after(reauthorizeMs, () => {
         isLate = true;
-        look();
+        read();
       });
-      signal.addEventListener("abort", look);
-      look();
+      signal.addEventListener("abort", read);
+      read();
     });
   }
 
@@ -150,7 +150,7 @@ export class AgentProxyStates implements ProxyStates {
     // The rest of the proxy works, so this log line is the only trace of the missing part.
     const lacks = (reason: string): void =>
       log.warn("failed to fetch part of a proxy's configuration", { proxy: query.id, reason });
-    return new WatchedProxy({ clock, turns: this.#turns, lacks }, (look) => this.#make(look, query));
+    return new WatchedProxy({ clock, turns: this.#turns, lacks }, (read) => this.#make(read, query));
   }
 
   /** A server also serves agentless proxies, some of which claim the server's own node. */
@@ -159,18 +159,18 @@ export class AgentProxyStates implements ProxyStates {
     return node === "" || (node === nodeName && state.service(id) !== undefined);
   }
 
-  #make(look: ReadSource, query: ProxyQuery): ProxyState | undefined {
+  #make(read: ReadSource, query: ProxyQuery): ProxyState | undefined {
     const { nodeName, datacenter, access } = this.#deps;
     const isLocal = this.#isLocal(query);
-    const registration = look(
+    const registration = read(
       isLocal ? localRegistration(this.#deps, query.id) : catalogRegistration(this.#deps, query),
     );
     if (registration === undefined) return undefined;
     const sources = new Sources(this.#deps, registration.token);
-    const service = isLocal ? registration.service : withDefaults(look, sources, registration.service);
+    const service = isLocal ? registration.service : withDefaults(read, sources, registration.service);
     if (service === undefined) return undefined;
     return stateOf({
-      look,
+      read,
       service,
       sources,
       node: isLocal ? nodeName : query.node,

@@ -28,8 +28,8 @@ export function localRegistration(
   const find = (): Registration | undefined => {
     const service = state.service(id);
     if (service === undefined) return undefined;
-    const own = state.services.get(id)?.token ?? "";
-    return { service, token: own === "" ? userToken() : own };
+    const serviceToken = state.services.get(id)?.token ?? "";
+    return { service, token: serviceToken === "" ? userToken() : serviceToken };
   };
   return {
     key: "registration here",
@@ -86,7 +86,7 @@ function watchRegistration(
       o.changed();
     });
   };
-  const look = (): void => {
+  const read = (): void => {
     const found = o.find();
     if (found === undefined) return expect();
     timer?.[Symbol.dispose]();
@@ -96,7 +96,7 @@ function watchRegistration(
     last = found;
     if (!isSame) o.changed();
   };
-  const watching = o.watch(look);
+  const watching = o.watch(read);
   if (last === undefined) expect();
   return {
     get reply() {

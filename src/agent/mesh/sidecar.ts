@@ -7,7 +7,7 @@ import { destinationStates, hasLocalBind, impliedUpstreams } from "./transparent
 import { upstreamState } from "./upstreams.ts";
 
 export function sidecarState(deps: StateDeps): SidecarState | undefined {
-  const { look, sources, agent } = deps;
+  const { read, sources, agent } = deps;
   const {
     DestinationServiceName: service,
     DestinationServiceID: id,
@@ -17,9 +17,9 @@ export function sidecarState(deps: StateDeps): SidecarState | undefined {
   } = deps.service.Proxy;
   const isTransparent = Mode === "transparent";
   const common = commonState(deps);
-  const leaf = look(sources.leaf(service));
-  const intentions = look(sources.intentions(service));
-  const inboundPeers = look(sources.peers.callersOf(service));
+  const leaf = read(sources.leaf(service));
+  const intentions = read(sources.intentions(service));
+  const inboundPeers = read(sources.peers.callersOf(service));
   // Skips entries that only carry upstream defaults.
   const written = (Upstreams ?? []).filter((one) => !one.CentrallyConfigured && one.DestinationName !== "*");
   const collector = collectorUpstream(deps.service);
@@ -28,7 +28,7 @@ export function sidecarState(deps: StateDeps): SidecarState | undefined {
     .map((upstream) => upstreamState(deps, upstream));
   const implied = isTransparent ? impliedUpstreams(deps) : [];
   const destinations = isTransparent ? destinationStates(deps) : [];
-  const checks = agent === undefined || !Expose.Checks ? undefined : look(exposedChecksSource(agent, id));
+  const checks = agent === undefined || !Expose.Checks ? undefined : read(exposedChecksSource(agent, id));
   if (common === undefined || leaf === undefined || intentions === undefined) return undefined;
   return {
     ...common,

@@ -86,7 +86,7 @@ export class Sources {
   }
 
   roots(): Source<IndexedCaRoots> {
-    return this.#asked(connectCaRootsCache, DCSpecificRequest.make(this.#common()));
+    return this.#cached(connectCaRootsCache, DCSpecificRequest.make(this.#common()));
   }
 
   leaf(
@@ -124,19 +124,19 @@ export class Sources {
       ...this.#common(),
       Match: { Type: "destination", Entries, WithSamenessGroups: false },
     });
-    return mapped(this.#asked(intentionMatchCache, request), ({ Matches }) => Matches?.[0] ?? []);
+    return mapped(this.#cached(intentionMatchCache, request), ({ Matches }) => Matches?.[0] ?? []);
   }
 
   /** Yields `null` if the entry does not exist. */
   entry<K extends ConfigKind>(Kind: K, Name: string): Source<EntryOf<K> | null> {
     const request = ConfigEntryQuery.make({ ...this.#common(), Kind, Name });
-    return mapped(this.#asked(configEntryCache, request), ({ Entry }) => Entry as EntryOf<K> | null);
+    return mapped(this.#cached(configEntryCache, request), ({ Entry }) => Entry as EntryOf<K> | null);
   }
 
   entries<K extends ConfigKind>(Kind: K): Source<readonly EntryOf<K>[]> {
     const request = ConfigEntryQuery.make({ ...this.#common(), Kind });
     return mapped(
-      this.#asked(configEntriesCache, request),
+      this.#cached(configEntriesCache, request),
       ({ Entries }) => (Entries ?? []) as readonly EntryOf<K>[],
     );
   }
@@ -144,14 +144,14 @@ export class Sources {
   /** The resolved central config of a proxy and its upstreams. */
   defaults(query: Partial<ServiceConfigQuery>): Source<ServiceConfigResponse> {
     const request = ServiceConfigRequest.make({ ...this.#common(), ...query });
-    return this.#asked(serviceConfigCache, request);
+    return this.#cached(serviceConfigCache, request);
   }
 
   chain(cachedSource: Partial<DiscoveryChainRequest>): Source<CompiledDiscoveryChain> {
     return this.#known.get(JSON.stringify(cachedSource), () => {
       const request = DiscoveryChainRequest.make({ ...this.#common(), ...cachedSource });
       return mapped(
-        this.#asked(discoveryChainCache, request),
+        this.#cached(discoveryChainCache, request),
         ({ Chain }) => Chain as CompiledDiscoveryChain,
       );
     });
@@ -168,7 +168,7 @@ export class Sources {
         Filter: filter,
         Connect: isConnect,
       });
-      return mapped(this.#asked(healthServicesCache, request), withKeptAsPassing);
+      return mapped(this.#cached(healthServicesCache, request), withKeptAsPassing);
     });
   }
 
@@ -200,14 +200,14 @@ export class Sources {
       ServiceKind: "mesh-gateway",
       UseServiceKind: true,
     });
-    return mapped(this.#asked(serviceDumpCache, request), ({ Nodes }) => Nodes ?? []);
+    return mapped(this.#cached(serviceDumpCache, request), ({ Nodes }) => Nodes ?? []);
   }
 
   /** Mesh gateways from the federation states, available even before a datacenter is reachable. */
   federatedGateways(): Source<Readonly<Record<string, readonly CheckServiceNode[] | null>>> {
     const request = DCSpecificRequest.make(this.#common());
     return mapped(
-      this.#asked(federationGatewaysCache, request),
+      this.#cached(federationGatewaysCache, request),
       ({ DatacenterNodes }) => DatacenterNodes ?? {},
     );
   }
@@ -215,19 +215,19 @@ export class Sources {
   /** Services associated with a gateway. */
   gatewayServices(gateway: string): Source<readonly GatewayService[]> {
     const request = ServiceSpecificRequest.make({ ...this.#common(), ServiceName: gateway });
-    return mapped(this.#asked(gatewayServicesCache, request), ({ Services }) => Services ?? []);
+    return mapped(this.#cached(gatewayServicesCache, request), ({ Services }) => Services ?? []);
   }
 
   /** Names of the services, or external destinations, that intentions allow a service to call. */
   intendedUpstreams(service: string, what: "services" | "places"): Source<readonly string[]> {
     const type = what === "services" ? intentionUpstreamsCache : intentionUpstreamsDestinationCache;
     const request = ServiceSpecificRequest.make({ ...this.#common(), ServiceName: service });
-    return mapped(this.#asked(type, request), ({ Services }) => (Services ?? []).map(({ Name }) => Name));
+    return mapped(this.#cached(type, request), ({ Services }) => (Services ?? []).map(({ Name }) => Name));
   }
 
   serviceNames(): Source<readonly string[]> {
     const request = DCSpecificRequest.make(this.#common());
-    return mapped(this.#asked(catalogListCache, request), ({ Services }) => Object.keys(Services ?? {}));
+    return mapped(this.#cached(catalogListCache, request), ({ Services }) => Object.keys(Services ?? {}));
   }
 
   datacenters(): Source<readonly string[]> {
@@ -248,7 +248,7 @@ export class Sources {
     return { Datacenter: this.#deps.datacenter, Token: this.#token };
   }
 
-  #asked<Q extends CacheableRequest, R>(type: CacheType<Q, R>, request: Q): Source<R> {
+  #cached<Q extends CacheableRequest, R>(type: CacheType<Q, R>, request: Q): Source<R> {
     return cachedSource(this.#deps.cache, type, request);
   }
 }

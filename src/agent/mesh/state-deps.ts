@@ -6,7 +6,7 @@ import type { Sources } from "./sources.ts";
 
 /** Inputs for building the state of any proxy. */
 export interface StateDeps {
-  readonly look: ReadSource;
+  readonly read: ReadSource;
   readonly sources: Sources;
   /** The proxy, with central defaults merged in. */
   readonly service: NodeService;
@@ -20,10 +20,10 @@ export interface StateDeps {
 }
 
 /** Builds the part shared by all proxy kinds. Returns `undefined` until the roots are known. */
-export function commonState({ look, sources, service, ...facts }: StateDeps): CommonState | undefined {
-  const roots = look(sources.roots());
-  const mesh = look(sources.entry("mesh", "mesh"));
-  const jwtProviders = look(sources.entries("jwt-provider"));
+export function commonState({ read, sources, service, ...facts }: StateDeps): CommonState | undefined {
+  const roots = read(sources.roots());
+  const mesh = read(sources.entry("mesh", "mesh"));
+  const jwtProviders = read(sources.entries("jwt-provider"));
   if (roots === undefined) return undefined;
   return {
     service,

@@ -11,14 +11,14 @@ import { upstreamState } from "./upstreams.ts";
 
 /** Returns the implicit upstreams, with the upstream defaults applied. */
 export function impliedUpstreams(deps: StateDeps): readonly UpstreamState[] {
-  const { look, sources, datacenter, service } = deps;
+  const { read, sources, datacenter, service } = deps;
   const { DestinationServiceName, Upstreams, MeshGateway } = service.Proxy;
   const isHere = ({ DestinationType, Datacenter }: Upstream): boolean =>
     DestinationType !== "prepared_query" && (Datacenter === "" || Datacenter === datacenter);
   const known = new Map((Upstreams ?? []).filter(isHere).map((one) => [upstreamId(one), one]));
-  const intended = look(sources.intendedUpstreams(DestinationServiceName, "services")) ?? [];
+  const intended = read(sources.intendedUpstreams(DestinationServiceName, "services")) ?? [];
   // Includes all imported services, because the peer enforces their intentions.
-  const beyond = look(sources.peers.upstreams()) ?? [];
+  const beyond = read(sources.peers.upstreams()) ?? [];
   const upstreams = [...intended.map((name) => ({ name, peer: "" })), ...beyond].flatMap((one) => {
     const named = { DestinationName: one.name, DestinationPeer: one.peer };
     const settings = known.get(upstreamId(Upstream.make(named))) ?? known.get("*");
@@ -46,8 +46,8 @@ function directAddresses(
   for (const [id, target] of Object.entries(chain?.Targets ?? {})) {
     // A peer is reachable only through its gateways.
     if ((target?.Peer ?? "") !== "") continue;
-    const own = (instances.get(id) ?? []).filter((instance) => isDialedDirectly(instance, target));
-    const addresses = own.map((instance) => addressFrom(instance, here).address);
+    const direct = (instances.get(id) ?? []).filter((instance) => isDialedDirectly(instance, target));
+    const addresses = direct.map((instance) => addressFrom(instance, here).address);
     if (addresses.length > 0) found.set(id, addresses);
   }
   return found;
@@ -61,15 +61,15 @@ function isDialedDirectly({ Service: service }: CheckServiceNode, target: Discov
 }
 
 export function destinationStates({
-  look,
+  read,
   sources,
   datacenter,
   service,
 }: StateDeps): readonly DestinationState[] {
-  const names = look(sources.intendedUpstreams(service.Proxy.DestinationServiceName, "places")) ?? [];
+  const names = read(sources.intendedUpstreams(service.Proxy.DestinationServiceName, "places")) ?? [];
   return names.flatMap((name) => {
-    const defaults = look(sources.entry("service-defaults", name));
-    const gateways = look(sources.instances({ service: name, datacenter, filter: "" }));
+    const defaults = read(sources.entry("service-defaults", name));
+    const gateways = read(sources.instances({ service: name, datacenter, filter: "" }));
     return defaults === undefined || defaults === null ? [] : [{ defaults, gateways: gateways ?? [] }];
   });
 }

@@ -13,10 +13,10 @@ import type { StateDeps } from "./state-deps.ts";
 export function upstreamState(deps: StateDeps, upstream: Upstream): UpstreamState | undefined {
   if (upstream.DestinationType === "prepared_query") return queryState(deps, upstream);
   if (upstream.DestinationPeer !== "") return peeredState(deps, upstream);
-  const { look, sources, datacenter } = deps;
+  const { read, sources, datacenter } = deps;
   // Invalid settings are ignored here. The Envoy config generator reports them.
   const settings = knownUpstreamSettings(upstream.Config);
-  const chain = look(
+  const chain = read(
     sources.chain({
       Name: upstream.DestinationName,
       EvaluateInDatacenter: upstream.Datacenter || datacenter,
@@ -31,7 +31,7 @@ export function upstreamState(deps: StateDeps, upstream: Upstream): UpstreamStat
 
 /** Returns the instances of each target, with the mesh gateways and trust bundles needed to reach them. */
 export function chainEndpoints(
-  { look, sources, datacenter: here, service: proxy }: StateDeps,
+  { read, sources, datacenter: here, service: proxy }: StateDeps,
   chain: CompiledDiscoveryChain,
 ): Pick<UpstreamState, "instances" | "gateways" | "bundles"> {
   const instances = new Map<string, readonly CheckServiceNode[]>();
@@ -41,36 +41,36 @@ export function chainEndpoints(
     if (target === null) continue;
     const { Service: service, Datacenter: datacenter, Peer: peer, Subset } = target;
     const query = { service, datacenter: datacenter || here, peer, filter: Subset.Filter };
-    instances.set(target.ID, look(sources.instances(query)) ?? []);
-    const bundle = peer === "" ? null : look(sources.peers.trustBundle(peer));
+    instances.set(target.ID, read(sources.instances(query)) ?? []);
+    const bundle = peer === "" ? null : read(sources.peers.trustBundle(peer));
     if (bundle) bundles.set(peer, bundle);
     const beyond = gatewayDatacenter(target, here);
     if (beyond !== undefined && !gateways.has(beyond))
-      gateways.set(beyond, look(sources.meshGateways(beyond)) ?? []);
+      gateways.set(beyond, read(sources.meshGateways(beyond)) ?? []);
   }
   const { ServiceName, Datacenter } = chain;
-  const own = idOf(targetKeyOf(ServiceName, Datacenter));
+  const targetId = idOf(targetKeyOf(ServiceName, Datacenter));
   // A transparent proxy matches on the service's own addresses, even if the chain routes elsewhere.
-  if (proxy.Proxy.Mode === "transparent" && !instances.has(own)) {
+  if (proxy.Proxy.Mode === "transparent" && !instances.has(targetId)) {
     const query = { service: ServiceName, datacenter: Datacenter || here, filter: "" };
-    instances.set(own, look(sources.instances(query)) ?? []);
+    instances.set(targetId, read(sources.instances(query)) ?? []);
   }
   return { instances, gateways, bundles };
 }
 
 /** A peered upstream has no discovery chain: the peer's config entries apply, not ours. */
-function peeredState({ look, sources, datacenter }: StateDeps, upstream: Upstream): UpstreamState {
+function peeredState({ read, sources, datacenter }: StateDeps, upstream: Upstream): UpstreamState {
   const { DestinationName: service, DestinationPeer: peer, MeshGateway } = upstream;
   const target = { ...peerTargetKeyOf(service, peer), MeshGateway };
-  const bundle = look(sources.peers.trustBundle(peer));
+  const bundle = read(sources.peers.trustBundle(peer));
   const beyond = gatewayDatacenter(target, datacenter);
-  const gateways = beyond === undefined ? undefined : look(sources.meshGateways(beyond));
+  const gateways = beyond === undefined ? undefined : read(sources.meshGateways(beyond));
   return {
     upstream,
     isImplied: false,
     chain: undefined,
     instances: new Map([
-      [idOf(target), look(sources.instances({ service, datacenter, peer, filter: "" })) ?? []],
+      [idOf(target), read(sources.instances({ service, datacenter, peer, filter: "" })) ?? []],
     ]),
     gateways: new Map(beyond === undefined ? [] : [[beyond, gateways ?? []]]),
     directAddresses: new Map(),
@@ -78,11 +78,11 @@ function peeredState({ look, sources, datacenter }: StateDeps, upstream: Upstrea
   };
 }
 
-function queryState({ look, sources, datacenter }: StateDeps, upstream: Upstream): UpstreamState {
-  const found = look(sources.found(upstream.DestinationName, upstream.Datacenter || datacenter)) ?? [];
+function queryState({ read, sources, datacenter }: StateDeps, upstream: Upstream): UpstreamState {
+  const found = read(sources.found(upstream.DestinationName, upstream.Datacenter || datacenter)) ?? [];
   // The query may have failed over to a peer.
   const peer = found[0]?.Node?.PeerName ?? "";
-  const bundle = peer === "" ? undefined : look(sources.peers.trustBundle(peer));
+  const bundle = peer === "" ? undefined : read(sources.peers.trustBundle(peer));
   return {
     upstream,
     isImplied: false,

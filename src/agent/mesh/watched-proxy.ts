@@ -24,7 +24,7 @@ export interface WatchedProxyDeps {
 export class WatchedProxy implements Disposable {
   readonly #clock: Clock;
   readonly #turns: TimeSlicer;
-  readonly #make: (look: ReadSource) => ProxyState | undefined;
+  readonly #make: (read: ReadSource) => ProxyState | undefined;
   readonly #dependencies = new Dependencies(() => this.#changed());
   readonly #readers = new Set<() => void>();
   #coalesceTimer: Disposable | undefined;
@@ -39,7 +39,7 @@ export class WatchedProxy implements Disposable {
   /** Last reported reason for an incomplete state. */
   #gap: string | undefined;
 
-  constructor({ clock, turns, lacks }: WatchedProxyDeps, make: (look: ReadSource) => ProxyState | undefined) {
+  constructor({ clock, turns, lacks }: WatchedProxyDeps, make: (read: ReadSource) => ProxyState | undefined) {
     this.#clock = clock;
     this.#turns = turns;
     this.#lacks = lacks;

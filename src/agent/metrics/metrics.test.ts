@@ -328,14 +328,14 @@ describe("sinks", () => {
   test("retries a Unix socket until it has a listener", async () => {
     const clock = new ManualClock();
     const packets: string[] = [];
-    const asked: string[] = [];
+    const requests: string[] = [];
     const openUnix = (path: string): Promise<UnixTransport | undefined> => {
-      asked.push(path);
+      requests.push(path);
       const carrier = {
         send: (bytes: Uint8Array) => packets.push(utf8.decode(bytes)),
         [Symbol.dispose]: () => undefined,
       };
-      return Promise.resolve(asked.length === 1 ? undefined : carrier);
+      return Promise.resolve(requests.length === 1 ? undefined : carrier);
     };
     const deps = { net: new MemoryNet().host("10.0.0.1"), clock, log: silentLog, openUnix };
     const flavour: StatsdFlavour = { kind: "dogstatsd", tags: [], hostName: "h" };
@@ -345,7 +345,7 @@ describe("sinks", () => {
     await clock.pass(5_000);
     registry.count("a");
     await clock.pass(100);
-    expect([asked, packets]).toEqual([["/run/stats.sock", "/run/stats.sock"], ["consul.a:1|c\n"]]);
+    expect([requests, packets]).toEqual([["/run/stats.sock", "/run/stats.sock"], ["consul.a:1|c\n"]]);
   });
 
   test("reconnects to statsite after a delay", async () => {

@@ -37,9 +37,9 @@ class Families {
   add({ name, type, labels }: Series, lines: readonly Line[]): void {
     const flat = flatName(name);
     let text = this.#texts.get(flat) ?? `# HELP ${flat} ${flat}\n# TYPE ${flat} ${type}\n`;
-    const own = renderLabels(labels);
+    const rendered = renderLabels(labels);
     for (const [suffix, extra, value] of lines) {
-      const inner = [...own, ...(extra === "" ? [] : [extra])].join(",");
+      const inner = [...rendered, ...(extra === "" ? [] : [extra])].join(",");
       text += `${flat}${suffix}${inner === "" ? "" : `{${inner}}`} ${value}\n`;
     }
     this.#texts.set(flat, text);

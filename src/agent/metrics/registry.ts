@@ -109,19 +109,24 @@ export class MetricsRegistry implements Metrics {
   }
 
   declareCounter(name: string, labels: readonly MetricLabel[]): void {
-    const whole = this.#prefixed("counter", name);
-    const key = keyOf(whole, labels);
+    const fullName = this.#prefixed("counter", name);
+    const key = keyOf(fullName, labels);
     if (this.#declared.has(key)) return;
-    this.#declared.set(key, this.#totals.counters.get(key) ?? emptySample(whole, labels));
+    this.#declared.set(key, this.#totals.counters.get(key) ?? emptySample(fullName, labels));
     this.#totals.counters.delete(key);
   }
 
   gauge(name: string, value: number, labels: readonly MetricLabel[] = noLabels): void {
-    const whole = this.#fullName("gauge", name);
-    if (whole === undefined) return;
+    const fullName = this.#fullName("gauge", name);
+    if (fullName === undefined) return;
     const nowMs = this.#clock.wallMs();
-    added(this.#at(nowMs).gauges, keyOf(whole, labels), { name: whole, labels, value, updatedMs: nowMs });
-    if (this.#sinks.size > 0) this.#pass({ kind: "gauge", name: whole, value, labels });
+    added(this.#at(nowMs).gauges, keyOf(fullName, labels), {
+      name: fullName,
+      labels,
+      value,
+      updatedMs: nowMs,
+    });
+    if (this.#sinks.size > 0) this.#pass({ kind: "gauge", name: fullName, value, labels });
   }
 
   timer(name: string, ms: number, labels: readonly MetricLabel[] = noLabels): void {
@@ -184,14 +189,16 @@ export class MetricsRegistry implements Metrics {
 
   /** Finds or creates a counter. Returns `undefined` if its name is filtered out. */
   #counter(name: string, labels: readonly MetricLabel[]): LastSeries<Sample> | undefined {
-    const whole = this.#fullName("counter", name);
-    if (whole === undefined) return undefined;
-    const key = keyOf(whole, labels);
+    const fullName = this.#fullName("counter", name);
+    if (fullName === undefined) return undefined;
+    const key = keyOf(fullName, labels);
     const { counters } = this.#current;
     const totals = this.#totals.counters;
-    const running = counters.get(key) ?? this.#added(counters, key, emptySample(whole, labels));
+    const running = counters.get(key) ?? this.#added(counters, key, emptySample(fullName, labels));
     const total =
-      this.#declared.get(key) ?? renewed(totals, key) ?? this.#added(totals, key, emptySample(whole, labels));
+      this.#declared.get(key) ??
+      renewed(totals, key) ??
+      this.#added(totals, key, emptySample(fullName, labels));
     const series = { labels, generation: this.#generation, running, total };
     // In a crowded table, every use must renew the series.
     if (!isCrowded(totals)) this.#lastCounters.set(name, series);
@@ -200,15 +207,15 @@ export class MetricsRegistry implements Metrics {
 
   /** Like `#counter`, for a timer. */
   #sample(name: string, labels: readonly MetricLabel[]): LastSeries<Summary> | undefined {
-    const whole = this.#fullName("sample", name);
-    if (whole === undefined) return undefined;
-    const key = keyOf(whole, labels);
+    const fullName = this.#fullName("sample", name);
+    if (fullName === undefined) return undefined;
+    const key = keyOf(fullName, labels);
     const { samples } = this.#current;
     const totals = this.#totals.samples;
-    const running = samples.get(key) ?? this.#added(samples, key, emptySample(whole, labels));
+    const running = samples.get(key) ?? this.#added(samples, key, emptySample(fullName, labels));
     const total =
       totals.get(key) ??
-      this.#added(totals, key, { ...emptySample(whole, labels), recent: new RecentValues() });
+      this.#added(totals, key, { ...emptySample(fullName, labels), recent: new RecentValues() });
     const series = { labels, generation: this.#generation, running, total };
     this.#lastSamples.set(name, series);
     return series;
@@ -234,8 +241,8 @@ export class MetricsRegistry implements Metrics {
     const names = this.#names[kind];
     const known = names.get(name);
     if (known !== undefined || names.has(name)) return known;
-    const whole = this.#prefixed(kind, name);
-    const allowedName = isAllowedMetric(whole, this.#filter) ? whole : undefined;
+    const fullName = this.#prefixed(kind, name);
+    const allowedName = isAllowedMetric(fullName, this.#filter) ? fullName : undefined;
     names.set(name, allowedName);
     return allowedName;
   }

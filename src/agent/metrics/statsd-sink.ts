@@ -58,10 +58,10 @@ export function statsdLine({ kind, name, value, labels }: Measurement, flavour: 
     kind === "gauge" && parts.length > 1
       ? `${parts[0]}.${parts.slice(1).join(`.${flavour.hostName}.`)}`
       : name;
-  const own = labels.map(
+  const rendered = labels.map(
     (label) => sanitize(label.name) + (label.value === "" ? "" : `:${sanitize(label.value)}`),
   );
-  const tags = [...flavour.tags.map((tag) => tag.replace(/[|\p{Cc}]/gu, "_")), ...own];
+  const tags = [...flavour.tags.map((tag) => tag.replace(/[|\p{Cc}]/gu, "_")), ...rendered];
   const shown =
     kind === "counter" ? String(Math.trunc(value)) : kind === "gauge" ? plain(value) : value.toFixed(6);
   return `${sanitize(key)}:${shown}|${suffixes[kind]}${tags.length === 0 ? "" : `|#${tags.join(",")}`}`;

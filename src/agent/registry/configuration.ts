@@ -42,9 +42,9 @@ export function parseConfigured(definitions: AgentDefinitions): Configured {
     const { Token: token, Name } = definition;
     const label = `service "${Name}"`;
     const parent = toNodeService(definition);
-    const own = { service: withoutSidecar(parent), checks: checksOfDefinition(definition), token, label };
+    const main = { service: withoutSidecar(parent), checks: checksOfDefinition(definition), token, label };
     const sidecar = labelled(label, () => sidecarOf(parent, token));
-    return sidecar === undefined ? [own] : [own, { ...sidecar, label }];
+    return sidecar === undefined ? [main] : [main, { ...sidecar, label }];
   });
   const checks = definitions.checks.map((configured) => {
     const type = CheckType.fromJson(plainJson(configured), "");
@@ -114,9 +114,9 @@ export class Configuration {
   } {
     const planner = new Planner(this.#deps, "config", leaving);
     const services = configured.services.map((one) => labelled(one.label, () => planner.service(one)));
-    const own = configured.checks.map((one) => labelled(one.label, () => planner.check(one)));
+    const main = configured.checks.map((one) => labelled(one.label, () => planner.check(one)));
     const checks = new Map<string, CheckPlan>();
-    for (const plan of [...services.flatMap((one) => one.checks), ...own]) {
+    for (const plan of [...services.flatMap((one) => one.checks), ...main]) {
       this.#deps.writer.warnIfTakenOver(checks.get(plan.check.CheckID)?.check, plan.check);
       checks.set(plan.check.CheckID, plan);
     }

@@ -115,9 +115,9 @@ export class LocalState {
 
   /** Returns a service's checks, optionally with the node checks. */
   checksOf(serviceId: string, withNodeChecks: boolean): HealthCheck[] {
-    const own = live(this.checkRowsOf(serviceId).map(([, row]) => row));
-    if (!withNodeChecks || serviceId === "") return own;
-    return [...own, ...live(this.checkRowsOf("").map(([, row]) => row))];
+    const serviceChecks = live(this.checkRowsOf(serviceId).map(([, row]) => row));
+    if (!withNodeChecks || serviceId === "") return serviceChecks;
+    return [...serviceChecks, ...live(this.checkRowsOf("").map(([, row]) => row))];
   }
 
   /** Returns the rows of a service's checks, including deleted ones. */

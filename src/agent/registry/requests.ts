@@ -39,9 +39,9 @@ export function parseServiceRequest(definition: ServiceDefinition, token: string
   assertService(service);
   const checks = checksOfDefinition(definition);
   assertChecks(checks, "Invalid check");
-  const own = { service: withoutSidecar(service), checks, token };
+  const main = { service: withoutSidecar(service), checks, token };
   const sidecar = sidecarFor(service, definition, token);
-  return sidecar === undefined ? [own] : [own, sidecar];
+  return sidecar === undefined ? [main] : [main, sidecar];
 }
 
 export function parseCheckRequest({ type, serviceId, token }: CheckRequest): WantedCheck {

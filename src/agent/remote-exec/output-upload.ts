@@ -19,7 +19,7 @@ export class OutputUpload {
   #buffered: Uint8Array[] = [];
   #bufferedBytes = 0;
   #count = 0;
-  #isWhole = true;
+  #isComplete = true;
   /** Resolves when all queued chunks are written, in order. */
   #written: Promise<void> = Promise.resolve();
   #timer: Disposable | undefined;
@@ -43,7 +43,7 @@ export class OutputUpload {
     this.#timer?.[Symbol.dispose]();
     if (this.#bufferedBytes > 0) this.#flush();
     await this.#written;
-    return this.#isWhole;
+    return this.#isComplete;
   }
 
   /** Schedules a flush of buffered output, or a heartbeat if there is none. */
@@ -69,7 +69,7 @@ export class OutputUpload {
     this.#count += 1;
     this.#written = this.#written.then(async () => {
       // After a failed write, the process keeps running and its output is dropped.
-      if (this.#isWhole) this.#isWhole = await this.#deps.write(name, piece);
+      if (this.#isComplete) this.#isComplete = await this.#deps.write(name, piece);
     });
   }
 }

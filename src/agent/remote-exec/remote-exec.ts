@@ -71,8 +71,8 @@ export async function handleRemoteExec(deps: RemoteExecDeps, event: UserEvent): 
     } catch (error) {
       log.error("failed to start remote exec", { error: messageOf(error) });
     }
-    const isWhole = await upload.end();
-    await write("exit", utf8.encode(String(isWhole ? code : notStartedCode)));
+    const isComplete = await upload.end();
+    await write("exit", utf8.encode(String(isComplete ? code : notStartedCode)));
   } catch (error) {
     log.error("failed to get remote exec job", { error: messageOf(error) });
   }

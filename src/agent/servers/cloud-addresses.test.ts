@@ -5,14 +5,14 @@ import { withCloudAddresses } from "./cloud-addresses.ts";
 
 test("replaces cloud queries with their results, and logs failures without secrets", async () => {
   const lines: unknown[] = [];
-  const note = (message: string, fields?: object): void => void lines.push([message, fields]);
-  const log: Log = { ...silentLog, info: note, warn: note, error: note };
-  const ask = async (query: string): Promise<readonly string[]> => {
+  const record = (message: string, fields?: object): void => void lines.push([message, fields]);
+  const log: Log = { ...silentLog, info: record, warn: record, error: record };
+  const discover = async (query: string): Promise<readonly string[]> => {
     if (query.includes("linode")) throw new DiscoveryError("discover-linode: no");
     return query.includes("aws") ? ["10.0.0.2", "10.0.0.3"] : [];
   };
   const aborter = new AbortController();
-  const deps = { log, ask, signal: aborter.signal };
+  const deps = { log, discover, signal: aborter.signal };
   const refused = "provider=linode api_token=s";
   const addresses = ["10.0.0.1", "provider=aws tag_value=b", "provider=os password=s", refused, "b.example"];
   const found = ["10.0.0.1", "10.0.0.2", "10.0.0.3", "b.example"];

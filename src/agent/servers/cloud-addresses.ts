@@ -9,21 +9,21 @@ export type DiscoverCloud = (query: string) => Promise<readonly string[]>;
 
 export interface CloudAddressesDeps {
   readonly log: Log;
-  readonly ask: DiscoverCloud;
+  readonly discover: DiscoverCloud;
   /** Suppresses error logs once aborted. */
   readonly signal: AbortSignal;
 }
 
 /** Queries on every call, because instances change. A failed query is logged and skipped. */
 export async function withCloudAddresses(
-  { log, ask, signal }: CloudAddressesDeps,
+  { log, discover, signal }: CloudAddressesDeps,
   addresses: readonly string[],
 ): Promise<readonly string[]> {
   const found = await Promise.all(
     addresses.map(async (address) => {
       if (!isCloudQuery(address)) return [address];
       try {
-        const servers = await ask(address);
+        const servers = await discover(address);
         if (servers.length > 0) log.info("Discovered servers", { servers: servers.join(" ") });
         else log.warn("Cloud auto-join discovered no servers", { address: redactJoin(address) });
         return servers;

@@ -47,12 +47,12 @@ function routerOf(
 ): { router: Router; pool: TestPool; clock: ManualClock; asked: string[] } {
   const pool = new TestPool(names.map((name) => member(name)));
   const clock = new ManualClock();
-  const asked: string[] = [];
+  const requests: string[] = [];
   const router = new Router({
     members: pool,
     datacenter: "dc1",
     ping: (server) => {
-      asked.push(server.name);
+      requests.push(server.name);
       return Promise.resolve(!deaf.includes(server.name));
     },
     // Appends new servers and makes shuffling a no-op.
@@ -60,7 +60,7 @@ function routerOf(
     clock,
     log: silentLog,
   });
-  return { router, pool, clock, asked };
+  return { router, pool, clock, asked: requests };
 }
 
 const names = ({ servers }: Router): string[] => servers.map(({ name }) => name);
@@ -105,14 +105,14 @@ describe("the server list", () => {
 
 describe("rebalancing", () => {
   test("runs every two to three minutes and puts a healthy server first", async () => {
-    const { router, clock, asked } = routerOf(["s1", "s2", "s3"], ["s1"]);
+    const { router, clock, asked: requests } = routerOf(["s1", "s2", "s3"], ["s1"]);
     await clock.pass(179_000);
-    expect(asked).toEqual([]);
+    expect(requests).toEqual([]);
     await clock.pass(1_000);
-    expect(asked).toEqual(["s1", "s2"]);
+    expect(requests).toEqual(["s1", "s2"]);
     expect(names(router)).toEqual(["s2", "s1", "s3"]);
     await clock.pass(180_000);
-    expect(asked).toEqual(["s1", "s2", "s2"]);
+    expect(requests).toEqual(["s1", "s2", "s2"]);
     router[Symbol.dispose]();
     expect(clock.timerCount).toBe(0);
   });

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import type { Log, LogFields } from "../../lib/log.ts";
 import { ProconsulError } from "../../lib/errors.ts";
-import type { WatchMark, WatchSource } from "../../domain/watches/watch-plan.ts";
+import type { WatchCursor, WatchSource } from "../../domain/watches/watch-plan.ts";
 import type { Watch, WatchParams } from "../../domain/watches/watch-spec.ts";
 import type { CommandProbe, HttpProbe } from "../checks/io.ts";
 import { ManualClock, settled } from "../../lib/testing/manual-clock.ts";
@@ -110,7 +110,7 @@ class World {
 
   #source(): WatchSource {
     return {
-      read: async (last: WatchMark | undefined, signal) => {
+      read: async (last: WatchCursor | undefined, signal) => {
         while (last?.kind === "index" && last.index === String(this.#index) && this.#failure === undefined) {
           if (signal.aborted) throw new SourceError("aborted");
           await new Promise<void>((resolve) => {
@@ -120,7 +120,7 @@ class World {
         }
         if (this.#failure !== undefined) throw new SourceError(this.#failure);
         const json = this.#json;
-        return { mark: { kind: "index", index: String(this.#index) }, json, pretty: () => json };
+        return { cursor: { kind: "index", index: String(this.#index) }, json, pretty: () => json };
       },
     };
   }

@@ -35,7 +35,7 @@ export async function callHandler(deps: HandlerDeps, handler: WatchHandler, view
 
 /** Returns "0" for a view without an index. */
 function indexOf(view: WatchView): string {
-  return view.mark.kind === "index" ? view.mark.index : "0";
+  return view.cursor.kind === "index" ? view.cursor.index : "0";
 }
 
 async function runCommand(

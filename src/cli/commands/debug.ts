@@ -153,10 +153,10 @@ async function pack(context: Context, folder: string, names: readonly string[]):
     bytes: await files.read(`${folder}/${name}`),
   }));
   const archive = await tarGz(await Promise.all(contents), Math.floor(clock.wallMs() / 1_000));
-  async function* whole(): AsyncGenerator<Uint8Array> {
+  async function* chunks(): AsyncGenerator<Uint8Array> {
     yield archive;
   }
-  await files.write(`${folder}.tar.gz.tmp`, whole());
+  await files.write(`${folder}.tar.gz.tmp`, chunks());
   await files.rename(`${folder}.tar.gz.tmp`, `${folder}.tar.gz`);
   await files.removeTree(folder);
 }

@@ -65,8 +65,8 @@ async function foreignNode(context: Context, client: HttpClient): Promise<string
 }
 
 /** Prefixes each line of `text` with the node name. */
-function linesOf(node: string, text: string, mark = "==>"): string {
-  const lines = text.split("\n").map((line) => `${mark} ${node}: ${line}`);
+function linesOf(node: string, text: string, prefix = "==>"): string {
+  const lines = text.split("\n").map((line) => `${prefix} ${node}: ${line}`);
   return lines.join("\n").trimEnd();
 }
 

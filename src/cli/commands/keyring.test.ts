@@ -16,12 +16,12 @@ const pools = [
 
 /** Fake agent that always responds with `body` and records requests. */
 function agent(body: unknown, status = 200): { world: FakeWorld; asked: string[] } {
-  const asked: string[] = [];
+  const requests: string[] = [];
   return {
-    asked,
+    asked: requests,
     world: {
       answer: (request) => {
-        asked.push(`${request.method} ${request.target} ${request.body}`.trimEnd());
+        requests.push(`${request.method} ${request.target} ${request.body}`.trimEnd());
         return { status, body: typeof body === "string" ? body : JSON.stringify(body) };
       },
     },
@@ -30,10 +30,10 @@ function agent(body: unknown, status = 200): { world: FakeWorld; asked: string[]
 
 describe("keyring", () => {
   test("lists the keys of every pool", async () => {
-    const { world, asked } = agent(pools);
+    const { world, asked: requests } = agent(pools);
     const { exit, stdout, stderr } = await runFake(["keyring", "-list", "-relay-factor=2"], world);
     expect({ exit, stderr }).toEqual({ exit: 0, stderr: "" });
-    expect(asked).toEqual(["GET /v1/operator/keyring?relay-factor=2"]);
+    expect(requests).toEqual(["GET /v1/operator/keyring?relay-factor=2"]);
     expect(stdout).toBe(`==> Gathering installed encryption keys...
 
 WAN:
@@ -57,10 +57,10 @@ dc1 (LAN):
     { flag: "-use", method: "PUT", line: "Changing primary gossip encryption key..." },
     { flag: "-remove", method: "DELETE", line: "Removing gossip encryption key..." },
   ])("$flag", async ({ flag, method, line }) => {
-    const { world, asked } = agent("");
+    const { world, asked: requests } = agent("");
     const { exit, stdout } = await runFake(["keyring", flag, "a2V5"], world);
     expect({ exit, stdout }).toEqual({ exit: 0, stdout: `==> ${line}\n` });
-    expect(asked).toEqual([`${method} /v1/operator/keyring {"Key":"a2V5"}`]);
+    expect(requests).toEqual([`${method} /v1/operator/keyring {"Key":"a2V5"}`]);
   });
 
   test("prints the agent's error", async () => {
@@ -84,9 +84,9 @@ dc1 (LAN):
       line: "Error validating local-only: local-only can only be set for list requests",
     },
   ])("refuses $argv", async ({ argv, line }) => {
-    const { world, asked } = agent(pools);
+    const { world, asked: requests } = agent(pools);
     const { exit, stderr } = await runFake(["keyring", ...argv], world);
-    expect({ exit, stderr, asked }).toEqual({ exit: 1, stderr: `${line}\n`, asked: [] });
+    expect({ exit, stderr, asked: requests }).toEqual({ exit: 1, stderr: `${line}\n`, asked: [] });
   });
 
   test("prints usage without an action", async () => {

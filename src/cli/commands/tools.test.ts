@@ -50,13 +50,13 @@ describe("exec", () => {
           return { body: '{"ID":"e1"}' };
         }
         if (!path.startsWith("/v1/kv/_rexec/s1/")) return { body: "true" };
-        const own = path.replace("/v1/kv/_rexec/s1/", "");
-        if (own !== "" && own in answers) {
-          return { body: JSON.stringify([{ Key: path, Value: btoa(answers[own] ?? ""), Flags: 0 }]) };
+        const local = path.replace("/v1/kv/_rexec/s1/", "");
+        if (local !== "" && local in answers) {
+          return { body: JSON.stringify([{ Key: path, Value: btoa(answers[local] ?? ""), Flags: 0 }]) };
         }
         nowMs += 500;
         const keys = ["job", ...(fired ? Object.keys(answers) : [])].map((key) => `_rexec/s1/${key}`);
-        return own === ""
+        return local === ""
           ? { body: JSON.stringify(keys), headers: { "x-consul-index": "7" } }
           : { body: "true" };
       },

@@ -73,7 +73,7 @@ async function runChild(context: Context, interrupts: Interrupts, view: WatchVie
   try {
     const child = await host.spawn({
       argv: childArgv(host, args, context.flags.shell),
-      env: { CONSUL_INDEX: view.mark.kind === "index" ? view.mark.index : "0" },
+      env: { CONSUL_INDEX: view.cursor.kind === "index" ? view.cursor.index : "0" },
       stdin: { kind: "bytes", bytes: new TextEncoder().encode(`${view.json}\n`) },
     });
     interrupts.attach(child);

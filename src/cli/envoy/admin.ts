@@ -33,7 +33,7 @@ export function envoyAdmin(
   const address = parseHostPort(text);
   if (address === undefined)
     throw new CommandFailure(`Invalid Envoy Admin endpoint: ${JSON.stringify(text)} is not HOST:PORT`);
-  const ask = async (page: string): Promise<unknown> => {
+  const send = async (page: string): Promise<unknown> => {
     const url = `http://${hostPort(address)}/${page}`;
     const { status, body } = await httpRequest(host, { method: "GET", url, headers: {}, body: "" });
     if (status !== 200) throw new EnvoyAnswerError(`${url} returned status ${status}`);
@@ -43,5 +43,6 @@ export function envoyAdmin(
       throw new EnvoyAnswerError(`${url} did not return JSON: is it Envoy's admin API?`);
     }
   };
-  return (page, what) => orFail(ask(page), (why) => `unable to get ${what}: cannot connect to Envoy: ${why}`);
+  return (page, what) =>
+    orFail(send(page), (why) => `unable to get ${what}: cannot connect to Envoy: ${why}`);
 }

@@ -33,7 +33,7 @@ const agent: HttpTransport = {
   close: () => undefined,
 };
 
-async function questions(): Promise<AgentQueries> {
+async function requests(): Promise<AgentQueries> {
   return new AgentQueries({ client: await testClient(agent), clock, signal: new AbortController().signal });
 }
 
@@ -46,30 +46,30 @@ describe("agent queries", () => {
   const peer = { uri: "spiffe://1.consul/ns/default/dc/dc1/svc/web", serial: "01" };
 
   test("coalesces identical concurrent requests", async () => {
-    const asked = await questions();
-    const answers = Array.from({ length: 50 }, () => asked.refusal("db", peer, 1_000));
+    const request = await requests();
+    const answers = Array.from({ length: 50 }, () => request.refusal("db", peer, 1_000));
     expect(new Set(await Promise.all(answers))).toEqual(new Set([undefined]));
     expect(count).toBe(1);
   });
 
   test("serves cached instances while the agent is down", async () => {
-    const asked = await questions();
-    const before = await asked.targets(upstream, "1.consul");
+    const request = await requests();
+    const before = await request.targets(upstream, "1.consul");
     isGone = true;
-    expect(await asked.targets(upstream, "1.consul")).toBe(before);
-    expect(await rejection(asked.targets(parseUpstream("other:1"), ""))).toThrow("refused");
+    expect(await request.targets(upstream, "1.consul")).toBe(before);
+    expect(await rejection(request.targets(parseUpstream("other:1"), ""))).toThrow("refused");
   });
 
   test("retries authorization through a brief outage, then fails closed", async () => {
-    const asked = await questions();
+    const request = await requests();
     isGone = true;
-    const waiting = asked.refusal("db", peer, 1_000);
+    const waiting = request.refusal("db", peer, 1_000);
     await clock.pass(500);
     isGone = false;
     await clock.pass(500);
     expect(await waiting).toBeUndefined();
     isGone = true;
-    const tooLong = rejection(asked.refusal("db", peer, 1_000));
+    const tooLong = rejection(request.refusal("db", peer, 1_000));
     await clock.pass(2_000);
     expect(await tooLong).toThrow("refused");
   });

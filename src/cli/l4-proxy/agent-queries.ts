@@ -35,10 +35,10 @@ export class AgentQueries {
     const { kind, name, datacenter, peer } = upstream;
     const key = JSON.stringify([kind, name, datacenter, peer]);
     const { client } = this.#deps;
-    const ask = (): Promise<readonly Target[]> =>
+    const send = (): Promise<readonly Target[]> =>
       peer === "" ? targetsOf(client, upstream, trustDomain) : resolvePeerTargets(client, upstream);
     try {
-      const found = await this.#shared(key, ask);
+      const found = await this.#shared(key, send);
       this.#known.set(key, found);
       return found;
     } catch (error) {
@@ -56,8 +56,8 @@ export class AgentQueries {
     const deadlineMs = clock.monotonicMs() + timeoutMs;
     for (;;) {
       try {
-        const ask = (): Promise<unknown> => client.json({ method: "POST", path, json });
-        const answer = toRecord(await this.#shared(`${uri} ${serial}`, ask));
+        const send = (): Promise<unknown> => client.json({ method: "POST", path, json });
+        const answer = toRecord(await this.#shared(`${uri} ${serial}`, send));
         return answer["Authorized"] === true ? undefined : String(answer["Reason"]);
       } catch (error) {
         if (!isTransientError(error) || signal.aborted || clock.monotonicMs() > deadlineMs) throw error;
@@ -66,12 +66,12 @@ export class AgentQueries {
     }
   }
 
-  #shared<T>(key: string, ask: () => Promise<T>): Promise<T> {
+  #shared<T>(key: string, send: () => Promise<T>): Promise<T> {
     const open = this.#open.get(key) as Promise<T> | undefined;
     if (open !== undefined) return open;
-    const asked = ask().finally(() => this.#open.delete(key));
-    this.#open.set(key, asked);
-    return asked;
+    const pending = send().finally(() => this.#open.delete(key));
+    this.#open.set(key, pending);
+    return pending;
   }
 }
 

@@ -106,8 +106,8 @@ function callersSource(client: HttpClient, service: string): WatchSource {
       if (isUnknown && last !== undefined)
         await new Promise((resolve) => signal.addEventListener("abort", resolve, { once: true }));
       const json = isUnknown ? "[]" : text;
-      const mark = { kind: "index", index: isUnknown ? "0" : (reply.indexText ?? "0") } as const;
-      return { mark, json, pretty: () => json };
+      const cursor = { kind: "index", index: isUnknown ? "0" : (reply.indexText ?? "0") } as const;
+      return { cursor, json, pretty: () => json };
     },
   };
 }

@@ -76,9 +76,9 @@ function meshOf(net: Net): MeshNet {
       if (authorities.join() !== (to.host === beyond.host ? beyond.root : "root"))
         throw new Error("distrust");
       const { connection, peer } = withPeer(await net.connect(to, { timeoutMs }), to.host);
-      const [asked = ""] = announces.split(".");
+      const [requested = ""] = announces.split(".");
       if (to.host === beyond.host) return { connection, peer: { ...peer, uri: beyond.uri } };
-      return { connection, peer: to.host === gateway ? { ...peer, uri: uriOf(asked) } : peer };
+      return { connection, peer: to.host === gateway ? { ...peer, uri: uriOf(requested) } : peer };
     },
   };
 }
@@ -97,7 +97,7 @@ interface Cluster {
 }
 
 /** Fake agent that serves certificates and instances of `db`. */
-function agentOf({ places = [], isAuthorized }: Cluster): HttpTransport {
+function agentOf({ places: locations = [], isAuthorized }: Cluster): HttpTransport {
   const answers: Readonly<Record<string, unknown>> = {
     "/v1/agent/connect/ca/roots": { TrustDomain: "1.consul", Roots: [{ RootCert: "root" }] },
     "/v1/agent/connect/ca/callers/db": [{ TrustDomain: "2.consul", RootPEMs: [beyond.root] }],
@@ -108,7 +108,7 @@ function agentOf({ places = [], isAuthorized }: Cluster): HttpTransport {
       PeerName: "east",
       Nodes: [{ Node: { Address: beyond.host }, Service: ofEast }],
     },
-    "/v1/health/connect/db": places.map((Address) => ({
+    "/v1/health/connect/db": locations.map((Address) => ({
       Node: { Address, Datacenter: "dc1" },
       Service:
         Address === beyond.host
@@ -187,17 +187,17 @@ describe("a connection to an upstream", () => {
   test("skips an instance that presents another identity", async () => {
     const net = new MemoryNet();
     for (const host of ["10.0.0.2", "10.0.0.3"]) await echo(net.host(host), host, 21_000);
-    const own = net.host("10.0.0.1");
-    await start(own, { places: ["10.0.0.3", "10.0.0.2"] }, toDb);
-    expect(await ping(own, 5432, "10.0.0.1")).toBe("ping");
+    const local = net.host("10.0.0.1");
+    await start(local, { places: ["10.0.0.3", "10.0.0.2"] }, toDb);
+    expect(await ping(local, 5432, "10.0.0.1")).toBe("ping");
   });
 
   test("goes through a gateway that fronts the service", async () => {
     const net = new MemoryNet();
     await echo(net.host(gateway), gateway, 21_000);
-    const own = net.host("10.0.0.1");
-    await start(own, { places: [gateway] }, toDb);
-    expect(await ping(own, 5432, "10.0.0.1")).toBe("ping");
+    const local = net.host("10.0.0.1");
+    await start(local, { places: [gateway] }, toDb);
+    expect(await ping(local, 5432, "10.0.0.1")).toBe("ping");
   });
 
   test.each([{ ...upstream, peer: "east" }, { ...upstream, kind: "prepared_query", name: "near" } as const])(
@@ -205,25 +205,25 @@ describe("a connection to an upstream", () => {
     async (one) => {
       const net = new MemoryNet();
       await echo(net.host(beyond.host), beyond.host, 21_000);
-      const own = net.host("10.0.0.1");
-      await start(own, { places: [beyond.host] }, { ...toDb, upstreams: [one] });
-      expect(await ping(own, 5432, "10.0.0.1")).toBe("ping");
+      const local = net.host("10.0.0.1");
+      await start(local, { places: [beyond.host] }, { ...toDb, upstreams: [one] });
+      expect(await ping(local, 5432, "10.0.0.1")).toBe("ping");
     },
   );
 
   test("closes if the only instance is an impostor", async () => {
     const net = new MemoryNet();
     await echo(net.host("10.0.0.3"), "10.0.0.3", 21_000);
-    const own = net.host("10.0.0.1");
-    await start(own, { places: ["10.0.0.3"] }, toDb);
-    expect(await ping(own, 5432, "10.0.0.1")).toBe("closed");
+    const local = net.host("10.0.0.1");
+    await start(local, { places: ["10.0.0.3"] }, toDb);
+    expect(await ping(local, 5432, "10.0.0.1")).toBe("closed");
   });
 
   test("is refused after the upstream is removed from the plan", async () => {
-    const own = new MemoryNet().host("10.0.0.1");
-    const proxy = await start(own, {}, toDb);
+    const local = new MemoryNet().host("10.0.0.1");
+    const proxy = await start(local, {}, toDb);
     await proxy.follow({ ...toDb, upstreams: [] });
-    expect(await ping(own, 5432, "10.0.0.1").catch(() => "refused")).toBe("refused");
+    expect(await ping(local, 5432, "10.0.0.1").catch(() => "refused")).toBe("refused");
   });
 });
 
@@ -231,13 +231,13 @@ test.each([true, false, undefined])(
   "forwards an inbound connection only if the agent authorizes it: %p",
   async (isAuthorized) => {
     const net = new MemoryNet();
-    const own = net.host("10.0.0.2");
-    await echo(own, "127.0.0.1", 80);
+    const local = net.host("10.0.0.2");
+    await echo(local, "127.0.0.1", 80);
     const inboundListener = publicListenerAt(
       { host: "10.0.0.2", port: 21_000 },
       { host: "127.0.0.1", port: 80 },
     );
-    await start(own, { isAuthorized }, { service: "db", inboundListener, upstreams: [] });
+    await start(local, { isAuthorized }, { service: "db", inboundListener, upstreams: [] });
     expect(await ping(net.host("10.0.0.1"), 21_000, "10.0.0.2")).toBe(
       isAuthorized === true ? "ping" : "closed",
     );
@@ -247,13 +247,13 @@ test.each([true, false, undefined])(
 
 test("forwards an inbound connection from a peer that the service is exported to", async () => {
   const net = new MemoryNet();
-  const own = net.host("10.0.0.2");
-  await echo(own, "127.0.0.1", 80);
+  const local = net.host("10.0.0.2");
+  await echo(local, "127.0.0.1", 80);
   const inboundListener = publicListenerAt(
     { host: "10.0.0.2", port: 21_000 },
     { host: "127.0.0.1", port: 80 },
   );
-  await start(own, { isAuthorized: true }, { service: "db", inboundListener, upstreams: [] });
+  await start(local, { isAuthorized: true }, { service: "db", inboundListener, upstreams: [] });
   await settled();
   expect(await ping(net.host(beyond.host), 21_000, "10.0.0.2")).toBe("ping");
 });
@@ -263,13 +263,13 @@ test.each([
   { isAuthorized: false, comes: "HTTP/1.1 403 Forbidden" },
 ])("authorizes each request from a mesh gateway: $isAuthorized", async ({ isAuthorized, comes }) => {
   const net = new MemoryNet();
-  const own = net.host("10.0.0.2");
-  await echo(own, "127.0.0.1", 80);
+  const local = net.host("10.0.0.2");
+  await echo(local, "127.0.0.1", 80);
   const inboundListener = publicListenerAt(
     { host: "10.0.0.2", port: 21_000 },
     { host: "127.0.0.1", port: 80 },
   );
-  await start(own, { isAuthorized }, { service: "db", inboundListener, upstreams: [] });
+  await start(local, { isAuthorized }, { service: "db", inboundListener, upstreams: [] });
   const request = `GET / HTTP/1.1\r\nHost: db\r\nX-Forwarded-Client-Cert: URI=${beyond.uri}\r\n\r\n`;
   const gateway = await net.host(ownGateway.host).connect(inboundListener.at, { timeoutMs: 1_000 });
   const answer = await say(gateway, request);

@@ -36,13 +36,13 @@ interface Wanted {
 function targetOf({ Node, Service }: JsonRecord, { service, trustDomain: host }: Wanted): Target {
   const [node, instance] = [toRecord(Node, "Node"), toRecord(Service, "Service")];
   const proxy = toRecord(instance["Proxy"], "Proxy");
-  const own =
+  const localTargets =
     instance["Kind"] === "terminating-gateway"
       ? // A terminating gateway presents the certificate of the service behind it.
         service
       : // A Connect-native service is its own destination.
         textField(proxy, "DestinationServiceName") || textField(instance, "Service");
-  const targetKey = targetKeyOf(own, textField(node, "Datacenter"));
+  const targetKey = targetKeyOf(localTargets, textField(node, "Datacenter"));
   return {
     at: {
       host: textField(instance, "Address") || textField(node, "Address"),
@@ -55,7 +55,7 @@ function targetOf({ Node, Service }: JsonRecord, { service, trustDomain: host }:
         partition: targetKey.Partition,
         namespace: targetKey.Namespace,
         datacenter: targetKey.Datacenter,
-        service: own,
+        service: localTargets,
       }),
     ],
     sni: sniOf(targetKey, host),

@@ -13,7 +13,7 @@ const everyMs = 200;
 const rateMs = 5_000;
 const eraseToEnd = "\u001B[K";
 
-interface Mark {
+interface Sample {
   readonly atMs: number;
   readonly done: number;
 }
@@ -26,7 +26,7 @@ export class Progress implements Disposable {
   #done = 0;
   #total: number | undefined;
   #startMs = 0;
-  #marks: Mark[] = [];
+  #samples: Sample[] = [];
   #isShown = false;
   /** Earliest time of the next draw by `add`. */
   #dueMs = Infinity;
@@ -45,13 +45,13 @@ export class Progress implements Disposable {
     this.#done = 0;
     this.#total = total;
     this.#startMs = startMs;
-    this.#marks = [{ atMs: startMs, done: 0 }];
+    this.#samples = [{ atMs: startMs, done: 0 }];
   }
 
   /** Adds `count` to the progress. Pass `total` if it has become known. */
   add(count: number, total = this.#total): void {
     // Excludes the wait for the first data from the rate.
-    if (this.#done === 0) this.#marks = [{ atMs: this.#host.clock.monotonicMs(), done: count }];
+    if (this.#done === 0) this.#samples = [{ atMs: this.#host.clock.monotonicMs(), done: count }];
     this.#done += count;
     this.#total = total;
     // Synchronous work keeps the timer from firing.
@@ -97,9 +97,10 @@ export class Progress implements Disposable {
     if (width === undefined || this.#doing === "") return;
     const atMs = this.#host.clock.monotonicMs();
     this.#dueMs = Math.max(this.#dueMs, atMs + everyMs);
-    this.#marks.push({ atMs, done: this.#done });
-    while (this.#marks.length > 2 && atMs - (this.#marks[1]?.atMs ?? atMs) >= rateMs) this.#marks.shift();
-    const [first = { atMs, done: 0 }] = this.#marks;
+    this.#samples.push({ atMs, done: this.#done });
+    while (this.#samples.length > 2 && atMs - (this.#samples[1]?.atMs ?? atMs) >= rateMs)
+      this.#samples.shift();
+    const [first = { atMs, done: 0 }] = this.#samples;
     const line = renderProgress(
       {
         doing: this.#doing,

@@ -34,12 +34,12 @@ export async function findAgentGrpcAddress(
   const { address, hasAuthorities } = wishes;
   if (/^unix:\/\//iu.test(address))
     return { at: address.slice("unix://".length), isTls: hasAuthorities, hostName: "" };
-  const asked = address === "" ? await discoverGrpcPort(client, hasAuthorities, err) : undefined;
-  const isTls = asked?.isTls ?? /^https:\/\//iu.test(address);
+  const discovered = address === "" ? await discoverGrpcPort(client, hasAuthorities, err) : undefined;
+  const isTls = discovered?.isTls ?? /^https:\/\//iu.test(address);
   const text =
-    asked === undefined
+    discovered === undefined
       ? address.replace(/^https?:\/\//iu, "").replace(/\/$/u, "")
-      : `localhost:${asked.port}`;
+      : `localhost:${discovered.port}`;
   const parts = parseHostPort(text);
   if (parts === undefined)
     throw new CommandFailure(`Invalid Consul HTTP address: ${JSON.stringify(text)} is not HOST:PORT`);

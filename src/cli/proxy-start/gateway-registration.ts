@@ -51,11 +51,13 @@ function bindSettings(
   { lan, wan }: { readonly lan: ServiceAddress; readonly wan: ServiceAddress },
   network: HostNetwork,
 ): JsonRecord | undefined {
-  const own = Object.entries(binds).map(([name, text]) => [name, serviceAddress(text, network)] as const);
-  if (own.length > 0)
+  const bindAddresses = Object.entries(binds).map(
+    ([name, text]) => [name, serviceAddress(text, network)] as const,
+  );
+  if (bindAddresses.length > 0)
     return {
       envoy_gateway_no_default_bind: true,
-      envoy_gateway_bind_addresses: Object.fromEntries(own),
+      envoy_gateway_bind_addresses: Object.fromEntries(bindAddresses),
     };
   const hasLan = isOwnAddress(lan, network);
   if (hasLan && isOwnAddress(wan, network))

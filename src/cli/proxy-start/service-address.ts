@@ -17,12 +17,12 @@ const defaultPort = 8443;
 /** Parses an address flag; "" means the default port. Throws `CommandFailure`. */
 export function serviceAddress(text: string, network: HostNetwork): ServiceAddress {
   if (text === "") return { Address: "", Port: defaultPort };
-  const whole = expanded(text, network);
-  const parts = parseHostPort(whole);
+  const expandedText = expanded(text, network);
+  const parts = parseHostPort(expandedText);
   if (parts !== undefined) return { Address: parts.host, Port: parts.port };
-  if (parseIp(whole) !== undefined) return { Address: whole, Port: defaultPort };
+  if (parseIp(expandedText) !== undefined) return { Address: expandedText, Port: defaultPort };
   throw new CommandFailure(
-    `Error parsing address ${JSON.stringify(whole)}: neither HOST:PORT nor an IP address`,
+    `Error parsing address ${JSON.stringify(expandedText)}: neither HOST:PORT nor an IP address`,
   );
 }
 
@@ -39,8 +39,8 @@ function expanded(text: string, network: HostNetwork): string {
 export function isOwnAddress({ Address }: ServiceAddress, network: HostNetwork): boolean {
   const wanted = parseIp(Address);
   if (wanted === undefined) return false;
-  const own = network.interfaces().flatMap(({ addresses }) => addresses);
-  return own.some((one) => {
+  const hostAddresses = network.interfaces().flatMap(({ addresses }) => addresses);
+  return hostAddresses.some((one) => {
     const ip = parseIp(one.replace(/\/.*$/u, ""));
     return ip?.length === wanted.length && ip.every((byte, at) => byte === wanted[at]);
   });

@@ -36,7 +36,7 @@ export interface Salvage extends Disposable {
   /** Names the file. */
   readonly damage: string;
   /** Index of the last intact entry, or of the snapshot. */
-  readonly keptIndex: number;
+  readonly retainedIndex: number;
   /** An index that the log is known to have reached. */
   readonly lostIndex: number | undefined;
   /** Replaces the log by its intact part, and returns the damaged one's new path. Rejects with a `ProconsulError`. */

@@ -92,7 +92,7 @@ export function readLayers(
 ): readonly Layer[] {
   const read = (path: string, isListed: boolean): readonly Layer[] => {
     const format = /\.hcl$/iu.test(path) ? "hcl" : "json";
-    const found = reader.look(path);
+    const found = reader.stat(path);
     if (found.kind === "failed") {
       // Consul Enterprise does not open the HCL files of a directory, so an agent's may be closed to this user.
       if (format === "json" || !isListed) throw configError(`${path}: ${found.reason}`);

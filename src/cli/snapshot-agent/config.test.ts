@@ -31,7 +31,7 @@ test("a directory is read in order, beside an agent's files, and flags override 
     "d/agent.json": { server: true },
   };
   const reader: ConfigReader = {
-    look: (path) =>
+    stat: (path) =>
       path in files
         ? { kind: "file", bytes: () => new TextEncoder().encode(JSON.stringify(files[path])) }
         : { kind: "directory", names: ["b.json", "agent.hcl", "a.json", "agent.json", "folder.json"] },
@@ -57,7 +57,7 @@ test("HCL blocks are read like objects", () => {
       }
     }`;
   const reader: ConfigReader = {
-    look: (path) => {
+    stat: (path) => {
       if (path === "d") return { kind: "directory", names: ["closed.hcl", "s.hcl"] };
       if (path === "d/closed.hcl") return { kind: "failed", reason: "permission denied" };
       return { kind: "file", bytes: () => new TextEncoder().encode(text) };
@@ -73,7 +73,7 @@ test("HCL blocks are read like objects", () => {
 
 test("a syntax error does not repeat an unquoted secret", () => {
   const bytes = () => new TextEncoder().encode("snapshot_agent { token = s3cret }");
-  expect(() => readLayers({ look: () => ({ kind: "file", bytes }) }, ["s.hcl"])).toThrow(
+  expect(() => readLayers({ stat: () => ({ kind: "file", bytes }) }, ["s.hcl"])).toThrow(
     /At 1:26: invalid value; a string needs quotes$/u,
   );
 });
@@ -125,7 +125,7 @@ test.each([
 });
 
 const readText = (path: string, text: string) =>
-  readLayers({ look: () => ({ kind: "file", bytes: () => new TextEncoder().encode(text) }) }, [path]);
+  readLayers({ stat: () => ({ kind: "file", bytes: () => new TextEncoder().encode(text) }) }, [path]);
 
 test.each([
   ["s.json", '{"snapshot_agent": {}, "local_storage": {"path": "a"}}', '"local_storage" must be inside'],

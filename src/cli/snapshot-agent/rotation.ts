@@ -38,8 +38,9 @@ export class Rotation {
     this.#origins = new Map([...this.#origins].filter(([name]) => names.includes(name))).set(newest, origin);
     // If these counted, a clock that was set back would make each backup delete the one before it.
     for (const name of names.filter((one) => one > newest)) spare(name, "their time is ahead of this clock");
-    const own = new Set(names.filter((name) => name < newest));
-    const surplus = (): readonly string[] => [...own].slice(0, Math.max(0, own.size - (this.#retain - 1)));
+    const older = new Set(names.filter((name) => name < newest));
+    const surplus = (): readonly string[] =>
+      [...older].slice(0, Math.max(0, older.size - (this.#retain - 1)));
     let isShared = false;
     const inspect = async (some: readonly string[]): Promise<void> => {
       for (const name of some) {
@@ -48,19 +49,19 @@ export class Rotation {
           if (!(found instanceof UnavailableBackup))
             failures.push(`${name} cannot be read: ${found.message}`);
           else if (found.reason === "archived") spare(name, "they are in an archive tier");
-          own.delete(name);
+          older.delete(name);
           continue;
         }
         const why = whyUnrelated(found, origin);
         if (why === undefined) continue;
         spare(name, why);
-        own.delete(name);
+        older.delete(name);
         isShared = true;
       }
     };
     await inspect(surplus());
     // In a shared destination, the newer backups may be another cluster's too.
-    if (isShared) await inspect([...own]);
+    if (isShared) await inspect([...older]);
     for (const name of surplus()) {
       // A hold on one object must not stop the rotation of the others.
       const failure = await attempt(store.remove(name));

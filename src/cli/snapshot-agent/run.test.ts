@@ -46,8 +46,8 @@ class World {
   start(id: string, stores: readonly BackupStore[], values: Record<string, unknown>) {
     const config = buildConfig([{ where: "test", values }], {});
     const stopping = new AbortController();
-    const note = (message: string): void => void this.lines.push(`${id}: ${message}`);
-    const log = { ...silentLog, info: note, warn: note, error: note };
+    const record = (message: string): void => void this.lines.push(`${id}: ${message}`);
+    const log = { ...silentLog, info: record, warn: record, error: record };
     const { clock } = this;
     const transport = { send: (request: HttpRequest) => this.#send(request), close: () => undefined };
     const host = { clock, files: { read: async () => archive } };
@@ -138,12 +138,12 @@ test.each([
   ["none", false, 1],
 ] as const)(
   "with the fault %s, loadable %p, the backup does not count and nothing rotates",
-  async (fault, isLoadable, keptCount) => {
+  async (fault, isLoadable, retainedCount) => {
     const [world, store] = [new World(), storeWith(old)];
     [store.fault, world.isLoadable] = [fault, isLoadable];
     expect(await world.start("a", [store], once).ended).toBe(1);
     expect([...store.objects.keys()].slice(0, 2)).toEqual(old);
-    expect([store.objects.size, world.reportCount]).toEqual([2 + keptCount, 0]);
+    expect([store.objects.size, world.reportCount]).toEqual([2 + retainedCount, 0]);
   },
 );
 

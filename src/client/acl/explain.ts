@@ -41,10 +41,10 @@ export async function explainAcl(
   request: AclExplainQuery,
   options: ReadOptions = {},
 ): Promise<AclExplanation> {
-  const asked =
+  const requested =
     request.kind === "request"
       ? { method: request.method, path: request.path, name: request.name }
       : { right: request.right, name: request.name, prefix: request.isPrefix ? "" : undefined };
-  const query = { ...asked, accessor: request.accessor, ...readQuery(options) };
+  const query = { ...requested, accessor: request.accessor, ...readQuery(options) };
   return toExplanation(await client.json({ method: "GET", path: "/v1/acl/explain", query }));
 }

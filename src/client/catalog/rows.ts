@@ -155,7 +155,7 @@ const toLineOfNode = objectOf({
 /** Summary of a node. */
 export type NodeSummary = Read<typeof toLineOfNode>;
 
-const toWholeNode = objectOf({
+const toFullNode = objectOf({
   Node: text,
   Address: text,
   PeerName: text,
@@ -167,7 +167,7 @@ const toWholeNode = objectOf({
 /** Decodes a node summary, or computes it from the full node dump that some agents return. */
 export const toNodeSummary: Reader<NodeSummary> = (value, where) => {
   if (!("Services" in toRecord(value, where))) return toLineOfNode(value, where);
-  const { Services, Checks, ...node } = toWholeNode(value, where);
+  const { Services, Checks, ...node } = toFullNode(value, where);
   const countOf = (status: string): number => Checks.filter(({ Status }) => Status === status).length;
   return {
     ...node,

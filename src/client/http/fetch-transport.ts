@@ -16,15 +16,15 @@ const forbiddenHeaders: ReadonlySet<string> = new Set(["host", "accept-encoding"
 export type Fetch = (url: string, init: RequestInit) => Promise<Response>;
 
 /** Sends to the agent at `origin`, such as `https://agent.example:8501`. */
-export function fetchTransport(origin: string, ask: Fetch = fetch): HttpTransport {
+export function fetchTransport(origin: string, fetchImpl: Fetch = fetch): HttpTransport {
   return {
     send: async (request) => {
       const url = origin + preserveNamePath(preserveKeyPath(request.target));
       const init = await initOf(request);
-      const reply = await exchange(ask, url, { ...init, redirect: "manual" });
+      const reply = await exchange(fetchImpl, url, { ...init, redirect: "manual" });
       if (reply.type !== "opaqueredirect" || request.method !== "GET") return toReply(reply);
       // Browsers hide redirect targets. Follow same-origin only, so the token cannot leak.
-      return toReply(await exchange(ask, url, { ...init, mode: "same-origin" }));
+      return toReply(await exchange(fetchImpl, url, { ...init, mode: "same-origin" }));
     },
     close: () => {},
   };
@@ -45,8 +45,8 @@ function preserveKeyPath(target: string): string {
 function preserveNamePath(target: string): string {
   return target.replace(
     /^([^?]*?\/v1\/(?:health\/(?:service|node)|internal\/ui\/node)\/)([^?]*\/[^?]*)/u,
-    (whole, before: string, name: string) =>
-      before.includes("/v1/kv/") ? whole : before + name.replaceAll("/", "%2F"),
+    (matched, before: string, name: string) =>
+      before.includes("/v1/kv/") ? matched : before + name.replaceAll("/", "%2F"),
   );
 }
 
@@ -73,9 +73,9 @@ function checkHeader(name: string, value: string): void {
     throw new ClientUseError(`Invalid character ${describeCharacter(invalid[0])} in the header ${name}`);
 }
 
-async function exchange(ask: Fetch, url: string, init: RequestInit): Promise<Response> {
+async function exchange(fetchImpl: Fetch, url: string, init: RequestInit): Promise<Response> {
   try {
-    return await ask(url, init);
+    return await fetchImpl(url, init);
   } catch (cause) {
     throw networkError(cause);
   }

@@ -39,11 +39,11 @@ test.each<readonly [string, string, readonly ServerEvent[]]>([
 
 test("parses the same for any chunk boundaries", async () => {
   const text = ': heartbeat\r\nid: 8~é\r\n\r\nevent: put\rdata: {"key":"😀"}\r\rdata: a\n\ndata: b\r\n\r\n';
-  const whole = await read(text);
-  expect(whole).toHaveLength(4);
+  const full = await read(text);
+  expect(full).toHaveLength(4);
   await fc.assert(
     fc.asyncProperty(fc.array(fc.nat(200), { maxLength: 12 }), async (cuts) => {
-      expect(await read(text, cuts)).toEqual([...whole]);
+      expect(await read(text, cuts)).toEqual([...full]);
     }),
   );
 });

@@ -10,14 +10,14 @@ const stringOrNumber = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)
 export function parseExactJson(text: string): unknown {
   try {
     if (!/\d{16}/u.test(text)) return JSON.parse(text);
-    let mark = "#";
+    let marker = "#";
     // No encoder escapes "#", so this search finds any string that starts with the mark.
-    while (text.includes(`"${mark}`)) mark += "#";
+    while (text.includes(`"${marker}`)) marker += "#";
     const marked = text.replace(stringOrNumber, (found) =>
-      /^-?\d{16,}$/u.test(found) && !Number.isSafeInteger(Number(found)) ? `"${mark}${found}"` : found,
+      /^-?\d{16,}$/u.test(found) && !Number.isSafeInteger(Number(found)) ? `"${marker}${found}"` : found,
     );
     return JSON.parse(marked, (_, value: unknown) =>
-      typeof value === "string" && value.startsWith(mark) ? BigInt(value.slice(mark.length)) : value,
+      typeof value === "string" && value.startsWith(marker) ? BigInt(value.slice(marker.length)) : value,
     );
   } catch (cause) {
     throw new DecodeError(`failed to decode the agent's reply: ${messageOf(cause)}`, { cause });

@@ -35,8 +35,8 @@ export const flag: Reader<boolean> = (value, where = "the whole") => {
 
 /** Decodes a timestamp to Unix milliseconds; `undefined` for Go's zero time. */
 export const instant: Reader<number | undefined> = (value, where) => {
-  const said = text(value, where);
-  const ms = said === "" || said.startsWith("0001-01-01") ? Number.NaN : Date.parse(said);
+  const parsed = text(value, where);
+  const ms = parsed === "" || parsed.startsWith("0001-01-01") ? Number.NaN : Date.parse(parsed);
   return Number.isNaN(ms) ? undefined : ms;
 };
 

@@ -63,10 +63,10 @@ const put = (key: string, more: { readonly length?: number; readonly ttlMs?: num
 });
 
 async function refusalsOf(client: HttpClient, steps: readonly KvStep[]): Promise<readonly string[]> {
-  const said: string[] = [];
+  const output: string[] = [];
   for await (const part of kvChange(client, steps))
-    said.push(...part.map(({ step, refusal }) => `${step[0].key} ${refusal ?? "done"}`));
-  return said;
+    output.push(...part.map(({ step, refusal }) => `${step[0].key} ${refusal ?? "done"}`));
+  return output;
 }
 
 test("batches changes in transactions of 64 without splitting a step", async () => {

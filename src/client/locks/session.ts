@@ -120,7 +120,7 @@ export class RenewedSession {
     while (!signal.aborted) {
       await pause(clock, waitMs, signal);
       if (signal.aborted) return;
-      const askedMs = clock.monotonicMs();
+      const sentMs = clock.monotonicMs();
       using timeout = new RequestTimeout(clock, signal, leftMs());
       const renewal = sessionRenew(client, this.id, timeout.signal);
       const outcome = await unlessItFails(renewal.then((ttl) => ({ ttl })));
@@ -133,7 +133,7 @@ export class RenewedSession {
         waitMs = Math.min(retryMs, ttlMs / 2, leftMs());
         continue;
       }
-      renewedMs = askedMs;
+      renewedMs = sentMs;
       if (outcome.ttl === undefined) {
         this.#isGone = true;
         this.#expired.abort();

@@ -26,6 +26,6 @@ test.each([
     },
     "?q ?r=~x+",
   ],
-])("%j reads %j", (given, said) => {
-  expect(renderRequests(match(given))).toBe(said);
+])("%j reads %j", (given, output) => {
+  expect(renderRequests(match(given))).toBe(output);
 });

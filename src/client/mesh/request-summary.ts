@@ -13,8 +13,8 @@ export function renderRequests(match: Match): string {
   const path = casing(ignoresCase) + renderPath(match);
   const params = "QueryParam" in match ? match.QueryParam.map(renderParam) : [];
   const headers = match.Header.map((header) => {
-    const said = `${header.Name}: ${casing(header.IgnoreCase)}${renderHeaderValue(header)}`;
-    return header.Invert ? `not (${said})` : said;
+    const summary = `${header.Name}: ${casing(header.IgnoreCase)}${renderHeaderValue(header)}`;
+    return header.Invert ? `not (${summary})` : summary;
   });
   return [match.Methods.join("|"), path, ...params, ...headers].filter((part) => part !== "").join(" ");
 }

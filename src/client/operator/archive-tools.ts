@@ -74,18 +74,18 @@ function* parts(bytes: Uint8Array): Generator<Uint8Array> {
 }
 
 async function joined(all: readonly Uint8Array[]): Promise<Uint8Array> {
-  const whole = new Uint8Array(all.reduce((sum, { length }) => sum + length, 0));
+  const buffer = new Uint8Array(all.reduce((sum, { length }) => sum + length, 0));
   let at = 0;
   let sinceTurn = 0;
   for (const one of all) {
-    whole.set(one, at);
+    buffer.set(one, at);
     at += one.length;
     sinceTurn += one.length;
     if (sinceTurn < turnBytes) continue;
     sinceTurn = 0;
     await turn();
   }
-  return whole;
+  return buffer;
 }
 
 /** Yields to the event loop. */

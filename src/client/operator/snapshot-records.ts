@@ -38,7 +38,7 @@ export async function withoutUnknownRecords(
   nowMs: number,
 ): Promise<FilteredArchive> {
   const splitter = new RecordSplitter();
-  const kept: Uint8Array[] = [];
+  const retained: Uint8Array[] = [];
   const counts = new Map<number, number>();
   const take = (records: readonly RawRecord[]): void => {
     const pieces: Uint8Array[] = [];
@@ -46,11 +46,11 @@ export async function withoutUnknownRecords(
       if (isRestorable(record.type)) pieces.push(Uint8Array.of(record.type), assertNoTenant(record).value);
       else counts.set(record.type, (counts.get(record.type) ?? 0) + 1);
     }
-    kept.push(joinBytes(pieces));
+    retained.push(joinBytes(pieces));
   };
   const meta = await readArchive(archiveTools, source, { onState: (chunk) => take(splitter.push(chunk)) });
   take(splitter.end());
-  const archive = await writeArchive(archiveTools, joinBytes([splitter.header, ...kept]), {
+  const archive = await writeArchive(archiveTools, joinBytes([splitter.header, ...retained]), {
     place: meta,
     modifiedSeconds: Math.floor(nowMs / 1000),
   });

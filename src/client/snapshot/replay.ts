@@ -86,6 +86,6 @@ function lostFields(record: RawRecord, saved: RawRecord): readonly string[] {
   if (sameBytes(record.value, saved.value)) return [];
   const leaves = ({ value }: RawRecord): ReturnType<typeof leavesOf> =>
     leavesOf(any.decode(new MsgpackReader(value)));
-  const kept = leaves(saved);
-  return [...leaves(record).keys()].filter((path) => !kept.has(path));
+  const savedLeaves = leaves(saved);
+  return [...leaves(record).keys()].filter((path) => !savedLeaves.has(path));
 }

@@ -99,10 +99,10 @@ function linkNames(
   pairs: readonly Pair[],
   isRestored: boolean,
 ): Readonly<Record<"saved" | "live", LinkNames>> {
-  const side = (own: "saved" | "live"): LinkNames =>
+  const side = (source: "saved" | "live"): LinkNames =>
     new Map(
       pairs.flatMap((pair) => {
-        const item = pair[own];
+        const item = pair[source];
         const isRenamed = isRestored && item?.id.startsWith(reservedIdPrefix) === false;
         const name = textAt(((isRenamed ? pair.saved : pair.live) ?? item)?.fields, "Name");
         return item === undefined

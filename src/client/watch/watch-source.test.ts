@@ -1,7 +1,7 @@
 import { rejection } from "../../lib/testing/rejection.ts";
 import { describe, expect, test } from "bun:test";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
-import { runWatch, type WatchMark } from "../../domain/watches/watch-plan.ts";
+import { runWatch, type WatchCursor } from "../../domain/watches/watch-plan.ts";
 import type { WatchSpec } from "../../domain/watches/watch-spec.ts";
 import { renderGoJson, toGoJson } from "../go/go-json.ts";
 import { goFlag, goList, goMap, goNumber, goPointer, goStruct, goText, shapeGo } from "../go/go-shape.ts";
@@ -55,24 +55,24 @@ function clientOf(answer: (target: string) => Answer): HttpClient {
 async function read(
   spec: WatchSpec,
   agent: Answer,
-  last?: WatchMark,
-): Promise<{ target: string; json: string; mark: WatchMark; pretty: string }> {
+  last?: WatchCursor,
+): Promise<{ target: string; json: string; cursor: WatchCursor; pretty: string }> {
   let target = "";
-  const client = clientOf((asked) => {
-    target = asked;
+  const client = clientOf((requested) => {
+    target = requested;
     return agent;
   });
   const view = await watchSource(client, spec).read(last, never);
-  return { target, json: view.json, mark: view.mark, pretty: view.pretty() };
+  return { target, json: view.json, cursor: view.cursor, pretty: view.pretty() };
 }
 
-const at = (index: string): WatchMark => ({ kind: "index", index });
+const at = (index: string): WatchCursor => ({ kind: "index", index });
 
 test("reads a key with a blocking query and keeps 64-bit flags exact", async () => {
   const body = `[{"LockIndex":0,"Key":"a","Flags":18446744073709551615,"Value":"PHY+","CreateIndex":5,"ModifyIndex":6}]`;
   expect(await read({ kind: "key", key: "/a b", stale: true }, { body, index: "6" }, at("5"))).toEqual({
     target: "/v1/kv/a%20b?dc=dc2&index=5&stale=",
-    mark: at("6"),
+    cursor: at("6"),
     json: `{"Key":"a","CreateIndex":5,"ModifyIndex":6,"LockIndex":0,"Flags":18446744073709551615,"Value":"PHY+","Session":""}`,
     pretty: `{
     "Key": "a",
@@ -90,7 +90,7 @@ test("a missing key is null", async () => {
   const nothing = { body: "", status: 404, index: "3" };
   expect(await read({ kind: "key", key: "a", stale: false }, nothing)).toMatchObject({
     json: "null",
-    mark: at("3"),
+    cursor: at("3"),
   });
   expect(await read({ kind: "keyprefix", prefix: "a", stale: false }, nothing)).toMatchObject({
     json: "null",
@@ -126,10 +126,10 @@ describe("events", () => {
   const idsIn = (json: string): unknown => (JSON.parse(json) as { ID: string }[]).map(({ ID }) => ID);
 
   test("the first reading has all", async () => {
-    const { json, mark } = await read(spec, { body, index: "12719557416780829678" });
+    const { json, cursor } = await read(spec, { body, index: "12719557416780829678" });
     expect(idsIn(json)).toEqual(ids);
     // The 64-bit index is not rounded.
-    expect(mark).toEqual(at("12719557416780829678"));
+    expect(cursor).toEqual(at("12719557416780829678"));
   });
 
   test("later reads return only events after the mark", async () => {
@@ -163,10 +163,10 @@ describe("events", () => {
 test("an agent service blocks on its content hash", async () => {
   const spec: WatchSpec = { kind: "agent_service", serviceId: "i" };
   const body = `{"ID":"i","Service":"i","ContentHash":"h2","Weights":{"Passing":1,"Warning":1},"Connect":{}}`;
-  const { target, mark, json } = await read(spec, { body }, { kind: "hash", hash: "h1" });
-  expect({ target, mark }).toEqual({
+  const { target, cursor, json } = await read(spec, { body }, { kind: "hash", hash: "h1" });
+  expect({ target, cursor }).toEqual({
     target: "/v1/agent/service/i?dc=dc2&hash=h1",
-    mark: { kind: "hash", hash: "h2" },
+    cursor: { kind: "hash", hash: "h2" },
   });
   expect(json).toBe(
     `{"ID":"i","Service":"i","Tags":null,"Meta":null,"Port":0,"Address":"","Weights":{"Passing":1,"Warning":1},` +

@@ -1,6 +1,6 @@
 /** Views of the cluster for watches, read over HTTP with blocking queries. */
 import { unreachable } from "../../lib/assert.ts";
-import type { WatchMark, WatchSource, WatchView } from "../../domain/watches/watch-plan.ts";
+import type { WatchCursor, WatchSource, WatchView } from "../../domain/watches/watch-plan.ts";
 import type { WatchSpec } from "../../domain/watches/watch-spec.ts";
 import type { ApiPath } from "../../wire/api/table.ts";
 import {
@@ -36,7 +36,7 @@ interface WatchRequest {
 export function watchSource(client: HttpClient, spec: WatchSpec): WatchSource {
   const request = requestFor(spec);
   // Outlives a failed read, after which the watch starts over: an event is delivered once.
-  let seen: WatchMark | undefined;
+  let seen: WatchCursor | undefined;
   return {
     read: async (last, signal) => {
       checkState(spec);
@@ -49,7 +49,7 @@ export function watchSource(client: HttpClient, spec: WatchSpec): WatchSource {
       });
       const value = await readValue(request, reply);
       const view = viewOf(spec, { value, last: last ?? seen, indexText: reply.indexText ?? "0" });
-      seen = view.mark;
+      seen = view.cursor;
       return view;
     },
   };
@@ -72,20 +72,20 @@ async function readValue(request: WatchRequest, reply: ApiReply): Promise<unknow
 
 function viewOf(
   spec: WatchSpec,
-  reading: { readonly value: unknown; readonly last: WatchMark | undefined; readonly indexText: string },
+  reading: { readonly value: unknown; readonly last: WatchCursor | undefined; readonly indexText: string },
 ): WatchView {
   const { value, last, indexText } = reading;
-  const mark: WatchMark =
+  const cursor: WatchCursor =
     spec.kind === "agent_service"
       ? { kind: "hash", hash: textField(toRecord(value), "ContentHash") }
       : { kind: "index", index: indexText };
-  const fresh = spec.kind === "event" ? afterMark(value, last) : value;
+  const fresh = spec.kind === "event" ? afterCursor(value, last) : value;
   const shaped: GoJson = shapeGo(requestFor(spec).shape, fresh);
   const hasNoEvents = spec.kind === "event" && !(Array.isArray(fresh) && fresh.length > 0);
-  return { mark, hasNoEvents, json: renderGoJson(shaped), pretty: () => renderGoJson(shaped, "    ") };
+  return { cursor, hasNoEvents, json: renderGoJson(shaped), pretty: () => renderGoJson(shaped, "    ") };
 }
 
-function waitQuery(last: WatchMark | undefined): QueryParameters {
+function waitQuery(last: WatchCursor | undefined): QueryParameters {
   if (last === undefined) return {};
   switch (last.kind) {
     case "index":
@@ -156,7 +156,7 @@ function filtered(spec: { readonly stale: boolean; readonly filter: string }): Q
 }
 
 /** Returns the events after the one that `last` identifies; all of them if it is no longer listed. */
-function afterMark(value: unknown, last: WatchMark | undefined): unknown {
+function afterCursor(value: unknown, last: WatchCursor | undefined): unknown {
   if (!Array.isArray(value) || last?.kind !== "index") return value;
   const at = value.findIndex((event: unknown) => eventIndex(textField(toRecord(event), "ID")) === last.index);
   return value.slice(at + 1);

@@ -12,10 +12,10 @@ async function seen(
 ): Promise<{ readonly events: readonly string[]; readonly asked: readonly (string | undefined)[] }> {
   const clock = new ManualClock();
   const over = new AbortController();
-  const asked: (string | undefined)[] = [];
+  const requests: (string | undefined)[] = [];
   const read = async ({ index }: ReadOptions): Promise<Reading<string>> => {
-    const answer = answers[asked.length];
-    asked.push(index);
+    const answer = answers[requests.length];
+    requests.push(index);
     if (answer instanceof Error) throw answer;
     return answer ?? new Promise(() => undefined);
   };
@@ -28,8 +28,8 @@ async function seen(
   })();
   await clock.pass(passMs);
   over.abort();
-  if (asked.length <= answers.length) await ended;
-  return { events, asked };
+  if (requests.length <= answers.length) await ended;
+  return { events, asked: requests };
 }
 
 const is = (value: string, index: string): Reading<string> => ({ value, index });
@@ -47,8 +47,8 @@ test("reports another value at the same index, as after a restore", async () => 
 
 test("resets when the index goes backwards, even beyond 53 bits", async () => {
   const answers = [is("a", "18446744073709551615"), is("b", "18446744073709551614"), is("c", "3")];
-  const { asked } = await seen(answers, { passMs: 0 });
-  expect(asked).toEqual([undefined, "18446744073709551615", undefined, "3"]);
+  const { asked: requests } = await seen(answers, { passMs: 0 });
+  expect(requests).toEqual([undefined, "18446744073709551615", undefined, "3"]);
 });
 
 test("polls endpoints without an index", async () => {

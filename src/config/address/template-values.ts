@@ -62,9 +62,9 @@ export function attributeOf(selector: string, value: Value): string {
 
 /** Resolves `.Name`, `.Index` and `.MTU` from the address's interface. */
 function fieldOf(value: Value, name: string): Value {
-  const own = typeof value === "object" && !isList(value) ? value.interface : undefined;
-  if (own !== undefined && name === "Name") return own.name;
-  if (own !== undefined && name === "Index") return own.index;
-  if (own !== undefined && name === "MTU") return own.mtu;
+  const attached = typeof value === "object" && !isList(value) ? value.interface : undefined;
+  if (attached !== undefined && name === "Name") return attached.name;
+  if (attached !== undefined && name === "Index") return attached.index;
+  if (attached !== undefined && name === "MTU") return attached.mtu;
   throw new AddressTemplateError(`can't evaluate field ${name} in type ${typeName(value)}`);
 }

@@ -142,10 +142,13 @@ interface Listener {
 }
 
 function listenAddresses(context: BuildContext, listener: Listener): readonly ListenAddress[] {
-  const own = readAddresses(context, listener.path);
+  const listenerAddresses = readAddresses(context, listener.path);
   const { port } = listener;
   if (port === undefined) return [];
-  const addresses = own.length > 0 ? own : listener.client.map((host): Address => ({ kind: "ip", host }));
+  const addresses =
+    listenerAddresses.length > 0
+      ? listenerAddresses
+      : listener.client.map((host): Address => ({ kind: "ip", host }));
   return addresses.map((one) => (one.kind === "ip" ? { kind: "tcp", host: one.host, port } : one));
 }
 
@@ -158,13 +161,13 @@ interface Advertised {
 /** Returns the key's address, or `fallback` if the key is unset and `fallback` has the right family. */
 function familyAddress(context: BuildContext, path: KeyPath<"string">, fallback: string): string | undefined {
   const wantsIpv4 = path.endsWith("ipv4");
-  const own = readIp(context, path);
+  const listenerAddresses = readIp(context, path);
   const isV4 = (address: string): boolean => !address.includes(":");
-  if (own === undefined) return isV4(fallback) === wantsIpv4 ? fallback : undefined;
-  if (isV4(own) !== wantsIpv4) {
+  if (listenerAddresses === undefined) return isV4(fallback) === wantsIpv4 ? fallback : undefined;
+  if (isV4(listenerAddresses) !== wantsIpv4) {
     context.problems.stop(`${path} must be an ${wantsIpv4 ? "ipv4" : "ipv6"} address`);
   }
-  return own;
+  return listenerAddresses;
 }
 
 function readAdvertised(context: BuildContext, bind: string, host: HostAddresses): Advertised {
@@ -173,10 +176,11 @@ function readAdvertised(context: BuildContext, bind: string, host: HostAddresses
   const wanText = settings.text("advertise_addr_wan") ?? "";
   if (isAny(lanText)) problems.stop("Advertise address cannot be 0.0.0.0, :: or [::]");
   if (isAny(wanText)) problems.stop("Advertise WAN address cannot be 0.0.0.0, :: or [::]");
-  const own = readIp(context, "advertise_addr");
-  const configured = own ?? bind;
+  const listenerAddresses = readIp(context, "advertise_addr");
+  const configured = listenerAddresses ?? bind;
   // If the key itself is invalid, that error is already recorded.
-  const mustDetect = isAny(configured) && (own !== undefined || lanText === "") && !isAny(lanText);
+  const mustDetect =
+    isAny(configured) && (listenerAddresses !== undefined || lanText === "") && !isAny(lanText);
   const lan = mustDetect ? detectAddress(context, configured, host) : configured;
   const wan = readIp(context, "advertise_addr_wan") ?? lan;
   const tags: readonly (readonly [string, string | undefined])[] = [

@@ -14,12 +14,12 @@ export function buildAudit(context: BuildContext): readonly AuditSinkConfig[] | 
 }
 
 function readSink({ problems }: BuildContext, name: string, sink: SettingTree): AuditSinkConfig {
-  const place = `audit.sink[${JSON.stringify(name)}]`;
+  const fieldPath = `audit.sink[${JSON.stringify(name)}]`;
   const oneOf = (key: string, allowed: readonly string[]): string => {
     const given = textOf(sink[key]) ?? allowed[0] ?? "";
     if (!allowed.includes(given)) {
       problems.add(
-        `${place}.${key}: invalid value: ${JSON.stringify(given)}. It must be ${allowed.join(" or ")}`,
+        `${fieldPath}.${key}: invalid value: ${JSON.stringify(given)}. It must be ${allowed.join(" or ")}`,
       );
     }
     return given;
@@ -28,16 +28,17 @@ function readSink({ problems }: BuildContext, name: string, sink: SettingTree): 
   oneOf("format", ["json"]);
   const guarantee = oneOf("delivery_guarantee", ["best-effort", "enforced"]);
   const path = textOf(sink["path"]);
-  if (path === undefined || path.endsWith("/")) problems.add(`${place}.path: the name of a file is needed`);
+  if (path === undefined || path.endsWith("/"))
+    problems.add(`${fieldPath}.path: the name of a file is needed`);
   const statuses = textsOf(sink["statuses"]);
   if (guarantee === "enforced" && statuses.length > 0) {
     // The status is known only after the request has run, too late to reject it.
-    problems.add(`${place}.statuses: delivery_guarantee = "enforced" needs requests of every status`);
+    problems.add(`${fieldPath}.statuses: delivery_guarantee = "enforced" needs requests of every status`);
   }
   const mode = textOf(sink["mode"]);
   if (mode !== undefined && !/^0?o?[0-7]{3}$/u.test(mode)) {
     problems.add(
-      `${place}.mode: invalid permissions: ${JSON.stringify(mode)}. They are octal, such as "0600"`,
+      `${fieldPath}.mode: invalid permissions: ${JSON.stringify(mode)}. They are octal, such as "0600"`,
     );
   }
   return {
@@ -47,7 +48,7 @@ function readSink({ problems }: BuildContext, name: string, sink: SettingTree): 
     isEnforced: guarantee === "enforced",
     rotateBytes: limit(countOf(sink["rotate_bytes"])),
     rotateDurationMs: limit(
-      readDurationMs(problems, textOf(sink["rotate_duration"]), `${place}.rotate_duration`),
+      readDurationMs(problems, textOf(sink["rotate_duration"]), `${fieldPath}.rotate_duration`),
     ),
     filesMax: limit(countOf(sink["rotate_max_files"])),
     endpoints: textsOf(sink["endpoints"]),

@@ -64,8 +64,8 @@ function curves(
   stanza: Interface,
   version: Version,
 ): readonly string[] {
-  const own = `tls.${stanza}.tls_ecdh_curves` as const;
-  const path = settings.text(own) === undefined ? "tls.defaults.tls_ecdh_curves" : own;
+  const stanzaKey = `tls.${stanza}.tls_ecdh_curves` as const;
+  const path = settings.text(stanzaKey) === undefined ? "tls.defaults.tls_ecdh_curves" : stanzaKey;
   const text = settings.text(path)?.trim() ?? "";
   const names = text === "" ? [] : text.split(",").map((name) => name.trim());
   const [problem] = curveProblems(names, version);

@@ -57,8 +57,8 @@ function valueProblems({ Proxy: proxy }: serviceStructs.ServiceDefinition): read
 /** Records the errors that Consul finds while converting a service and its sidecar. */
 function checkShape(problems: Problems, service: ServiceDefinition): void {
   const { Name: name, SocketPath: socket, Port: port, Address: address } = service;
-  const { Checks, Connect, ...own } = service;
-  const decoded = serviceStructs.ServiceDefinition.fromJson(own as unknown as JsonObject, "");
+  const { Checks, Connect, ...firstProblem } = service;
+  const decoded = serviceStructs.ServiceDefinition.fromJson(firstProblem as unknown as JsonObject, "");
   const meta = serviceMetaProblem(decoded);
   if (meta !== undefined) problems.add(`invalid meta for service ${name}: ${meta}`);
   const weights = weightsProblem(decoded.Weights);
@@ -82,8 +82,8 @@ export function validateServiceDefinition(problems: Problems, service: ServiceDe
   // Stop here, or unparsable values would be reported twice.
   if (problems.count > before) return;
   const decoded = serviceStructs.ServiceDefinition.fromJson(service as unknown as JsonObject, "");
-  const own = serviceProblem(toNodeService(decoded)) ?? inputProblem(decoded);
-  if (own !== undefined) problems.stop(`service "${service.Name}": ${own}`);
+  const firstProblem = serviceProblem(toNodeService(decoded)) ?? inputProblem(decoded);
+  if (firstProblem !== undefined) problems.stop(`service "${service.Name}": ${firstProblem}`);
   for (const check of decoded.Checks ?? []) {
     const problem = check === null ? undefined : checkProblem(check);
     if (problem === undefined) continue;

@@ -14,7 +14,7 @@ function bytesOfFile(file: Uint8Array | string | object): Uint8Array {
 
 /** A host whose disk is `files`; every prefix of a path is a directory. */
 export function testHost(files: TestFiles = {}, host: Partial<ConfigHost> = {}): ConfigHost {
-  const look = (path: string): ConfigPath => {
+  const stat = (path: string): ConfigPath => {
     const file = files[path];
     if (file !== undefined) return { kind: "file", bytes: () => bytesOfFile(file) };
     const inside = Object.keys(files).filter((name) => name.startsWith(`${path}/`));
@@ -25,7 +25,7 @@ export function testHost(files: TestFiles = {}, host: Partial<ConfigHost> = {}):
     };
   };
   return {
-    reader: { look },
+    reader: { stat },
     env: {},
     hostname: () => "host-1",
     hostAddresses: () => [{ address: "10.0.0.5", internal: false }],

@@ -71,26 +71,26 @@ export function nodeAddress(context: RecordContext, node: Node): string {
 export function targetOf(context: RecordContext, instance: CheckServiceNode): InstanceTarget {
   const { Node: node, Service: service } = instance;
   if (node === null || service === null) return { kind: "none" };
-  const own = chooseAddress({
+  const chosen = chooseAddress({
     address: service.Address,
     tagged: (tag) => service.TaggedAddresses?.[tag]?.Address,
     wan: isWan(context, context.datacenter),
     family: familyOf(context.questionType),
   });
   const ofNode = nodeAddress(context, node);
-  if (own === "" && ofNode === "") return { kind: "none" };
+  if (chosen === "" && ofNode === "") return { kind: "none" };
   const nodeIp = recordAddress(ofNode);
-  if (own === "") {
+  if (chosen === "") {
     if (nodeIp === undefined) return hostTarget(ofNode);
     // The node name does not resolve to a translated address, so use an `addr` name for it.
     return { kind: node.Address === ofNode ? "node" : "address", address: nodeIp };
   }
-  const ownIp = recordAddress(own);
+  const ownIp = recordAddress(chosen);
   if (ownIp !== undefined) return { kind: "address", address: ownIp };
   // The service address equals the QNAME. Use the node's address to avoid a CNAME loop.
-  if (fullName(own) === context.questionName && nodeIp !== undefined)
+  if (fullName(chosen) === context.questionName && nodeIp !== undefined)
     return { kind: "node", address: nodeIp };
-  return hostTarget(own);
+  return hostTarget(chosen);
 }
 
 /** Skips an address that is no DNS name, which would fail the response for all instances. */

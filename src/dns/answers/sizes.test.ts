@@ -32,9 +32,9 @@ test("UDP responses fit the client's limit or hold a single record", async () =>
       fc.boolean(),
       async (parts, wish, compression) => {
         const nodes = parts.map(({ index, node }, at) => instance(at === 0 ? 1 : index, { node }));
-        const own = resolverFixture(new Catalog(nodes, true), { compression });
+        const local = resolverFixture(new Catalog(nodes, true), { compression });
         const limit = Math.max(512, wish.ednsBytes ?? 0);
-        for (const answer of [await slow(own, wish), await slow(own, wish), quick(own, wish)]) {
+        for (const answer of [await slow(local, wish), await slow(local, wish), quick(local, wish)]) {
           if (answer === undefined || answer.length <= limit) continue;
           const { answers, authority, additional } = decodeMessage(answer);
           expect(answers.length + authority.length).toBe(1);
@@ -52,24 +52,26 @@ test("drops metadata that does not fit with a single answer, without setting the
   const Meta = Object.fromEntries(
     Array.from({ length: 64 }, (_, index) => [`key-${index}`, "x".repeat(500)]),
   );
-  const own = resolverFixture(new Catalog([instance(1, { node: { Meta } })]));
+  const local = resolverFixture(new Catalog([instance(1, { node: { Meta } })]));
   for (const wish of [
     { name: "n1.node.consul.", type: dnsType.A },
     { name: "web.service.consul.", type: dnsType.SRV },
   ]) {
-    const plain = await slow(own, wish);
+    const plain = await slow(local, wish);
     expect(plain.length).toBeLessThanOrEqual(512);
     expect(decodeMessage(plain)).toMatchObject({ truncated: false, answers: [{}] });
-    expect((await slow(own, { ...wish, ednsBytes: 4_096 })).length).toBeGreaterThan(3_000);
-    expect(decodeMessage(await slow(own, { ...wish, network: "tcp" })).additional.length).toBeGreaterThan(63);
+    expect((await slow(local, { ...wish, ednsBytes: 4_096 })).length).toBeGreaterThan(3_000);
+    expect(decodeMessage(await slow(local, { ...wish, network: "tcp" })).additional.length).toBeGreaterThan(
+      63,
+    );
   }
 });
 
 const unfitNames = ["y".repeat(64), "a..b", ".a", "é".repeat(32), "abc.".repeat(64), String.raw`a\b..c`];
 
 async function answersBeside(odd: Parameters<typeof instance>[1], type: number): Promise<readonly string[]> {
-  const own = resolverFixture(new Catalog([instance(1), instance(2, odd)], true));
-  const { answers } = decodeMessage(await slow(own, { name: "web.service.consul.", type }));
+  const local = resolverFixture(new Catalog([instance(1), instance(2, odd)], true));
+  const { answers } = decodeMessage(await slow(local, { name: "web.service.consul.", type }));
   return answers.map(({ data }) => (data.kind === "SRV" ? data.target : data.kind)).toSorted();
 }
 

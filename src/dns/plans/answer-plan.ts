@@ -140,13 +140,13 @@ export class AnswerPlan {
     let count = 0;
     let laterBytes = ednsBytes === undefined ? 0 : emptyOptBytes;
     for (const part of parts) {
-      const mark = writer.length;
+      const marker = writer.length;
       if (!writer.record(part.answer)) return undefined;
       const extra = part.extras[0];
       if (extra !== undefined && !isRepeated(seen, extra.owner))
         laterBytes += compress ? extra.bytesMin : extra.plainBytes;
       if (count > 0 && writer.length + laterBytes > bytesMax) {
-        writer.length = mark;
+        writer.length = marker;
         break;
       }
       count += 1;

@@ -56,12 +56,12 @@ function client(servers: Servers, settings: Parameters<typeof resolverFixture>[1
 
 /** Sends a query, runs deferred work, and reports whether the cache answered. */
 async function ask(
-  own: ResolverFixture,
+  local: ResolverFixture,
   servers: Servers,
 ): Promise<{ readonly isPlanned: boolean; readonly count: number; readonly code: number }> {
   const request = question(web);
   const bytes = encodeMessage(request, { compress: false });
-  const reply = await own.resolver.answer(request, bytes, { network: "udp", address: "192.0.2.1" });
+  const reply = await local.resolver.answer(request, bytes, { network: "udp", address: "192.0.2.1" });
   servers.endTurn();
   const answer = reply.kind === "bytes" ? decodeMessage(reply.bytes) : reply.message;
   return { isPlanned: reply.kind === "bytes", count: answer.answers.length, code: answer.rcode };
@@ -70,55 +70,55 @@ async function ask(
 describe("cached answers on a client agent", () => {
   test("stay valid while servers return the same index", async () => {
     const servers = new Servers(40);
-    const own = client(servers);
+    const local = client(servers);
     const planned: boolean[] = [];
-    for (let round = 0; round < 4; round += 1) planned.push((await ask(own, servers)).isPlanned);
+    for (let round = 0; round < 4; round += 1) planned.push((await ask(local, servers)).isPlanned);
     expect(planned).toEqual([false, false, true, true]);
     expect(servers.callCount).toBe(4);
     servers.catalog.change([instance(7)]);
     servers.index += 1;
-    expect(await ask(own, servers)).toEqual({ isPlanned: false, count: 1, code: 0 });
+    expect(await ask(local, servers)).toEqual({ isPlanned: false, count: 1, code: 0 });
     // One RPC: the response that invalidated the entry also built the next one.
     expect(servers.callCount).toBe(5);
-    expect(await ask(own, servers)).toEqual({ isPlanned: true, count: 1, code: 0 });
+    expect(await ask(local, servers)).toEqual({ isPlanned: true, count: 1, code: 0 });
   });
 
   test("are never served without revalidation", async () => {
     const servers = new Servers(2);
-    const own = client(servers);
-    for (let round = 0; round < 3; round += 1) await ask(own, servers);
-    expect(quick(own, web)).toBeUndefined();
+    const local = client(servers);
+    for (let round = 0; round < 3; round += 1) await ask(local, servers);
+    expect(quick(local, web)).toBeUndefined();
     const before = servers.callCount;
-    await ask(own, servers);
+    await ask(local, servers);
     expect(servers.callCount).toBe(before + 1);
   });
 
   test("share one RPC among concurrent queries", async () => {
     const servers = new Servers(40);
-    const own = client(servers);
-    for (let round = 0; round < 2; round += 1) await ask(own, servers);
+    const local = client(servers);
+    for (let round = 0; round < 2; round += 1) await ask(local, servers);
     const before = servers.callCount;
-    const answers = await Promise.all(Array.from({ length: 50 }, () => slow(own, web)));
+    const answers = await Promise.all(Array.from({ length: 50 }, () => slow(local, web)));
     expect(servers.callCount).toBe(before + 1);
     for (const answer of answers) expect(answer[7]).toBe(3);
   });
 
   test("are bypassed when the server exceeds max_stale", async () => {
     const servers = new Servers(2);
-    const own = client(servers, { maxStaleMs: 5 });
-    for (let round = 0; round < 3; round += 1) await ask(own, servers);
+    const local = client(servers, { maxStaleMs: 5 });
+    for (let round = 0; round < 3; round += 1) await ask(local, servers);
     const before = servers.callCount;
     servers.lastContactNs = 6e6;
-    expect(await ask(own, servers)).toEqual({ isPlanned: false, count: 2, code: 0 });
+    expect(await ask(local, servers)).toEqual({ isPlanned: false, count: 2, code: 0 });
     // One RPC to a follower, then one to the leader.
     expect(servers.callCount).toBe(before + 2);
   });
 
   test("are not served when the servers are down", async () => {
     const servers = new Servers(2);
-    const own = client(servers);
-    for (let round = 0; round < 3; round += 1) await ask(own, servers);
+    const local = client(servers);
+    for (let round = 0; round < 3; round += 1) await ask(local, servers);
     servers.isDown = true;
-    expect(await ask(own, servers)).toEqual({ isPlanned: false, count: 0, code: rcode.serverFailure });
+    expect(await ask(local, servers)).toEqual({ isPlanned: false, count: 0, code: rcode.serverFailure });
   });
 });

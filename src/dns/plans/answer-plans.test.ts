@@ -50,10 +50,10 @@ describe("cached answers", () => {
     await fc.assert(
       fc.asyncProperty(fc.array(one, { maxLength: 60 }), wishes, settings, async (parts, wish, changed) => {
         const nodes = parts.map(({ index, ...more }) => instance(index, more));
-        const own = resolverFixture(new Catalog(nodes), changed);
-        const expected = await slow(own, wish);
-        expect(await slow(own, wish)).toEqual(expected);
-        const answer = quick(own, wish);
+        const local = resolverFixture(new Catalog(nodes), changed);
+        const expected = await slow(local, wish);
+        expect(await slow(local, wish)).toEqual(expected);
+        const answer = quick(local, wish);
         if (answer === undefined) return;
         planned += 1;
         expect(Buffer.from(answer).toString("hex")).toBe(Buffer.from(expected).toString("hex"));
@@ -64,9 +64,9 @@ describe("cached answers", () => {
   });
 
   test("serve other IDs, sizes and transports of the same question", async () => {
-    const own = resolverFixture(new Catalog(Array.from({ length: 1_000 }, (_, index) => instance(index))));
+    const local = resolverFixture(new Catalog(Array.from({ length: 1_000 }, (_, index) => instance(index))));
     const services = { name: "web.service.alt.example.", type: dnsType.SRV };
-    for (const wish of [web, web, services, services]) await slow(own, wish);
+    for (const wish of [web, web, services, services]) await slow(local, wish);
     for (const wish of [
       services,
       { ...services, network: "tcp" as const },
@@ -77,44 +77,44 @@ describe("cached answers", () => {
       { ...web, ednsBytes: 65_535 },
       { ...web, network: "tcp" as const },
     ])
-      expect(quick(own, wish)).toEqual(await slow(own, wish));
+      expect(quick(local, wish)).toEqual(await slow(local, wish));
   });
 
   test("are created on the second query and invalidated by changes, reloads and age", async () => {
     const catalog = new Catalog([instance(1)]);
-    const own = resolverFixture(catalog);
-    await slow(own, web);
-    expect(quick(own, web)).toBeUndefined();
-    await slow(own, web);
+    const local = resolverFixture(catalog);
+    await slow(local, web);
+    expect(quick(local, web)).toBeUndefined();
+    await slow(local, web);
     const reads = catalog.readCount;
-    expect(quick(own, web)).toEqual(quick(own, web));
+    expect(quick(local, web)).toEqual(quick(local, web));
     expect(catalog.readCount).toBe(reads);
 
     catalog.change([instance(2)]);
-    for (let round = 0; round < 3; round += 1) expect(quick(own, web)).toBeUndefined();
+    for (let round = 0; round < 3; round += 1) expect(quick(local, web)).toBeUndefined();
     expect(catalog.retainedCount).toBe(0);
-    const changed = await slow(own, web);
-    expect(quick(own, web)).toEqual(changed);
+    const changed = await slow(local, web);
+    expect(quick(local, web)).toEqual(changed);
 
-    own.settings = { ...own.settings, serviceTtlMs: { web: 77_000 } };
-    expect(quick(own, web)).toBeUndefined();
-    await slow(own, web);
-    own.clock.nowMs += 999;
-    expect(quick(own, web)).toBeDefined();
-    own.clock.nowMs += 1;
-    expect(quick(own, web)).toBeUndefined();
+    local.settings = { ...local.settings, serviceTtlMs: { web: 77_000 } };
+    expect(quick(local, web)).toBeUndefined();
+    await slow(local, web);
+    local.clock.nowMs += 999;
+    expect(quick(local, web)).toBeDefined();
+    local.clock.nowMs += 1;
+    expect(quick(local, web)).toBeUndefined();
   });
 
   test("are created after planAfter queries in one second", async () => {
     const catalog = new Catalog([instance(1)]);
-    const own = resolverFixture(catalog, {}, { planAfter: 4 });
-    for (let round = 0; round < 3; round += 1) await slow(own, web);
-    expect(quick(own, web)).toBeUndefined();
-    own.clock.nowMs += 1_000;
-    for (let round = 0; round < 3; round += 1) await slow(own, web);
-    expect(quick(own, web)).toBeUndefined();
-    await slow(own, web);
-    expect(quick(own, web)).toBeDefined();
+    const local = resolverFixture(catalog, {}, { planAfter: 4 });
+    for (let round = 0; round < 3; round += 1) await slow(local, web);
+    expect(quick(local, web)).toBeUndefined();
+    local.clock.nowMs += 1_000;
+    for (let round = 0; round < 3; round += 1) await slow(local, web);
+    expect(quick(local, web)).toBeUndefined();
+    await slow(local, web);
+    expect(quick(local, web)).toBeDefined();
   });
 
   test.each([
@@ -122,47 +122,47 @@ describe("cached answers", () => {
     { uses: 2, isPlannedAgain: true },
   ])("that were used $uses times before expiry are recreated: $isPlannedAgain", async (row) => {
     const catalog = new Catalog([instance(1)]);
-    const own = resolverFixture(catalog);
-    for (let round = 0; round < 2; round += 1) await slow(own, web);
-    for (let use = 0; use < row.uses; use += 1) expect(quick(own, web)).toBeDefined();
-    own.clock.nowMs += 1_000;
-    expect(quick(own, web)).toBeUndefined();
-    await slow(own, web);
-    expect(quick(own, web) !== undefined).toBe(row.isPlannedAgain);
+    const local = resolverFixture(catalog);
+    for (let round = 0; round < 2; round += 1) await slow(local, web);
+    for (let use = 0; use < row.uses; use += 1) expect(quick(local, web)).toBeDefined();
+    local.clock.nowMs += 1_000;
+    expect(quick(local, web)).toBeUndefined();
+    await slow(local, web);
+    expect(quick(local, web) !== undefined).toBe(row.isPlannedAgain);
     expect(catalog.retainedCount).toBe(row.isPlannedAgain ? 1 : 0);
   });
 
   test("are limited in number, and further questions are not cached", async () => {
     const catalog = new Catalog([instance(1)]);
-    const own = resolverFixture(catalog);
+    const local = resolverFixture(catalog);
     const wish = (index: number): TestQuery => ({
       ...web,
       name: `_web._${"t".repeat(index % 50)}${index}.service.consul.`,
     });
     for (let round = 0; round < 2; round += 1)
-      for (let index = 0; index < 2_500; index += 1) await slow(own, wish(index));
-    const { retainedCount: keptCount } = catalog;
-    expect(keptCount).toBeLessThanOrEqual(2_048);
+      for (let index = 0; index < 2_500; index += 1) await slow(local, wish(index));
+    const { retainedCount } = catalog;
+    expect(retainedCount).toBeLessThanOrEqual(2_048);
     // Hash collisions in the frequency table lose some questions.
-    expect(keptCount).toBeGreaterThan(1_500);
-    for (let index = 2_000; index < 2_500; index += 1) await slow(own, wish(index));
-    expect(catalog.retainedCount).toBe(keptCount);
-    expect(quick(own, wish(0)) ?? quick(own, wish(1))).toBeDefined();
+    expect(retainedCount).toBeGreaterThan(1_500);
+    for (let index = 2_000; index < 2_500; index += 1) await slow(local, wish(index));
+    expect(catalog.retainedCount).toBe(retainedCount);
+    expect(quick(local, wish(0)) ?? quick(local, wish(1))).toBeDefined();
   });
 
   test("pick instances uniformly", async () => {
     let seed = 1;
     const random = (limit: number): number => (seed = (seed * 48_271) % 0x7fff_ffff) % limit;
-    const own = resolverFixture(
+    const local = resolverFixture(
       new Catalog(Array.from({ length: 9 }, (_, index) => instance(index))),
       {},
       { random },
     );
-    await slow(own, web);
-    await slow(own, web);
+    await slow(local, web);
+    await slow(local, web);
     const counts = new Map<number, number>();
     for (let round = 0; round < 3_000; round += 1) {
-      const last = quick(own, web)?.[12 + 20 + 4 + 15] ?? 0;
+      const last = quick(local, web)?.[12 + 20 + 4 + 15] ?? 0;
       counts.set(last, (counts.get(last) ?? 0) + 1);
     }
     expect(counts.size).toBe(9);
@@ -171,10 +171,10 @@ describe("cached answers", () => {
 
   test("exclude host name addresses and prepared queries", async () => {
     const catalog = new Catalog([instance(1, { address: "www.example.com" })]);
-    const own = resolverFixture(catalog);
+    const local = resolverFixture(catalog);
     for (const name of ["web.service.consul.", "q.query.consul."]) {
-      for (let round = 0; round < 3; round += 1) await slow(own, { name, type: dnsType.A });
-      expect(quick(own, { name, type: dnsType.A })).toBeUndefined();
+      for (let round = 0; round < 3; round += 1) await slow(local, { name, type: dnsType.A });
+      expect(quick(local, { name, type: dnsType.A })).toBeUndefined();
     }
     expect(catalog.retainedCount).toBe(0);
   });

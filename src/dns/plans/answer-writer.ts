@@ -9,7 +9,7 @@
  */
 import { headerBytes } from "../../wire/dns/decode.ts";
 import { pointerOffsetMax } from "../../wire/dns/encode.ts";
-import { pointerMark } from "../../wire/dns/name.ts";
+import { pointerFlag } from "../../wire/dns/name.ts";
 import type { PreparedName } from "./prepared-names.ts";
 import type { PreparedRecord } from "./prepared-records.ts";
 
@@ -48,7 +48,7 @@ export class AnswerWriter {
     this.#bytes.set(question.bytes, headerBytes);
     this.length = headerBytes + question.bytes.length;
     for (let index = 0; index < question.name.ends.length; index += 1)
-      this.#note(question.name.ends[index] ?? 0, headerBytes + (question.name.starts[index] ?? 0));
+      this.#recordOffset(question.name.ends[index] ?? 0, headerBytes + (question.name.starts[index] ?? 0));
   }
 
   /** Returns `false` if the record does not fit; the message is then invalid. */
@@ -85,14 +85,14 @@ export class AnswerWriter {
     readonly authority: number;
     readonly additional: number;
   }): Uint8Array {
-    const whole = this.#bytes.slice(0, this.length);
+    const written = this.#bytes.slice(0, this.length);
     const fields = [header.id, header.flags, 1, header.answers, header.authority, header.additional];
     for (let index = 0; index < fields.length; index += 1) {
       const value = fields[index] ?? 0;
-      whole[index * 2] = value >> 8;
-      whole[index * 2 + 1] = value & 255;
+      written[index * 2] = value >> 8;
+      written[index * 2 + 1] = value & 255;
     }
-    return whole;
+    return written;
   }
 
   #name({ bytes, starts, ends }: PreparedName, isCompressed: boolean): void {
@@ -108,18 +108,18 @@ export class AnswerWriter {
         break;
       }
       const at = base + (starts[label] ?? 0);
-      if (at <= pointerOffsetMax) this.#note(end, at);
+      if (at <= pointerOffsetMax) this.#recordOffset(end, at);
     }
     if (known < 0) return this.#raw(bytes);
     const size = starts[label] ?? 0;
     for (let index = 0; index < size; index += 1) this.#bytes[base + index] = bytes[index] ?? 0;
-    this.#bytes[base + size] = pointerMark | (known >> 8);
+    this.#bytes[base + size] = pointerFlag | (known >> 8);
     this.#bytes[base + size + 1] = known & 255;
     this.length = base + size + 2;
     return undefined;
   }
 
-  #note(end: number, offset: number): void {
+  #recordOffset(end: number, offset: number): void {
     if (this.#messages[end] === this.#message) return;
     this.#messages[end] = this.#message;
     this.#offsets[end] = offset;

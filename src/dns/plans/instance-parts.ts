@@ -79,10 +79,10 @@ export class InstanceParts {
     const same = isService
       ? `${node.Node}:${instance.Service?.Address ?? ""}:${portOf(context, instance)}`
       : target.address.bytes.join(".");
-    const own = prepareRecord(this.#names, answer);
+    const prepared = prepareRecord(this.#names, answer);
     const extras = [...additional, ...metas].map((record) => prepareRecord(this.#names, record));
-    const bytesMin = extras.reduce((sum, extra) => sum + extra.bytesMin, own.bytesMin);
-    return { answer: own, extras, same: this.#numberOf(same), bytesMin };
+    const bytesMin = extras.reduce((sum, extra) => sum + extra.bytesMin, prepared.bytesMin);
+    return { answer: prepared, extras, same: this.#numberOf(same), bytesMin };
   }
 
   #numberOf(same: string): number {

@@ -73,11 +73,11 @@ describe("the NXDOMAIN fast path", () => {
     // Few random queries take the fast path, so a fixed seed guarantees that some are compared.
     await fc.assert(
       fc.asyncProperty(wishes, settings, async (wish, changed) => {
-        const own = resolverFixture(new Catalog([instance(1)], true), changed);
-        const answer = quick(own, wish);
+        const local = resolverFixture(new Catalog([instance(1)], true), changed);
+        const answer = quick(local, wish);
         if (answer === undefined) return;
         answered += 1;
-        const expected = await slow(own, wish);
+        const expected = await slow(local, wish);
         expect(Buffer.from(answer).toString("hex")).toBe(Buffer.from(expected).toString("hex"));
       }),
       { numRuns: 1_000, seed: 1 },
@@ -108,16 +108,16 @@ describe("the NXDOMAIN fast path", () => {
 
   test("reads the catalog on each query until the name is frequent enough to cache", async () => {
     const catalog = new Catalog([], true);
-    const own = resolverFixture(catalog);
+    const local = resolverFixture(catalog);
     for (let round = 1; round < 32; round += 1) {
-      expect(quick(own, gone)).toBeDefined();
+      expect(quick(local, gone)).toBeDefined();
       expect(catalog.readCount).toBe(round);
     }
     // Now the resolver caches the answer.
-    expect(quick(own, gone)).toBeUndefined();
-    const answer = await slow(own, gone);
+    expect(quick(local, gone)).toBeUndefined();
+    const answer = await slow(local, gone);
     const reads = catalog.readCount;
-    expect(quick(own, gone)).toEqual(answer);
+    expect(quick(local, gone)).toEqual(answer);
     expect(catalog.readCount).toBe(reads);
   });
 
@@ -129,10 +129,10 @@ describe("the NXDOMAIN fast path", () => {
 
   test("does not cache many rotating names", () => {
     const catalog = new Catalog([], true);
-    const own = resolverFixture(catalog);
+    const local = resolverFixture(catalog);
     for (let round = 0; round < 20; round += 1)
       for (let index = 0; index < 100; index += 1)
-        expect(quick(own, { name: `gone-${index}.service.consul.`, type: dnsType.A })).toBeDefined();
+        expect(quick(local, { name: `gone-${index}.service.consul.`, type: dnsType.A })).toBeDefined();
     expect(catalog.retainedCount).toBe(0);
   });
 });

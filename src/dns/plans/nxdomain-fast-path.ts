@@ -8,7 +8,7 @@
 import { ProconsulError } from "../../lib/errors.ts";
 import { headerBytes } from "../../wire/dns/decode.ts";
 import { dnsType, rcode, type DnsRecord } from "../../wire/dns/message.ts";
-import { splitName, pointerMark } from "../../wire/dns/name.ts";
+import { splitName, pointerFlag } from "../../wire/dns/name.ts";
 import { healthServiceNodes } from "../../wire/rpc/methods.ts";
 import type { SimpleQuery } from "../simple-query.ts";
 import type { HealthyInstances } from "../healthy.ts";
@@ -190,7 +190,7 @@ function write(
   answer[9] = 1;
   for (const pointer of pointers) {
     const target = pointer === 0 ? zoneAt : domainAt;
-    answer[questionEnd + pointer] = pointerMark | (target >> 8);
+    answer[questionEnd + pointer] = pointerFlag | (target >> 8);
     answer[questionEnd + pointer + 1] = target & 255;
   }
   for (let index = 0; index < 4; index += 1)

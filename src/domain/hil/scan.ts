@@ -104,15 +104,15 @@ class Scanner {
     const from = this.#at;
     for (;;) {
       const [one, two] = [this.#text[this.#at], this.#text[this.#at + 1]];
-      const whole = this.#text.slice(from, this.#at).join("");
+      const literal = this.#text.slice(from, this.#at).join("");
       if (one === undefined) {
-        if (nested) this.#emit("invalid", whole, start);
-        else if (whole !== "") this.#emit("literal", whole, start);
+        if (nested) this.#emit("invalid", literal, start);
+        else if (literal !== "") this.#emit("literal", literal, start);
         return false;
       }
       const isQuote = nested && one === '"';
       if (isQuote || (one === "$" && two === "{")) {
-        if (whole !== "") this.#emit(nested ? "string" : "literal", whole, start);
+        if (literal !== "") this.#emit(nested ? "string" : "literal", literal, start);
         if (isQuote) this.#take("closeQuote", 1);
         else {
           this.#take("begin", 2);

@@ -217,8 +217,8 @@ function typedArithmetic(node: Operation, operator: ArithmeticOperator, operands
   const type = numberType(operands);
   const [left, right] = operandsAs(node, operands, type);
   if (type === "int") {
-    const whole = integers[operator];
-    return { type, value: (scope) => whole(left.value(scope) as bigint, right.value(scope) as bigint) };
+    const integral = integers[operator];
+    return { type, value: (scope) => integral(left.value(scope) as bigint, right.value(scope) as bigint) };
   }
   if (operator === "%") throw typeError(node.at, "modulo cannot be used with floats");
   const real = floats[operator];

@@ -10,13 +10,13 @@ import { ProconsulError } from "../../lib/errors.ts";
 import { pause } from "../../lib/async/pause.ts";
 
 /** The index or content hash that the next read blocks on. `index` is a decimal uint64. */
-export type WatchMark =
+export type WatchCursor =
   | { readonly kind: "index"; readonly index: string }
   | { readonly kind: "hash"; readonly hash: string };
 
 /** Result of one read. */
 export interface WatchView {
-  readonly mark: WatchMark;
+  readonly cursor: WatchCursor;
   /** The result as single-line JSON, compared to detect changes. */
   readonly json: string;
   /** Set for an event watch that found no new event. */
@@ -31,7 +31,7 @@ export interface WatchSource {
    * Returns immediately without `last`. Otherwise blocks until the result differs from it, or for a few minutes.
    * Rejects with a `ProconsulError`, also when `signal` aborts.
    */
-  read(last: WatchMark | undefined, signal: AbortSignal): Promise<WatchView>;
+  read(last: WatchCursor | undefined, signal: AbortSignal): Promise<WatchView>;
 }
 
 /** Dependencies and callbacks of the watch loop. */
@@ -61,7 +61,7 @@ const idleMs = 1_000;
 /** Runs until the signal aborts. Rejects only if the handler does, or on a bug. */
 export async function runWatch(plan: WatchPlan): Promise<void> {
   const { source, clock, signal } = plan;
-  let last: WatchMark | undefined;
+  let last: WatchCursor | undefined;
   let handledJson: string | undefined;
   let failureCount = 0;
   while (!signal.aborted) {
@@ -79,14 +79,14 @@ export async function runWatch(plan: WatchPlan): Promise<void> {
     failureCount = 0;
     const { view } = reading;
     // A restored snapshot may have other content at the same index.
-    const hasIndex = view.mark.kind === "index" && view.mark.index !== "0";
+    const hasIndex = view.cursor.kind === "index" && view.cursor.index !== "0";
     const isReplaced = hasIndex && view.json !== handledJson && view.hasNoEvents !== true;
-    if (last !== undefined && isSame(last, view.mark) && !isReplaced) {
-      if (view.mark.kind === "index" && view.mark.index === "0") await pause(clock, idleMs, signal);
+    if (last !== undefined && isSame(last, view.cursor) && !isReplaced) {
+      if (view.cursor.kind === "index" && view.cursor.index === "0") await pause(clock, idleMs, signal);
       continue;
     }
     const isFirst = last === undefined;
-    last = view.mark;
+    last = view.cursor;
     if (view.hasNoEvents === true && plan.handlesNoEvents !== true) continue;
     if (!isFirst && view.json === handledJson) continue;
     handledJson = view.json;
@@ -100,7 +100,7 @@ type Reading =
 
 async function readOnce(
   source: WatchSource,
-  last: WatchMark | undefined,
+  last: WatchCursor | undefined,
   signal: AbortSignal,
 ): Promise<Reading> {
   try {
@@ -111,7 +111,7 @@ async function readOnce(
   }
 }
 
-function isSame(a: WatchMark, b: WatchMark): boolean {
+function isSame(a: WatchCursor, b: WatchCursor): boolean {
   if (a.kind === "index") return b.kind === "index" && a.index === b.index;
   return b.kind === "hash" && a.hash === b.hash;
 }

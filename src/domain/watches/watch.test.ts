@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { ManualClock, settled } from "../../lib/testing/manual-clock.ts";
 import { ProconsulError } from "../../lib/errors.ts";
-import { runWatch, type WatchMark, type WatchView } from "./watch-plan.ts";
+import { runWatch, type WatchCursor, type WatchView } from "./watch-plan.ts";
 import { parseWatch, type WatchParams } from "./watch-spec.ts";
 
 describe("parameters", () => {
@@ -93,34 +93,34 @@ class ReadError extends ProconsulError {
   readonly code = "test";
 }
 
-const index = (value: number): WatchMark => ({ kind: "index", index: String(value) });
+const index = (value: number): WatchCursor => ({ kind: "index", index: String(value) });
 
 /** Runs a watch over scripted results until they are exhausted. */
-async function run(readings: readonly (readonly [WatchMark, string] | string)[]): Promise<{
+async function run(readings: readonly (readonly [WatchCursor, string] | string)[]): Promise<{
   readonly handled: readonly string[];
   readonly failed: readonly string[];
-  readonly asked: readonly (WatchMark | undefined)[];
+  readonly asked: readonly (WatchCursor | undefined)[];
 }> {
   const clock = new ManualClock();
   const over = new AbortController();
   const left = [...readings];
   const handled: string[] = [];
   const failed: string[] = [];
-  const asked: (WatchMark | undefined)[] = [];
+  const requests: (WatchCursor | undefined)[] = [];
   const running = runWatch({
     clock,
     signal: over.signal,
     source: {
       read: async (last) => {
-        asked.push(last);
+        requests.push(last);
         const next = left.shift();
         if (next === undefined) {
           over.abort();
           throw new ReadError("aborted");
         }
         if (typeof next === "string") throw new ReadError(next);
-        const [mark, json] = next;
-        return { mark, json, pretty: () => json };
+        const [cursor, json] = next;
+        return { cursor, json, pretty: () => json };
       },
     },
     handle: async ({ json }: WatchView) => void handled.push(json),
@@ -131,7 +131,7 @@ async function run(readings: readonly (readonly [WatchMark, string] | string)[])
     await clock.pass(200_000);
   }
   await running;
-  return { handled, failed, asked };
+  return { handled, failed, asked: requests };
 }
 
 describe("a watch", () => {
@@ -152,7 +152,7 @@ describe("a watch", () => {
   });
 
   test("supports hash-based blocking", async () => {
-    const hash = (value: string): WatchMark => ({ kind: "hash", hash: value });
+    const hash = (value: string): WatchCursor => ({ kind: "hash", hash: value });
     const { handled } = await run([
       [hash("x"), "a"],
       [hash("x"), "b"],
@@ -174,11 +174,11 @@ describe("a watch", () => {
   });
 
   test("does not busy-poll an agent whose index stays 0", async () => {
-    const { handled, asked } = await run([
+    const { handled, asked: requests } = await run([
       [index(0), "a"],
       [index(0), "a"],
       [index(0), "a"],
     ]);
-    expect({ handled, count: asked.length }).toEqual({ handled: ["a"], count: 4 });
+    expect({ handled, count: requests.length }).toEqual({ handled: ["a"], count: 4 });
   });
 });

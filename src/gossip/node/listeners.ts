@@ -13,9 +13,9 @@ export class Listeners<T> {
   /** Subscribes until the result is disposed. */
   add(listener: (value: T) => void): Disposable {
     // Wrap it, so that one function can hold two independent subscriptions.
-    const own = (value: T): void => listener(value);
-    this.#listeners.add(own);
-    return { [Symbol.dispose]: () => void this.#listeners.delete(own) };
+    const wrapper = (value: T): void => listener(value);
+    this.#listeners.add(wrapper);
+    return { [Symbol.dispose]: () => void this.#listeners.delete(wrapper) };
   }
 
   notify(value: T): void {

@@ -182,7 +182,7 @@ export class SerfEffectRunner {
       case "userEvent":
         return this.eventListeners.notify(effect.event);
       case "query":
-        return this.#ask(effect.query);
+        return this.#send(effect.query);
       case "queryAck":
         return void this.#collected.get(effect.queryId)?.acks.push(effect.from);
       case "queryResponse": {
@@ -234,7 +234,7 @@ export class SerfEffectRunner {
     cores().input({ kind: "leave" });
   }
 
-  #ask(query: ReceivedQuery): void {
+  #send(query: ReceivedQuery): void {
     this.queryListeners.notify({
       query,
       respond: (payload) => refuse(this.#deps.cores().serf((serf) => serf.respond(query, payload))),

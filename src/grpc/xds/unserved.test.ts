@@ -3,8 +3,8 @@ import { silentLog } from "../../lib/log.ts";
 import { UnservedProxyLog } from "./unserved.ts";
 
 test("logs a reason once per proxy until the proxy is served", () => {
-  const said: string[] = [];
-  const error = (_: string, about: object = {}): void => void said.push(Object.values(about).join(": "));
+  const output: string[] = [];
+  const error = (_: string, about: object = {}): void => void output.push(Object.values(about).join(": "));
   const unserved = new UnservedProxyLog({ ...silentLog, error });
   unserved.refused("web", "no right");
   unserved.refused("web", "no right");
@@ -12,5 +12,5 @@ test("logs a reason once per proxy until the proxy is served", () => {
   unserved.refused("web", "nobody knows it");
   unserved.served("web");
   unserved.refused("web", "nobody knows it");
-  expect(said).toEqual(["web: no right", "db: no right", "web: nobody knows it", "web: nobody knows it"]);
+  expect(output).toEqual(["web: no right", "db: no right", "web: nobody knows it", "web: nobody knows it"]);
 });

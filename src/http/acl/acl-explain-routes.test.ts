@@ -143,8 +143,8 @@ describe("permissions required by requests", () => {
     ["GET /v1/status/leader", "yes", []],
     ["PUT /v1/acl/policy/p1", "no", ["acl:write one  no"]],
   ];
-  test.each(cases)("%s", async (asked, allowed, rights) => {
-    const [method = "", path = ""] = asked.split(" ");
+  test.each(cases)("%s", async (requested, allowed, rights) => {
+    const [method = "", path = ""] = requested.split(" ");
     const answer = json(await setup().send("GET", request(method, path))) as {
       readonly Allowed: string;
       readonly Rights: readonly Readonly<Record<string, string>>[] | null;

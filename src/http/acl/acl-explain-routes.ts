@@ -16,7 +16,7 @@ import { DecodeError } from "../../lib/errors.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { suggestWord } from "../../lib/text/near-word.ts";
 import type { Permission } from "../../wire/acl/permission.ts";
-import { AclExplainQuestion, aclExplainApi } from "../../wire/api/acl-explain.ts";
+import { AclExplainRequest, aclExplainApi } from "../../wire/api/acl-explain.ts";
 import { aclTokenRead } from "../../wire/rpc/acl-methods.ts";
 import type { Infer } from "../../wire/schema/codec.ts";
 import { list } from "../../wire/schema/collections.ts";
@@ -31,21 +31,21 @@ import { HttpError, type HttpContext, type HttpResponse, type Route, type Routed
 
 const bodyBytesMax = 64 * 1024;
 /** Same limit as Consul's `/v1/internal/acl/authorize`. */
-const questionsMax = 64;
-const questionsJson = list(AclExplainQuestion);
+const requestsMax = 64;
+const requestsJson = list(AclExplainRequest);
 const answersJson = list(AclExplanation);
 
-type Asked = Infer<typeof AclExplainQuestion>;
+type ExplainRequest = Infer<typeof AclExplainRequest>;
 type TokenRead = Infer<typeof AclTokenGetRequest>;
 /** The parts of the agent that these routes use. */
-type AskedAgent = Pick<Agent, "settings" | "state" | "access">;
+type RouteAgent = Pick<Agent, "settings" | "state" | "access">;
 
-export function createAclExplainRoutes(agent: AskedAgent): readonly Route[] {
+export function createAclExplainRoutes(agent: RouteAgent): readonly Route[] {
   return routesOf(aclExplainApi, {
     "/v1/acl/explain": {
       GET: async (request, context) => {
         const { query } = request;
-        const asked = AclExplainQuestion.make({
+        const requested = AclExplainRequest.make({
           Right: query.get("right"),
           Name: query.get("name"),
           Prefix: query.has("prefix"),
@@ -54,9 +54,9 @@ export function createAclExplainRoutes(agent: AskedAgent): readonly Route[] {
         });
         const read = tokenRead(request, context);
         const access = accessOf(agent);
-        const ways = alternativesOf(agent, asked);
+        const ways = alternativesOf(agent, requested);
         const rights = authorizerInput(access, read, await context.rpc.call(aclTokenRead, read));
-        return jsonResponse(request, renderJson(AclExplanation, answer(rights, asked, ways)));
+        return jsonResponse(request, renderJson(AclExplanation, answer(rights, requested, ways)));
       },
       POST: (request, context) => explainMany(agent, request, context),
     },
@@ -64,28 +64,28 @@ export function createAclExplainRoutes(agent: AskedAgent): readonly Route[] {
 }
 
 async function explainMany(
-  agent: AskedAgent,
+  agent: RouteAgent,
   request: RoutedRequest,
   context: HttpContext,
 ): Promise<HttpResponse> {
   const read = tokenRead(request, context);
   const access = accessOf(agent);
-  const asked = parseQuestions(await request.body(bodyBytesMax));
-  if (asked.length > questionsMax) throw new HttpError(400, `More than ${questionsMax} questions`);
-  const ways = asked.map((one) => alternativesOf(agent, one));
+  const requested = parseRequests(await request.body(bodyBytesMax));
+  if (requested.length > requestsMax) throw new HttpError(400, `More than ${requestsMax} questions`);
+  const ways = requested.map((one) => alternativesOf(agent, one));
   const rights = authorizerInput(access, read, await context.rpc.call(aclTokenRead, read));
-  const answers = asked.map((one, index) => answer(rights, one, ways[index] ?? []));
+  const answers = requested.map((one, index) => answer(rights, one, ways[index] ?? []));
   return jsonResponse(request, renderJson(answersJson, answers));
 }
 
-function accessOf({ access }: AskedAgent): Access {
+function accessOf({ access }: RouteAgent): Access {
   if (access === undefined) throw new HttpError(401, "ACL support disabled");
   return access;
 }
 
-function parseQuestions(body: Uint8Array): readonly Asked[] {
+function parseRequests(body: Uint8Array): readonly ExplainRequest[] {
   try {
-    return questionsJson.fromJson(parseJson(body), "") ?? [];
+    return requestsJson.fromJson(parseJson(body), "") ?? [];
   } catch (error) {
     if (error instanceof DecodeError) throw new HttpError(400, `Request decode failed: ${error.message}`);
     throw error;
@@ -94,8 +94,8 @@ function parseQuestions(body: Uint8Array): readonly Asked[] {
 
 /** Returns the permission checks needed to answer a question. Throws `HttpError` 400. */
 function alternativesOf(
-  agent: AskedAgent,
-  { Right: right, Name, Prefix, Method, Path }: Asked,
+  agent: RouteAgent,
+  { Right: right, Name, Prefix, Method, Path }: ExplainRequest,
 ): AclAlternatives {
   if (right !== "") {
     if (!isPermission(right)) throw new HttpError(400, unknownPermission(right));
@@ -170,15 +170,22 @@ function applicableRules(datacenter: string, policy: AclPolicy | null): readonly
 }
 
 /** Explains the first alternative that is allowed, or else the first one. */
-function answer(rights: RuleAuthorizerInput, asked: Asked, ways: AclAlternatives): AclExplanation {
-  const evaluated = ways.map((way) => way.map((question) => explain(rights, question)));
+function answer(
+  rights: RuleAuthorizerInput,
+  requested: ExplainRequest,
+  ways: AclAlternatives,
+): AclExplanation {
+  const evaluated = ways.map((way) => way.map((permissionQuery) => explain(rights, permissionQuery)));
   const verdicts =
     evaluated.find((way) => way.every(({ Allowed }) => Allowed === "yes")) ?? evaluated[0] ?? [];
   const answers = new Set(verdicts.map((verdict) => verdict.Allowed));
   const [only = "yes"] = answers;
   return {
     AccessorID: rights.accessor,
-    Asked: asked.Right === "" ? `${asked.Method} ${asked.Path}` : `${asked.Right} ${asked.Name}`.trim(),
+    Asked:
+      requested.Right === ""
+        ? `${requested.Method} ${requested.Path}`
+        : `${requested.Right} ${requested.Name}`.trim(),
     Allowed: answers.size > 1 ? "partly" : only,
     DefaultPolicy: rights.defaultPolicy,
     Rights: verdicts,

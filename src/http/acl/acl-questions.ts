@@ -6,7 +6,7 @@
  */
 import { isPlain } from "../../acl/rules/blocks.ts";
 import { needs } from "../../acl/rules/authorizer.ts";
-import type { AclQuestion } from "../../acl/rules/explain.ts";
+import type { PermissionQuery } from "../../acl/rules/explain.ts";
 import { unreachable } from "../../lib/assert.ts";
 import { displayText, utf8ByteString } from "../../lib/bytes/byte-string.ts";
 import type { Permission } from "../../wire/acl/permission.ts";
@@ -29,7 +29,7 @@ export interface ExplainedRequest {
 }
 
 /** Alternative sets of permissions. A request is allowed if all permissions of any one set are granted. */
-export type AclAlternatives = readonly (readonly AclQuestion[])[];
+export type AclAlternatives = readonly (readonly PermissionQuery[])[];
 
 /** Returns the permissions that a request needs (none if public), or `undefined` for an unknown path or method. */
 export function requiredPermissions(request: ExplainedRequest): AclAlternatives | undefined {
@@ -43,12 +43,12 @@ export function requiredPermissions(request: ExplainedRequest): AclAlternatives 
   const inPath = operation.names["key"];
   const inQuery = path.startsWith("/v1/kv-history/") ? rawParam(search, "key") : undefined;
   const keyName = inPath === undefined ? inQuery : decodePath(inPath);
-  const questions = operation.permissions.map((right) =>
-    questionFor(right, { request, operation, isTree, keyName }),
+  const requests = operation.permissions.map((right) =>
+    permissionQueryFor(right, { request, operation, isTree, keyName }),
   );
-  const key = questions.find(({ right }) => right === "key:read");
+  const key = requests.find(({ right }) => right === "key:read");
   const isListed = isTree && request.keyListPolicy && key !== undefined;
-  return [isListed ? [{ ...key, right: "key:list", names: "one" }, ...questions] : questions];
+  return [isListed ? [{ ...key, right: "key:list", names: "one" }, ...requests] : requests];
 }
 
 /** See `mayReadImported` of an `Authorizer`. */
@@ -59,14 +59,17 @@ function importedReadPermissions(permissions: readonly Permission[]): AclAlterna
   ];
 }
 
-interface Place {
+interface RouteContext {
   readonly request: ExplainedRequest;
   readonly operation: FoundOperation;
   readonly isTree: boolean;
   readonly keyName: string | undefined;
 }
 
-function questionFor(right: Permission, { request, operation, isTree, keyName }: Place): AclQuestion {
+function permissionQueryFor(
+  right: Permission,
+  { request, operation, isTree, keyName }: RouteContext,
+): PermissionQuery {
   const { resource } = needs[right];
   if (resource !== "intention" && isPlain(resource)) return { right, name: "", names: "one" };
   if (resource === "key" && keyName !== undefined)

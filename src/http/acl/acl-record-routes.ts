@@ -5,7 +5,7 @@
  */
 import type { Access } from "../../acl/access.ts";
 import { runRecorderCommand } from "../../acl/recorder-command.ts";
-import type { AclNote } from "../../acl/recorder.ts";
+import type { RecordedPermission } from "../../acl/recorder.ts";
 import { leastPrivilegeRules } from "../../acl/rules/least-policy.ts";
 import { renderRules } from "../../acl/rules/render.ts";
 import type { Agent } from "../../agent/agent.ts";
@@ -19,7 +19,7 @@ import { aclRecord } from "../../wire/rpc/acl-record-method.ts";
 import { AclTokenGetRequest } from "../../wire/structs/acl-requests.ts";
 import {
   AclRecording,
-  type AclNoteRow,
+  type RecordedPermissionRow,
   type AclRecordRequest,
   type AclRecordResponse,
 } from "../../wire/structs/acl-recording.ts";
@@ -33,9 +33,9 @@ const durationMaxMs = 7 * 24 * hourMs;
 const joinDefault = 10;
 const foreignText = "Recording requires Proconsul servers: the server that was queried is not one";
 
-type AskedAgent = Pick<Agent, "settings" | "access">;
+type RouteAgent = Pick<Agent, "settings" | "access">;
 
-export function createAclRecordRoutes(agent: AskedAgent): readonly Route[] {
+export function createAclRecordRoutes(agent: RouteAgent): readonly Route[] {
   return routesOf(aclRecordApi, {
     "/v1/acl/record/{accessor}": {
       GET: async (request, context) => {
@@ -45,7 +45,7 @@ export function createAclRecordRoutes(agent: AskedAgent): readonly Route[] {
         const tapes = reply.Tapes ?? [];
         if (tapes.length === 0) throw new HttpError(404, `No recording exists for token ${order.AccessorID}`);
         const needsList = accessOf(agent).settings.keyListPolicy;
-        const notes = mergeNotes(tapes.flatMap(({ Notes }) => Notes ?? [])).filter(
+        const permissions = mergeRecorded(tapes.flatMap(({ Notes }) => Notes ?? [])).filter(
           ({ Right }) => needsList || Right !== "key:list",
         );
         const recording: AclRecording = {
@@ -55,9 +55,11 @@ export function createAclRecordRoutes(agent: AskedAgent): readonly Route[] {
           Missing: reply.Missing,
           Dropped: tapes.reduce((sum, { Dropped }) => sum + Dropped, 0),
           Rules: renderRules(
-            leastPrivilegeRules(notes.map(toNote), { namesMin: join === 0 ? undefined : join }),
+            leastPrivilegeRules(permissions.map(toRecordedPermission), {
+              namesMin: join === 0 ? undefined : join,
+            }),
           ),
-          Notes: notes,
+          Notes: permissions,
         };
         return jsonResponse(request, renderJson(AclRecording, recording));
       },
@@ -100,14 +102,14 @@ function parseCommand({ rest }: RoutedRequest, order: Omit<Order, "AccessorID">)
   return { AccessorID, ...order };
 }
 
-function accessOf({ access }: AskedAgent): Access {
+function accessOf({ access }: RouteAgent): Access {
   if (access === undefined) throw new HttpError(401, "ACL support disabled");
   return access;
 }
 
 /** Sends a recording command to all servers and to this agent. */
 async function sendCommand(
-  agent: AskedAgent,
+  agent: RouteAgent,
   order: Order,
   { request, context }: { readonly request: RoutedRequest; readonly context: HttpContext },
 ): Promise<AclRecordResponse> {
@@ -119,21 +121,28 @@ async function sendCommand(
   const { nodeName } = agent.settings;
   // A server shares its agent's recorder, so it has already run the command.
   const isServer = (reply.Tapes ?? []).some(({ Node }) => Node === nodeName);
-  const own = recorder === undefined || isServer ? [] : runRecorderCommand(recorder, order, nodeName);
-  return { ...reply, Tapes: [...(reply.Tapes ?? []), ...own] };
+  const local = recorder === undefined || isServer ? [] : runRecorderCommand(recorder, order, nodeName);
+  return { ...reply, Tapes: [...(reply.Tapes ?? []), ...local] };
 }
 
 /** Deduplicates the permission checks recorded by several agents. */
-function mergeNotes(notes: readonly AclNoteRow[]): readonly AclNoteRow[] {
-  const byQuestion = new Map<string, AclNoteRow>();
-  for (const note of notes) {
-    const key = `${note.Right} ${note.Name} ${note.Names}`;
-    if (note.Allowed || !byQuestion.has(key)) byQuestion.set(key, note);
+function mergeRecorded(permissions: readonly RecordedPermissionRow[]): readonly RecordedPermissionRow[] {
+  const byPermission = new Map<string, RecordedPermissionRow>();
+  for (const permission of permissions) {
+    const key = `${permission.Right} ${permission.Name} ${permission.Names}`;
+    if (permission.Allowed || !byPermission.has(key)) byPermission.set(key, permission);
   }
-  return [...byQuestion].sort(([one], [other]) => (one < other ? -1 : 1)).map(([, note]) => note);
+  return [...byPermission]
+    .sort(([one], [other]) => (one < other ? -1 : 1))
+    .map(([, permission]) => permission);
 }
 
-function toNote({ Right: right, Name, Names, Allowed }: AclNoteRow): AclNote {
+function toRecordedPermission({
+  Right: right,
+  Name,
+  Names,
+  Allowed,
+}: RecordedPermissionRow): RecordedPermission {
   return {
     right: right as Permission,
     name: right.startsWith("key:") ? utf8ByteString(Name) : Name,

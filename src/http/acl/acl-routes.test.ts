@@ -165,18 +165,18 @@ describe("templated policies", () => {
     ],
     ["PUT /v1/acl/role", '{"Name":"r","TemplatedPolicies":[{}]}', 400, "Invalid templated policy: unknown"],
   ])("%s %s", async (line, body, ...[status, text]) => {
-    const ask = await setup();
-    expect(await ask(line, body)).toEqual({ status, text: expect.stringContaining(text) });
+    const sendRequest = await setup();
+    expect(await sendRequest(line, body)).toEqual({ status, text: expect.stringContaining(text) });
   });
 
   test("a token reads itself without the links that serve agents of Consul 1.16", async () => {
-    const ask = await setup();
-    const { AccessorID } = rowOf(await ask("GET /v1/acl/token/self"));
+    const sendRequest = await setup();
+    const { AccessorID } = rowOf(await sendRequest("GET /v1/acl/token/self"));
     const body = {
       Policies: [{ Name: "global-management" }],
       TemplatedPolicies: [{ TemplateName: "builtin/dns" }],
     };
-    await ask(`PUT /v1/acl/token/${AccessorID}`, JSON.stringify(body));
-    expect(JSON.parse((await ask("GET /v1/acl/token/self")).text)).toMatchObject(body);
+    await sendRequest(`PUT /v1/acl/token/${AccessorID}`, JSON.stringify(body));
+    expect(JSON.parse((await sendRequest("GET /v1/acl/token/self")).text)).toMatchObject(body);
   });
 });

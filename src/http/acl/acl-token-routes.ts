@@ -27,7 +27,7 @@ import {
 } from "../types.ts";
 
 const notAllowedText = "ACL bootstrap no longer allowed";
-const questionsMax = 64;
+const requestsMax = 64;
 const cloneEnd = "/clone";
 
 async function bootstrap(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
@@ -163,10 +163,10 @@ async function authorize(
   request: RoutedRequest,
   context: HttpContext,
 ): Promise<HttpResponse> {
-  const Questions = list(requests.AclAuthorizationRequest);
-  const Requests = (await parseAclBody(request, Questions, "Failed to decode request body")) ?? [];
-  if (Requests.length > questionsMax)
-    throw new HttpError(400, `Refusing to process more than ${questionsMax} authorizations at once`);
+  const RequestList = list(requests.AclAuthorizationRequest);
+  const Requests = (await parseAclBody(request, RequestList, "Failed to decode request body")) ?? [];
+  if (Requests.length > requestsMax)
+    throw new HttpError(400, `Refusing to process more than ${requestsMax} authorizations at once`);
   const Datacenter = datacenterOf(request, context);
   const Token = tokenOf(request);
   let answers: readonly requests.AclAuthorizationResponse[] = [];

@@ -43,10 +43,10 @@ export async function livePermissionCheck(
 /** Enforces a route's permissions from the API table, except `node:read`, which filters lists instead. */
 export function agentGuard(agent: Agent): Guard {
   return (permissions, handle) => {
-    const whole = permissions.filter((permission) => permission !== "node:read");
-    if (whole.length === 0 || agent.access === undefined) return handle;
+    const agentWide = permissions.filter((permission) => permission !== "node:read");
+    if (agentWide.length === 0 || agent.access === undefined) return handle;
     return async (request, context) => {
-      requireAll(await requestAuthorizer(agent, request), whole, agent.settings.nodeName);
+      requireAll(await requestAuthorizer(agent, request), agentWide, agent.settings.nodeName);
       return handle(request, context);
     };
   };

@@ -3,7 +3,7 @@ import { describe, expect, test } from "bun:test";
 import { checkBody, serviceBody } from "./agent-body.ts";
 import type { RoutedRequest } from "../types.ts";
 
-function asking(body: object): RoutedRequest {
+function requestWith(body: object): RoutedRequest {
   const bytes = new TextEncoder().encode(JSON.stringify(body));
   // Only the body is read here.
   return { body: () => Promise.resolve(bytes) } as unknown as RoutedRequest;
@@ -19,14 +19,14 @@ describe("H2PING checks use TLS by default", () => {
     { check: { H2PING: "h:1", h2ping_use_tls: true }, tls: true },
     { check: { HTTP: "http://h" }, tls: false },
   ])("$check", async ({ check, tls }) => {
-    expect((await checkBody(asking({ Name: "c", ...check }))).type.H2PingUseTLS).toBe(tls);
-    const { Check, Checks } = await serviceBody(asking({ Name: "s", Check: check, Checks: [check] }));
+    expect((await checkBody(requestWith({ Name: "c", ...check }))).type.H2PingUseTLS).toBe(tls);
+    const { Check, Checks } = await serviceBody(requestWith({ Name: "s", Check: check, Checks: [check] }));
     expect([Check, ...(Checks ?? [])].map((one) => one?.H2PingUseTLS)).toEqual([tls, tls]);
   });
 });
 
 test("unknown fields in a service's checks are rejected", async () => {
-  expect(await rejection(serviceBody(asking({ Name: "s", Checks: [{ Bogus: 1 }] })))).toThrow(
+  expect(await rejection(serviceBody(requestWith({ Name: "s", Checks: [{ Bogus: 1 }] })))).toThrow(
     'Request decode failed: json: unknown field "Bogus"',
   );
 });

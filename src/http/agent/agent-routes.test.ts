@@ -78,13 +78,13 @@ describe("services", () => {
       body: "",
     });
     const read = await send("GET", "/v1/agent/service/web");
-    const own = { Address: "10.0.0.1", Port: 80 };
+    const local = { Address: "10.0.0.1", Port: 80 };
     expect(json(read)).toMatchObject({
       ID: "web",
       Service: "web",
       Tags: [],
       Meta: {},
-      TaggedAddresses: { lan_ipv4: own, wan_ipv4: own },
+      TaggedAddresses: { lan_ipv4: local, wan_ipv4: local },
       EnableTagOverride: true,
       ContentHash: read.headers["X-Consul-Contenthash"],
     });

@@ -63,8 +63,9 @@ function hashVersionOf(request: RoutedRequest): HashVersion {
 async function readService(agent: Agent, request: RoutedRequest): Promise<HttpResponse> {
   const id = pathSuffix(request);
   const known = request.query.get("hash");
-  const askedMs = waitParams(request).MaxQueryTime / millisecondNs;
-  const deadlineMs = agent.clock.monotonicMs() + Math.min(waitMaxMs, askedMs > 0 ? askedMs : waitDefaultMs);
+  const requestedWaitMs = waitParams(request).MaxQueryTime / millisecondNs;
+  const deadlineMs =
+    agent.clock.monotonicMs() + Math.min(waitMaxMs, requestedWaitMs > 0 ? requestedWaitMs : waitDefaultMs);
   for (;;) {
     // Await only here, so no change is missed between reading the service and watching it.
     const rights = await requestAuthorizer(agent, request);

@@ -54,10 +54,11 @@ async function fire(agent: Agent, request: RoutedRequest, context: HttpContext):
 
 /** The index identifies the last event and is not monotonic, so a query blocks only while it is equal. */
 async function listEvents(agent: Agent, request: RoutedRequest): Promise<HttpResponse> {
-  const askedMs = waitParams(request).MaxQueryTime / millisecondNs;
+  const requestedWaitMs = waitParams(request).MaxQueryTime / millisecondNs;
   const knownText = request.query.get("index");
   const known = knownText === "" ? 0n : BigInt(knownText);
-  const deadlineMs = agent.clock.monotonicMs() + (askedMs > 0 ? Math.min(askedMs, waitMaxMs) : waitMaxMs);
+  const deadlineMs =
+    agent.clock.monotonicMs() + (requestedWaitMs > 0 ? Math.min(requestedWaitMs, waitMaxMs) : waitMaxMs);
   for (;;) {
     // Await only here, so no event is missed between listing and watching.
     const rights = await requestAuthorizer(agent, request);

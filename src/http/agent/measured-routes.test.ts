@@ -6,13 +6,13 @@ import type { HttpContext, HttpResponse, RoutedRequest } from "../types.ts";
 
 test("routes report their latency, and catalog routes also count outcomes", async () => {
   const seen: string[] = [];
-  const note = (name: string, labels: readonly MetricLabel[] = []): void => {
+  const record = (name: string, labels: readonly MetricLabel[] = []): void => {
     seen.push(`${name} ${labels.map(({ value }) => value).join(" ")}`);
   };
   const metrics: Metrics = {
-    count: (name, _by, labels) => note(name, labels),
-    gauge: (name, _value, labels) => note(name, labels),
-    timer: (name, _ms, labels) => note(name, labels),
+    count: (name, _by, labels) => record(name, labels),
+    gauge: (name, _value, labels) => record(name, labels),
+    timer: (name, _ms, labels) => record(name, labels),
   };
   const answer: HttpResponse = { status: 200, headers: {}, body: "" };
   const routes = measuredRoutes(

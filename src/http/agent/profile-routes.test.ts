@@ -8,7 +8,7 @@ import type { HttpResponse } from "../types.ts";
 const bytes = (text: string): Promise<Uint8Array> => Promise.resolve(new TextEncoder().encode(text));
 
 function setup(source: Partial<ProfileSource> = {}): App {
-  const whole: ProfileSource = {
+  const full: ProfileSource = {
     isOn: () => true,
     commandLine: ["a", "b"],
     cpu: (durationMs) => bytes(`cpu ${durationMs}`),
@@ -18,7 +18,7 @@ function setup(source: Partial<ProfileSource> = {}): App {
     ...source,
   };
   return createApp({
-    routes: createProfileRoutes(whole),
+    routes: createProfileRoutes(full),
     context: {
       rpc: { call: () => Promise.reject(new Error("nobody calls")) },
       datacenter: "dc1",
@@ -34,7 +34,7 @@ function setup(source: Partial<ProfileSource> = {}): App {
   });
 }
 
-async function ask(app: App, name: string): Promise<HttpResponse & { readonly text: string }> {
+async function send(app: App, name: string): Promise<HttpResponse & { readonly text: string }> {
   const [path = "", search = ""] = `/debug/pprof/${name}`.split("?");
   const response = await app({
     method: "GET",
@@ -65,17 +65,17 @@ test.each([
   ["trace?seconds=0.5", 200, "trace 500"],
   ["mutex", 404, "Unknown profile\n"],
 ])("%s: %d", async (name, status, text) => {
-  expect(await ask(setup(), name)).toMatchObject({ status, text });
+  expect(await send(setup(), name)).toMatchObject({ status, text });
 });
 
 test("serves an index page, and profiles as attachments", async () => {
-  expect((await ask(setup(), "")).text).toContain('<a href="heap">heap</a>');
-  expect((await ask(setup(), "heap")).headers).toMatchObject({
+  expect((await send(setup(), "")).text).toContain('<a href="heap">heap</a>');
+  expect((await send(setup(), "heap")).headers).toMatchObject({
     "Content-Type": "application/octet-stream",
     "Content-Disposition": 'attachment; filename="heap"',
   });
 });
 
 test("returns 404 without enable_debug", async () => {
-  expect(await ask(setup({ isOn: () => false }), "heap")).toMatchObject({ status: 404, text: "" });
+  expect(await send(setup({ isOn: () => false }), "heap")).toMatchObject({ status: 404, text: "" });
 });

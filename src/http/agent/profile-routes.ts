@@ -66,15 +66,15 @@ async function answer(request: RoutedRequest, source: ProfileSource): Promise<Ht
   }
 }
 
-function secondsOf({ query }: RoutedRequest, usual: number): number {
+function secondsOf({ query }: RoutedRequest, fallback: number): number {
   const text = query.get("seconds");
-  const seconds = text === "" ? usual : Number(text);
+  const seconds = text === "" ? fallback : Number(text);
   if (!Number.isFinite(seconds) || seconds > secondsMax) {
     throw new HttpError(400, "profile duration exceeds the maximum\n", {
       "X-Go-Pprof": "1",
     });
   }
-  return seconds > 0 ? seconds : usual;
+  return seconds > 0 ? seconds : fallback;
 }
 
 function profile(name: string, body: Uint8Array): HttpResponse {

@@ -442,9 +442,9 @@ describe("filters", () => {
     "%s returns matching rows without affecting other requests",
     async (...[path, expression]) => {
       const both = await json(path);
-      const kept = (await json(`${path}?filter=${encodeURIComponent(expression)}`)) as unknown[];
+      const retained = (await json(`${path}?filter=${encodeURIComponent(expression)}`)) as unknown[];
       expect(both).toHaveLength(2);
-      expect(kept).toEqual([(both as unknown[])[1]]);
+      expect(retained).toEqual([(both as unknown[])[1]]);
       expect(await json(path)).toEqual(both);
     },
   );

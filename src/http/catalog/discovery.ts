@@ -86,12 +86,12 @@ export function callServer<Q extends ReadArgs, R>(
   { method, args }: { readonly method: RpcMethod<Q, R>; readonly args: NoInfer<Q> },
 ): Promise<R> | R {
   try {
-    const found = ask(request, context, { method, args });
+    const found = send(request, context, { method, args });
     // A synchronous reply comes from the leader, so it is never stale.
     if (!(found instanceof Promise)) return found;
     return found
       .then((reply) =>
-        isTooStale(args, reply) ? ask(request, context, { method, args: fromLeader(args) }) : reply,
+        isTooStale(args, reply) ? send(request, context, { method, args: fromLeader(args) }) : reply,
       )
       .catch((error: unknown) => {
         throw withHeaders(error);
@@ -101,7 +101,7 @@ export function callServer<Q extends ReadArgs, R>(
   }
 }
 
-function ask<Q, R>(
+function send<Q, R>(
   request: RoutedRequest,
   { rpc }: HttpContext,
   { method, args }: { readonly method: RpcMethod<Q, R>; readonly args: NoInfer<Q> },

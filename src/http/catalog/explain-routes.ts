@@ -86,10 +86,10 @@ async function floorReason(
     method: methods.healthServiceNodes,
     args,
   });
-  const kept = floor?.Kept?.find((one) => one.Node === Node && one.ServiceID === ServiceID);
-  if (floor === null || kept === undefined) return undefined;
+  const keptByFloor = floor?.Kept?.find((one) => one.Node === Node && one.ServiceID === ServiceID);
+  if (floor === null || keptByFloor === undefined) return undefined;
   return (
-    `it is ${kept.Status}, but stays in discovery: ${floor.Passing} of ${floor.Instances} instances of ${Service} ` +
+    `it is ${keptByFloor.Status}, but stays in discovery: ${floor.Passing} of ${floor.Instances} instances of ${Service} ` +
     `are passing, and its minimum healthy share is ${floor.MinHealthyPercent}%`
   );
 }

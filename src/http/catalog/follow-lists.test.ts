@@ -155,9 +155,9 @@ test.each([
       expect(reply.IsLate).toBe(false);
       for (const { Data } of reply.Events ?? []) {
         const event = JSON.parse(Data) as { key: string; node?: string; row?: Row };
-        const place = key.length > 1 ? `${event.key} ${event.node}` : event.key;
-        if (event.row === undefined) rows.delete(place);
-        else rows.set(place, event.row);
+        const cursor = key.length > 1 ? `${event.key} ${event.node}` : event.key;
+        if (event.row === undefined) rows.delete(cursor);
+        else rows.set(cursor, event.row);
       }
       MinQueryIndex = reply.Index;
       await Promise.resolve();

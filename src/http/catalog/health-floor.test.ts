@@ -103,7 +103,7 @@ describe("?passing", () => {
     ["an expired lease comes last", { ...lease, Output: "Lease not renewed within 10s" }, "a"],
     ["a failed ping comes last", { CheckID: "externalNodeHealth", ServiceID: "" }, "a"],
     ["a failure that a lease reports is like any other", { ...lease, Output: "disk full" }, "b"],
-  ])("%s", async (_title, check, kept) => {
+  ])("%s", async (_title, check, retained) => {
     const world = await World.of(50, down, up);
     // Only a lease's own routes may create it.
     const Check = { Node: "b", ServiceID: "web", ...check, Status: down };
@@ -111,7 +111,7 @@ describe("?passing", () => {
     const request = RegisterRequest.make({ Node: "b", SkipNodeUpdate: true, Check: stored });
     world.clock.advance(1000);
     await propose(world.context.consensus, registerCommand, stamped(request, world.clock.wallMs()));
-    expect(await world.passing()).toBe(kept);
+    expect(await world.passing()).toBe(retained);
   });
 
   test("the share applies to the instances that the request selects and may read", async () => {
@@ -263,8 +263,8 @@ describe("configuration", () => {
 
   test("an older server prevents setting a share, but not removing one", async () => {
     const world = await World.of(50, up);
-    const own = testPool.localMember();
-    world.members[0] = { ...own, tags: { ...own.tags, [proconsulFeatureTag]: "3" } };
+    const self = testPool.localMember();
+    world.members[0] = { ...self, tags: { ...self.tags, [proconsulFeatureTag]: "3" } };
     expect((await world.ask("PUT health/floor/web", { MinHealthyPercent: 9 })).text).toContain(
       "server-1 does not",
     );

@@ -2,7 +2,7 @@ import { describe, expect, test } from "bun:test";
 import { settled } from "../../lib/testing/manual-clock.ts";
 import { healthRecording } from "../../server/leader/health-recording.ts";
 import { testPool } from "../../server/testing/kit.ts";
-import { healthHistoryLimits } from "../../state/catalog/health-journal.ts";
+import { healthHistoryLimits } from "../../state/catalog/health-change-log.ts";
 import { proconsulFeatureTag } from "../../wire/gossip/agent-tags.ts";
 import { streamRead } from "../../wire/rpc/stream-methods.ts";
 import { HealthCheck } from "../../wire/structs/catalog.ts";
@@ -10,7 +10,7 @@ import { StreamRequest } from "../../wire/structs/stream.ts";
 import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
 import { HttpWorld } from "../testing/world.ts";
 import { ensureCheck } from "../../state/catalog/checks.ts";
-import { healthJournal } from "../../state/catalog/health-history.ts";
+import { healthChangeLog } from "../../state/catalog/health-history.ts";
 
 type Row = Readonly<Record<"Node" | "CheckID" | "From" | "To" | "Output" | "Time", string>>;
 
@@ -22,9 +22,9 @@ class World extends HttpWorld {
     return world;
   }
 
-  /** `place` is `node/check` or `node/check/service`. */
-  async set(place: string, ...statuses: readonly string[]): Promise<void> {
-    const [Node, CheckID, name] = place.split("/");
+  /** `location` is `node/check` or `node/check/service`. */
+  async set(location: string, ...statuses: readonly string[]): Promise<void> {
+    const [Node, CheckID, name] = location.split("/");
     for (const Status of statuses) {
       const Check = { CheckID, Status, ServiceID: name, Output: `now ${Status}` };
       const body = { Node, Address: "10.0.0.1", Service: name && { Service: name }, Check };
@@ -92,7 +92,7 @@ describe("recording", () => {
         const [CheckID, Status] = [at < 100 ? "c" : `c${at >> 4}`, at % 2 === 0 ? "critical" : "passing"];
         ensureCheck(store, at + 9, HealthCheck.make({ Node: "a", CheckID, Status, Output: "é".repeat(600) }));
         store.commit();
-        peakBytes = Math.max(peakBytes, healthJournal.read(store).bytes);
+        peakBytes = Math.max(peakBytes, healthChangeLog.read(store).bytes);
       }
     };
     flap(world, 0, 100);
@@ -103,16 +103,16 @@ describe("recording", () => {
     for (const one of [world, copy]) flap(one, 1000, 8000);
     expect(peakBytes).toBeLessThanOrEqual(healthHistoryLimits.totalBytes);
     expect(await world.rows("check=c")).toEqual([]);
-    expect(healthJournal.read(copy.store).filter(() => true)).toEqual(
-      healthJournal.read(world.store).filter(() => true),
+    expect(healthChangeLog.read(copy.store).filter(() => true)).toEqual(
+      healthChangeLog.read(world.store).filter(() => true),
     );
   });
 
   test("an older Raft peer discards the history, and recording resumes without it", async () => {
     const world = await World.recording();
     await world.set("a/c", "passing", "critical");
-    const own = testPool.localMember();
-    world.members[0] = { ...own, tags: { ...own.tags, [proconsulFeatureTag]: "3" } };
+    const self = testPool.localMember();
+    world.members[0] = { ...self, tags: { ...self.tags, [proconsulFeatureTag]: "3" } };
     await world.clock.pass(10_000);
     await world.set("a/c", "passing");
     expect(await world.ask("GET health/history")).toMatchObject({
@@ -120,7 +120,7 @@ describe("recording", () => {
       headers: { "X-Proconsul-History": "mixed-cluster" },
     });
     expect(world.warnings).toEqual(["discarding the health history, because a Raft peer does not keep it"]);
-    world.members[0] = own;
+    world.members[0] = self;
     await world.clock.pass(10_000);
     await world.set("a/c", "warning");
     expect(await world.lines()).toEqual(["a/c passing>warning"]);
@@ -129,8 +129,8 @@ describe("recording", () => {
   test("beside an older Raft peer, a history that no leader has discarded is not served", async () => {
     const world = await World.recording();
     await world.set("a/c", "passing", "critical");
-    const own = testPool.localMember();
-    world.members[0] = { ...own, tags: { ...own.tags, [proconsulFeatureTag]: "3" } };
+    const self = testPool.localMember();
+    world.members[0] = { ...self, tags: { ...self.tags, [proconsulFeatureTag]: "3" } };
     expect(await world.ask("GET health/history?stale")).toMatchObject({
       text: "[]",
       headers: { "X-Proconsul-History": "mixed-cluster" },
@@ -142,8 +142,8 @@ describe("recording", () => {
 describe("reading", () => {
   async function filled(): Promise<World> {
     const world = await World.recording();
-    for (const place of ["a/w/web", "a/d/db", "a/serfHealth", "b/serfHealth"])
-      await world.set(place, "passing", "critical");
+    for (const location of ["a/w/web", "a/d/db", "a/serfHealth", "b/serfHealth"])
+      await world.set(location, "passing", "critical");
     return world;
   }
   const [w, d, a, b] = ["a/w", "a/d", "a/serfHealth", "b/serfHealth"].map((id) => `${id} passing>critical`);
@@ -166,7 +166,7 @@ describe("reading", () => {
 
   test.each(["a/w/web", "a/serfHealth"])(
     "a blocking query for a service wakes for %s only",
-    async (place) => {
+    async (location) => {
       const world = await filled();
       const index = (await world.ask("GET health/history?service=web")).headers["X-Consul-Index"] ?? "";
       const waiting = world.lines(`service=web&index=${index}`);
@@ -174,7 +174,7 @@ describe("reading", () => {
       await world.set("a/d/db", "passing");
       await world.set("b/serfHealth", "passing");
       await settled();
-      await world.set(place, "warning");
+      await world.set(location, "warning");
       expect((await waiting)[0]).toEndWith("critical>warning");
     },
   );

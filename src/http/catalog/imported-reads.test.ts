@@ -22,7 +22,10 @@ import { uiRoutes } from "../ui/ui-routes.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
 
 let app: App;
-let register: (peer: string, own?: { readonly port?: number; readonly status?: string }) => Promise<void>;
+let register: (
+  peer: string,
+  overrides?: { readonly port?: number; readonly status?: string },
+) => Promise<void>;
 
 /** Tokens: `writer` has service:write on a service, `lister` reads all services, `reader` reads only `db`. */
 const access = testAccess((secret) => {

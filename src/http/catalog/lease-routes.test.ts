@@ -96,8 +96,8 @@ test("a pause of the leader does not count against a lease", async () => {
 
 test("beside an older server, no lease begins or expires", async () => {
   const world = await leased();
-  const [own] = world.members;
-  world.members.push({ ...own!, name: "old", tags: { ...own!.tags, ft_proconsul: "3" } });
+  const [local] = world.members;
+  world.members.push({ ...local!, name: "old", tags: { ...local!.tags, ft_proconsul: "3" } });
   expect(await world.put("lease/register", web)).toContain(
     "requires all servers to run a current Proconsul: old",
   );

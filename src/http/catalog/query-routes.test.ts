@@ -17,7 +17,7 @@ import { stateMachine } from "../../fsm/state-machine.ts";
 
 let rpc: Rpc;
 /** Requests received by the servers, newest first. */
-let asked: unknown[];
+let requests: unknown[];
 let lastContactNs: number;
 
 beforeEach(() => {
@@ -32,11 +32,11 @@ beforeEach(() => {
     uuid: () => `0000000a-0000-4000-8000-${String((uuids += 1)).padStart(12, "0")}`,
   };
   const server = new Server(context, preparedQueryEndpoints);
-  asked = [];
+  requests = [];
   lastContactNs = 0;
   rpc = {
     call: async (method, request) => {
-      asked.unshift(request);
+      requests.unshift(request);
       const reply = await server.call(method, request);
       const isRead = typeof reply === "object" && reply !== null && "LastContact" in reply;
       return isRead ? { ...reply, LastContact: lastContactNs } : reply;
@@ -217,7 +217,7 @@ test('a query name may be or end in "execute"', async () => {
 describe("RPC arguments", () => {
   beforeEach(() => created());
 
-  const last = (): PreparedQueryExecuteRequest => asked[0] as PreparedQueryExecuteRequest;
+  const last = (): PreparedQueryExecuteRequest => requests[0] as PreparedQueryExecuteRequest;
 
   test.each<[search: string, headers: Record<string, string>, wanted: object]>([
     ["", {}, { Limit: 0, Connect: false, AllowStale: false, Datacenter: "dc1" }],
@@ -246,9 +246,9 @@ describe("RPC arguments", () => {
   test("a reply staler than max_stale is read again from the leader", async () => {
     lastContactNs = 3e9;
     await send("GET", "/v1/query/q/execute?max_stale=5s");
-    expect(asked).toHaveLength(2);
+    expect(requests).toHaveLength(2);
     await send("GET", "/v1/query/q/execute?max_stale=2s");
-    expect(asked).toHaveLength(4);
+    expect(requests).toHaveLength(4);
     expect([last().AllowStale, last().MaxStaleDuration]).toEqual([false, 0]);
   });
 });

@@ -39,7 +39,7 @@ function appOf(rpc: Rpc): App {
   });
 }
 
-async function ask(
+async function send(
   url: string,
   { method = "GET", body = "", rpc = server }: { method?: string; body?: string; rpc?: Rpc } = {},
 ): Promise<{ status: number; text: string; headers: Readonly<Record<string, string>> }> {
@@ -67,7 +67,7 @@ beforeEach(async () => {
     ["app/db/port", "5432"],
     ["app/web", "pg"],
   ] as const)
-    await ask(`/v1/kv/${key}`, { method: "PUT", body: value });
+    await send(`/v1/kv/${key}`, { method: "PUT", body: value });
   ensureNode(store, 10, Node.make({ Node: "n" }));
   sessionCreate(store, 11, Session.make({ ID: holder, Node: "n" }));
   kvLock(store, 12, DirEntry.make({ Key: utf8ByteString("app/leader"), Session: holder }));
@@ -76,7 +76,7 @@ beforeEach(async () => {
 
 describe("a search below /v1/kv/", () => {
   test("returns keys without values, and the index for blocking queries", async () => {
-    const { text, headers } = await ask("/v1/kv/app/?match=db%20port");
+    const { text, headers } = await send("/v1/kv/app/?match=db%20port");
     expect(JSON.parse(text)).toEqual([
       { Key: "app/db/port", Size: 4, Flags: 0, LockIndex: 0, CreateIndex: 2, ModifyIndex: 2 },
     ]);
@@ -85,15 +85,15 @@ describe("a search below /v1/kv/", () => {
   });
 
   test("returns key names with ?keys and full entries with ?recurse", async () => {
-    expect((await ask("/v1/kv/?match=PG&values&keys")).text).toBe('["app/db/host","app/web"]');
-    expect(JSON.parse((await ask("/v1/kv/?match=port&recurse")).text)).toMatchObject([
+    expect((await send("/v1/kv/?match=PG&values&keys")).text).toBe('["app/db/host","app/web"]');
+    expect(JSON.parse((await send("/v1/kv/?match=port&recurse")).text)).toMatchObject([
       { Key: "app/db/port", Value: "NTQzMg==" },
     ]);
-    expect((await ask("/v1/kv/?match=nothing")).text).toBe("[]");
+    expect((await send("/v1/kv/?match=nothing")).text).toBe("[]");
   });
 
   test("lists one level under a prefix, in pages", async () => {
-    const first = await ask("/v1/kv/app/?summary&separator=/&limit=2");
+    const first = await send("/v1/kv/app/?summary&separator=/&limit=2");
     expect(JSON.parse(first.text)).toMatchObject([
       { Key: "app/db/", IsFolder: true },
       { Key: "app/leader", Session: holder },
@@ -102,21 +102,21 @@ describe("a search below /v1/kv/", () => {
       "3",
       "app%2Fleader",
     ]);
-    const next = await ask("/v1/kv/app/?summary&separator=/&limit=2&after=app%2Fleader");
+    const next = await send("/v1/kv/app/?summary&separator=/&limit=2&after=app%2Fleader");
     expect(JSON.parse(next.text)).toMatchObject([{ Key: "app/web", Size: 2 }]);
   });
 
   test("finds keys locked by sessions", async () => {
-    expect((await ask("/v1/kv/?locked&keys")).text).toBe('["app/leader"]');
-    expect((await ask("/v1/kv/other?locked&keys")).text).toBe("[]");
+    expect((await send("/v1/kv/?locked&keys")).text).toBe('["app/leader"]');
+    expect((await send("/v1/kv/other?locked&keys")).text).toBe("[]");
   });
 
   test("fails for a non-numeric limit and for servers without search support", async () => {
-    expect((await ask("/v1/kv/?match=a&limit=x")).status).toBe(400);
+    expect((await send("/v1/kv/?match=a&limit=x")).status).toBe(400);
     const rpc = {
       call: () => Promise.reject(new RpcError("rpc: can't find method KVS.Find")),
     } as unknown as Rpc;
-    const { status, text } = await ask("/v1/kv/?match=a", { rpc });
+    const { status, text } = await send("/v1/kv/?match=a", { rpc });
     expect([status, text]).toEqual([
       501,
       "Searching requires Proconsul servers: the server that was queried is not one",

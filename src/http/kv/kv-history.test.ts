@@ -11,7 +11,7 @@ import { proconsulFeatureTag } from "../../wire/gossip/agent-tags.ts";
 import { DeregisterRequest, Node } from "../../wire/structs/catalog.ts";
 import type { Answer } from "../testing/in-process.ts";
 import { HttpWorld } from "../testing/world.ts";
-import { kvs, kvJournal } from "../../state/kv/tables.ts";
+import { kvs, kvChangeLog } from "../../state/kv/tables.ts";
 
 interface Row {
   readonly Key: string;
@@ -132,10 +132,10 @@ describe("recording", () => {
   test("a Consul server among the Raft peers discards the history until it leaves", async () => {
     const world = new World();
     await world.put("a", "1", "2");
-    const own = testPool.localMember();
-    const { [proconsulFeatureTag]: _, ...tags } = own.tags;
+    const self = testPool.localMember();
+    const { [proconsulFeatureTag]: _, ...tags } = self.tags;
     const id = "33333333-0000-4000-8000-000000000003";
-    world.members.push({ ...own, name: "consul", tags: { ...tags, id } });
+    world.members.push({ ...self, name: "consul", tags: { ...tags, id } });
     world.clock.advance(1000);
     await world.put("a", "3");
     expect(await world.history("a")).toHaveLength(3);
@@ -160,11 +160,11 @@ describe("recording", () => {
       await world.put("a", "1", "2");
       await world.clock.pass(60_000);
       expect(await world.history("a")).toHaveLength(2);
-      const own = testPool.localMember();
+      const self = testPool.localMember();
       world.members.push({
-        ...own,
+        ...self,
         name: "earlier",
-        tags: { ...own.tags, id: "late", [proconsulFeatureTag]: "2" },
+        tags: { ...self.tags, id: "late", [proconsulFeatureTag]: "2" },
       });
       await world.clock.pass(60_000);
       if (by === "a write") await world.put("b", "1", "2");
@@ -305,7 +305,7 @@ describe("limits", () => {
     await world.clock.pass(180_000);
     trim.stop();
     expect(await world.history("a")).toEqual(["set new"]);
-    expect(kvJournal.read(world.store).bytes).toBe(0);
+    expect(kvChangeLog.read(world.store).bytes).toBe(0);
   });
 
   test.each([
@@ -350,11 +350,11 @@ test("pages of deleted keys are in key order, and show each key's lock and expir
 test("a purge compacts the journal only beside a server that always does", async () => {
   const world = new World();
   await world.put("a", ...Array.from({ length: 30 }, (_, at) => String(at)));
-  const { bytes } = kvJournal.read(world.store);
+  const { bytes } = kvChangeLog.read(world.store);
   await world.ask("PUT kv-history/purge?key=none");
-  expect(kvJournal.read(world.store).bytes).toBe(bytes);
-  const own = testPool.localMember();
-  world.members.push({ ...own, name: "old", tags: { ...own.tags, [proconsulFeatureTag]: "4" } });
+  expect(kvChangeLog.read(world.store).bytes).toBe(bytes);
+  const self = testPool.localMember();
+  world.members.push({ ...self, name: "old", tags: { ...self.tags, [proconsulFeatureTag]: "4" } });
   await world.ask("PUT kv-history/purge?key=none");
-  expect(kvJournal.read(world.store).bytes).toBeLessThan(bytes);
+  expect(kvChangeLog.read(world.store).bytes).toBeLessThan(bytes);
 });

@@ -101,13 +101,13 @@ function listResponse<T>(
     readonly headers: Readonly<Record<string, string>>;
   },
 ): HttpResponse {
-  const whole = { "Content-Type": "application/json", ...headers };
+  const allHeaders = { "Content-Type": "application/json", ...headers };
   if (shared.length >= streamedRowsMin && !isPretty)
-    return { status: 200, headers: whole, body: stream(shared) };
+    return { status: 200, headers: allHeaders, body: stream(shared) };
   const { bytes } = renderShared(shared, isPretty ? "pretty" : "", () =>
     isPretty ? indentJson(json(shared)) : json(shared),
   );
-  return { status: 200, headers: whole, body: bytes };
+  return { status: 200, headers: allHeaders, body: bytes };
 }
 
 function getKeys(

@@ -83,8 +83,8 @@ function merged(defaults: Session, given: JsonObject): Session {
 function lockDelayNs(value: JsonValue): number {
   if (typeof value === "string") return Number(parseGoDuration(value));
   if (typeof value !== "number" && typeof value !== "bigint") return 0;
-  const whole = Math.trunc(Number(value));
-  return whole < lockDelaySecondsMax ? whole * 1e9 : whole;
+  const integral = Math.trunc(Number(value));
+  return integral < lockDelaySecondsMax ? integral * 1e9 : integral;
 }
 
 /** `Checks` is the older name of `NodeChecks`: whichever was set decides, and an empty one means no checks. */

@@ -40,12 +40,12 @@ test.each([
   { trustDomain: "EAST.consul", expected: true },
   { trustDomain: "unknown.consul", expected: false },
 ])("a client from $trustDomain is authorized: $expected", async ({ trustDomain, expected }) => {
-  const question = { Target: "db", ClientCertURI: `spiffe://${trustDomain}/ns/default/dc/dc1/svc/web` };
+  const query = { Target: "db", ClientCertURI: `spiffe://${trustDomain}/ns/default/dc/dc1/svc/web` };
   const request = {
     path: "/v1/agent/connect/authorize",
     header: () => undefined,
     query: new URLSearchParams(),
-    body: () => Promise.resolve(new TextEncoder().encode(JSON.stringify(question))),
+    body: () => Promise.resolve(new TextEncoder().encode(JSON.stringify(query))),
     signal: new AbortController().signal,
   } as unknown as RoutedRequest;
   const { body } = await authorizeRoute(agent)(request, {} as HttpContext);

@@ -13,12 +13,12 @@ import { peeringGenerateToken, peeringRead } from "../../wire/rpc/peering-method
 import { createApp } from "../app.ts";
 import { peeringRoutes } from "./peering-routes.ts";
 
-interface Ask {
+interface Send {
   (method: string, path: string, body?: string): Promise<readonly [status: number, body: unknown]>;
 }
 
 /** Creates an app backed by fake servers that reply with `answer`. */
-function open(answer: (method: RpcMethod<unknown, unknown>, request: unknown) => unknown): Ask {
+function open(answer: (method: RpcMethod<unknown, unknown>, request: unknown) => unknown): Send {
   const rpc: Rpc = {
     call: async <Q, R>(method: RpcMethod<Q, R>, request: Q): Promise<R> =>
       answer(method as never, request) as R,
@@ -53,7 +53,7 @@ function open(answer: (method: RpcMethod<unknown, unknown>, request: unknown) =>
 }
 
 test("a peering is rendered as in Consul", async () => {
-  const asked: unknown[] = [];
+  const requests: unknown[] = [];
   const link = Peering.make({
     ID: "1fabcd52-1d46-49b0-b1d8-71559aee47f5",
     Name: "east",
@@ -64,11 +64,11 @@ test("a peering is rendered as in Consul", async () => {
     CreateIndex: 7,
     ModifyIndex: 9,
   });
-  const ask = open((method, request) => {
-    asked.push([method.name, request]);
+  const send = open((method, request) => {
+    requests.push([method.name, request]);
     return PeeringReadResponse.make({ Peering: link, Index: 9 });
   });
-  const [status, body] = await ask("GET", "peering/east");
+  const [status, body] = await send("GET", "peering/east");
   expect(status).toBe(200);
   expect(JSON.parse(String(body))).toEqual({
     ID: link.ID,
@@ -87,21 +87,21 @@ test("a peering is rendered as in Consul", async () => {
     ModifyIndex: 9,
     Remote: { Partition: "", Datacenter: "" },
   });
-  expect(asked).toEqual([[peeringRead.name, PeeringReadRequest.make({ Name: "east", Token: "secret" })]]);
+  expect(requests).toEqual([[peeringRead.name, PeeringReadRequest.make({ Name: "east", Token: "secret" })]]);
 });
 
 test("generating a peering token uses the request's ACL token", async () => {
-  const asked: unknown[] = [];
-  const ask = open((method, request) => {
-    asked.push([method.name, request]);
+  const requests: unknown[] = [];
+  const send = open((method, request) => {
+    requests.push([method.name, request]);
     return { PeeringToken: "e30=" };
   });
-  expect(await ask("POST", "peering/token", '{"PeerName":"west","Meta":{"a":"b"}}')).toEqual([
+  expect(await send("POST", "peering/token", '{"PeerName":"west","Meta":{"a":"b"}}')).toEqual([
     200,
     '{"PeeringToken":"e30="}',
   ]);
   const expected = GenerateTokenRequest.make({ PeerName: "west", Meta: { a: "b" }, Token: "secret" });
-  expect(asked).toEqual([[peeringGenerateToken.name, expected]]);
+  expect(requests).toEqual([[peeringGenerateToken.name, expected]]);
 });
 
 test.each([
@@ -110,12 +110,12 @@ test.each([
   ["establish", "{}", "PeerName is required in the payload when establishing a peering."],
   ["establish", '{"PeerName":"a"}', "PeeringToken is required in the payload when establishing a peering."],
 ])("POST /v1/peering/%s with %s is refused", async (path, body, text) => {
-  const ask = open(() => expect.unreachable());
-  expect(await ask("POST", `peering/${path}`, body)).toEqual([400, text]);
+  const send = open(() => expect.unreachable());
+  expect(await send("POST", `peering/${path}`, body)).toEqual([400, text]);
 });
 
 test("an unknown peering returns 404", async () => {
-  const ask = open(() => PeeringReadResponse.zero);
-  expect(await ask("GET", "peering/none")).toEqual([404, 'Peering not found for "none"']);
-  expect(await ask("GET", "peering/")).toEqual([400, "Must specify a name to fetch."]);
+  const send = open(() => PeeringReadResponse.zero);
+  expect(await send("GET", "peering/none")).toEqual([404, 'Peering not found for "none"']);
+  expect(await send("GET", "peering/")).toEqual([400, "Must specify a name to fetch."]);
 });

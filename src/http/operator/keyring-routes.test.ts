@@ -22,10 +22,10 @@ interface Fixture {
 }
 
 function setup(...pools: readonly Partial<KeyringResponse>[]): Fixture {
-  const asked: KeyringOperationRequest[] = [];
+  const requests: KeyringOperationRequest[] = [];
   const rpc: Rpc = {
     call: async (_method, request) => {
-      asked.push(request as KeyringOperationRequest);
+      requests.push(request as KeyringOperationRequest);
       return KeyringResponses.make({ Responses: pools.map((one) => KeyringResponse.make(one)) }) as never;
     },
   };
@@ -45,7 +45,7 @@ function setup(...pools: readonly Partial<KeyringResponse>[]): Fixture {
     unprintableCharFilter: false,
   });
   return {
-    asked,
+    asked: requests,
     send: async (method, target, body = "") => {
       const [path = "", search = ""] = target.split("?");
       return app({
@@ -64,14 +64,14 @@ function setup(...pools: readonly Partial<KeyringResponse>[]): Fixture {
 const path = "/v1/operator/keyring";
 
 test("lists the keys of every pool", async () => {
-  const { send, asked } = setup({ ...well, WAN: true }, { ...well, Messages: { n2: "cut" } });
+  const { send, asked: requests } = setup({ ...well, WAN: true }, { ...well, Messages: { n2: "cut" } });
   const { status, body } = await send("GET", `${path}?relay-factor=3&token=t`);
   expect(status).toBe(200);
   expect(body).toBe(
     '[{"WAN":true,"Datacenter":"dc1","Segment":"","Keys":{"a":1},"PrimaryKeys":{"a":1},"NumNodes":1},' +
       '{"WAN":false,"Datacenter":"dc1","Segment":"","Messages":{"n2":"cut"},"Keys":{"a":1},"PrimaryKeys":{"a":1},"NumNodes":1}]',
   );
-  expect(asked).toMatchObject([{ Operation: "list", RelayFactor: 3, LocalOnly: false, Token: "t" }]);
+  expect(requests).toMatchObject([{ Operation: "list", RelayFactor: 3, LocalOnly: false, Token: "t" }]);
 });
 
 test.each([
@@ -79,10 +79,10 @@ test.each([
   { method: "PUT", Operation: "use" },
   { method: "DELETE", Operation: "remove" },
 ])("$method: $Operation", async ({ method, Operation }) => {
-  const { send, asked } = setup(well);
+  const { send, asked: requests } = setup(well);
   const { status, body } = await send(method, path, '{"Key":"a2V5"}');
   expect({ status, body }).toEqual({ status: 200, body: "" });
-  expect(asked).toMatchObject([{ Operation, Key: "a2V5" }]);
+  expect(requests).toMatchObject([{ Operation, Key: "a2V5" }]);
 });
 
 test("reports all failures together", async () => {
@@ -127,10 +127,10 @@ describe("refuses", () => {
       text: "Invalid use of local-only: local-only can only be set for list requests",
     },
   ])("$method $target", async ({ target, method, text }) => {
-    const { send, asked } = setup(well);
+    const { send, asked: requests } = setup(well);
     const { status, body } = await send(method, `${path}${target}`, target === "" ? "" : '{"Key":"a"}');
     expect({ status, body }).toEqual({ status: 400, body: text });
-    expect(asked).toEqual([]);
+    expect(requests).toEqual([]);
   });
 
   test("other methods", async () => {

@@ -33,7 +33,10 @@ beforeEach(async () => {
 });
 
 /** Sends a GET, a PUT if there is a body, or a DELETE if that is empty. */
-async function ask(target: string, sent?: string): Promise<{ status: number; index: string; body: unknown }> {
+async function send(
+  target: string,
+  sent?: string,
+): Promise<{ status: number; index: string; body: unknown }> {
   const [path = "", search = ""] = target.split("?");
   const { status, headers, body } = await app({
     method: sent === undefined ? "GET" : sent === "" ? "DELETE" : "PUT",
@@ -51,7 +54,7 @@ async function ask(target: string, sent?: string): Promise<{ status: number; ind
 const exported = (Service: string, ...Peers: string[]): object => ({ Service, Consumers: { Peers } });
 
 test("exports resolve wildcards, merge consumers, filter and block", async () => {
-  expect((await ask("exported-services")).body).toEqual([]);
+  expect((await send("exported-services")).body).toEqual([]);
   for (const name of ["web", "consul"]) await cluster.serve(name);
   await cluster.serve("web-proxy", proxyOf("web"));
   const Services = [
@@ -60,13 +63,13 @@ test("exports resolve wildcards, merge consumers, filter and block", async () =>
     { Name: "absent", Consumers: [{ Peer: "east" }] },
   ];
   await cluster.write({ Kind: "exported-services", Name: "default", Services });
-  const { index, body } = await ask("exported-services");
+  const { index, body } = await send("exported-services");
   expect(body).toEqual([exported("absent", "east"), exported("web", "east", "west")]);
   const filter = encodeURIComponent('"west" in Consumers.Peers');
-  const blocked = ask(`exported-services?index=${index}&filter=${filter}`);
+  const blocked = send(`exported-services?index=${index}&filter=${filter}`);
   await cluster.serve("db");
   expect((await blocked).body).toEqual([exported("db", "west"), exported("web", "east", "west")]);
-  expect((await ask("exported-services?filter=Nope==1")).body).toContain("Nope");
+  expect((await send("exported-services?filter=Nope==1")).body).toContain("Nope");
 });
 
 test("imports name each service once per peer, without proxies, and block", async () => {
@@ -77,37 +80,37 @@ test("imports name each service once per peer, without proxies, and block", asyn
   await serve("west", "db");
   await serve("west", "db-sidecar-proxy", proxyOf("db"));
   await serve("west", "virtual-sidecar-proxy", proxyOf("virtual"));
-  const { index, body } = await ask("imported-services");
+  const { index, body } = await send("imported-services");
   expect(body).toEqual(["db", "virtual"].map((Service) => ({ Service, SourcePeer: "west" })));
-  const blocked = ask(`imported-services?index=${index}&filter=SourcePeer==east`);
+  const blocked = send(`imported-services?index=${index}&filter=SourcePeer==east`);
   await serve("east", "db");
   const added = await blocked;
   expect(added.body).toEqual([{ Service: "db", SourcePeer: "east" }]);
-  const again = ask(`imported-services?index=${added.index}&filter=SourcePeer==east`);
+  const again = send(`imported-services?index=${added.index}&filter=SourcePeer==east`);
   await cluster.deregister({ Node: "n1", PeerName: "east" });
   expect((await again).body).toEqual([]);
 });
 
 test("a gate's setting is stored and wakes readers, but does not change what is in effect", async () => {
   await cluster.serve("web");
-  const { index, body } = await ask("operator/features");
+  const { index, body } = await send("operator/features");
   expect(body).toHaveLength(4);
-  const blocked = ask(`operator/feature/localized-dns?index=${index}`);
+  const blocked = send(`operator/feature/localized-dns?index=${index}`);
   const gate = {
     DesiredEnabled: true,
     EffectiveEnabled: false,
     Source: "operator",
     Reason: "not-implemented",
   };
-  const written = await ask("operator/feature/localized-dns", '{"Enabled":true}');
+  const written = await send("operator/feature/localized-dns", '{"Enabled":true}');
   expect(written.body).toMatchObject({ Applied: true, Feature: gate });
   expect((await blocked).body).toMatchObject(gate);
-  expect((await ask("operator/feature/consul-ai")).body).toMatchObject({ Reason: "default-enabled" });
+  expect((await send("operator/feature/consul-ai")).body).toMatchObject({ Reason: "default-enabled" });
 });
 
 test("only one of two concurrent writes with the same policy index applies", async () => {
   const write = (name: string): Promise<unknown> =>
-    ask(`operator/feature/${name}?cas=1`, '{"Enabled":false}');
+    send(`operator/feature/${name}?cas=1`, '{"Enabled":false}');
   expect(await Promise.all([write("consul-ai"), write("localized-dns")])).toMatchObject([
     { body: { Applied: true, Feature: { EffectiveEnabled: true, Reason: "always-enabled" } } },
     { body: { Applied: false, Feature: { Source: "registry-default" } } },
@@ -121,7 +124,7 @@ test.each([
   ["consul-ai", '{"Enabled":"yes"}', 400, "cannot unmarshal"],
   ["consul-ai?cas=x", '{"Enabled":true}', 400, "Invalid cas"],
 ])("gate %s with %s is refused", async (...[target, sent, status, text]) => {
-  expect(await ask(`operator/feature/${target}`, sent)).toMatchObject({
+  expect(await send(`operator/feature/${target}`, sent)).toMatchObject({
     status,
     body: expect.stringContaining(text),
   });
@@ -130,22 +133,22 @@ test.each([
 test("export resources add up, and leave a directly written entry alone", async () => {
   const path = "/api/multicluster/v2/exportedservices";
   const dataOf = (peer: string, ...services: string[]): object => ({ consumers: [{ peer }], services });
-  const put = (name: string, data: object): ReturnType<typeof ask> =>
-    ask(`${path}/${name}`, JSON.stringify({ data }));
+  const put = (name: string, data: object): ReturnType<typeof send> =>
+    send(`${path}/${name}`, JSON.stringify({ data }));
   await Promise.all([put("a", dataOf("west", "web", "db")), put("b", dataOf("east", "web"))]);
   const type = { group: "multicluster", groupVersion: "v2", kind: "ExportedServices" };
   const id = { uid: "b", name: "b", type, tenancy: { partition: "default", namespace: "default" } };
-  expect((await ask(`${path}/b`)).body).toEqual({ id, data: dataOf("east", "web") });
-  expect((await ask("exported-services")).body).toEqual([
+  expect((await send(`${path}/b`)).body).toEqual({ id, data: dataOf("east", "web") });
+  expect((await send("exported-services")).body).toEqual([
     exported("db", "west"),
     exported("web", "east", "west"),
   ]);
-  await ask(`${path}/a`, "");
-  expect((await ask(`${path}/a`)).status).toBe(404);
-  expect((await ask("exported-services")).body).toEqual([exported("web", "east")]);
+  await send(`${path}/a`, "");
+  expect((await send(`${path}/a`)).status).toBe(404);
+  expect((await send("exported-services")).body).toEqual([exported("web", "east")]);
   expect((await put("c", dataOf("", "web"))).status).toBe(400);
-  await ask(`${path}/b`, "");
-  expect((await ask("exported-services")).body).toEqual([]);
+  await send(`${path}/b`, "");
+  expect((await send("exported-services")).body).toEqual([]);
   const Services = [{ Name: "own", Consumers: [{ Peer: "east" }] }];
   await cluster.write({ Kind: "exported-services", Name: "default", Services });
   expect((await put("a", dataOf("west", "web"))).status).toBe(409);

@@ -54,17 +54,20 @@ class TestApp {
   }
 
   async put(key: string, value: string): Promise<void> {
-    await this.#ask("PUT", `/v1/kv/${key}`, { body: value });
+    await this.#send("PUT", `/v1/kv/${key}`, { body: value });
   }
 
   async get(
     search: string,
     { signal, lastId }: { signal?: AbortSignal; lastId?: string } = {},
   ): Promise<{ status: number; headers: Readonly<Record<string, string>>; body: unknown }> {
-    return this.#ask("GET", `/v1/stream?${search}`, { ...(signal && { signal }), ...(lastId && { lastId }) });
+    return this.#send("GET", `/v1/stream?${search}`, {
+      ...(signal && { signal }),
+      ...(lastId && { lastId }),
+    });
   }
 
-  #ask(
+  #send(
     method: string,
     url: string,
     {
@@ -108,8 +111,8 @@ class Client implements AsyncDisposable {
     for (;;) {
       const { value, done } = await (this.#parts as AsyncIterator<Uint8Array | string>).next();
       if (done === true) return undefined;
-      const whole = typeof value === "string" ? value : new TextDecoder().decode(value);
-      const text = whole.replaceAll(/(?<=^id: \d+)~[0-9a-f]{16}/gmu, "");
+      const full = typeof value === "string" ? value : new TextDecoder().decode(value);
+      const text = full.replaceAll(/(?<=^id: \d+)~[0-9a-f]{16}/gmu, "");
       if (text !== "")
         return text.replaceAll(/data: (.*)/g, (_, json: string) => `data: ${short(json)}`).trim();
     }
@@ -287,10 +290,10 @@ describe("GET /v1/stream", () => {
   );
 
   test("resuming from an index ahead of the servers gets a snapshot from the leader", async () => {
-    const asked: boolean[] = [];
+    const requests: boolean[] = [];
     const rpc = {
       call: (_: unknown, request: { Resume: boolean; AllowStale: boolean }) => {
-        asked.push(request.Resume, request.AllowStale);
+        requests.push(request.Resume, request.AllowStale);
         return Promise.resolve({
           Events: [],
           Snapshot: !request.Resume,
@@ -306,7 +309,7 @@ describe("GET /v1/stream", () => {
     expect(await client.next()).toBe(": heartbeat\nid: 900");
     expect(await client.next()).toBe("event: snapshot-begin\ndata: reset true");
     expect(await client.next()).toBe("event: snapshot-end\nid: 5\ndata: reset true");
-    expect(asked.slice(0, 4)).toEqual([true, true, false, false]);
+    expect(requests.slice(0, 4)).toEqual([true, true, false, false]);
   });
 
   test.each([

@@ -191,9 +191,9 @@ export class StreamSubscriber {
   }
 
   #takeReply(): Promise<Next> {
-    const asking = this.#inFlight ?? this.#poll({});
+    const polling = this.#inFlight ?? this.#poll({});
     this.#inFlight = undefined;
-    return asking;
+    return polling;
   }
 
   /** Renders a server's reply and advances the position. */

@@ -22,10 +22,10 @@ export interface Answer {
 }
 
 /** `line` is a method and a path below `/v1/`. */
-export type Ask = (line: string, body?: unknown, token?: string) => Promise<Answer>;
+export type Send = (line: string, body?: unknown, token?: string) => Promise<Answer>;
 
 /** Returns a function that sends requests from 10.1.2.3. */
-export function clientOf(rpc: Server): Ask {
+export function clientOf(rpc: Server): Send {
   const limits = { kvValueBytesMax: 1 << 19, txnBytesMax: 1 << 19 };
   const app = createApp({
     routes: serverRoutes,

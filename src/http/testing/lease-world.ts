@@ -12,7 +12,7 @@ import { Server } from "../../server/server.ts";
 import { InstantConsensus, testContext, testPool } from "../../server/testing/kit.ts";
 import { StateStore } from "../../state/store/store.ts";
 import type { HealthCheck } from "../../wire/structs/catalog.ts";
-import { authorizerOf, clientOf, type Ask } from "./in-process.ts";
+import { authorizerOf, clientOf, type Send } from "./in-process.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
 import { getCheck, nodes } from "../../state/catalog/tables.ts";
 
@@ -24,7 +24,7 @@ export class LeaseWorld {
   readonly rpc: Server;
   readonly leases: LeaseStore;
   readonly expiry: LeaderRoutine;
-  readonly #ask: Ask;
+  readonly #send: Send;
 
   /** Without `hasLeases`, the server lacks their methods, as Consul's does. */
   constructor({ hasLeases } = { hasLeases: true }) {
@@ -40,7 +40,7 @@ export class LeaseWorld {
     this.leases = leases;
     this.expiry = leaseExpiry(this.context, leases);
     this.expiry.start();
-    this.#ask = clientOf(rpc);
+    this.#send = clientOf(rpc);
   }
 
   get lastIndex(): number {
@@ -57,7 +57,7 @@ export class LeaseWorld {
 
   /** Sends a PUT to a path below `/v1/`, from 10.1.2.3. Returns the status, a blank and the body. */
   async put(target: string, body: unknown = "", token = ""): Promise<string> {
-    const { status, text } = await this.#ask(`PUT ${target}`, body, token);
+    const { status, text } = await this.#send(`PUT ${target}`, body, token);
     return `${status} ${text}`;
   }
 }

@@ -8,7 +8,7 @@ import { serverEndpoints } from "../../server/server-endpoints.ts";
 import { Server } from "../../server/server.ts";
 import { InstantConsensus, testContext, testPool } from "../../server/testing/kit.ts";
 import { StateStore } from "../../state/store/store.ts";
-import { authorizerOf, clientOf, type Ask } from "./in-process.ts";
+import { authorizerOf, clientOf, type Send } from "./in-process.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
 
 export class HttpWorld {
@@ -18,7 +18,7 @@ export class HttpWorld {
   readonly warnings: string[] = [];
   readonly context: ServerContext;
   readonly rpc: Server;
-  readonly ask: Ask;
+  readonly ask: Send;
 
   constructor() {
     const { store, clock, members } = this;

@@ -42,7 +42,7 @@ const handler = createUiHandler(
   builtInSite(files, () => config),
 );
 
-function ask(
+function send(
   url: string,
   headers: Readonly<Record<string, string>> = {},
   { method = "GET", at = handler } = {},
@@ -92,7 +92,7 @@ test("a UI at the root does not shadow the API", async () => {
     "/api/multicluster/v2",
   ];
   expect(paths.filter((path) => atRoot.covers(path))).toEqual(paths.slice(0, 3));
-  expect(textOf(await ask("/", {}, { at: atRoot }))).toContain('<script src="/main-a1b2c3d4.js">');
+  expect(textOf(await send("/", {}, { at: atRoot }))).toContain('<script src="/main-a1b2c3d4.js">');
 });
 
 describe("the page", () => {
@@ -102,7 +102,7 @@ describe("the page", () => {
     "/tools/ui/dc1/services/we%3Fb/%F0%9F%91%A9%E2%80%8D%F0%9F%92%BB?filter=a;b=%",
     "/tools/ui/dc1/kv/../%FF",
   ])("is served at %s", async (url) => {
-    const answer = await ask(url);
+    const answer = await send(url);
     expect(answer).toMatchObject({
       status: 200,
       headers: {
@@ -117,7 +117,7 @@ describe("the page", () => {
 
   test("embeds the agent's settings", async () => {
     const content = /<meta name="proconsul-config" content="([^"]*)"><\/head>/u.exec(
-      textOf(await ask("/tools/ui/")),
+      textOf(await send("/tools/ui/")),
     )?.[1];
     const names: Readonly<Record<string, string>> = { quot: '"', lt: "<", gt: ">", amp: "&" };
     const json = content?.replace(/&(\w+);/gu, (_, name: string) => names[name] ?? "");
@@ -125,13 +125,13 @@ describe("the page", () => {
   });
 
   test("returns 304 for a matching ETag", async () => {
-    const { Etag: tag = "" } = (await ask("/tools/ui/")).headers;
-    expect(await ask("/tools/ui/dc1/nodes", { "if-none-match": `"x", ${tag}` })).toMatchObject({
+    const { Etag: tag = "" } = (await send("/tools/ui/")).headers;
+    expect(await send("/tools/ui/dc1/nodes", { "if-none-match": `"x", ${tag}` })).toMatchObject({
       status: 304,
       headers: { Etag: tag },
       body: "",
     });
-    expect((await ask("/tools/ui/", { "if-none-match": '"x"' })).status).toBe(200);
+    expect((await send("/tools/ui/", { "if-none-match": '"x"' })).status).toBe(200);
   });
 });
 
@@ -141,7 +141,7 @@ describe("files", () => {
     { accepts: "gzip;q=1.0, br;q=0", packing: "gzip", text: "gzip:run()" },
     { accepts: "identity", packing: undefined, text: "run()" },
   ])("honor Accept-Encoding: $accepts", async ({ accepts, packing, text }) => {
-    const answer = await ask("/tools/ui/main-a1b2c3d4.js", { "accept-encoding": accepts });
+    const answer = await send("/tools/ui/main-a1b2c3d4.js", { "accept-encoding": accepts });
     expect(answer.headers["Content-Encoding"]).toBe(packing as string);
     expect(answer.headers["Cache-Control"]).toBe("public, max-age=31536000, immutable");
     expect(answer.headers["Content-Type"]).toBe("text/javascript; charset=utf-8");
@@ -149,14 +149,14 @@ describe("files", () => {
   });
 
   test("without a hash in the name are revalidated", async () => {
-    expect((await ask("/tools/ui/note.txt")).headers).toMatchObject({
+    expect((await send("/tools/ui/note.txt")).headers).toMatchObject({
       "Cache-Control": "no-cache",
       Etag: 'W/"v-note.txt"',
     });
   });
 
   test("return 404 if missing, not the page", async () => {
-    expect((await ask("/tools/ui/main-00000000.js")).status).toBe(404);
+    expect((await send("/tools/ui/main-00000000.js")).status).toBe(404);
   });
 });
 
@@ -164,11 +164,11 @@ test.each([
   { url: "/tools/ui?a=b", status: 301, location: "/tools/ui/?a=b" },
   { url: "/tools/ui/index.html", status: 301, location: "/tools/ui/" },
 ])("$url redirects to the page", async ({ url, status, location }) => {
-  expect(await ask(url)).toMatchObject({ status, headers: { Location: location } });
+  expect(await send(url)).toMatchObject({ status, headers: { Location: location } });
 });
 
 test("only reads are allowed, and every response has the CSP header", async () => {
-  const refused = await ask("/tools/ui/", {}, { method: "POST" });
+  const refused = await send("/tools/ui/", {}, { method: "POST" });
   expect(refused).toMatchObject({
     status: 405,
     headers: { Allow: "OPTIONS,GET,HEAD" },
@@ -176,9 +176,9 @@ test("only reads are allowed, and every response has the CSP header", async () =
   });
   for (const answer of [
     refused,
-    await ask("/tools/ui"),
-    await ask("/robots.txt"),
-    await ask("/tools/ui/x.js"),
+    await send("/tools/ui"),
+    await send("/robots.txt"),
+    await send("/tools/ui/x.js"),
   ]) {
     expect(answer.headers["Content-Security-Policy"]).toContain("default-src 'none'; script-src 'self'");
   }

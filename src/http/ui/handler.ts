@@ -28,11 +28,12 @@ const robotsText = "User-agent: *\nDisallow: /\n";
 /** Creates the handler for `site` at `path`, which starts and ends with "/". */
 export function createUiHandler(path: string, site: UiSite): UiHandler {
   const bare = path.slice(0, -1);
-  const isBelow = (asked: string): boolean =>
-    asked.startsWith(path) && (path !== "/" || !(isApiPath(asked) || /^\/(?:v1|debug)(?:\/|$)/u.test(asked)));
+  const isBelow = (requested: string): boolean =>
+    requested.startsWith(path) &&
+    (path !== "/" || !(isApiPath(requested) || /^\/(?:v1|debug)(?:\/|$)/u.test(requested)));
   return {
     path,
-    covers: (asked) => isBelow(asked) || asked === bare || asked === robotsPath,
+    covers: (requested) => isBelow(requested) || requested === bare || requested === robotsPath,
     answer: async (request) => {
       const { status, headers, body } = await answer(site, request, path);
       return { status, headers: { ...site.headers, ...headers }, body };
@@ -49,8 +50,8 @@ async function answer(site: UiSite, request: HttpRequest, path: string): Promise
   if (!reads.includes(method)) return plainResponse(405, `method ${method} not allowed`, { Allow: allow });
   if (`${request.path}/` === path || request.path === `${path}${pageName}`) return redirectTo(path, search);
   const isRobots = request.path === robotsPath;
-  const asked = decoded(request.path.slice(isRobots ? 1 : path.length));
-  const name = asked.endsWith("/") ? `${asked}${pageName}` : asked;
+  const requested = decoded(request.path.slice(isRobots ? 1 : path.length));
+  const name = requested.endsWith("/") ? `${requested}${pageName}` : requested;
   const file = name === "" ? undefined : await site.files.find(name);
   if (file !== undefined) return fileResponse(site, request, { name, file });
   if (isRobots) return plainResponse(200, robotsText);
@@ -58,7 +59,7 @@ async function answer(site: UiSite, request: HttpRequest, path: string): Promise
   if (name !== "" && (await site.files.find(`${name}/${pageName}`)) !== undefined) {
     return redirectTo(`${request.path}/`, search);
   }
-  if (site.isFileName(asked)) return plainResponse(404, "404 page not found\n");
+  if (site.isFileName(requested)) return plainResponse(404, "404 page not found\n");
   const page = await site.files.find(pageName);
   if (page === undefined) return plainResponse(404, "404 page not found\n");
   return pageResponse(site, request, page);

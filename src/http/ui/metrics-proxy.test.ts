@@ -5,7 +5,7 @@ import { rejection } from "../../lib/testing/rejection.ts";
 import { createMetricsProxyRoutes, type MetricsProxySettings } from "./metrics-proxy.ts";
 import { HttpError, QueryParams, type HttpContext, type HttpResponse, type RoutedRequest } from "../types.ts";
 
-interface Asked {
+interface Received {
   readonly url: string;
   readonly headers: Readonly<Record<string, string>>;
 }
@@ -20,17 +20,17 @@ const settings: MetricsProxySettings = {
 };
 
 /** Sends a request through the proxy, and returns the response and the upstream requests. */
-async function ask(
+async function send(
   rest: string,
-  own: Partial<MetricsProxySettings> = {},
+  overrides: Partial<MetricsProxySettings> = {},
   { search = "", isUiOn = true } = {},
-): Promise<{ readonly answer: HttpResponse; readonly asked: readonly Asked[] }> {
-  const asked: Asked[] = [];
+): Promise<{ readonly answer: HttpResponse; readonly asked: readonly Received[] }> {
+  const requests: Received[] = [];
   const [route] = createMetricsProxyRoutes({
     isUiOn,
-    settings: () => ({ ...settings, ...own }),
+    settings: () => ({ ...settings, ...overrides }),
     ask: (url, headers) => {
-      asked.push({ url, headers });
+      requests.push({ url, headers });
       return Promise.resolve({
         status: 200,
         headers: { "content-type": "text/html", "x-random": "a", "set-cookie": "a=b", "content-length": "2" },
@@ -59,13 +59,13 @@ async function ask(
     signal: new AbortController().signal,
     remoteAddress: "127.0.0.1",
   };
-  return { answer: await route.handle(request, {} as HttpContext), asked };
+  return { answer: await route.handle(request, {} as HttpContext), asked: requests };
 }
 
 test("forwards the path and query, with the configured headers", async () => {
   const search = "foo=bar&encoded=test%5B0%5D%26%26%3D%21%40%C2%A3%24%25%5E";
-  const { answer, asked } = await ask("api/a%20b%3Fc", {}, { search });
-  expect(asked).toEqual([
+  const { answer, asked: requests } = await send("api/a%20b%3Fc", {}, { search });
+  expect(requests).toEqual([
     {
       url: `http://metrics.example:9090/some/prefix/api/a%20b%3Fc?${search}`,
       headers: {
@@ -89,13 +89,17 @@ test("forwards the path and query, with the configured headers", async () => {
 });
 
 test("a token parameter is forwarded unless it is this agent's ACL token", async () => {
-  const { asked } = await ask("q", {}, { search: "token=of%2Dthe-server&a=1&t%6Fken=for%2Dthis-agent" });
-  expect(asked[0]?.url).toEndWith("/q?token=of%2Dthe-server&a=1");
+  const { asked: requests } = await send(
+    "q",
+    {},
+    { search: "token=of%2Dthe-server&a=1&t%6Fken=for%2Dthis-agent" },
+  );
+  expect(requests[0]?.url).toEndWith("/q?token=of%2Dthe-server&a=1");
 });
 
 describe("requests cannot escape the base URL", () => {
   test.each(["..%2F.passwd", "a%2f..%2F..%2f.passwd", "%FF"])("by %s", async (rest) => {
-    expect(await rejection(ask(rest))).toThrow(new HttpError(400, "Invalid path."));
+    expect(await rejection(send(rest))).toThrow(new HttpError(400, "Invalid path."));
   });
 
   test.each([
@@ -105,7 +109,7 @@ describe("requests cannot escape the base URL", () => {
     ["%252e%252e%2Fb", "/some/prefix/%252e%252e/b"],
     ["a/%2E%2E/b", "/some/prefix/b"],
   ])("by %s", async (rest, path) => {
-    expect((await ask(rest)).asked[0]?.url).toBe(`http://metrics.example:9090${path}`);
+    expect((await send(rest)).asked[0]?.url).toBe(`http://metrics.example:9090${path}`);
   });
 });
 
@@ -114,13 +118,13 @@ test.each([
   { pathAllowlist: ["/ok"], status: 403 },
   { pathAllowlist: ["/some/prefix/other"], status: 403 },
 ])("only allowlisted paths are forwarded: $pathAllowlist", async ({ pathAllowlist, status }) => {
-  const { answer, asked } = await ask("ok", { pathAllowlist });
-  expect([answer.status, asked.length]).toEqual([status, status === 200 ? 1 : 0]);
+  const { answer, asked: requests } = await send("ok", { pathAllowlist });
+  expect([answer.status, requests.length]).toEqual([status, status === 200 ? 1 : 0]);
 });
 
 test("returns 404 without a base URL or with the UI disabled", async () => {
-  expect(await rejection(ask("ok", { baseUrl: undefined }))).toThrow(
+  expect(await rejection(send("ok", { baseUrl: undefined }))).toThrow(
     new HttpError(404, "Metrics proxy is not enabled"),
   );
-  expect(await rejection(ask("ok", {}, { isUiOn: false }))).toThrow(new HttpError(404, "UI is not enabled"));
+  expect(await rejection(send("ok", {}, { isUiOn: false }))).toThrow(new HttpError(404, "UI is not enabled"));
 });

@@ -91,7 +91,7 @@ export function createMetricsProxyRoutes(options: MetricsProxyOptions): readonly
 }
 
 async function proxied(request: RoutedRequest, options: MetricsProxyOptions): Promise<HttpResponse> {
-  const { isUiOn, log, ask } = options;
+  const { isUiOn, log, ask: metricsServer } = options;
   const { baseUrl, headers, pathAllowlist } = options.settings();
   if (!isUiOn) throw new HttpError(404, "UI is not enabled");
   if (baseUrl === undefined) throw new HttpError(404, "Metrics proxy is not enabled");
@@ -104,7 +104,7 @@ async function proxied(request: RoutedRequest, options: MetricsProxyOptions): Pr
   }
   url.search = withoutOwnTokens(request);
   try {
-    const answer = await ask(url.href, headersFor(request, headers), request.signal);
+    const answer = await metricsServer(url.href, headersFor(request, headers), request.signal);
     return {
       status: answer.status,
       headers: { ...shownHeaders(answer.headers), ...sandboxHeaders },
@@ -118,8 +118,8 @@ async function proxied(request: RoutedRequest, options: MetricsProxyOptions): Pr
 
 /** Returns the query as it was written, except for a `token` parameter that repeats a token for this agent. */
 function withoutOwnTokens(request: RoutedRequest): string {
-  const own = [givenTokenOf(request), request.agentToken].filter((secret) => secret !== "");
-  const isOwn = (parameter: string): boolean => own.includes(new QueryParams(parameter).get("token"));
+  const secrets = [givenTokenOf(request), request.agentToken].filter((secret) => secret !== "");
+  const isOwn = (parameter: string): boolean => secrets.includes(new QueryParams(parameter).get("token"));
   return request.search
     .split("&")
     .filter((parameter) => !isOwn(parameter))

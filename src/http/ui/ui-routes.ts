@@ -78,7 +78,7 @@ async function nodes(request: RoutedRequest, context: HttpContext): Promise<Http
     shared,
     rows: () => shared,
     json,
-    placeOf: ({ Node, PeerName }) => cursorOf(Node, ...peerSortKey(PeerName)),
+    cursorOf: ({ Node, PeerName }) => cursorOf(Node, ...peerSortKey(PeerName)),
   });
 }
 
@@ -86,12 +86,12 @@ async function nodes(request: RoutedRequest, context: HttpContext): Promise<Http
 const peerSortKey = (peer: string): readonly string[] => (peer === "" ? [] : [peer]);
 
 /** Concatenates local and imported rows. Memoized, so the same inputs return the same array. */
-function joined<T>(own: readonly T[], imported: readonly T[]): readonly T[] {
-  if (imported.length === 0) return own;
+function joined<T>(local: readonly T[], imported: readonly T[]): readonly T[] {
+  if (imported.length === 0) return local;
   const known = knownJoined.get(imported);
-  if (known?.own === own) return known.all as readonly T[];
-  const all = [...own, ...imported];
-  knownJoined.set(imported, { own, all });
+  if (known?.own === local) return known.all as readonly T[];
+  const all = [...local, ...imported];
+  knownJoined.set(imported, { own: local, all });
   return all;
 }
 
@@ -105,12 +105,12 @@ function listResponse<T>(
     shared,
     rows,
     json,
-    placeOf: place,
+    cursorOf: place,
   }: {
     readonly shared: object;
     rows(): readonly T[];
     json(rows: readonly T[]): string;
-    placeOf(row: T): ByteString;
+    cursorOf(row: T): ByteString;
   },
 ): HttpResponse {
   const headers = readHeaders(meta);
@@ -171,7 +171,7 @@ async function services(request: RoutedRequest, context: HttpContext): Promise<H
     shared,
     rows: () => shared,
     json: (some) => renderJson(codec, some),
-    placeOf: ({ Name, PeerName }) => cursorOf(Name, Name, ...peerSortKey(PeerName)),
+    cursorOf: ({ Name, PeerName }) => cursorOf(Name, Name, ...peerSortKey(PeerName)),
   });
 }
 

@@ -19,9 +19,9 @@ export function toBase64(bytes: Uint8Array): string {
   if (nativeEncode !== undefined) return nativeEncode.call(bytes);
   if (bytes.length > 48) return btoa(binary(bytes));
   let text = "";
-  const whole = bytes.length - (bytes.length % 3);
+  const alignedLength = bytes.length - (bytes.length % 3);
   let at = 0;
-  for (; at < whole; at += 3) {
+  for (; at < alignedLength; at += 3) {
     const bits = ((bytes[at] as number) << 16) | ((bytes[at + 1] as number) << 8) | (bytes[at + 2] as number);
     text +=
       alphabet[bits >> 18]! +

@@ -72,16 +72,16 @@ export class OrderedMap<V> {
   }
 
   /**
-   * Visits the values whose key starts with `prefix`, in order from `place`, until `look` returns `false`. About three
+   * Visits the values whose key starts with `prefix`, in order from `cursor`, until `visit` returns `false`. About three
    * times faster than `withPrefix`. Do not change the map meanwhile.
    */
-  scanPrefix(prefix: string, place: string, look: (value: V) => boolean): void {
+  scanPrefix(prefix: string, cursor: string, visit: (value: V) => boolean): void {
     const end = afterPrefix(prefix);
     const last = end ?? this.#tree.maxKey();
     if (last === undefined) return;
-    const isWithin = end !== undefined && place >= prefix;
-    this.#tree.forRange(place, last, end === undefined, (key, value) =>
-      (isWithin || key.startsWith(prefix)) && look(value) ? undefined : { break: true },
+    const isWithin = end !== undefined && cursor >= prefix;
+    this.#tree.forRange(cursor, last, end === undefined, (key, value) =>
+      (isWithin || key.startsWith(prefix)) && visit(value) ? undefined : { break: true },
     );
   }
 

@@ -10,8 +10,8 @@ export interface CapturedOutput {
 
 export class TailBuffer {
   readonly #bytesMax: number;
-  #kept: Uint8Array[] = [];
-  #keptBytes = 0;
+  #retained: Uint8Array[] = [];
+  #retainedBytes = 0;
   #bytesTotal = 0;
 
   constructor(bytesMax: number) {
@@ -22,9 +22,9 @@ export class TailBuffer {
   write(bytes: Uint8Array): void {
     this.#bytesTotal += bytes.length;
     // A copy, since callers reuse their buffers. `slice` of a Buffer would be a view.
-    this.#kept.push(new Uint8Array(bytes.subarray(Math.max(0, bytes.length - this.#bytesMax))));
-    this.#keptBytes += Math.min(bytes.length, this.#bytesMax);
-    if (this.#keptBytes > 2 * this.#bytesMax) this.#compact();
+    this.#retained.push(new Uint8Array(bytes.subarray(Math.max(0, bytes.length - this.#bytesMax))));
+    this.#retainedBytes += Math.min(bytes.length, this.#bytesMax);
+    if (this.#retainedBytes > 2 * this.#bytesMax) this.#compact();
   }
 
   captured(): CapturedOutput {
@@ -32,15 +32,15 @@ export class TailBuffer {
   }
 
   #compact(): Uint8Array {
-    const joined = new Uint8Array(this.#keptBytes);
+    const joined = new Uint8Array(this.#retainedBytes);
     let at = 0;
-    for (const part of this.#kept) {
+    for (const part of this.#retained) {
       joined.set(part, at);
       at += part.length;
     }
     const tail = joined.subarray(Math.max(0, joined.length - this.#bytesMax));
-    this.#kept = [tail];
-    this.#keptBytes = tail.length;
+    this.#retained = [tail];
+    this.#retainedBytes = tail.length;
     return tail;
   }
 }

@@ -30,7 +30,7 @@ export function parseGoDuration(text: string): bigint {
   if (rest === "") throw invalid();
   let totalNs = 0n;
   while (rest !== "") {
-    const [whole, int = "", dot = "", fraction = "", unit = ""] = termPattern.exec(rest) ?? [""];
+    const [matched, int = "", dot = "", fraction = "", unit = ""] = termPattern.exec(rest) ?? [""];
     if (int === "" && fraction === "") throw invalid();
     if (unit === "") {
       // Go reports both "1.2.3s" and "10" as a missing unit.
@@ -46,7 +46,7 @@ export function parseGoDuration(text: string): bigint {
     const digits = dot === "" ? "" : fraction.slice(0, 18);
     if (digits !== "") totalNs += (BigInt(digits) * perUnit) / 10n ** BigInt(digits.length);
     if (totalNs > int64Max) throw invalid();
-    rest = rest.slice(whole.length);
+    rest = rest.slice(matched.length);
   }
   return text.startsWith("-") ? -totalNs : totalNs;
 }
@@ -57,12 +57,12 @@ export function parseGoDurationMs(text: string): number {
 }
 
 function withFraction(ns: bigint, perUnit: bigint): string {
-  const whole = ns / perUnit;
+  const matched = ns / perUnit;
   const digits = String(perUnit).length - 1;
   const fraction = String(ns % perUnit)
     .padStart(digits, "0")
     .replace(/0+$/u, "");
-  return fraction === "" ? String(whole) : `${whole}.${fraction}`;
+  return fraction === "" ? String(matched) : `${matched}.${fraction}`;
 }
 
 /** Go's `Duration.String`: "1h30m0s", "1.5s", "200ms", "0s". */

@@ -26,6 +26,6 @@ export function withoutPasswords(text: string): string {
 /** Redacts the passwords, tokens and secret query parameters of URLs in a string. */
 export function withoutUrlSecrets(text: string): string {
   if (!text.includes("://")) return text;
-  const hideValue = (whole: string, key: string): string => (isSecret(key) ? `${key}=${hidden}` : whole);
+  const hideValue = (matched: string, key: string): string => (isSecret(key) ? `${key}=${hidden}` : matched);
   return withoutPasswords(text).replace(tokenInUrl, `$1${hidden}@`).replace(queryValue, hideValue);
 }

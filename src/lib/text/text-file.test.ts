@@ -46,8 +46,8 @@ test.each([
     bytes: Buffer.concat([utf16("ab", "big"), Buffer.of(0)]),
     place: "1:3: illegal UTF-16",
   },
-])("$what is rejected with its position", ({ bytes, place }) => {
-  expect(() => decodeTextFile(bytes)).toThrow(`At ${place} encoding`);
+])("$what is rejected with its position", ({ bytes, place: location }) => {
+  expect(() => decodeTextFile(bytes)).toThrow(`At ${location} encoding`);
 });
 
 test("an empty file decodes to an empty string", () => {

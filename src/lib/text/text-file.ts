@@ -80,11 +80,11 @@ function utf8Length(char: string): number {
 
 function beforeIllegalUtf16(bytes: Uint8Array): string {
   const text = lossyUtf16.decode(bytes);
-  const mark = bytes[0] === 0xff && bytes[1] === 0xfe ? 2 : 0;
+  const bomBytes = bytes[0] === 0xff && bytes[1] === 0xfe ? 2 : 0;
   let units = 0;
   // Map each code unit to two input bytes. A literal U+FFFD (bytes FD FF) is not a decoding error.
   while (units < text.length) {
-    const at = mark + units * 2;
+    const at = bomBytes + units * 2;
     if (text[units] === replacement && !(bytes[at] === 0xfd && bytes[at + 1] === 0xff)) break;
     units += 1;
   }

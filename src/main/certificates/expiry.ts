@@ -65,12 +65,14 @@ export class CertificateExpiry implements Disposable {
   #reportOwn(): void {
     const { clock, metrics, tls } = this.#deps;
     const { certificate } = tls;
-    const own = certificate === undefined ? undefined : validityOf(certificate);
+    const validity = certificate === undefined ? undefined : validityOf(certificate);
     const nowMs = clock.wallMs();
-    if (own !== undefined) metrics.gauge("agent.tls.cert.expiry", Math.trunc((own.endsMs - nowMs) / 1_000));
+    if (validity !== undefined)
+      metrics.gauge("agent.tls.cert.expiry", Math.trunc((validity.endsMs - nowMs) / 1_000));
     if (clock.monotonicMs() - this.#warnedMs < expiryLogIntervalMs) return;
     this.#warnedMs = clock.monotonicMs();
-    if (own !== undefined) this.#log("tls.internal_rpc", { ...own, isAutomatic: this.#isAutomatic });
+    if (validity !== undefined)
+      this.#log("tls.internal_rpc", { ...validity, isAutomatic: this.#isAutomatic });
     if (this.#https !== undefined && this.#https !== certificate)
       this.#log("tls.https", { ...validityOf(this.#https), isAutomatic: false });
   }

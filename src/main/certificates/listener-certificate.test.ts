@@ -28,8 +28,8 @@ function configOf(file: object, flags = ""): Config {
 function open(config: Config, deps: Partial<ListenerCertificateDeps> = {}): ListenerCertificate {
   const rules = { isOpen: true, handshakeTimeoutMs: 1 };
   const nobody = (): Promise<never> => Promise.reject(new Error("nobody is asked"));
-  const whole = { config, rpc: { call: nobody }, leaves: { get: nobody }, given: () => nothing, ...deps };
-  return new ListenerCertificate(whole, { stanza: "https", rules: () => rules });
+  const full = { config, rpc: { call: nobody }, leaves: { get: nobody }, given: () => nothing, ...deps };
+  return new ListenerCertificate(full, { stanza: "https", rules: () => rules });
 }
 
 function given(pair: typeof first): DynamicTls {
@@ -65,17 +65,17 @@ test("a server without certificate files presents one from the mesh CA", async (
       return IndexedCaRoots.make({ TrustDomain: "1234.consul" }) as never;
     },
   };
-  const asked: unknown[] = [];
+  const requests: unknown[] = [];
   const leaf = IssuedCert.make({ CertPEM: first.cert, PrivateKeyPEM: first.key });
   const leaves: ListenerCertificateDeps["leaves"] = {
     get: async ({ dnsNames }) => {
-      asked.push(dnsNames);
+      requests.push(dnsNames);
       return { leaf, isHit: false, ageMs: 0 };
     },
   };
   const certificate = open(configOf({}, "-server"), { rpc, leaves });
   expect(await certificate.current()).toMatchObject({ cert: first.cert });
-  expect(asked).toEqual([["server.dc1.peering.1234.consul"]]);
+  expect(requests).toEqual([["server.dc1.peering.1234.consul"]]);
 });
 
 test("verify_incoming requires the listener to have a certificate", () => {

@@ -134,8 +134,8 @@ export class ListenerCertificate {
 
   async #nameForPeers(): Promise<string> {
     const { datacenter } = this.#config;
-    const asked = DCSpecificRequest.make({ Datacenter: datacenter });
-    const { TrustDomain } = await this.#deps.rpc.call(connectCaRoots, asked);
+    const request = DCSpecificRequest.make({ Datacenter: datacenter });
+    const { TrustDomain } = await this.#deps.rpc.call(connectCaRoots, request);
     return peeringServerName(datacenter, TrustDomain);
   }
 }

@@ -91,8 +91,8 @@ test("a certificate is renewed before expiry and on root rotation, and is persis
     expect((await another(cert, 1_000)) - rotatedMs).toBeLessThan(5 * hourMs);
     expect(used?.clientAuthorities).toEqual(["root-2"]);
     // Wait for the file write before deleting the directory.
-    const kept = (): string => readFileSync(join(folder, "auto-config.json"), "utf8");
-    while (!kept().includes(`"${used?.cert}"`)) await clock.pass(0);
+    const retained = (): string => readFileSync(join(folder, "auto-config.json"), "utf8");
+    while (!retained().includes(`"${used?.cert}"`)) await clock.pass(0);
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }

@@ -37,8 +37,8 @@ function configuredKeys(pems: readonly string[]): KeySource {
     return fixedKeys(pems);
   } catch (error) {
     if (!(error instanceof JwtError)) throw error;
-    const place = "auto_config.authorization.static has invalid configuration";
-    throw new JwtError(`${place}: ${error.message}`, { cause: error });
+    const path = "auto_config.authorization.static has invalid configuration";
+    throw new JwtError(`${path}: ${error.message}`, { cause: error });
   }
 }
 

@@ -51,14 +51,14 @@ export async function getConfigured(
   signal: AbortSignal,
 ): Promise<AutoConfigResponse | undefined> {
   const { config, clock, log, random } = deps;
-  const kept = await readPersisted(deps);
-  if (kept !== undefined) return kept;
+  const stored = await readPersisted(deps);
+  if (stored !== undefined) return stored;
   log.info("retrieving initial agent auto configuration remotely");
   const tls = new AgentTls(config, log.named("tlsutil"));
   let retryMs = retryMinMs;
   while (!signal.aborted) {
     try {
-      const response = await askServers(deps, tls, signal);
+      const response = await requestFromServers(deps, tls, signal);
       await persistAutoConfig(config, response);
       return response;
     } catch (error) {
@@ -104,10 +104,10 @@ async function readPersisted({
   const text = path === undefined ? undefined : await readTextIfExists(path);
   if (text === undefined) return undefined;
   try {
-    const kept = AutoConfigResponse.fromJson(parseJsonText(text), "") ?? undefined;
-    if ((kept?.Certificate?.ValidBefore ?? 0) > clock.wallMs()) {
+    const stored = AutoConfigResponse.fromJson(parseJsonText(text), "") ?? undefined;
+    if ((stored?.Certificate?.ValidBefore ?? 0) > clock.wallMs()) {
       log.info("read persisted configuration", { path });
-      return kept;
+      return stored;
     }
     log.warn("the persisted configuration has expired: requesting a new one from the servers", { path });
   } catch (error) {
@@ -119,7 +119,7 @@ async function readPersisted({
 }
 
 /** Returns the first successful response. Logs each failure, and rejects if all servers fail. */
-async function askServers(
+async function requestFromServers(
   deps: AutoConfigDeps,
   tls: AgentTls,
   signal: AbortSignal,

@@ -56,24 +56,24 @@ async function agentOf(...names: readonly string[]) {
     names.map((name): [string, Stub] => [name, { index: leaderIndex, contactSeconds: 0 }]),
   );
   const stub = (name: string): Stub => must(stubs.get(name), "the server exists");
-  const asked: string[] = [];
+  const received: string[] = [];
   const requests: KeyRequest[] = [];
   const polled: string[] = [];
   const members = names.map((name, at) => member(name, `10.0.0.${at + 1}`));
   for (const { name, address: host } of members) {
-    const own = stub(name);
+    const local = stub(name);
     const service = testService([
       answers(statusRaftStats, async () => {
         polled.push(name);
-        return { LastContact: `${own.contactSeconds}s`, LastTerm: 1, LastIndex: own.index };
+        return { LastContact: `${local.contactSeconds}s`, LastTerm: 1, LastIndex: local.index };
       }),
       answers(kvsGet, async (request) => {
-        asked.push(name);
+        received.push(name);
         requests.push(request);
-        if (own.fault === "hangs") return new Promise<never>(() => undefined);
-        if (own.fault !== undefined) throw own.fault;
-        const Index = request.AllowStale ? own.index : leaderIndex;
-        return IndexedDirEntries.make({ Index, LastContact: own.contactSeconds * secondNs });
+        if (local.fault === "hangs") return new Promise<never>(() => undefined);
+        if (local.fault !== undefined) throw local.fault;
+        const Index = request.AllowStale ? local.index : leaderIndex;
+        return IndexedDirEntries.make({ Index, LastContact: local.contactSeconds * secondNs });
       }),
     ]);
     const listener = new RpcListener(
@@ -104,11 +104,11 @@ async function agentOf(...names: readonly string[]) {
     rpc.call(kvsGet, KeyRequest.make({ Datacenter: "dc1", AllowStale: true, ...over }));
   /** Returns the servers that `count` reads reach. */
   const trace = async (count: number, over: Partial<KeyRequest> = {}): Promise<string> => {
-    asked.length = 0;
+    received.length = 0;
     for (let at = 0; at < count; at += 1) await read(over);
-    return asked.join(" ");
+    return received.join(" ");
   };
-  return { clock, stub, asked, requests, polled, read, trace };
+  return { clock, stub, asked: received, requests, polled, read, trace };
 }
 
 test("without replicas, stale reads stay with one server and nothing is polled", async () => {
@@ -143,10 +143,10 @@ test.each([{ contactSeconds: 3 }, { fault: new NoLeaderError() }])(
 );
 
 test("an endpoint's error is the answer, and the replica stays in use", async () => {
-  const { read, stub, asked } = await agentOf("r1", "v1");
+  const { read, stub, asked: received } = await agentOf("r1", "v1");
   stub("r1").fault = new RpcError("Must provide key");
   for (let at = 0; at < 2; at += 1) expect(await read().catch(String)).toContain("Must provide key");
-  expect(asked).toEqual(["r1", "r1"]);
+  expect(received).toEqual(["r1", "r1"]);
 });
 
 test("a voter repeats a read that hangs", async () => {

@@ -24,7 +24,7 @@ export function resolveJoinAddresses(
   { clock, log, signal }: CloudJoinDeps,
   addresses: readonly string[],
 ): Promise<readonly string[]> {
-  const ask = async (query: string): Promise<readonly string[]> => {
+  const discover = async (query: string): Promise<readonly string[]> => {
     // Import lazily: most agents do not use cloud auto-join.
     const [{ discoverAddresses }, { cloudHost }] = await Promise.all([
       import("../../agent/clouds/clouds.ts"),
@@ -39,5 +39,5 @@ export function resolveJoinAddresses(
       throw error;
     }
   };
-  return withCloudAddresses({ log, ask, signal }, addresses);
+  return withCloudAddresses({ log, discover, signal }, addresses);
 }

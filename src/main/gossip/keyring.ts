@@ -25,13 +25,13 @@ export async function openKeyring({
   log,
 }: KeyringStart): Promise<Keyring | undefined> {
   const key = configured === undefined ? undefined : fromBase64(configured);
-  const kept =
+  const stored =
     path === undefined ? undefined : await readKeyringFile(path, { mayDoWithout: key !== undefined, log });
-  if (kept !== undefined) {
+  if (stored !== undefined) {
     // Keys legitimately differ after a rotation, but warn in case the operator expects the configured key to apply.
-    if (key !== undefined && !kept.has(key))
+    if (key !== undefined && !stored.has(key))
       log.warn("keyring doesn't include key provided with -encrypt, using keyring", { keyring: pool });
-    return kept;
+    return stored;
   }
   if (key === undefined) return undefined;
   const keyring = Keyring.of([key]);

@@ -20,9 +20,9 @@ test("hundreds of clients receive each change and leak no watches", async () => 
   const service = serverDiscoveryService({
     servers: {
       current: () => list,
-      watch: (look) => {
-        watching.add(look);
-        return { [Symbol.dispose]: () => void watching.delete(look) };
+      watch: (onChange) => {
+        watching.add(onChange);
+        return { [Symbol.dispose]: () => void watching.delete(onChange) };
       },
     },
     rpc: unused,
@@ -50,7 +50,7 @@ test("hundreds of clients receive each change and leak no watches", async () => 
     expect(await next()).toEqual(["a"]);
     expect(watching.size).toBe(200);
     list = [server("b")];
-    for (const look of watching) look();
+    for (const onChange of watching) onChange();
     expect(await next()).toEqual(["b"]);
     // Half of them cancel their streams. The others close the connection.
     for (const [at, stream] of streams.entries()) if (at % 2 === 0) await stream.return(undefined);

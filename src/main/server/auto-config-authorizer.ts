@@ -91,10 +91,10 @@ async function claimsOf({ settings }: Config, keys: TokenKeys, token: string): P
 }
 
 function claimRules({ settings }: Config, issuer: string): ClaimRules {
-  const leeway = (name: "expiration" | "not_before" | "clock_skew", usual: number): number => {
+  const leeway = (name: "expiration" | "not_before" | "clock_skew", fallback: number): number => {
     const text = settings.text(`auto_config.authorization.static.${name}_leeway`) ?? "";
     const seconds = (parseDuration(text) ?? 0) / secondNs;
-    return seconds === 0 ? usual : Math.max(0, seconds);
+    return seconds === 0 ? fallback : Math.max(0, seconds);
   };
   return {
     issuer: settings.text("auto_config.authorization.static.bound_issuer") ?? issuer,

@@ -17,7 +17,7 @@ import type { StateStore } from "../../state/store/store.ts";
 import { knownVotersOf } from "./former-cluster.ts";
 import { withRepairedStores } from "./raft-stores.ts";
 import { applyPendingRecovery, withRecoveryFence } from "./recovery.ts";
-import { askPeerPositions } from "./quorum.ts";
+import { fetchPeerPositions } from "./quorum.ts";
 import type { Engine, ServerDeps } from "./server-deps.ts";
 
 /** Builds a state machine, for a recovery. */
@@ -32,7 +32,7 @@ interface Driven {
 /** Rejects if the data is unusable. */
 export function openConsensus(deps: ServerDeps, driven: Driven, machineOf: MachineOf): Promise<Engine> {
   return (
-    deps.external?.open(driven.machine, (servers) => askPeerPositions(deps, servers)) ??
+    deps.external?.open(driven.machine, (servers) => fetchPeerPositions(deps, servers)) ??
     openRaft(deps, driven, machineOf)
   );
 }

@@ -61,9 +61,9 @@ export function datacenterRpc(deps: OtherDatacenterDeps, datacenter: string): Rp
   return {
     call: async (method, request, signal) => {
       const { MinQueryIndex = 0, MaxQueryTime = 0 } = request as Partial<ReadOptions>;
-      const askedMs = MaxQueryTime > 0 ? MaxQueryTime / millisecondNs : waitMs;
+      const requestedWaitMs = MaxQueryTime > 0 ? MaxQueryTime / millisecondNs : waitMs;
       // Allow for the jitter that servers add to the wait time.
-      const timeoutMs = MinQueryIndex === 0 ? undefined : askedMs * 1.1 + marginMs;
+      const timeoutMs = MinQueryIndex === 0 ? undefined : requestedWaitMs * 1.1 + marginMs;
       let left = serversOf(deps.wan, datacenter);
       for (;;) {
         const server = anyOf(left, deps.rng);

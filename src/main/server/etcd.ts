@@ -42,9 +42,8 @@ export async function connectEtcd(deps: EtcdDeps, etcd: EtcdConfig): Promise<Ext
   });
   // A quarter of the lease leaves time to try another endpoint twice.
   const space = new LogSpace(client, { prefix, datacenter, probeTimeoutMs: leaseTtlMs / 4 });
-  const persist = <T>(attempt: () => Promise<T>): Promise<T> =>
-    untilAvailable({ ...deps, log }, etcd, attempt);
-  const logId = await persist(() => findLog(space, dataDir)).catch((error: unknown) => {
+  const retry = <T>(attempt: () => Promise<T>): Promise<T> => untilAvailable({ ...deps, log }, etcd, attempt);
+  const logId = await retry(() => findLog(space, dataDir)).catch((error: unknown) => {
     client.close();
     throw error;
   });
@@ -76,7 +75,7 @@ export async function connectEtcd(deps: EtcdDeps, etcd: EtcdConfig): Promise<Ext
           compacts: etcd.compacts,
         },
       });
-      await persist(() => node.start());
+      await retry(() => node.start());
       return node;
     },
     close: () => client.close(),

@@ -94,12 +94,12 @@ export function federateByGateways(
   rpcListener.register(rpcType.gossipPackets, (connection) => net.takePackets(connection));
   rpcListener.register(rpcType.gossipStream, (connection) => net.takeStream(connection));
   let watching: Disposable | undefined;
-  const look = (): void => {
+  const check = (): void => {
     const watch = new WatchSet();
     locator.update(readFederationStates(store.recording(watch)).value);
-    watching = store.watches.watch(watch, look);
+    watching = store.watches.watch(watch, check);
   };
-  look();
+  check();
   const finding = find();
   return {
     [Symbol.dispose]: () => {

@@ -9,8 +9,8 @@ import { withOlderCandidates } from "./older-candidates.ts";
 import { proposeConfigEntry } from "../../fsm/config-commands.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
 
-const [own] = testPool.members() as [Member];
-const current: Member = { ...own, name: "other", tags: { ...own.tags, id: "other" } };
+const [self] = testPool.members() as [Member];
+const current: Member = { ...self, name: "other", tags: { ...self.tags, id: "other" } };
 const { ft_proconsul: _, ...consulTags } = current.tags;
 const consul: Member = { ...current, tags: consulTags };
 
@@ -19,7 +19,7 @@ async function voteFor(candidate: Member, peerCount: number, store = new StateSt
   const network = new MemoryNetwork();
   const cluster = {
     transport: network.connect("a:1"),
-    pool: { ...testPool, members: () => [own, candidate] },
+    pool: { ...testPool, members: () => [self, candidate] },
     membershipOf: async () => ({ leader: "", peers: Array.from({ length: peerCount }, String) }),
   };
   const message = { kind: "requestVoteResponse", header: {}, term: 3, granted: false, provisional: true };

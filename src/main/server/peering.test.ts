@@ -92,11 +92,11 @@ async function openCluster(datacenter: string, grpcTls: object = {}): Promise<Te
 }
 
 /** Waits for a value; on a busy machine that may take a while. */
-async function until<T>(what: string, look: () => Promise<T | undefined>): Promise<T> {
+async function until<T>(what: string, inspect: () => Promise<T | undefined>): Promise<T> {
   let problem = "";
   for (const endMs = Date.now() + 60_000; Date.now() < endMs;) {
     try {
-      const found = await look();
+      const found = await inspect();
       if (found !== undefined) return found;
     } catch (error) {
       problem = messageOf(error);
@@ -151,9 +151,9 @@ test("clusters peer with a token, and each learns when the other deletes the pee
   });
   const Service = NodeService.make({ ID: "db-1", Service: "db", Port: 5432 });
   await east.rpc.call(catalogRegister, RegisterRequest.make({ Node: "n1", Address: "192.0.2.1", Service }));
-  const asked = ServiceSpecificRequest.make({ ServiceName: "db", PeerName: "east" });
+  const request = ServiceSpecificRequest.make({ ServiceName: "db", PeerName: "east" });
   const found = async (): Promise<number | undefined> =>
-    (await west.rpc.call(healthServiceNodes, asked)).Nodes?.[0]?.Service?.Port;
+    (await west.rpc.call(healthServiceNodes, request)).Nodes?.[0]?.Service?.Port;
   expect(await until("the service", found)).toBe(5432);
   expect(await linkOf(west, "east")).toMatchObject({
     StreamStatus: { ImportedServices: ["db"], LastError: "" },

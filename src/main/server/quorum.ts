@@ -18,7 +18,7 @@ export function openQuorum({ config, cluster, nodeId }: ServerDeps, context: Ser
 }
 
 /** Returns the log positions of the other running servers. */
-export function askPeerPositions(
+export function fetchPeerPositions(
   { config: { datacenter }, cluster, clock, nodeId }: ServerDeps,
   servers: readonly ConsensusServer[],
 ): Promise<readonly PeerPosition[]> {

@@ -9,7 +9,7 @@ import { entryCodec } from "../../raft/node/entry-codec.ts";
 import { snapshotMetaCodec } from "../../raft/node/snapshot-meta.ts";
 import type { SnapshotStore } from "../../raft/node/snapshot-store.ts";
 import type { Stores } from "../../raft/node/stored-log.ts";
-import { readEndMark } from "../../runtime/raft-store/end-mark.ts";
+import { readEndMarker } from "../../runtime/raft-store/end-marker.ts";
 import { logFolderOf } from "../../runtime/raft-store/journal-file.ts";
 import { readKnownVoters, requireLog } from "../../runtime/raft-store/known-voters.ts";
 import { openLmdbLogStore } from "../../runtime/raft-store/log-store.ts";
@@ -45,17 +45,17 @@ export async function withRepairedStores<T>(
   };
   try {
     requireLog(dataDir);
-    const place = await lastSetAside(raft);
+    const folder = await lastSetAside(raft);
     const stores = await openStores(raft, deps);
-    const isPending = place !== undefined && awaitsRepair(stores);
-    return await attempt(stores, isPending ? setAsideText(place) : undefined);
+    const isPending = folder !== undefined && awaitsRepair(stores);
+    return await attempt(stores, isPending ? setAsideText(folder) : undefined);
   } catch (damage) {
     if (!isDamage(damage)) throw damage;
     const voters = readKnownVoters(dataDir);
     // A pending recovery means that the others have no copy.
     if (voters === undefined || voters.length === 0 || hasPeersFile(raft))
       throw refusal(damage, dataDir, voters === undefined);
-    const end = readEndMark(logFolderOf(raft))?.end;
+    const end = readEndMarker(logFolderOf(raft))?.end;
     const repair = end !== undefined && end.index > 0 ? end : firstEntry;
     const path = await setFoldersAside(raft, ["snapshots", "log"]);
     deps.log.error(
@@ -77,8 +77,8 @@ export function awaitsRepair({ store }: Stores): boolean {
   return store.lastIndex === 0 && (store.hardState.repair?.index ?? 0) > 0;
 }
 
-export function setAsideText(place: string): string {
-  return `${place} holds the log that an earlier start set aside`;
+export function setAsideText(folder: string): string {
+  return `${folder} holds the log that an earlier start set aside`;
 }
 
 /** Opens or creates both stores. Rejects with `StorageError` or `DataDirError`. */

@@ -11,7 +11,7 @@ export function readyServers(autopilot: Pick<Autopilot, "view" | "onView">): Rea
   let following: Disposable | undefined;
   let seen = "";
   const current = (): readonly ReadyServer[] => listOf(autopilot.view);
-  const look = (): void => {
+  const check = (): void => {
     const found = JSON.stringify(current());
     if (found === seen) return;
     seen = found;
@@ -22,7 +22,7 @@ export function readyServers(autopilot: Pick<Autopilot, "view" | "onView">): Rea
     watch: (changed) => {
       if (following === undefined) {
         seen = JSON.stringify(current());
-        following = autopilot.onView(look);
+        following = autopilot.onView(check);
       }
       watching.add(changed);
       return {

@@ -14,13 +14,13 @@ import type { ServerContext } from "../../server/context.ts";
 import { serverMembers } from "../../server/known-servers.ts";
 import type { Autopilot } from "../../server/leader/autopilot/autopilot.ts";
 import {
-  parseRecoveryMark,
+  parseRecoveryMarker,
   predatesRecovery,
-  readRecoveryMark,
-  writeRecoveryMark,
-} from "../../server/quorum/recovery-mark.ts";
+  readRecoveryMarker,
+  writeRecoveryMarker,
+} from "../../server/quorum/recovery-marker.ts";
 import { StateStore } from "../../state/store/store.ts";
-import type { RecoveryMark } from "../../wire/structs/quorum.ts";
+import type { RecoveryMarker } from "../../wire/structs/quorum.ts";
 import type { ServerDeps } from "./server-deps.ts";
 
 /** A server joins gossip shortly before it serves RPCs. */
@@ -49,23 +49,26 @@ export function plannedRecovery(
   text: string,
   { store, ownId, wallMs }: { readonly store: StateStore; readonly ownId: string; readonly wallMs: number },
 ): PlannedRecovery {
-  let parsed: RecoveryMark;
+  let parsed: RecoveryMarker;
   try {
-    parsed = parseRecoveryMark(text);
+    parsed = parseRecoveryMarker(text);
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
     throw new RaftDataError(`recovery failed to parse recovery.json: ${error.message}`, { cause: error });
   }
-  const mark = { ...parsed, Time: `${new Date(wallMs).toISOString().slice(0, 19)}Z` };
+  const marker = { ...parsed, Time: `${new Date(wallMs).toISOString().slice(0, 19)}Z` };
   return {
-    sourceId: mark.Source,
-    end: mark.Source === ownId ? { index: logIndex(mark.Index), term: term(mark.Term) } : undefined,
+    sourceId: marker.Source,
+    end: marker.Source === ownId ? { index: logIndex(marker.Index), term: term(marker.Term) } : undefined,
     record: (index, { servers }) => {
       // The servers that a previous recovery lost stay out too, unless they have rejoined since.
-      const before = (readRecoveryMark(store)?.Lost ?? []).filter(
+      const before = (readRecoveryMarker(store)?.Lost ?? []).filter(
         (id) => !servers.some((one) => one.id === id),
       );
-      writeRecoveryMark(store, index, { ...mark, Lost: [...new Set([...(mark.Lost ?? []), ...before])] });
+      writeRecoveryMarker(store, index, {
+        ...marker,
+        Lost: [...new Set([...(marker.Lost ?? []), ...before])],
+      });
     },
   };
 }
@@ -77,10 +80,10 @@ export function withRecoveryFence(
 ): Transport {
   return fencedTransport(transport, {
     fenceIndexOf: (id) => {
-      const mark = readRecoveryMark(deps.store);
-      if (mark?.Lost?.includes(id) !== true) return undefined;
+      const marker = readRecoveryMarker(deps.store);
+      if (marker?.Lost?.includes(id) !== true) return undefined;
       const members = deps.consensus()?.status().servers ?? [];
-      return members.some((one) => one.id === id) ? undefined : mark.Index;
+      return members.some((one) => one.id === id) ? undefined : marker.Index;
     },
     ownLastIndex: () => deps.consensus()?.status().lastIndex ?? Infinity,
     excluded: (error) => deps.failed(error),
@@ -111,12 +114,12 @@ export function withoutLostServers(
     removeServer: (id) => autopilot.removeServer(id),
     addServer: async (server) => {
       const { id, address } = server;
-      const mark = readRecoveryMark(store);
+      const marker = readRecoveryMarker(store);
       const isSuspect =
-        mark?.Lost?.includes(id) === true && !consensus.status().servers.some((one) => one.id === id);
-      if (isSuspect && predatesRecovery(mark, id, await lastIndexOf(id)))
+        marker?.Lost?.includes(id) === true && !consensus.status().servers.some((one) => one.id === id);
+      if (isSuspect && predatesRecovery(marker, id, await lastIndexOf(id)))
         throw new RaftDataError(
-          `the server at ${address} was declared lost in the recovery of ${mark.Time} and still has its old log: ` +
+          `the server at ${address} was declared lost in the recovery of ${marker.Time} and still has its old log: ` +
             "stop it, move its raft directory away and start it again",
         );
       return autopilot.addServer(server);

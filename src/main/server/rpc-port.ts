@@ -42,12 +42,12 @@ export function openRpcPort(
   { service, limiter, snapshots, transport, lan, secret, access }: RpcPortDeps,
   consensus: Pick<Consensus, "status">,
 ): RpcPort {
-  const introduce = (own: AgentTls): AutoConfigHandler =>
+  const introduce = (agentTls: AgentTls): AutoConfigHandler =>
     autoConfigHandler({
       config,
       rpc: service,
       secret,
-      tls: own,
+      tls: agentTls,
       lan,
       clock,
       log: log.named("server.auto_config"),

@@ -9,7 +9,7 @@ import { entryCodec } from "../../raft/node/entry-codec.ts";
 import { storedLogOf } from "../../raft/node/stored-log.ts";
 import { systemClock } from "../../runtime/clock.ts";
 import { DataDirError } from "../../runtime/data/data-dir.ts";
-import { readEndMark } from "../../runtime/raft-store/end-mark.ts";
+import { readEndMarker } from "../../runtime/raft-store/end-marker.ts";
 import { logFolderOf } from "../../runtime/raft-store/journal-file.ts";
 import { openLmdbLogStore } from "../../runtime/raft-store/log-store.ts";
 import { salvageLog, type SalvagedLog } from "../../runtime/raft-store/salvage.ts";
@@ -34,17 +34,17 @@ export async function planSalvage(dataDir: string): Promise<Salvage> {
         return {
           snapshot: newest,
           salvaged: salvageLog(path, newest, entryCodec),
-          lostIndex: readEndMark(path)?.end.index,
+          lostIndex: readEndMarker(path)?.end.index,
         };
       }),
     );
-    const keptIndex = (salvaged.entries.at(-1) ?? snapshot)?.index;
-    if (keptIndex === undefined)
+    const retainedIndex = (salvaged.entries.at(-1) ?? snapshot)?.index;
+    if (retainedIndex === undefined)
       throw new DataDirError(`${damage}, and nothing precedes the damage: restore a backup`);
     const write = (path: string): Promise<void> => writeLog(path, snapshot, salvaged);
     return {
       damage,
-      keptIndex,
+      retainedIndex,
       lostIndex,
       apply: () =>
         withFileErrors(() =>

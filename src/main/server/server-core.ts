@@ -96,7 +96,7 @@ export async function startServerCore(given: ServerCoreDeps): Promise<AgentCore>
       federation,
       opened,
       listener,
-      opens: (own) => (rpcListener = own),
+      opens: (openedListener) => (rpcListener = openedListener),
     });
   } catch (error) {
     await opened.closeAll();
@@ -146,7 +146,7 @@ async function assemble(
       callServer: (server, call) => callServer({ pool, grpc }, server, call),
       remoteQuery: (server, request) => pool.call(server, { method: preparedQueryExecuteRemote, request }),
       gossip: { events: lan, keyrings: keyringPools({ ...deps, lan, wan, pool, datacenter }) },
-      notePrimary: (isReached) => federation?.locator.noteContact(isReached),
+      recordPrimaryContact: (isReached) => federation?.locator.recordContact(isReached),
       announceLeader: () => lan.userEvent(newLeaderEvent, new TextEncoder().encode(config.nodeName)),
     },
   });
@@ -205,12 +205,12 @@ function loadBalancing(
   { autopilot, context }: RunningServer,
   opened: Opened,
   { limits }: Config,
-): Pick<AgentCore, "readyServers" | "proxyPlaces"> {
+): Pick<AgentCore, "readyServers" | "proxyStreamLimiter"> {
   const ready = readyServers(autopilot);
   // With a count of 0, the limiter sets no limit.
-  const proxyPlaces = shareOf(context, () => (limits.balancesXds ? ready.current().length : 0));
-  opened.own(proxyPlaces);
-  return { readyServers: ready, proxyPlaces };
+  const proxyStreamLimiter = shareOf(context, () => (limits.balancesXds ? ready.current().length : 0));
+  opened.own(proxyStreamLimiter);
+  return { readyServers: ready, proxyStreamLimiter };
 }
 
 function usersSnapshots(
@@ -338,7 +338,7 @@ function awaitServers(
   const absence = new LeaderAbsence({
     ...shared,
     expect: config.bootstrap ? 1 : expect,
-    askCause: async () => lostLogsCause(await quorum.survey()),
+    findCause: async () => lostLogsCause(await quorum.survey()),
   });
   const write = consensus.bootstrap?.bind(consensus);
   if (expect <= 1 || write === undefined) return [absence];

@@ -95,7 +95,7 @@ export interface ServerCluster {
   /** Calls Status.Leader and Status.Peers of another server. */
   membershipOf(server: ServerInfo): Promise<ClusterMembership>;
   /** Reports whether the primary datacenter was reachable. */
-  notePrimary?(isReached: boolean): void;
+  recordPrimaryContact?(isReached: boolean): void;
   /** Sends the user event of a new leader. */
   announceLeader(): void;
   /** Absent if there is no WAN pool. */

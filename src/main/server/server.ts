@@ -78,8 +78,8 @@ export async function startServer(deps: ServerDeps): Promise<RunningServer> {
     expire: (id) =>
       expireSession({ rpc: server, datacenter: config.datacenter, secret: serverSecret(store) }, id),
   });
-  const elsewhere = otherDatacentersOf(deps);
-  const primary = isPrimary(config) ? undefined : elsewhere?.(config.primaryDatacenter);
+  const remoteDatacenter = otherDatacentersOf(deps);
+  const primary = isPrimary(config) ? undefined : remoteDatacenter?.(config.primaryDatacenter);
   const authority = openAuthority(deps, { consensus, store, primary });
   const peering = openPeering(deps, store);
   const accessible = withRecorder(serverAccess(deps, { store, consensus, primary }), clock);
@@ -101,7 +101,7 @@ export async function startServer(deps: ServerDeps): Promise<RunningServer> {
     coordinates,
     ...accessible,
     prepareToLead: (cause) => ensureHistoryId(context, cause).then(() => access.start()),
-    ...(elsewhere === undefined ? {} : { elsewhere }),
+    ...(remoteDatacenter === undefined ? {} : { remoteDatacenter }),
     ...(authority === undefined ? {} : { authority }),
     ...(peering === undefined ? {} : { peering }),
     ...wanContext(deps),

@@ -7,7 +7,7 @@ import { messageOf } from "../../lib/errors.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { encodeMsgpack, type JsonValue } from "../../wire/schema/codec.ts";
 import { any } from "../../wire/schema/collections.ts";
-import { readWholeArchive, SnapshotMeta, writeArchive } from "../../wire/snapshot/archive.ts";
+import { readFullArchive, SnapshotMeta, writeArchive } from "../../wire/snapshot/archive.ts";
 import { isRestorable } from "../../wire/snapshot/record-types.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
 
@@ -19,8 +19,8 @@ function stateOf(records: Records): Uint8Array {
 }
 
 function archiveOf(records: Records): Promise<Uint8Array> {
-  const place = SnapshotMeta.make({ ID: "2-9-1", Index: 9, Term: 2 });
-  return writeArchive(archiveTools, stateOf(records), { place, modifiedSeconds: 0 });
+  const location = SnapshotMeta.make({ ID: "2-9-1", Index: 9, Term: 2 });
+  return writeArchive(archiveTools, stateOf(records), { place: location, modifiedSeconds: 0 });
 }
 
 function refusalOf(state: Uint8Array): string {
@@ -58,7 +58,7 @@ test("a refused restore and inspect name all unknown types and the flag", async 
 
 test("a restore that skips unknown records keeps the others unchanged, and lists the skipped", async () => {
   const f = await archiveOf(newer);
-  const { meta, state } = await readWholeArchive(
+  const { meta, state } = await readFullArchive(
     archiveTools,
     (await withoutUnknownRecords(once(f), 0)).archive,
   );

@@ -17,7 +17,7 @@ import {
   readIfPresent,
   writeForServer,
 } from "../../runtime/raft-store/stopped-server.ts";
-import { parseRecoveryMark } from "../../server/quorum/recovery-mark.ts";
+import { parseRecoveryMarker } from "../../server/quorum/recovery-marker.ts";
 import { storedServers } from "./stored-servers.ts";
 import { openStores } from "./raft-stores.ts";
 
@@ -32,10 +32,10 @@ export async function openStoppedServer(dataDir: string): Promise<StoppedServer>
         await withFileErrors(() => backUpDirectory(raft, join(dataDir, name)));
         return join(dataDir, name);
       },
-      schedule: ({ peers, mark }) =>
+      schedule: ({ peers, mark: marker }) =>
         withFileErrors(async () => {
           // The mark goes first: `peers.json` alone would start a recovery without the plan's protection.
-          await writeForServer(join(raft, recoveryFileName), mark);
+          await writeForServer(join(raft, recoveryFileName), marker);
           await writeForServer(join(raft, "peers.json"), peers);
         }),
       [Symbol.dispose]: () => lock[Symbol.dispose](),
@@ -108,8 +108,8 @@ export function dataReportOf(
 
 function pendingRecovery(raft: string): string {
   if (!hasPeersFile(raft)) return "";
-  const mark = readIfPresent(join(raft, recoveryFileName));
-  return mark === undefined ? "peers.json" : parseRecoveryMark(mark).Plan;
+  const marker = readIfPresent(join(raft, recoveryFileName));
+  return marker === undefined ? "peers.json" : parseRecoveryMarker(marker).Plan;
 }
 
 /** Turns the system's errors into `DataDirError`. */

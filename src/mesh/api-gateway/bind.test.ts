@@ -48,7 +48,7 @@ function after(
 }
 
 /** Formats an entry's conditions, such as `Bound False FailedToBind`. */
-function said({ evaluated }: BindChanges, kind: string): readonly string[] {
+function output({ evaluated }: BindChanges, kind: string): readonly string[] {
   const rows = evaluated.find((one) => one.Kind === kind)?.Status.Conditions ?? [];
   return rows.map((one) => `${one.Type} ${one.Status} ${one.Reason}`);
 }
@@ -61,7 +61,10 @@ describe("routes of API gateways", () => {
       { Name: "raw", Routes: [{ Kind: "tcp-route", Name: "t", SectionName: "" }], Certificates: null },
     ]);
     expect(Object.keys(bound[0]?.Services ?? {})).toEqual(["api", "db"]);
-    expect(said({ bound, ...changes }, "http-route")).toEqual(["Accepted True Accepted", "Bound True Bound"]);
+    expect(output({ bound, ...changes }, "http-route")).toEqual([
+      "Accepted True Accepted",
+      "Bound True Bound",
+    ]);
   });
 
   test("reach a fixed point and keep their transition times", () => {
@@ -83,7 +86,7 @@ describe("routes of API gateways", () => {
     const settled = after(entries, bind(entries)).filter(({ Kind }) => Kind !== "api-gateway");
     const changes = bind(settled);
     expect(changes.gone.map(({ Name }) => Name)).toEqual(["gw"]);
-    expect(said(changes, "http-route")).toEqual(["Accepted True Accepted", "Bound False GatewayNotFound"]);
+    expect(output(changes, "http-route")).toEqual(["Accepted True Accepted", "Bound False GatewayNotFound"]);
   });
 
   test.each([
@@ -101,20 +104,20 @@ describe("routes of API gateways", () => {
     },
     { what: "to nowhere", more: { Rules: [] }, says: "Accepted False NoUpstreamServicesTargeted" },
   ])("$what: $says", ({ more, says }) => {
-    expect(said(bind([gateway([web, raw]), httpRoute(more)]), "http-route")).toContain(says);
+    expect(output(bind([gateway([web, raw]), httpRoute(more)]), "http-route")).toContain(says);
   });
 
   test("stay bound while a JWT provider is missing, and say so", () => {
     const JWT = { Providers: [{ Name: "sso" }] };
     const Rules = [{ Filters: { JWT }, Services: [{ Name: "api" }] }];
     const entries = [gateway([{ ...web, Protocol: "http2", Default: { JWT } }]), httpRoute({ Rules })];
-    expect(said(bind(entries), "http-route")).toEqual([
+    expect(output(bind(entries), "http-route")).toEqual([
       "Accepted False JWTProvidersNotFound",
       "Bound True Bound",
     ]);
-    expect(said(bind(entries), "api-gateway")).toContain("ResolvedRefs False InvalidJWTProviderRef");
-    const whole = bind([...entries, entry({ Kind: "jwt-provider", Name: "sso" })]);
-    expect(said(whole, "http-route")).toEqual(["Accepted True Accepted", "Bound True Bound"]);
+    expect(output(bind(entries), "api-gateway")).toContain("ResolvedRefs False InvalidJWTProviderRef");
+    const full = bind([...entries, entry({ Kind: "jwt-provider", Name: "sso" })]);
+    expect(output(full, "http-route")).toEqual(["Accepted True Accepted", "Bound True Bound"]);
   });
 
   test("say why a stored JWT provider is unusable", () => {
@@ -125,7 +128,7 @@ describe("routes of API gateways", () => {
       JSONWebKeySet: { Local: { JWKS: btoa("PEM") } },
     });
     const changes = bind([gateway([{ ...web, Override }]), httpRoute(), provider]);
-    expect(said(changes, "http-route")).toContain("Bound True Bound");
+    expect(output(changes, "http-route")).toContain("Bound True Bound");
     const messages = changes.evaluated
       .flatMap(({ Status }) => Status.Conditions ?? [])
       .map(({ Message }) => Message);
@@ -134,7 +137,7 @@ describe("routes of API gateways", () => {
 
   test("are not bound if they were stored with a value that Envoy refuses", () => {
     const Rules = [{ Filters: { Headers: [{ Set: { share: "100%" } }] }, Services: [{ Name: "api" }] }];
-    expect(said(bind([gateway([web]), httpRoute({ Rules })]), "http-route")).toEqual([
+    expect(output(bind([gateway([web]), httpRoute({ Rules })]), "http-route")).toEqual([
       "Accepted False UnsupportedValue",
       "Bound False FailedToBind",
     ]);
@@ -144,14 +147,14 @@ describe("routes of API gateways", () => {
     const Services = [{ Name: "api", TLS: { SDS: { CertResource: "own" } } }];
     const route = httpRoute({ Hostnames: ["a.example"], Rules: [{ Services }] });
     const inheriting = { ...web, TLS: { SDS: { ClusterName: "sds", CertResource: "all" } } };
-    expect(said(bind([gateway([web]), route]), "http-route")).toContain("Bound False FailedToBind");
-    expect(said(bind([gateway([inheriting]), route]), "http-route")).toContain("Bound True Bound");
+    expect(output(bind([gateway([web]), route]), "http-route")).toContain("Bound False FailedToBind");
+    expect(output(bind([gateway([inheriting]), route]), "http-route")).toContain("Bound True Bound");
   });
 
   test("do not take a certificate of the other kind", () => {
     const secured = { ...web, TLS: { Certificates: [{ Kind: "file-system-certificate", Name: "cert" }] } };
     const accepted = (Kind: string): string | undefined =>
-      said(bind([gateway([secured]), entry({ Kind, Name: "cert" })]), "api-gateway")[0];
+      output(bind([gateway([secured]), entry({ Kind, Name: "cert" })]), "api-gateway")[0];
     expect(accepted("inline-certificate")).toBe("Accepted False InvalidCertificates");
     expect(accepted("file-system-certificate")).toBe("Accepted True Accepted");
   });
@@ -160,8 +163,8 @@ describe("routes of API gateways", () => {
     const secured = { ...web, TLS: { Certificates: [{ Name: "cert" }] } };
     const entries = [gateway([secured]), httpRoute()];
     const waiting = bind(entries);
-    expect(said(waiting, "api-gateway")[0]).toBe("Accepted False InvalidCertificates");
-    expect(said(waiting, "http-route")).toContain("Bound False FailedToBind");
+    expect(output(waiting, "api-gateway")[0]).toBe("Accepted False InvalidCertificates");
+    expect(output(waiting, "http-route")).toContain("Bound False FailedToBind");
     const there = [...after(entries, waiting), entry({ Kind: "inline-certificate", Name: "cert" })];
     expect(bind(there).bound[0]?.Listeners?.[0]).toMatchObject({
       Routes: [{ Name: "r" }],

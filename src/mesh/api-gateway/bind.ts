@@ -115,7 +115,7 @@ class Binding {
 
   findings(): readonly UntimedCondition[] {
     const { Name: gateway, Listeners } = this.gateway;
-    const own = (Listeners ?? []).flatMap((listener): readonly UntimedCondition[] => {
+    const listenerConditions = (Listeners ?? []).flatMap((listener): readonly UntimedCondition[] => {
       const listenerRef = { Kind: "api-gateway", Name: gateway, SectionName: listener.Name };
       const isCrowded = listener.Protocol === "tcp" && (this.#routes.get(listener.Name) ?? []).length > 1;
       return [
@@ -125,10 +125,10 @@ class Binding {
           : found.noConflict("listener has no route conflicts", listenerRef),
       ];
     });
-    const whole = this.isAccepted
+    const overall = this.isAccepted
       ? found.gatewayAccepted("gateway is valid")
       : found.gatewayRefused("gateway references invalid certificates");
-    return [whole, ...own];
+    return [overall, ...listenerConditions];
   }
 
   #referenceFinding(listener: APIGatewayListener, listenerRef: ResourceReference): UntimedCondition {
@@ -169,8 +169,8 @@ function routeFindings(
   const problem = servicesOfRoute(route)
     .map((name) => problemOf(name, protocolOf(route)))
     .find((one) => one !== undefined);
-  const whole = acceptanceOf(route, problem);
-  const isAccepted = whole.Status === "True";
+  const overall = acceptanceOf(route, problem);
+  const isAccepted = overall.Status === "True";
   const parentResults = (route.Parents ?? []).map((parent) => {
     const binding = bindings.get(parent.Name.toLowerCase());
     if (binding === undefined) return found.gatewayMissing("gateway was not found", parent);
@@ -180,7 +180,7 @@ function routeFindings(
     return why === undefined ? found.bound("successfully bound route", parent) : found.notBound(why, parent);
   });
   const unverifiable = isAccepted ? missingProviderText(providersOfRoute(route), known) : undefined;
-  return [unverifiable === undefined ? whole : found.routeProviderMissing(unverifiable), ...parentResults];
+  return [unverifiable === undefined ? overall : found.routeProviderMissing(unverifiable), ...parentResults];
 }
 
 function acceptanceOf(route: GatewayRoute, chainProblem: string | undefined): UntimedCondition {

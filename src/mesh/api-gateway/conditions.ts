@@ -5,11 +5,11 @@ import type { Condition, ResourceReference } from "../../wire/structs/config/sta
 /** A condition without its transition time. */
 export type UntimedCondition = Omit<Condition, "LastTransitionTime">;
 
-const whole: ResourceReference = { Kind: "", Name: "", SectionName: "" };
+const gatewayReference: ResourceReference = { Kind: "", Name: "", SectionName: "" };
 
 const finding =
   (Type: string, isTrue: boolean, Reason: string) =>
-  (Message: string, Resource: ResourceReference = whole): UntimedCondition => ({
+  (Message: string, Resource: ResourceReference = gatewayReference): UntimedCondition => ({
     Type,
     Status: isTrue ? "True" : "False",
     Reason,

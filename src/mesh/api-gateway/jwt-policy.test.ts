@@ -21,10 +21,10 @@ test.each([
   ["a role=user", "a role=admin aud=other", "a aud=shop", "a aud=shop role=admin"],
   ["", "b role=admin", "a", "a"],
 ])("default %j, route %j and override %j require %j", (...row) => {
-  const [usual, own, forced, expected] = row;
-  const Listeners = [{ Default: { JWT: jwt(usual) }, Override: { JWT: jwt(forced) } }];
+  const [defaults, local, forced, expected] = row;
+  const Listeners = [{ Default: { JWT: jwt(defaults) }, Override: { JWT: jwt(forced) } }];
   const found = (APIGateway.fromJson({ Listeners }, "").Listeners ?? []).flatMap((listener) =>
-    requiredProviders(listener, [null, IntentionJWTRequirement.fromJson(jwt(own), "")]),
+    requiredProviders(listener, [null, IntentionJWTRequirement.fromJson(jwt(local), "")]),
   );
   expect(found).toEqual([...(IntentionJWTRequirement.fromJson(jwt(expected), "").Providers ?? [])]);
 });

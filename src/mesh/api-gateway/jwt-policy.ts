@@ -11,15 +11,16 @@ const providersOf = (jwt: Requirement): readonly Provider[] => jwt?.Providers ??
 /**
  * Returns the providers of which one must have issued the token; none if no token is needed.
  *
- * The first of `own` with a provider replaces the listener's default. The listener's override then selects the
+ * The first of `routeRequirements` with a provider replaces the listener's default. The listener's override then selects the
  * providers and adds its claims. It keeps the claims on other paths, so that it never opens a stricter route of the
  * same provider.
  */
 export function requiredProviders(
   { Default, Override }: APIGatewayListener,
-  own: readonly Requirement[],
+  routeRequirements: readonly Requirement[],
 ): readonly Provider[] {
-  const nearest = [...own, Default?.JWT].map(providersOf).find((providers) => providers.length > 0) ?? [];
+  const nearest =
+    [...routeRequirements, Default?.JWT].map(providersOf).find((providers) => providers.length > 0) ?? [];
   const forced = providersOf(Override?.JWT);
   if (forced.length === 0) return nearest;
   return forced.flatMap((provider) => {

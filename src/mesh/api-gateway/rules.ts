@@ -43,5 +43,5 @@ function bySpecificity({ match: a }: MatchedRule, { match: b }: MatchedRule): nu
     Query?.length ?? 0,
   ];
   const [ofA, ofB] = [rank(a), rank(b)];
-  return ofA.map((own, at) => (ofB[at] ?? 0) - own).find((difference) => difference !== 0) ?? 0;
+  return ofA.map((rankOfA, at) => (ofB[at] ?? 0) - rankOfA).find((difference) => difference !== 0) ?? 0;
 }

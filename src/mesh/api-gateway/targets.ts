@@ -20,9 +20,9 @@ export function mergeLimits(
   targets: readonly RouteTarget[],
   defaults: APIGateway["Defaults"],
 ): Pick<UpstreamConfig, "Limits" | "PassiveHealthCheck"> {
-  const own = targets.flatMap(({ Limits }) => Limits ?? []);
+  const targetLimits = targets.flatMap(({ Limits }) => Limits ?? []);
   const lowest = (name: "MaxConnections" | "MaxPendingRequests" | "MaxConcurrentRequests"): number | null => {
-    const counts = own.map((limits) => limits[name] ?? 0).filter((count) => count > 0);
+    const counts = targetLimits.map((limits) => limits[name] ?? 0).filter((count) => count > 0);
     return counts.length > 0 ? Math.min(...counts) : (defaults?.[name] ?? 0) || null;
   };
   const limits = UpstreamLimits.make({
@@ -30,7 +30,7 @@ export function mergeLimits(
     MaxPendingRequests: lowest("MaxPendingRequests"),
     MaxConcurrentRequests: lowest("MaxConcurrentRequests"),
   });
-  const [check = null] = [...own, defaults].flatMap((one) => one?.PassiveHealthCheck ?? []);
+  const [check = null] = [...targetLimits, defaults].flatMap((one) => one?.PassiveHealthCheck ?? []);
   return { Limits: UpstreamLimits.isEmpty(limits) ? null : limits, PassiveHealthCheck: check };
 }
 
@@ -44,7 +44,7 @@ export function routeCertificate(
   { TLS: gatewayTls }: Pick<APIGateway, "TLS">,
 ): GatewayTLSSDSConfig | undefined {
   const all = targetsOfRoute(route).flatMap(({ TLS }) => TLS?.SDS ?? []);
-  const own = all.find(({ ClusterName }) => ClusterName !== "") ?? all[0];
+  const targetLimits = all.find(({ ClusterName }) => ClusterName !== "") ?? all[0];
   const inherited = listener.TLS.SDS?.ClusterName || (gatewayTls.SDS?.ClusterName ?? "");
-  return own && { ...own, ClusterName: own.ClusterName || inherited };
+  return targetLimits && { ...targetLimits, ClusterName: targetLimits.ClusterName || inherited };
 }

@@ -96,10 +96,10 @@ describe("proxy settings", () => {
       envoy_dogstatsd_url: "udp://${HOST_IP}:8125",
       envoy_stats_tags: ["canary", "local_cluster=x"],
     };
-    const whole = JSON.stringify(made(config));
-    expect(whole).toContain('{"socket_address":{"address":"10.0.0.9","port_value":8125}}');
-    expect(whole).toContain('{"tag_name":"canary","fixed_value":"1"}');
-    expect(whole).not.toContain('{"tag_name":"local_cluster","fixed_value":"web"}');
+    const full = JSON.stringify(made(config));
+    expect(full).toContain('{"socket_address":{"address":"10.0.0.9","port_value":8125}}');
+    expect(full).toContain('{"tag_name":"canary","fixed_value":"1"}');
+    expect(full).not.toContain('{"tag_name":"local_cluster","fixed_value":"web"}');
   });
 
   test("add comma-separated custom resources", () => {

@@ -87,14 +87,14 @@ export function statsConfig(o: {
 }): Message {
   const fixed = (name: string, value: string): Message => ({ tag_name: name, fixed_value: value });
   const given = o.given.map(givenTag);
-  const own = Object.entries(o.own).filter(
+  const fixedTags = Object.entries(o.own).filter(
     ([name, value]) => value !== "" && !given.some((other) => other.name === name),
   );
   return {
     stats_tags: [
       ...given.map(({ name, value }) => fixed(name, value)),
       ...foundTags(o.omitsDeprecated),
-      ...own.map(([name, value]) => fixed(name, value)),
+      ...fixedTags.map(([name, value]) => fixed(name, value)),
     ],
     use_all_default_tags: true,
   };

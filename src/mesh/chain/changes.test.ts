@@ -57,16 +57,16 @@ test("proxy-defaults from a Consul leader is validated as Consul servers do", ()
 });
 
 test("a change to one service does not list the entries of all services", () => {
-  const asked: string[] = [];
+  const requests: string[] = [];
   const listed: ListEntries = (kind) => {
-    asked.push(kind);
+    requests.push(kind);
     return [];
   };
   const entry = entryFromJson(subsets);
   const before = entriesIn([entryFromJson(http)]);
   const change = { before, listed, leadingTo: () => ["web"], entry, isGone: false, datacenter: "dc1" };
   expect([...chainProblems(change)]).toEqual([]);
-  expect([...new Set(asked)]).toEqual(["exported-services", "ingress-gateway"]);
+  expect([...new Set(requests)]).toEqual(["exported-services", "ingress-gateway"]);
 });
 
 test("gateways and intentions constrain the protocols of their services", () => {

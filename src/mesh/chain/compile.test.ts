@@ -87,20 +87,34 @@ describe("a discovery chain", () => {
     })
     .map((entry) => ({ Kind: "service-resolver", ...entry, Subsets: { v1: {}, v2: { OnlyPassing: true } } }));
   const grpc = service.map((Name) => ({ Kind: "service-defaults", Name, Protocol: "grpc" }));
-  const usual = fc.constant(http);
+  const proxyDefaults = fc.constant(http);
   const entries = fc
-    .array(fc.oneof(splitter, splitter, router, redirect, resolver, resolver, resolver, usual, usual, grpc), {
-      maxLength: 9,
-    })
+    .array(
+      fc.oneof(
+        splitter,
+        splitter,
+        router,
+        redirect,
+        resolver,
+        resolver,
+        resolver,
+        proxyDefaults,
+        proxyDefaults,
+        grpc,
+      ),
+      {
+        maxLength: 9,
+      },
+    )
     .map((all) => [http, ...all].map((one) => entryFromJson(one as JsonObject)));
 
   test("routes requests like the test oracle", () => {
-    let wholeCount = 0;
+    let compiledCount = 0;
     fc.assert(
       fc.property(entries, (given) => {
         const expected = followByHand(given, "a");
         if (expected === undefined) return expect(() => compile(given, "a")).toThrow(ChainError);
-        wholeCount += 1;
+        compiledCount += 1;
         const found = endsOf(compile(given, "a"));
         expect(found.map(({ failovers }) => failovers)).toEqual(expected.map(({ failovers }) => failovers));
         for (const [at, { shares }] of expected.entries()) {
@@ -113,7 +127,7 @@ describe("a discovery chain", () => {
       }),
       { numRuns: 75 },
     );
-    expect(wholeCount).toBeGreaterThan(30);
+    expect(compiledCount).toBeGreaterThan(30);
   });
 });
 

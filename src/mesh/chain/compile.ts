@@ -59,8 +59,8 @@ class Compiler {
     const { service, datacenter } = this.#request;
     const router = this.#unlessL4Override(this.#find("service-router", service));
     const start = router === undefined ? this.#next(targetKeyOf(service, datacenter)) : this.#router(router);
-    const circle = findCycle(this.#nodes, start);
-    if (circle !== undefined) throw new ChainError(`detected circular reference: [${circle.join(" -> ")}]`);
+    const cycle = findCycle(this.#nodes, start);
+    if (cycle !== undefined) throw new ChainError(`detected circular reference: [${cycle.join(" -> ")}]`);
     const nodes = flattenSplitters(this.#nodes, start);
     const { protocol } = this.#targets;
     if (!isL7Protocol(protocol) && [...this.#nodes.values()].some(({ Type }) => Type !== "resolver")) {
@@ -72,11 +72,11 @@ class Compiler {
 
   #result(StartNode: string, nodes: ReadonlyMap<string, DiscoveryGraphNode>): CompiledDiscoveryChain {
     const { service, datacenter } = this.#request;
-    const own = this.#find("service-defaults", service);
+    const serviceDefaults = this.#find("service-defaults", service);
     const wanted = this.#overrides.protocol;
     const { protocol } = this.#targets;
     const isProtocolApplied = this.#isProtocolApplied || (wanted !== "" && wanted !== protocol);
-    const extensions = [this.#find("proxy-defaults", "global"), own].flatMap(
+    const extensions = [this.#find("proxy-defaults", "global"), serviceDefaults].flatMap(
       (entry) => entry?.EnvoyExtensions ?? [],
     );
     return CompiledDiscoveryChain.make({
@@ -90,7 +90,7 @@ class Compiler {
       }),
       Default: this.#isDefault(nodes.get(StartNode)),
       Protocol: wanted === "" ? protocol : wanted,
-      ServiceMeta: own?.Meta ?? null,
+      ServiceMeta: serviceDefaults?.Meta ?? null,
       EnvoyExtensions: extensions.length === 0 ? null : extensions,
       StartNode,
       Nodes: Object.fromEntries(nodes),
@@ -118,7 +118,7 @@ class Compiler {
   }
 
   #router(router: ServiceRouter): string {
-    this.#targets.noteProtocol(router.Name);
+    this.#targets.recordProtocol(router.Name);
     const { service, datacenter } = this.#request;
     const Routes = (router.Routes ?? []).map((Definition): DiscoveryRoute => {
       const {

@@ -22,8 +22,8 @@ export function findCycle(
     if (node === undefined || done.has(key)) return undefined;
     path.add(key);
     for (const next of nextNodes(node).toReversed()) {
-      const circle = visit(next);
-      if (circle !== undefined) return circle;
+      const cycle = visit(next);
+      if (cycle !== undefined) return cycle;
     }
     path.delete(key);
     done.add(key);

@@ -55,8 +55,11 @@ export function isL7Protocol(protocol: string): boolean {
 
 /** Returns a service's protocol from its `service-defaults`, or from `proxy-defaults` if it has none. */
 export function protocolOf(find: FindEntry, service: string): string {
-  const own = find("service-defaults", service);
-  const named = own === undefined ? defaultProtocol(find("proxy-defaults", "global")) : own.Protocol;
+  const serviceDefaults = find("service-defaults", service);
+  const named =
+    serviceDefaults === undefined
+      ? defaultProtocol(find("proxy-defaults", "global"))
+      : serviceDefaults.Protocol;
   return named === "" ? "tcp" : named.toLowerCase();
 }
 

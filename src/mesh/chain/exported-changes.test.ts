@@ -98,6 +98,6 @@ test("indirect references are validated only for services with intentions or gat
     // A later write of a dependent entry finds the missed error.
     expect(problems([exporting("web"), ...far, change], other)).toEqual(refused);
   }
-  const usual = { Kind: "proxy-defaults", Name: "global", Config: { a: 1 } };
-  expect(problems([exporting("web"), ...far, change], usual)).toEqual(refused);
+  const proxyDefaults = { Kind: "proxy-defaults", Name: "global", Config: { a: 1 } };
+  expect(problems([exporting("web"), ...far, change], proxyDefaults)).toEqual(refused);
 });

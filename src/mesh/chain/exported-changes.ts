@@ -82,8 +82,8 @@ function* localityProblems(find: FindEntry, service: string): Iterable<string> {
     if ((Redirect?.Datacenter ?? "") !== "") yield `${what} cross-datacenter resolver redirect`;
     if ((Redirect?.Peer ?? "") !== "") yield `${what} cross-peer resolver redirect`;
     for (const { Datacenters, Targets } of Object.values(Failover ?? {})) {
-      const isElsewhere = (Targets ?? []).some(({ Datacenter }) => Datacenter !== "");
-      if ((Datacenters ?? []).length > 0 || isElsewhere) yield `${what} cross-datacenter failover`;
+      const isRemote = (Targets ?? []).some(({ Datacenter }) => Datacenter !== "");
+      if ((Datacenters ?? []).length > 0 || isRemote) yield `${what} cross-datacenter failover`;
     }
   }
 }

@@ -35,9 +35,9 @@ export function flattenSplitters(
     const node = nodes.get(key);
     if (node === undefined || needed.has(key)) continue;
     const Splits = splitsOf(key);
-    const whole = Splits === undefined ? node : { ...node, Splits };
-    needed.set(key, whole);
-    todo.push(...nextNodes(whole));
+    const flattened = Splits === undefined ? node : { ...node, Splits };
+    needed.set(key, flattened);
+    todo.push(...nextNodes(flattened));
   }
   return needed;
 }

@@ -99,8 +99,9 @@ function scopeOf({ entry, isGone, listed, leadingTo, before }: Change): Scope {
 
 /** Finds the changed entry under its exact name, and stored ones in any case. */
 function overridden({ before, entry, isGone }: Change): FindEntry {
-  const own = entriesIn(isGone ? [] : [entry]);
-  return (kind, name) => (kind === entry.Kind && name === nameOfEntry(entry) ? own : before)(kind, name);
+  const changedEntries = entriesIn(isGone ? [] : [entry]);
+  return (kind, name) =>
+    (kind === entry.Kind && name === nameOfEntry(entry) ? changedEntries : before)(kind, name);
 }
 
 /** Restricts lookups to the spellings that Consul collects before it compiles a service's chain. */

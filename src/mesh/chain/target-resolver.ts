@@ -54,7 +54,7 @@ export class TargetResolver {
   }
 
   /** Throws `ChainError` if the service's protocol differs from the chain's. */
-  noteProtocol(service: string): void {
+  recordProtocol(service: string): void {
     const protocol = protocolOf(this.#find, service);
     if (this.#protocol === "") this.#protocol = protocol;
     if (this.#protocol === protocol) return;
@@ -69,7 +69,7 @@ export class TargetResolver {
     const seen = new Set<string>();
     for (let targetKey = from; ;) {
       const id = idOf(targetKey);
-      if (targetKey.Peer === "") this.noteProtocol(targetKey.Service);
+      if (targetKey.Peer === "") this.recordProtocol(targetKey.Service);
       if (seen.has(id))
         throw new ChainError(`detected circular resolver redirect: [${[...seen, id].join(" -> ")}]`);
       seen.add(id);
@@ -83,9 +83,9 @@ export class TargetResolver {
   #redirected(targetKey: TargetKey, entry: ServiceResolver | undefined): TargetKey | undefined {
     if (entry === undefined) return undefined;
     const { datacenter } = this.#around;
-    const elsewhere =
+    const isRemote =
       entry.Redirect === null ? targetKey : applyRedirect(targetKey, entry.Redirect, datacenter);
-    if (idOf(elsewhere) !== idOf(targetKey)) return elsewhere;
+    if (idOf(isRemote) !== idOf(targetKey)) return isRemote;
     if (targetKey.ServiceSubset !== "" || entry.DefaultSubset === "") return undefined;
     return applyRedirect(targetKey, { ServiceSubset: entry.DefaultSubset }, datacenter);
   }
@@ -98,9 +98,9 @@ export class TargetResolver {
       throw new ChainError(
         `service ${quoteGo(Service)} does not have a subset named ${quoteGo(ServiceSubset)}`,
       );
-    const own = this.#find("service-defaults", Service);
-    const usual = this.#find("proxy-defaults", "global");
-    const externalName = own?.ExternalSNI ?? "";
+    const serviceDefaults = this.#find("service-defaults", Service);
+    const proxyDefaults = this.#find("proxy-defaults", "global");
+    const externalName = serviceDefaults?.ExternalSNI ?? "";
     if (externalName !== "" && entry !== undefined) assertSimple(entry, Service);
     const Name = Peer === "" ? sniOf(targetKey, this.#around.trustDomain) : "";
     const target = DiscoveryTarget.make({
@@ -108,19 +108,23 @@ export class TargetResolver {
       ID: idOf(targetKey),
       ConnectTimeout: this.#connectTimeout(entry),
       PrioritizeByLocality:
-        Peer === "" ? (entry?.PrioritizeByLocality ?? usual?.PrioritizeByLocality ?? null) : null,
+        Peer === "" ? (entry?.PrioritizeByLocality ?? proxyDefaults?.PrioritizeByLocality ?? null) : null,
       ...(Subset === undefined ? {} : { Subset }),
       ...(externalName === "" ? { SNI: Name } : { SNI: externalName, External: true }),
       Name,
       // External services do not use mesh gateways.
       ...(externalName === ""
         ? {
-            MeshGateway: { Mode: this.#gatewayMode(own?.MeshGateway.Mode || usual?.MeshGateway.Mode || "") },
+            MeshGateway: {
+              Mode: this.#gatewayMode(
+                serviceDefaults?.MeshGateway.Mode || proxyDefaults?.MeshGateway.Mode || "",
+              ),
+            },
             TransparentProxy: {
               OutboundListenerPort: 0,
               DialedDirectly:
-                own?.TransparentProxy.DialedDirectly === true ||
-                usual?.TransparentProxy.DialedDirectly === true,
+                serviceDefaults?.TransparentProxy.DialedDirectly === true ||
+                proxyDefaults?.TransparentProxy.DialedDirectly === true,
             },
           }
         : {}),
@@ -131,16 +135,16 @@ export class TargetResolver {
 
   #connectTimeout(entry: ServiceResolver | undefined): number {
     const written = entry?.ConnectTimeout ?? 0;
-    const usual = written < 1 ? connectTimeoutNs : written;
+    const proxyDefaults = written < 1 ? connectTimeoutNs : written;
     const wanted = this.#overrides.connectTimeoutNs;
-    if (wanted <= 0 || wanted === usual) return usual;
+    if (wanted <= 0 || wanted === proxyDefaults) return proxyDefaults;
     this.#applied.connectTimeoutNs = wanted;
     return wanted;
   }
 
-  #gatewayMode(usual: string): string {
+  #gatewayMode(proxyDefaults: string): string {
     const wanted = this.#overrides.meshGateway;
-    if (wanted === "" || wanted === usual) return usual;
+    if (wanted === "" || wanted === proxyDefaults) return proxyDefaults;
     this.#applied.meshGateway = wanted;
     return wanted;
   }

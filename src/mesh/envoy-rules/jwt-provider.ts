@@ -90,7 +90,7 @@ function isSigningKey(key: unknown): boolean {
 export function providersNamedIn(reason: string, providers: readonly JWTProvider[]): readonly JWTProvider[] {
   return providers.filter(({ Name, JSONWebKeySet: keys }) => {
     const file = keys?.Local?.Filename ?? "";
-    const marks = [`Provider '${Name}'`, `Providers[${Name}]`, ...(file === "" ? [] : [file])];
-    return marks.some((mark) => reason.includes(mark));
+    const needles = [`Provider '${Name}'`, `Providers[${Name}]`, ...(file === "" ? [] : [file])];
+    return needles.some((needle) => reason.includes(needle));
   });
 }

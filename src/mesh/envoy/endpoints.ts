@@ -44,35 +44,35 @@ function assignmentOf(cluster: string, { nodes, onlyPassing, health }: Instances
       );
       continue;
     }
-    const own = healthOf(node, onlyPassing);
+    const nodeHealth = healthOf(node, onlyPassing);
     lbEndpoints.push({
       endpoint: { address: socketAddress(address, port) },
-      healthStatus: health ?? own.health,
-      loadBalancingWeight: own.weight,
+      healthStatus: health ?? nodeHealth.health,
+      loadBalancingWeight: nodeHealth.weight,
     });
   }
   return { clusterName: cluster, endpoints: [{ lbEndpoints }] };
 }
 
 /** Also checks the peer, since its datacenter may have the same name as ours. */
-function isElsewhere({ Node: node }: CheckServiceNode, datacenter: string): boolean {
+function isRemote({ Node: node }: CheckServiceNode, datacenter: string): boolean {
   return node?.Datacenter !== datacenter || node.PeerName !== "";
 }
 
 /** Returns an instance's address as seen from `datacenter`. */
 export const addressFrom = (node: CheckServiceNode, datacenter: string): ReturnType<typeof bestAddress> =>
-  bestAddress(node, isElsewhere(node, datacenter));
+  bestAddress(node, isRemote(node, datacenter));
 
 /** Prefers the WAN address for remote callers. */
 export function bestAddress(
   { Node: node, Service: service }: CheckServiceNode,
-  isFromElsewhere: boolean,
+  isFromRemoteDatacenter: boolean,
 ): { readonly address: string; readonly port: number } {
-  const wan = isFromElsewhere ? service?.TaggedAddresses?.["wan"] : undefined;
+  const wan = isFromRemoteDatacenter ? service?.TaggedAddresses?.["wan"] : undefined;
   const port = wan === undefined || wan.Port === 0 ? (service?.Port ?? 0) : wan.Port;
   const address = wan?.Address ?? service?.Address ?? "";
   if (address !== "") return { address, port };
-  const ofNode = isFromElsewhere ? node?.TaggedAddresses?.["wan"] : undefined;
+  const ofNode = isFromRemoteDatacenter ? node?.TaggedAddresses?.["wan"] : undefined;
   return { address: ofNode ?? node?.Address ?? "", port };
 }
 

@@ -72,13 +72,13 @@ function checkPath(check: CheckType, { warn }: ProxyContext): readonly ExposePat
   try {
     const isGrpc = check.GRPC !== "";
     if (!isGrpc && check.HTTP === "") return [];
-    const own = new URL(isGrpc ? `http://${check.GRPC}` : check.HTTP);
+    const checkUrl = new URL(isGrpc ? `http://${check.GRPC}` : check.HTTP);
     const exposed = new URL(isGrpc ? `http://${check.ProxyGRPC}` : check.ProxyHTTP);
     return [
       {
-        Path: isGrpc ? "/grpc.health.v1.Health/Check" : own.pathname,
+        Path: isGrpc ? "/grpc.health.v1.Health/Check" : checkUrl.pathname,
         Protocol: isGrpc ? "http2" : "http",
-        LocalPathPort: portOf(own),
+        LocalPathPort: portOf(checkUrl),
         ListenerPort: portOf(exposed),
         ParsedFromCheck: true,
       },

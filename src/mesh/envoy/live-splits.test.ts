@@ -26,9 +26,9 @@ const memo = new Memo();
 
 function sharesWith(states: Readonly<Record<string, "empty" | "critical">>): string {
   const instances: UpstreamState["instances"] = new Map(
-    [...shop.instances].map(([id, own]) => {
+    [...shop.instances].map(([id, local]) => {
       const state = states[id.split(".")[0] ?? ""];
-      if (state === undefined) return [id, own];
+      if (state === undefined) return [id, local];
       return [id, state === "empty" ? [] : [instance("shop", { status: state })]];
     }),
   );

@@ -56,13 +56,13 @@ export function tlsToPort(tls: OutgoingTls, port: string): OutgoingTls {
 
 /** Builds the public listener and its routes, and the clusters of the service's named ports. */
 export function inboundParts(state: SidecarState, kit: ProxyContext): Omit<Parts, "endpoint"> {
-  const usual = { ...publicParts(state, kit), cluster: [] };
-  const [listener] = usual.listener;
+  const defaultPort = { ...publicParts(state, kit), cluster: [] };
+  const [listener] = defaultPort.listener;
   const ports = state.proxy.LocalServicePorts ?? [];
-  if (ports.length === 0 || listener === undefined) return usual;
+  if (ports.length === 0 || listener === undefined) return defaultPort;
   if (kit.settings.PublicListener !== "") {
     kit.warn("envoy_public_listener_json decides where connections go, also those to a named port");
-    return usual;
+    return defaultPort;
   }
   const targets = [
     ...ports.map(({ Name, Port }) => ({
@@ -82,7 +82,7 @@ export function inboundParts(state: SidecarState, kit: ProxyContext): Omit<Parts
   const listenerFilters = isPermissive ? [originalDestination, inspectorOf(listener)] : [tlsInspector];
   return {
     listener: [{ ...listener, filterChains, listenerFilters }],
-    route: [...usual.route, ...copies.flatMap(({ route }) => route)],
+    route: [...defaultPort.route, ...copies.flatMap(({ route }) => route)],
     cluster: copies.map(({ cluster }) => cluster),
   };
 }

@@ -122,9 +122,9 @@ goldenTest("transparent-peers", () => {
 
 test("an upstream keeps its settings if a config entry leads to the same peered service", () => {
   const Config = { connect_timeout_ms: 1500 };
-  const own = serviceUpstream("store", 9191, { DestinationPeer: "east", Config });
+  const local = serviceUpstream("store", 9191, { DestinationPeer: "east", Config });
   const { cluster } = resourcesOf(
-    sidecarState({ upstreams: [own, serviceUpstream("db", 9192, { entries: [redirect] })] }),
+    sidecarState({ upstreams: [local, serviceUpstream("db", 9192, { entries: [redirect] })] }),
   );
   expect(cluster.get("store.default.east.external.east.consul")).toMatchObject({ connectTimeout: "1.5s" });
 });
@@ -135,9 +135,9 @@ test.each([
   { beyond: "critical", own: "passing", expected: "UNHEALTHY" },
 ])(
   "a local gateway ($own) in front of peer instances ($beyond) is $expected",
-  ({ beyond, own, expected }) => {
+  ({ beyond, own: local, expected }) => {
     const upstream = serviceUpstream("db", 9191, { DestinationPeer: "east", MeshGateway: { Mode: "local" } });
-    const gateways = new Map([["dc1", [instance("gateway", { status: own })]]]);
+    const gateways = new Map([["dc1", [instance("gateway", { status: local })]]]);
     const instances = new Map([[peerId("db"), [peerInstance("db", "east", { status: beyond })]]]);
     const { endpoint } = resourcesOf(sidecarState({ upstreams: [{ ...upstream, gateways, instances }] }));
     expect(JSON.stringify(endpoint.get("db.default.east.external.east.consul"))).toContain(`"${expected}"`);

@@ -40,9 +40,9 @@ export function peerTargets(
   const beyond = Object.values(chain?.Targets ?? {}).filter((one) => one !== null && one.Peer !== "");
   const peerEntries = beyond.flatMap((target) => {
     if (target === null) return [];
-    const own = instances.get(target.ID) ?? [];
-    const named = dialedNames(target, own);
-    return [[target.ID, { ...peerIdentity(target.Peer, own, bundles), named }] as const];
+    const targetInstances = instances.get(target.ID) ?? [];
+    const named = dialedNames(target, targetInstances);
+    return [[target.ID, { ...peerIdentity(target.Peer, targetInstances, bundles), named }] as const];
   });
   return new Map(peerEntries);
 }
@@ -116,9 +116,12 @@ export function chainToPeer(
 /** Returns the memo dependencies of peer targets besides the chain. Instance health is not one of them. */
 export function peerDependencies({ upstream, chain, instances, bundles }: UpstreamState): readonly unknown[] {
   const { DestinationName, DestinationPeer } = upstream;
-  const own = DestinationPeer === "" ? [] : [idOf(peerTargetKeyOf(DestinationName, DestinationPeer))];
+  const targetInstances =
+    DestinationPeer === "" ? [] : [idOf(peerTargetKeyOf(DestinationName, DestinationPeer))];
   const beyond = Object.values(chain?.Targets ?? {}).filter((target) => (target?.Peer ?? "") !== "");
-  const lists = [...own, ...beyond.map((target) => target?.ID ?? "")].map((id) => instances.get(id) ?? []);
+  const lists = [...targetInstances, ...beyond.map((target) => target?.ID ?? "")].map(
+    (id) => instances.get(id) ?? [],
+  );
   const named = lists.filter((nodes) => hostnameInstances(nodes, "").length > 0);
   return [...bundles.values(), JSON.stringify(lists.map(peerMetaOf)), ...named];
 }

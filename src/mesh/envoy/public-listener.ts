@@ -43,30 +43,30 @@ export function publicParts(
   const onConnection = connectionRbac(rules);
   const readsRequests = isL7Protocol(protocol);
   const tokens = readsRequests ? jwtFilters(state.intentions, state.jwtProviders, kit.warn) : [];
-  const own = parseEscapeHatch(
+  const override = parseEscapeHatch(
     settings.PublicListener,
     { setting: "envoy_public_listener_json", type: "listener" },
     kit,
   );
   const hasPathRules = state.intentions.some(matchesOnPath) || hasRouteLimits(settings.RateLimits);
   const normalization = normalizationFields(state.mesh, { hasPathRules });
-  const limiters = rateLimitFilters(kit, readsRequests && own === undefined);
+  const limiters = rateLimitFilters(kit, readsRequests && override === undefined);
   const httpFilters = [
     ...tokens,
     requestRbacByRoute,
     ...limiters,
     ...(readers.service ? [clientMetadata] : []),
   ];
-  if (own !== undefined) {
+  if (override !== undefined) {
     const onRequest = readsRequests ? [...tokens, requestRbac(rules, state.jwtProviders)] : undefined;
     const locks = {
       onConnection,
       onRequest,
-      asksGateways: readers.intentions,
+      checksGateways: readers.intentions,
       normalization,
       transportSocket,
     };
-    return { listener: [secureListener(own, locks)], route: [] };
+    return { listener: [secureListener(override, locks)], route: [] };
   }
   const filters = [
     ...(readsRequests ? [] : [onConnection]),
@@ -165,7 +165,7 @@ interface ListenerSecurity {
   /** `undefined` for L4 protocols. */
   readonly onRequest: readonly Message[] | undefined;
   /** The rules match on the XFCC header, which the HTTP connection manager would otherwise strip. */
-  readonly asksGateways: boolean;
+  readonly checksGateways: boolean;
   /** Applies to the fields that the listener leaves unset. */
   readonly normalization: Message;
   readonly transportSocket: Message;
@@ -177,17 +177,19 @@ interface ListenerSecurity {
  */
 function secureListener(
   listener: Message,
-  { onConnection, onRequest, asksGateways, normalization, transportSocket }: ListenerSecurity,
+  { onConnection, onRequest, checksGateways, normalization, transportSocket }: ListenerSecurity,
 ): Message {
   const chains = messagesIn(listener, "filterChains").map((chain) => {
     const filters = messagesIn(chain, "filters");
-    const authorized = onRequest && withHttpFilters(filters, (own) => [...onRequest, ...own]);
+    const authorized = onRequest && withHttpFilters(filters, (override) => [...onRequest, ...override]);
     const read =
       authorized &&
-      withConnectionManager(authorized, (own) => {
-        const unset = Object.entries(normalization).filter(([name]) => memberOf(own, name) === undefined);
-        const manager = { ...own, ...Object.fromEntries(unset) };
-        return asksGateways ? withMember(manager, "forwardClientCertDetails", "APPEND_FORWARD") : manager;
+      withConnectionManager(authorized, (override) => {
+        const unset = Object.entries(normalization).filter(
+          ([name]) => memberOf(override, name) === undefined,
+        );
+        const manager = { ...override, ...Object.fromEntries(unset) };
+        return checksGateways ? withMember(manager, "forwardClientCertDetails", "APPEND_FORWARD") : manager;
       });
     return { chain, filters, read };
   });

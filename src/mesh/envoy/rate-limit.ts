@@ -26,9 +26,9 @@ export function rateLimitConfig(
   named: ReadonlyMap<string, RequestRate> = new Map(),
 ): Message {
   if (rate.RequestsPerSecond === 0) return {};
-  const descriptors = [...named].map(([value, own]) => ({
+  const descriptors = [...named].map(([value, limit]) => ({
     entries: [{ key: "generic_key", value }],
-    tokenBucket: bucketOf(own),
+    tokenBucket: bucketOf(limit),
   }));
   return {
     [filterName]: typed(filterType, {

@@ -85,7 +85,7 @@ function secretsOf(state: ProxyState, { memo }: Receiver): readonly Message[] {
   // A mesh gateway needs secrets only to terminate traffic from peers.
   if (state.kind === "mesh-gateway" && shown.length === 0) return [];
   const listeners = state.kind === "api-gateway" ? state.listeners : [];
-  const own = listeners.flatMap(({ certificates }) => certificates.map(({ entry }) => entry));
+  const certificateEntries = listeners.flatMap(({ certificates }) => certificates.map(({ entry }) => entry));
   return [
     ...shown.map((leaf) => memo.get(`leaf ${leaf.Service}`, [leaf], () => leafSecret(leaf))),
     memo.get("roots", [state.roots], () => rootsSecret(state.roots)),
@@ -93,7 +93,9 @@ function secretsOf(state: ProxyState, { memo }: Receiver): readonly Message[] {
     ...[...bundlesOf(state)].map(([peer, bundle]) =>
       memo.get(`roots ${peer}`, [bundle], () => peerRootsSecret(peer, bundle)),
     ),
-    ...own.map((entry) => memo.get(`${entry.Kind} ${entry.Name}`, [entry], () => ownSecret(entry))),
+    ...certificateEntries.map((entry) =>
+      memo.get(`${entry.Kind} ${entry.Name}`, [entry], () => ownSecret(entry)),
+    ),
   ];
 }
 

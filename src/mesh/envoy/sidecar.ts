@@ -93,12 +93,12 @@ function upstreamResourcesOf(
   const fixed = kit.memo.get(name, [kit, tls, ...planDependencies(upstream)], () => {
     const plan = planOf(upstream, kit);
     const { bindAddress, ownListener, isReachable } = plan;
-    const own =
+    const local =
       bindAddress === undefined || !isReachable ? undefined : upstreamListener(plan, bindAddress, kit);
     return {
       plan,
       cluster: upstreamClusters(plan, kit, tlsToPort(tls, plan.upstream.DestinationPort)),
-      listener: [ownListener ?? own].filter((one) => one !== undefined),
+      listener: [ownListener ?? local].filter((one) => one !== undefined),
     };
   });
   const { id, chain, cluster, isReachable } = fixed.plan;

@@ -68,14 +68,14 @@ export function planOf(state: UpstreamState, kit: ProxyContext): UpstreamPlan {
   const settings = upstreamSettings(upstream.Config, warn);
   const chain = namedChainOf(state, settings);
   const isOfPeer = upstream.DestinationPeer !== "";
-  const own = (text: string, type: "cluster" | "listener"): Message | undefined => {
+  const override = (text: string, type: "cluster" | "listener"): Message | undefined => {
     const setting = `envoy_${type}_json`;
     if (text === "" || chain === undefined || chain.Default)
       return parseEscapeHatch(text, { setting, type }, { ...kit, warn });
     warn(`${setting} is ignored, because config entries define the service's discovery chain`);
     return undefined;
   };
-  const ownCluster = own(settings.EnvoyClusterJSON, "cluster");
+  const ownCluster = override(settings.EnvoyClusterJSON, "cluster");
   // The peer determines the protocol of its services.
   const protocol = (isOfPeer ? "" : settings.Protocol) || chain?.Protocol || "tcp";
   const ownName = ownCluster?.["name"];
@@ -91,7 +91,7 @@ export function planOf(state: UpstreamState, kit: ProxyContext): UpstreamPlan {
     isReachable: cluster !== undefined || (chain !== undefined && isRouted(chain) && hasNames(chain)),
     peerTargets: peerTargets(chain, state),
     ownCluster,
-    ownListener: own(settings.EnvoyListenerJSON, "listener"),
+    ownListener: override(settings.EnvoyListenerJSON, "listener"),
     lambda: isBehindGateway(instances)
       ? undefined
       : lambdaOf(chain?.EnvoyExtensions ?? null, protocol, { ...kit, warn }),

@@ -5,11 +5,11 @@ import { normalizeIntentions } from "../../wire/structs/config/rules/intention-r
 import { byPrecedence, decide, decider, describeIntention } from "./decide.ts";
 import { intentionsOf } from "./of-entry.ts";
 
-type Said = Readonly<Record<string, string>>;
+type Actions = Readonly<Record<string, string>>;
 
 /** Intentions from `{ "web => db": "allow" }`. */
-function intentions(said: Said): ReturnType<typeof intentionsOf> {
-  return Object.entries(said)
+function intentions(actions: Actions): ReturnType<typeof intentionsOf> {
+  return Object.entries(actions)
     .flatMap(([names, Action]) => {
       const [source = "", destination = ""] = names.split(" => ");
       const Permissions = Action === "requests" ? [{ Action: "allow", HTTP: null, JWT: null }] : null;
@@ -21,9 +21,9 @@ function intentions(said: Said): ReturnType<typeof intentionsOf> {
     .sort(byPrecedence);
 }
 
-function mayConnect(said: Said, names: readonly [string, string], isAllowedByDefault = true): boolean {
+function mayConnect(actions: Actions, names: readonly [string, string], isAllowedByDefault = true): boolean {
   const [source, destination] = names;
-  const about = intentions(said).filter(
+  const about = intentions(actions).filter(
     ({ DestinationName }) => DestinationName === "*" || DestinationName === destination,
   );
   const options = { isAllowedByDefault, mayHavePermissions: false };
@@ -40,8 +40,8 @@ test.each([
   { said: { "* => db": "deny", "web => db": "allow" }, expected: true },
   { said: { "web => db": "requests" }, expected: false },
   { said: { "other => db": "deny", "web => other": "deny" }, expected: true },
-])("web may connect to db given $said: $expected", ({ said, expected }) => {
-  expect(mayConnect(said as unknown as Said, ["web", "db"])).toBe(expected);
+])("web may connect to db given $said: $expected", ({ said: actions, expected }) => {
+  expect(mayConnect(actions as unknown as Actions, ["web", "db"])).toBe(expected);
 });
 
 test("the most specific intention decides", () => {
@@ -52,12 +52,12 @@ test("the most specific intention decides", () => {
   );
   const service = fc.constantFrom("a", "b");
   fc.assert(
-    fc.property(rows, fc.tuple(service, service), fc.boolean(), (said, names, byDefault) => {
+    fc.property(rows, fc.tuple(service, service), fc.boolean(), (actions, names, byDefault) => {
       const [source, destination] = names;
       const candidates = [`${source} => ${destination}`, `* => ${destination}`, `${source} => *`, "* => *"];
-      const matched = candidates.find((one) => Object.hasOwn(said, one));
-      const expected = matched === undefined ? byDefault : said[matched] === "allow";
-      expect(mayConnect(said, names, byDefault)).toBe(expected);
+      const matched = candidates.find((one) => Object.hasOwn(actions, one));
+      const expected = matched === undefined ? byDefault : actions[matched] === "allow";
+      expect(mayConnect(actions, names, byDefault)).toBe(expected);
     }),
   );
 });

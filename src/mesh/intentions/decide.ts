@@ -89,10 +89,10 @@ export function hasPermissions({ Permissions }: Intention): boolean {
 export function describeIntention(intention: Intention): string {
   const { ID, SourceNS, SourceName, SourcePeer, DestinationNS, DestinationName } = intention;
   const peer = SourcePeer === "" ? "" : `peer(${SourcePeer})/`;
-  const said = hasPermissions(intention)
+  const summary = hasPermissions(intention)
     ? `Permissions: ${intention.Permissions?.length}`
     : `Action: ${intention.Action.toUpperCase()}`;
   const id = ID === "" ? "" : `ID: ${ID}, `;
   const names = `${peer}${SourceNS}/${SourceName} => ${DestinationNS}/${DestinationName}`;
-  return `${names} (${id}Precedence: ${intention.Precedence}, ${said})`;
+  return `${names} (${id}Precedence: ${intention.Precedence}, ${summary})`;
 }

@@ -34,31 +34,31 @@ function upstreamName({ DestinationName: Name, DestinationPeer: Peer }: Upstream
 
 /** Returns the service with its effective proxy config. */
 export function mergeServiceConfig(service: NodeService, defaults: ServiceConfigResponse): NodeService {
-  const own = service.Proxy;
+  const serviceProxy = service.Proxy;
   const { Expose, AccessLogs, TransparentProxy: tproxy } = defaults;
   const merged: ConnectProxyConfig = {
-    ...own,
-    Config: withDefaults(own.Config, defaults.ProxyConfig),
+    ...serviceProxy,
+    Config: withDefaults(serviceProxy.Config, defaults.ProxyConfig),
     Expose: {
-      Checks: own.Expose.Checks || Expose.Checks,
-      Paths: (own.Expose.Paths ?? []).length > 0 ? own.Expose.Paths : Expose.Paths,
+      Checks: serviceProxy.Expose.Checks || Expose.Checks,
+      Paths: (serviceProxy.Expose.Paths ?? []).length > 0 ? serviceProxy.Expose.Paths : Expose.Paths,
     },
     AccessLogs: {
-      Enabled: own.AccessLogs.Enabled || AccessLogs.Enabled,
-      DisableListenerLogs: own.AccessLogs.DisableListenerLogs || AccessLogs.DisableListenerLogs,
-      Type: own.AccessLogs.Type || AccessLogs.Type,
-      Path: own.AccessLogs.Path || AccessLogs.Path,
-      JSONFormat: own.AccessLogs.JSONFormat || AccessLogs.JSONFormat,
-      TextFormat: own.AccessLogs.TextFormat || AccessLogs.TextFormat,
+      Enabled: serviceProxy.AccessLogs.Enabled || AccessLogs.Enabled,
+      DisableListenerLogs: serviceProxy.AccessLogs.DisableListenerLogs || AccessLogs.DisableListenerLogs,
+      Type: serviceProxy.AccessLogs.Type || AccessLogs.Type,
+      Path: serviceProxy.AccessLogs.Path || AccessLogs.Path,
+      JSONFormat: serviceProxy.AccessLogs.JSONFormat || AccessLogs.JSONFormat,
+      TextFormat: serviceProxy.AccessLogs.TextFormat || AccessLogs.TextFormat,
     },
     EnvoyExtensions: extensionsOf(defaults),
-    MeshGateway: { Mode: own.MeshGateway.Mode || defaults.MeshGateway.Mode },
-    Mode: own.Mode || defaults.Mode,
+    MeshGateway: { Mode: serviceProxy.MeshGateway.Mode || defaults.MeshGateway.Mode },
+    Mode: serviceProxy.Mode || defaults.Mode,
     TransparentProxy: {
-      OutboundListenerPort: own.TransparentProxy.OutboundListenerPort || tproxy.OutboundListenerPort,
-      DialedDirectly: own.TransparentProxy.DialedDirectly || tproxy.DialedDirectly,
+      OutboundListenerPort: serviceProxy.TransparentProxy.OutboundListenerPort || tproxy.OutboundListenerPort,
+      DialedDirectly: serviceProxy.TransparentProxy.DialedDirectly || tproxy.DialedDirectly,
     },
-    MutualTLSMode: own.MutualTLSMode || defaults.MutualTLSMode,
+    MutualTLSMode: serviceProxy.MutualTLSMode || defaults.MutualTLSMode,
   };
   return { ...service, Proxy: { ...merged, Upstreams: mergeUpstreams(merged, defaults.UpstreamConfigs) } };
 }
@@ -87,12 +87,12 @@ function mergeUpstreams(
 }
 
 function mergeUpstream(upstream: Upstream, defaults: JsonObject | null): Upstream {
-  const { DestinationPeer: peer, MeshGateway: own } = upstream;
+  const { DestinationPeer: peer, MeshGateway: serviceProxy } = upstream;
   // The peer determines the protocol of its services.
-  const usual = peer === "" ? defaults : without(defaults, "protocol");
+  const inherited = peer === "" ? defaults : without(defaults, "protocol");
   // The mesh gateway mode is a separate field, not part of `Config`.
-  const Config = without(withDefaults(upstream.Config, usual), gatewayName);
-  return { ...upstream, Config, MeshGateway: { Mode: own.Mode || gatewayIn(defaults) } };
+  const Config = without(withDefaults(upstream.Config, inherited), gatewayName);
+  return { ...upstream, Config, MeshGateway: { Mode: serviceProxy.Mode || gatewayIn(defaults) } };
 }
 
 const gatewayName = "mesh_gateway";

@@ -32,56 +32,62 @@ export type ServiceConfigQuery = Pick<
 const transparent = "transparent";
 
 export function resolveServiceConfig(find: FindEntry, query: ServiceConfigQuery): ServiceConfigResponse {
-  const usual = find("proxy-defaults", "global");
-  const own = find("service-defaults", query.Name);
-  const shared = sharedSettings(usual, own);
+  const proxyDefaults = find("proxy-defaults", "global");
+  const serviceDefaults = find("service-defaults", query.Name);
+  const shared = sharedSettings(proxyDefaults, serviceDefaults);
   const isTransparent = query.Mode === transparent || shared.Mode === transparent;
   // Only a transparent proxy needs upstream configs without listing upstreams.
   if ((query.UpstreamServiceNames ?? []).length === 0 && !isTransparent) return shared;
-  const upstreams = upstreamSettings(find, query, { usual, own, shared });
+  const upstreams = upstreamSettings(find, query, { usual: proxyDefaults, own: serviceDefaults, shared });
   return { ...shared, UpstreamConfigs: upstreams.length === 0 ? null : upstreams };
 }
 
 function sharedSettings(
-  usual: ProxyDefaults | undefined,
-  own: ServiceDefaults | undefined,
+  proxyDefaults: ProxyDefaults | undefined,
+  serviceDefaults: ServiceDefaults | undefined,
 ): ServiceConfigResponse {
-  const extensions = [...(usual?.EnvoyExtensions ?? []), ...(own?.EnvoyExtensions ?? [])];
-  const config = { ...usual?.Config, ...(own === undefined ? {} : ownSettings(own)) };
-  const paths = own?.Expose.Paths ?? [];
+  const extensions = [...(proxyDefaults?.EnvoyExtensions ?? []), ...(serviceDefaults?.EnvoyExtensions ?? [])];
+  const config = {
+    ...proxyDefaults?.Config,
+    ...(serviceDefaults === undefined ? {} : ownSettings(serviceDefaults)),
+  };
+  const paths = serviceDefaults?.Expose.Paths ?? [];
   return {
     ...noServiceConfig,
-    ProxyConfig: Object.keys(config).length === 0 ? (usual?.Config ?? null) : config,
-    MeshGateway: { Mode: own?.MeshGateway.Mode || usual?.MeshGateway.Mode || "" },
+    ProxyConfig: Object.keys(config).length === 0 ? (proxyDefaults?.Config ?? null) : config,
+    MeshGateway: { Mode: serviceDefaults?.MeshGateway.Mode || proxyDefaults?.MeshGateway.Mode || "" },
     Expose: {
-      Checks: own?.Expose.Checks === true || usual?.Expose.Checks === true,
-      Paths: paths.length > 0 ? paths : (usual?.Expose.Paths ?? null),
+      Checks: serviceDefaults?.Expose.Checks === true || proxyDefaults?.Expose.Checks === true,
+      Paths: paths.length > 0 ? paths : (proxyDefaults?.Expose.Paths ?? null),
     },
     TransparentProxy: {
       OutboundListenerPort:
-        own?.TransparentProxy.OutboundListenerPort || usual?.TransparentProxy.OutboundListenerPort || 0,
+        serviceDefaults?.TransparentProxy.OutboundListenerPort ||
+        proxyDefaults?.TransparentProxy.OutboundListenerPort ||
+        0,
       DialedDirectly:
-        own?.TransparentProxy.DialedDirectly === true || usual?.TransparentProxy.DialedDirectly === true,
+        serviceDefaults?.TransparentProxy.DialedDirectly === true ||
+        proxyDefaults?.TransparentProxy.DialedDirectly === true,
     },
-    MutualTLSMode: own?.MutualTLSMode || usual?.MutualTLSMode || "",
-    Mode: own?.Mode || usual?.Mode || "",
-    Destination: own?.Destination ?? noServiceConfig.Destination,
-    AccessLogs: usual?.AccessLogs ?? noServiceConfig.AccessLogs,
-    Meta: own?.Meta ?? null,
+    MutualTLSMode: serviceDefaults?.MutualTLSMode || proxyDefaults?.MutualTLSMode || "",
+    Mode: serviceDefaults?.Mode || proxyDefaults?.Mode || "",
+    Destination: serviceDefaults?.Destination ?? noServiceConfig.Destination,
+    AccessLogs: proxyDefaults?.AccessLogs ?? noServiceConfig.AccessLogs,
+    Meta: serviceDefaults?.Meta ?? null,
     EnvoyExtensions: extensions.length === 0 ? null : extensions,
   };
 }
 
 /** Converts `service-defaults` fields to opaque proxy config keys. */
-function ownSettings(own: ServiceDefaults): JsonObject {
+function ownSettings(serviceDefaults: ServiceDefaults): JsonObject {
   return asSetting({
-    protocol: own.Protocol,
-    balance_inbound_connections: own.BalanceInboundConnections,
-    max_inbound_connections: Math.max(0, own.MaxInboundConnections),
-    local_connect_timeout_ms: Math.max(0, own.LocalConnectTimeoutMs),
-    local_request_timeout_ms: Math.max(0, own.LocalRequestTimeoutMs),
-    max_request_headers_kb: own.MaxRequestHeadersKB,
-    rate_limits: own.RateLimits && plain(RateLimits, own.RateLimits),
+    protocol: serviceDefaults.Protocol,
+    balance_inbound_connections: serviceDefaults.BalanceInboundConnections,
+    max_inbound_connections: Math.max(0, serviceDefaults.MaxInboundConnections),
+    local_connect_timeout_ms: Math.max(0, serviceDefaults.LocalConnectTimeoutMs),
+    local_request_timeout_ms: Math.max(0, serviceDefaults.LocalRequestTimeoutMs),
+    max_request_headers_kb: serviceDefaults.MaxRequestHeadersKB,
+    rate_limits: serviceDefaults.RateLimits && plain(RateLimits, serviceDefaults.RateLimits),
   });
 }
 
@@ -96,11 +102,11 @@ const anyUpstream: PeeredServiceName = { ServiceName: { Name: "*" }, Peer: "" };
 function upstreamSettings(
   find: FindEntry,
   query: ServiceConfigQuery,
-  { usual, own, shared }: Known,
+  { usual: proxyDefaults, own: serviceDefaults, shared }: Known,
 ): readonly UpstreamSettings[] {
-  const defaults = own?.UpstreamConfig?.Defaults ?? undefined;
+  const defaults = serviceDefaults?.UpstreamConfig?.Defaults ?? undefined;
   const overrides = new Map(
-    (own?.UpstreamConfig?.Overrides ?? [])
+    (serviceDefaults?.UpstreamConfig?.Overrides ?? [])
       .filter(({ Name }) => Name !== "")
       .map((one) => [nameOf({ ServiceName: { Name: one.Name }, Peer: one.Peer }), one] as const),
   );
@@ -109,14 +115,14 @@ function upstreamSettings(
     ...settingsOf(defaults),
     ...gateway(defaults.MeshGateway.Mode || shared.MeshGateway.Mode),
   };
-  const unnamedGateway = usual?.Config?.["mesh_gateway"];
+  const unnamedGateway = proxyDefaults?.Config?.["mesh_gateway"];
   const wildcard: JsonObject = {
     ...(unnamedGateway === undefined ? {} : { mesh_gateway: unnamedGateway }),
     ...gateway(shared.MeshGateway.Mode),
     ...forAll,
     ...gateway(query.MeshGateway.Mode),
   };
-  const protocol = defaultProtocol(usual);
+  const protocol = defaultProtocol(proxyDefaults);
   const named = new Map((query.UpstreamServiceNames ?? []).map((one) => [nameOf(one), one]));
   for (const [name, { Name, Peer }] of overrides) named.set(name, { ServiceName: { Name }, Peer });
   const found = [...named].map(([name, Upstream]): UpstreamSettings => {
@@ -133,8 +139,8 @@ function upstreamSettings(
     };
     return { Upstream, Config };
   });
-  const isSaid = Object.keys(wildcard).length > 0 || defaults !== undefined;
-  return [...(isSaid ? [{ Upstream: anyUpstream, Config: wildcard }] : []), ...found].filter(
+  const isSet = Object.keys(wildcard).length > 0 || defaults !== undefined;
+  return [...(isSet ? [{ Upstream: anyUpstream, Config: wildcard }] : []), ...found].filter(
     ({ Upstream, Config }) => Upstream === anyUpstream || Object.keys(Config ?? {}).length > 0,
   );
 }

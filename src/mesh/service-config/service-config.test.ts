@@ -85,6 +85,6 @@ test("a transparent proxy gets upstreams that only the defaults list", () => {
 
 test("gateways use the service-defaults of their own name", () => {
   const gateway = { Kind: "mesh-gateway", Service: "gw" };
-  const own = { Kind: "service-defaults", Name: "gw", LocalConnectTimeoutMs: 6 };
-  expect(merged(gateway, global, own)["Config"]).toMatchObject({ local_connect_timeout_ms: 6 });
+  const local = { Kind: "service-defaults", Name: "gw", LocalConnectTimeoutMs: 6 };
+  expect(merged(gateway, global, local)["Config"]).toMatchObject({ local_connect_timeout_ms: 6 });
 });

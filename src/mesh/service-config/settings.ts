@@ -16,13 +16,13 @@ function isUnset(value: JsonValue | undefined): boolean {
 }
 
 /** Recursively fills unset values from `defaults`. */
-export function withDefaults(own: Settings, defaults: Settings): Settings {
-  if (defaults === null) return own;
-  const merged: Record<string, JsonValue> = { ...own };
-  for (const [name, usual] of Object.entries(defaults)) {
+export function withDefaults(explicit: Settings, defaults: Settings): Settings {
+  if (defaults === null) return explicit;
+  const merged: Record<string, JsonValue> = { ...explicit };
+  for (const [name, fallback] of Object.entries(defaults)) {
     const value = merged[name];
-    if (isUnset(value)) merged[name] = usual;
-    else if (isObject(value) && isObject(usual)) merged[name] = withDefaults(value, usual);
+    if (isUnset(value)) merged[name] = fallback;
+    else if (isObject(value) && isObject(fallback)) merged[name] = withDefaults(value, fallback);
   }
   return merged;
 }

@@ -6,7 +6,7 @@
  */
 import { assert } from "../../lib/assert.ts";
 import { logIndex } from "../../domain/log-index.ts";
-import type { SnapshotMark } from "./entry.ts";
+import type { SnapshotMetadata } from "./entry.ts";
 import type { RaftState } from "./state.ts";
 
 /**
@@ -15,7 +15,7 @@ import type { RaftState } from "./state.ts";
  * A snapshot must record the configuration as of its last index. That configuration is no longer known here while the
  * committed one is ahead of the applied index.
  */
-export function nextSnapshotMark(state: RaftState): SnapshotMark | undefined {
+export function nextSnapshotMetadata(state: RaftState): SnapshotMetadata | undefined {
   const { appliedIndex, membership, log } = state;
   const { committed } = membership;
   const term = log.termAt(appliedIndex);
@@ -33,11 +33,14 @@ export function nextSnapshotMark(state: RaftState): SnapshotMark | undefined {
  *
  * Keeps `trailingLogs` entries, so that a slightly lagging follower can catch up without an InstallSnapshot.
  */
-export function takeSnapshot(state: RaftState, mark: SnapshotMark): void {
-  if (state.snapshot !== undefined && mark.index <= state.snapshot.index) return;
-  assert(mark.index <= state.appliedIndex, "a snapshot holds applied entries only");
-  state.snapshot = mark;
-  state.log.setMark({ index: mark.index, term: state.rules.snapshotTerm(mark.term) });
+export function takeSnapshot(state: RaftState, snapshotMetadata: SnapshotMetadata): void {
+  if (state.snapshot !== undefined && snapshotMetadata.index <= state.snapshot.index) return;
+  assert(snapshotMetadata.index <= state.appliedIndex, "a snapshot holds applied entries only");
+  state.snapshot = snapshotMetadata;
+  state.log.setSnapshotEnd({
+    index: snapshotMetadata.index,
+    term: state.rules.snapshotTerm(snapshotMetadata.term),
+  });
   compactLog(state, state.trailingLogs);
 }
 

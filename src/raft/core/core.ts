@@ -14,11 +14,11 @@
 import { assert, must, unreachable } from "../../lib/assert.ts";
 import type { MonotonicMs } from "../../lib/clock.ts";
 import { term as toTerm, type LogIndex, type Term } from "../../domain/log-index.ts";
-import { compactLog, nextSnapshotMark, takeSnapshot } from "./compaction.ts";
+import { compactLog, nextSnapshotMetadata, takeSnapshot } from "./compaction.ts";
 import { acceptEntries, acceptSnapshot, appendResponse, isStaleSnapshot } from "./follower.ts";
 import type { Effects, Input, Leadership, LogWrite, Role } from "./effects.ts";
 import { requestVotes, Election, unexpectedCommand, type ElectionKind } from "./election.ts";
-import type { ServerId, SnapshotMark } from "./entry.ts";
+import type { ServerId, SnapshotMetadata } from "./entry.ts";
 import { LeaderState } from "./leader.ts";
 import { responseProblem, receivedSnapshotProblem, requestProblem, termMax } from "./message-problem.ts";
 import type {
@@ -111,9 +111,9 @@ export class RaftCore {
     return statusOf(this.#state, this.#role(), this.#leading);
   }
 
-  /** Returns the metadata for a snapshot at the applied index, or undefined. See `nextSnapshotMark`. */
-  snapshotMark(): SnapshotMark | undefined {
-    return nextSnapshotMark(this.#state);
+  /** Returns the metadata for a snapshot at the applied index, or undefined. See `nextSnapshotMetadata`. */
+  snapshotMetadata(): SnapshotMetadata | undefined {
+    return nextSnapshotMetadata(this.#state);
   }
 
   /** Returns the term at `index`, which may be the snapshot's last index, or undefined if the log lacks it. */
@@ -373,8 +373,8 @@ export class RaftCore {
     const election = this.#election;
     if (election === undefined) return;
     if (election.grant(voter, provisional)) {
-      const asked = requestVotes(this.#state, election, this.#state.membership.nonvoters);
-      this.#voteRequests = new Map([...this.#voteRequests, ...asked]);
+      const voteRequests = requestVotes(this.#state, election, this.#state.membership.nonvoters);
+      this.#voteRequests = new Map([...this.#voteRequests, ...voteRequests]);
     }
     if (!election.isWon(this.#state)) return;
     if (election.kind === "preVote") this.#campaign("vote", false);

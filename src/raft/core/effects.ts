@@ -23,7 +23,7 @@ import type {
   HardState,
   ServerId,
   SnapshotEnd,
-  SnapshotMark,
+  SnapshotMetadata,
   Suffrage,
 } from "./entry.ts";
 import type { InstallSnapshotRequest, RaftRequest, RaftResponse } from "./messages.ts";
@@ -108,7 +108,7 @@ export type Input =
   /** The write in progress has stalled, or has finally completed. */
   | { readonly kind: "diskHangs"; readonly hangs: boolean }
   /** A snapshot of the applied state is durable. `snapshot.index` is at most the applied index. */
-  | { readonly kind: "snapshotTaken"; readonly snapshot: SnapshotMark }
+  | { readonly kind: "snapshotTaken"; readonly snapshot: SnapshotMetadata }
   /** Discards all entries that the snapshot covers, because some are damaged. */
   | { readonly kind: "compact" }
   /** The data requested by `receiveSnapshot` is complete and durable, or was lost (`ok: false`). */
@@ -214,7 +214,11 @@ export type Outcome =
   /** Leadership was confirmed after the request. A read is linearizable once `readIndex` has been applied. */
   | { readonly kind: "verified"; readonly proposalId: number; readonly readIndex: LogIndex }
   /** Store the user snapshot under this mark, whose index and term no log entry has. */
-  | { readonly kind: "restorePlanned"; readonly proposalId: number; readonly mark: SnapshotMark }
+  | {
+      readonly kind: "restorePlanned";
+      readonly proposalId: number;
+      readonly snapshotMetadata: SnapshotMetadata;
+    }
   /** Another server took over. */
   | { readonly kind: "transferred"; readonly proposalId: number }
   | { readonly kind: "refused"; readonly proposalId: number; readonly reason: RefusalReason };
@@ -252,7 +256,7 @@ export interface Effects {
   readonly dropSnapshots: readonly SnapshotEnd[];
   readonly refused: readonly RefusedMessage[];
   /** Restore the state machine from this received snapshot, after all earlier `apply` and before this one. */
-  readonly installSnapshot: SnapshotMark | undefined;
+  readonly installSnapshot: SnapshotMetadata | undefined;
   /** Newly committed entries in index order, each exactly once. Includes no-ops and configurations. */
   readonly apply: readonly Entry[];
   readonly outcomes: readonly Outcome[];

@@ -59,7 +59,7 @@ export function requestVotes(
   election: Election,
   ids: readonly ServerId[],
 ): ReadonlyMap<number, ServerId> {
-  const asked = new Map<number, ServerId>();
+  const requestIds = new Map<number, ServerId>();
   for (const id of ids) {
     const to = state.membership.find(id);
     if (id === state.id || to === undefined) continue;
@@ -71,9 +71,9 @@ export function requestVotes(
     } as const;
     const requestId =
       election.kind === "preVote" ? state.outbox.request(draft) : state.outbox.requestAfterWrite(draft);
-    asked.set(requestId, id);
+    requestIds.set(requestId, id);
   }
-  return asked;
+  return requestIds;
 }
 
 /** Proposes the next term without entering it, so that a failed pre-vote leaves no trace. */

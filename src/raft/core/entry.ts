@@ -57,7 +57,7 @@ export interface SnapshotEnd {
 }
 
 /** Snapshot metadata: the last included index and term, and the configuration at that point. */
-export interface SnapshotMark extends SnapshotEnd {
+export interface SnapshotMetadata extends SnapshotEnd {
   /** Latest configuration at or before `index`. `configurationIndex` is the index of its entry. */
   readonly configuration: Configuration;
   readonly configurationIndex: LogIndex;

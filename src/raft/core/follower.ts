@@ -7,7 +7,7 @@
  * Source: protocol/raft.md §3; Ongaro 2014, §3.5, §5.
  */
 import { logIndex, term as toTerm, type LogIndex } from "../../domain/log-index.ts";
-import type { SnapshotMark } from "./entry.ts";
+import type { SnapshotMetadata } from "./entry.ts";
 import type { AppendEntriesRequest, AppendEntriesResponse, InstallSnapshotRequest } from "./messages.ts";
 import type { RaftState } from "./state.ts";
 
@@ -83,20 +83,23 @@ export function isStaleSnapshot(state: RaftState, message: InstallSnapshotReques
  */
 export function acceptSnapshot(state: RaftState, message: InstallSnapshotRequest): void {
   const term = state.rules.snapshotTerm(message.lastLogTerm);
-  const mark: SnapshotMark = {
+  const snapshotMetadata: SnapshotMetadata = {
     index: message.lastLogIndex,
     term: message.lastLogTerm,
     configuration: message.configuration,
     configurationIndex: message.configurationIndex,
   };
-  if (state.log.termAt(mark.index) === mark.term) {
-    state.log.setMark({ index: mark.index, term });
-    state.commitThrough(mark.index);
+  if (state.log.termAt(snapshotMetadata.index) === snapshotMetadata.term) {
+    state.log.setSnapshotEnd({ index: snapshotMetadata.index, term });
+    state.commitThrough(snapshotMetadata.index);
   } else {
-    state.log.restart({ index: mark.index, term });
-    state.membership.restart({ configuration: mark.configuration, index: mark.configurationIndex });
+    state.log.restart({ index: snapshotMetadata.index, term });
+    state.membership.restart({
+      configuration: snapshotMetadata.configuration,
+      index: snapshotMetadata.configurationIndex,
+    });
   }
-  state.jumpTo(mark);
+  state.jumpTo(snapshotMetadata);
 }
 
 /** Runs the consistency check (§3.5). A compacted entry is committed, so it matches by Leader Completeness. */

@@ -12,7 +12,7 @@
 import { assert, must } from "../../lib/assert.ts";
 import { logIndex, type LogIndex } from "../../domain/log-index.ts";
 import type { ConfigurationChange, FollowerStatus, Proposal } from "./effects.ts";
-import { entryType, type ServerId, type SnapshotMark } from "./entry.ts";
+import { entryType, type ServerId, type SnapshotMetadata } from "./entry.ts";
 import { LeadershipTransfer } from "./leadership-transfer.ts";
 import { changedConfiguration } from "./membership.ts";
 import type { RaftResponse } from "./messages.ts";
@@ -24,7 +24,7 @@ import type { RaftState } from "./state.ts";
 /** A pending restore of a user snapshot. */
 interface Restore {
   readonly proposalId: number;
-  readonly mark: SnapshotMark;
+  readonly snapshotMetadata: SnapshotMetadata;
 }
 
 /** Reason for stepping down without having seen a higher term. */
@@ -132,26 +132,32 @@ export class LeaderState {
     // The snapshot's configuration must be committed, because it can never be rolled back.
     if (latest.index !== committed.index || commitIndex < this.#termStart)
       return outbox.refuse(proposalId, "changePending");
-    const mark = {
+    const snapshotMetadata = {
       index: logIndex(Math.max(log.lastIndex, index) + 1),
       term,
       configuration: latest.configuration,
       configurationIndex: latest.index,
     };
-    this.#restore = { proposalId, mark };
-    outbox.outcome({ kind: "restorePlanned", proposalId, mark });
+    this.#restore = { proposalId, snapshotMetadata };
+    outbox.outcome({ kind: "restorePlanned", proposalId, snapshotMetadata });
   }
 
   /** Completes a restore: restarts the log after the snapshot and probes all followers again. */
   completeRestore(): void {
-    const { proposalId, mark } = must(this.#restore, "a plan must be active");
+    const { proposalId, snapshotMetadata } = must(this.#restore, "a plan must be active");
     this.#restore = undefined;
-    this.#state.completeRestore(mark);
+    this.#state.completeRestore(snapshotMetadata);
     this.#replicator.startOver();
-    const firstIndex = logIndex(mark.index + 1);
+    const firstIndex = logIndex(snapshotMetadata.index + 1);
     // Once this no-op commits, a quorum has installed the snapshot.
     this.#append({ type: entryType.noop, data: nothing });
-    this.#state.outbox.outcome({ kind: "proposed", proposalId, firstIndex, count: 1, term: mark.term });
+    this.#state.outbox.outcome({
+      kind: "proposed",
+      proposalId,
+      firstIndex,
+      count: 1,
+      term: snapshotMetadata.term,
+    });
   }
 
   abandonRestore(proposalId: number): void {
@@ -176,7 +182,7 @@ export class LeaderState {
     const { membership, id } = this.#state;
     this.#maybeCommit();
     if (membership.committed.index === membership.latest.index && !membership.isVoter(id)) return "removed";
-    if (!this.#leaseHolds()) return "leaseExpired";
+    if (!this.#leaderLeaseHolds()) return "leaseExpired";
     if (this.#restore === undefined) this.#transfer.offer();
     this.#transfer.advance();
     this.#confirmReads();
@@ -198,12 +204,12 @@ export class LeaderState {
 
   /** Returns the deadline of the leader's next timer, or infinity. */
   wakeAtMs(): number {
-    return Math.min(this.#replicator.wakeAtMs(), this.#transfer.deadlineMs, this.#leaseEndMs());
+    return Math.min(this.#replicator.wakeAtMs(), this.#transfer.deadlineMs, this.#leaderLeaseEndMs());
   }
 
   /** Returns the time until which this server expects to lead. A transfer may end its term at any moment. */
   leadsUntilMs(): number {
-    return this.#transfer.isInProgress ? -Infinity : this.#leaseEndMs();
+    return this.#transfer.isInProgress ? -Infinity : this.#leaderLeaseEndMs();
   }
 
   followers(): readonly FollowerStatus[] {
@@ -232,21 +238,21 @@ export class LeaderState {
     this.#state.append(extensions === undefined ? entry : { ...entry, extensions });
   }
 
-  #contacts(own: number): number[] {
-    return this.#replicator.perVoter(own, (progress) => progress.lastContactMs);
+  #contacts(leaderValue: number): number[] {
+    return this.#replicator.perVoter(leaderValue, (progress) => progress.lastContactMs);
   }
 
   /** Returns the expiry time of the lease. A sole voter's lease never expires. */
-  #leaseEndMs(): number {
+  #leaderLeaseEndMs(): number {
     const { nowMs, options, membership, id } = this.#state;
     if (membership.voters.length === 1 && membership.isVoter(id)) return Infinity;
     return reachedByMajority(this.#contacts(nowMs)) + options.leaderLeaseTimeoutMs + 1;
   }
 
   /** Checks the lease against `heardMs`, so that a paused process first reads the responses already queued (R12). */
-  #leaseHolds(): boolean {
+  #leaderLeaseHolds(): boolean {
     const { nowMs, lastHeardMs, rules, options } = this.#state;
-    return rules.leaseHolds({
+    return rules.leaderLeaseHolds({
       contacts: this.#contacts(nowMs),
       nowMs: lastHeardMs,
       leaseMs: options.leaderLeaseTimeoutMs,
@@ -259,8 +265,10 @@ export class LeaderState {
    */
   #maybeCommit(): void {
     const { rules, log, commitIndex, term } = this.#state;
-    const own = rules.leaderMatch(log.durableIndex, log.lastIndex);
-    const stored = rules.storedByMajority(this.#replicator.perVoter(own, (progress) => progress.matchIndex));
+    const leaderValue = rules.leaderMatch(log.durableIndex, log.lastIndex);
+    const stored = rules.storedByMajority(
+      this.#replicator.perVoter(leaderValue, (progress) => progress.matchIndex),
+    );
     if (stored <= commitIndex) return;
     const index = logIndex(stored);
     if (rules.mayCommitByCounting(log.termAt(index), term)) this.#state.commitThrough(index);

@@ -1,7 +1,7 @@
 /** Protocol violations: each is rejected with a reason, is reported, and leaves the server unchanged. */
 import { describe, expect, test } from "bun:test";
 import { logIndex, term } from "../../domain/log-index.ts";
-import { entryType, type Configuration, type ServerId, type SnapshotMark } from "./entry.ts";
+import { entryType, type Configuration, type ServerId, type SnapshotMetadata } from "./entry.ts";
 import { indexMax, termLeapMax, termMax } from "./message-problem.ts";
 import {
   protocolVersion,
@@ -31,7 +31,7 @@ function configured(configuration: Configuration | string): RaftRequest {
 }
 
 function snapshot(
-  o: Partial<Omit<SnapshotMark, "index" | "term" | "configurationIndex">> & {
+  o: Partial<Omit<SnapshotMetadata, "index" | "term" | "configurationIndex">> & {
     term?: number;
     from?: string;
     last: readonly [number, number];
@@ -140,8 +140,8 @@ test("a stale message from a correct peer gets a normal response", () => {
 test("a leader rejects another leader in its term", () => {
   const server = new TestServer({ terms: [1] });
   server.elect();
-  const { term: own } = server.core.status();
-  for (const message of [appendFrom({ term: own }), snapshot({ term: own, last: [9, 1] })]) {
+  const { term: local } = server.core.status();
+  for (const message of [appendFrom({ term: local }), snapshot({ term: local, last: [9, 1] })]) {
     expect(server.ask(message)).toMatch(/in which this server is the leader/);
     expect(server.core.status().role).toBe("leader");
   }

@@ -208,8 +208,8 @@ function logProblem(state: RaftState, message: AppendEntriesRequest): string | u
 
 /** Reports whether the log has a different term at `index`. False for compacted entries, whose terms are unknown. */
 function contradicts(state: RaftState, index: LogIndex, term: Term): boolean {
-  const own = state.log.termAt(index);
-  return own !== undefined && own !== term;
+  const localTerm = state.log.termAt(index);
+  return localTerm !== undefined && localTerm !== term;
 }
 
 function contradiction(what: string, index: LogIndex): string {

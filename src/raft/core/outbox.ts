@@ -16,7 +16,7 @@ import type {
   RefusedMessage,
   SendSnapshot,
 } from "./effects.ts";
-import type { Entry, Server, SnapshotEnd, SnapshotMark } from "./entry.ts";
+import type { Entry, Server, SnapshotEnd, SnapshotMetadata } from "./entry.ts";
 import type { RaftRequest, RaftResponse } from "./messages.ts";
 
 /** An outgoing request without its ID. */
@@ -53,7 +53,7 @@ export class Outbox {
   readonly #dropSnapshots: SnapshotEnd[] = [];
   readonly #refused: RefusedMessage[] = [];
   readonly #outcomes: Outcome[] = [];
-  #installSnapshot: SnapshotMark | undefined;
+  #installSnapshot: SnapshotMetadata | undefined;
   #lostFrom: LogIndex | undefined;
   #stuckFrom: LogIndex | undefined;
   #compactThrough: LogIndex | undefined;
@@ -125,8 +125,8 @@ export class Outbox {
     this.#outcomes.push({ kind: "refused", proposalId, reason });
   }
 
-  installSnapshot(mark: SnapshotMark): void {
-    this.#installSnapshot = mark;
+  installSnapshot(snapshotMetadata: SnapshotMetadata): void {
+    this.#installSnapshot = snapshotMetadata;
   }
 
   lostFrom(index: LogIndex): void {

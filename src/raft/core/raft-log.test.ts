@@ -84,7 +84,7 @@ function play(model: Model, { kind, size }: Step): void {
     const markTerm = model.log.termAt(logIndex(through));
     if (through <= model.markIndex || markTerm === undefined || model.writes.length > 0) return;
     model.markIndex = through;
-    model.log.setMark({ index: logIndex(through), term: markTerm });
+    model.log.setSnapshotEnd({ index: logIndex(through), term: markTerm });
     model.log.compact(logIndex(through));
     model.disk.compact(logIndex(through));
     model.entries = model.entries.slice(through + 1 - model.first);

@@ -48,19 +48,19 @@ export class RaftLog {
   #markTerm: Term;
   readonly #pending: PendingWrite[] = [];
 
-  /** `mark` is the last index and term of the latest snapshot; (0, 0) without one. */
-  constructor(view: LogView, mark: { index: LogIndex; term: Term }, options: RaftOptions) {
+  /** `snapshotMetadata` is the last index and term of the latest snapshot; (0, 0) without one. */
+  constructor(view: LogView, snapshotMetadata: { index: LogIndex; term: Term }, options: RaftOptions) {
     this.#view = view;
     this.#windowEntriesMax = options.windowEntriesMax;
     this.#windowBytesMax = options.windowBytesMax;
-    this.#markIndex = mark.index;
-    this.#markTerm = mark.term;
+    this.#markIndex = snapshotMetadata.index;
+    this.#markTerm = snapshotMetadata.term;
     this.#firstIndex = view.firstIndex;
     this.#lastIndex = logIndex(Math.max(view.lastIndex, view.firstIndex - 1));
     this.#durableIndex = this.#lastIndex;
     this.#issuedIndex = this.#lastIndex;
     this.#tailFirst = logIndex(this.#lastIndex + 1);
-    if (!this.#followsOnMark()) this.restart(mark);
+    if (!this.#continuesSnapshot()) this.restart(snapshotMetadata);
   }
 
   /** Index of the oldest readable entry; `lastIndex + 1` if there is none. */
@@ -140,28 +140,28 @@ export class RaftLog {
     this.#capDurable(last);
   }
 
-  /** Discards the whole log, which then continues after the snapshot at `mark`. */
-  restart(mark: { index: LogIndex; term: Term }): void {
+  /** Discards the whole log, which then continues after the snapshot at `snapshotMetadata`. */
+  restart(snapshotMetadata: { index: LogIndex; term: Term }): void {
     this.#tail = [];
     this.#tailBytes = 0;
-    this.#markIndex = mark.index;
-    this.#markTerm = mark.term;
-    this.#firstIndex = logIndex(mark.index + 1);
+    this.#markIndex = snapshotMetadata.index;
+    this.#markTerm = snapshotMetadata.term;
+    this.#firstIndex = logIndex(snapshotMetadata.index + 1);
     this.#tailFirst = this.#firstIndex;
-    this.#lastIndex = mark.index;
-    this.#issuedIndex = mark.index;
+    this.#lastIndex = snapshotMetadata.index;
+    this.#issuedIndex = snapshotMetadata.index;
     this.#pendingTruncateFrom = undefined;
-    this.#restartAfter = mark.index;
+    this.#restartAfter = snapshotMetadata.index;
     // Entries in pending writes will be discarded, so they must not raise the durable index past the mark.
-    this.#durableIndex = mark.index;
-    for (const write of this.#pending) write.through = mark.index;
+    this.#durableIndex = snapshotMetadata.index;
+    for (const write of this.#pending) write.through = snapshotMetadata.index;
   }
 
   /** Records a newer snapshot. The entries remain until `compact`. */
-  setMark(mark: { index: LogIndex; term: Term }): void {
-    assert(mark.index >= this.#markIndex, "the snapshot index must not decrease");
-    this.#markIndex = mark.index;
-    this.#markTerm = mark.term;
+  setSnapshotEnd(snapshotMetadata: { index: LogIndex; term: Term }): void {
+    assert(snapshotMetadata.index >= this.#markIndex, "the snapshot index must not decrease");
+    this.#markIndex = snapshotMetadata.index;
+    this.#markTerm = snapshotMetadata.term;
   }
 
   /** Discards the entries through `through`, which must be durable and covered by a snapshot. */
@@ -229,7 +229,7 @@ export class RaftLog {
   /**
    * Reports whether the log continues the snapshot. False after a crash between installing one and resetting the log.
    */
-  #followsOnMark(): boolean {
+  #continuesSnapshot(): boolean {
     if (this.#lastIndex < this.#markIndex) return false;
     assert(this.#firstIndex <= this.#markIndex + 1, "no entries are missing between snapshot and log");
     if (this.#markIndex < this.#firstIndex) return true;

@@ -2,7 +2,7 @@
 import { describe, expect, test } from "bun:test";
 import { logIndex, term } from "../../domain/log-index.ts";
 import { protocolVersion } from "./messages.ts";
-import type { ServerId, SnapshotMark } from "./entry.ts";
+import type { ServerId, SnapshotMetadata } from "./entry.ts";
 import {
   appendFrom,
   commands,
@@ -365,7 +365,7 @@ describe("§4.1 one change at a time", () => {
 });
 
 describe("§5 log compaction", () => {
-  const mark: SnapshotMark = {
+  const snapshotMetadata: SnapshotMetadata = {
     index: logIndex(10),
     term: term(3),
     configuration: configurationOf("n1", "n2", "n3"),
@@ -376,15 +376,15 @@ describe("§5 log compaction", () => {
     header: { protocolVersion, id: "n2" as ServerId, address: "n2:8300" },
     term: term(4),
     leader: "n2:8300",
-    lastLogIndex: mark.index,
-    lastLogTerm: mark.term,
-    configuration: mark.configuration,
-    configurationIndex: mark.configurationIndex,
+    lastLogIndex: snapshotMetadata.index,
+    lastLogTerm: snapshotMetadata.term,
+    configuration: snapshotMetadata.configuration,
+    configurationIndex: snapshotMetadata.configurationIndex,
     sizeBytes: 0,
   } as const;
 
   test("the first entry after a snapshot is checked against the snapshot's last index and term", () => {
-    const server = new TestServer({ snapshot: mark });
+    const server = new TestServer({ snapshot: snapshotMetadata });
     expect(server.core.status()).toMatchObject({
       commitIndex: 10,
       appliedIndex: 10,
@@ -404,7 +404,7 @@ describe("§5 log compaction", () => {
     const inboundId = server.receive(install);
     expect(server.effects.receiveSnapshot).toHaveLength(1);
     server.step({ kind: "snapshotReceived", inboundId, ok: true });
-    expect(server.effects.installSnapshot).toEqual(mark);
+    expect(server.effects.installSnapshot).toEqual(snapshotMetadata);
     expect(server.effects.write).toMatchObject({ restartAfter: 10 });
     server.sync();
     expect(server.replyTo(inboundId)).toMatchObject({ success: true });
@@ -426,13 +426,13 @@ describe("§5 log compaction", () => {
   test("a stale log left by a crash during snapshot installation is discarded", () => {
     const log = new TestLog();
     log.write({ restartAfter: undefined, truncateFrom: undefined, entries: commands(1, 1, 2) });
-    const torn = new TestServer({ snapshot: mark, log });
+    const torn = new TestServer({ snapshot: snapshotMetadata, log });
     expect(torn.effects.write).toMatchObject({ restartAfter: 10, entries: [], hardState: { term: 3 } });
     expect(torn.core.status()).toMatchObject({ firstIndex: 11, lastIndex: 10, lastTerm: 3 });
   });
 
   test("a leader sends its snapshot if the follower's next entry is compacted", () => {
-    const server = new TestServer({ snapshot: mark, terms: [3, 3] });
+    const server = new TestServer({ snapshot: snapshotMetadata, terms: [3, 3] });
     server.elect();
     const probe = server.takeRequests().find((r) => r.to === n3 && r.lane === "replicate");
     const effects = server.answer(probe?.requestId ?? 0, { to: "n3", success: false, lastLog: 2 });
@@ -445,9 +445,9 @@ describe("§5 log compaction", () => {
     server.sync();
     server.propose(1, 2, 3, 4, 5);
     server.sync();
-    const own = server.core.snapshotMark();
-    expect(own).toMatchObject({ index: 7, term: 2, configurationIndex: 1 });
-    if (own !== undefined) server.step({ kind: "snapshotTaken", snapshot: own });
+    const local = server.core.snapshotMetadata();
+    expect(local).toMatchObject({ index: 7, term: 2, configurationIndex: 1 });
+    if (local !== undefined) server.step({ kind: "snapshotTaken", snapshot: local });
     expect(server.effects.compactThrough).toBe(logIndex(5));
     expect(server.core.status()).toMatchObject({ firstIndex: 6, lastIndex: 7, snapshotIndex: 7 });
   });
@@ -558,11 +558,11 @@ describe("a user's snapshot (hashicorp/raft, restoreUserSnapshot)", () => {
     server.sync();
     return server;
   };
-  const plan = (server: TestServer, proposalId: number, index = 0): SnapshotMark => {
+  const plan = (server: TestServer, proposalId: number, index = 0): SnapshotMetadata => {
     server.step({ kind: "planRestore", proposalId, index: logIndex(index) });
     const outcome = server.outcomes.find((one) => one.proposalId === proposalId);
     if (outcome?.kind !== "restorePlanned") throw new Error(`not planned: ${JSON.stringify(outcome)}`);
-    return outcome.mark;
+    return outcome.snapshotMetadata;
   };
 
   test.each([
@@ -571,9 +571,9 @@ describe("a user's snapshot (hashicorp/raft, restoreUserSnapshot)", () => {
   ])("gets an index past both the log and its own index $archive", ({ archive, gap }) => {
     const server = leading();
     const last = server.core.status().lastIndex;
-    const mark = plan(server, 77, archive);
-    expect(Number(mark.index)).toBe(archive === 0 ? last + gap : gap);
-    expect(mark).toMatchObject({ term: server.core.status().term, configurationIndex: 1 });
+    const snapshotMetadata = plan(server, 77, archive);
+    expect(Number(snapshotMetadata.index)).toBe(archive === 0 ? last + gap : gap);
+    expect(snapshotMetadata).toMatchObject({ term: server.core.status().term, configurationIndex: 1 });
   });
 
   test("blocks appends while it is being stored, and unblocks them if that fails", () => {

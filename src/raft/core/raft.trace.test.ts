@@ -75,7 +75,7 @@ class TraceCluster {
           change: { kind: "removeServer", id: target },
         }),
       snapshot: () => {
-        const snapshot = must(server().core.snapshotMark(), "there is something to cut");
+        const snapshot = must(server().core.snapshotMetadata(), "there is something to cut");
         this.#input(server(), { kind: "snapshotTaken", snapshot });
       },
     };

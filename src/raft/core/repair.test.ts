@@ -101,7 +101,7 @@ describe("a candidate with provisional votes", () => {
 });
 
 describe("a follower under repair", () => {
-  const ask = (server: TestServer, request: RaftRequest, repairId?: number): AppendEntriesResponse =>
+  const send = (server: TestServer, request: RaftRequest, repairId?: number): AppendEntriesResponse =>
     server.ask(
       repairId === undefined ? request : ({ ...request, repairId } as RaftRequest),
     ) as AppendEntriesResponse;
@@ -109,17 +109,17 @@ describe("a follower under repair", () => {
   test("takes entries only once the leader has echoed its repair", () => {
     const server = empty();
     const first = appendFrom({ term: 3, terms: [1, 2], commit: 4 });
-    const { success, repairId } = ask(server, first, 0);
+    const { success, repairId } = send(server, first, 0);
     expect([success, server.termsOfLog()]).toEqual([false, []]);
-    expect(ask(server, first, repairId)).toMatchObject({ success: true, repairId });
+    expect(send(server, first, repairId)).toMatchObject({ success: true, repairId });
   });
 
   test("is complete at the leader's commit index, in the leader's term, and has then used its vote", () => {
     const server = empty();
-    ask(server, appendFrom({ term: 3, terms: [1, 2], commit: 2 }));
+    send(server, appendFrom({ term: 3, terms: [1, 2], commit: 2 }));
     expect(server.hardState.repair).toBeDefined();
     expect(
-      ask(server, appendFrom({ term: 3, previous: [2, 2], terms: [3], commit: 3 })).repairId,
+      send(server, appendFrom({ term: 3, previous: [2, 2], terms: [3], commit: 3 })).repairId,
     ).toBeUndefined();
     expect(server.hardState).toEqual({ term: term(3), votedFor: "n2:8300" });
   });
@@ -131,7 +131,7 @@ describe("a follower under repair", () => {
       ...appendFrom({ term: 3, commit: 50 }),
       entries: log.entries(logIndex(1), logIndex(1), 0),
     };
-    ask(server, request as RaftRequest);
+    send(server, request as RaftRequest);
     const restarted = new TestServer({ log: server.log, hardState: server.hardState as never });
     for (const one of [server, restarted]) {
       one.pass(60_000);

@@ -74,12 +74,12 @@ export class Replicator {
   }
 
   /**
-   * Returns one value per voter for a quorum computation: `own` for this server, `of` for the others. A leader that is
+   * Returns one value per voter for a quorum computation: `leaderValue` for this server, `of` for the others. A leader that is
    * removing itself is not a voter and does not count (§4.2.2).
    */
-  perVoter(own: number, of: (progress: Progress) => number): number[] {
+  perVoter(leaderValue: number, of: (progress: Progress) => number): number[] {
     return this.#state.membership.voters.map((id) => {
-      if (id === this.#state.id) return own;
+      if (id === this.#state.id) return leaderValue;
       const progress = this.#progress.get(id);
       return progress === undefined ? 0 : of(progress);
     });

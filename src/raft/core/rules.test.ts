@@ -75,5 +75,5 @@ test.each([
   { contacts: [100, 49, 10], nowMs: 100, holds: false },
   { contacts: [100], nowMs: 100, holds: true },
 ])("a lease of 50 ms at $nowMs with contacts $contacts holds: $holds", ({ contacts, nowMs, holds }) => {
-  expect(rules.leaseHolds({ contacts, nowMs: monotonicMs(nowMs), leaseMs: 50 })).toBe(holds);
+  expect(rules.leaderLeaseHolds({ contacts, nowMs: monotonicMs(nowMs), leaseMs: 50 })).toBe(holds);
 });

@@ -20,7 +20,7 @@ export interface Rules {
    * index at least as high. Every election quorum overlaps every commit quorum, so the winner has all committed entries
    * (Leader Completeness, R6).
    */
-  isUpToDate(candidate: LogEnd, own: LogEnd): boolean;
+  isUpToDate(candidate: LogEnd, localEnd: LogEnd): boolean;
   /**
    * §3.4: at most one vote per term, which gives Election Safety (R2). The same candidate may ask again, because the
    * response may have been lost.
@@ -91,7 +91,7 @@ export interface Rules {
   /**
    * §6.2: a leader steps down unless a quorum responded within the lease, so a partitioned one cannot stall clients.
    */
-  leaseHolds(o: { contacts: readonly number[]; nowMs: MonotonicMs; leaseMs: number }): boolean;
+  leaderLeaseHolds(o: { contacts: readonly number[]; nowMs: MonotonicMs; leaseMs: number }): boolean;
   /** §5.1: a snapshot retains its last included term for the consistency check of the next entry. */
   snapshotTerm(term: Term): Term;
 }
@@ -99,8 +99,8 @@ export interface Rules {
 /** The correct rules. Only mutation tests use others. */
 export const defaultRules: Rules = Object.freeze({
   isNewerTerm: (seen, current) => seen > current,
-  isUpToDate: (candidate, own) =>
-    candidate.term !== own.term ? candidate.term > own.term : candidate.index >= own.index,
+  isUpToDate: (candidate, localEnd) =>
+    candidate.term !== localEnd.term ? candidate.term > localEnd.term : candidate.index >= localEnd.index,
   mayVote: (votedFor, candidate) => votedFor === undefined || votedFor === candidate,
   voteToPersist: (candidate) => candidate,
   electionIsWon: (granted, voters) =>
@@ -125,6 +125,6 @@ export const defaultRules: Rules = Object.freeze({
   applyThrough: (commitIndex) => commitIndex,
   mayChangeConfiguration: (o) => o.commitIndex >= o.configurationIndex && o.commitIndex >= o.termStart,
   readIsConfirmed: (provedRounds, round) => reachedByMajority(provedRounds) >= round,
-  leaseHolds: (o) => o.nowMs - reachedByMajority(o.contacts) <= o.leaseMs,
+  leaderLeaseHolds: (o) => o.nowMs - reachedByMajority(o.contacts) <= o.leaseMs,
   snapshotTerm: (term) => term,
 } satisfies Rules);

@@ -15,7 +15,7 @@ import {
   type Entry,
   type HardState,
   type ServerId,
-  type SnapshotMark,
+  type SnapshotMetadata,
 } from "./entry.ts";
 import { Membership } from "./membership.ts";
 import { protocolVersion, type AppendEntriesRequest, type Header } from "./messages.ts";
@@ -52,7 +52,7 @@ export class RaftState {
   leader: Leader | undefined;
   /** Time of the last contact from the leader or the last granted vote. */
   lastContactMs: MonotonicMs | undefined;
-  snapshot: SnapshotMark | undefined;
+  snapshot: SnapshotMetadata | undefined;
   /** True while writes fail for lack of space. */
   isDiskFull = false;
   /** True while a write has stalled. */
@@ -181,22 +181,22 @@ export class RaftState {
   }
 
   /** Advances the commit and applied indexes to a received snapshot, and tells the driver to install it. */
-  jumpTo(mark: SnapshotMark): void {
-    assert(mark.index > this.#appliedIndex, "the applied index must not decrease");
-    this.snapshot = mark;
-    this.#appliedIndex = mark.index;
-    if (mark.index > this.#commitIndex) this.#commitIndex = mark.index;
-    this.outbox.installSnapshot(mark);
+  jumpTo(snapshotMetadata: SnapshotMetadata): void {
+    assert(snapshotMetadata.index > this.#appliedIndex, "the applied index must not decrease");
+    this.snapshot = snapshotMetadata;
+    this.#appliedIndex = snapshotMetadata.index;
+    if (snapshotMetadata.index > this.#commitIndex) this.#commitIndex = snapshotMetadata.index;
+    this.outbox.installSnapshot(snapshotMetadata);
   }
 
   /** Restarts the log at a user snapshot that the driver has already loaded into the state machine (R16). */
-  completeRestore(mark: SnapshotMark): void {
-    assert(mark.index > this.log.lastIndex, "a user snapshot must not replace an entry");
+  completeRestore(snapshotMetadata: SnapshotMetadata): void {
+    assert(snapshotMetadata.index > this.log.lastIndex, "a user snapshot must not replace an entry");
     assert(this.membership.committed.index === this.membership.latest.index, "no configuration is lost");
-    this.log.restart({ index: mark.index, term: this.rules.snapshotTerm(mark.term) });
-    this.snapshot = mark;
-    this.#commitIndex = mark.index;
-    this.#appliedIndex = mark.index;
+    this.log.restart({ index: snapshotMetadata.index, term: this.rules.snapshotTerm(snapshotMetadata.term) });
+    this.snapshot = snapshotMetadata;
+    this.#commitIndex = snapshotMetadata.index;
+    this.#appliedIndex = snapshotMetadata.index;
   }
 
   /** Returns the next batch of committed entries and advances the applied index, so each is returned once (R7). */

@@ -11,7 +11,7 @@ import type {
   LogEnd,
   LogView,
   ServerId,
-  SnapshotMark,
+  SnapshotMetadata,
 } from "./entry.ts";
 import type { RaftOptions } from "./options.ts";
 import type { Rules } from "./rules.ts";
@@ -31,7 +31,7 @@ export interface RaftStart {
   readonly commandProblem?: (entry: Entry) => string | undefined;
   readonly log: LogView;
   readonly hardState: HardState;
-  readonly snapshot: SnapshotMark | undefined;
+  readonly snapshot: SnapshotMetadata | undefined;
   /** Something outside the stores shows that this server has had a log, even if they are empty. */
   readonly wasMember?: boolean | undefined;
   readonly nowMs: MonotonicMs;

@@ -22,7 +22,7 @@ import {
   type LogEnd,
   type LogView,
   type ServerId,
-  type SnapshotMark,
+  type SnapshotMetadata,
   type Suffrage,
 } from "./entry.ts";
 import { checkInvariants } from "./invariants.ts";
@@ -103,7 +103,7 @@ export interface TestStart {
   readonly terms?: readonly number[];
   readonly hardState?: { readonly term: number; readonly votedFor?: string; readonly repair?: LogEnd };
   readonly wasMember?: boolean;
-  readonly snapshot?: SnapshotMark;
+  readonly snapshot?: SnapshotMetadata;
   /** An existing log, used instead of `members` and `terms`. */
   readonly log?: TestLog;
   readonly options?: Partial<RaftOptions>;

@@ -99,8 +99,8 @@ export function hasShortLog({ repair, log }: RaftState): boolean {
 
 function isUpToDate(state: RaftState, candidacy: Candidacy): boolean {
   const candidate = { index: candidacy.lastLogIndex, term: candidacy.lastLogTerm };
-  const own = { index: state.log.lastIndex, term: state.log.lastTerm };
-  return [own, state.repair?.lostEnd ?? own].every((end) => state.rules.isUpToDate(candidate, end));
+  const local = { index: state.log.lastIndex, term: state.log.lastTerm };
+  return [local, state.repair?.lostEnd ?? local].every((end) => state.rules.isUpToDate(candidate, end));
 }
 
 /** Reports whether the candidate is known not to be a voter. False without a configuration or a candidate ID. */

@@ -9,7 +9,7 @@ import type { StateMachine } from "../../ports/consensus.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import { logIndex, type LogIndex } from "../../domain/log-index.ts";
-import { entryType, type Configuration, type Entry, type SnapshotMark } from "../core/entry.ts";
+import { entryType, type Configuration, type Entry, type SnapshotMetadata } from "../core/entry.ts";
 import { ChunkAssembler } from "./chunking.ts";
 import type { Commands } from "./commands.ts";
 import { configurationCodec } from "./configuration-codec.ts";
@@ -34,11 +34,11 @@ export interface ApplierDeps {
 
 type Work =
   | { readonly kind: "entries"; readonly entries: readonly Entry[] }
-  | { readonly kind: "install"; readonly mark: SnapshotMark; readonly replace: () => void };
+  | { readonly kind: "install"; readonly snapshotMetadata: SnapshotMetadata; readonly replace: () => void };
 
 /** A point-in-time snapshot of the state machine: metadata and data. */
 export interface Capture {
-  readonly mark: SnapshotMark;
+  readonly snapshotMetadata: SnapshotMetadata;
   readonly chunks: Iterable<Uint8Array>;
 }
 
@@ -59,7 +59,7 @@ export class Applier {
   #isStopped = false;
   #stopError: unknown;
   /** Last applied index, with the term and configuration that a snapshot there needs. */
-  #mark: SnapshotMark;
+  #snapshotMetadata: SnapshotMetadata;
   #waiters: {
     readonly index: number;
     readonly resolve: () => void;
@@ -67,13 +67,13 @@ export class Applier {
   }[] = [];
   #captures: CaptureWaiter[] = [];
 
-  constructor(deps: ApplierDeps, mark: SnapshotMark) {
+  constructor(deps: ApplierDeps, snapshotMetadata: SnapshotMetadata) {
     this.#deps = deps;
-    this.#mark = mark;
+    this.#snapshotMetadata = snapshotMetadata;
   }
 
   get appliedIndex(): LogIndex {
-    return this.#mark.index;
+    return this.#snapshotMetadata.index;
   }
   /** Total size of the entries applied since startup. */
   get appliedBytes(): number {
@@ -90,23 +90,23 @@ export class Applier {
   }
 
   /** Queues a snapshot installation. `replace` swaps in the snapshot's state. */
-  pushInstall(mark: SnapshotMark, replace: () => void): void {
-    this.#work.push({ kind: "install", mark, replace });
+  pushInstall(snapshotMetadata: SnapshotMetadata, replace: () => void): void {
+    this.#work.push({ kind: "install", snapshotMetadata, replace });
   }
 
   /**
    * Replaces the state machine's state with a user snapshot and discards the queue. Throws `DecodeError` without
    * changing anything.
    */
-  completeRestore(mark: SnapshotMark, state: Uint8Array): void {
+  completeRestore(snapshotMetadata: SnapshotMetadata, state: Uint8Array): void {
     this.#deps.machine.prepare(state)();
     this.#work.length = 0;
     this.#at = 0;
     this.#queued = 0;
     this.#assembler.clear();
-    this.#deps.pending.lostThrough(mark.index, () => new AbortedByRestoreError());
-    this.#mark = mark;
-    this.#deps.log.info("restored user snapshot", { index: mark.index, bytes: state.length });
+    this.#deps.pending.lostThrough(snapshotMetadata.index, () => new AbortedByRestoreError());
+    this.#snapshotMetadata = snapshotMetadata;
+    this.#deps.log.info("restored user snapshot", { index: snapshotMetadata.index, bytes: state.length });
     this.#wake();
     this.#serveCaptures();
   }
@@ -131,7 +131,7 @@ export class Applier {
 
   /** Resolves when the entry at `index` is applied. */
   applied(index: LogIndex): Promise<void> {
-    if (index <= this.#mark.index) return Promise.resolve();
+    if (index <= this.#snapshotMetadata.index) return Promise.resolve();
     if (this.#isStopped) return Promise.reject(this.#stopError);
     return new Promise((resolve, reject) => this.#waiters.push({ index, resolve, reject }));
   }
@@ -161,7 +161,7 @@ export class Applier {
       const work = must(this.#work[0], "the queue is not empty");
       if (work.kind === "install") {
         this.#work.shift();
-        this.#install(work.mark, work.replace);
+        this.#install(work.snapshotMetadata, work.replace);
         continue;
       }
       while (this.#at < work.entries.length) {
@@ -181,14 +181,19 @@ export class Applier {
   #apply(entry: Entry): void {
     this.#assembler.enter(entry.term);
     this.#appliedBytes += entry.data.length;
-    const mark = this.#mark;
+    const snapshotMetadata = this.#snapshotMetadata;
     if (entry.type === entryType.configuration) {
       const configuration: Configuration = configurationCodec.decode(entry.data);
-      this.#mark = { index: entry.index, term: entry.term, configuration, configurationIndex: entry.index };
+      this.#snapshotMetadata = {
+        index: entry.index,
+        term: entry.term,
+        configuration,
+        configurationIndex: entry.index,
+      };
     } else {
       // Avoid object spread, which would cost more than the rest of the per-entry work here.
-      const { configuration, configurationIndex } = mark;
-      this.#mark = { index: entry.index, term: entry.term, configuration, configurationIndex };
+      const { configuration, configurationIndex } = snapshotMetadata;
+      this.#snapshotMetadata = { index: entry.index, term: entry.term, configuration, configurationIndex };
     }
     const settle = this.#deps.pending.take(entry.index, entry.term);
     try {
@@ -214,32 +219,36 @@ export class Applier {
   #command(entry: Entry, decoded: unknown): unknown {
     const { machine } = this.#deps;
     if (entry.extensions === undefined) return machine.apply(entry.index, entry.data, decoded);
-    const whole = this.#assembler.add(entry);
-    return whole === undefined ? undefined : machine.apply(entry.index, whole.data, decoded);
+    const assembled = this.#assembler.add(entry);
+    return assembled === undefined ? undefined : machine.apply(entry.index, assembled.data, decoded);
   }
 
-  #install(mark: SnapshotMark, replace: () => void): void {
+  #install(snapshotMetadata: SnapshotMetadata, replace: () => void): void {
     replace();
     this.#assembler.clear();
-    this.#deps.pending.lostThrough(mark.index);
-    this.#mark = mark;
-    this.#deps.log.info("installed remote snapshot", { index: mark.index });
+    this.#deps.pending.lostThrough(snapshotMetadata.index);
+    this.#snapshotMetadata = snapshotMetadata;
+    this.#deps.log.info("installed remote snapshot", { index: snapshotMetadata.index });
     this.#serveCaptures();
   }
 
   #serveCaptures(): void {
     if (this.#captures.length === 0 || !this.#assembler.isEmpty) return;
     for (const waiter of this.#captures.splice(0)) {
-      if (this.#mark.index === logIndex(0)) waiter.reject(new NothingToSnapshotError());
-      else waiter.resolve({ mark: this.#mark, chunks: prime(this.#deps.machine.snapshot()) });
+      if (this.#snapshotMetadata.index === logIndex(0)) waiter.reject(new NothingToSnapshotError());
+      else
+        waiter.resolve({
+          snapshotMetadata: this.#snapshotMetadata,
+          chunks: prime(this.#deps.machine.snapshot()),
+        });
     }
   }
 
   #wake(): void {
     if (this.#waiters.length === 0) return;
-    const still = this.#waiters.filter((waiter) => waiter.index > this.#mark.index);
+    const still = this.#waiters.filter((waiter) => waiter.index > this.#snapshotMetadata.index);
     if (still.length === this.#waiters.length) return;
-    const ready = this.#waiters.filter((waiter) => waiter.index <= this.#mark.index);
+    const ready = this.#waiters.filter((waiter) => waiter.index <= this.#snapshotMetadata.index);
     this.#waiters = still;
     for (const waiter of ready) waiter.resolve();
   }

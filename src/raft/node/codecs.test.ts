@@ -97,9 +97,9 @@ describe("chunks", () => {
     expect(assembler.add(pieces[2]!)).toBeUndefined();
     expect(assembler.add(pieces[0]!)).toBeUndefined();
     expect(assembler.isEmpty).toBe(false);
-    const whole = assembler.add(pieces[1]!)!;
-    expect(Buffer.compare(whole.data, data)).toBe(0);
-    expect([...whole.next]).toEqual([1, 2]);
+    const full = assembler.add(pieces[1]!)!;
+    expect(Buffer.compare(full.data, data)).toBe(0);
+    expect([...full.next]).toEqual([1, 2]);
     expect(assembler.isEmpty).toBe(true);
   });
 

@@ -16,7 +16,7 @@ import type { Metrics } from "../../lib/metrics.ts";
 import type { Rng } from "../../lib/rng.ts";
 import type { RaftCore } from "../core/core.ts";
 import type { Effects, Input, Leadership, Outgoing } from "../core/effects.ts";
-import type { SnapshotMark } from "../core/entry.ts";
+import type { SnapshotMetadata } from "../core/entry.ts";
 import type { RaftOptions } from "../core/options.ts";
 import type { Rules } from "../core/rules.ts";
 import { Applier } from "./applier.ts";
@@ -87,7 +87,7 @@ export interface DriverDeps extends NodeDeps {
   readonly options: RaftOptions;
   readonly settings: NodeSettings;
   /** Initial position of the state machine. */
-  readonly mark: SnapshotMark;
+  readonly snapshotMetadata: SnapshotMetadata;
   readonly leadershipChanged: (leadership: Leadership) => void;
   /** Called once on a fatal error: a bug or a storage failure. */
   readonly failed: (error: unknown) => void;
@@ -148,7 +148,7 @@ export class Driver {
     const { pending } = this;
     this.applier = new Applier(
       { machine, commands, pending, clock, log, defer, sliceMs: settings.applySliceMs, failed, drained },
-      deps.mark,
+      deps.snapshotMetadata,
     );
     this.snapshotter = new Snapshotter({
       ...deps,
@@ -208,15 +208,15 @@ export class Driver {
   }
 
   /**
-   * Installs a user snapshot stored under `mark`. Returns false if the restore is no longer planned. Throws
+   * Installs a user snapshot stored under `snapshotMetadata`. Returns false if the restore is no longer planned. Throws
    * `DecodeError` without changing anything. Synchronous, because the next input could end the leadership.
    */
   completeRestore(
     proposalId: number,
-    user: { readonly mark: SnapshotMark; readonly state: Uint8Array },
+    user: { readonly snapshotMetadata: SnapshotMetadata; readonly state: Uint8Array },
   ): boolean {
     if (this.#isStopped || !this.#deps.core.isRestoring(proposalId)) return false;
-    this.applier.completeRestore(user.mark, user.state);
+    this.applier.completeRestore(user.snapshotMetadata, user.state);
     // Must precede the queued inputs, so that they are evaluated against the new log.
     this.#inputs.unshift({ kind: "restored", proposalId });
     this.#step();
@@ -354,10 +354,13 @@ export class Driver {
     if (!this.#isStopped) this.#commits.start();
   }
 
-  #install(mark: SnapshotMark | undefined): void {
-    if (mark === undefined) return;
-    const replace = this.snapshotter.received.take(mark);
-    this.applier.pushInstall(mark, must(replace, "the core must accept the snapshot that was just stored"));
+  #install(snapshotMetadata: SnapshotMetadata | undefined): void {
+    if (snapshotMetadata === undefined) return;
+    const replace = this.snapshotter.received.take(snapshotMetadata);
+    this.applier.pushInstall(
+      snapshotMetadata,
+      must(replace, "the core must accept the snapshot that was just stored"),
+    );
   }
 
   /** Records the leader's batch size and write latency. */

@@ -117,13 +117,13 @@ async function* twoPieces(state: Uint8Array): AsyncGenerator<Uint8Array> {
   yield state.subarray(3);
 }
 
-const whole = text('["a","b"]');
+const full = text('["a","b"]');
 test.each([
   { name: "that is no state", state: text("{garbage"), size: undefined },
-  { name: "that was cut short", state: whole.subarray(0, 5), size: undefined },
-  { name: "that ends before it should", state: whole, size: whole.length + 1 },
-  { name: "that is longer than announced", state: whole, size: whole.length - 2 },
-  { name: "that no buffer holds", state: whole, size: 2 ** 40 },
+  { name: "that was cut short", state: full.subarray(0, 5), size: undefined },
+  { name: "that ends before it should", state: full, size: full.length + 1 },
+  { name: "that is longer than announced", state: full, size: full.length - 2 },
+  { name: "that no buffer holds", state: full, size: 2 ** 40 },
 ])("a snapshot $name leaves the state as it was, and no trace on the disk", async ({ state, size }) => {
   await using victim = await new Victim().start();
   expect(await victim.install(90, state, size === undefined ? {} : { sizeBytes: size })).toMatchObject({
@@ -138,7 +138,7 @@ test.each([
 
 test("a valid snapshot replaces the state", async () => {
   await using victim = await new Victim().start();
-  expect(await victim.install(90, whole)).toMatchObject({ kind: "response", message: { success: true } });
+  expect(await victim.install(90, full)).toMatchObject({ kind: "response", message: { success: true } });
   await until(victim.cluster.clock, () => victim.member.machine.items.join() === "a,b", "it is installed");
   await victim.append({ previous: [90, 2], commands: ["c"], commit: 91 });
   await until(victim.cluster.clock, () => victim.member.machine.items.join() === "a,b,c", "it goes on");
@@ -153,8 +153,8 @@ test("a slow snapshot transfer is superseded by the next one", async () => {
     await gate.promise;
     while (true) yield text(" ");
   }
-  const slow = victim.install(80, whole, { sizeBytes: 1_000_000, chunks: drips() });
-  const next = victim.install(90, whole);
+  const slow = victim.install(80, full, { sizeBytes: 1_000_000, chunks: drips() });
+  const next = victim.install(90, full);
   gate.resolve();
   expect(await next).toMatchObject({ kind: "response", message: { success: true } });
   expect(await slow).toMatchObject({ kind: "response", message: { success: false } });

@@ -1,6 +1,6 @@
 /** Snapshots in memory: for `-dev`, tests and the simulator. */
 import type { Clock } from "../../lib/clock.ts";
-import type { SnapshotMark } from "../core/entry.ts";
+import type { SnapshotMetadata } from "../core/entry.ts";
 import type { Chunks, OpenSnapshot, SnapshotMeta, SnapshotStore } from "./snapshot-store.ts";
 
 const retainedMax = 2;
@@ -22,14 +22,18 @@ export class MemorySnapshotStore implements SnapshotStore {
     return Promise.resolve(this.#snapshots[0]?.meta);
   }
 
-  async write(mark: SnapshotMark, chunks: Chunks): Promise<SnapshotMeta> {
+  async write(snapshotMetadata: SnapshotMetadata, chunks: Chunks): Promise<SnapshotMeta> {
     const copies: Uint8Array[] = [];
     let sizeBytes = 0;
     for await (const chunk of chunks) {
       copies.push(chunk.slice());
       sizeBytes += chunk.length;
     }
-    const meta = { ...mark, id: `${mark.term}-${mark.index}-${this.#clock.wallMs()}`, sizeBytes };
+    const meta = {
+      ...snapshotMetadata,
+      id: `${snapshotMetadata.term}-${snapshotMetadata.index}-${this.#clock.wallMs()}`,
+      sizeBytes,
+    };
     this.#snapshots.unshift({ meta, chunks: copies });
     this.#snapshots.sort((a, b) => b.meta.term - a.meta.term || b.meta.index - a.meta.index);
     this.#snapshots.length = Math.min(this.#snapshots.length, retainedMax);

@@ -4,7 +4,7 @@ import { InFlightMap } from "../../lib/collections/in-flight-map.ts";
 import { LeadershipLostError } from "../../ports/consensus.ts";
 import type { LogIndex, Term } from "../../domain/log-index.ts";
 import type { Outcome } from "../core/effects.ts";
-import type { SnapshotMark } from "../core/entry.ts";
+import type { SnapshotMetadata } from "../core/entry.ts";
 import { refusalError } from "./refusal.ts";
 
 /** A proposal that waits for its result. */
@@ -19,7 +19,7 @@ export interface EntryWaiter {
 export type Settled =
   | { readonly kind: "proposed"; readonly firstIndex: LogIndex; readonly term: Term }
   | { readonly kind: "verified"; readonly readIndex: LogIndex }
-  | { readonly kind: "restorePlanned"; readonly mark: SnapshotMark }
+  | { readonly kind: "restorePlanned"; readonly snapshotMetadata: SnapshotMetadata }
   | { readonly kind: "transferred" };
 
 interface RequestWaiter {

@@ -264,13 +264,13 @@ describe("three servers", () => {
   test("leadership is transferred on request", async () => {
     await using cluster = new TestCluster(3);
     const leader = await cluster.start();
-    const heir = cluster.others(leader)[1]!;
-    await cluster.settled(leader.transferLeadership(heir.id));
-    await until(cluster.clock, () => heir.node!.status().role === "leader");
-    expect(await rejection(cluster.settled(heir.node!.transferLeadership("nobody")))).toThrow(
+    const successor = cluster.others(leader)[1]!;
+    await cluster.settled(leader.transferLeadership(successor.id));
+    await until(cluster.clock, () => successor.node!.status().role === "leader");
+    expect(await rejection(cluster.settled(successor.node!.transferLeadership("nobody")))).toThrow(
       "cannot find peer",
     );
-    await cluster.settled(heir.node!.barrier());
+    await cluster.settled(successor.node!.barrier());
   });
 
   test("servers join, are promoted and leave", async () => {
@@ -352,24 +352,24 @@ describe("three servers", () => {
     await using cluster = new TestCluster(3);
     const leader = await cluster.start();
     await cluster.settled(leader.propose(text("a")));
-    const own = cluster.member(leader);
+    const local = cluster.member(leader);
     const restoring = leader.restore(text('["x"]'));
     for (const other of cluster.others(leader)) cluster.network.cut(other.address);
     expect(await failureOf(cluster.settled(restoring))).toBeInstanceOf(LeadershipLostError);
     await until(cluster.clock, () => leader.status().role !== "leader", "it steps down");
-    expect((await own.snapshots.newest())?.index ?? 0).toBeLessThan(3);
+    expect((await local.snapshots.newest())?.index ?? 0).toBeLessThan(3);
   });
 
   test("proposals are refused while a restore is being stored, and succeed afterwards", async () => {
     await using cluster = new TestCluster(1);
     const leader = await cluster.start();
     await cluster.settled(leader.propose(text("a")));
-    const own = cluster.member(leader);
+    const local = cluster.member(leader);
     const gate = Promise.withResolvers<void>();
-    const write = own.snapshots.write.bind(own.snapshots);
-    own.snapshots.write = async (mark, chunks) => {
+    const write = local.snapshots.write.bind(local.snapshots);
+    local.snapshots.write = async (snapshotMetadata, chunks) => {
       await gate.promise;
-      return write(mark, chunks);
+      return write(snapshotMetadata, chunks);
     };
     const restoring = leader.restore(text('["x"]'));
     for (let turn = 0; turn < 10; turn += 1) await new Promise((resolve) => setImmediate(resolve));
@@ -378,18 +378,18 @@ describe("three servers", () => {
     gate.resolve();
     await cluster.settled(restoring);
     expect(await cluster.settled(leader.propose(text("c")))).toBe(2);
-    expect(own.machine.items).toEqual(["x", "c"]);
+    expect(local.machine.items).toEqual(["x", "c"]);
   });
 
   test("an archive that cannot be stored changes nothing", async () => {
     await using cluster = new TestCluster(1);
     const leader = await cluster.start();
     await cluster.settled(leader.propose(text("a")));
-    const own = cluster.member(leader);
-    own.snapshots.write = () => Promise.reject(new Error("disk full"));
+    const local = cluster.member(leader);
+    local.snapshots.write = () => Promise.reject(new Error("disk full"));
     expect(String(await failureOf(cluster.settled(leader.restore(text('["x"]')))))).toContain("disk full");
     expect(await cluster.settled(leader.propose(text("b")))).toBe(2);
-    expect(await own.snapshots.newest()).toBeUndefined();
+    expect(await local.snapshots.newest()).toBeUndefined();
   });
 
   test("a follower that restarts on an idle cluster catches up without a new entry", async () => {

@@ -19,7 +19,7 @@ import { logIndex, term, type LogIndex } from "../../domain/log-index.ts";
 import { isDamage, StorageError } from "../../lib/errors/storage-error.ts";
 import { RaftCore } from "../core/core.ts";
 import type { ConfigurationChange, Input, Leadership, Proposal } from "../core/effects.ts";
-import { entryType, serverId, type Configuration, type SnapshotMark } from "../core/entry.ts";
+import { entryType, serverId, type Configuration, type SnapshotMetadata } from "../core/entry.ts";
 import { checkOptions, type RaftOptions } from "../core/options.ts";
 import type { RaftStatus } from "../core/status.ts";
 import { chunkBytes, toChunks } from "./chunking.ts";
@@ -76,10 +76,15 @@ export class RaftNode implements Consensus {
   /** Taken before the store closes, because the core reads the last term from it. */
   #finalStatus: ReturnType<RaftCore["status"]> | undefined;
 
-  /** For `openRaftNode` only. `mark` is the state machine's position. */
+  /** For `openRaftNode` only. `snapshotMetadata` is the state machine's position. */
   constructor(
     deps: NodeDeps,
-    start: { core: RaftCore; commands: Commands; mark: SnapshotMark; options: RaftNodeOptions },
+    start: {
+      core: RaftCore;
+      commands: Commands;
+      snapshotMetadata: SnapshotMetadata;
+      options: RaftNodeOptions;
+    },
   ) {
     this.#deps = deps;
     this.#core = start.core;
@@ -92,7 +97,7 @@ export class RaftNode implements Consensus {
       commands: start.commands,
       options: start.options.raft,
       settings: this.#settings,
-      mark: start.mark,
+      snapshotMetadata: start.snapshotMetadata,
       leadershipChanged: (leadership) => this.#leadershipChanged(leadership),
       failed: (error) => {
         this.#report(false, this.#term);
@@ -173,10 +178,10 @@ export class RaftNode implements Consensus {
 
   onLeadership(listener: (leading: boolean, term: number) => void): Disposable {
     // Wrap it, so that one function can hold two independent subscriptions.
-    const own = (leading: boolean, newTerm: number): void => listener(leading, newTerm);
-    this.#listeners.add(own);
-    own(this.#leading, this.#term);
-    return { [Symbol.dispose]: () => this.#listeners.delete(own) };
+    const wrapper = (leading: boolean, newTerm: number): void => listener(leading, newTerm);
+    this.#listeners.add(wrapper);
+    wrapper(this.#leading, this.#term);
+    return { [Symbol.dispose]: () => this.#listeners.delete(wrapper) };
   }
 
   /** Adds a voter or nonvoter, promotes, or moves to a new address; `voter: false` never demotes. */
@@ -232,15 +237,15 @@ export class RaftNode implements Consensus {
   async restore(state: Uint8Array, lastIndex = 0): Promise<void> {
     // Apply all acknowledged writes before replacing the state.
     await this.verifyLeader();
-    const { proposalId, mark } = await this.#planRestore(logIndex(lastIndex));
+    const { proposalId, snapshotMetadata } = await this.#planRestore(logIndex(lastIndex));
     const { snapshotter } = this.#driver;
     let committed: Promise<unknown>;
     try {
-      await snapshotter.storeUser(mark, state);
-      committed = this.#completeRestore(proposalId, { mark, state });
+      await snapshotter.storeUser(snapshotMetadata, state);
+      committed = this.#completeRestore(proposalId, { snapshotMetadata, state });
     } catch (error) {
       this.#driver.input({ kind: "restoreFailed", proposalId });
-      await snapshotter.removeUser(mark);
+      await snapshotter.removeUser(snapshotMetadata);
       throw error;
     }
     await committed;
@@ -282,13 +287,16 @@ export class RaftNode implements Consensus {
     return toChunks(data, { opNum }).map((piece) => ({ type: entryType.command, ...piece }));
   }
 
-  #planRestore(index: LogIndex): Promise<{ readonly proposalId: number; readonly mark: SnapshotMark }> {
+  #planRestore(
+    index: LogIndex,
+  ): Promise<{ readonly proposalId: number; readonly snapshotMetadata: SnapshotMetadata }> {
     const driver = this.#driver;
     if (driver.isStopped) return Promise.reject(new RaftShutdownError());
     return new Promise((resolve, reject) => {
       const proposalId = driver.pending.request({
         resolve: (settled) => {
-          if (settled.kind === "restorePlanned") resolve({ proposalId, mark: settled.mark });
+          if (settled.kind === "restorePlanned")
+            resolve({ proposalId, snapshotMetadata: settled.snapshotMetadata });
         },
         reject,
       });
@@ -299,7 +307,7 @@ export class RaftNode implements Consensus {
   /** Installs the snapshot and settles with the no-op after it. Throws without changing anything if that fails. */
   #completeRestore(
     proposalId: number,
-    user: { readonly mark: SnapshotMark; readonly state: Uint8Array },
+    user: { readonly snapshotMetadata: SnapshotMetadata; readonly state: Uint8Array },
   ): Promise<unknown> {
     const { pending } = this.#driver;
     const { promise, waiter } = entryPromise();
@@ -372,7 +380,7 @@ export async function openRaftNode(deps: NodeDeps, options: RaftNodeOptions): Pr
   if (problems.length > 0) throw new RaftDataError(`raft options: ${problems.join("; ")}`);
   const { store, clock, machine } = deps;
   const prepared = await prepareNewest(deps, machine);
-  const snapshot = prepared?.mark;
+  const snapshot = prepared?.snapshotMetadata;
   const commands = new Commands(machine);
   const core = new RaftCore({
     id: serverId(options.id),
@@ -390,8 +398,8 @@ export async function openRaftNode(deps: NodeDeps, options: RaftNodeOptions): Pr
   });
   // Only now, since the core has read the whole log: damage must leave the state machine empty.
   prepared?.install();
-  const mark = snapshot ?? emptyMark;
-  const node = new RaftNode(deps, { core, commands, mark, options });
+  const snapshotMetadata = snapshot ?? emptySnapshotMetadata;
+  const node = new RaftNode(deps, { core, commands, snapshotMetadata, options });
   node.start();
   if (options.damage !== undefined) deps.metrics.count("raft.storage.damage");
   const { term: storedTerm, repair } = store.hardState;
@@ -401,7 +409,7 @@ export async function openRaftNode(deps: NodeDeps, options: RaftNodeOptions): Pr
   return node;
 }
 
-const emptyMark: SnapshotMark = {
+const emptySnapshotMetadata: SnapshotMetadata = {
   index: logIndex(0),
   term: term(0),
   configuration: { servers: [] },

@@ -150,7 +150,7 @@ test.each([
   const machine = new ListMachine();
   const prepared = await prepareNewest({ store, snapshots }, machine);
   prepared?.install();
-  expect(prepared?.mark).toMatchObject({
+  expect(prepared?.snapshotMetadata).toMatchObject({
     index,
     term: snapshotTerm,
     configuration: configurationOf(id),
@@ -245,7 +245,11 @@ describe("on disk", () => {
         const machine = new ListMachine();
         const prepared = await prepareNewest(after, machine);
         prepared?.install();
-        expect(prepared?.mark).toMatchObject({ index: 3, term: 2, configurationIndex: 1 } as never);
+        expect(prepared?.snapshotMetadata).toMatchObject({
+          index: 3,
+          term: 2,
+          configurationIndex: 1,
+        } as never);
         expect(machine.items, round).toEqual(["a", "b", "c"]);
         expect([Number(after.store.firstIndex), Number(after.store.lastIndex)]).toEqual([4, 3]);
         expect(after.store.hardState).toEqual({ term: 2, votedFor: "h:1" } as never);

@@ -81,12 +81,12 @@ function checkOwnEntry(
   { ownId, ownAddress, log }: Pick<RecoveryDeps, "log"> & OwnIdentity,
   { servers }: Configuration,
 ): void {
-  const own = servers.find(({ id }) => id === ownId);
-  if (own !== undefined) {
+  const self = servers.find(({ id }) => id === ownId);
+  if (self !== undefined) {
     // No error: a host name may lead to the same listener.
-    if (own.address !== ownAddress)
+    if (self.address !== ownAddress)
       log.warn("peers.json gives this server an address other than the one it advertises", {
-        address: own.address,
+        address: self.address,
         advertised: ownAddress,
       });
     return;
@@ -110,7 +110,7 @@ export async function recoverCluster(deps: RecoveryDeps, configuration: Configur
     );
   const prepared = await prepareNewest(deps, machine);
   prepared?.install();
-  const snapshot = prepared?.mark;
+  const snapshot = prepared?.snapshotMetadata;
   if (snapshot === undefined && store.lastIndex === 0 && store.hardState.term === 0)
     throw new RaftDataError(
       "recovery failed: refused to recover cluster with no initial state, this is probably an operator error. " +
@@ -137,7 +137,7 @@ export async function recoverCluster(deps: RecoveryDeps, configuration: Configur
 export async function replayAll(deps: Pick<RecoveryDeps, "store" | "snapshots" | "machine">): Promise<void> {
   const prepared = await prepareNewest(deps, deps.machine);
   prepared?.install();
-  const snapshot = prepared?.mark;
+  const snapshot = prepared?.snapshotMetadata;
   if (continuesSnapshot(deps.store, snapshot))
     applyAll(deps, snapshot ?? { index: logIndex(0), term: term(0) });
 }
@@ -166,6 +166,6 @@ function applyOne(machine: StateMachine, assembler: ChunkAssembler, entry: Entry
     machine.apply(entry.index, entry.data);
     return;
   }
-  const whole = assembler.add(entry);
-  if (whole !== undefined) machine.apply(entry.index, whole.data);
+  const assembled = assembler.add(entry);
+  if (assembled !== undefined) machine.apply(entry.index, assembled.data);
 }

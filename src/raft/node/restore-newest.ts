@@ -1,13 +1,13 @@
 /** Restores a state machine from the latest snapshot. */
 import type { StateMachine } from "../../ports/consensus.ts";
-import type { SnapshotMark } from "../core/entry.ts";
+import type { SnapshotMetadata } from "../core/entry.ts";
 import { RaftDataError } from "./refusal.ts";
 import { readSnapshot } from "./snapshot-store.ts";
 import { newestUsable, type Stores } from "./stored-log.ts";
 
 /** A decoded snapshot that has not touched the state machine yet. */
 export interface PreparedSnapshot {
-  readonly mark: SnapshotMark;
+  readonly snapshotMetadata: SnapshotMetadata;
   install(): void;
 }
 
@@ -23,7 +23,10 @@ export async function prepareNewest(
   const state = await readSnapshot(snapshot);
   const { index, term, configuration, configurationIndex } = meta;
   try {
-    return { mark: { index, term, configuration, configurationIndex }, install: machine.prepare(state) };
+    return {
+      snapshotMetadata: { index, term, configuration, configurationIndex },
+      install: machine.prepare(state),
+    };
   } catch (error) {
     throw new RaftDataError(`snapshot ${meta.id} cannot be restored: ${String(error)}`, { cause: error });
   }

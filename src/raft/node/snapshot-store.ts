@@ -1,11 +1,11 @@
 /** Storage interface for state machine snapshots. */
 import type { LogIndex, Term } from "../../domain/log-index.ts";
 import { StorageError } from "../../lib/errors/storage-error.ts";
-import type { SnapshotMark } from "../core/entry.ts";
+import type { SnapshotMetadata } from "../core/entry.ts";
 import type { Integrity } from "./integrity.ts";
 
 /** Metadata of a stored snapshot. */
-export interface SnapshotMeta extends SnapshotMark {
+export interface SnapshotMeta extends SnapshotMetadata {
   /** `<term>-<index>-<milliseconds since 1970>`. */
   readonly id: string;
   readonly sizeBytes: number;
@@ -35,7 +35,7 @@ export interface SnapshotStore {
    * Resolves once the snapshot is durable and checksummed, and deletes the oldest. Rejects with `StorageError` or the
    * error from `chunks`, leaving nothing behind. `crc` is the checksum that the chunks must have.
    */
-  write(mark: SnapshotMark, chunks: Chunks, crc?: Uint8Array): Promise<SnapshotMeta>;
+  write(snapshotMetadata: SnapshotMetadata, chunks: Chunks, crc?: Uint8Array): Promise<SnapshotMeta>;
   /** Durably removes the snapshots with this last index and term, if any. */
   remove(end: { readonly index: LogIndex; readonly term: Term }): Promise<void>;
   /** Opens the snapshot with this last index and term; undefined if there is none. */

@@ -8,7 +8,7 @@ import type { Metrics } from "../../lib/metrics.ts";
 import type { Rng } from "../../lib/rng.ts";
 import { StorageError } from "../../lib/errors/storage-error.ts";
 import type { Input, ReceiveSnapshot } from "../core/effects.ts";
-import type { SnapshotEnd, SnapshotMark } from "../core/entry.ts";
+import type { SnapshotEnd, SnapshotMetadata } from "../core/entry.ts";
 import type { Applier } from "./applier.ts";
 import type { ViolationReporter } from "./violation-reporter.ts";
 import { checkedState, ReceivedStates } from "./received-state.ts";
@@ -86,36 +86,36 @@ export class Snapshotter {
     return this.#exclusively(async () => {
       const { applier, store, log, metrics, clock, input, snapshotIndex } = this.#deps;
       const startMs = clock.monotonicMs();
-      const { mark, chunks } = await applier.capture();
+      const { snapshotMetadata, chunks } = await applier.capture();
       const { appliedBytes } = applier;
-      if (mark.index === snapshotIndex()) {
-        await using present = await store.open(mark);
+      if (snapshotMetadata.index === snapshotIndex()) {
+        await using present = await store.open(snapshotMetadata);
         if (present !== undefined) return present.meta;
       }
-      log.info("starting snapshot up to", { index: mark.index });
-      const meta = await store.write(mark, chunks);
+      log.info("starting snapshot up to", { index: snapshotMetadata.index });
+      const meta = await store.write(snapshotMetadata, chunks);
       this.#last = { sizeBytes: meta.sizeBytes, appliedBytes };
       const tookMs = clock.monotonicMs() - startMs;
       metrics.timer("raft.snapshot.takeSnapshot", tookMs);
       log.info("snapshot complete up to", {
-        index: mark.index,
+        index: snapshotMetadata.index,
         bytes: meta.sizeBytes,
         ms: Math.round(tookMs),
       });
       // A newer snapshot may have been installed meanwhile. The core ignores an outdated one.
-      if (!this.#isStopped) input({ kind: "snapshotTaken", snapshot: markOf(meta) });
+      if (!this.#isStopped) input({ kind: "snapshotTaken", snapshot: metadataOf(meta) });
       return meta;
     });
   }
 
-  /** Stores a user snapshot under `mark`. */
-  storeUser(mark: SnapshotMark, state: Uint8Array): Promise<SnapshotMeta> {
-    return this.#exclusively(() => this.#deps.store.write(mark, pieces(state)));
+  /** Stores a user snapshot under `snapshotMetadata`. */
+  storeUser(snapshotMetadata: SnapshotMetadata, state: Uint8Array): Promise<SnapshotMeta> {
+    return this.#exclusively(() => this.#deps.store.write(snapshotMetadata, pieces(state)));
   }
 
   /** Undoes `storeUser`, so that a restart cannot load that snapshot. */
-  removeUser(mark: SnapshotMark): Promise<void> {
-    return this.#exclusively(() => this.#deps.store.remove(mark));
+  removeUser(snapshotMetadata: SnapshotMetadata): Promise<void> {
+    return this.#exclusively(() => this.#deps.store.remove(snapshotMetadata));
   }
 
   /** Removes a received snapshot that will not be used. */
@@ -133,7 +133,7 @@ export class Snapshotter {
     this.#receivedCount += 1;
     const number = this.#receivedCount;
     let replace: (() => void) | undefined;
-    const mark: SnapshotMark = {
+    const snapshotMetadata: SnapshotMetadata = {
       index: message.lastLogIndex,
       term: message.lastLogTerm,
       configuration: message.configuration,
@@ -145,11 +145,11 @@ export class Snapshotter {
       // A slow or endless transfer must not block a later leader's snapshot.
       const chunks = whileWanted(transfer.chunks, () => number === this.#receivedCount);
       const check = (state: Uint8Array): void => void (replace = machine.prepare(state));
-      return store.write(mark, checkedState(chunks, announced.sizeBytes, check), announced.crc);
+      return store.write(snapshotMetadata, checkedState(chunks, announced.sizeBytes, check), announced.crc);
     });
     written.then(
       () => {
-        this.received.add(mark, must(replace, "a stored snapshot must have been read"));
+        this.received.add(snapshotMetadata, must(replace, "a stored snapshot must have been read"));
         input({ kind: "snapshotReceived", inboundId, ok: true });
       },
       (error: unknown) => {
@@ -194,7 +194,7 @@ export class Snapshotter {
   }
 }
 
-function markOf(meta: SnapshotMeta): SnapshotMark {
+function metadataOf(meta: SnapshotMeta): SnapshotMetadata {
   const { index, term, configuration, configurationIndex } = meta;
   return { index, term, configuration, configurationIndex };
 }

@@ -30,7 +30,7 @@ export interface ViolationReporterDeps {
 export class ViolationReporter {
   readonly #deps: ViolationReporterDeps;
   /** Per peer: the time of the last log line and the number of lines suppressed since. */
-  readonly #lastLogged = new Map<string, { readonly atMs: number; unsaid: number }>();
+  readonly #lastLogged = new Map<string, { readonly atMs: number; suppressed: number }>();
   #lastEvictionMs = -Infinity;
 
   constructor(deps: ViolationReporterDeps) {
@@ -46,13 +46,19 @@ export class ViolationReporter {
     const nowMs = clock.monotonicMs();
     const before = this.#lastLogged.get(from);
     if (before !== undefined && nowMs - before.atMs < logIntervalMs) {
-      before.unsaid += 1;
+      before.suppressed += 1;
       return;
     }
     if (before === undefined && this.#lastLogged.size >= peersMax && !this.#evictExpired(nowMs)) return;
-    this.#lastLogged.set(from, { atMs: nowMs, unsaid: 0 });
-    const unsaid = before?.unsaid === 0 ? undefined : before?.unsaid;
-    log.error("rejected an invalid message from a peer", { from, peer, message, problem, unsaid });
+    this.#lastLogged.set(from, { atMs: nowMs, suppressed: 0 });
+    const suppressed = before?.suppressed === 0 ? undefined : before?.suppressed;
+    log.error("rejected an invalid message from a peer", {
+      from,
+      peer,
+      message,
+      problem,
+      unsaid: suppressed,
+    });
   }
 
   /** Evicts expired peers, at most once per second. Returns true if that freed space. */

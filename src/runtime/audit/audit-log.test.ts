@@ -150,9 +150,9 @@ test("a best-effort sink admits requests while the file is unwritable, and logs 
   const where = join(folder, "moved");
   const path = join(where, "audit.json");
   const logged: string[] = [];
-  const note = (message: string, fields: object = {}): void =>
+  const record = (message: string, fields: object = {}): void =>
     void logged.push(`${message} ${JSON.stringify(fields)}`);
-  const log: Log = { ...silentLog, error: note, warn: note };
+  const log: Log = { ...silentLog, error: record, warn: record };
   let lost = 0;
   const metrics: Metrics = {
     ...noMetrics,

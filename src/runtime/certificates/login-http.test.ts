@@ -6,20 +6,20 @@ import { createLoginHttp } from "./login-http.ts";
 const get = (url: string) => ({ method: "GET", url, headers: {}, body: "" });
 
 test("uses the environment's proxy and does not follow redirects", async () => {
-  const asked: string[] = [];
+  const requests: string[] = [];
   using proxy = disposable(
     Bun.serve({
       port: 0,
       hostname: "127.0.0.1",
       fetch: ({ url }) => {
-        asked.push(url);
+        requests.push(url);
         return new Response("gone", { status: 302, headers: { Location: "http://other.test/" } });
       },
     }),
   );
   const http = createLoginHttp({ HTTP_PROXY: proxy.url });
   expect(await http(get("http://id.test/keys"), "")).toMatchObject({ status: 302, body: "gone" });
-  expect(asked).toEqual(["http://id.test/keys"]);
+  expect(requests).toEqual(["http://id.test/keys"]);
 });
 
 test("aborts an endless response", async () => {

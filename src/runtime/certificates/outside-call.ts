@@ -46,7 +46,7 @@ export async function transferOutside(
     new NetworkError(reason, { errno: "", address: undefined, cause });
   if (!/^https?:\/\/[^/?#]/iu.test(url) || !URL.canParse(url))
     throw fail(`invalid address ${JSON.stringify(url)}`);
-  const asked = {
+  const request = {
     method,
     url,
     headers: Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, [value]])),
@@ -56,7 +56,7 @@ export async function transferOutside(
   };
   using deadline = new Deadline(limits.timeoutMs, limits.signal ?? new AbortController().signal);
   try {
-    const answer = await exchange(asked, limits, deadline.signal);
+    const answer = await exchange(request, limits, deadline.signal);
     try {
       const chunks: Uint8Array[] = [];
       let length = 0;

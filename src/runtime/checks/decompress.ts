@@ -14,15 +14,15 @@ export async function* decompress(
   const chunks = body[Symbol.asyncIterator]();
   const first = await chunks.next();
   if (first.done === true) return;
-  async function* whole(): AsyncGenerator<Uint8Array> {
+  async function* allChunks(): AsyncGenerator<Uint8Array> {
     yield first.value as Uint8Array;
     yield* { [Symbol.asyncIterator]: () => chunks };
   }
   const decoder = decoderFor(coding, first.value[0] ?? 0);
-  if (decoder === undefined) return yield* whole();
+  if (decoder === undefined) return yield* allChunks();
   // A failure surfaces through the decoder.
   yield* pipeline(
-    Readable.from(whole(), { objectMode: false }),
+    Readable.from(allChunks(), { objectMode: false }),
     decoder,
     () => undefined,
   ) as AsyncIterable<Uint8Array>;

@@ -11,7 +11,7 @@ import { systemCheckIo } from "./io.ts";
 const never = new AbortController().signal;
 const folder = mkdtempSync(join(tmpdir(), "docker-check-"));
 const socketPath = join(folder, "docker.sock");
-const asked: string[] = [];
+const requests: string[] = [];
 let daemon: Server;
 
 async function bodyOf(request: IncomingMessage): Promise<string> {
@@ -30,7 +30,7 @@ function frame(stream: "stdout" | "stderr", text: string): Uint8Array {
 /** Fake daemon with the containers `web` (the exec ID holds the command's exit code), `paused` and `broken`. */
 async function answer(request: IncomingMessage): Promise<{ status: number; text: string | Uint8Array }> {
   const body = await bodyOf(request);
-  asked.push(`${request.method} ${request.url} ${body}`);
+  requests.push(`${request.method} ${request.url} ${body}`);
   const url = request.url ?? "";
   if (url === "/containers/web/exec") {
     const { Cmd } = JSON.parse(body) as { Cmd: readonly string[] };
@@ -82,9 +82,9 @@ describe("Docker checks", () => {
   });
 
   test("sends create, start and inspect requests in order", async () => {
-    asked.length = 0;
+    requests.length = 0;
     await poll("web", 0);
-    expect(asked).toEqual([
+    expect(requests).toEqual([
       'POST /containers/web/exec {"AttachStdin":false,"AttachStdout":true,"AttachStderr":true,"Tty":false,"Cmd":["exit","0"]}',
       'POST /exec/exec0/start {"Detach":false,"Tty":false}',
       "GET /exec/exec0/json ",

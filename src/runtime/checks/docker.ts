@@ -33,22 +33,26 @@ function dockerAddress(host: string): DockerAddress {
 
 /** Sends one request and captures the tail of the response. */
 export async function requestDocker(
-  asked: DockerRequest,
+  requested: DockerRequest,
   host: string,
   signal: AbortSignal,
 ): Promise<DockerReply> {
   const { target, basePath, shown } = dockerAddress(host);
-  using deadline = new Deadline(asked.timeoutMs, signal);
+  using deadline = new Deadline(requested.timeoutMs, signal);
   try {
     const socket =
       typeof target === "string"
         ? await dialUnix(target, deadline.signal)
         : await dial(target, deadline.signal);
     const name = typeof target === "string" ? "docker" : shown;
-    return await overSocket({ asked, path: basePath + asked.path, host: name }, socket, deadline.signal);
+    return await overSocket(
+      { asked: requested, path: basePath + requested.path, host: name },
+      socket,
+      deadline.signal,
+    );
   } catch (error) {
-    const verb = asked.method === "GET" ? "Get" : "Post";
-    const url = `http://${shown}${basePath}${asked.path}`;
+    const verb = requested.method === "GET" ? "Get" : "Post";
+    const url = `http://${shown}${basePath}${requested.path}`;
     const reason = deadline.isOver ? "context deadline exceeded" : networkErrorMessage(error, shown);
     throw new Error(`${verb} ${JSON.stringify(url)}: ${reason}`, { cause: error });
   }
@@ -61,12 +65,12 @@ interface SocketRequest {
 }
 
 function overSocket(
-  { asked, path, host }: SocketRequest,
+  { asked: requested, path, host }: SocketRequest,
   socket: Socket,
   signal: AbortSignal,
 ): Promise<DockerReply> {
   return new Promise((resolve, reject) => {
-    const body = asked.body === undefined ? undefined : JSON.stringify(asked.body);
+    const body = requested.body === undefined ? undefined : JSON.stringify(requested.body);
     const typed = { "Content-Type": "application/json", "Content-Length": Buffer.byteLength(body ?? "") };
     const headers = { Host: host, Connection: "close", ...(body === undefined ? {} : typed) };
     const giveUp = (): void => {
@@ -74,11 +78,11 @@ function overSocket(
       reject(new Error("the check was stopped"));
     };
     signal.addEventListener("abort", giveUp);
-    const sent = request({ method: asked.method, path, headers, createConnection: () => socket });
+    const sent = request({ method: requested.method, path, headers, createConnection: () => socket });
     sent.on("response", (answer) => {
-      const tail = new TailBuffer(asked.outputBytesMax);
+      const tail = new TailBuffer(requested.outputBytesMax);
       const output = new CommandOutput((bytes) => tail.write(bytes));
-      const isFramed = asked.framed === true && answer.statusCode === 200;
+      const isFramed = requested.framed === true && answer.statusCode === 200;
       answer.on("data", (chunk: Uint8Array) => (isFramed ? output.push(chunk) : tail.write(chunk)));
       const done = (): void => {
         socket.destroy();

@@ -22,18 +22,22 @@ function portOf(server: { address(): unknown }): number {
   return (server.address() as AddressInfo).port;
 }
 
-interface Asked {
+interface Received {
   readonly env?: Readonly<Record<string, string>>;
   readonly tls?: TlsMaterial;
 }
 /** Returns the response's status and body, or the error message. */
-async function ask(url: string, probe: Partial<HttpProbe> = {}, { env = {}, tls = material }: Asked = {}) {
+async function send(
+  url: string,
+  probe: Partial<HttpProbe> = {},
+  { env = {}, tls = material }: Received = {},
+) {
   const io = systemCheckIo({ env, tls: () => tls });
-  const usual = { method: "GET", headers: {}, body: "", timeoutMs: 10_000, followRedirects: true };
+  const defaults = { method: "GET", headers: {}, body: "", timeoutMs: 10_000, followRedirects: true };
   const tlsChoice = { tlsServerName: "", tlsSkipVerify: false };
   try {
     const { status, statusText, output } = await io.http(
-      { ...usual, ...tlsChoice, outputBytesMax: 4_096, ...probe, url },
+      { ...defaults, ...tlsChoice, outputBytesMax: 4_096, ...probe, url },
       never,
     );
     return `${status} ${statusText} ${new TextDecoder().decode(output.tail)}`;
@@ -76,7 +80,7 @@ describe("over TLS", () => {
 
   test("verifies the certificate against the URL's host, not the Host header", async () => {
     const headers = { Host: ["other.test"] };
-    expect(await ask(`https://localhost:${portOf(server)}/`, { headers })).toBe(
+    expect(await send(`https://localhost:${portOf(server)}/`, { headers })).toBe(
       "200 OK other.test at localhost",
     );
   });
@@ -85,35 +89,35 @@ describe("over TLS", () => {
     const url = `https://127.0.0.1:${portOf(server)}/`;
     const host = `127.0.0.1:${portOf(server)}`;
     const wrong = `Get "${url}": tls: failed to verify certificate: x509: certificate is valid for localhost, web.test, not wrong.test`;
-    expect(await ask(url, { tlsServerName: "web.test" })).toBe(`200 OK ${host} at web.test`);
-    expect(await ask(url, {}, { tls: { ...material, serverName: "web.test" } })).toBe(
+    expect(await send(url, { tlsServerName: "web.test" })).toBe(`200 OK ${host} at web.test`);
+    expect(await send(url, {}, { tls: { ...material, serverName: "web.test" } })).toBe(
       `200 OK ${host} at web.test`,
     );
-    expect(await ask(url, {}, { tls: { ...material, serverName: "wrong.test" } })).toBe(wrong);
-    expect(await ask(url, {}, { tls: { ...material, nodeName: "web.test" } })).toBe(
+    expect(await send(url, {}, { tls: { ...material, serverName: "wrong.test" } })).toBe(wrong);
+    expect(await send(url, {}, { tls: { ...material, nodeName: "web.test" } })).toBe(
       `200 OK ${host} at web.test`,
     );
     const named = url.replace("127.0.0.1", "localhost");
-    expect(await ask(named, {}, { tls: { ...material, nodeName: "n1" } })).toStartWith("200 OK");
+    expect(await send(named, {}, { tls: { ...material, nodeName: "n1" } })).toStartWith("200 OK");
   });
 
   test("negotiates HTTP/2 with an HTTP/2-only service", async () => {
     const host = `localhost:${portOf(modern)}`;
-    expect(await ask(`https://${host}/a?b`, { headers: { "X-A": ["1"] } })).toBe(
+    expect(await send(`https://${host}/a?b`, { headers: { "X-A": ["1"] } })).toBe(
       `200 OK 2.0|GET|/a?b|${host}|1||`,
     );
     const posted = { method: "POST", body: "text", headers: { Host: ["web.test"], Connection: ["close"] } };
-    expect(await ask(`https://${host}/`, posted)).toBe("200 OK 2.0|POST|/|web.test||4|text");
-    expect(await ask(`https://${host}/away`)).toBe(`200 OK 2.0|GET|/?here|${host}|||`);
+    expect(await send(`https://${host}/`, posted)).toBe("200 OK 2.0|POST|/|web.test||4|text");
+    expect(await send(`https://${host}/away`)).toBe(`200 OK 2.0|GET|/?here|${host}|||`);
   });
 
   test("HTTP/2 carries UTF-8 and many headers, and its timeout covers the body", async () => {
     const host = `localhost:${portOf(modern)}`;
-    expect(await ask(`https://${host}/accent`, { headers: { "X-A": ["测"] } })).toBe(
+    expect(await send(`https://${host}/accent`, { headers: { "X-A": ["测"] } })).toBe(
       `200 OK 2.0|GET|/%C3%A9|${host}|${utf8ByteString("测")}||`,
     );
-    expect(await ask(`https://${host}/large`)).toStartWith("200 OK");
-    expect(await ask(`https://${host}/hang`, { timeoutMs: 200 })).toContain("context deadline exceeded");
+    expect(await send(`https://${host}/large`)).toStartWith("200 OK");
+    expect(await send(`https://${host}/hang`, { timeoutMs: 200 })).toContain("context deadline exceeded");
   });
 });
 
@@ -123,14 +127,14 @@ describe("through a proxy of the environment", () => {
   let proxy: Server;
   beforeAll(async () => {
     target = await listening(createHttps({ ...leaf }, (_request, response) => response.end("behind")));
-    const note = ({ method, url, headers }: IncomingMessage): void =>
+    const record = ({ method, url, headers }: IncomingMessage): void =>
       void seen.push([method, url, headers.host, headers["proxy-authorization"]].join(" "));
     proxy = createServer((request, response) => {
-      note(request);
+      record(request);
       response.end("for the service");
     });
     proxy.on("connect", (request: IncomingMessage, socket) => {
-      note(request);
+      record(request);
       if (request.url !== "web.test:443") {
         socket.end("HTTP/1.1 403 Not For You\r\n\r\n");
         return;
@@ -153,9 +157,9 @@ describe("through a proxy of the environment", () => {
   test("forwards HTTP and tunnels HTTPS", async () => {
     seen.length = 0;
     const env = { HTTP_PROXY: `http://u:p@127.0.0.1:${portOf(proxy)}`, HTTPS_PROXY: "" };
-    expect(await ask("http://web.test:81/a?b", {}, { env })).toBe("200 OK for the service");
+    expect(await send("http://web.test:81/a?b", {}, { env })).toBe("200 OK for the service");
     const secureEnv = { HTTPS_PROXY: `127.0.0.1:${portOf(proxy)}` };
-    expect(await ask("https://web.test/", {}, { env: secureEnv })).toBe("200 OK behind");
+    expect(await send("https://web.test/", {}, { env: secureEnv })).toBe("200 OK behind");
     expect(seen).toEqual([
       "GET http://web.test:81/a?b web.test:81 Basic dTpw",
       "CONNECT web.test:443 web.test:443 ",
@@ -164,7 +168,7 @@ describe("through a proxy of the environment", () => {
 
   test("reports the proxy's refusal", async () => {
     const env = { HTTPS_PROXY: `127.0.0.1:${portOf(proxy)}` };
-    expect(await ask("https://other.test/", {}, { env })).toBe('Get "https://other.test/": Not For You');
+    expect(await send("https://other.test/", {}, { env })).toBe('Get "https://other.test/": Not For You');
   });
 });
 
@@ -173,7 +177,7 @@ test("sends the URL's password and redacts it in errors", async () => {
     createServer(({ headers }, response) => response.end(headers.authorization)),
   );
   const url = `http://user:secret@127.0.0.1:${portOf(server)}/`;
-  expect(await ask(url)).toBe(`200 OK Basic ${btoa("user:secret")}`);
+  expect(await send(url)).toBe(`200 OK Basic ${btoa("user:secret")}`);
   await new Promise((resolve) => server.close(resolve));
-  expect(await ask(url)).toStartWith(`Get "http://user:***@127.0.0.1:`);
+  expect(await send(url)).toStartWith(`Get "http://user:***@127.0.0.1:`);
 });

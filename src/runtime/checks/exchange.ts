@@ -30,14 +30,14 @@ export type ExchangeRequest = Omit<HttpProbe, "timeoutMs" | "followRedirects" | 
 
 /** Resolves with the head of the response. `signal` closes the connection at any stage. */
 export async function exchange(
-  asked: ExchangeRequest,
+  requested: ExchangeRequest,
   { tls, env, proxy: fixedProxy = "", socketPath = "" }: HttpEnvironment,
   signal: AbortSignal,
 ): Promise<HttpProbeResponse> {
-  const url = requestUrl(asked.url);
-  const request = buildRequest(asked, url);
+  const url = requestUrl(requested.url);
+  const request = buildRequest(requested, url);
   if (socketPath !== "") return sendHttp1(request, await dialUnix(socketPath, signal));
-  const target = { ...targetOf(url), isAllowed: asked.isAllowed };
+  const target = { ...targetOf(url), isAllowed: requested.isAllowed };
   const proxy =
     fixedProxy === ""
       ? proxyOf({ protocol: `${url.scheme}:`, hostname: target.host, port: url.port }, env)
@@ -52,11 +52,11 @@ export async function exchange(
   try {
     if (forwarder !== undefined) {
       const fields = [...request.fields, ...Object.entries(proxyAuthorization(forwarder))];
-      const whole = `http://${authorityOf(url)}${request.target}`;
-      return await sendHttp1({ ...request, target: whole, fields }, socket);
+      const absoluteUrl = `http://${authorityOf(url)}${request.target}`;
+      return await sendHttp1({ ...request, target: absoluteUrl, fields }, socket);
     }
     if (url.scheme === "http") return await sendHttp1(request, socket);
-    const choice = { serverName: asked.tlsServerName, skipVerify: asked.tlsSkipVerify };
+    const choice = { serverName: requested.tlsServerName, skipVerify: requested.tlsSkipVerify };
     const protocols = ["h2", "http/1.1"];
     const secured = await startTls(socket, { material: tls, choice, host: target.host, protocols }, signal);
     socket = secured.socket;

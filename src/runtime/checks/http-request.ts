@@ -42,18 +42,18 @@ const bodyMethods: ReadonlySet<string> = new Set(["POST", "PUT", "PATCH"]);
 
 /** Throws for a method or header that would break the request's syntax. Messages omit values, which may be secret. */
 export function buildRequest(
-  asked: Pick<HttpProbe, "method" | "headers"> & { readonly body: string | Uint8Array },
+  request: Pick<HttpProbe, "method" | "headers"> & { readonly body: string | Uint8Array },
   url: ClientUrl,
 ): HttpRequest {
-  if (!isToken(asked.method)) throw new Error(`net/http: invalid method ${quoteGo(asked.method)}`);
-  const method = asked.method.toUpperCase();
-  const given = Object.entries(asked.headers).flatMap(([name, values]) =>
+  if (!isToken(request.method)) throw new Error(`net/http: invalid method ${quoteGo(request.method)}`);
+  const method = request.method.toUpperCase();
+  const given = Object.entries(request.headers).flatMap(([name, values]) =>
     values.map((value) => headerField(name, value)),
   );
   const fields = given.filter(([name]) => !framingHeaders.has(name.toLowerCase()));
   if (url.userinfo !== undefined && fieldValue(given, "authorization") === undefined)
     fields.push(["Authorization", `Basic ${btoa(basicCredentials(url.userinfo))}`]);
-  const body = Buffer.from(asked.body);
+  const body = Buffer.from(request.body);
   if (body.length > 0 || bodyMethods.has(method)) fields.push(["Content-Length", String(body.length)]);
   const authority = fieldValue(given, "host") || authorityOf(url);
   return { method, authority, target: (url.path || "/") + url.query, fields, body };

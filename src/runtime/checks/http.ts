@@ -38,7 +38,7 @@ interface Hop extends Pick<HttpProbe, "method" | "headers" | "body"> {
 /** Follows redirects and captures the tail of the body. The timeout covers all hops and the body. */
 export async function probeHttp(
   probe: HttpProbe,
-  surroundings: HttpEnvironment,
+  environment: HttpEnvironment,
   signal: AbortSignal,
 ): Promise<HttpProbeResult> {
   const origin = parseClientUrl(probe.url);
@@ -49,7 +49,7 @@ export async function probeHttp(
     for (let redirects = 0; ; redirects += 1) {
       answer = await exchange(
         { ...probe, ...hop, url: renderClientUrl(hop.url), headers: withReferer(hop) },
-        surroundings,
+        environment,
         deadline.signal,
       );
       const next = probe.followRedirects ? redirected(hop, answer, origin) : undefined;

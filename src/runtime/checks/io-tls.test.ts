@@ -48,7 +48,7 @@ describe("HTTPS and TCP+TLS", () => {
     wrongName.close();
   });
 
-  const ask = (io: typeof plain, port: number, choice: { skip?: boolean; name?: string } = {}) =>
+  const send = (io: typeof plain, port: number, choice: { skip?: boolean; name?: string } = {}) =>
     outcome(
       io
         .http(
@@ -83,16 +83,16 @@ describe("HTTPS and TCP+TLS", () => {
 
   test("rejects a certificate from an unknown CA unless verification is skipped", async () => {
     const port = portOf(server);
-    expect(await ask(plain, port)).toBe(`Get "https://127.0.0.1:${port}/": ${unknown}`);
-    expect(await ask(plain, port, { skip: true })).toBe(200);
+    expect(await send(plain, port)).toBe(`Get "https://127.0.0.1:${port}/": ${unknown}`);
+    expect(await send(plain, port, { skip: true })).toBe(200);
     expect(await dial(plain, port)).toBe(unknown);
     expect(await dial(plain, port, true)).toBe("ok");
   });
 
   test("trusts the agent's CA", async () => {
     const port = portOf(server);
-    expect(await ask(trusting, port)).toBe(200);
-    expect(await ask(trusting, port, { name: "web.test" })).toBe(200);
+    expect(await send(trusting, port)).toBe(200);
+    expect(await send(trusting, port, { name: "web.test" })).toBe(200);
     expect(await dial(trusting, port)).toBe("ok");
   });
 
@@ -104,7 +104,7 @@ describe("HTTPS and TCP+TLS", () => {
     const port = portOf(
       await listening(createHttps({ cert, key }, (_request, response) => response.end("up")).unref()),
     );
-    expect(await ask(systemCheckIo({ tls: () => ({ ca }) }), port, { name: "web.test" })).toBe(200);
+    expect(await send(systemCheckIo({ tls: () => ({ ca }) }), port, { name: "web.test" })).toBe(200);
     rmSync(folder, { recursive: true });
   });
 
@@ -112,13 +112,13 @@ describe("HTTPS and TCP+TLS", () => {
     const io = systemCheckIo({ tls: () => ({ ca: [other.authority.cert] }) });
     const port = portOf(wrongName);
     const prefix = `Get "https://127.0.0.1:${port}/": tls: failed to verify certificate: x509:`;
-    expect(await ask(io, port)).toBe(
+    expect(await send(io, port)).toBe(
       `${prefix} cannot validate certificate for 127.0.0.1 because it doesn't contain any IP SANs`,
     );
-    expect(await ask(io, port, { name: "web.test" })).toBe(
+    expect(await send(io, port, { name: "web.test" })).toBe(
       `${prefix} certificate is valid for other.test, not web.test`,
     );
-    expect(await ask(io, port, { name: "other.test" })).toBe(200);
+    expect(await send(io, port, { name: "other.test" })).toBe(200);
   });
 
   test("detects a server without TLS", async () => {

@@ -76,7 +76,7 @@ afterAll(() => {
 
 test("a SOCKS proxy carries HTTP and resolves the name", async () => {
   const io = systemCheckIo({ env: { HTTP_PROXY: `socks5://u:p@127.0.0.1:${portOf(socks)}` } });
-  const ask = async (url: string): Promise<string> => {
+  const send = async (url: string): Promise<string> => {
     const probe = { method: "GET", url, headers: {}, body: "", timeoutMs: 10_000, followRedirects: true };
     const more = { tlsServerName: "", tlsSkipVerify: false, outputBytesMax: 100 };
     try {
@@ -86,8 +86,8 @@ test("a SOCKS proxy carries HTTP and resolves the name", async () => {
     }
   };
   seen.length = 0;
-  expect(await ask("http://web.test/a")).toBe("/a behind");
-  expect(await ask("http://other.test:81/")).toBe(
+  expect(await send("http://web.test/a")).toBe("/a behind");
+  expect(await send("http://other.test:81/")).toBe(
     `Get "http://other.test:81/": socks connect tcp 127.0.0.1:${portOf(socks)}->other.test:81: connection not allowed by ruleset`,
   );
   expect(seen).toEqual(["u:p", "5 1 0 3 web.test:80", "u:p", "5 1 0 3 other.test:81"]);

@@ -181,6 +181,6 @@ test("flush resolves only after the output has left the process, even with a slo
   const child = spawn(process.execPath, ["-e", source], { stdio: ["ignore", "pipe", "pipe"] });
   // By the time stderr has data, the stdout pipe is full.
   const [stderrChunk] = (await once(child.stderr, "data")) as [Uint8Array];
-  const whole = await text(child.stdout);
-  expect([new TextDecoder().decode(stderrChunk), whole.length]).toEqual(["told", 2_000_000]);
+  const full = await text(child.stdout);
+  expect([new TextDecoder().decode(stderrChunk), full.length]).toEqual(["told", 2_000_000]);
 });

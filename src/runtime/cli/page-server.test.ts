@@ -5,13 +5,13 @@ import { servePages } from "./page-server.ts";
 const here = { host: "127.0.0.1", port: 0 };
 
 test("delivers a requested page even if the command exits immediately", async () => {
-  const asked = Promise.withResolvers<string>();
+  const request = Promise.withResolvers<string>();
   const server = await servePages(here, async (target) => {
-    asked.resolve(target);
+    request.resolve(target);
     return { status: 200, html: "<p>done" };
   });
   const reply = fetch(`http://127.0.0.1:${server.port}/oidc/callback?code=a%20b`);
-  expect(await asked.promise).toBe("/oidc/callback?code=a%20b");
+  expect(await request.promise).toBe("/oidc/callback?code=a%20b");
   await server[Symbol.asyncDispose]();
   const { status, headers } = await reply;
   expect({ status, type: headers.get("content-type"), body: await (await reply).text() }).toEqual({

@@ -38,7 +38,7 @@ interface PiggybackedRecord {
 export function encodeRecord(record: JournalRecord, page: Buffer): Buffer {
   const json = JSON.stringify(record);
   const length = lineLength(json);
-  const bytes = (length <= pageBytes ? page : Buffer.allocUnsafe(inWholePages(length))).fill(0x20);
+  const bytes = (length <= pageBytes ? page : Buffer.allocUnsafe(roundUpToPages(length))).fill(0x20);
   writeLine(json, bytes);
   return bytes;
 }
@@ -51,7 +51,7 @@ export function decodeRecord(
   const json = intactJson(content, at);
   // Client text in a stale record may have a valid checksum, but its quotes are escaped.
   if (json?.toString("latin1", 0, recordStart.length) !== recordStart) return undefined;
-  const end = at + inWholePages(sumLength + json.length + 2);
+  const end = at + roundUpToPages(sumLength + json.length + 2);
   return { record: JSON.parse(json.toString()) as JournalRecord, end };
 }
 
@@ -94,6 +94,6 @@ function checksum(bytes: Uint8Array): string {
   return crc32(bytes).toString(16).padStart(sumLength, "0");
 }
 
-function inWholePages(bytes: number): number {
+function roundUpToPages(bytes: number): number {
   return Math.ceil(bytes / pageBytes) * pageBytes;
 }

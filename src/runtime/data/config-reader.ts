@@ -4,7 +4,7 @@ import { goReason } from "./go-file-errors.ts";
 
 /** Reads configuration from disk. Relative paths resolve against the working directory. */
 export const fileConfigReader: ConfigReader = {
-  look: (path): ConfigPath => {
+  stat: (path): ConfigPath => {
     try {
       if (statSync(path).isDirectory()) return { kind: "directory", names: readdirSync(path) };
       accessSync(path, constants.R_OK);

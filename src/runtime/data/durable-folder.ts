@@ -22,7 +22,7 @@ export const tempSuffix = ".tmp";
 const sparesMax = 64;
 
 /** Time for which the directory stays open after a sync. */
-const keptOpenMs = 1_000;
+const idleCloseMs = 1_000;
 
 export class DurableDirectory {
   readonly #folder: string;
@@ -85,7 +85,7 @@ export class DurableDirectory {
     try {
       await syncAll(handle.fd);
     } finally {
-      this.#closeTimer = setTimeout(() => this.#close(), keptOpenMs).unref();
+      this.#closeTimer = setTimeout(() => this.#close(), idleCloseMs).unref();
     }
   }
 

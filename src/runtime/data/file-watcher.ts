@@ -19,9 +19,9 @@ export function watchFiles(
 ): Disposable {
   let seen = fingerprint(paths);
   let settling: Disposable | undefined;
-  let looking: Disposable | undefined;
+  let timer: Disposable | undefined;
   let isOver = false;
-  const look = (): void => {
+  const check = (): void => {
     settling = undefined;
     const now = fingerprint(paths);
     if (now === seen) return;
@@ -29,23 +29,23 @@ export function watchFiles(
     changed();
   };
   const stirred = (): void => {
-    if (!isOver) settling ??= clock.after(debounceMs, look);
+    if (!isOver) settling ??= clock.after(debounceMs, check);
   };
-  const lookAgain = (): void => {
-    looking = clock.after(pollIntervalMs, () => {
+  const scheduleCheck = (): void => {
+    timer = clock.after(pollIntervalMs, () => {
       stirred();
-      lookAgain();
+      scheduleCheck();
     });
   };
   const folders = new Set(paths.flatMap((path) => (isFolder(path) ? [path] : [dirname(path)])));
   const watchers = [...folders].flatMap((folder) => openWatcher(folder, stirred));
-  lookAgain();
+  scheduleCheck();
   return {
     [Symbol.dispose]: () => {
       isOver = true;
       for (const watcher of watchers) watcher.close();
       settling?.[Symbol.dispose]();
-      looking?.[Symbol.dispose]();
+      timer?.[Symbol.dispose]();
     },
   };
 }
@@ -77,7 +77,7 @@ function fingerprint(paths: readonly string[]): string {
       return [path];
     }
   });
-  const marks = files.map((file) => {
+  const stamps = files.map((file) => {
     try {
       const { ino, size, mtimeMs } = statSync(file);
       return [file, ino, size, mtimeMs];
@@ -85,5 +85,5 @@ function fingerprint(paths: readonly string[]): string {
       return [file];
     }
   });
-  return JSON.stringify(marks);
+  return JSON.stringify(stamps);
 }

@@ -133,12 +133,12 @@ export class GrpcEtcdChannel implements EtcdChannel {
     const headers = { ":method": "POST", ":path": path, "content-type": "application/grpc", te: "trailers" };
     const stream = session.request({ ...metadata, ...headers });
     let outcome: GrpcOutcome | undefined;
-    const note = (received: Readonly<Record<string, unknown>>): void => {
+    const onHeaders = (received: Readonly<Record<string, unknown>>): void => {
       this.#hasAnswered = true;
       outcome = grpcOutcome(received) ?? outcome;
     };
-    stream.on("response", note);
-    stream.on("trailers", note);
+    stream.on("response", onHeaders);
+    stream.on("trailers", onHeaders);
     // An error also closes the stream.
     stream.on("error", () => undefined);
     return {

@@ -1,16 +1,16 @@
 import { expect, test } from "bun:test";
 import { quotaCores } from "./cores.ts";
 
-const own = "/proc/self/cgroup";
+const local = "/proc/self/cgroup";
 
 test.each<[string, Record<string, string>, number]>([
   ["no cgroups", {}, Infinity],
-  ["v2 without a limit", { [own]: "0::/\n", "/sys/fs/cgroup/cpu.max": "max 100000\n" }, Infinity],
-  ["v2 in a container", { [own]: "0::/\n", "/sys/fs/cgroup/cpu.max": "150000 100000\n" }, 1.5],
+  ["v2 without a limit", { [local]: "0::/\n", "/sys/fs/cgroup/cpu.max": "max 100000\n" }, Infinity],
+  ["v2 in a container", { [local]: "0::/\n", "/sys/fs/cgroup/cpu.max": "150000 100000\n" }, 1.5],
   [
     "v2 with a lower limit on a parent",
     {
-      [own]: "0::/a/b\n",
+      [local]: "0::/a/b\n",
       "/sys/fs/cgroup/a/cpu.max": "200000 100000\n",
       "/sys/fs/cgroup/a/b/cpu.max": "400000 100000\n",
     },
@@ -19,7 +19,7 @@ test.each<[string, Record<string, string>, number]>([
   [
     "v1",
     {
-      [own]: "4:cpu,cpuacct:/x\n",
+      [local]: "4:cpu,cpuacct:/x\n",
       "/sys/fs/cgroup/cpu/cpu.cfs_quota_us": "300000\n",
       "/sys/fs/cgroup/cpu/cpu.cfs_period_us": "100000\n",
     },

@@ -98,7 +98,7 @@ function disk(): JsonObject {
   const { type, bsize, blocks, bfree, bavail, files, ffree } = statfsSync(diskPath);
   const [free, used] = [bavail * bsize, (blocks - bfree) * bsize];
   const inodesUsed = files - ffree;
-  const share = (part: number, whole: number): number => (whole === 0 ? 0 : (100 * part) / whole);
+  const share = (part: number, capacity: number): number => (capacity === 0 ? 0 : (100 * part) / capacity);
   return {
     path: diskPath,
     fstype: fileSystems[type] ?? "",

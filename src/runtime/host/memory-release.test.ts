@@ -3,16 +3,16 @@ import { describe, expect, test } from "bun:test";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { MemoryReleaseSchedule, releaseMemoryWhenIdle } from "./memory-release.ts";
 
-const lookMs = 5_000;
+const sweepMs = 5_000;
 const smallHeap = 20_000_000;
 
 /** Returns the step due after each five-second interval with the given CPU milliseconds. */
-function looks(cpuMs: readonly number[], heapBytes = smallHeap): readonly string[] {
+function samples(cpuMs: readonly number[], heapBytes = smallHeap): readonly string[] {
   const times = new MemoryReleaseSchedule(0, { cpuMs: 0, heapBytes });
   let used = 0;
   return cpuMs.map((more, index) => {
     used += more;
-    return times.look((index + 1) * lookMs, { cpuMs: used, heapBytes }) ?? "-";
+    return times.sample((index + 1) * sweepMs, { cpuMs: used, heapBytes }) ?? "-";
   });
 }
 
@@ -42,17 +42,17 @@ describe("an idle process releases memory", () => {
       due: ["-", "collect", "-", "-", "-", "shrink", "-"],
     },
   ])("$name", ({ cpuMs, due }) => {
-    expect(looks(cpuMs)).toEqual(due);
+    expect(samples(cpuMs)).toEqual(due);
   });
 
   test("but does not shrink a large heap", () => {
-    const due = looks(Array<number>(9).fill(quiet), 400_000_000);
+    const due = samples(Array<number>(9).fill(quiet), 400_000_000);
     expect(due).toEqual(["-", "collect", "-", "-", "-", "-", "-", "release", "-"]);
   });
 
   test("and releases pages again every ten minutes", () => {
-    const due = looks(Array<number>(250).fill(quiet));
-    expect(due.flatMap((step, look) => (step === "release" ? [(look + 1) * lookMs] : []))).toEqual([
+    const due = samples(Array<number>(250).fill(quiet));
+    expect(due.flatMap((step, sample) => (step === "release" ? [(sample + 1) * sweepMs] : []))).toEqual([
       40_000, 640_000, 1_240_000,
     ]);
   });

@@ -48,7 +48,7 @@ export class MemoryReleaseSchedule {
   }
 
   /** Records the usage and returns the step that is due. Call every few seconds. */
-  look(nowMs: number, { cpuMs, heapBytes }: Usage): MemoryReleaseStep | undefined {
+  sample(nowMs: number, { cpuMs, heapBytes }: Usage): MemoryReleaseStep | undefined {
     const sinceMs = nowMs - this.#last.nowMs;
     const isBusy = cpuMs - this.#last.cpuMs > quietShareMax * sinceMs;
     // CPU used by the previous step does not count as a burst.
@@ -79,12 +79,12 @@ export class MemoryReleaseSchedule {
 export function releaseMemoryWhenIdle(clock: Clock): Disposable {
   if (typeof Bun === "undefined") return { [Symbol.dispose]: () => undefined };
   const times = new MemoryReleaseSchedule(clock.monotonicMs(), usage());
-  const look = (): void => {
-    const step = times.look(clock.monotonicMs(), usage());
+  const sample = (): void => {
+    const step = times.sample(clock.monotonicMs(), usage());
     if (step !== undefined) runStep(step);
-    timer = clock.after(checkIntervalMs, look);
+    timer = clock.after(checkIntervalMs, sample);
   };
-  let timer = clock.after(checkIntervalMs, look);
+  let timer = clock.after(checkIntervalMs, sample);
   return { [Symbol.dispose]: () => timer[Symbol.dispose]() };
 }
 

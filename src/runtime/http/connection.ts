@@ -118,12 +118,12 @@ export class HttpConnection {
   }
 
   /** Drops a slow or idle client. Call once per sweep. */
-  look(rules: SweepRules): void {
+  sweep(rules: SweepRules): void {
     if (this.#isClosing) return;
     const body = this.#current?.content;
     const awaitsHead =
       this.#current === undefined && this.#input.length > 0 && !this.#socket.writableNeedDrain;
-    const problem = this.#watch.look({ body, awaitsHead, requestCount: this.#requestCount }, rules);
+    const problem = this.#watch.sweep({ body, awaitsHead, requestCount: this.#requestCount }, rules);
     if (problem === "idle") this.end();
     else if (problem === "slow head") this.#refuse(new HttpSyntaxError(408, "Request Timeout"));
     else if (problem === "slow body" && body !== undefined) {
@@ -253,7 +253,7 @@ export class HttpConnection {
   /** `sent` resolves to true if the whole response was written. */
   #awaitResponse(request: ConnectionRequest, sent: Promise<boolean>, keeps: boolean): void {
     sent.then(
-      (isWhole) => (isWhole ? this.#completeRequest(request, keeps) : this.#socket.destroy()),
+      (isComplete) => (isComplete ? this.#completeRequest(request, keeps) : this.#socket.destroy()),
       // The body source failed midway. Closing the connection is the only way to signal that.
       () => this.#socket.destroy(),
     );

@@ -21,7 +21,7 @@ export interface ConnectionLimits {
   readonly unreadMs?: number | undefined;
   readonly readTimeouts?: ReadTimeouts | undefined;
   /** Period of the built-in limits for slow and idle clients. Default: 1 minute. */
-  readonly lookMs?: number | undefined;
+  readonly sweepMs?: number | undefined;
 }
 
 export type HttpsOptions = Pick<ListenerHandshakeOptions, "tls" | "refused">;
@@ -35,7 +35,7 @@ interface ConnectionsDeps {
 export class HttpConnections {
   readonly #shared: ConnectionOptions;
   readonly #open = new Map<Socket, HttpConnection>();
-  readonly #looking: ReturnType<typeof setInterval>;
+  readonly #sweepTimer: ReturnType<typeof setInterval>;
   #handshakes: ListenerHandshakes | undefined;
   #closing: ReturnType<typeof Promise.withResolvers<void>> | undefined;
 
@@ -49,12 +49,12 @@ export class HttpConnections {
       joined: new ResponseBufferCache(),
       repeats: leaseWords && new RepeatCache(leaseWords),
     };
-    const sweep = sweepRules(limits.readTimeouts ?? {}, limits.lookMs ?? sweepIntervalMs);
-    this.#looking = setInterval(() => {
+    const sweep = sweepRules(limits.readTimeouts ?? {}, limits.sweepMs ?? sweepIntervalMs);
+    this.#sweepTimer = setInterval(() => {
       this.#shared.repeats?.clear();
-      for (const connection of this.#open.values()) connection.look(sweep);
+      for (const connection of this.#open.values()) connection.sweep(sweep);
     }, sweep.sweepMs);
-    this.#looking.unref();
+    this.#sweepTimer.unref();
   }
 
   get count(): number {
@@ -84,7 +84,7 @@ export class HttpConnections {
 
   /** Resolves when all connections are closed. */
   close(): Promise<void> {
-    clearInterval(this.#looking);
+    clearInterval(this.#sweepTimer);
     this.#closing ??= Promise.withResolvers();
     if (this.#open.size === 0) this.#closing.resolve();
     for (const connection of this.#open.values()) connection.end();

@@ -34,7 +34,7 @@ const app: App = async (request) => {
 async function port(options: ListenOptions = {}): Promise<number> {
   const refused = (reason: HttpRefusal): void => void refusals.push(reason);
   const where = { kind: "tcp", host: "127.0.0.1", port: 0 } as const;
-  const listener = await listenHttp(app, where, { refused, lookMs: 30, ...options });
+  const listener = await listenHttp(app, where, { refused, sweepMs: 30, ...options });
   listeners.push(listener);
   return listener.port;
 }
@@ -86,7 +86,7 @@ test.each([
 
 test("configured timeouts drop slow and idle clients, but no blocking query or stream", async () => {
   const readTimeouts = { readMs: 1, readHeaderMs: 1, idleMs: 1 };
-  const to = await port({ readTimeouts, unreadMs: 1, lookMs: 600_000 });
+  const to = await port({ readTimeouts, unreadMs: 1, sweepMs: 600_000 });
   const waiting = ["/blocking", "/stream"].map((path) =>
     exchange(to, head(path, "Connection: close\r\n\r\n")),
   );
@@ -122,7 +122,7 @@ test.each([
 });
 
 test("too many connections", async () => {
-  const to = await port({ connectionsPerClientMax: 1, lookMs: 60_000 });
+  const to = await port({ connectionsPerClientMax: 1, sweepMs: 60_000 });
   const first = connect(to, "127.0.0.1");
   first.write(head("/a", "\r\n"));
   await new Promise((resolve) => first.once("data", resolve));

@@ -108,7 +108,7 @@ async function listening(
 type Wanted = Partial<Party> & Pick<ConnectionOptions, "maxVersion" | "ciphers" | "ecdhCurve">;
 
 /** Returns the response, or "refused". */
-function ask({ listener }: TestListener, wanted: Wanted): Promise<string> {
+function send({ listener }: TestListener, wanted: Wanted): Promise<string> {
   const { promise, resolve } = Promise.withResolvers<string>();
   const socket = connect({
     host: "127.0.0.1",
@@ -132,9 +132,9 @@ describe("TLS settings", () => {
       read({ caFile: join(folder, "ours-ca.pem"), verifyIncoming: true }),
       reasons,
     );
-    expect(await ask(testListener, {})).toBe("refused");
-    expect(await ask(testListener, { cert: theirs.cert, key: theirs.key })).toBe("refused");
-    expect(await ask(testListener, { cert: ours.cert, key: ours.key })).toBe("hello");
+    expect(await send(testListener, {})).toBe("refused");
+    expect(await send(testListener, { cert: theirs.cert, key: theirs.key })).toBe("refused");
+    expect(await send(testListener, { cert: ours.cert, key: ours.key })).toBe("hello");
     await until("a refusal", () => reasons.length > 0);
     expect(reasons).toEqual([
       "tls: client didn't provide a certificate",
@@ -150,23 +150,23 @@ describe("TLS settings", () => {
   });
 
   test("enforces the minimum version", async () => {
-    expect(await ask(await listening(read()), { maxVersion: "TLSv1.2" })).toBe("hello");
+    expect(await send(await listening(read()), { maxVersion: "TLSv1.2" })).toBe("hello");
     const testListener = await listening(read({ minVersion: "TLSv1_3" }));
-    expect(await ask(testListener, { maxVersion: "TLSv1.2" })).toBe("refused");
-    expect(await ask(testListener, {})).toBe("hello");
+    expect(await send(testListener, { maxVersion: "TLSv1.2" })).toBe("refused");
+    expect(await send(testListener, {})).toBe("hello");
   });
 
   test("allows only the configured curves", async () => {
     const testListener = await listening(read({ ecdhCurves: ["P-384", "X25519MLKEM768"] }));
-    expect(await ask(testListener, { ecdhCurve: "X25519" })).toBe("refused");
-    expect(await ask(testListener, { ecdhCurve: "X25519MLKEM768" })).toBe("hello");
+    expect(await send(testListener, { ecdhCurve: "X25519" })).toBe("refused");
+    expect(await send(testListener, { ecdhCurve: "X25519MLKEM768" })).toBe("hello");
   });
 
   test("allows only the configured cipher suites", async () => {
     const testListener = await listening(read({ cipherSuites: ["TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384"] }));
     const with12 = { maxVersion: "TLSv1.2" } as const;
-    expect(await ask(testListener, { ...with12, ciphers: "ECDHE-ECDSA-AES128-GCM-SHA256" })).toBe("refused");
-    expect(await ask(testListener, { ...with12, ciphers: "ECDHE-ECDSA-AES256-GCM-SHA384" })).toBe("hello");
+    expect(await send(testListener, { ...with12, ciphers: "ECDHE-ECDSA-AES128-GCM-SHA256" })).toBe("refused");
+    expect(await send(testListener, { ...with12, ciphers: "ECDHE-ECDSA-AES256-GCM-SHA384" })).toBe("hello");
   });
 
   test.each(suites)("the runtime supports %s", (suite) => {
@@ -183,8 +183,8 @@ test("presents the new certificate after a reload, and keeps open connections", 
     certFile: join(folder, "theirs-cert.pem"),
     keyFile: join(folder, "theirs-key.pem"),
   });
-  expect(await ask(testListener, {})).toBe("refused");
-  expect(await ask(testListener, { ca: theirs.ca })).toBe("hello");
+  expect(await send(testListener, {})).toBe("refused");
+  expect(await send(testListener, { ca: theirs.ca })).toBe("hello");
   socket.write("GET / HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n");
   const [bytes] = (await once(socket, "data")) as [Uint8Array];
   expect(new TextDecoder().decode(bytes)).toEndWith("hello");
@@ -194,12 +194,12 @@ test("presents the new certificate after a reload, and keeps open connections", 
 test("refuses no client during certificate reloads", async () => {
   const testListener = await listening(read());
   const settings = [read({}, 60_000), read({ minVersion: "TLSv1_3" }, 60_000)] as const;
-  const asked = Array.from({ length: 60 }, async (_, turn) => {
+  const request = Array.from({ length: 60 }, async (_, turn) => {
     await new Promise((tick) => setTimeout(tick, turn));
     testListener.tls = settings[turn % 2 === 0 ? 0 : 1];
-    return ask(testListener, {});
+    return send(testListener, {});
   });
-  expect(new Set(await Promise.all(asked))).toEqual(new Set(["hello"]));
+  expect(new Set(await Promise.all(request))).toEqual(new Set(["hello"]));
 });
 
 describe("invalid settings", () => {
@@ -248,11 +248,11 @@ test("connections count from before the handshake until they are closed", async 
   const testListener = await listening(read(), [], { connectionsPerClientMax: 1 });
   const silent = connectPlain(testListener.listener.port, "127.0.0.1");
   await new Promise((resolve) => silent.once("connect", resolve));
-  expect(await ask(testListener, {})).toBe("refused");
+  expect(await send(testListener, {})).toBe("refused");
   silent.destroy();
   // Each connection needs the slot of the one before, whose close the listener sees slightly later.
   for (let count = 0; count < 3; count += 1)
-    while ((await ask(testListener, {})) !== "hello") await new Promise(setImmediate);
+    while ((await send(testListener, {})) !== "hello") await new Promise(setImmediate);
 });
 
 test("responds to plaintext HTTP with an explanation", async () => {

@@ -466,13 +466,13 @@ function timerOf(localPort: number, remotePort: number): string | undefined {
 }
 
 test.if(process.platform === "linux")("enables TCP keepalive on idle connections", async () => {
-  const own = await listening();
-  using one = await client(own);
+  const local = await listening();
+  using one = await client(local);
   one.socket.write(get("/a"));
   await one.until(/GET \/a/u);
   // The table may skip or repeat rows while other sockets change, and shows 01 until the response is acknowledged.
   let timer: string | undefined;
-  while ((timer = timerOf(own, one.socket.localPort ?? 0)) === undefined || timer === "01")
+  while ((timer = timerOf(local, one.socket.localPort ?? 0)) === undefined || timer === "01")
     await Bun.sleep(5);
   expect(timer).toBe("02");
 });

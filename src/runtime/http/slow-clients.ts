@@ -69,7 +69,7 @@ export class SlowClientDetector {
   #periodStartBytes = 0;
 
   /** Call once per sweep. */
-  look(progress: ConnectionProgress, rules: SweepRules): "slow head" | "slow body" | "idle" | undefined {
+  sweep(progress: ConnectionProgress, rules: SweepRules): "slow head" | "slow body" | "idle" | undefined {
     const { requestCount } = progress;
     const phase = phaseOf(progress);
     const receivedBytes = progress.body?.receivedBytes ?? 0;

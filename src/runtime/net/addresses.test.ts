@@ -11,7 +11,7 @@ const never = new AbortController().signal;
 const folder = mkdtempSync(join(tmpdir(), "host-addresses-"));
 let server: Socket;
 let sources: NameSources;
-const asked: string[] = [];
+const requests: string[] = [];
 
 /**
  * `moving` returns a new address each time, with a long TTL. `old` ignores AAAA queries, `mute` ignores all, and
@@ -21,11 +21,11 @@ beforeAll(async () => {
   server = createSocket("udp4").on("message", (bytes, from) => {
     const packet = decode(bytes);
     const { name = "", type } = packet.questions?.[0] ?? {};
-    asked.push(`${type} ${name}`);
+    requests.push(`${type} ${name}`);
     if (name.startsWith("mute") || (name === "old.test" && type === "AAAA")) return;
     const has = ["moving.test", "near.domain.test", "old.test"].includes(name);
     const answers: Answer[] =
-      has && type === "A" ? [{ name, type: "A", ttl: 600, data: `127.0.0.${asked.length}` }] : [];
+      has && type === "A" ? [{ name, type: "A", ttl: 600, data: `127.0.0.${requests.length}` }] : [];
     const code = name.startsWith("broken") ? 2 : has ? 0 : 3;
     const reply = { id: packet.id, type: "response" as const, flags: 0x180 | code };
     server.send(encode({ ...reply, questions: packet.questions ?? [], answers }), from.port, from.address);
@@ -49,10 +49,10 @@ test("resolves a name on every call, whatever its TTL", async () => {
 });
 
 test("returns IP addresses as is, and prefers the hosts file to DNS", async () => {
-  asked.length = 0;
+  requests.length = 0;
   expect(await hostAddresses("::1", never, sources)).toEqual(["::1"]);
   expect(await hostAddresses("both.test", never, sources)).toEqual(["127.0.0.9", "::1"]);
-  expect(asked).toEqual([]);
+  expect(requests).toEqual([]);
 });
 
 test("resolves short names with the search domains", async () => {

@@ -23,13 +23,13 @@ export interface NameSources {
   readonly servers?: readonly string[];
 }
 
-const usualSources: NameSources = { hostsFile: "/etc/hosts", resolvConf: "/etc/resolv.conf" };
+const systemSources: NameSources = { hostsFile: "/etc/hosts", resolvConf: "/etc/resolv.conf" };
 
 /** Returns at least one address, IPv4 first. Rejects with a Go-style error, also when `signal` aborts. */
 export async function hostAddresses(
   host: string,
   signal: AbortSignal,
-  sources = usualSources,
+  sources = systemSources,
 ): Promise<readonly string[]> {
   if (isIP(host) !== 0) return [host];
   // On other platforms these files are not authoritative, and the system resolver does not block.
@@ -39,7 +39,7 @@ export async function hostAddresses(
   let failure: unknown;
   for (const name of searchNames(host, await textOf(sources.resolvConf))) {
     if (signal.aborted) break;
-    const answer = await ask(name, sources, signal);
+    const answer = await send(name, sources, signal);
     if (answer.addresses.length > 0) return answer.addresses;
     failure ??= answer.failure;
   }
@@ -49,7 +49,7 @@ export async function hostAddresses(
 }
 
 /** Queries A and AAAA records for one name. `failure` is a server error, never NXDOMAIN. */
-async function ask(
+async function send(
   name: string,
   { servers }: NameSources,
   signal: AbortSignal,

@@ -26,10 +26,10 @@ const bytes = (value: string): Uint8Array => new TextEncoder().encode(value);
 /** Echoes each message in upper case. `stop` ends the call and `refuse` fails it. */
 async function echo(call: GrpcCall): Promise<void> {
   for await (const message of call.messages(1_000_000)) {
-    const said = text(message);
-    if (said === "refuse") return call.end(grpcStatus.failedPrecondition, "not here: ü", Uint8Array.of(1));
-    if (said === "stop") break;
-    await call.send(encodeGrpcMessage(bytes(said.toUpperCase())));
+    const output = text(message);
+    if (output === "refuse") return call.end(grpcStatus.failedPrecondition, "not here: ü", Uint8Array.of(1));
+    if (output === "stop") break;
+    await call.send(encodeGrpcMessage(bytes(output.toUpperCase())));
   }
   call.end(grpcStatus.ok, "");
 }
@@ -117,8 +117,8 @@ test("reports a refused connection", async () => {
   const serverTls = await startServer();
   await serverTls[Symbol.asyncDispose]();
   const { host, port } = serverTls.target.address;
-  const said = `dial tcp ${host}:${port}: connect: connection refused`;
-  expect(await rejection(lines.open(serverTls.target, "/a.B/C", 10_000))).toThrow(said);
+  const output = `dial tcp ${host}:${port}: connect: connection refused`;
+  expect(await rejection(lines.open(serverTls.target, "/a.B/C", 10_000))).toThrow(output);
 });
 
 test("rejects a server with the wrong name or CA", async () => {

@@ -44,13 +44,13 @@ class ClientStream implements GrpcClientStream {
       "content-type": "application/grpc",
       te: "trailers",
     });
-    const note = (headers: Readonly<Record<string, unknown>>): void => {
+    const onHeaders = (headers: Readonly<Record<string, unknown>>): void => {
       this.#outcome = grpcOutcome(headers) ?? this.#outcome;
     };
     const failed = (error: Error): void => void (this.#error ??= error);
     session.on("error", failed);
-    this.#stream.on("response", note);
-    this.#stream.on("trailers", note);
+    this.#stream.on("response", onHeaders);
+    this.#stream.on("trailers", onHeaders);
     this.#stream.on("error", failed);
   }
 

@@ -8,7 +8,7 @@ export interface GrpcKeepalive {
 /** Pings the peer periodically, and destroys the session if a ping times out. */
 export function keepAlive(session: Http2Session, { intervalMs, timeoutMs }: GrpcKeepalive): void {
   let late: NodeJS.Timeout | undefined;
-  const asking = setInterval(() => {
+  const pingTimer = setInterval(() => {
     if (late !== undefined || session.destroyed) return;
     late = setTimeout(() => session.destroy(), timeoutMs);
     session.ping(() => {
@@ -17,7 +17,7 @@ export function keepAlive(session: Http2Session, { intervalMs, timeoutMs }: Grpc
     });
   }, intervalMs);
   session.on("close", () => {
-    clearInterval(asking);
+    clearInterval(pingTimer);
     clearTimeout(late);
   });
 }

@@ -25,16 +25,16 @@ export function createGrpcServer(
   });
   server.on("stream", (stream, headers) => {
     // Server streams always have this type.
-    const own = stream as ServerHttp2Stream;
+    const http2Stream = stream as ServerHttp2Stream;
     const refusal = refusalOf(headers[":method"], headers["content-type"]);
     if (refusal !== undefined) {
-      own.on("error", () => undefined);
-      own.respond({ ":status": refusal }, { endStream: true });
+      http2Stream.on("error", () => undefined);
+      http2Stream.respond({ ":status": refusal }, { endStream: true });
       return;
     }
-    serve(toGrpcCall(own, headers)).catch((error: unknown) => {
+    serve(toGrpcCall(http2Stream, headers)).catch((error: unknown) => {
       log.error("a gRPC call failed unexpectedly", { error: String(error) });
-      own.close(constants.NGHTTP2_INTERNAL_ERROR);
+      http2Stream.close(constants.NGHTTP2_INTERNAL_ERROR);
     });
   });
   server.on("sessionError", (error) => log.debug("gRPC connection failed", { error: error.message }));

@@ -56,7 +56,7 @@ const append = (store: LogStore, count: number): Promise<void> =>
   store.commit({ changes: [change({ entries: entriesOf(store.lastIndex + 1, store.lastIndex + count) })] });
 
 const hardState = { term: term(4), votedFor: "a:8300" };
-const mark = {
+const snapshotMetadata = {
   index: logIndex(300),
   term: term(2),
   configuration: { servers: [{ id: serverId("a"), address: "a:8300", suffrage: "voter" as const }] },
@@ -78,7 +78,7 @@ beforeAll(async () => {
   for (let count = 0; count < 10; count += 1) await append(store, 4);
   const before = readFileSync(join(live, "log/log-end"));
   await store.commit({ changes: [change({ hardState })] });
-  snapshotId = (await (await openSnapshots(live)).write(mark, [state])).id;
+  snapshotId = (await (await openSnapshots(live)).write(snapshotMetadata, [state])).id;
   while (readFileSync(join(live, "log/log-end")).readDoubleLE(4) < 15) await Bun.sleep(1);
   expect(before.readDoubleLE(4)).toBeLessThan(15);
   cpSync(live, original, { recursive: true });
@@ -91,7 +91,7 @@ function copy(): { readonly raft: string } & Disposable {
   return { raft, [Symbol.dispose]: () => rmSync(raft, { recursive: true }) };
 }
 
-function expectWhole(store: LogStore, from: number, through: number): void {
+function expectIntact(store: LogStore, from: number, through: number): void {
   expect([store.hardState, store.firstIndex, store.lastIndex]).toEqual([
     hardState,
     logIndex(from),
@@ -144,7 +144,7 @@ describe("a stopped server's log", () => {
         for (const through of [640, 650]) {
           const store = await openLog(folder.raft);
           try {
-            expectWhole(store, 101, through);
+            expectIntact(store, 101, through);
             await append(store, 10);
           } finally {
             await store.close();
@@ -153,7 +153,7 @@ describe("a stopped server's log", () => {
       });
       if (damage !== undefined) expect(damage).toContain(file);
       if (file === "log-end") expect(damage).toBeUndefined();
-      const { entries } = salvageLog(join(folder.raft, "log"), mark, entryCodec);
+      const { entries } = salvageLog(join(folder.raft, "log"), snapshotMetadata, entryCodec);
       expect(Bun.deepEquals(entries, entriesOf(301, 300 + entries.length))).toBe(true);
       if (file !== "data.mdb") expect(entries.length).toBeGreaterThanOrEqual(300);
     }
@@ -195,10 +195,10 @@ describe("a running server's log", () => {
         if (damage !== undefined) expect(damage.message).toContain(file);
         await append(store, 5);
         const first = damage === undefined ? 101 : 621;
-        expectWhole(store, first, 650);
+        expectIntact(store, first, 650);
         await store.close();
         const again = await openLog(folder.raft);
-        expectWhole(again, first, 650);
+        expectIntact(again, first, 650);
         expect(await scrub(again.integrity)).toEqual([]);
         await again.close();
       }
@@ -214,7 +214,7 @@ describe("a running server's log", () => {
     await append(store, 5);
     await store.close();
     const again = await openLog(folder.raft);
-    expectWhole(again, 621, 645);
+    expectIntact(again, 621, 645);
     await again.close();
   });
 
@@ -227,7 +227,7 @@ describe("a running server's log", () => {
       await append(store, 5);
       await store.close();
       const again = await openLog(folder.raft);
-      expectWhole(again, 101, 645);
+      expectIntact(again, 101, 645);
       await again.close();
     },
   );
@@ -242,7 +242,7 @@ describe("a running server's log", () => {
       await damageOf(async () => {
         const again = await openLog(folder.raft);
         try {
-          expectWhole(again, 401, 640);
+          expectIntact(again, 401, 640);
         } finally {
           await again.close();
         }
@@ -263,13 +263,14 @@ test.each(casesOf(["meta.json", "state.bin"]))(
       const newest = await store.newest((damage) => skipped.push(damage));
       let read: Uint8Array | undefined;
       await damageOf(async () => {
-        await using snapshot = round % 2 === 0 || newest !== undefined ? await store.open(mark) : undefined;
+        await using snapshot =
+          round % 2 === 0 || newest !== undefined ? await store.open(snapshotMetadata) : undefined;
         if (snapshot !== undefined) read = await readSnapshot(snapshot);
       });
       await scrub(store.integrity);
       if (newest !== undefined) {
         // The damage changed nothing, or only the name of the checksum's field.
-        expect(newest).toMatchObject(mark);
+        expect(newest).toMatchObject(snapshotMetadata);
         expect(Buffer.compare(read!, state)).toBe(0);
       } else {
         expect(skipped[0]?.message).toContain(path);
@@ -283,7 +284,7 @@ test("a damaged snapshot withholds its last chunk, so that a receiver without ch
   using folder = copy();
   const path = join(folder.raft, "snapshots", snapshotId, "state.bin");
   writeFileSync(path, state.with(0, state[0]! ^ 1));
-  await using snapshot = await (await openSnapshots(folder.raft)).open(mark);
+  await using snapshot = await (await openSnapshots(folder.raft)).open(snapshotMetadata);
   let sent = 0;
   const damage = await damageOf(async () => {
     for await (const chunk of snapshot!.chunks) sent += chunk.length;
@@ -296,10 +297,10 @@ test("a snapshot that differs from its announced checksum is not stored", async 
   using folder = copy();
   const store = await openSnapshots(folder.raft);
   const { crc } = (await store.newest())!;
-  const later = { ...mark, index: logIndex(400) };
+  const later = { ...snapshotMetadata, index: logIndex(400) };
   expect(await rejection(store.write(later, [state.with(9, state[9]! ^ 1)], crc))).toThrow(
     "damaged in transit",
   );
-  expect((await store.newest())?.index).toBe(mark.index);
+  expect((await store.newest())?.index).toBe(snapshotMetadata.index);
   expect((await store.write(later, [state], crc)).index).toBe(later.index);
 });

@@ -184,7 +184,7 @@ export class Journal {
 export function openJournal(options: JournalOptions): OpenedJournal {
   const { walks, live, sequence, damage } = readJournal(options);
   if (damage !== undefined) throw damage;
-  for (const { place } of live) rewriteRecords(place);
+  for (const { place: position } of live) rewriteRecords(position);
   const [a, b] = walks;
   const active = live.at(-1) ?? a;
   const other = active === a ? b : a;
@@ -242,7 +242,7 @@ function walk(cursor: FileCursor, { nonce, movedThrough, codec }: JournalOptions
       if (head.sequence > movedThrough)
         commits.push({ sequence: head.sequence, commit: decodeRecord(record, head, codec) });
       cursor.last = head.sequence;
-      cursor.end += inWholeBlocks(head.length);
+      cursor.end += roundUpToBlocks(head.length);
     }
     const newest = newestSequenceFrom(file, cursor.end, nonce);
     const problem = `the record at byte ${cursor.end} cannot be read, but the later commit ${newest} is present`;
@@ -281,11 +281,11 @@ function* consecutiveRecords(file: JournalFile, nonce: Uint8Array): Generator<In
     if (found === undefined || (previous !== undefined && found.head.sequence !== previous + 1)) return;
     yield found;
     previous = found.head.sequence;
-    at += inWholeBlocks(found.head.length);
+    at += roundUpToBlocks(found.head.length);
   }
 }
 
-function inWholeBlocks(bytes: number): number {
+function roundUpToBlocks(bytes: number): number {
   return Math.ceil(bytes / blockBytes) * blockBytes;
 }
 

@@ -18,7 +18,7 @@ import { isDamage, type StorageError } from "../../lib/errors/storage-error.ts";
 import type { Entry, HardState, LogEnd } from "../../raft/core/entry.ts";
 import type { EntryCodec, LogCommit, LogIntegrity, LogStore } from "../../raft/node/log-store.ts";
 import { DiskFullBackoff } from "./disk-full-backoff.ts";
-import { markLagMs, type EndMark, type EndMarkWriter } from "./end-mark.ts";
+import { markLagMs, type EndMarker, type EndMarkWriter } from "./end-marker.ts";
 import { diskFullError, toDamage, toLogStoreError } from "./error.ts";
 import { journalNames, type JournalFiles } from "./journal-file.ts";
 import { toLoggedCommit } from "./journal-record.ts";
@@ -42,7 +42,7 @@ export interface JournaledLogStoreDeps {
   readonly files: JournalFiles;
   readonly nonce: Uint8Array;
   /** The mark that the last process left, if it is readable. */
-  readonly mark?: EndMark | undefined;
+  readonly mark?: EndMarker | undefined;
   readonly markWriter: EndMarkWriter;
   /** For tests: see `JournalOptions`. */
   readonly fullBytes?: number;

@@ -11,7 +11,7 @@ import type { EntryCodec, LogStore } from "../../raft/node/log-store.ts";
 import { DataDirError } from "../data/data-dir.ts";
 import { syncPathNow } from "../data/sync.ts";
 import { lockFile } from "./dir-lock.ts";
-import { EndMarkFile, readEndMark, type EndMark } from "./end-mark.ts";
+import { EndMarkFile, readEndMarker, type EndMarker } from "./end-marker.ts";
 import { toDamage, toLogStoreError } from "./error.ts";
 import { createJournalFiles, journalNames, openJournalFiles, type JournalFiles } from "./journal-file.ts";
 import { blockBytes, nonceBytes } from "./journal-record.ts";
@@ -60,8 +60,8 @@ export async function openLmdbLogStore(options: LmdbLogStoreOptions): Promise<Lo
 
 async function openOnDisk(options: LmdbLogStoreOptions, release: () => void): Promise<LogStore> {
   const { path } = options;
-  const mark = readEndMark(path);
-  const table = await openTable(options, mark);
+  const marker = readEndMarker(path);
+  const table = await openTable(options, marker);
   let files: JournalFiles | undefined;
   let markWriter: EndMarkFile | undefined;
   try {
@@ -78,7 +78,16 @@ async function openOnDisk(options: LmdbLogStoreOptions, release: () => void): Pr
       return openJournalFiles(path);
     };
     const { nonce } = table;
-    return openJournaledLogStore({ ...options, table, files, nonce, mark, markWriter, newFiles, release });
+    return openJournaledLogStore({
+      ...options,
+      table,
+      files,
+      nonce,
+      mark: marker,
+      markWriter,
+      newFiles,
+      release,
+    });
   } catch (error) {
     for (const file of files ?? []) file.close();
     await markWriter?.close();
@@ -87,14 +96,15 @@ async function openOnDisk(options: LmdbLogStoreOptions, release: () => void): Pr
   }
 }
 
-async function openTable(options: LmdbLogStoreOptions, mark: EndMark | undefined): Promise<LmdbLogTable> {
+async function openTable(options: LmdbLogStoreOptions, marker: EndMarker | undefined): Promise<LmdbLogTable> {
   const { path, log, initial = { term: term(0), votedFor: undefined } } = options;
   const tablePath = join(path, tableName);
   const file = sizeOf(tablePath) > 0 ? new TableFile(tablePath) : undefined;
-  if (file?.current !== undefined) return LmdbLogTable.adopt(file, file.current, mark?.fingerprint);
+  if (file?.current !== undefined) return LmdbLogTable.adopt(file, file.current, marker?.fingerprint);
   try {
     // Both are written only once the table has a nonce.
-    const wasUsed = mark !== undefined || journalNames.some((name) => sizeOf(join(path, name)) > blockBytes);
+    const wasUsed =
+      marker !== undefined || journalNames.some((name) => sizeOf(join(path, name)) > blockBytes);
     if (file?.state.nonce === undefined && wasUsed)
       throw toDamage(new DecodeError("it is missing or empty, but its journal has been used"), tablePath);
     const nonce = file?.state.nonce ?? new Uint8Array(randomBytes(nonceBytes));

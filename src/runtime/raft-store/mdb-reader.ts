@@ -128,9 +128,10 @@ export class MdbReader {
     const isOrdered = keys.every((key, slot) => key >= range.from && key < (keys[slot + 1] ?? range.below));
     if (!isOrdered) throw damagedPage(page.number);
     for (const [slot, at] of page.nodes.entries()) {
-      const own = { from: keys[slot] ?? range.from, below: keys[slot + 1] ?? range.below };
-      if (isLeaf && own.from >= from) yield { number: own.from, value: this.#valueReader(page, at) };
-      if (!isLeaf && own.below > from) yield* this.#descend(childAt(page, at, tree), own, from);
+      const childRange = { from: keys[slot] ?? range.from, below: keys[slot + 1] ?? range.below };
+      if (isLeaf && childRange.from >= from)
+        yield { number: childRange.from, value: this.#valueReader(page, at) };
+      if (!isLeaf && childRange.below > from) yield* this.#descend(childAt(page, at, tree), childRange, from);
     }
   }
 

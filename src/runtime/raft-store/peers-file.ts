@@ -11,7 +11,7 @@ import { syncPathNow } from "../data/sync.ts";
 /** The plan of `operator recover`, which accompanies a `peers.json`. */
 export const recoveryFileName = "recovery.json";
 
-const note = `
+const readme = `
 peers.json recovers a cluster that has permanently lost its quorum and cannot elect a
 leader. It does not exist in normal operation, and nothing else reads it.
 
@@ -70,7 +70,7 @@ export function openPeersFile(folder: string, log: Log): PeersFile & { readPlan(
   if (!existsSync(info)) {
     attempt("failed to write peers.info file", () => {
       mkdirSync(folder, { recursive: true, mode: 0o700 });
-      writeFileSync(info, note, { mode: 0o600 });
+      writeFileSync(info, readme, { mode: 0o600 });
       syncPathNow(folder);
     });
     if (existsSync(peers)) {

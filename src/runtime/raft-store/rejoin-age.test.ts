@@ -92,8 +92,8 @@ test("honors a timestamp written by hand or by Consul", () => {
   using folder = temporary();
   const machine = new Machine();
   recordLastSeen(folder.path, { clock: machine, log: silentLog, boot: machine.boot })[Symbol.dispose]();
-  const note = JSON.parse(readFileSync(folder.file, "utf8")) as object;
-  writeFileSync(folder.file, JSON.stringify({ ...note, last_seen_unix: 1_000_000_000 }));
+  const metadata = JSON.parse(readFileSync(folder.file, "utf8")) as object;
+  writeFileSync(folder.file, JSON.stringify({ ...metadata, last_seen_unix: 1_000_000_000 }));
   expect(() => machine.check(folder.path)).toThrow("it was last seen at 2001-09-09T01:46:40.000Z");
   writeFileSync(folder.file, JSON.stringify({ last_seen_unix: 1_000_000_000 }));
   expect(() => machine.check(folder.path)).toThrow(refusal);

@@ -42,11 +42,11 @@ export function overdueError(
   limits: { readonly nowMs: number; readonly maxMs: number },
   boot: BootTime | undefined = bootTime(),
 ): RejoinAgeError | undefined {
-  const note = readMetadata(join(dataDir, fileName));
-  if (note === undefined) return undefined;
-  const seenMs = note.last_seen_unix * 1000;
-  const isSameBoot = note.boot !== undefined && note.boot.id === boot?.id;
-  const awayMs = isSameBoot ? (boot.seconds - note.boot.seconds) * 1000 : limits.nowMs - seenMs;
+  const metadata = readMetadata(join(dataDir, fileName));
+  if (metadata === undefined) return undefined;
+  const seenMs = metadata.last_seen_unix * 1000;
+  const isSameBoot = metadata.boot !== undefined && metadata.boot.id === boot?.id;
+  const awayMs = isSameBoot ? (boot.seconds - metadata.boot.seconds) * 1000 : limits.nowMs - seenMs;
   if (awayMs <= limits.maxMs) return undefined;
   const limit = renderGoDurationMs(limits.maxMs);
   const [seen, now] = [seenMs, limits.nowMs].map(dateOf);
@@ -62,8 +62,8 @@ function readMetadata(path: string): ServerMetadata | undefined {
     const read = JSON.parse(readFileSync(path, "utf8")) as Partial<ServerMetadata> | null;
     if (typeof read?.last_seen_unix !== "number") return undefined;
     const { last_seen_unix, boot } = read;
-    const isWhole = typeof boot?.seconds === "number" && boot.last_seen_unix === last_seen_unix;
-    return isWhole ? { last_seen_unix, boot } : { last_seen_unix };
+    const isComplete = typeof boot?.seconds === "number" && boot.last_seen_unix === last_seen_unix;
+    return isComplete ? { last_seen_unix, boot } : { last_seen_unix };
   } catch {
     return undefined; // First start, or an unusable file: allow the rejoin.
   }
@@ -83,21 +83,21 @@ export function recordLastSeen(
   const path = join(dataDir, fileName);
   const aside = `${path}.tmp`;
   let timer: Disposable;
-  let notedMs = 0;
+  let recordedMs = 0;
   const text = (): string => {
-    notedMs = clock.wallMs();
-    const last_seen_unix = Math.floor(notedMs / 1000);
+    recordedMs = clock.wallMs();
+    const last_seen_unix = Math.floor(recordedMs / 1000);
     const up = boot();
-    const note: ServerMetadata = {
+    const metadata: ServerMetadata = {
       last_seen_unix,
       ...(up === undefined ? {} : { boot: { ...up, last_seen_unix } }),
     };
-    return JSON.stringify(note);
+    return JSON.stringify(metadata);
   };
   const complain = (error: unknown): void =>
     log.error("error writing server metadata", { error: String(error) });
   /** Synchronous. Used only at startup and shutdown, when no requests are served. */
-  const noteNow = (): void => {
+  const recordNow = (): void => {
     try {
       writeFileSync(aside, text(), { mode: 0o600 });
       renameSync(aside, path);
@@ -107,20 +107,20 @@ export function recordLastSeen(
   };
   /** Periodic writes are asynchronous, so that a hung disk does not block. */
   let writing: Promise<void> | undefined;
-  const look = (): void => {
-    const sinceMs = clock.wallMs() - notedMs;
+  const check = (): void => {
+    const sinceMs = clock.wallMs() - recordedMs;
     if ((sinceMs >= writeIntervalMs || sinceMs < 0) && writing === undefined) {
       const written = writeFile(aside, text(), { mode: 0o600 }).then(() => rename(aside, path));
       writing = written.catch(complain).then(() => void (writing = undefined));
     }
-    timer = clock.after(clockCheckIntervalMs, look);
+    timer = clock.after(clockCheckIntervalMs, check);
   };
-  noteNow();
-  timer = clock.after(clockCheckIntervalMs, look);
+  recordNow();
+  timer = clock.after(clockCheckIntervalMs, check);
   return {
     [Symbol.dispose]: () => {
       timer[Symbol.dispose]();
-      noteNow();
+      recordNow();
     },
   };
 }

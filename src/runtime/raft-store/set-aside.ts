@@ -8,20 +8,20 @@ import { syncDirectory } from "../data/sync.ts";
 const retainedMax = 3;
 
 /** Creates a new directory for damaged files, and removes the oldest beyond the limit. */
-async function newPlace(raft: string): Promise<string> {
+async function createArchiveFolder(raft: string): Promise<string> {
   const root = join(raft, "damaged");
   const earlier = ((await readdir(root).catch(ignoreMissing)) ?? []).sort();
   for (const name of earlier.slice(0, 1 - retainedMax))
     await rm(join(root, name), { recursive: true, force: true });
-  const place = join(root, new Date().toISOString().replaceAll(/[-:.]/gu, ""));
-  await mkdir(place, { recursive: true, mode: 0o700 });
-  return place;
+  const archiveFolder = join(root, new Date().toISOString().replaceAll(/[-:.]/gu, ""));
+  await mkdir(archiveFolder, { recursive: true, mode: 0o700 });
+  return archiveFolder;
 }
 
 /** Moves a snapshot out of `folder`, or removes it if that fails, as on a full disk. */
 export async function setSnapshotAside(folder: string, id: string): Promise<void> {
   try {
-    await rename(join(folder, id), join(await newPlace(dirname(folder)), id));
+    await rename(join(folder, id), join(await createArchiveFolder(dirname(folder)), id));
   } catch {
     await rm(join(folder, id), { recursive: true, force: true });
   }
@@ -29,17 +29,17 @@ export async function setSnapshotAside(folder: string, id: string): Promise<void
 
 /** Links files of the log in `folder`, before they are replaced. Skips what cannot be linked. */
 export async function setLogFilesAside(folder: string, names: readonly string[]): Promise<void> {
-  const place = await newPlace(dirname(folder)).catch(() => undefined);
-  if (place !== undefined)
-    await Promise.allSettled(names.map((name) => link(join(folder, name), join(place, name))));
+  const archiveFolder = await createArchiveFolder(dirname(folder)).catch(() => undefined);
+  if (archiveFolder !== undefined)
+    await Promise.allSettled(names.map((name) => link(join(folder, name), join(archiveFolder, name))));
 }
 
 /** Moves subdirectories of `raft` durably and in order, and returns their new parent. */
 export async function setFoldersAside(raft: string, names: readonly string[]): Promise<string> {
-  const place = await newPlace(raft);
-  for (const name of names) await rename(join(raft, name), join(place, name)).catch(ignoreMissing);
-  for (const folder of [place, dirname(place), raft]) await syncDirectory(folder);
-  return place;
+  const archiveFolder = await createArchiveFolder(raft);
+  for (const name of names) await rename(join(raft, name), join(archiveFolder, name)).catch(ignoreMissing);
+  for (const folder of [archiveFolder, dirname(archiveFolder), raft]) await syncDirectory(folder);
+  return archiveFolder;
 }
 
 /** Returns the newest directory into which a start has moved the log and the snapshots. */
@@ -48,5 +48,5 @@ export async function lastSetAside(raft: string): Promise<string | undefined> {
   const names = ((await readdir(root).catch(ignoreMissing)) ?? []).sort();
   return names
     .map((name) => join(root, name))
-    .findLast((place) => ["log", "snapshots"].some((name) => existsSync(join(place, name))));
+    .findLast((archiveFolder) => ["log", "snapshots"].some((name) => existsSync(join(archiveFolder, name))));
 }

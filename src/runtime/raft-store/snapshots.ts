@@ -12,7 +12,7 @@ import { Crc64 } from "../../lib/bytes/crc64.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import { isDamage, StorageError, type StorageFailure } from "../../lib/errors/storage-error.ts";
-import type { SnapshotMark } from "../../raft/core/entry.ts";
+import type { SnapshotMetadata } from "../../raft/core/entry.ts";
 import type { Integrity } from "../../raft/node/integrity.ts";
 import type {
   Chunks,
@@ -99,8 +99,8 @@ class FileSnapshotStore implements SnapshotStore {
     return undefined;
   }
 
-  async write(mark: SnapshotMark, chunks: Chunks, crc?: Uint8Array): Promise<SnapshotMeta> {
-    const id = await this.#freeId(mark);
+  async write(snapshotMetadata: SnapshotMetadata, chunks: Chunks, crc?: Uint8Array): Promise<SnapshotMeta> {
+    const id = await this.#freeId(snapshotMetadata);
     const temporary = join(this.#path, `${id}.tmp`);
     try {
       await mkdir(temporary, { recursive: true, mode: 0o700 });
@@ -110,7 +110,7 @@ class FileSnapshotStore implements SnapshotStore {
           "failed",
           `snapshot ${id} was damaged in transit: its checksum does not match`,
         );
-      const meta = { ...mark, id, ...state };
+      const meta = { ...snapshotMetadata, id, ...state };
       await writeSynced(join(temporary, "meta.json"), this.#codec.render(meta));
       await syncDirectory(temporary);
       await rename(temporary, join(this.#path, id));
@@ -172,7 +172,7 @@ class FileSnapshotStore implements SnapshotStore {
 
   async #damaged(id: string, damage: StorageError): Promise<void> {
     if (this.#removed.includes(id)) return;
-    this.#noteRemoval(id);
+    this.#recordRemoval(id);
     await setSnapshotAside(this.#path, id);
     this.#onDamage?.(damage);
   }
@@ -206,10 +206,10 @@ class FileSnapshotStore implements SnapshotStore {
   }
 
   /** Returns a unique ID, even for the same index within one millisecond. */
-  async #freeId(mark: SnapshotMark): Promise<string> {
+  async #freeId(snapshotMetadata: SnapshotMetadata): Promise<string> {
     const taken = new Set([...(await this.#names()), ...this.#removed]);
     for (let ms: number = this.#clock.wallMs(); ; ms += 1) {
-      const id = `${mark.term}-${mark.index}-${Math.trunc(ms)}`;
+      const id = `${snapshotMetadata.term}-${snapshotMetadata.index}-${Math.trunc(ms)}`;
       if (!taken.has(id)) return id;
     }
   }
@@ -219,11 +219,11 @@ class FileSnapshotStore implements SnapshotStore {
   }
 
   async #delete({ id }: SnapshotMeta): Promise<void> {
-    this.#noteRemoval(id);
+    this.#recordRemoval(id);
     await rm(join(this.#path, id), { recursive: true, force: true });
   }
 
-  #noteRemoval(id: string): void {
+  #recordRemoval(id: string): void {
     this.#removed = [...this.#removed.slice(1 - removedMax), id];
   }
 }

@@ -68,11 +68,11 @@ class Lines {
   readonly log: Log;
 
   constructor() {
-    const note = (message: string, fields: object = {}): void => {
+    const record = (message: string, fields: object = {}): void => {
       const known = Object.entries(fields).filter(([name, value]) => name !== "from" && value !== undefined);
       this.all.push([message, ...known.map(([name, value]) => `${name}=${value}`)].join(" "));
     };
-    this.log = { ...silentLog, warn: note, error: note, named: () => this.log };
+    this.log = { ...silentLog, warn: record, error: record, named: () => this.log };
   }
 
   async first(): Promise<string> {
@@ -130,7 +130,7 @@ function caller(keys: Keys, flags?: string): { readonly pool: RpcPool; readonly 
 }
 
 /** Returns the result of an RPC to the server, or its error message. */
-async function ask(pool: RpcPool, { port }: TestServer): Promise<string> {
+async function send(pool: RpcPool, { port }: TestServer): Promise<string> {
   const request = DCSpecificRequest.make({ Datacenter: "dc1" });
   try {
     return await pool.call(
@@ -171,20 +171,20 @@ describe("accepted connections", () => {
     ],
   ])("%s", async (_, serverKeys, clientKeys) => {
     const { pool } = caller(clientKeys, "");
-    expect(await ask(pool, await serve(serverKeys))).toBe(answer);
+    expect(await send(pool, await serve(serverKeys))).toBe(answer);
   });
 });
 
 test("trusts an intermediate CA without its root", async () => {
   const between = await testAuthority(join(folder, "between"), true);
   const keys = { ...strict, ca_file: between.caFile, ...files(await between.issue(["server.dc1.consul"])) };
-  expect(await ask(caller(keys).pool, await serve(keys))).toBe(answer);
+  expect(await send(caller(keys).pool, await serve(keys))).toBe(answer);
 });
 
 describe("the server rejects and logs", () => {
   test("a plaintext peer", async () => {
     const server1 = await serve(guarded);
-    expect(await ask(caller({}).pool, server1)).not.toBe(answer);
+    expect(await send(caller({}).pool, server1)).not.toBe(answer);
     expect(await server1.lines.first()).toBe("Non-TLS connection attempted with VerifyIncoming set");
   });
 
@@ -203,7 +203,7 @@ describe("the server rejects and logs", () => {
   ])("a client %s", async (_, keys, reason) => {
     const server1 = await serve(guarded);
     const { pool } = caller({ ...trusting, ...(await keys()), verify_outgoing: true }, "");
-    expect(await ask(pool, server1)).not.toBe(answer);
+    expect(await send(pool, server1)).not.toBe(answer);
     expect(await server1.lines.first()).toBe(`refused a TLS connection ${reason}`);
   });
 });
@@ -233,10 +233,10 @@ describe("the client rejects and logs a server", () => {
   ])("%s", async (_, keys, reason) => {
     const server1 = await serve({ ...trusting, ...(await keys()) });
     const { pool, lines } = caller({ ...client1, verify_server_hostname: true }, "");
-    expect(await ask(pool, server1)).toBe(
+    expect(await send(pool, server1)).toBe(
       `rpc error getting client: failed to get conn: dial tcp SERVER: ${reason}`,
     );
-    await ask(pool, server1);
+    await send(pool, server1);
     expect(lines.all).toEqual([
       expect.stringMatching(/^no TLS connection to a server to=127\.0\.0\.1:\d+ .*reason=/u),
     ]);
@@ -246,7 +246,7 @@ describe("the client rejects and logs a server", () => {
   test("one without TLS", async () => {
     const server1 = await serve({});
     const { pool } = caller({ ...client1, verify_outgoing: true }, "");
-    expect(await ask(pool, server1)).toContain("the peer closed the connection during the handshake");
+    expect(await send(pool, server1)).toContain("the peer closed the connection during the handshake");
     expect(await server1.lines.first()).toContain("this server has no certificate");
   });
 });
@@ -308,8 +308,8 @@ describe("native TLS", () => {
 
   test("selects the protocol by ALPN and always requires a client certificate", async () => {
     const open = await serve({ ...trusting, ...server });
-    const own = await ours.issue(["server.dc1.consul"]);
-    expect(await native(open, "consul/raft", own)).toBe("raft");
+    const local = await ours.issue(["server.dc1.consul"]);
+    expect(await native(open, "consul/raft", local)).toBe("raft");
     expect(await native(open, "consul/raft", undefined)).toBe("refused");
     expect(await native(open, "consul/raft", await theirs.issue(["server.dc1.consul"]))).toBe("refused");
     expect(open.raft).toHaveLength(1);
@@ -325,20 +325,20 @@ describe("native TLS", () => {
 test("a reload affects new connections and keeps open ones", async () => {
   const server1 = await serve(guarded);
   const { pool } = caller({ ...client1, verify_outgoing: true }, "");
-  expect(await ask(pool, server1)).toBe(answer);
+  expect(await send(pool, server1)).toBe(answer);
   const next = { ca_file: theirs.caFile, ...files(await theirs.issue(["server.dc1.consul"])) };
   expect(() =>
     server1.tls.prepareReload(tlsConfig({ ...next, key_file: String(server["key_file"]) })),
   ).toThrow("Failed to load cert/key pair");
-  expect(await ask(caller({ ...client1, verify_outgoing: true }, "").pool, server1)).toBe(answer);
+  expect(await send(caller({ ...client1, verify_outgoing: true }, "").pool, server1)).toBe(answer);
   server1.tls.prepareReload(tlsConfig({ ...next, verify_incoming: true, verify_outgoing: true }))();
-  expect(await ask(pool, server1)).toBe(answer);
-  expect(await ask(caller({ ...client1, verify_outgoing: true }, "").pool, server1)).toContain(
+  expect(await send(pool, server1)).toBe(answer);
+  expect(await send(caller({ ...client1, verify_outgoing: true }, "").pool, server1)).toContain(
     "unknown authority",
   );
   const theirClient = files(await theirs.issue(["client.dc1.consul"]));
   const { pool: other } = caller({ ca_file: theirs.caFile, ...theirClient, verify_outgoing: true }, "");
-  expect(await ask(other, server1)).toBe(answer);
+  expect(await send(other, server1)).toBe(answer);
 });
 
 test("with auto_encrypt, RPCs wait for the certificate and then present it", async () => {
@@ -349,7 +349,7 @@ test("with auto_encrypt, RPCs wait for the certificate and then present it", asy
   );
   const pool = new RpcPool({ net: tls.secured(systemNet), clock: systemClock }, serverPoolOptions);
   closers.push(() => Promise.resolve(pool.close()));
-  const asked = ask(pool, server1);
+  const requested = send(pool, server1);
   const issuer = await testAuthority(join(folder, "issuer"));
   const issued = await issuer.issueFor(["spiffe://x.consul/agent/client/dc/dc1/id/c1"]);
   const authority = readFileSync(issuer.caFile, "utf8");
@@ -361,7 +361,7 @@ test("with auto_encrypt, RPCs wait for the certificate and then present it", asy
     clientAuthorities: [authority],
     verifyServerHostname: true,
   });
-  expect(await asked).toBe(answer);
+  expect(await requested).toBe(answer);
   expect(server1.lines.all).toEqual([]);
 });
 
@@ -369,20 +369,20 @@ test("accepts mesh CA certificates only if they identify an agent", async () => 
   const server1 = await serve(guarded);
   const mesh = await testAuthority(join(folder, "mesh"));
   server1.tls.trustClients([readFileSync(mesh.caFile, "utf8")]);
-  const askAs = async (uris: readonly string[]): Promise<string> => {
+  const callAs = async (uris: readonly string[]): Promise<string> => {
     const tls = new AgentTls(tlsConfig({ ca_file: ours.caFile, verify_outgoing: true }, ""), silentLog);
     const pair = uris.length === 0 ? await mesh.issue(["client.dc1.consul"]) : await mesh.issueFor(uris);
     tls.use({ ...pair, serverAuthorities: [], clientAuthorities: [], verifyServerHostname: true });
     const pool = new RpcPool({ net: tls.secured(systemNet), clock: systemClock }, serverPoolOptions);
     closers.push(() => Promise.resolve(pool.close()));
-    return ask(pool, server1);
+    return send(pool, server1);
   };
   for (const path of ["ns/default/dc/dc1/svc/web", "gateway/mesh/dc/dc1"])
-    expect(await askAs([`spiffe://x.consul/${path}`])).not.toBe(answer);
-  expect(await askAs([])).not.toBe(answer);
+    expect(await callAs([`spiffe://x.consul/${path}`])).not.toBe(answer);
+  expect(await callAs([])).not.toBe(answer);
   expect(await server1.lines.first()).toContain("is for a service of the mesh, not for an agent");
-  expect(await askAs(["spiffe://x.consul/agent/client/dc/dc1/id/c1"])).toBe(answer);
-  expect(await ask(caller({ ...client1, verify_outgoing: true }, "").pool, server1)).toBe(answer);
+  expect(await callAs(["spiffe://x.consul/agent/client/dc/dc1/id/c1"])).toBe(answer);
+  expect(await send(caller({ ...client1, verify_outgoing: true }, "").pool, server1)).toBe(answer);
 });
 
 describe("misbehaving clients", () => {
@@ -423,7 +423,7 @@ describe("misbehaving clients", () => {
     while (server1.inbound.connectionCount > 0) await new Promise((tick) => setTimeout(tick, 5));
     // On a busy machine, the valid handshake may time out too.
     const { pool } = caller({ ...client1, verify_outgoing: true }, "");
-    while ((await ask(pool, server1)) !== answer);
+    while ((await send(pool, server1)) !== answer);
   });
 
   test("a client that sends on after an invalid request is not counted once it closes", async () => {
@@ -449,7 +449,7 @@ describe("misbehaving clients", () => {
       { length: 100 },
       () => new RpcPool({ net: tls.secured(systemNet), clock: systemClock }, serverPoolOptions),
     );
-    const all = await Promise.all(pools.map((pool) => ask(pool, server1)));
+    const all = await Promise.all(pools.map((pool) => send(pool, server1)));
     expect(new Set(all)).toEqual(new Set([answer]));
     expect(server1.inbound.connectionCount).toBe(100);
     if (threads !== undefined) expect([...threads.threads][0]?.socketCount).toBeGreaterThanOrEqual(100);

@@ -15,7 +15,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 test("trusts an intermediate CA without its root, and no other CA", async () => {
   const between = await testAuthority(join(folder, "between"), true);
   const others = await testAuthority(join(folder, "others"), true);
-  const own = await between.issue(["server.test"]);
+  const local = await between.issue(["server.test"]);
   const { outputs } = await Bun.build({
     entrypoints: [join(import.meta.dirname, "testing/node-listener.ts")],
     outdir: folder,
@@ -23,9 +23,13 @@ test("trusts an intermediate CA without its root, and no other CA", async () => 
     target: "node",
   });
   expect(outputs).toHaveLength(1);
-  const serverProcess = spawn("node", [join(folder, "door.mjs"), own.certFile, own.keyFile, between.caFile], {
-    stdio: ["ignore", "pipe", "inherit"],
-  });
+  const serverProcess = spawn(
+    "node",
+    [join(folder, "door.mjs"), local.certFile, local.keyFile, between.caFile],
+    {
+      stdio: ["ignore", "pipe", "inherit"],
+    },
+  );
   const lines = createInterface({ input: serverProcess.stdout })[Symbol.asyncIterator]();
   const next = async (): Promise<string> => String((await lines.next()).value);
   try {
@@ -36,7 +40,7 @@ test("trusts an intermediate CA without its root, and no other CA", async () => 
       const [line] = await Promise.all([next(), once(socket, "close")]);
       return line;
     };
-    const pairOf = ({ cert, key }: typeof own): ConnectionOptions => ({ cert, key });
+    const pairOf = ({ cert, key }: typeof local): ConnectionOptions => ({ cert, key });
     expect(await request(pairOf(await between.issue(["a.test"])))).toBe("secured");
     expect(await request({})).toBe("tls: client didn't provide a certificate");
     expect(await request(pairOf(await between.issue(["a.test"], 30)))).toContain("certificate has expired");

@@ -73,10 +73,10 @@ export function nameProblem(
   host: string,
   authorities: readonly Uint8Array[],
 ): string | undefined {
-  const own = peerCertificate(socket, false);
-  if (own?.raw === undefined) return "tls: client didn't provide a certificate";
-  if (!matchesHost(host, own.raw)) {
-    const names = new X509Certificate(own.raw).subjectAltName ?? "no name";
+  const leaf = peerCertificate(socket, false);
+  if (leaf?.raw === undefined) return "tls: client didn't provide a certificate";
+  if (!matchesHost(host, leaf.raw)) {
+    const names = new X509Certificate(leaf.raw).subjectAltName ?? "no name";
     return `the certificate is for ${names}, not for ${host}`;
   }
   if (isIssuedBy(socket, authorities)) return undefined;
@@ -88,9 +88,9 @@ export function nameProblem(
  * certificates need an agent's SPIFFE ID. `authorities` are the configured CAs, in DER.
  */
 export function agentProblem(socket: TLSSocket, authorities: readonly Uint8Array[]): string | undefined {
-  const own = peerCertificate(socket, false);
-  if (own?.raw === undefined) return "tls: client didn't provide a certificate";
-  const kinds = urisOf(own.raw).flatMap(spiffeKind);
+  const leaf = peerCertificate(socket, false);
+  if (leaf?.raw === undefined) return "tls: client didn't provide a certificate";
+  const kinds = urisOf(leaf.raw).flatMap(spiffeKind);
   const other = kinds.find((kind) => kind !== "agent" && kind !== "server");
   if (other !== undefined) return `tls: the certificate is for a ${other} of the mesh, not for an agent`;
   if (kinds.length > 0 || isIssuedBy(socket, authorities)) return undefined;

@@ -20,12 +20,12 @@ export function peekServerName(socket: Socket, timeoutMs: number): Promise<strin
     const late = setTimeout(gone, timeoutMs);
     const read = (chunk: Uint8Array): void => {
       pieces.push(chunk);
-      const whole = joinBytes(pieces);
-      const hello = readClientHello(whole);
+      const joined = joinBytes(pieces);
+      const hello = readClientHello(joined);
       if (hello.kind === "partial") return;
       socket.pause();
       settle(hello.serverName);
-      socket.unshift(whole);
+      socket.unshift(joined);
     };
     socket.on("data", read);
     socket.on("close", gone);

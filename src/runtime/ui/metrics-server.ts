@@ -6,7 +6,7 @@ import type { MetricsServer } from "../../http/ui/metrics-proxy.ts";
 export const queryMetricsServer: MetricsServer = async (url, headers, signal) => {
   // Loaded on demand.
   const { exchange } = await import("../checks/exchange.ts");
-  const asked = {
+  const request = {
     method: "GET",
     url,
     headers: Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, [value]])),
@@ -14,7 +14,7 @@ export const queryMetricsServer: MetricsServer = async (url, headers, signal) =>
     tlsServerName: "",
     tlsSkipVerify: false,
   };
-  const answer = await exchange(asked, { tls: {}, env: process.env }, signal);
+  const answer = await exchange(request, { tls: {}, env: process.env }, signal);
   const { status, headers: given } = answer;
   if (status === 204 || status === 304) {
     answer.close();

@@ -100,17 +100,17 @@ describe("tokens", () => {
 
 test("a token can resolve only its own policies and roles", async () => {
   const world = await AclWorld.open();
-  const { ID: own } = await world.policy(reader);
+  const { ID: local } = await world.policy(reader);
   const { ID: other } = await world.policy({ Name: "other" });
-  const Role = AclRole.make({ Name: "r", Policies: [{ ID: own, Name: "" }] });
+  const Role = AclRole.make({ Name: "r", Policies: [{ ID: local, Name: "" }] });
   const role = await world.server.call(methods.aclRoleSet, { Role, Datacenter: "dc1", Token: rootSecret });
   const { SecretID: Token } = await world.token({ Roles: [{ ID: role.ID, Name: "" }] });
   const resolve = (...PolicyIDs: readonly string[]): Promise<unknown> => {
     const request = requests.AclPolicyBatchGetRequest.make({ PolicyIDs, Datacenter: "dc1", Token });
     return world.server.call(methods.aclPolicyResolve, request).then(({ Policies }) => Policies);
   };
-  expect(await resolve(own)).toEqual([expect.objectContaining({ ID: own, Name: "reader" })]);
-  expect(await rejection(resolve(own, other))).toThrow("Permission denied");
+  expect(await resolve(local)).toEqual([expect.objectContaining({ ID: local, Name: "reader" })]);
+  expect(await rejection(resolve(local, other))).toThrow("Permission denied");
 });
 
 test("a second bootstrap requires the reset index in a file", async () => {
@@ -133,18 +133,18 @@ test("a second bootstrap requires the reset index in a file", async () => {
 });
 
 test("a secondary datacenter forwards global ACL writes to the primary", async () => {
-  const asked: unknown[] = [];
+  const received: unknown[] = [];
   const primary: Rpc = {
     call: ({ name, reply }, request) => {
       const { Datacenter } = request as { readonly Datacenter: string };
-      asked.push([name, Datacenter]);
+      received.push([name, Datacenter]);
       return Promise.resolve(reply.zero);
     },
   };
   const world = new AclWorld({ primary }, { primaryDatacenter: "main" });
   await world.token({});
   await world.policy({ Name: "p" });
-  expect(asked).toEqual([
+  expect(received).toEqual([
     ["ACL.TokenSet", "main"],
     ["ACL.PolicySet", "main"],
   ]);

@@ -40,10 +40,10 @@ export class AwsValidator implements Validator {
     const { whoami, details: wanted } = readSignedLogin(shown, this.#settings);
     // Loaded lazily, since few servers need the XML parser.
     const { readCaller, readDetails } = await import("../../acl/login/aws-reply.ts");
-    const caller = readCaller(await this.#ask(whoami));
+    const caller = readCaller(await this.#send(whoami));
     let details: EntityDetails | undefined;
     if (wanted !== undefined) {
-      details = readDetails(await this.#ask(wanted), wanted.action);
+      details = readDetails(await this.#send(wanted), wanted.action);
       // Only the STS response authenticates the caller; the IAM response could describe another entity.
       if (details.id !== caller.id) throw new LoginError("unique id mismatch in login token");
     }
@@ -51,7 +51,7 @@ export class AwsValidator implements Validator {
     return this.#identities.of(caller, details);
   }
 
-  async #ask({ url, headers, body }: SignedRequest): Promise<string> {
+  async #send({ url, headers, body }: SignedRequest): Promise<string> {
     const retries = Math.min(retriesMax, this.#settings.MaxRetries);
     for (let attempt = 0; ; attempt += 1) {
       const isLast = attempt >= retries;

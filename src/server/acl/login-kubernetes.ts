@@ -65,7 +65,7 @@ export class KubernetesValidator implements Validator {
     if (reply.status >= 200 && reply.status < 300) return found;
     // Errors are objects of kind Status.
     const { message } = found;
-    const said = typeof message === "string" && message !== "" ? message : `status ${reply.status}`;
-    throw new LoginError(`Kubernetes refused: ${said}`);
+    const reason = typeof message === "string" && message !== "" ? message : `status ${reply.status}`;
+    throw new LoginError(`Kubernetes refused: ${reason}`);
   }
 }

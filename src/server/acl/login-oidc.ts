@@ -143,7 +143,7 @@ export class OidcValidator implements Validator {
       ...inBody,
     });
     const credentials = Buffer.from(`${encodeURIComponent(id)}:${encodeURIComponent(secret)}`);
-    const reply = await this.#ask({
+    const reply = await this.#send({
       method: "POST",
       url: tokenUrl,
       headers: {
@@ -180,7 +180,7 @@ export class OidcValidator implements Validator {
     const log = this.#deps.log;
     try {
       const headers = { Authorization: `Bearer ${accessToken}`, Accept: "application/json" };
-      const { status, body } = await this.#ask({ method: "GET", url, headers, body: "" });
+      const { status, body } = await this.#send({ method: "GET", url, headers, body: "" });
       const found = jsonObject(body);
       // Section 5.3.2: `sub` must match, or the claims may describe another user.
       if (status === 200 && found["sub"] === subject) return found;
@@ -192,7 +192,7 @@ export class OidcValidator implements Validator {
     return {};
   }
 
-  #ask(request: Parameters<LoginDeps["http"]>[0]): Promise<LoginReply> {
+  #send(request: Parameters<LoginDeps["http"]>[0]): Promise<LoginReply> {
     return this.#deps.http(request, this.#settings.OIDCDiscoveryCACert);
   }
 }

@@ -37,13 +37,13 @@ const ownSettings: AccessSettings = {
   ttlMs: { token: 0, policy: 0, role: 0 },
 };
 
-interface Asked {
+interface Received {
   readonly consensus: InstantConsensus;
   /** Sends a request; omitted fields have their zero value. */
   call<Q, R>(method: RpcMethod<Q, R>, given: Partial<Q>): Promise<R>;
 }
 
-function serverWith(settings: Partial<AccessSettings> = {}, parts: Partial<ServerContext> = {}): Asked {
+function serverWith(settings: Partial<AccessSettings> = {}, parts: Partial<ServerContext> = {}): Received {
   const store = new StateStore();
   const consensus = new InstantConsensus(stateMachine(store));
   const access = {
@@ -125,10 +125,10 @@ test("only OIDC methods provide an authorization URL", async () => {
   await server.call(methods.aclAuthMethodSet, {
     AuthMethod: AclAuthMethod.make({ Name: "q", Type: "jwt", Config }),
   });
-  const ask = (AuthMethod: string): Promise<unknown> =>
+  const send = (AuthMethod: string): Promise<unknown> =>
     server.call(aclOidcAuthUrl, AclOidcAuthUrlRequest.make({ AuthMethod }));
-  expect(await rejection(ask("q"))).toThrow('auth method "q" is not of type "oidc"');
-  expect(await rejection(ask("z"))).toThrow('ACL not found: auth method "z" not found');
+  expect(await rejection(send("q"))).toThrow('auth method "q" is not of type "oidc"');
+  expect(await rejection(send("z"))).toThrow('ACL not found: auth method "z" not found');
 });
 
 test("a login without bindings is denied, and its identity is logged", async () => {
@@ -152,7 +152,7 @@ test("a login without bindings is denied, and its identity is logged", async () 
 
 /** Creates the auth method "q" with one binding rule. */
 async function withRule(
-  server: Asked,
+  server: Received,
   TokenNameFormat: string,
   rule: Partial<AclBindingRule>,
 ): Promise<void> {
@@ -200,10 +200,10 @@ test("a datacenter without local tokens rejects logins", async () => {
 });
 
 test("global tokens are handled by the primary datacenter", async () => {
-  const asked: unknown[] = [];
+  const requests: unknown[] = [];
   const primary: Rpc = {
     call: (method, request) => {
-      asked.push([method.name, request]);
+      requests.push([method.name, request]);
       return Promise.resolve(true as never);
     },
   };
@@ -219,7 +219,7 @@ test("global tokens are handled by the primary datacenter", async () => {
     AllowMissingLinks: true,
   });
   expect(await server.call(methods.aclLogout, { Token: "s", Datacenter: "dc1" })).toBe(true);
-  expect(asked).toEqual([["ACL.Logout", { Token: "s", Datacenter: "dc0" }]]);
+  expect(requests).toEqual([["ACL.Logout", { Token: "s", Datacenter: "dc0" }]]);
 });
 
 test("a validator is cached, and recreated when a snapshot replaces its method", () => {

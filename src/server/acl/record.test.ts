@@ -55,11 +55,11 @@ test("every alive server records, and those that cannot are reported", async () 
   const token = { ...mayOnly(() => true), accessor: "a1" };
   recorders.s1.watched(token).may("key:read", "\u00c3\u00a9");
   recorders.s2.watched(token).may("operator:read");
-  const note = { Names: "one", Allowed: true };
+  const record = { Names: "one", Allowed: true };
   expect(await handle(server, order("read"), caller)).toEqual({
     Tapes: [
-      { Node: "s1", Running: true, Dropped: 0, Notes: [{ ...note, Right: "key:read", Name: "é" }] },
-      { Node: "s2", Running: true, Dropped: 0, Notes: [{ ...note, Right: "operator:read", Name: "" }] },
+      { Node: "s1", Running: true, Dropped: 0, Notes: [{ ...record, Right: "key:read", Name: "é" }] },
+      { Node: "s2", Running: true, Dropped: 0, Notes: [{ ...record, Right: "operator:read", Name: "" }] },
     ],
     Missing: ["old"],
   });
@@ -71,8 +71,8 @@ test("reading a recording is not itself recorded", async () => {
   const recorder = new AclRecorder(new ManualClock());
   const { handle } = endpointOf({ recorder, call: () => Promise.resolve({ Tapes: [], Missing: [] }) });
   await handle(server, order("start"), caller);
-  const own: Caller = { ...caller, authorizer: recorder.watched({ ...allowAll, accessor: "a1" }) };
-  expect((await handle(server, order("read"), own)).Tapes?.[0]?.Notes).toEqual([]);
+  const local: Caller = { ...caller, authorizer: recorder.watched({ ...allowAll, accessor: "a1" }) };
+  expect((await handle(server, order("read"), local)).Tapes?.[0]?.Notes).toEqual([]);
 });
 
 test("recording requires acl:write", async () => {

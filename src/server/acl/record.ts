@@ -26,11 +26,11 @@ export function aclRecordEndpoints(deps: RecordDeps): readonly AnyEndpoint[] {
       method: aclRecord,
       handle: async (server, request, { authorizer }) => {
         requirePermission(deps.recorder.unwatched(authorizer), "acl:write");
-        const own = runRecorderCommand(deps.recorder, request, server.settings.nodeName);
-        if (request.IsRelayed) return { Tapes: own, Missing: [] };
-        const others = await askOthers(server, request, deps);
+        const local = runRecorderCommand(deps.recorder, request, server.settings.nodeName);
+        if (request.IsRelayed) return { Tapes: local, Missing: [] };
+        const others = await sendToOthers(server, request, deps);
         return {
-          Tapes: [...own, ...others.flatMap(({ Tapes }) => Tapes ?? [])],
+          Tapes: [...local, ...others.flatMap(({ Tapes }) => Tapes ?? [])],
           Missing: others.flatMap(({ Missing }) => Missing ?? []),
         };
       },
@@ -38,7 +38,7 @@ export function aclRecordEndpoints(deps: RecordDeps): readonly AnyEndpoint[] {
   ];
 }
 
-function askOthers(
+function sendToOthers(
   { pool, settings }: ServerContext,
   request: AclRecordRequest,
   { call }: RecordDeps,

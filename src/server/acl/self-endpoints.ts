@@ -20,8 +20,13 @@ type OwnInfo = ExpandedTokenInfo & { readonly Token: AclToken | null };
 async function ownInfo(server: ServerContext, caller: Caller): Promise<OwnInfo> {
   const { secret = "", authorizer } = caller;
   if (!resolvesTokens(server) && authorizer.accessor !== serverTokenKey) {
-    const own = { Token: secret, TokenID: normalizeSecret(secret), TokenIDType: "secret", Expanded: true };
-    return callPrimary({ server, caller }, methods.aclTokenRead, AclTokenGetRequest.make(own));
+    const selfRequest = {
+      Token: secret,
+      TokenID: normalizeSecret(secret),
+      TokenIDType: "secret",
+      Expanded: true,
+    };
+    return callPrimary({ server, caller }, methods.aclTokenRead, AclTokenGetRequest.make(selfRequest));
   }
   const { store } = server;
   const token = aclTokens.byAlias(store, normalizeSecret(secret));
@@ -33,11 +38,11 @@ async function ownInfo(server: ServerContext, caller: Caller): Promise<OwnInfo> 
 
 /** Selects rows by ID. Throws if one does not belong to the caller. */
 function chosen<T extends { readonly ID: string }>(
-  own: readonly (T | null)[] | null,
+  selfRequest: readonly (T | null)[] | null,
   ids: readonly string[] | null,
 ): readonly T[] {
   return (ids ?? []).map((id) => {
-    const row = (own ?? []).find((one) => one?.ID === id);
+    const row = (selfRequest ?? []).find((one) => one?.ID === id);
     if (row === undefined || row === null) throw new PermissionDeniedError();
     return row;
   });

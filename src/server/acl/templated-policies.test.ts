@@ -120,17 +120,17 @@ test("an agent of Consul 1.16 reaches the rules through links that only their ho
   const world = await AclWorld.open();
   const { ID } = await role(world, { TemplatedPolicies: [templated("dns", "", ["dc2"])] });
   const made = await world.token({ Roles: [{ ID, Name: "" }], TemplatedPolicies: [templated("dns")] });
-  const own = { Token: made.SecretID };
+  const custom = { Token: made.SecretID };
   const { Token } = await call(world, methods.aclTokenRead, {
-    ...own,
-    TokenID: own.Token,
+    ...custom,
+    TokenID: custom.Token,
     TokenIDType: "secret",
   });
-  const { Roles } = await call(world, methods.aclRoleResolve, { ...own, RoleIDs: [ID] });
+  const { Roles } = await call(world, methods.aclRoleResolve, { ...custom, RoleIDs: [ID] });
   const PolicyIDs = [Token, ...(Roles ?? [])].flatMap((one) => one?.Policies ?? []).map((link) => link.ID);
   expect(new Set(PolicyIDs.filter(isUuid)).size).toBe(2);
   const Rules = expect.stringContaining('query_prefix ""');
-  expect((await call(world, methods.aclPolicyResolve, { ...own, PolicyIDs })).Policies).toMatchObject([
+  expect((await call(world, methods.aclPolicyResolve, { ...custom, PolicyIDs })).Policies).toMatchObject([
     { Rules, Datacenters: null },
     { Rules, Datacenters: ["dc2"] },
   ]);

@@ -18,12 +18,14 @@ export function normalizeTemplatedPolicies(
   { TemplatedPolicies: given }: GrantHolder,
   stored: GrantHolder | undefined,
 ): readonly AclTemplatedPolicy[] | null {
-  const kept = new Set((stored?.TemplatedPolicies ?? []).flatMap((one) => (one === null ? [] : keyOf(one))));
+  const retained = new Set(
+    (stored?.TemplatedPolicies ?? []).flatMap((one) => (one === null ? [] : keyOf(one))),
+  );
   const found = new Map<string, AclTemplatedPolicy>();
   for (const entry of given ?? []) {
     const one = entry ?? AclTemplatedPolicy.zero;
     const key = keyOf(one);
-    const problem = kept.has(key) ? undefined : templateUseProblem(one);
+    const problem = retained.has(key) ? undefined : templateUseProblem(one);
     if (problem !== undefined) throw new RpcError(`${invalidTemplatedPolicyText}: ${problem}`);
     found.set(key, {
       TemplateID: policyTemplates.get(one.TemplateName)?.id ?? one.TemplateID,
@@ -31,7 +33,7 @@ export function normalizeTemplatedPolicies(
       TemplateVariables: nameVariable(one) === "" ? null : one.TemplateVariables,
       Datacenters: uniteDatacenters((found.get(key) ?? one).Datacenters, one.Datacenters),
     });
-    if (found.size > Math.max(countMax, kept.size))
+    if (found.size > Math.max(countMax, retained.size))
       throw new RpcError(`${invalidTemplatedPolicyText}: a token or role can have at most ${countMax}`);
   }
   return found.size === 0 ? null : [...found.values()];

@@ -63,8 +63,8 @@ const read = endpoint({
       if (!isByAccessor) aclTokens.get(scope, found.AccessorID);
       const shown = withTokenLinkNames(store, found);
       // Consul's agents resolve a token by its secret, and without expanding it.
-      const own = isByAccessor || request.Expanded ? shown : withStandInLinks(shown);
-      const Token = isByAccessor ? redacted(shown, caller.authorizer) : own;
+      const result = isByAccessor || request.Expanded ? shown : withStandInLinks(shown);
+      const Token = isByAccessor ? redacted(shown, caller.authorizer) : result;
       const info = request.Expanded ? expandedInfo(server, shown, scope) : ExpandedTokenInfo.zero;
       const Redacted = Token.SecretID === hiddenSecret;
       const value = { ...info, Token, Redacted, SourceDatacenter: server.settings.datacenter };

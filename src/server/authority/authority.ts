@@ -109,28 +109,28 @@ export class CaManager {
     for (const wake of this.#waiting) wake();
   }
 
-  async #setUp(tenure: number, pauseMs: number): Promise<void> {
+  async #setUp(generation: number, pauseMs: number): Promise<void> {
     const { log, role, clock } = this.#deps;
     try {
-      await this.#change(tenure, () => (this.#signing === undefined ? role.initialize() : undefined));
-      if (tenure !== this.#generation) return;
-      this.#scheduleMaintenance(tenure);
-      void this.#watchPrimaryRoots(tenure);
+      await this.#change(generation, () => (this.#signing === undefined ? role.initialize() : undefined));
+      if (generation !== this.#generation) return;
+      this.#scheduleMaintenance(generation);
+      void this.#watchPrimaryRoots(generation);
     } catch (error) {
-      if (tenure !== this.#generation) return;
+      if (generation !== this.#generation) return;
       log.error("Failed to initialize Connect CA", { error: messageOf(error) });
       const next = Math.min(retryMs.max, pauseMs * 2);
-      this.#timer = clock.after(pauseMs, () => void this.#setUp(tenure, next));
+      this.#timer = clock.after(pauseMs, () => void this.#setUp(generation, next));
     }
   }
 
   /** Runs a change after all earlier ones and installs its result. */
-  #change(tenure: number, work: () => Promise<Signing | undefined> | undefined): Promise<void> {
+  #change(generation: number, work: () => Promise<Signing | undefined> | undefined): Promise<void> {
     const change = this.#lastChange.then(async () => {
-      if (tenure !== this.#generation) return;
+      if (generation !== this.#generation) return;
       const next = await work();
       if (next === undefined) return;
-      if (tenure !== this.#generation) {
+      if (generation !== this.#generation) {
         next.provider.stop();
         return;
       }
@@ -143,42 +143,44 @@ export class CaManager {
   }
 
   /** Schedules the hourly renewal check and root pruning. */
-  #scheduleMaintenance(tenure: number): void {
-    this.#timer = this.#deps.clock.after(renewalCheckMs, () => void this.#maintain(tenure));
+  #scheduleMaintenance(generation: number): void {
+    this.#timer = this.#deps.clock.after(renewalCheckMs, () => void this.#maintain(generation));
   }
 
-  async #maintain(tenure: number): Promise<void> {
+  async #maintain(generation: number): Promise<void> {
     const { log } = this.#deps;
     try {
-      await this.#renew(tenure);
+      await this.#renew(generation);
       await this.#pruneRoots();
     } catch (error) {
-      if (tenure === this.#generation)
+      if (generation === this.#generation)
         log.error("error renewing intermediate certs", { error: messageOf(error) });
     }
-    if (tenure === this.#generation) this.#scheduleMaintenance(tenure);
+    if (generation === this.#generation) this.#scheduleMaintenance(generation);
   }
 
   /** Renews whenever the primary's roots change, until leadership ends. */
-  async #watchPrimaryRoots(tenure: number): Promise<void> {
+  async #watchPrimaryRoots(generation: number): Promise<void> {
     const { role, log, clock } = this.#deps;
     if (role.changed === undefined) return;
     const { signal } = this.#ending;
-    while (tenure === this.#generation) {
+    while (generation === this.#generation) {
       try {
         await role.changed(signal);
-        await this.#renew(tenure);
+        await this.#renew(generation);
       } catch (error) {
-        if (tenure !== this.#generation) return;
+        if (generation !== this.#generation) return;
         log.error("CA root replication failed, will retry", { error: messageOf(error) });
         await pause(clock, retryMs.min * 2, signal);
       }
     }
   }
 
-  #renew(tenure: number): Promise<void> {
+  #renew(generation: number): Promise<void> {
     const { role } = this.#deps;
-    return this.#change(tenure, () => (this.#signing === undefined ? undefined : role.renew(this.#signing)));
+    return this.#change(generation, () =>
+      this.#signing === undefined ? undefined : role.renew(this.#signing),
+    );
   }
 
   async #pruneRoots(): Promise<void> {
@@ -199,11 +201,11 @@ export class CaManager {
     const config = ledger.config();
     if (config === undefined) throw notReady();
     const trustDomain = trustDomainOf(config.ClusterID);
-    const asked = readRequest(pem);
-    const { request, id } = checkLeafRequest(asked, { datacenter, trustDomain, authorizer, tools });
+    const signingRequest = readRequest(pem);
+    const { request, id } = checkLeafRequest(signingRequest, { datacenter, trustDomain, authorizer, tools });
     // External providers get the CSR unchanged and copy its common name.
-    const commonNames = config.Provider === "consul" ? [] : subjectHosts(asked.subject);
-    const names = { ...asked, dnsNames: [...asked.dnsNames, ...commonNames] };
+    const commonNames = config.Provider === "consul" ? [] : subjectHosts(signingRequest.subject);
+    const names = { ...signingRequest, dnsNames: [...signingRequest.dnsNames, ...commonNames] };
     checkLeafNames(id, names, { ...this.#deps, authorizer });
     return this.#limits.run(signingLimits(config.Config ?? {}), async () => {
       // The provider may have changed during rate limiting.

@@ -8,7 +8,7 @@ import { VendorFixture } from "../../../test/support/vendor-fixture.ts";
 import type { JsonObject } from "../../wire/schema/codec.ts";
 
 /** Checks that each certificate is signed by the next, and the last by the root. */
-function isWhole(chain: string, root: string): boolean {
+function isComplete(chain: string, root: string): boolean {
   const all = `${chain}${root}`.split(/(?<=-----END CERTIFICATE-----\n)/u).filter((pem) => pem !== "");
   const opened = all.map((pem) => new X509Certificate(pem));
   return opened.slice(0, -1).every((one, at) => one.verify((opened[at + 1] ?? one).publicKey));
@@ -28,7 +28,7 @@ test("Vault signs leaf certificates with an intermediate under its root", async 
     const root = world.ledger.activeRoot();
     expect(root?.Name).toBe("Vault CA Primary Cert");
     expect(leaf.CertPEM.match(/BEGIN/gu)?.length).toBe(2);
-    expect(isWhole(leaf.CertPEM, root?.RootCert ?? "")).toBe(true);
+    expect(isComplete(leaf.CertPEM, root?.RootCert ?? "")).toBe(true);
     expect([...vault.mounts.keys()]).toEqual(["leaves/", "root/"]);
     world.authority.stop();
     // The next leader reuses the existing certificates.
@@ -49,8 +49,8 @@ test("migrating to Vault cross-signs its root with the old one", async () => {
     await world.configure(settings, { Provider: "vault" });
     const { CertPEM } = await world.leaf("web");
     const [leaf = "", crossed = "", signer = ""] = CertPEM.split(/(?<=-----END CERTIFICATE-----\n)/u);
-    expect(isWhole(`${leaf}${signer}${crossed}`, old?.RootCert ?? "")).toBe(true);
-    expect(isWhole(`${leaf}${signer}`, world.ledger.activeRoot()?.RootCert ?? "")).toBe(true);
+    expect(isComplete(`${leaf}${signer}${crossed}`, old?.RootCert ?? "")).toBe(true);
+    expect(isComplete(`${leaf}${signer}`, world.ledger.activeRoot()?.RootCert ?? "")).toBe(true);
     // Migrating back removes Vault's intermediate mount.
     await world.configure({});
     const back = await world.leaf("web");
@@ -70,7 +70,7 @@ test("a secondary datacenter can use its own Vault", async () => {
     });
     await other.ready();
     const { CertPEM } = await other.leaf("web");
-    expect(isWhole(CertPEM, primary.ledger.activeRoot()?.RootCert ?? "")).toBe(true);
+    expect(isComplete(CertPEM, primary.ledger.activeRoot()?.RootCert ?? "")).toBe(true);
     other.authority.stop();
   });
 });
@@ -123,7 +123,7 @@ test("AWS Private CA signs leaf certificates with its root", async () => {
   try {
     await world.ready();
     const root = world.ledger.activeRoot();
-    expect(isWhole((await world.leaf("web")).CertPEM, root?.RootCert ?? "")).toBe(true);
+    expect(isComplete((await world.leaf("web")).CertPEM, root?.RootCert ?? "")).toBe(true);
     expect(world.ledger.config()?.State).toEqual({ CA_ARN: aws.arn });
     const refusal = await world.configure({}).catch((error: Error) => error.message);
     expect(refusal).toContain("does not support cross-signing");

@@ -12,10 +12,10 @@ export function checkIntermediateRequest({ uris }: ParsedCsr, ownUri: string): v
   const [uri] = uris;
   if (uri === undefined) return;
   if (uris.length > 1) throw new CaError(`incoming CSR has unexpected number of URIs: ${uris.length}`);
-  const asked = renderSpiffeId(parseSpiffeId(uri));
-  if (asked.toLowerCase() === ownUri) return;
+  const requestedId = renderSpiffeId(parseSpiffeId(uri));
+  if (requestedId.toLowerCase() === ownUri) return;
   throw new CaError(
-    `incoming CSR domain ${JSON.stringify(asked)} is not valid for our domain ${JSON.stringify(ownUri)}`,
+    `incoming CSR domain ${JSON.stringify(requestedId)} is not valid for our domain ${JSON.stringify(ownUri)}`,
   );
 }
 

@@ -112,11 +112,11 @@ function isOwnName(service: string, name: string, rules: NameRules): boolean {
   const label = service.toLowerCase();
   if (!/^[\w-]+$/u.test(label)) return false;
   const datacenterSuffixes = ["", `.${rules.datacenter.toLowerCase()}`];
-  const own = serviceKinds.flatMap((kind) =>
+  const names = serviceKinds.flatMap((kind) =>
     datacenterSuffixes.map((datacenterSuffix) => `.${label}.${kind}${datacenterSuffix}`),
   );
   return (
-    name === label || hostsInZone(name, rules).some((host) => own.some((end) => `.${host}`.endsWith(end)))
+    name === label || hostsInZone(name, rules).some((host) => names.some((end) => `.${host}`.endsWith(end)))
   );
 }
 

@@ -33,8 +33,8 @@ export function checkLeafRequest(
     throw new CaError("the signature of the CSR does not match its public key");
   // An agent that has not fetched the roots yet cannot know the trust domain.
   if (id.kind === "agent") {
-    const own = { ...id, host: rules.trustDomain };
-    return { id: own, request: { ...request, uris: [renderSpiffeId(own)] } };
+    const localId = { ...id, host: rules.trustDomain };
+    return { id: localId, request: { ...request, uris: [renderSpiffeId(localId)] } };
   }
   if (id.datacenter !== rules.datacenter)
     throw new CaError(

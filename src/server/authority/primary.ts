@@ -55,10 +55,10 @@ export class PrimaryCa implements CaRole {
       return { provider, root: active };
     }
     const root = active?.ID === next.ID ? { ...next, IntermediateCerts: active.IntermediateCerts } : next;
-    const whole = await this.#withNewSigner(provider, root);
-    await this.#write(whole, { ...config, State: provider.state });
+    const signing = await this.#withNewSigner(provider, root);
+    await this.#write(signing, { ...config, State: provider.state });
     log.info("initialized primary datacenter CA with provider", { provider: config.Provider });
-    return { provider, root: whole };
+    return { provider, root: signing };
   }
 
   async configure(now: Signing | undefined, wanted: CaConfiguration): Promise<Signing> {

@@ -135,12 +135,12 @@ const serviceNodes = endpoint({
     if (request.Connect && !scopedAuthorizer.may("service:read", request.ServiceName))
       return { ServiceNodes: [], ...meta };
     const aclFilter = new AclFilter(caller, request.PeerName);
-    const whole = withoutSelectors(request);
+    const unfiltered = withoutSelectors(request);
     const visible = aclFilter.rows(
       value.rows,
       (authorizer, row) =>
         authorizer.may("node:read", row.Node) && authorizer.may("service:read", row.ServiceName),
-      { filter, unselected: whole && (() => nodesOfService(caller.scope, whole).value.rows) },
+      { filter, unselected: unfiltered && (() => nodesOfService(caller.scope, unfiltered).value.rows) },
     );
     const order = { source: sourceOf(request), datacenter: server.settings.datacenter };
     return {

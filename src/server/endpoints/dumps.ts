@@ -47,14 +47,14 @@ const allNodes = endpoint({
         read: nodeDump,
       });
       if (request.PeerName !== "") return { index: imported.index, value: { own: [], imported } };
-      const own = scope.cached("node-dump", (scope) => nodeDump(scope));
-      return { index: Math.max(scope.maxIndex(...tables), imported.index), value: { own, imported } };
+      const local = scope.cached("node-dump", (scope) => nodeDump(scope));
+      return { index: Math.max(scope.maxIndex(...tables), imported.index), value: { own: local, imported } };
     });
-    const own = new AclFilter(caller);
+    const local = new AclFilter(caller);
     const others = new AclFilter(caller, anyPeer);
-    const Dump = visibleNodes(own, value.own, filter);
+    const Dump = visibleNodes(local, value.own, filter);
     const ImportedDump = orNull(visibleNodes(others, value.imported.value, filter));
-    return { ImportedDump, Dump, ...others.markFiltered(own.markFiltered(meta)) };
+    return { ImportedDump, Dump, ...others.markFiltered(local.markFiltered(meta)) };
   },
 });
 
@@ -66,14 +66,14 @@ const allServices = endpoint({
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) =>
       servicesRead(scope, request),
     );
-    const own = new AclFilter(caller);
+    const local = new AclFilter(caller);
     const others = new AclFilter(caller, anyPeer);
-    const Nodes = own.rows(value.instances, mayReadInstance, { filter });
+    const Nodes = local.rows(value.instances, mayReadInstance, { filter });
     const ImportedNodes = orNull(others.rows(value.imported, mayReadInstance, { filter }));
-    const Gateways = own.rows(value.gateways, (authorizer, { Service }) =>
+    const Gateways = local.rows(value.gateways, (authorizer, { Service }) =>
       authorizer.may("service:read", Service.Name),
     );
-    return { ImportedNodes, Nodes, Gateways, ...others.markFiltered(own.markFiltered(meta)) };
+    return { ImportedNodes, Nodes, Gateways, ...others.markFiltered(local.markFiltered(meta)) };
   },
 });
 

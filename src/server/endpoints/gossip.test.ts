@@ -91,7 +91,7 @@ describe("Internal.EventFire", () => {
 });
 
 describe("Internal.KeyringOperation", () => {
-  const ask = (
+  const send = (
     overrides: Partial<GossipDependencies>,
     request: Partial<KeyringOperationRequest>,
   ): Promise<KeyringResponses> =>
@@ -99,16 +99,16 @@ describe("Internal.KeyringOperation", () => {
 
   test("queries the WAN pool, then the LAN pool, then other datacenters", async () => {
     const [lan, wan] = [pool(), pool()];
-    const asked: [string, KeyringOperationRequest][] = [];
+    const requests: [string, KeyringOperationRequest][] = [];
     const others = {
       names: () => ["dc1", "dc2"],
       keyringOperation: async (datacenter: string, request: KeyringOperationRequest) => {
-        asked.push([datacenter, request]);
+        requests.push([datacenter, request]);
         const Responses = [KeyringResponse.make({ Datacenter: datacenter })];
         return KeyringResponses.make({ Responses });
       },
     };
-    const reply = await ask(
+    const reply = await send(
       { keyrings: { lan, wan, others } },
       { Operation: "install", Key: "a2V5", RelayFactor: 2 },
     );
@@ -119,14 +119,14 @@ describe("Internal.KeyringOperation", () => {
     ]);
     expect(reply.Responses?.[0]).toMatchObject({ NumNodes: 2, Keys: { a2V5: 2 }, Error: "" });
     expect(lan.calls).toEqual([{ operation: "install", key: utf8.encode("key"), relayFactor: 2 }]);
-    expect(asked).toMatchObject([["dc2", { Datacenter: "dc2", Forwarded: true, Key: "a2V5" }]]);
+    expect(requests).toMatchObject([["dc2", { Datacenter: "dc2", Forwarded: true, Key: "a2V5" }]]);
   });
 
   test.each([{ Forwarded: true }, { LocalOnly: true }])(
     "%p queries only the local datacenter",
     async (given) => {
       const [lan, wan] = [pool(), pool()];
-      const reply = await ask({ keyrings: { lan, wan } }, { Operation: "list", ...given });
+      const reply = await send({ keyrings: { lan, wan } }, { Operation: "list", ...given });
       expect(reply.Responses).toHaveLength(1);
       expect(wan.calls).toEqual([]);
     },
@@ -135,7 +135,7 @@ describe("Internal.KeyringOperation", () => {
   test("reports a pool's failure in its response", async () => {
     const wan: KeyringPool = { keyring: () => Promise.reject(new Refusal("query exceeds limit")) };
     const keyrings = { lan: soloKeyringPool("n1"), wan };
-    const reply = await ask({ keyrings }, { Operation: "list" });
+    const reply = await send({ keyrings }, { Operation: "list" });
     expect(reply.Responses).toMatchObject([
       { WAN: true, Error: "query exceeds limit", NumNodes: 0 },
       {
@@ -145,7 +145,7 @@ describe("Internal.KeyringOperation", () => {
         NumNodes: 1,
       },
     ]);
-    const bad = await ask({ keyrings }, { Operation: "use", Key: "abc" });
+    const bad = await send({ keyrings }, { Operation: "use", Key: "abc" });
     expect(bad.Responses?.[1]).toMatchObject({ Error: "illegal base64 data at input byte 0", Messages: {} });
   });
 
@@ -156,7 +156,7 @@ describe("Internal.KeyringOperation", () => {
       text: "argument error: LocalOnly can only be used for List operations",
     },
   ])("refuses $request", async ({ request, text }) => {
-    expect(await problemOf(ask({}, request))).toContain(text);
+    expect(await problemOf(send({}, request))).toContain(text);
   });
 });
 

@@ -67,30 +67,33 @@ export function gossipEndpoints({ events, keyrings }: GossipDependencies): reado
   return [eventFire, keyringOperation];
 }
 
-interface Asked {
+interface KeyringTarget {
   readonly server: ServerContext;
   readonly request: KeyringOperationRequest;
   readonly caller: Caller;
 }
 
-async function operate(pools: KeyringPools, { server, request, caller }: Asked): Promise<KeyringResponses> {
+async function operate(
+  pools: KeyringPools,
+  { server, request, caller }: KeyringTarget,
+): Promise<KeyringResponses> {
   const operation = operations.get(request.Operation);
   if (operation === undefined) throw new RpcError("Invalid keyring operation");
   if (request.LocalOnly && operation !== "list")
     throw new RpcError("argument error: LocalOnly can only be used for List operations");
   requirePermission(caller.authorizer, operation === "list" ? "keyring:read" : "keyring:write");
   const { datacenter } = server.settings;
-  const asked = { operation, request, datacenter };
+  const target = { operation, request, datacenter };
   if (request.LocalOnly || request.Forwarded || pools.wan === undefined)
-    return KeyringResponses.make({ Responses: [await askPool(pools.lan, { ...asked, wan: false })] });
+    return KeyringResponses.make({ Responses: [await queryPool(pools.lan, { ...target, wan: false })] });
   // Sequential, so that responses are in Consul's order.
-  const wan = await askPool(pools.wan, { ...asked, wan: true });
-  const lan = await askPool(pools.lan, { ...asked, wan: false });
-  const others = await askOthers(pools.others, request, datacenter);
+  const wan = await queryPool(pools.wan, { ...target, wan: true });
+  const lan = await queryPool(pools.lan, { ...target, wan: false });
+  const others = await sendToOthers(pools.others, request, datacenter);
   return KeyringResponses.make({ Responses: [wan, lan, ...others] });
 }
 
-interface PoolQuestion {
+interface PoolRequest {
   readonly operation: KeyOperationKind;
   readonly request: KeyringOperationRequest;
   readonly datacenter: string;
@@ -98,9 +101,9 @@ interface PoolQuestion {
 }
 
 /** Queries one pool. Reports failures in the response, so that the other pools are still queried. */
-async function askPool(
+async function queryPool(
   pool: KeyringPool,
-  { operation, request, datacenter, wan }: PoolQuestion,
+  { operation, request, datacenter, wan }: PoolRequest,
 ): Promise<KeyringResponse> {
   const about = { WAN: wan, Datacenter: datacenter };
   const empty = { ...about, Messages: {}, Keys: {}, PrimaryKeys: {} };
@@ -122,13 +125,13 @@ async function askPool(
 }
 
 /** Rejects with the first failure, as Consul does. */
-async function askOthers(
+async function sendToOthers(
   others: OtherDatacenters | undefined,
   request: KeyringOperationRequest,
-  own: string,
+  localDatacenter: string,
 ): Promise<readonly (KeyringResponse | null)[]> {
   if (others === undefined) return [];
-  const names = others.names().filter((name) => name !== own);
+  const names = others.names().filter((name) => name !== localDatacenter);
   const answers = await Promise.all(
     names.map((name) => others.keyringOperation(name, { ...request, Datacenter: name, Forwarded: true })),
   );

@@ -103,7 +103,7 @@ const serviceNodes = endpoint({
   },
 });
 
-interface Asked {
+interface HealthQuery {
   readonly request: ServiceSpecificRequest;
   readonly caller: Caller;
   readonly filter: RowFilter<CheckServiceNode>;
@@ -145,12 +145,12 @@ function instancesRead(
 /** Returns the instances visible to the caller, in the requested order. */
 function instancesReply(
   server: ServerContext,
-  { request, caller, filter }: Asked,
+  { request, caller, filter }: HealthQuery,
   { value, meta }: Found,
 ): IndexedCheckServiceNodes {
   const aclFilter = new AclFilter(caller, peerOfInstances(request));
-  const whole = request.Ingress ? undefined : withoutSelectors(request);
-  const unselected = whole && (() => healthOfService(caller.scope, whole).value.nodes);
+  const unfiltered = request.Ingress ? undefined : withoutSelectors(request);
+  const unselected = unfiltered && (() => healthOfService(caller.scope, unfiltered).value.nodes);
   const visible = aclFilter.rows(value.nodes, mayReadInstance, { filter, unselected });
   const order = { source: sourceOf(request), datacenter: server.settings.datacenter };
   const nodeOf = ({ Node: node }: CheckServiceNode): string => node?.Node ?? "";

@@ -43,28 +43,28 @@ interface Found {
 const searchDepth = 10;
 
 /** Returns the matching instances in random order. */
-export function runQuery(asking: QueryContext, query: PreparedQuery, wishes: ExecuteOptions): QueryResult {
-  const { Nodes, HealthFloor } = instances(asking, query, wishes);
-  return resultOf(asking, query, { Nodes: limited(shuffled(asking.server, Nodes), wishes), HealthFloor });
+export function runQuery(context: QueryContext, query: PreparedQuery, wishes: ExecuteOptions): QueryResult {
+  const { Nodes, HealthFloor } = instances(context, query, wishes);
+  return resultOf(context, query, { Nodes: limited(shuffled(context.server, Nodes), wishes), HealthFloor });
 }
 
 /** Returns the matching instances, nearest first if the query or caller asks for it, otherwise in random order. */
 export function runNearest(
-  asking: QueryContext,
+  context: QueryContext,
   query: PreparedQuery,
   request: PreparedQueryExecuteRequest,
 ): QueryResult {
-  const { server } = asking;
+  const { server } = context;
   const { datacenter } = server.settings;
   const source = sourceOf({
     PeerName: query.Service.Peer,
     Source: nearSource(server, query, request),
   });
-  const { Nodes, HealthFloor } = instances(asking, query, request);
+  const { Nodes, HealthFloor } = instances(context, query, request);
   const random = shuffled(server, Nodes);
   const sorted = sortByDistance(server.store, random, { source, datacenter, nodeOf: nodeNameOf });
   const ordered = source.Datacenter === datacenter ? ownFirst(sorted, source.Node) : sorted;
-  return resultOf(asking, query, { Nodes: limited(ordered, request), HealthFloor });
+  return resultOf(context, query, { Nodes: limited(ordered, request), HealthFloor });
 }
 
 function resultOf(
@@ -116,8 +116,10 @@ function filterOf(wanted: ServiceQuery): (instance: CheckServiceNode) => boolean
   return ({ Node: node, Service: service }) => {
     if (!matchesNode(node?.Meta) || !matchesService(service?.Meta)) return false;
     if (tags.length === 0) return true;
-    const own = (service?.Tags ?? []).map((tag) => tag.toLowerCase());
-    return needed.every((tag) => own.includes(tag)) && !banned.some((tag) => own.includes(tag));
+    const serviceTags = (service?.Tags ?? []).map((tag) => tag.toLowerCase());
+    return (
+      needed.every((tag) => serviceTags.includes(tag)) && !banned.some((tag) => serviceTags.includes(tag))
+    );
   };
 }
 
@@ -148,9 +150,9 @@ function ownFirst(nodes: readonly CheckServiceNode[], name: string): readonly Ch
   if (name === "") return nodes;
   const wanted = name.toLowerCase();
   const at = nodes.slice(0, searchDepth).findIndex((one) => nodeNameOf(one).toLowerCase() === wanted);
-  const [own, first] = [nodes[at], nodes[0]];
-  if (at <= 0 || own === undefined || first === undefined) return nodes;
-  return nodes.with(0, own).with(at, first);
+  const [serviceTags, first] = [nodes[at], nodes[0]];
+  if (at <= 0 || serviceTags === undefined || first === undefined) return nodes;
+  return nodes.with(0, serviceTags).with(at, first);
 }
 
 /** Shuffles a copy, since the cached input is shared. */

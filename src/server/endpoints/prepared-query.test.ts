@@ -335,12 +335,12 @@ describe("other datacenters", () => {
   function answering(
     found: Readonly<Record<string, number>>,
   ): QueryDatacenters & { readonly asked: string[] } {
-    const asked: string[] = [];
+    const requests: string[] = [];
     return {
-      asked,
+      asked: requests,
       byDistance: () => ["dc3", "dc2"],
       execute: (request) => {
-        asked.push(request.Datacenter);
+        requests.push(request.Datacenter);
         expect(request.Query.Name).toBe("q");
         const count = found[request.Datacenter] ?? 0;
         const Nodes = Array.from({ length: count }, () => ({ Node: null, Service: null, Checks: null }));
@@ -408,14 +408,14 @@ describe("peers", () => {
     one.store.commit();
     return one;
   }
-  const elsewhere = (...peers: readonly string[]): Partial<ServiceQuery> => {
+  const remote = (...peers: readonly string[]): Partial<ServiceQuery> => {
     const Targets = peers.map((Peer) => ({ Peer, Datacenter: "" }));
     return { Failover: { NearestN: 0, Datacenters: null, Targets } };
   };
 
   test("are tried in order without local instances, and the reply names the one that matched", async () => {
     const { create, execute } = worldWithPeer();
-    const Service = ServiceQuery.make({ Service: "db", ...elsewhere("west", "east", "north") });
+    const Service = ServiceQuery.make({ Service: "db", ...remote("west", "east", "north") });
     await create({ Name: "q", Service });
     expect(await execute("q", { Source: QuerySource.make({ Node: "far" }) })).toMatchObject({
       Nodes: [{ Node: { Node: "far", PeerName: "east" } }],
@@ -427,7 +427,7 @@ describe("peers", () => {
 
   test("show nothing to a token that may only read a service of that name", async () => {
     const { context, create } = worldWithPeer();
-    await create({ Name: "q", Service: ServiceQuery.make({ Service: "db", ...elsewhere("east") }) });
+    await create({ Name: "q", Service: ServiceQuery.make({ Service: "db", ...remote("east") }) });
     const authorizer = mayOnly((_, name) => name !== "");
     const call = async (mayReadImported: boolean): Promise<PreparedQueryExecuteResponse> => {
       const access = testAccess(() => ({ ...authorizer, mayReadImported: () => mayReadImported }));
@@ -441,7 +441,7 @@ describe("peers", () => {
 });
 
 describe("a token with limited permissions", () => {
-  const own = mayOnly((right, name) => {
+  const local = mayOnly((right, name) => {
     if (right.startsWith("query:")) return name.startsWith("own");
     return right === "node:read" ? name === "n1" : right !== "acl:write";
   });
@@ -450,7 +450,7 @@ describe("a token with limited permissions", () => {
     const found = preparedQueryEndpoints.find((each) => each.method.name === method.name);
     const handler = found as unknown as Endpoint<unknown, R>;
     return handler.handle(one.context, request, {
-      authorizer: own,
+      authorizer: local,
       signal: undefined,
       scope: one.context.store,
     });

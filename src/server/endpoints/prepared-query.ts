@@ -153,13 +153,13 @@ const execute = endpoint({
 
 function failoverDeps(server: ServerContext, caller: Caller): Parameters<typeof failOver>[0] {
   const { otherDatacenters: others, settings, log } = server;
-  const own = settings.datacenter;
+  const localDatacenter = settings.datacenter;
   return {
     log: log.named("prepared_query"),
-    ownDatacenter: own,
+    ownDatacenter: localDatacenter,
     others: others?.byDistance() ?? [],
     execute: (request) => {
-      if (request.Datacenter === own) return executeRemote(server, request, caller);
+      if (request.Datacenter === localDatacenter) return executeRemote(server, request, caller);
       if (others === undefined) throw new RpcError("no path to other datacenters");
       return others.execute(request);
     },
@@ -189,9 +189,9 @@ async function callerOf(
   caller: Caller,
 ): Promise<Caller> {
   if (Token === "" || access === undefined) return caller;
-  const own = new TokenCaller({ Token }, { access, signal: caller.signal, scope: caller.scope });
-  if (!own.isKnown) await own.learn();
-  return own;
+  const localDatacenter = new TokenCaller({ Token }, { access, signal: caller.signal, scope: caller.scope });
+  if (!localDatacenter.isKnown) await localDatacenter.learn();
+  return localDatacenter;
 }
 
 async function verified(server: ServerContext, { RequireConsistent }: ReadOptions): Promise<void> {

@@ -42,14 +42,14 @@ test.each<[failover: Partial<Failover>, targets: readonly string[]]>([
 });
 
 test("a failed target counts and the next is tried; peers are queried locally", async () => {
-  const asked: string[] = [];
+  const requests: string[] = [];
   const answer = await failOver(
     {
       log: silentLog,
       ownDatacenter: "a",
       others: ["b", "c"],
       execute: ({ Datacenter, Query, Token, Limit, Connect }) => {
-        asked.push(`${Datacenter}/${Query.Service.Peer}`);
+        requests.push(`${Datacenter}/${Query.Service.Peer}`);
         expect([Token, Limit, Connect]).toEqual(["t", 5, true]);
         if (Datacenter === "b") return Promise.reject(new RpcError("no"));
         const Nodes = Datacenter === "c" ? [{ Node: null, Service: null, Checks: null }] : [];
@@ -68,6 +68,6 @@ test("a failed target counts and the next is tried; peers are queried locally", 
       reply: PreparedQueryExecuteResponse.make({ Datacenter: "a", Nodes: [] }),
     },
   );
-  expect(asked).toEqual(["a/p", "b/", "c/"]);
+  expect(requests).toEqual(["a/p", "b/", "c/"]);
   expect(answer).toMatchObject({ Datacenter: "c", Failovers: 3 });
 });

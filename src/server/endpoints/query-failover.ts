@@ -23,7 +23,7 @@ export interface FailoverDeps {
   execute(request: PreparedQueryExecuteRemoteRequest): Promise<PreparedQueryExecuteResponse>;
 }
 
-export interface FailoverQuestion {
+export interface FailoverRequest {
   readonly query: PreparedQuery;
   readonly request: PreparedQueryExecuteRequest;
   /** The empty local result. */
@@ -52,7 +52,7 @@ export function failoverTargets(
 /** Returns the first non-empty response, or else the last. `Failovers` counts the targets tried. */
 export async function failOver(
   deps: FailoverDeps,
-  { query, request, reply }: FailoverQuestion,
+  { query, request, reply }: FailoverRequest,
 ): Promise<PreparedQueryExecuteResponse> {
   let found: PreparedQueryExecuteResponse = { ...reply, Nodes: null };
   let count = 0;

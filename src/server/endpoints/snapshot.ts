@@ -8,7 +8,7 @@ import type { SavedSnapshot, SnapshotTarget } from "../../rpc/service.ts";
 import { noPathToDatacenter, staleRestoreText } from "../../wire/rpc/error-text.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { LeaderAddress } from "../forward.ts";
-import { readWholeArchive, writeArchive, type ArchiveTools } from "../../wire/snapshot/archive.ts";
+import { readFullArchive, writeArchive, type ArchiveTools } from "../../wire/snapshot/archive.ts";
 
 const voterSuffrage = 0;
 const nonvoterSuffrage = 1;
@@ -101,7 +101,7 @@ export class Snapshots {
     if (forward !== undefined && check === undefined) return forward();
     await this.#authorize(target);
     try {
-      const { meta, state } = await readWholeArchive(tools, archive, unpackedBytesMax);
+      const { meta, state } = await readFullArchive(tools, archive, unpackedBytesMax);
       check?.(state);
       await (forward === undefined ? consensus.restore(state, meta.Index) : forward());
     } catch (error) {

@@ -46,9 +46,9 @@ test("a new datacenter uses the primary's gateways until it has its own", () => 
 test("local gateways that keep failing are bypassed to reach the primary datacenter", () => {
   const locator = locatorIn("dc2");
   locator.update(knownIn({ dc1: [gateway("10.1.0.1")], dc2: [gateway("10.2.0.1")] }));
-  for (let count = 0; count < 3; count += 1) locator.noteContact(false);
+  for (let count = 0; count < 3; count += 1) locator.recordContact(false);
   expect([locator.pick("dc1"), locator.pick("dc3")]).toEqual(["10.1.0.11:8443", "10.2.0.1:443"]);
-  locator.noteContact(true);
+  locator.recordContact(true);
   expect(locator.pick("dc1")).toBe("10.2.0.1:443");
 });
 

@@ -24,7 +24,7 @@ export interface LocatorFacts {
 export class GatewayLocator {
   readonly #facts: LocatorFacts;
   /** All gateway addresses are host:port. */
-  #own: readonly string[] = [];
+  #local: readonly string[] = [];
   #primary: readonly string[] = [];
   /** The primary's gateways from the agent configuration. */
   #configured: readonly string[] = [];
@@ -44,7 +44,7 @@ export class GatewayLocator {
     const { datacenter, primaryDatacenter } = this.#facts;
     const gatewaysOf = (wanted: string): readonly CheckServiceNode[] =>
       (states.find(({ Datacenter }) => Datacenter === wanted)?.MeshGateways ?? []).filter(isUsable);
-    this.#own = gatewaysOf(datacenter).map((gateway) => addressOf(gateway, false));
+    this.#local = gatewaysOf(datacenter).map((gateway) => addressOf(gateway, false));
     this.#primary = gatewaysOf(primaryDatacenter).map((gateway) => addressOf(gateway, true));
   }
 
@@ -53,16 +53,16 @@ export class GatewayLocator {
   }
 
   /** Records whether the leader reached the primary datacenter. */
-  noteContact(isReached: boolean): void {
+  recordContact(isReached: boolean): void {
     this.#failureCount = isReached ? 0 : this.#failureCount + 1;
   }
 
   /** Returns a gateway's host:port, or `undefined` if there is no route. */
   pick(datacenter: string): string | undefined {
     const { primaryDatacenter, random } = this.#facts;
-    const isUsual = datacenter !== primaryDatacenter || this.#failureCount < failuresMax;
-    const usual = isUsual ? this.#own : [];
-    const found = usual.length > 0 || datacenter !== primaryDatacenter ? usual : this.#toPrimary();
+    const prefersLocal = datacenter !== primaryDatacenter || this.#failureCount < failuresMax;
+    const preferred = prefersLocal ? this.#local : [];
+    const found = preferred.length > 0 || datacenter !== primaryDatacenter ? preferred : this.#toPrimary();
     return found[random(Math.max(1, found.length))];
   }
 

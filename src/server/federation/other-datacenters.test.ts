@@ -54,7 +54,7 @@ describe("other datacenters", () => {
   });
 
   test.each(["dc4", "dc5", "dc9"])("%s cannot be reached", async (datacenter) => {
-    const asking = others().others.keyringOperation(datacenter, KeyringOperationRequest.zero);
-    expect(String(await asking.catch((error: unknown) => error))).toContain("No path to datacenter");
+    const pending = others().others.keyringOperation(datacenter, KeyringOperationRequest.zero);
+    expect(String(await pending.catch((error: unknown) => error))).toContain("No path to datacenter");
   });
 });

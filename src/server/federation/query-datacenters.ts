@@ -53,13 +53,14 @@ export function queryDatacenters(deps: QueryDatacentersDeps): QueryDatacenters {
 
 /** Returns the median distance in seconds by datacenter. */
 function distances({ wan, ownMember }: QueryDatacentersDeps): ReadonlyMap<string, number> {
-  const own = wan.coordinateOf(ownMember);
+  const localCoordinate = wan.coordinateOf(ownMember);
   const measured = new Map<string, number[]>();
   for (const { member, info } of serverMembers(wan.pool)) {
     if (member.status === "left") continue;
     const other = wan.coordinateOf(member.name);
-    const isKnown = own !== undefined && own !== null && other !== undefined && other !== null;
-    const distance = isKnown ? distanceSeconds(own, other) : Number.POSITIVE_INFINITY;
+    const isKnown =
+      localCoordinate !== undefined && localCoordinate !== null && other !== undefined && other !== null;
+    const distance = isKnown ? distanceSeconds(localCoordinate, other) : Number.POSITIVE_INFINITY;
     measured.set(info.datacenter, [...(measured.get(info.datacenter) ?? []), distance]);
   }
   return new Map([...measured].map(([name, all]) => [name, median(all)]));

@@ -42,16 +42,16 @@ test.each([
   [{ ...facts, jwks_uri: 1 }, "has no jwks_uri"],
   [{ ...facts, token_endpoint: "http://id.example.com/token" }, "has a token_endpoint without TLS"],
   ["no object", "reports a different issuer"],
-])("a provider with the discovery document %j is rejected", async (said, text) => {
-  const read = (): Promise<string> => Promise.resolve(JSON.stringify(said));
+])("a provider with the discovery document %j is rejected", async (output, text) => {
+  const read = (): Promise<string> => Promise.resolve(JSON.stringify(output));
   expect(await rejection(discover(facts.issuer, read))).toThrow(text);
 });
 
 test("discovery determines how the client secret is sent", async () => {
-  const ask = async (authMethods: readonly string[]): Promise<boolean> => {
-    const said = JSON.stringify({ ...facts, token_endpoint_auth_methods_supported: authMethods });
-    return (await discover(facts.issuer, () => Promise.resolve(said))).takesSecretInBody;
+  const send = async (authMethods: readonly string[]): Promise<boolean> => {
+    const output = JSON.stringify({ ...facts, token_endpoint_auth_methods_supported: authMethods });
+    return (await discover(facts.issuer, () => Promise.resolve(output))).takesSecretInBody;
   };
-  expect(await ask(["client_secret_post"])).toBe(true);
-  expect(await ask(["client_secret_basic", "client_secret_post"])).toBe(false);
+  expect(await send(["client_secret_post"])).toBe(true);
+  expect(await send(["client_secret_basic", "client_secret_post"])).toBe(false);
 });

@@ -51,12 +51,12 @@ export function fetchedKeys(clock: Clock, read: () => Promise<string>): KeySourc
       const atMs = clock.monotonicMs();
       const before = last;
       if (before !== undefined && (!isNew || atMs - before.atMs < refreshMs)) return before.keys;
-      const asked = { keys: read().then(keysOfSet), atMs };
-      last = asked;
-      asked.keys.catch(() => {
-        if (last === asked) last = before === undefined ? undefined : { ...before, atMs };
+      const pending = { keys: read().then(keysOfSet), atMs };
+      last = pending;
+      pending.keys.catch(() => {
+        if (last === pending) last = before === undefined ? undefined : { ...before, atMs };
       });
-      return asked.keys;
+      return pending.keys;
     },
   };
 }

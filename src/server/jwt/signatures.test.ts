@@ -6,11 +6,11 @@ import { checkClaims, checkOidcClaims, selectClaims, type ClaimRules } from "../
 import { JwtError } from "../../acl/jwt/jwt.ts";
 import { keysOfSet, publicKeyOf, verifiedClaims } from "./signatures.ts";
 
-const own = generateKeyPairSync("ec", { namedCurve: "P-256" });
+const local = generateKeyPairSync("ec", { namedCurve: "P-256" });
 const other = generateKeyPairSync("ec", { namedCurve: "P-256" });
 const rsa = generateKeyPairSync("rsa", { modulusLength: 2048 });
 const ed = generateKeyPairSync("ed25519");
-const keys = [rsa.publicKey, own.publicKey, ed.publicKey];
+const keys = [rsa.publicKey, local.publicKey, ed.publicKey];
 const pemOf = (key: KeyObject): string => key.export({ type: "spki", format: "pem" }).toString();
 
 const encode = (value: object): string => Buffer.from(JSON.stringify(value)).toString("base64url");
@@ -21,7 +21,7 @@ const signedWith = (algorithm: string, signer: (text: Buffer) => Buffer): string
 const ec = (key: KeyObject) => (text: Buffer) => sign("sha256", text, { key, dsaEncoding: "ieee-p1363" });
 
 test.each([
-  ["ES256", signedWith("ES256", ec(own.privateKey))],
+  ["ES256", signedWith("ES256", ec(local.privateKey))],
   ["RS256", signedWith("RS256", (text) => sign("sha256", text, rsa.privateKey))],
   [
     "PS384",
@@ -32,8 +32,8 @@ test.each([
   expect(verifiedClaims(token, { keys, allowed: [] })).toEqual({ sub: "n1" });
 });
 
-const good = signedWith("ES256", ec(own.privateKey));
-const hmac = (text: Buffer): Buffer => createHmac("sha256", pemOf(own.publicKey)).update(text).digest();
+const good = signedWith("ES256", ec(local.privateKey));
+const hmac = (text: Buffer): Buffer => createHmac("sha256", pemOf(local.publicKey)).update(text).digest();
 const unknownKey = "no known key successfully validated the token signature";
 const notJson = "error parsing token: a part of it is not a JSON object";
 
@@ -41,7 +41,7 @@ test.each([
   ["another key", signedWith("ES256", ec(other.privateKey)), unknownKey],
   ["no signature", signedWith("none", () => Buffer.alloc(0)), 'signing algorithm "none" is not accepted'],
   ["the public key as a secret", signedWith("HS256", hmac), 'signing algorithm "HS256" is not accepted'],
-  ["another algorithm than the key's", signedWith("RS256", ec(own.privateKey)), unknownKey],
+  ["another algorithm than the key's", signedWith("RS256", ec(local.privateKey)), unknownKey],
   ["a changed claim", good.replace(encode({ sub: "n1" }), encode({ sub: "n2" })), unknownKey],
   ["two parts", "a.b", "error parsing token: it is not a compact JWS with three parts"],
   ["no text", "", "error parsing token: it is not a compact JWS with three parts"],
@@ -68,10 +68,10 @@ test("algorithms can be restricted", () => {
 });
 
 test("keys are parsed from PEM or JWKS, and invalid ones rejected", () => {
-  expect(publicKeyOf(pemOf(own.publicKey)).equals(own.publicKey)).toBe(true);
-  const set = { keys: [{ kty: "oct", k: "YQ" }, { kty: "new" }, own.publicKey.export({ format: "jwk" })] };
+  expect(publicKeyOf(pemOf(local.publicKey)).equals(local.publicKey)).toBe(true);
+  const set = { keys: [{ kty: "oct", k: "YQ" }, { kty: "new" }, local.publicKey.export({ format: "jwk" })] };
   expect(verifiedClaims(good, { keys: keysOfSet(JSON.stringify(set)), allowed: [] })).toEqual({ sub: "n1" });
-  const secret = own.privateKey.export({ type: "pkcs8", format: "pem" }).toString();
+  const secret = local.privateKey.export({ type: "pkcs8", format: "pem" }).toString();
   for (const text of ["", "x", secret]) expect(() => publicKeyOf(text)).toThrow(JwtError);
   for (const text of ["", "{}", "[]", "null"]) expect(() => keysOfSet(text)).toThrow(JwtError);
 });

@@ -64,8 +64,8 @@ test("a missing leader is logged with exponential backoff, and again on recovery
   const record = (text: string): void => void lines.push(text);
   let leaderId: string | undefined;
   const member = (id: string, status: MemberStatus): Member => {
-    const own = testPool.localMember();
-    return { ...own, name: `node-${id}`, status, tags: { ...own.tags, id } };
+    const self = testPool.localMember();
+    return { ...self, name: `node-${id}`, status, tags: { ...self.tags, id } };
   };
   const consensus = new InstantConsensus(stateMachine(new StateStore()));
   using _ = new LeaderAbsence({
@@ -109,18 +109,18 @@ test("a missing leader is logged with exponential backoff, and again on recovery
 test("a read replica is not counted as an expected server", () => {
   const clock = new ManualClock();
   const lines: string[] = [];
-  const own = testPool.localMember();
-  const replica = { ...own, name: "replica", tags: { ...own.tags, id: "r", read_replica: "1" } };
+  const self = testPool.localMember();
+  const replica = { ...self, name: "replica", tags: { ...self.tags, id: "r", read_replica: "1" } };
   const status = new InstantConsensus(stateMachine(new StateStore())).status();
   using _ = new LeaderAbsence({
     consensus: { status: () => ({ ...status, leaderId: undefined, leaderAddress: undefined, servers: [] }) },
-    pool: { members: () => [own, replica] },
+    pool: { members: () => [self, replica] },
     clock,
     log: { ...silentLog, warn: (text) => void lines.push(text) },
     expect: 2,
   });
   for (let at = 0; at < 16; at += 1) clock.advance(1_000);
-  expect(lines.join()).toEndWith(`1 of 2 expected servers are present: ${own.name}`);
+  expect(lines.join()).toEndWith(`1 of 2 expected servers are present: ${self.name}`);
 });
 
 test("with an external log, a leader outside the gossip pool is logged", () => {

@@ -35,7 +35,7 @@ export interface LeaderAbsenceDeps {
   /** `bootstrap_expect`; 1 in bootstrap mode. */
   readonly expect: number;
   /** Asks the other servers for a cause that gossip cannot show. */
-  readonly askCause?: () => Promise<string | undefined>;
+  readonly findCause?: () => Promise<string | undefined>;
 }
 
 /** The known servers while there is no leader. */
@@ -145,7 +145,7 @@ export class LeaderAbsence implements Disposable {
   }
 
   #warn(nowMs: number): void {
-    const { clock, consensus, pool, log, expect, askCause } = this.#deps;
+    const { clock, consensus, pool, log, expect, findCause } = this.#deps;
     const here = serverMembers(pool).filter(
       ({ member }) => member.status === "alive" || member.status === "leaving",
     );
@@ -167,8 +167,8 @@ export class LeaderAbsence implements Disposable {
     this.#hasWarned = true;
     this.#dueMs = nowMs + this.#repeatMs;
     this.#repeatMs = Math.min(repeatMaxMs, 2 * this.#repeatMs);
-    if (askCause === undefined) report();
-    else askCause().then(report, () => report());
+    if (findCause === undefined) report();
+    else findCause().then(report, () => report());
   }
 
   #nameOf(id: string | undefined): string | undefined {

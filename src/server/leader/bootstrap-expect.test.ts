@@ -174,34 +174,34 @@ const settle = async (): Promise<void> => {
 
 describe("driver", () => {
   test("waits for the third server, then bootstraps once", async () => {
-    const own = setUp({ members: three.slice(0, 2), peersOf: () => [] });
+    const local = setUp({ members: three.slice(0, 2), peersOf: () => [] });
     await settle();
-    expect(own.bootstrapped).toEqual([]);
-    own.pool.join(three[2]!);
-    own.pool.join(client("n9"));
+    expect(local.bootstrapped).toEqual([]);
+    local.pool.join(three[2]!);
+    local.pool.join(client("n9"));
     await settle();
-    expect(own.bootstrapped.map((servers) => servers.length)).toEqual([3]);
-    expect(own.driver.isDone).toBe(true);
-    expect(own.pool.listeners.size).toBe(0);
+    expect(local.bootstrapped.map((servers) => servers.length)).toEqual([3]);
+    expect(local.driver.isDone).toBe(true);
+    expect(local.pool.listeners.size).toBe(0);
   });
 
   test("a server with peers ends the wait", async () => {
-    const own = setUp({ members: [...three], peersOf: (name) => (name === "n2" ? ["10.0.0.9:8300"] : []) });
+    const local = setUp({ members: [...three], peersOf: (name) => (name === "n2" ? ["10.0.0.9:8300"] : []) });
     await settle();
-    expect(own.bootstrapped).toEqual([]);
-    expect(own.driver.isDone).toBe(true);
+    expect(local.bootstrapped).toEqual([]);
+    expect(local.driver.isDone).toBe(true);
   });
 
   test("data on disk ends the wait", async () => {
-    const own = setUp({ members: [], peersOf: () => [], lastIndex: 4 });
+    const local = setUp({ members: [], peersOf: () => [], lastIndex: 4 });
     await settle();
-    expect(own.driver.isDone).toBe(true);
+    expect(local.driver.isDone).toBe(true);
   });
 
   test("a damaged log that was set aside ends the wait", async () => {
-    const own = setUp({ members: [...three], peersOf: () => [], repairFromIndex: 4 });
+    const local = setUp({ members: [...three], peersOf: () => [], repairFromIndex: 4 });
     await settle();
-    expect([own.driver.isDone, own.bootstrapped]).toEqual([true, []]);
+    expect([local.driver.isDone, local.bootstrapped]).toEqual([true, []]);
   });
 
   test("a former member does not take silence for an empty server", async () => {
@@ -209,13 +209,13 @@ describe("driver", () => {
       if (name === "n2" && attempt <= 20) throw new Error("unreachable");
       return name === "n2" ? ["10.0.0.9:8300"] : [];
     };
-    const own = setUp({ members: [...three], peersOf, wasMember: true });
+    const local = setUp({ members: [...three], peersOf, wasMember: true });
     await settle();
-    expect([own.driver.isDone, own.bootstrapped, own.attempts.get("n2")]).toEqual([true, [], 21]);
+    expect([local.driver.isDone, local.bootstrapped, local.attempts.get("n2")]).toEqual([true, [], 21]);
   });
 
   test("an unreachable server is retried with exponential backoff", async () => {
-    const own = setUp({
+    const local = setUp({
       members: [...three],
       peersOf: (name, attempt) => {
         if (name === "n3" && attempt < 4) throw new Error("refused");
@@ -223,12 +223,12 @@ describe("driver", () => {
       },
     });
     await settle();
-    expect(own.delays).toEqual([1_000, 2_000, 4_000]);
-    expect(own.bootstrapped.length).toBe(1);
+    expect(local.delays).toEqual([1_000, 2_000, 4_000]);
+    expect(local.bootstrapped.length).toBe(1);
   });
 
   test("an unreachable server counts as new after six attempts", async () => {
-    const own = setUp({
+    const local = setUp({
       members: [...three],
       peersOf: (name) => {
         if (name === "n3") throw new Error("refused");
@@ -236,27 +236,30 @@ describe("driver", () => {
       },
     });
     await settle();
-    expect(own.attempts.get("n3")).toBe(6);
-    expect(own.errors.length).toBe(6);
-    expect(own.bootstrapped.length).toBe(1);
+    expect(local.attempts.get("n3")).toBe(6);
+    expect(local.errors.length).toBe(6);
+    expect(local.bootstrapped.length).toBe(1);
   });
 
   test("a conflicting bootstrap_expect is logged and blocks the bootstrap", async () => {
-    const own = setUp({ members: [...three.slice(0, 2), member("n4", { expect: "5" })], peersOf: () => [] });
+    const local = setUp({
+      members: [...three.slice(0, 2), member("n4", { expect: "5" })],
+      peersOf: () => [],
+    });
     await settle();
-    expect(own.errors.length).toBe(1);
-    expect(own.driver.isDone).toBe(false);
+    expect(local.errors.length).toBe(1);
+    expect(local.driver.isDone).toBe(false);
   });
 
   test("stops if disposed during a peer query", async () => {
-    const own = setUp({
+    const local = setUp({
       members: [...three],
       peersOf: () => {
-        own.driver[Symbol.dispose]();
+        local.driver[Symbol.dispose]();
         return [];
       },
     });
     await settle();
-    expect(own.bootstrapped).toEqual([]);
+    expect(local.bootstrapped).toEqual([]);
   });
 });

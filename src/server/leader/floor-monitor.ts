@@ -73,7 +73,9 @@ export class FloorMonitor {
     });
   }
 
-  #gauge(service: string, kept: number): void {
-    this.#context.metrics.gauge("health.floor.kept_instances", kept, [{ name: "service", value: service }]);
+  #gauge(service: string, keptByFloor: number): void {
+    this.#context.metrics.gauge("health.floor.kept_instances", keptByFloor, [
+      { name: "service", value: service },
+    ]);
   }
 }

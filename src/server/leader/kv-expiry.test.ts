@@ -160,15 +160,15 @@ describe("a key with a TTL", () => {
   });
 
   test("is rejected in a cluster with a Consul server, unlike keys without a TTL", async () => {
-    const [own] = testPool.members() as [Member];
-    const { ft_proconsul: _, ...tags } = own.tags;
-    const world = new World([own, { ...own, name: "consul-2", tags }]);
+    const [self] = testPool.members() as [Member];
+    const { ft_proconsul: _, ...tags } = self.tags;
+    const world = new World([self, { ...self, name: "consul-2", tags }]);
     expect(await rejection(world.put("a", second))).toThrow(
       "Keys with a TTL require all servers to run Proconsul: consul-2 does not",
     );
     expect(await world.put("a", 0)).toBe(true);
     // A server that has left does not count.
-    expect(await new World([own, { ...own, tags, status: "left" }]).put("a", second)).toBe(true);
+    expect(await new World([self, { ...self, tags, status: "left" }]).put("a", second)).toBe(true);
   });
 });
 

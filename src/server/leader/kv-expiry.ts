@@ -17,7 +17,7 @@ import { DirEntry, KVSRequest } from "../../wire/structs/kv.ts";
 import { changeStamp } from "../change-stamp.ts";
 import type { ServerContext } from "../context.ts";
 import type { Scope } from "../../state/store/scope.ts";
-import { kvs, kvJournal } from "../../state/kv/tables.ts";
+import { kvs, kvChangeLog } from "../../state/kv/tables.ts";
 
 /** Maximum timer delay while a key has a TTL, to notice pauses and adjustments of the wall clock. */
 const recheckMs = 1000;
@@ -86,7 +86,7 @@ export class KvExpiry {
   start(): void {
     this.stop();
     this.#held = [];
-    this.#noteOutage(kvJournal.read(this.#options.store).timeMs);
+    this.#recordOutage(kvChangeLog.read(this.#options.store).timeMs);
     this.#watch(this.#generation);
     this.#arm(this.#generation);
   }
@@ -99,7 +99,7 @@ export class KvExpiry {
     this.#watching = undefined;
   }
 
-  #noteOutage(sinceMs: number): void {
+  #recordOutage(sinceMs: number): void {
     const { clock, store } = this.#options;
     // Keys that an earlier outage still protects lose nothing.
     const fromMs = this.#held.length > 0 ? Math.min(this.#outage.fromMs, sinceMs) : sinceMs;
@@ -108,13 +108,13 @@ export class KvExpiry {
   }
 
   /** Re-arms the timer when a key with an earlier expiration is written. */
-  #watch(tenure: number): void {
+  #watch(generation: number): void {
     const set = new WatchSet();
     set.topic(kvs.indexTopic("byExpiry"));
     this.#watching = this.#options.store.watches.watch(set, () => {
-      if (tenure !== this.#generation) return;
-      this.#watch(tenure);
-      if (this.#timer !== undefined && this.#nextMs() < this.#dueMs) this.#arm(tenure);
+      if (generation !== this.#generation) return;
+      this.#watch(generation);
+      if (this.#timer !== undefined && this.#nextMs() < this.#dueMs) this.#arm(generation);
     });
   }
 
@@ -129,7 +129,7 @@ export class KvExpiry {
     return nextMs;
   }
 
-  #arm(tenure: number): void {
+  #arm(generation: number): void {
     const { clock } = this.#options;
     this.#timer?.[Symbol.dispose]();
     const nextMs = this.#nextMs();
@@ -144,8 +144,8 @@ export class KvExpiry {
     this.#dueMs = nowMs + delayMs;
     this.#timer = clock.after(delayMs, () => {
       this.#timer = undefined;
-      if (clock.monotonicMs() - armedMs > delayMs + lateMs) this.#noteOutage(nowMs);
-      void this.#expire(tenure);
+      if (clock.monotonicMs() - armedMs > delayMs + lateMs) this.#recordOutage(nowMs);
+      void this.#expire(generation);
     });
   }
 
@@ -167,17 +167,17 @@ export class KvExpiry {
     return due;
   }
 
-  async #expire(tenure: number): Promise<void> {
+  async #expire(generation: number): Promise<void> {
     const { clock, log, remove } = this.#options;
     const results = await Promise.allSettled(this.#takeDue().map((entry) => remove(entry)));
-    if (tenure !== this.#generation) return;
+    if (generation !== this.#generation) return;
     const failed = results.find((one) => one.status === "rejected");
-    if (failed === undefined) return this.#arm(tenure);
+    if (failed === undefined) return this.#arm(generation);
     log.warn("failed to delete expired keys", { error: String(failed.reason) });
     // The next scan starts at the beginning, and so finds the failed ones again.
     this.#held = [];
     this.#dueMs = 0;
-    this.#timer = clock.after(retryMs, () => this.#arm(tenure));
+    this.#timer = clock.after(retryMs, () => this.#arm(generation));
   }
 }
 

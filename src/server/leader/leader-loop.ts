@@ -50,15 +50,15 @@ export interface LeaderLoopDeps {
 
 /** Runs the leader loop whenever this server is the leader, until disposed. */
 export function runLeaderLoop(deps: LeaderLoopDeps): Disposable {
-  let tenure: LeaderTerm | undefined;
+  let leadership: LeaderTerm | undefined;
   const listening = deps.consensus.onLeadership((leading, term) => {
-    if (!leading && tenure !== undefined) deps.log.info("cluster leadership lost");
-    tenure?.end();
-    tenure = leading ? new LeaderTerm(deps, term) : undefined;
+    if (!leading && leadership !== undefined) deps.log.info("cluster leadership lost");
+    leadership?.end();
+    leadership = leading ? new LeaderTerm(deps, term) : undefined;
   });
   let reporting: Disposable | undefined;
   const report = (): void => {
-    deps.metrics.gauge("server.isLeader", tenure === undefined ? 0 : 1);
+    deps.metrics.gauge("server.isLeader", leadership === undefined ? 0 : 1);
     reporting = deps.clock.after(reportIntervalMs, report);
   };
   report();
@@ -66,7 +66,7 @@ export function runLeaderLoop(deps: LeaderLoopDeps): Disposable {
     [Symbol.dispose]: () => {
       listening[Symbol.dispose]();
       reporting?.[Symbol.dispose]();
-      tenure?.end();
+      leadership?.end();
     },
   };
 }

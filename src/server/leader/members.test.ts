@@ -42,7 +42,7 @@ function facts(over: Partial<MemberFacts> = {}): MemberFacts {
     datacenter: "dc1",
     ownName: "leader",
     bootstrapServers: [],
-    isIdAliveElsewhere: false,
+    isIdAliveOnOtherNode: false,
     node: undefined,
     serverService: undefined,
     gossipCheck: undefined,
@@ -119,7 +119,7 @@ describe("reconciliation actions for a member", () => {
     ["a server that is forgotten", { status: "reaped", node, member: server }, "removeServer deregister"],
     [
       "the old name of a server that was renamed",
-      { status: "left", node, member: server, isIdAliveElsewhere: true },
+      { status: "left", node, member: server, isIdAliveOnOtherNode: true },
       "deregister",
     ],
     ["the leader's own end", { status: "left", node, member: server, ownName: "N1" }, "report"],

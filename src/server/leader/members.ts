@@ -27,7 +27,7 @@ export interface MemberFacts {
   /** Names of all servers in bootstrap mode. */
   readonly bootstrapServers: readonly string[];
   /** Another alive member has the same ID: the server was renamed. */
-  readonly isIdAliveElsewhere: boolean;
+  readonly isIdAliveOnOtherNode: boolean;
   /** The catalog's entries about the member; `undefined` where it has none. */
   readonly node: Node | undefined;
   readonly serverService: NodeService | undefined;
@@ -243,13 +243,13 @@ function failure(
 }
 
 function goneActions(facts: MemberFacts, because: string): MemberAction[] {
-  const { member, node, ownName, datacenter, isIdAliveElsewhere } = facts;
+  const { member, node, ownName, datacenter, isIdAliveOnOtherNode } = facts;
   // Only a leaving leader sees this; the next leader removes it.
   if (sameName(member.name, ownName)) {
     return [{ kind: "report", level: "warn", text: "deregistering self should be done by follower" }];
   }
   const id = parseServer(member)?.id ?? "";
-  const removal: MemberAction[] = id === "" || isIdAliveElsewhere ? [] : [{ kind: "removeServer", id }];
+  const removal: MemberAction[] = id === "" || isIdAliveOnOtherNode ? [] : [{ kind: "removeServer", id }];
   if (node === undefined) return removal;
   const request = DeregisterRequest.make({ Datacenter: datacenter, Node: member.name });
   return [...removal, { kind: "deregister", request, because }];

@@ -123,7 +123,7 @@ export class Reconciler {
       ownName: nodeName,
       // Scan the pool only when needed: it may have thousands of members.
       bootstrapServers: member.tags["bootstrap"] === undefined ? [] : bootstrapServers(pool),
-      isIdAliveElsewhere: member.status !== "alive" && isIdAliveElsewhere(pool, member),
+      isIdAliveOnOtherNode: member.status !== "alive" && isIdAliveOnOtherNode(pool, member),
       node: getNode(store, member.name),
       serverService: getService(store, member.name, consulService),
       gossipCheck: getCheck(store, member.name, gossipCheckId),
@@ -191,7 +191,7 @@ function bootstrapServers(pool: MemberPool): readonly string[] {
   return serverMembers(pool).flatMap(({ info }) => (info.bootstrap ? [info.name] : []));
 }
 
-function isIdAliveElsewhere(pool: MemberPool, { name, tags }: Member): boolean {
+function isIdAliveOnOtherNode(pool: MemberPool, { name, tags }: Member): boolean {
   if (tags["role"] !== "consul") return false;
   return serverMembers(pool).some(
     ({ member, info }) => info.id === tags["id"] && member.status === "alive" && !sameName(member.name, name),

@@ -21,11 +21,11 @@ function leader(tags: readonly Readonly<Record<string, string>>[] = []) {
   const store = new StateStore();
   const consensus = new InstantConsensus(stateMachine(store));
   const clock = new ManualClock();
-  const [own] = testPool.members() as [Member];
+  const [self] = testPool.members() as [Member];
   const members = (): readonly Member[] =>
     tags.map((given, at) => {
-      const { ft_proconsul: _, ...rest } = own.tags;
-      return { ...own, name: `s${at}`, tags: { ...rest, ...given } };
+      const { ft_proconsul: _, ...rest } = self.tags;
+      return { ...self, name: `s${at}`, tags: { ...rest, ...given } };
     });
   const context = { ...testContext(store, consensus), clock, pool: { ...testPool, members } };
   const hints: number[] = [];

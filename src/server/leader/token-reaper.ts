@@ -53,24 +53,24 @@ export class TokenReaper {
   }
 
   /** Re-arms on every change, since it may add a token that expires earlier. */
-  #watch(tenure: number): void {
+  #watch(generation: number): void {
     const { store } = this.#options.context;
     const set = new WatchSet();
     set.topic(aclTokens.table.topic);
     this.#watching = store.watches.watch(set, () => {
-      if (tenure === this.#generation) this.#watch(tenure);
+      if (generation === this.#generation) this.#watch(generation);
     });
-    if (!this.#isBusy) this.#arm(tenure, 0);
+    if (!this.#isBusy) this.#arm(generation, 0);
   }
 
-  #arm(tenure: number, pause: number): void {
+  #arm(generation: number, pause: number): void {
     const { clock } = this.#options.context;
     const next = this.#options.localities.flatMap((isLocal) => this.#ending(isLocal, 1));
     const endMs = Math.min(...next.map((token) => tokenExpirationMs(token) ?? Infinity));
     // A token expires after its last millisecond.
     const delayMs = Math.max(pause, Math.min(recheckMs, endMs + 1 - clock.wallMs()));
     this.#timer?.[Symbol.dispose]();
-    this.#timer = endMs === Infinity ? undefined : clock.after(delayMs, () => void this.#reap(tenure));
+    this.#timer = endMs === Infinity ? undefined : clock.after(delayMs, () => void this.#reap(generation));
   }
 
   #ending(isLocal: boolean, max: number): readonly AclToken[] {
@@ -82,7 +82,7 @@ export class TokenReaper {
     return found;
   }
 
-  async #reap(tenure: number): Promise<void> {
+  async #reap(generation: number): Promise<void> {
     const { context, log, localities } = this.#options;
     const nowMs = context.clock.wallMs();
     this.#isBusy = true;
@@ -98,7 +98,7 @@ export class TokenReaper {
       try {
         await proposeAcl(context.consensus, aclWrites.deleteTokens, { TokenIDs });
       } catch (error) {
-        if (tenure === this.#generation)
+        if (generation === this.#generation)
           log.error(`error reaping expired ${locality} ACL tokens`, { error: messageOf(error) });
       }
     }

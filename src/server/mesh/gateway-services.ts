@@ -85,12 +85,12 @@ interface Gateway {
 function servicesBehind(store: Scope, { entry, places: destinations }: Gateway): readonly GatewayService[] {
   const named = namedServices(entry);
   const kind = entry.Kind;
-  const own = named.filter((row) => !isAny(row));
-  const known = new Set(own.map((row) => rowKey(row.Service.Name, row)));
+  const explicit = named.filter((row) => !isAny(row));
+  const known = new Set(explicit.map((row) => rowKey(row.Service.Name, row)));
   // A terminating gateway's target gets the kind "service" once it has an instance.
   const kinds =
     kind === "terminating-gateway" ? store.coveredBy(catalogTopics.serviceNames) : store.coveredBy();
-  const found = own.map((row) => ({ ...row, ServiceKind: kindOfService(kinds, row, destinations) }));
+  const found = explicit.map((row) => ({ ...row, ServiceKind: kindOfService(kinds, row, destinations) }));
   if (!named.some(isAny)) return found;
   const isIngress = kind === "ingress-gateway";
   const listed = isIngress ? meshServices(store) : Object.keys(listServices(store, null));

@@ -25,15 +25,15 @@ export interface TopologyQuery {
 }
 
 /** Builds the topology. */
-export function serviceTopology(store: Scope, question: TopologyQuery): ServiceTopology {
-  const { service, kind, isAllowedByDefault } = question;
+export function serviceTopology(store: Scope, request: TopologyQuery): ServiceTopology {
+  const { service, kind, isAllowedByDefault } = request;
   const proxies = kind === "" ? checkServiceNodes(store, inMesh(service)) : [];
   const isOpen = proxies.some(catchesAll);
   const upstreams = neighbours(store, {
     side: "source",
     service,
     isAllowedByDefault,
-    declared: declaredUpstreams(store, question),
+    declared: declaredUpstreams(store, request),
     // Other proxies have only their declared upstreams.
     withIntended: isOpen,
   });
@@ -41,7 +41,7 @@ export function serviceTopology(store: Scope, question: TopologyQuery): ServiceT
     side: "destination",
     service,
     isAllowedByDefault,
-    declared: declaredDownstreams(store, question),
+    declared: declaredDownstreams(store, request),
     withIntended: true,
   });
   const callers = onlyOpen(downstreams);
@@ -52,7 +52,7 @@ export function serviceTopology(store: Scope, question: TopologyQuery): ServiceT
     Downstreams: callers.instances,
     DownstreamDecisions: callers.decisions,
     DownstreamSources: callers.sources,
-    MetricsProtocol: protocolOf(store, question),
+    MetricsProtocol: protocolOf(store, request),
     TransparentProxy: proxies.length > 0 && proxies.every(isTransparent),
   });
 }
@@ -125,8 +125,8 @@ function sourceOf(decision: Decision, isAllowedByDefault: boolean): TopologySour
 
 /** Returns an instance's service name, or a proxy's destination service. */
 function ownerOf({ Service }: CheckServiceNode): string {
-  const own = Service?.Service ?? "";
-  return Service?.Kind === "connect-proxy" ? Service.Proxy.DestinationServiceName : own;
+  const serviceName = Service?.Service ?? "";
+  return Service?.Kind === "connect-proxy" ? Service.Proxy.DestinationServiceName : serviceName;
 }
 
 /** Drops downstreams that intentions allow but that are neither transparent, native nor declared. */

@@ -49,12 +49,12 @@ async function exchange(
   };
   const dialer = new GrpcPeerDialer({ lines: { open }, clock, gateways: () => gateways });
   let secret: unknown;
-  const asking = rejection(dialer.exchangeSecret(peering, "token").then((given) => (secret = given)));
+  const pending = rejection(dialer.exchangeSecret(peering, "token").then((given) => (secret = given)));
   for (let turn = 0; turn < 80; turn += 1) {
     clock.advance(100);
     await settled();
   }
-  return { dialed, outcome: secret === undefined ? await asking : () => secret };
+  return { dialed, outcome: secret === undefined ? await pending : () => secret };
 }
 
 test("the first server that responds provides the secret", async () => {

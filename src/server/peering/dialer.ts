@@ -67,7 +67,7 @@ export class GrpcPeerDialer implements PeerDialer {
       const address = addresses[count % addresses.length] ?? "";
       try {
         // Even the last attempt gets the full timeout: the secret is consumed whether or not the response arrives.
-        return await this.#ask(targetOf(peering, address), message, exchangeMs);
+        return await this.#send(targetOf(peering, address), message, exchangeMs);
       } catch (error) {
         if (error instanceof GrpcError && error.status === grpcStatus.permissionDenied)
           throw PermissionDeniedError.relayed(`a new peering token must be generated: ${error.message}`);
@@ -78,7 +78,7 @@ export class GrpcPeerDialer implements PeerDialer {
     return reasons;
   }
 
-  async #ask(target: GrpcTarget, message: Uint8Array, timeoutMs: number): Promise<string> {
+  async #send(target: GrpcTarget, message: Uint8Array, timeoutMs: number): Promise<string> {
     const stream = await this.#deps.lines.open(target, exchangeSecretPath, timeoutMs);
     using late = this.#deps.clock.after(timeoutMs, () => stream.close());
     void late;

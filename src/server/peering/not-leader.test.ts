@@ -8,12 +8,12 @@ import { notLeader } from "./not-leader.ts";
 test("a follower's error includes the leader address", () => {
   const { status, details } = notLeader("not here", "10.0.0.1:8300");
   expect(status).toBe(grpcStatus.failedPrecondition);
-  const whole = structMessage(StatusWithDetails).decode(must(details, "there are some"));
-  expect(whole).toMatchObject({
+  const full = structMessage(StatusWithDetails).decode(must(details, "there are some"));
+  expect(full).toMatchObject({
     Code: status,
     Message: "not here",
     Details: [{ TypeURL: leaderAddressUrl }],
   });
-  const value = whole.Details?.[0]?.Value ?? new Uint8Array();
+  const value = full.Details?.[0]?.Value ?? new Uint8Array();
   expect(structMessage(LeaderAddress).decode(value)).toEqual({ Address: "10.0.0.1:8300" });
 });

@@ -56,7 +56,7 @@ class End {
   }
 
   count(event: string): number {
-    return this.all("note").filter((note) => note.event.kind === event).length;
+    return this.all("note").filter((record) => record.event.kind === event).length;
   }
 }
 
@@ -173,28 +173,28 @@ const sent = (effects: readonly SessionEffect[]): readonly ReplicationMessage[] 
   effects.flatMap((effect) => (effect.kind === "send" ? [effect.message] : []));
 const errorOf = (effects: readonly SessionEffect[]): unknown =>
   effects.flatMap((effect) => (effect.kind === "end" ? [effect.error] : []))[0];
-const ask = (url: string, more: object = {}): ReplicationMessage =>
+const send = (url: string, more: object = {}): ReplicationMessage =>
   ReplicationMessage.make({
     Request: { PeerID: "", ResponseNonce: "", ResourceURL: url, Error: null, ...more },
   });
 
 test("both sides subscribe to services and trust bundles; only the dialer to addresses", () => {
-  const asked = (remoteId: string): unknown =>
+  const request = (remoteId: string): unknown =>
     sent(new PeerSession({ remoteId, nowMs: 0 }).begin()).map(({ Request }) => [
       Request?.PeerID,
       Request?.ResourceURL,
     ]);
   const both = [resourceUrl.service, resourceUrl.serviceList, resourceUrl.trustBundle];
-  expect(asked("")).toEqual(both.map((url) => ["", url]));
-  expect(asked("there")).toEqual([...both, resourceUrl.serverAddresses].map((url) => ["there", url]));
+  expect(request("")).toEqual(both.map((url) => ["", url]));
+  expect(request("there")).toEqual([...both, resourceUrl.serverAddresses].map((url) => ["there", url]));
 });
 
 test("a dialed peer counts as connected at its first message, and a not-leader error is no failure", () => {
   const connected = { kind: "note", event: { kind: "connected" } } as const;
   const session = new PeerSession({ remoteId: "there", nowMs: 0 });
   expect(session.begin()).not.toContainEqual(connected);
-  expect(session.receive(ask(resourceUrl.service), 0)).toContainEqual(connected);
-  expect(session.receive(ask(resourceUrl.service), 0)).not.toContainEqual(connected);
+  expect(session.receive(send(resourceUrl.service), 0)).toContainEqual(connected);
+  expect(session.receive(send(resourceUrl.service), 0)).not.toContainEqual(connected);
   expect(new PeerSession({ remoteId: "", nowMs: 0 }).begin()).toContainEqual(connected);
   const endOf = (status: "failedPrecondition" | "permissionDenied"): readonly string[] =>
     new PeerSession({ remoteId: "there", nowMs: 0 })
@@ -225,12 +225,12 @@ test("draining times out if the peer does not close", () => {
 });
 
 test.each([
-  ["an unknown kind", ask("type.googleapis.com/x"), "unknown resource URL: type.googleapis.com/x"],
-  ["another link", ask(resourceUrl.service, { PeerID: "y" }), 'got="y" expected="x"'],
-  ["an answer to nothing", ask(resourceUrl.service, { ResponseNonce: "1" }), "must not contain a nonce"],
+  ["an unknown kind", send("type.googleapis.com/x"), "unknown resource URL: type.googleapis.com/x"],
+  ["another link", send(resourceUrl.service, { PeerID: "y" }), 'got="y" expected="x"'],
+  ["an answer to nothing", send(resourceUrl.service, { ResponseNonce: "1" }), "must not contain a nonce"],
   [
     "a refusal of nothing",
-    ask(resourceUrl.service, { Error: { Code: 13, Message: "" } }),
+    send(resourceUrl.service, { Error: { Code: 13, Message: "" } }),
     "must not contain an error",
   ],
 ])("a request for %s ends the stream", (_, message, text) => {

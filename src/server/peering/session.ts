@@ -181,8 +181,8 @@ export class PeerSession {
     if (isDraining) return [{ kind: "end", error: undefined }];
     const end = { kind: "end", error } as const;
     // We dialed a follower; the peer may well be healthy.
-    const isElsewhere = error instanceof GrpcError && error.status === grpcStatus.failedPrecondition;
-    if (!this.#isAccepted && isElsewhere) return [end];
+    const isNotLeader = error instanceof GrpcError && error.status === grpcStatus.failedPrecondition;
+    if (!this.#isAccepted && isNotLeader) return [end];
     return [{ kind: "note", event: { kind: "disconnected", reason: error.message } }, end];
   }
 

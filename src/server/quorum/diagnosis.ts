@@ -12,9 +12,12 @@ import { survey, type SurveyDeps } from "./survey.ts";
 const surveyTimeoutMs = 4_000;
 const severities = ["critical", "warning", "info"];
 
-/** Surveys the servers and diagnoses them. `own` is this agent's report, if it is a server. */
-export async function diagnoseCluster(deps: SurveyDeps, own?: ServerReport): Promise<QuorumDiagnosis> {
-  return diagnose(await survey(deps, { own, probe: true, timeoutMs: surveyTimeoutMs }));
+/** Surveys the servers and diagnoses them. `localReport` is this agent's report, if it is a server. */
+export async function diagnoseCluster(
+  deps: SurveyDeps,
+  localReport?: ServerReport,
+): Promise<QuorumDiagnosis> {
+  return diagnose(await survey(deps, { own: localReport, probe: true, timeoutMs: surveyTimeoutMs }));
 }
 
 export function diagnose(servers: readonly SurveyedServer[]): QuorumDiagnosis {

@@ -10,7 +10,7 @@ import type { Clock } from "../../lib/clock.ts";
 import { renderGoDurationMs } from "../../lib/go/duration.ts";
 import type { Log } from "../../lib/log.ts";
 import type { ServerReport, StopVerdict, SurveyedServer } from "../../wire/structs/quorum.ts";
-import { judgeStop, type StopQuestion, type StopState } from "./stop-rules.ts";
+import { judgeStop, type StopQuery, type StopState } from "./stop-rules.ts";
 
 const pollMs = 200;
 
@@ -36,7 +36,7 @@ export interface InterlockDeps {
   /** `quorum_wait_time`; 0 lets shutdowns proceed unchecked. */
   readonly waitMs: number;
   /** Returns the reason if the local state alone allows a stop. */
-  exemption(question: Pick<StopQuestion, "leaves" | "shutsDown">): string | undefined;
+  exemption(query: Pick<StopQuery, "leaves" | "shutsDown">): string | undefined;
   /** Surveys all servers, including this one. Never rejects. */
   survey(): Promise<readonly SurveyedServer[]>;
 }
@@ -75,27 +75,27 @@ export class Interlock {
     const { clock, log } = this.#deps;
     const { kind, leaves, holdMs = 0 } = request;
     const shutsDown = kind === "signal" || kind === "leave";
-    const own: Announcement = { state: undefined, shutsDown, leaves, endMs: Infinity };
-    if (kind !== "check") this.#announcements.add(own);
-    const verdict = await this.#wait(request, own);
+    const announcement: Announcement = { state: undefined, shutsDown, leaves, endMs: Infinity };
+    if (kind !== "check") this.#announcements.add(announcement);
+    const verdict = await this.#wait(request, announcement);
     if (!verdict.MayStop && kind === "signal")
       log.warn("stopping although that costs the quorum", { reason: verdict.Reason });
-    if (verdict.MayStop || kind === "signal") own.state = "granted";
-    else this.#announcements.delete(own);
-    if (kind === "reserve") own.endMs = clock.monotonicMs() + holdMs;
+    if (verdict.MayStop || kind === "signal") announcement.state = "granted";
+    else this.#announcements.delete(announcement);
+    if (kind === "reserve") announcement.endMs = clock.monotonicMs() + holdMs;
     return verdict;
   }
 
-  async #wait(request: StopRequest, own: Announcement): Promise<StopVerdict> {
+  async #wait(request: StopRequest, announcement: Announcement): Promise<StopVerdict> {
     const { clock, log, ownId } = this.#deps;
     const { leaves, signal, waitMs = this.#deps.waitMs } = request;
-    const { shutsDown } = own;
+    const { shutsDown } = announcement;
     if (shutsDown && waitMs === 0) return { MayStop: true, Reason: "the interlock is disabled" };
     const exemption = this.#deps.exemption({ leaves, shutsDown });
     if (exemption !== undefined) return { MayStop: true, Reason: exemption };
     const deadline = new Deadline(clock, waitMs);
     let committedIndex: number | undefined;
-    own.state = "granted";
+    announcement.state = "granted";
     for (let round = 0; ; round += 1) {
       const servers = await this.#deps.survey();
       // Under load a healthy follower trails a little, so later rounds compare with the round before.
@@ -107,10 +107,10 @@ export class Interlock {
         committedIndex: committedIndex ?? latest,
       });
       if (signal?.aborted === true) return { MayStop: false, Reason: "the request was cancelled" };
-      if (verdict.MayStop && (own.state === "granted" || request.kind === "check")) return verdict;
+      if (verdict.MayStop && (announcement.state === "granted" || request.kind === "check")) return verdict;
       if (shutsDown) deadline.observe(servers);
       if (!verdict.MayStop && round > 0 && deadline.isOver) return verdict;
-      own.state = verdict.MayStop ? "granted" : "waiting";
+      announcement.state = verdict.MayStop ? "granted" : "waiting";
       if (verdict.MayStop) continue;
       committedIndex = latest;
       if (round === 1 && shutsDown)

@@ -3,10 +3,10 @@ import { silentLog } from "../../lib/log.ts";
 import type { Member } from "../../ports/members.ts";
 import { ManualClock, settled } from "../../lib/testing/manual-clock.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
-import { RecoveryMark, ServerReport, SurveyedServer } from "../../wire/structs/quorum.ts";
+import { RecoveryMarker, ServerReport, SurveyedServer } from "../../wire/structs/quorum.ts";
 import { diagnose } from "./diagnosis.ts";
 import { Interlock, type StopRequest } from "./interlock.ts";
-import { judgeStop, type StopQuestion } from "./stop-rules.ts";
+import { judgeStop, type StopQuery } from "./stop-rules.ts";
 import { survey, type CallOneServer } from "./survey.ts";
 
 const addressOf = (id: string): string => `10.0.0.${id.charCodeAt(0) - 96}:8300`;
@@ -56,7 +56,7 @@ const withNonVoter = (ids: string, ID: string): Partial<ServerReport> => ({
 });
 
 describe("diagnose", () => {
-  const Recovery = RecoveryMark.make({ Source: "a", Index: 800, Lost: ["c"] });
+  const Recovery = RecoveryMarker.make({ Source: "a", Index: 800, Lost: ["c"] });
   test.each<[string, string, SurveyedServer[]]>([
     ["passing", "", [up("a"), up("b"), up("c")]],
     ["warning", "lost recovered", [up("a", { ...pair, Recovery }), up("b", pair), down("c")]],
@@ -145,7 +145,7 @@ describe("judgeStop for b", () => {
   const going = { Stop: "granted", ShuttingDown: true };
   const b = up("b", going);
   const leave = { leaves: true };
-  test.each<[string, boolean, SurveyedServer[], Partial<StopQuestion>?]>([
+  test.each<[string, boolean, SurveyedServer[], Partial<StopQuery>?]>([
     ["2 healthy voters", true, [up("a"), b, up("c")]],
     ["c does not respond", false, [up("a"), b, down("c")]],
     ["c does not respond", false, [up("a"), b, down("c")], leave],
@@ -194,13 +194,13 @@ describe("judgeStop for b", () => {
       [up("b", { Role: "leader", Configuration: voters("b") }), fresh("c", 0)],
       leave,
     ],
-  ])("%s: %p", (reason, MayStop, ...[servers, question = {}]) => {
+  ])("%s: %p", (reason, MayStop, ...[servers, query = {}]) => {
     const verdict = judgeStop(servers, {
       ownId: "b",
       leaves: false,
       shutsDown: true,
       committedIndex: 900,
-      ...question,
+      ...query,
     });
     expect(verdict).toEqual({ MayStop, Reason: expect.stringContaining(reason) });
   });
@@ -215,7 +215,7 @@ describe("Interlock", () => {
     const clock = new ManualClock();
     const gone = new Set<string>();
     const locks = new Map<string, Interlock>();
-    const look = async (): Promise<SurveyedServer[]> => {
+    const inspect = async (): Promise<SurveyedServer[]> => {
       await Promise.resolve();
       return [...locks].map(([id, lock]) => (gone.has(id) ? down(id) : up(id, lock.announced)));
     };
@@ -228,7 +228,7 @@ describe("Interlock", () => {
           log: silentLog,
           waitMs: 2_000,
           exemption: () => undefined,
-          survey: look,
+          survey: inspect,
         }),
       );
     return {
@@ -252,8 +252,8 @@ describe("Interlock", () => {
   }
 
   test("of two simultaneous requests one is granted, and the other is refused after the wait", async () => {
-    const { ask, pass } = cluster();
-    const results = [ask("c"), ask("b")];
+    const { ask: send, pass } = cluster();
+    const results = [send("c"), send("b")];
     await pass(1_000);
     expect(results).toEqual([{}, { answer: true }]);
     await pass(1_200);
@@ -261,11 +261,11 @@ describe("Interlock", () => {
   });
 
   test("reservations exclude each other until they expire", async () => {
-    const { ask, pass } = cluster();
-    const results = ["a", "b", "c"].map((id) => ask(id, { kind: "reserve", waitMs: 0, holdMs: 1_000 }));
+    const { ask: send, pass } = cluster();
+    const results = ["a", "b", "c"].map((id) => send(id, { kind: "reserve", waitMs: 0, holdMs: 1_000 }));
     await pass(400);
     expect(results.map(({ answer }) => answer)).toEqual([true, false, false]);
-    const later = ask("b", { kind: "check" });
+    const later = send("b", { kind: "check" });
     await pass(400);
     expect(later).toEqual({});
     await pass(600);
@@ -273,15 +273,15 @@ describe("Interlock", () => {
   });
 
   test("a cancelled request blocks no other server", async () => {
-    const { ask, pass, gone } = cluster();
+    const { ask: send, pass, gone } = cluster();
     const cancel = new AbortController();
     gone.add("c");
-    const first = ask("a", { signal: cancel.signal });
+    const first = send("a", { signal: cancel.signal });
     await pass(200);
     cancel.abort();
     gone.clear();
     await pass(0);
-    const second = ask("b");
+    const second = send("b");
     await pass(0);
     expect([first, second]).toEqual([{ answer: false }, { answer: true }]);
   });

@@ -22,7 +22,7 @@ const follower: ConsensusStatus = {
 function setUp(isStandby = false) {
   const clock = new ManualClock();
   const world = { status: follower, leaderIndex: 9 as number | undefined, requestCount: 0 };
-  const ask = keepingLastVerdict(() =>
+  const send = keepingLastVerdict(() =>
     checkServer({
       ownId: "b",
       clock,
@@ -36,15 +36,15 @@ function setUp(isStandby = false) {
   );
   const verdict = async (changes: Partial<ConsensusStatus> = {}): Promise<string> => {
     world.status = { ...follower, ...changes };
-    const asked = ask();
+    const request = send();
     for (let step = 0; step < 40; step += 1) {
       await settled();
       clock.advance(50);
     }
-    const { Ready, Reason } = await asked;
+    const { Ready, Reason } = await request;
     return `${Ready}: ${Reason}`;
   };
-  return { world, ask, verdict };
+  return { world, ask: send, verdict };
 }
 
 test("a server is ready once it votes and has the leader's entries", async () => {
@@ -66,7 +66,7 @@ test("without a leader, the last verdict holds", async () => {
 });
 
 test("concurrent requests, which need no token, cost the leader one RPC", async () => {
-  const { world, ask } = setUp();
-  await Promise.all([ask(), ask(), ask()]);
+  const { world, ask: send } = setUp();
+  await Promise.all([send(), send(), send()]);
   expect(world.requestCount).toBe(1);
 });

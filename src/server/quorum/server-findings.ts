@@ -3,7 +3,7 @@ import type { QuorumFinding, SurveyedServer } from "../../wire/structs/quorum.ts
 import { tolerantVotersMin } from "../leader/autopilot/autopilot-core.ts";
 import { namesOf, newestLogFirst, type ClusterFacts, type RespondingServer } from "./cluster-facts.ts";
 import { finding } from "./finding.ts";
-import { predatesRecovery } from "./recovery-mark.ts";
+import { predatesRecovery } from "./recovery-marker.ts";
 
 const tlsError = /tls|x509|certificate|handshake/iu;
 
@@ -190,13 +190,13 @@ function nonVoterFinding({ voters, leader }: ClusterFacts, { Name }: RespondingS
 }
 
 function recoveryFindings({ responding }: ClusterFacts): readonly QuorumFinding[] {
-  const marks = responding.flatMap(({ Report }) => Report.Recovery ?? []);
-  const [mark] = marks.toSorted((a, b) => b.Index - a.Index);
-  if (mark === undefined) return [];
-  const source = responding.find(({ ID }) => ID === mark.Source)?.Name ?? mark.Source;
+  const markers = responding.flatMap(({ Report }) => Report.Recovery ?? []);
+  const [marker] = markers.toSorted((a, b) => b.Index - a.Index);
+  if (marker === undefined) return [];
+  const source = responding.find(({ ID }) => ID === marker.Source)?.Name ?? marker.Source;
   return [
     ...responding
-      .filter(({ ID, Report }) => predatesRecovery(mark, ID, Report.LastIndex))
+      .filter(({ ID, Report }) => predatesRecovery(marker, ID, Report.LastIndex))
       .map(({ Name }) =>
         finding("warning", "lost-server-returned", [
           `${Name} was declared lost in the recovery and has returned with its old log, so it is kept out.`,
@@ -204,7 +204,7 @@ function recoveryFindings({ responding }: ClusterFacts): readonly QuorumFinding[
         ]),
       ),
     finding("info", "recovered", [
-      `The cluster was recovered at ${mark.Time} from the log of ${source}, which ended at index ${mark.KeptIndex} (plan ${mark.Plan}).`,
+      `The cluster was recovered at ${marker.Time} from the log of ${source}, which ended at index ${marker.KeptIndex} (plan ${marker.Plan}).`,
     ]),
   ];
 }

@@ -20,8 +20,8 @@ import { serverMembers } from "../known-servers.ts";
 import { lastContactText } from "../telemetry/raft-stats.ts";
 import { Interlock, type StopRequest } from "./interlock.ts";
 import { checkServer, keepingLastVerdict } from "./readiness.ts";
-import { readRecoveryMark } from "./recovery-mark.ts";
-import type { StopQuestion } from "./stop-rules.ts";
+import { readRecoveryMarker } from "./recovery-marker.ts";
+import type { StopQuery } from "./stop-rules.ts";
 import {
   lastIndexAt,
   probeServers,
@@ -64,7 +64,7 @@ export class ServerQuorum implements QuorumService {
     this.#deps = deps;
     this.#interlock = new Interlock({
       ...deps,
-      exemption: (question) => localExemption(deps.consensus.status(), question),
+      exemption: (query) => localExemption(deps.consensus.status(), query),
       survey: () => this.survey(),
     });
   }
@@ -138,7 +138,7 @@ export class ServerQuorum implements QuorumService {
       ExternalLog: describeExternalLog(status),
       ExternalLogError: status.externalLog?.problem ?? "",
       ExternalLogLostEntries: status.externalLog?.hasLostEntries === true,
-      Recovery: readRecoveryMark(store) ?? null,
+      Recovery: readRecoveryMarker(store) ?? null,
     });
   }
 }
@@ -146,7 +146,7 @@ export class ServerQuorum implements QuorumService {
 /** Spares the survey, and its timeouts, where the answer is known. */
 function localExemption(
   status: ConsensusStatus,
-  { leaves, shutsDown }: Pick<StopQuestion, "leaves" | "shutsDown">,
+  { leaves, shutsDown }: Pick<StopQuery, "leaves" | "shutsDown">,
 ): string | undefined {
   if (shutsDown && !serversFormQuorum(status)) return "the log is external, so the servers form no quorum";
   if (status.externalLog?.problem !== undefined) return undefined;

@@ -8,7 +8,7 @@ import { clusterFacts, voterProblem, type ClusterFacts } from "./cluster-facts.t
 /** Values of `ServerReport.Stop`. A `granted` server may be gone at any moment. */
 export type StopState = "waiting" | "granted";
 
-export interface StopQuestion {
+export interface StopQuery {
   readonly ownId: string;
   /** The server also gives up its vote, which shrinks the quorum. */
   readonly leaves: boolean;
@@ -21,24 +21,24 @@ export interface StopQuestion {
 const yes = (Reason: string): StopVerdict => ({ MayStop: true, Reason });
 const no = (Reason: string): StopVerdict => ({ MayStop: false, Reason });
 
-export function judgeStop(servers: readonly SurveyedServer[], question: StopQuestion): StopVerdict {
+export function judgeStop(servers: readonly SurveyedServer[], request: StopQuery): StopVerdict {
   const facts = clusterFacts(servers);
   const { leader, voters, responding } = facts;
-  if (responding.some(({ Report }) => Report.ExternalLog !== "")) return judgeWithoutQuorum(facts, question);
-  const exemption = exemptionOf(facts, question);
+  if (responding.some(({ Report }) => Report.ExternalLog !== "")) return judgeWithoutQuorum(facts, request);
+  const exemption = exemptionOf(facts, request);
   if (exemption !== undefined) return yes(exemption);
   if (leader === undefined) return no("no leader responds: an election may be in progress");
-  const others = voters.filter(({ ID }) => ID !== question.ownId);
+  const others = voters.filter(({ ID }) => ID !== request.ownId);
   const problemOf = (server: SurveyedServer): string | undefined =>
-    voterProblem(server, leader, question.committedIndex);
+    voterProblem(server, leader, request.committedIndex);
   // An unhealthy server does not queue: the others wait for it, and its restart may be the repair.
-  const queues = voters.every((one) => one.ID !== question.ownId || problemOf(one) === undefined);
+  const queues = voters.every((one) => one.ID !== request.ownId || problemOf(one) === undefined);
   const problems = others.flatMap((server) => {
-    const problem = stopProblem(server, queues ? question.ownId : undefined) ?? problemOf(server);
+    const problem = stopProblem(server, queues ? request.ownId : undefined) ?? problemOf(server);
     return problem === undefined ? [] : [`${server.Name} ${problem}`];
   });
   const healthyCount = others.length - problems.length;
-  const needed = quorumOf(question.leaves ? others.length : voters.length);
+  const needed = quorumOf(request.leaves ? others.length : voters.length);
   const count = `${healthyCount} healthy ${healthyCount === 1 ? "voter" : "voters"} would remain, and the quorum is ${needed}`;
   if (healthyCount >= needed) return yes(count);
   const absent = futureVoters(facts).map(
@@ -48,14 +48,14 @@ export function judgeStop(servers: readonly SurveyedServer[], question: StopQues
 }
 
 /** With an external log, one server that can lead is enough. */
-function judgeWithoutQuorum(facts: ClusterFacts, { ownId }: StopQuestion): StopVerdict {
+function judgeWithoutQuorum(facts: ClusterFacts, { ownId }: StopQuery): StopVerdict {
   const candidates = [...facts.voters, ...futureVoters(facts)];
   const others = candidates.filter(({ ID }) => ID !== ownId);
-  const own = candidates.find(({ ID }) => ID === ownId)?.Report;
+  const localReport = candidates.find(({ ID }) => ID === ownId)?.Report;
   const danger = dangerToState(facts, ownId);
   if (danger !== undefined)
     return no(`${danger}: run "proconsul snapshot save -stale FILE" on it before you stop it`);
-  if (own?.ExternalLogError !== "") return yes("this server cannot lead");
+  if (localReport?.ExternalLogError !== "") return yes("this server cannot lead");
   if (others.length === 0) return yes("this server is the only voter");
   const problems: string[] = [];
   for (const server of others) {
@@ -71,12 +71,14 @@ function judgeWithoutQuorum(facts: ClusterFacts, { ownId }: StopQuestion): StopV
 
 /** Explains why the server's memory may be the only copy of acknowledged writes, if it may. */
 function dangerToState({ responding }: ClusterFacts, ownId: string): string | undefined {
-  const own = responding.find(({ ID }) => ID === ownId)?.Report;
-  if (own === undefined || own.ExternalLogError === "") return undefined;
-  if (own.ExternalLogLostEntries) return "the external log has lost entries that this server has applied";
+  const localReport = responding.find(({ ID }) => ID === ownId)?.Report;
+  if (localReport === undefined || localReport.ExternalLogError === "") return undefined;
+  if (localReport.ExternalLogLostEntries)
+    return "the external log has lost entries that this server has applied";
   // An unavailable store may come back from a backup.
   const hasCopy = responding.some(
-    ({ ID, Report }) => ID !== ownId && Report.Stop !== "granted" && Report.LastIndex >= own.LastIndex,
+    ({ ID, Report }) =>
+      ID !== ownId && Report.Stop !== "granted" && Report.LastIndex >= localReport.LastIndex,
   );
   return hasCopy
     ? undefined
@@ -84,7 +86,7 @@ function dangerToState({ responding }: ClusterFacts, ownId: string): string | un
 }
 
 /** Returns the reason why waiting would protect nothing. */
-function exemptionOf(facts: ClusterFacts, { ownId, leaves, shutsDown }: StopQuestion): string | undefined {
+function exemptionOf(facts: ClusterFacts, { ownId, leaves, shutsDown }: StopQuery): string | undefined {
   const { voters, servers } = facts;
   if (!voters.some(({ ID }) => ID === ownId)) return "this server is not a voter";
   const future = futureVoters(facts);

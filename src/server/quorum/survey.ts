@@ -47,12 +47,12 @@ export const responseTimeoutMs = 1_500;
 
 /** Returns the servers sorted by name. Takes at most twice the timeout, and never rejects. */
 export async function survey(deps: SurveyDeps, options: SurveyOptions): Promise<readonly SurveyedServer[]> {
-  const ask = (servers: readonly SurveyedServer[]): Promise<SurveyedServer[]> =>
-    Promise.all(servers.map((server) => askServer(deps, server, options)));
-  const first = await ask(knownServers(deps, options.own?.Configuration ?? []));
+  const send = (servers: readonly SurveyedServer[]): Promise<SurveyedServer[]> =>
+    Promise.all(servers.map((server) => queryServer(deps, server, options)));
+  const first = await send(knownServers(deps, options.own?.Configuration ?? []));
   const configured = first.flatMap(({ Report }) => Report?.Configuration ?? []);
   const others = knownServers(deps, configured).filter(({ ID }) => !first.some((one) => one.ID === ID));
-  return [...first, ...(await ask(others))].toSorted((a, b) => (a.Name < b.Name ? -1 : 1));
+  return [...first, ...(await send(others))].toSorted((a, b) => (a.Name < b.Name ? -1 : 1));
 }
 
 /** Returns the positions of the other responding servers that use an external log. Never rejects. */
@@ -62,11 +62,12 @@ export async function peerPositions(
   configured: readonly ConsensusServer[],
 ): Promise<readonly PeerPosition[]> {
   const Configuration = configured.map(toConfiguredServer);
-  const own = ServerReport.make({ ID: ownId, Configuration });
-  return (await survey(deps, { own, timeoutMs: responseTimeoutMs })).flatMap(({ Name: name, Report }) =>
-    Report === null || Report.ExternalLog === ""
-      ? []
-      : [{ name, index: Report.LastIndex, term: Report.LastTerm }],
+  const localReport = ServerReport.make({ ID: ownId, Configuration });
+  return (await survey(deps, { own: localReport, timeoutMs: responseTimeoutMs })).flatMap(
+    ({ Name: name, Report }) =>
+      Report === null || Report.ExternalLog === ""
+        ? []
+        : [{ name, index: Report.LastIndex, term: Report.LastTerm }],
   );
 }
 
@@ -95,10 +96,12 @@ export function toConfiguredServer({ id, address, voter }: ConsensusServer): Con
 /** Pings the other servers, and returns the failures. */
 export async function probeServers(
   deps: SurveyDeps,
-  own: ServerReport,
+  localReport: ServerReport,
   timeoutMs: number,
 ): Promise<ServerReport["Unreachable"]> {
-  const others = knownServers(deps, own.Configuration ?? []).filter(({ ID }) => ID !== own.ID);
+  const others = knownServers(deps, localReport.Configuration ?? []).filter(
+    ({ ID }) => ID !== localReport.ID,
+  );
   const ping = { method: statusPing, request: statusPing.request.zero, timeoutMs };
   const failures = others.map((server) =>
     withTimeout(deps.clock, timeoutMs, () => deps.call(rpcServerOf(server), ping)).then(
@@ -137,7 +140,7 @@ function knownServers(deps: SurveyDeps, configured: readonly ConfiguredServer[])
   return [...known.values()];
 }
 
-async function askServer(
+async function queryServer(
   deps: SurveyDeps,
   server: SurveyedServer,
   options: SurveyOptions,

@@ -13,13 +13,13 @@ import { MeteredService } from "./metered-service.ts";
 
 test("reads, blocking queries and writes are counted", async () => {
   const seen: string[] = [];
-  const note =
+  const record =
     (kind: string) =>
     (name: string, value?: number, labels: readonly MetricLabel[] = []): void => {
       const shown = kind === "gauge" ? [String(value)] : [];
       seen.push([name, ...shown, ...labels.map((one) => one.value)].join(" "));
     };
-  const metrics: Metrics = { count: note("count"), gauge: note("gauge"), timer: note("timer") };
+  const metrics: Metrics = { count: record("count"), gauge: record("gauge"), timer: record("timer") };
   const replies: Readonly<Record<string, unknown>> = {
     "KVS.Get": IndexedDirEntries.zero,
     "Health.ServiceNodes": IndexedCheckServiceNodes.zero,

@@ -21,14 +21,14 @@ import { Refusal } from "../store/refusal.ts";
  * Upserts a check. An identical write is a no-op, except that a critical check always invalidates its sessions. Refuses
  * it if the node or the check's service does not exist.
  */
-export function ensureCheck(store: Scope, index: number, check: HealthCheck): Refusal | undefined {
-  const problem = checkKeyProblem(store, check);
+export function ensureCheck(scope: Scope, index: number, check: HealthCheck): Refusal | undefined {
+  const problem = checkKeyProblem(scope, check);
   if (problem !== undefined) return new Refusal(problem);
-  if (getNode(store, check.Node) === undefined) return new Refusal(missingNodeText);
-  const service = check.ServiceID === "" ? undefined : getService(store, check.Node, check.ServiceID);
+  if (getNode(scope, check.Node) === undefined) return new Refusal(missingNodeText);
+  const service = check.ServiceID === "" ? undefined : getService(scope, check.Node, check.ServiceID);
   if (check.ServiceID !== "" && service === undefined) return new Refusal(missingServiceText);
 
-  const existing = getCheck(store, check.Node, check.CheckID);
+  const existing = getCheck(scope, check.Node, check.CheckID);
   const Status = check.Status === "" ? "critical" : check.Status;
   const row: HealthCheck = {
     ...check,
@@ -40,27 +40,27 @@ export function ensureCheck(store: Scope, index: number, check: HealthCheck): Re
     CreateIndex: existing?.CreateIndex ?? index,
     ModifyIndex: index,
   };
-  if (row.Status === "critical") invalidateCheckSessions(store, index, row.Node, row.CheckID);
-  if (existing !== undefined && isSameCheck(store, existing, row)) return undefined;
+  if (row.Status === "critical") invalidateCheckSessions(scope, index, row.Node, row.CheckID);
+  if (existing !== undefined && isSameCheck(scope, existing, row)) return undefined;
   if (existing !== undefined && existing.CheckID !== row.CheckID)
-    checks.delete(store, index, rowKey(existing.Node, existing.CheckID));
-  putCheck(store, index, row);
+    checks.delete(scope, index, rowKey(existing.Node, existing.CheckID));
+  putCheck(scope, index, row);
   return undefined;
 }
 
 /** Refuses a check without a node or an id: Consul cannot index it, and panics on a snapshot that holds one. */
-export function checkKeyProblem(store: Scope, { Node, CheckID }: HealthCheck): string | undefined {
-  if ((Node !== "" && CheckID !== "") || hasLegacyRules(store)) return undefined;
+export function checkKeyProblem(scope: Scope, { Node, CheckID }: HealthCheck): string | undefined {
+  if ((Node !== "" && CheckID !== "") || hasLegacyRules(scope)) return undefined;
   return `failed health check lookup: ${missingCheckIdText}`;
 }
 
 /** Removes a check, if present, and invalidates the sessions that depend on it. */
 // oxlint-disable-next-line max-params -- store and index lead every change; node and id together name the row.
-export function deleteCheck(store: Scope, index: number, node: string, checkId: string): void {
-  const existing = getCheck(store, node, checkId);
+export function deleteCheck(scope: Scope, index: number, node: string, checkId: string): void {
+  const existing = getCheck(scope, node, checkId);
   if (existing === undefined) return;
   // Consul also raises the services index when a node-level check is removed.
-  if (existing.ServiceID === "") store.raiseIndex("services", index);
-  checks.delete(store, index, rowKey(existing.Node, existing.CheckID));
-  invalidateCheckSessions(store, index, existing.Node, checkId);
+  if (existing.ServiceID === "") scope.raiseIndex("services", index);
+  checks.delete(scope, index, rowKey(existing.Node, existing.CheckID));
+  invalidateCheckSessions(scope, index, existing.Node, checkId);
 }

@@ -22,19 +22,19 @@ export function isValidCoordinate({ Coord: coord }: Coordinate): boolean {
 }
 
 /** Stores the coordinates of registered nodes. Others are dropped; the node sends another update later. */
-export function updateCoordinates(store: Scope, index: number, updates: readonly Coordinate[]): void {
+export function updateCoordinates(scope: Scope, index: number, updates: readonly Coordinate[]): void {
   for (const update of updates) {
-    if (isValidCoordinate(update) && getNode(store, update.Node) !== undefined)
-      coordinates.put(store, index, update);
+    if (isValidCoordinate(update) && getNode(scope, update.Node) !== undefined)
+      coordinates.put(scope, index, update);
   }
-  store.raiseIndex(coordinates.spec.name, index);
+  scope.raiseIndex(coordinates.spec.name, index);
 }
 
-export function deleteCoordinates(store: Scope, index: number, node: string): void {
-  for (const row of nodeCoordinates(store, node)) coordinates.delete(store, index, coordinates.spec.key(row));
+export function deleteCoordinates(scope: Scope, index: number, node: string): void {
+  for (const row of nodeCoordinates(scope, node)) coordinates.delete(scope, index, coordinates.spec.key(row));
 }
 
 /** Returns a node's coordinates, one for each segment. */
-export function nodeCoordinates(store: Scope, node: string): Coordinate[] {
-  return coordinates.ownedBy(store, foldName(node));
+export function nodeCoordinates(scope: Scope, node: string): Coordinate[] {
+  return coordinates.ownedBy(scope, foldName(node));
 }

@@ -16,17 +16,17 @@ import type { Scope } from "../store/scope.ts";
 const allTopics = [nodes.topic, services.topic, checks.topic];
 
 /** Returns all nodes in name order, or only the named one. O(result size). */
-export function nodeDump(store: Scope, name?: string): NodeInfo[] {
+export function nodeDump(scope: Scope, name?: string): NodeInfo[] {
   if (name === undefined) {
-    const whole = store.coveredBy(...allTopics);
-    return nodes.all(whole).map((node) => nodeInfo(whole, node));
+    const covered = scope.coveredBy(...allTopics);
+    return nodes.all(covered).map((node) => nodeInfo(covered, node));
   }
-  const node = getNode(store, name);
-  return node === undefined ? [] : [nodeInfo(store, node)];
+  const node = getNode(scope, name);
+  return node === undefined ? [] : [nodeInfo(scope, node)];
 }
 
 function nodeInfo(
-  store: Scope,
+  scope: Scope,
   { ID, Node: name, PeerName, Address, TaggedAddresses, Meta }: Node,
 ): NodeInfo {
   return {
@@ -36,26 +36,26 @@ function nodeInfo(
     Address,
     TaggedAddresses,
     Meta,
-    Services: servicesOfNode(store, name),
-    Checks: nodeChecks(store, name),
+    Services: servicesOfNode(scope, name),
+    Checks: nodeChecks(scope, name),
   };
 }
 
 /** Returns every instance with its node and the checks of both, optionally filtered by `kind`. */
 export function serviceDump(
-  store: Scope,
+  scope: Scope,
   { kind }: { readonly kind: string | undefined },
 ): CheckServiceNode[] {
-  const whole = store.coveredBy(
+  const covered = scope.coveredBy(
     ...(kind === undefined || kind === "" ? allTopics : [catalogTopics.kind(kind)]),
   );
   const found: CheckServiceNode[] = [];
-  for (const node of nodes.all(whole)) {
-    const ofNode = nodeChecks(whole, node.Node);
-    for (const service of servicesOfNode(whole, node.Node)) {
+  for (const node of nodes.all(covered)) {
+    const ofNode = nodeChecks(covered, node.Node);
+    for (const service of servicesOfNode(covered, node.Node)) {
       if (kind !== undefined && service.Kind !== kind) continue;
-      const own = ofNode.filter((check) => check.ServiceID === "" || isCheckOf(check, service.ID));
-      found.push({ Node: node, Service: service, Checks: own });
+      const serviceChecks = ofNode.filter((check) => check.ServiceID === "" || isCheckOf(check, service.ID));
+      found.push({ Node: node, Service: service, Checks: serviceChecks });
     }
   }
   return found;

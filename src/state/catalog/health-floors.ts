@@ -17,26 +17,26 @@ export function floorKey(service: string): string {
 }
 
 /** Returns a service's share in percent; 0 for none. */
-export function floorPercent(store: Scope, service: string): number {
-  return Number(getSystemMetadata(store, floorKey(service))) || 0;
+export function floorPercent(scope: Scope, service: string): number {
+  return Number(getSystemMetadata(scope, floorKey(service))) || 0;
 }
 
 /** Returns the index at which a service's share was last set or removed. */
-export function floorIndex(store: Scope, service: string): number {
-  return systemMetadata.get(store, floorKey(service))?.ModifyIndex ?? 0;
+export function floorIndex(scope: Scope, service: string): number {
+  return systemMetadata.get(scope, floorKey(service))?.ModifyIndex ?? 0;
 }
 
 /** Lists the lower-case names of the services that have a share. */
-export function servicesWithFloor(store: Scope): string[] {
-  const entries = systemMetadata.all(store, keyPrefix).filter(({ Value }) => Number(Value) > 0);
+export function servicesWithFloor(scope: Scope): string[] {
+  const entries = systemMetadata.all(scope, keyPrefix).filter(({ Value }) => Number(Value) > 0);
   return entries.map(({ Key }) => Key.slice(keyPrefix.length));
 }
 
 /** Reports whether an instance is the sidecar proxy of an instance in maintenance. */
 export function proxiesMaintenance(
-  store: Scope,
+  scope: Scope,
   { Node: node, Service: service }: CheckServiceNode,
 ): boolean {
   const id = service?.Proxy.DestinationServiceID ?? "";
-  return id !== "" && getCheck(store, node?.Node ?? "", serviceMaintenancePrefix + id) !== undefined;
+  return id !== "" && getCheck(scope, node?.Node ?? "", serviceMaintenancePrefix + id) !== undefined;
 }

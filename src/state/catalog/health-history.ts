@@ -3,17 +3,17 @@ import type { HealthCheck } from "../../wire/structs/catalog.ts";
 import type { HealthTransition } from "../../wire/structs/health-history.ts";
 import { instancesOf, services, checks, rowKey } from "./tables.ts";
 import { foldName } from "../store/fold-name.ts";
-import { healthHistoryLimits, HealthJournal } from "./health-journal.ts";
+import { healthHistoryLimits, HealthChangeLog } from "./health-change-log.ts";
 import { topic, type WatchTopic } from "../store/watch.ts";
 import type { Scope } from "../store/scope.ts";
 import { Cell } from "../store/cell.ts";
-import { kvJournal } from "../kv/tables.ts";
+import { kvChangeLog } from "../kv/tables.ts";
 import { systemMetadata, getSystemMetadata } from "../cluster/system-metadata.ts";
 
 /** System metadata key that turns recording on. */
 export const healthHistoryKey = "health-history";
 
-export const healthJournal = new Cell("health-journal", "scope", () => new HealthJournal());
+export const healthChangeLog = new Cell("health-journal", "scope", () => new HealthChangeLog());
 
 /** Fires when transitions of any check may have been dropped, and when recording starts or ends. */
 const rewrittenTopic = topic("transitions-rewritten");
@@ -29,28 +29,28 @@ export interface TransitionQuery {
   readonly node: string;
 }
 
-export function isRecordingHealth(store: Scope): boolean {
-  return getSystemMetadata(store, healthHistoryKey) !== undefined;
+export function isRecordingHealth(scope: Scope): boolean {
+  return getSystemMetadata(scope, healthHistoryKey) !== undefined;
 }
 
 /** Follows a write of `healthHistoryKey`. Its removal discards the history, so that all servers are equal again. */
-export function applyHealthRecording(store: Scope): void {
-  if (!isRecordingHealth(store)) healthJournal.write(store).replace([]);
-  store.fire(rewrittenTopic);
+export function applyHealthRecording(scope: Scope): void {
+  if (!isRecordingHealth(scope)) healthChangeLog.write(scope).replace([]);
+  scope.fire(rewrittenTopic);
 }
 
 /** Stores a check, and records a change of its status. */
-export function putCheck(store: Scope, index: number, check: HealthCheck): void {
-  const before = checks.get(store, rowKey(check.Node, check.CheckID));
-  if (before !== undefined && before.Status !== check.Status) recordTransition(store, index, before, check);
-  checks.put(store, index, check);
+export function putCheck(scope: Scope, index: number, check: HealthCheck): void {
+  const before = checks.get(scope, rowKey(check.Node, check.CheckID));
+  if (before !== undefined && before.Status !== check.Status) recordTransition(scope, index, before, check);
+  checks.put(scope, index, check);
 }
 
 /** Records that a stored check got another status. A check ID that moves to another service begins a new check. */
 // oxlint-disable-next-line max-params -- store and index lead every change
-function recordTransition(store: Scope, Index: number, before: HealthCheck, after: HealthCheck): void {
+function recordTransition(scope: Scope, Index: number, before: HealthCheck, after: HealthCheck): void {
   // The exporting cluster keeps the history of imported checks.
-  if (store.peerName !== "" || !isRecordingHealth(store) || !hasSameOwner(before, after)) return;
+  if (scope.peerName !== "" || !isRecordingHealth(scope) || !hasSameOwner(before, after)) return;
   const { Node, CheckID, Name, ServiceID, ServiceName } = after;
   const change = { From: before.Status, To: after.Status, Output: truncated(after.Output) };
   const transition = {
@@ -60,18 +60,18 @@ function recordTransition(store: Scope, Index: number, before: HealthCheck, afte
     ServiceID,
     ServiceName,
     ...change,
-    Time: timeOf(store, after),
+    Time: timeOf(scope, after),
     Index,
   };
-  if (healthJournal.write(store).append(transition)) store.fire(rewrittenTopic);
-  store.fire(nodeTopic(Node));
-  if (ServiceID === "") store.fire(hostTopic(Node));
-  if (ServiceName !== "") store.fire(serviceTopic(ServiceName));
+  if (healthChangeLog.write(scope).append(transition)) scope.fire(rewrittenTopic);
+  scope.fire(nodeTopic(Node));
+  if (ServiceID === "") scope.fire(hostTopic(Node));
+  if (ServiceName !== "") scope.fire(serviceTopic(ServiceName));
 }
 
 /** A session check has no time of its own, but the command that destroys its session has a stamp. */
-function timeOf(store: Scope, { LastTransition }: HealthCheck): number {
-  return LastTransition || (kvJournal.read(store).stamp?.Time ?? 0);
+function timeOf(scope: Scope, { LastTransition }: HealthCheck): number {
+  return LastTransition || (kvChangeLog.read(scope).stamp?.Time ?? 0);
 }
 
 function hasSameOwner(a: HealthCheck, b: HealthCheck): boolean {
@@ -90,37 +90,37 @@ function truncated(output: string): string {
 }
 
 /** Returns the retained transitions that match, oldest first. */
-export function transitionsOf(store: Scope, query: TransitionQuery): HealthTransition[] {
-  const journal = healthJournal.read(store.coveredBy());
-  for (const covering of topicsOf(store, query)) store.dependOn(covering);
-  return journal.retained(journal.filter(matcherOf(store, query)));
+export function transitionsOf(scope: Scope, query: TransitionQuery): HealthTransition[] {
+  const history = healthChangeLog.read(scope.coveredBy());
+  for (const covering of topicsOf(scope, query)) scope.dependOn(covering);
+  return history.retained(history.filter(matcherOf(scope, query)));
 }
 
 /** Returns the matching transitions from `index` on, oldest first. */
-export function transitionsSince(store: Scope, query: TransitionQuery, index: number): HealthTransition[] {
-  const recent = healthJournal.read(store).tail(({ Index }) => Index >= index);
-  return recent.length === 0 ? recent : recent.filter(matcherOf(store, query));
+export function transitionsSince(scope: Scope, query: TransitionQuery, index: number): HealthTransition[] {
+  const recent = healthChangeLog.read(scope).tail(({ Index }) => Index >= index);
+  return recent.length === 0 ? recent : recent.filter(matcherOf(scope, query));
 }
 
 /** Returns the topics that cover the matching transitions. */
-function topicsOf(store: Scope, { service, node }: TransitionQuery): readonly WatchTopic[] {
-  if (service === "") return [rewrittenTopic, node === "" ? healthJournal.topic : nodeTopic(node)];
-  return [rewrittenTopic, serviceTopic(service), ...Array.from(hostsOf(store, service), hostTopic)];
+function topicsOf(scope: Scope, { service, node }: TransitionQuery): readonly WatchTopic[] {
+  if (service === "") return [rewrittenTopic, node === "" ? healthChangeLog.topic : nodeTopic(node)];
+  return [rewrittenTopic, serviceTopic(service), ...Array.from(hostsOf(scope, service), hostTopic)];
 }
 
 /** Returns the query index of `transitionsOf`. The history has no table index, which older servers would not raise. */
-export function transitionsIndex(store: Scope, { service }: TransitionQuery): number {
-  const others = store.maxIndex(systemMetadata.spec.name, ...(service === "" ? [] : [services.spec.name]));
-  return Math.max(others, healthJournal.read(store.coveredBy()).last?.Index ?? 0);
+export function transitionsIndex(scope: Scope, { service }: TransitionQuery): number {
+  const others = scope.maxIndex(systemMetadata.spec.name, ...(service === "" ? [] : [services.spec.name]));
+  return Math.max(others, healthChangeLog.read(scope.coveredBy()).last?.Index ?? 0);
 }
 
-function hostsOf(store: Scope, service: string): ReadonlySet<string> {
-  return new Set(instancesOf(store, service).map(({ node }) => node));
+function hostsOf(scope: Scope, service: string): ReadonlySet<string> {
+  return new Set(instancesOf(scope, service).map(({ node }) => node));
 }
 
-function matcherOf(store: Scope, query: TransitionQuery): (transition: HealthTransition) => boolean {
+function matcherOf(scope: Scope, query: TransitionQuery): (transition: HealthTransition) => boolean {
   const [service, node] = [foldName(query.service), foldName(query.node)];
-  const hosts = service === "" ? undefined : hostsOf(store, service);
+  const hosts = service === "" ? undefined : hostsOf(scope, service);
   return ({ Node, ServiceID, ServiceName }) => {
     if (node !== "" && foldName(Node) !== node) return false;
     if (hosts === undefined || foldName(ServiceName) === service) return true;

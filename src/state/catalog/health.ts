@@ -9,15 +9,19 @@ import type { Scope } from "../store/scope.ts";
 export const anyState = "any";
 
 /** Returns a service's instances, each with its node and checks. Node-level checks come first. */
-export function checkServiceNodes(store: Scope, query: InstanceQuery): CheckServiceNode[] {
+export function checkServiceNodes(scope: Scope, query: InstanceQuery): CheckServiceNode[] {
   const byNode = new Map<string, readonly HealthCheck[]>();
   // `findInstances` records the topics that cover the checks.
-  const joined = store.coveredBy();
-  return findInstances(store, { ...query, health: true }).map(({ node, row }) => {
+  const joined = scope.coveredBy();
+  return findInstances(scope, { ...query, health: true }).map(({ node, row }) => {
     let ofNode = byNode.get(node.Node);
     if (ofNode === undefined) byNode.set(node.Node, (ofNode = checksOfService(joined, node.Node, "")));
-    const own = row.ID === "" ? [] : checksOfService(joined, node.Node, row.ID);
-    return { Node: node, Service: row, Checks: own.length === 0 ? ofNode : [...ofNode, ...own] };
+    const instanceChecks = row.ID === "" ? [] : checksOfService(joined, node.Node, row.ID);
+    return {
+      Node: node,
+      Service: row,
+      Checks: instanceChecks.length === 0 ? ofNode : [...ofNode, ...instanceChecks],
+    };
   });
 }
 
@@ -26,31 +30,31 @@ export function checkServiceNodes(store: Scope, query: InstanceQuery): CheckServ
  * it had when it was last written.
  */
 export function serviceChecks(
-  store: Scope,
+  scope: Scope,
   { service, meta }: { readonly service: string; readonly meta: MetaFilters },
 ): HealthCheck[] {
   const wanted = foldName(service);
   const isNamed = ({ ServiceName }: HealthCheck): boolean =>
     ServiceName !== "" && foldName(ServiceName) === wanted;
-  return onNodes(store, meta, checks.all(store.coveredBy(catalogTopics.checksOf(service))).filter(isNamed));
+  return onNodes(scope, meta, checks.all(scope.coveredBy(catalogTopics.checksOf(service))).filter(isNamed));
 }
 
 /** Returns the checks in a state (or `any`), filtered by node metadata. */
 export function checksInState(
-  store: Scope,
+  scope: Scope,
   { state, meta }: { readonly state: string; readonly meta: MetaFilters },
 ): HealthCheck[] {
-  if (state === anyState) return onNodes(store, meta, checks.all(store));
+  if (state === anyState) return onNodes(scope, meta, checks.all(scope));
   const wanted = foldName(state);
-  const all = checks.all(store.coveredBy(catalogTopics.checksIn(state)));
+  const all = checks.all(scope.coveredBy(catalogTopics.checksIn(state)));
   return onNodes(
-    store,
+    scope,
     meta,
     all.filter(({ Status }) => foldName(Status) === wanted),
   );
 }
 
-function onNodes(store: Scope, meta: MetaFilters, found: HealthCheck[]): HealthCheck[] {
-  const isOnNode = nodeMatcher(store, meta);
+function onNodes(scope: Scope, meta: MetaFilters, found: HealthCheck[]): HealthCheck[] {
+  const isOnNode = nodeMatcher(scope, meta);
   return meta === null ? found : found.filter(({ Node }) => isOnNode(foldName(Node)));
 }

@@ -9,20 +9,20 @@ import { checksOfService, getNode, getService } from "./tables.ts";
 import { hasLegacyRules } from "../cluster/legacy-rules.ts";
 import type { Scope } from "../store/scope.ts";
 
-export function misspelledChecks(store: Scope, node: string, serviceId: string): readonly HealthCheck[] {
-  const service = getService(store, node, serviceId);
-  if (service === undefined || hasLegacyRules(store)) return [];
-  return checksOfService(store, node, service.ID).filter(({ ServiceID }) => ServiceID !== service.ID);
+export function misspelledChecks(scope: Scope, node: string, serviceId: string): readonly HealthCheck[] {
+  const service = getService(scope, node, serviceId);
+  if (service === undefined || hasLegacyRules(scope)) return [];
+  return checksOfService(scope, node, service.ID).filter(({ ServiceID }) => ServiceID !== service.ID);
 }
 
 /** Call before a transaction that deletes a service. Afterwards, the callback returns true if Consul would fail it. */
-export function watchRemoval(store: Scope, node: string, serviceId: string): () => boolean {
-  if (misspelledChecks(store, node, serviceId).length === 0) return () => false;
-  const nodeRows = (): readonly unknown[] => [getNode(store, node), ...checksOfService(store, node, "")];
+export function watchRemoval(scope: Scope, node: string, serviceId: string): () => boolean {
+  if (misspelledChecks(scope, node, serviceId).length === 0) return () => false;
+  const nodeRows = (): readonly unknown[] => [getNode(scope, node), ...checksOfService(scope, node, "")];
   const before = nodeRows();
   return () => {
     const after = nodeRows();
     const isNodeChanged = after.length !== before.length || after.some((row, at) => row !== before[at]);
-    return !isNodeChanged && getService(store, node, serviceId) === undefined;
+    return !isNodeChanged && getService(scope, node, serviceId) === undefined;
   };
 }

@@ -35,63 +35,63 @@ export const nullCheckText = "Checks must not contain null";
  * Upserts a node. An identical write is a no-op. A known id with a new name renames the node, which drops everything
  * registered under the old name.
  */
-export function ensureNode(store: Scope, index: number, node: Node): Refusal | undefined {
-  const problem = nodeProblem(store, node);
+export function ensureNode(scope: Scope, index: number, node: Node): Refusal | undefined {
+  const problem = nodeProblem(scope, node);
   if (problem !== undefined) return new Refusal(problem);
-  const sameId = node.ID === "" ? undefined : getNodeById(store, node.ID);
-  if (sameId !== undefined && !isSameName(sameId.Node, node.Node)) deleteNode(store, index, sameId.Node);
-  const existing = sameId ?? getNode(store, node.Node);
+  const sameId = node.ID === "" ? undefined : getNodeById(scope, node.ID);
+  if (sameId !== undefined && !isSameName(sameId.Node, node.Node)) deleteNode(scope, index, sameId.Node);
+  const existing = sameId ?? getNode(scope, node.Node);
   const row: Node = { ...node, CreateIndex: existing?.CreateIndex ?? index, ModifyIndex: index };
-  if (existing !== undefined && isSameNode(store, existing, row)) return undefined;
-  nodes.put(store, index, row);
+  if (existing !== undefined && isSameNode(scope, existing, row)) return undefined;
+  nodes.put(scope, index, row);
   return undefined;
 }
 
 /** Removes a node, if present, with its services, checks, coordinates and sessions. */
-export function deleteNode(store: Scope, index: number, name: string): void {
-  const existing = getNode(store, name);
+export function deleteNode(scope: Scope, index: number, name: string): void {
+  const existing = getNode(scope, name);
   if (existing === undefined) return;
-  for (const { ID } of servicesOfNode(store, name)) deleteService(store, index, name, ID);
-  for (const { CheckID } of nodeChecks(store, name)) deleteCheck(store, index, name, CheckID);
-  deleteCoordinates(store, index, name);
-  nodes.delete(store, index, foldName(name));
-  invalidateNodeSessions(store, index, existing.Node);
+  for (const { ID } of servicesOfNode(scope, name)) deleteService(scope, index, name, ID);
+  for (const { CheckID } of nodeChecks(scope, name)) deleteCheck(scope, index, name, CheckID);
+  deleteCoordinates(scope, index, name);
+  nodes.delete(scope, index, foldName(name));
+  invalidateNodeSessions(scope, index, existing.Node);
 }
 
 /** Registers a node, service and checks atomically. */
-export function register(store: Scope, index: number, request: RegisterRequest): Refusal | undefined {
-  const existing = getNode(store, request.Node);
+export function register(scope: Scope, index: number, request: RegisterRequest): Refusal | undefined {
+  const existing = getNode(scope, request.Node);
   const node = nodeOf(request);
   const changesNode =
-    existing === undefined || (!request.SkipNodeUpdate && !isSameNode(store, existing, node));
+    existing === undefined || (!request.SkipNodeUpdate && !isSameNode(scope, existing, node));
   const given = checksOf(request);
   const problem =
-    (changesNode ? prefixed("failed inserting node: ", nodeProblem(store, node)) : undefined) ??
-    serviceProblem(store, request) ??
-    firstCheckProblem(store, request, given);
+    (changesNode ? prefixed("failed inserting node: ", nodeProblem(scope, node)) : undefined) ??
+    serviceProblem(scope, request) ??
+    firstCheckProblem(scope, request, given);
   if (problem !== undefined) return new Refusal(problem);
 
   // Everything is validated above, so none of these can fail partway.
-  if (changesNode) ensureNode(store, index, node);
-  if (request.Service !== null && !isRegistered(store, request.Node, request.Service))
-    ensureService(store, index, request.Node, request.Service);
-  for (const check of given) ensureCheck(store, index, check);
+  if (changesNode) ensureNode(scope, index, node);
+  if (request.Service !== null && !isRegistered(scope, request.Node, request.Service))
+    ensureService(scope, index, request.Node, request.Service);
+  for (const check of given) ensureCheck(scope, index, check);
   return undefined;
 }
 
 /** Restores a registration with its own indexes. `lastIndex` is the fallback for a node without any. */
-export function restoreRegistration(store: Scope, lastIndex: number, request: RegisterRequest): void {
-  if (getNode(store, request.Node) === undefined) {
+export function restoreRegistration(scope: Scope, lastIndex: number, request: RegisterRequest): void {
+  if (getNode(scope, request.Node) === undefined) {
     const index = request.ModifyIndex === 0 ? lastIndex : request.ModifyIndex;
     const createIndex = request.CreateIndex === 0 ? index : request.CreateIndex;
-    nodes.put(store, index, { ...nodeOf(request), CreateIndex: createIndex, ModifyIndex: index });
+    nodes.put(scope, index, { ...nodeOf(request), CreateIndex: createIndex, ModifyIndex: index });
   }
   const { Service: service } = request;
   if (service !== null) {
     const row = storedService(service, service.CreateIndex, service.ModifyIndex);
-    services.put(store, row.ModifyIndex, { node: foldName(request.Node), row });
+    services.put(scope, row.ModifyIndex, { node: foldName(request.Node), row });
   }
-  for (const check of checksOf(request)) checks.put(store, check.ModifyIndex, check);
+  for (const check of checksOf(request)) checks.put(scope, check.ModifyIndex, check);
 }
 
 function nodeOf(request: RegisterRequest): Node {
@@ -118,34 +118,34 @@ function prefixed(prefix: string, problem: string | undefined): string | undefin
 }
 
 /** Returns an error if the name belongs to another node that is still alive. */
-function nodeProblem(store: Scope, node: Node): string | undefined {
+function nodeProblem(scope: Scope, node: Node): string | undefined {
   if (node.ID === "") return undefined;
-  const sameId = getNodeById(store, node.ID);
+  const sameId = getNodeById(scope, node.ID);
   if (sameId !== undefined && isSameName(sameId.Node, node.Node)) return undefined;
-  const sameName = getNode(store, node.Node);
+  const sameName = getNode(scope, node.Node);
   if (sameName === undefined || sameName.ID === node.ID || !isSameName(sameName.Node, node.Node))
     return undefined;
   // A node without an id may be given one, but a rename may not take it over.
   if (sameId === undefined && sameName.ID === "") return undefined;
-  const health = getCheck(store, sameName.Node, gossipCheckId);
+  const health = getCheck(scope, sameName.Node, gossipCheckId);
   if (health === undefined || health.Status === "critical") return undefined;
   const clash = `Node name ${node.Node} is reserved by node ${sameName.ID} with name ${sameName.Node} (${sameName.Address})`;
   const address = sameId === undefined ? "" : ` (${node.Address})`;
   return `Error while renaming Node ID: ${JSON.stringify(node.ID)}${address}: ${clash}`;
 }
 
-function serviceProblem(store: Scope, { Node: node, Service: service }: RegisterRequest): string | undefined {
+function serviceProblem(scope: Scope, { Node: node, Service: service }: RegisterRequest): string | undefined {
   if (service === null) return undefined;
-  const problem = invalidMetaText(store, node, service) ?? virtualIpProblem(store, service);
+  const problem = invalidMetaText(scope, node, service) ?? virtualIpProblem(scope, service);
   return prefixed("failed inserting service: ", problem);
 }
 
 function firstCheckProblem(
-  store: Scope,
+  scope: Scope,
   request: RegisterRequest,
   given: readonly HealthCheck[],
 ): string | undefined {
-  if (request.Checks?.includes(null) === true && !hasLegacyRules(store)) return nullCheckText;
+  if (request.Checks?.includes(null) === true && !hasLegacyRules(scope)) return nullCheckText;
   for (const check of given) {
     if (!isSameName(check.Node, request.Node)) {
       return `check node ${JSON.stringify(check.Node)} does not match node ${JSON.stringify(request.Node)}`;
@@ -153,8 +153,8 @@ function firstCheckProblem(
     const served =
       check.ServiceID === "" ||
       (request.Service !== null && isCheckOf(check, request.Service.ID)) ||
-      getService(store, request.Node, check.ServiceID) !== undefined;
-    const problem = checkKeyProblem(store, check) ?? (served ? undefined : missingServiceText);
+      getService(scope, request.Node, check.ServiceID) !== undefined;
+    const problem = checkKeyProblem(scope, check) ?? (served ? undefined : missingServiceText);
     if (problem !== undefined)
       return `failed inserting check on node ${JSON.stringify(check.Node)}: ${problem}`;
   }

@@ -8,9 +8,9 @@ const statuses = ["passing", "warning", "critical"] as const;
 type Status = (typeof statuses)[number];
 
 /** Includes data imported from peers. O(catalog size). Empty lists are `null`. */
-export function catalogOverview(store: Scope): CatalogSummary {
+export function catalogOverview(scope: Scope): CatalogSummary {
   const found = { nodes: new Summaries(), services: new Summaries(), checks: new Summaries() };
-  for (const catalog of [store, ...store.peers()]) count(found, catalog);
+  for (const catalog of [scope, ...scope.peers()]) count(found, catalog);
   return { Nodes: found.nodes.list(), Services: found.services.list(), Checks: found.checks.list() };
 }
 
@@ -20,17 +20,17 @@ interface Found {
   readonly checks: Summaries;
 }
 
-function count(found: Found, store: Scope): void {
+function count(found: Found, scope: Scope): void {
   const worst = new Map<string, Status>();
-  for (const check of checks.all(store)) {
+  for (const check of checks.all(scope)) {
     found.checks.count(check.Name, check.Status);
     const owner = ownerKey(check.Node, check.ServiceID);
     const status = statuses.find((one) => one === check.Status);
     if (status !== undefined) worst.set(owner, worse(worst.get(owner), status));
   }
-  for (const { node, row } of services.all(store))
+  for (const { node, row } of services.all(scope))
     found.services.count(row.Service, worst.get(ownerKey(node, row.ID)) ?? "passing");
-  for (const { Node } of nodes.all(store)) found.nodes.count("", worst.get(ownerKey(Node, "")) ?? "passing");
+  for (const { Node } of nodes.all(scope)) found.nodes.count("", worst.get(ownerKey(Node, "")) ?? "passing");
 }
 
 function worse(known: Status | undefined, status: Status): Status {

@@ -36,23 +36,23 @@ export function metaMatcher(wanted: MetaFilters): (meta: Node["Meta"] | undefine
 }
 
 /** Like `metaMatcher`, by folded node name. Depends on the nodes only if there is a filter. */
-export function nodeMatcher(store: Scope, wanted: MetaFilters): (node: string) => boolean {
+export function nodeMatcher(scope: Scope, wanted: MetaFilters): (node: string) => boolean {
   if (wanted === null) return () => true;
-  const [all, matches] = [nodes.scan(store), metaMatcher(wanted)];
+  const [all, matches] = [nodes.scan(scope), metaMatcher(wanted)];
   return (node) => matches(all.get(node)?.Meta);
 }
 
 /** All nodes, in name order. */
-export function listNodes(store: Scope, wanted: MetaFilters): Node[] {
+export function listNodes(scope: Scope, wanted: MetaFilters): Node[] {
   const matches = metaMatcher(wanted);
-  return wanted === null ? nodes.all(store) : nodes.all(store).filter(({ Meta }) => matches(Meta));
+  return wanted === null ? nodes.all(scope) : nodes.all(scope).filter(({ Meta }) => matches(Meta));
 }
 
 /** Maps every service name to the union of its instances' tags. */
-export function listServices(store: Scope, wanted: MetaFilters): Readonly<Record<string, readonly string[]>> {
-  const isOnNode = nodeMatcher(store, wanted);
+export function listServices(scope: Scope, wanted: MetaFilters): Readonly<Record<string, readonly string[]>> {
+  const isOnNode = nodeMatcher(scope, wanted);
   const tagsByName = new Map<string, Set<string>>();
-  const source = wanted === null ? store.coveredBy(catalogTopics.serviceNames) : store;
+  const source = wanted === null ? scope.coveredBy(catalogTopics.serviceNames) : scope;
   for (const { node, row: service } of services.all(source)) {
     if (!isOnNode(node)) continue;
     const tags = tagsByName.get(service.Service) ?? new Set<string>();
@@ -66,18 +66,18 @@ export function listServices(store: Scope, wanted: MetaFilters): Readonly<Record
 }
 
 /** Lists the services that have an instance of one of the kinds. "" is an ordinary service. */
-export function namesOfKinds(store: Scope, kinds: readonly string[]): readonly string[] {
+export function namesOfKinds(scope: Scope, kinds: readonly string[]): readonly string[] {
   const names = new Set<string>();
-  for (const { row } of services.scan(store.coveredBy(catalogTopics.serviceNames)).values())
+  for (const { row } of services.scan(scope.coveredBy(catalogTopics.serviceNames)).values())
     if (kinds.includes(row.Kind)) names.add(row.Service);
   return [...names];
 }
 
 /** Lists the services that have a Connect proxy or a Connect-native instance. */
-export function meshServices(store: Scope): readonly string[] {
+export function meshServices(scope: Scope): readonly string[] {
   const names = new Map<string, string>();
   for (const { row } of services
-    .scanIndex(store.coveredBy(catalogTopics.meshServices), "byTarget")
+    .scanIndex(scope.coveredBy(catalogTopics.meshServices), "byTarget")
     .values()) {
     const name = connectTarget(row) ?? "";
     if (!names.has(foldName(name))) names.set(foldName(name), name);
@@ -101,24 +101,24 @@ export interface Instance {
 }
 
 /** Returns the matching instances in node order. With `health`, it also depends on their checks. */
-export function findInstances(store: Scope, query: InstanceQuery & { readonly health: boolean }): Instance[] {
-  const named = query.connect ? gatewaysFor(store, query.service) : [query.service];
-  const proxies = query.connect ? connectRows(store, query.service) : [];
-  if (store.isRecording) {
+export function findInstances(scope: Scope, query: InstanceQuery & { readonly health: boolean }): Instance[] {
+  const named = query.connect ? gatewaysFor(scope, query.service) : [query.service];
+  const proxies = query.connect ? connectRows(scope, query.service) : [];
+  if (scope.isRecording) {
     for (const service of new Set([...proxies.map(({ row }) => row.Service), ...named])) {
-      store.dependOn(catalogTopics.nodesOf(service));
-      if (query.health) store.dependOn(catalogTopics.healthOf(service));
+      scope.dependOn(catalogTopics.nodesOf(service));
+      if (query.health) scope.dependOn(catalogTopics.healthOf(service));
     }
   }
-  const rows = proxies.concat(...named.map((service) => instancesOf(store, service)));
+  const rows = proxies.concat(...named.map((service) => instancesOf(scope, service)));
   return withNodes(
-    store.coveredBy(),
+    scope.coveredBy(),
     rows.filter(({ row }) => hasTags(row, query.tags)),
   );
 }
 
-function withNodes(store: Scope, rows: Iterable<ServiceRow>): Instance[] {
-  const all = nodes.scan(store);
+function withNodes(scope: Scope, rows: Iterable<ServiceRow>): Instance[] {
+  const all = nodes.scan(scope);
   const found: Instance[] = [];
   for (const { node: name, row } of rows) {
     const node = all.get(name);
@@ -134,24 +134,24 @@ export function instancesIndex(
   query: { readonly service: string; readonly connect: boolean; readonly health: boolean },
 ): number {
   // The lookup itself has recorded the dependencies.
-  const store = recording.coveredBy();
+  const scope = recording.coveredBy();
   const tables = query.health ? ["nodes", "services", "checks"] : ["nodes", "services"];
-  if (!query.connect && hasInstances(store, query.service))
-    return store.maxIndex(serviceIndexName(query.service)) || store.maxIndex(...tables);
-  const names = query.connect ? connectIndexNames(store, found, query.service) : [extinctionIndex];
-  return store.maxIndex(...names) || store.maxIndex(...tables);
+  if (!query.connect && hasInstances(scope, query.service))
+    return scope.maxIndex(serviceIndexName(query.service)) || scope.maxIndex(...tables);
+  const names = query.connect ? connectIndexNames(scope, found, query.service) : [extinctionIndex];
+  return scope.maxIndex(...names) || scope.maxIndex(...tables);
 }
 
 /** Names the indexes that cover both the rows of a Connect lookup and those that it has lost. */
 function connectIndexNames(
-  store: Scope,
+  scope: Scope,
   found: readonly { readonly row: NodeService }[],
   service: string,
 ): ReadonlySet<string> {
   const names = new Set(found.map(({ row }) => serviceIndexName(row.Service)));
-  const hasProxy = isInMesh(store, service);
+  const hasProxy = isInMesh(scope, service);
   names.add(hasProxy ? meshDepartureIndexName(service) : meshExtinctionIndex);
-  const isBehindGateways = store.maxIndex(gatewayLinksIndex) > 0;
+  const isBehindGateways = scope.maxIndex(gatewayLinksIndex) > 0;
   if (isBehindGateways || !hasProxy) names.add(extinctionIndex);
   // A wildcard gateway applies or not depending on the service's own instances.
   if (isBehindGateways) names.add(gatewayLinksIndex).add(serviceIndexName(service));
@@ -159,36 +159,36 @@ function connectIndexNames(
 }
 
 /** Finds instances by service address, falling back to the node address. */
-export function instancesAtAddress(store: Scope, address: string): Instance[] {
-  return listInstances(store).filter(
+export function instancesAtAddress(scope: Scope, address: string): Instance[] {
+  return listInstances(scope).filter(
     ({ node, row }) => row.Address === address || (row.Address === "" && node.Address === address),
   );
 }
 
-export function listInstances(store: Scope): Instance[] {
-  return withNodes(store, services.scan(store).values());
+export function listInstances(scope: Scope): Instance[] {
+  return withNodes(scope, services.scan(scope).values());
 }
 
 /** Returns a node with its services, looked up by name or by an unambiguous id prefix. */
-export function nodeServices(store: Scope, nameOrId: string): NodeServices | null {
-  const node = findNode(store, nameOrId);
+export function nodeServices(scope: Scope, nameOrId: string): NodeServices | null {
+  const node = findNode(scope, nameOrId);
   if (node === undefined) return null;
   const byId = Object.create(null) as Record<string, NodeService>;
-  for (const service of servicesOfNode(store, node.Node)) byId[service.ID] = service;
+  for (const service of servicesOfNode(scope, node.Node)) byId[service.ID] = service;
   return { Node: node, Services: byId };
 }
 
-function findNode(store: Scope, nameOrId: string): Node | undefined {
-  const byName = getNode(store, nameOrId);
+function findNode(scope: Scope, nameOrId: string): Node | undefined {
+  const byName = getNode(scope, nameOrId);
   if (byName !== undefined || nameOrId.length < idPrefixMin) return byName;
   // Any node may get a matching ID. A name that cannot be part of a UUID is not worth that dependency.
-  const source = /^[\da-f-]+$/iu.test(nameOrId) ? store : store.coveredBy();
+  const source = /^[\da-f-]+$/iu.test(nameOrId) ? scope : scope.coveredBy();
   const [only, second] = nodes.scanIndex(source, "byId").withPrefix(foldName(nameOrId));
-  return only === undefined || second !== undefined ? undefined : getNode(store, only[1].Node);
+  return only === undefined || second !== undefined ? undefined : getNode(scope, only[1].Node);
 }
 
 function hasTags(row: NodeService, tags: readonly string[] | undefined): boolean {
   if (tags === undefined) return true;
-  const own = (row.Tags ?? []).map((tag) => tag.toLowerCase());
-  return tags.every((tag) => own.includes(tag.toLowerCase()));
+  const serviceTags = (row.Tags ?? []).map((tag) => tag.toLowerCase());
+  return tags.every((tag) => serviceTags.includes(tag.toLowerCase()));
 }

@@ -18,17 +18,17 @@ export const uncompared = {
 } as const;
 
 /** Compares two rows of one node. */
-export function isSameNode(store: Scope, a: Node, b: Node): boolean {
-  const isSpelledAlike = hasLegacyRules(store) ? a.Node === b.Node : isSameName(a.Node, b.Node);
+export function isSameNode(scope: Scope, a: Node, b: Node): boolean {
+  const isSpelledAlike = hasLegacyRules(scope) ? a.Node === b.Node : isSameName(a.Node, b.Node);
   return isSpelledAlike && isEqualIgnoring({ ...uncompared.node, Node: "", PeerName: "" }, a, b);
 }
 
-export function isSameService(store: Scope, a: NodeService, b: NodeService): boolean {
-  return isEqualIgnoring(hasLegacyRules(store) ? {} : uncompared.service, a, b);
+export function isSameService(scope: Scope, a: NodeService, b: NodeService): boolean {
+  return isEqualIgnoring(hasLegacyRules(scope) ? {} : uncompared.service, a, b);
 }
 
-export function isSameCheck(store: Scope, a: HealthCheck, b: HealthCheck): boolean {
-  if (hasLegacyRules(store)) return isEqualIgnoring({}, a, b);
+export function isSameCheck(scope: Scope, a: HealthCheck, b: HealthCheck): boolean {
+  if (hasLegacyRules(scope)) return isEqualIgnoring({}, a, b);
   return isSameName(a.Node, b.Node) && isEqualIgnoring({ ...uncompared.check, Node: "" }, a, b);
 }
 

@@ -21,23 +21,23 @@ const weightMax = 65535;
  */
 // oxlint-disable-next-line max-params -- store and index lead every change; node and id together name the row.
 export function ensureService(
-  store: Scope,
+  scope: Scope,
   index: number,
   nodeName: string,
   service: NodeService,
 ): Refusal | undefined {
-  const problem = invalidMetaText(store, nodeName, service);
+  const problem = invalidMetaText(scope, nodeName, service);
   if (problem !== undefined) return new Refusal(problem);
-  const node = getNode(store, nodeName);
+  const node = getNode(scope, nodeName);
   if (node === undefined) return new Refusal(missingNodeText);
-  const existing = getService(store, nodeName, service.ID);
-  const shortage = virtualIpProblem(store, service);
+  const existing = getService(scope, nodeName, service.ID);
+  const shortage = virtualIpProblem(scope, service);
   if (shortage !== undefined) return new Refusal(shortage);
-  const row = storedService(withVirtualIps(store, index, service), existing?.CreateIndex ?? index, index);
-  if (existing !== undefined && isSameService(store, existing, row)) return undefined;
+  const row = storedService(withVirtualIps(scope, index, service), existing?.CreateIndex ?? index, index);
+  if (existing !== undefined && isSameService(scope, existing, row)) return undefined;
   if (existing !== undefined && existing.ID !== row.ID)
-    services.delete(store, index, rowKey(nodeName, existing.ID));
-  services.put(store, index, { node: foldName(node.Node), row });
+    services.delete(scope, index, rowKey(nodeName, existing.ID));
+  services.put(scope, index, { node: foldName(node.Node), row });
   return undefined;
 }
 
@@ -46,9 +46,9 @@ const legacyGatewayKeys =
   /^consul-(?:wan-federation|non-default-partition-name|version|grpc-port|grpc-tls-port)$/u;
 
 /** Returns an error message if the service metadata is invalid. */
-export function invalidMetaText(store: Scope, node: string, service: NodeService): string | undefined {
+export function invalidMetaText(scope: Scope, node: string, service: NodeService): string | undefined {
   const problem =
-    service.Kind === "mesh-gateway" && hasLegacyRules(store)
+    service.Kind === "mesh-gateway" && hasLegacyRules(scope)
       ? metaProblem(service.Meta, (key) => legacyGatewayKeys.test(key))
       : serviceMetaProblem(service);
   return problem && `Invalid Service Meta for node ${node} and serviceID ${service.ID}: ${problem}`;
@@ -56,15 +56,15 @@ export function invalidMetaText(store: Scope, node: string, service: NodeService
 
 /** Removes a service instance, if present, with its checks. */
 // oxlint-disable-next-line max-params -- store and index lead every change; node and id together name the row.
-export function deleteService(store: Scope, index: number, node: string, serviceId: string): void {
-  const existing = getService(store, node, serviceId);
+export function deleteService(scope: Scope, index: number, node: string, serviceId: string): void {
+  const existing = getService(scope, node, serviceId);
   if (existing === undefined) return;
-  for (const check of checksOfService(store, node, existing.ID))
-    deleteCheck(store, index, node, check.CheckID);
-  store.raiseIndex(checks.spec.name, index);
-  services.delete(store, index, rowKey(node, existing.ID));
+  for (const check of checksOfService(scope, node, existing.ID))
+    deleteCheck(scope, index, node, check.CheckID);
+  scope.raiseIndex(checks.spec.name, index);
+  services.delete(scope, index, rowKey(node, existing.ID));
   const isOutside = existing.Kind === "" && !existing.Connect.Native && existing.Service !== consulService;
-  freeVirtualIp(store, index, { name: existing.Service, peer: existing.PeerName, isOutside });
+  freeVirtualIp(scope, index, { name: existing.Service, peer: existing.PeerName, isOutside });
 }
 
 /** Normalizes a registration for storage: valid weights and the given indexes. */
@@ -88,13 +88,13 @@ function usableWeights(weights: Weights | null): Weights {
 /**
  * Tests if the catalog already holds this registration. If so, the write is skipped, including virtual IP assignment.
  */
-export function isRegistered(store: Scope, node: string, service: NodeService): boolean {
-  const existing = getService(store, node, service.ID);
+export function isRegistered(scope: Scope, node: string, service: NodeService): boolean {
+  const existing = getService(scope, node, service.ID);
   // Consul compares these two by pointer, so they never match.
   const hasPointers = service.Connect.SidecarService !== null || service.Connect.PeerMeta !== null;
   return (
     existing !== undefined &&
-    (!hasPointers || hasLegacyRules(store)) &&
+    (!hasPointers || hasLegacyRules(scope)) &&
     isEqualIgnoring({}, existing, { ...service, LocallyRegisteredAsSidecar: false })
   );
 }

@@ -29,19 +29,19 @@ export const defaultAutopilotConfig: AutopilotConfig = {
 };
 
 /** Returns the configuration, or `undefined` until the first leader writes it. */
-export function getAutopilotConfig(store: Scope): AutopilotConfig | undefined {
-  return autopilotConfigs.get(store, onlyRow);
+export function getAutopilotConfig(scope: Scope): AutopilotConfig | undefined {
+  return autopilotConfigs.get(scope, onlyRow);
 }
 
 /** Replaces the configuration. With `cas`, returns false and changes nothing unless `config.ModifyIndex` matches. */
 export function setAutopilotConfig(
-  store: Scope,
+  scope: Scope,
   index: number,
   { config, cas }: { readonly config: AutopilotConfig; readonly cas: boolean },
 ): boolean {
-  const existing = getAutopilotConfig(store);
+  const existing = getAutopilotConfig(scope);
   if (cas && existing?.ModifyIndex !== config.ModifyIndex) return false;
-  autopilotConfigs.put(store, index, {
+  autopilotConfigs.put(scope, index, {
     ...config,
     CreateIndex: existing?.CreateIndex ?? index,
     ModifyIndex: index,

@@ -22,11 +22,11 @@ const modes = new Table<string>({
   hasNoLastIndex: true,
 });
 
-export function hasLegacyRules(store: Scope): boolean {
-  return modes.has(store, key);
+export function hasLegacyRules(scope: Scope): boolean {
+  return modes.has(scope, key);
 }
 
-export function setLegacyRules(store: Scope, isLegacy: boolean): void {
-  if (!isLegacy) modes.delete(store, 0, key);
-  else if (!hasLegacyRules(store)) modes.put(store, 0, key);
+export function setLegacyRules(scope: Scope, isLegacy: boolean): void {
+  if (!isLegacy) modes.delete(scope, 0, key);
+  else if (!hasLegacyRules(scope)) modes.put(scope, 0, key);
 }

@@ -26,42 +26,42 @@ import { configEntries } from "../mesh/config-entries.ts";
 export { watchTopic, type Topic, type TopicEvent, type TopicRow } from "./change-topics.ts";
 
 /** Returns all current rows of a topic, in table order. */
-export function topicRows(store: Scope, topic: Topic): TopicRow[] {
+export function topicRows(scope: Scope, topic: Topic): TopicRow[] {
   switch (topic.kind) {
     case "kv":
-      return kvs.all(store, topic.prefix).map((row) => ({ kind: "key", key: row.Key, row }));
+      return kvs.all(scope, topic.prefix).map((row) => ({ kind: "key", key: row.Key, row }));
     case "key": {
-      const row = kvs.get(store, topic.key);
+      const row = kvs.get(scope, topic.key);
       return row === undefined ? [] : [{ kind: "key", key: topic.key, row }];
     }
     case "folder":
-      return folderRows(store, topic.prefix);
+      return folderRows(scope, topic.prefix);
     case "locks":
-      return lockRows(store);
+      return lockRows(scope);
     case "sessions":
-      return sessions.all(store).map((row) => ({ kind: "session", key: row.ID, node: row.Node, row }));
+      return sessions.all(scope).map((row) => ({ kind: "session", key: row.ID, node: row.Node, row }));
     case "checks":
       return checks
-        .all(store)
+        .all(scope)
         .filter((row) => isIn(topic.state, row))
         .map((row) => checkRow(row, row));
     case "transitions":
-      return transitionsOf(store, topic).map((row) => transitionRow(topic, row));
+      return transitionsOf(scope, topic).map((row) => transitionRow(topic, row));
     case "catalog":
       return [
-        ...nodes.all(store).map((row) => nodeRow(row.Node, row)),
+        ...nodes.all(scope).map((row) => nodeRow(row.Node, row)),
         ...services
-          .all(store)
-          .map(({ node, row }) => serviceRow(nodes.get(store, node)?.Node ?? node, { row, named: row })),
+          .all(scope)
+          .map(({ node, row }) => serviceRow(nodes.get(scope, node)?.Node ?? node, { row, named: row })),
       ];
     case "services":
-      return serviceStateRows(store);
+      return serviceStateRows(scope);
     case "nodes":
-      return nodeStateRows(store);
+      return nodeStateRows(scope);
     case "config":
-      return configEntries.all(store).map((row) => ({ kind: "config-entry", key: row.key, row, named: row }));
+      return configEntries.all(scope).map((row) => ({ kind: "config-entry", key: row.key, row, named: row }));
     case "health":
-      return checkServiceNodes(store, {
+      return checkServiceNodes(scope, {
         service: topic.service,
         connect: false,
         tags: undefined,
@@ -80,34 +80,34 @@ export function topicRows(store: Scope, topic: Topic): TopicRow[] {
  * events are too large to replay.
  */
 export function eventsOfTopics(
-  store: Scope,
+  scope: Scope,
   commits: readonly Commit[],
   topics: readonly Topic[],
 ): readonly TopicEvent[][] | undefined {
   const names = new Set(topics.flatMap((topic) => (topic.kind === "health" ? foldName(topic.service) : [])));
-  const health = healthEvents(store, names.size === 0 ? [] : commits, names);
+  const health = healthEvents(scope, names.size === 0 ? [] : commits, names);
   if (health === undefined) return undefined;
   return topics.map((topic) =>
     topic.kind === "health"
       ? (health.get(foldName(topic.service)) ?? [])
-      : topicEvents(store, commits, topic),
+      : topicEvents(scope, commits, topic),
   );
 }
 
 function topicEvents(
-  store: Scope,
+  scope: Scope,
   commits: readonly Commit[],
   topic: Exclude<Topic, { kind: "health" }>,
 ): TopicEvent[] {
-  if (topic.kind === "services") return serviceStateEvents(store, commits);
-  if (topic.kind === "nodes") return nodeStateEvents(store, commits);
-  if (topic.kind === "folder") return folderEvents(store, commits, topic.prefix);
-  if (topic.kind === "locks") return lockEvents(store, commits);
+  if (topic.kind === "services") return serviceStateEvents(scope, commits);
+  if (topic.kind === "nodes") return nodeStateEvents(scope, commits);
+  if (topic.kind === "folder") return folderEvents(scope, commits, topic.prefix);
+  if (topic.kind === "locks") return lockEvents(scope, commits);
   if (topic.kind === "transitions") {
-    const recent = transitionsSince(store, topic, commits[0]?.index ?? Infinity);
+    const recent = transitionsSince(scope, topic, commits[0]?.index ?? Infinity);
     return recent.map((row) => ({ index: row.Index, changed: transitionRow(topic, row) }));
   }
-  const nameOf = nodeNames(store, commits);
+  const nameOf = nodeNames(scope, commits);
   const events: TopicEvent[] = [];
   for (const { index, changes } of commits) {
     for (const change of changes) {
@@ -122,12 +122,12 @@ function topicEvents(
  * Returns the nodes whose name the commits have spelled in another letter case. Events cannot express that: subscribers
  * identify rows by the node's name.
  */
-export function respelledNodes(store: Scope, commits: readonly Commit[]): readonly string[] {
+export function respelledNodes(scope: Scope, commits: readonly Commit[]): readonly string[] {
   const names = new Set<string>();
   for (const { changes } of commits) {
     for (const { table, key, before, after } of changes) {
       if ((table !== "nodes" && table !== "checks") || before === undefined) continue;
-      const later = [after, table === "nodes" ? nodes.get(store, key) : undefined];
+      const later = [after, table === "nodes" ? nodes.get(scope, key) : undefined];
       for (const row of later)
         if (row !== undefined && row.Node !== before.Node) names.add(before.Node).add(row.Node);
     }

@@ -6,7 +6,7 @@ import type { DirEntry, KeyState } from "../../wire/structs/kv.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
 import type { Session } from "../../wire/structs/session.ts";
 import { nodes, services, checks, catalogTopics } from "../catalog/tables.ts";
-import { type TransitionQuery, healthJournal } from "../catalog/health-history.ts";
+import { type TransitionQuery, healthChangeLog } from "../catalog/health-history.ts";
 import type { WatchTopic } from "../store/watch.ts";
 import { foldName } from "../store/fold-name.ts";
 import type { Scope } from "../store/scope.ts";
@@ -107,10 +107,10 @@ export interface TopicEvent {
 }
 
 /** Records a topic's dependencies without reading its rows. */
-export function watchTopic(store: Scope, topic: Topic): void {
-  if (topic.kind === "kv" || topic.kind === "folder") store.dependOnPrefix(topic.prefix);
-  else if (topic.kind === "key") store.dependOnKey(topic.key);
-  else for (const covering of watchTopicsOf(topic)) store.dependOn(covering);
+export function watchTopic(scope: Scope, topic: Topic): void {
+  if (topic.kind === "kv" || topic.kind === "folder") scope.dependOnPrefix(topic.prefix);
+  else if (topic.kind === "key") scope.dependOnKey(topic.key);
+  else for (const covering of watchTopicsOf(topic)) scope.dependOn(covering);
 }
 
 function watchTopicsOf(topic: Exclude<Topic, { kind: "kv" | "folder" | "key" }>): readonly WatchTopic[] {
@@ -126,7 +126,7 @@ function watchTopicsOf(topic: Exclude<Topic, { kind: "kv" | "folder" | "key" }>)
       ];
     }
     case "transitions":
-      return [healthJournal.topic];
+      return [healthChangeLog.topic];
     case "checks":
       return [checks.topic];
     case "catalog":

@@ -24,12 +24,12 @@ const rowBytes = 400;
  * are too large, so that the caller sends the current rows instead.
  */
 export function healthEvents(
-  store: Scope,
+  scope: Scope,
   commits: readonly Commit[],
   names: ReadonlySet<string>,
 ): ReadonlyMap<string, TopicEvent[]> | undefined {
-  const past = new PastTables(store, commits, names);
-  const nameOf = nodeNames(store, commits);
+  const past = new PastTables(scope, commits, names);
+  const nameOf = nodeNames(scope, commits);
   const events = new Map([...names].map((service): [string, TopicEvent[]] => [service, []]));
   for (const { index, changes } of commits) {
     if (past.joinedBytes > joinedBytesMax) return undefined;
@@ -83,11 +83,11 @@ function touchedInstances(past: PastTables, change: RowChange): readonly string[
 
 type JoinedTable = "nodes" | "services" | "checks";
 
-const currentRow: { readonly [T in JoinedTable]: (store: Scope, key: string) => ChangedRows[T] | undefined } =
+const currentRow: { readonly [T in JoinedTable]: (scope: Scope, key: string) => ChangedRows[T] | undefined } =
   {
-    nodes: (store, key) => nodes.get(store, key),
-    services: (store, key) => services.get(store, key)?.row,
-    checks: (store, key) => checks.get(store, key),
+    nodes: (scope, key) => nodes.get(scope, key),
+    services: (scope, key) => services.get(scope, key)?.row,
+    checks: (scope, key) => checks.get(scope, key),
   };
 
 function addTo(index: Map<string, Set<string>>, owner: string, key: string): void {
@@ -98,7 +98,7 @@ function addTo(index: Map<string, Set<string>>, owner: string, key: string): voi
 class PastTables {
   /** Estimated size of the rows that were read for joins. */
   joinedBytes = 0;
-  readonly #store: Scope;
+  readonly #scope: Scope;
   readonly #services: ReadonlySet<string>;
   /** Overlay of rows that may differ from the current state. */
   readonly #rows: { readonly [T in JoinedTable]: Map<string, ChangedRows[T] | undefined> } = {
@@ -114,8 +114,8 @@ class PastTables {
   readonly #checkKeys = new Map<string, readonly string[]>();
 
   /** Starts at the state before the first commit. Sees only the instances of the named services. */
-  constructor(store: Scope, commits: readonly Commit[], names: ReadonlySet<string>) {
-    this.#store = store;
+  constructor(scope: Scope, commits: readonly Commit[], names: ReadonlySet<string>) {
+    this.#scope = scope;
     this.#services = names;
     for (const { changes } of commits.toReversed()) {
       for (const change of changes) {
@@ -140,7 +140,7 @@ class PastTables {
     const owner = ownerKey(node, id);
     let keys = this.#instanceKeys.get(owner);
     if (keys === undefined) {
-      const table = services.scan(this.#store);
+      const table = services.scan(this.#scope);
       const rows = [...table.withPrefix(id === "" ? owner : owner + keySeparator)];
       const current = rows.filter(([, { row }]) => this.#isWanted(row)).map(([key]) => key);
       if (this.#isWanted(table.get(owner)?.row)) current.unshift(owner);
@@ -167,7 +167,7 @@ class PastTables {
     const owner = ownerKey(node, id);
     let keys = this.#checkKeys.get(owner);
     if (keys === undefined) {
-      const current = checks.list(this.#store, "byService", owner);
+      const current = checks.list(this.#scope, "byService", owner);
       const all = [
         ...current.map(({ CheckID }) => rowKey(node, CheckID)),
         ...(this.#formerChecks.get(owner) ?? []),
@@ -185,7 +185,7 @@ class PastTables {
   #get<T extends JoinedTable>(table: T, key: string): ChangedRows[T] | undefined {
     const rows = this.#rows[table] as Map<string, ChangedRows[T] | undefined>;
     if (rows.has(key)) return rows.get(key);
-    return currentRow[table](this.#store, key);
+    return currentRow[table](this.#scope, key);
   }
 
   #set({ table, key }: RowChange, row: RowChange["after"]): void {

@@ -17,12 +17,12 @@ function folderOf(key: string, prefix: string): string {
 }
 
 /** Lists one level below a prefix. O(rows returned), regardless of subfolder sizes. */
-export function folderRows(store: Scope, prefix: string): TopicRow[] {
+export function folderRows(scope: Scope, prefix: string): TopicRow[] {
   const rows: TopicRow[] = [];
   for (let cursor: string | undefined = prefix; cursor !== undefined;) {
     const from: string = cursor;
     cursor = undefined;
-    kvs.scan(store, prefix).scanPrefix(prefix, from, (entry) => {
+    kvs.scan(scope, prefix).scanPrefix(prefix, from, (entry) => {
       const folder = folderOf(entry.Key, prefix);
       rows.push(rowOf(entry, folder));
       if (folder !== "") cursor = afterPrefix(folder);
@@ -42,7 +42,7 @@ function rowOf(entry: DirEntry, folder: string): TopicRow {
  * Returns the current state of each changed row on one level. A subfolder changes when a key in it is created or
  * deleted.
  */
-export function folderEvents(store: Scope, commits: readonly Commit[], prefix: string): TopicEvent[] {
+export function folderEvents(scope: Scope, commits: readonly Commit[], prefix: string): TopicEvent[] {
   const touched = new Map<string, { readonly index: number; readonly changedKey: string }>();
   for (const { index, changes } of commits) {
     for (const { table, key: changedKey, after } of changes) {
@@ -54,16 +54,16 @@ export function folderEvents(store: Scope, commits: readonly Commit[], prefix: s
     }
   }
   return [...touched].map(([key, { index, changedKey }]) => {
-    const entry = kvs.get(store, key);
+    const entry = kvs.get(scope, key);
     const isFolder = key.length > prefix.length && key.endsWith(slash);
-    const row = isFolder ? folderIfAny(store, key) : entry && keyState(entry);
+    const row = isFolder ? folderIfAny(scope, key) : entry && keyState(entry);
     return { index, changed: { kind: "key-state", key, changedKey, row } };
   });
 }
 
-function folderIfAny(store: Scope, name: string): KeyState | undefined {
+function folderIfAny(scope: Scope, name: string): KeyState | undefined {
   let row: KeyState | undefined;
-  kvs.scan(store, name).scanPrefix(name, name, () => {
+  kvs.scan(scope, name).scanPrefix(name, name, () => {
     row = folderState(name);
     return false;
   });
@@ -71,18 +71,18 @@ function folderIfAny(store: Scope, name: string): KeyState | undefined {
 }
 
 /** Lists the locked keys. */
-export function lockRows(store: Scope): TopicRow[] {
-  return lockedKeys(store).flatMap((key) => lockRow(store, key));
+export function lockRows(scope: Scope): TopicRow[] {
+  return lockedKeys(scope).flatMap((key) => lockRow(scope, key));
 }
 
-function lockRow(store: Scope, key: string): TopicRow | [] {
-  const entry = kvs.get(store, key);
+function lockRow(scope: Scope, key: string): TopicRow | [] {
+  const entry = kvs.get(scope, key);
   if (entry === undefined || entry.Session === "") return [];
   return { kind: "key-state", key, changedKey: key, row: keyState(entry) };
 }
 
 /** Returns the current state of keys that were locked, written while locked, or released. */
-export function lockEvents(store: Scope, commits: readonly Commit[]): TopicEvent[] {
+export function lockEvents(scope: Scope, commits: readonly Commit[]): TopicEvent[] {
   const touched = new Map<string, number>();
   for (const { index, changes } of commits) {
     for (const { table, key, before, after } of changes) {
@@ -91,7 +91,7 @@ export function lockEvents(store: Scope, commits: readonly Commit[]): TopicEvent
   }
   return [...touched].map(([key, index]) => {
     const [changed = { kind: "key-state", key, changedKey: key, row: undefined }] = [
-      lockRow(store, key),
+      lockRow(scope, key),
     ].flat();
     return { index, changed };
   });

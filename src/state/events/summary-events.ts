@@ -27,9 +27,9 @@ function namesOf({ Service, Kind, Proxy }: NodeService): readonly string[] {
 }
 
 /** Every service with its instances and those of its proxies. */
-export function serviceStateRows(store: Scope): TopicRow[] {
+export function serviceStateRows(scope: Scope): TopicRow[] {
   const byName = new Map<string, CheckServiceNode[]>();
-  for (const instance of serviceDump(store, { kind: undefined })) {
+  for (const instance of serviceDump(scope, { kind: undefined })) {
     for (const name of instance.Service === null ? [] : new Set(namesOf(instance.Service))) {
       const known = byName.get(name);
       if (known === undefined) byName.set(name, [instance]);
@@ -42,7 +42,7 @@ export function serviceStateRows(store: Scope): TopicRow[] {
 }
 
 /** Returns the service summaries that the commits may have changed. */
-export function serviceStateEvents(store: Scope, commits: readonly Commit[]): TopicEvent[] {
+export function serviceStateEvents(scope: Scope, commits: readonly Commit[]): TopicEvent[] {
   const touched = new Map<string, number>();
   const touch = (rows: readonly NodeService[], index: number): void => {
     for (const name of rows.flatMap(namesOf)) touched.set(name, Math.max(index, touched.get(name) ?? 0));
@@ -50,20 +50,20 @@ export function serviceStateEvents(store: Scope, commits: readonly Commit[]): To
   const nodes = new Map<string, number>();
   for (const { index, changes } of commits) {
     for (const change of changes) {
-      const rows = touchedServices(store, change);
+      const rows = touchedServices(scope, change);
       if (rows === "node") nodes.set(nodeOf(change), index);
       else touch(rows, index);
     }
   }
-  for (const [node, index] of nodes) touch(servicesOfNode(store, node), index);
+  for (const [node, index] of nodes) touch(servicesOfNode(scope, node), index);
   return [...touched].map(([key, index]) => {
-    const row = instancesAndProxies(store, key);
+    const row = instancesAndProxies(scope, key);
     return { index, changed: { kind: "service-state", key, row: row.length === 0 ? undefined : row } };
   });
 }
 
 /** Returns the service rows that a change affects; "node" for all of its node. Deleted rows have their own change. */
-function touchedServices(store: Scope, change: RowChange): readonly NodeService[] | "node" {
+function touchedServices(scope: Scope, change: RowChange): readonly NodeService[] | "node" {
   switch (change.table) {
     case "services":
       return [change.before, change.after].filter((row) => row !== undefined);
@@ -78,7 +78,7 @@ function touchedServices(store: Scope, change: RowChange): readonly NodeService[
       const node = nodeOfRowKey(change.key);
       const ids = new Set([change.before?.ServiceID, change.after?.ServiceID]);
       if (ids.has("")) return "node";
-      return [...ids].flatMap((id) => (id === undefined ? [] : (getService(store, node, id) ?? [])));
+      return [...ids].flatMap((id) => (id === undefined ? [] : (getService(scope, node, id) ?? [])));
     }
     case "kvs":
     case "sessions":
@@ -93,31 +93,31 @@ function isSameState(before: HealthCheck | undefined, after: HealthCheck | undef
 }
 
 /** Returns the instances with exactly this name, and their proxies. */
-function instancesAndProxies(store: Scope, name: string): readonly CheckServiceNode[] {
-  const instances = instancesOf(store, name).filter(({ row }) => row.Service === name);
-  const proxies = connectRows(store, name).filter(({ row }) => namesOf(row).includes(name));
+function instancesAndProxies(scope: Scope, name: string): readonly CheckServiceNode[] {
+  const instances = instancesOf(scope, name).filter(({ row }) => row.Service === name);
+  const proxies = connectRows(scope, name).filter(({ row }) => namesOf(row).includes(name));
   return [...new Set([...instances, ...proxies])].flatMap(({ node: nodeName, row }) => {
-    const node = getNode(store, nodeName);
+    const node = getNode(scope, nodeName);
     if (node === undefined) return [];
-    const own = [...new Set(["", row.ID])].flatMap((id) => checksOfService(store, node.Node, id));
-    return { Node: node, Service: row, Checks: own };
+    const serviceChecks = [...new Set(["", row.ID])].flatMap((id) => checksOfService(scope, node.Node, id));
+    return { Node: node, Service: row, Checks: serviceChecks };
   });
 }
 
 /** Returns every node with its services and checks. */
-export function nodeStateRows(store: Scope): TopicRow[] {
-  return nodeDump(store).map((row) => ({ kind: "node-state", key: row.Node, row }));
+export function nodeStateRows(scope: Scope): TopicRow[] {
+  return nodeDump(scope).map((row) => ({ kind: "node-state", key: row.Node, row }));
 }
 
 /** Returns the node summaries that the commits may have changed. */
-export function nodeStateEvents(store: Scope, commits: readonly Commit[]): TopicEvent[] {
+export function nodeStateEvents(scope: Scope, commits: readonly Commit[]): TopicEvent[] {
   const touched = new Map<string, number>();
   for (const { index, changes } of commits) {
     for (const change of changes) if (touchesNode(change)) touched.set(nodeOf(change), index);
   }
-  const nameOf = nodeNames(store, commits);
+  const nameOf = nodeNames(scope, commits);
   return [...touched].map(([node, index]) => {
-    const [row] = nodeDump(store, node);
+    const [row] = nodeDump(scope, node);
     return { index, changed: { kind: "node-state", key: nameOf(node), row } };
   });
 }

@@ -5,28 +5,28 @@ import type { Scope } from "../store/scope.ts";
 import { kvs } from "./tables.ts";
 
 /** Returns the locked keys in order. */
-export function lockedKeys(store: Scope): readonly string[] {
-  return Array.from(kvs.scanIndex(store, "bySession").values(), ({ Key }) => Key).sort();
+export function lockedKeys(scope: Scope): readonly string[] {
+  return Array.from(kvs.scanIndex(scope, "bySession").values(), ({ Key }) => Key).sort();
 }
 
 /**
- * Visits entries under `prefix` from `cursor` on, until `look` returns false. `keys` limits this to those locked keys.
+ * Visits entries under `prefix` from `cursor` on, until `visit` returns false. `keys` limits this to those locked keys.
  */
 export function scanKeys(
-  store: Scope,
+  scope: Scope,
   {
     prefix,
-    place: cursor,
+    cursor,
     keys,
-  }: { readonly prefix: string; readonly place: string; readonly keys: readonly string[] | undefined },
-  look: (entry: DirEntry) => boolean,
+  }: { readonly prefix: string; readonly cursor: string; readonly keys: readonly string[] | undefined },
+  visit: (entry: DirEntry) => boolean,
 ): void {
-  const rows = kvs.scan(store, prefix);
-  if (keys === undefined) return rows.scanPrefix(prefix, cursor, look);
+  const rows = kvs.scan(scope, prefix);
+  if (keys === undefined) return rows.scanPrefix(prefix, cursor, visit);
   for (const key of keys) {
     const entry = key >= cursor && key.startsWith(prefix) ? rows.get(key) : undefined;
     // The lock may have been released since the keys were listed.
-    if (entry !== undefined && entry.Session !== "" && !look(entry)) return;
+    if (entry !== undefined && entry.Session !== "" && !visit(entry)) return;
   }
 }
 

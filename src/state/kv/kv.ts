@@ -25,36 +25,36 @@ export interface KvListing {
 
 /** Reads one key. The index is the entry's ModifyIndex, or the table index if the key is missing. */
 export function kvGet(
-  store: Scope,
+  scope: Scope,
   key: ByteString,
 ): { readonly index: number; readonly entry: DirEntry | undefined } {
-  const entry = kvs.get(store, key);
-  return { index: entry === undefined ? kvMaxIndex(store) : entry.ModifyIndex, entry };
+  const entry = kvs.get(scope, key);
+  return { index: entry === undefined ? kvMaxIndex(scope) : entry.ModifyIndex, entry };
 }
 
 /** Every key under a prefix, in byte order. */
-export function kvList(store: Scope, prefix: ByteString): KvListing {
-  const entries = kvs.all(store, prefix);
+export function kvList(scope: Scope, prefix: ByteString): KvListing {
+  const entries = kvs.all(scope, prefix);
   if (prefix === "") return { index: undefined, entries };
-  let index = deletionIndex(store, prefix);
+  let index = deletionIndex(scope, prefix);
   for (const { ModifyIndex } of entries) if (ModifyIndex > index) index = ModifyIndex;
   return { index: index === 0 ? undefined : index, entries };
 }
 
 /** Returns a listing's query index, falling back to the table index. */
-export function kvListIndex(store: Scope, { index }: Pick<KvListing, "index">): number {
-  return index === undefined ? kvMaxIndex(store) : Math.max(index, store.maxIndex(deletionFloor));
+export function kvListIndex(scope: Scope, { index }: Pick<KvListing, "index">): number {
+  return index === undefined ? kvMaxIndex(scope) : Math.max(index, scope.maxIndex(deletionFloor));
 }
 
 /** The last index at which any key changed. */
-export function kvMaxIndex(store: Scope): number {
-  return store.maxIndex("kvs", "tombstones");
+export function kvMaxIndex(scope: Scope): number {
+  return scope.maxIndex("kvs", "tombstones");
 }
 
 /** Sets an entry, keeping the lock holder. Returns the stored entry. */
-export function kvSet(store: Scope, index: number, given: DirEntry): DirEntry {
-  const existing = kvs.get(store, given.Key);
-  return write(store, index, {
+export function kvSet(scope: Scope, index: number, given: DirEntry): DirEntry {
+  const existing = kvs.get(scope, given.Key);
+  return write(scope, index, {
     given,
     existing,
     session: existing?.Session ?? "",
@@ -63,10 +63,10 @@ export function kvSet(store: Scope, index: number, given: DirEntry): DirEntry {
 }
 
 /** Sets an entry if its ModifyIndex is the given one; 0 means that it must not exist. */
-export function kvSetCas(store: Scope, index: number, given: DirEntry): DirEntry | undefined {
-  const existing = kvs.get(store, given.Key);
+export function kvSetCas(scope: Scope, index: number, given: DirEntry): DirEntry | undefined {
+  const existing = kvs.get(scope, given.Key);
   if ((existing?.ModifyIndex ?? 0) !== given.ModifyIndex) return undefined;
-  return write(store, index, {
+  return write(scope, index, {
     given,
     existing,
     session: existing?.Session ?? "",
@@ -75,60 +75,60 @@ export function kvSetCas(store: Scope, index: number, given: DirEntry): DirEntry
 }
 
 /** Sets an entry if its session can hold the lock; `undefined` if another session does. */
-export function kvLock(store: Scope, index: number, given: DirEntry): DirEntry | Refusal | undefined {
+export function kvLock(scope: Scope, index: number, given: DirEntry): DirEntry | Refusal | undefined {
   const session = given.Session;
   if (session === "") return new Refusal("missing session");
-  if (!sessions.has(store, session.toLowerCase())) return new Refusal(`invalid session ${quoteGo(session)}`);
-  const existing = kvs.get(store, given.Key);
+  if (!sessions.has(scope, session.toLowerCase())) return new Refusal(`invalid session ${quoteGo(session)}`);
+  const existing = kvs.get(scope, given.Key);
   const holder = existing?.Session ?? "";
   if (holder !== "" && holder !== session) return undefined;
   const lockIndex = (existing?.LockIndex ?? 0) + (holder === session ? 0 : 1);
-  return write(store, index, { given, existing, session, lockIndex });
+  return write(scope, index, { given, existing, session, lockIndex });
 }
 
 /** Sets an entry and releases its lock if the given session holds it; `undefined` if it does not. */
-export function kvUnlock(store: Scope, index: number, given: DirEntry): DirEntry | Refusal | undefined {
+export function kvUnlock(scope: Scope, index: number, given: DirEntry): DirEntry | Refusal | undefined {
   if (given.Session === "") return new Refusal("missing session");
-  const existing = kvs.get(store, given.Key);
+  const existing = kvs.get(scope, given.Key);
   if (existing === undefined || existing.Session !== given.Session) return undefined;
-  return write(store, index, { given, existing, session: "", lockIndex: existing.LockIndex });
+  return write(scope, index, { given, existing, session: "", lockIndex: existing.LockIndex });
 }
 
 /** Releases the lock of an entry whose session was invalidated. */
-export function kvRelease(store: Scope, index: number, key: string): void {
-  const existing = kvs.get(store, key);
+export function kvRelease(scope: Scope, index: number, key: string): void {
+  const existing = kvs.get(scope, key);
   if (existing !== undefined) {
-    write(store, index, { given: existing, existing, session: "", lockIndex: existing.LockIndex });
+    write(scope, index, { given: existing, existing, session: "", lockIndex: existing.LockIndex });
   }
 }
 
 /** Deletes a key; nothing happens if it is missing. */
-export function kvDelete(store: Scope, index: number, key: string): void {
-  const existing = kvs.get(store, key);
+export function kvDelete(scope: Scope, index: number, key: string): void {
+  const existing = kvs.get(scope, key);
   if (existing === undefined) return;
-  addTombstone(store, index, key);
-  remove(store, index, existing);
+  addTombstone(scope, index, key);
+  remove(scope, index, existing);
 }
 
 /** Deletes a key if its ModifyIndex matches. Returns true if it was deleted or did not exist. */
 export function kvDeleteCas(
-  store: Scope,
+  scope: Scope,
   index: number,
   given: Pick<DirEntry, "Key" | "ModifyIndex">,
 ): boolean {
-  const existing = kvs.get(store, given.Key);
+  const existing = kvs.get(scope, given.Key);
   if (existing === undefined) return true;
   if (existing.ModifyIndex !== given.ModifyIndex) return false;
-  kvDelete(store, index, given.Key);
+  kvDelete(scope, index, given.Key);
   return true;
 }
 
 /** Deletes every key under a prefix. Leaves one tombstone for the prefix. */
-export function kvDeleteTree(store: Scope, index: number, prefix: string): void {
-  const doomed = kvs.all(store, prefix);
+export function kvDeleteTree(scope: Scope, index: number, prefix: string): void {
+  const doomed = kvs.all(scope, prefix);
   if (doomed.length === 0) return;
-  addTombstone(store, index, prefix);
-  for (const entry of doomed) remove(store, index, entry);
+  addTombstone(scope, index, prefix);
+  for (const entry of doomed) remove(scope, index, entry);
 }
 
 interface Write {
@@ -138,7 +138,7 @@ interface Write {
   readonly lockIndex: number;
 }
 
-function write(store: Scope, index: number, { given, existing, session, lockIndex }: Write): DirEntry {
+function write(scope: Scope, index: number, { given, existing, session, lockIndex }: Write): DirEntry {
   const hasSameContent =
     existing !== undefined && existing.Flags === given.Flags && sameBytes(existing.Value, given.Value);
   const unchanged =
@@ -157,23 +157,23 @@ function write(store: Scope, index: number, { given, existing, session, lockInde
     ModifyIndex: index,
     ExpiresAt: given.ExpiresAt,
   };
-  kvs.replace(store, { key: entry.Key, index, before: existing, after: entry });
-  if (!hasSameContent) recordChange(store, index, entry.Key, existing ?? null);
+  kvs.replace(scope, { key: entry.Key, index, before: existing, after: entry });
+  if (!hasSameContent) recordChange(scope, index, entry.Key, existing ?? null);
   return entry;
 }
 
-function remove(store: Scope, index: number, entry: DirEntry): void {
-  recordChange(store, index, entry.Key, entry);
-  kvs.delete(store, index, entry.Key);
+function remove(scope: Scope, index: number, entry: DirEntry): void {
+  recordChange(scope, index, entry.Key, entry);
+  kvs.delete(scope, index, entry.Key);
 }
 
 /** Visits the entries with an expiry, earliest first, until `visit` returns false. Starts after `after`, if given. */
 export function kvScanExpiries(
-  store: Scope,
+  scope: Scope,
   after: DirEntry | undefined,
   visit: (entry: DirEntry) => boolean,
 ): void {
   const cursor = after === undefined ? "" : expiryOf(after) + keySeparator + after.Key;
-  for (const [indexKey, entry] of kvs.scanIndex(store, "byExpiry").entriesFrom(cursor))
+  for (const [indexKey, entry] of kvs.scanIndex(scope, "byExpiry").entriesFrom(cursor))
     if (indexKey !== cursor && !visit(entry)) return;
 }

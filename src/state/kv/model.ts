@@ -46,8 +46,8 @@ export class KvModel {
 
   /** The index that a check-and-set operation carries. */
   casIndex({ key, rightIndex }: ModelOp): number {
-    const own = this.entries.get(key)?.modified ?? 0;
-    return rightIndex ? own : own + 1_000_000;
+    const modified = this.entries.get(key)?.modified ?? 0;
+    return rightIndex ? modified : modified + 1_000_000;
   }
 
   /** Returns true if the operation succeeds. */

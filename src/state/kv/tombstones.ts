@@ -22,24 +22,24 @@ export const deletionFloorTopic = topic(deletionFloor);
 /** A reap shortens at most this many tombstones, which takes a few milliseconds. With more, it raises the floor. */
 const shortenedMax = 2048;
 
-export function addTombstone(store: Scope, index: number, key: string): void {
+export function addTombstone(scope: Scope, index: number, key: string): void {
   // Consul cannot restore a tombstone with an empty key.
-  if (key === "") return raiseFloor(store, index);
-  tombstones.write(store).set(key, index);
-  store.setIndex("tombstones", index);
-  store.fire(tombstoneAddedTopic);
+  if (key === "") return raiseFloor(scope, index);
+  tombstones.write(scope).set(key, index);
+  scope.setIndex("tombstones", index);
+  scope.fire(tombstoneAddedTopic);
 }
 
-export function tombstoneRestore(store: Scope, key: string, deletedAt: number): void {
-  tombstones.write(store).set(key, deletedAt);
-  store.setIndex("tombstones", Math.max(deletedAt, store.maxIndex("tombstones")));
+export function tombstoneRestore(scope: Scope, key: string, deletedAt: number): void {
+  tombstones.write(scope).set(key, deletedAt);
+  scope.setIndex("tombstones", Math.max(deletedAt, scope.maxIndex("tombstones")));
 }
 
 /** Returns the index of the last deletion that affected the listing of a prefix, without the floor; 0 if unknown. */
-export function deletionIndex(store: Scope, prefix: string): number {
-  const rows = kvs.scan(store, prefix);
+export function deletionIndex(scope: Scope, prefix: string): number {
+  const rows = kvs.scan(scope, prefix);
   // A tombstone that matters here comes with a deletion below the prefix.
-  const stones = tombstones.read(store.coveredBy());
+  const stones = tombstones.read(scope.coveredBy());
   let index = stones.peak(prefix);
   if (index === 0 || rows.withPrefix(prefix).next().done !== true) return index;
   // The last keys may have been deleted with a parent folder. Keys that exist are newer than any such deletion.
@@ -56,8 +56,8 @@ export function deletionIndex(store: Scope, prefix: string): number {
  * Removes the tombstones up to and including `reapIndex`. One that still determines the index of a listing with keys
  * is shortened to the longest prefix that it shares with them, where it merges with others.
  */
-export function kvReap(store: Scope, reapIndex: number): void {
-  const [stones, rows] = [tombstones.write(store), kvs.scan(store)];
+export function kvReap(scope: Scope, reapIndex: number): void {
+  const [stones, rows] = [tombstones.write(scope), kvs.scan(scope)];
   const due: (readonly [string, number])[] = [];
   let lastIndex = 0;
   for (const entry of stones.entries()) {
@@ -66,7 +66,7 @@ export function kvReap(store: Scope, reapIndex: number): void {
     if (due.length <= shortenedMax) due.push(entry);
   }
   stones.dropThrough(reapIndex);
-  if (due.length > shortenedMax) return raiseFloor(store, lastIndex);
+  if (due.length > shortenedMax) return raiseFloor(scope, lastIndex);
   for (const [key, deletedAt] of due.sort((a, b) => b[1] - a[1])) {
     let shared = "";
     let isCovered = false;
@@ -80,9 +80,9 @@ export function kvReap(store: Scope, reapIndex: number): void {
   }
 }
 
-function raiseFloor(store: Scope, index: number): void {
-  store.setIndex(deletionFloor, Math.max(index, store.maxIndex(deletionFloor)));
-  store.fire(deletionFloorTopic);
+function raiseFloor(scope: Scope, index: number): void {
+  scope.setIndex(deletionFloor, Math.max(index, scope.maxIndex(deletionFloor)));
+  scope.fire(deletionFloorTopic);
 }
 
 function sharedLength(a: string, b: string): number {

@@ -6,21 +6,21 @@ import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import type { DeletedKey, KeyChange, KeyVersion } from "../../wire/structs/kv-history.ts";
 import type { DirEntry } from "../../wire/structs/kv.ts";
 import { kvHistoryTable, noStamp, readKeyHistory } from "./history.ts";
-import { byteLimitedRules, listedVersionsMax } from "./journal.ts";
+import { byteLimitedRules, listedVersionsMax } from "./change-log.ts";
 import { kvGet, kvMaxIndex } from "./kv.ts";
 import type { Scope } from "../store/scope.ts";
 import { kvs } from "./tables.ts";
 
 /** Returns a key's versions with their values, newest first. A key without history has its current version only. */
 export function kvVersions(
-  store: Scope,
+  scope: Scope,
   key: ByteString,
 ): { readonly index: number; readonly value: readonly KeyVersion[] } {
-  const { index, entry = null } = kvGet(store, key);
-  const changes = changesOf(store, (other) => other === key).get(key) ?? [];
-  const countMax = Math.max(1, listedVersionsMax(readKeyHistory(store).limits.ruleOf(key)));
+  const { index, entry = null } = kvGet(scope, key);
+  const changes = changesOf(scope, (other) => other === key).get(key) ?? [];
+  const countMax = Math.max(1, listedVersionsMax(readKeyHistory(scope).limits.ruleOf(key)));
   const value = versionsOf(entry, changes).slice(0, countMax);
-  return { index: Math.max(index, store.maxIndex(kvHistoryTable)), value };
+  return { index: Math.max(index, scope.maxIndex(kvHistoryTable)), value };
 }
 
 export interface DeletedKeysQuery {
@@ -41,12 +41,12 @@ export interface DeletedKeysPage {
 
 /** Lists one page of the deleted keys under a prefix that have a version to restore, in key order. */
 export function kvDeletedKeys(
-  store: Scope,
+  scope: Scope,
   { prefix, after, limit, isVisible }: DeletedKeysQuery,
 ): { readonly index: number; readonly value: DeletedKeysPage } {
-  const rows = kvs.scan(store, prefix);
+  const rows = kvs.scan(scope, prefix);
   const isDeleted = (key: string): boolean => key.startsWith(prefix) && isVisible(key) && !rows.has(key);
-  const byKey = changesOf(store, isDeleted);
+  const byKey = changesOf(scope, isDeleted);
   // Holds at most two pages, so the rest is neither sorted nor rendered.
   let page: string[] = [];
   let bound: string | undefined;
@@ -63,7 +63,7 @@ export function kvDeletedKeys(
     .slice(0, limit)
     .flatMap((key) => deletedKeyOf(byKey.get(key) ?? []) ?? []);
   const value = { keys, total, hasMore: page.length > limit };
-  return { index: Math.max(kvMaxIndex(store), store.maxIndex(kvHistoryTable)), value };
+  return { index: Math.max(kvMaxIndex(scope), scope.maxIndex(kvHistoryTable)), value };
 }
 
 /** Returns the newest entry of a deleted key that was ever visible, as it was when it was deleted. */
@@ -87,21 +87,23 @@ function deletedKeyOf(changes: readonly KeyChange[]): DeletedKey | undefined {
 
 /** Returns the retained changes of the matching keys, oldest first. */
 function changesOf(
-  store: Scope,
+  scope: Scope,
   matches: (key: string) => boolean,
 ): ReadonlyMap<string, readonly KeyChange[]> {
-  const journal = readKeyHistory(store);
-  const { limits } = journal;
-  const own = journal.filter(({ Key }) => matches(Key));
+  const history = readKeyHistory(scope);
+  const { limits } = history;
+  const matching = history.filter(({ Key }) => matches(Key));
   // Keys under a byte limit compete with the other keys of their rule.
-  const shared = byteLimitedRules(journal, own);
+  const shared = byteLimitedRules(history, matching);
   const competing =
-    shared.size === 0 ? own : journal.filter(({ Key }) => shared.has(limits.ruleOf(Key)) || matches(Key));
+    shared.size === 0
+      ? matching
+      : history.filter(({ Key }) => shared.has(limits.ruleOf(Key)) || matches(Key));
   const byKey = new Map<string, KeyChange[]>();
-  for (const change of journal.retained(competing)) {
+  for (const change of history.retained(competing)) {
     const known = byKey.get(change.Key);
     if (known !== undefined) known.push(change);
-    else if (competing === own || matches(change.Key)) byKey.set(change.Key, [change]);
+    else if (competing === matching || matches(change.Key)) byKey.set(change.Key, [change]);
   }
   return byKey;
 }

@@ -15,13 +15,13 @@ export type Visit = (entry: DirEntry) => string | undefined;
  * the last change under the prefix, or `undefined` if the table index applies.
  */
 export function* kvWalk(
-  store: Scope,
+  scope: Scope,
   prefix: string,
   visit: Visit,
 ): Generator<undefined, number | undefined, undefined> {
-  let rows = kvs.scan(store, prefix);
-  let index = deletionIndex(store, prefix);
-  let isWhole = true;
+  let rows = kvs.scan(scope, prefix);
+  let index = deletionIndex(scope, prefix);
+  let isComplete = true;
   let seen = 0;
   for (let cursor: string | undefined = prefix; cursor !== undefined;) {
     let next: string | undefined;
@@ -35,8 +35,8 @@ export function* kvWalk(
     cursor = next;
     if (cursor === undefined || seen < batchRows) continue;
     // Copy-on-write clone: isolates the walk from writes during the pause.
-    if (isWhole) rows = rows.clone();
-    isWhole = false;
+    if (isComplete) rows = rows.clone();
+    isComplete = false;
     seen = 0;
     yield;
   }

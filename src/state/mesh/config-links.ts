@@ -28,17 +28,17 @@ export interface WrittenLink extends ConfigLink {
 }
 
 /** Assigns virtual IPs to the services that a written config entry names. */
-export function linkConfig(store: Scope, index: number, link: WrittenLink): void {
-  if (link.kind === gatewayKind) linkGateway(store, index, link);
-  else if (namesOneService(link) && isVirtualIpEnabled(store, virtualIpsKey))
-    assignVirtualIp(store, index, { name: link.name, peer: "" });
-  storeConfigLink(store, index, link);
+export function linkConfig(scope: Scope, index: number, link: WrittenLink): void {
+  if (link.kind === gatewayKind) linkGateway(scope, index, link);
+  else if (namesOneService(link) && isVirtualIpEnabled(scope, virtualIpsKey))
+    assignVirtualIp(scope, index, { name: link.name, peer: "" });
+  storeConfigLink(scope, index, link);
 }
 
 /** Frees the virtual IP of a deleted config entry's service, unless it is still in use. */
-export function unlinkConfig(store: Scope, index: number, link: Omit<ConfigLink, "services">): void {
-  configLinks.delete(store, index, linkKey(link.kind, link.name));
-  if (namesOneService(link)) freeVirtualIp(store, index, { name: link.name, peer: "" });
+export function unlinkConfig(scope: Scope, index: number, link: Omit<ConfigLink, "services">): void {
+  configLinks.delete(scope, index, linkKey(link.kind, link.name));
+  if (namesOneService(link)) freeVirtualIp(scope, index, { name: link.name, peer: "" });
 }
 
 /** Excludes wildcard intentions. */
@@ -46,32 +46,32 @@ function namesOneService({ kind, name }: Omit<ConfigLink, "services">): boolean 
   return namingKinds.includes(kind) && name !== "" && !(kind === "service-intentions" && name.includes("*"));
 }
 
-function linkGateway(store: Scope, index: number, { name, services, replaced }: WrittenLink): void {
-  const before = configLinks.get(store, linkKey(gatewayKind, name))?.services ?? [];
-  if (!isVirtualIpEnabled(store, gatewayVirtualIpsKey) || replaced?.hasSameServices === true) return;
-  const addresses = linkedAddresses(store, index, services);
-  for (const { node, row } of instancesOf(store, name)) {
-    const own = Object.entries(row.TaggedAddresses ?? {}).filter(
+function linkGateway(scope: Scope, index: number, { name, services, replaced }: WrittenLink): void {
+  const before = configLinks.get(scope, linkKey(gatewayKind, name))?.services ?? [];
+  if (!isVirtualIpEnabled(scope, gatewayVirtualIpsKey) || replaced?.hasSameServices === true) return;
+  const addresses = linkedAddresses(scope, index, services);
+  for (const { node, row } of instancesOf(scope, name)) {
+    const tagged = Object.entries(row.TaggedAddresses ?? {}).filter(
       ([tag]) => !tag.startsWith(`${virtualIpTag}:`),
     );
-    const TaggedAddresses = { ...Object.fromEntries(own), ...addresses };
+    const TaggedAddresses = { ...Object.fromEntries(tagged), ...addresses };
     // Consul works on a copy, in which empty addresses are nil, and nil tags and metadata are empty.
     if (Object.keys(TaggedAddresses).length > 0 && sameValue(TaggedAddresses, row.TaggedAddresses)) continue;
     const copy = { ...row, Tags: row.Tags ?? [], Meta: row.Meta ?? {} };
-    serviceTable.put(store, index, { node, row: { ...copy, TaggedAddresses, ModifyIndex: index } });
+    serviceTable.put(scope, index, { node, row: { ...copy, TaggedAddresses, ModifyIndex: index } });
   }
   // Consul compares these names exactly, so a gateway whose name changes case still holds its old services.
   const except = (replaced?.name ?? name) === name ? { exceptGateway: name } : {};
   for (const gone of before) {
-    if (!services.includes(gone) && !isReachable(store, gone))
-      freeVirtualIp(store, index, { name: gone, peer: "", ...except });
+    if (!services.includes(gone) && !isReachable(scope, gone))
+      freeVirtualIp(scope, index, { name: gone, peer: "", ...except });
   }
 }
 
 /** Tests if a service has a proxy, a native instance or a gateway instance, using the links from before this change. */
-function isReachable(store: Scope, service: string): boolean {
+function isReachable(scope: Scope, service: string): boolean {
   return (
-    isInMesh(store, service) ||
-    gatewaysTo(store, { name: service }).some((gateway) => hasInstances(store, gateway))
+    isInMesh(scope, service) ||
+    gatewaysTo(scope, { name: service }).some((gateway) => hasInstances(scope, gateway))
   );
 }

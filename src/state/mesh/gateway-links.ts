@@ -7,14 +7,14 @@ import { gatewayKind, gatewayLinksTopic, gatewaysTo, linkKey, configLinks } from
 import type { Scope } from "../store/scope.ts";
 
 /** Returns the lower-case names of a service's terminating gateways. Imported services have none. */
-export function gatewaysFor(store: Scope, service: string): readonly string[] {
-  if (store.peerName !== "") return [];
-  const links = store.coveredBy(gatewayLinksTopic);
+export function gatewaysFor(scope: Scope, service: string): readonly string[] {
+  if (scope.peerName !== "") return [];
+  const links = scope.coveredBy(gatewayLinksTopic);
   if (configLinks.ownedBy(links, gatewayKind).length === 0) return [];
   // A wildcard gateway serves the services that have a non-mesh instance or a Destination.
   const hasDestination =
     (configLinks.get(links, linkKey("service-defaults", service))?.services.length ?? 0) > 0;
   const isOutside =
-    hasInstances(store, service, ({ row }) => row.Kind === "" && !row.Connect.Native) || hasDestination;
+    hasInstances(scope, service, ({ row }) => row.Kind === "" && !row.Connect.Native) || hasDestination;
   return gatewaysTo(links, { name: service, isOutside });
 }

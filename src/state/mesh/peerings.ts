@@ -62,53 +62,53 @@ export interface Found<T> {
 }
 
 /** Looks a peering up by name, ignoring case. */
-export function getPeering(store: Scope, name: string): Found<Peering | undefined> {
-  const value = peerings.get(store, name.toLowerCase());
-  return { index: value?.ModifyIndex ?? peerings.lastIndex(store), value };
+export function getPeering(scope: Scope, name: string): Found<Peering | undefined> {
+  const value = peerings.get(scope, name.toLowerCase());
+  return { index: value?.ModifyIndex ?? peerings.lastIndex(scope), value };
 }
 
-export function getPeeringById(store: Scope, id: string): Found<Peering | undefined> {
-  const value = peerings.find(store, "byId", id.toLowerCase());
-  return { index: value?.ModifyIndex ?? peerings.lastIndex(store), value };
+export function getPeeringById(scope: Scope, id: string): Found<Peering | undefined> {
+  const value = peerings.find(scope, "byId", id.toLowerCase());
+  return { index: value?.ModifyIndex ?? peerings.lastIndex(scope), value };
 }
 
 /** Lists peerings in name order. */
-export function listPeerings(store: Scope): Found<readonly Peering[]> {
-  return { index: peerings.lastIndex(store), value: peerings.all(store) };
+export function listPeerings(scope: Scope): Found<readonly Peering[]> {
+  return { index: peerings.lastIndex(scope), value: peerings.all(scope) };
 }
 
 /** Returns a peer's trust bundle. */
-export function getTrustBundle(store: Scope, name: string): Found<PeeringTrustBundle | undefined> {
-  const value = trustBundles.get(store, name.toLowerCase());
-  return { index: value?.ModifyIndex ?? trustBundles.lastIndex(store), value };
+export function getTrustBundle(scope: Scope, name: string): Found<PeeringTrustBundle | undefined> {
+  const value = trustBundles.get(scope, name.toLowerCase());
+  return { index: value?.ModifyIndex ?? trustBundles.lastIndex(scope), value };
 }
 
-export function listTrustBundles(store: Scope): Found<readonly PeeringTrustBundle[]> {
-  return { index: trustBundles.lastIndex(store), value: trustBundles.all(store) };
+export function listTrustBundles(scope: Scope): Found<readonly PeeringTrustBundle[]> {
+  return { index: trustBundles.lastIndex(scope), value: trustBundles.all(scope) };
 }
 
 /** `id` is the peering id. */
-export function getPeeringSecrets(store: Scope, id: string): PeeringSecrets | undefined {
-  return peeringSecrets.get(store, id.toLowerCase());
+export function getPeeringSecrets(scope: Scope, id: string): PeeringSecrets | undefined {
+  return peeringSecrets.get(scope, id.toLowerCase());
 }
 
 /** Tests that no peering uses this secret, among the secrets issued by this cluster. */
-export function isSecretFree(store: Scope, secret: string): boolean {
-  return peeringSecrets.list(store, "bySecret", foldName(secret)).every(({ PeerID }) => {
-    const { value: peering } = getPeeringById(store, PeerID);
+export function isSecretFree(scope: Scope, secret: string): boolean {
+  return peeringSecrets.list(scope, "bySecret", foldName(secret)).every(({ PeerID }) => {
+    const { value: peering } = getPeeringById(scope, PeerID);
     return peering !== undefined && isDialer(peering);
   });
 }
 
 /** Upserts a peering and optionally its secrets. */
 export function writePeering(
-  store: Scope,
+  scope: Scope,
   index: number,
   { Peering: given, SecretsRequest }: PeeringWriteRequest,
 ): Refusal | undefined {
   if (given === null) return new Refusal("Missing Peering ID");
-  const existing = getPeering(store, given.Name).value;
-  const problem = shapeProblem(given) ?? (existing === undefined ? newProblem(store, given) : undefined);
+  const existing = getPeering(scope, given.Name).value;
+  const problem = shapeProblem(given) ?? (existing === undefined ? newProblem(scope, given) : undefined);
   if (problem !== undefined) return new Refusal(problem);
   if (existing !== undefined) {
     const change = changeProblem(existing, given);
@@ -124,64 +124,64 @@ export function writePeering(
     CreateIndex: existing?.CreateIndex ?? index,
     ModifyIndex: index,
   };
-  const secrets = SecretsRequest === null ? undefined : nextSecrets(store, row, SecretsRequest);
+  const secrets = SecretsRequest === null ? undefined : nextSecrets(scope, row, SecretsRequest);
   if (secrets instanceof Refusal)
     return new Refusal(
       `failed to write peering establishment secret: failed to write peering secret: ${secrets.text}`,
     );
-  if (!isPeeringLive(row)) peeringSecrets.delete(store, index, row.ID.toLowerCase());
-  peerings.put(store, index, row);
-  if (secrets !== undefined) peeringSecrets.put(store, 0, secrets);
+  if (!isPeeringLive(row)) peeringSecrets.delete(scope, index, row.ID.toLowerCase());
+  peerings.put(scope, index, row);
+  if (secrets !== undefined) peeringSecrets.put(scope, 0, secrets);
   return undefined;
 }
 
 /** Marks a peering as terminated after the peer deleted it. Ignores unknown ids. */
-export function terminatePeering(store: Scope, index: number, id: string): void {
-  const existing = getPeeringById(store, id).value;
+export function terminatePeering(scope: Scope, index: number, id: string): void {
+  const existing = getPeeringById(scope, id).value;
   if (existing !== undefined)
-    peerings.put(store, index, { ...existing, State: peeringState.terminated, ModifyIndex: index });
+    peerings.put(scope, index, { ...existing, State: peeringState.terminated, ModifyIndex: index });
 }
 
 /** Removes a peering that is marked for deletion. */
-export function deletePeering(store: Scope, index: number, name: string): Refusal | undefined {
-  const existing = getPeering(store, name).value;
+export function deletePeering(scope: Scope, index: number, name: string): Refusal | undefined {
+  const existing = getPeering(scope, name).value;
   if (existing === undefined) return undefined;
   if (isPeeringLive(existing))
     return new Refusal("cannot delete a peering without first marking for deletion");
-  peerings.delete(store, index, name.toLowerCase());
-  const imported = store.peer(name);
+  peerings.delete(scope, index, name.toLowerCase());
+  const imported = scope.peer(name);
   if (nodes.scan(imported).size === 0) imported.discard();
   return undefined;
 }
 
 /** Stores a peer's trust bundle, and copies its roots to the peering for dialing. */
 export function writeTrustBundle(
-  store: Scope,
+  scope: Scope,
   index: number,
   bundle: PeeringTrustBundle | null,
 ): Refusal | undefined {
   if (bundle === null || bundle.PeerName === "") return new Refusal("missing peer name");
-  const existing = getPeering(store, bundle.PeerName).value;
+  const existing = getPeering(scope, bundle.PeerName).value;
   if (existing === undefined)
     return new Refusal(`cannot write peering trust bundle for unknown peering ${bundle.PeerName}`);
   if (existing.State === peeringState.deleting) return new Refusal(deletingText);
   const PeerCAPems = (bundle.RootPEMs ?? []).map((pem) => (pem.endsWith("\n") ? pem : `${pem}\n`));
-  peerings.put(store, index, { ...existing, PeerCAPems, ModifyIndex: index });
-  const CreateIndex = getTrustBundle(store, bundle.PeerName).value?.CreateIndex ?? index;
-  trustBundles.put(store, index, { ...bundle, CreateIndex, ModifyIndex: index });
+  peerings.put(scope, index, { ...existing, PeerCAPems, ModifyIndex: index });
+  const CreateIndex = getTrustBundle(scope, bundle.PeerName).value?.CreateIndex ?? index;
+  trustBundles.put(scope, index, { ...bundle, CreateIndex, ModifyIndex: index });
   return undefined;
 }
 
 /** Ignores unknown peers. */
-export function deleteTrustBundle(store: Scope, index: number, name: string): void {
-  trustBundles.delete(store, index, name.toLowerCase());
+export function deleteTrustBundle(scope: Scope, index: number, name: string): void {
+  trustBundles.delete(scope, index, name.toLowerCase());
 }
 
 /** Updates only the secrets of a peering. */
-export function writePeeringSecrets(store: Scope, request: SecretsWriteRequest): Refusal | undefined {
-  const secrets = nextSecrets(store, getPeeringById(store, request.PeerID).value, request);
+export function writePeeringSecrets(scope: Scope, request: SecretsWriteRequest): Refusal | undefined {
+  const secrets = nextSecrets(scope, getPeeringById(scope, request.PeerID).value, request);
   if (secrets instanceof Refusal) return new Refusal(`failed to write peering secret: ${secrets.text}`);
-  peeringSecrets.put(store, 0, secrets);
+  peeringSecrets.put(scope, 0, secrets);
   return undefined;
 }
 
@@ -198,8 +198,8 @@ function shapeProblem(given: Peering): string | undefined {
   return `Unexpected state for peering with deletion time: ${peeringStateName(given.State)}`;
 }
 
-function newProblem(store: Scope, given: Peering): string | undefined {
-  const sameId = getPeeringById(store, given.ID).value;
+function newProblem(scope: Scope, given: Peering): string | undefined {
+  const sameId = getPeeringById(scope, given.ID).value;
   if (sameId !== undefined)
     return `A peering already exists with the ID ${quoteGo(given.ID)} and a different name ${quoteGo(sameId.Name)}`;
   return isPeeringLive(given) ? undefined : "cannot create a new peering marked for deletion";
@@ -226,7 +226,7 @@ function isEmptyRemote(remote: Peering["Remote"]): boolean {
 }
 
 function nextSecrets(
-  store: Scope,
+  scope: Scope,
   peering: Peering | undefined,
   request: SecretsWriteRequest,
 ): PeeringSecrets | Refusal {
@@ -248,9 +248,9 @@ function nextSecrets(
     return { ...row, Stream: streamSecrets(given, "") };
   }
   if (Establish !== null) return new Refusal("an accepting peer should not have called Establish RPC");
-  if (PromotePending === null && !isSecretFree(store, given))
+  if (PromotePending === null && !isSecretFree(scope, given))
     return new Refusal("peering secret is already in use, retry the operation");
-  const before = getPeeringSecrets(store, PeerID);
+  const before = getPeeringSecrets(scope, PeerID);
   const establishment = before?.Establishment?.SecretID ?? "";
   const pending = before?.Stream?.PendingSecretID ?? "";
   const active = before?.Stream?.ActiveSecretID ?? "";

@@ -48,8 +48,8 @@ export const virtualIps = new Table<ServiceVirtualIp>({
   level: "cluster",
   key: ({ Service }) => keyOf({ name: Service.ServiceName.Name, peer: Service.Peer }),
   hasOwners: true,
-  onChange: (store, { key, index }) => {
-    if (!key.startsWith(keySeparator)) store.raiseIndex(importedIndex, index);
+  onChange: (scope, { key, index }) => {
+    if (!key.startsWith(keySeparator)) scope.raiseIndex(importedIndex, index);
   },
   record: {
     type: 32,
@@ -109,16 +109,16 @@ export const configLinks = new Table<ConfigLink>({
   key: ({ kind, name }) => linkKey(kind, name),
   hasOwners: true,
   hasNoLastIndex: true,
-  onChange: (store, { index, before, after }) => {
+  onChange: (scope, { index, before, after }) => {
     if (sameValue(before?.services ?? [], after?.services ?? [])) return;
-    store.raiseIndex(gatewayLinksIndex, index);
-    store.fire(gatewayLinksTopic);
+    scope.raiseIndex(gatewayLinksIndex, index);
+    scope.fire(gatewayLinksTopic);
   },
 });
 
 /** Records an entry without assigning virtual IPs, since a snapshot restores those separately. */
-export function storeConfigLink(store: Scope, index: number, link: ConfigLink): void {
-  if (link.kind === gatewayKind || namingKinds.includes(link.kind)) configLinks.put(store, index, link);
+export function storeConfigLink(scope: Scope, index: number, link: ConfigLink): void {
+  if (link.kind === gatewayKind || namingKinds.includes(link.kind)) configLinks.put(scope, index, link);
 }
 
 /** Key of a config entry in `configLinks`. */
@@ -133,8 +133,8 @@ export interface PeeredName {
 }
 
 /** Returns the virtual IP of a local or imported service, if it has one. */
-export function virtualIpOf(store: Scope, name: string, peer = ""): string | undefined {
-  const row = virtualIps.get(store, keyOf({ name, peer }));
+export function virtualIpOf(scope: Scope, name: string, peer = ""): string | undefined {
+  const row = virtualIps.get(scope, keyOf({ name, peer }));
   return row === undefined ? undefined : addressAt(offsetOf(row.IP));
 }
 
@@ -146,65 +146,65 @@ export interface VirtualIps {
 }
 
 /** Returns the assigned and manual virtual IPs of a local service, if any. */
-export function virtualIpsOf(store: Scope, service: string): VirtualIps | undefined {
-  const row = virtualIps.get(store, keyOf({ name: service, peer: "" }));
+export function virtualIpsOf(scope: Scope, service: string): VirtualIps | undefined {
+  const row = virtualIps.get(scope, keyOf({ name: service, peer: "" }));
   const assigned = row === undefined ? undefined : addressAt(offsetOf(row.IP));
   if (row === undefined || assigned === undefined) return undefined;
   return { assigned, manualIps: row.ManualIPs ?? [], index: row.ModifyIndex };
 }
 
 /** Returns the query index of `virtualIpsOf`. */
-export function virtualIpsIndex(store: Scope, service: string): number {
-  return virtualIpsOf(store, service)?.index ?? virtualIps.lastIndex(store);
+export function virtualIpsIndex(scope: Scope, service: string): number {
+  return virtualIpsOf(scope, service)?.index ?? virtualIps.lastIndex(scope);
 }
 
 /** Lists the local services that have a virtual IP, with or without instances. */
-export function namesWithVirtualIp(store: Scope): readonly string[] {
+export function namesWithVirtualIp(scope: Scope): readonly string[] {
   return virtualIps
-    .all(store)
+    .all(scope)
     .flatMap(({ Service }) => (Service.Peer === "" ? [Service.ServiceName.Name] : []));
 }
 
 /** Lists the imported services that have a virtual IP, which are those reachable through the mesh. */
-export function importedWithVirtualIp(store: Scope): {
+export function importedWithVirtualIp(scope: Scope): {
   readonly index: number;
   readonly services: readonly PeeredName[];
 } {
   const services = virtualIps
-    .all(store)
+    .all(scope)
     .flatMap(({ Service: { Peer, ServiceName } }) =>
       Peer === "" ? [] : [{ peer: Peer, name: ServiceName.Name }],
     );
-  return { index: store.cluster.maxIndex(importedIndex), services };
+  return { index: scope.cluster.maxIndex(importedIndex), services };
 }
 
 /** Returns an error if the service needs a virtual IP and the range is exhausted. */
-export function virtualIpProblem(store: Scope, service: NodeService): string | undefined {
+export function virtualIpProblem(scope: Scope, service: NodeService): string | undefined {
   const isLast =
-    (freeVirtualIps.get(store, "counter")?.offset ?? 0) + 1 === offsetEnd &&
-    !freeVirtualIps.has(store, "freed");
+    (freeVirtualIps.get(scope, "counter")?.offset ?? 0) + 1 === offsetEnd &&
+    !freeVirtualIps.has(scope, "freed");
   const name = connectTarget(service) ?? "";
-  if (!isLast || name === "" || virtualIps.has(store, keyOf({ name, peer: service.PeerName })))
+  if (!isLast || name === "" || virtualIps.has(scope, keyOf({ name, peer: service.PeerName })))
     return undefined;
   return "failed updating virtual IP: cannot allocate any more unique service virtual IPs";
 }
 
 /** Adds the service's virtual IPs to its tagged addresses, assigning them if needed. */
-export function withVirtualIps(store: Scope, index: number, service: NodeService): NodeService {
+export function withVirtualIps(scope: Scope, index: number, service: NodeService): NodeService {
   const name = connectTarget(service) ?? "";
   let result = service;
-  if (name !== "" && isVirtualIpEnabled(store, virtualIpsKey)) {
-    const Address = assignVirtualIp(store, index, { name, peer: service.PeerName });
+  if (name !== "" && isVirtualIpEnabled(scope, virtualIpsKey)) {
+    const Address = assignVirtualIp(scope, index, { name, peer: service.PeerName });
     result = tagged(service, { [virtualIpTag]: { Address, Port: service.Port } });
   }
   if (
     service.Kind !== gatewayKind ||
     service.PeerName !== "" ||
-    !isVirtualIpEnabled(store, gatewayVirtualIpsKey)
+    !isVirtualIpEnabled(scope, gatewayVirtualIpsKey)
   )
     return result;
-  const linked = configLinks.get(store, linkKey(gatewayKind, service.Service))?.services;
-  return linked === undefined ? result : tagged(result, linkedAddresses(store, index, linked));
+  const linked = configLinks.get(scope, linkKey(gatewayKind, service.Service))?.services;
+  return linked === undefined ? result : tagged(result, linkedAddresses(scope, index, linked));
 }
 
 function tagged(service: NodeService, added: NonNullable<NodeService["TaggedAddresses"]>): NodeService {
@@ -213,30 +213,30 @@ function tagged(service: NodeService, added: NonNullable<NodeService["TaggedAddr
 
 /** Returns the tagged addresses for a terminating gateway's linked services, assigning them if needed. */
 export function linkedAddresses(
-  store: Scope,
+  scope: Scope,
   index: number,
   services: readonly string[],
 ): NonNullable<NodeService["TaggedAddresses"]> {
   return Object.fromEntries(
     services.map((name) => [
       `${virtualIpTag}:${name}`,
-      { Address: assignVirtualIp(store, index, { name, peer: "" }), Port: 0 },
+      { Address: assignVirtualIp(scope, index, { name, peer: "" }), Port: 0 },
     ]),
   );
 }
 
 /** Returns the service's virtual IP, allocating one if needed; "" if the range is exhausted. */
-export function assignVirtualIp(store: Scope, index: number, service: PeeredName): string {
-  const existing = virtualIps.get(store, keyOf(service));
+export function assignVirtualIp(scope: Scope, index: number, service: PeeredName): string {
+  const existing = virtualIps.get(scope, keyOf(service));
   if (existing !== undefined) return addressAt(offsetOf(existing.IP)) ?? "";
-  let offset = freeVirtualIps.get(store, "freed")?.offset;
-  if (offset !== undefined) freeVirtualIps.delete(store, index, "freed");
+  let offset = freeVirtualIps.get(scope, "freed")?.offset;
+  if (offset !== undefined) freeVirtualIps.delete(scope, index, "freed");
   else {
-    offset = (freeVirtualIps.get(store, "counter")?.offset ?? 0) + 1;
+    offset = (freeVirtualIps.get(scope, "counter")?.offset ?? 0) + 1;
     if (offset === offsetEnd) return "";
-    freeVirtualIps.put(store, index, { kind: "counter", offset });
+    freeVirtualIps.put(scope, index, { kind: "counter", offset });
   }
-  virtualIps.put(store, index, {
+  virtualIps.put(scope, index, {
     Service: { Peer: service.peer, ServiceName: { Name: service.name }, Name: "" },
     IP: bytesOf(offset),
     ManualIPs: null,
@@ -248,7 +248,7 @@ export function assignVirtualIp(store: Scope, index: number, service: PeeredName
 
 /** Frees a service's virtual IP unless an instance, a config entry or a gateway still holds it. */
 export function freeVirtualIp(
-  store: Scope,
+  scope: Scope,
   index: number,
   service: PeeredName & {
     readonly exceptGateway?: string;
@@ -256,67 +256,67 @@ export function freeVirtualIp(
     readonly isOutside?: boolean;
   },
 ): void {
-  const offset = offsetOf(virtualIps.get(store, keyOf(service))?.IP ?? null);
+  const offset = offsetOf(virtualIps.get(scope, keyOf(service))?.IP ?? null);
   if (offset === undefined) return;
-  if (!isVirtualIpEnabled(store, virtualIpsKey) || isHeld(store, service, service.exceptGateway)) return;
-  virtualIps.delete(store, index, keyOf(service));
-  freeVirtualIps.put(store, index, { kind: "freed", offset });
+  if (!isVirtualIpEnabled(scope, virtualIpsKey) || isHeld(scope, service, service.exceptGateway)) return;
+  virtualIps.delete(scope, index, keyOf(service));
+  freeVirtualIps.put(scope, index, { kind: "freed", offset });
 }
 
 /** Tests if an instance, a config entry or a terminating gateway keeps a service's address. Proxies do not. */
-function isHeld(store: Scope, service: Parameters<typeof gatewaysTo>[1], exceptGateway?: string): boolean {
-  if (hasInstances(store, service.name)) return true;
-  if (namingKinds.some((kind) => configLinks.has(store, linkKey(kind, service.name)))) return true;
+function isHeld(scope: Scope, service: Parameters<typeof gatewaysTo>[1], exceptGateway?: string): boolean {
+  if (hasInstances(scope, service.name)) return true;
+  if (namingKinds.some((kind) => configLinks.has(scope, linkKey(kind, service.name)))) return true;
   const except = exceptGateway === undefined ? undefined : foldName(exceptGateway);
-  const gateways = isVirtualIpEnabled(store, gatewayVirtualIpsKey) ? gatewaysTo(store, service) : [];
+  const gateways = isVirtualIpEnabled(scope, gatewayVirtualIpsKey) ? gatewaysTo(scope, service) : [];
   return gateways.some((gateway) => gateway !== except);
 }
 
 /** Lists the services of this cluster whose address nothing uses any more. O(number of addresses). */
 export function unusedVirtualIps(recording: Scope): readonly string[] {
   // An address is freed with the last instance or config entry. Only a proxy or a gateway link leaves it behind.
-  const store = recording.coveredBy(catalogTopics.meshServices, gatewayLinksTopic);
-  if (!isVirtualIpEnabled(store, virtualIpsKey)) return [];
+  const scope = recording.coveredBy(catalogTopics.meshServices, gatewayLinksTopic);
+  if (!isVirtualIpEnabled(scope, virtualIpsKey)) return [];
   return virtualIps
-    .ownedBy(store, "")
+    .ownedBy(scope, "")
     .map(({ Service }) => Service.ServiceName.Name)
-    .filter((name) => name !== "" && !isInMesh(store, name) && !isHeld(store, { name }));
+    .filter((name) => name !== "" && !isInMesh(scope, name) && !isHeld(scope, { name }));
 }
 
 /** Returns the lower-case names of a service's terminating gateways. Wildcard gateways match only with `isOutside`. */
 export function gatewaysTo(
-  store: Scope,
+  scope: Scope,
   { name: service, isOutside = false }: { readonly name: string; readonly isOutside?: boolean },
 ): readonly string[] {
   const isMeant = (name: string): boolean =>
     foldName(name) === foldName(service) || (isOutside && name === "*");
-  const gateways = configLinks.ownedBy(store, gatewayKind).filter((link) => link.services.some(isMeant));
+  const gateways = configLinks.ownedBy(scope, gatewayKind).filter((link) => link.services.some(isMeant));
   return gateways.map(({ name }) => foldName(name));
 }
 
 /** Sets a service's manual virtual IPs, taking them from other services. Reports which services lost one. */
 export function setManualIps(
-  store: Scope,
+  scope: Scope,
   index: number,
   { Service, ManualIPs }: ServiceVirtualIp,
 ): { readonly Found: boolean; readonly UnassignedFrom: readonly ServiceVirtualIp["Service"][] | null } {
-  const own = keyOf({ name: Service.ServiceName.Name, peer: Service.Peer });
+  const serviceKey = keyOf({ name: Service.ServiceName.Name, peer: Service.Peer });
   const taken = new Set(ManualIPs ?? []);
-  const losing = [...virtualIps.scan(store).entries()].filter(
-    ([key, row]) => key !== own && (row.ManualIPs ?? []).some((ip) => taken.has(ip)),
+  const losing = [...virtualIps.scan(scope).entries()].filter(
+    ([key, row]) => key !== serviceKey && (row.ManualIPs ?? []).some((ip) => taken.has(ip)),
   );
-  const existing = virtualIps.get(store, own);
+  const existing = virtualIps.get(scope, serviceKey);
   if (existing === undefined) return { Found: false, UnassignedFrom: null };
   for (const [, row] of losing) {
     const left = (row.ManualIPs ?? []).filter((ip) => !taken.has(ip));
-    virtualIps.put(store, index, { ...row, ManualIPs: left.length === 0 ? null : left, ModifyIndex: index });
+    virtualIps.put(scope, index, { ...row, ManualIPs: left.length === 0 ? null : left, ModifyIndex: index });
   }
-  virtualIps.put(store, index, { ...existing, ManualIPs, ModifyIndex: index });
+  virtualIps.put(scope, index, { ...existing, ManualIPs, ModifyIndex: index });
   return { Found: true, UnassignedFrom: losing.length === 0 ? null : losing.map(([, row]) => row.Service) };
 }
 
-export function isVirtualIpEnabled(store: Scope, key: string): boolean {
-  return (getSystemMetadata(store, key) ?? "") !== "";
+export function isVirtualIpEnabled(scope: Scope, key: string): boolean {
+  return (getSystemMetadata(scope, key) ?? "") !== "";
 }
 
 function keyOf({ name, peer }: PeeredName): string {

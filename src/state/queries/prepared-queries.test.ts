@@ -99,14 +99,14 @@ describe("names", () => {
   test("the longest template match agrees with a full scan", () => {
     const name = fc.stringMatching(/^[ab-]{0,5}$/);
     fc.assert(
-      fc.property(fc.uniqueArray(name, { maxLength: 8 }), name, (prefixes, asked) => {
-        fc.pre(asked !== "");
+      fc.property(fc.uniqueArray(name, { maxLength: 8 }), name, (prefixes, request) => {
+        fc.pre(request !== "");
         const templates = storeWith(...prefixes.map((prefix) => ({ name: prefix, template: true })));
         const longest = prefixes
-          .filter((prefix) => asked.startsWith(prefix))
+          .filter((prefix) => request.startsWith(prefix))
           .toSorted((a, b) => b.length - a.length)[0];
         const wanted = longest === undefined ? undefined : `s${prefixes.indexOf(longest)}`;
-        expect(serviceFor(templates, asked)).toBe(wanted);
+        expect(serviceFor(templates, request)).toBe(wanted);
       }),
       { numRuns: 75 },
     );

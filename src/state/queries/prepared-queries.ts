@@ -42,20 +42,20 @@ const uuidForm = /^[\da-f]{8}-[\da-f]{4}-[\da-f]{4}-[\da-f]{4}-[\da-f]{12}$/i;
 const missingIdText = "Missing Query ID";
 
 /** The last index at which any query changed. */
-export function preparedQueryMaxIndex(store: Scope): number {
-  return preparedQueries.lastIndex(store);
+export function preparedQueryMaxIndex(scope: Scope): number {
+  return preparedQueries.lastIndex(scope);
 }
 
 /** Looks up a query by id. Returns a `Refusal` if `id` is not a UUID. */
-export function preparedQueryGet(store: Scope, id: string): PreparedQuery | Refusal | undefined {
+export function preparedQueryGet(scope: Scope, id: string): PreparedQuery | Refusal | undefined {
   const problem = uuidProblem(id);
   if (problem !== undefined) return new Refusal(`failed prepared query lookup: ${problem}`);
-  return preparedQueries.get(store, id.toLowerCase())?.query;
+  return preparedQueries.get(scope, id.toLowerCase())?.query;
 }
 
 /** Lists all queries in id order. */
-export function preparedQueryList(store: Scope): readonly PreparedQuery[] {
-  return preparedQueries.all(store).map(({ query }) => query);
+export function preparedQueryList(scope: Scope): readonly PreparedQuery[] {
+  return preparedQueries.all(scope).map(({ query }) => query);
 }
 
 /**
@@ -63,19 +63,19 @@ export function preparedQueryList(store: Scope): readonly PreparedQuery[] {
  * agent's network segment.
  */
 export function preparedQueryResolve(
-  store: Scope,
+  scope: Scope,
   idOrName: string,
   segment: string,
 ): PreparedQuery | Refusal | undefined {
   if (idOrName === "") return new Refusal(missingIdText);
-  const byId = uuidForm.test(idOrName) ? preparedQueries.get(store, idOrName.toLowerCase()) : undefined;
+  const byId = uuidForm.test(idOrName) ? preparedQueries.get(scope, idOrName.toLowerCase()) : undefined;
   if (byId !== undefined) {
     return byId.template === undefined
       ? byId.query
       : new Refusal("prepared query templates can only be resolved up by name, not by ID");
   }
   const name = lowerName(idOrName);
-  const found = preparedQueries.find(store, "byName", name) ?? longestTemplate(store, name);
+  const found = preparedQueries.find(scope, "byName", name) ?? longestTemplate(scope, name);
   if (found?.template === undefined) return found?.query;
   const rendered =
     found.template instanceof TemplateProblem ? found.template : found.template.render(idOrName, segment);
@@ -83,8 +83,8 @@ export function preparedQueryResolve(
 }
 
 /** Tries each prefix of the name, longest first. */
-function longestTemplate(store: Scope, name: string): StoredQuery | undefined {
-  const templates = preparedQueries.scanIndex(store, "byTemplateName");
+function longestTemplate(scope: Scope, name: string): StoredQuery | undefined {
+  const templates = preparedQueries.scanIndex(scope, "byTemplateName");
   if (templates.size === 0) return undefined;
   for (let length = name.length; length >= 0; length -= 1) {
     const found = templates.get(name.slice(0, length));
@@ -94,11 +94,11 @@ function longestTemplate(store: Scope, name: string): StoredQuery | undefined {
 }
 
 /** Creates or replaces a query. */
-export function preparedQuerySet(store: Scope, index: number, given: PreparedQuery): Refusal | undefined {
+export function preparedQuerySet(scope: Scope, index: number, given: PreparedQuery): Refusal | undefined {
   if (given.ID === "") return new Refusal(missingIdText);
-  const existing = preparedQueryGet(store, given.ID);
+  const existing = preparedQueryGet(scope, given.ID);
   if (existing instanceof Refusal) return existing;
-  const problem = nameProblem(store, given) ?? sessionProblem(store, given);
+  const problem = nameProblem(scope, given) ?? sessionProblem(scope, given);
   if (problem !== undefined) return new Refusal(problem);
   const { query, template } = compile({
     ...given,
@@ -106,40 +106,40 @@ export function preparedQuerySet(store: Scope, index: number, given: PreparedQue
     ModifyIndex: index,
   });
   if (template instanceof TemplateProblem) return new Refusal(`failed compiling template: ${template.text}`);
-  preparedQueries.put(store, index, { query, template });
+  preparedQueries.put(scope, index, { query, template });
   return undefined;
 }
 
-function nameProblem(store: Scope, given: PreparedQuery): string | undefined {
+function nameProblem(scope: Scope, given: PreparedQuery): string | undefined {
   const id = given.ID.toLowerCase();
   const isOther = (owner: StoredQuery | undefined): boolean =>
     owner !== undefined && owner.query.ID.toLowerCase() !== id;
   if (given.Name !== "") {
-    if (isOther(preparedQueries.find(store, "byName", lowerName(given.Name))))
+    if (isOther(preparedQueries.find(scope, "byName", lowerName(given.Name))))
       return `name '${given.Name}' aliases an existing query name`;
-  } else if (isTemplate(given) && isOther(preparedQueries.find(store, "byTemplateName", ""))) {
+  } else if (isTemplate(given) && isOther(preparedQueries.find(scope, "byTemplateName", ""))) {
     return "a query template with an empty name already exists";
   }
   // A name equal to a query's id could be used to hijack that query.
-  const isId = uuidForm.test(given.Name) && preparedQueries.has(store, given.Name.toLowerCase());
+  const isId = uuidForm.test(given.Name) && preparedQueries.has(scope, given.Name.toLowerCase());
   return isId ? `name '${given.Name}' aliases an existing query ID` : undefined;
 }
 
-function sessionProblem(store: Scope, { Session: session }: PreparedQuery): string | undefined {
-  if (session === "" || sessions.has(store, session.toLowerCase())) return undefined;
+function sessionProblem(scope: Scope, { Session: session }: PreparedQuery): string | undefined {
+  if (session === "" || sessions.has(scope, session.toLowerCase())) return undefined;
   return `invalid session ${JSON.stringify(session)}`;
 }
 
 /** Removes a query; nothing happens if it is missing. */
-export function preparedQueryDelete(store: Scope, index: number, id: string): Refusal | undefined {
-  const query = preparedQueryGet(store, id);
+export function preparedQueryDelete(scope: Scope, index: number, id: string): Refusal | undefined {
+  const query = preparedQueryGet(scope, id);
   if (query instanceof Refusal) return new Refusal(`failed prepared query delete: ${query.text}`);
-  preparedQueries.delete(store, index, id.toLowerCase());
+  preparedQueries.delete(scope, index, id.toLowerCase());
   return undefined;
 }
 
 /** Deletes the queries tied to a session. */
-export function deleteSessionQueries(store: Scope, index: number, session: string): void {
-  for (const { query } of preparedQueries.list(store, "bySession", session.toLowerCase()))
-    preparedQueryDelete(store, index, query.ID);
+export function deleteSessionQueries(scope: Scope, index: number, session: string): void {
+  for (const { query } of preparedQueries.list(scope, "bySession", session.toLowerCase()))
+    preparedQueryDelete(scope, index, query.ID);
 }

@@ -70,7 +70,7 @@ export class QueryTemplate {
       const regexp = Regexp === "" ? undefined : GoRegexp.compile(Regexp);
       if (regexp !== undefined && "problem" in regexp)
         return new TemplateProblem(`Bad Regexp: ${regexp.problem}`);
-      const own = scopeOf({ query, regexp }, query.Name, "");
+      const baseScope = scopeOf({ query, regexp }, query.Name, "");
       const renders = new Map<string, Render>();
       mapStrings(query.Service, (path, text) => {
         const where = `Bad evaluation for '${text}' in Service${path}`;
@@ -79,7 +79,7 @@ export class QueryTemplate {
         const render: Render = (scope) => withErrorContext(where, () => evaluate(scope));
         renders.set(path, render);
         // Each field is evaluated before the next is checked, so errors surface in field order.
-        return render(own);
+        return render(baseScope);
       });
       return new QueryTemplate(query, regexp, renders);
     } catch (error) {

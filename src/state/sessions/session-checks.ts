@@ -11,16 +11,16 @@ export function followsSession({ Type, Definition }: HealthCheck, { Name }: Pick
 
 /** Returns the checks that follow a session. */
 export function checksFollowing(
-  store: Scope,
+  scope: Scope,
   session: Pick<Session, "Node" | "Name">,
 ): readonly HealthCheck[] {
   if (session.Name === "") return [];
-  return nodeChecks(store, session.Node).filter((check) => followsSession(check, session));
+  return nodeChecks(scope, session.Node).filter((check) => followsSession(check, session));
 }
 
 /** Stores a new status. Its time is unknown, since session commands carry none. */
-export function setSessionCheck(store: Scope, index: number, check: HealthCheck): void {
+export function setSessionCheck(scope: Scope, index: number, check: HealthCheck): void {
   const state = check.Status === "passing" ? "is valid" : "has ended";
   const Output = `Session ${JSON.stringify(check.Definition.SessionName)} ${state}`;
-  putCheck(store, index, { ...check, Output, LastTransition: 0, ModifyIndex: index });
+  putCheck(scope, index, { ...check, Output, LastTransition: 0, ModifyIndex: index });
 }

@@ -27,96 +27,96 @@ export interface SessionListing {
 }
 
 /** The last index at which any session changed. */
-export function sessionMaxIndex(store: Scope): number {
-  return sessions.lastIndex(store);
+export function sessionMaxIndex(scope: Scope): number {
+  return sessions.lastIndex(scope);
 }
 
 /** Looks a session up by id, ignoring case. */
-export function sessionGet(store: Scope, id: string): Session | undefined {
-  return sessions.get(store, id.toLowerCase());
+export function sessionGet(scope: Scope, id: string): Session | undefined {
+  return sessions.get(scope, id.toLowerCase());
 }
 
 /** Lists all sessions in id order. */
-export function sessionList(store: Scope): SessionListing {
-  return { index: sessionMaxIndex(store), sessions: sessions.all(store) };
+export function sessionList(scope: Scope): SessionListing {
+  return { index: sessionMaxIndex(scope), sessions: sessions.all(scope) };
 }
 
 /** Lists a node's sessions in id order. The node name is case-insensitive. */
-export function nodeSessions(store: Scope, node: string): SessionListing {
-  return { index: sessionMaxIndex(store), sessions: sessions.list(store, "byNode", foldName(node)) };
+export function nodeSessions(scope: Scope, node: string): SessionListing {
+  return { index: sessionMaxIndex(scope), sessions: sessions.list(scope, "byNode", foldName(node)) };
 }
 
 /** Returns the ids of the sessions that depend on this check. */
-export function sessionsOfCheck(store: Scope, node: string, checkId: string): readonly string[] {
-  return sessions.list(store, "byCheck", ownerKey(node, checkId)).map(sessions.spec.key);
+export function sessionsOfCheck(scope: Scope, node: string, checkId: string): readonly string[] {
+  return sessions.list(scope, "byCheck", ownerKey(node, checkId)).map(sessions.spec.key);
 }
 
 /** Creates a session. Its node and checks must exist, and only a check that follows it may be critical. */
-export function sessionCreate(store: Scope, index: number, given: Session): Session | Refusal {
+export function sessionCreate(scope: Scope, index: number, given: Session): Session | Refusal {
   if (given.ID === "") return new Refusal("Missing session ID");
   const behavior = given.Behavior === "" ? "release" : given.Behavior;
   if (behavior !== "release" && behavior !== "delete") {
     return new Refusal(`Invalid session behavior: ${behavior}`);
   }
-  if (getNode(store, given.Node) === undefined) return new Refusal(missingNodeText);
+  if (getNode(scope, given.Node) === undefined) return new Refusal(missingNodeText);
   for (const checkId of checkIds(given)) {
-    const check = getCheck(store, given.Node, checkId);
+    const check = getCheck(scope, given.Node, checkId);
     if (check === undefined) return new Refusal(`Missing check '${checkId}' registration`);
     if (check.Status === "critical" && !followsSession(check, given))
       return new Refusal(`Check '${checkId}' is in critical state`);
   }
   const session: Session = { ...given, Behavior: behavior, CreateIndex: index, ModifyIndex: index };
-  sessions.put(store, index, session);
-  for (const check of checksFollowing(store, session))
-    if (check.Status !== "passing") setSessionCheck(store, index, { ...check, Status: "passing" });
+  sessions.put(scope, index, session);
+  for (const check of checksFollowing(scope, session))
+    if (check.Status !== "passing") setSessionCheck(scope, index, { ...check, Status: "passing" });
   return session;
 }
 
 /** Invalidates a session, if present. */
-export function sessionDestroy(store: Scope, index: number, id: string): void {
-  endAll(store, index, [id.toLowerCase()]);
+export function sessionDestroy(scope: Scope, index: number, id: string): void {
+  endAll(scope, index, [id.toLowerCase()]);
 }
 
 /** Invalidates every session of a removed node. */
-export function invalidateNodeSessions(store: Scope, index: number, node: string): void {
-  endAll(store, index, nodeSessions(store, node).sessions.map(sessions.spec.key));
+export function invalidateNodeSessions(scope: Scope, index: number, node: string): void {
+  endAll(scope, index, nodeSessions(scope, node).sessions.map(sessions.spec.key));
 }
 
 /** Invalidates every session that depends on a check that turned critical or was removed. */
 // oxlint-disable-next-line max-params -- a row of the catalog is named by node and id, as in catalog.ts
-export function invalidateCheckSessions(store: Scope, index: number, node: string, checkId: string): void {
-  endAll(store, index, sessionsOfCheck(store, node, checkId));
+export function invalidateCheckSessions(scope: Scope, index: number, node: string, checkId: string): void {
+  endAll(scope, index, sessionsOfCheck(scope, node, checkId));
 }
 
-function endAll(store: Scope, index: number, ids: readonly string[]): void {
+function endAll(scope: Scope, index: number, ids: readonly string[]): void {
   // A queue, not recursion: sessions and the checks that follow them can form a chain of any length.
   const queue = [...ids];
   for (const id of queue) {
-    const session = sessions.get(store, id);
+    const session = sessions.get(scope, id);
     if (session === undefined) continue;
-    end(store, index, session);
-    for (const dependent of failFollowers(store, index, session)) queue.push(dependent);
+    end(scope, index, session);
+    for (const dependent of failFollowers(scope, index, session)) queue.push(dependent);
   }
 }
 
 /** Fails the checks that follow the last session of a name. Returns the sessions that depend on them. */
-function failFollowers(store: Scope, index: number, { Node, Name }: Session): readonly string[] {
-  const checks = checksFollowing(store, { Node, Name }).filter(({ Status }) => Status !== "critical");
-  if (checks.length === 0 || nodeSessions(store, Node).sessions.some((other) => other.Name === Name))
+function failFollowers(scope: Scope, index: number, { Node, Name }: Session): readonly string[] {
+  const checks = checksFollowing(scope, { Node, Name }).filter(({ Status }) => Status !== "critical");
+  if (checks.length === 0 || nodeSessions(scope, Node).sessions.some((other) => other.Name === Name))
     return [];
-  for (const check of checks) setSessionCheck(store, index, { ...check, Status: "critical" });
-  return checks.flatMap(({ CheckID }) => sessionsOfCheck(store, Node, CheckID));
+  for (const check of checks) setSessionCheck(scope, index, { ...check, Status: "critical" });
+  return checks.flatMap(({ CheckID }) => sessionsOfCheck(scope, Node, CheckID));
 }
 
-function end(store: Scope, index: number, session: Session): void {
+function end(scope: Scope, index: number, session: Session): void {
   const id = session.ID.toLowerCase();
-  sessions.delete(store, index, id);
+  sessions.delete(scope, index, id);
 
   const delayNs = Math.min(session.LockDelay, lockDelayNsMax);
-  for (const { Key: key } of kvs.list(store, "bySession", id)) {
-    if (session.Behavior === "delete") asSessionEnd(store, () => kvDelete(store, index, key));
-    else kvRelease(store, index, key);
-    if (delayNs > 0) store.lockDelays.start(key, delayNs);
+  for (const { Key: key } of kvs.list(scope, "bySession", id)) {
+    if (session.Behavior === "delete") asSessionEnd(scope, () => kvDelete(scope, index, key));
+    else kvRelease(scope, index, key);
+    if (delayNs > 0) scope.lockDelays.start(key, delayNs);
   }
-  deleteSessionQueries(store, index, id);
+  deleteSessionQueries(scope, index, id);
 }

@@ -84,7 +84,7 @@ test("a table's reads match its rows, and wake exactly when their result changes
           expect(after).toEqual(identities(reader.model(pets.all(store))));
           const isSame =
             after.length === reader.before.length &&
-            after.every((one, place) => one === reader.before[place]);
+            after.every((one, position) => one === reader.before[position]);
           expect(reader.isWoken).toBe(!isSame);
         }
       }

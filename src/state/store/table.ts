@@ -289,9 +289,9 @@ export class Table<Row, Group extends string = never, Unique extends string = ne
       if (former.length + current.length === 0) continue;
       const entries = data.secondary[index.position] as OrderedMap<Row>;
       const suffix = index.isUnique ? "" : keySeparator + key;
-      const kept = current.length > 1 ? new Set(current) : undefined;
+      const retained = current.length > 1 ? new Set(current) : undefined;
       for (const value of former) {
-        if (kept?.has(value) ?? value === current[0]) continue;
+        if (retained?.has(value) ?? value === current[0]) continue;
         // Fails if a stored row was modified, or if a value depends on more than the row.
         assert(entries.delete(value + suffix), "a stored row has its index entries");
         scope.fire(topic(index.topic, value));

@@ -83,9 +83,9 @@ export class WatchRegistry {
 
   /** Calls `listener` whenever a snapshot has replaced the whole state, until disposed. */
   onReplaced(listener: Fire): Disposable {
-    const own = (): void => listener();
-    this.#onReplaced.add(own);
-    return { [Symbol.dispose]: () => void this.#onReplaced.delete(own) };
+    const wrapper = (): void => listener();
+    this.#onReplaced.add(wrapper);
+    return { [Symbol.dispose]: () => void this.#onReplaced.delete(wrapper) };
   }
 
   /** Like `watch`, but `fire` runs before any other watcher can reveal the commit. */

@@ -16,28 +16,28 @@ import type { Scope } from "../store/scope.ts";
 type Outcome = readonly TxnResult[] | Refusal;
 
 /** Runs one operation on a node. */
-export function txnNode(store: Scope, index: number, { Verb, Node }: Infer<typeof TxnNodeOp>): Outcome {
+export function txnNode(scope: Scope, index: number, { Verb, Node }: Infer<typeof TxnNodeOp>): Outcome {
   const name = quoteGo(Node.Node);
   switch (Verb) {
     case "get": {
-      const found = findNode(store, Node);
+      const found = findNode(scope, Node);
       if (found instanceof Refusal) return found;
       return found === undefined ? new Refusal(`node ${name} doesn't exist`) : [txnResult({ Node: found })];
     }
     case "cas":
-      if (casHolds(getNode(store, Node.Node), Node.ModifyIndex))
-        return afterCas(store, setNode(store, index, Node), () => storedNode(store, Node));
+      if (casHolds(getNode(scope, Node.Node), Node.ModifyIndex))
+        return afterCas(scope, setNode(scope, index, Node), () => storedNode(scope, Node));
       return new Refusal(`failed to set node ${name}, index is stale`);
     case "set":
-      return setNode(store, index, Node);
+      return setNode(scope, index, Node);
     case "delete-cas":
-      if (getNode(store, Node.Node)?.ModifyIndex !== Node.ModifyIndex) {
+      if (getNode(scope, Node.Node)?.ModifyIndex !== Node.ModifyIndex) {
         return new Refusal(`failed to delete node ${name}, index is stale`);
       }
-      deleteNode(store, index, Node.Node);
+      deleteNode(scope, index, Node.Node);
       return [];
     case "delete":
-      deleteNode(store, index, Node.Node);
+      deleteNode(scope, index, Node.Node);
       return [];
     default:
       return new Refusal(`unknown Node verb ${quoteGo(Verb)}`);
@@ -45,25 +45,25 @@ export function txnNode(store: Scope, index: number, { Verb, Node }: Infer<typeo
 }
 
 /** Runs one operation on a service. */
-export function txnService(store: Scope, index: number, op: Infer<typeof TxnServiceOp>): Outcome {
+export function txnService(scope: Scope, index: number, op: Infer<typeof TxnServiceOp>): Outcome {
   const { Verb, Node: node, Service } = op;
   const subject = `service ${quoteGo(Service.ID)} on node ${quoteGo(node)}`;
-  const found = getService(store, node, Service.ID);
+  const found = getService(scope, node, Service.ID);
   switch (Verb) {
     case "get":
       return found === undefined ? new Refusal(`${subject} doesn't exist`) : [txnResult({ Service: found })];
     case "cas":
-      if (casHolds(found, Service.ModifyIndex)) return setService(store, index, op);
+      if (casHolds(found, Service.ModifyIndex)) return setService(scope, index, op);
       return new Refusal(`failed to set ${subject}, index is stale`);
     case "set":
-      return setService(store, index, op);
+      return setService(scope, index, op);
     case "delete-cas":
       if (found?.ModifyIndex !== Service.ModifyIndex)
         return new Refusal(`failed to delete ${subject}, index is stale`);
-      deleteService(store, index, node, Service.ID);
+      deleteService(scope, index, node, Service.ID);
       return [];
     case "delete":
-      deleteService(store, index, node, Service.ID);
+      deleteService(scope, index, node, Service.ID);
       return [];
     default:
       return new Refusal(`unknown Service verb ${quoteGo(Verb)}`);
@@ -71,28 +71,28 @@ export function txnService(store: Scope, index: number, op: Infer<typeof TxnServ
 }
 
 /** Runs one operation on a check. */
-export function txnCheck(store: Scope, index: number, op: Infer<typeof TxnCheckOp>): Outcome {
+export function txnCheck(scope: Scope, index: number, op: Infer<typeof TxnCheckOp>): Outcome {
   const { Verb, Check } = op;
   const subject = `check ${quoteGo(Check.CheckID)} on node ${quoteGo(Check.Node)}`;
-  const unindexed = checkKeyProblem(store, Check);
+  const unindexed = checkKeyProblem(scope, Check);
   if (unindexed !== undefined) return new Refusal(unindexed);
-  const found = getCheck(store, Check.Node, Check.CheckID);
+  const found = getCheck(scope, Check.Node, Check.CheckID);
   switch (Verb) {
     case "get":
       return found === undefined ? new Refusal(`${subject} doesn't exist`) : [txnResult({ Check: found })];
     case "cas":
       if (casHolds(found, Check.ModifyIndex))
-        return afterCas(store, setCheck(store, index, op), () => storedCheck(store, Check));
+        return afterCas(scope, setCheck(scope, index, op), () => storedCheck(scope, Check));
       return new Refusal(`failed to set ${subject}, index is stale`);
     case "set":
-      return setCheck(store, index, op);
+      return setCheck(scope, index, op);
     case "delete-cas":
       if (found?.ModifyIndex !== Check.ModifyIndex)
         return new Refusal(`failed to delete ${subject}, index is stale`);
-      deleteCheck(store, index, Check.Node, Check.CheckID);
+      deleteCheck(scope, index, Check.Node, Check.CheckID);
       return [];
     case "delete":
-      deleteCheck(store, index, Check.Node, Check.CheckID);
+      deleteCheck(scope, index, Check.Node, Check.CheckID);
       return [];
     default:
       return new Refusal(`unknown Check verb ${quoteGo(Verb)}`);
@@ -103,8 +103,8 @@ export function txnCheck(store: Scope, index: number, op: Infer<typeof TxnCheckO
  * Drops the error of a write whose index matched, as Consul 1.16 does for nodes and checks: the transaction goes on
  * with the stored row. Our leaders add an operation that fails in this case (`src/server/exact-writes.ts`).
  */
-function afterCas(store: Scope, written: Outcome, stored: () => Outcome): Outcome {
-  return written instanceof Refusal && !hasLegacyRules(store) ? stored() : written;
+function afterCas(scope: Scope, written: Outcome, stored: () => Outcome): Outcome {
+  return written instanceof Refusal && !hasLegacyRules(scope) ? stored() : written;
 }
 
 /** 0 means that the row must not exist yet. */
@@ -113,35 +113,35 @@ function casHolds(existing: { readonly ModifyIndex: number } | undefined, expect
 }
 
 /** By id where one is given, by name otherwise. */
-function findNode(store: Scope, wanted: Node): Node | Refusal | undefined {
-  if (wanted.ID === "") return getNode(store, wanted.Node);
+function findNode(scope: Scope, wanted: Node): Node | Refusal | undefined {
+  if (wanted.ID === "") return getNode(scope, wanted.Node);
   const problem = uuidPartProblem(wanted.ID);
   if (problem !== undefined) return new Refusal(`node lookup by ID failed: ${problem}`);
-  return getNodeById(store, wanted.ID);
+  return getNodeById(scope, wanted.ID);
 }
 
-function setNode(store: Scope, index: number, node: Node): Outcome {
-  return ensureNode(store, index, node) ?? storedNode(store, node);
+function setNode(scope: Scope, index: number, node: Node): Outcome {
+  return ensureNode(scope, index, node) ?? storedNode(scope, node);
 }
 
-function storedNode(store: Scope, node: Node): Outcome {
-  const stored = findNode(store, node);
+function storedNode(scope: Scope, node: Node): Outcome {
+  const stored = findNode(scope, node);
   if (stored instanceof Refusal) return stored;
   return stored === undefined ? [] : [txnResult({ Node: stored })];
 }
 
-function setService(store: Scope, index: number, op: Infer<typeof TxnServiceOp>): Outcome {
-  const refusal = ensureService(store, index, op.Node, op.Service);
+function setService(scope: Scope, index: number, op: Infer<typeof TxnServiceOp>): Outcome {
+  const refusal = ensureService(scope, index, op.Node, op.Service);
   if (refusal !== undefined) return refusal;
-  const stored = getService(store, op.Node, op.Service.ID);
+  const stored = getService(scope, op.Node, op.Service.ID);
   return stored === undefined ? [] : [txnResult({ Service: stored })];
 }
 
-function setCheck(store: Scope, index: number, { Check }: Infer<typeof TxnCheckOp>): Outcome {
-  return ensureCheck(store, index, Check) ?? storedCheck(store, Check);
+function setCheck(scope: Scope, index: number, { Check }: Infer<typeof TxnCheckOp>): Outcome {
+  return ensureCheck(scope, index, Check) ?? storedCheck(scope, Check);
 }
 
-function storedCheck(store: Scope, check: HealthCheck): Outcome {
-  const stored = getCheck(store, check.Node, check.CheckID);
+function storedCheck(scope: Scope, check: HealthCheck): Outcome {
+  const stored = getCheck(scope, check.Node, check.CheckID);
   return stored === undefined ? [] : [txnResult({ Check: stored })];
 }

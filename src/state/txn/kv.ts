@@ -34,40 +34,40 @@ export function isKvWrite(verb: string): boolean {
 
 /** Runs one operation. Returns its results (none for deletions) or a refusal. */
 export function txnKv(
-  store: Scope,
+  scope: Scope,
   index: number,
   { Verb, DirEnt }: TxnKVOp,
 ): readonly TxnResult[] | Refusal {
-  if (Verb === "set") return withoutValue(kvSet(store, index, DirEnt));
+  if (Verb === "set") return withoutValue(kvSet(scope, index, DirEnt));
   const key = quoteGoBytes(DirEnt.Key);
   switch (Verb) {
     case "cas":
-      return orStale(kvSetCas(store, index, DirEnt), `failed to set key ${key}, index is stale`);
+      return orStale(kvSetCas(scope, index, DirEnt), `failed to set key ${key}, index is stale`);
     case "lock":
-      return orStale(kvLock(store, index, DirEnt), `failed to lock key ${key}, lock is already held`);
+      return orStale(kvLock(scope, index, DirEnt), `failed to lock key ${key}, lock is already held`);
     case "unlock":
       return orStale(
-        kvUnlock(store, index, DirEnt),
+        kvUnlock(scope, index, DirEnt),
         `failed to unlock key ${key}, lock isn't held, or is held by another session`,
       );
     case "delete":
-      kvDelete(store, index, DirEnt.Key);
+      kvDelete(scope, index, DirEnt.Key);
       return [];
     case "delete-tree":
-      kvDeleteTree(store, index, DirEnt.Key);
+      kvDeleteTree(scope, index, DirEnt.Key);
       return [];
     case "delete-cas":
-      if (kvDeleteCas(store, index, DirEnt)) return [];
+      if (kvDeleteCas(scope, index, DirEnt)) return [];
       return new Refusal(`failed to delete key ${key}, index is stale`);
     default:
-      return txnKvRead(store, { Verb, DirEnt });
+      return txnKvRead(scope, { Verb, DirEnt });
   }
 }
 
 /** Runs one read-only operation. */
-export function txnKvRead(store: Scope, { Verb, DirEnt }: TxnKVOp): readonly TxnResult[] | Refusal {
-  if (Verb === "get-tree") return kvList(store, DirEnt.Key).entries.map((KV) => txnResult({ KV }));
-  const { entry } = kvGet(store, DirEnt.Key);
+export function txnKvRead(scope: Scope, { Verb, DirEnt }: TxnKVOp): readonly TxnResult[] | Refusal {
+  if (Verb === "get-tree") return kvList(scope, DirEnt.Key).entries.map((KV) => txnResult({ KV }));
+  const { entry } = kvGet(scope, DirEnt.Key);
   const key = quoteGoBytes(DirEnt.Key);
   switch (Verb) {
     case "get":

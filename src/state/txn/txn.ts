@@ -18,29 +18,29 @@ import type { Scope } from "../store/scope.ts";
 type Outcome = readonly TxnResult[] | Refusal;
 
 /** Runs the operations at `index`, and rolls back if any is rejected. */
-export function txnApply(store: StateStore, index: number, ops: readonly TxnOp[]): TxnResponse {
-  return store.atomically(
-    () => applyAll(store, index, ops),
+export function txnApply(scope: StateStore, index: number, ops: readonly TxnOp[]): TxnResponse {
+  return scope.atomically(
+    () => applyAll(scope, index, ops),
     ({ Errors }) => Errors !== null,
   );
 }
 
-function applyAll(store: Scope, index: number, ops: readonly TxnOp[]): TxnResponse {
+function applyAll(scope: Scope, index: number, ops: readonly TxnOp[]): TxnResponse {
   const removals: (() => boolean)[] = [];
   for (const { Service: op } of ops) {
     if (op?.Verb.startsWith("delete") === true)
-      removals.push(watchRemoval(store.peer(op.Service.PeerName), op.Node, op.Service.ID));
+      removals.push(watchRemoval(scope.peer(op.Service.PeerName), op.Node, op.Service.ID));
   }
-  const ran = runAll(ops, (op) => applyOne(store, index, op));
+  const ran = runAll(ops, (op) => applyOne(scope, index, op));
   const isUncommitted = ran.Errors === null && removals.some((fails) => fails());
   return isUncommitted ? { Results: null, Errors: [{ OpIndex: 0, What: missingServiceText }] } : ran;
 }
 
 /** Runs operations that only read; any other is refused. */
-export function txnRead(store: Scope, ops: readonly TxnOp[]): TxnResponse {
+export function txnRead(scope: Scope, ops: readonly TxnOp[]): TxnResponse {
   return runAll(ops, (op) => {
     if (isTxnWrite(op)) return new Refusal("cannot insert in read-only transaction");
-    return op.KV === null ? applyOne(store, 0, op) : txnKvRead(store, op.KV);
+    return op.KV === null ? applyOne(scope, 0, op) : txnKvRead(scope, op.KV);
   });
 }
 
@@ -62,21 +62,21 @@ function runAll(ops: readonly TxnOp[], run: (op: TxnOp) => Outcome): TxnResponse
 }
 
 /** Dispatches on the first field that is set, in Consul's order. */
-function applyOne(store: Scope, index: number, op: TxnOp): Outcome {
-  if (op.KV !== null) return txnKv(store, index, op.KV);
+function applyOne(scope: Scope, index: number, op: TxnOp): Outcome {
+  if (op.KV !== null) return txnKv(scope, index, op.KV);
   const { Node, Service, Check } = op;
-  if (Node !== null) return txnNode(store.peer(Node.Node.PeerName), index, Node);
-  if (Service !== null) return txnService(store.peer(Service.Service.PeerName), index, Service);
-  if (Check !== null) return txnCheck(store.peer(Check.Check.PeerName), index, Check);
-  if (op.Session !== null) return endSession(store, index, op.Session);
+  if (Node !== null) return txnNode(scope.peer(Node.Node.PeerName), index, Node);
+  if (Service !== null) return txnService(scope.peer(Service.Service.PeerName), index, Service);
+  if (Check !== null) return txnCheck(scope.peer(Check.Check.PeerName), index, Check);
+  if (op.Session !== null) return endSession(scope, index, op.Session);
   return new Refusal("no operation specified");
 }
 
-function endSession(store: Scope, index: number, op: NonNullable<TxnOp["Session"]>): Outcome {
+function endSession(scope: Scope, index: number, op: NonNullable<TxnOp["Session"]>): Outcome {
   const failed = "failed to delete session:";
   if (op.Verb !== "delete") return new Refusal(`${failed} unknown Session verb ${quoteGo(op.Verb)}`);
-  if (sessionGet(store, op.Session.ID) === undefined)
+  if (sessionGet(scope, op.Session.ID) === undefined)
     return new Refusal(`${failed} failed deleting session: not found`);
-  sessionDestroy(store, index, op.Session.ID);
+  sessionDestroy(scope, index, op.Session.ID);
   return [];
 }

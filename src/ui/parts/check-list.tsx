@@ -1,7 +1,7 @@
 /** Health checks with their output, failing ones first. */
 import type { ComponentChildren, JSX } from "preact";
 import type { Check } from "../../client/catalog/rows.ts";
-import { splitHoldNote, type HoldNote } from "../../domain/hold-note.ts";
+import { splitHoldNotice, type HoldNotice } from "../../domain/hold-notice.ts";
 import { failureOfCheck } from "../model/health/faults.ts";
 import { compareChecks, healthOfCheck } from "../model/health/health.ts";
 import { splitLinks } from "../model/web-links.ts";
@@ -71,7 +71,7 @@ function CheckBox({
 }): JSX.Element {
   const words = useText(text);
   const { Name, CheckID, Type, Interval, Notes, LastTransition } = check;
-  const { note, rest: Output } = splitHoldNote(check.Output);
+  const { note, rest: Output } = splitHoldNotice(check.Output);
   const state = healthOfCheck(check);
   return (
     <details class={`check check-${state}`} open={state !== "passing"}>
@@ -107,7 +107,7 @@ function CheckBox({
 }
 
 /** Shows the hold of a flapping check. */
-export function HoldTag({ note }: { readonly note: HoldNote | undefined }): JSX.Element | null {
+export function HoldTag({ note }: { readonly note: HoldNotice | undefined }): JSX.Element | null {
   const words = useText(text);
   const { nowMs, language } = useUi();
   if (note === undefined) return null;

@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 import type { HealthHistory as History, Transition } from "../../client/catalog/health-history.ts";
 import type { Check } from "../../client/catalog/rows.ts";
-import { splitHoldNote } from "../../domain/hold-note.ts";
+import { splitHoldNotice } from "../../domain/hold-notice.ts";
 import { historyOf, type HistoryScope } from "../data/sources/health-history.ts";
 import type { HealthStatus } from "../model/health/health.ts";
 import { timelinesOf } from "../model/health/timeline.ts";
@@ -176,7 +176,7 @@ function Changes({
 }
 
 function Detail({ of: one, scope }: { readonly of: Transition; readonly scope: HistoryScope }): JSX.Element {
-  const { note, rest } = splitHoldNote(one.Output);
+  const { note, rest } = splitHoldNotice(one.Output);
   return (
     <div>
       <CheckName of={one} scope={scope} /> <HoldTag note={note} />

@@ -9,7 +9,7 @@ import { area, duration, flag, nothing, text, integerParameter } from "./operati
 import { consistency, datacenter } from "./parameters.ts";
 
 /** An access check: either a permission and a name, or a method and a path. */
-export const AclExplainQuestion = struct("ACLExplainQuestion", {
+export const AclExplainRequest = struct("ACLExplainQuestion", {
   Right: str,
   Name: str,
   Prefix: bool,
@@ -50,7 +50,7 @@ export const aclExplainApi = area(
         summary: "Explains up to 64 permission checks for one token.",
         permissions: [],
         query: about,
-        body: list(AclExplainQuestion),
+        body: list(AclExplainRequest),
         response: list(AclExplanation),
       },
     },

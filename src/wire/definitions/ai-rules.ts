@@ -10,8 +10,8 @@ const mcpTransports = ["streamable-http", "sse", "stdio"];
 /** Returns the first error, or `undefined`. A role needs no block, but may have only its own. */
 export function aiProblem(ai: ServiceAI | null): string | undefined {
   if (ai === null) return undefined;
-  const own = aiRoleBlocks.get(ai.Role);
-  const foreign = [...aiRoleBlocks.values()].find((block) => block !== own && ai[block] !== null);
+  const roleBlock = aiRoleBlocks.get(ai.Role);
+  const foreign = [...aiRoleBlocks.values()].find((block) => block !== roleBlock && ai[block] !== null);
   const problem =
     choiceProblem("Role", ai.Role, [...aiRoleBlocks.keys()]) ??
     (foreign && `${foreign} cannot be set for the role ${quoteGo(ai.Role)}`) ??

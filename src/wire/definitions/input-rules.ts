@@ -8,8 +8,8 @@ import type { NodeService, ServiceDefinition } from "./service.ts";
 
 /** Returns the first error, also in the sidecar. The message begins with the field's path. */
 export function inputProblem(service: NodeService | ServiceDefinition): string | undefined {
-  const own = portProblem(service) ?? aiProblem(service.AI);
-  if (own !== undefined) return own;
+  const problem = portProblem(service) ?? aiProblem(service.AI);
+  if (problem !== undefined) return problem;
   const inner = aiProblem(service.Connect?.SidecarService?.AI ?? null);
   return inner && `Connect.SidecarService.${inner}`;
 }

@@ -52,8 +52,8 @@ const noMeta: Readonly<Record<string, string>> = Object.freeze({});
 const equalWeights: Weights = { Passing: 1, Warning: 1 };
 
 type Own = keyof typeof addressingFields | keyof typeof traitFields;
-const own = Object.keys({ ...addressingFields, ...traitFields }) as Own[];
-const flatNames = own.map((name) => `Service${name}`);
+const serviceKeys = Object.keys({ ...addressingFields, ...traitFields }) as Own[];
+const flatNames = serviceKeys.map((name) => `Service${name}`);
 
 /** Fields contributed by the node. */
 interface Owner extends Pick<ServiceNode, "ID" | "Node" | "Address" | "Datacenter" | "TaggedAddresses"> {
@@ -87,7 +87,7 @@ export function toServiceNode({
     ModifyIndex: row.ModifyIndex,
   };
   const loose = made as Record<string, unknown>;
-  for (let i = 0; i < own.length; i += 1) loose[flatNames[i] as string] = row[own[i] as Own];
+  for (let i = 0; i < serviceKeys.length; i += 1) loose[flatNames[i] as string] = row[serviceKeys[i] as Own];
   made.ServiceMeta ??= noMeta;
   return made;
 }

@@ -28,8 +28,8 @@ export function isAnyAddress(address: string): boolean {
 /** Validates a catalog service. Returns all errors formatted as a Go multierror, or `undefined`. */
 export function serviceProblem(service: NodeService): string | undefined {
   const isUnreachable = service.Kind === "connect-proxy" && lacksPortAndSocket(service);
-  const own = isUnreachable ? [`Port or SocketPath must be set for a ${service.Kind}`] : [];
-  return formatMultiError([...own, ...localProblems(service)]);
+  const addressProblems = isUnreachable ? [`Port or SocketPath must be set for a ${service.Kind}`] : [];
+  return formatMultiError([...addressProblems, ...localProblems(service)]);
 }
 
 /** Like `serviceProblem`, but allows a proxy without a port: the agent can still assign one. */

@@ -11,7 +11,7 @@ export const nameBytesMax = 255;
 /** Limit on compression pointers per name, against loops. */
 const pointersMax = 64;
 /** Bits that distinguish a compression pointer from a label length. */
-export const pointerMark = 0xc0;
+export const pointerFlag = 0xc0;
 
 /** A name or string exceeds the limits of DNS. */
 export class DnsEncodeError extends ProconsulError {
@@ -35,7 +35,7 @@ export function decodeName(
     const size = bytes[at];
     if (size === undefined) throw new DecodeError("dns: a name goes beyond the message");
     if (size === 0) return { name: name === "" ? "." : name, end: end ?? at + 1 };
-    if ((size & pointerMark) === pointerMark) {
+    if ((size & pointerFlag) === pointerFlag) {
       const low = bytes[at + 1];
       if (low === undefined) throw new DecodeError("dns: a name goes beyond the message");
       pointers += 1;
@@ -67,9 +67,9 @@ function labelText(bytes: Uint8Array, start: number, size: number): string {
 /** Splits a name into labels, keeping escapes. The root has no labels. */
 export function splitName(name: string): readonly string[] {
   if (name === "." || name === "") return [];
-  const whole = name.endsWith(".") && !name.endsWith("\\.") ? name.slice(0, -1) : name;
-  if (!whole.includes("\\")) return whole.split(".");
-  return whole.match(/(?:\\\d{3}|\\.|[^.\\])+/gsu) ?? [];
+  const trimmed = name.endsWith(".") && !name.endsWith("\\.") ? name.slice(0, -1) : name;
+  if (!trimmed.includes("\\")) return trimmed.split(".");
+  return trimmed.match(/(?:\\\d{3}|\\.|[^.\\])+/gsu) ?? [];
 }
 
 /** Unescapes one label to bytes. Throws `DnsEncodeError` if it is empty or too long. */

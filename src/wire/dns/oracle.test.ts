@@ -72,22 +72,22 @@ function ipText(bytes: Uint8Array): string {
   return groups.join(":");
 }
 
-function toAnswer({ name: owner, ttl, data: own }: DnsRecord): Answer {
+function toAnswer({ name: owner, ttl, data: local }: DnsRecord): Answer {
   const common = { name: bare(owner), ttl, class: "IN" as const };
-  switch (own.kind) {
+  switch (local.kind) {
     case "A":
     case "AAAA":
-      return { ...common, type: own.kind, data: ipText(own.address) };
+      return { ...common, type: local.kind, data: ipText(local.address) };
     case "CNAME":
     case "NS":
     case "PTR":
-      return { ...common, type: own.kind, data: bare(own.target) };
+      return { ...common, type: local.kind, data: bare(local.target) };
     case "SRV": {
-      const { priority, weight, port, target } = own;
+      const { priority, weight, port, target } = local;
       return { ...common, type: "SRV", data: { priority, weight, port, target: bare(target) } };
     }
     case "SOA": {
-      const { serial, refresh, retry, expire, primary, mailbox, minTtl: minimum } = own;
+      const { serial, refresh, retry, expire, primary, mailbox, minTtl: minimum } = local;
       const times = { serial, refresh, retry, expire, minimum };
       return { ...common, type: "SOA", data: { mname: bare(primary), rname: bare(mailbox), ...times } };
     }
@@ -95,21 +95,21 @@ function toAnswer({ name: owner, ttl, data: own }: DnsRecord): Answer {
     case "other":
       throw new Error("not generated");
     default:
-      return unreachable(own);
+      return unreachable(local);
   }
 }
 
 const typeNames: Readonly<Record<number, "A" | "SRV" | "TXT">> = { 1: "A", 33: "SRV", 16: "TXT" };
 
-function toPacket(own: DnsMessage): Packet {
+function toPacket(local: DnsMessage): Packet {
   const opt: Answer[] =
-    own.edns === undefined
+    local.edns === undefined
       ? []
       : [
           {
             name: ".",
             type: "OPT",
-            udpPayloadSize: own.edns.udpBytes,
+            udpPayloadSize: local.edns.udpBytes,
             extendedRcode: 0,
             ednsVersion: 0,
             flags: 0,
@@ -118,23 +118,23 @@ function toPacket(own: DnsMessage): Packet {
           },
         ];
   return {
-    id: own.id,
+    id: local.id,
     type: "response",
     flags:
-      (own.authoritative ? 0x400 : 0) |
-      (own.truncated ? 0x200 : 0) |
-      (own.recursionDesired ? 0x100 : 0) |
-      (own.recursionAvailable ? 0x80 : 0) |
-      (own.checkingDisabled ? 0x10 : 0) |
-      own.rcode,
-    questions: own.questions.map(({ name: asked, type }) => ({
+      (local.authoritative ? 0x400 : 0) |
+      (local.truncated ? 0x200 : 0) |
+      (local.recursionDesired ? 0x100 : 0) |
+      (local.recursionAvailable ? 0x80 : 0) |
+      (local.checkingDisabled ? 0x10 : 0) |
+      local.rcode,
+    questions: local.questions.map(({ name: asked, type }) => ({
       name: bare(asked),
       type: typeNames[type] ?? "A",
       class: "IN",
     })),
-    answers: own.answers.map(toAnswer),
-    authorities: own.authority.map(toAnswer),
-    additionals: [...own.additional.map(toAnswer), ...opt],
+    answers: local.answers.map(toAnswer),
+    authorities: local.authority.map(toAnswer),
+    additionals: [...local.additional.map(toAnswer), ...opt],
   };
 }
 
@@ -169,9 +169,9 @@ function normalize(packet: Packet | DecodedPacket): unknown {
 describe("dns-packet", () => {
   test("decodes our messages, compressed or not", () => {
     fc.assert(
-      fc.property(message, fc.boolean(), (own, compress) => {
-        const read = decode(Buffer.from(encodeMessage(own, { compress })));
-        expect(normalize(read)).toEqual(normalize(toPacket(own)));
+      fc.property(message, fc.boolean(), (local, compress) => {
+        const read = decode(Buffer.from(encodeMessage(local, { compress })));
+        expect(normalize(read)).toEqual(normalize(toPacket(local)));
       }),
       { numRuns: 75 },
     );
@@ -179,8 +179,8 @@ describe("dns-packet", () => {
 
   test("encodes messages that we decode", () => {
     fc.assert(
-      fc.property(message, (own) => {
-        expect(decodeMessage(encode(toPacket(own)))).toEqual(own);
+      fc.property(message, (local) => {
+        expect(decodeMessage(encode(toPacket(local)))).toEqual(local);
       }),
       { numRuns: 75 },
     );
@@ -189,10 +189,10 @@ describe("dns-packet", () => {
   test("decodes our TXT records, including multi-string ones", () => {
     fc.assert(
       fc.property(fc.string({ unit: "grapheme", maxLength: 400 }), (text) => {
-        const own: DnsRecord = { name: "n.node.consul.", ttl: 0, data: { kind: "TXT", text } };
+        const local: DnsRecord = { name: "n.node.consul.", ttl: 0, data: { kind: "TXT", text } };
         const base = fc.sample(message, { numRuns: 1, seed: 1 })[0];
         if (base === undefined) return;
-        const bytes = encodeMessage({ ...base, answers: [own] }, { compress: true });
+        const bytes = encodeMessage({ ...base, answers: [local] }, { compress: true });
         const [answer] = decode(Buffer.from(bytes)).answers ?? [];
         const strings = answer?.type === "TXT" ? [answer.data].flat() : [];
         expect(Buffer.concat(strings.map((one) => Buffer.from(one))).toString()).toBe(text);

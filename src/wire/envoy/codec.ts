@@ -47,11 +47,11 @@ export class EnvoyCodec {
     try {
       return bytesOf(value, name, this.#described.usual);
     } catch {
-      return this.#encodeUnusual(value, name);
+      return this.#encodeWellKnown(value, name);
     }
   }
 
-  #encodeUnusual(value: JsonValue, name: string): Uint8Array {
+  #encodeWellKnown(value: JsonValue, name: string): Uint8Array {
     const registry = this.#described.all;
     try {
       return bytesOf(value, name, registry);

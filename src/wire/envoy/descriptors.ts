@@ -9,7 +9,7 @@ import { ProtoMessage } from "../protobuf/message.ts";
 const fields = { file: 1, name: 1, package: 2, dependency: 3, message: 4 } as const;
 
 /** Messages sent to proxies that use no custom config or extensions. */
-const usual: readonly string[] = [
+const baseFileNames: readonly string[] = [
   "envoy.config.cluster.v3.Cluster",
   "envoy.config.endpoint.v3.ClusterLoadAssignment",
   "envoy.config.listener.v3.Listener",
@@ -40,8 +40,8 @@ const usual: readonly string[] = [
 const readAll = (schema: Uint8Array): FileRegistry =>
   createFileRegistry(fromBinary(FileDescriptorSetSchema, schema));
 
-/** Reduces a `FileDescriptorSet` to the files that the `usual` messages need, keeping their order. */
-function usualFiles(schema: Uint8Array): Uint8Array {
+/** Reduces a `FileDescriptorSet` to the files that the `baseFileNames` messages need, keeping their order. */
+function baseFiles(schema: Uint8Array): Uint8Array {
   const files = new Map<string, { readonly bytes: Uint8Array; readonly text: ProtoMessage }>();
   for (const field of decodeProto(schema)) {
     if (field.kind !== "bytes") continue;
@@ -56,9 +56,9 @@ function usualFiles(schema: Uint8Array): Uint8Array {
   };
   for (const [file, { text }] of files) {
     const start = `${text.text(fields.package)}.`;
-    if (!usual.some((name) => name.startsWith(start))) continue;
+    if (!baseFileNames.some((name) => name.startsWith(start))) continue;
     const names = text.messages(fields.message).map((message) => start + message.text(fields.name));
-    if (names.some((name) => usual.includes(name))) want(file);
+    if (names.some((name) => baseFileNames.includes(name))) want(file);
   }
   const writer = new ProtoWriter();
   for (const [file, { bytes }] of files) if (wanted.has(file)) writer.chunk(fields.file, bytes);
@@ -68,7 +68,7 @@ function usualFiles(schema: Uint8Array): Uint8Array {
 /** Loads the common descriptors first, which takes half as long, and the full set only on demand. */
 export class EnvoyDescriptors {
   readonly #schema: Uint8Array;
-  #usual: FileRegistry | undefined;
+  #baseFileNames: FileRegistry | undefined;
   #all: FileRegistry | undefined;
 
   /** Takes an encoded `FileDescriptorSet` in dependency order. */
@@ -82,6 +82,6 @@ export class EnvoyDescriptors {
 
   /** The common descriptors, or the full set if already loaded. */
   get usual(): FileRegistry {
-    return this.#all ?? (this.#usual ??= readAll(usualFiles(this.#schema)));
+    return this.#all ?? (this.#baseFileNames ??= readAll(baseFiles(this.#schema)));
   }
 }

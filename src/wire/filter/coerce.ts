@@ -5,7 +5,7 @@ export type Coerced = { readonly value: string | number | boolean } | { readonly
 
 const trueTexts = ["1", "t", "T", "true", "TRUE", "True"];
 const falseTexts = ["0", "f", "F", "false", "FALSE", "False"];
-const whole =
+const integral =
   /^([+-]?)(0[xX](?:_?[0-9a-fA-F])+|0[bB](?:_?[01])+|0[oO](?:_?[0-7])+|0(?:_?[0-7])*|[1-9](?:_?[0-9])*)$/;
 const decimal = /^[+-]?(?:[0-9]+(?:\.[0-9]*)?|\.[0-9]+)(?:[eE][+-]?[0-9]+)?$/;
 
@@ -25,7 +25,7 @@ export function coerce(text: string, kind: "text" | "bool" | "int" | "uint" | "f
 /** Beyond 53 bits the value is rounded, which no field's value can equal. */
 function coerceInteger(text: string, unsigned: boolean): Coerced {
   const name = unsigned ? "ParseUint" : "ParseInt";
-  const found = whole.exec(text);
+  const found = integral.exec(text);
   if (found === null || (unsigned && found[1] !== "")) return refused(name, text, "invalid syntax");
   const digits = (found[2] ?? "").replaceAll("_", "");
   const magnitude = BigInt(/^0[0-7]/.test(digits) ? `0o${digits.slice(1)}` : digits);

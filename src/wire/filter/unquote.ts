@@ -29,7 +29,7 @@ export function unquoteDouble(body: string): string | undefined {
     escape.lastIndex = at;
     const found = escape.exec(body);
     if (found === null) return undefined;
-    const [whole, hex, short, long, octal, letter] = found;
+    const [matched, hex, short, long, octal, letter] = found;
     if (letter !== undefined) bytes.push(simple[letter] ?? 0);
     else if (hex !== undefined || octal !== undefined) {
       const byte = hex === undefined ? Number.parseInt(octal ?? "", 8) : Number.parseInt(hex, 16);
@@ -39,7 +39,7 @@ export function unquoteDouble(body: string): string | undefined {
       const code = Number.parseInt(short ?? long ?? "", 16);
       if (code > 0x10ffff || (code >= 0xd800 && code < 0xe000)) return undefined;
       bytes.push(...utf8.encode(String.fromCodePoint(code)));
-    } else bytes.push(...utf8.encode(whole));
+    } else bytes.push(...utf8.encode(matched));
   }
   return lenient.decode(Uint8Array.from(bytes));
 }

@@ -82,15 +82,15 @@ const samples: readonly GossipMessage[] = [
 
 /** Feeds the input at once and byte by byte, and expects the same result. */
 function assembled(security: GossipSecurity, bytes: Uint8Array, from: StreamSide): StreamProgress {
-  const whole = new StreamAssembler(security, from).feed(bytes);
+  const full = new StreamAssembler(security, from).feed(bytes);
   const slow = new StreamAssembler(security, from);
   let answer: StreamProgress = { kind: "needMore" };
   for (const byte of bytes) {
     answer = slow.feed(Uint8Array.of(byte));
     if (answer.kind !== "needMore") break;
   }
-  expect(answer).toEqual(whole);
-  return whole;
+  expect(answer).toEqual(full);
+  return full;
 }
 
 describe("memberlist test vectors", () => {
@@ -211,9 +211,9 @@ describe("label test vectors", () => {
   test("an encrypted packet", () => {
     const codec = new PacketCodec(() => secured(packet?.key ?? "", { label: packet?.label ?? "" }));
     expect(codec.decode(bytesOf(packet?.hex))).toMatchObject({ messages: [{ kind: "ping" }], drops: [] });
-    const own = codec.encode([bytesOf(packet?.plain)], { crc: false });
-    expect(own.length).toBe(bytesOf(packet?.hex).length);
-    expect(codec.decode(own)).toMatchObject({ messages: [{ kind: "ping" }], drops: [] });
+    const local = codec.encode([bytesOf(packet?.plain)], { crc: false });
+    expect(local.length).toBe(bytesOf(packet?.hex).length);
+    expect(codec.decode(local)).toMatchObject({ messages: [{ kind: "ping" }], drops: [] });
   });
 
   test("an encrypted stream", () => {
@@ -302,8 +302,8 @@ describe("packets", () => {
         secured("00".repeat(32)),
         secured("00".repeat(24), { label: "x" }),
       ]) {
-        const own = new PacketCodec(() => security);
-        expect(own.decode(own.encode([encodeMessage(message)], { crc }))).toEqual({
+        const local = new PacketCodec(() => security);
+        expect(local.decode(local.encode([encodeMessage(message)], { crc }))).toEqual({
           messages: [message],
           drops: [],
         });
@@ -330,10 +330,10 @@ describe("packets", () => {
   });
 
   test("an encrypted packet is dropped without keys, and a plaintext packet with keys", () => {
-    const own = new PacketCodec(() => secured("00".repeat(16)));
-    const sealed = own.encode(samples.map(encodeMessage), { crc: true });
+    const local = new PacketCodec(() => secured("00".repeat(16)));
+    const sealed = local.encode(samples.map(encodeMessage), { crc: true });
     expect(codec.decode(sealed).messages).toEqual([]);
-    expect(own.decode(codec.encode(samples.map(encodeMessage), { crc: true }))).toMatchObject({
+    expect(local.decode(codec.encode(samples.map(encodeMessage), { crc: true }))).toMatchObject({
       messages: [],
       drops: [{ reason: "decrypt" }],
     });
@@ -387,10 +387,12 @@ describe("streams", () => {
   test.each(messages)("a $kind round-trips with any chunking and wrapping", (message) => {
     for (const compression of [true, false]) {
       for (const security of [plainSecurity, secured("11".repeat(32), { label: "pool" })]) {
-        const own = { ...security, compression };
-        const bytes = encodeStream(own, message, "dialler");
-        expect(assembled(own, bytes, "dialler")).toEqual({ kind: "message", message });
-        expect(new StreamAssembler(own, "dialler").feed(bytes.subarray(0, -1))).toEqual({ kind: "needMore" });
+        const local = { ...security, compression };
+        const bytes = encodeStream(local, message, "dialler");
+        expect(assembled(local, bytes, "dialler")).toEqual({ kind: "message", message });
+        expect(new StreamAssembler(local, "dialler").feed(bytes.subarray(0, -1))).toEqual({
+          kind: "needMore",
+        });
       }
     }
   });

@@ -51,11 +51,11 @@ export class LzwEncoder {
   #compress(input: Uint8Array): void {
     const keys = this.#keys;
     const codes = this.#codes;
-    let mark = this.#generation << generationShift;
+    let generationTag = this.#generation << generationShift;
     let saved = input[0] as number;
     for (let at = 1; at < input.length; at += 1) {
       const byte = input[at] as number;
-      const key = mark | (saved << 8) | byte;
+      const key = generationTag | (saved << 8) | byte;
       let slot = (Math.imul(key, 0x9e37_79b1) >>> 18) & (slotCount - 1);
       // Terminates: the table is at most a quarter full.
       while (keys[slot] !== key && (keys[slot] as number) >>> generationShift === this.#generation) {
@@ -69,7 +69,7 @@ export class LzwEncoder {
       if (this.#advance()) {
         keys[slot] = key;
         codes[slot] = this.#highest;
-      } else mark = this.#generation << generationShift;
+      } else generationTag = this.#generation << generationShift;
       saved = byte;
     }
     this.#write(saved);

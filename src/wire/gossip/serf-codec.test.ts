@@ -139,8 +139,8 @@ describe("captured push/pull exchanges", () => {
     ({ initiator_header: header }) => header !== undefined,
   );
   test.each([...exchanges])("$name", (exchange) => {
-    const whole = unhex(exchange.initiator_decompressed_hex ?? "");
-    const state = whole.subarray(whole.length - (exchange.initiator_header?.UserStateLen ?? 0));
+    const full = unhex(exchange.initiator_decompressed_hex ?? "");
+    const state = full.subarray(full.length - (exchange.initiator_header?.UserStateLen ?? 0));
     const message = serfCodec.decode(state);
     if (message.kind !== "pushPull") throw new Error(message.kind);
     const { EventLTime, LTime, LeftMembers, QueryLTime, StatusLTimes, Events } = message.body;

@@ -76,10 +76,10 @@ export class AuthorityRewriter {
       this.#held.push(piece);
       this.#heldCount += piece.length;
       if (piece.length < wanted) break;
-      const whole = joinBytes(this.#held);
+      const joined = joinBytes(this.#held);
       [this.#held, this.#heldCount] = [[], 0];
       output.push(
-        ...(this.#frame === undefined ? this.#startFrame(whole) : this.#endFrame(this.#frame, whole)),
+        ...(this.#frame === undefined ? this.#startFrame(joined) : this.#endFrame(this.#frame, joined)),
       );
     }
     return output;

@@ -65,10 +65,10 @@ export class GrpcFrames {
     this.#byteCount += bytes.length;
     const messages: Uint8Array[] = [];
     for (let wanted = this.#wanted(); this.#byteCount >= wanted; wanted = this.#wanted()) {
-      const whole = this.#joined();
-      messages.push(whole.subarray(prefixBytes, wanted));
-      this.#parts = whole.length === wanted ? [] : [whole.subarray(wanted)];
-      this.#byteCount = whole.length - wanted;
+      const joined = this.#joined();
+      messages.push(joined.subarray(prefixBytes, wanted));
+      this.#parts = joined.length === wanted ? [] : [joined.subarray(wanted)];
+      this.#byteCount = joined.length - wanted;
     }
     return messages;
   }
@@ -88,14 +88,14 @@ export class GrpcFrames {
   #joined(): Uint8Array {
     const [only] = this.#parts;
     if (only !== undefined && this.#parts.length === 1) return only;
-    const whole = new Uint8Array(this.#byteCount);
+    const joined = new Uint8Array(this.#byteCount);
     let at = 0;
     for (const part of this.#parts) {
-      whole.set(part, at);
+      joined.set(part, at);
       at += part.length;
     }
-    this.#parts = [whole];
-    return whole;
+    this.#parts = [joined];
+    return joined;
   }
 }
 

@@ -51,13 +51,13 @@ export function withMeta<T extends object>(codec: Codec<T>, reply: T, find: Find
   return mergeMetadata(meta, { codec, value: reply }, find);
 }
 
-function encodeMetadata(names: Names, value: object, isWhole: boolean): Metadata {
+function encodeMetadata(names: Names, value: object, includesEmpty: boolean): Metadata {
   const members = value as Readonly<Record<string, unknown>>;
   const found = names.flatMap(([member, kind, name]) => {
     const given = members[member];
     if (given === undefined) return [];
     const isEmpty = given === "" || given === 0 || given === false;
-    return isEmpty && !isWhole ? [] : [[name, textOf(kind, given)] as const];
+    return isEmpty && !includesEmpty ? [] : [[name, textOf(kind, given)] as const];
   });
   return Object.fromEntries(found);
 }

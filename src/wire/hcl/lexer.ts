@@ -63,8 +63,8 @@ export class HclLexer {
     if (word !== undefined) return { kind: "IDENT", at, text: word, value: word };
     const float = this.#match(floating);
     if (float !== undefined) return this.#number(at, float, "FLOAT");
-    const whole = this.#match(integer);
-    if (whole !== undefined) return this.#number(at, whole, "NUMBER");
+    const integral = this.#match(integer);
+    if (integral !== undefined) return this.#number(at, integral, "NUMBER");
     const kind = Object.hasOwn(punctuation, char) ? punctuation[char] : undefined;
     if (char === "\0") this.fail(at, "unexpected null character (0x00)");
     if (kind === undefined) {

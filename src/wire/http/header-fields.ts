@@ -57,9 +57,9 @@ export class HeaderFields {
   get(name: string): string | undefined {
     const value = this.#values.get(name);
     if (value === undefined) return undefined;
-    let own = this.#taken.get(name);
-    if (own === undefined) this.#taken.set(name, (own = detachString(value)));
-    return own;
+    let taken = this.#taken.get(name);
+    if (taken === undefined) this.#taken.set(name, (taken = detachString(value)));
+    return taken;
   }
 }
 

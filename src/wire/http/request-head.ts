@@ -22,8 +22,8 @@ const absoluteForm = /^https?:\/\/[^/?#]*/i;
 /** Longer header blocks are not cached, since a connection may idle for hours. */
 const cachedTextMax = 4096;
 /** A request line that needs no further check or escaping. */
-const usualLine = /^(?:GET|PUT) \/[!-~]* HTTP\/1\.1\r\n/;
-const usualLineEnd = " HTTP/1.1";
+const commonLine = /^(?:GET|PUT) \/[!-~]* HTTP\/1\.1\r\n/;
+const commonLineEnd = " HTTP/1.1";
 
 interface ParsedFields {
   readonly text: string;
@@ -38,8 +38,8 @@ export class RequestHeadParser {
   /** `text`: the bytes before the empty line, in Latin-1, without their last CR LF. Throws `HttpSyntaxError`. */
   parse(text: string): RequestHead {
     const lineEnd = text.indexOf("\r\n");
-    const { method, target, minor } = usualLine.test(text)
-      ? splitUsualLine(text, lineEnd)
+    const { method, target, minor } = commonLine.test(text)
+      ? splitCommonLine(text, lineEnd)
       : parseLine(lineEnd < 0 ? text : text.slice(0, lineEnd));
     const fields = this.#fieldsOf(lineEnd < 0 ? "" : text.slice(lineEnd + 2));
     if (minor === 1 && !fields.has("host")) throw new HttpSyntaxError(400, "missing required Host header");
@@ -65,9 +65,9 @@ export class RequestHeadParser {
 type RequestLine = Omit<RequestHead, "fields">;
 
 /** Returns the method as a constant, which later comparisons and lookups match by identity. */
-function splitUsualLine(text: string, lineEnd: number): RequestLine {
+function splitCommonLine(text: string, lineEnd: number): RequestLine {
   const method = text[0] === "G" ? "GET" : "PUT";
-  return { method, target: text.slice(method.length + 1, lineEnd - usualLineEnd.length), minor: 1 };
+  return { method, target: text.slice(method.length + 1, lineEnd - commonLineEnd.length), minor: 1 };
 }
 
 function parseLine(line: string): RequestLine {

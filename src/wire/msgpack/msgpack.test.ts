@@ -91,7 +91,7 @@ test("arbitrary bytes yield a value or a DecodeError, when skipped or decoded", 
 });
 
 test("a truncated or corrupted request yields a value or a DecodeError", () => {
-  const whole = encodeMsgpack(
+  const full = encodeMsgpack(
     RegisterRequest,
     RegisterRequest.make({
       Node: "a",
@@ -100,10 +100,10 @@ test("a truncated or corrupted request yields a value or a DecodeError", () => {
       TaggedAddresses: { lan: "x" },
     }),
   );
-  for (let at = 0; at < whole.length; at += 1) {
-    expect(() => decodeMsgpack(RegisterRequest, whole.subarray(0, at))).toThrow(DecodeError);
+  for (let at = 0; at < full.length; at += 1) {
+    expect(() => decodeMsgpack(RegisterRequest, full.subarray(0, at))).toThrow(DecodeError);
     for (const flip of [0x01, 0x40, 0x80, 0xff]) {
-      const damaged = whole.slice();
+      const damaged = full.slice();
       damaged[at] = (damaged[at] ?? 0) ^ flip;
       try {
         decodeMsgpack(RegisterRequest, damaged);

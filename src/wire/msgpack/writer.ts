@@ -48,7 +48,7 @@ export interface AddedField {
 }
 
 export class MsgpackWriter {
-  /** The first added field of the highest feature level that was written; see `noteAddition`. */
+  /** The first added field of the highest feature level that was written; see `recordAddition`. */
   addedField: AddedField | undefined;
   /** Structs omit their zero fields. Only for readers that decode into a new struct of a known type. */
   isSparse = false;
@@ -66,7 +66,7 @@ export class MsgpackWriter {
   }
 
   /** Records that the output has a field or value that older servers lack. */
-  noteAddition(field: AddedField | undefined): void {
+  recordAddition(field: AddedField | undefined): void {
     if (this.addedField === undefined || (field?.level ?? 0) > (this.addedField.level ?? 0))
       this.addedField = field;
   }

@@ -38,8 +38,8 @@ const instance = CheckServiceNode.make({
 });
 
 test("an exported instance round-trips", () => {
-  const whole = { Nodes: [instance] };
-  expect(exportedServiceMessage.decode(exportedServiceMessage.encode(whole))).toEqual(whole);
+  const full = { Nodes: [instance] };
+  expect(exportedServiceMessage.decode(exportedServiceMessage.encode(full))).toEqual(full);
   expect(exportedServiceMessage.decode(new Uint8Array())).toEqual({ Nodes: null });
 });
 

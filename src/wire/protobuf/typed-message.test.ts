@@ -24,7 +24,7 @@ const Outer = protoMessage({
   list: [8, protoList(Inner)],
 });
 
-const whole = Outer.make({
+const full = Outer.make({
   text: "é",
   flag: true,
   small: -5,
@@ -36,14 +36,14 @@ const whole = Outer.make({
 });
 
 test("a message round-trips through binary and JSON", () => {
-  expect(Outer.decode(Outer.encode(whole))).toEqual(whole);
-  const json = Outer.toJson(whole);
+  expect(Outer.decode(Outer.encode(full))).toEqual(full);
+  const json = Outer.toJson(full);
   expect(json).toMatchObject({
     big: "18446744073709551615",
     at: "1969-12-31T23:59:59.5Z",
     list: [{ name: "" }, { name: "y" }],
   });
-  expect(Outer.fromJson(json, "")).toEqual(whole);
+  expect(Outer.fromJson(json, "")).toEqual(full);
 });
 
 test("absent fields are zero, and unknown fields are ignored", () => {

@@ -12,7 +12,7 @@ import { PermissionDeniedError, RpcError } from "./method.ts";
 /** Clients match on these messages. */
 export const noPathToDatacenter = "No path to datacenter";
 export const noServersText = "No known Consul servers";
-export const tryElsewhereText = "rate limit exceeded, try again later or against a different server";
+export const tryOtherServerText = "rate limit exceeded, try again later or against a different server";
 export const tryLaterText =
   "rate limit exceeded for operation that can only be performed by the leader, try again later";
 export const rateExceededText = "RPC rate limit exceeded";
@@ -76,8 +76,8 @@ export class NoServersError extends ProconsulError {
 
 /** Wraps a peer's error message with this hop's prefix. */
 export function relayedError(text: string): ProconsulError {
-  const whole = makingCallPrefix + text;
-  return isDenial(text) ? PermissionDeniedError.relayed(whole) : new RpcError(whole);
+  const prefixed = makingCallPrefix + text;
+  return isDenial(text) ? PermissionDeniedError.relayed(prefixed) : new RpcError(prefixed);
 }
 
 /** Tests whether an error message is an ACL denial. */
@@ -90,7 +90,7 @@ const retryableTexts = [
   noLeaderText,
   transferInProgressText,
   resubmitText,
-  tryElsewhereText,
+  tryOtherServerText,
   leaderNotTrackedText,
   notReadyText,
 ];

@@ -75,7 +75,7 @@ export type Infer<C> = C extends Codec<infer T> ? T : never;
 export function encodeMsgpack<T>(codec: Codec<T>, value: T, outer?: MsgpackWriter): Uint8Array {
   const writer = new MsgpackWriter();
   codec.encode(writer, value);
-  outer?.noteAddition(writer.addedField);
+  outer?.recordAddition(writer.addedField);
   return writer.take();
 }
 

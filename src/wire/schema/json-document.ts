@@ -7,7 +7,7 @@ import { DecodeError } from "../../lib/errors.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { renderPosition } from "../../lib/text/text-position.ts";
 import type { JsonValue } from "./codec.ts";
-import { scanWholeJson, type JsonMember } from "./json-scanner.ts";
+import { scanJsonDocument, type JsonMember } from "./json-scanner.ts";
 import { parseJsonText } from "./parse-json.ts";
 
 export interface JsonDocumentOptions {
@@ -24,7 +24,7 @@ export function parseJsonDocument(text: string): JsonValue {
 /** Returns `text` as strict JSON. Throws `DecodeError` for a syntax error, or a key with two different values. */
 export function checkJsonDocument(text: string, options: JsonDocumentOptions = {}): string {
   const commas: number[] = [];
-  const { problem, end } = scanWholeJson(text, {
+  const { problem, end } = scanJsonDocument(text, {
     ...(options.allowTrailingCommas === true ? { onTrailingComma: (at) => void commas.push(at) } : {}),
     onRepeatedKey: (earlier: JsonMember, later: JsonMember) => {
       if (earlier.text === later.text) return;

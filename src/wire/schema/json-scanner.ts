@@ -62,7 +62,7 @@ export function scanJson(text: string, options: JsonScanOptions = {}): JsonScan 
 }
 
 /** Scans a text that must be exactly one value. O(n). */
-export function scanWholeJson(text: string, options: JsonScanOptions = {}): JsonScan {
+export function scanJsonDocument(text: string, options: JsonScanOptions = {}): JsonScan {
   const scan = scanJson(text, options);
   const rest = scan.problem === undefined ? /[^ \t\r\n]/u.exec(text.slice(scan.end)) : null;
   if (rest === null) return scan;

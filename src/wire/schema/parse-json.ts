@@ -9,7 +9,7 @@ import { DecodeError, messageOf } from "../../lib/errors.ts";
 import { detachString } from "../../lib/text/detach-string.ts";
 import { renderPosition } from "../../lib/text/text-position.ts";
 import type { JsonValue } from "./codec.ts";
-import { scanJson, scanWholeJson } from "./json-scanner.ts";
+import { scanJson, scanJsonDocument } from "./json-scanner.ts";
 
 /** Parses exactly one value. Integers beyond 53 bits stay exact. Throws `DecodeError`. */
 export function parseJsonText(text: string): JsonValue {
@@ -39,17 +39,17 @@ export function parseFirstJson(text: string): JsonValue {
 
 /** Returns Go's message for the first syntax error, or `undefined` if `text` is one JSON value. O(n). */
 export function jsonProblem(text: string): string | undefined {
-  return scanWholeJson(text).problem;
+  return scanJsonDocument(text).problem;
 }
 
 function parsed(text: string): JsonValue {
   if (!hasLongNumber(text)) return JSON.parse(text) as JsonValue;
-  const own = (_: string, value: unknown): unknown =>
+  const revive = (_: string, value: unknown): unknown =>
     typeof value === "string" ? detachString(value) : value;
   // The last duplicate key wins, as in Go and `JSON.parse`.
   const onDuplicateKey = ({ newValue }: { readonly newValue: unknown }): unknown => newValue;
   try {
-    return parseExactly(text, own, { parseNumber: exactNumber, onDuplicateKey }) as JsonValue;
+    return parseExactly(text, revive, { parseNumber: exactNumber, onDuplicateKey }) as JsonValue;
   } catch (error) {
     // The library overflows the stack on thousands of levels. Such input is rejected later; a stored file loads with
     // rounded numbers.

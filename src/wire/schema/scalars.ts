@@ -89,8 +89,9 @@ function integer(goType: string, range: Range): Codec<number> {
       return value;
     },
     fromJson: (value, path) => {
-      const isWhole = typeof value === "bigint" || (typeof value === "number" && Number.isSafeInteger(value));
-      if (!isWhole || value < range.min || value > range.max) throw jsonMismatch(value, path, goType);
+      const isInteger =
+        typeof value === "bigint" || (typeof value === "number" && Number.isSafeInteger(value));
+      if (!isInteger || value < range.min || value > range.max) throw jsonMismatch(value, path, goType);
       return Number(value);
     },
   };
@@ -153,8 +154,8 @@ export const u64: Codec<bigint> = {
   },
   json: (value) => (value === 0n ? "0" : String(value)),
   fromJson: (value, path) => {
-    const whole = typeof value === "bigint" || (typeof value === "number" && Number.isSafeInteger(value));
-    if (!whole || value < 0 || value > uint64Max) throw jsonMismatch(value, path, "uint64");
+    const integral = typeof value === "bigint" || (typeof value === "number" && Number.isSafeInteger(value));
+    if (!integral || value < 0 || value > uint64Max) throw jsonMismatch(value, path, "uint64");
     return BigInt(value);
   },
 };

@@ -167,8 +167,8 @@ function keepWide(reader: MsgpackReader, { key, codec }: Member, value: Loose): 
   if (codec.form?.kind !== "float") keepExact(value, key, reader.lastWideInt);
 }
 
-/** Converts the members of a JSON object. `places` has the path of each field, for errors. */
-export type JsonConverter = (object: JsonObject, places: readonly string[], origin?: Origin) => Loose;
+/** Converts the members of a JSON object. `paths` has the path of each field, for errors. */
+export type JsonConverter = (object: JsonObject, paths: readonly string[], origin?: Origin) => Loose;
 
 /** `positions` maps each accepted name to its field. As in Go, a name matches exactly first, then in any case. */
 export function compileJsonConverter(

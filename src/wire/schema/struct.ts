@@ -300,14 +300,14 @@ function jsonDecoder(
   // Go's errors include the package, which is `structs` for most request types.
   const goType = name.includes(".") ? name : `structs.${name}`;
   // Go's errors name the innermost struct, then the field path from the outermost: "NodeService.Service.Port".
-  const placesUnder = (path: string): readonly string[] => {
+  const pathsUnder = (path: string): readonly string[] => {
     const prefix = bareName(name) + (path === "" ? "" : path.slice(path.indexOf(".")));
     return entries.map(({ key }) => `${prefix}.${key}`);
   };
   // The items of a list share their path.
-  let last = { path: "", places: placesUnder("") };
+  let last = { path: "", places: pathsUnder("") };
   return (value, path, origin) => {
-    if (path !== last.path) last = { path, places: placesUnder(path) };
+    if (path !== last.path) last = { path, places: pathsUnder(path) };
     return convert(value === null ? noMembers : asObject(value, path, goType), last.places, origin);
   };
 }

@@ -6,7 +6,7 @@ import { archiveTools } from "../../client/operator/archive-tools.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { joinBytes } from "../../lib/bytes/join-bytes.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
-import { readArchive, readWholeArchive, writeArchive } from "./archive.ts";
+import { readArchive, readFullArchive, writeArchive } from "./archive.ts";
 import { readTar } from "./read-tar.ts";
 import { writeTar } from "./tar.ts";
 
@@ -88,7 +88,7 @@ function archive(files: Readonly<Record<string, Uint8Array>>): Uint8Array {
   );
 }
 
-const whole = archive({ "meta.json": meta, "state.bin": state, SHA256SUMS: sums });
+const full = archive({ "meta.json": meta, "state.bin": state, SHA256SUMS: sums });
 
 describe("archives", () => {
   test("round-trip state and Raft metadata", async () => {
@@ -100,14 +100,14 @@ describe("archives", () => {
       Configuration: { Servers: [{ Suffrage: 0, ID: "s1", Address: "127.0.0.1:8300" }] },
     };
     const written = await writeArchive(archiveTools, state, { place: position, modifiedSeconds: 0 });
-    const read = await readWholeArchive(archiveTools, written);
+    const read = await readFullArchive(archiveTools, written);
     expect(read.meta).toMatchObject({ ...position, Version: 1, Size: state.length });
     expect(read.state).toEqual(state);
   });
 
   test.each([1, 7, 512, 100_000])("are read in chunks of %d bytes", async (size) => {
     const parts: Uint8Array[] = [];
-    const found = await readArchive(archiveTools, chunked(whole, size), {
+    const found = await readArchive(archiveTools, chunked(full, size), {
       onState: (part) => void parts.push(part),
     });
     expect(found).toMatchObject({ ID: "2-13-9", Index: 13, Term: 2, Size: 5, Version: 1 });
@@ -123,7 +123,7 @@ describe("archives", () => {
       [`${folder}notes.txt`]: state,
       [`${folder}meta.json`]: meta,
     });
-    expect(await readWholeArchive(archiveTools, repacked)).toMatchObject({ state, meta: { Index: 13 } });
+    expect(await readFullArchive(archiveTools, repacked)).toMatchObject({ state, meta: { Index: 13 } });
   });
 
   const unread = "failed to read snapshot file";
@@ -157,13 +157,13 @@ describe("archives", () => {
     ["endless metadata", archive(tooLong), `${unread}: meta.json is too large`],
   ];
   test.each(broken)("%s is rejected", async (_, bytes, text) => {
-    const refusal = await readWholeArchive(archiveTools, bytes).catch((error: unknown) => error);
+    const refusal = await readFullArchive(archiveTools, bytes).catch((error: unknown) => error);
     expect(refusal).toMatchObject({ code: "decode", message: expect.stringContaining(text) });
   });
 
   test("truncated at any byte are rejected", async () => {
-    for (let at = 0; at < whole.length; at += 1) {
-      const outcome = await readWholeArchive(archiveTools, whole.subarray(0, at)).catch(
+    for (let at = 0; at < full.length; at += 1) {
+      const outcome = await readFullArchive(archiveTools, full.subarray(0, at)).catch(
         (error: unknown) => error,
       );
       expect(outcome).toBeInstanceOf(DecodeError);
@@ -172,10 +172,10 @@ describe("archives", () => {
 
   test("never yield corrupted data after a bit flip", async () => {
     await fc.assert(
-      fc.asyncProperty(fc.nat(whole.length - 1), fc.integer({ min: 1, max: 255 }), async (at, mask) => {
-        const damaged = whole.slice();
+      fc.asyncProperty(fc.nat(full.length - 1), fc.integer({ min: 1, max: 255 }), async (at, mask) => {
+        const damaged = full.slice();
         damaged[at] = (damaged[at] ?? 0) ^ mask;
-        const outcome = await readWholeArchive(archiveTools, damaged).catch((error: unknown) => error);
+        const outcome = await readFullArchive(archiveTools, damaged).catch((error: unknown) => error);
         if (!(outcome instanceof DecodeError)) expect(outcome).toMatchObject({ state });
       }),
       { numRuns: 50 },
@@ -186,7 +186,7 @@ describe("archives", () => {
 test("an archive is refused before more than the limit is unpacked, whichever file is large", async () => {
   for (const name of ["state.bin", "padding"]) {
     const archive = gzipSync(writeTar([{ name, bytes: new Uint8Array(100_000) }], 0));
-    expect(await rejection(readWholeArchive(archiveTools, archive, 99_999))).toThrow(
+    expect(await rejection(readFullArchive(archiveTools, archive, 99_999))).toThrow(
       "larger than 99999 bytes",
     );
   }

@@ -129,7 +129,7 @@ export async function readArchive(
 }
 
 /** Like `readArchive`, but in memory; also returns the state. Refuses files of over `bytesMax` in total. */
-export async function readWholeArchive(
+export async function readFullArchive(
   tools: ArchiveTools,
   archive: Uint8Array,
   bytesMax = Infinity,

@@ -23,7 +23,7 @@ export class Chunks {
 
   /** Reads exactly `count` bytes into a new buffer. Returns `undefined` if the source has already ended. */
   async exactly(count: number): Promise<Uint8Array | undefined> {
-    const whole = new Uint8Array(count);
+    const joined = new Uint8Array(count);
     let at = 0;
     while (at < count) {
       const part = await this.next(count - at);
@@ -31,10 +31,10 @@ export class Chunks {
         if (at === 0) return undefined;
         throw new DecodeError("unexpected EOF");
       }
-      whole.set(part, at);
+      joined.set(part, at);
       at += part.length;
     }
-    return whole;
+    return joined;
   }
 
   async *take(count: number): AsyncGenerator<Uint8Array> {

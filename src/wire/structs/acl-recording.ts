@@ -5,7 +5,7 @@ import { bool, str, uint } from "../schema/scalars.ts";
 import { struct } from "../schema/struct.ts";
 
 /** One recorded ACL check. */
-export const AclNoteRow = struct("ACLNote", {
+export const RecordedPermissionRow = struct("ACLNote", {
   /** `key:write` */
   Right: str,
   Name: str,
@@ -13,7 +13,7 @@ export const AclNoteRow = struct("ACLNote", {
   Names: str,
   Allowed: bool,
 });
-export type AclNoteRow = Infer<typeof AclNoteRow>;
+export type RecordedPermissionRow = Infer<typeof RecordedPermissionRow>;
 
 export const AclRecordRequest = struct("ACLRecordRequest", {
   Datacenter: str,
@@ -31,7 +31,7 @@ export type AclRecordRequest = Infer<typeof AclRecordRequest>;
 export const AclAgentRecording = struct("ACLTape", {
   Node: str,
   Running: bool,
-  Notes: list(AclNoteRow),
+  Notes: list(RecordedPermissionRow),
   /** Checks dropped because the recording was full. */
   Dropped: uint,
 });
@@ -54,6 +54,6 @@ export const AclRecording = struct("ACLRecording", {
   Dropped: uint,
   /** Minimal policy that covers the allowed checks. */
   Rules: str,
-  Notes: list(AclNoteRow),
+  Notes: list(RecordedPermissionRow),
 });
 export type AclRecording = Infer<typeof AclRecording>;

@@ -201,10 +201,10 @@ export const AclLoginRequest = struct("ACLLoginRequest", { Auth: ptr(AclLoginPar
 export const AclLogoutRequest = struct("ACLLogoutRequest", write);
 
 // An authorization check.
-const question = { Resource: str, Segment: field(str, { omitEmptyJson: true }), Access: str } as const;
-export const AclAuthorizationRequest = struct("ACLAuthorizationRequest", question);
+const requestFields = { Resource: str, Segment: field(str, { omitEmptyJson: true }), Access: str } as const;
+export const AclAuthorizationRequest = struct("ACLAuthorizationRequest", requestFields);
 export type AclAuthorizationRequest = Infer<typeof AclAuthorizationRequest>;
-export const AclAuthorizationResponse = struct("ACLAuthorizationResponse", { ...question, Allow: bool });
+export const AclAuthorizationResponse = struct("ACLAuthorizationResponse", { ...requestFields, Allow: bool });
 export type AclAuthorizationResponse = Infer<typeof AclAuthorizationResponse>;
 export const RemoteAclAuthorizationRequest = struct("RemoteACLAuthorizationRequest", {
   Requests: list(AclAuthorizationRequest),

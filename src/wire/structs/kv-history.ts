@@ -156,7 +156,7 @@ export const KeyChange = struct("KeyChange", {
 export type KeyChange = Infer<typeof KeyChange>;
 
 /** A run of the journal's changes in a snapshot. Each run repeats the journal's clock and compaction threshold. */
-export const KeyJournalRecord = struct("KeyJournalRecord", {
+export const KeyHistoryRecord = struct("KeyJournalRecord", {
   Time: instantMs,
   CompactAtBytes: uint,
   Changes: list(KeyChange),

@@ -5,7 +5,7 @@ import { bool, str, uint } from "../schema/scalars.ts";
 import { struct } from "../schema/struct.ts";
 
 /** Record of a recovery. The recovered cluster's log begins after `Index` and `Term`. */
-export const RecoveryMark = struct("RecoveryMark", {
+export const RecoveryMarker = struct("RecoveryMark", {
   Plan: str,
   Time: str,
   Source: str,
@@ -14,7 +14,7 @@ export const RecoveryMark = struct("RecoveryMark", {
   Term: uint,
   Lost: list(str),
 });
-export type RecoveryMark = Infer<typeof RecoveryMark>;
+export type RecoveryMarker = Infer<typeof RecoveryMarker>;
 
 export const ConfiguredServer = struct("ConfiguredServer", { ID: str, Address: str, Voter: bool });
 export type ConfiguredServer = Infer<typeof ConfiguredServer>;
@@ -49,7 +49,7 @@ export const ServerReport = struct("ServerReport", {
   ExternalLog: str,
   ExternalLogError: str,
   ExternalLogLostEntries: bool,
-  Recovery: ptr(RecoveryMark),
+  Recovery: ptr(RecoveryMarker),
 });
 export type ServerReport = Infer<typeof ServerReport>;
 

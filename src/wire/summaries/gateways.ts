@@ -19,9 +19,9 @@ export function linkedServices(
   const states = new Map(serviceStates(rows).map((one) => [one.Name, one]));
   return [...addresses]
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
-    .map(([Name, own]) => ({
+    .map(([Name, instances]) => ({
       ...(states.get(Name) ?? LinkedServiceSummary.make({ Name })),
-      GatewayConfig: { AssociatedServiceCount: 0, Addresses: own.size === 0 ? null : [...own] },
+      GatewayConfig: { AssociatedServiceCount: 0, Addresses: instances.size === 0 ? null : [...instances] },
     }));
 }
 

@@ -37,8 +37,8 @@ export function isActive(floor: HealthFloor | null): floor is HealthFloor {
 /** Returns a test for the instances that `floor` keeps. */
 export function keptBy(floor: HealthFloor | null): (instance: CheckServiceNode) => boolean {
   if (!isActive(floor)) return () => false;
-  const kept = new Set(floor.Kept?.map(({ Node, ServiceID }) => `${Node}\u0000${ServiceID}`));
-  return (instance) => kept.has(instanceId(instance));
+  const keptByFloor = new Set(floor.Kept?.map(({ Node, ServiceID }) => `${Node}\u0000${ServiceID}`));
+  return (instance) => keptByFloor.has(instanceId(instance));
 }
 
 export function instanceId({ Node, Service }: CheckServiceNode): string {

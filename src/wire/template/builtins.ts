@@ -58,12 +58,12 @@ function isEqual<Other>(rules: ValueRules<Other>, a: Value<Other>, b: Value<Othe
 /** Go's `printf`, limited to %v, %s, %d and %q. */
 function printed<Other>(rules: ValueRules<Other>, format: string, values: readonly Value<Other>[]): string {
   const rest = [...values];
-  return format.replaceAll(/%([^]?)/gu, (whole, verb: string) => {
+  return format.replaceAll(/%([^]?)/gu, (matched, verb: string) => {
     if (verb === "%") return verb;
     if (!"vsdq".includes(verb) || verb === "") {
-      throw new TemplateError(`printf supports %v, %s, %d, %q and %%, not ${whole}`);
+      throw new TemplateError(`printf supports %v, %s, %d, %q and %%, not ${matched}`);
     }
-    if (rest.length === 0) throw new TemplateError(`printf has no value for ${whole}`);
+    if (rest.length === 0) throw new TemplateError(`printf has no value for ${matched}`);
     const value = rules.render(rest.shift());
     return verb === "q" ? quoteGo(value) : value;
   });

@@ -80,10 +80,10 @@ function checkNames(issued: IssuedCertInfo, issuer: IssuerInfo): string | undefi
 
 /** Tests whether a name equals or is under a domain. A leading dot matches only subdomains. */
 function matchesDomain(name: string, domain: string): boolean {
-  const own = name.toLowerCase();
+  const lowered = name.toLowerCase();
   const wanted = domain.toLowerCase();
   if (wanted === "") return true;
-  return own === wanted || own.endsWith(wanted.startsWith(".") ? wanted : `.${wanted}`);
+  return lowered === wanted || lowered.endsWith(wanted.startsWith(".") ? wanted : `.${wanted}`);
 }
 
 function containing(trees: NameTrees, ip: IpBytes): string | undefined {

@@ -18,9 +18,9 @@ export const tag = {
   set: 0x31,
 } as const;
 
-/** Returns a context-specific tag; constructed if `isWhole`, otherwise primitive. */
-export function contextTag(number: number, isWhole = true): number {
-  return (isWhole ? 0xa0 : 0x80) + number;
+/** Returns a context-specific tag; constructed if `isConstructed`, otherwise primitive. */
+export function contextTag(number: number, isConstructed = true): number {
+  return (isConstructed ? 0xa0 : 0x80) + number;
 }
 
 /** Encodes a tag, a length and the concatenated parts. */

@@ -47,12 +47,12 @@ export class Pods implements AsyncDisposable {
   readonly #folder: string;
   readonly #started: Pod[] = [];
 
-  private constructor(image: Image, manifests: readonly Manifest[], own: Resources) {
+  private constructor(image: Image, manifests: readonly Manifest[], resources: Resources) {
     this.#image = image;
     this.#manifests = manifests;
-    this.#network = own.network;
-    this.#folder = own.folder;
-    this.api = own.api;
+    this.#network = resources.network;
+    this.#folder = resources.folder;
+    this.api = resources.api;
     this.forgetNames();
   }
 
@@ -125,8 +125,10 @@ export class Pods implements AsyncDisposable {
         Object.entries(spec?.selector ?? {}).every(([key, value]) => labels[key] === value),
       )
       .map(({ metadata }) => metadata.name);
-    const own = services.filter((one) => one === workload.spec?.serviceName).map((one) => `${name}.${one}`);
-    for (const short of [...own, ...services]) {
+    const resources = services
+      .filter((one) => one === workload.spec?.serviceName)
+      .map((one) => `${name}.${one}`);
+    for (const short of [...resources, ...services]) {
       const names = `${short}.infra.svc.cluster.local ${short}.infra.svc ${short}`;
       appendFileSync(join(this.#folder, "hosts"), `${this.#network.address(host)} ${names}\n`);
     }
@@ -220,8 +222,8 @@ interface Mount {
 
 /** Expands `$(NAME)` and `$$` as Kubernetes does. */
 function expand(text: string, env: Readonly<Record<string, string>>): string {
-  return text.replaceAll(/\$\$|\$\((\w+)\)/gu, (whole, name?: string) =>
-    name === undefined ? "$" : (env[name] ?? whole),
+  return text.replaceAll(/\$\$|\$\((\w+)\)/gu, (matched, name?: string) =>
+    name === undefined ? "$" : (env[name] ?? matched),
   );
 }
 

@@ -40,7 +40,7 @@ const agentPattern = /^(bin\/)?proconsul agent\b(?!.*&$)/su;
 /** A page that starts agents in its own terminal. */
 const ownAgents = /\bproconsul agent\b.*&( \w+=\$!)?$/msu;
 /** Commands that need an agent. */
-const asking = /^node |\b(curl|dig|proconsul (?!agent|tls|validate|keygen)\w+)\b/u;
+const clientCommand = /^node |\b(curl|dig|proconsul (?!agent|tls|validate|keygen)\w+)\b/u;
 /** Commands that run until Ctrl-C. */
 const followingPattern = /^(proconsul (watch|monitor)|curl -N)\b/u;
 /** Commands that are safe to retry until their output matches the page. */
@@ -153,7 +153,7 @@ export class Reader implements AsyncDisposable {
   }
 
   /** Runs a step. Throws if the result differs from the page. */
-  async take({ place, command, shown }: Step): Promise<void> {
+  async take({ place: location, command, shown }: Step): Promise<void> {
     let output = "";
     const isRight = async (): Promise<boolean> => {
       const outcome = await this.#do(command, shown);
@@ -161,7 +161,7 @@ export class Reader implements AsyncDisposable {
       return shown === undefined ? outcome.isFine : isShown(output, shown);
     };
     const explain = (): string =>
-      `${place}: ${command}\n── printed\n${output}\n── the page shows\n${shown ?? ""}`;
+      `${location}: ${command}\n── printed\n${output}\n── the page shows\n${shown ?? ""}`;
     const isRightInTime = async (): Promise<boolean> => (await isRight()) || (await pause(pauseMs, false));
     if (repeatable.test(command))
       await until("the output of the page", isRightInTime, { explain, timeoutMs: outputTimeoutMs });
@@ -174,7 +174,7 @@ export class Reader implements AsyncDisposable {
     if (ownAgents.test(command)) {
       await this.#stopAgent();
       this.#hasOwnAgents = true;
-    } else if (asking.test(command) && !this.#hasOwnAgents && this.#agent === undefined) {
+    } else if (clientCommand.test(command) && !this.#hasOwnAgents && this.#agent === undefined) {
       await this.#startAgent(sharedAgent);
     }
     const terminal = this.#terminal;

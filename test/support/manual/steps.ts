@@ -34,8 +34,8 @@ const blockPattern = /(?:^ *<!-- ([^\n]*?) -->\n+)?^( *)```(\w*)\n(.*?)^ *```$/g
 /** Returns a page's code blocks, without list indentation. */
 export function blocksOf(text: string): readonly Block[] {
   return Array.from(text.matchAll(blockPattern), (match) => {
-    const [whole, remark = "", indent = "", language = "", body = ""] = match;
-    const before = text.slice(0, match.index + whole.indexOf("```"));
+    const [matched, remark = "", indent = "", language = "", body = ""] = match;
+    const before = text.slice(0, match.index + matched.indexOf("```"));
     return {
       line: before.split("\n").length,
       language,
@@ -49,34 +49,38 @@ export function blocksOf(text: string): readonly Block[] {
 /** Returns a page's steps in order. */
 export function stepsOf(page: string, text: string): readonly Step[] {
   return blocksOf(text).flatMap(({ line, language, text: body, remark, file }) => {
-    const place = `${page}:${line}`;
+    const location = `${page}:${line}`;
     const instead = /^in tests: (.*)$/u.exec(remark)?.[1];
-    if (instead !== undefined) return [{ place, command: instead, shown: undefined }];
+    if (instead !== undefined) return [{ place: location, command: instead, shown: undefined }];
     if (file !== undefined)
-      return [{ place, command: `cat > ${file} <<'END'\n${body}\nEND`, shown: undefined }];
+      return [{ place: location, command: `cat > ${file} <<'END'\n${body}\nEND`, shown: undefined }];
     if (remark.startsWith("not in tests: ")) return [];
-    const steps = stepsOfBlock(place, { language, text: body });
+    const steps = stepsOfBlock(location, { language, text: body });
     return steps.every(({ command }) => whyLeftOut(command) === undefined) ? steps : [];
   });
 }
 
 /** Returns all steps of a block, including the kinds in `left-out.ts`. */
 export function stepsOfBlock(
-  place: string,
+  location: string,
   { language, text }: Pick<Block, "language" | "text">,
 ): readonly Step[] {
-  if (language === "sh") return [{ place, command: text, shown: undefined }];
-  return language === "console" ? conversation(place, text) : [];
+  if (language === "sh") return [{ place: location, command: text, shown: undefined }];
+  return language === "console" ? conversation(location, text) : [];
 }
 
-function conversation(place: string, body: string): readonly Step[] {
+function conversation(location: string, body: string): readonly Step[] {
   return body
     .split(/^\$ /mu)
     .slice(1)
     .map((part) => {
       const [command = "", ...output] = part.replaceAll(/\\\n/gu, "\\\0").split("\n");
       const shown = output.join("\n").trimEnd();
-      return { place, command: command.replaceAll("\0", "\n"), shown: shown === "" ? undefined : shown };
+      return {
+        place: location,
+        command: command.replaceAll("\0", "\n"),
+        shown: shown === "" ? undefined : shown,
+      };
     });
 }
 

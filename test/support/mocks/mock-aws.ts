@@ -26,7 +26,7 @@ export class MockAws {
   #issuedAtMs = -Infinity;
   readonly #certificates = new Map<string, string>();
   /** Certificates that were polled: the first poll finds each one in progress. */
-  readonly #asked = new Set<string>();
+  readonly #requests = new Set<string>();
 
   constructor(clock: Clock, region: string, partition = "aws") {
     this.#clock = clock;
@@ -113,8 +113,8 @@ export class MockAws {
       }
       case "GetCertificate": {
         const arn = String(body["CertificateArn"]);
-        if (!this.#asked.has(arn)) {
-          this.#asked.add(arn);
+        if (!this.#requests.has(arn)) {
+          this.#requests.add(arn);
           return refused("RequestInProgressException");
         }
         return { status: 200, body: { Certificate: this.#certificates.get(arn) } };

@@ -25,13 +25,13 @@ export function startMockKubernetes(): MockKubernetes {
     Response.json({ kind: "Status", status: "Failure", code, message }, { status: code });
 
   const review = async (request: Request): Promise<Response> => {
-    const asked = (await request.json()) as { kind: string; spec: { token: string } };
-    const user = users.get(asked.spec.token);
+    const requested = (await request.json()) as { kind: string; spec: { token: string } };
+    const user = users.get(requested.spec.token);
     const status =
       user === undefined
         ? { authenticated: false, error: "invalid bearer token" }
         : { authenticated: true, user };
-    return Response.json({ kind: asked.kind, status }, { status: 201 });
+    return Response.json({ kind: requested.kind, status }, { status: 201 });
   };
 
   const server = Bun.serve({

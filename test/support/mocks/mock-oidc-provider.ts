@@ -43,8 +43,8 @@ export class MockOidcProvider implements Disposable {
   /** Returns a signed JWT. */
   token(claims: JsonObject = {}): string {
     const now = Math.floor(Date.now() / 1000);
-    const usual = { iss: this.url, aud: this.clientId, sub: "ann", iat: now, exp: now + 300 };
-    const text = `${encode({ alg: "RS256" })}.${encode({ ...usual, ...claims, ...this.claims })}`;
+    const defaults = { iss: this.url, aud: this.clientId, sub: "ann", iat: now, exp: now + 300 };
+    const text = `${encode({ alg: "RS256" })}.${encode({ ...defaults, ...claims, ...this.claims })}`;
     return `${text}.${sign("sha256", Buffer.from(text), keys.privateKey).toString("base64url")}`;
   }
 

@@ -120,12 +120,12 @@ export class MockVault implements Disposable {
   }
 
   async #pki(mount: Mount, path: string, { method, body }: MockRequest): Promise<MockReply> {
-    const own = mount.issuers.get(mount.default);
+    const defaultIssuer = mount.issuers.get(mount.default);
     const text = (name: string): string => textIn(body, name);
     switch (path) {
       case "ca/pem":
       case "ca_chain":
-        return { status: 200, body: own?.certificate.trimEnd() ?? "" };
+        return { status: 200, body: defaultIssuer?.certificate.trimEnd() ?? "" };
       case "root/generate/internal": {
         const { id, authority } = await this.#newKey(mount);
         mount.default = id;
@@ -147,17 +147,20 @@ export class MockVault implements Disposable {
       case "config/auto-tidy":
         return refused(400, "tidy_expired_issuers is not known");
       case "root/sign-intermediate":
-        return ok({ certificate: own?.sign(text("csr"), true) });
+        return ok({ certificate: defaultIssuer?.sign(text("csr"), true) });
       case "root/sign-self-issued":
-        return ok({ certificate: own?.crossSign(text("certificate")) });
+        return ok({ certificate: defaultIssuer?.crossSign(text("certificate")) });
       case "sign/leaf-cert":
-        return ok({ certificate: own?.sign(text("csr"), false).trimEnd(), issuing_ca: own?.certificate });
+        return ok({
+          certificate: defaultIssuer?.sign(text("csr"), false).trimEnd(),
+          issuing_ca: defaultIssuer?.certificate,
+        });
       default:
-        return this.#kept(mount, method, path);
+        return this.#retained(mount, method, path);
     }
   }
 
-  #kept(mount: Mount, method: string, path: string): MockReply {
+  #retained(mount: Mount, method: string, path: string): MockReply {
     const [kind = "", id = ""] = path.split("/");
     if (kind === "roles") return ok();
     if (method === "GET") return ok({ key_id: id });

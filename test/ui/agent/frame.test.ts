@@ -130,7 +130,7 @@ describeInBrowser("application shell", () => {
     const { page, problems } = await openPage(`${agent.httpUrl}/ui/dc1/nodes`);
     await page.setViewportSize({ width: 360, height: 640 });
     await page.emulateMedia({ colorScheme: "dark" });
-    const places = {
+    const locations = {
       "nodes/n1": page.getByText("reports", { exact: true }),
       sessions: page.getByRole("heading", { name: "Sessions" }),
       "agent/logs": page.getByRole("heading", { name: "Logs" }),
@@ -140,7 +140,7 @@ describeInBrowser("application shell", () => {
       "peers?add=token": page.getByRole("button", { name: "Generate token" }),
       "peers?add=link": page.getByRole("button", { name: "Establish peering" }),
     };
-    for (const [path, sign] of Object.entries(places)) {
+    for (const [path, sign] of Object.entries(locations)) {
       await followLink(page, `${agent.httpUrl}/ui/dc1/${path}`);
       await sign.waitFor();
       expect([path, await page.evaluate("document.documentElement.scrollWidth")]).toEqual([path, 360]);

@@ -32,17 +32,17 @@ describeInBrowser("an API change appears", () => {
 
   test("with and without SharedWorker support", async () => {
     const { page, problems } = await openPage(address());
-    const asked: string[] = [];
-    page.on("request", (request) => asked.push(new URL(request.url()).pathname));
+    const requests: string[] = [];
+    page.on("request", (request) => requests.push(new URL(request.url()).pathname));
     await page.reload();
     await page.getByText("Connected", { exact: true }).waitFor();
-    expect(asked).not.toContain("/v1/stream");
+    expect(requests).not.toContain("/v1/stream");
     await page.addInitScript("delete window.SharedWorker");
     await page.reload();
     await shows(page, "consul");
     await register("alone");
     await shows(page, "alone");
-    expect(asked).toContain("/v1/stream");
+    expect(requests).toContain("/v1/stream");
     expect(problems).toEqual([]);
   });
 });

@@ -24,8 +24,8 @@ interface Report {
   readonly Output?: string;
 }
 
-async function report(agent: AgentProcess, id: string, said: Report): Promise<void> {
-  await put(agent, `/v1/agent/check/update/check:${id}`, said);
+async function report(agent: AgentProcess, id: string, output: Report): Promise<void> {
+  await put(agent, `/v1/agent/check/update/check:${id}`, output);
 }
 
 describeInBrowser("service pages", () => {
@@ -168,7 +168,7 @@ describeInBrowser("service pages", () => {
 /** Waits until rows fill the viewport without gaps or overlaps. Returns the name of the first visible row. */
 function rowsWhenInPlace(page: Page): Promise<string> {
   // The Content-Security-Policy blocks `waitForFunction` with a string, so the test polls.
-  const look = `(() => {
+  const inspect = `(() => {
     const rows = [...document.querySelectorAll(".table-row")].map((row) => {
       const { top, bottom } = row.getBoundingClientRect();
       return { top, bottom, name: row.querySelector(".row-link").textContent };
@@ -178,7 +178,7 @@ function rowsWhenInPlace(page: Page): Promise<string> {
     return isWhole && isTight ? rows.find(({ bottom }) => bottom > 2).name : "";
   })()`;
   return eventually(
-    () => page.evaluate<string>(look),
+    () => page.evaluate<string>(inspect),
     (name) => name !== "",
   );
 }

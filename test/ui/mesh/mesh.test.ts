@@ -60,9 +60,9 @@ describeInBrowser("service mesh pages", () => {
   const folder = mkdtempSync(join(tmpdir(), "mesh-ui-"));
   /** Mock Prometheus that reports a request rate for the service `api`, and the traffic of the mesh. */
   const prometheus = createServer((request, response) => {
-    const asked = new URL(request.url ?? "", "http://prometheus").searchParams.get("query") ?? "";
-    const isKnown = asked.startsWith("sum(") && asked.includes('consul_source_service="api"');
-    const result = isKnown ? [{ metric: {}, value: [0, "42.42"] }] : meshSamples(asked);
+    const requested = new URL(request.url ?? "", "http://prometheus").searchParams.get("query") ?? "";
+    const isKnown = requested.startsWith("sum(") && requested.includes('consul_source_service="api"');
+    const result = isKnown ? [{ metric: {}, value: [0, "42.42"] }] : meshSamples(requested);
     response.end(JSON.stringify({ status: "success", data: { resultType: "vector", result } }));
   });
   const problemsOf = new Map<string, readonly string[]>();
@@ -173,8 +173,8 @@ describeInBrowser("service mesh pages", () => {
     const { page, problems } = await openPage(`${agent.httpUrl}/ui/dc1/more`);
     problemsOf.set("map in a new tab", problems);
     const paths = new Set<string>();
-    const note = (request: Request): void => void paths.add(new URL(request.url()).pathname);
-    page.on("request", note);
+    const record = (request: Request): void => void paths.add(new URL(request.url()).pathname);
+    page.on("request", record);
     await realClick(page.getByRole("navigation").getByRole("link", { name: "Mesh map" }));
     const api = page.getByRole("link", { name: /^api: .*rejects 3\/s; 3 downstreams/u });
     await api.waitFor();
@@ -190,7 +190,7 @@ describeInBrowser("service mesh pages", () => {
     await put(agent, "/v1/connect/intentions/exact?source=front&destination=api", { Action: "deny" });
     await calls.filter({ hasText: "front" }).getByText("denied").waitFor();
     expect(await page.locator(".map-content .is-deny").count()).toBe(1);
-    page.off("request", note);
+    page.off("request", record);
     expect([...paths].filter((path) => /topology|chain|health\/(?:service|connect)/u.test(path))).toEqual([]);
     await realClick(page.getByRole("button", { name: "Table" }));
     await page.getByRole("row").filter({ hasText: "measured traffic" }).waitFor();

@@ -40,10 +40,10 @@ export class PeeringMock {
   #answer({ pathname, searchParams }: URL, request: Request): Response | Promise<Response> | undefined {
     const name = /^\/v1\/peering\/(?<name>[^/]+)$/u.exec(pathname)?.groups?.["name"];
     if (request.method !== "GET" && name !== undefined) return this.#write(name, request);
-    if (pathname === "/v1/peerings") return json(this.peerings.map(whole));
+    if (pathname === "/v1/peerings") return json(this.peerings.map(full));
     if (name !== undefined) {
       const found = this.peerings.find(({ Name }) => Name === name);
-      if (found !== undefined) return json(whole(found));
+      if (found !== undefined) return json(full(found));
       return new Response(`Peering not found for ${JSON.stringify(name)}`, { status: 404 });
     }
     const peer = searchParams.get("peer") ?? undefined;
@@ -107,7 +107,7 @@ export class PeeringMock {
 }
 
 /** Adds the ID and indexes that an agent assigns. */
-function whole(peering: MockPeering): unknown {
+function full(peering: MockPeering): unknown {
   return { ID: `id-of-${peering.Name}`, CreateIndex: 1, ModifyIndex: 1, ...peering };
 }
 

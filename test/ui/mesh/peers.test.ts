@@ -19,8 +19,8 @@ describeInBrowser("cluster peering pages", () => {
     page.on("close", () => found.push(...problems));
     return page;
   };
-  const entry = async (place: string): Promise<unknown> => {
-    const reply = await fetch(`${agent.httpUrl}/v1/config/${place}`);
+  const entry = async (location: string): Promise<unknown> => {
+    const reply = await fetch(`${agent.httpUrl}/v1/config/${location}`);
     return reply.status === 404 ? undefined : reply.json();
   };
   beforeAll(async () => {
@@ -99,9 +99,9 @@ describeInBrowser("cluster peering pages", () => {
     ]);
     expect(await accessibilityViolations(page)).toEqual([]);
     await page.getByRole("link", { name: "south" }).waitFor();
-    const kept =
+    const retained =
       "JSON.stringify([location.href, document.title, { ...localStorage }, { ...sessionStorage }])";
-    expect(await page.evaluate<string>(kept)).not.toContain("dG9rZW4=");
+    expect(await page.evaluate<string>(retained)).not.toContain("dG9rZW4=");
     await page.getByRole("link", { name: "Close" }).click();
     await page.getByText("dG9rZW4=").waitFor({ state: "detached" });
   });

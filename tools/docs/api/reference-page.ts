@@ -89,7 +89,7 @@ function groupText([title, parameters]: (typeof groupTitles)[number]): string {
 
 function entryText({ path, method, operation }: Entry, objects: ObjectRegistry): string {
   const { summary, details, permissions, query = {}, body, response, example } = operation;
-  const own = Object.entries(query).filter(([, parameter]) => !shared.has(parameter));
+  const specific = Object.entries(query).filter(([, parameter]) => !shared.has(parameter));
   const common = Object.entries(query).filter(([, parameter]) => shared.has(parameter));
   const facts = [
     ...(permissions.length === 0 ? [] : [`ACL required: ${codes(permissions)}`]),
@@ -99,7 +99,7 @@ function entryText({ path, method, operation }: Entry, objects: ObjectRegistry):
       ? []
       : [`[Common parameters](#common-parameters): ${codes(common.map(([name]) => name))}`]),
   ];
-  const rows = parameterRows(Object.fromEntries(own));
+  const rows = parameterRows(Object.fromEntries(specific));
   return [
     `### ${method} ${path}\n`,
     `${summary}\n`,

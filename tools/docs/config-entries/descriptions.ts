@@ -54,16 +54,18 @@ export function parseDescriptions(text: string): Descriptions {
 
 /** Returns a field's default and description. Each is "" if there is none. */
 export function describeField(all: Descriptions, object: DocumentedObject, name: string): FieldText {
-  const own = all.get(object.title)?.fields.get(name);
+  const described = all.get(object.title)?.fields.get(name);
   return {
-    fallback: own?.fallback ?? "",
-    description: own?.description || (fieldDoc(object.struct, name) ?? ""),
+    fallback: described?.fallback ?? "",
+    description: described?.description || (fieldDoc(object.struct, name) ?? ""),
   };
 }
 
 /** Lists the fields and sections without a description, and the descriptions of things that do not exist. */
 export function checkDescriptions(all: Descriptions, sections: readonly Section[]): readonly string[] {
-  const objects = sections.flatMap(({ own, nested }) => (own === undefined ? nested : [own, ...nested]));
+  const objects = sections.flatMap(({ own: described, nested }) =>
+    described === undefined ? nested : [described, ...nested],
+  );
   const titles = new Set([...sections, ...objects].map(({ title }) => title));
   const fields = new Set(
     objects.flatMap(({ title, members }) => members.map(({ name }) => `${title}.${name}`)),

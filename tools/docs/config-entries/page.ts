@@ -14,10 +14,10 @@ export function renderPage(all: Descriptions, sections: readonly Section[]): str
   const introduction = readFileSync(join(import.meta.dirname, "introduction.md"), "utf8")
     .replace("<!-- notice -->", notice)
     .replace("<!-- kinds -->", () => kindsTable(all));
-  const body = sections.flatMap(({ title, own, nested }) => [
+  const body = sections.flatMap(({ title, own: local, nested }) => [
     `## ${title}`,
     all.get(title)?.introduction ?? "",
-    own === undefined ? "" : fieldsTable(all, own),
+    local === undefined ? "" : fieldsTable(all, local),
     ...nested.flatMap((object) => [
       `### ${object.title}`,
       all.get(object.title)?.introduction ?? "",

@@ -29,7 +29,7 @@ const aws = awsSettings({
   EnableIAMEntityDetails: true,
   ServerIDHeaderValue: "dc1",
 });
-const place = { datacenter: "dc1", roleId: (name: string) => name, policyId: (name: string) => name };
+const location = { datacenter: "dc1", roleId: (name: string) => name, policyId: (name: string) => name };
 const configWords = [
   '"',
   ":",
@@ -88,7 +88,7 @@ export const loginTargets: readonly FuzzTargetPlan[] = [
     (Selector) => {
       const rule = AclBindingRule.make({ Selector, BindType: "service", BindName: "web" });
       // A rule stored by another server must not fail a login.
-      evaluateBindingRules([rule], ann, place);
+      evaluateBindingRules([rule], ann, location);
       checkBindingRule(rule, people.bindingSchema);
     },
   ),
@@ -100,13 +100,13 @@ export const loginTargets: readonly FuzzTargetPlan[] = [
     },
     (BindName) => {
       const rule = AclBindingRule.make({ BindType: "service", BindName });
-      refusable(() => void evaluateBindingRules([rule], ann, place));
+      refusable(() => void evaluateBindingRules([rule], ann, location));
       const templated = {
         BindType: "templated-policy",
         BindName: "builtin/service",
         BindVars: { Name: BindName },
       };
-      refusable(() => void evaluateBindingRules([AclBindingRule.make(templated)], ann, place));
+      refusable(() => void evaluateBindingRules([AclBindingRule.make(templated)], ann, location));
       checkBindingRule(rule, people.bindingSchema);
     },
   ),

@@ -52,8 +52,8 @@ function requestSeeds(): readonly Uint8Array[] {
     const recorded = vectorsOf<RpcVector>("rpc.json").filter((one) => one.method === method.name);
     const bodies = recorded.map(({ request_body_hex }) => hexBytes(request_body_hex));
     const empty = refusable(() => decodeMsgpack(method.request, Uint8Array.of(0x80)));
-    const own = empty === undefined ? [] : [encodeMsgpack(method.request, empty)];
-    return [...bodies, ...own].map((body) => Uint8Array.from([number, ...body]));
+    const requests = empty === undefined ? [] : [encodeMsgpack(method.request, empty)];
+    return [...bodies, ...requests].map((body) => Uint8Array.from([number, ...body]));
   });
 }
 

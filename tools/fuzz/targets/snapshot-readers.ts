@@ -20,9 +20,9 @@ import { stateMachine } from "../../../src/fsm/state-machine.ts";
 /** Returns the intact recorded states, then each of their records as a state of its own. */
 function states(): readonly Uint8Array[] {
   const header = encodeState([]);
-  const whole = stateBytes().filter((state) => (refusable(() => recordsOf(state)) ?? []).length > 0);
-  const records = whole.flatMap((state) => recordsOf(state));
-  return [...whole, ...records.map(({ type, value }) => joinBytes([header, Uint8Array.of(type), value]))];
+  const full = stateBytes().filter((state) => (refusable(() => recordsOf(state)) ?? []).length > 0);
+  const records = full.flatMap((state) => recordsOf(state));
+  return [...full, ...records.map(({ type, value }) => joinBytes([header, Uint8Array.of(type), value]))];
 }
 
 function replay(state: Uint8Array): Uint8Array {

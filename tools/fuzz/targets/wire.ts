@@ -25,7 +25,7 @@ import { MsgpackReader } from "../../../src/wire/msgpack/reader.ts";
 import { decodeProto } from "../../../src/wire/protobuf/decode.ts";
 import { ProtoMessage } from "../../../src/wire/protobuf/message.ts";
 import { PairReader, readRequestHeader, readResponseHeader } from "../../../src/wire/rpc/framing.ts";
-import { readWholeArchive } from "../../../src/wire/snapshot/archive.ts";
+import { readFullArchive } from "../../../src/wire/snapshot/archive.ts";
 import { readTar } from "../../../src/wire/snapshot/read-tar.ts";
 import { writeTar } from "../../../src/wire/snapshot/tar.ts";
 import { decodeSubscribeRequest } from "../../../src/wire/subscribe/messages.ts";
@@ -188,7 +188,7 @@ export const wireTargets: readonly FuzzTargetPlan[] = [
   pure({ name: "snapshot-archive", form: "bytes", seeds: archives }, (input) => {
     // Tries the input gzipped, so that it reaches the tar reader, and raw.
     for (const archive of [new Uint8Array(gzipSync(input, { level: 1 })), input])
-      readWholeArchive(plainTools, archive).catch(onlyRefusals);
+      readFullArchive(plainTools, archive).catch(onlyRefusals);
   }),
   pure({ name: "dns", form: "bytes", seeds: dnsSeeds }, (input) => {
     parseSimpleQuery(input, "udp");

@@ -18,12 +18,15 @@ export async function certificateAssertion(
   host: CloudHost,
 ): Promise<string> {
   const { key, certificates } = await loadFile(file, host);
-  const own = certificates.find((one) => one.checkPrivateKey(key));
-  if (own === undefined) throw new DiscoveryError(`${file.path}: no certificate matches the private key`);
+  const matching = certificates.find((one) => one.checkPrivateKey(key));
+  if (matching === undefined)
+    throw new DiscoveryError(`${file.path}: no certificate matches the private key`);
   const header = {
-    x5t: createHash("sha1").update(own.raw).digest("base64url"),
+    x5t: createHash("sha1").update(matching.raw).digest("base64url"),
     // Subject name and issuer authentication needs the chain.
-    x5c: [own, ...certificates.filter((one) => one !== own)].map(({ raw }) => raw.toString("base64")),
+    x5c: [matching, ...certificates.filter((one) => one !== matching)].map(({ raw }) =>
+      raw.toString("base64"),
+    ),
   };
   const now = Math.floor(host.wallMs() / 1_000);
   const claims = {

@@ -33,9 +33,9 @@ const answers = {
   [`GET ${cards}&$skiptoken=two`]: { value: [card(tagged, "10.0.0.5"), card(tagged)] },
 };
 
-test.each([byTag, byTag.replace("tag_name", "tag_key")])("finds VMs by tag: %s", async (asked) => {
+test.each([byTag, byTag.replace("tag_name", "tag_key")])("finds VMs by tag: %s", async (request) => {
   const host = fakeCloudHost({ answers });
-  expect(await discoverAddresses(asked, host)).toEqual(["10.0.0.1", "10.0.0.2", "10.0.0.5"]);
+  expect(await discoverAddresses(request, host)).toEqual(["10.0.0.1", "10.0.0.2", "10.0.0.5"]);
   expect(Object.fromEntries(new URLSearchParams(host.calls[0]?.body))).toEqual({
     grant_type: "client_credentials",
     client_id: "c1",
@@ -51,8 +51,8 @@ const sets =
 test("a scale set", async () => {
   const url = `GET ${sets}/v/networkInterfaces?api-version=2018-10-01`;
   const host = fakeCloudHost({ answers: { ...answers, [url]: { value: [card(undefined, "10.0.1.1")] } } });
-  const asked = `provider=azure resource_group=g vm_scale_set=v ${identity}`;
-  expect(await discoverAddresses(asked, host)).toEqual(["10.0.1.1"]);
+  const request = `provider=azure resource_group=g vm_scale_set=v ${identity}`;
+  expect(await discoverAddresses(request, host)).toEqual(["10.0.1.1"]);
 });
 
 /** Fake address. Nothing listens there. */
@@ -143,8 +143,8 @@ test("Azure Arc's challenge is answered with a key of its agent, and with no oth
   expect(
     await discoverAddresses(short, fakeCloudHost(onArc("/var/opt/azcmagent/tokens/a.key"))),
   ).toHaveLength(3);
-  const elsewhere = fakeCloudHost(onArc("/var/opt/azcmagent/tokens/../a.key"));
-  expect(await rejection(discoverAddresses(short, elsewhere))).toThrow("unexpected key file");
+  const remote = fakeCloudHost(onArc("/var/opt/azcmagent/tokens/../a.key"));
+  expect(await rejection(discoverAddresses(short, remote))).toThrow("unexpected key file");
 });
 
 /** Files made by OpenSSL 3 for one throwaway key, with the password "test". */
@@ -251,7 +251,7 @@ test.each<{ readonly asked?: string; readonly world: CloudWorld; readonly proble
     world: { answers: { ...answers, [`GET ${cards}`]: { value: [], nextLink: "https://other.test/" } } },
     problem: "the link to the next page points to a different host",
   },
-])("$problem", async ({ asked = byTag, world, problem }) => {
-  const failure = await rejection(discoverAddresses(asked, fakeCloudHost(world)));
+])("$problem", async ({ asked: request = byTag, world, problem }) => {
+  const failure = await rejection(discoverAddresses(request, fakeCloudHost(world)));
   expect(failure).toThrow(new DiscoveryError(`discover-azure: ${problem}`));
 });

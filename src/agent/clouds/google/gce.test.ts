@@ -156,7 +156,7 @@ test.each<{ readonly asked?: string; readonly world: CloudWorld; readonly proble
     },
     problem: "compute.googleapis.com returned status 403: Required 'compute.instances.list'",
   },
-])("$problem", async ({ asked = query, world, problem }) => {
-  const failure = await rejection(discoverAddresses(asked, fakeCloudHost(world)));
+])("$problem", async ({ asked: request = query, world, problem }) => {
+  const failure = await rejection(discoverAddresses(request, fakeCloudHost(world)));
   expect(failure).toThrow(new DiscoveryError(`discover-gce: ${problem}`));
 });

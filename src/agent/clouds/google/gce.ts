@@ -35,9 +35,9 @@ export const discoverGce: Discover = async (setting, host) => {
 /** Returns a predicate that matches the whole zone name. */
 function zoneFilter(pattern: string): (zone: string) => boolean {
   if (pattern === "") return () => true;
-  const whole = `^(?:${pattern})$`;
-  const compiled = GoRegexp.compile(whole);
+  const anchored = `^(?:${pattern})$`;
+  const compiled = GoRegexp.compile(anchored);
   if (!(compiled instanceof GoRegexp))
-    throw new DiscoveryError(`zone_pattern: ${compiled.problem.replace(whole, () => pattern)}`);
+    throw new DiscoveryError(`zone_pattern: ${compiled.problem.replace(anchored, () => pattern)}`);
   return (zone) => compiled.test(zone);
 }

@@ -172,9 +172,9 @@ type S3Request = Pick<Transfer, "method"> &
 
 function s3Error(reply: StorageReply): Error {
   const region = reply.headers["x-amz-bucket-region"];
-  const isElsewhere = region !== undefined && (reply.status === 301 || reply.status === 400);
+  const isOtherRegion = region !== undefined && (reply.status === 301 || reply.status === 400);
   const problem = xmlText(reply.body, "Code") === "" ? "" : awsProblem(reply.status, reply.body);
-  return transferError(reply, isElsewhere ? `the bucket is in the region ${region}. ${problem}` : problem);
+  return transferError(reply, isOtherRegion ? `the bucket is in the region ${region}. ${problem}` : problem);
 }
 
 function encryptionHeaders(settings: S3Destination): Readonly<Record<string, string>> {

@@ -67,7 +67,7 @@ export function fakeCloudHost({
           cause: undefined,
         });
       const given =
-        typeof answer === "function" ? (answer as (asked: CloudCall) => string | object)(call) : answer;
+        typeof answer === "function" ? (answer as (request: CloudCall) => string | object)(call) : answer;
       return { ...replyOf(given), headers };
     },
     run: async (program) => {

@@ -18,10 +18,10 @@ type OpenListener = ApiGatewayState["listeners"][number];
 type BoundListener = NonNullable<BoundAPIGateway["Listeners"]>[number];
 
 export function apiGatewayState(deps: StateDeps): ApiGatewayState | undefined {
-  const { look, sources, service } = deps;
+  const { read, sources, service } = deps;
   const common = commonState(deps);
-  const gateway = look(sources.entry("api-gateway", service.Service));
-  const bound = look(sources.entry("bound-api-gateway", service.Service));
+  const gateway = read(sources.entry("api-gateway", service.Service));
+  const bound = read(sources.entry("bound-api-gateway", service.Service));
   if (gateway === undefined || bound === undefined) return undefined;
   const listeners = (gateway?.Listeners ?? []).flatMap((listener): readonly OpenListener[] => {
     const uses = bound?.Listeners?.find(({ Name }) => Name === listener.Name);
@@ -29,7 +29,7 @@ export function apiGatewayState(deps: StateDeps): ApiGatewayState | undefined {
     return [{ listener, routes: routesOf(deps, uses), certificates: certificatesOf(deps, uses) }];
   });
   const dnsNames = gateway?.TLS.Enabled === true ? leafNames(listeners, deps) : [];
-  const leaf = look(sources.leaf(service.Service, { dnsNames }));
+  const leaf = read(sources.leaf(service.Service, { dnsNames }));
   const services = new Set(listeners.flatMap(({ routes }) => routes.flatMap(servicesOfRoute)));
   const upstreams = [...services].map((name) => upstreamState(deps, upstreamTo(name)));
   if (common === undefined || leaf === undefined) return undefined;
@@ -48,26 +48,26 @@ function leafNames(
   listeners: readonly OpenListener[],
   { domains, datacenter }: StateDeps,
 ): readonly string[] {
-  const usual = domains.flatMap((domain) => [
+  const defaultHosts = domains.flatMap((domain) => [
     `*.api-gateway.${domain}`,
     `*.api-gateway.${datacenter}.${domain}`,
   ]);
-  return [...new Set([...usual, ...leafHosts(listeners)])];
+  return [...new Set([...defaultHosts, ...leafHosts(listeners)])];
 }
 
-function routesOf({ look, sources }: StateDeps, { Routes }: BoundListener): OpenListener["routes"] {
+function routesOf({ read, sources }: StateDeps, { Routes }: BoundListener): OpenListener["routes"] {
   return (Routes ?? []).flatMap(({ Kind, Name }) => {
-    const route = look(sources.entry(Kind === "tcp-route" ? "tcp-route" : "http-route", Name));
+    const route = read(sources.entry(Kind === "tcp-route" ? "tcp-route" : "http-route", Name));
     return route === undefined || route === null ? [] : [route];
   });
 }
 
 function certificatesOf(
-  { look, sources }: StateDeps,
+  { read, sources }: StateDeps,
   { Certificates }: BoundListener,
 ): OpenListener["certificates"] {
   return (Certificates ?? []).flatMap((reference) => {
-    const entry = look(sources.entry(certificateKindOf(reference), reference.Name));
+    const entry = read(sources.entry(certificateKindOf(reference), reference.Name));
     if (entry === undefined || entry === null) return [];
     return [{ entry, hosts: entry.Kind === "inline-certificate" ? hostsOf(entry.Certificate) : [] }];
   });

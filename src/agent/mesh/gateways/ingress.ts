@@ -7,13 +7,13 @@ import { commonState, type StateDeps } from "../state-deps.ts";
 import { chainEndpoints } from "../upstreams.ts";
 
 export function ingressGatewayState(deps: StateDeps): IngressGatewayState | undefined {
-  const { look, sources, service } = deps;
+  const { read, sources, service } = deps;
   const common = commonState(deps);
-  const entry = look(sources.entry("ingress-gateway", service.Service));
-  const links = look(sources.gatewayServices(service.Service));
+  const entry = read(sources.entry("ingress-gateway", service.Service));
+  const links = read(sources.gatewayServices(service.Service));
   if (entry === undefined || links === undefined) return undefined;
   // The certificate must cover the hostnames that external clients use.
-  const leaf = look(sources.leaf(service.Service, { dnsNames: dnsNames(entry, links, deps) }));
+  const leaf = read(sources.leaf(service.Service, { dnsNames: dnsNames(entry, links, deps) }));
   const listeners = (entry?.Listeners ?? []).map((listener) => ({
     listener,
     services: links
@@ -31,10 +31,10 @@ function ingressServiceState(
   { Services, Protocol }: IngressListener,
   { Service: { Name }, Port, Hosts }: GatewayService,
 ): IngressServiceState | undefined {
-  const { look, sources, datacenter } = deps;
+  const { read, sources, datacenter } = deps;
   const named =
     (Services ?? []).find((one) => one.Name === Name) ?? Services?.find((one) => one.Name === "*");
-  const chain = look(sources.chain({ Name, EvaluateInDatacenter: datacenter }));
+  const chain = read(sources.chain({ Name, EvaluateInDatacenter: datacenter }));
   if (named === undefined || chain === undefined) return undefined;
   const upstream = Upstream.make({
     DestinationName: Name,
@@ -62,6 +62,9 @@ function dnsNames(
 ): readonly string[] {
   const isTls = entry?.TLS.Enabled === true || entry?.Listeners?.some(({ TLS }) => TLS?.Enabled === true);
   if (isTls !== true || links.length === 0) return [];
-  const usual = domains.flatMap((domain) => [`*.ingress.${domain}`, `*.ingress.${datacenter}.${domain}`]);
-  return [...new Set([...usual, ...links.flatMap(({ Hosts }) => Hosts ?? [])])];
+  const defaultHosts = domains.flatMap((domain) => [
+    `*.ingress.${domain}`,
+    `*.ingress.${datacenter}.${domain}`,
+  ]);
+  return [...new Set([...defaultHosts, ...links.flatMap(({ Hosts }) => Hosts ?? [])])];
 }

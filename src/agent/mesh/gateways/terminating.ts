@@ -5,10 +5,10 @@ import type { GatewayService } from "../../../wire/structs/operator-state.ts";
 import { commonState, type StateDeps } from "../state-deps.ts";
 
 export function terminatingGatewayState(deps: StateDeps): TerminatingGatewayState | undefined {
-  const { look, sources, service } = deps;
+  const { read, sources, service } = deps;
   const common = commonState(deps);
-  const links = look(sources.gatewayServices(service.Service));
-  const entry = look(sources.entry("terminating-gateway", service.Service));
+  const links = read(sources.gatewayServices(service.Service));
+  const entry = read(sources.entry("terminating-gateway", service.Service));
   const services = (links ?? [])
     .filter(({ GatewayKind }) => GatewayKind !== "api-gateway")
     .map((link) => linkedService(deps, link, entry?.Services ?? []));
@@ -22,20 +22,20 @@ export function terminatingGatewayState(deps: StateDeps): TerminatingGatewayStat
 
 /** Returns `undefined` until the service's certificate, intentions and defaults are known. */
 function linkedService(
-  { look, sources, datacenter }: StateDeps,
+  { read, sources, datacenter }: StateDeps,
   link: GatewayService,
   listed: NonNullable<TerminatingGateway["Services"]>,
 ): LinkedServiceState | undefined {
   const service = link.Service.Name;
   const isDestination = link.ServiceKind === "destination";
-  const leaf = look(sources.leaf(service));
-  const intentions = look(sources.intentions(service));
-  const inboundPeers = look(sources.peers.callersOf(service));
-  const defaults = look(sources.defaults({ Name: service }));
-  const resolver = isDestination ? null : look(sources.entry("service-resolver", service));
+  const leaf = read(sources.leaf(service));
+  const intentions = read(sources.intentions(service));
+  const inboundPeers = read(sources.peers.callersOf(service));
+  const defaults = read(sources.defaults({ Name: service }));
+  const resolver = isDestination ? null : read(sources.entry("service-resolver", service));
   // The gateway connects to the service itself, not to its proxies.
   const query = { service, datacenter, filter: "", isConnect: false };
-  const instances = isDestination ? [] : look(sources.instances(query));
+  const instances = isDestination ? [] : read(sources.instances(query));
   if (leaf === undefined || intentions === undefined || defaults === undefined) return undefined;
   const row = listed.find(({ Name }) => Name === (link.FromWildcard ? "*" : service));
   return {

@@ -117,8 +117,8 @@ export class MeshWorld {
   }
 
   watch(query: Partial<ProxyQuery> = {}): AsyncIterator<ProxyState, void> {
-    const whole = { id: "web-proxy", node: "", token: "", ...query };
-    return this.states.watch(whole, this.ending.signal)[Symbol.asyncIterator]();
+    const full = { id: "web-proxy", node: "", token: "", ...query };
+    return this.states.watch(full, this.ending.signal)[Symbol.asyncIterator]();
   }
 
   /** Advances the clock and returns the next state. */

@@ -45,7 +45,7 @@ function fieldsOf(
   ];
 }
 
-const whole: RowFormat<AclBindingRule> = {
+const fullFormat: RowFormat<AclBindingRule> = {
   shape: aclBindingRuleShape,
   pretty: (rule, withMeta) => fieldLines([["ID", rule.ID], ...fieldsOf(rule, withMeta)], { width }),
 };
@@ -111,7 +111,7 @@ a policy or a templated policy.`,
       BindVars: givenVariables(flags),
     };
     const made = aclCreate(client, aclBindingRules, rule);
-    printRow(context, whole, await orFail(made, (why) => `Failed to create new binding rule: ${why}`));
+    printRow(context, fullFormat, await orFail(made, (why) => `Failed to create new binding rule: ${why}`));
     return 0;
   },
 });
@@ -161,7 +161,7 @@ export const bindingRuleReadCommand = defineCommand({
     const found = aclFind(client, aclBindingRules, { key, ...staleOption(flags) });
     const rule = await orFail(found, (why) => `Error reading binding rule ${quoteGo(key)}: ${why}`);
     if (rule === undefined) throw new CommandFailure(`Binding rule not found with ID ${quoteGo(key)}`);
-    printRow(context, whole, rule);
+    printRow(context, fullFormat, rule);
     return 0;
   },
 });
@@ -229,7 +229,7 @@ With -no-merge, omitted fields are cleared. The auth method cannot be changed.`,
         };
     const updated = aclUpdate(client, aclBindingRules, { key, row });
     const rule = await orFail(updated, (why) => `Error updating binding rule ${quoteGo(key)}: ${why}`);
-    printRow(context, whole, rule);
+    printRow(context, fullFormat, rule);
     return 0;
   },
 });

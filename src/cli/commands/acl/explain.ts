@@ -42,12 +42,12 @@ Without -accessor-id, the command explains your own token and requires no permis
   run: async (context) => {
     const { "accessor-id": accessor, accessor: short, format, prefix } = context.flags;
     checkFormat({ format });
-    const asked = parseExplainArgs(context.args, prefix);
+    const request = parseExplainArgs(context.args, prefix);
     const client = await connect(context);
     const typed = accessor || short;
-    const whole = typed === "" ? undefined : await resolveAccessor(client, typed, problem);
+    const fullId = typed === "" ? undefined : await resolveAccessor(client, typed, problem);
     const found = await orFail(
-      explainAcl(client, { ...asked, accessor: whole }, staleOption(context.flags)),
+      explainAcl(client, { ...request, accessor: fullId }, staleOption(context.flags)),
       (why) => `${problem}: ${why}`,
     );
     context.out(format === "json" ? JSON.stringify(found, undefined, 4) : render(found));
@@ -103,15 +103,15 @@ function parseExplainArgs(args: readonly string[], isPrefix: boolean): AclExplai
 function parseRequest(first: string, rest: readonly string[]): AclExplainQuery {
   // Method and path may be one argument, in quotes.
   const words = [...first.trim().split(/\s+/), ...rest];
-  const whole = extractPath(first) === undefined ? words : ["GET", ...words];
-  const [method = "", target = "", name] = whole;
+  const fullId = extractPath(first) === undefined ? words : ["GET", ...words];
+  const [method = "", target = "", name] = fullId;
   const path = extractPath(target);
   if (path === undefined) {
     throw new CommandFailure(
       "Specify PERMISSION and NAME (key:write app/x) or METHOD and PATH (PUT /v1/kv/app/x)",
     );
   }
-  checkCount(whole, 3);
+  checkCount(fullId, 3);
   const named = name === undefined ? {} : { name };
   return {
     kind: "request",

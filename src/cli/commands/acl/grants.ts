@@ -33,9 +33,9 @@ export async function resolveLinks(
 ): Promise<readonly AclLink[]> {
   const links: AclLink[] = wanted.names.map((Name) => ({ Name }));
   for (const typed of wanted.ids) {
-    const whole =
+    const all =
       what === "policy" ? resolveIdPrefix(client, policyIds, typed) : resolveIdPrefix(client, roleIds, typed);
-    links.push({ ID: await orFail(whole, (why) => `Error resolving ${what} ID ${typed}: ${why}`) });
+    links.push({ ID: await orFail(all, (why) => `Error resolving ${what} ID ${typed}: ${why}`) });
   }
   return links;
 }

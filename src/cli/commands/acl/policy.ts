@@ -146,8 +146,8 @@ export const policyReadCommand = defineCommand({
       id === ""
         ? aclFindNamed(client, aclPolicies, { name, ...options })
         : aclRead(client, aclPolicies, { key, ...options });
-    const asked = id === "" ? `name:${name}` : `id:${key}`;
-    const row = await orFail(read, (why) => `Error reading policy ${quoteGo(asked)}: ${why}`);
+    const selector = id === "" ? `name:${name}` : `id:${key}`;
+    const row = await orFail(read, (why) => `Error reading policy ${quoteGo(selector)}: ${why}`);
     if (row === undefined) throw new CommandFailure(`Error policy not found: ${name}`);
     printRow(context, policyFormat, row);
     return 0;

@@ -30,19 +30,21 @@ export function checkFormat({ format }: PrintFlags): void {
 }
 
 /** Prints one row. */
-export function printRow<Row>(context: Printer, look: RowFormat<Row>, row: Row): void {
+export function printRow<Row>(context: Printer, rowFormat: RowFormat<Row>, row: Row): void {
   const { format, meta = false } = context.flags;
   context.out(
     format === "json"
-      ? renderGoJson(shapeGo(look.shape, row), jsonIndent)
-      : look.pretty(inlineFields(context, row), meta),
+      ? renderGoJson(shapeGo(rowFormat.shape, row), jsonIndent)
+      : rowFormat.pretty(inlineFields(context, row), meta),
   );
 }
 
 /** Prints a list. An empty list prints nothing in the pretty format. */
-export function printRows<Row>(context: Printer, look: RowFormat<Row>, rows: readonly Row[]): void {
+export function printRows<Row>(context: Printer, rowFormat: RowFormat<Row>, rows: readonly Row[]): void {
   const { format, meta = false } = context.flags;
-  if (format === "json") return context.out(renderGoJson(shapeGo(goList(look.shape), rows), jsonIndent));
+  if (format === "json") return context.out(renderGoJson(shapeGo(goList(rowFormat.shape), rows), jsonIndent));
   if (rows.length > 0)
-    context.out(rows.map((row) => look.pretty(inlineFields(context, row), meta)).join(look.between ?? ""));
+    context.out(
+      rows.map((row) => rowFormat.pretty(inlineFields(context, row), meta)).join(rowFormat.between ?? ""),
+    );
 }

@@ -36,7 +36,7 @@ function fieldsOf(row: AclRole, withMeta: boolean): readonly (readonly [string, 
   return [...tenancyFields(row), ["Description", row.Description], ...(withMeta ? metaFields(row) : [])];
 }
 
-const whole: RowFormat<AclRole> = {
+const fullFormat: RowFormat<AclRole> = {
   shape: aclRoleShape,
   pretty: (row, withMeta) => {
     const fields = [["ID", row.ID], ["Name", row.Name], ...fieldsOf(row, withMeta)] as const;
@@ -101,7 +101,7 @@ It requires at least one policy, identity or templated policy.`,
       TemplatedPolicies,
     };
     const made = aclCreate(client, aclRoles, role);
-    printRow(context, whole, await orFail(made, (why) => `Failed to create new role: ${why}`));
+    printRow(context, fullFormat, await orFail(made, (why) => `Failed to create new role: ${why}`));
     return 0;
   },
 });
@@ -149,7 +149,7 @@ export const roleReadCommand = defineCommand({
     if (role === undefined) {
       throw new CommandFailure(`Role not found with ${id === "" ? "name" : "ID"} ${quoteGo(key)}`);
     }
-    printRow(context, whole, role);
+    printRow(context, fullFormat, role);
     return 0;
   },
 });
@@ -213,7 +213,11 @@ With -no-merge, omitted fields are cleared.`,
           TemplatedPolicies,
         };
     const updated = aclUpdate(client, aclRoles, { key, row });
-    printRow(context, whole, await orFail(updated, (why) => `Error updating role ${quoteGo(key)}: ${why}`));
+    printRow(
+      context,
+      fullFormat,
+      await orFail(updated, (why) => `Error updating role ${quoteGo(key)}: ${why}`),
+    );
     return 0;
   },
 });

@@ -164,8 +164,8 @@ export const tokenReadCommand = defineCommand({
           "Cannot use both -expanded and -self. Instead, use -expanded and -accessor-id=<accessor id>.",
         );
       }
-      const own = readOwnToken(await connect(context), options);
-      printRow(context, tokenFormat, await orFail(own, (why) => `Error reading token: ${why}`));
+      const self = readOwnToken(await connect(context), options);
+      printRow(context, tokenFormat, await orFail(self, (why) => `Error reading token: ${why}`));
       return 0;
     }
     const typed = typedAccessor(context, {

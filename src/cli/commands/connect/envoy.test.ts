@@ -91,14 +91,14 @@ test("execs Envoy with the pass-through options", async () => {
 });
 
 test("explicit Envoy options override the defaults", async () => {
-  const own = ["--drain-strategy", "gradual", "--restart-epoch", "1"];
-  const { became } = await runFake(["connect", "envoy", "-sidecar-for", "web", "--", ...own], {
+  const local = ["--drain-strategy", "gradual", "--restart-epoch", "1"];
+  const { became } = await runFake(["connect", "envoy", "-sidecar-for", "web", "--", ...local], {
     answer: agent,
     child: children,
     outputs: { "envoy --version": "envoy  version: 69958e4/1.40.2/Distribution/RELEASE/BoringSSL" },
     openPorts: [8502],
   });
-  expect(became[0]?.slice(3)).toEqual(own);
+  expect(became[0]?.slice(3)).toEqual(local);
 });
 
 test("a gateway is registered first", async () => {

@@ -33,12 +33,12 @@ function withService(
   listeners: readonly JsonRecord[],
   { service, port, protocol, hosts }: Exposure,
 ): { readonly listeners: readonly JsonRecord[]; readonly wasThere: boolean } {
-  const own = { Name: service, ...(hosts.length === 0 ? {} : { Hosts: hosts }) };
+  const exposed = { Name: service, ...(hosts.length === 0 ? {} : { Hosts: hosts }) };
   const at = listeners.findIndex((one) => numberField(one, "Port") === port);
   const listener = listeners[at];
   if (listener === undefined)
     return {
-      listeners: [...listeners, { Port: port, Protocol: protocol, Services: [own] }],
+      listeners: [...listeners, { Port: port, Protocol: protocol, Services: [exposed] }],
       wasThere: false,
     };
   const present = textField(listener, "Protocol");
@@ -48,7 +48,7 @@ function withService(
     );
   const services = toList(listener["Services"] ?? []).map((one) => toRecord(one));
   const others = services.filter((one) => textField(one, "Name") !== service);
-  const changed = { ...listener, Services: [...others, own] };
+  const changed = { ...listener, Services: [...others, exposed] };
   return { listeners: listeners.with(at, changed), wasThere: others.length < services.length };
 }
 

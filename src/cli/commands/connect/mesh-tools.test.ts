@@ -184,7 +184,7 @@ describe("troubleshoot", () => {
     "/stats": { stats: [{ name: "x", value: 0 }] },
   };
 
-  const ask = (
+  const send = (
     argv: readonly string[],
     changed: Readonly<Record<string, unknown>> = {},
   ): Promise<FakeOutcome> =>
@@ -195,14 +195,14 @@ describe("troubleshoot", () => {
     });
 
   test("upstreams lists names and addresses", async () => {
-    const { stdout, opened } = await ask(["upstreams", "-envoy-admin-endpoint=127.0.0.1:19005"]);
+    const { stdout, opened } = await send(["upstreams", "-envoy-admin-endpoint=127.0.0.1:19005"]);
     expect(opened).toEqual(["http://127.0.0.1:19005"]);
     expect(stdout).toContain("(explicit upstreams only) (1)\n\n  backend\n");
     expect(stdout).toContain("240.0.0.1  true     api-v1, api-v2\n");
   });
 
   test("proxy finds nothing wrong with a healthy upstream", async () => {
-    const { exit, stdout } = await ask(["proxy", "-upstream-envoy-id=backend"]);
+    const { exit, stdout } = await send(["proxy", "-upstream-envoy-id=backend"]);
     expect(exit).toBe(0);
     expect(stdout).not.toContain(" ! ");
     expect(stdout).toContain(" ✓ Certificates are valid\n");
@@ -210,12 +210,12 @@ describe("troubleshoot", () => {
   });
 
   test("proxy reports each problem", async () => {
-    const routed = await ask(["proxy", "-upstream-ip=240.0.0.1"]);
+    const routed = await send(["proxy", "-upstream-ip=240.0.0.1"]);
     expect(routed.stdout).toContain(` ✓ Healthy endpoints for aggregate cluster "api-v1"`);
     expect(routed.stdout).toContain(
       ` ! No healthy endpoints for cluster "api-v2" for upstream "240.0.0.1"\n`,
     );
-    const unknown = await ask(["proxy", "-upstream-envoy-id=other"], {
+    const unknown = await send(["proxy", "-upstream-envoy-id=other"], {
       "/certs": { certificates: [{ ca_cert: [{ expiration_time: "1969-01-01T00:00:00Z" }] }] },
       "/stats": { stats: [{ value: 2 }, { value: 1 }] },
     });
@@ -234,7 +234,7 @@ describe("troubleshoot", () => {
       },
       { ...type("admin.v3.ClustersConfigDump"), dynamic_active_clusters: [{ cluster: { name: cluster } }] },
     ];
-    const { stdout } = await ask(["proxy", "-upstream-envoy-id=db?peer=east"], {
+    const { stdout } = await send(["proxy", "-upstream-envoy-id=db?peer=east"], {
       "/config_dump": { configs },
     });
     expect(stdout).toContain(

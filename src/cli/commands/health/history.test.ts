@@ -5,16 +5,16 @@ async function run(
   line: string,
   body: unknown,
 ): Promise<{ asked: string[]; lines: string[]; stderr: string }> {
-  const asked: string[] = [];
+  const requests: string[] = [];
   const headers = { "x-consul-index": "1", "x-proconsul-history": "on", "x-proconsul-total-count": "2" };
   const { stdout, stderr } = await runFake(["health", ...line.split(" ")], {
     answer: ({ method, target }) => {
-      asked.push(`${method} ${target}`);
+      requests.push(`${method} ${target}`);
       return { headers, body: JSON.stringify(body) };
     },
   });
   return {
-    asked,
+    asked: requests,
     lines: stdout
       .trimEnd()
       .split("\n")
@@ -33,8 +33,8 @@ const change = {
 };
 
 test("health history lists the changes without control characters, and says that there are more", async () => {
-  const { asked, lines, stderr } = await run("history -service=web -limit=1", [change]);
-  expect(asked[0]).toMatch(/^GET \/v1\/health\/history\?(?=.*service=web)(?=.*limit=1)/u);
+  const { asked: requests, lines, stderr } = await run("history -service=web -limit=1", [change]);
+  expect(requests[0]).toMatch(/^GET \/v1\/health\/history\?(?=.*service=web)(?=.*limit=1)/u);
   expect(lines[1]).toBe("2026-01-02T03:04:05Z n - c passing -> critical one [2J");
   expect(stderr).toContain("Showing 1 of 2");
   expect((await run("history -detailed", [change])).lines.slice(1)).toEqual([" one [2J", " two"]);

@@ -13,8 +13,8 @@ const flags = {
 };
 
 function cells({ Service, MinHealthyPercent, Passing, Instances, Kept }: HealthFloor): readonly string[] {
-  const kept = Kept.map(({ Node, ServiceID }) => `${Node}/${ServiceID}`).join(", ");
-  return [Service, `${MinHealthyPercent}%`, `${Passing}/${Instances}`, kept || "-"];
+  const keptByFloor = Kept.map(({ Node, ServiceID }) => `${Node}/${ServiceID}`).join(", ");
+  return [Service, `${MinHealthyPercent}%`, `${Passing}/${Instances}`, keptByFloor || "-"];
 }
 
 /** `health min-healthy` */

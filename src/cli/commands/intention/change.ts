@@ -43,8 +43,11 @@ function namesIn(side: Side, text: string): JsonRecord {
 /** Returns the name, qualified with partition and namespace unless both are the default. */
 function nameOf(body: JsonRecord, side: Side): string {
   const scopes = [textField(body, `${side}Partition`), textField(body, `${side}NS`)];
-  const usual = scopes.every((scope) => scope === "" || scope.toLowerCase() === "default");
-  return [...(usual ? [] : scopes.filter((scope) => scope !== "")), textField(body, `${side}Name`)].join("/");
+  const isDefaultScope = scopes.every((scope) => scope === "" || scope.toLowerCase() === "default");
+  return [
+    ...(isDefaultScope ? [] : scopes.filter((scope) => scope !== "")),
+    textField(body, `${side}Name`),
+  ].join("/");
 }
 
 const wantedOf = (body: JsonRecord): Wanted => ({

@@ -19,6 +19,6 @@ export function describe({
   action,
   permissions: { length },
 }: Pick<ShownIntention, "source" | "destination" | "action" | "permissions">): string {
-  const said = length === 0 ? action : length === 1 ? "1 permission" : `${length} permissions`;
-  return `${source} => ${destination} (${said})`;
+  const summary = length === 0 ? action : length === 1 ? "1 permission" : `${length} permissions`;
+  return `${source} => ${destination} (${summary})`;
 }

@@ -104,8 +104,8 @@ async function listVersions(context: Context, client: HttpClient, key: string): 
   const { diff } = context.flags;
   const options = { ...staleOption(context.flags), withValues: diff };
   const { found, recording } = await orFail(kvVersions(client, key, options), explain);
-  const note = notRecorded[recording];
-  if (note !== undefined) context.err(note);
+  const notice = notRecorded[recording];
+  if (notice !== undefined) context.err(notice);
   if (found.length === 0) throw new CommandFailure(`Error! No key or history exists at: ${key}`);
   if (diff) printDiffs(context, key, found);
   else if (isJsonWanted(context.flags))

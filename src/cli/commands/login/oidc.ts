@@ -107,9 +107,9 @@ class CallbackHandler {
 
   async answer(target: string): Promise<Page> {
     const url = new URL(target, "http://localhost");
-    const said = (name: string): string => url.searchParams.get(name) ?? "";
-    if (url.pathname !== callbackPath || said("state") !== this.#state) return pages.unknown;
-    const token = this.#tokenFor(said);
+    const parameter = (name: string): string => url.searchParams.get(name) ?? "";
+    if (url.pathname !== callbackPath || parameter("state") !== this.#state) return pages.unknown;
+    const token = this.#tokenFor(parameter);
     this.#arrived(token);
     try {
       await token;
@@ -120,10 +120,10 @@ class CallbackHandler {
     }
   }
 
-  async #tokenFor(said: (name: string) => string): Promise<AclToken> {
-    const refusal = [said("error"), said("error_description")].filter((text) => text !== "");
+  async #tokenFor(parameter: (name: string) => string): Promise<AclToken> {
+    const refusal = [parameter("error"), parameter("error_description")].filter((text) => text !== "");
     if (refusal.length > 0) throw new ClientUseError(refusal.join(": "));
-    return this.#finish(said("code"), said("state"));
+    return this.#finish(parameter("code"), parameter("state"));
   }
 }
 

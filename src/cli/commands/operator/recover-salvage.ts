@@ -20,12 +20,12 @@ Later writes are lost. Use it only if no other server and no backup has them. Th
       withProgress(host, "Reading the log", () => host.planSalvage(path)),
       (why) => `Error reading ${path}: ${why}`,
     );
-    const { damage, keptIndex, lostIndex } = salvage;
+    const { damage, retainedIndex, lostIndex } = salvage;
     out(inline(`${damage}.`));
-    out(`The data is intact through index ${keptIndex}.`);
+    out(`The data is intact through index ${retainedIndex}.`);
     if (lostIndex === undefined) out("It is unknown how far the log reached. Later writes are lost.");
-    else if (lostIndex > keptIndex)
-      out(`The log reached index ${lostIndex}: ${lostIndex - keptIndex} entries are lost.`);
+    else if (lostIndex > retainedIndex)
+      out(`The log reached index ${lostIndex}: ${lostIndex - retainedIndex} entries are lost.`);
     else out("The log is not known to have reached further.");
     if (!flags.yes) await confirm(host);
     const aside = await orFail(

@@ -47,10 +47,10 @@ function withoutSecrets(kind: string, fields: JsonRecord): unknown {
   return redacted("", fields as SettingValue);
 }
 
-const marks = { added: "+", removed: "-", changed: "~" } as const;
+const symbols = { added: "+", removed: "-", changed: "~" } as const;
 
 export function differenceLines({ Kind, Key, Name, Change, Fields }: ShownDifference): readonly string[] {
-  const head = `${marks[Change]} ${Kind} ${Key}${Name === undefined ? "" : ` (${Name})`}`;
+  const head = `${symbols[Change]} ${Kind} ${Key}${Name === undefined ? "" : ` (${Name})`}`;
   if (!Fields.some((field) => "Before" in field))
     return [Fields.length === 0 ? head : `${head}: ${Fields.map(({ Path }) => Path).join(", ")}`];
   const lines = Fields.map(({ Path, Before, After }) => {

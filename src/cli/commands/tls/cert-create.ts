@@ -127,14 +127,14 @@ function contents(
   kind: Kind,
 ): Pick<CertificateRequest, "commonName" | "dnsNames" | "ipAddresses" | "roles"> {
   const commonName = `${kind}.${given.dc}.${given.domain}`;
-  const own = [commonName, "localhost"];
+  const baseNames = [commonName, "localhost"];
   const dnsNames = nonEmpty(given["additional-dnsname"]);
   const ipAddresses = nonEmpty(given["additional-ipaddress"]);
-  if (kind === "cli") return { commonName, dnsNames: own, ipAddresses, roles: [] };
+  if (kind === "cli") return { commonName, dnsNames: baseNames, ipAddresses, roles: [] };
   const nodeNames = given.node === "" ? [] : [`${given.node}.${commonName}`];
   return {
     commonName,
-    dnsNames: [...dnsNames, ...nodeNames, ...own],
+    dnsNames: [...dnsNames, ...nodeNames, ...baseNames],
     ipAddresses: [...ipAddresses, "127.0.0.1"],
     roles: kind === "server" ? ["server", "client"] : ["client", "server"],
   };

@@ -93,11 +93,11 @@ describe("tls cert create", () => {
       names: "DNS:cli.dc1.consul, DNS:localhost",
       usages: undefined,
     },
-  ])("$argv", async ({ argv, said, prefix, names, usages }) => {
+  ])("$argv", async ({ argv, said: output, prefix, names, usages }) => {
     const outcome = await runFake(["tls", "cert", "create", ...argv], world);
     expect(outcome).toMatchObject({
       exit: 0,
-      stdout: `${said}==> Saved ${prefix}.pem\n==> Saved ${prefix}-key.pem\n`,
+      stdout: `${output}==> Saved ${prefix}.pem\n==> Saved ${prefix}-key.pem\n`,
       stderr: "",
     });
     expect(outcome.modes.get(`${prefix}-key.pem`)).toBe(0o600);

@@ -66,16 +66,16 @@ Please run \`${host.programName} troubleshoot upstreams\` to find the correspond
 });
 
 async function examine(
-  ask: EnvoyAdminClient,
+  admin: EnvoyAdminClient,
   wanted: UpstreamSelector,
   nowMs: number,
 ): Promise<readonly Finding[]> {
-  const dump = readDump(await ask("config_dump", "Envoy config dump"));
-  const health = await ask("clusters?format=json", "Envoy clusters");
+  const dump = readDump(await admin("config_dump", "Envoy config dump"));
+  const health = await admin("clusters?format=json", "Envoy clusters");
   const counters = (filter: string): Promise<unknown> =>
-    ask(`stats?format=json&filter=${filter}&type=Counters`, "Envoy stats");
+    admin(`stats?format=json&filter=${filter}&type=Counters`, "Envoy stats");
   return [
-    ...checkCertificates(await ask("certs", "Envoy certificates"), nowMs),
+    ...checkCertificates(await admin("certs", "Envoy certificates"), nowMs),
     ...checkCounters(await counters("update_rejected"), await counters("upstream_cx_connect_fail")),
     ...checkUpstream(dump, health, wanted),
   ];

@@ -16,8 +16,8 @@ export const troubleshootUpstreamsCommand = defineCommand({
   flagErrorLine: (message) => `Failed to parse args: ${message}`,
   run: async ({ host, flags, out, inline, table }) => {
     const isJson = isJsonWanted(flags);
-    const ask = envoyAdmin(host, flags);
-    const dump = readDump(await ask("config_dump", "Envoy config dump"));
+    const admin = envoyAdmin(host, flags);
+    const dump = readDump(await admin("config_dump", "Envoy config dump"));
     const names = listedUpstreams(dump);
     const found = upstreamAddresses(dump);
     if (isJson) {

@@ -88,9 +88,9 @@ export class CoordinateClient {
     const rtt = Math.max(measuredSeconds, zeroThreshold);
     const distance = distanceSeconds(this.#coordinate, other);
     const wrongness = Math.abs(distance - rtt) / rtt;
-    const own = this.#coordinate.Error;
-    const weight = own / Math.max(own + other.Error, zeroThreshold);
-    const error = errorTuning * weight * wrongness + own * (1 - errorTuning * weight);
+    const localError = this.#coordinate.Error;
+    const weight = localError / Math.max(localError + other.Error, zeroThreshold);
+    const error = errorTuning * weight * wrongness + localError * (1 - errorTuning * weight);
     const coordinate = { ...this.#coordinate, Error: Math.min(error, errorMax) };
     const force = positionTuning * weight * (rtt - distance);
     this.#coordinate = applyForce(coordinate, other, { force, rng: this.#rng });

@@ -56,14 +56,14 @@ export class InternalQueries {
 
   /** Starts a key operation on every node. Returns an error message on failure. */
   keyring(request: KeyringRequest): string | undefined {
-    const { members, queries, ask } = this.#deps;
+    const { members, queries, ask: send } = this.#deps;
     const { operation, key, relayFactor = 0 } = request;
     const collector = new KeyCollector(this.#context, request, {
       nodeCount: members.presentCount,
       finished: (listener) => queries.stop(listener),
     });
     const payload = this.#context.encode({ kind: "keyRequest", body: { Key: key } });
-    return ask({ name: keyNames[operation], payload, relayFactor }, collector);
+    return send({ name: keyNames[operation], payload, relayFactor }, collector);
   }
 
   /** Reports the result of a `keyOperation` effect. */

@@ -101,24 +101,24 @@ describe("the LAN pool", () => {
   test("rejects a duplicate node ID, also through a third agent, until the first node is gone", () => {
     const check = lanChecks(self);
     const pool = new Map<string, Member>();
-    const asks = (one: Member): string | undefined => check([one], (name) => pool.get(name));
+    const requests = (one: Member): string | undefined => check([one], (name) => pool.get(name));
     const first = member("first", { id: "1" });
     const clone = member("clone", { id: "1" });
-    expect(asks(first)).toBeUndefined();
+    expect(requests(first)).toBeUndefined();
     // SWIM did not add the first node after all.
-    expect(asks(clone)).toBeUndefined();
-    expect(asks(first)).toBeUndefined();
+    expect(requests(clone)).toBeUndefined();
+    expect(requests(first)).toBeUndefined();
     pool.set("first", { ...first, status: "alive" });
-    expect(asks(clone)).toContain("conflicting node ID '1' with member 'first': if one node is a clone");
-    expect(asks(first)).toBeUndefined();
+    expect(requests(clone)).toContain("conflicting node ID '1' with member 'first': if one node is a clone");
+    expect(requests(first)).toBeUndefined();
     pool.set("first", { ...first, status: "failed" });
-    expect(asks(clone)).toBeUndefined();
+    expect(requests(clone)).toBeUndefined();
   });
 
   test("accepts this node's previous name while that is still listed as alive", () => {
-    const own = member("self", { id: "id-self" });
-    const former = { ...member("old", { id: "id-self" }), address: own.address };
-    expect(lanChecks(self)([former], () => own)).toBeUndefined();
+    const local = member("self", { id: "id-self" });
+    const former = { ...member("old", { id: "id-self" }), address: local.address };
+    expect(lanChecks(self)([former], () => local)).toBeUndefined();
   });
 });
 

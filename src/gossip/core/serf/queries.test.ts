@@ -62,8 +62,8 @@ describe("queries", () => {
       ...(tags === undefined ? {} : { tags }),
     });
     pool.settle();
-    const asked = [a, b, c].filter((node) => take(node, "query").length > 0).map(({ swim }) => swim.name);
-    expect(asked).toEqual([...meant]);
+    const request = [a, b, c].filter((node) => take(node, "query").length > 0).map(({ swim }) => swim.name);
+    expect(request).toEqual([...meant]);
     expect(
       take(a, "queryAck")
         .map(({ from }) => from)
@@ -194,7 +194,7 @@ function operate(nodes: readonly TestNode[], result: (node: TestNode) => KeyOper
 
 const done: KeyOperationResult = { problem: "", keys: [], primaryKey: "" };
 
-function asked(nodes: readonly TestNode[]): TestNode {
+function request(nodes: readonly TestNode[]): TestNode {
   const [first] = nodes;
   if (first === undefined) throw new Error("no nodes");
   return first;
@@ -203,7 +203,7 @@ function asked(nodes: readonly TestNode[]): TestNode {
 describe("keyring", () => {
   test("installs a key on every node and finishes as soon as all have responded", () => {
     const { pool, nodes } = keyed(true);
-    const a = asked(nodes);
+    const a = request(nodes);
     const key = utf8.encode("0123456789abcdef");
     expect(a.serf.keyring({ requestId: 4, operation: "install", key })).toBeUndefined();
     pool.settle();
@@ -234,7 +234,7 @@ describe("keyring", () => {
 
   test("keys are counted over the nodes", () => {
     const { pool, nodes } = keyed(true);
-    const a = asked(nodes);
+    const a = request(nodes);
     a.serf.keyring({ requestId: 1, operation: "list", key: new Uint8Array() });
     pool.settle();
     operate(nodes, (node) => ({
@@ -250,7 +250,7 @@ describe("keyring", () => {
 
   test("distinguishes a failure from a missing response", () => {
     const { pool, nodes } = keyed(true);
-    const a = asked(nodes);
+    const a = request(nodes);
     a.serf.keyring({ requestId: 1, operation: "use", key: utf8.encode("0123456789abcdef") });
     pool.settle();
     operate(nodes, (node) =>
@@ -270,7 +270,7 @@ describe("keyring", () => {
 
   test("a pool without encryption has no keys", () => {
     const { pool, nodes } = keyed(false);
-    const a = asked(nodes);
+    const a = request(nodes);
     a.serf.keyring({ requestId: 1, operation: "list", key: new Uint8Array() });
     a.serf.keyring({ requestId: 2, operation: "remove", key: new Uint8Array(16) });
     pool.settle();
@@ -282,7 +282,7 @@ describe("keyring", () => {
 
   test("truncates an oversized key list and reports it", () => {
     const { pool, nodes } = keyed(true);
-    const a = asked(nodes);
+    const a = request(nodes);
     a.serf.keyring({ requestId: 1, operation: "list", key: new Uint8Array() });
     pool.settle();
     const keys = Array.from({ length: 50 }, (_, at) => String(at).padStart(24, "x"));
@@ -298,7 +298,7 @@ describe("keyring", () => {
 
   test("counts an invalid response as a failure", () => {
     const { pool, nodes } = keyed(true);
-    const a = asked(nodes);
+    const a = request(nodes);
     a.serf.keyring({ requestId: 1, operation: "list", key: new Uint8Array() });
     pool.settle();
     const bogus = serfCodec.encode({
@@ -342,9 +342,9 @@ describe("name conflicts", () => {
 
   test("the node with the minority shuts down", () => {
     const { pool, a, b, c } = trio();
-    const elsewhere = { ...a.swim, address: { host: "10.0.0.99", port: 8301 } };
-    for (const node of [b, c]) node.serf.nodeUpdated(elsewhere, monotonicMs(pool.nowMs));
-    a.serf.conflict(a.swim, elsewhere, monotonicMs(pool.nowMs));
+    const remote = { ...a.swim, address: { host: "10.0.0.99", port: 8301 } };
+    for (const node of [b, c]) node.serf.nodeUpdated(remote, monotonicMs(pool.nowMs));
+    a.serf.conflict(a.swim, remote, monotonicMs(pool.nowMs));
     pool.pass(4_000);
     expect(take(a, "shutdown")).toHaveLength(1);
     expect(a.serf.state).toBe("shutdown");

@@ -150,9 +150,9 @@ export class SerfSnapshot {
     this.#bytes += utf8.encode(text).length;
     const bytesMax = Math.max(compactBytesMin, compactFactor * bytesPerNode * this.#alive.size);
     if (this.#hasLeft || this.#bytes <= bytesMax) return { kind: "append", text };
-    const whole = this.#compacted();
-    this.#bytes = utf8.encode(whole).length;
-    return { kind: "replace", text: whole };
+    const compacted = this.#compacted();
+    this.#bytes = utf8.encode(compacted).length;
+    return { kind: "replace", text: compacted };
   }
 
   #compacted(): string {

@@ -69,8 +69,8 @@ describe("a probe", () => {
     n.pass(499);
     const [help, ...rest] = n.pass(1).filter(({ datagrams }) => datagrams.length > 0);
     expect(rest).toEqual([]);
-    const asked = probes(help === undefined ? [] : [help]);
-    expect(asked.map(({ message }) => message)).toEqual(
+    const request = probes(help === undefined ? [] : [help]);
+    expect(request.map(({ message }) => message)).toEqual(
       Array.from({ length: 3 }, () => ({
         kind: "indirectPing",
         seqNo,
@@ -81,8 +81,8 @@ describe("a probe", () => {
         sourceNode: "a",
       })),
     );
-    expect(new Set(asked.map((one) => one.to)).size).toBe(3);
-    expect(asked.map((one) => one.to)).not.toContain(to);
+    expect(new Set(request.map((one) => one.to)).size).toBe(3);
+    expect(request.map((one) => one.to)).not.toContain(to);
     expect(help?.streamPings).toEqual([
       {
         seqNo,
@@ -318,18 +318,18 @@ describe("handling pings", () => {
 });
 
 describe("relaying indirect pings", () => {
-  const asker = addressOf("asker");
-  const ask = {
+  const requester = addressOf("asker");
+  const send = {
     kind: "indirectPing",
     seqNo: 70,
     node: "t",
     target: addressOf("t"),
     nack: true,
-    source: asker,
+    source: requester,
   } as const;
   const helper = (o = {}): TestNode => new TestNode("a", { options: { ...options, ...o } });
-  const own = (n: TestNode, o = {}): { seqNo: number; to: string } => {
-    const [first] = probes([n.receive({ ...ask, ...o })]);
+  const local = (n: TestNode, o = {}): { seqNo: number; to: string } => {
+    const [first] = probes([n.receive({ ...send, ...o })]);
     if (first?.message.kind !== "ping") throw new Error("the helper probes");
     expect(first.message).toMatchObject({ node: "t", source: addressOf("a"), sourceNode: "a" });
     return { seqNo: first.message.seqNo, to: first.to };
@@ -337,24 +337,24 @@ describe("relaying indirect pings", () => {
 
   test("forwards the ack with the requester's sequence number and no payload", () => {
     const n = helper();
-    const { seqNo, to } = own(n);
+    const { seqNo, to } = local(n);
     expect(to).toBe(addressOf("t").host);
     const answer = sent(n.receive({ kind: "ack", seqNo, payload: Uint8Array.of(1) }));
-    expect(answer).toEqual([{ to: asker, message: { kind: "ack", seqNo: 70, payload: null } }]);
+    expect(answer).toEqual([{ to: requester, message: { kind: "ack", seqNo: 70, payload: null } }]);
     expect(kinds(n.pass(2_000))).toEqual([]);
   });
 
   test("sends a nack after the probe timeout and drops a late ack", () => {
     const n = helper();
-    const { seqNo } = own(n);
+    const { seqNo } = local(n);
     expect(kinds(n.pass(499))).toEqual([]);
-    expect(sent(...n.pass(1))).toEqual([{ to: asker, message: { kind: "nack", seqNo: 70 } }]);
+    expect(sent(...n.pass(1))).toEqual([{ to: requester, message: { kind: "nack", seqNo: 70 } }]);
     expect(sent(n.receive({ kind: "ack", seqNo, payload: null }))).toEqual([]);
   });
 
   test("sends no nack unless requested", () => {
     const n = helper();
-    own(n, { nack: false });
+    local(n, { nack: false });
     expect(kinds(n.pass(2_000))).toEqual([]);
   });
 
@@ -369,13 +369,13 @@ describe("relaying indirect pings", () => {
 
   test("port 0 of the target means this node's own bind port", () => {
     const n = helper();
-    const [answer] = sent(n.receive({ ...ask, target: { host: "10.7.7.7", port: 0 } }));
+    const [answer] = sent(n.receive({ ...send, target: { host: "10.7.7.7", port: 0 } }));
     expect(answer?.to).toEqual({ host: "10.7.7.7", port: 8301 });
   });
 
   test("limits concurrent relays", () => {
     const n = helper({ relaysMax: 2 });
-    const messages = [ask, ask, ask];
+    const messages = [send, send, send];
     expect(kinds([n.receive(...messages)])).toEqual(["ping", "ping"]);
     expect(n.counted).toContain("memberlist.relays.refused");
   });

@@ -242,7 +242,7 @@ export class Detector {
   #succeed(probe: Probe): void {
     this.#end(probe);
     this.#state.adjustHealthScore(-1);
-    this.#membership.moves.noteAck(probe.target.node, probe.sentMs);
+    this.#membership.moves.recordAck(probe.target.node, probe.sentMs);
   }
 
   /** Ends the probe at its deadline. Suspects the target unless it acked over TCP. */

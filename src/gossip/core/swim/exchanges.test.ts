@@ -14,7 +14,7 @@ const listed = (name: string, state: NodeState = "alive", o: Partial<PushNodeSta
   vsn: consulVersions,
   ...o,
 });
-const whole = (nodes: readonly PushNodeState[], o: Partial<PushPullMessage> = {}): PushPullMessage => ({
+const full = (nodes: readonly PushNodeState[], o: Partial<PushPullMessage> = {}): PushPullMessage => ({
   kind: "pushPull",
   join: false,
   nodes,
@@ -35,10 +35,10 @@ describe("joining", () => {
         to,
         node: "b",
         timeoutMs: 10_000,
-        message: whole([listed("a")], { join: true, userState: bytes("mine") }),
+        message: full([listed("a")], { join: true, userState: bytes("mine") }),
       },
     ]);
-    const answer = whole([listed("b"), listed("c")], { join: true });
+    const answer = full([listed("b"), listed("c")], { join: true });
     const { outcomes } = n.step({ kind: "exchangeAnswered", exchangeId: 1, message: answer });
     expect(outcomes).toEqual([{ kind: "joined", joinId: 5, problem: undefined }]);
     expect(n.delegate.seen).toEqual([
@@ -64,7 +64,7 @@ describe("joining", () => {
     },
     {
       title: "the peer speaks another version",
-      message: whole([listed("b", "alive", { vsn: [1, 5, 2, 5, 5, 5] })]),
+      message: full([listed("b", "alive", { vsn: [1, 5, 2, 5, 5, 5] })]),
       problem: "Node 'a' delegate protocol version (4) is incompatible: [5, 5]",
     },
   ] as const)("fails if $title", ({ message, problem }) => {
@@ -80,7 +80,7 @@ describe("joining", () => {
     const n = new TestNode("a", { options: quiet });
     n.delegate.refuseMerge = "Member 'b' part of wrong datacenter 'dc2'";
     n.step({ kind: "join", joinId: 5, to: addressOf("b") });
-    const { outcomes } = n.step({ kind: "exchangeAnswered", exchangeId: 1, message: whole([listed("b")]) });
+    const { outcomes } = n.step({ kind: "exchangeAnswered", exchangeId: 1, message: full([listed("b")]) });
     expect(outcomes).toEqual([
       { kind: "joined", joinId: 5, problem: "Member 'b' part of wrong datacenter 'dc2'" },
     ]);
@@ -102,10 +102,10 @@ describe("inbound push/pull", () => {
       kind: "pushPullRequest",
       inboundId: 3,
       from,
-      message: whole([listed("b")], { join: true }),
+      message: full([listed("b")], { join: true }),
     });
     expect(streamReplies).toEqual([
-      { inboundId: 3, message: whole([listed("a")], { join: true, userState: new Uint8Array() }) },
+      { inboundId: 3, message: full([listed("a")], { join: true, userState: new Uint8Array() }) },
     ]);
     expect(n.sees("b")).toBe("alive 1");
   });
@@ -113,7 +113,7 @@ describe("inbound push/pull", () => {
   test("responds even if it rejects the merge, and logs the rejection", () => {
     const n = new TestNode("a", { options: quiet });
     n.delegate.refuseMerge = "no";
-    const message = whole([listed("b")], { join: true });
+    const message = full([listed("b")], { join: true });
     expect(n.step({ kind: "pushPullRequest", inboundId: 3, from, message }).streamReplies.length).toBe(1);
     expect([n.sees("b"), n.logs]).toEqual([
       "unknown",
@@ -124,7 +124,7 @@ describe("inbound push/pull", () => {
   test("runs the delegate's merge check only for joins", () => {
     const n = new TestNode("a", { options: quiet });
     n.delegate.refuseMerge = "no";
-    n.step({ kind: "pushPullRequest", inboundId: 3, from, message: whole([listed("b")]) });
+    n.step({ kind: "pushPullRequest", inboundId: 3, from, message: full([listed("b")]) });
     expect(n.sees("b")).toBe("alive 1");
   });
 
@@ -134,7 +134,7 @@ describe("inbound push/pull", () => {
       kind: "pushPullRequest",
       inboundId: 3,
       from,
-      message: whole([], { userState: new Uint8Array() }),
+      message: full([], { userState: new Uint8Array() }),
     });
     expect(n.delegate.seen).toEqual(["joined a", "state join=false"]);
   });
@@ -153,14 +153,14 @@ describe("merging", () => {
   ] as const)("a node (known: $known) listed as $state is $after", ({ known, state, after }) => {
     const n = new TestNode("a", { options: quiet });
     if (known) n.receive(aliveOf("b"));
-    n.step({ kind: "pushPullRequest", inboundId: 1, from, message: whole([listed("b", state)]) });
+    n.step({ kind: "pushPullRequest", inboundId: 1, from, message: full([listed("b", state)]) });
     expect(n.sees("b")).toBe(after);
   });
 
   test("a remote dead state becomes a suspicion from the local node", () => {
     const n = new TestNode("a", { options: quiet });
     n.receive(aliveOf("b"));
-    n.step({ kind: "pushPullRequest", inboundId: 1, from, message: whole([listed("b", "dead")]) });
+    n.step({ kind: "pushPullRequest", inboundId: 1, from, message: full([listed("b", "dead")]) });
     const [item] = n.swim
       .inside()
       .news.queue.view()
@@ -174,7 +174,7 @@ describe("merging", () => {
       kind: "pushPullRequest",
       inboundId: 1,
       from,
-      message: whole([listed("a", "dead", { incarnation: 8 })]),
+      message: full([listed("a", "dead", { incarnation: 8 })]),
     });
     expect(n.sees("a")).toBe("alive 9");
   });
@@ -206,7 +206,7 @@ describe("periodic push/pull", () => {
     n.step({ kind: "exchangeFailed", exchangeId: join(1), reason: "i/o timeout" });
     // A join that failed changes nothing.
     expect(n.pass(60_000).flatMap(({ exchanges }) => exchanges).length).toBe(2);
-    n.step({ kind: "exchangeAnswered", exchangeId: join(2), message: whole([], { join: true }) });
+    n.step({ kind: "exchangeAnswered", exchangeId: join(2), message: full([], { join: true }) });
     const gapsMs: number[] = [];
     let lastMs: number = n.nowMs;
     while (gapsMs.length < 7) {

@@ -69,9 +69,9 @@ export class Exchanges {
   fire(): void {
     const { table, options, nowMs, name } = this.#state;
     if (nowMs < this.#nextMs) return;
-    const usualMs = pushPullScaledMs(options.pushPullIntervalMs, table.size);
+    const intervalMs = pushPullScaledMs(options.pushPullIntervalMs, table.size);
     this.#sinceJoinCount += 1;
-    this.#nextMs = (nowMs + Math.min(usualMs, this.#settlingMs())) as MonotonicMs;
+    this.#nextMs = (nowMs + Math.min(intervalMs, this.#settlingMs())) as MonotonicMs;
     const [peer] = table.pick(1, ({ kind, node }) => kind === "alive" && node !== name);
     if (peer === undefined) return;
     this.#begin({
@@ -85,9 +85,9 @@ export class Exchanges {
 
   /** Handles an inbound push/pull: replies with the pre-merge local state, then merges. */
   receive(inboundId: number, message: PushPullMessage, from: NetAddress): void {
-    const own = this.#localState(message.join);
-    this.#state.outbox.streamReply({ inboundId, message: own });
-    const problem = this.#merge(message, own.nodes);
+    const local = this.#localState(message.join);
+    this.#state.outbox.streamReply({ inboundId, message: local });
+    const problem = this.#merge(message, local.nodes);
     if (problem === undefined) return;
     this.#state.outbox.log("error", `Failed push/pull merge: ${problem} from=${formatAddress(from)}`);
   }
@@ -181,19 +181,19 @@ export class Exchanges {
   }
 
   /**
-   * Merges remote state after the version and delegate checks. Returns an error if nothing was merged. `own` is the
+   * Merges remote state after the version and delegate checks. Returns an error if nothing was merged. `local` is the
    * local state.
    */
   #merge(
     { nodes: received, join, userState }: PushPullMessage,
-    own: readonly PushNodeState[],
+    local: readonly PushNodeState[],
   ): string | undefined {
     const { delegate, nowMs } = this.#state;
     const nodes = received.map((node) => {
       const address = this.#state.withPort(node.address);
       return address === node.address ? node : { ...node, address };
     });
-    const problem = protocolProblem(nodes, own) ?? (join ? delegate.mergeProblem(nodes) : undefined);
+    const problem = protocolProblem(nodes, local) ?? (join ? delegate.mergeProblem(nodes) : undefined);
     if (problem !== undefined) return problem;
     for (const node of nodes) this.#mergeNode(node);
     if (userState.length > 0) delegate.mergeState(userState, join, nowMs);

@@ -51,7 +51,7 @@ export class PendingMoves {
   }
 
   /** Records that the known address has answered a probe that was sent at `sentMs`. */
-  noteAck(name: string, sentMs: MonotonicMs): void {
+  recordAck(name: string, sentMs: MonotonicMs): void {
     const held = this.#held.get(name);
     if (held !== undefined && sentMs >= held.sinceMs) held.isClone = true;
   }

@@ -10,13 +10,13 @@ const node = (
   vsn,
   state,
 });
-const usual = [1, 5, 2, 2, 5, 4];
+const defaults = [1, 5, 2, 2, 5, 4];
 
 test.each<{ title: string; remote: NodeVersions[]; local: NodeVersions[]; problem: string | undefined }>([
   {
     title: "equal versions merge",
-    remote: [node("r", usual)],
-    local: [node("l", usual)],
+    remote: [node("r", defaults)],
+    local: [node("l", defaults)],
     problem: undefined,
   },
   {
@@ -34,13 +34,13 @@ test.each<{ title: string; remote: NodeVersions[]; local: NodeVersions[]; proble
   {
     title: "delegate versions count as well",
     remote: [node("r", [1, 5, 2, 5, 5, 5])],
-    local: [node("l", usual)],
+    local: [node("l", defaults)],
     problem: "Node 'l' delegate protocol version (4) is incompatible: [5, 5]",
   },
   {
     title: "the dead narrow nothing",
     remote: [node("r", [2, 5, 2, 2, 5, 4], "dead")],
-    local: [node("l", [1, 1, 1, 2, 5, 4], "left"), node("m", usual)],
+    local: [node("l", [1, 1, 1, 2, 5, 4], "left"), node("m", defaults)],
     problem: undefined,
   },
   {
@@ -52,7 +52,7 @@ test.each<{ title: string; remote: NodeVersions[]; local: NodeVersions[]; proble
   {
     title: "a node without versions speaks 0",
     remote: [node("r", [])],
-    local: [node("l", usual)],
+    local: [node("l", defaults)],
     problem: "Node 'r' protocol version (0) is incompatible: [1, 5]",
   },
 ])("$title", ({ remote, local, problem }) => {

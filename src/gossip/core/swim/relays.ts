@@ -19,7 +19,7 @@ import type { SwimState } from "./state.ts";
 interface Relay {
   /** Sequence number of the origin's request. */
   readonly seqNo: number;
-  readonly asker: Receiver;
+  readonly requester: Receiver;
   readonly nack: boolean;
   readonly untilMs: MonotonicMs;
 }
@@ -55,7 +55,7 @@ export class Relays {
     const seqNo = this.#state.nextSequence();
     this.#open.set(seqNo, {
       seqNo: message.seqNo,
-      asker: senderOf(message, from),
+      requester: senderOf(message, from),
       nack: message.nack,
       untilMs: (nowMs + options.probeTimeoutMs) as MonotonicMs,
     });
@@ -69,7 +69,11 @@ export class Relays {
     const relay = this.#open.get(seqNo);
     if (relay === undefined) return;
     this.#open.delete(seqNo);
-    this.#dissemination.sendWithPiggyback(relay.asker, { kind: "ack", seqNo: relay.seqNo, payload: null });
+    this.#dissemination.sendWithPiggyback(relay.requester, {
+      kind: "ack",
+      seqNo: relay.seqNo,
+      payload: null,
+    });
   }
 
   /** Expires relays and sends a nack where one was requested. */
@@ -79,7 +83,7 @@ export class Relays {
       if (relay.untilMs > this.#state.nowMs) return;
       this.#open.delete(seqNo);
       if (relay.nack)
-        this.#dissemination.sendWithPiggyback(relay.asker, { kind: "nack", seqNo: relay.seqNo });
+        this.#dissemination.sendWithPiggyback(relay.requester, { kind: "nack", seqNo: relay.seqNo });
     }
   }
 }

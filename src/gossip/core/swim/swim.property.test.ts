@@ -37,7 +37,7 @@ const message: fc.Arbitrary<GossipMessage> = fc.oneof(
 const listed = fc
   .record({ name, incarnation, state: fc.constantFrom<NodeState>("alive", "suspect", "dead", "left") })
   .map((o) => ({ ...o, address: addressOf(o.name), meta: new Uint8Array(), vsn: [1, 5, 2, 2, 5, 4] }));
-const whole = fc
+const full = fc
   .record({ join: fc.boolean(), nodes: fc.array(listed, { maxLength: 6 }) })
   .map((o) => ({ kind: "pushPull", userState: new Uint8Array(), ...o }) as const);
 
@@ -50,7 +50,7 @@ const input: fc.Arbitrary<SwimInput> = fc.oneof(
   },
   {
     weight: 2,
-    arbitrary: whole.map(
+    arbitrary: full.map(
       (m) => ({ kind: "pushPullRequest", inboundId: 1, from: addressOf("x"), message: m }) as const,
     ),
   },
@@ -59,7 +59,7 @@ const input: fc.Arbitrary<SwimInput> = fc.oneof(
     arbitrary: fc.record({
       kind: fc.constant("exchangeAnswered" as const),
       exchangeId: fc.nat(4),
-      message: whole,
+      message: full,
     }),
   },
   {

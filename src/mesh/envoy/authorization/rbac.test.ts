@@ -16,7 +16,7 @@ const peers = [
 ];
 const providers = [entry("jwt-provider", { Name: "okta", Issuer: "okta.example.com" })];
 
-interface Ask {
+interface TestRequest {
   readonly source: string;
   /** Peer that the request comes from. */
   readonly peer: string;
@@ -45,23 +45,23 @@ function fitsText(match: ProtoJson | undefined, text: string): boolean {
   return prefix === "" ? text === textOf(match, "exact") : text.startsWith(prefix);
 }
 
-const uriOf = ({ source, peer }: Ask): string => {
+const uriOf = ({ source, peer }: TestRequest): string => {
   const start = { east: "east.consul", west: "west.consul/ap/p" }[peer] ?? trustDomain;
   return `spiffe://${start}/ns/default/dc/dc2/svc/${source}`;
 };
 
-function certificateOf(ask: Ask): string {
-  return ask.isBrought ? `spiffe://${trustDomain}/gateway/mesh/dc/dc1` : uriOf(ask);
+function certificateOf(send: TestRequest): string {
+  return send.isBrought ? `spiffe://${trustDomain}/gateway/mesh/dc/dc1` : uriOf(send);
 }
 
 /** Builds an XFCC header whose certificate subject tries to spoof another service's URI. */
-function headerOf(ask: Ask): string {
+function headerOf(send: TestRequest): string {
   const trick = `URI=spiffe://${trustDomain}/ns/default/dc/dc1/svc/api`;
-  const own = `By=spiffe://${trustDomain}/x;Hash=0a;Cert="x%20";Subject="O=a,b;${trick}";URI=${uriOf(ask)}`;
-  return `${own};DNS=web,By=x;Hash=1;${trick}`;
+  const local = `By=spiffe://${trustDomain}/x;Hash=0a;Cert="x%20";Subject="O=a,b;${trick}";URI=${uriOf(send)}`;
+  return `${local};DNS=web,By=x;Hash=1;${trick}`;
 }
 
-function fits(rule: Message, ask: Ask): boolean {
+function fits(rule: Message, send: TestRequest): boolean {
   const [name = "", value] = Object.entries(rule)[0] ?? [];
   const all = (member: string): readonly Message[] => messagesIn(value, member);
   switch (name) {
@@ -69,38 +69,40 @@ function fits(rule: Message, ask: Ask): boolean {
       return true;
     case "andIds":
     case "andRules":
-      return [...all("ids"), ...all("rules")].every((one) => fits(one, ask));
+      return [...all("ids"), ...all("rules")].every((one) => fits(one, send));
     case "orIds":
     case "orRules":
-      return [...all("ids"), ...all("rules")].some((one) => fits(one, ask));
+      return [...all("ids"), ...all("rules")].some((one) => fits(one, send));
     case "notId":
     case "notRule":
-      return !fits(value as Message, ask);
+      return !fits(value as Message, send);
     case "authenticated":
-      return fitsText(memberOf(value, "principalName"), certificateOf(ask));
+      return fitsText(memberOf(value, "principalName"), certificateOf(send));
     case "urlPath":
-      return fitsText(memberOf(value, "path"), ask.path);
+      return fitsText(memberOf(value, "path"), send.path);
     case "header":
       return fitsText(
         memberOf(value, "stringMatch"),
-        textOf(value, "name") === ":method" ? ask.method : headerOf(ask),
+        textOf(value, "name") === ":method" ? send.method : headerOf(send),
       );
     case "metadata": {
       const key = textOf(all("path").at(-1), "key");
-      const said = { iss: "okta.example.com", role: ask.role }[key];
+      const output = { iss: "okta.example.com", role: send.role }[key];
       const wanted = memberOf(memberOf(value, "value"), "stringMatch");
-      return ask.role !== undefined && said !== undefined && wanted !== undefined && fitsText(wanted, said);
+      return (
+        send.role !== undefined && output !== undefined && wanted !== undefined && fitsText(wanted, output)
+      );
     }
     default:
       throw new Error(`a rule that this test does not know: ${name}`);
   }
 }
 
-function passes(filter: Message, ask: Ask): boolean {
+function passes(filter: Message, send: TestRequest): boolean {
   const rules = memberOf(memberOf(filter, "typedConfig"), "rules");
   const policies = Object.values((memberOf(rules, "policies") ?? {}) as Record<string, Message>);
   const isHit = policies.some((policy) =>
-    ["principals", "permissions"].every((part) => messagesIn(policy, part).some((one) => fits(one, ask))),
+    ["principals", "permissions"].every((part) => messagesIn(policy, part).some((one) => fits(one, send))),
   );
   return isHit === (textOf(rules, "action") === "ALLOW");
 }
@@ -109,7 +111,7 @@ function passes(filter: Message, ask: Ask): boolean {
 
 type Requirement = InboundIntention["JWT"];
 
-function hasToken(requirement: Requirement, { role }: Ask): boolean {
+function hasToken(requirement: Requirement, { role }: TestRequest): boolean {
   const wanted = requirement?.Providers ?? [];
   if (wanted.length === 0) return true;
   return (
@@ -122,26 +124,33 @@ function hasToken(requirement: Requirement, { role }: Ask): boolean {
   );
 }
 
-function firstAbout(intentions: readonly InboundIntention[], ask: Ask): InboundIntention | undefined {
+function firstAbout(
+  intentions: readonly InboundIntention[],
+  send: TestRequest,
+): InboundIntention | undefined {
   return intentions.find(
     ({ SourceName, SourcePeer }) =>
-      SourcePeer === ask.peer && (SourceName === ask.source || SourceName === "*"),
+      SourcePeer === send.peer && (SourceName === send.source || SourceName === "*"),
   );
 }
 
-function isAllowed(intentions: readonly InboundIntention[], ask: Ask, isAllowedByDefault: boolean): boolean {
-  const first = firstAbout(intentions, ask);
+function isAllowed(
+  intentions: readonly InboundIntention[],
+  send: TestRequest,
+  isAllowedByDefault: boolean,
+): boolean {
+  const first = firstAbout(intentions, send);
   if (first === undefined) return isAllowedByDefault;
-  if (first.Action === "deny" || !hasToken(first.JWT, ask)) return false;
+  if (first.Action === "deny" || !hasToken(first.JWT, send)) return false;
   if (first.Action === "allow") return true;
   const permission = (first.Permissions ?? []).find(({ HTTP: http }) => {
     const methods = http?.Methods ?? [];
     return (
-      ask.path.startsWith(http?.PathPrefix ?? "") && (methods.length === 0 || methods.includes(ask.method))
+      send.path.startsWith(http?.PathPrefix ?? "") && (methods.length === 0 || methods.includes(send.method))
     );
   });
   if (permission === undefined) return isAllowedByDefault;
-  return permission.Action === "allow" && hasToken(permission.JWT, ask);
+  return permission.Action === "allow" && hasToken(permission.JWT, send);
 }
 
 const action = fc.constantFrom("allow", "deny");
@@ -178,7 +187,7 @@ const origin = fc.constantFrom(
   { peer: "east", isBrought: true },
   { peer: "west", isBrought: true },
 );
-const asks = ["web", "web-v2", "web.v2", "api", "other"].flatMap((source) =>
+const requests = ["web", "web-v2", "web.v2", "api", "other"].flatMap((source) =>
   ["/", "/a", "/a/b", "/b"].flatMap((path) =>
     ["GET", "PUT"].flatMap((method) =>
       [undefined, "admin", "guest"].map((role) => ({ source, path, method, role })),
@@ -191,9 +200,9 @@ test("a request is allowed if the first intention that matches its source allows
   fc.assert(
     fc.property(someIntentions, fc.boolean(), origin, (intentions, isAllowedByDefault, from) => {
       const filter = requestRbac({ intentions, isAllowedByDefault, trustDomain, peers }, providers);
-      const wrong = asks
-        .map((ask) => ({ ...ask, ...from }))
-        .filter((ask) => passes(filter, ask) !== isAllowed(intentions, ask, isAllowedByDefault));
+      const wrong = requests
+        .map((send) => ({ ...send, ...from }))
+        .filter((send) => passes(filter, send) !== isAllowed(intentions, send, isAllowedByDefault));
       expect(wrong).toEqual([]);
     }),
     { numRuns: 50 },
@@ -204,12 +213,12 @@ test("a connection is allowed if the first intention that matches its source all
   fc.assert(
     fc.property(someIntentions, fc.boolean(), origin, (intentions, isAllowedByDefault, { peer }) => {
       const filter = connectionRbac({ intentions, isAllowedByDefault, trustDomain, peers });
-      const wrong = asks
-        .map((ask) => ({ ...ask, peer, isBrought: false }))
-        .filter((ask) => {
-          const first = firstAbout(intentions, ask);
+      const wrong = requests
+        .map((send) => ({ ...send, peer, isBrought: false }))
+        .filter((send) => {
+          const first = firstAbout(intentions, send);
           const isAllowing = first === undefined ? isAllowedByDefault : first.Action === "allow";
-          return passes(filter, ask) !== isAllowing;
+          return passes(filter, send) !== isAllowing;
         });
       expect(wrong).toEqual([]);
     }),

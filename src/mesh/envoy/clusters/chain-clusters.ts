@@ -169,14 +169,14 @@ function instancesOf(
   { instances, gateways }: Pick<UpstreamState, "instances" | "gateways">,
   { here }: ProxyContext,
 ): Instances | undefined {
-  const own = instances.get(target.ID);
-  if (own === undefined || dialedNames(target, own).length > 0) return undefined;
+  const targetInstances = instances.get(target.ID);
+  if (targetInstances === undefined || dialedNames(target, targetInstances).length > 0) return undefined;
   const { OnlyPassing: onlyPassing } = target.Subset;
   const beyond = gatewayDatacenter(target, here.datacenter);
-  if (beyond === undefined) return { nodes: own, onlyPassing };
+  if (beyond === undefined) return { nodes: targetInstances, onlyPassing };
   const nodes = gateways.get(beyond);
   if (nodes === undefined) return undefined;
-  const isAnyHealthy = own.some((node) => healthOf(node, onlyPassing).health === "HEALTHY");
+  const isAnyHealthy = targetInstances.some((node) => healthOf(node, onlyPassing).health === "HEALTHY");
   // A peer's health is that of its own gateways, so keep the individual health of ours.
   if (isAnyHealthy && target.Peer !== "") return { nodes, onlyPassing: false };
   return { nodes, onlyPassing: false, health: isAnyHealthy ? "HEALTHY" : "UNHEALTHY" };

@@ -9,8 +9,8 @@ import { parseEscapeHatch } from "../escape-hatch.ts";
 
 export function ownAppCluster(kit: ProxyContext, proxy: ConnectProxyConfig): Message {
   const { LocalCluster: text, Protocol: protocol } = kit.settings;
-  const own = parseEscapeHatch(text, { setting: "envoy_local_cluster_json", type: "cluster" }, kit);
-  return own ?? appCluster(kit, proxy, { name: localCluster, port: proxy.LocalServicePort, protocol });
+  const override = parseEscapeHatch(text, { setting: "envoy_local_cluster_json", type: "cluster" }, kit);
+  return override ?? appCluster(kit, proxy, { name: localCluster, port: proxy.LocalServicePort, protocol });
 }
 
 /** Builds the cluster for one of the application's ports. */

@@ -48,12 +48,12 @@ export const addAuthz: Extend = (given, { Arguments: settings, Required: isRequi
   });
   const networkType = `${filterPackage}.network.ext_authz.v3.ExtAuthz`;
   const onConnection = extension("envoy.filters.network.ext_authz", networkType, { ...common, ...service });
-  const at = (usual: InsertPosition): InsertPosition => (position.Location === "" ? usual : position);
+  const at = (fallback: InsertPosition): InsertPosition => (position.Location === "" ? fallback : position);
   // Each upstream has its own protocol.
   return changeFilters(parts, direction, (all) => {
     const readsRequests = direction === "outbound" || isL7Protocol(scope.protocol);
     const changed = readsRequests
-      ? withHttpFilters(all, (own) => insertFilter(own, onRequest, at(beforeRouter)))
+      ? withHttpFilters(all, (filters) => insertFilter(filters, onRequest, at(beforeRouter)))
       : undefined;
     if (changed !== undefined) return changed;
     if (direction === "inbound" && readsRequests) return all;

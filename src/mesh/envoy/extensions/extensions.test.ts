@@ -115,11 +115,11 @@ goldenTest("extensions-lambda", () => {
 test("an unknown path skips only its extension, unless that is required", () => {
   const filter = { ResourceType: "cluster", TrafficDirection: "outbound" };
   const Patches = [{ ResourceFilter: filter, Op: "add", Path: "/no_such_member", Value: 1 }];
-  const said: string[] = [];
-  const known = { warn: (problem: string) => said.push(problem), findProblem: () => "unknown member" };
+  const output: string[] = [];
+  const known = { warn: (problem: string) => output.push(problem), findProblem: () => "unknown member" };
   const found = resourcesOf(withExtensions([builtin("property-override", { Patches })]), known);
   expect(found).toEqual(resourcesOf(withExtensions([])));
-  expect(said).toEqual(["extension builtin/property-override is ignored: /no_such_member: unknown member"]);
+  expect(output).toEqual(["extension builtin/property-override is ignored: /no_such_member: unknown member"]);
   const required = withExtensions([builtin("property-override", { Patches }, { Required: true })]);
   expect(() => resourcesOf(required, known)).toThrow("is required, but cannot be applied");
 });

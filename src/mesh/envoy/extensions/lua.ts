@@ -13,6 +13,6 @@ export const addLua: Extend = (parts, { Arguments: given }) => {
   return changeFilters(
     parts,
     direction,
-    (all) => withHttpFilters(all, (own) => insertFilter(own, filter, beforeRouter)) ?? all,
+    (all) => withHttpFilters(all, (filters) => insertFilter(filters, filter, beforeRouter)) ?? all,
   );
 };

@@ -21,7 +21,7 @@ export const addWasm: Extend = (parts, { Arguments: given, Required: isRequired 
     return changeFilters(
       parts,
       direction,
-      (all) => withHttpFilters(all, (own) => insertFilter(own, filter, beforeRouter)) ?? all,
+      (all) => withHttpFilters(all, (filters) => insertFilter(filters, filter, beforeRouter)) ?? all,
     );
   }
   const type = "envoy.extensions.filters.network.wasm.v3.Wasm";

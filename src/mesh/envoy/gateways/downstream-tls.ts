@@ -8,20 +8,20 @@ type Offer = Pick<IngressGatewayState, "entry"> & Identity;
 
 /** Returns a listener's TLS fields: an SDS certificate, the mesh leaf certificate, or plaintext. */
 export function ingressListenerTls({ entry, ...identity }: Offer, port: IngressListener): Message {
-  const [all, own] = [entry?.TLS ?? null, port.TLS];
-  const name = own?.SDS?.CertResource || (all?.SDS?.CertResource ?? "");
+  const [all, portTls] = [entry?.TLS ?? null, port.TLS];
+  const name = portTls?.SDS?.CertResource || (all?.SDS?.CertResource ?? "");
   const tlsParams = listenerParameters(entry, port);
   if (name !== "")
     return downstreamSocket(port, { tlsParams, ...sdsCertificate(name, sourceOf(entry, port)) });
-  const isOn = all?.Enabled === true || own?.Enabled === true;
+  const isOn = all?.Enabled === true || portTls?.Enabled === true;
   return isOn ? downstreamSocket(port, { tlsParams, ...certificates(identity) }) : {};
 }
 
 /** Returns the TLS versions and cipher suites of a listener. Each setting falls back to the gateway's. */
-function listenerParameters(entry: Offer["entry"], { TLS: own }: IngressListener): Message {
+function listenerParameters(entry: Offer["entry"], { TLS: portTls }: IngressListener): Message {
   const all = entry?.TLS;
-  const either = (name: "TLSMinVersion" | "TLSMaxVersion"): string => own?.[name] || (all?.[name] ?? "");
-  const suites = own?.CipherSuites ?? [];
+  const either = (name: "TLSMinVersion" | "TLSMaxVersion"): string => portTls?.[name] || (all?.[name] ?? "");
+  const suites = portTls?.CipherSuites ?? [];
   return tlsParameters({
     TLSMinVersion: either("TLSMinVersion"),
     TLSMaxVersion: either("TLSMaxVersion"),

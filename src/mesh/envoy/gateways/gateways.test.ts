@@ -460,15 +460,15 @@ goldenTest("api-gateway-tls", () => {
     },
   ];
   const TLS = { TLSMinVersion: "TLSv1_2", SDS: { ClusterName: "secrets", CertResource: "all" } };
-  const own = { TLS: { SDS: { CertResource: "own" } } };
+  const local = { TLS: { SDS: { CertResource: "own" } } };
   const certificates = [
     entry("file-system-certificate", { Name: "one", Certificate: "cert.pem", PrivateKey: "key.pem" }),
     entry("inline-certificate", { Name: "one", Certificate: "CERTIFICATE", PrivateKey: "KEY" }),
   ].map((one) => ({ entry: one, hosts: [] }));
   const bound = {
-    inherited: { routes: [apiRoute("a"), apiRoute("b", own)] },
+    inherited: { routes: [apiRoute("a"), apiRoute("b", local)] },
     files: { routes: [apiRoute("a")], certificates },
-    raw: { routes: [entry("tcp-route", { Name: "db", Services: [{ Name: "db", ...own }] })] },
+    raw: { routes: [entry("tcp-route", { Name: "db", Services: [{ Name: "db", ...local }] })] },
   };
   return apiGateway({ TLS, Listeners }, bound, [shopUpstream, serviceUpstream("db", 0)]);
 });

@@ -77,8 +77,8 @@ function ingressUpstreamOf(
   const plan = planOf(upstream, kit);
   const limit = (name: "MaxConnections" | "MaxPendingRequests" | "MaxConcurrentRequests"): number | null =>
     service[name] || (defaults?.[name] ?? 0) || null;
-  const own = service.PassiveHealthCheck;
-  const check = defaults?.PassiveHealthCheck ?? own;
+  const serviceCheck = service.PassiveHealthCheck;
+  const check = defaults?.PassiveHealthCheck ?? serviceCheck;
   const Limits = {
     MaxConnections: limit("MaxConnections"),
     MaxPendingRequests: limit("MaxPendingRequests"),
@@ -90,16 +90,19 @@ function ingressUpstreamOf(
     check === null
       ? null
       : {
-          Interval: own?.Interval || check.Interval,
-          MaxFailures: own?.MaxFailures || check.MaxFailures,
+          Interval: serviceCheck?.Interval || check.Interval,
+          MaxFailures: serviceCheck?.MaxFailures || check.MaxFailures,
           // 0 means unset here.
-          EnforcingConsecutive5xx: own?.EnforcingConsecutive5xx || check.EnforcingConsecutive5xx || null,
-          MaxEjectionPercent: own?.MaxEjectionPercent ?? check.MaxEjectionPercent,
-          BaseEjectionTime: own?.BaseEjectionTime ?? check.BaseEjectionTime,
-          Consecutive5xx: own?.Consecutive5xx ?? (own?.MaxFailures ? null : check.Consecutive5xx),
-          ConsecutiveGatewayFailure: own?.ConsecutiveGatewayFailure ?? check.ConsecutiveGatewayFailure,
+          EnforcingConsecutive5xx:
+            serviceCheck?.EnforcingConsecutive5xx || check.EnforcingConsecutive5xx || null,
+          MaxEjectionPercent: serviceCheck?.MaxEjectionPercent ?? check.MaxEjectionPercent,
+          BaseEjectionTime: serviceCheck?.BaseEjectionTime ?? check.BaseEjectionTime,
+          Consecutive5xx:
+            serviceCheck?.Consecutive5xx ?? (serviceCheck?.MaxFailures ? null : check.Consecutive5xx),
+          ConsecutiveGatewayFailure:
+            serviceCheck?.ConsecutiveGatewayFailure ?? check.ConsecutiveGatewayFailure,
           EnforcingConsecutiveGatewayFailure:
-            own?.EnforcingConsecutiveGatewayFailure ?? check.EnforcingConsecutiveGatewayFailure,
+            serviceCheck?.EnforcingConsecutiveGatewayFailure ?? check.EnforcingConsecutiveGatewayFailure,
         };
   return {
     service,

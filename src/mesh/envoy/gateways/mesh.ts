@@ -146,10 +146,10 @@ function gatewayListener(
   }: { readonly ways: readonly SniRoute[]; readonly filterChains: readonly Message[] },
   kit: GatewayContext,
 ): Message {
-  const chains = sniRoutes.flatMap(({ asked, name: cluster, scope, label }) => {
-    if (asked === undefined) return [];
+  const chains = sniRoutes.flatMap(({ asked: requested, name: cluster, scope, label }) => {
+    if (requested === undefined) return [];
     const filters = [tcpFilter(kit, { scope, label: `${name}.${label}`, cluster })];
-    return [{ filterChainMatch: { serverNames: [asked] }, filters }];
+    return [{ filterChainMatch: { serverNames: [requested] }, filters }];
   });
   return {
     ...listener(name, { kind: "port", address, port }, { direction: "UNSPECIFIED", logs: kit.logs }),

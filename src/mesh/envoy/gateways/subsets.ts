@@ -28,10 +28,13 @@ export function subsetsOf(
     const nodes = instances.filter(isIn);
     return { sni: serviceSni(name, here, subset), nodes, onlyPassing: rules.OnlyPassing };
   });
-  const usualSni = serviceSni(name, here, resolver?.DefaultSubset);
-  const usual = subsets.find(({ sni }) => sni === usualSni);
-  const whole = { nodes: usual?.nodes ?? instances, onlyPassing: usual?.onlyPassing ?? false };
-  return [{ sni: serviceSni(name, here), ...whole }, ...subsets];
+  const defaultSni = serviceSni(name, here, resolver?.DefaultSubset);
+  const defaultSubset = subsets.find(({ sni }) => sni === defaultSni);
+  const unprefixed = {
+    nodes: defaultSubset?.nodes ?? instances,
+    onlyPassing: defaultSubset?.onlyPassing ?? false,
+  };
+  return [{ sni: serviceSni(name, here), ...unprefixed }, ...subsets];
 }
 
 /** An invalid filter matches nothing, so that requests never reach the wrong version. */

@@ -88,11 +88,11 @@ export function serviceUpstream(
   const compiled = compileChain(entriesIn(entries), { service: name, datacenter: "dc1", trustDomain });
   const chain = { ...compiled, AutoVirtualIPs: virtual };
   const { DestinationPeer: peer = "" } = upstream;
-  const own = peerTargetKeyOf(name, peer);
+  const peerKey = peerTargetKeyOf(name, peer);
   const targets =
     peer === ""
       ? Object.values(chain.Targets ?? {}).filter((target) => target !== null)
-      : [{ ...own, ID: idOf(own) }];
+      : [{ ...peerKey, ID: idOf(peerKey) }];
   const instances = targets.map(({ ID, Service, Datacenter: datacenter, Peer }) => {
     return [ID, [Peer === "" ? instance(Service, { datacenter }) : peerInstance(Service, Peer)]] as const;
   });

@@ -16,7 +16,7 @@ import { chainsInOrder } from "./chains.ts";
 import { destinationParts } from "./destinations.ts";
 import { directDialResources, passthroughCluster, passthroughFilter } from "./direct.ts";
 
-const usualPort = 15001;
+const defaultOutboundPort = 15001;
 
 interface OutboundParts {
   readonly kit: ProxyContext;
@@ -55,8 +55,8 @@ function outboundParts(
   const destinations = destinationParts(state.destinations, kit, tls);
   const direct = state.upstreams.flatMap((upstream) => directDialResources(upstream, kit, tls));
   const virtual = plans.flatMap((plan, at) => {
-    const isElsewhere = plan.bindAddress !== undefined || plan.ownListener !== undefined;
-    return isElsewhere || !plan.isReachable
+    const hasOtherListener = plan.bindAddress !== undefined || plan.ownListener !== undefined;
+    return hasOtherListener || !plan.isReachable
       ? []
       : [{ goal: { places: virtualIps[at] ?? [] }, filter: upstreamFilter(plan, kit) }];
   });
@@ -64,7 +64,7 @@ function outboundParts(
   const filterChains = chainsInOrder(chains, kit.warn);
   const isOpen = state.mesh?.TransparentProxy.MeshDestinationsOnly !== true;
   const hasNames = filterChains.some((chain) => "serverNames" in (chain["filterChainMatch"] as Message));
-  const port = state.proxy.TransparentProxy.OutboundListenerPort || usualPort;
+  const port = state.proxy.TransparentProxy.OutboundListenerPort || defaultOutboundPort;
   const outbound = {
     ...listener(
       "outbound_listener",
@@ -99,8 +99,8 @@ function virtualAddresses(
   if (chain === undefined) return [];
   const { ServiceName: Service, Namespace, Partition, Datacenter } = chain;
   const targetKey = { Service, ServiceSubset: "", Namespace, Partition, Datacenter };
-  const own = instances.get(idOf({ ...targetKey, Peer: upstream.DestinationPeer })) ?? [];
-  const tagged = own.flatMap(({ Service: service }) => {
+  const targetInstances = instances.get(idOf({ ...targetKey, Peer: upstream.DestinationPeer })) ?? [];
+  const tagged = targetInstances.flatMap(({ Service: service }) => {
     const addresses = service?.TaggedAddresses ?? {};
     const tags =
       service?.Kind === "terminating-gateway" ? [`${virtualIpTag}:${Service}`] : [virtualIpTag, "virtual"];

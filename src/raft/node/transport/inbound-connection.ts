@@ -149,11 +149,11 @@ export class InboundConnection {
     this.#isScanning = false;
     const message = decodeRequest(kind, owned(this.#received.take(end).subarray(1), kind));
     if (message.kind === "installSnapshot") this.#beginBody(message);
-    else this.#ask(message);
+    else this.#send(message);
     return true;
   }
 
-  #ask(message: Exclude<RaftRequest, InstallSnapshotRequest>): void {
+  #send(message: Exclude<RaftRequest, InstallSnapshotRequest>): void {
     const slot: Slot = { reply: undefined };
     this.#slots.push(slot);
     void this.#deps.handler

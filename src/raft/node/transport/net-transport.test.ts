@@ -166,14 +166,14 @@ describe("outbound", () => {
     using _ = server.transport.serve(new Echo());
     let address: string | undefined = "nonsense";
     await using client = await openNetEnd({ resolveAddress: (id) => (id === "s" ? address : undefined) });
-    const ask = (): Promise<unknown> => {
+    const send = (): Promise<unknown> => {
       const answer = client.transport.send(destination({ address: "127.0.0.1:1" }), appendAt(1));
       client.transport.flush();
       return answer;
     };
-    expect(await ask()).toEqual({ kind: "failed" });
+    expect(await send()).toEqual({ kind: "failed" });
     address = server.address;
-    expect(await ask()).toMatchObject({ kind: "response" });
+    expect(await send()).toMatchObject({ kind: "response" });
   });
 
   test("without a leading byte, the first byte is the request's type", async () => {

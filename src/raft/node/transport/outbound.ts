@@ -23,7 +23,7 @@ export interface OutboundDeps {
 }
 
 /** A request and its recipient. */
-interface Asked {
+interface PendingRequest {
   readonly requestId: number;
   readonly to?: string;
 }
@@ -70,7 +70,7 @@ export class Outbound {
     return await transport.sendSnapshot(to, { message, chunks: snapshot.chunks });
   }
 
-  #follow(request: Asked, answer: Promise<TransportAnswer>): void {
+  #follow(request: PendingRequest, answer: Promise<TransportAnswer>): void {
     answer.then(
       (settled) => this.#settle(request, settled),
       (error: unknown) => {
@@ -80,7 +80,7 @@ export class Outbound {
     );
   }
 
-  #settle({ requestId, to }: Asked, answer: TransportAnswer): void {
+  #settle({ requestId, to }: PendingRequest, answer: TransportAnswer): void {
     if (!this.#inFlight.delete(requestId)) return;
     this.#deps.input(
       answer.kind === "response"

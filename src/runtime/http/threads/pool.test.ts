@@ -88,7 +88,7 @@ describe.skipIf(!canHandOffSockets())("HTTP threads", () => {
   test("a refused start is reported, and the main thread serves", async () => {
     const reasons: string[] = [];
     // Cannot be cloned, so the constructor throws as it does at the limit on processes.
-    const limits = { lookMs: 1, uncloneable: Symbol() };
+    const limits = { sweepMs: 1, uncloneable: Symbol() };
     const { connect } = await listening({ pool: { limits, crashed: (reason) => void reasons.push(reason) } });
     using client = connect();
     expect((await client.get("/")).text).toStartWith("ConnectionRequest");

@@ -113,11 +113,11 @@ export class RemoteConnection {
   #respond({ repeat }: HttpRequest, { status, headers, body }: HttpResponse): void {
     if (this.#isClosed) return;
     const { send } = this.#deps;
-    const isWhole = typeof body === "string" || body instanceof Uint8Array;
-    this.#stream = isWhole ? undefined : body;
+    const isBuffered = typeof body === "string" || body instanceof Uint8Array;
+    this.#stream = isBuffered ? undefined : body;
     this.#streaming = undefined;
     if (repeat?.ticket !== undefined) send(["ticket", this.peer.id, repeat.ticket]);
-    send(["response", this.peer.id, status, headersJson(headers), isWhole ? body : undefined]);
+    send(["response", this.peer.id, status, headersJson(headers), isBuffered ? body : undefined]);
   }
 
   #pull(writtenLength: number): void {

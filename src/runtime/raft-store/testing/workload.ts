@@ -9,7 +9,7 @@ import { StorageError } from "../../../lib/errors/storage-error.ts";
 import type { Entry } from "../../../raft/core/entry.ts";
 import { entryCodec } from "../../../raft/node/entry-codec.ts";
 import type { LogChange, LogCommit, LogStore } from "../../../raft/node/log-store.ts";
-import { readEndMark } from "../end-mark.ts";
+import { readEndMarker } from "../end-marker.ts";
 import { openLmdbLogStore } from "../log-store.ts";
 import { TableFile, tableName } from "../log-table.ts";
 import { pageBytes } from "../mdb-reader.ts";
@@ -108,7 +108,7 @@ class Workload {
     const file = new TableFile(join(this.#path, tableName));
     const fingerprint = file.reader.fingerprint();
     file.close();
-    const recorded = readEndMark(this.#path)?.fingerprint ?? fingerprint;
+    const recorded = readEndMarker(this.#path)?.fingerprint ?? fingerprint;
     assert(recorded === fingerprint, "a clean stop leaves a table that needs no rewrite");
   }
 

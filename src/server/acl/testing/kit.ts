@@ -23,9 +23,9 @@ export const rootSecret = "aaaaaaaa-0000-4000-8000-000000000000";
 export const besideConsulServer: ServerContext["pool"] = {
   ...testPool,
   members: () =>
-    testPool.members().flatMap((own) => {
-      const { ft_proconsul: _, ...tags } = own.tags;
-      return [own, { ...own, name: "consul-1", tags }];
+    testPool.members().flatMap((member) => {
+      const { ft_proconsul: _, ...tags } = member.tags;
+      return [member, { ...member, name: "consul-1", tags }];
     }),
 };
 

@@ -182,14 +182,14 @@ export class AwsProvider implements CaProvider {
     }
   }
 
-  /** Polls until `ask` has a result. */
-  async #poll<T>(what: string, ask: () => Promise<T | undefined>): Promise<T> {
+  /** Polls until `poll` has a result. */
+  async #poll<T>(what: string, poll: () => Promise<T | undefined>): Promise<T> {
     const { clock } = this.#deps;
     const endMs = clock.monotonicMs() + pollTimeoutMs;
     for (let turn = 0; clock.monotonicMs() < endMs && !this.#client.stopped.aborted; turn += 1) {
       await pause(clock, pollsMs[Math.min(turn, pollsMs.length - 1)] ?? 0, this.#client.stopped);
       try {
-        const found = await ask();
+        const found = await poll();
         if (found !== undefined) return found;
       } catch (error) {
         const isPending =

@@ -260,8 +260,14 @@ test("VAULT_* variables fill in absent settings; the namespace is that of the to
 test("settings win over VAULT_* variables", async () => {
   const world = new World();
   Object.assign(world.env, vaultVariables);
-  const own = { CAPath: "/cas", CertFile: "/cert", KeyFile: "/key", TLSServerName: "own", Namespace: "own" };
-  await world.open({ ...appRole, ...own });
+  const local = {
+    CAPath: "/cas",
+    CertFile: "/cert",
+    KeyFile: "/key",
+    TLSServerName: "own",
+    Namespace: "own",
+  };
+  await world.open({ ...appRole, ...local });
   expect(world.calls[0]).toMatchObject({
     headers: { "X-Vault-Namespace": "own" },
     connection: { caFile: "", caPath: "/cas", certFile: "/cert", keyFile: "/key", serverName: "own" },

@@ -14,7 +14,7 @@ export function withVaultEnvironment(
   settings: VaultSettings,
   { environment }: Pick<ExternalHost, "environment">,
 ): VaultSettings {
-  const own = settings.connection;
+  const configured = settings.connection;
   const skipsVerify = parseGoBool(environment("VAULT_SKIP_VERIFY") || "false");
   if (skipsVerify === undefined) throw new CaError("could not parse VAULT_SKIP_VERIFY: use true or false");
   const pair = { certFile: environment("VAULT_CLIENT_CERT"), keyFile: environment("VAULT_CLIENT_KEY") };
@@ -30,11 +30,11 @@ export function withVaultEnvironment(
     // The mounts keep the configured namespace, as in Consul: their paths may include the variable's.
     namespace: settings.namespace || environment("VAULT_NAMESPACE"),
     connection: {
-      ...own,
-      ...(own.caFile === "" && own.caPath === "" ? trust : {}),
-      ...(own.certFile === "" || own.keyFile === "" ? pair : {}),
-      serverName: own.serverName || environment("VAULT_TLS_SERVER_NAME"),
-      skipsVerify: own.skipsVerify || skipsVerify,
+      ...configured,
+      ...(configured.caFile === "" && configured.caPath === "" ? trust : {}),
+      ...(configured.certFile === "" || configured.keyFile === "" ? pair : {}),
+      serverName: configured.serverName || environment("VAULT_TLS_SERVER_NAME"),
+      skipsVerify: configured.skipsVerify || skipsVerify,
       proxy: environment("VAULT_PROXY_ADDR") || environment("VAULT_HTTP_PROXY"),
     },
   };

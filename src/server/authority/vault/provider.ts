@@ -201,8 +201,8 @@ export class VaultProvider implements CaProvider {
 
   async crossSign(certificate: string): Promise<string> {
     const { root } = this.#settings;
-    const own = (await this.#client.text(root, "ca/pem")) ?? "";
-    if (own === "" || readCertificate(own).notAfterMs < this.#deps.clock.wallMs())
+    const rootPem = (await this.#client.text(root, "ca/pem")) ?? "";
+    if (rootPem === "" || readCertificate(rootPem).notAfterMs < this.#deps.clock.wallMs())
       throw new CaError("root certificate is expired");
     const signed = await this.#client.write(root, "root/sign-self-issued", { certificate });
     return withLineEnd(textOf(signed, "certificate"));

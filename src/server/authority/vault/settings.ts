@@ -47,9 +47,9 @@ export function vaultSettings(given: JsonObject): VaultSettings {
   if (token !== "" && login !== undefined)
     refuse("only one of Vault token or Vault auth method can be provided, but not both");
   const namespace = values.text("Namespace");
-  const mount = (path: string, own: string): VaultMount => ({
+  const mount = (path: string, mountNamespace: string): VaultMount => ({
     path: `${canonicalPath(path)}/`,
-    namespace: own === "" ? namespace : own,
+    namespace: mountNamespace === "" ? namespace : mountNamespace,
   });
   const rootPath = values.text("RootPKIPath");
   const intermediatePath = values.text("IntermediatePKIPath");

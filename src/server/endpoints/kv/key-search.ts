@@ -50,7 +50,7 @@ export class KeySearch {
   /** The last scanned key or its folder, and whether it is in the result. */
   #last = "" as ByteString;
   #isListed = false;
-  #looked = 0;
+  #scanned = 0;
   #valueBytes = 0;
   #answerBytes = 0;
   #work = 0;
@@ -97,7 +97,7 @@ export class KeySearch {
   /** Scans keys in order and stops at the first key of a folder, so that the rest of it can be skipped. */
   #walk(): Stop {
     let stop: Stop = "end";
-    const from = { prefix: this.#request.Prefix, place: this.#cursor, keys: this.#locked };
+    const from = { prefix: this.#request.Prefix, cursor: this.#cursor, keys: this.#locked };
     scanKeys(this.#store, from, (entry) => {
       const found = this.#examine(entry);
       stop = found ?? "end";
@@ -117,7 +117,7 @@ export class KeySearch {
       if (this.#next === "") this.#next = this.#last;
       return "end";
     }
-    this.#looked += 1;
+    this.#scanned += 1;
     this.#isListed = this.#words.length === 0 || this.#hasWords(entry);
     const folder = this.#isListed ? this.#folderOf(entry) : "";
     this.#last = folder === "" ? entry.Key : folder;
@@ -141,7 +141,7 @@ export class KeySearch {
   /** Delays the cutoff after an unmatched key that ends in the separator: the next page would treat it as a folder. */
   #isAtLimit(): boolean {
     const { keysMax, valueBytesMax } = this.#limits;
-    if (this.#looked < keysMax && this.#valueBytes < valueBytesMax) return false;
+    if (this.#scanned < keysMax && this.#valueBytes < valueBytesMax) return false;
     const { Separator } = this.#request;
     return this.#isListed || Separator === "" || !this.#last.endsWith(Separator);
   }

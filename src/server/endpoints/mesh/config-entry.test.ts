@@ -361,7 +361,7 @@ describe("a restriction that an older agent would drop", () => {
     ],
   });
   const beside = (more: Partial<Member>): readonly Member[] =>
-    testPool.members().flatMap((own) => [own, { ...own, name: "old", tags: { role: "node" }, ...more }]);
+    testPool.members().flatMap((self) => [self, { ...self, name: "old", tags: { role: "node" }, ...more }]);
   const withClient = (more: Partial<Member> = {}): Server =>
     open({ authority: {} as CaService, pool: { ...testPool, members: () => beside(more) } });
 

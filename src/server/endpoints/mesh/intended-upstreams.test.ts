@@ -71,29 +71,29 @@ const allowed = (Name: string, Sources: readonly JsonObject[]): JsonObject => ({
 });
 
 test("upstreams follow from intentions and the default policy", async () => {
-  const { write, register, ask } = open();
+  const { write, register, ask: send } = open();
   for (const name of ["web", "db", "cache", "consul"]) register(name);
   register("db-proxy", { Kind: "connect-proxy" });
-  expect((await ask()).names).toEqual(["cache", "db"]);
+  expect((await send()).names).toEqual(["cache", "db"]);
   await write(allowed("*", [{ Name: "*", Action: "deny" }]));
   await write(allowed("db", [{ Name: "web", Action: "allow" }]));
-  expect((await ask()).names).toEqual(["db"]);
+  expect((await send()).names).toEqual(["db"]);
 });
 
 test("external destinations are queried separately", async () => {
-  const { write, ask } = open();
+  const { write, ask: send } = open();
   const Destination = { Addresses: ["maps.example"], Port: 443 };
   await write({ Kind: "service-defaults", Name: "maps", Protocol: "tcp", Destination });
   await write({ Kind: "service-defaults", Name: "mail", Protocol: "tcp", Destination });
   await write(allowed("mail", [{ Name: "web", Action: "deny" }]));
-  expect((await ask(0, true)).names).toEqual(["maps"]);
+  expect((await send(0, true)).names).toEqual(["maps"]);
 });
 
 test("a blocking query wakes only when the upstreams change", async () => {
-  const { write, register, ask } = open();
+  const { write, register, ask: send } = open();
   register("db");
-  const { index } = await ask();
-  const waiting = ask(index);
+  const { index } = await send();
+  const waiting = send(index);
   await write({ Kind: "proxy-defaults", Name: "global", Config: { protocol: "http" } });
   await write(allowed("db", [{ Name: "web", Action: "deny" }]));
   expect((await waiting).names).toEqual([]);
@@ -101,18 +101,18 @@ test("a blocking query wakes only when the upstreams change", async () => {
 
 test("names that the caller may not see are left out", async () => {
   const access = testAccess(() => mayOnly((right, name) => right !== "service:read" || name === "db"));
-  const { write, register, ask } = open({ access });
+  const { write, register, ask: send } = open({ access });
   await write(allowed("*", [{ Name: "*", Action: "allow" }]));
   for (const name of ["db", "cache"]) register(name);
-  expect((await ask()).names).toEqual(["db"]);
+  expect((await send()).names).toEqual(["db"]);
 });
 
 test("a query with the last index blocks despite unrelated instance changes", async () => {
-  const { register, ask } = open();
+  const { register, ask: send } = open();
   register("db");
-  const { index } = await ask();
+  const { index } = await send();
   register("db", { Port: 1 });
-  const waiting = ask(index);
+  const waiting = send(index);
   register("cache");
   expect((await waiting).names).toEqual(["cache", "db"]);
 });

@@ -16,14 +16,14 @@ import { AclFilter } from "../../acl-filter.ts";
 import { withStableIndex } from "../../steady-read.ts";
 import type { Scope } from "../../../state/store/scope.ts";
 
-interface Question {
+interface UpstreamQuery {
   readonly server: ServerContext;
   readonly caller: Caller;
   readonly toDestinations: boolean;
 }
 
 async function upstreams(
-  { server, caller, toDestinations }: Question,
+  { server, caller, toDestinations }: UpstreamQuery,
   request: ServiceSpecificRequest,
 ): Promise<IndexedServiceList> {
   const { store, access, authority } = server;
@@ -35,9 +35,9 @@ async function upstreams(
   // Cached for all instances of a service. The index is that of the computation, so they block until the next change.
   const read = (scope: Scope): ReadResult<readonly string[]> =>
     scope.cached(key, (scope) => {
-      const asked = { side: "source", name, toDestinations, isAllowedByDefault } as const;
+      const requested = { side: "source", name, toDestinations, isAllowedByDefault } as const;
       return {
-        value: intendedServices(scope, asked).map((one) => one.name),
+        value: intendedServices(scope, requested).map((one) => one.name),
         index: Math.max(configEntriesIndex(store), store.maxIndex("services", "service-virtual-ips")),
       };
     });

@@ -138,9 +138,9 @@ function upsert({ store }: ServerContext, authorizer: Authorizer, given: Intenti
     // Meta belongs to the config entry; a client may only send it back unchanged.
     const entry = readConfigEntry(store, { kind: "service-intentions", name: given.DestinationName });
     if (entry === undefined) throw new RpcError("Meta must not be specified");
-    const own = entry.Meta ?? {};
+    const entryMeta = entry.Meta ?? {};
     const isSame =
-      Object.keys(own).length === meta.length && meta.every(([key, value]) => own[key] === value);
+      Object.keys(entryMeta).length === meta.length && meta.every(([key, value]) => entryMeta[key] === value);
     if (!isSame) throw new RpcError("Meta must not be specified, or should be unchanged during an update.");
   }
   const Value = sourceOf(given, { Permissions: given.Permissions });

@@ -50,8 +50,8 @@ function findExact(
   );
   for (const problem of asMultiError(missing)) throw new RpcError(problem);
   const entry = readConfigEntry(scope, { kind: "service-intentions", name: DestinationName });
-  const own = entry === undefined ? [] : intentionsOf(entry);
-  return own.find((one) => one.SourceName === SourceName && one.SourcePeer === SourcePeer);
+  const stored = entry === undefined ? [] : intentionsOf(entry);
+  return stored.find((one) => one.SourceName === SourceName && one.SourcePeer === SourcePeer);
 }
 
 const get = endpoint({

@@ -67,8 +67,8 @@ describe("with peers", () => {
         { Name: "db", Consumers: [...Consumers, { Peer: "west" }] },
       ],
     });
-    const own = { ...testContext(cluster.store, cluster.consensus), ...(access && { access }) };
-    return { cluster, server: new Server(own, meshListEndpoints) };
+    const local = { ...testContext(cluster.store, cluster.consensus), ...(access && { access }) };
+    return { cluster, server: new Server(local, meshListEndpoints) };
   }
   const toPeer = (PeerName: string, more: Partial<ServiceDumpRequest> = {}): ServiceDumpRequest =>
     ServiceDumpRequest.make({ Datacenter: "dc1", Token: "t", PeerName, ...more });

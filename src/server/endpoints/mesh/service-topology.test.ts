@@ -64,17 +64,17 @@ function open(more: Partial<ServerContext> = {}): World {
 }
 
 test("the topology lists sidecar upstreams with their intention decisions", async () => {
-  const { write, register, ask } = open();
+  const { write, register, ask: send } = open();
   register("web", ["db", "cache"]);
   for (const name of ["db", "cache", "other"]) register(name);
   await write({ Kind: "service-intentions", Name: "db", Sources: [{ Name: "web", Action: "deny" }] });
-  const web = await ask("web");
+  const web = await send("web");
   expect(web.UpstreamSources).toEqual({ db: "proxy-registration", cache: "proxy-registration" });
   expect(web.UpstreamDecisions).toMatchObject({
     db: { Allowed: false, HasExact: true },
     cache: { Allowed: true, HasExact: false },
   });
-  const db = await ask("db");
+  const db = await send("db");
   expect([db.DownstreamSources, db.DownstreamDecisions]).toMatchObject([
     { web: "proxy-registration" },
     { web: { Allowed: false } },
@@ -83,32 +83,32 @@ test("the topology lists sidecar upstreams with their intention decisions", asyn
 });
 
 test("a transparent proxy has every allowed service as an upstream", async () => {
-  const { write, register, ask } = open();
+  const { write, register, ask: send } = open();
   register("web", [], "transparent");
   for (const name of ["db", "cache"]) register(name);
   await write({ Kind: "service-intentions", Name: "*", Sources: [{ Name: "*", Action: "deny" }] });
   await write({ Kind: "service-intentions", Name: "db", Sources: [{ Name: "web", Action: "allow" }] });
-  const web = await ask("web");
+  const web = await send("web");
   expect([web.TransparentProxy, web.UpstreamSources]).toEqual([true, { db: "specific-intention" }]);
-  expect((await ask("db")).DownstreamSources).toEqual({ web: "specific-intention" });
+  expect((await send("db")).DownstreamSources).toEqual({ web: "specific-intention" });
 });
 
 test("an ingress gateway is a downstream of the services in its entry", async () => {
-  const { write, register, ask } = open();
+  const { write, register, ask: send } = open();
   register("web");
   const Listeners = [{ Port: 80, Protocol: "tcp", Services: [{ Name: "web" }] }];
   await write({ Kind: "ingress-gateway", Name: "front", Listeners });
-  const front = await ask("front", "ingress-gateway");
+  const front = await send("front", "ingress-gateway");
   expect([front.MetricsProtocol, front.UpstreamSources]).toEqual(["tcp", { web: "proxy-registration" }]);
-  expect(Object.keys((await ask("web")).DownstreamSources ?? {})).toEqual(["front"]);
+  expect(Object.keys((await send("web")).DownstreamSources ?? {})).toEqual(["front"]);
 });
 
 test("names that the caller may not see are left out", async () => {
   const mayRead = mayOnly((right, name) => right !== "service:read" || ["web", "db"].includes(name));
-  const { register, ask } = open({ access: testAccess(() => mayRead) });
+  const { register, ask: send } = open({ access: testAccess(() => mayRead) });
   register("web", ["db", "cache"]);
   for (const name of ["db", "cache"]) register(name);
-  const web = await ask("web");
+  const web = await send("web");
   expect([Object.keys(web.UpstreamSources ?? {}), Object.keys(web.UpstreamDecisions ?? {})]).toEqual([
     ["db"],
     ["db"],

@@ -21,15 +21,15 @@ const topology = endpoint({
     requirePermission(caller.authorizer, "service:read", service);
     if (!kinds.includes(kind)) throw new RpcError(`unsupported kind "${kind}"`);
     const isAllowedByDefault = allowsUnmatched(settings, access);
-    const question = { service, kind, datacenter: settings.datacenter, isAllowedByDefault };
+    const query = { service, kind, datacenter: settings.datacenter, isAllowedByDefault };
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
-      value: serviceTopology(scope, question),
+      value: serviceTopology(scope, query),
       index: Math.max(configEntriesIndex(store), store.maxIndex("nodes", "services", "checks")),
     }));
     const aclFilter = new AclFilter(caller);
     const Upstreams = aclFilter.rows(value.Upstreams ?? [], mayReadInstance);
     const Downstreams = aclFilter.rows(value.Downstreams ?? [], mayReadInstance);
-    const isWhole =
+    const isComplete =
       Upstreams.length === value.Upstreams?.length && Downstreams.length === value.Downstreams?.length;
     // Services without instances appear only in these maps, so filter them by name.
     const named = <T>(byName: Readonly<Record<string, T>> | null): Readonly<Record<string, T>> =>
@@ -44,7 +44,7 @@ const topology = endpoint({
         UpstreamSources: named(value.UpstreamSources),
         DownstreamSources: named(value.DownstreamSources),
       },
-      FilteredByACLs: !isWhole,
+      FilteredByACLs: !isComplete,
       ...aclFilter.markFiltered(meta),
     };
   },

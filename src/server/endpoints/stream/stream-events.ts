@@ -14,7 +14,7 @@ import type { ServerContext } from "../../context.ts";
 import { SharedEvent } from "./stream-rows.ts";
 import type { NamedTopic } from "./stream-topics.ts";
 import type { Scope } from "../../../state/store/scope.ts";
-import { kvs, kvJournal } from "../../../state/kv/tables.ts";
+import { kvs, kvChangeLog } from "../../../state/kv/tables.ts";
 
 /** Rows filtered and characters rendered before yielding to the event loop. */
 const rowsInOneGo = 500;
@@ -67,7 +67,7 @@ class SharedAnswers {
   }
 
   /** Records that a caller has rendered this many characters of an answer's events. */
-  noteRendered(key: string, units: number): void {
+  recordRendered(key: string, units: number): void {
     const entry = this.#entries.get(key);
     // The events may still belong to the answers of single topics.
     if (entry === undefined) return this.#grow(key, undefined, units);
@@ -139,7 +139,7 @@ export async function snapshotEvents(
     await pause(clock, 0);
   }
   if (all.length > cachedRowsMax || units > cachedUnitsMax) shared.delete(key);
-  else shared.noteRendered(key, units);
+  else shared.recordRendered(key, units);
   return events;
 }
 
@@ -177,7 +177,7 @@ export function changeEvents(store: Scope, resumption: Resumption): readonly Str
   if (authorizer.isUnlimited && answer.whole !== undefined) return answer.whole;
   const events = answer.all.flatMap((one) => one.seenBy(authorizer) ?? []);
   const units = events.reduce((sum, { Data }) => sum + Data.length, 0);
-  sharedAnswersOf(store).noteRendered(`${from} ${keyOf(topics)}`, units);
+  sharedAnswersOf(store).recordRendered(`${from} ${keyOf(topics)}`, units);
   return answer.all.every((one, at) => one.isWhole(events[at])) ? (answer.whole ??= events) : events;
 }
 
@@ -227,7 +227,7 @@ function hasWithheldValue(
   return commits.some(({ changes }) =>
     changes.some(({ table, key, after, isErased }) => {
       if (table !== "kvs" || after === undefined) return false;
-      const isUnrecorded = !isConnected && kvJournal.read(store).limits.ruleOf(key).MaxVersions === 0;
+      const isUnrecorded = !isConnected && kvChangeLog.read(store).limits.ruleOf(key).MaxVersions === 0;
       const isWithheld = isErased === true || (isUnrecorded && kvs.get(store, key) !== after);
       return isWithheld && authorizer.may("key:read", key) && isSubscribed(key);
     }),

@@ -30,7 +30,7 @@ interface About {
 export class SharedEvent {
   readonly #source: TopicEvent;
   readonly #about: About;
-  #whole: StreamEvent | undefined;
+  #snapshotEvent: StreamEvent | undefined;
 
   constructor(source: TopicEvent, about: About) {
     this.#source = source;
@@ -47,7 +47,7 @@ export class SharedEvent {
     // Locks have no prefix to authorize, so each key must be listable.
     if (this.#about.text === "locks" && !authorizer.may("key:list", changed.key)) return undefined;
     const visible = authorizer.isUnlimited ? changed : visibleRow(authorizer, changed);
-    if (visible === changed) return (this.#whole ??= render(this.#source, this.#about));
+    if (visible === changed) return (this.#snapshotEvent ??= render(this.#source, this.#about));
     // Snapshots omit deleted rows.
     if (visible === undefined || (this.#about.isSnapshot && visible.row === undefined)) return undefined;
     return render({ index, changed: visible }, this.#about);
@@ -55,7 +55,7 @@ export class SharedEvent {
 
   /** Reports whether `event` is the unfiltered rendering. */
   isWhole(event: StreamEvent | undefined): boolean {
-    return event !== undefined && event === this.#whole;
+    return event !== undefined && event === this.#snapshotEvent;
   }
 }
 

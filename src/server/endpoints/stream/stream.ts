@@ -24,7 +24,7 @@ const contactCheckMs = 1000;
 
 async function read(server: ServerContext, request: StreamRequest, caller: Caller): Promise<StreamReply> {
   const { store, clock } = server;
-  const asked = parseTopics(request.Topics ?? []);
+  const topics = parseTopics(request.Topics ?? []);
   if (request.RequireConsistent) await server.consensus.verifyLeader();
   const restores = store.changes.epoch;
   let deadlineMs = clock.monotonicMs() + waitMs(server, request);
@@ -33,7 +33,7 @@ async function read(server: ServerContext, request: StreamRequest, caller: Calle
   let knownEpoch = request.Epoch;
   for (;;) {
     const { authorizer } = caller;
-    const subscription = { topics: authorizeTopics(authorizer, asked), authorizer };
+    const subscription = { topics: authorizeTopics(authorizer, topics), authorizer };
     const Epoch = epochOf(store, authorizer);
     knownEpoch ||= Epoch;
     if (!request.Resume || Epoch !== knownEpoch) return snapshot(server, request, subscription);
@@ -73,8 +73,8 @@ function epochOf(store: Scope, authorizer: Authorizer): string {
 
 /** Defaults to the blocking query timeout. Less than a millisecond means no wait. */
 function waitMs({ settings }: ServerContext, { MaxQueryTime }: StreamRequest): number {
-  const asked = MaxQueryTime <= 0 ? settings.defaultQueryTimeMs : Math.floor(MaxQueryTime / millisecondNs);
-  return Math.min(asked, settings.maxQueryTimeMs);
+  const topics = MaxQueryTime <= 0 ? settings.defaultQueryTimeMs : Math.floor(MaxQueryTime / millisecondNs);
+  return Math.min(topics, settings.maxQueryTimeMs);
 }
 
 async function snapshot(

@@ -17,15 +17,15 @@ export interface Differences {
 }
 
 /** A token that was created again with another secret is deleted and written anew, as secrets are immutable. */
-export function differences(own: readonly RowDigest[], remote: readonly RowDigest[]): Differences {
+export function differences(local: readonly RowDigest[], remote: readonly RowDigest[]): Differences {
   const wanted = new Map(remote.map((row) => [row.id, row]));
   const isGone = ({ id, secret }: RowDigest): boolean => {
     const row = wanted.get(id);
     return row === undefined || (row.secret ?? secret) !== secret;
   };
-  const hashes = new Map(own.filter((row) => !isGone(row)).map((row) => [row.id, textOf(row)]));
+  const hashes = new Map(local.filter((row) => !isGone(row)).map((row) => [row.id, textOf(row)]));
   return {
-    deletions: own.filter(isGone).map(({ id }) => id),
+    deletions: local.filter(isGone).map(({ id }) => id),
     updates: remote.filter((row) => hashes.get(row.id) !== textOf(row)).map(({ id }) => id),
   };
 }

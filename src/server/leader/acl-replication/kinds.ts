@@ -22,7 +22,7 @@ export interface PrimaryQuery {
 }
 
 export interface RemoteRows {
-  readonly marks: readonly RowDigest[];
+  readonly digests: readonly RowDigest[];
   readonly index: number;
 }
 
@@ -30,10 +30,10 @@ export interface RemoteRows {
 export interface ReplicatedKind {
   readonly kind: AclReplicationKind;
   /** Lists the primary's rows, blocking until the index exceeds `seenIndex`. */
-  list(primary: Rpc, question: PrimaryQuery, waiting: Waiting): Promise<RemoteRows>;
+  list(primary: Rpc, query: PrimaryQuery, waiting: Waiting): Promise<RemoteRows>;
   own(store: Scope): readonly RowDigest[];
   /** Fetches rows from the primary and returns size-limited writes that store them locally. */
-  fetch(primary: Rpc, question: PrimaryQuery, ids: readonly string[]): Promise<readonly Write[]>;
+  fetch(primary: Rpc, query: PrimaryQuery, ids: readonly string[]): Promise<readonly Write[]>;
   remove(consensus: Consensus, ids: readonly string[]): Promise<Refusal | undefined>;
 }
 
@@ -74,11 +74,11 @@ interface Hashed {
   readonly Hash: Uint8Array | null;
 }
 
-const markOf = ({ ID, Hash }: Hashed & { readonly ID: string }): RowDigest => ({ id: ID, hash: Hash });
+const digestOf = ({ ID, Hash }: Hashed & { readonly ID: string }): RowDigest => ({ id: ID, hash: Hash });
 
-const roleMark = (role: AclRole): RowDigest => ({ ...markOf(role), added: addedFieldsText(role) });
+const roleDigest = (role: AclRole): RowDigest => ({ ...digestOf(role), added: addedFieldsText(role) });
 
-function tokenMark({ AccessorID, SecretID, Hash, Name, TemplatedPolicies }: AclTokenListStub): RowDigest {
+function tokenDigest({ AccessorID, SecretID, Hash, Name, TemplatedPolicies }: AclTokenListStub): RowDigest {
   const added = addedFieldsText({ tokenName: Name, TemplatedPolicies });
   const isShown = SecretID !== "" && SecretID !== hiddenSecret;
   return { id: AccessorID, hash: Hash, added, ...(isShown ? { secret: SecretID } : {}) };
@@ -106,14 +106,14 @@ function present<T>(rows: readonly (T | null)[] | null): readonly T[] {
 
 export const policyReplication: ReplicatedKind = {
   kind: "policies",
-  list: async (primary, question, { seenIndex: MinQueryIndex, signal }) => {
-    const request = requests.AclPolicyListRequest.make({ ...question, MinQueryIndex });
+  list: async (primary, query, { seenIndex: MinQueryIndex, signal }) => {
+    const request = requests.AclPolicyListRequest.make({ ...query, MinQueryIndex });
     const { Policies, Index } = await primary.call(methods.aclPolicyList, request, signal);
-    return { marks: present(Policies).map(markOf), index: Index };
+    return { digests: present(Policies).map(digestOf), index: Index };
   },
-  own: (store) => aclPolicies.all(store).map(markOf),
-  fetch: async (primary, question, PolicyIDs) => {
-    const request = requests.AclPolicyBatchGetRequest.make({ ...question, PolicyIDs });
+  own: (store) => aclPolicies.all(store).map(digestOf),
+  fetch: async (primary, query, PolicyIDs) => {
+    const request = requests.AclPolicyBatchGetRequest.make({ ...query, PolicyIDs });
     const { Policies } = await primary.call(methods.aclPolicyBatchRead, request);
     return batches(AclPolicy, present(Policies)).map(
       (batch) =>
@@ -128,14 +128,14 @@ export const policyReplication: ReplicatedKind = {
 
 export const roleReplication: ReplicatedKind = {
   kind: "roles",
-  list: async (primary, question, { seenIndex: MinQueryIndex, signal }) => {
-    const request = requests.AclRoleListRequest.make({ ...question, MinQueryIndex });
+  list: async (primary, query, { seenIndex: MinQueryIndex, signal }) => {
+    const request = requests.AclRoleListRequest.make({ ...query, MinQueryIndex });
     const { Roles, Index } = await primary.call(methods.aclRoleList, request, signal);
-    return { marks: present(Roles).map(roleMark), index: Index };
+    return { digests: present(Roles).map(roleDigest), index: Index };
   },
-  own: (store) => aclRoles.all(store).map(roleMark),
-  fetch: async (primary, question, RoleIDs) => {
-    const request = requests.AclRoleBatchGetRequest.make({ ...question, RoleIDs });
+  own: (store) => aclRoles.all(store).map(roleDigest),
+  fetch: async (primary, query, RoleIDs) => {
+    const request = requests.AclRoleBatchGetRequest.make({ ...query, RoleIDs });
     const { Roles } = await primary.call(methods.aclRoleBatchRead, request);
     // Their policies may be replicated later.
     return batches(AclRole, present(Roles)).map(
@@ -154,18 +154,18 @@ export const roleReplication: ReplicatedKind = {
 
 export const tokenReplicationKind: ReplicatedKind = {
   kind: "tokens",
-  list: async (primary, question, { seenIndex: MinQueryIndex, signal }) => {
-    const request = requests.AclTokenListRequest.make({ ...question, MinQueryIndex, IncludeGlobal: true });
+  list: async (primary, query, { seenIndex: MinQueryIndex, signal }) => {
+    const request = requests.AclTokenListRequest.make({ ...query, MinQueryIndex, IncludeGlobal: true });
     const { Tokens, Index } = await primary.call(methods.aclTokenList, request, signal);
-    return { marks: present(Tokens).map(tokenMark), index: Index };
+    return { digests: present(Tokens).map(tokenDigest), index: Index };
   },
   own: (store) =>
     aclTokens
       .all(store)
       .filter(({ Local }) => !Local)
-      .map(tokenMark),
-  fetch: async (primary, question, AccessorIDs) => {
-    const request = requests.AclTokenBatchGetRequest.make({ ...question, AccessorIDs });
+      .map(tokenDigest),
+  fetch: async (primary, query, AccessorIDs) => {
+    const request = requests.AclTokenBatchGetRequest.make({ ...query, AccessorIDs });
     const { Tokens, Redacted } = await primary.call(methods.aclTokenBatchRead, request);
     if (Redacted) {
       throw new RpcError(

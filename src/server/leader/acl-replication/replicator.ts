@@ -92,14 +92,14 @@ export class AclReplicator {
   async #round(kind: ReplicatedKind, { seenIndex, allowStale, listing, signal }: Round): Promise<number> {
     const { context, log, primary, primaryDatacenter: Datacenter } = this.#deps;
     const { consensus, store, clock } = context;
-    const question: PrimaryQuery = { Datacenter, Token: this.#deps.token(), AllowStale: allowStale };
-    const there = await kind.list(primary, question, { seenIndex, signal: listing });
+    const request: PrimaryQuery = { Datacenter, Token: this.#deps.token(), AllowStale: allowStale };
+    const there = await kind.list(primary, request, { seenIndex, signal: listing });
     const hasOlderServer = findOlderServer(context) !== undefined;
-    const storable = (marks: readonly RowDigest[]): readonly RowDigest[] =>
-      hasOlderServer ? marks.map((mark) => ({ ...mark, added: "" })) : marks;
-    const { deletions, updates } = differences(storable(kind.own(store)), storable(there.marks));
+    const storable = (digests: readonly RowDigest[]): readonly RowDigest[] =>
+      hasOlderServer ? digests.map((digest) => ({ ...digest, added: "" })) : digests;
+    const { deletions, updates } = differences(storable(kind.own(store)), storable(there.digests));
     // Fetch from the leader: another follower may lag behind the one that listed the rows.
-    const fresh = { ...question, AllowStale: false };
+    const fresh = { ...request, AllowStale: false };
     const writes = updates.length === 0 ? [] : await kind.fetch(primary, fresh, updates);
     for (let at = 0; at < deletions.length && !signal.aborted; at += deletionsMax) {
       unlessRefused(await kind.remove(consensus, deletions.slice(at, at + deletionsMax)));

@@ -75,7 +75,7 @@ class Model {
   }
 
   get state(): AutopilotStateReply {
-    return stateReply(this.#look());
+    return stateReply(this.#inspect());
   }
 
   get hasQuorum(): boolean {
@@ -86,7 +86,7 @@ class Model {
   /** Applies one change. Returns false if there is none. */
   round(): boolean {
     this.#nowMs += roundMs;
-    const view = this.#look();
+    const view = this.#inspect();
     const change = nextRoleChange(selectVoters(view));
     if (change.kind === "none") return false;
     for (const { id } of change.kind === "promote" ? change.replaced : []) {
@@ -115,7 +115,7 @@ class Model {
     return this;
   }
 
-  #look(): ClusterView {
+  #inspect(): ClusterView {
     const all = [...this.servers.values()];
     const log = { lastIndex: 9, lastTerm: 2 };
     const known = all.map(({ id, meta, condition }) => ({

@@ -15,13 +15,13 @@ const answer: RaftStats = { LastContact: "12.5ms", LastTerm: 3, LastIndex: 7 };
 
 test("timely responses count, and a hanging server is queried only once", async () => {
   const clock = new ManualClock();
-  const asked: string[] = [];
+  const requests: string[] = [];
   const hanging = Promise.withResolvers<RaftStats>();
   const fetcher = new StatsFetcher({
     clock,
     log: silentLog,
     raftStats: ({ id }) => {
-      asked.push(id);
+      requests.push(id);
       if (id === "slow") return hanging.promise;
       return id === "sick" ? Promise.reject(new Error("refused")) : Promise.resolve(answer);
     },
@@ -36,7 +36,7 @@ test("timely responses count, and a hanging server is queried only once", async 
 
   // The second round does not wait for the skipped server.
   expect(await fetcher.fetch(servers, 1_000)).toEqual(expected);
-  expect(asked).toEqual(["well", "slow", "sick", "well", "sick"]);
+  expect(requests).toEqual(["well", "slow", "sick", "well", "sick"]);
 
   hanging.resolve(answer);
   await new Promise((turn) => setImmediate(turn));

@@ -32,14 +32,14 @@ export class StatsFetcher {
   /** Returns the stats that arrive within `timeoutMs`, by server ID. Never rejects. */
   async fetch(servers: readonly ServerInfo[], timeoutMs: number): Promise<Map<string, ServerLogStats>> {
     const answers = new Map<string, ServerLogStats>();
-    const asked = servers.filter((server) => !this.#isBusy(server));
+    const idle = servers.filter((server) => !this.#isBusy(server));
     const answered = Promise.all(
-      asked.map(async (server) => {
-        const stats = await this.#ask(server);
+      idle.map(async (server) => {
+        const stats = await this.#send(server);
         if (stats !== undefined) answers.set(server.id, stats);
       }),
     );
-    if (asked.length > 0) await this.#within(answered, timeoutMs);
+    if (idle.length > 0) await this.#within(answered, timeoutMs);
     // A copy, so that late responses do not change the caller's map.
     return new Map(answers);
   }
@@ -57,7 +57,7 @@ export class StatsFetcher {
     this.#deps.log[isNew ? "warn" : "debug"](text, { server: name, error });
   }
 
-  async #ask(server: ServerInfo): Promise<ServerLogStats | undefined> {
+  async #send(server: ServerInfo): Promise<ServerLogStats | undefined> {
     this.#inFlight.add(server.id);
     try {
       const stats = toLogStats(await this.#deps.raftStats(server));

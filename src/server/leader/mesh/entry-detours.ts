@@ -18,16 +18,16 @@ type EntryOf<K> = Extract<ConfigEntry, { readonly Kind: K }>;
 type List = readonly ConfigEntry[];
 
 /** Lists every detour that may help, the preferred ones first. None lets a call through that intentions deny. */
-export function detoursFor(own: List, wanted: List): readonly Detour[] {
+export function detoursFor(local: List, wanted: List): readonly Detour[] {
   const removed = (["ingress-gateway", "service-router", "service-splitter"] as const).flatMap((kind) =>
-    ofKind(own, kind),
+    ofKind(local, kind),
   );
   return [
-    ...permissiveMesh(own, wanted).map((entry) => upsert(entry, true)),
+    ...permissiveMesh(local, wanted).map((entry) => upsert(entry, true)),
     ...removed.map((Entry): Detour => ({ Entry, Op: "delete", isHeld: false })),
-    ...bareResolvers(own, wanted).map((entry) => upsert(entry, false)),
-    ...tcpDefaults(own, wanted).map((entry) => upsert(entry, true)),
-    ...ofKind(own, "service-intentions")
+    ...bareResolvers(local, wanted).map((entry) => upsert(entry, false)),
+    ...tcpDefaults(local, wanted).map((entry) => upsert(entry, true)),
+    ...ofKind(local, "service-intentions")
       .flatMap(withoutPermissions)
       .map((entry) => upsert(entry, false)),
   ];
@@ -44,16 +44,16 @@ function ofKind<K extends ConfigKind>(entries: List, kind: K): readonly EntryOf<
 }
 
 /** An entry keeps its permissive mode after the mesh has stopped allowing new ones. */
-function permissiveMesh(own: List, wanted: List): List {
+function permissiveMesh(local: List, wanted: List): List {
   if (!wanted.some((entry) => "MutualTLSMode" in entry && entry.MutualTLSMode === "permissive")) return [];
-  const [mesh = emptyEntry("mesh", "mesh") as EntryOf<"mesh">] = ofKind(own, "mesh");
+  const [mesh = emptyEntry("mesh", "mesh") as EntryOf<"mesh">] = ofKind(local, "mesh");
   return [{ ...mesh, AllowEnablingPermissiveMutualTLS: true }];
 }
 
 /** Resolvers with all old and new subsets, and no redirect or failover: they may refer to each other's subsets. */
-function bareResolvers(own: List, wanted: List): List {
+function bareResolvers(local: List, wanted: List): List {
   const bare = new Map<string, ServiceResolver>();
-  for (const { Name, Subsets, DefaultSubset } of ofKind([...wanted, ...own], "service-resolver")) {
+  for (const { Name, Subsets, DefaultSubset } of ofKind([...wanted, ...local], "service-resolver")) {
     const all = { ...bare.get(Name.toLowerCase())?.Subsets, ...Subsets };
     bare.set(Name.toLowerCase(), ServiceResolver.make({ Name, Subsets: all, DefaultSubset }));
   }
@@ -61,13 +61,13 @@ function bareResolvers(own: List, wanted: List): List {
 }
 
 /** A TCP listener keeps a service that changes to another protocol, but takes only a TCP service when it is written. */
-function tcpDefaults(own: List, wanted: List): List {
+function tcpDefaults(local: List, wanted: List): List {
   const names = ofKind(wanted, "ingress-gateway")
     .flatMap(({ Listeners }) => Listeners ?? [])
     .filter(({ Protocol }) => Protocol === "tcp")
     .flatMap(({ Services }) => Services ?? [])
     .map(({ Name }) => Name);
-  const present = new Map(ofKind(own, "service-defaults").map((one) => [one.Name.toLowerCase(), one]));
+  const present = new Map(ofKind(local, "service-defaults").map((one) => [one.Name.toLowerCase(), one]));
   return [...new Set(names)].map((name) => ({
     ...(present.get(name.toLowerCase()) ??
       (emptyEntry("service-defaults", name) as EntryOf<"service-defaults">)),

@@ -30,12 +30,12 @@ export function byKey(entries: readonly ConfigEntry[]): Entries {
   return new Map(entries.map((entry) => [entryKey(entry), entry]));
 }
 
-/** Lists the deletions and upserts that make `own` equal to `wanted`. */
-export function directSteps(own: Entries, wanted: Entries): readonly Step[] {
+/** Lists the deletions and upserts that make `local` equal to `wanted`. */
+export function directSteps(local: Entries, wanted: Entries): readonly Step[] {
   const steps: Step[] = [];
-  for (const [key, Entry] of own) if (!wanted.has(key)) steps.push({ Entry, Op: "delete" });
+  for (const [key, Entry] of local) if (!wanted.has(key)) steps.push({ Entry, Op: "delete" });
   for (const [key, Entry] of wanted) {
-    const present = own.get(key);
+    const present = local.get(key);
     if (present === undefined || !isSameEntry(present, Entry)) steps.push({ Entry, Op: "upsert" });
   }
   return steps;
@@ -75,9 +75,9 @@ const stepsPerTurn = 64;
 
 /** Plans writes that replicate at least one refused entry and undo their detours; `undefined` if there are none. */
 export async function planDetours(deadlock: Deadlock): Promise<readonly Step[] | undefined> {
-  const own = readConfigEntries(deadlock.store, "");
-  const stuck = new Set(directSteps(byKey(own), deadlock.wanted).map(({ Entry }) => entryKey(Entry)));
-  const all = detoursFor(own, [...deadlock.wanted.values()]);
+  const local = readConfigEntries(deadlock.store, "");
+  const stuck = new Set(directSteps(byKey(local), deadlock.wanted).map(({ Entry }) => entryKey(Entry)));
+  const all = detoursFor(local, [...deadlock.wanted.values()]);
   const isStuck = ({ Entry }: Detour): boolean => stuck.has(entryKey(Entry));
   const candidates = [...all.filter(isStuck), ...all.filter((one) => !isStuck(one))];
   let best: readonly Step[] | undefined;

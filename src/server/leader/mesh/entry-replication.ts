@@ -60,9 +60,9 @@ async function replicateEntries(deps: EntryReplicationDeps, round: Round): Promi
   const there = await primary.call(configEntryListAll, request, round.listing);
   const isPart = there.ResultsFilteredByACLs;
   if (isPart) log.warn("the replication token cannot read all config entries; skipping local deletions");
-  await converge(deps, round.signal, (own) =>
+  await converge(deps, round.signal, (local) =>
     byKey([
-      ...[...own.values()].filter(({ Kind }) => isPart || !rowOfKind(Kind).isReplicated),
+      ...[...local.values()].filter(({ Kind }) => isPart || !rowOfKind(Kind).isReplicated),
       ...there.Entries,
     ]),
   );
@@ -73,15 +73,15 @@ async function replicateEntries(deps: EntryReplicationDeps, round: Round): Promi
 async function converge(
   { context: { clock, consensus, settings, store }, log }: EntryReplicationDeps,
   signal: AbortSignal,
-  wantedBeside: (own: Entries) => Entries,
+  wantedBeside: (local: Entries) => Entries,
 ): Promise<void> {
   const take: TakeStep = async (step) => {
     signal.throwIfAborted();
     await proposeConfigEntry(consensus, { Datacenter: settings.datacenter, Token: "", ...step }, "copy");
   };
   for (let refusedBefore = Infinity; ;) {
-    const own = byKey(readConfigEntries(store, ""));
-    const all = await takeAll(directSteps(own, wantedBeside(own)), take);
+    const local = byKey(readConfigEntries(store, ""));
+    const all = await takeAll(directSteps(local, wantedBeside(local)), take);
     const [refused] = all;
     if (refused === undefined) return;
     if (all.length >= refusedBefore) throw refused.error;

@@ -54,7 +54,7 @@ test("each datacenter knows the mesh gateways of all", async () => {
   await clock.pass(5000);
   const all = { dc1: ["gate"], dc2: ["door"] };
   expect([await gatewaysKnownIn(main, "dc1"), await gatewaysKnownIn(branch, "dc2")]).toEqual([all, all]);
-  const asked = FederationStateQuery.make({ TargetDatacenter: "dc2", Datacenter: "dc1" });
-  const { State } = await branch.call(federationStateGet, asked);
+  const requested = FederationStateQuery.make({ TargetDatacenter: "dc2", Datacenter: "dc1" });
+  const { State } = await branch.call(federationStateGet, requested);
   expect(State).toMatchObject({ Datacenter: "dc1", MeshGateways: [{ Service: { ID: "gate" } }] });
 });

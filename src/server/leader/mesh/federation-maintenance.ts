@@ -28,7 +28,7 @@ export interface FederationDeps {
   /** The agent's token for the primary datacenter. */
   token(): string;
   /** Notified after each attempt to reach the primary datacenter. */
-  readonly notes?: { notePrimary?(isReached: boolean): void } | undefined;
+  readonly notes?: { recordPrimaryContact?(isReached: boolean): void } | undefined;
 }
 
 /** Interval at which the primary prunes the states of removed datacenters. */
@@ -78,18 +78,18 @@ function copy(deps: FederationDeps, primary: Rpc): LeaderRoutine {
   const { clock, consensus, settings, store } = context;
   const round = async ({ seenIndex: MinQueryIndex, signal }: Round): Promise<number> => {
     if (!hasPrimaryAccess(deps)) return MinQueryIndex;
-    const question = { Datacenter: settings.primaryDatacenter, AllowStale: true, Token: deps.token() };
-    const request = DCSpecificRequest.make({ ...question, MinQueryIndex });
+    const query = { Datacenter: settings.primaryDatacenter, AllowStale: true, Token: deps.token() };
+    const request = DCSpecificRequest.make({ ...query, MinQueryIndex });
     const { States, Index } = await primary.call(federationStateList, request, signal);
-    deps.notes?.notePrimary?.(true);
+    deps.notes?.recordPrimaryContact?.(true);
     const byName = (states: readonly FederationState[]): ReadonlyMap<string, FederationState> =>
       new Map(states.map((state) => [state.Datacenter, state]));
     const there = byName(States ?? []);
-    const own = byName(readFederationStates(store).value);
-    const gone = [...own.values()].filter(({ Datacenter }) => !there.has(Datacenter));
+    const local = byName(readFederationStates(store).value);
+    const gone = [...local.values()].filter(({ Datacenter }) => !there.has(Datacenter));
     // A restored snapshot may have other gateways at the same index.
     const other = [...there.values()].filter(({ Datacenter, ModifyIndex, MeshGateways }) => {
-      const present = own.get(Datacenter);
+      const present = local.get(Datacenter);
       return present?.PrimaryModifyIndex !== ModifyIndex || !areSame(present.MeshGateways, MeshGateways);
     });
     const changes = [
@@ -103,7 +103,7 @@ function copy(deps: FederationDeps, primary: Rpc): LeaderRoutine {
     return Index;
   };
   const failed = (error: unknown): void => {
-    deps.notes?.notePrimary?.(false);
+    deps.notes?.recordPrimaryContact?.(false);
     log.warn("failed to replicate mesh gateways of other datacenters, will retry", {
       error: messageOf(error),
     });

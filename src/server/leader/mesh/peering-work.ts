@@ -28,17 +28,17 @@ const goneText = "node is not a leader anymore; cannot continue streaming";
 
 export function peeringWork(
   context: ServerContext,
-  own: { readonly log: Log; readonly lines: GrpcStreamDialer; readonly tracker: StreamTracker },
+  shared: { readonly log: Log; readonly lines: GrpcStreamDialer; readonly tracker: StreamTracker },
 ): PeeringWork {
   const { clock, consensus } = context;
   const streams = new PeeringStreams({
-    ...own,
+    ...shared,
     clock,
     exports: openPeerExports(context),
     imports: openPeerImports(context),
     terminate: async (ID) => propose(consensus, peeringTerminate, { ID }),
   });
-  const deps: PeeringWorkDeps = { ...own, context, streams };
+  const deps: PeeringWorkDeps = { ...shared, context, streams };
   const work = [peeringDialing(deps), peeringRemoval(deps), peeringMetrics(deps)];
   const acceptance = new StreamAcceptor(context, streams);
   return {

@@ -128,8 +128,8 @@ function chainOf(
     const targets = Object.values(Targets ?? {}).flatMap((target) => target ?? []);
     if (targets.some(({ Service }) => isSame(Service, serversName))) return undefined;
     const protocol = protocolOf(entriesOf(store), name);
-    const own = targets.filter(({ Peer }) => Peer === "").toSorted((a, b) => (a.ID < b.ID ? -1 : 1));
-    return { protocol, tcpTargets: isL7Protocol(protocol) ? [] : own };
+    const local = targets.filter(({ Peer }) => Peer === "").toSorted((a, b) => (a.ID < b.ID ? -1 : 1));
+    return { protocol, tcpTargets: isL7Protocol(protocol) ? [] : local };
   } catch (error) {
     if (error instanceof RpcError) return undefined;
     throw error;

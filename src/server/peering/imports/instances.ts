@@ -96,7 +96,7 @@ function readCheck(check: HealthCheck, { ID, Service, Tags }: NodeService): Heal
   const isOfNode = check.ServiceID === "";
   if (!isOfNode && check.ServiceID !== ID)
     throw refused(`a check of ${quoteGo(check.ServiceID)} was sent with ${quoteGo(ID)}`);
-  const isUsual = check.Status === "passing" || check.Status === "warning";
-  const known = { ...check, Status: isUsual ? check.Status : "critical", LastTransition: 0 };
+  const isHealthy = check.Status === "passing" || check.Status === "warning";
+  const known = { ...check, Status: isHealthy ? check.Status : "critical", LastTransition: 0 };
   return isOfNode ? known : { ...known, ServiceName: Service, ServiceTags: Tags };
 }

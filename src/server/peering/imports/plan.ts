@@ -79,12 +79,12 @@ function withoutNode({ Node: name, PeerName }: Node): TxnOp {
 }
 
 /** Fields that the catalog sets itself. */
-const noted: ReadonlySet<string> = new Set(["CreateIndex", "ModifyIndex", "LastTransition"]);
+const volatileFields: ReadonlySet<string> = new Set(["CreateIndex", "ModifyIndex", "LastTransition"]);
 
 /** Compares a stored row with the desired one. This is a hot path, so it avoids copying rows. */
 function isSameRow<T extends object>(row: T, made: T): boolean {
   for (const key of Object.keys(made) as (keyof T & string)[]) {
-    if (noted.has(key) || sameValue(row[key], made[key])) continue;
+    if (volatileFields.has(key) || sameValue(row[key], made[key])) continue;
     if (key === "Node" && foldName(String(row[key])) === foldName(String(made[key]))) continue;
     const isTaggedAddresses = key === "TaggedAddresses";
     if (

@@ -62,8 +62,9 @@ function holderOf(store: Scope, bundle: PeeringTrustBundle, peer: string): strin
   const isSame = (domain: string): boolean => domain.toLowerCase() === bundle.TrustDomain.toLowerCase();
   const isOther = (roots: readonly string[]): boolean =>
     !roots.some((root) => (bundle.RootPEMs ?? []).some((one) => one.trim() === root.trim()));
-  const own = trustDomainOf(readCaConfig(store)?.ClusterID ?? "");
-  if (isSame(own) && isOther(readCaRoots(store).roots.map(({ RootCert }) => RootCert))) return "this cluster";
+  const localDomain = trustDomainOf(readCaConfig(store)?.ClusterID ?? "");
+  if (isSame(localDomain) && isOther(readCaRoots(store).roots.map(({ RootCert }) => RootCert)))
+    return "this cluster";
   const found = listTrustBundles(store).value.find(
     ({ PeerName, TrustDomain, RootPEMs }) =>
       PeerName !== peer && isSame(TrustDomain) && isOther(RootPEMs ?? []),

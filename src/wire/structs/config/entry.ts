@@ -103,7 +103,7 @@ const entryOf = (kind: () => string): Codec<ConfigEntry> => ({
   isEmpty: () => false,
   encode: (writer, entry) => {
     const codec = codecOfKind(entry.Kind);
-    writer.noteAddition(findAddedValue(entry));
+    writer.recordAddition(findAddedValue(entry));
     if (entry.Kind === "proxy-defaults") writer.bytes(encodeMsgpack(codec, entry, writer));
     else codec.encode(writer, entry);
   },

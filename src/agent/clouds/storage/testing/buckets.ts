@@ -119,12 +119,12 @@ export class Bucket {
       this.objects.set(name, body);
       return reply(200);
     }
-    const whole = this.objects.get(name);
-    if (whole === undefined) return undefined;
-    if (whole.length === 0) return reply(416);
+    const full = this.objects.get(name);
+    if (full === undefined) return undefined;
+    if (full.length === 0) return reply(416);
     const [first = 0, last = 0] = range.replace("bytes=", "").split("-").map(Number);
-    const part = whole.subarray(first, last + 1);
-    return reply(206, part, { "content-range": `bytes ${first}-${first + part.length - 1}/${whole.length}` });
+    const part = full.subarray(first, last + 1);
+    return reply(206, part, { "content-range": `bytes ${first}-${first + part.length - 1}/${full.length}` });
   }
 
   #join(name: string, list: Uint8Array, ids: RegExp): TransferReply {

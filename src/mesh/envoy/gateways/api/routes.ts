@@ -57,10 +57,13 @@ function ruleRoutes(matched: MatchedRule, buckets: RateBuckets, parts: TablePart
     covered += weightOf(target);
     const defaultValue = { numerator: Math.round((covered / total) * million), denominator: "MILLION" };
     const share = index === targets.length - 1 ? {} : { runtimeFraction: { defaultValue } };
-    const [own, shared] = [target.Filters, rule.Filters];
-    const jwt = parts.guard.routeFields(requiredProviders(parts.listener, [own.JWT, shared.JWT]));
-    const limits = buckets.actionFields({ [id]: shared.RateLimits, [`${id}/${at}`]: own.RateLimits });
-    const gateway = { conditions, rewrite: own.URLRewrite?.Path ?? shared.URLRewrite?.Path ?? "" };
+    const [targetFilters, shared] = [target.Filters, rule.Filters];
+    const jwt = parts.guard.routeFields(requiredProviders(parts.listener, [targetFilters.JWT, shared.JWT]));
+    const limits = buckets.actionFields({
+      [id]: shared.RateLimits,
+      [`${id}/${at}`]: targetFilters.RateLimits,
+    });
+    const gateway = { conditions, rewrite: targetFilters.URLRewrite?.Path ?? shared.URLRewrite?.Path ?? "" };
     return routes.flatMap(({ Match, Destination, action }) => {
       const inner = Destination ?? ServiceRouteDestination.zero;
       const router = { conditions: Match?.HTTP ?? ServiceRouteHTTPMatch.zero, rewrite: inner.PrefixRewrite };
@@ -79,16 +82,20 @@ function destinationOf(
   target: HTTPService,
   inner: ServiceRouteDestination,
 ): ServiceRouteDestination {
-  const [own, shared] = [target.Filters, rule.Filters];
+  const [targetFilters, shared] = [target.Filters, rule.Filters];
   const timeout = (name: "RequestTimeout" | "IdleTimeout"): number =>
-    own.TimeoutFilter?.[name] || shared.TimeoutFilter?.[name] || inner[name];
+    targetFilters.TimeoutFilter?.[name] || shared.TimeoutFilter?.[name] || inner[name];
   return {
     ...inner,
-    ...(own.RetryFilter ?? shared.RetryFilter),
+    ...(targetFilters.RetryFilter ?? shared.RetryFilter),
     PrefixRewrite: "",
     RequestTimeout: timeout("RequestTimeout"),
     IdleTimeout: timeout("IdleTimeout"),
-    RequestHeaders: mergeAll([...(shared.Headers ?? []), ...(own.Headers ?? []), inner.RequestHeaders]),
+    RequestHeaders: mergeAll([
+      ...(shared.Headers ?? []),
+      ...(targetFilters.Headers ?? []),
+      inner.RequestHeaders,
+    ]),
     ResponseHeaders: mergeAll([
       inner.ResponseHeaders,
       ...(rule.ResponseFilters.Headers ?? []),

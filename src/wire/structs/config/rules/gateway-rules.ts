@@ -119,8 +119,8 @@ export function* terminatingProblems(entry: TerminatingGateway): Problems {
     if (name === "") yield "Service name cannot be blank.";
     if (seen.has(name)) yield `Service ${quoteGo(name)} was specified more than once within a namespace`;
     seen.add(name);
-    const isWhole = CAFile !== "" && CertFile !== "" && KeyFile !== "";
-    if (CertFile + KeyFile !== "" && !isWhole) {
+    const isComplete = CAFile !== "" && CertFile !== "" && KeyFile !== "";
+    if (CertFile + KeyFile !== "" && !isComplete) {
       const files = "a CertFile, CAFile, and KeyFile specified for TLS origination";
       yield `Service ${quoteGo(name)} must have ${files}`;
     }

@@ -62,13 +62,13 @@ function filterProblem(filter: string): string | undefined {
   }
 }
 
-interface Elsewhere {
+interface RedirectTarget {
   readonly Namespace: string;
   readonly Partition?: string;
   readonly SamenessGroup?: string;
 }
 
-function* enterpriseProblems({ Partition = "", Namespace, SamenessGroup = "" }: Elsewhere): Problems {
+function* enterpriseProblems({ Partition = "", Namespace, SamenessGroup = "" }: RedirectTarget): Problems {
   if (Partition !== "") yield "Setting Partition requires Consul Enterprise";
   if (Namespace !== "") yield "Setting Namespace requires Consul Enterprise";
   if (SamenessGroup !== "") yield "Setting SamenessGroup requires Consul Enterprise";

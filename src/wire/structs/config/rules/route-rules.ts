@@ -63,7 +63,7 @@ export function* retryConditionProblems(conditions: readonly string[] | null, er
 
 /** Weights count in hundredths of a percent. */
 const hundredths = (weight: number): number => Math.round(weight * 100);
-const wholeWeight = 100 * 100;
+const totalWeight = 100 * 100;
 
 export function normalizeSplitter(entry: ServiceSplitter): ServiceSplitter {
   const Splits =
@@ -99,5 +99,5 @@ export function* splitterProblems(entry: ServiceSplitter): Problems {
   for (const [at, { Weight }] of splits.entries())
     if (Weight < 0) yield `Splits[${at}] has the negative weight ${Weight}`;
   const sum = splits.reduce((total, { Weight }) => total + hundredths(Weight), 0);
-  if (sum !== wholeWeight) yield `the sum of all split weights must be 100, not ${(sum / 100).toFixed(6)}`;
+  if (sum !== totalWeight) yield `the sum of all split weights must be 100, not ${(sum / 100).toFixed(6)}`;
 }

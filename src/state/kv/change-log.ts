@@ -8,7 +8,7 @@
 import { millisecondNs } from "../../lib/duration.ts";
 import type { KeyChange, KeyHistoryRule } from "../../wire/structs/kv-history.ts";
 import type { ChangeStamp } from "../../wire/structs/kv.ts";
-import { Journal } from "../store/journal.ts";
+import { HistoryLog } from "../store/history-log.ts";
 import { defaultHistoryLimits, type HistoryLimits } from "./history-limits.ts";
 
 /** Memory of a change and its entry, without key and value. */
@@ -26,15 +26,15 @@ interface KeyBudget {
   index: number;
 }
 
-export class KvJournal extends Journal<KeyChange> {
+export class KvChangeLog extends HistoryLog<KeyChange> {
   limits = defaultHistoryLimits;
   /** The leader's time in the latest stamp or trim; 0 while no history is recorded. */
   timeMs = 0;
   /** Stamp of the command that is being applied. */
   stamp: ChangeStamp | null = null;
 
-  clone(): KvJournal {
-    const copy = new KvJournal();
+  clone(): KvChangeLog {
+    const copy = new KvChangeLog();
     this.shareWith(copy);
     copy.limits = this.limits;
     copy.timeMs = this.timeMs;
@@ -66,7 +66,7 @@ export class KvJournal extends Journal<KeyChange> {
   retained(changes: readonly KeyChange[], bytesMax = Infinity): KeyChange[] {
     const budgets = new Map<string, KeyBudget>();
     const ruleBytes = new Map<KeyHistoryRule, number>();
-    const kept: KeyChange[] = [];
+    const retained: KeyChange[] = [];
     const firstIndex = changes[0]?.Index ?? 0;
     let bytesLeft = bytesMax;
     for (let at = changes.length - 1; at >= 0; at -= 1) {
@@ -89,15 +89,15 @@ export class KvJournal extends Journal<KeyChange> {
       }
       bytesLeft -= bytes;
       if (bytesLeft < 0) break;
-      kept.push(change);
+      retained.push(change);
     }
-    return kept.reverse();
+    return retained.reverse();
   }
 }
 
 /** Returns the rules with a byte limit that apply to any of `changes`. */
 export function byteLimitedRules(
-  { limits }: KvJournal,
+  { limits }: KvChangeLog,
   changes: readonly KeyChange[],
 ): ReadonlySet<KeyHistoryRule> {
   const rules = new Set<KeyHistoryRule>();

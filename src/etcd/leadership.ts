@@ -24,7 +24,7 @@ const renewalsPerTtl = 5;
 /** Share of the TTL by which the leader steps down early, to allow for clock drift and late timers. */
 const safetyShare = 0.1;
 
-export class Tenure {
+export class Leadership {
   /** Settles when the leadership is over. Rejects with the error that ended it, if any. */
   readonly ended: Promise<void>;
   readonly #deps: EngineDeps;
@@ -65,7 +65,7 @@ export class Tenure {
     this.#appender = new Appender(deps, this.#fence);
     this.#snapshots = new SnapshotWriter(deps, this.#fence);
     this.#expireAt(mandate.expiresMs);
-    for (const task of [this.#renewLease(), this.#heartbeat()])
+    for (const task of [this.#renewLeaderLease(), this.#heartbeat()])
       task.catch((error: unknown) => this.#end(error));
   }
 
@@ -200,7 +200,7 @@ export class Tenure {
    * Renews only while reads succeed. A renewal passes neither etcd's quorum nor, in etcd 3.4, its permissions, so it
    * could keep a leader in office that cannot work.
    */
-  async #renewLease(): Promise<void> {
+  async #renewLeaderLease(): Promise<void> {
     const { clock, options, space } = this.#deps;
     const intervalMs = options.leaseTtlMs / renewalsPerTtl;
     for (let delayMs = intervalMs; ;) {

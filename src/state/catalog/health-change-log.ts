@@ -1,7 +1,7 @@
 /** Storage of the health history: the status changes of all checks, in log order. */
 import type { HealthTransition } from "../../wire/structs/health-history.ts";
 import { foldName } from "../store/fold-name.ts";
-import { Journal } from "../store/journal.ts";
+import { HistoryLog } from "../store/history-log.ts";
 
 /** The FSM applies these limits, so a change to them needs a new feature level. */
 export const healthHistoryLimits = { perCheck: 32, outputBytes: 1024, totalBytes: 8 * 1024 * 1024 } as const;
@@ -9,9 +9,9 @@ export const healthHistoryLimits = { perCheck: 32, outputBytes: 1024, totalBytes
 /** Memory of a transition without its text. */
 const overheadBytes = 192;
 
-export class HealthJournal extends Journal<HealthTransition> {
-  clone(): HealthJournal {
-    const copy = new HealthJournal();
+export class HealthChangeLog extends HistoryLog<HealthTransition> {
+  clone(): HealthChangeLog {
+    const copy = new HealthChangeLog();
     this.shareWith(copy);
     return copy;
   }
@@ -30,7 +30,7 @@ export class HealthJournal extends Journal<HealthTransition> {
   /** Each service that has used a check ID has its own budget, so unreadable transitions do not shorten a list. */
   retained(transitions: readonly HealthTransition[], bytesMax = Infinity): HealthTransition[] {
     const counts = new Map<string, number>();
-    const kept: HealthTransition[] = [];
+    const retained: HealthTransition[] = [];
     let bytesLeft = bytesMax;
     for (let at = transitions.length - 1; at >= 0; at -= 1) {
       const one = transitions[at] as HealthTransition;
@@ -40,8 +40,8 @@ export class HealthJournal extends Journal<HealthTransition> {
       if (count > healthHistoryLimits.perCheck) continue;
       bytesLeft -= this.bytesOf(one);
       if (bytesLeft < 0) break;
-      kept.push(one);
+      retained.push(one);
     }
-    return kept.reverse();
+    return retained.reverse();
   }
 }

@@ -2,24 +2,24 @@
 import { DecodeError } from "../../lib/errors.ts";
 import { parseJsonDocument } from "../../wire/schema/json-document.ts";
 import { fromJsonValue } from "../../wire/schema/struct.ts";
-import { RecoveryMark } from "../../wire/structs/quorum.ts";
+import { RecoveryMarker } from "../../wire/structs/quorum.ts";
 import { setSystemMetadata, getSystemMetadata } from "../../state/cluster/system-metadata.ts";
 import type { Scope } from "../../state/store/scope.ts";
 
 const key = "proconsul-recovery";
 
 /** Throws `DecodeError`. */
-export function parseRecoveryMark(text: string): RecoveryMark {
-  const mark = fromJsonValue(RecoveryMark, parseJsonDocument(text));
-  if (mark.Source === "" || mark.Term === 0 || mark.Index <= mark.KeptIndex)
+export function parseRecoveryMarker(text: string): RecoveryMarker {
+  const marker = fromJsonValue(RecoveryMarker, parseJsonDocument(text));
+  if (marker.Source === "" || marker.Term === 0 || marker.Index <= marker.KeptIndex)
     throw new DecodeError("the source, term or index of the recovery is missing");
-  return mark;
+  return marker;
 }
 
-export function readRecoveryMark(store: Scope): RecoveryMark | undefined {
+export function readRecoveryMarker(store: Scope): RecoveryMarker | undefined {
   const text = getSystemMetadata(store, key);
   try {
-    return text === undefined ? undefined : parseRecoveryMark(text);
+    return text === undefined ? undefined : parseRecoveryMarker(text);
   } catch (error) {
     // A restored archive can hold any value, and must not stop the server.
     if (error instanceof DecodeError) return undefined;
@@ -27,11 +27,11 @@ export function readRecoveryMark(store: Scope): RecoveryMark | undefined {
   }
 }
 
-export function writeRecoveryMark(store: Scope, index: number, mark: RecoveryMark): void {
-  setSystemMetadata(store, index, { Key: key, Value: JSON.stringify(mark) });
+export function writeRecoveryMarker(store: Scope, index: number, marker: RecoveryMarker): void {
+  setSystemMetadata(store, index, { Key: key, Value: JSON.stringify(marker) });
 }
 
 /** Reports whether a server was declared lost and still has the log from before the recovery. */
-export function predatesRecovery(mark: RecoveryMark, id: string, lastIndex: number): boolean {
-  return (mark.Lost ?? []).includes(id) && lastIndex > 0 && lastIndex < mark.Index;
+export function predatesRecovery(marker: RecoveryMarker, id: string, lastIndex: number): boolean {
+  return (marker.Lost ?? []).includes(id) && lastIndex > 0 && lastIndex < marker.Index;
 }

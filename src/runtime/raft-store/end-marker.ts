@@ -24,7 +24,7 @@ const fieldCount = 4;
  */
 export const markLagMs = { inline: 0, onlyCopy: 4, replicated: 50 } as const;
 
-export interface EndMark {
+export interface EndMarker {
   /** Sequence of the newest commit. */
   readonly sequence: number;
   /** The newest entry that was appended. */
@@ -35,13 +35,13 @@ export interface EndMark {
 
 export interface EndMarkWriter {
   /** Records the mark within `lagMs`. With 0, it blocks the thread. Never fails: an old mark is safe. */
-  update(mark: EndMark, lagMs: number): void;
+  update(marker: EndMarker, lagMs: number): void;
   /** Makes the last mark durable. */
   close(): Promise<void>;
 }
 
 /** Returns `undefined` if the mark is missing or damaged. Throws the system's error. */
-export function readEndMark(folder: string): EndMark | undefined {
+export function readEndMarker(folder: string): EndMarker | undefined {
   let payload: Uint8Array | undefined;
   try {
     payload = withoutChecksum(readFileSync(join(folder, endMarkName)));
@@ -65,7 +65,7 @@ export class EndMarkFile implements EndMarkWriter {
   readonly #payload = new Uint8Array(this.#fields.buffer);
   readonly #bytes = new Uint8Array(checksumBytes + 8 * fieldCount);
   /** The newest mark, until its write begins. */
-  #waiting: EndMark | undefined;
+  #waiting: EndMarker | undefined;
   #writing: Promise<void> | undefined;
   #restMs = 0;
   #restTimer: ReturnType<typeof setTimeout> | undefined;
@@ -76,8 +76,8 @@ export class EndMarkFile implements EndMarkWriter {
     this.#fd = openSync(join(folder, endMarkName), constants.O_WRONLY | constants.O_CREAT, 0o600);
   }
 
-  update(mark: EndMark, lagMs: number): void {
-    this.#waiting = mark;
+  update(marker: EndMarker, lagMs: number): void {
+    this.#waiting = marker;
     this.#restMs = lagMs;
     if (this.#writing !== undefined) return;
     if (lagMs === 0) this.#writeNow();
@@ -118,11 +118,11 @@ export class EndMarkFile implements EndMarkWriter {
 
   /** Returns the bytes to write, and schedules their sync. */
   #takeWaiting(): Uint8Array | undefined {
-    const mark = this.#waiting;
-    if (mark === undefined) return undefined;
+    const marker = this.#waiting;
+    if (marker === undefined) return undefined;
     this.#waiting = undefined;
     this.#syncTimer ??= setTimeout(() => this.#syncLater(), syncDelayMs).unref();
-    return this.#encode(mark);
+    return this.#encode(marker);
   }
 
   #syncLater(): void {
@@ -134,7 +134,7 @@ export class EndMarkFile implements EndMarkWriter {
     return syncData(this.#fd).catch(() => undefined);
   }
 
-  #encode({ sequence, end, fingerprint = -1 }: EndMark): Uint8Array {
+  #encode({ sequence, end, fingerprint = -1 }: EndMarker): Uint8Array {
     this.#fields.setFloat64(0, sequence, true);
     this.#fields.setFloat64(8, end.index, true);
     this.#fields.setFloat64(16, end.term, true);

@@ -3,7 +3,7 @@
 /** Smaller journals are not compacted. */
 const compactAtBytesMin = 256 * 1024;
 
-export abstract class Journal<Entry> {
+export abstract class HistoryLog<Entry> {
   /** Shared with clones, which see only their own `#length`. Slots below the live journal's length never change. */
   #entries: Entry[] = [];
   #length = 0;
@@ -17,7 +17,7 @@ export abstract class Journal<Entry> {
   abstract retained(entries: readonly Entry[], bytesMax?: number): Entry[];
 
   /** Of a journal and its clones, only one may be appended to; a rollback hands that role to the savepoint. */
-  protected shareWith(copy: Journal<Entry>): void {
+  protected shareWith(copy: HistoryLog<Entry>): void {
     copy.#entries = this.#entries;
     copy.#length = this.#length;
     copy.#bytes = this.#bytes;

@@ -1,6 +1,6 @@
 /** The first line of the output of a damped check. The agent writes it, and the web UI reads it. */
 
-export interface HoldNote {
+export interface HoldNotice {
   /** The status that the check is held at. */
   readonly status: string;
   readonly penalty: number;
@@ -16,19 +16,24 @@ const timeText = (ms: number): string =>
   // oxlint-disable-next-line no-restricted-globals -- formats the given time and reads no clock.
   new Date(Math.ceil(ms / 1000) * 1000).toISOString().replace(".000", "");
 
-export function withHoldNote({ status, penalty, untilMs, latestMs }: HoldNote, output: string): string {
+export function withHoldNotice({ status, penalty, untilMs, latestMs }: HoldNotice, output: string): string {
   const end = `until ${timeText(untilMs)}, at the latest ${timeText(latestMs)}`;
   return `Flapping: held at ${status} ${end} (penalty ${Math.round(penalty)})${output === "" ? "" : `\n${output}`}`;
 }
 
 /** Splits an output into its note, if it has one, and the check's own output. */
-export function splitHoldNote(output: string): {
-  readonly note: HoldNote | undefined;
+export function splitHoldNotice(output: string): {
+  readonly note: HoldNotice | undefined;
   readonly rest: string;
 } {
-  const [whole = "", status = "", until = "", latest = "", penalty = ""] = form.exec(output) ?? [];
+  const [matched = "", status = "", until = "", latest = "", penalty = ""] = form.exec(output) ?? [];
   // oxlint-disable-next-line no-restricted-globals -- parses timestamps and reads no clock.
-  const note = { status, penalty: Number(penalty), untilMs: Date.parse(until), latestMs: Date.parse(latest) };
-  const isNote = !Number.isNaN(note.untilMs + note.latestMs);
-  return isNote ? { note, rest: output.slice(whole.length) } : { note: undefined, rest: output };
+  const notice = {
+    status,
+    penalty: Number(penalty),
+    untilMs: Date.parse(until),
+    latestMs: Date.parse(latest),
+  };
+  const isNotice = !Number.isNaN(notice.untilMs + notice.latestMs);
+  return isNotice ? { note: notice, rest: output.slice(matched.length) } : { note: undefined, rest: output };
 }

@@ -6,7 +6,7 @@ import type { Method } from "./calls.ts";
 import type { CallDefaults } from "./options.ts";
 
 /** `parameters` holds path variables, query parameters and `body`. */
-export interface Question {
+export interface RouteCall {
   readonly method: Method;
   /** Path template, as in the route table. */
   readonly path: string;
@@ -15,7 +15,7 @@ export interface Question {
 
 /** Validates at run time, since JavaScript callers have no types. Throws `TypeError`. */
 export function toRequest(
-  { method, path, parameters }: Question,
+  { method, path, parameters }: RouteCall,
   consistency: CallDefaults["consistency"],
 ): ApiRequest {
   const { body, ...rest } = parameters;
