@@ -32,12 +32,12 @@ const aclFlags = [
 ];
 
 async function put(url: string, path: string, body: unknown): Promise<void> {
-  const answer = await fetch(url + path, {
+  const response = await fetch(url + path, {
     method: "PUT",
     headers: { "X-Consul-Token": management },
     body: JSON.stringify(body),
   });
-  if (!answer.ok) throw new Error(`PUT ${path} answered ${answer.status}: ${await answer.text()}`);
+  if (!response.ok) throw new Error(`PUT ${path} answered ${response.status}: ${await response.text()}`);
 }
 
 /** Creates a least-privilege token and makes it the default token, so DNS queries use it too. */

@@ -17,11 +17,11 @@ const fillers = 8;
 /** Sends one request (PUT if it has a body) and discards the response body. */
 function call(agent: Agent, url: string, body?: string): Promise<void> {
   return new Promise((resolve, reject) => {
-    const sent = request(url, { method: body === undefined ? "GET" : "PUT", agent }, (answer) => {
-      answer.resume();
-      answer.on("error", reject);
-      answer.on("end", () =>
-        answer.statusCode === 200 ? resolve() : reject(new Error(`${url}: ${answer.statusCode}`)),
+    const sent = request(url, { method: body === undefined ? "GET" : "PUT", agent }, (response) => {
+      response.resume();
+      response.on("error", reject);
+      response.on("end", () =>
+        response.statusCode === 200 ? resolve() : reject(new Error(`${url}: ${response.statusCode}`)),
       );
     });
     sent.on("error", reject);

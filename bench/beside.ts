@@ -77,7 +77,7 @@ export async function readBeside({ url }: Target, work: Promise<unknown>): Promi
   while (!isOver) {
     const startMs = performance.now();
     await new Promise((resolve, reject) => {
-      get(`${url}/v1/kv/bench/first`, { agent }, (answer) => answer.resume().on("end", resolve)).on(
+      get(`${url}/v1/kv/bench/first`, { agent }, (response) => response.resume().on("end", resolve)).on(
         "error",
         reject,
       );

@@ -36,7 +36,7 @@ async function load(target: Target): Promise<number> {
 async function measure(target: Target): Promise<void> {
   const idle = await load(target);
   for (let index = 0; index < checkCount; index += 1) {
-    const answer = await fetch(`${target.url}/v1/agent/check/register`, {
+    const reply = await fetch(`${target.url}/v1/agent/check/register`, {
       method: "PUT",
       body: JSON.stringify({
         Name: `web ${index}`,
@@ -44,7 +44,7 @@ async function measure(target: Target): Promise<void> {
         Interval: `${intervalSeconds}s`,
       }),
     });
-    if (!answer.ok) throw new Error(await answer.text());
+    if (!reply.ok) throw new Error(await reply.text());
   }
   await Bun.sleep(intervalSeconds * 1000);
   requestCount = 0;

@@ -78,10 +78,10 @@ class Node {
     };
   }
 
-  async ask(path: string, init: RequestInit = {}): Promise<string> {
-    const answer = await fetch(this.url + path, { signal: AbortSignal.timeout(10_000), ...init });
-    if (!answer.ok) throw new Error(`${path} answered ${answer.status}`);
-    return answer.text();
+  async send(path: string, init: RequestInit = {}): Promise<string> {
+    const response = await fetch(this.url + path, { signal: AbortSignal.timeout(10_000), ...init });
+    if (!response.ok) throw new Error(`${path} answered ${response.status}`);
+    return response.text();
   }
 }
 
@@ -123,14 +123,14 @@ export class BenchCluster implements AsyncDisposable {
   async start(): Promise<void> {
     for (const one of this.servers) one.start();
     await until("every server takes part", async () => {
-      for (const one of this.servers) await one.ask("/v1/kv/bench/ready", { method: "PUT", body: "x" });
+      for (const one of this.servers) await one.send("/v1/kv/bench/ready", { method: "PUT", body: "x" });
       return true;
     });
     for (let begun = 0; begun < this.clients.length; begun += waveAgents) {
       const wave = this.clients.slice(begun, begun + waveAgents);
       for (const one of wave) one.start();
       await until("the next agents took part", async () => {
-        for (const one of wave) await one.ask("/v1/kv/bench/ready");
+        for (const one of wave) await one.send("/v1/kv/bench/ready");
         return (await this.aliveAt(wave.at(-1) as Node)) === serverCount + begun + wave.length || undefined;
       });
     }
@@ -138,14 +138,14 @@ export class BenchCluster implements AsyncDisposable {
 
   /** Returns the number of members that an agent sees as alive. */
   async aliveAt(one: Node): Promise<number> {
-    const members = JSON.parse(await one.ask("/v1/agent/members")) as readonly { readonly Status: number }[];
+    const members = JSON.parse(await one.send("/v1/agent/members")) as readonly { readonly Status: number }[];
     return members.filter(({ Status }) => Status === 1).length;
   }
 
   async leader(): Promise<Node> {
     return until("a leader", async () => {
       for (const one of this.servers) {
-        const address = await one.ask("/v1/status/leader").catch(() => "");
+        const address = await one.send("/v1/status/leader").catch(() => "");
         const found = this.servers.find((server) => address.startsWith(`"${server.address}:`));
         if (found !== undefined) return found;
       }
@@ -209,7 +209,7 @@ export async function rates(
 ): Promise<readonly Figure[]> {
   const leader = await cluster.leader();
   const follower = cluster.servers.find((one) => one !== leader) ?? leader;
-  await leader.ask("/v1/kv/bench/get", { method: "PUT", body: "a value" });
+  await leader.send("/v1/kv/bench/get", { method: "PUT", body: "a value" });
   const put = { path: "/", script: putScript };
   const get = (query: string): { path: string } => ({ path: `/v1/kv/bench/get${query}` });
   const runs: readonly (Omit<WrkRun, "seconds"> & { readonly name: string })[] = [
@@ -239,19 +239,21 @@ export async function failOver(cluster: BenchCluster): Promise<Figure> {
     const startMs = performance.now();
     await leader.kill();
     await until("a write after the leader's death", async () => {
-      await survivor.ask("/v1/kv/bench/failover", { method: "PUT", body: String(round) });
+      await survivor.send("/v1/kv/bench/failover", { method: "PUT", body: String(round) });
       return true;
     });
     times.push(performance.now() - startMs);
     leader.start();
-    await until("the old leader back", () => leader.ask("/v1/kv/bench/failover"));
+    await until("the old leader back", () => leader.send("/v1/kv/bench/failover"));
     await until("its log up to date", async () => (await lag(cluster)) < 10 || undefined);
   }
   return { name: "fail-over, ms", value: times.toSorted((a, b) => a - b)[1] ?? 0, lessIsBetter: true };
 }
 
 async function appliedIndex(node: Node): Promise<number> {
-  const self = JSON.parse(await node.ask("/v1/agent/self")) as { Stats: { raft: { applied_index: string } } };
+  const self = JSON.parse(await node.send("/v1/agent/self")) as {
+    Stats: { raft: { applied_index: string } };
+  };
   return Number(self.Stats.raft.applied_index);
 }
 

@@ -11,11 +11,11 @@ export interface Load {
 }
 
 export async function put(url: string, path: string, body: unknown): Promise<void> {
-  const answer = await fetch(url + path, {
+  const response = await fetch(url + path, {
     method: "PUT",
     body: typeof body === "string" ? body : JSON.stringify(body),
   });
-  if (!answer.ok) throw new Error(`PUT ${path} answered ${answer.status}: ${await answer.text()}`);
+  if (!response.ok) throw new Error(`PUT ${path} answered ${response.status}: ${await response.text()}`);
 }
 
 /** Runs `make` for 0 … count-1 with concurrency `width`. */

@@ -22,9 +22,9 @@ interface Row {
 }
 
 async function put(target: Target, path: string, body: object): Promise<void> {
-  const answer = await fetch(`${target.url}/v1${path}`, { method: "PUT", body: JSON.stringify(body) });
-  if (!answer.ok) throw new Error(`${path}: ${answer.status} ${await answer.text()}`);
-  await answer.arrayBuffer();
+  const response = await fetch(`${target.url}/v1${path}`, { method: "PUT", body: JSON.stringify(body) });
+  if (!response.ok) throw new Error(`${path}: ${response.status} ${await response.text()}`);
+  await response.arrayBuffer();
 }
 
 /** Registers a service and its proxy. Only `db` has a check. */

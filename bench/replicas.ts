@@ -34,8 +34,8 @@ async function registerInstances({ url }: Target): Promise<void> {
       { Node: { Verb: "set", Node: { Node, Address: "10.0.0.1" } } },
       ...services,
     ]);
-    const answer = await fetch(`${url}/v1/txn`, { method: "PUT", body });
-    if (!answer.ok) throw new Error(`registration failed: ${await answer.text()}`);
+    const response = await fetch(`${url}/v1/txn`, { method: "PUT", body });
+    if (!response.ok) throw new Error(`registration failed: ${await response.text()}`);
   }
 }
 

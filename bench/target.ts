@@ -73,8 +73,8 @@ export async function startTarget(
   const { child, url, values, dir, startedMs, stop } = await launch(program, options);
   try {
     await poll(child, async () => {
-      const answer = await fetch(`${url}/v1/kv/bench/first`, { method: "PUT", body: "x" });
-      return answer.ok && (await answer.text()).startsWith("true");
+      const response = await fetch(`${url}/v1/kv/bench/first`, { method: "PUT", body: "x" });
+      return response.ok && (await response.text()).startsWith("true");
     });
   } catch (error) {
     await stop();

@@ -100,7 +100,7 @@ async function openWorker(browser: Browser): Promise<WorkerMemory> {
   const send = async (method: string): Promise<{ readonly result: { readonly usedSize?: number } }> => {
     lastId += 1;
     const id = lastId;
-    const answer = new Promise<{ readonly result: { readonly usedSize?: number } }>((resolve) => {
+    const response = new Promise<{ readonly result: { readonly usedSize?: number } }>((resolve) => {
       const consume = ({ message }: { readonly message: string }): void => {
         const reply = JSON.parse(message) as { readonly id?: number; readonly result: object };
         if (reply.id !== id) return;
@@ -110,7 +110,7 @@ async function openWorker(browser: Browser): Promise<WorkerMemory> {
       session.on("Target.receivedMessageFromTarget", consume);
     });
     await session.send("Target.sendMessageToTarget", { sessionId, message: JSON.stringify({ id, method }) });
-    return answer;
+    return response;
   };
   return {
     heapMb: async () => {

@@ -16,10 +16,10 @@ function call(
   url: string,
 ): Promise<{ readonly index: number; readonly atMs: number }> {
   return new Promise((resolve, reject) => {
-    const sent = request(url, { method, agent }, (answer) => {
-      answer.resume();
-      answer.on("end", () =>
-        resolve({ index: Number(answer.headers["x-consul-index"] ?? 0), atMs: performance.now() }),
+    const sent = request(url, { method, agent }, (response) => {
+      response.resume();
+      response.on("end", () =>
+        resolve({ index: Number(response.headers["x-consul-index"] ?? 0), atMs: performance.now() }),
       );
     });
     sent.on("error", reject);

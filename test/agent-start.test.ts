@@ -54,8 +54,8 @@ test(
     ] as const;
     for (const [content, reason] of refusals) {
       writeFileSync(file, JSON.stringify(content));
-      const answer = await fetch(`${agent.httpUrl}/v1/agent/reload`, { method: "PUT" });
-      expect([answer.status, await answer.text()]).toEqual([500, expect.stringContaining(reason)]);
+      const response = await fetch(`${agent.httpUrl}/v1/agent/reload`, { method: "PUT" });
+      expect([response.status, await response.text()]).toEqual([500, expect.stringContaining(reason)]);
       expect(logOf(agent.output())).toContainEqual(
         expect.objectContaining({
           "@level": "error",

@@ -78,9 +78,9 @@ interface Check {
 /** Uses blocking queries to wait until every check has run, then returns the checks. */
 async function settled(ids: readonly string[]): Promise<ReadonlyMap<string, Check>> {
   for (let index = "0"; ;) {
-    const answer = await fetch(`${agent.httpUrl}/v1/health/node/n1?wait=30s&index=${index}`);
-    index = answer.headers.get("x-consul-index") ?? "0";
-    const checks = (await answer.json()) as readonly Check[];
+    const reply = await fetch(`${agent.httpUrl}/v1/health/node/n1?wait=30s&index=${index}`);
+    index = reply.headers.get("x-consul-index") ?? "0";
+    const checks = (await reply.json()) as readonly Check[];
     const byId = new Map(checks.map((check) => [check.CheckID, check]));
     if (ids.every((id) => (byId.get(id)?.Output ?? "") !== "")) return byId;
   }
@@ -117,11 +117,11 @@ describe("a running agent", () => {
     ];
     for (const [id, definition] of rows) {
       // No check keeps this initial status. A change of output alone would be synced late.
-      const answer = await fetch(`${agent.httpUrl}/v1/agent/check/register`, {
+      const reply = await fetch(`${agent.httpUrl}/v1/agent/check/register`, {
         method: "PUT",
         body: JSON.stringify({ ID: id, Name: id, Interval: "1s", Status: "warning", ...definition }),
       });
-      expect(await answer.text()).toBe("");
+      expect(await reply.text()).toBe("");
     }
     const checks = await settled(rows.map(([id]) => id));
     const seen = rows.map(([id]) => [id, checks.get(id)?.Status, checks.get(id)?.Output]);

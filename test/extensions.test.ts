@@ -22,10 +22,10 @@ afterAll(async () => {
   await cluster[Symbol.asyncDispose]();
 });
 
-type Answer = Awaited<ReturnType<ClusterAgent["ask"]>>;
+type Answer = Awaited<ReturnType<ClusterAgent["send"]>>;
 
 function put(agent: ClusterAgent, path: string, body: string): Promise<Answer> {
-  return agent.ask(path, { method: "PUT", body });
+  return agent.send(path, { method: "PUT", body });
 }
 
 async function registered(): Promise<void> {
@@ -44,16 +44,16 @@ test("a key with a TTL written through a client agent expires on time", async ()
   const leftMs = Date.parse(entry?.ExpiresAt ?? "") - Date.now();
   expect(leftMs).toBeGreaterThan(0);
   expect(leftMs).toBeLessThanOrEqual(1000);
-  const index = (await server.ask("/v1/kv/short")).headers.get("x-consul-index");
-  const answer = await client.ask(`/v1/kv/short?index=${index}&wait=10s`);
-  expect(answer.status).toBe(404);
+  const index = (await server.send("/v1/kv/short")).headers.get("x-consul-index");
+  const response = await client.send(`/v1/kv/short?index=${index}&wait=10s`);
+  expect(response.status).toBe(404);
   expect(performance.now() - startMs).toBeLessThan(5000);
 });
 
 test("a client agent's cached response tracks the catalog", async () => {
   await registered();
   const cached = async (): Promise<string> => {
-    const { headers, text } = await client.ask("/v1/health/service/web?cached");
+    const { headers, text } = await client.send("/v1/health/service/web?cached");
     return `${headers.get("x-cache")} ${(JSON.parse(text) as unknown[]).length}`;
   };
   expect(await cached()).toBe("MISS 1");
@@ -81,7 +81,10 @@ test("a service can be explained and permanently deregistered", async () => {
   expect(await server.json("/v1/explain/service/s1/consul")).toMatchObject({ Owner: "leader" });
   const gone = JSON.stringify({ Node: "c1", ServiceID: "web" });
   expect((await put(server, "/v1/catalog/deregister?sticky", gone)).text).toBe("true");
-  await until("the agent dropped it", async () => (await client.ask("/v1/agent/service/web")).status === 404);
+  await until(
+    "the agent dropped it",
+    async () => (await client.send("/v1/agent/service/web")).status === 404,
+  );
   await until("the catalog lacks it", async () => (await instances()) === 0);
   expect(await explain(client)).toMatchObject({ Source: "none", ComesBack: false });
   const node = JSON.stringify({ Node: "c1" });
@@ -93,7 +96,7 @@ test("pagination continues from one page to the next", async () => {
   const seen: string[] = [];
   let after: string | null = "";
   while (after !== null) {
-    const { headers, text } = await client.ask(
+    const { headers, text } = await client.send(
       `/v1/kv/page/?keys&limit=2${after === "" ? "" : `&after=${after}`}`,
     );
     seen.push(...(JSON.parse(text) as string[]));

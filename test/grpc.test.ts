@@ -39,8 +39,8 @@ afterAll(async () => {
 });
 
 const put = async (path: string, body: unknown): Promise<void> => {
-  const answer = await fetch(agent.httpUrl + path, { method: "PUT", body: JSON.stringify(body) });
-  expect(answer.status).toBe(200);
+  const response = await fetch(agent.httpUrl + path, { method: "PUT", body: JSON.stringify(body) });
+  expect(response.status).toBe(200);
 };
 
 const refusalOf = (call: Promise<unknown>): Promise<string> =>
@@ -138,8 +138,8 @@ test("DNS queries are answered", async () => {
     "status 3: error protocol type not set: PROTOCOL_UNSET_UNSPECIFIED",
   );
   writer.int(2, 2);
-  const answer = decodeMessage(new ProtoMessage(await client.call(path, writer.bytes())).bytes(1));
-  expect([answer.id, answer.rcode, answer.answers.length]).toEqual([7, 0, 1]);
+  const response = decodeMessage(new ProtoMessage(await client.call(path, writer.bytes())).bytes(1));
+  expect([response.id, response.rcode, response.answers.length]).toEqual([7, 0, 1]);
 });
 
 describe("the certificate authority", () => {

@@ -96,7 +96,7 @@ test("any sequence of request fragments gets complete responses, and the agent k
       fc.nat(200),
       async (parts, cut) => {
         const bytes = Buffer.from(parts.join(""), "latin1");
-        const answer = await new Promise<string>((resolve) => {
+        const response = await new Promise<string>((resolve) => {
           let text = "";
           const socket = connect({ port, host: "127.0.0.1", allowHalfOpen: true }, () => {
             // Splits into two packets, so that any offset can be a boundary.
@@ -107,8 +107,8 @@ test("any sequence of request fragments gets complete responses, and the agent k
           socket.on("error", () => undefined).on("close", () => resolve(text));
           socket.on("end", () => socket.destroy());
         });
-        expect(answer).toMatch(/^$|^HTTP\/1\.[01] \d{3} /);
-        for (const [, length, rest] of answer.matchAll(
+        expect(response).toMatch(/^$|^HTTP\/1\.[01] \d{3} /);
+        for (const [, length, rest] of response.matchAll(
           /Content-Length: (\d+)\r\n\r\n([^]*?)(?=HTTP\/1\.[01] \d{3} |$)/g,
         ))
           expect(rest?.length).toBe(Number(length));

@@ -47,10 +47,10 @@ const roundCount = 4;
 async function seen(path: string, token = root): Promise<readonly (string | number)[]> {
   const found = new Set<string | number>();
   for (let round = 0; round < roundCount; round += 1) {
-    const answers = await Promise.all(
+    const responses = await Promise.all(
       clients.map((one) => one.get(`/v1${path}`, { "X-Consul-Token": token })),
     );
-    for (const { status, text } of answers) found.add(status === 200 ? text : status);
+    for (const { status, text } of responses) found.add(status === 200 ? text : status);
   }
   return [...found];
 }

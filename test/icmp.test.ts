@@ -21,11 +21,11 @@ test.skipIf(!canRun).each([
     address: "127.0.0.9",
     answer: "undefined",
   },
-])("the echo of $host is $answer", async ({ setup, address, answer }) => {
+])("the echo of $host is $answer", async ({ setup, address, answer: response }) => {
   const source = JSON.stringify(join(import.meta.dirname, "../src/runtime/checks/icmp.ts"));
   const script = `const { icmpEcho } = await import(${source});
     console.log(String(await icmpEcho("${address}", 300, new AbortController().signal)));`;
   const sandbox = ["setpriv", "--no-new-privs", "--bounding-set=-all", process.execPath, "-e", script];
   const shell = ["sh", "-c", `ip link set lo up && ${setup} && exec "$@"`, "sh"];
-  expect(await run("unshare", ["--net", ...shell, ...sandbox])).toBe(`${answer}\n`);
+  expect(await run("unshare", ["--net", ...shell, ...sandbox])).toBe(`${response}\n`);
 });

@@ -61,7 +61,7 @@ function waiter(folder: string, name: string): string {
 }
 
 async function keysBelow(prefix: string): Promise<readonly Pair[]> {
-  const { status, text } = await server.ask(`/v1/kv/${prefix}?recurse`);
+  const { status, text } = await server.send(`/v1/kv/${prefix}?recurse`);
   return status === 404 ? [] : (JSON.parse(text) as readonly Pair[]);
 }
 
@@ -123,7 +123,7 @@ test("the loss of its session ends the child: with SIGTERM, and if need be with 
   for (const name of ["polite", "stubborn"]) {
     await until(`${name} runs`, () => existsSync(join(folder, name)));
     const [pair] = await keysBelow(`jobs/${name}/.lock`);
-    await server.ask(`/v1/session/destroy/${pair?.Session ?? ""}`, { method: "PUT" });
+    await server.send(`/v1/session/destroy/${pair?.Session ?? ""}`, { method: "PUT" });
   }
   const first = await polite;
   expect(first).toMatchObject({ code: 0, stderr: "" });

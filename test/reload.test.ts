@@ -72,10 +72,10 @@ function makeCertificates(name: string): string {
 }
 
 /** Polls until the result matches. Relies on the test's timeout. */
-async function eventually<T>(ask: () => Promise<T>, wanted: (answer: T) => boolean): Promise<T> {
+async function eventually<T>(send: () => Promise<T>, wanted: (reply: T) => boolean): Promise<T> {
   for (;;) {
-    const answer = await ask();
-    if (wanted(answer)) return answer;
+    const reply = await send();
+    if (wanted(reply)) return reply;
     await new Promise((tick) => setTimeout(tick, pollMs));
   }
 }
@@ -99,17 +99,17 @@ function recordTtl(agent: AgentProcess, name: string): Promise<number> {
   const question = Buffer.from([0, 1, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0, ...labels, 0, 0, 1, 0, 1]);
   const socket = createSocket("udp4");
   return new Promise((resolve) => {
-    socket.on("message", (answer) => {
+    socket.on("message", (reply) => {
       socket.close();
       // After the question come a name pointer, type and class, then the TTL.
-      resolve(answer.readUInt16BE(6) === 0 ? -1 : answer.readUInt32BE(question.length + 6));
+      resolve(reply.readUInt16BE(6) === 0 ? -1 : reply.readUInt32BE(question.length + 6));
     });
     socket.send(question, agent.dnsPort, "127.0.0.1");
   });
 }
 
 /** Opens `count` concurrent connections and returns how many are served. */
-async function answered(agent: AgentProcess, count: number): Promise<number> {
+async function responded(agent: AgentProcess, count: number): Promise<number> {
   const { port } = new URL(agent.httpUrl);
   const sockets: Socket[] = [];
   const one = (): Promise<boolean> =>
@@ -120,9 +120,9 @@ async function answered(agent: AgentProcess, count: number): Promise<number> {
       for (const end of ["close", "error", "end"]) socket.on(end, () => resolve(false));
       socket.write("GET /v1/status/leader HTTP/1.1\r\nHost: a\r\n\r\n");
     });
-  const answers = await Promise.all(Array.from({ length: count }, one));
+  const responses = await Promise.all(Array.from({ length: count }, one));
   for (const socket of sockets) socket.destroy();
-  return answers.filter(Boolean).length;
+  return responses.filter(Boolean).length;
 }
 
 async function put(agent: AgentProcess, path: string, body = ""): Promise<void> {
@@ -137,12 +137,12 @@ test(
     await using agent = await startAgent(undefined, { dataDir, extra: [`-config-file=${file}`] });
     const node = await eventually(
       () => json(agent, "/v1/catalog/node/n1"),
-      (answer) => JSON.stringify(answer).includes("web-ttl") || JSON.stringify(answer).includes('"web"'),
+      (reply) => JSON.stringify(reply).includes("web-ttl") || JSON.stringify(reply).includes('"web"'),
     );
     expect(node).toMatchObject({ Node: { Meta: { rack: "1" } } });
     expect(await overHttps(caA)).toContain("127.0.0.1");
     expect(await recordTtl(agent, "web.service.consul")).toBe(1);
-    expect(await answered(agent, 6)).toBe(6);
+    expect(await responded(agent, 6)).toBe(6);
     await put(agent, "/v1/agent/check/update/web-ttl", JSON.stringify({ Status: "passing", Output: "much" }));
     expect(JSON.stringify(await json(agent, "/v1/agent/metrics"))).not.toContain("consul.api.http");
 
@@ -157,25 +157,25 @@ test(
     const meta = { rack: "2", row: "b" };
     await eventually(
       () => json(agent, "/v1/catalog/node/n1"),
-      (answer) => JSON.stringify(answer).includes('"row":"b"'),
+      (reply) => JSON.stringify(reply).includes('"row":"b"'),
     );
     expect(await json(agent, "/v1/agent/self")).toMatchObject({ Meta: meta });
     await eventually(
       () => json(agent, "/v1/config/service-defaults"),
-      (answer) => JSON.stringify(answer).includes('"Protocol":"http"'),
+      (reply) => JSON.stringify(reply).includes('"Protocol":"http"'),
     );
     expect(await json(agent, "/v1/agent/service/web")).toMatchObject({ Port: 2 });
     expect(await overHttps(caA)).not.toContain("127.0.0.1");
     expect(await overHttps(caB)).toContain("127.0.0.1");
     expect(await recordTtl(agent, "web.service.consul")).toBe(7);
-    expect(await answered(agent, 6)).toBeLessThanOrEqual(3);
+    expect(await responded(agent, 6)).toBeLessThanOrEqual(3);
     await put(agent, "/v1/agent/check/update/web-ttl", JSON.stringify({ Status: "warning", Output: "much" }));
     expect(await json(agent, "/v1/agent/checks")).toMatchObject({
       "web-ttl": { Status: "warning", Output: "" },
     });
     await eventually(
       () => json(agent, "/v1/agent/metrics"),
-      (answer) => JSON.stringify(answer).includes("consul.api.http"),
+      (reply) => JSON.stringify(reply).includes("consul.api.http"),
     );
     await put(agent, "/v1/kv/watched", "new");
     await eventually(
@@ -223,7 +223,7 @@ test(
         (output) => output.includes(problem),
       );
       expect(await services()).toEqual(["one"]);
-      expect(await answered(agent, 6)).toBe(6);
+      expect(await responded(agent, 6)).toBe(6);
     }
     expect(agent.output().match(/Caught signal/gu)).toHaveLength(bad.length);
     expect(agent.output()).not.toContain("'handler' field in watches");

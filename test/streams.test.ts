@@ -50,11 +50,11 @@ class Subscriber {
 
   async #once(): Promise<void> {
     const headers: Record<string, string> = this.#lastId === "" ? {} : { "Last-Event-ID": this.#lastId };
-    const answer = await fetch(this.#url, { headers, signal: this.#end.signal });
-    if (!answer.ok) throw new Error(await answer.text());
+    const reply = await fetch(this.#url, { headers, signal: this.#end.signal });
+    if (!reply.ok) throw new Error(await reply.text());
     let text = "";
     const utf8 = new TextDecoder();
-    for await (const part of answer.body as ReadableStream<Uint8Array>) {
+    for await (const part of reply.body as ReadableStream<Uint8Array>) {
       text += utf8.decode(part, { stream: true });
       for (let end = text.indexOf("\n\n"); end >= 0; end = text.indexOf("\n\n")) {
         this.#consume(text.slice(0, end));
@@ -99,18 +99,18 @@ test("every write is delivered once and in order across leader changes", async (
   });
   await until(
     "the client works",
-    async () => (await client.ask("/v1/kv/app/x", { method: "PUT", body: "ready" })).text === "true",
+    async () => (await client.send("/v1/kv/app/x", { method: "PUT", body: "ready" })).text === "true",
   );
   const leader = await leaderOf(agents);
   const other = agents.find((one) => one !== leader) as ClusterAgent;
   const followers = [client, other].map((agent) => new Subscriber(`${agent.url}/v1/stream?topic=kv:app/`));
   await until("both follow", async () => {
-    await client.ask("/v1/kv/app/x", { method: "PUT", body: `hello ${Math.random()}` });
+    await client.send("/v1/kv/app/x", { method: "PUT", body: `hello ${Math.random()}` });
     return followers.every(({ values }) => values.length > 0);
   });
   // Taken before the write: the TTL starts when the server accepts it, and a busy host delays the response.
   const expiresAtMs = performance.now() + ttlSeconds * 1000;
-  const ttl = await client.ask(`/v1/kv/app/short?ttl=${ttlSeconds}s`, { method: "PUT", body: "short" });
+  const ttl = await client.send(`/v1/kv/app/short?ttl=${ttlSeconds}s`, { method: "PUT", body: "short" });
   expect(ttl.text).toBe("true");
   const wanted: string[] = [];
   for (let at = 0; at < writes; at += 1) {
@@ -120,13 +120,13 @@ test("every write is delivered once and in order across leader changes", async (
     // Retrying is safe even if only the response was lost: writing the same value is a no-op.
     await until(
       value,
-      async () => (await other.ask("/v1/kv/app/y", { method: "PUT", body: value })).text === "true",
+      async () => (await other.send("/v1/kv/app/y", { method: "PUT", body: value })).text === "true",
     );
   }
   const heardOf = ({ values }: Subscriber): string[] => values.filter((value) => value.startsWith("write"));
   await until("all is heard", () => followers.every((one) => heardOf(one).at(-1) === wanted.at(-1)));
   // The expiry timer was on the leader that died.
-  await until("the key is gone", async () => (await other.ask("/v1/kv/app/short")).status === 404);
+  await until("the key is gone", async () => (await other.send("/v1/kv/app/short")).status === 404);
   expect(performance.now()).toBeGreaterThan(expiresAtMs - 1);
   await until("followers hear that it is gone", () => followers.every(({ deleted }) => deleted.length > 0));
   for (const follower of followers) {
@@ -195,17 +195,17 @@ test("waiting queries are answered when their agent leaves, and when the only se
     const waiting = [];
     for (const path of paths) {
       const index = await until(path, async () => {
-        const { status, headers } = await agent.ask(path);
+        const { status, headers } = await agent.send(path);
         return status === 200 && headers.get("X-Consul-Index");
       });
-      waiting.push(agent.ask(`${path}&index=${index}`, { timeoutMs: 60_000 }));
+      waiting.push(agent.send(`${path}&index=${index}`, { timeoutMs: 60_000 }));
     }
     // A round trip behind the queries.
-    await agent.ask("/v1/kv/a?consistent");
+    await agent.send("/v1/kv/a?consistent");
     return { statuses: Promise.all(waiting).then((all) => all.map(({ status }) => status)) };
   };
   const atLeaving = await wait(leaving);
-  await leaving.ask("/v1/agent/leave", { method: "PUT" });
+  await leaving.send("/v1/agent/leave", { method: "PUT" });
   expect(await atLeaving.statuses).toEqual([200, 200, 200]);
   const [atServer, atStaying] = [await wait(server), await wait(staying)];
   await server.end("SIGTERM");

@@ -33,9 +33,9 @@ test(
     await using agent = started;
     expect((await send(agent, "/")).headers.get("location")).toBe("/tools/consul/");
     expect((await send(agent, "/ui/")).status).toBe(404);
-    const answer = await send(agent, "/tools/consul/dc1/kv/a%2Fb%3F/edit");
-    expect(answer.headers.get("content-security-policy")).toBe("default-src 'self'");
-    const addresses = [...(await answer.text()).matchAll(/(?:src|href)="([^"]+)"/gu)];
+    const response = await send(agent, "/tools/consul/dc1/kv/a%2Fb%3F/edit");
+    expect(response.headers.get("content-security-policy")).toBe("default-src 'self'");
+    const addresses = [...(await response.text()).matchAll(/(?:src|href)="([^"]+)"/gu)];
     const files = addresses.map(([, file = ""]) => file).filter((file) => !file.startsWith("data:"));
     expect(files.length).toBeGreaterThan(1);
     for (const file of files) {
@@ -141,9 +141,9 @@ test(
       fetch(`${agent.httpUrl}/v1/internal/ui/metrics-proxy/api/v1/${what}`, {
         headers: { "X-Consul-Token": "for-the-agent" },
       });
-    const answer = await query("query?query=sum(up%7Ba%3D%22b%22%7D)&step=1");
-    expect(answer.headers.get("content-type")).toStartWith("application/json");
-    expect(await answer.json()).toEqual({
+    const response = await query("query?query=sum(up%7Ba%3D%22b%22%7D)&step=1");
+    expect(response.headers.get("content-type")).toStartWith("application/json");
+    expect(await response.json()).toEqual({
       status: "success",
       pathname: "/prom/api/v1/query",
       search: "?query=sum(up%7Ba%3D%22b%22%7D)&step=1",

@@ -26,7 +26,7 @@ export interface AclWorldDeps {
 interface AnyServer {
   readonly sleep: (ms: number) => Promise<void>;
   /** Resolves with the response or error, or with `undefined` on timeout. */
-  readonly ask: <R>(call: (rpc: Rpc) => Promise<R>) => Promise<R | Error | undefined>;
+  readonly send: <R>(call: (rpc: Rpc) => Promise<R>) => Promise<R | Error | undefined>;
   /** As `send`, with `undefined` for an error too. */
   readonly done: <R>(call: (rpc: Rpc) => Promise<R>) => Promise<R | undefined>;
 }
@@ -41,20 +41,20 @@ export function anyServer({ scheduler, rng, servers }: AclWorldDeps): AnyServer 
       const rpc = host?.core?.rpc;
       scheduler.after(rpc === undefined ? 1 : timeoutMs, undefined, () => resolve(undefined));
       if (host === undefined || rpc === undefined) return;
-      const answered = (answer: R | Error): void => scheduler.after(1, undefined, () => resolve(answer));
+      const responded = (response: R | Error): void => scheduler.after(1, undefined, () => resolve(response));
       scheduler.after(1, host.life, () => {
-        call(rpc).then(answered, (error: unknown) => answered(new Error(messageOf(error))));
+        call(rpc).then(responded, (error: unknown) => responded(new Error(messageOf(error))));
       });
     });
   const done = async <R>(call: (rpc: Rpc) => Promise<R>): Promise<R | undefined> => {
-    const answer = await send(call);
-    return answer instanceof Error ? undefined : answer;
+    const response = await send(call);
+    return response instanceof Error ? undefined : response;
   };
-  return { sleep, ask: send, done };
+  return { sleep, send, done };
 }
 
 export function simAclWorld(deps: AclWorldDeps): AclWorld {
-  const { sleep, ask: send, done } = anyServer(deps);
+  const { sleep, send, done } = anyServer(deps);
   return {
     nowUs: () => deps.scheduler.nowMs * 1_000,
     sleep,
@@ -66,9 +66,9 @@ export function simAclWorld(deps: AclWorldDeps): AclWorld {
     },
     deleteToken: (TokenID) => done((rpc) => rpc.call(aclTokenDelete, { ...write, TokenID })),
     use: async (request) => {
-      const answer = await send((rpc) => use(rpc, request));
-      if (answer instanceof Error) return refusal.test(answer.message) ? false : undefined;
-      return answer;
+      const response = await send((rpc) => use(rpc, request));
+      if (response instanceof Error) return refusal.test(response.message) ? false : undefined;
+      return response;
     },
   };
 }

@@ -63,9 +63,9 @@ export class ClusterCheckers {
         if (index <= before) throw new Violation(`order: ${host.name} applies ${index} after ${before}`);
         before = index;
         this.#applied(host, index, command);
-        const answer = machine.apply(index, command, decoded);
+        const response = machine.apply(index, command, decoded);
         if (index % digestEvery === 0) this.#compare(host, index, machine);
-        return answer;
+        return response;
       },
       decode: (command) => machine.decode(command),
       snapshot: () => machine.snapshot(),

@@ -276,14 +276,14 @@ class SimSnapshotStore implements SnapshotStore {
   }
 
   /** Atomic: a crash before the final sync leaves nothing. */
-  async write(snapshotMetadata: SnapshotMetadata, chunks: Chunks): Promise<SnapshotMeta> {
+  async write(metadata: SnapshotMetadata, chunks: Chunks): Promise<SnapshotMeta> {
     const copies: Uint8Array[] = [];
     for await (const chunk of chunks) copies.push(chunk.slice());
     await this.#sync();
     const sizeBytes = copies.reduce((sum, { length }) => sum + length, 0);
     const meta = {
-      ...snapshotMetadata,
-      id: `${snapshotMetadata.term}-${snapshotMetadata.index}-${this.#disk.clock.wallMs()}`,
+      ...metadata,
+      id: `${metadata.term}-${metadata.index}-${this.#disk.clock.wallMs()}`,
       sizeBytes,
     };
     this.#data.snapshots = [{ meta, chunks: copies, isDamaged: false }, ...this.#data.snapshots]

@@ -79,7 +79,7 @@ export class Faults {
   }
 
   /** Counts and logs a fault that a scenario injects. */
-  note(kind: string, host: SimHost): void {
+  record(kind: string, host: SimHost): void {
     this.#disturb(kind, host, this.#deps.scheduler.nowMs);
   }
 

@@ -115,10 +115,10 @@ export class KvClients {
       const isDirty = this.#deps.servesReadsLocally(host);
       const send = (through: Rpc): Promise<Result> =>
         sendRequest(through, { key, action, isDirty, secret: this.#deps.secret });
-      const answer = name === undefined || reads === undefined ? send(rpc) : reads.read(name, rpc, send);
+      const response = name === undefined || reads === undefined ? send(rpc) : reads.read(name, rpc, send);
       // The response leaves the host immediately and survives a later crash.
-      const answered = (result: Result): void => scheduler.after(1, undefined, () => done(result));
-      answer.then(answered, (error: unknown) => answered(toFailure(error)));
+      const responded = (result: Result): void => scheduler.after(1, undefined, () => done(result));
+      response.then(responded, (error: unknown) => responded(toFailure(error)));
     });
   }
 

@@ -104,7 +104,7 @@ export class StorageFaults {
     if (host === undefined) return;
     const hits = (rate: number): boolean => rng.chance(rate, 1_000);
     if (hits(this.#rates.sync)) {
-      faults.note("failed sync", host);
+      faults.record("failed sync", host);
       host.disk.failsNextSync = true;
     }
     if (hits(this.#rates.majority) && this.#canSpare(undefined)) this.#loseMajority();
@@ -147,7 +147,7 @@ export class StorageFaults {
     const needed = host === leaderOf(servers) && next < data.end.index ? next : undefined;
     const hitsSnapshot =
       data.snapshots.length > 0 && (needed === undefined ? rng.chance(1, 2) : needed < data.log.firstIndex);
-    faults.note(`${kind} in ${hitsSnapshot ? "a snapshot" : "the log"}`, host);
+    faults.record(`${kind} in ${hitsSnapshot ? "a snapshot" : "the log"}`, host);
     if (hitsSnapshot) data.damageSnapshot(kind, rng);
     else data.damageLog(kind, rng, needed);
     if (needed === undefined && rng.chance(1, 2)) faults.crash(host, "crash");
@@ -163,7 +163,7 @@ export class StorageFaults {
 
   #wipe(host: SimHost): void {
     this.#deps.faults.crash(host, "crash");
-    this.#deps.faults.note("wipe", host);
+    this.#deps.faults.record("wipe", host);
     host.disk.wipe();
   }
 
@@ -176,7 +176,7 @@ export class StorageFaults {
         servers.every((other) => defaultRules.isUpToDate(disk.data.end, newestEnd(other))),
     );
     if (keeper === undefined) return;
-    faults.note("loss of a majority", keeper);
+    faults.record("loss of a majority", keeper);
     const victims = servers.filter((host) => host !== keeper);
     for (const host of victims.slice(rng.below(victims.length - Math.floor(servers.length / 2)))) {
       if (rng.chance(1, 2)) this.#wipe(host);

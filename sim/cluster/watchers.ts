@@ -86,14 +86,14 @@ export class Watchers {
       MinQueryIndex: index,
       MaxQueryTime: waitMs * millisecondNs,
     });
-    const answered = (reply: IndexedDirEntries): void => {
+    const responded = (reply: IndexedDirEntries): void => {
       scheduler.after(1, undefined, () => {
         if (isOver) return;
         isOver = true;
         this.#handleResponse(watch, reply);
       });
     };
-    scheduler.after(1, life, () => void core.rpc.call(kvsList, request).then(answered, giveUp));
+    scheduler.after(1, life, () => void core.rpc.call(kvsList, request).then(responded, giveUp));
   }
 
   #handleResponse(watch: Watch, reply: IndexedDirEntries): void {

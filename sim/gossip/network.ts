@@ -27,7 +27,7 @@ export class SimNetwork {
   }
 
   /** Moves a node to a partition; all start in partition 0. */
-  place(node: number, side: number): void {
+  setSide(node: number, side: number): void {
     this.#sides[node] = side;
   }
 

@@ -102,7 +102,7 @@ export class Pool {
         const some = messages.slice(at, at + seedingStep);
         this.#step(node, [{ kind: "datagram", from: node.address, messages: some }]);
         // Skip the dissemination, which would take about an hour.
-        node.swim.inside().news.queue.prune(0);
+        node.swim.inside().dissemination.queue.prune(0);
       }
     }
   }
@@ -189,7 +189,7 @@ export class Pool {
   #ping(node: SimNode, { seqNo, to, timeoutMs }: StreamPing): void {
     // Two round trips: connect, then ping.
     const delayMs = this.network.streamDelayMs() + this.network.streamDelayMs();
-    const answered: SwimInput = {
+    const responded: SwimInput = {
       kind: "streamPingAnswered",
       seqNo,
       message: { kind: "ack", seqNo, payload: null },
@@ -199,7 +199,7 @@ export class Pool {
     const isReached = peer !== undefined && !this.#isStalled(peer) && delayMs <= timeoutMs;
     this.#calendar.add(this.#nowMs + (isReached ? delayMs : Math.ceil(timeoutMs)), {
       to: node,
-      input: isReached ? answered : failed,
+      input: isReached ? responded : failed,
     });
   }
 
@@ -216,8 +216,8 @@ export class Pool {
       this.#applyEffects(peer, effects);
       const reply = effects.streamReplies[0]?.message;
       if (reply === undefined) return this.after(timeoutMs, fail);
-      const answer = { kind: "exchangeAnswered", exchangeId, message: reply } as const;
-      this.#calendar.add(this.#nowMs + this.network.streamDelayMs(), { to: node, input: answer });
+      const response = { kind: "exchangeAnswered", exchangeId, message: reply } as const;
+      this.#calendar.add(this.#nowMs + this.network.streamDelayMs(), { to: node, input: response });
     });
   }
 }

@@ -218,10 +218,10 @@ function partition(plan: ScenarioPlan): Verdict {
   pool.startConverged();
   pool.run(5_000);
   const cut = pool.nodes.slice(Math.ceil((plan.nodeCount * 4) / 5));
-  for (const { index } of cut) pool.network.place(index, 1);
+  for (const { index } of cut) pool.network.setSide(index, 1);
   pool.run(25_000);
   const lost = plan.nodeCount - watch.agreeing;
-  for (const { index } of cut) pool.network.place(index, 0);
+  for (const { index } of cut) pool.network.setSide(index, 0);
   pool.run(deadlineMs, () => watch.agreeing === plan.nodeCount);
   const hasConverged = watch.agreeing === plan.nodeCount;
   const lines = [

@@ -6,7 +6,7 @@
  * fall below the share.
  */
 import type { Rng } from "../../src/lib/rng.ts";
-import { healthHistoryLimits } from "../../src/state/catalog/health-change-log.ts";
+import { healthHistoryLimits } from "../../src/state/catalog/health-history-log.ts";
 
 export const flappingService = "flapping";
 export const minHealthyPercent = 50;

@@ -90,7 +90,7 @@ async function keysOnDisk({ disk }: SimHost): Promise<string[]> {
   const snapshot = await prepareNewest(disk.offlineStores(), machine);
   snapshot?.install();
   for (const entry of disk.data.log.entries(
-    logIndex((snapshot?.snapshotMetadata.index ?? 0) + 1),
+    logIndex((snapshot?.metadata.index ?? 0) + 1),
     disk.data.log.lastIndex,
     Infinity,
   ))
@@ -106,11 +106,11 @@ async function recover(survivors: readonly SimHost[], isUnguarded: boolean): Pro
   const members = reports.flatMap(({ Configuration }) => Configuration.map(({ ID }) => ID));
   const lost = members.filter((id) => !survivors.some((one) => one.id === id));
   const addresses = Object.fromEntries(survivors.map(({ id, address }) => [id, `${address}:8300`]));
-  const { peers, mark } = recoveryFiles(planRecovery({ reports, lost, addresses }));
+  const { peers, marker } = recoveryFiles(planRecovery({ reports, lost, addresses }));
   const configuration = parsePeersJson(isUnguarded ? peers.replaceAll("true", "false") : peers);
   for (const { id: ownId, disk } of survivors) {
     const store = new StateStore();
-    const planned = isUnguarded ? undefined : plannedRecovery(mark, { store, ownId, wallMs: 0 });
+    const planned = isUnguarded ? undefined : plannedRecovery(marker, { store, ownId, wallMs: 0 });
     const stores = disk.offlineStores();
     await recoverCluster({ ...stores, machine: stateMachine(store), log: silentLog, planned }, configuration);
   }

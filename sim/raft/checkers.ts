@@ -192,13 +192,13 @@ export class Checkers {
   }
 
   /**
-   * Checks that a quorum confirmed a read. `answered` reports whether a peer responded to a request sent after the read
+   * Checks that a quorum confirmed a read. `responded` reports whether a peer responded to a request sent after the read
    * began.
    */
-  provedByMajority(core: RaftCore, answered: (id: ServerId) => boolean): void {
+  provedByMajority(core: RaftCore, responded: (id: ServerId) => boolean): void {
     const { configuration, id } = core.status();
     const voters = configuration.servers.filter((server) => server.suffrage === "voter");
-    const proofs = voters.filter((server) => server.id === id || answered(server.id)).length;
+    const proofs = voters.filter((server) => server.id === id || responded(server.id)).length;
     if (proofs * 2 <= voters.length)
       throw new Violation(`read: ${id} proved one by ${proofs} of ${voters.length} voters`);
   }

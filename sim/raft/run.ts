@@ -47,7 +47,7 @@ export function runRaftSeed(seed: number, o: { rules?: Rules; log?: (line: strin
     const workload = new Workload(world, plan, rng.fork("workload"));
     world.runUntil(plan.durationMs);
     matchLogs(world);
-    world.note(undefined, () => "heal");
+    world.record(undefined, () => "heal");
     workload.stopFaults();
     const goal = world.checkers.appliedIndex + 1;
     const longest = Math.max(...world.servers.map((server) => server.running.status().lastIndex));

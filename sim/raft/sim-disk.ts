@@ -11,7 +11,7 @@ import type { Entry, HardState, LogEnd, LogView, SnapshotMetadata } from "../../
 
 /** A snapshot with the state machine's content, which is one number here. */
 export interface StoredSnapshot {
-  readonly snapshotMetadata: SnapshotMetadata;
+  readonly metadata: SnapshotMetadata;
   readonly digest: number;
 }
 
@@ -90,7 +90,7 @@ export class SimDisk implements LogView {
 
   /** Reports whether the log or the snapshot has this entry. */
   holds({ index, term: entryTerm }: LogEnd): boolean {
-    return (this.snapshot?.snapshotMetadata.index ?? 0) >= index || this.termAt(index) === entryTerm;
+    return (this.snapshot?.metadata.index ?? 0) >= index || this.termAt(index) === entryTerm;
   }
 
   /** Empties the disk. `repair` is the end of a damaged log that was set aside. */
@@ -108,14 +108,14 @@ export class SimDisk implements LogView {
   /** Stores a snapshot, which is durable immediately. */
   storeSnapshot(snapshot: StoredSnapshot): void {
     const newest = this.#snapshots.at(-1);
-    if (newest !== undefined && newest.snapshotMetadata.index >= snapshot.snapshotMetadata.index) return;
+    if (newest !== undefined && newest.metadata.index >= snapshot.metadata.index) return;
     this.#snapshots.push(snapshot);
     if (this.#snapshots.length > 2) this.#snapshots.shift();
   }
 
   /** The stored snapshot that ends at `index`, if it is still kept. */
   findSnapshot(index: LogIndex): StoredSnapshot | undefined {
-    return this.#snapshots.find((snapshot) => snapshot.snapshotMetadata.index === index);
+    return this.#snapshots.find((snapshot) => snapshot.metadata.index === index);
   }
 
   #carryOut(operation: Operation): void {

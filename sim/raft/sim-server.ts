@@ -70,7 +70,7 @@ export class SimServer {
   /** Client entries appended but not yet applied: index to term. */
   readonly unacknowledged = new Map<number, number>();
   /** Send time of the newest AppendEntries that each peer has answered. */
-  readonly answeredMs = new Map<ServerId, number>();
+  readonly respondedMs = new Map<ServerId, number>();
   /** Highest index that this server has lost with its storage. */
   lostThrough = 0;
   wasWiped = false;
@@ -99,7 +99,7 @@ export class SimServer {
 
   start(nowMs: number, options: RaftOptions, rules: Rules): void {
     const { snapshot, hardState } = this.disk;
-    this.machineIndex = snapshot?.snapshotMetadata.index ?? 0;
+    this.machineIndex = snapshot?.metadata.index ?? 0;
     this.machineDigest = snapshot?.digest ?? 0;
     this.role = "follower";
     this.core = new RaftCore({
@@ -111,7 +111,7 @@ export class SimServer {
       codec: simCodec,
       log: this.disk,
       hardState,
-      snapshot: snapshot?.snapshotMetadata,
+      snapshot: snapshot?.metadata,
       wasMember: this.wasWiped,
       nowMs: this.clockMs(nowMs),
     });
@@ -135,7 +135,7 @@ export class SimServer {
     this.inbound.clear();
     this.waiting.clear();
     this.unacknowledged.clear();
-    this.answeredMs.clear();
+    this.respondedMs.clear();
   }
 
   /** The core; asserts that the server is up. */

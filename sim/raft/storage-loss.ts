@@ -23,12 +23,12 @@ export function rollStorageLoss(world: World, plan: Plan, rng: Rng): void {
   const { disk } = victim;
   const end = {
     index: disk.lastIndex,
-    term: disk.termAt(disk.lastIndex) ?? disk.snapshot?.snapshotMetadata.term ?? term(0),
+    term: disk.termAt(disk.lastIndex) ?? disk.snapshot?.metadata.term ?? term(0),
   };
   const isDamage = plan.knowsLostEnd && end.index > 0 && others.some((one) => one.disk.holds(end));
-  world.note(victim, () => (isDamage ? `storage damaged, log ended at ${end.index}` : "storage wiped"));
+  world.record(victim, () => (isDamage ? `storage damaged, log ended at ${end.index}` : "storage wiped"));
   victim.lostThrough = logIndex(
-    Math.max(victim.lostThrough, disk.lastIndex, disk.snapshot?.snapshotMetadata.index ?? 0),
+    Math.max(victim.lostThrough, disk.lastIndex, disk.snapshot?.metadata.index ?? 0),
   );
   victim.wasWiped = true;
   disk.lose(isDamage ? end : undefined);

@@ -56,8 +56,8 @@ export class Workload {
     // A restore would abort uncommitted entries, and the checkers cannot handle gaps.
     const { commitIndex, lastIndex } = leader.running.status();
     if (commitIndex < lastIndex) return;
-    this.#world.note(leader, () => "restore a user's snapshot");
-    this.#world.ask(leader, { kind: "restore", digest: this.#rng.below(2 ** 31) }, (proposalId) => ({
+    this.#world.record(leader, () => "restore a user's snapshot");
+    this.#world.send(leader, { kind: "restore", digest: this.#rng.below(2 ** 31) }, (proposalId) => ({
       kind: "planRestore",
       proposalId,
       index: logIndex(0),
@@ -82,7 +82,7 @@ export class Workload {
     const sure = this.#rng.below(first.length);
     for (const server of first) {
       if (server.index !== sure && !this.#rng.chance(2, 3)) continue;
-      this.#world.ask(server, { kind: "other" }, (proposalId) => ({
+      this.#world.send(server, { kind: "other" }, (proposalId) => ({
         kind: "bootstrap",
         proposalId,
         configuration,
@@ -103,7 +103,7 @@ export class Workload {
     const proposals = Array.from({ length: count }, (_, at) => this.#proposal + 1 + at);
     this.#proposal += count;
     const entries = proposals.map((proposal) => ({ type: entryType.command, data: commandData(proposal) }));
-    this.#world.ask(server, { kind: "propose", proposals }, (proposalId) => ({
+    this.#world.send(server, { kind: "propose", proposals }, (proposalId) => ({
       kind: "propose",
       proposalId,
       entries,
@@ -118,7 +118,7 @@ export class Workload {
     if (server === undefined) return;
     const acknowledgedAtStart = this.#world.checkers.acknowledgedIndex;
     const startMs = this.#world.nowMs;
-    this.#world.ask(server, { kind: "read", acknowledgedAtStart, startMs }, (proposalId) => ({
+    this.#world.send(server, { kind: "read", acknowledgedAtStart, startMs }, (proposalId) => ({
       kind: "verifyLeader",
       proposalId,
     }));
@@ -150,7 +150,7 @@ export class Workload {
     for (const a of servers) {
       for (const b of servers) if (side[a.index] !== side[b.index]) this.#world.network.cut(a, b);
     }
-    this.#world.note(
+    this.#world.record(
       undefined,
       () => `partition ${servers.map((s) => (side[s.index] === true ? s.id : "|")).join(" ")}`,
     );
@@ -181,8 +181,8 @@ export class Workload {
       { kind: "removeServer", id },
     ];
     const change = changes[this.#rng.below(changes.length)] as ConfigurationChange;
-    this.#world.note(leader, () => `change ${change.kind} ${id}`);
-    this.#world.ask(leader, { kind: "other" }, (proposalId) => ({
+    this.#world.record(leader, () => `change ${change.kind} ${id}`);
+    this.#world.send(leader, { kind: "other" }, (proposalId) => ({
       kind: "changeConfiguration",
       proposalId,
       change,
@@ -192,7 +192,7 @@ export class Workload {
   #transfer(): void {
     const leader = this.leader();
     if (leader === undefined) return;
-    this.#world.note(leader, () => "transfer leadership");
-    this.#world.ask(leader, { kind: "other" }, (proposalId) => ({ kind: "transferLeadership", proposalId }));
+    this.#world.record(leader, () => "transfer leadership");
+    this.#world.send(leader, { kind: "other" }, (proposalId) => ({ kind: "transferLeadership", proposalId }));
   }
 }

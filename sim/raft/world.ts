@@ -62,7 +62,7 @@ export class World {
   }
 
   /** Appends to the event log. `text` is evaluated only if logging is on. */
-  note(server: SimServer | undefined, text: () => string): void {
+  record(server: SimServer | undefined, text: () => string): void {
     this.#log?.(`${String(this.nowMs).padStart(5)} ${(server?.id ?? "").padEnd(3)} ${text()}`);
   }
 
@@ -89,7 +89,7 @@ export class World {
   }
 
   /** Submits a client request. The server reports an outcome unless it crashes first. */
-  ask(server: SimServer, waiting: Waiting, toInput: (proposalId: number) => Input): void {
+  send(server: SimServer, waiting: Waiting, toInput: (proposalId: number) => Input): void {
     this.#proposalId += 1;
     server.waiting.set(this.#proposalId, waiting);
     this.input(server, toInput(this.#proposalId));
@@ -98,7 +98,7 @@ export class World {
   crash(server: SimServer): void {
     if (server.core === undefined) return;
     const survivingWrites = this.#rng.below(server.disk.pendingCount + 1);
-    this.note(server, () => `crash, ${server.disk.pendingCount} writes under way, ${survivingWrites} kept`);
+    this.record(server, () => `crash, ${server.disk.pendingCount} writes under way, ${survivingWrites} kept`);
     for (const rpc of server.inbound.values()) {
       if (rpc !== undefined) this.#queue.add(this.nowMs + this.network.delayMs(), { kind: "fail", rpc });
     }
@@ -114,31 +114,27 @@ export class World {
   }
 
   pause(server: SimServer, forMs: number): void {
-    this.note(server, () => `pause ${forMs} ms`);
+    this.record(server, () => `pause ${forMs} ms`);
     server.pausedUntilMs = this.nowMs + forMs;
   }
 
   /** Makes the server's disk full for `forMs`. In-flight writes wait. */
   fillDisk(server: SimServer, forMs: number): void {
-    this.note(server, () => `disk full for ${forMs} ms`);
+    this.record(server, () => `disk full for ${forMs} ms`);
     server.diskFullUntilMs = this.nowMs + forMs;
   }
 
   /** Starts a snapshot of a server's state machine. */
   takeSnapshot(server: SimServer): void {
-    const snapshotMetadata = server.core?.snapshotMetadata();
-    if (
-      snapshotMetadata === undefined ||
-      snapshotMetadata.index === server.disk.snapshot?.snapshotMetadata.index
-    )
-      return;
-    this.note(server, () => `snapshot at ${snapshotMetadata.index}`);
-    const snapshot = { snapshotMetadata, digest: server.machineDigest };
+    const metadata = server.core?.snapshotMetadata();
+    if (metadata === undefined || metadata.index === server.disk.snapshot?.metadata.index) return;
+    this.record(server, () => `snapshot at ${metadata.index}`);
+    const snapshot = { metadata, digest: server.machineDigest };
     this.#localEvent(server, this.#rng.below(20), { kind: "snapshotStored", snapshot, inboundId: undefined });
   }
 
   #start(server: SimServer): void {
-    this.note(
+    this.record(
       server,
       () =>
         `start with log ${server.disk.firstIndex}…${server.disk.lastIndex}, term ${server.disk.hardState.term}`,
@@ -156,7 +152,7 @@ export class World {
       case "deliver":
         return this.#deliver(event.rpc, event.isCopy);
       case "answer":
-        return this.#answer(event.rpc, event.reply);
+        return this.#response(event.rpc, event.reply);
       case "fail":
         if (event.rpc.from.incarnation !== event.rpc.incarnation) return;
         return this.input(event.rpc.from, { kind: "failed", requestId: event.rpc.requestId });
@@ -182,7 +178,7 @@ export class World {
         }
         server.disk.storeSnapshot(what.snapshot);
         if (what.inboundId === undefined)
-          return this.input(server, { kind: "snapshotTaken", snapshot: what.snapshot.snapshotMetadata });
+          return this.input(server, { kind: "snapshotTaken", snapshot: what.snapshot.metadata });
         return this.input(server, { kind: "snapshotReceived", inboundId: what.inboundId, ok: true });
       case "snapshotBroken":
         return this.input(server, { kind: "snapshotReceived", inboundId: what.inboundId, ok: false });
@@ -248,14 +244,14 @@ export class World {
     for (const outcome of effects.outcomes) this.#outcome(server, outcome);
     if (effects.leadership === undefined) return;
     const { role, term, leader } = effects.leadership;
-    this.note(server, () => `${role} in term ${term}, leader ${leader?.id ?? "unknown"}`);
+    this.record(server, () => `${role} in term ${term}, leader ${leader?.id ?? "unknown"}`);
     if (role === "leader" && server.role !== "leader") this.checkers.becameLeader(server.id, server.running);
     server.role = role;
   }
 
   #write(server: SimServer, token: number, effects: Effects): void {
     const write = must(effects.write, "there is a write");
-    this.note(server, () => renderWrite(write));
+    this.record(server, () => renderWrite(write));
     server.disk.begin(write);
     const votedFor = write.hardState?.votedFor;
     if (
@@ -303,7 +299,7 @@ export class World {
         server.disk.findSnapshot(installSnapshot.index),
         "an installed snapshot is on disk",
       );
-      this.note(server, () => `install snapshot ${installSnapshot.index}`);
+      this.record(server, () => `install snapshot ${installSnapshot.index}`);
       this.checkers.installed(server.id, installSnapshot.index, stored.digest);
       server.machineIndex = installSnapshot.index;
       server.machineDigest = stored.digest;
@@ -321,7 +317,7 @@ export class World {
       server.unacknowledged.delete(entry.index);
       if (term === entry.term) this.#acknowledge(server, entry);
     }
-    if (effects.apply.length > 0) this.note(server, () => `apply through ${server.machineIndex}`);
+    if (effects.apply.length > 0) this.record(server, () => `apply through ${server.machineIndex}`);
   }
 
   #acknowledge(server: SimServer, entry: Entry): void {
@@ -338,12 +334,12 @@ export class World {
     if (waiting === undefined)
       throw new Violation(`${server.id} answers ${outcome.proposalId}, which nobody asks`);
     server.waiting.delete(outcome.proposalId);
-    this.note(server, () => `outcome ${JSON.stringify(outcome)}`);
+    this.record(server, () => `outcome ${JSON.stringify(outcome)}`);
     if (outcome.kind === "verified" && waiting.kind === "read") {
       const { acknowledgedAtStart, startMs } = waiting;
       this.checkers.verified({ id: server.id, acknowledgedAtStart, readIndex: outcome.readIndex });
-      const answered = (id: ServerId): boolean => (server.answeredMs.get(id) ?? -1) >= startMs;
-      this.checkers.provedByMajority(server.running, answered);
+      const responded = (id: ServerId): boolean => (server.respondedMs.get(id) ?? -1) >= startMs;
+      this.checkers.provedByMajority(server.running, responded);
     } else if (outcome.kind === "restorePlanned" && waiting.kind === "restore") {
       this.#storeRestored(server, { ...outcome, digest: waiting.digest });
     } else if (outcome.kind === "proposed" && waiting.kind === "propose") {
@@ -369,21 +365,21 @@ export class World {
     server: SimServer,
     plan: {
       readonly proposalId: number;
-      readonly snapshotMetadata: SnapshotMetadata;
+      readonly metadata: SnapshotMetadata;
       readonly digest: number;
     },
   ): void {
     const { incarnation } = server;
-    const { proposalId, snapshotMetadata, digest } = plan;
+    const { proposalId, metadata, digest } = plan;
     this.#isStoringRestored = true;
     this.later(1 + this.#rng.below(20), () => {
       this.#isStoringRestored = false;
       if (server.incarnation !== incarnation) return;
       if (this.nowMs < server.diskFullUntilMs || !server.running.isRestoring(proposalId))
         return this.input(server, { kind: "restoreFailed", proposalId });
-      server.disk.storeSnapshot({ snapshotMetadata, digest });
-      this.checkers.restored({ index: snapshotMetadata.index, term: snapshotMetadata.term, digest });
-      server.machineIndex = snapshotMetadata.index;
+      server.disk.storeSnapshot({ metadata, digest });
+      this.checkers.restored({ index: metadata.index, term: metadata.term, digest });
+      server.machineIndex = metadata.index;
       server.machineDigest = digest;
       server.waiting.set(proposalId, { kind: "other" });
       server.inbox.unshift({ kind: "restored", proposalId });
@@ -396,7 +392,7 @@ export class World {
       const rpc = server.inbound.get(outgoing.inboundId);
       server.inbound.delete(outgoing.inboundId);
       if (rpc === undefined) return;
-      this.note(
+      this.record(
         server,
         () => `-> ${rpc.from.id} ${"error" in outgoing ? outgoing.error : renderMessage(outgoing.message)}`,
       );
@@ -445,7 +441,7 @@ export class World {
 
   #sendRpc(o: Omit<Rpc, "incarnation" | "sentMs">): void {
     const rpc: Rpc = { ...o, incarnation: o.from.incarnation, sentMs: this.nowMs };
-    this.note(rpc.from, () => `-> ${rpc.to.id} ${renderMessage(rpc.message)}`);
+    this.record(rpc.from, () => `-> ${rpc.to.id} ${renderMessage(rpc.message)}`);
     if (this.network.loses(rpc.from, rpc.to)) return this.#lose(rpc);
     if (rpc.message.kind === "installSnapshot" && rpc.snapshot === undefined) return this.#lose(rpc);
     this.#queue.add(this.network.arrivalMs({ sender: rpc.from, rpc, nowMs: this.nowMs }), {
@@ -478,14 +474,14 @@ export class World {
     this.#localEvent(server, delayMs, { kind: "snapshotStored", snapshot, inboundId });
   }
 
-  #answer(rpc: Rpc, reply: OutgoingReply): void {
+  #response(rpc: Rpc, reply: OutgoingReply): void {
     const { from, requestId } = rpc;
     if (from.incarnation !== rpc.incarnation) return;
     if (this.network.isCut(rpc.to, from)) return this.#lose(rpc);
     if ("error" in reply) this.input(from, { kind: "failed", requestId, remoteError: reply.error });
     else {
       if (reply.message.kind === "appendEntriesResponse") {
-        from.answeredMs.set(rpc.to.id, Math.max(rpc.sentMs, from.answeredMs.get(rpc.to.id) ?? 0));
+        from.respondedMs.set(rpc.to.id, Math.max(rpc.sentMs, from.respondedMs.get(rpc.to.id) ?? 0));
       }
       this.input(from, { kind: "response", requestId, message: reply.message });
     }

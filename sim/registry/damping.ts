@@ -61,7 +61,7 @@ export function runDampingSeed(seed: number): number {
     if (shown === undefined) throw new Violation("a hold has deregistered the service");
     const excess = checkStatuses.indexOf(shown.Status) - checkStatuses.indexOf(Status);
     const isInHold = scheduler.nowMs <= (holdStartsMs.at(-1) ?? -Infinity) + maxHoldMs;
-    if (excess < 0 || (excess > 0 && (!isInHold || splitHoldNotice(shown.Output).note === undefined)))
+    if (excess < 0 || (excess > 0 && (!isInHold || splitHoldNotice(shown.Output).notice === undefined)))
       throw new Violation(`the result is ${Status}, but the check is ${shown.Status}: ${shown.Output}`);
   }
   servers.isHealthy = true;

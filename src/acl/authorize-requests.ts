@@ -10,10 +10,10 @@ export function authorizeAll(
   authorizer: Authorizer,
   requests: readonly AclAuthorizationRequest[],
 ): readonly AclAuthorizationResponse[] {
-  return requests.map((request) => ({ ...request, Allow: answer(authorizer, request) }));
+  return requests.map((request) => ({ ...request, Allow: decide(authorizer, request) }));
 }
 
-function answer(authorizer: Authorizer, { Resource, Segment, Access }: AclAuthorizationRequest): boolean {
+function decide(authorizer: Authorizer, { Resource, Segment, Access }: AclAuthorizationRequest): boolean {
   const resource = resources.find((one) => one === Resource);
   if (resource === undefined) throw new RpcError(`Invalid ACL resource requested: ${quoteGo(Resource)}`);
   const level = Access.toLowerCase();

@@ -17,9 +17,9 @@ export function runRecorderCommand(
   const recording = recorder.of(AccessorID);
   if (order === "stop") recorder.stop(AccessorID);
   if (recording === undefined) return [];
-  const Notes = recording.notes.map(({ right, name, names, isAllowed }) => ({
-    Right: right,
-    Name: right.startsWith("key:") ? displayText(name as ByteString) : name,
+  const Notes = recording.permissions.map(({ permission, name, names, isAllowed }) => ({
+    Right: permission,
+    Name: permission.startsWith("key:") ? displayText(name as ByteString) : name,
     Names: names,
     Allowed: isAllowed,
   }));

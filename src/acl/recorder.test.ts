@@ -4,7 +4,7 @@ import { allowAll, type Authorizer } from "./authorizer.ts";
 import { AclRecorder, recorderLimits } from "./recorder.ts";
 import { mayOnly } from "./testing/kit.ts";
 
-const authorizer: Authorizer = { ...mayOnly((right) => right === "key:read"), accessor: "a1" };
+const authorizer: Authorizer = { ...mayOnly((permission) => permission === "key:read"), accessor: "a1" };
 
 test("only the selected token is recorded, and each check only once", () => {
   const recorder = new AclRecorder(new ManualClock());
@@ -21,9 +21,9 @@ test("only the selected token is recorded, and each check only once", () => {
   expect(recorder.of("a1")).toEqual({
     isRunning: true,
     dropped: 0,
-    notes: [
-      { right: "key:read", name: "x", names: "one", isAllowed: true },
-      { right: "key:write", name: "y", names: "all", isAllowed: false },
+    permissions: [
+      { permission: "key:read", name: "x", names: "one", isAllowed: true },
+      { permission: "key:write", name: "y", names: "all", isAllowed: false },
     ],
   });
 });
@@ -40,10 +40,14 @@ test("reading imported data records no extra permission for a token with service
     recorder.start("a-few-rights", 1_000);
     const authz = { ...mayOnly(() => mayAll), mayReadImported: () => true };
     recorder.watched(authz).mayReadImported("service");
-    return recorder.of("a-few-rights")?.notes;
+    return recorder.of("a-few-rights")?.permissions;
   };
-  expect(permissions(false)).toEqual([{ right: "service:write", name: "", names: "any", isAllowed: true }]);
-  expect(permissions(true)).toEqual([{ right: "service:read", name: "", names: "all", isAllowed: true }]);
+  expect(permissions(false)).toEqual([
+    { permission: "service:write", name: "", names: "any", isAllowed: true },
+  ]);
+  expect(permissions(true)).toEqual([
+    { permission: "service:read", name: "", names: "all", isAllowed: true },
+  ]);
 });
 
 test("an expired recording keeps its notes until it is stopped", () => {
@@ -55,7 +59,7 @@ test("an expired recording keeps its notes until it is stopped", () => {
   clock.advance(1000);
   watched.may("key:read", "late");
   expect(recorder.watched(authorizer)).toBe(authorizer);
-  expect(recorder.of("a1")).toMatchObject({ isRunning: false, notes: [{ name: "x" }] });
+  expect(recorder.of("a1")).toMatchObject({ isRunning: false, permissions: [{ name: "x" }] });
   recorder.stop("a1");
   expect(recorder.of("a1")).toBeUndefined();
 });
@@ -66,7 +70,7 @@ test("a new recording starts empty", () => {
   recorder.watched(authorizer).may("key:read", "old");
   recorder.start("a1", 1000);
   recorder.watched(authorizer).may("key:read", "new");
-  expect(recorder.of("a1")?.notes.map(({ name }) => name)).toEqual(["new"]);
+  expect(recorder.of("a1")?.permissions.map(({ name }) => name)).toEqual(["new"]);
 });
 
 test("notes, names and recordings have limits", () => {
@@ -77,5 +81,5 @@ test("notes, names and recordings have limits", () => {
   expect(recorder.of("a0")).toBeUndefined();
   const watched = recorder.watched(authorizer);
   for (const name of ["x", "too long", "y", "z", "x"]) watched.may("key:read", name);
-  expect(recorder.of("a1")).toMatchObject({ dropped: 2, notes: [{ name: "x" }, { name: "y" }] });
+  expect(recorder.of("a1")).toMatchObject({ dropped: 2, permissions: [{ name: "x" }, { name: "y" }] });
 });

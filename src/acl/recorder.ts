@@ -10,7 +10,7 @@ import type { Authorizer } from "./authorizer.ts";
 
 /** One recorded check. `any` means that one matching name was enough. */
 export interface RecordedPermission {
-  readonly right: Permission;
+  readonly permission: Permission;
   readonly name: string;
   readonly names: "one" | "all" | "any";
   readonly isAllowed: boolean;
@@ -32,7 +32,7 @@ export const recorderLimits: RecorderLimits = {
 export interface Recording {
   /** False once the duration has elapsed. The notes remain. */
   readonly isRunning: boolean;
-  readonly notes: readonly RecordedPermission[];
+  readonly permissions: readonly RecordedPermission[];
   /** Number of checks dropped because of the limits. */
   readonly dropped: number;
 }
@@ -81,7 +81,7 @@ export class AclRecorder {
 
   of(accessor: string): Recording | undefined {
     const tape = this.#tapes.get(accessor);
-    return tape && { isRunning: tape.isRunning, notes: tape.notes(), dropped: tape.dropped };
+    return tape && { isRunning: tape.isRunning, permissions: tape.permissions(), dropped: tape.dropped };
   }
 
   /** Returns a cached recording wrapper, or `authorizer` itself if its token is not being recorded. */
@@ -111,7 +111,7 @@ export class AclRecorder {
 
 class RecordingBuffer {
   readonly #limits: RecorderLimits;
-  readonly #notes = new Map<string, RecordedPermission>();
+  readonly #permissions = new Map<string, RecordedPermission>();
   #namesLength = 0;
   isRunning = true;
   dropped = 0;
@@ -121,24 +121,24 @@ class RecordingBuffer {
     this.#limits = limits;
   }
 
-  notes(): readonly RecordedPermission[] {
-    return [...this.#notes.values()];
+  permissions(): readonly RecordedPermission[] {
+    return [...this.#permissions.values()];
   }
 
-  add(permission: RecordedPermission): boolean {
-    if (!this.isRunning) return permission.isAllowed;
-    const key = `${permission.right} ${permission.names} ${permission.name}`;
-    const isKnown = this.#notes.has(key);
+  add(entry: RecordedPermission): boolean {
+    if (!this.isRunning) return entry.isAllowed;
+    const key = `${entry.permission} ${entry.names} ${entry.name}`;
+    const isKnown = this.#permissions.has(key);
     const isFull =
-      this.#notes.size >= this.#limits.permissionsMax ||
-      this.#namesLength + permission.name.length > this.#limits.namesLengthMax;
+      this.#permissions.size >= this.#limits.permissionsMax ||
+      this.#namesLength + entry.name.length > this.#limits.namesLengthMax;
     if (!isKnown && isFull) {
       this.dropped += 1;
-      return permission.isAllowed;
+      return entry.isAllowed;
     }
-    if (!isKnown) this.#namesLength += permission.name.length;
-    this.#notes.set(key, permission);
-    return permission.isAllowed;
+    if (!isKnown) this.#namesLength += entry.name.length;
+    this.#permissions.set(key, entry);
+    return entry.isAllowed;
   }
 }
 
@@ -149,19 +149,20 @@ function recorded(authorizer: Authorizer, tape: RecordingBuffer): Authorizer {
     links: authorizer.links,
     // Disables the shortcuts for unlimited tokens, so that their checks are recorded too.
     isUnlimited: false,
-    may: (right, name = "") =>
-      tape.add({ right, name, names: "one", isAllowed: authorizer.may(right, name) }),
-    mayAll: (right, name) =>
-      tape.add({ right, name, names: "all", isAllowed: authorizer.mayAll(right, name) }),
-    maySome: (right) => tape.add({ right, name: "", names: "any", isAllowed: authorizer.maySome(right) }),
+    may: (permission, name = "") =>
+      tape.add({ permission, name, names: "one", isAllowed: authorizer.may(permission, name) }),
+    mayAll: (permission, name) =>
+      tape.add({ permission, name, names: "all", isAllowed: authorizer.mayAll(permission, name) }),
+    maySome: (permission) =>
+      tape.add({ permission, name: "", names: "any", isAllowed: authorizer.maySome(permission) }),
     mayReadImported: (kind) => {
       const isAllowed = authorizer.mayReadImported(kind);
       // `service:write` already grants this, so it must not produce a rule.
       const isByService = isAllowed && !authorizer.mayAll(`${kind}:read`, "");
       return tape.add(
         isByService
-          ? { right: "service:write", name: "", names: "any", isAllowed }
-          : { right: `${kind}:read`, name: "", names: "all", isAllowed },
+          ? { permission: "service:write", name: "", names: "any", isAllowed }
+          : { permission: `${kind}:read`, name: "", names: "all", isAllowed },
       );
     },
   };

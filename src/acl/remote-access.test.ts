@@ -17,7 +17,7 @@ const token = AclToken.make({ AccessorID: "a", SecretID: "secret", Policies: [{ 
 class Servers {
   readonly clock = new ManualClock();
   /** The RPCs received. */
-  readonly asked: string[] = [];
+  readonly requests: string[] = [];
   /** If set, every RPC rejects with this error. */
   failure: Error | undefined;
   known: AclToken | undefined = token;
@@ -29,7 +29,7 @@ class Servers {
     const rpc: Rpc = {
       call: async (method, request) => {
         const { AllowStale } = request as { readonly AllowStale: boolean };
-        this.asked.push(`${method.name}${AllowStale ? "" : " of the leader"}`);
+        this.requests.push(`${method.name}${AllowStale ? "" : " of the leader"}`);
         if (this.failure !== undefined) throw this.failure;
         if (this.known === undefined || (this.isLate && AllowStale))
           throw PermissionDeniedError.relayed("ACL not found");
@@ -46,8 +46,8 @@ class Servers {
     });
   }
 
-  async may(right: "key:read" | "key:write"): Promise<boolean> {
-    return (await this.access.authorizer("secret")).may(right, "k");
+  async may(permission: "key:read" | "key:write"): Promise<boolean> {
+    return (await this.access.authorizer("secret")).may(permission, "k");
   }
 }
 
@@ -56,19 +56,19 @@ const cut = (): Error => new RpcConnectionError("cut", { mayHaveArrived: false }
 test("a token is resolved once, and again after its TTL", async () => {
   const servers = new Servers();
   expect(await Promise.all([servers.may("key:read"), servers.may("key:write")])).toEqual([true, false]);
-  expect(servers.asked).toEqual(["ACL.TokenRead"]);
+  expect(servers.requests).toEqual(["ACL.TokenRead"]);
   expect(servers.access.authorizerNow("secret")?.accessor).toBe("a");
   servers.clock.advance(30_000);
   expect(servers.access.authorizerNow("secret")).toBeUndefined();
   await servers.may("key:read");
-  expect(servers.asked).toHaveLength(2);
+  expect(servers.requests).toHaveLength(2);
 });
 
 test("the leader is asked when a follower does not know the token", async () => {
   const servers = new Servers();
   servers.isLate = true;
   expect(await servers.may("key:read")).toBe(true);
-  expect(servers.asked.at(-1)).toBe("ACL.TokenRead of the leader");
+  expect(servers.requests.at(-1)).toBe("ACL.TokenRead of the leader");
 });
 
 test("unknown secrets are not cached", async () => {
@@ -109,7 +109,7 @@ describe("while no server can be reached", () => {
     await servers.may("key:read");
     servers.failure = cut();
     servers.clock.advance(30_000);
-    const stranger = (await servers.access.authorizer("another")).may("key:read", "k");
-    expect({ known: await servers.may("key:read"), new: stranger }).toEqual(expected);
+    const outsider = (await servers.access.authorizer("another")).may("key:read", "k");
+    expect({ known: await servers.may("key:read"), new: outsider }).toEqual(expected);
   });
 });

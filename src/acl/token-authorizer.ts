@@ -19,7 +19,7 @@ type Scope = Pick<AccessSettings, "datacenter" | "defaultPolicy" | "keyListPolic
 export function tokenAuthorizer(token: AclToken, rows: PolicyLookup, scope: Scope): Authorizer {
   const { defaultPolicy, keyListPolicy } = scope;
   const linked = { policies: [] as string[], roles: [] as string[] };
-  const noting: PolicyLookup = {
+  const tracking: PolicyLookup = {
     policy: (id) => {
       linked.policies.push(id);
       return rows.policy(id);
@@ -29,7 +29,7 @@ export function tokenAuthorizer(token: AclToken, rows: PolicyLookup, scope: Scop
       return rows.role(id);
     },
   };
-  const policies = policiesOf(token, noting, scope.datacenter);
+  const policies = policiesOf(token, tracking, scope.datacenter);
   // The ID of a synthetic policy is derived from its rules.
   const revision = policies.map(({ id }) => `${id}@${rows.policy(id)?.ModifyIndex ?? 0}`).join();
   return ruleAuthorizer({

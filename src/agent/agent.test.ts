@@ -330,7 +330,7 @@ describe("definitions", () => {
     await addService(first, "web", [{ TTL: seconds(30) }]);
     void first.agent.registrar.reportTtl("service:web", { status: "passing", output: "well", token: "" });
     await first.agent.stop();
-    expect(JSON.parse(files.kept.get("checks/state:service:web") ?? "")).toEqual({
+    expect(JSON.parse(files.stored.get("checks/state:service:web") ?? "")).toEqual({
       CheckID: "service:web",
       Output: "well",
       Status: "passing",
@@ -346,7 +346,7 @@ describe("definitions", () => {
     await late.agent.start();
     expect(late.agent.state.check("service:web")?.Status).toBe("critical");
     await late.agent.registrar.removeService("web");
-    expect(files.kept.size).toBe(0);
+    expect(files.stored.size).toBe(0);
     await late.agent.stop();
   });
 

@@ -263,8 +263,8 @@ export class AntiEntropy {
 
   /** Syncs either the node checks, or all others: service checks and catalog-only entries. */
   async #sendChecks({ ofNode }: { readonly ofNode: boolean }): Promise<boolean> {
-    const isMeant = (row: CheckRow): boolean => needsSync(row) && (row.value?.ServiceID === "") === ofNode;
-    return sendEach(this.#deps.state.checks, isMeant, (check, row) =>
+    const isSelected = (row: CheckRow): boolean => needsSync(row) && (row.value?.ServiceID === "") === ofNode;
+    return sendEach(this.#deps.state.checks, isSelected, (check, row) =>
       row.deleted
         ? this.#attempt(checkRemoval, { check }, () => this.#deleteCheck(check, row))
         : this.#attempt(checkAttempt, { check }, () => this.#syncCheck(check, row)),
@@ -441,16 +441,16 @@ function needsSync({ inSync, deleted }: { readonly inSync: boolean; readonly del
 /** Runs `send` for each matching row, rereading the row just before. Returns true if all succeeded. */
 async function sendEach<T>(
   rows: ReadonlyMap<string, T>,
-  isMeant: (row: T) => boolean,
+  isSelected: (row: T) => boolean,
   send: (id: string, row: T) => Promise<boolean>,
 ): Promise<boolean> {
   const ids: string[] = [];
-  rows.forEach((row, id) => isMeant(row) && ids.push(id));
+  rows.forEach((row, id) => isSelected(row) && ids.push(id));
   if (ids.length === 0) return true;
   let arrived = true;
   await forEachConcurrent(ids, callsMax, async (id) => {
     const row = rows.get(id);
-    if (row !== undefined && isMeant(row) && !(await send(id, row))) arrived = false;
+    if (row !== undefined && isSelected(row) && !(await send(id, row))) arrived = false;
   });
   return arrived;
 }

@@ -54,14 +54,14 @@ test("keeps the last 256 events with increasing LTime, and fire returns LTime 0"
 });
 
 test.each([
-  { given: { NodeFilter: "^n" }, kept: 1 },
-  { given: { NodeFilter: "^x" }, kept: 0 },
-  { given: { ServiceFilter: "web" }, kept: 1 },
-  { given: { ServiceFilter: "web", TagFilter: "b" }, kept: 0 },
-  { given: { ServiceFilter: "web", TagFilter: "a" }, kept: 1 },
-  { given: { NodeFilter: "[" }, kept: 0 },
-  { given: { NodeFilter: "(n+)+$" }, kept: 0 },
-])("a received event with filter $given stores $kept", ({ given, kept: stored }) => {
+  { given: { NodeFilter: "^n" }, stored: 1 },
+  { given: { NodeFilter: "^x" }, stored: 0 },
+  { given: { ServiceFilter: "web" }, stored: 1 },
+  { given: { ServiceFilter: "web", TagFilter: "b" }, stored: 0 },
+  { given: { ServiceFilter: "web", TagFilter: "a" }, stored: 1 },
+  { given: { NodeFilter: "[" }, stored: 0 },
+  { given: { NodeFilter: "(n+)+$" }, stored: 0 },
+])("a received event with filter $given stores $stored", ({ given, stored }) => {
   const made = bench();
   receiveEvent(made, given);
   expect(made.log.list("e").length).toBe(stored);

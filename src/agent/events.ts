@@ -114,8 +114,8 @@ export class EventLog {
     } else if (name.startsWith(userEventPrefix)) {
       const event = this.#decode(payload);
       // Servers authorize by the outer name, so the inner one must not be able to bypass that.
-      const isDisguised = event?.Name === deregisterEvent && name !== userEventPrefix + deregisterEvent;
-      if (event !== undefined && !isDisguised) this.receive({ ...event, LTime: lamportTime });
+      const hasReservedName = event?.Name === deregisterEvent && name !== userEventPrefix + deregisterEvent;
+      if (event !== undefined && !hasReservedName) this.receive({ ...event, LTime: lamportTime });
     } else if (name.startsWith(ownPrefix)) log.warn("Unhandled local event", { event: name });
   }
 

@@ -58,7 +58,7 @@ function hasAddedFields({ Ports, AI, Proxy: proxy }: NodeService): boolean {
 }
 
 /** Leaves out an upstream with a port, which would otherwise name the default port. */
-function withoutAddedFields({ Proxy: proxy, ...own }: NodeService): NodeService {
+function withoutAddedFields({ Proxy: proxy, ...rest }: NodeService): NodeService {
   const Upstreams = proxy.Upstreams?.filter(({ DestinationPort }) => DestinationPort === "") ?? null;
-  return { ...own, Ports: null, AI: null, Proxy: { ...proxy, LocalServicePorts: null, Upstreams } };
+  return { ...rest, Ports: null, AI: null, Proxy: { ...proxy, LocalServicePorts: null, Upstreams } };
 }

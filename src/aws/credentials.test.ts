@@ -14,10 +14,13 @@ interface World {
   readonly answers?: Readonly<Record<string, string>>;
 }
 
-function sourcesOf({ env = {}, files = {}, answers }: World, calls: VendorCall[] = []): VendorHost {
+function sourcesOf(
+  { env = {}, files = {}, answers: responses }: World,
+  calls: VendorCall[] = [],
+): VendorHost {
   const call = async (one: VendorCall): Promise<HttpReply> => {
     calls.push(one);
-    const body = answers?.[`${one.method} ${one.url}`];
+    const body = responses?.[`${one.method} ${one.url}`];
     if (body === undefined) throw new FileError("no route to host");
     return { status: 200, body, headers: {} };
   };

@@ -270,7 +270,7 @@ export interface CliHost {
   /** Reports whether a TCP connection succeeds within the timeout. */
   canConnect(to: NetAddress, timeoutMs: number): Promise<boolean>;
   /** Serves HTML pages; `target` is path and query. Rejects with `NetworkError` if the address cannot be bound. */
-  servePages(at: NetAddress, answer: (target: string) => Promise<Page>): Promise<PageServer>;
+  servePages(at: NetAddress, respond: (target: string) => Promise<Page>): Promise<PageServer>;
   /** Locks and inspects a data directory. Rejects with a `ProconsulError`, also if its server is running. */
   openStoppedServer(dataDir: string): Promise<StoppedServer>;
   /** Locks a stopped server's damaged data directory, and finds its intact part. Rejects with a `ProconsulError`. */

@@ -2,7 +2,7 @@
 import { describe, expect, test } from "bun:test";
 import { runFake, type FakeWorld } from "./testing/fake-host.ts";
 
-const answer: FakeWorld["answer"] = () => ({ body: "true" });
+const response: FakeWorld["answer"] = () => ({ body: "true" });
 
 describe("JSON files", () => {
   const commands = [
@@ -25,7 +25,7 @@ describe("JSON files", () => {
         ["{}\n{}", "invalid character '{' after top-level value at line 2, column 1"],
         ['{"a":1,"a":2}', 'key "a" is given twice, at line 1, column 2 and at line 1, column 8'],
       ] as const) {
-        const outcome = await runFake(argv, { answer, files: { "a.json": text } });
+        const outcome = await runFake(argv, { answer: response, files: { "a.json": text } });
         expect(outcome).toMatchObject({ exit: 1, sent: [] });
         expect(outcome.stderr).toContain(`a.json: ${message}`);
       }
@@ -34,7 +34,7 @@ describe("JSON files", () => {
 
   test("config write accepts a trailing comma, with a warning for a .json file", async () => {
     const text = '{"Kind":"mesh",}';
-    const world = { answer, files: { "a.hcl": text, "a.json": text } };
+    const world = { answer: response, files: { "a.hcl": text, "a.json": text } };
     expect(await runFake(["config", "write", "a.hcl"], world)).toMatchObject({ exit: 0, stderr: "" });
     const { exit, stderr } = await runFake(["config", "write", "a.json"], world);
     expect(exit).toBe(0);
@@ -54,7 +54,7 @@ describe("kv import", () => {
     "keeps the key %s, and sends it outside the path",
     async (key) => {
       const data = JSON.stringify([{ key, value: "" }]);
-      const { sent } = await runFake(["kv", "import", "-prefix=p/", data], { answer });
+      const { sent } = await runFake(["kv", "import", "-prefix=p/", data], { answer: response });
       expect(sent.map(({ target }) => target)).toEqual(["/v1/txn"]);
       expect(JSON.parse(sent[0]?.body ?? "")).toMatchObject([{ KV: { Key: `p/${key}` } }]);
     },
@@ -68,7 +68,7 @@ describe("kv import", () => {
   });
 
   test("refuses an entry whose value is misspelled", async () => {
-    const outcome = await runFake(["kv", "import", '[{"key":"a","val":"eA=="}]'], { answer });
+    const outcome = await runFake(["kv", "import", '[{"key":"a","val":"eA=="}]'], { answer: response });
     expect(outcome).toMatchObject({ exit: 1, sent: [] });
     expect(outcome.stderr).toContain('entry 1: no "value", but "val"');
   });
@@ -79,7 +79,7 @@ describe("address and token", () => {
 
   test("trims whitespace around environment variables", async () => {
     const env = { CONSUL_HTTP_ADDR: "h:1/\r", CONSUL_HTTP_TOKEN: "t \r", CONSUL_HTTP_SSL: "true\r" };
-    const outcome = await runFake(put, { answer, env });
+    const outcome = await runFake(put, { answer: response, env });
     expect(outcome).toMatchObject({ exit: 0, stderr: "", opened: ["https://h:1"] });
     expect(outcome.sent).toMatchObject([{ target: "/v1/kv/a", headers: { "X-Consul-Token": "t" } }]);
   });
@@ -94,7 +94,7 @@ describe("address and token", () => {
       ["s3cret\r\n\r\nold: s3cret\r\n", "has a second line (line 3)"],
       ["s3cret\u200b\n", "has the invalid character U+200B at line 1, column 7"],
     ] as const) {
-      const outcome = await runFake(argv, { answer, files: { f: text } });
+      const outcome = await runFake(argv, { answer: response, files: { f: text } });
       expect(outcome).toMatchObject({ exit: 1, sent: [] });
       expect(outcome.stderr).toContain(message);
       expect(outcome.stderr).toMatch(/\bf\b/u);
@@ -103,7 +103,7 @@ describe("address and token", () => {
   });
 
   test("an empty token file is named", async () => {
-    const world = { answer, env: { CONSUL_HTTP_TOKEN_FILE: "f" }, files: { f: "\n" } };
+    const world = { answer: response, env: { CONSUL_HTTP_TOKEN_FILE: "f" }, files: { f: "\n" } };
     expect((await runFake(put, world)).stderr).toBe("Warning: the token file f is empty, and is ignored\n");
     const outcome = await runFake(["acl", "bootstrap", "f"], world);
     expect(outcome).toMatchObject({
@@ -140,7 +140,7 @@ describe("integers beyond 53 bits", () => {
   test.each(["config write entry.hcl", "connect ca set-config -config-file=config.json"])(
     "%s sends all digits",
     async (line) => {
-      const { sent } = await runFake(line.split(" "), { answer, files });
+      const { sent } = await runFake(line.split(" "), { answer: response, files });
       expect(sent.at(-1)?.body).toContain(config);
     },
   );

@@ -16,7 +16,7 @@ export function defineVerdictCommand<Table extends FlagTable>(
   // Every failure exits with 1, also an unknown flag. So "no" travels as 2, and the two are swapped at the end.
   const command = defineCommand({
     ...definition,
-    run: async (context) => ((await orFail(definition.run(context), (why) => `Error: ${why}`)) ? 0 : 2),
+    run: async (context) => ((await orFail(definition.run(context), (reason) => `Error: ${reason}`)) ? 0 : 2),
   });
   return {
     ...command,

@@ -30,7 +30,7 @@ interface Context {
   readonly problems: string[];
   readonly warnings: string[];
   readonly format: "hcl" | "json";
-  readonly whole: IntegerType;
+  readonly integerType: IntegerType;
 }
 
 interface Location {
@@ -59,10 +59,10 @@ function goTypeOf(kind: Scalar, name: string): string {
 function decodeScalar(
   context: Context,
   given: SettingValue,
-  place: { kind: Scalar; name: string },
+  location: { kind: Scalar; name: string },
 ): SettingValue {
-  const { kind, name } = place;
-  const { whole: integral } = context;
+  const { kind, name } = location;
+  const { integerType: integral } = context;
   // Settings are doubles; only free-form values keep more than 53 bits.
   const value = typeof given === "bigint" ? Number(given) : given;
   const isNumber = typeof value === "number";
@@ -96,9 +96,9 @@ function fieldName(node: ObjectNode, key: string): string | undefined {
 function decodeObject(
   context: Context,
   tree: SettingTree,
-  place: { node: ObjectNode; name: string },
+  location: { node: ObjectNode; name: string },
 ): SettingTree {
-  const { node, name } = place;
+  const { node, name } = location;
   const prefix = name === "" ? "" : `${name}.`;
   const spellings = new Map<string, string>();
   const unknown: string[] = [];
@@ -178,13 +178,13 @@ function emptyValue(node: SchemaNode): SettingValue {
   }
 }
 
-function decodeItem(context: Context, value: SettingValue, place: Location): SettingValue {
-  return decodeValue(context, value, place) ?? emptyValue(place.node);
+function decodeItem(context: Context, value: SettingValue, location: Location): SettingValue {
+  return decodeValue(context, value, location) ?? emptyValue(location.node);
 }
 
-function decodeList(context: Context, list: readonly SettingValue[], place: Location): SettingValue {
+function decodeList(context: Context, list: readonly SettingValue[], location: Location): SettingValue {
   return list.map((item, index) =>
-    decodeItem(context, item, { node: place.node, name: `${place.name}[${index}]` }),
+    decodeItem(context, item, { node: location.node, name: `${location.name}[${index}]` }),
   );
 }
 
@@ -196,8 +196,8 @@ function joinBlocks(list: readonly SettingValue[], node: SchemaNode): SettingVal
 }
 
 /** Decodes one value. Returns `null` if it is unset or invalid; errors are recorded in the context. */
-function decodeValue(context: Context, given: SettingValue, place: Location): SettingValue {
-  const { node, name } = place;
+function decodeValue(context: Context, given: SettingValue, location: Location): SettingValue {
+  const { node, name } = location;
   const value = isList(given) && node.kind !== "list" ? joinBlocks(given, node) : given;
   if (value === null) return null;
   if (node.kind === "list") {
@@ -206,7 +206,7 @@ function decodeValue(context: Context, given: SettingValue, place: Location): Se
     if (isTree(value) && context.format === "hcl")
       return decodeList(context, [value], { node: node.item, name });
     context.problems.push(
-      `'${name}': source data must be an array or slice, got ${goKind(value, context.whole)}`,
+      `'${name}': source data must be an array or slice, got ${goKind(value, context.integerType)}`,
     );
     return null;
   }
@@ -214,7 +214,7 @@ function decodeValue(context: Context, given: SettingValue, place: Location): Se
     return decodeScalar(context, value, { kind: node.kind, name });
   }
   if (!isTree(value)) {
-    context.problems.push(`'${name}' expected a map, got '${goKind(value, context.whole)}'`);
+    context.problems.push(`'${name}' expected a map, got '${goKind(value, context.integerType)}'`);
     return null;
   }
   if (node.kind === "object") return decodeObject(context, value, { node, name });
@@ -233,7 +233,7 @@ export function decodeSettings(
   format: "hcl" | "json" = "json",
 ): Decoded {
   const integral = format === "hcl" ? "int" : "float64";
-  const context: Context = { unknownKeys: [], problems: [], warnings: [], format, whole: integral };
+  const context: Context = { unknownKeys: [], problems: [], warnings: [], format, integerType: integral };
   const tree = decodeObject(context, file, { node: schema, name: "" });
   return { tree, unknownKeys: context.unknownKeys, problems: context.problems, warnings: context.warnings };
 }

@@ -138,11 +138,11 @@ export function question({ name, type, ednsBytes, id = 7 }: TestQuery): DnsMessa
 }
 
 /** Queries through the asynchronous path. */
-export async function slow({ resolver, settings }: ResolverFixture, wish: TestQuery): Promise<Uint8Array> {
-  const request = question(wish);
+export async function slow({ resolver, settings }: ResolverFixture, hints: TestQuery): Promise<Uint8Array> {
+  const request = question(hints);
   const bytes = encodeMessage(request, { compress: false });
   const reply = await resolver.answer(request, bytes, {
-    network: wish.network ?? "udp",
+    network: hints.network ?? "udp",
     address: "192.0.2.1",
   });
   if (reply.kind === "bytes") return reply.bytes;
@@ -150,8 +150,8 @@ export async function slow({ resolver, settings }: ResolverFixture, wish: TestQu
 }
 
 /** Queries through the synchronous fast path. */
-export function quick({ resolver }: ResolverFixture, wish: TestQuery): Uint8Array | undefined {
-  return resolver.answerNow(encodeMessage(question(wish), { compress: false }), wish.network ?? "udp");
+export function quick({ resolver }: ResolverFixture, hints: TestQuery): Uint8Array | undefined {
+  return resolver.answerNow(encodeMessage(question(hints), { compress: false }), hints.network ?? "udp");
 }
 
 /** An instance of `web`. */

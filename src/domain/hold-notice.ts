@@ -23,7 +23,7 @@ export function withHoldNotice({ status, penalty, untilMs, latestMs }: HoldNotic
 
 /** Splits an output into its note, if it has one, and the check's own output. */
 export function splitHoldNotice(output: string): {
-  readonly note: HoldNotice | undefined;
+  readonly notice: HoldNotice | undefined;
   readonly rest: string;
 } {
   const [matched = "", status = "", until = "", latest = "", penalty = ""] = form.exec(output) ?? [];
@@ -35,5 +35,5 @@ export function splitHoldNotice(output: string): {
     latestMs: Date.parse(latest),
   };
   const isNotice = !Number.isNaN(notice.untilMs + notice.latestMs);
-  return isNotice ? { note: notice, rest: output.slice(matched.length) } : { note: undefined, rest: output };
+  return isNotice ? { notice, rest: output.slice(matched.length) } : { notice: undefined, rest: output };
 }

@@ -34,7 +34,7 @@ describe("is refused:", () => {
     ["spiffe://1234.consul/ns/default/dc/dc1", "SPIFFE ID is not in the expected format"],
     ["spiffe://1234.consul/ns/default/dc/dc1/svc/a/b", "SPIFFE ID is not in the expected format"],
     ["spiffe://1234.consul/ns/default/dc/dc1/svc/%ff", "Invalid service"],
-  ])("%s", (text, why) => {
-    expect(() => parseSpiffeId(text)).toThrow(why);
+  ])("%s", (text, reason) => {
+    expect(() => parseSpiffeId(text)).toThrow(reason);
   });
 });

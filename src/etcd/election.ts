@@ -20,7 +20,7 @@ const nonVoterDelayMs = 1_000;
 export const transferTimeoutMs = 2_000;
 
 /** A won election. */
-export interface Mandate {
+export interface ElectionWin {
   readonly claim: LeaderClaim;
   readonly leaseId: number;
   /** Monotonic time before which the lease cannot expire. */
@@ -55,7 +55,7 @@ export function withServer(
  * Takes the leader key and appends the first record of the next term, in one transaction. It fails if the key or the
  * log differ from `meta`, so a new leader has applied every entry. Rejects with `EtcdError`.
  */
-export async function campaign(deps: EngineDeps, meta: Meta): Promise<Mandate | undefined> {
+export async function campaign(deps: EngineDeps, meta: Meta): Promise<ElectionWin | undefined> {
   const { space, options, replica, rng, clock } = deps;
   const { client, keys } = space;
   const { probeTimeoutMs } = space.options;

@@ -231,16 +231,16 @@ export class EtcdNode implements Consensus {
     if (!isDue || this.#stop.signal.aborted) return;
     // In a transfer, the previous leader vouches for the log.
     if (!this.#isLogTrusted && (meta.leader?.successor ?? "") === "") await this.#requireNoPeerAhead();
-    const mandate = await campaign(this.#deps, meta);
-    if (mandate === undefined) return;
-    const leadership = new Leadership(this.#deps, mandate, () => {
+    const win = await campaign(this.#deps, meta);
+    if (win === undefined) return;
+    const leadership = new Leadership(this.#deps, win, () => {
       this.#leadership = undefined;
       this.#contactMs = this.#deps.clock.monotonicMs();
       this.#report();
     });
     if (this.#closing !== undefined) return leadership.resign();
     this.#leadership = leadership;
-    this.#leader = mandate.claim;
+    this.#leader = win.claim;
     this.#isLogTrusted = true;
     this.#recovered();
     this.#report();

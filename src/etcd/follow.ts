@@ -65,16 +65,16 @@ async function checkProgress(deps: EngineDeps, request: FollowRequest, signal: A
   const { clock, options, replica, space } = deps;
   const { from } = request;
   /** An index that the watch must deliver, and since when it is known. */
-  let goal = { index: from.head.index, sinceMs: clock.monotonicMs() };
+  let target = { index: from.head.index, sinceMs: clock.monotonicMs() };
   for (;;) {
     await pause(clock, options.heartbeatMs, signal);
     if (signal.aborted) return;
     const { head, leader } = await readCheckedMeta(deps);
     if (leader?.epoch !== from.leader?.epoch || leader?.successor !== from.leader?.successor) return;
     const nowMs = clock.monotonicMs();
-    if (replica.position.index >= goal.index) {
-      goal = { index: head.index, sinceMs: nowMs };
+    if (replica.position.index >= target.index) {
+      target = { index: head.index, sinceMs: nowMs };
       request.confirmed();
-    } else if (nowMs - goal.sinceMs > space.options.probeTimeoutMs) return;
+    } else if (nowMs - target.sinceMs > space.options.probeTimeoutMs) return;
   }
 }

@@ -14,7 +14,7 @@ import { leaseKeepAlive, leaseRevoke, txn } from "../wire/etcd/api.ts";
 import { entryKind, leaderCodec, serversCodec, type Entry } from "../wire/etcd/layout.ts";
 import { Appender, type Fence } from "./appender.ts";
 import { readCheckedMeta } from "./catch-up.ts";
-import type { Mandate } from "./election.ts";
+import type { ElectionWin } from "./election.ts";
 import { EtcdError, EtcdRefusedError, hasFailure } from "../wire/etcd/errors.ts";
 import type { Meta } from "./log-space.ts";
 import { retryMs, type EngineDeps } from "./deps.ts";
@@ -28,7 +28,7 @@ export class Leadership {
   /** Settles when the leadership is over. Rejects with the error that ended it, if any. */
   readonly ended: Promise<void>;
   readonly #deps: EngineDeps;
-  readonly #mandate: Mandate;
+  readonly #win: ElectionWin;
   readonly #onEnd: () => void;
   readonly #stop = new AbortController();
   readonly #result = Promise.withResolvers<void>();
@@ -51,20 +51,20 @@ export class Leadership {
   #hasRead = false;
 
   /** `onEnd` is called synchronously when the leadership ends. */
-  constructor(deps: EngineDeps, mandate: Mandate, onEnd: () => void) {
+  constructor(deps: EngineDeps, win: ElectionWin, onEnd: () => void) {
     this.#deps = deps;
-    this.#mandate = mandate;
+    this.#win = win;
     this.#onEnd = onEnd;
     this.ended = this.#result.promise;
     this.#fence = {
-      compare: { key: deps.space.keys.leader, value: leaderCodec.encode(mandate.claim) },
+      compare: { key: deps.space.keys.leader, value: leaderCodec.encode(win.claim) },
       signal: this.#stop.signal,
       refresh: async () => void (await this.#read()),
       fail: (error) => this.#end(error),
     };
     this.#appender = new Appender(deps, this.#fence);
     this.#snapshots = new SnapshotWriter(deps, this.#fence);
-    this.#expireAt(mandate.expiresMs);
+    this.#expireAt(win.expiresMs);
     for (const task of [this.#renewLeaderLease(), this.#heartbeat()])
       task.catch((error: unknown) => this.#end(error));
   }
@@ -130,7 +130,7 @@ export class Leadership {
   /** Steps down, and reserves the leader key for `successor`. */
   offer(successor: string): Promise<void> {
     const { client, keys, options } = this.#deps.space;
-    const { claim, leaseId: lease } = this.#mandate;
+    const { claim, leaseId: lease } = this.#win;
     return this.#exclusively(transferInProgressText, async () => {
       const value = leaderCodec.encode({ ...claim, successor });
       const operations = [{ kind: "put", key: keys.leader, value, lease } as const];
@@ -144,7 +144,7 @@ export class Leadership {
     const { space, log } = this.#deps;
     if (this.#isOver) return;
     const revoke = (): Promise<undefined> =>
-      space.client.call(leaseRevoke, this.#mandate.leaseId, space.options.probeTimeoutMs);
+      space.client.call(leaseRevoke, this.#win.leaseId, space.options.probeTimeoutMs);
     await this.#stepDown(revoke).catch((error: unknown) =>
       log.warn("failed to revoke the leader's lease", { error: messageOf(error) }),
     );
@@ -210,7 +210,7 @@ export class Leadership {
       if (!this.#hasRead) continue;
       const startMs = clock.monotonicMs();
       const ttlSeconds = await space.client
-        .call(leaseKeepAlive, this.#mandate.leaseId, space.options.probeTimeoutMs)
+        .call(leaseKeepAlive, this.#win.leaseId, space.options.probeTimeoutMs)
         .catch((error: unknown) => {
           if (!(error instanceof EtcdError)) throw error;
           this.#renewalProblem = error.message;
@@ -263,7 +263,7 @@ export class Leadership {
 
   async #readNow(): Promise<Meta> {
     const meta = await readCheckedMeta(this.#deps);
-    const { epoch } = this.#mandate.claim;
+    const { epoch } = this.#win.claim;
     this.#readProblem = undefined;
     this.#hasRead = true;
     if (meta.head.epoch === epoch) this.#appender.confirm(meta.head.index);

@@ -20,8 +20,8 @@ class Applied {
   /** Returns the error message, or "" on success. */
   put<T>(type: number, codec: Codec<T>, body: T): string {
     this.#index += 1;
-    const answer = this.fsm.apply(this.#index, encodeCommand({ type, codec }, body));
-    return answer instanceof Refusal ? answer.text : "";
+    const result = this.fsm.apply(this.#index, encodeCommand({ type, codec }, body));
+    return result instanceof Refusal ? result.text : "";
   }
 
   tokens(

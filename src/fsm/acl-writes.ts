@@ -32,6 +32,6 @@ export async function proposeAcl<Body>(
   { type, codec }: Write<Body>,
   body: Partial<NoInfer<Body>>,
 ): Promise<Refusal | undefined> {
-  const answer = await proposeEncoded(consensus, { type, codec }, codec.make(body));
-  return answer instanceof Refusal ? answer : undefined;
+  const result = await proposeEncoded(consensus, { type, codec }, codec.make(body));
+  return result instanceof Refusal ? result : undefined;
 }

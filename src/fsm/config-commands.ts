@@ -163,11 +163,11 @@ export async function proposeConfigEntry(
   const command = { type, isOptional, codec: ConfigEntryRequest, origin };
   const isDelete = request.Op === "delete" || request.Op === "delete-cas";
   // A delete is safe for every server, and is how an entry that keeps an older one out is removed.
-  const answer = await (isDelete
+  const outcome = await (isDelete
     ? consensus.propose(encodeCommand(command, withoutContent(request), origin))
     : proposeEncoded(consensus, command, request));
-  if (answer instanceof Refusal) throw new RpcError(answer.text);
-  return answer === true;
+  if (outcome instanceof Refusal) throw new RpcError(outcome.text);
+  return outcome === true;
 }
 
 /** Strips the entry's content from a delete request, so that an entry that is now invalid can still be deleted. */

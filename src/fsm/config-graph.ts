@@ -77,8 +77,8 @@ function* permissiveProblems(
   const before = readConfigEntry(scope, { kind: entry.Kind, name: entry.Name });
   const mesh = readConfigEntry(scope, { kind: "mesh", name: "mesh" });
   if (before?.MutualTLSMode === permissive || mesh?.AllowEnablingPermissiveMutualTLS === true) return;
-  const why = "AllowEnablingPermissiveMutualTLS=false in the mesh config entry";
-  yield `cannot set MutualTLSMode=permissive because ${why}`;
+  const reason = "AllowEnablingPermissiveMutualTLS=false in the mesh config entry";
+  yield `cannot set MutualTLSMode=permissive because ${reason}`;
 }
 
 function* providerUseProblems(listed: ListEntries, gone: ConfigEntry): Problems {

@@ -62,10 +62,10 @@ export class Fsm implements StateMachine {
       return undefined;
     }
     const body = decoded ?? this.decode(bytes);
-    const answer = command.apply(this.#store, index, body as never);
+    const result = command.apply(this.#store, index, body as never);
     this.#store.commit();
-    if (answer === notUnderstood) this.#addGap(type & ~ignoreUnknownTypeFlag);
-    return answer;
+    if (result === notUnderstood) this.#addGap(type & ~ignoreUnknownTypeFlag);
+    return result;
   }
 
   decode(bytes: Uint8Array): unknown {

@@ -16,9 +16,9 @@ import {
   type SnapshotPart,
   type SnapshotRecord,
 } from "./command.ts";
-import { ownedValue, kvChangeLog } from "../state/kv/tables.ts";
+import { ownedValue, kvHistoryLog } from "../state/kv/tables.ts";
 import type { Scope } from "../state/store/scope.ts";
-import { healthChangeLog } from "../state/catalog/health-history.ts";
+import { healthHistoryLog } from "../state/catalog/health-history.ts";
 
 /** Snapshot record 29. Consul reads its own `ChunkMap` from it and ignores these fields. */
 const ChunkingRecord = struct("ChunkingRecord", {
@@ -51,7 +51,7 @@ function recordOf(fields: Partial<ChunkingRecord>): SnapshotRecord {
 }
 
 function* keyRecords(view: Scope): Iterable<SnapshotRecord> {
-  const history = kvChangeLog.read(view);
+  const history = kvHistoryLog.read(view);
   if (history.timeMs === 0) return;
   const changes = history.filter(() => true);
   for (const Changes of runsOf(changes, ({ Before }) => Before?.Value?.length ?? 0))
@@ -59,16 +59,16 @@ function* keyRecords(view: Scope): Iterable<SnapshotRecord> {
 }
 
 function* healthRecords(view: Scope): Iterable<SnapshotRecord> {
-  const history = healthChangeLog.read(view);
+  const history = healthHistoryLog.read(view);
   if (history.bytes === 0) return;
   const transitions = history.filter(() => true);
   for (const Transitions of runsOf(transitions, ({ Output }) => Output.length))
     yield recordOf({ HealthJournal: { CompactAtBytes: history.compactAtBytes, Transitions } });
 }
 
-function restore(scope: Scope, { KeyJournal, HealthJournal: HealthChangeLog }: ChunkingRecord): void {
+function restore(scope: Scope, { KeyJournal, HealthJournal: HealthHistoryLog }: ChunkingRecord): void {
   if (KeyJournal !== null) {
-    const history = kvChangeLog.write(scope);
+    const history = kvHistoryLog.write(scope);
     history.timeMs = KeyJournal.Time;
     history.compactAtBytes = KeyJournal.CompactAtBytes;
     for (const { Key, Index, Stamp, Before } of KeyJournal.Changes ?? []) {
@@ -76,10 +76,10 @@ function restore(scope: Scope, { KeyJournal, HealthJournal: HealthChangeLog }: C
       history.restore({ Key, Index, Stamp, Before: owned });
     }
   }
-  if (HealthChangeLog !== null) {
-    const history = healthChangeLog.write(scope);
-    history.compactAtBytes = HealthChangeLog.CompactAtBytes;
-    for (const transition of HealthChangeLog.Transitions ?? []) history.restore(transition);
+  if (HealthHistoryLog !== null) {
+    const history = healthHistoryLog.write(scope);
+    history.compactAtBytes = HealthHistoryLog.CompactAtBytes;
+    for (const transition of HealthHistoryLog.Transitions ?? []) history.restore(transition);
   }
 }
 

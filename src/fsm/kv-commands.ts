@@ -67,15 +67,15 @@ export const tombstoneCommand: Command<TombstoneRequest, true | Refusal> = {
 export const tombstonePart: SnapshotPart = {
   *records(view) {
     for (const [key, deletedAt] of tombstones.read(view).entries()) {
-      const stone = DirEntry.make({ Key: key as ByteString, ModifyIndex: deletedAt });
-      yield snapshotRecord(commandType.tombstone, DirEntry, stone);
+      const tombstone = DirEntry.make({ Key: key as ByteString, ModifyIndex: deletedAt });
+      yield snapshotRecord(commandType.tombstone, DirEntry, tombstone);
     }
   },
   restore: [
     restoreRecord({
       type: commandType.tombstone,
       codec: DirEntry,
-      put: (store, stone: DirEntry) => tombstoneRestore(store, stone.Key, stone.ModifyIndex),
+      put: (store, tombstone: DirEntry) => tombstoneRestore(store, tombstone.Key, tombstone.ModifyIndex),
     }),
   ],
 };

@@ -14,7 +14,7 @@ import { kvHistoryCommand } from "./kv-history-commands.ts";
 import { encodeCommand } from "./propose.ts";
 import { systemMetadataCommand } from "./system-commands.ts";
 import { txnCommand } from "./txn-commands.ts";
-import { kvs, kvChangeLog } from "../state/kv/tables.ts";
+import { kvs, kvHistoryLog } from "../state/kv/tables.ts";
 import { stateMachine } from "./state-machine.ts";
 
 const mebibyte = 1 << 20;
@@ -120,7 +120,7 @@ test("a key that changes constantly does not displace the history of others", ()
   for (const [at, bytes] of log.entries()) fsm.apply(at + 1, bytes);
   expect(kvVersions(store, "hot" as ByteString).value).toHaveLength(11);
   expect(kvVersions(store, "b" as ByteString).value).toHaveLength(2);
-  expect(kvChangeLog.read(store).bytes).toBeLessThan(mebibyte / 2);
+  expect(kvHistoryLog.read(store).bytes).toBeLessThan(mebibyte / 2);
 });
 
 test("a recursive delete stays within the total, and keeps its last keys", () => {
@@ -128,7 +128,7 @@ test("a recursive delete stays within the total, and keeps its last keys", () =>
   fsm.apply(1, limits());
   for (let at = 1000; at < 1400; at += 1) fsm.apply(at, write("set", entryOf(`k/${at}`, 10_000)));
   fsm.apply(2000, write("delete-tree", entryOf("k/")));
-  const { bytes } = kvChangeLog.read(store);
+  const { bytes } = kvHistoryLog.read(store);
   expect([bytes > mebibyte * 0.45, bytes <= mebibyte]).toEqual([true, true]);
   expect(
     kvDeletedKeys(store, {

@@ -7,7 +7,7 @@ import { SystemMetadataEntry, SystemMetadataRequest } from "../wire/structs/oper
 import { commandType, restoreRecord, type Command, type SnapshotPart, tablePart } from "./command.ts";
 import { parseHistoryLimits } from "./kv-history-commands.ts";
 import { Refusal } from "../state/store/refusal.ts";
-import { kvChangeLog } from "../state/kv/tables.ts";
+import { kvHistoryLog } from "../state/kv/tables.ts";
 import { systemMetadata, getSystemMetadata, setSystemMetadata } from "../state/cluster/system-metadata.ts";
 
 /** Upserts or deletes one entry. */
@@ -35,7 +35,8 @@ export const systemMetadataPart: SnapshotPart = {
       codec: SystemMetadataEntry,
       put: (store, entry) => {
         systemMetadata.restore(store, [entry]);
-        if (entry.Key === historyLimitsKey) kvChangeLog.write(store).limits = parseHistoryLimits(entry.Value);
+        if (entry.Key === historyLimitsKey)
+          kvHistoryLog.write(store).limits = parseHistoryLimits(entry.Value);
       },
     }),
   ],

@@ -26,13 +26,13 @@ export function createGrpcDispatcher(
 ): (call: GrpcCall) => Promise<void> {
   const byName = new Map(services.map((service) => [service.name, service]));
   let streamCount = 0;
-  const counted = async (call: GrpcCall, { isStream, answer }: GrpcMethod): Promise<void> => {
-    if (!isStream) return answer(call);
+  const counted = async (call: GrpcCall, { isStream, answer: response }: GrpcMethod): Promise<void> => {
+    if (!isStream) return response(call);
     metrics.count("grpc.server.stream.count", 1, labels);
     streamCount += 1;
     metrics.gauge("grpc.server.streams", streamCount, labels);
     try {
-      await answer(call);
+      await response(call);
     } finally {
       streamCount -= 1;
       metrics.gauge("grpc.server.streams", streamCount, labels);

@@ -50,15 +50,15 @@ export function reply(call: GrpcCall, message: Uint8Array): Promise<void> {
 
 /** Defines a unary method. */
 export function unary(
-  answer: (request: ProtoMessage, call: GrpcCall) => Uint8Array | Promise<Uint8Array>,
+  handler: (request: ProtoMessage, call: GrpcCall) => Uint8Array | Promise<Uint8Array>,
 ): GrpcMethod {
   return {
     isStream: false,
-    answer: async (call) => reply(call, await answer(await requestOf(call), call)),
+    answer: async (call) => reply(call, await handler(await requestOf(call), call)),
   };
 }
 
 /** Defines a streaming method, which reads with `requestsOf` or `requestOf` and sends with `reply`. */
-export function streaming(answer: Handler): GrpcMethod {
-  return { isStream: true, answer };
+export function streaming(handler: Handler): GrpcMethod {
+  return { isStream: true, answer: handler };
 }

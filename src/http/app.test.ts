@@ -126,8 +126,8 @@ describe("routing", () => {
     { method: "GET", url: "/v1/fails?max_stale=1", status: 400, body: 'Invalid max_stale value "1"' },
     { method: "GET", url: "/v1/fails?index=1&wait=5", status: 400, body: "Invalid wait time" },
   ])("$method $url returns $status", async ({ method, url, status, body }) => {
-    const answer = await app(request(method, url));
-    expect({ status: answer.status, body: answer.body }).toEqual({ status, body });
+    const response = await app(request(method, url));
+    expect({ status: response.status, body: response.body }).toEqual({ status, body });
   });
 
   test("a wrong method returns the Allow header", async () => {
@@ -135,9 +135,9 @@ describe("routing", () => {
   });
 
   test("a non-canonical path outside /v1/kv/ is redirected", async () => {
-    const answer = await app(request("GET", "/v1//status/./leader?pretty"));
-    expect(answer.status).toBe(301);
-    expect(answer.headers["Location"]).toBe("/v1/status/leader?pretty");
+    const response = await app(request("GET", "/v1//status/./leader?pretty"));
+    expect(response.status).toBe(301);
+    expect(response.headers["Location"]).toBe("/v1/status/leader?pretty");
   });
 });
 

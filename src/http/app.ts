@@ -88,16 +88,16 @@ export function createApp(options: AppOptions): App {
   return (request) => {
     if (ui?.covers(request.path) === true) {
       const failed = (error: unknown): HttpResponse => headersOf.all(failure(error, request, log));
-      return settled(() => ui.answer(request), { whole: headersOf.all, failed });
+      return settled(() => ui.answer(request), { complete: headersOf.all, failed });
     }
     const resolved = resolveRoute(request, setUp);
     if (!("route" in resolved)) return headersOf.all(resolved);
-    const answered = log.begin(request);
+    const onResponse = log.begin(request);
     const { leases } = options;
     const isLeased = leases !== undefined && wantsLease(request) && !log.wants(request);
     const lease = isLeased ? new ResponseLease(leases, options.context) : undefined;
     const complete = (response: HttpResponse): HttpResponse => {
-      answered?.();
+      onResponse?.();
       if (request.repeat !== undefined) request.repeat.ticket = lease?.finish(response);
       return headersOf.all(headersOf.api(response));
     };
@@ -108,7 +108,7 @@ export function createApp(options: AppOptions): App {
     };
     return settled(
       () => dispatch(request, { route: resolved.route, context: lease?.context ?? options.context }, setUp),
-      { whole: complete, failed },
+      { complete, failed },
     );
   };
 }
@@ -117,10 +117,10 @@ export function createApp(options: AppOptions): App {
 function settled(
   run: () => Promise<HttpResponse> | HttpResponse,
   {
-    whole: complete,
+    complete,
     failed,
   }: {
-    readonly whole: (response: HttpResponse) => HttpResponse;
+    readonly complete: (response: HttpResponse) => HttpResponse;
     readonly failed: (error: unknown) => HttpResponse;
   },
 ): Promise<HttpResponse> | HttpResponse {
@@ -147,9 +147,9 @@ function headerAdder(headers: Readonly<Record<string, string>>): (response: Http
   // Responses to writes share one object, so their merged headers can be shared too.
   let last: HttpResponse["headers"] | undefined;
   let merged = headers;
-  return ({ status, headers: own, body }) => {
-    if (own !== last) merged = { ...own, ...headers };
-    last = own;
+  return ({ status, headers: responseHeaders, body }) => {
+    if (responseHeaders !== last) merged = { ...responseHeaders, ...headers };
+    last = responseHeaders;
     return { status, headers: merged, body };
   };
 }

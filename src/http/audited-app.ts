@@ -18,17 +18,17 @@ export function auditedApp(app: App, audit: AuditLog): App {
     if (!isApiPath(request.path) || !audit.wants(request.method, request.path)) return app(request);
     forbidRepeat(request);
     const trail = audit.begin(describe(request));
-    const answered = (response: HttpResponse): HttpResponse => end(trail, request, response);
+    const respond = (response: HttpResponse): HttpResponse => end(trail, request, response);
     const refused = (error: unknown): HttpResponse => {
       // The app itself never rejects.
       if (!(error instanceof AuditError)) throw error;
-      return answered(plainResponse(503, error.message));
+      return respond(plainResponse(503, error.message));
     };
     if (trail.admitted !== undefined) {
-      return trail.admitted.then(async () => answered(await app(request)), refused);
+      return trail.admitted.then(async () => respond(await app(request)), refused);
     }
     const response = app(request);
-    return response instanceof Promise ? response.then(answered) : answered(response);
+    return response instanceof Promise ? response.then(respond) : respond(response);
   };
 }
 

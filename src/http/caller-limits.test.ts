@@ -29,11 +29,11 @@ function setup(rates: Partial<CallerRates>) {
     const response: HttpResponse = await app(request);
     return response.status;
   };
-  return { ask: send, refused, limits };
+  return { send, refused, limits };
 }
 
 test("only the client address that exceeds its rate is rejected", async () => {
-  const { ask: send, refused, limits } = setup({ perClient: 0.1 });
+  const { send, refused, limits } = setup({ perClient: 0.1 });
   expect([await send("192.0.2.1"), await send("192.0.2.1"), await send("192.0.2.2")]).toEqual([
     200, 429, 200,
   ]);
@@ -50,7 +50,7 @@ test("only the client address that exceeds its rate is rejected", async () => {
 });
 
 test("a token's limit is shared across client addresses", async () => {
-  const { ask: send } = setup({ perToken: 0.1 });
+  const { send } = setup({ perToken: 0.1 });
   expect([
     await send("192.0.2.1", "one"),
     await send("192.0.2.2", "one"),

@@ -28,9 +28,9 @@ export function pageOf<T>(
   if (query.get("near") !== "") throw new HttpError(400, "Cannot specify ?near with ?limit or ?after");
   const limit = limitOf(query.get("limit"));
   const rows = list();
-  const placed = inOrder(rows.map((row) => ({ place: cursorOf(row), row })));
+  const placed = inOrder(rows.map((row) => ({ cursor: cursorOf(row), row })));
   const after = rawParam(request.search, "after");
-  const start = after === undefined ? 0 : placed.findIndex(({ place: cursor }) => cursor > after);
+  const start = after === undefined ? 0 : placed.findIndex(({ cursor }) => cursor > after);
   const found = start < 0 ? [] : placed.slice(start, start + limit);
   const last = found.at(-1);
   const hasMore = last !== undefined && last !== placed.at(-1);
@@ -38,7 +38,7 @@ export function pageOf<T>(
     rows: found.map(({ row }) => row),
     headers: {
       "X-Proconsul-Total-Count": String(rows.length),
-      ...(hasMore ? { "X-Proconsul-Next": escapeCursor(last.place) } : {}),
+      ...(hasMore ? { "X-Proconsul-Next": escapeCursor(last.cursor) } : {}),
     },
   };
 }
@@ -65,16 +65,16 @@ export function limitOf(text: string): number {
 }
 
 interface Placed<T> {
-  readonly place: ByteString;
+  readonly cursor: ByteString;
   readonly row: T;
 }
 
 function inOrder<T>(placed: readonly Placed<T>[]): readonly Placed<T>[] {
   const isSorted = placed.every(
-    ({ place: cursor }, at) => at === 0 || (placed[at - 1] as Placed<T>).place <= cursor,
+    ({ cursor }, at) => at === 0 || (placed[at - 1] as Placed<T>).cursor <= cursor,
   );
   if (isSorted) return placed;
-  return placed.toSorted((a, b) => (a.place < b.place ? -1 : a.place > b.place ? 1 : 0));
+  return placed.toSorted((a, b) => (a.cursor < b.cursor ? -1 : a.cursor > b.cursor ? 1 : 0));
 }
 
 /** Returns a parameter's raw bytes, because a key need not be valid UTF-8. */

@@ -29,8 +29,8 @@ export function releasingApp(app: App, clock: Clock): ReleasingApp {
       remoteAddress: request.remoteAddress,
       remotePort: request.remotePort,
     });
-    const answer = app(request.method === "GET" ? request : withSearch(request.search));
-    if (!(answer instanceof Promise)) return answer;
+    const response = app(request.method === "GET" ? request : withSearch(request.search));
+    if (!(response instanceof Promise)) return response;
     return new Promise((resolve, reject) => {
       const release = (timeout: Promise<HttpResponse>): Promise<void> =>
         Promise.race([app(withSearch(request.search.replaceAll(blockingParameter, ""))), timeout]).then(
@@ -38,7 +38,7 @@ export function releasingApp(app: App, clock: Clock): ReleasingApp {
           reject,
         );
       waiting.add(release);
-      void answer.then(resolve, reject).finally(() => waiting.delete(release));
+      void response.then(resolve, reject).finally(() => waiting.delete(release));
     });
   };
   return {

@@ -33,7 +33,7 @@ const { agent } = testAgent({ access: testAccess(() => allowAll) });
 const metricsProxy = createMetricsProxyRoutes({
   isUiOn: true,
   settings: () => ({ baseUrl: "http://metrics.example", headers: [], pathAllowlist: [] }),
-  ask: () => Promise.resolve({ status: 200, headers: {}, body: "" }),
+  query: () => Promise.resolve({ status: 200, headers: {}, body: "" }),
   log: silentLog,
 });
 const routes = [

@@ -59,12 +59,12 @@ function localSettings({ token, datacenter }: Watch): ClientSettings {
 /** An in-process transport to the HTTP handler. Supports only requests without a body. */
 export function localTransport(app: App): HttpTransport {
   return {
-    send: (request) => orAborted(answer(app, request), request.signal),
+    send: (request) => orAborted(respond(app, request), request.signal),
     close: () => undefined,
   };
 }
 
-async function answer(app: App, request: SentRequest): Promise<HttpReply> {
+async function respond(app: App, request: SentRequest): Promise<HttpReply> {
   const at = request.target.indexOf("?");
   const headers = lowerCased(request.headers);
   const response: HttpResponse = await app({

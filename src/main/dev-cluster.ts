@@ -56,9 +56,9 @@ export async function runTrialCluster(
   }: { readonly argv: readonly string[]; readonly host: CliHost; readonly run: AgentRunner },
 ): Promise<number> {
   if (count > serversMax) throw new DevClusterError(`-dev-cluster supports up to ${serversMax} servers`);
-  const alike = [...presets, `-bootstrap-expect=${count}`, ...argv, "-dev=false", "-dev-cluster=0"];
+  const commonArgs = [...presets, `-bootstrap-expect=${count}`, ...argv, "-dev=false", "-dev-cluster=0"];
   using scratch = openTempDirectory("proconsul-dev-cluster-");
-  const data = (folder: string): readonly string[] => [...alike, `-data-dir=${folder}`];
+  const data = (folder: string): readonly string[] => [...commonArgs, `-data-dir=${folder}`];
   const { config } = loadAgentConfig({ ...configHost(), args: parseAgentArgs(data(scratch.path)) });
   const given = parseAgentArgs(argv).values["data_dir"];
   const folder = typeof given === "string" && given !== "" ? given : scratch.path;

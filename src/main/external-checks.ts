@@ -31,16 +31,16 @@ export class ExternalChecks implements Disposable {
 
   /** Returns a function that applies the configuration. Throws if a certificate cannot be read. */
   prepareReload(config: Config): () => void {
-    const { externalChecks: own } = config;
-    const tls = own.enabled ? readTlsMaterial(own.tls) : {};
+    const { externalChecks: settings } = config;
+    const tls = settings.enabled ? readTlsMaterial(settings.tls) : {};
     return () => {
       this.#tls = tls;
       // An unrelated reload keeps the counts and timers of the running checks.
-      if (JSON.stringify(own) === this.#settings) return;
-      this.#settings = JSON.stringify(own);
+      if (JSON.stringify(settings) === this.#settings) return;
+      this.#settings = JSON.stringify(settings);
       this.#stop.abort();
       this.#stop = new AbortController();
-      if (!own.enabled) return;
+      if (!settings.enabled) return;
       this.#run(config, this.#stop.signal).catch((error: unknown) =>
         this.#deps.log.error("external checks stopped", { error: messageOf(error) }),
       );

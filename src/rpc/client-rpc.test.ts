@@ -9,7 +9,7 @@ import { IndexedDirEntries, KeyRequest, KVSRequest } from "../wire/structs/kv.ts
 import { callTimeoutMs } from "./call-timeout.ts";
 import { ClientRpc } from "./client-rpc.ts";
 import type { RpcServer } from "./service.ts";
-import { answers, startTestRpcServer, type TestRpcServer } from "./testing/kit.ts";
+import { testMethod, startTestRpcServer, type TestRpcServer } from "./testing/kit.ts";
 
 const timeouts = {
   rpcClientTimeoutMs: 60_000,
@@ -67,8 +67,8 @@ async function rpcServer(leaderlessTimes: number): Promise<{ rpcListener: TestRp
     };
   const opened = await startTestRpcServer({
     methods: [
-      answers(kvsGet, answer(IndexedDirEntries.make({ Index: 3 }))),
-      answers(kvsApply as RpcMethod<KVSRequest, boolean>, () => {
+      testMethod(kvsGet, answer(IndexedDirEntries.make({ Index: 3 }))),
+      testMethod(kvsApply as RpcMethod<KVSRequest, boolean>, () => {
         calls.push("apply");
         return Promise.reject(new RpcError("Must provide key"));
       }),
@@ -110,7 +110,7 @@ test("does not retry after the server has used up the hold timeout", async () =>
   let callCount = 0;
   const holding: TestRpcServer = await startTestRpcServer({
     methods: [
-      answers(kvsGet, () => {
+      testMethod(kvsGet, () => {
         callCount += 1;
         return new Promise((_, reject) =>
           holding.clock.after(timeouts.rpcHoldTimeoutMs + 100, () => reject(new NoLeaderError())),

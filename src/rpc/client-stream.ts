@@ -116,7 +116,7 @@ export class ClientStream implements YamuxStreamHandler {
     try {
       this.#reader.push(bytes);
       const pair = this.#reader.take();
-      if (pair !== undefined) this.#answered(pair);
+      if (pair !== undefined) this.#handleResponse(pair);
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
       this.#abort(
@@ -139,7 +139,7 @@ export class ClientStream implements YamuxStreamHandler {
     this.#finish(false)?.reject(new RpcConnectionError(`${makingCallPrefix}EOF`, arrived));
   }
 
-  #answered(pair: Uint8Array): void {
+  #handleResponse(pair: Uint8Array): void {
     const { method, seq } = this.#pending ?? {};
     const reader = new MsgpackReader(pair);
     const header = readResponseHeader(reader);

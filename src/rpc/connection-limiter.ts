@@ -54,7 +54,7 @@ export class CountedConnection implements Connection, ConnectionHandler {
   }
 
   /** The underlying connection. */
-  get beneath(): Connection {
+  get underlying(): Connection {
     return this.#inner;
   }
 

@@ -15,7 +15,7 @@ import { TransferLeaderRequest } from "../wire/structs/operator-state.ts";
 import { callServer } from "./call-server.ts";
 import type { GrpcCaller, GrpcReply } from "./grpc-caller.ts";
 import { serveGrpcCall } from "./grpc-service.ts";
-import { answers, startTestRpcServer, refuseOthers, testService, type TestMethod } from "./testing/kit.ts";
+import { testMethod, startTestRpcServer, refuseOthers, testService, type TestMethod } from "./testing/kit.ts";
 
 /** Connects a caller to a service in memory, through the wire encoding. */
 function bridge(
@@ -74,7 +74,7 @@ test("query options and query metadata travel as gRPC metadata", async () => {
     LastContact: 1_500_000,
   });
   const { caller: grpc, sent } = bridge([
-    answers(peeringRead, (given) => {
+    testMethod(peeringRead, (given) => {
       requests.push(given);
       return Promise.resolve(answer);
     }),
@@ -97,9 +97,9 @@ test.each<[what: string, refusal: Error]>([
   ["for a secret", PermissionDeniedError.relayed("a new peering token must be generated")],
 ])("an error %s is unchanged after any number of hops", async (_, refusal) => {
   const { pool, server } = await startTestRpcServer({ methods: [] });
-  const { caller: last } = bridge([answers(peeringRead, () => Promise.reject(refusal))]);
+  const { caller: last } = bridge([testMethod(peeringRead, () => Promise.reject(refusal))]);
   const { caller: grpc } = bridge([
-    answers(peeringRead, (given) =>
+    testMethod(peeringRead, (given) =>
       callServer({ pool, grpc: last }, server, { method: peeringRead, request: given }),
     ),
   ]);
@@ -110,7 +110,7 @@ test.each<[what: string, refusal: Error]>([
 test("a blocking query on a disabled feature fails only after its wait time", async () => {
   const clock = new ManualClock();
   const off = new GrpcError("failedPrecondition", "off");
-  const { caller: grpc } = bridge([answers(peeringRead, () => Promise.reject(off))], clock);
+  const { caller: grpc } = bridge([testMethod(peeringRead, () => Promise.reject(off))], clock);
   const { pool, server } = await startTestRpcServer({ methods: [] });
   let isReported = false;
   const waiting = callServer({ pool, grpc }, server, { method: peeringRead, request }).catch(
@@ -126,7 +126,7 @@ test("leadership transfer uses gRPC, as Consul servers expect", async () => {
   const { pool, server } = await startTestRpcServer({ methods: [] });
   const requests: unknown[] = [];
   const { caller: grpc } = bridge([
-    answers(operatorTransferLeader, ({ ID, Token }) => {
+    testMethod(operatorTransferLeader, ({ ID, Token }) => {
       requests.push([ID, Token]);
       return Promise.resolve({ Success: true });
     }),

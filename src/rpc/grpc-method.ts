@@ -47,7 +47,7 @@ export async function callGrpcMethod<Q, R>(
 }
 
 /** Serves a unary call. Rejects with the error of `rpc`, or with `DecodeError`. */
-export async function answerGrpcMethod(
+export async function handleGrpcMethod(
   rpc: Rpc,
   call: GrpcCall,
   method: RpcMethod<unknown, unknown>,

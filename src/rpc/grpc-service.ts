@@ -13,7 +13,7 @@ import { struct } from "../wire/schema/struct.ts";
 import { queryOptions } from "../wire/structs/common.ts";
 import { subscribePath } from "../wire/subscribe/messages.ts";
 import type { GrpcCall } from "./grpc-call.ts";
-import { answerGrpcMethod } from "./grpc-method.ts";
+import { handleGrpcMethod } from "./grpc-method.ts";
 import type { RpcService } from "./service.ts";
 import { serveSubscription } from "./subscriptions.ts";
 
@@ -40,7 +40,7 @@ export async function serveGrpcCall(deps: GrpcDeps, call: GrpcCall): Promise<voi
     }
     const method = deps.service.methodAt(call.path);
     if (method === undefined) return await deps.others(call);
-    await answerGrpcMethod(deps.service, call, method);
+    await handleGrpcMethod(deps.service, call, method);
   } catch (error) {
     if (call.signal.aborted) return call.end(grpcStatus.ok, "");
     const text = messageOf(error);

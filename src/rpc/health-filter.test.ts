@@ -6,7 +6,7 @@ import { str } from "../wire/schema/scalars.ts";
 import { struct } from "../wire/schema/struct.ts";
 import { CheckServiceNode, HealthCheck, IndexedCheckServiceNodes } from "../wire/structs/catalog.ts";
 import type { HealthFilterField } from "./health-filter.ts";
-import { answers, startTestRpcServer } from "./testing/kit.ts";
+import { testMethod, startTestRpcServer } from "./testing/kit.ts";
 
 const statuses = ["passing", "warning", "critical"];
 const Nodes = statuses.map((Status) => CheckServiceNode.make({ Checks: [HealthCheck.make({ Status })] }));
@@ -20,7 +20,9 @@ async function send(
   const logged: unknown[] = [];
   const record: Log["warn"] = (_, fields) => void logged.push(fields);
   const { pool, server } = await startTestRpcServer({
-    methods: [answers(healthServiceNodes, () => Promise.resolve(IndexedCheckServiceNodes.make({ Nodes })))],
+    methods: [
+      testMethod(healthServiceNodes, () => Promise.resolve(IndexedCheckServiceNodes.make({ Nodes }))),
+    ],
     log: { ...silentLog, info: record, warn: record },
     healthFilterField,
   });

@@ -7,7 +7,7 @@ import type { JsonObject } from "../wire/schema/codec.ts";
 import { BoundAPIGateway } from "../wire/structs/config/api-gateway.ts";
 import type { ConfigEntry } from "../wire/structs/config/entry.ts";
 import { HTTPRoute } from "../wire/structs/config/gateway-routes.ts";
-import { answers, startTestRpcServer } from "./testing/kit.ts";
+import { testMethod, startTestRpcServer } from "./testing/kit.ts";
 
 const route = (Name: string, Filters: JsonObject): ConfigEntry =>
   HTTPRoute.fromJson({ Name, Rules: [{ Filters }] }, "");
@@ -32,8 +32,8 @@ async function callers(
   const routes = { ...configEntryList.reply.zero, Kind: "http-route", Entries: [guarded, plain] };
   const { pool, server } = await startTestRpcServer({
     methods: [
-      answers(method, () => Promise.resolve(reply)),
-      answers(configEntryList, () => Promise.resolve(routes)),
+      testMethod(method, () => Promise.resolve(reply)),
+      testMethod(configEntryList, () => Promise.resolve(routes)),
     ],
   });
   const { carriesRestrictions: _, ...asConsul } = method;

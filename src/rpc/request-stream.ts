@@ -174,10 +174,10 @@ export class RequestStream {
     budget.begin();
     const isOlder = method.carriesRestrictions === true && header.FeatureLevel < featureLevels.addedFields;
     const { signal } = this.#gone;
-    const answer = isOlder
+    const response = isOlder
       ? callForOlderAgent(service, { method, request }, signal)
       : service.call(method, request, signal);
-    answer.then(
+    response.then(
       (reply) => this.#reply(header, method, filter === undefined ? reply : filter(reply)),
       (error: unknown) => this.#failed(header, error),
     );

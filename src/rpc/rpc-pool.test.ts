@@ -6,7 +6,7 @@ import { RpcConnectionError } from "../wire/rpc/error-text.ts";
 import { statusLeader } from "../wire/rpc/methods.ts";
 import { DCSpecificRequest } from "../wire/structs/common.ts";
 import { RpcPool, serverPoolOptions } from "./rpc-pool.ts";
-import { answers, startTestRpcServer } from "./testing/kit.ts";
+import { testMethod, startTestRpcServer } from "./testing/kit.ts";
 
 const request = DCSpecificRequest.make({ Datacenter: "dc1" });
 const call = { method: statusLeader, request };
@@ -21,7 +21,7 @@ describe("a server that is declared dead", () => {
     let answering = false;
     const rpcServer = await startTestRpcServer({
       methods: [
-        answers(statusLeader, () => (answering ? Promise.resolve("here") : new Promise(() => undefined))),
+        testMethod(statusLeader, () => (answering ? Promise.resolve("here") : new Promise(() => undefined))),
       ],
     });
     const { pool, server } = rpcServer;

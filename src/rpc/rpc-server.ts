@@ -40,7 +40,7 @@ export interface RpcListenerDeps extends ServingDeps {
   /** Absent means plaintext only. */
   readonly tls?: RpcTls;
   /** The only service reachable by agents that have no certificate yet. */
-  readonly enrolment?: RpcService;
+  readonly insecureService?: RpcService;
   /** Moves a plaintext connection's socket to another thread. Returns its replacement, or `undefined` if it stays. */
   readonly relay?: (connection: Connection) => Connection | undefined;
 }
@@ -166,19 +166,19 @@ export class RpcListener {
       }
     }
     const isRelayable = secure === undefined && first === rpcType.multiplex;
-    const relayed = isRelayable ? this.#deps.relay?.(connection.beneath) : undefined;
+    const relayed = isRelayable ? this.#deps.relay?.(connection.underlying) : undefined;
     if (relayed !== undefined) connection.replace(relayed);
     this.#take(caller, first, rest);
   }
 
   #take({ connection, from, secure }: Caller, type: number, rest: Uint8Array): void {
-    const taker = this.#handlers.get(type);
-    if (taker === undefined) {
+    const handler = this.#handlers.get(type);
+    if (handler === undefined) {
       this.#refuse(type, from);
       return connection.destroy();
     }
-    const problem = taker.isForServers ? secure?.serverProblem() : undefined;
-    if (problem === undefined) return taker.take(connection, rest);
+    const problem = handler.isForServers ? secure?.serverProblem() : undefined;
+    if (problem === undefined) return handler.take(connection, rest);
     this.#deps.log.warn("refused a connection that only servers may make", { from, reason: problem });
     connection.destroy();
   }
@@ -186,7 +186,7 @@ export class RpcListener {
   #secure(caller: Caller, tls: RpcTls, request: Pick<SecureRequest, "mode" | "rest">): void {
     const { connection } = caller;
     const timeoutMs = this.#options.firstByteTimeoutMs;
-    tls.accept(connection.beneath, { ...request, timeoutMs }).then(
+    tls.accept(connection.underlying, { ...request, timeoutMs }).then(
       (secure) => {
         connection.replace(secure.connection);
         this.#afterHandshake({ ...caller, secure }, request.mode);
@@ -205,7 +205,7 @@ export class RpcListener {
   /** Continues after the TLS handshake. */
   #afterHandshake(caller: Caller, mode: SecureRequest["mode"]): void {
     const { connection, from, secure } = caller;
-    const { log, enrolment } = this.#deps;
+    const { log, insecureService } = this.#deps;
     const nothing = new Uint8Array(0);
     if (mode === "typed") return this.#awaitType(caller);
     if (mode === "native") {
@@ -213,8 +213,8 @@ export class RpcListener {
       const type = rpcProtocols.get(protocol);
       if (type !== undefined) return this.#take(caller, type, nothing);
       log.error("refused a TLS connection", { from, reason: `unknown protocol: ${protocol}` });
-    } else if (enrolment !== undefined) {
-      return this.#servers.serveSingle(enrolment, connection, nothing);
+    } else if (insecureService !== undefined) {
+      return this.#servers.serveSingle(insecureService, connection, nothing);
     } else this.#refuse(rpcType.uncheckedTls, from);
     connection.destroy();
   }

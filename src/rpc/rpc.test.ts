@@ -17,13 +17,13 @@ import { YamuxSession } from "../wire/yamux/session.ts";
 import { SnapshotClient } from "./snapshot-client.ts";
 import type { SnapshotTarget } from "./service.ts";
 import { settled } from "../lib/testing/manual-clock.ts";
-import { answers, noSnapshots, startTestRpcServer, type TestRpcServer } from "./testing/kit.ts";
+import { testMethod, noSnapshots, startTestRpcServer, type TestRpcServer } from "./testing/kit.ts";
 
 const key = (text: string): KeyRequest => KeyRequest.make({ Key: byteString(Buffer.from(text)) });
-const leader = answers(statusLeader, () => Promise.resolve("10.0.0.1:8300"));
+const leader = testMethod(statusLeader, () => Promise.resolve("10.0.0.1:8300"));
 /** Waits until the caller is gone. */
-function waiting(seen: string[]): ReturnType<typeof answers> {
-  return answers(kvsGet, (request, signal) => {
+function waiting(seen: string[]): ReturnType<typeof testMethod> {
+  return testMethod(kvsGet, (request, signal) => {
     seen.push(`asked ${request.Key}`);
     return new Promise((resolve) => {
       signal?.addEventListener("abort", () => {
@@ -53,7 +53,7 @@ describe("calls", () => {
 
   test("carry requests and responses of any size", async () => {
     const sizes = fc.array(fc.tuple(fc.nat(3), fc.nat(400_000)), { minLength: 1, maxLength: 6 });
-    const list = answers(kvsList, (requested) =>
+    const list = testMethod(kvsList, (requested) =>
       Promise.resolve(
         IndexedDirEntries.make({
           Entries: [
@@ -84,9 +84,9 @@ describe("calls", () => {
     const rpcServer = await startTestRpcServer({
       methods: [
         leader,
-        answers(kvsApply, () => Promise.reject(new RpcError("Must provide key"))),
-        answers(kvsGet, () => Promise.reject(new PermissionDeniedError("no"))),
-        answers(kvsList, () => Promise.reject(new Error(""))),
+        testMethod(kvsApply, () => Promise.reject(new RpcError("Must provide key"))),
+        testMethod(kvsGet, () => Promise.reject(new PermissionDeniedError("no"))),
+        testMethod(kvsList, () => Promise.reject(new Error(""))),
       ],
     });
     const { pool, server } = rpcServer;
@@ -218,7 +218,7 @@ describe("the RPC server", () => {
 
   test("serves requests sequentially on a non-multiplexed connection", async () => {
     const order: string[] = [];
-    const list = answers(kvsList, async (requested) => {
+    const list = testMethod(kvsList, async (requested) => {
       order.push(`begin ${requested.Key}`);
       await settled();
       order.push(`end ${requested.Key}`);
@@ -339,7 +339,7 @@ describe("the RPC server", () => {
   test("serves no further request while the answers are not read", async () => {
     let served = 0;
     const value = new Uint8Array(100_000);
-    const list = answers(kvsList, () => {
+    const list = testMethod(kvsList, () => {
       served += 1;
       return Promise.resolve(IndexedDirEntries.make({ Entries: [DirEntry.make({ Value: value })] }));
     });

@@ -64,17 +64,17 @@ export class SnapshotClient {
     server: RpcServer,
     request: SnapshotRequest,
     archive: Uint8Array | undefined,
-  ): Promise<Answer> {
+  ): Promise<SnapshotReply> {
     const connection = await this.#deps.pool.dial(server, rpcType.snapshot);
-    const answer = new SnapshotResponseReader(connection, this.#deps);
+    const reply = new SnapshotResponseReader(connection, this.#deps);
     connection.write(encodeMsgpack(SnapshotRequest, request));
     if (archive !== undefined) {
-      await sendArchive(connection, archive, answer);
+      await sendArchive(connection, archive, reply);
       // Half-close to mark the end of the archive. Not done for a save: the peer may have closed already, and its reset
       // in response to the TLS close alert could overtake the archive.
       connection.end();
     }
-    return answer.whole;
+    return reply.completed;
   }
 }
 
@@ -82,20 +82,20 @@ function requestOf({ datacenter, allowStale, token }: SnapshotTarget, op: number
   return { Datacenter: datacenter, AllowStale: allowStale, Token: token ?? "", Op: op };
 }
 
-interface Answer {
+interface SnapshotReply {
   readonly response: SnapshotResponse;
   readonly archive: Uint8Array;
 }
 
 /** Collects the response header and archive. */
 class SnapshotResponseReader {
-  readonly whole: Promise<Answer>;
+  readonly completed: Promise<SnapshotReply>;
   readonly #connection: Connection;
   readonly #deps: SnapshotClientDeps;
   readonly #header = new PairReader(responseBytesMax, 1);
   readonly #archive: ArchiveBuffer;
   #response: SnapshotResponse | undefined;
-  #resolve: (answer: Answer) => void = () => undefined;
+  #resolve: (reply: SnapshotReply) => void = () => undefined;
   #reject: (error: Error) => void = () => undefined;
   #wake: () => void = () => undefined;
   #isClosed = false;
@@ -105,12 +105,12 @@ class SnapshotResponseReader {
     this.#connection = connection;
     this.#deps = deps;
     this.#archive = new ArchiveBuffer(deps.archiveBytesMax);
-    this.whole = new Promise((resolve, reject) => {
+    this.completed = new Promise((resolve, reject) => {
       this.#resolve = resolve;
       this.#reject = reject;
     });
     // Avoid an unhandled rejection while the archive is still being sent. The caller gets the error later.
-    this.whole.catch(() => undefined);
+    this.completed.catch(() => undefined);
     connection.handle({
       data: (bytes) => this.#data(bytes),
       ended: () => this.#ended(),

@@ -42,7 +42,7 @@ class SnapshotConnection {
   /** Rejects if the request's token may not restore. */
   #authorized: Promise<void> | undefined;
   #request: SnapshotRequest | undefined;
-  #isAnswered = false;
+  #hasResponse = false;
   #wake: () => void = () => undefined;
   #isClosed = false;
 
@@ -65,7 +65,7 @@ class SnapshotConnection {
       return this.#serving.connection.destroy();
     }
     // A save does not wait for EOF, as in Consul.
-    if (this.#request.Op !== snapshotOp.restore) void this.#answer(this.#request);
+    if (this.#request.Op !== snapshotOp.restore) void this.#respond(this.#request);
     else if (this.#request.AllowStale) this.#archive = undefined;
     else this.#authorize(this.#request);
   }
@@ -80,7 +80,7 @@ class SnapshotConnection {
 
   ended(): void {
     if (this.#request === undefined) this.#serving.connection.destroy();
-    else void this.#answer(this.#request);
+    else void this.#respond(this.#request);
   }
 
   closed(): void {
@@ -92,9 +92,9 @@ class SnapshotConnection {
     this.#wake();
   }
 
-  async #answer(request: SnapshotRequest): Promise<void> {
-    if (this.#isAnswered) return;
-    this.#isAnswered = true;
+  async #respond(request: SnapshotRequest): Promise<void> {
+    if (this.#hasResponse) return;
+    this.#hasResponse = true;
     const { connection, log } = this.#serving;
     let saved: SavedSnapshot | undefined;
     let failure = "";

@@ -108,7 +108,7 @@ const instance = (id: string, checks = 1): CheckServiceNode =>
 /** Serves the responses in order, then blocks. */
 function served(
   replies: readonly { readonly index: number; readonly nodes: readonly CheckServiceNode[] }[],
-): { rpc: Rpc; asked: ServiceSpecificRequest[] } {
+): { rpc: Rpc; requests: ServiceSpecificRequest[] } {
   const requests: ServiceSpecificRequest[] = [];
   const rpc: Rpc = {
     call: <Q, R>(_: unknown, request: Q, signal?: AbortSignal): Promise<R> => {
@@ -119,7 +119,7 @@ function served(
       return new Promise((resolve) => signal?.addEventListener("abort", () => resolve(answer as R)));
     },
   };
-  return { rpc, asked: requests };
+  return { rpc, requests };
 }
 
 async function events(call: TestCall, rpc: Rpc): Promise<string[]> {
@@ -142,7 +142,7 @@ describe("a subscription", () => {
   test("starts with a snapshot and continues with changes", async () => {
     const [a, b, c] = [instance("a"), instance("b"), instance("c")];
     const changed = { ...b, Checks: [HealthCheck.make({ Status: "critical" })] };
-    const { rpc, asked: requests } = served([
+    const { rpc, requests } = served([
       { index: 5, nodes: [a, b] },
       { index: 7, nodes: [a, changed, c] },
       { index: 7, nodes: [a, changed, c] },
@@ -161,7 +161,7 @@ describe("a subscription", () => {
   });
 
   test("to an imported service passes the peer name", async () => {
-    const { rpc, asked: requests } = served([{ index: 5, nodes: [instance("a")] }]);
+    const { rpc, requests } = served([{ index: 5, nodes: [instance("a")] }]);
     const body = requestBytes({ named: "db", peer: "east" });
     await events(new TestCall(encodeGrpcMessage(body)), rpc);
     expect(requests[0]).toMatchObject({ ServiceName: "db", PeerName: "east" });

@@ -8,7 +8,7 @@ import { encodeMsgpack } from "../wire/schema/codec.ts";
 import { bool, str } from "../wire/schema/scalars.ts";
 import { struct } from "../wire/schema/struct.ts";
 import { DCSpecificRequest } from "../wire/structs/common.ts";
-import { answers, startTestRpcServer } from "./testing/kit.ts";
+import { testMethod, startTestRpcServer } from "./testing/kit.ts";
 import { UnknownFieldReporter } from "./unknown-fields.ts";
 
 const Newer = struct("Newer", { Datacenter: str, Novelty: str });
@@ -25,7 +25,7 @@ function recorder(): { log: Log; metrics: Metrics; logged: (LogFields | undefine
 
 test("an unknown field is logged once without its value, and its requests are counted and served", async () => {
   const { log, metrics, logged, counted } = recorder();
-  const methods = [answers(statusLeader, ({ Datacenter }) => Promise.resolve(Datacenter))];
+  const methods = [testMethod(statusLeader, ({ Datacenter }) => Promise.resolve(Datacenter))];
   const { pool, server } = await startTestRpcServer({ methods, log, metrics });
   await pool.call(server, { method: statusLeader, request: DCSpecificRequest.zero });
   expect([logged, counted]).toEqual([[], []]);

@@ -14,7 +14,7 @@ type Answer = () => Response | Promise<Response>;
 
 /** Creates a client whose agent sends these responses in order, then hangs. Records the requests. */
 function consulWith(
-  answers: readonly Answer[],
+  responses: readonly Answer[],
   options: ConsulOptions = {},
 ): { readonly consul: Consul; readonly asked: readonly string[]; readonly heads: readonly Headers[] } {
   const requests: string[] = [];
@@ -29,10 +29,10 @@ function consulWith(
     address: "http://agent:8500/under",
     token: "t",
     fetch: async (url, init) => {
-      const answer = answers[requests.length];
+      const response = responses[requests.length];
       requests.push(`${init.method} ${url.replace("http://agent:8500/under", "")}`);
       heads.push(new Headers(init.headers));
-      return answer?.() ?? silent(init);
+      return response?.() ?? silent(init);
     },
     ...options,
   });

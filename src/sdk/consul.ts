@@ -60,7 +60,10 @@ export class Consul {
 
   /** Lists the healthy instances of a service once. */
   async instances(service: string, options: InstanceOptions = {}): Promise<Instance[]> {
-    return toInstances((await this.#exchange.ask(instancesCall(service, options), options)).value, options);
+    return toInstances(
+      (await this.#exchange.request(instancesCall(service, options), options)).value,
+      options,
+    );
   }
 
   /** Sends a GET request: `consul.get("/v1/health/service/{service}", { service: "web", passing: true })`. */
@@ -83,7 +86,7 @@ export class Consul {
   async request<M extends Method, P extends PathOf<M>, const Q extends ParametersOf<M, P>>(
     ...[method, path, parameters, options = {}]: [method: M, path: P, parameters: Q, options?: CallOptions]
   ): Promise<Reply<ResponseOf<M, P, Q>>> {
-    const reply = await this.#exchange.ask({ method, path, parameters: named(parameters) }, options);
+    const reply = await this.#exchange.request({ method, path, parameters: named(parameters) }, options);
     return reply as Reply<ResponseOf<M, P, Q>>;
   }
 
@@ -143,7 +146,7 @@ export class Consul {
       path: string,
       parameters: RouteCall["parameters"] = {},
       options: CallOptions = {},
-    ): Promise<unknown> => (await this.#exchange.ask({ method, path, parameters }, options)).value;
+    ): Promise<unknown> => (await this.#exchange.request({ method, path, parameters }, options)).value;
     return call as Call<M, CallOptions>;
   }
 }

@@ -17,7 +17,7 @@ export async function discover(
   name: string,
   options: DiscoverOptions,
 ): Promise<Discovery> {
-  const { value } = await exchange.ask(instancesCall(name, options), options);
+  const { value } = await exchange.request(instancesCall(name, options), options);
   return new ServiceDiscovery({ exchange, name, options }, toInstances(value, options));
 }
 

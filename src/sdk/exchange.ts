@@ -118,21 +118,21 @@ export class Exchange {
   }
 
   /** Sends a request with retries. Rejects with `ConsulError`, or with the reason of the caller's signal. */
-  ask(routeCall: RouteCall, options: CallOptions): Promise<Reply<unknown>> {
+  request(routeCall: RouteCall, options: CallOptions): Promise<Reply<unknown>> {
     return this.#within(planOf(routeCall), options, async (deadline) => {
       const { value, index, header } = await this.#read(routeCall, options, deadline.signal);
       return { value, index, header };
     });
   }
 
-  /** Like `ask`, for a streamed response. The timeout covers only the time until the headers arrive. */
+  /** Like `request`, for a streamed response. The timeout covers only the time until the headers arrive. */
   open(routeCall: RouteCall, options: CallOptions): Promise<OpenReply> {
-    const forGood = new AbortController();
+    const lifetime = new AbortController();
     const plan = planOf(routeCall);
     return this.#within(plan, options, async (deadline) => {
-      const end = (): void => forGood.abort();
+      const end = (): void => lifetime.abort();
       deadline.signal.addEventListener("abort", end);
-      const reply = await this.#send(routeCall, options, forGood.signal);
+      const reply = await this.#send(routeCall, options, lifetime.signal);
       if (reply.status === 404) throw new StatusError(404, decoder.decode(await readAll(reply.body)).trim());
       deadline.signal.removeEventListener("abort", end);
       const body = bodyOf(reply.body, { call: this.call(plan.name), signal: options.signal, end });
@@ -140,7 +140,7 @@ export class Exchange {
     });
   }
 
-  /** Runs a read of the underlying client, with the timeout, retries and errors of `ask`. */
+  /** Runs a read of the underlying client, with the timeout, retries and errors of `request`. */
   query<T>(
     name: string,
     options: CallOptions,

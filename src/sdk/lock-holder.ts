@@ -16,7 +16,7 @@ export async function describeHolder(exchange: Exchange, key: string, options: L
     if (id === "") return "nobody holds it now; the lock delay of a lost holder may be in force";
     description = `held by session ${id}`;
     const routeCall = { method: "GET", path: "/v1/session/info/{id}", parameters: { id } } as const;
-    const [session] = ((await exchange.ask(routeCall, settings)).value ?? []) as readonly Session[];
+    const [session] = ((await exchange.request(routeCall, settings)).value ?? []) as readonly Session[];
     return session === undefined
       ? description
       : `held by "${session.Name}" on node ${session.Node} (session ${id})`;

@@ -169,8 +169,8 @@ class RegisteredInstance {
     path: string,
     parameters: Readonly<Record<string, unknown>>,
     options: CallOptions,
-  ): ReturnType<Exchange["ask"]> {
-    return this.#exchange.ask({ method: "PUT", path, parameters }, options);
+  ): ReturnType<Exchange["request"]> {
+    return this.#exchange.request({ method: "PUT", path, parameters }, options);
   }
 
   /** Runs the caller's health function with a timeout. Never rejects. */

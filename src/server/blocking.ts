@@ -59,10 +59,10 @@ export async function blockingRead<T>(
     const found = read(caller.scope.recording(watch));
     let isOvertaken = false;
     const overtake = (): void => void (isOvertaken = true);
-    const noticing = found instanceof Promise ? server.store.watches.watch(watch, overtake) : undefined;
+    const earlyWatch = found instanceof Promise ? server.store.watches.watch(watch, overtake) : undefined;
     // Never await a synchronous result: a change during that gap would be missed.
     const result = found instanceof Promise ? await found : found;
-    noticing?.[Symbol.dispose]();
+    earlyWatch?.[Symbol.dispose]();
     const index = Math.max(1, result.index);
     const leftMs = deadlineMs - server.clock.monotonicMs();
     const isRestored = server.store.changes.epoch !== epoch;

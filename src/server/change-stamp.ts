@@ -4,7 +4,7 @@ import { featureLevels } from "../wire/gossip/agent-tags.ts";
 import type { ChangeStamp } from "../wire/structs/kv.ts";
 import type { Caller, ServerContext } from "./context.ts";
 import { findOlderServer } from "./mixed-cluster.ts";
-import { kvChangeLog } from "../state/kv/tables.ts";
+import { kvHistoryLog } from "../state/kv/tables.ts";
 
 type Cluster = Pick<ServerContext, "clock" | "consensus" | "pool" | "settings">;
 
@@ -38,7 +38,7 @@ export function allServersKeepHistory(server: Cluster): boolean {
 
 /** Reports whether the history must be discarded, and logs that it will be. */
 export function announceDiscard(server: Cluster & Pick<ServerContext, "log" | "store">): boolean {
-  const { timeMs, bytes } = kvChangeLog.read(server.store);
+  const { timeMs, bytes } = kvHistoryLog.read(server.store);
   const older = olderPeer(server);
   if (older === undefined || timeMs === 0) return false;
   server.log.warn("discarding the key history, because a Raft peer does not keep it", {

@@ -46,15 +46,15 @@ test("a new leader answers reads only when everything acknowledged before it is 
   const store = new StateStore();
   const consensus = new LateConsensus(stateMachine(store));
   const server = serverOn(consensus, store, false);
-  let answered = false;
+  let responded = false;
   const reading = server.call(catalogNodes, request).then((reply) => {
-    answered = true;
+    responded = true;
     return reply;
   });
   // A local request completes meanwhile; an unblocked read would have too.
   await server.call(statusLeader, request);
   await new Promise((turn) => setImmediate(turn));
-  expect(answered).toBe(false);
+  expect(responded).toBe(false);
   consensus.open();
   expect((await reading).Nodes ?? []).toEqual([]);
 });
@@ -121,13 +121,13 @@ test("a restarted server serves no stale reads until it has caught up", () => {
   }
   const consensus = new Restarted(stateMachine(store));
   const server = serverOn(consensus, store, false);
-  const isAnswered = (): boolean => server.callNow(catalogNodeServices, readNode) !== undefined;
-  expect(isAnswered()).toBe(false);
+  const hasResponse = (): boolean => server.callNow(catalogNodeServices, readNode) !== undefined;
+  expect(hasResponse()).toBe(false);
   consensus.applied = 8;
-  expect(isAnswered()).toBe(false);
+  expect(hasResponse()).toBe(false);
   // A new leader has truncated the uncommitted entries.
   consensus.last = 8;
-  expect(isAnswered()).toBe(true);
+  expect(hasResponse()).toBe(true);
   consensus.last = 20;
-  expect(isAnswered()).toBe(true);
+  expect(hasResponse()).toBe(true);
 });

@@ -86,7 +86,7 @@ describe("a server alone", () => {
       expect([salvage.code, salvage.stdout]).toEqual([0, expect.stringContaining("entries are lost")]);
       server = start(cluster);
       expect(await reads(server, "before")).toBe("kept");
-      expect((await server.ask("/v1/kv/account")).status).toBe(404);
+      expect((await server.send("/v1/kv/account")).status).toBe(404);
       expect(server.output()).not.toContain("withholds its vote");
     },
     slowMs,
@@ -123,7 +123,7 @@ describe("a server alone", () => {
         flipSnapshot();
       }
       const joined = start(cluster, 2);
-      await until("a complete log", async () => (await joined.ask("/v1/agent/ready")).status === 200);
+      await until("a complete log", async () => (await joined.send("/v1/agent/ready")).status === 200);
       expect(await get(joined, "account", "&stale")).toBe("ACCOUNT-1000");
       expect(await findingOf(server, "damage-repaired")).toContain(part === "log" ? "data.mdb" : "snapshot");
       expect(readdirSync(join(server.dataDir, "raft/damaged"))).not.toEqual([]);
@@ -175,7 +175,7 @@ describe("three servers", () => {
         `${follower.name} has repaired damaged data`,
       );
       expect(await get(repaired, "account", "&stale")).toBe("ACCOUNT-1000");
-      expect((await repaired.ask("/v1/agent/metrics?format=prometheus")).text).toMatch(
+      expect((await repaired.send("/v1/agent/metrics?format=prometheus")).text).toMatch(
         /^consul_raft_storage_damage 1$/mu,
       );
       expect(readdirSync(join(follower.dataDir, "raft/damaged"))).toHaveLength(1);
@@ -192,16 +192,16 @@ describe("three servers", () => {
       await Promise.all([leader.end("SIGKILL"), intact.end("SIGKILL")]);
       rmSync(join(leader.dataDir, "raft"), { recursive: true });
       const behind = restart(lagging);
-      await until("its start", () => behind.ask("/v1/status/leader"));
+      await until("its start", () => behind.send("/v1/status/leader"));
       // Even -bootstrap does not start a second cluster beside a running member.
       const wiped = restart(leader, "-bootstrap");
       expect(await findingOf(behind, "logs-lost")).toContain(`The log of ${leader.name} is lost`);
       await until("a campaign", () => behind.output().includes("entering candidate state"));
-      expect((await behind.ask("/v1/snapshot?stale")).text).toMatch(
+      expect((await behind.send("/v1/snapshot?stale")).text).toMatch(
         /ends at index \d+, but its log at \d+.*operator recover/u,
       );
-      expect((await wiped.ask("/v1/snapshot?stale")).text).toContain("no complete log");
-      expect((await behind.ask("/v1/kv/refused", { method: "PUT" })).status).toBe(500);
+      expect((await wiped.send("/v1/snapshot?stale")).text).toContain("no complete log");
+      expect((await behind.send("/v1/kv/refused", { method: "PUT" })).status).toBe(500);
       for (const server of [behind, wiped])
         await until(
           "the cause in the log",
@@ -284,7 +284,7 @@ describe("three servers", () => {
           restart(other, "-bootstrap-expect=0");
         }
         await write(wiped, "after", "1");
-        expect((await wiped.ask("/v1/kv/account")).status).toBe(wipedCount === 1 ? 200 : 404);
+        expect((await wiped.send("/v1/kv/account")).status).toBe(wipedCount === 1 ? 200 : 404);
       }
     },
     slowMs,

@@ -8,8 +8,8 @@ let here: AgentProcess;
 let there: AgentProcess;
 
 const send = async (path: string, body?: string): Promise<string> => {
-  const answer = await fetch(here.httpUrl + path, body === undefined ? {} : { method: "PUT", body });
-  return answer.text();
+  const response = await fetch(here.httpUrl + path, body === undefined ? {} : { method: "PUT", body });
+  return response.text();
 };
 
 beforeAll(async () => {
@@ -46,7 +46,7 @@ test("a blocking query wakes on a change in the other datacenter", async () => {
 });
 
 test("a snapshot of the other datacenter", async () => {
-  const answer = await fetch(`${here.httpUrl}/v1/snapshot?dc=dc2`);
-  expect(answer.status).toBe(200);
-  expect((await answer.arrayBuffer()).byteLength).toBeGreaterThan(1_000);
+  const response = await fetch(`${here.httpUrl}/v1/snapshot?dc=dc2`);
+  expect(response.status).toBe(200);
+  expect((await response.arrayBuffer()).byteLength).toBeGreaterThan(1_000);
 });

@@ -48,7 +48,7 @@ afterAll(() => cluster[Symbol.asyncDispose](), 60_000);
 
 /** Reports whether a server rejects writes because it has no leader. */
 async function refuses(server: ClusterAgent): Promise<boolean> {
-  const { status, text } = await server.ask("/v1/kv/refused", {
+  const { status, text } = await server.send("/v1/kv/refused", {
     method: "PUT",
     body: "x",
     timeoutMs: 30_000,
@@ -59,9 +59,9 @@ async function refuses(server: ClusterAgent): Promise<boolean> {
 test.skipIf(!canCut)(
   "two are cut off, the leader among them: others write again within seconds, and nothing acknowledged is lost",
   async () => {
-    const index = (await client.ask("/v1/kv/before")).headers.get("X-Consul-Index") ?? "";
+    const index = (await client.send("/v1/kv/before")).headers.get("X-Consul-Index") ?? "";
     const wait = async (): Promise<HttpResult> => {
-      const reply = await client.ask(`/v1/kv/before?index=${index}&wait=5m`, { timeoutMs: 120_000 });
+      const reply = await client.send(`/v1/kv/before?index=${index}&wait=5m`, { timeoutMs: 120_000 });
       // A long election returns an error, and the client retries.
       return reply.status === 500 ? wait() : reply;
     };
@@ -87,7 +87,7 @@ test.skipIf(!canCut)(
 
     for (const one of minority) {
       await until(`${one.name} refuses writes`, () => refuses(one), { explain: outputs(servers) });
-      expect((await one.ask("/v1/kv/before?consistent", { timeoutMs: 30_000 })).status).toBe(500);
+      expect((await one.send("/v1/kv/before?consistent", { timeoutMs: 30_000 })).status).toBe(500);
       expect(await get(one, "before", "&stale")).toBe("1");
     }
     cluster.network.heal();
@@ -102,8 +102,8 @@ test.skipIf(!canCut)(
         async () => (await get(one, "before")) === "2" && (await get(one, "during")) !== "",
       );
       // On a busy host another election may be in progress.
-      let refused = await one.ask("/v1/kv/refused");
-      while (refused.status === 500) refused = await one.ask("/v1/kv/refused");
+      let refused = await one.send("/v1/kv/refused");
+      while (refused.status === 500) refused = await one.send("/v1/kv/refused");
       expect(refused.status).toBe(404);
     }
   },

@@ -72,10 +72,10 @@ test.concurrent("a server and two clients from the shell: members, leader, KV, s
   }
   for (const one of all) {
     expect(await get(one, "from/t33")).toBe("t33");
-    expect(JSON.parse((await one.ask("/v1/kv/from/?keys")).text)).toEqual(["from/t22", "from/t33"]);
+    expect(JSON.parse((await one.send("/v1/kv/from/?keys")).text)).toEqual(["from/t22", "from/t33"]);
   }
 
-  const registered = await t33.ask("/v1/agent/service/register", {
+  const registered = await t33.send("/v1/agent/service/register", {
     method: "PUT",
     body: JSON.stringify({ Name: "web", Port: 80, Check: { TTL: "1h", Status: "passing" } }),
   });
@@ -130,8 +130,8 @@ test.concurrent("a server is replaced without a failed write for a client that r
   const [s1, , s3] = servers as [ClusterAgent, ClusterAgent, ClusterAgent];
   const failures: string[] = [];
   const writeOnce = async (key: string): Promise<void> => {
-    const answer = await s1.ask(`/v1/kv/${key}`, { method: "PUT", body: "x", timeoutMs: 90_000 });
-    if (answer.status !== 200) throw new Error(`${answer.status}: ${answer.text}`);
+    const response = await s1.send(`/v1/kv/${key}`, { method: "PUT", body: "x", timeoutMs: 90_000 });
+    if (response.status !== 200) throw new Error(`${response.status}: ${response.text}`);
   };
   let writing = true;
   let written = 0;

@@ -37,13 +37,13 @@ test("a server waits for the quorum, and a survivor recovers the cluster", async
   await until(
     "a write",
     async () =>
-      (await one.ask("/v1/kv/kept?consistent", { method: "PUT", body: "yes", headers })).status === 200,
+      (await one.send("/v1/kv/kept?consistent", { method: "PUT", body: "yes", headers })).status === 200,
   );
   await until(
     "a yes",
     async () => (await three.json<{ MayStop: boolean }>("/v1/agent/may-stop?token=rescue")).MayStop,
   );
-  await until("replication", async () => (await one.ask("/v1/kv/kept?stale", { headers })).status === 200);
+  await until("replication", async () => (await one.send("/v1/kv/kept?stale", { headers })).status === 200);
   await three.end("SIGTERM");
   await until("a leader", async () => (await diagnosis(one)).Status === "warning");
 
@@ -81,7 +81,7 @@ test("a server waits for the quorum, and a survivor recovers the cluster", async
   expect(readdirSync(one.dataDir).join()).toContain("raft.before-recovery-");
 
   const recovered = start(1);
-  await until("the key", async () => (await recovered.ask("/v1/kv/kept?raw", { headers })).text === "yes");
+  await until("the key", async () => (await recovered.send("/v1/kv/kept?raw", { headers })).text === "yes");
   await finds(recovered, "recovered");
   const returned = start(2);
   await until("the lost server's exit", () => !returned.isRunning(), { explain: returned.output });

@@ -37,8 +37,8 @@ async function get(url: string, path: string): Promise<string> {
 async function putUntilGone(url: string, prefix: string, acknowledged: Set<string>): Promise<void> {
   for (let n = 0; ; n += 1) {
     try {
-      const answer = await fetch(`${url}/v1/kv/${prefix}/${n}`, { method: "PUT", body: `${prefix}-${n}` });
-      if ((await answer.text()).trim() === "true") acknowledged.add(`${prefix}/${n}`);
+      const response = await fetch(`${url}/v1/kv/${prefix}/${n}`, { method: "PUT", body: `${prefix}-${n}` });
+      if ((await response.text()).trim() === "true") acknowledged.add(`${prefix}/${n}`);
     } catch {
       return; // The agent was killed.
     }
@@ -46,8 +46,8 @@ async function putUntilGone(url: string, prefix: string, acknowledged: Set<strin
 }
 
 async function put(url: string, path: string, body: object = {}): Promise<void> {
-  const answer = await fetch(`${url}/v1${path}`, { method: "PUT", body: JSON.stringify(body) });
-  expect(answer.status).toBe(200);
+  const response = await fetch(`${url}/v1${path}`, { method: "PUT", body: JSON.stringify(body) });
+  expect(response.status).toBe(200);
 }
 
 async function nodeIdOf(url: string): Promise<string> {

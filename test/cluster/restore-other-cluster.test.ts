@@ -30,8 +30,8 @@ test("new nodes take over the names in a snapshot, with their own addresses and 
     });
     const registration = JSON.stringify({ Name: "shop", Port: port });
     await until("the service is registered", async () => {
-      const answer = await client.ask("/v1/agent/service/register", { method: "PUT", body: registration });
-      return answer.status === 200 && (await shops(server)).length === 1;
+      const response = await client.send("/v1/agent/service/register", { method: "PUT", body: registration });
+      return response.status === 200 && (await shops(server)).length === 1;
     });
     return [server, client];
   };

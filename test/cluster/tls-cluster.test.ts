@@ -71,7 +71,7 @@ class Agents {
   /** Reloads a running agent with new TLS settings. */
   async reload(name: string, keys: Keys, more: object = {}): Promise<void> {
     this.#configure(name, keys, more);
-    expect(await this.#running.get(name)?.ask("/v1/agent/reload", { method: "PUT" })).toMatchObject({
+    expect(await this.#running.get(name)?.send("/v1/agent/reload", { method: "PUT" })).toMatchObject({
       status: 200,
     });
   }
@@ -123,7 +123,7 @@ test.concurrent(
     const write = async (): Promise<void> => {
       while (!isOver) {
         const path = `/v1/kv/w/${written + 1}`;
-        const { status } = await writer.ask(path, { method: "PUT", body: "x", timeoutMs: 120_000 });
+        const { status } = await writer.send(path, { method: "PUT", body: "x", timeoutMs: 120_000 });
         if (status === 200) written += 1;
         else refused += 1;
         // Leaves CPU time for the servers.
@@ -196,19 +196,19 @@ test.concurrent(
     const issued = await agents.start("c2", trusting, { encrypt, auto_encrypt: { tls: true } });
     const plain = await agents.start("c3", {}, { encrypt, performance: { rpc_hold_timeout: "1s" } });
     const introduced = await withToken("c4", token);
-    const stranger = await withToken("c5", token);
+    const outsider = await withToken("c5", token);
 
     await until("a write of the client with an issued certificate", () => put(issued, "a", "b"), waitOptions);
     expect(await get(first, "a")).toBe("b");
     // Peerings are fetched over gRPC.
     expect(await issued.json<unknown>("/v1/peerings")).toEqual([]);
     await until("the refusal", () => first.output().includes("Non-TLS connection attempted"), waitOptions);
-    expect((await plain.ask("/v1/kv/a", { timeoutMs: 120_000 })).status).toBe(500);
+    expect((await plain.send("/v1/kv/a", { timeoutMs: 120_000 })).status).toBe(500);
 
     await until("a write of the client that has shown a token", () => put(introduced, "a", "c"), waitOptions);
     expect(await get(first, "a")).toBe("c");
     const headers = { "X-Consul-Token": management };
-    const made = JSON.parse((await first.ask("/v1/acl/tokens", { headers })).text) as readonly object[];
+    const made = JSON.parse((await first.send("/v1/acl/tokens", { headers })).text) as readonly object[];
     expect(made).toContainEqual(
       expect.objectContaining({
         Description: 'Auto Config Token for Node "c4"',
@@ -219,14 +219,14 @@ test.concurrent(
     const refusal = "Failed JWT claim assertion";
     await until(
       "both say why the other is refused",
-      () => [first, stranger].every((one) => one.output().includes(refusal)),
+      () => [first, outsider].every((one) => one.output().includes(refusal)),
       waitOptions,
     );
     const rotation = JSON.stringify({
       Provider: "consul",
       Config: { PrivateKeyBits: 384, PrivateKeyType: "ec" },
     });
-    const rotated = await first.ask("/v1/connect/ca/configuration", {
+    const rotated = await first.send("/v1/connect/ca/configuration", {
       method: "PUT",
       headers,
       body: rotation,
@@ -236,7 +236,7 @@ test.concurrent(
     const again = await withToken("c4", issue({ sub: "c4", exp: 1 }));
     await until("a write after the restart", () => put(again, "a", "d"), waitOptions);
     expect(again.output()).toMatch(/read persisted configuration.*\n==> Starting/u);
-    const told = await again.ask("/v1/agent/self");
+    const told = await again.send("/v1/agent/self");
     for (const text of [told.text, ...agents.all.map((one) => one.output())]) {
       expect(text).not.toContain(token.slice(0, 20));
       expect(text).not.toContain(encrypt);

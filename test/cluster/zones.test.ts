@@ -79,7 +79,7 @@ test(
     );
     await until("the replica has the key", async () => (await get(replica, "k", "&stale")) === "v");
     await replica.end("SIGKILL");
-    const { status, headers } = await client.ask("/v1/catalog/nodes?stale");
+    const { status, headers } = await client.send("/v1/catalog/nodes?stale");
     expect([status, headers.get("X-Consul-Effective-Consistency")]).toEqual([200, "stale"]);
     await stateWhen("the replica is removed", ({ ReadReplicas }) => ReadReplicas === undefined);
   },

@@ -37,7 +37,7 @@ async function run(agent: ClusterAgent, ...words: readonly string[]): Promise<st
 }
 
 const indexOf = async (agent: ClusterAgent, key: string): Promise<number> =>
-  Number((await agent.ask(`/v1/kv/${key}`)).headers.get("X-Consul-Index"));
+  Number((await agent.send(`/v1/kv/${key}`)).headers.get("X-Consul-Index"));
 
 describe.skipIf(!hasEtcd)("a datacenter in etcd", () => {
   let etcd: EtcdCluster;
@@ -86,7 +86,7 @@ describe.skipIf(!hasEtcd)("a datacenter in etcd", () => {
     });
     expect(await client.json<object>("/v1/agent/diagnose")).toMatchObject({ Quorum: 1 });
     for (const agent of [...servers, client])
-      await waitFor("readiness", async () => (await agent.ask("/v1/agent/ready")).status === 200);
+      await waitFor("readiness", async () => (await agent.send("/v1/agent/ready")).status === 200);
     const before = await leaderOf(client);
     await run(client, "operator", "raft", "transfer-leader");
     expect(await leaderOf(client)).not.toBe(before);
@@ -95,10 +95,10 @@ describe.skipIf(!hasEtcd)("a datacenter in etcd", () => {
   test("a Raft server and a server of another prefix cannot join", async () => {
     const other = start("other", ["-server", ...flags, "-etcd-prefix=/proconsul/dc1-other"]);
     await leaderOf(other);
-    for (const stranger of [raft, other]) {
-      const { text } = await stranger.ask(`/v1/agent/join/${servers[0]!.address}`, { method: "PUT" });
+    for (const outsider of [raft, other]) {
+      const { text } = await outsider.send(`/v1/agent/join/${servers[0]!.address}`, { method: "PUT" });
       expect(text).toContain("all need the same consensus");
-      expect((await stranger.json<object[]>("/v1/agent/members")).length).toBe(1);
+      expect((await outsider.json<object[]>("/v1/agent/members")).length).toBe(1);
     }
     expect((await client.json<object[]>("/v1/agent/members")).length).toBe(4);
     await other.end("SIGKILL");
@@ -106,7 +106,7 @@ describe.skipIf(!hasEtcd)("a datacenter in etcd", () => {
 
   test("after one server leaves and all others crash, one with an empty data directory has everything", async () => {
     const [first, ...rest] = servers as [ClusterAgent, ...ClusterAgent[]];
-    await first.ask("/v1/agent/leave", { method: "PUT" });
+    await first.send("/v1/agent/leave", { method: "PUT" });
     await waitFor("two voters", async () => (await voters(client)).length === 2);
     const index = await indexOf(client, "new");
     await Promise.all(rest.map((one) => one.end("SIGKILL")));
@@ -114,7 +114,7 @@ describe.skipIf(!hasEtcd)("a datacenter in etcd", () => {
     await write(client, "later", "x");
     expect(await get(client, "new", "&consistent")).toBe(large);
     expect(await indexOf(client, "later")).toBeGreaterThan(index);
-    for (const { name } of rest) await client.ask(`/v1/agent/force-leave/${name}`, { method: "PUT" });
+    for (const { name } of rest) await client.send(`/v1/agent/force-leave/${name}`, { method: "PUT" });
     await waitFor("both dead servers are removed", async () => (await voters(client)).join() === "s4");
   });
 
@@ -169,8 +169,14 @@ describe.skipIf(!hasEtcd)("an etcd with TLS and users", () => {
 
   beforeAll(async () => {
     const { authority, leaf } = testCertificates(["etcd.test", "127.0.0.1"]);
-    const stranger = testCertificates(["x"]).authority.cert;
-    const files = { ca: authority.cert, cert: leaf.cert, key: leaf.key, stranger, password: `${password}\n` };
+    const outsider = testCertificates(["x"]).authority.cert;
+    const files = {
+      ca: authority.cert,
+      cert: leaf.cert,
+      key: leaf.key,
+      stranger: outsider,
+      password: `${password}\n`,
+    };
     for (const [name, content] of Object.entries(files)) writeFileSync(file(name), content);
     const [ca, cert, key] = ["ca", "cert", "key"].map(file);
     good = { tls: { ca_file: ca, cert_file: cert, key_file: key } };
@@ -211,7 +217,7 @@ describe.skipIf(!hasEtcd)("an etcd with TLS and users", () => {
     await etcd.ctl("--user=root:root", "user", "grant-role", "app", "app");
     await write(byPassword, "a", "2");
     expect(await get(byPassword, "a", "&consistent")).toBe("2");
-    expect(byPassword.output() + (await byPassword.ask("/v1/agent/self")).text).not.toContain(password);
+    expect(byPassword.output() + (await byPassword.send("/v1/agent/self")).text).not.toContain(password);
     await Promise.all([byPassword.end("SIGKILL"), byName.end("SIGKILL")]);
     rmSync(file("password"));
   });

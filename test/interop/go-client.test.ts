@@ -78,7 +78,7 @@ class Holder implements Disposable {
   }
 
   /** Asks the process to confirm the lock. It prints "still held". */
-  ask(): void {
+  send(): void {
     this.#child.stdin.write("?\n");
   }
 
@@ -127,9 +127,9 @@ test.skipIf(!isBuilt)(
     // A successful write confirms the new leader.
     await until(
       "a write",
-      async () => (await second.ask("/v1/kv/a", { method: "PUT", body: "1" })).text === "true",
+      async () => (await second.send("/v1/kv/a", { method: "PUT", body: "1" })).text === "true",
     );
-    holder.ask();
+    holder.send();
     await until("the holder answers", () => holder.has("still held"));
     expect([holder.has("lost"), contender.has("held")]).toEqual([false, false]);
 

@@ -127,9 +127,9 @@ describe.skipIf(!present)("with agents of serf", () => {
       ours.userEvent("restart", utf8.encode("now"));
       await until("serf hears the event", () => serf.output.includes("user-event: restart"));
 
-      const answers = await serf.run("query", "-timeout=2s", "load");
-      expect(answers).toContain("Ack from 'ours'");
-      expect(answers).toContain("Response from 'ours': load fine");
+      const responses = await serf.run("query", "-timeout=2s", "load");
+      expect(responses).toContain("Ack from 'ours'");
+      expect(responses).toContain("Response from 'ours': load fine");
       const { acks } = await ours.query({
         name: "uptime",
         payload: utf8.encode(""),

@@ -28,8 +28,8 @@ let agent: AgentProcess;
 
 async function put(path: string, body?: object): Promise<void> {
   const init = { method: "PUT", ...(body === undefined ? {} : { body: JSON.stringify(body) }) };
-  const answer = await fetch(agent.httpUrl + path, init);
-  if (!answer.ok) throw new Error(await answer.text());
+  const response = await fetch(agent.httpUrl + path, init);
+  if (!response.ok) throw new Error(await response.text());
 }
 
 beforeAll(async () => {

@@ -20,8 +20,8 @@ let agent: AgentProcess;
 
 async function put(path: string, body: string | object = ""): Promise<void> {
   const text = typeof body === "string" ? body : JSON.stringify(body);
-  const answer = await fetch(agent.httpUrl + path, { method: "PUT", body: text });
-  if (!answer.ok) throw new Error(await answer.text());
+  const response = await fetch(agent.httpUrl + path, { method: "PUT", body: text });
+  if (!response.ok) throw new Error(await response.text());
 }
 
 const instance = (node: string, port: number, status: string): Promise<void> =>

@@ -161,7 +161,7 @@ test.each(programs)("Envoy $version extracts tags from its metric names", async 
   const config = {
     node: { id: "test", cluster: "test" },
     admin: { address: loopback(port) },
-    statsConfig: statsConfig({ given: [], own: {}, omitsDeprecated: true }),
+    statsConfig: statsConfig({ given: [], fixedTags: {}, omitsDeprecated: true }),
     staticResources: { clusters: names.map((name) => ({ name, type: "STATIC" })) },
   };
   const flags = ["--disable-hot-restart", "--concurrency", "1", "--config-yaml", JSON.stringify(config)];

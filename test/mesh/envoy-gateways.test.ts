@@ -21,8 +21,8 @@ const host = "shop.example";
 const http = (Name: string): object => ({ Kind: "service-defaults", Name, Protocol: "http" });
 const by =
   (id: string) =>
-  (answer: CallResult): boolean =>
-    typeof answer !== "string" && answer.id === id;
+  (reply: CallResult): boolean =>
+    typeof reply !== "string" && reply.id === id;
 
 describe.skipIf(envoys.length < envoyVersions.length)("a gateway at a client agent", () => {
   const mesh = new Mesh(envoys);
@@ -409,7 +409,7 @@ describe.skipIf(envoys.length < envoyVersions.length)("a gateway at a client age
       const call = (): Promise<CallResult> => mesh.call("web", "old", { headers: { connection: "close" } });
       await mesh.until(call, by("old"));
       await link("another.example");
-      await mesh.until(call, (answer) => typeof answer === "string");
+      await mesh.until(call, (reply) => typeof reply === "string");
     },
     timeoutMs,
   );
@@ -427,11 +427,11 @@ describe.skipIf(envoys.length < envoyVersions.length)("a gateway at a client age
       ] as const) {
         const Services = [{ Name: "old", CAFile: file("authority.pem"), SNI: host, DisableAutoHostRewrite }];
         await mesh.api("/config", { Kind: "terminating-gateway", Name: "out", Services });
-        const answer = await mesh.until(
+        const reply = await mesh.until(
           () => mesh.call("web", "old", { headers }),
           (one) => typeof one !== "string" && one.caller === wanted,
         );
-        expect(answer).toEqual({ id: "old", caller: wanted });
+        expect(reply).toEqual({ id: "old", caller: wanted });
       }
     },
     timeoutMs,

@@ -44,8 +44,8 @@ describe.skipIf(envoys.length < envoyVersions.length)("a mesh", () => {
   afterAll(() => mesh[Symbol.asyncDispose](), 60_000);
 
   test("uses mutual TLS", async () => {
-    const answer = await mesh.until(send, isAnswer);
-    expect(answer).toMatchObject({ caller: expect.stringMatching(/URI=spiffe:.*\/svc\/web/u) as string });
+    const response = await mesh.until(send, isAnswer);
+    expect(response).toMatchObject({ caller: expect.stringMatching(/URI=spiffe:.*\/svc\/web/u) as string });
   });
 
   test(
@@ -75,7 +75,7 @@ describe.skipIf(envoys.length < envoyVersions.length)("a mesh", () => {
         for (const upstream of ["db", "db:admin"])
           await mesh.until(
             () => mesh.call("web", upstream),
-            (answer) => answer === "403 RBAC: access denied",
+            (response) => response === "403 RBAC: access denied",
           );
       }
       await mesh.until(send, isAnswer);
@@ -99,8 +99,8 @@ describe.skipIf(envoys.length < envoyVersions.length)("a mesh", () => {
       void entries;
       await mesh.until(
         async () => {
-          const answers = [await send("/new/1"), await send("/old"), await send("/", { "x-try": "2" })];
-          return answers.map(idOf).join(" ");
+          const responses = [await send("/new/1"), await send("/old"), await send("/", { "x-try": "2" })];
+          return responses.map(idOf).join(" ");
         },
         (ids) => ids === "db2 db1 db2",
       );
@@ -120,7 +120,7 @@ describe.skipIf(envoys.length < envoyVersions.length)("a mesh", () => {
         { Kind: "service-splitter", Name: "db", Splits },
       );
       void entries;
-      await mesh.until(send, (answer) => idOf(answer) === "spare");
+      await mesh.until(send, (response) => idOf(response) === "spare");
       const ids = new Set<string>();
       for (let turn = 0; turn < 40; turn += 1) ids.add(idOf(await send()));
       expect(ids).toEqual(new Set(["db1", "spare"]));
@@ -179,7 +179,7 @@ describe.skipIf(envoys.length < envoyVersions.length)("a mesh", () => {
       await mesh.restartProxy("spare");
       await using entries = await mesh.entries({ ...resolver, Redirect: { Service: "spare" } });
       void entries;
-      await mesh.until(send, (answer) => idOf(answer) === "spare");
+      await mesh.until(send, (response) => idOf(response) === "spare");
     },
     timeoutMs,
   );
@@ -191,8 +191,8 @@ describe.skipIf(envoys.length < envoyVersions.length)("a mesh", () => {
       let isOver = false;
       const callers = Array.from({ length: 2 }, async () => {
         while (!isOver) {
-          const answer = await send();
-          if (typeof answer === "string") lost.push(answer);
+          const response = await send();
+          if (typeof response === "string") lost.push(response);
           await Bun.sleep(pauseMs);
         }
       });
@@ -216,7 +216,7 @@ describe.skipIf(envoys.length < envoyVersions.length)("a mesh", () => {
           await mesh.api("/connect/ca/configuration", { Provider: "consul", Config });
           // Leaf certificates rotate within 30 s, or immediately on request.
           for (const name of ["web", "db", "echo"]) await mesh.api(`/agent/connect/ca/leaf/${name}`);
-          await mesh.until(send, (answer) => !["", before].includes(certificateOf(answer)));
+          await mesh.until(send, (response) => !["", before].includes(certificateOf(response)));
         });
         expect(lost).toEqual([]);
       },
@@ -230,7 +230,7 @@ describe.skipIf(envoys.length < envoyVersions.length)("a mesh", () => {
           await mesh.killAgent();
           await mesh.startAgent();
           await mesh.api("/config", { ...resolver, Redirect: { Service: "spare" } });
-          await mesh.until(send, (answer) => idOf(answer) === "spare");
+          await mesh.until(send, (response) => idOf(response) === "spare");
         });
         expect(lost).toEqual([]);
         await mesh.api("/config/service-resolver/db", undefined, "DELETE");
@@ -422,13 +422,13 @@ describe.skipIf(envoys.length < envoyVersions.length)("a mesh", () => {
 });
 
 const defaults = (Name: string): object => ({ Kind: "service-defaults", Name, Protocol: "http" });
-const isAnswer = (answer: CallResult): boolean => typeof answer !== "string";
+const isAnswer = (response: CallResult): boolean => typeof response !== "string";
 /** Returns the responding backend's id, or "" on failure. */
-const idOf = (answer: CallResult): string => (typeof answer === "string" ? "" : answer.id);
+const idOf = (response: CallResult): string => (typeof response === "string" ? "" : response.id);
 
 /** Returns the hash of the caller's certificate. */
-const certificateOf = (answer: CallResult): string =>
-  typeof answer === "string" ? "" : (/Hash=(\w+)/u.exec(answer.caller)?.[1] ?? "");
+const certificateOf = (response: CallResult): string =>
+  typeof response === "string" ? "" : (/Hash=(\w+)/u.exec(response.caller)?.[1] ?? "");
 
 /** Resolves when `text` is echoed. Rejects if the connection closes first. */
 function echoed(connection: Socket, text: string): Promise<void> {

@@ -92,16 +92,19 @@ test(
       [first, "dc2"],
       [second, "dc1"],
     ] as const) {
-      const answers = async (): Promise<boolean> => (await nodesIn(httpUrl, other)).includes(`"${other}"`);
+      const responses = async (): Promise<boolean> => (await nodesIn(httpUrl, other)).includes(`"${other}"`);
       const explain = (): string => `${first.output()}\n${second.output()}`;
-      await until(`${other} answers`, answers, { timeoutMs: timeoutMs / 2, explain });
+      await until(`${other} answers`, responses, { timeoutMs: timeoutMs / 2, explain });
     }
     expect([...serverNames]).toContain("server.dc1.consul");
     expect([...serverNames]).toContain("n1.server.dc2.consul");
 
     const statuses = async (): Promise<readonly string[]> => {
-      const answer = await fetch(`${first.httpUrl}/v1/agent/members?wan=1`);
-      const members = (await answer.json()) as readonly { readonly Name: string; readonly Status: number }[];
+      const response = await fetch(`${first.httpUrl}/v1/agent/members?wan=1`);
+      const members = (await response.json()) as readonly {
+        readonly Name: string;
+        readonly Status: number;
+      }[];
       return members.map(({ Name, Status }) => `${Name} ${Status}`);
     };
     expect((await statuses()).toSorted()).toEqual(["n1.dc1 1", "n1.dc2 1"]);
@@ -141,7 +144,7 @@ describe.skipIf(envoys.length < envoyVersions.length)("with Envoys as gateways",
       ] as const)
         await mesh.until(
           () => nodesIn(mesh.httpUrl, other),
-          (answer) => typeof answer === "string" && answer.includes(`"${other}"`),
+          (response) => typeof response === "string" && response.includes(`"${other}"`),
         );
     },
     timeoutMs,
@@ -165,15 +168,15 @@ describe.skipIf(envoys.length < envoyVersions.length)("with Envoys as gateways",
         const before = await counts();
         await here.until(
           async () => {
-            const answer = await here.call("web", "db", { headers: { connection: "close" } });
+            const response = await here.call("web", "db", { headers: { connection: "close" } });
             const isThrough = (await counts()).every((count, at) => count > (before[at] ?? 0));
-            return isThrough ? answer : `${mode}: not through the gateways`;
+            return isThrough ? response : `${mode}: not through the gateways`;
           },
-          (answer) => typeof answer !== "string" && answer.id === "db",
+          (response) => typeof response !== "string" && response.id === "db",
         );
         await here.until(
           () => here.call("web", "db:metrics", { headers: { connection: "close" } }),
-          (answer) => typeof answer !== "string" && answer.id === "db:metrics",
+          (response) => typeof response !== "string" && response.id === "db:metrics",
         );
       }
     },

@@ -11,12 +11,12 @@ const envoys = envoyVersions.map((version) => haveEnvoy(version)).filter((one) =
 const timeoutMs = 180_000;
 
 /** Returns the responding backend's id, or the error. */
-const idOf = (answer: CallResult): string => (typeof answer === "string" ? answer : answer.id);
+const idOf = (response: CallResult): string => (typeof response === "string" ? response : response.id);
 const by =
   (id: string) =>
-  (answer: CallResult): boolean =>
-    idOf(answer) === id;
-const isRefused = (answer: CallResult): boolean => typeof answer === "string";
+  (response: CallResult): boolean =>
+    idOf(response) === id;
+const isRefused = (response: CallResult): boolean => typeof response === "string";
 
 describe.skipIf(envoys.length < envoyVersions.length)("between peered clusters", () => {
   const world = new PeeredMeshes(envoys);
@@ -40,8 +40,8 @@ describe.skipIf(envoys.length < envoyVersions.length)("between peered clusters",
   test(
     "requests and connections reach exported services, which see the caller's identity",
     async () => {
-      const answer = await west.until(() => call("shop"), by("shop-east"));
-      expect(typeof answer === "string" ? answer : answer.caller).toMatch(/URI=[^;,]+\/svc\/web\b/u);
+      const response = await west.until(() => call("shop"), by("shop-east"));
+      expect(typeof response === "string" ? response : response.caller).toMatch(/URI=[^;,]+\/svc\/web\b/u);
       await west.until(() => call("db"), by("db-east"));
     },
     timeoutMs,
@@ -76,7 +76,7 @@ describe.skipIf(envoys.length < envoyVersions.length)("between peered clusters",
       void some;
       await west.until(
         () => call("shop"),
-        (answer) => idOf(answer).startsWith("403"),
+        (response) => idOf(response).startsWith("403"),
       );
       await west.until(() => call("shop", "/cart/1"), by("shop-east"));
     },
@@ -122,9 +122,9 @@ describe.skipIf(envoys.length < envoyVersions.length)("between peered clusters",
       const ids = new Set<string>();
       await west.until(
         async () => {
-          const answer = await call("cart");
-          ids.add(idOf(answer));
-          return answer;
+          const response = await call("cart");
+          ids.add(idOf(response));
+          return response;
         },
         () => ids.has("cart-west") && ids.has("shop-east"),
       );
@@ -160,8 +160,8 @@ describe.skipIf(envoys.length < envoyVersions.length)("between peered clusters",
       });
       const argv = ["connect", "proxy", `-http-addr=${west.httpUrl}`, "-proxy-id=plain"];
       proxy = spawn(program, argv, { stdio: "ignore" });
-      const answer = await west.until(() => send(port), by("db-east"));
-      expect(answer).toMatchObject({ caller: "" });
+      const response = await west.until(() => send(port), by("db-east"));
+      expect(response).toMatchObject({ caller: "" });
     },
     timeoutMs,
   );
@@ -176,8 +176,8 @@ describe.skipIf(envoys.length < envoyVersions.length)("between peered clusters",
       await using mode = await west.entries({ Kind: "proxy-defaults", Name: "global", MeshGateway });
       void mode;
       await west.until(async () => {
-        const answer = await call("db");
-        return (await west.counter("gate", passed)) > before ? answer : "not through the gateway";
+        const response = await call("db");
+        return (await west.counter("gate", passed)) > before ? response : "not through the gateway";
       }, by("db-east"));
     },
     timeoutMs,
@@ -186,8 +186,10 @@ describe.skipIf(envoys.length < envoyVersions.length)("between peered clusters",
 
 async function send(port: number): Promise<CallResult> {
   try {
-    const answer = await fetch(`http://127.0.0.1:${port}`, { headers: { connection: "close" } });
-    return answer.ok ? ((await answer.json()) as CallResult) : `${answer.status} ${await answer.text()}`;
+    const response = await fetch(`http://127.0.0.1:${port}`, { headers: { connection: "close" } });
+    return response.ok
+      ? ((await response.json()) as CallResult)
+      : `${response.status} ${await response.text()}`;
   } catch (error) {
     return String(error);
   }

@@ -23,12 +23,12 @@ async function type({ httpUrl }: AgentProcess, ...words: readonly string[]): Pro
 /** `request`: a method and a path, such as `GET /catalog/nodes`. */
 async function api(agent: AgentProcess, request: string, body?: object): Promise<Response> {
   const [method = "", path = ""] = request.split(" ");
-  const answer = await fetch(`${agent.httpUrl}/v1${path}`, {
+  const response = await fetch(`${agent.httpUrl}/v1${path}`, {
     method,
     ...(body === undefined ? {} : { body: JSON.stringify(body) }),
   });
-  if (!answer.ok) throw new Error(`${request}: ${answer.status} ${await answer.text()}`);
-  return answer;
+  if (!response.ok) throw new Error(`${request}: ${response.status} ${await response.text()}`);
+  return response;
 }
 
 interface Instance {
@@ -140,8 +140,8 @@ test(
   async () => {
     const Failover = { Targets: [{ Peer: "nobody" }, { Peer: "east" }] };
     await api(west, "POST /query", { Name: "any-db", Service: { Service: "db", Failover } });
-    const answer = await (await api(west, "GET /query/any-db/execute")).json();
-    expect(answer).toMatchObject({ PeerName: "east", Datacenter: "", Failovers: 2 });
+    const response = await (await api(west, "GET /query/any-db/execute")).json();
+    expect(response).toMatchObject({ PeerName: "east", Datacenter: "", Failovers: 2 });
   },
   slowMs,
 );

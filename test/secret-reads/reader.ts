@@ -134,7 +134,7 @@ export class Reader implements Disposable {
   #run(line: string): Promise<string> {
     const { agents, token } = this.#deps;
     return new Promise((resolve, reject) => {
-      const answer = async ({ method, target, headers, body }: SentRequest): Promise<FakeReply> => {
+      const result = async ({ method, target, headers, body }: SentRequest): Promise<FakeReply> => {
         const response = await fetch(`${agents.at(-1)?.url}${target}`, {
           method,
           headers,
@@ -149,7 +149,7 @@ export class Reader implements Disposable {
         resolve(reply.body);
         return new Promise(() => undefined);
       };
-      runFake(line.split(" "), { env: { CONSUL_HTTP_TOKEN: token }, answer }).then(
+      runFake(line.split(" "), { env: { CONSUL_HTTP_TOKEN: token }, answer: result }).then(
         ({ stdout, stderr }) => resolve(stdout + stderr),
         reject,
       );

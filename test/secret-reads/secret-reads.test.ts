@@ -51,7 +51,7 @@ function sender(agent: ClusterAgent): Send {
     const [method = "", path = ""] = line.split(" ");
     const init = { method, headers: { "X-Consul-Token": root } };
     const sent = method === "GET" ? null : typeof body === "string" ? body : JSON.stringify(body);
-    const { status, text } = await agent.ask(`/v1/${path}`, { ...init, body: sent });
+    const { status, text } = await agent.send(`/v1/${path}`, { ...init, body: sent });
     if (status !== 200) throw new Error(`${line}: ${status} ${text}`);
     return (text.startsWith("{") ? JSON.parse(text) : {}) as Record<string, string>;
   };
@@ -118,7 +118,7 @@ test.each([
 ])("no earlier value is readable after %s", async (_, line, body) => {
   const [earlier, unrecorded] = ["purged-value", "replaced-val"];
   const writeAndReplace = async (value: string): Promise<Reader> => {
-    const { headers } = await server.ask("/v1/kv/?keys", { headers: { "X-Consul-Token": root } });
+    const { headers } = await server.send("/v1/kv/?keys", { headers: { "X-Consul-Token": root } });
     for (const one of [value, secretPrefix]) await send("PUT kv/vault/password", one);
     return new Reader({
       agents,
@@ -149,7 +149,7 @@ test.each(["policy is emptied", "token is deleted"])("nothing is readable after 
   const headers = { "X-Consul-Token": token };
   await until(
     "the client's cache expires",
-    async () => (await client.ask("/v1/agent/self", { headers })).status === 403,
+    async () => (await client.send("/v1/agent/self", { headers })).status === 403,
   );
   const secret = await rotate();
   expect(revealing(await reader.readAll(), secretPrefix, listedName)).toEqual([]);
@@ -161,8 +161,8 @@ test("a gained permission delivers the rows to waiting queries and open streams"
     `key_prefix "" { policy = "list" } key_prefix "vault/" { policy = "${policy}" }`;
   const { policy, token } = await tokenWith(onKeys("deny"));
   const headers = { "X-Consul-Token": token };
-  const index = (await client.ask("/v1/kv/?recurse", { headers })).headers.get("X-Consul-Index");
-  const waiting = client.ask(`/v1/kv/?recurse&index=${index}`, { headers });
+  const index = (await client.send("/v1/kv/?recurse", { headers })).headers.get("X-Consul-Index");
+  const waiting = client.send(`/v1/kv/?recurse&index=${index}`, { headers });
   const stream = await fetch(`${client.url}/v1/stream?topic=kv:`, { headers });
   // A change that leaves the result as it is does not end the wait.
   for (const Rules of [`${onKeys("deny")} operator = "read"`, onKeys("read")])
@@ -184,10 +184,10 @@ test("a rule that denies a name covers the same rows in another letter case", as
   expect(revealing(seen, secretPrefix, listedName)).toEqual([]);
   // The stored spelling shows that a row was read. These name it to any caller, in any spelling.
   const naming = ["GET /v1/agent/metrics", "GET /v1/query/{id}/execute"];
-  const answered = seen.filter(
+  const responded = seen.filter(
     ({ covers, text }) => !naming.includes(covers) && !text.includes("Permission denied"),
   );
-  expect(revealing(answered, "vault")).toEqual([]);
+  expect(revealing(responded, "vault")).toEqual([]);
 });
 
 test("with enable_key_list_policy, reading keys does not allow listing them", async () => {

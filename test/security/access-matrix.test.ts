@@ -114,18 +114,18 @@ async function isAllowed({ method, path }: Entry, one: AccessCase, token: string
   const filled = path.replace(/\{\w+\}/gu, () => names.shift() ?? "");
   const target = one.query === undefined ? filled : `${filled}?${one.query}`;
   const body = await one.body?.(manage);
-  const answer = await send({
+  const reply = await send({
     method,
     path: target,
     token,
     ...(body === undefined ? {} : { body }),
     readTo: one.readTo,
   });
-  if (answer.status === 403) {
-    expect(answer.text).toContain("Permission denied");
+  if (reply.status === 403) {
+    expect(reply.text).toContain("Permission denied");
     return false;
   }
-  return one.shows === undefined || answer.text.includes(one.shows);
+  return one.shows === undefined || reply.text.includes(one.shows);
 }
 
 test("exactly the routes that require permissions have a test case", () => {
@@ -137,13 +137,13 @@ test.each(guarded.map((entry) => [`${entry.method} ${entry.path}`, entry] as con
   "%s",
   async (name, entry) => {
     const one = accessCases[name] ?? {};
-    const rights = one.rights ?? entry.operation.permissions;
-    for (const right of rights) {
+    const permissions = one.permissions ?? entry.operation.permissions;
+    for (const right of permissions) {
       const [resource = "", needed] = right.split(":");
       for (const level of levels) {
         const may = level === "write" || (level === "read" && needed === "read");
         if (may && one.refusedOnly !== undefined) continue;
-        const others = rights.map((other) => [other.split(":", 1)[0] ?? "", "write"] as const);
+        const others = permissions.map((other) => [other.split(":", 1)[0] ?? "", "write"] as const);
         const token = await tokenFor(new Map<string, Level>([...others, [resource, level]]));
         expect({ right, level, may: await isAllowed(entry, one, token) }).toEqual({ right, level, may });
       }

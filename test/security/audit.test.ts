@@ -75,8 +75,8 @@ test("HTTP and gRPC requests are audited without their tokens", async () => {
 
 test("an unavailable enforced sink rejects only the requests that it would record", async () => {
   const send = async (method: string): Promise<readonly [number, string]> => {
-    const answer = await fetch(`${agent.httpUrl}/v1/kv/two`, { method });
-    return [answer.status, (await answer.text()).trim()];
+    const response = await fetch(`${agent.httpUrl}/v1/kv/two`, { method });
+    return [response.status, (await response.text()).trim()];
   };
   renameSync(join(folder, "sure"), join(folder, "away"));
   const [status, text] = await send("PUT");

@@ -26,13 +26,13 @@ async function call(
   path: string,
   o: { body?: unknown; token?: string } = {},
 ): Promise<Answer> {
-  const answer = await fetch(agent.httpUrl + path, {
+  const response = await fetch(agent.httpUrl + path, {
     method,
     headers: { "X-Consul-Token": o.token ?? "" },
     ...(o.body === undefined ? {} : { body: JSON.stringify(o.body) }),
   });
-  const text = await answer.text();
-  return { status: answer.status, text, json: answer.ok ? (JSON.parse(text) as Answer["json"]) : {} };
+  const text = await response.text();
+  return { status: response.status, text, json: response.ok ? (JSON.parse(text) as Answer["json"]) : {} };
 }
 
 async function set(path: string, body: unknown): Promise<void> {

@@ -58,17 +58,17 @@ test(
     }
     const address = `-http-addr=https://127.0.0.1:${port}`;
     expect(run("kv", "put", address, "-ca-file=consul-agent-ca.pem", "a", "b")).toContain("Success");
-    const stranger = mkdtempSync(join(tmpdir(), "tls-other-"));
+    const outsider = mkdtempSync(join(tmpdir(), "tls-other-"));
     try {
-      execFileSync(program, ["tls", "ca", "create"], { cwd: stranger });
-      const other = join(stranger, "consul-agent-ca.pem");
+      execFileSync(program, ["tls", "ca", "create"], { cwd: outsider });
+      const other = join(outsider, "consul-agent-ca.pem");
       const refused = spawnSync(program, ["kv", "get", address, `-ca-file=${other}`, "a"], {
         encoding: "utf8",
       });
       expect(refused.status).toBe(1);
       expect(refused.stdout).toBe("");
     } finally {
-      rmSync(stranger, { recursive: true });
+      rmSync(outsider, { recursive: true });
     }
   },
   slowMs,

@@ -16,7 +16,7 @@ export interface AccessCase {
   /** A string that only authorized callers see. List endpoints filter their results instead of denying. */
   readonly shows?: string;
   /** Permissions that apply to this case, when the table lists several for different kinds of rows. */
-  readonly rights?: readonly string[];
+  readonly permissions?: readonly string[];
   /** For a streaming response: read until this string, or not at all if "". */
   readonly readTo?: string;
   /** Reason for testing only the unauthorized case. */
@@ -114,7 +114,7 @@ const ownToken = async (manage: Manage): Promise<unknown> => {
   const made = await manage("POST", "/v1/peering/token", { PeerName: "m-own" });
   return { ...(made as object), PeerName: "m-other" };
 };
-const ofNode = { names: ownCheck, rights: ["node:write"] } as const;
+const ofNode = { names: ownCheck, permissions: ["node:write"] } as const;
 const sameAsRead = (path: string) => (manage: Manage) => manage("GET", path);
 
 /** Creates the state that the cases rely on. */
@@ -170,7 +170,7 @@ export const accessCases: Readonly<Record<string, AccessCase>> = {
   "GET /v1/discovery-chain/{service}": { ...names("m-web") },
   "POST /v1/discovery-chain/{service}": { ...names("m-web"), body: () => ({ OverrideProtocol: "http" }) },
   "PUT /v1/txn": {
-    rights: ["key:write"],
+    permissions: ["key:write"],
     body: () => [{ KV: { Verb: "set", Key: "m/txn", Value: "eA==" } }],
     shows: "CreateIndex",
   },
@@ -191,8 +191,11 @@ export const accessCases: Readonly<Record<string, AccessCase>> = {
   "PUT /v1/agent/service/maintenance/{id}": { names: ownService, query: "enable=false" },
   "GET /v1/agent/health/service/id/{id}": { ...names("m-own") },
   "GET /v1/agent/health/service/name/{service}": { ...names("m-own") },
-  "GET /v1/agent/checks": { rights: ["node:read"], shows: "m-check" },
-  "PUT /v1/agent/check/register": { rights: ["node:write"], body: () => ({ Name: "m-other", TTL: "1h" }) },
+  "GET /v1/agent/checks": { permissions: ["node:read"], shows: "m-check" },
+  "PUT /v1/agent/check/register": {
+    permissions: ["node:write"],
+    body: () => ({ Name: "m-other", TTL: "1h" }),
+  },
   "PUT /v1/agent/check/deregister/{id}": ofNode,
   "PUT /v1/agent/check/pass/{id}": ofNode,
   "PUT /v1/agent/check/warn/{id}": ofNode,
@@ -205,7 +208,7 @@ export const accessCases: Readonly<Record<string, AccessCase>> = {
       Service: { Service: "m-any" },
     }),
   },
-  "PUT /v1/catalog/deregister": { rights: ["node:write"], body: () => ({ Node: "m-gone" }) },
+  "PUT /v1/catalog/deregister": { permissions: ["node:write"], body: () => ({ Node: "m-gone" }) },
   "GET /v1/catalog/nodes": { shows: node },
   "GET /v1/catalog/services": { shows: "m-web" },
   "GET /v1/catalog/service/{service}": { ...names("m-web"), shows: node },
@@ -214,8 +217,8 @@ export const accessCases: Readonly<Record<string, AccessCase>> = {
   "GET /v1/catalog/node-services/{node}": { ...names(node), shows: "m-web" },
   "GET /v1/catalog/gateway-services/{gateway}": { ...names("m-web") },
   "GET /v1/health/service/{service}": { ...names("m-web"), shows: node },
-  "GET /v1/health/connect/{service}": { ...names("m-web"), rights: ["service:read"] },
-  "GET /v1/health/ingress/{service}": { ...names("m-web"), rights: ["service:read"] },
+  "GET /v1/health/connect/{service}": { ...names("m-web"), permissions: ["service:read"] },
+  "GET /v1/health/ingress/{service}": { ...names("m-web"), permissions: ["service:read"] },
   "GET /v1/health/checks/{service}": { ...names("m-web"), shows: "m-alive" },
   "GET /v1/health/node/{node}": { ...names(node), shows: "m-alive" },
   "GET /v1/health/state/{state}": { ...names("passing"), shows: "m-alive" },
@@ -239,7 +242,7 @@ export const accessCases: Readonly<Record<string, AccessCase>> = {
   "GET /v1/event/list": { shows: "m-event" },
   "GET /v1/stream": {
     query: "topic=key:m/key",
-    rights: ["key:read"],
+    permissions: ["key:read"],
     shows: "m/key",
     readTo: "snapshot-end",
   },
@@ -324,10 +327,16 @@ export const accessCases: Readonly<Record<string, AccessCase>> = {
   "GET /v1/acl/binding-rule/{id}": { names: createBindingRule },
   "PUT /v1/acl/binding-rule/{id}": { names: createBindingRule, body: bindingRule },
   "DELETE /v1/acl/binding-rule/{id}": { names: createBindingRule },
-  "PUT /v1/config": { rights: ["service:write"], body: () => ({ Kind: "service-defaults", Name: "m-web" }) },
-  "GET /v1/config/{kind}": { ...names("service-defaults"), rights: ["service:read"], shows: "m-web" },
-  "GET /v1/config/{kind}/{name}": { ...names("service-defaults", "m-web"), rights: ["service:read"] },
-  "DELETE /v1/config/{kind}/{name}": { ...names("service-defaults", "m-gone"), rights: ["service:write"] },
+  "PUT /v1/config": {
+    permissions: ["service:write"],
+    body: () => ({ Kind: "service-defaults", Name: "m-web" }),
+  },
+  "GET /v1/config/{kind}": { ...names("service-defaults"), permissions: ["service:read"], shows: "m-web" },
+  "GET /v1/config/{kind}/{name}": { ...names("service-defaults", "m-web"), permissions: ["service:read"] },
+  "DELETE /v1/config/{kind}/{name}": {
+    ...names("service-defaults", "m-gone"),
+    permissions: ["service:write"],
+  },
   "GET /v1/connect/intentions": { shows: "m-web" },
   "POST /v1/connect/intentions": {
     body: () => ({ ...between, DestinationName: `m-${text(Math.random()).slice(2)}`, Action: "allow" }),

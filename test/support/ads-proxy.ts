@@ -18,7 +18,7 @@ export interface AdsProxyOptions {
   readonly token?: string;
 }
 
-const answerBytesMax = 16 * 1024 * 1024;
+const responseBytesMax = 16 * 1024 * 1024;
 const kinds = new Map(
   (Object.keys(resourceTypes) as ResourceKind[]).map((kind) => [typePrefix + resourceTypes[kind], kind]),
 );
@@ -51,7 +51,7 @@ export class AdsProxy implements Disposable {
       ...(token === undefined ? {} : { "x-consul-token": token }),
     });
     this.#stream = stream;
-    const frames = new GrpcFrames(answerBytesMax);
+    const frames = new GrpcFrames(responseBytesMax);
     const onHeaders = (headers: IncomingHttpHeaders): void => {
       const { "grpc-status": code, "grpc-message": text } = headers;
       if (typeof code !== "string") return;

@@ -40,7 +40,7 @@ export class CaFixture {
   readonly clock: ManualClock = new ManualClock(Date.now());
   readonly store: StateStore = new StateStore();
   readonly consensus: InstantConsensus = new InstantConsensus(stateMachine(this.store));
-  readonly ledger: CaStore = new CaStore({
+  readonly caStore: CaStore = new CaStore({
     consensus: this.consensus,
     store: this.store,
     datacenter: "dc1",
@@ -63,11 +63,11 @@ export class CaFixture {
     return {
       roots: async (minIndex, signal) => {
         // Emulates a blocking query.
-        while (minIndex > 0 && this.ledger.roots().index <= minIndex && signal?.aborted !== true)
+        while (minIndex > 0 && this.caStore.roots().index <= minIndex && signal?.aborted !== true)
           await new Promise<void>((resolve) => void setTimeout(resolve, 5));
         await this.ready();
-        const { index: Index, roots: Roots } = this.ledger.roots();
-        const ActiveRootID = this.ledger.activeRoot()?.ID ?? "";
+        const { index: Index, roots: Roots } = this.caStore.roots();
+        const ActiveRootID = this.caStore.activeRoot()?.ID ?? "";
         return IndexedCaRoots.make({ Index, Roots, ActiveRootID, TrustDomain: trustDomainOf(testClusterId) });
       },
       signIntermediate: (request) => this.authority.signIntermediate(request, allowAll),
@@ -76,7 +76,7 @@ export class CaFixture {
 
   /** Resolves when the CA can sign. */
   async ready(): Promise<void> {
-    while (this.ledger.activeRoot() === undefined)
+    while (this.caStore.activeRoot() === undefined)
       await new Promise<void>((resolve) => void setTimeout(resolve, 1));
   }
 

@@ -34,7 +34,7 @@ export interface ClusterAgent {
   /** Sends a signal without waiting. */
   signal(signal: NodeJS.Signals): void;
   /** Sends an HTTP request; `path` begins with `/v1/`. Rejects after `timeoutMs`. */
-  ask(path: string, options?: RequestInit & { readonly timeoutMs?: number }): Promise<HttpResult>;
+  send(path: string, options?: RequestInit & { readonly timeoutMs?: number }): Promise<HttpResult>;
   /** The body of a GET as JSON; throws with the text if the status is not 200. */
   json<T>(path: string): Promise<T>;
   /** Runs `proconsul WORDS…` against this agent. */
@@ -97,9 +97,9 @@ export class Cluster implements AsyncDisposable {
       child.once("exit", () => resolve());
     }).then(() => this.#children.delete(child));
     const url = `http://${address}:8500`;
-    const send: ClusterAgent["ask"] = async (path, { timeoutMs = 15_000, ...init } = {}) => {
-      const answer = await fetch(`${url}${path}`, { ...init, signal: AbortSignal.timeout(timeoutMs) });
-      return { status: answer.status, text: await answer.text(), headers: answer.headers };
+    const send: ClusterAgent["send"] = async (path, { timeoutMs = 15_000, ...init } = {}) => {
+      const response = await fetch(`${url}${path}`, { ...init, signal: AbortSignal.timeout(timeoutMs) });
+      return { status: response.status, text: await response.text(), headers: response.headers };
     };
     return {
       name,
@@ -116,7 +116,7 @@ export class Cluster implements AsyncDisposable {
         await gone;
         return child.exitCode;
       },
-      ask: send,
+      send,
       json: async <T>(path: string) => {
         const { status, text } = await send(path);
         if (status !== 200) throw new Error(`${path} answered ${status}: ${text}`);

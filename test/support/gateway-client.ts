@@ -31,10 +31,12 @@ export function requestGateway({
 }: GatewayRequest): Promise<GatewayResponse> {
   return new Promise((resolve, reject) => {
     const options = { host, port, ca, path, servername: name, headers: { host: name, ...headers } };
-    const sent = request({ ...options, agent: false, timeout: 10_000 }, (answer) => {
+    const sent = request({ ...options, agent: false, timeout: 10_000 }, (response) => {
       let body = "";
-      answer.setEncoding("utf8").on("data", (piece: string) => (body += piece));
-      answer.on("end", () => resolve({ status: answer.statusCode ?? 0, headers: answer.headers, body }));
+      response.setEncoding("utf8").on("data", (piece: string) => (body += piece));
+      response.on("end", () =>
+        resolve({ status: response.statusCode ?? 0, headers: response.headers, body }),
+      );
     });
     sent.on("timeout", () => sent.destroy(new Error("no answer")));
     sent.on("error", reject).end();

@@ -199,10 +199,10 @@ export class GossipStack {
     this.#inbound.set(inboundId, (message) => {
       this.#inbound.delete(inboundId);
       if (message === undefined) return;
-      const answered: SwimInput = isExchange
+      const responded: SwimInput = isExchange
         ? { kind: "exchangeAnswered", exchangeId: call.exchangeId, message }
         : { kind: "streamPingAnswered", seqNo: call.seqNo, message };
-      this.#after(2, () => this.input(node, answered));
+      this.#after(2, () => this.input(node, responded));
     });
     const request: SwimInput = isExchange
       ? { kind: "pushPullRequest", inboundId, from: node.address, message: call.message }

@@ -2,7 +2,7 @@
 import { connect, type ClientHttp2Session, type IncomingHttpHeaders } from "node:http2";
 import { encodeGrpcMessage, GrpcFrames } from "../../src/wire/grpc/framing.ts";
 
-const answerBytesMax = 1024 * 1024;
+const responseBytesMax = 1024 * 1024;
 
 /** A failed call's status, such as `status 5: unknown service`. */
 export class GrpcStatusError extends Error {}
@@ -37,7 +37,7 @@ export class GrpcClient implements Disposable {
     stream.on("response", onHeaders);
     stream.on("trailers", onHeaders);
     stream.end(encodeGrpcMessage(request));
-    const frames = new GrpcFrames(answerBytesMax);
+    const frames = new GrpcFrames(responseBytesMax);
     try {
       for await (const chunk of stream) yield* frames.push(chunk as Uint8Array);
       if (status !== "status 0: ") throw new GrpcStatusError(status ?? "no status");

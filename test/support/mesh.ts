@@ -123,9 +123,9 @@ export class Mesh implements AsyncDisposable {
   /** Calls the agent's HTTP API. Rejects on an error status. */
   async api(path: string, body?: unknown, method = body === undefined ? "GET" : "PUT"): Promise<string> {
     const sent = body === undefined ? {} : { body: JSON.stringify(body) };
-    const answer = await fetch(`${this.#agent?.httpUrl}/v1${path}`, { method, ...sent });
-    const text = await answer.text();
-    if (!answer.ok) throw new Error(`${path}: ${answer.status} ${text}`);
+    const response = await fetch(`${this.#agent?.httpUrl}/v1${path}`, { method, ...sent });
+    const text = await response.text();
+    if (!response.ok) throw new Error(`${path}: ${response.status} ${text}`);
     return text;
   }
 
@@ -260,8 +260,10 @@ export class Mesh implements AsyncDisposable {
   async call(from: string, upstream: string, { path = "/", ...init }: CallOptions = {}): Promise<CallResult> {
     const url = `http://127.0.0.1:${this.#upstreamPort(from, upstream)}${path}`;
     try {
-      const answer = await fetch(url, { ...init, signal: AbortSignal.timeout(10_000) });
-      return answer.ok ? ((await answer.json()) as ServiceReply) : `${answer.status} ${await answer.text()}`;
+      const response = await fetch(url, { ...init, signal: AbortSignal.timeout(10_000) });
+      return response.ok
+        ? ((await response.json()) as ServiceReply)
+        : `${response.status} ${await response.text()}`;
     } catch (error) {
       return String(error);
     }
@@ -281,7 +283,7 @@ export class Mesh implements AsyncDisposable {
   /** Retries until the response matches. Rejects with the last response and all logs. */
   async until(
     call: () => Promise<CallResult>,
-    isWanted: (answer: CallResult) => boolean,
+    isWanted: (response: CallResult) => boolean,
   ): Promise<CallResult> {
     let last: CallResult = "";
     try {

@@ -50,16 +50,16 @@ const untilMs = 60_000;
 /** Polls until the result satisfies `predicate` and returns it. Rejects with the last result after `forMs`. */
 export async function eventually<T>(
   send: () => Promise<T>,
-  predicate: (answer: T) => boolean,
+  predicate: (response: T) => boolean,
   forMs: number = untilMs,
 ): Promise<T> {
   const deadlineMs = performance.now() + forMs;
   let last: unknown;
   while (performance.now() < deadlineMs) {
     try {
-      const answer = await send();
-      if (predicate(answer)) return answer;
-      last = answer;
+      const response = await send();
+      if (predicate(response)) return response;
+      last = response;
     } catch (error) {
       // Usually not listening yet.
       last = error;

@@ -42,7 +42,7 @@ export function leaderOf(agent: ClusterAgent): Promise<string> {
 
 /** Writes a key. Throws unless the status is 200. */
 export async function put(agent: ClusterAgent, key: string, value: string): Promise<boolean> {
-  const { status, text } = await agent.ask(`/v1/kv/${key}`, { method: "PUT", body: value });
+  const { status, text } = await agent.send(`/v1/kv/${key}`, { method: "PUT", body: value });
   if (status !== 200) throw new Error(`PUT ${key} answered ${status}: ${text}`);
   return text.trim() === "true";
 }
@@ -54,7 +54,7 @@ export async function write(agent: ClusterAgent, key: string, value: string): Pr
 
 /** Reads a key. Throws unless the status is 200. */
 export async function get(agent: ClusterAgent, key: string, query = ""): Promise<string> {
-  const { status, text } = await agent.ask(`/v1/kv/${key}?raw${query}`);
+  const { status, text } = await agent.send(`/v1/kv/${key}?raw${query}`);
   if (status !== 200) throw new Error(`GET ${key} answered ${status}: ${text}`);
   return text;
 }

@@ -80,10 +80,10 @@ try {
   // Until the proxy learns of the gateway, it passes the connection through directly.
   const far = await eventually(
     async () => {
-      const answer = await send(`http://${location}:${outside.port}`);
-      return (await mesh.counter("out", /^tcp\..*downstream_cx_total$/u)) > 0 ? answer : "";
+      const response = await send(`http://${location}:${outside.port}`);
+      return (await mesh.counter("out", /^tcp\..*downstream_cx_total$/u)) > 0 ? response : "";
     },
-    (answer) => answer !== "",
+    (response) => response !== "",
   );
   const beyond = await eventually(
     () => send("http://shop.virtual.east.consul"),

@@ -49,7 +49,7 @@ export class RouteFollower implements Follower {
     for (;;) {
       const before = this.#held;
       const path = `${this.#probe.path}&index=${before?.index ?? 0}`;
-      const next = await this.#world.ask({ ...this.#probe, path });
+      const next = await this.#world.send({ ...this.#probe, path });
       this.#problem ??= this.#indexProblem("while waiting", before, next);
       this.#held = next;
       if (next.index === before?.index || next.status >= 500) break;
@@ -58,7 +58,7 @@ export class RouteFollower implements Follower {
   }
 
   async check(copy: Copy): Promise<string | undefined> {
-    const fresh = await copy.ask(this.#probe);
+    const fresh = await copy.send(this.#probe);
     const before = this.#polled;
     this.#polled = fresh;
     if (before !== undefined && !this.#isSame(before, fresh)) this.changeCount += 1;

@@ -23,7 +23,7 @@ const constant = ["GET /v1/internal/ui/oidc-auth-methods"];
 function anyWrite(world: World, writes: Writes): Step {
   return async () => {
     const write = writes.next();
-    const { status, text } = await world.ask(write);
+    const { status, text } = await world.send(write);
     writes.learn(write, text);
     return `${write.method} ${write.path} ${write.body ?? ""}: ${status}`;
   };

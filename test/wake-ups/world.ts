@@ -75,7 +75,7 @@ export class World {
   readonly context: ServerContext;
   readonly server: Server;
   /** Sends a request with the management token. */
-  readonly ask: (request: TestRequest) => Promise<Answer>;
+  readonly send: (request: TestRequest) => Promise<Answer>;
   readonly #agent: ReturnType<typeof createAgent>;
   readonly #uuid: () => string;
   readonly #authority: ReturnType<typeof openAuthority>;
@@ -97,7 +97,7 @@ export class World {
     this.server = serverOf(this.context);
     this.#uuid = uuid;
     this.#agent = this.#agentOf(this.server);
-    this.ask = clientOf(this.#agent, this.server);
+    this.send = clientOf(this.#agent, this.server);
   }
 
   /** Runs what a new leader writes, and the routines that follow writes. */
@@ -108,7 +108,7 @@ export class World {
     healthRecording(context, silentLog).start();
     gatewayBinding(context, silentLog).start();
     this.#authority.start();
-    while (!(await this.ask({ method: "GET", path: "/v1/connect/ca/roots" })).text.includes("RootCert"))
+    while (!(await this.send({ method: "GET", path: "/v1/connect/ca/roots" })).text.includes("RootCert"))
       await settled();
   }
 
@@ -119,13 +119,13 @@ export class World {
   }
 
   /** Opens a second server and agent on the current rows. They have no caches, so a missing watch hides nothing. */
-  async copy(): Promise<{ readonly server: Server; readonly ask: World["ask"] } & Disposable> {
+  async copy(): Promise<{ readonly server: Server; readonly send: World["send"] } & Disposable> {
     const store = StateStore.copyOf(this.context.store);
     const server = serverOf({ ...this.context, store, access: accessOf(store) });
     await settled();
     const agent = this.#agentOf(server);
     for (const event of this.#agent.events.list("")) agent.events.receive(event);
-    return { server, ask: clientOf(agent, server), [Symbol.dispose]: () => agent.cache.close() };
+    return { server, send: clientOf(agent, server), [Symbol.dispose]: () => agent.cache.close() };
   }
 
   #agentOf(server: Server): ReturnType<typeof createAgent> {
@@ -156,7 +156,7 @@ export class World {
   }
 }
 
-function clientOf(agent: ReturnType<typeof createAgent>, rpc: Rpc): World["ask"] {
+function clientOf(agent: ReturnType<typeof createAgent>, rpc: Rpc): World["send"] {
   const limits = { kvValueBytesMax: 1 << 19, txnBytesMax: 1 << 19 };
   const context = { rpc, datacenter: "dc1", nodeName: "n1", log: silentLog, metrics: noMetrics, ...limits };
   const app = createApp({
@@ -168,7 +168,7 @@ function clientOf(agent: ReturnType<typeof createAgent>, rpc: Rpc): World["ask"]
   });
   return async ({ method, path: target, body = "" }) => {
     const [path = "", search = ""] = target.split("?");
-    const answer = await app({
+    const response = await app({
       method,
       path,
       search,
@@ -177,9 +177,11 @@ function clientOf(agent: ReturnType<typeof createAgent>, rpc: Rpc): World["ask"]
       signal: new AbortController().signal,
       remoteAddress: "127.0.0.1",
     });
-    const index = answer.headers["X-Consul-Index"];
+    const index = response.headers["X-Consul-Index"];
     const text =
-      typeof answer.body === "string" ? answer.body : new TextDecoder().decode(answer.body as Uint8Array);
-    return { status: answer.status, text, index: index === undefined ? undefined : BigInt(index) };
+      typeof response.body === "string"
+        ? response.body
+        : new TextDecoder().decode(response.body as Uint8Array);
+    return { status: response.status, text, index: index === undefined ? undefined : BigInt(index) };
   };
 }

@@ -37,7 +37,7 @@ const nodeIds: Readonly<Record<string, string>> = {
 async function send(world: World, line: string, body?: unknown): Promise<string> {
   const [method = "", path = ""] = line.split(" ");
   const text = typeof body === "string" ? body : JSON.stringify(body);
-  const { status } = await world.ask({ method, path: `/v1/${path}`, body: text });
+  const { status } = await world.send({ method, path: `/v1/${path}`, body: text });
   return `${line} ${text ?? ""}: ${status}`;
 }
 
@@ -45,7 +45,7 @@ async function send(world: World, line: string, body?: unknown): Promise<string>
 export async function prepare(world: World): Promise<Ids> {
   const create = async (line: string, body: unknown): Promise<Record<string, string>> => {
     const [method = "", path = ""] = line.split(" ");
-    const { status, text } = await world.ask({ method, path: `/v1/${path}`, body: JSON.stringify(body) });
+    const { status, text } = await world.send({ method, path: `/v1/${path}`, body: JSON.stringify(body) });
     if (status !== 200) throw new Error(`${line}: ${status} ${text}`);
     return JSON.parse(text) as Record<string, string>;
   };

@@ -6,27 +6,27 @@ import type { Expectation, Step, Variables } from "./scenario.ts";
 import { fill, fillText } from "./variables.ts";
 
 /** Returns all mismatches. */
-export function checkAnswer(
+export function checkResponse(
   expected: Expectation,
-  answer: Answer,
+  response: Answer,
   { variables, labels }: { readonly variables: Variables; readonly labels: Labels },
 ): readonly string[] {
-  if (answer.kind === "error" || expected.error !== undefined) {
-    if (answer.kind === "error" && expected.error !== undefined) return [];
+  if (response.kind === "error" || expected.error !== undefined) {
+    if (response.kind === "error" && expected.error !== undefined) return [];
     return [
-      `expected ${expected.error ?? "an answer"}, got ${answer.kind === "error" ? answer.error : "an answer"}`,
+      `expected ${expected.error ?? "an answer"}, got ${response.kind === "error" ? response.error : "an answer"}`,
     ];
   }
   const wanted = fill(expected, variables);
-  switch (answer.kind) {
+  switch (response.kind) {
     case "http":
-      return httpProblems(wanted, answer, labels);
+      return httpProblems(wanted, response, labels);
     case "dns":
-      return dnsProblems(wanted, answer, labels);
+      return dnsProblems(wanted, response, labels);
     case "cli":
-      return cliProblems(wanted, answer, labels);
+      return cliProblems(wanted, response, labels);
     default:
-      return answer satisfies never;
+      return response satisfies never;
   }
 }
 
@@ -48,15 +48,15 @@ function jsonProblems(
   return problemsOf(expected, value, options).map((problem) => what + problem);
 }
 
-function httpProblems(expected: Expectation, answer: HttpAnswer, labels: Labels): readonly string[] {
-  const { body } = answer;
+function httpProblems(expected: Expectation, response: HttpAnswer, labels: Labels): readonly string[] {
+  const { body } = response;
   const text = body.toString();
   const statuses = [expected.status ?? []].flat();
-  if (!statuses.includes(answer.status)) {
-    return [`${difference("status", expected.status, answer.status)} with ${shown(text)}`];
+  if (!statuses.includes(response.status)) {
+    return [`${difference("status", expected.status, response.status)} with ${shown(text)}`];
   }
-  if (statuses[0] !== answer.status) return [];
-  const problems = [...headerProblems(expected.headers ?? {}, answer.headers, labels)];
+  if (statuses[0] !== response.status) return [];
+  const problems = [...headerProblems(expected.headers ?? {}, response.headers, labels)];
   if (expected.empty === true && text !== "") problems.push(difference("body", "", text));
   if (expected.bytes !== undefined && body.length !== expected.bytes)
     problems.push(difference("bytes", expected.bytes, body.length));
@@ -98,15 +98,15 @@ function headerProblems(
   });
 }
 
-function dnsProblems(expected: Expectation, answer: DnsAnswer, labels: Labels): readonly string[] {
+function dnsProblems(expected: Expectation, response: DnsAnswer, labels: Labels): readonly string[] {
   const problems: string[] = [];
-  if (answer.rcode !== expected.rcode) problems.push(difference("rcode", expected.rcode, answer.rcode));
+  if (response.rcode !== expected.rcode) problems.push(difference("rcode", expected.rcode, response.rcode));
   if (expected.only === true) return problems;
-  if (expected.flags !== undefined && answer.flags !== expected.flags)
-    problems.push(difference("flags", expected.flags, answer.flags));
+  if (expected.flags !== undefined && response.flags !== expected.flags)
+    problems.push(difference("flags", expected.flags, response.flags));
   for (const section of ["answer", "authority", "additional"] as const) {
     const count = expected[`${section}Count`];
-    const records = answer[section];
+    const records = response[section];
     if (count !== undefined && records.length !== count) problems.push(difference(section, count, records));
     // Additional records are allowed if none were recorded.
     const wanted = expected[section] ?? (count === undefined && section !== "additional" ? [] : undefined);
@@ -114,13 +114,13 @@ function dnsProblems(expected: Expectation, answer: DnsAnswer, labels: Labels): 
     const found = problemsOf(wanted, records, { labels, unordered: true });
     problems.push(...found.map((problem) => section + problem));
   }
-  const types = [...new Set(answer.answer.map((record) => record.split(" ")[2] ?? ""))].toSorted();
+  const types = [...new Set(response.answer.map((record) => record.split(" ")[2] ?? ""))].toSorted();
   if (expected.types !== undefined && types.join() !== expected.types.join())
     problems.push(difference("types", expected.types, types));
-  if (expected.opt !== undefined && answer.opt?.subnet !== expected.opt.subnet)
-    problems.push(difference("OPT record", expected.opt, answer.opt));
-  if (expected.maxBytes !== undefined && answer.bytes > expected.maxBytes)
-    problems.push(difference("bytes at most", expected.maxBytes, answer.bytes));
+  if (expected.opt !== undefined && response.opt?.subnet !== expected.opt.subnet)
+    problems.push(difference("OPT record", expected.opt, response.opt));
+  if (expected.maxBytes !== undefined && response.bytes > expected.maxBytes)
+    problems.push(difference("bytes at most", expected.maxBytes, response.bytes));
   return problems;
 }
 
@@ -134,15 +134,15 @@ function tidy(text: string): string {
     .trim();
 }
 
-function cliProblems(expected: Expectation, answer: CliAnswer, labels: Labels): readonly string[] {
+function cliProblems(expected: Expectation, response: CliAnswer, labels: Labels): readonly string[] {
   const problems: string[] = [];
-  if (![expected.exit ?? []].flat().includes(answer.exit))
+  if (![expected.exit ?? []].flat().includes(response.exit))
     problems.push(
-      `${difference("exit code", expected.exit, answer.exit)}; stderr ${shown(tidy(answer.stderr))}`,
+      `${difference("exit code", expected.exit, response.exit)}; stderr ${shown(tidy(response.stderr))}`,
     );
   for (const stream of ["stdout", "stderr"] as const) {
     const wanted = expected[stream];
-    const text = tidy(answer[stream]);
+    const text = tidy(response[stream]);
     if (typeof wanted === "string") {
       if (textProblem(wanted, text, labels) !== undefined) problems.push(difference(stream, wanted, text));
     } else if (wanted?.contains.every((part) => text.includes(tidy(part))) === false) {
@@ -150,10 +150,10 @@ function cliProblems(expected: Expectation, answer: CliAnswer, labels: Labels): 
     }
   }
   if (expected.stdoutJson !== undefined) {
-    const compared = { expected: expected.stdoutJson, text: answer.stdout };
+    const compared = { expected: expected.stdoutJson, text: response.stdout };
     problems.push(...jsonProblems("stdout", compared, { labels, unordered: expected.unordered }));
   }
-  const usage = /Usage: \S+ ?(.*)/.exec(`${answer.stdout}\n${answer.stderr}`)?.[1];
+  const usage = /Usage: \S+ ?(.*)/.exec(`${response.stdout}\n${response.stderr}`)?.[1];
   if (expected.usage !== undefined && (usage === undefined || tidy(usage) !== expected.usage))
     problems.push(difference("usage", expected.usage, usage));
   return problems;

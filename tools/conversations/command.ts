@@ -28,9 +28,9 @@ let before: Promise<unknown> = Promise.resolve();
 
 /** Like `runCommand`, but in-process and not stoppable. */
 export function runInProcess(call: CliCall): Exchange {
-  const answer = before.then(() => run(call)).catch(failure);
-  before = answer;
-  return { answer, stop: () => undefined, output: () => "" };
+  const response = before.then(() => run(call)).catch(failure);
+  before = response;
+  return { answer: response, stop: () => undefined, output: () => "" };
 }
 
 async function run({ args, cwd, stdin, env }: CliCall): Promise<Answer> {

@@ -31,11 +31,11 @@ export interface CliAnswer {
   readonly stdout: string;
   readonly stderr: string;
 }
-export interface NoAnswer {
+export interface NoResponse {
   readonly kind: "error";
   readonly error: string;
 }
-export type Answer = HttpAnswer | DnsAnswer | CliAnswer | NoAnswer;
+export type Answer = HttpAnswer | DnsAnswer | CliAnswer | NoResponse;
 
 /** An exchange in progress. */
 export interface Exchange {
@@ -50,7 +50,7 @@ const httpTimeoutMs = 60_000;
 const dnsTimeoutMs = 8_000;
 const cliTimeoutMs = 60_000;
 
-export function failure(error: unknown): NoAnswer {
+export function failure(error: unknown): NoResponse {
   return { kind: "error", error: error instanceof Error ? error.message : String(error) };
 }
 
@@ -127,17 +127,17 @@ export function sendDns(port: number, requested: DnsQuestion): Exchange {
   const { promise, resolve } = Promise.withResolvers<Answer>();
   const over = (requested.tcp === true ? overTcp : overUdp)({ port, query, resolve });
   const timer = setTimeout(() => resolve(failure("timeout")), dnsTimeoutMs);
-  const answer = promise.finally(() => {
+  const reply = promise.finally(() => {
     clearTimeout(timer);
     over();
   });
-  return { answer, stop: () => resolve(failure("stopped")), output: () => "" };
+  return { answer: reply, stop: () => resolve(failure("stopped")), output: () => "" };
 }
 
 interface DnsTrip {
   readonly port: number;
   readonly query: Buffer;
-  resolve(answer: Answer): void;
+  resolve(reply: Answer): void;
 }
 
 /** Returns a function that closes the socket. */
@@ -171,7 +171,7 @@ function readReply(message: Buffer): Answer {
   try {
     const packet = decode(message);
     const flags = (["qr", "aa", "tc", "rd", "ra"] as const).filter((name) => packet[`flag_${name}`]);
-    const [answer, authority, additional] = [packet.answers, packet.authorities, packet.additionals].map(
+    const [reply, authority, additional] = [packet.answers, packet.authorities, packet.additionals].map(
       (records = []) => records.filter(({ type }) => type !== "OPT").map(recordText),
     );
     const opt = packet.additionals?.find((record) => record.type === "OPT");
@@ -179,7 +179,7 @@ function readReply(message: Buffer): Answer {
       kind: "dns",
       rcode: (packet as typeof packet & { readonly rcode: string }).rcode,
       flags: flags.join(" "),
-      answer: answer ?? [],
+      answer: reply ?? [],
       authority: authority ?? [],
       additional: additional ?? [],
       ...(opt === undefined ? {} : { opt: subnetOf(opt) }),

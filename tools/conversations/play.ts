@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { messageOf } from "../../src/lib/errors.ts";
-import { checkAnswer, checkAsserts } from "./check.ts";
+import { checkResponse, checkAsserts } from "./check.ts";
 import { canRunInProcess, runInProcess } from "./command.ts";
 import { sendDns, sendHttp, runCommand, type Answer, type Exchange } from "./exchange.ts";
 import { Labels } from "./match.ts";
@@ -64,9 +64,9 @@ async function agentVariables({ httpPort, dnsPort, token }: Target): Promise<Var
   if (token === undefined) return known;
   const headers: Readonly<Record<string, string>> = token === "" ? {} : { "X-Consul-Token": token };
   const request = { port: httpPort, method: "GET", path: "/v1/agent/self", headers, body: undefined };
-  const answer = await sendHttp(request).answer;
-  if (answer.kind !== "http" || answer.status !== 200) throw new Error("the agent does not answer");
-  const self: unknown = JSON.parse(answer.body.toString());
+  const response = await sendHttp(request).answer;
+  if (response.kind !== "http" || response.status !== 200) throw new Error("the agent does not answer");
+  const self: unknown = JSON.parse(response.body.toString());
   const fact = (fieldPath: string): string => String(valueAt(self, fieldPath));
   return {
     ...known,
@@ -123,9 +123,9 @@ class Player {
       return;
     }
     if (step.await !== undefined) {
-      const answer = await this.#within(step.await, step.within ?? awaitMs);
-      if (answer === undefined) this.#record(step, `${step.await} did not return in time`);
-      else this.#verify(step, { answer, tookMs: 0 });
+      const response = await this.#within(step.await, step.within ?? awaitMs);
+      if (response === undefined) this.#record(step, `${step.await} did not return in time`);
+      else this.#verify(step, { answer: response, tookMs: 0 });
       return;
     }
     if (step.stop !== undefined) return this.#stop(step, this.#named(step.stop));
@@ -135,9 +135,9 @@ class Player {
     const untilMs = performance.now() + (step.eventually ?? 0);
     for (;;) {
       const startMs = performance.now();
-      const answer = await this.#begin(step).answer;
-      const isLast = performance.now() >= untilMs || this.#fits(step, answer);
-      if (isLast) return this.#verify(step, { answer, tookMs: performance.now() - startMs });
+      const response = await this.#begin(step).answer;
+      const isLast = performance.now() >= untilMs || this.#fits(step, response);
+      if (isLast) return this.#verify(step, { answer: response, tookMs: performance.now() - startMs });
       await sleep(pollMs);
     }
   }
@@ -192,20 +192,23 @@ class Player {
   }
 
   /** Reports whether a response matches, without side effects. */
-  #fits(step: Step, answer: Answer): boolean {
-    const variables = { ...this.#variables, ...captured(step, answer).found };
+  #fits(step: Step, response: Answer): boolean {
+    const variables = { ...this.#variables, ...captured(step, response).found };
     const labels = this.#labels.copy();
-    return checkAnswer(step.expect ?? {}, answer, { variables, labels }).length === 0;
+    return checkResponse(step.expect ?? {}, response, { variables, labels }).length === 0;
   }
 
-  #verify(step: Step, { answer, tookMs }: { readonly answer: Answer; readonly tookMs: number }): void {
+  #verify(
+    step: Step,
+    { answer: response, tookMs }: { readonly answer: Answer; readonly tookMs: number },
+  ): void {
     // An expectation can use variables captured from its own response.
-    const { found, missing } = captured(step, answer);
+    const { found, missing } = captured(step, response);
     Object.assign(this.#variables, found);
     const problems =
       step.expect === undefined
         ? []
-        : checkAnswer(step.expect, answer, { variables: this.#variables, labels: this.#labels });
+        : checkResponse(step.expect, response, { variables: this.#variables, labels: this.#labels });
     for (const problem of problems.length > 0 ? problems : missing) this.#record(step, problem);
     const { minMs = 0, maxMs = Number.POSITIVE_INFINITY } = step;
     if (tookMs < minMs || tookMs > maxMs) this.#record(step, `took ${Math.round(tookMs)} ms`);
@@ -240,12 +243,12 @@ function bodyOf(step: Step, variables: Variables): Buffer | undefined {
 /** Returns the variables captured from a response, and the missing ones. */
 function captured(
   { capture = {} }: Step,
-  answer: Answer,
+  response: Answer,
 ): { readonly found: Variables; readonly missing: readonly string[] } {
   const found: Record<string, string | number> = {};
   const missing: string[] = [];
   for (const [name, fieldPath] of Object.entries(capture)) {
-    const value = valueIn(answer, fieldPath);
+    const value = valueIn(response, fieldPath);
     if (value === undefined || value === null) missing.push(`nothing at ${fieldPath} for ${name}`);
     found[name] =
       typeof value === "number" || typeof value === "string" ? value : JSON.stringify(value ?? "");
@@ -253,10 +256,12 @@ function captured(
   return { found, missing };
 }
 
-function valueIn(answer: Answer, fieldPath: string): unknown {
+function valueIn(response: Answer, fieldPath: string): unknown {
   const [, kind, argument = ""] = /^(\w+):([\s\S]*)$/.exec(fieldPath) ?? [];
-  if (kind === "header") return answer.kind === "http" ? answer.headers[argument.toLowerCase()] : undefined;
-  const text = answer.kind === "http" ? answer.body.toString() : answer.kind === "cli" ? answer.stdout : "";
+  if (kind === "header")
+    return response.kind === "http" ? response.headers[argument.toLowerCase()] : undefined;
+  const text =
+    response.kind === "http" ? response.body.toString() : response.kind === "cli" ? response.stdout : "";
   if (kind === "regex") {
     const match = new RegExp(argument, "m").exec(text);
     return match?.[1] ?? match?.[0];

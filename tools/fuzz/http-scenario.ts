@@ -45,7 +45,7 @@ function answersTo(input: Uint8Array, cut: () => number, rng?: Rng): readonly st
   const connection = new HttpConnection(
     socket.asSocket,
     { ...shared, repeats: undefined },
-    { app: answer, defer: turns.defer },
+    { app: response, defer: turns.defer },
   );
   for (let at = 0; at < input.length;) {
     const end = at + Math.max(1, cut());
@@ -67,16 +67,16 @@ function answersTo(input: Uint8Array, cut: () => number, rng?: Rng): readonly st
 }
 
 /** Responds immediately, later, in chunks or never, depending on the path. Reads any body first, as handlers do. */
-function answer(request: HttpRequest): HttpResponse | Promise<HttpResponse> {
+function response(request: HttpRequest): HttpResponse | Promise<HttpResponse> {
   const hasBody =
     request.header("content-length") !== undefined || request.header("transfer-encoding") !== undefined;
-  return hasBody ? answerWithBody(request) : answerTo(request, "");
+  return hasBody ? respondWithBody(request) : responseTo(request, "");
 }
 
-async function answerWithBody(request: HttpRequest): Promise<HttpResponse> {
+async function respondWithBody(request: HttpRequest): Promise<HttpResponse> {
   try {
     const body = await request.body(bodyBytesMax);
-    return await answerTo(request, Buffer.from(body).toString("hex"));
+    return await responseTo(request, Buffer.from(body).toString("hex"));
   } catch (error) {
     if (error instanceof BodyTooLargeError) return respond(request, 413, "too large");
     if (error instanceof DecodeError) return respond(request, 400, "malformed");
@@ -84,7 +84,7 @@ async function answerWithBody(request: HttpRequest): Promise<HttpResponse> {
   }
 }
 
-function answerTo(request: HttpRequest, body: string): HttpResponse | Promise<HttpResponse> {
+function responseTo(request: HttpRequest, body: string): HttpResponse | Promise<HttpResponse> {
   const text = `${request.method} ${request.path}?${request.search} ${body}`;
   if (request.path.startsWith("/none")) return respond(request, 204, "");
   if (request.path.startsWith("/wait"))
@@ -106,7 +106,7 @@ async function* pieces(text: string): AsyncGenerator<string> {
 
 /** Returns each response's status, with the body for a 200. Throws if one is incomplete. */
 function readAnswers(bytes: Buffer): readonly string[] {
-  const answers: string[] = [];
+  const responses: string[] = [];
   let rest = bytes.toString("latin1");
   while (rest.length > 0) {
     const head = /^HTTP\/1\.[01] (\d{3}) [^\r\n]*\r\n((?:[^\r\n]+\r\n)*)\r\n/.exec(rest);
@@ -117,9 +117,9 @@ function readAnswers(bytes: Buffer): readonly string[] {
     const { body, length } = readBody(fields, status, rest);
     rest = rest.slice(length);
     // A request with several errors is rejected for the first one seen, so all rejections compare equal.
-    answers.push(status === "200" ? `200 ${body}` : refusals.has(status) ? "refused" : status);
+    responses.push(status === "200" ? `200 ${body}` : refusals.has(status) ? "refused" : status);
   }
-  return answers;
+  return responses;
 }
 
 function readBody(

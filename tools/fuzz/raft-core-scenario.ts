@@ -50,7 +50,7 @@ export class RaftCoreScenario {
   #term = 0;
   #inboundId = 0;
   #proposalId = 0;
-  #plan: { readonly proposalId: number; readonly snapshotMetadata: SnapshotMetadata } | undefined;
+  #plan: { readonly proposalId: number; readonly metadata: SnapshotMetadata } | undefined;
 
   constructor(choices: Choices) {
     this.#choices = choices;
@@ -86,9 +86,9 @@ export class RaftCoreScenario {
         this.#server.nowMs += choices.pick([1, 20, 100, 1_500]);
         return void this.#step();
       case 1:
-        return this.#answer();
+        return this.#reply();
       case 2:
-        return this.#answer();
+        return this.#reply();
       case 3:
         return this.#currentTerm();
       case 4:
@@ -116,7 +116,7 @@ export class RaftCoreScenario {
     );
   }
 
-  #answer(): void {
+  #reply(): void {
     const [request] = this.#open.splice(this.#choices.below(Math.max(1, this.#open.length)), 1);
     if (request === undefined) return;
     const { requestId } = request;
@@ -166,7 +166,7 @@ export class RaftCoreScenario {
     this.#proposalId += 1;
     const proposalId = this.#proposalId;
     const id = serverId(choices.pick(["n1", "n2", "n3", "n6"]));
-    const wishes: readonly Input[] = [
+    const requestOptions: readonly Input[] = [
       { kind: "propose", proposalId, entries: [{ type: 0, data: choices.bytes(choices.below(4)) }] },
       { kind: "verifyLeader", proposalId },
       { kind: "changeConfiguration", proposalId, change: { kind: "addVoter", id, address: `${id}:8300` } },
@@ -176,28 +176,28 @@ export class RaftCoreScenario {
       { kind: "planRestore", proposalId, index: logIndex(choices.number(this.#commitIndex)) },
       { kind: "bootstrap", proposalId, configuration: this.#peer.configuration() },
     ];
-    const { outcomes } = this.#step(choices.pick(wishes));
+    const { outcomes } = this.#step(choices.pick(requestOptions));
     for (const outcome of outcomes)
       if (outcome.kind === "restorePlanned")
-        this.#plan = { proposalId: outcome.proposalId, snapshotMetadata: outcome.snapshotMetadata };
+        this.#plan = { proposalId: outcome.proposalId, metadata: outcome.metadata };
     if (this.#plan === undefined || choices.chance(1, 2)) return;
     const plan = this.#plan;
     this.#plan = undefined;
     if (!this.#server.core.isRestoring(plan.proposalId) || choices.chance(1, 4))
       return void this.#step({ kind: "restoreFailed", proposalId: plan.proposalId });
-    this.#keep(plan.snapshotMetadata);
-    this.#appliedIndex = plan.snapshotMetadata.index;
+    this.#keep(plan.metadata);
+    this.#appliedIndex = plan.metadata.index;
     this.#step({ kind: "restored", proposalId: plan.proposalId });
   }
 
   /** Completes or fails a snapshot transfer. */
   #transferred(): void {
     const inboundId = this.#choices.pick([...this.#receiving.keys()]);
-    const snapshotMetadata = this.#receiving.get(inboundId);
-    if (snapshotMetadata === undefined) return;
+    const metadata = this.#receiving.get(inboundId);
+    if (metadata === undefined) return;
     this.#receiving.delete(inboundId);
     const ok = this.#choices.chance(4, 5);
-    if (ok) this.#keep(snapshotMetadata);
+    if (ok) this.#keep(metadata);
     this.#step({ kind: "snapshotReceived", inboundId, ok });
   }
 
@@ -209,8 +209,8 @@ export class RaftCoreScenario {
   }
 
   /** Retains the two newest snapshots by term and index, like the real store. */
-  #keep(snapshotMetadata: SnapshotMetadata): void {
-    this.#snapshots = [snapshotMetadata, ...this.#snapshots]
+  #keep(metadata: SnapshotMetadata): void {
+    this.#snapshots = [metadata, ...this.#snapshots]
       .toSorted((a, b) => b.term - a.term || b.index - a.index)
       .slice(0, snapshotsMax);
   }

@@ -29,7 +29,7 @@ import { SyncEventLoop } from "./sync-event-loop.ts";
 
 const eventsMax = 400;
 const connectionsMax = 3;
-const valuesOfAnswer = 2;
+const valuesPerResponse = 2;
 
 const commands = ["a", "bb", "", "\0bad", "c".repeat(40)].map(text);
 const states = ['["x"]', '["x","y","z"]', "[]", "{garbage", "", '["cut'].map(text);
@@ -204,7 +204,7 @@ export class RaftNodeScenario {
       const taken = end.take();
       const scanner = new ValueScanner();
       for (let at = 0; at < taken.length;) {
-        scanner.start(at, valuesOfAnswer);
+        scanner.start(at, valuesPerResponse);
         at = must(scanner.scan(taken), "answers are whole");
       }
       end.close();

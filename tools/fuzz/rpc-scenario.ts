@@ -11,7 +11,7 @@ import type { Connection, ConnectionHandler } from "../../src/lib/net.ts";
 import { defaultRpcListenerOptions, RpcListener } from "../../src/rpc/rpc-server.ts";
 import type { RpcTls } from "../../src/rpc/rpc-tls.ts";
 import { rpcType } from "../../src/wire/rpc/rpc-type.ts";
-import { answers, testService } from "../../src/rpc/testing/kit.ts";
+import { testMethod, testService } from "../../src/rpc/testing/kit.ts";
 import { MsgpackReader } from "../../src/wire/msgpack/reader.ts";
 import { MsgpackWriter } from "../../src/wire/msgpack/writer.ts";
 import { tryOtherServerText } from "../../src/wire/rpc/error-text.ts";
@@ -136,9 +136,9 @@ export class RpcScenario {
 
   #service(): ReturnType<typeof testService> {
     return testService([
-      answers(echo, (text) => Promise.resolve(text)),
-      answers(fail, (text) => Promise.reject(new RpcError(text))),
-      answers(
+      testMethod(echo, (text) => Promise.resolve(text)),
+      testMethod(fail, (text) => Promise.reject(new RpcError(text))),
+      testMethod(
         later,
         (text, signal) => new Promise((resolve) => this.#held.push({ answer: () => resolve(text), signal })),
       ),

@@ -40,11 +40,12 @@ export class StateScenario {
 
   #apply(command: Uint8Array): void {
     this.#index += 1 + this.#choices.below(3);
-    const answers = this.#machines.map((machine) =>
+    const responses = this.#machines.map((machine) =>
       outcome(() => machine.apply(this.#index, command.slice())),
     );
-    const [first] = answers;
-    for (const other of answers) expect(Bun.deepEquals(first, other), "the same command has the same answer");
+    const [first] = responses;
+    for (const other of responses)
+      expect(Bun.deepEquals(first, other), "the same command has the same answer");
   }
 
   /** Restores the last FSM from the first one's snapshot. Preparing a corrupted snapshot must change nothing. */
@@ -96,9 +97,9 @@ function bytesOf(machine: Fsm): Uint8Array {
 
 /** Returns the result or "refused". Either must be the same on all FSMs. */
 function outcome(act: () => unknown): unknown {
-  let answer: unknown = "refused";
-  refusable(() => (answer = act()));
-  return answer;
+  let response: unknown = "refused";
+  refusable(() => (response = act()));
+  return response;
 }
 
 function same(one: Uint8Array, other: Uint8Array): boolean {

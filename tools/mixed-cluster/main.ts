@@ -42,9 +42,9 @@ const hash = /("Hash": ?)"?[^",]*"?/gu;
 const held = ["/v1/connect/intentions?stale", ...configKinds.map((kind) => `/v1/config/${kind}?stale`)];
 
 async function stateOf(server: MixedServer): Promise<string> {
-  const answers = await Promise.all(held.map((path) => server.ask("GET", path)));
+  const responses = await Promise.all(held.map((path) => server.send("GET", path)));
   // The two implementations compute different hashes.
-  return answers.map(({ text }) => text.replaceAll(hash, "$1")).join("\n");
+  return responses.map(({ text }) => text.replaceAll(hash, "$1")).join("\n");
 }
 
 /** Waits until the follower's state equals the leader's. */
@@ -96,26 +96,26 @@ async function play(
     pair,
   }: { readonly asked: MixedServer; readonly shell: string; readonly pair: Pair },
 ): Promise<readonly string[]> {
-  const roots = JSON.parse((await request.ask("GET", "/v1/connect/ca/roots")).text) as {
+  const roots = JSON.parse((await request.send("GET", "/v1/connect/ca/roots")).text) as {
     TrustDomain: string;
   };
   const known: Record<string, string> = { trust: roots.TrustDomain };
   const fill = (text: string): string =>
     text.replaceAll(/\{(ID|trust)\}/gu, (_, name: string) => known[name] ?? name);
-  const answers: string[] = [];
+  const responses: string[] = [];
   for (const step of taken) {
     const [method, ...rest] = step;
-    if (method === "cli") answers.push(normalize(await run(shell, (rest as string[]).map(fill), request)));
+    if (method === "cli") responses.push(normalize(await run(shell, (rest as string[]).map(fill), request)));
     else {
       const [path = "", body] = rest as [string?, unknown?];
       const filled = body === undefined ? undefined : (JSON.parse(fill(JSON.stringify(body))) as unknown);
-      const { status, text } = await request.ask(method, fill(path), filled);
+      const { status, text } = await request.send(method, fill(path), filled);
       if (method === "POST" && status === 200) known["ID"] ??= (JSON.parse(text) as { ID?: string }).ID ?? "";
-      answers.push(normalize(`${status} ${text}`));
+      responses.push(normalize(`${status} ${text}`));
     }
     if (method !== "GET") await waitForSync(`${request.name}: ${textOf(step)}`, pair);
   }
-  return answers;
+  return responses;
 }
 
 const textOf = (step: Step): string =>
@@ -136,7 +136,7 @@ async function checkPersistence(pair: Pair): Promise<void> {
     const archive = await request.snapshot();
     await play(cleaning, { asked: request, shell, pair });
     for (const restoring of [leader, follower]) {
-      const { status, text } = await restoring.ask("PUT", "/v1/snapshot", archive);
+      const { status, text } = await restoring.send("PUT", "/v1/snapshot", archive);
       if (status !== 200) differ(`${restoring.name} takes no snapshot of ${request.name}`, text);
       await compare(`snapshot of ${request.name}, restored by ${restoring.name}`);
     }
@@ -153,7 +153,7 @@ async function applyRandomChanges(pair: Pair): Promise<void> {
   for (let count = 0; count < changes; count += 1) {
     const step = randomChange(rng);
     const [method, path, body] = step;
-    const { status } = await pair.leader.ask(method, path, body);
+    const { status } = await pair.leader.send(method, path, body);
     if (status !== 200) refused += 1;
     await waitForSync(textOf(step), pair);
   }
@@ -171,7 +171,7 @@ for (const [first, second] of [
   await follower.run(leader);
   await leader.until(
     "two servers",
-    async () => (await leader.ask("GET", "/v1/status/peers")).text.split(",").length === 2,
+    async () => (await leader.send("GET", "/v1/status/peers")).text.split(",").length === 2,
   );
   const pair = { leader, follower };
   await waitForSync("at the start", pair);
@@ -179,16 +179,16 @@ for (const [first, second] of [
     [leader, follower.path],
     [follower, leader.path],
   ] as const) {
-    const answers = await play([...steps, ...cleaning], { asked: request, shell, pair });
-    expected ??= answers;
+    const responses = await play([...steps, ...cleaning], { asked: request, shell, pair });
+    expected ??= responses;
     const where = `${first} leads, ${request.name} asked`;
     let differing = 0;
     for (const [at, step] of [...steps, ...cleaning].entries()) {
-      if (answers[at] === expected[at]) continue;
+      if (responses[at] === expected[at]) continue;
       differing += 1;
-      differ(`${where}: ${textOf(step)}`, `expected ${expected[at]}`, `got      ${answers[at]}`);
+      differ(`${where}: ${textOf(step)}`, `expected ${expected[at]}`, `got      ${responses[at]}`);
     }
-    console.log(`${where}: ${answers.length} steps, ${differing} differ`);
+    console.log(`${where}: ${responses.length} steps, ${differing} differ`);
   }
   await checkPersistence(pair);
   await applyRandomChanges(pair);

@@ -72,7 +72,7 @@ export class MixedServer implements AsyncDisposable {
       ...this.#flags,
     ];
     this.#child = spawn(this.path, args, { stdio: ["ignore", log, log] });
-    await this.until("a leader", async () => /:\d/u.test((await this.ask("GET", "/v1/status/leader")).text));
+    await this.until("a leader", async () => /:\d/u.test((await this.send("GET", "/v1/status/leader")).text));
   }
 
   /** Waits for a condition. Throws with the log's tail if the server exits or after 90 s. */
@@ -94,7 +94,7 @@ export class MixedServer implements AsyncDisposable {
     return panic < 0 ? log.slice(-3000) : log.slice(panic, panic + 3000);
   }
 
-  async ask(method: string, path: string, body?: unknown): Promise<Answer> {
+  async send(method: string, path: string, body?: unknown): Promise<Answer> {
     const payload = body === undefined || body instanceof Uint8Array ? body : JSON.stringify(body);
     const signal = AbortSignal.timeout(60_000);
     const response = await fetch(this.url + path, { method, signal, ...(payload && { body: payload }) });

@@ -33,10 +33,10 @@ export class PeerCluster implements AsyncDisposable {
     const [first, second] = this.servers;
     await Promise.all([first.run(), second.run(first)]);
     await this.#until("two servers", async () => {
-      const { text } = await this.ask("GET", "/v1/operator/raft/configuration");
+      const { text } = await this.send("GET", "/v1/operator/raft/configuration");
       return text.match(/"Voter": ?true/gu)?.length === 2;
     });
-    await this.#until("a write", async () => (await this.ask("PUT", "/v1/kv/started", "")).status === 200);
+    await this.#until("a write", async () => (await this.send("PUT", "/v1/kv/started", "")).status === 200);
   }
 
   /** Kills both servers and restarts them. */
@@ -47,29 +47,29 @@ export class PeerCluster implements AsyncDisposable {
 
   /** Transfers leadership to the other server. */
   async moveLeader(): Promise<void> {
-    const before = (await this.ask("GET", "/v1/status/leader")).text;
-    const { status, text } = await this.ask("POST", "/v1/operator/raft/transfer-leader");
+    const before = (await this.send("GET", "/v1/status/leader")).text;
+    const { status, text } = await this.send("POST", "/v1/operator/raft/transfer-leader");
     if (status !== 200) throw new Error(`${this.name} keeps its leader: ${text}`);
     await this.#until("another leader", async () => {
-      const leader = (await this.ask("GET", "/v1/status/leader")).text;
+      const leader = (await this.send("GET", "/v1/status/leader")).text;
       return /:\d/u.test(leader) && leader !== before;
     });
   }
 
   /** Returns the path of the leader's executable. */
   async leader(): Promise<string> {
-    const { text } = await this.ask("GET", "/v1/status/leader");
+    const { text } = await this.send("GET", "/v1/status/leader");
     return this.servers.find(({ rpcPort }) => text.includes(`:${rpcPort}"`))?.path ?? "nobody";
   }
 
   /** Sends a request to `s1`. */
-  ask(method: string, path: string, body?: unknown): Promise<Answer> {
-    return this.servers[0].ask(method, path, body);
+  send(method: string, path: string, body?: unknown): Promise<Answer> {
+    return this.servers[0].send(method, path, body);
   }
 
-  /** Like `ask`, but throws unless the status is 200. */
+  /** Like `send`, but throws unless the status is 200. */
   async change(method: string, path: string, body?: unknown): Promise<string> {
-    const { status, text } = await this.ask(method, path, body);
+    const { status, text } = await this.send(method, path, body);
     if (status !== 200) throw new Error(`${this.name}: ${method} ${path} answered ${status}: ${text}`);
     return text;
   }

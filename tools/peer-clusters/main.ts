@@ -112,12 +112,12 @@ async function play([east, west]: readonly [Servers, Servers], expected?: readon
   const seen: Seen[] = [];
   for (const [at, step] of taken.entries()) {
     const startedMs = performance.now();
-    let answer: string;
+    let response: string;
     try {
-      answer = normalize((await step.do(pair)) ?? "");
+      response = normalize((await step.do(pair)) ?? "");
     } catch (error) {
-      answer = `failed: ${normalize(String(error))}`;
-      console.log(`  ${step.name} ${answer}`);
+      response = `failed: ${normalize(String(error))}`;
+      console.log(`  ${step.name} ${response}`);
     }
     // A step that fails in the baseline is not required while Consul is the leader.
     const isExcused = expected?.[at]?.view.size === 0 && (await eastern.leader()) === paths.theirs;
@@ -126,7 +126,7 @@ async function play([east, west]: readonly [Servers, Servers], expected?: readon
       wanted === undefined
         ? await settle(pair, step)
         : await inspectAfter(step, pair, (found) => faults(step, wanted.view, found).length === 0);
-    seen.push({ answer, view });
+    seen.push({ answer: response, view });
     const differing = wanted === undefined ? [] : faults(step, wanted.view, view);
     const seconds = ((performance.now() - startedMs) / 1000).toFixed(1);
     const leaders = await Promise.all([eastern.leader(), western.leader()]);
@@ -134,7 +134,7 @@ async function play([east, west]: readonly [Servers, Servers], expected?: readon
     const result = differing.length === 0 ? "fine" : `${differing.length} differ`;
     console.log(`  ${step.name}: ${result}, ${seconds} s, led by ${led}`);
     if (wanted === undefined) continue;
-    if (wanted.answer !== answer) show("the answer", wanted.answer, answer);
+    if (wanted.answer !== response) show("the answer", wanted.answer, response);
     for (const key of differing) show(key, wanted.view.get(key) ?? "", view.get(key) ?? "");
   }
   return seen;
@@ -164,11 +164,14 @@ async function loadBaseline(): Promise<readonly Seen[]> {
   }[];
   if (given.keep !== "" && existsSync(given.keep)) {
     const retained = JSON.parse(readFileSync(given.keep, "utf8")) as Recording;
-    return retained.map(({ answer, view }) => ({ answer, view: new Map(view) }));
+    return retained.map(({ answer: response, view }) => ({ answer: response, view: new Map(view) }));
   }
   console.log(`${titleOf([reference, reference])}, which the others must be like`);
   const seen = await play([reference, reference]);
-  const retained: Recording = seen.map(({ answer, view }) => ({ answer, view: [...view] }));
+  const retained: Recording = seen.map(({ answer: response, view }) => ({
+    answer: response,
+    view: [...view],
+  }));
   if (given.keep !== "") writeFileSync(given.keep, JSON.stringify(retained, null, 1));
   return seen;
 }

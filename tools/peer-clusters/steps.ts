@@ -21,17 +21,17 @@ export interface Step {
 /** Condition on the responses of all servers of a cluster to one request. */
 export type Condition = (view: View) => boolean;
 
-function sign(cluster: string, request: string, wanted: (answer: string) => boolean): Condition {
+function sign(cluster: string, request: string, wanted: (response: string) => boolean): Condition {
   return (view) => {
-    const answers = [...view].filter(([key]) => key.startsWith(cluster) && key.endsWith(request));
-    if (answers.length === 0) throw new Error(`nobody asks ${cluster} for ${request}`);
-    return answers.every(([, answer]) => wanted(answer));
+    const responses = [...view].filter(([key]) => key.startsWith(cluster) && key.endsWith(request));
+    if (responses.length === 0) throw new Error(`nobody asks ${cluster} for ${request}`);
+    return responses.every(([, response]) => wanted(response));
   };
 }
 const has = (cluster: string, request: string, text: string): Condition =>
-  sign(cluster, request, (answer) => answer.includes(text));
+  sign(cluster, request, (response) => response.includes(text));
 const lacks = (cluster: string, request: string, text: string): Condition =>
-  sign(cluster, request, (answer) => !answer.includes(text));
+  sign(cluster, request, (response) => !response.includes(text));
 
 const linked = [has("east", "/v1/peerings", '"ACTIVE"'), has("west", "/v1/peerings", '"ACTIVE"')];
 const dbInWest = "/v1/health/service/db?peer=east";
@@ -44,8 +44,11 @@ async function establishPeering(maker: PeerCluster, taker: PeerCluster): Promise
     Meta: { owner: "größer" },
   });
   const { PeeringToken } = JSON.parse(made) as { PeeringToken: string };
-  const answer = await taker.change("POST", "/v1/peering/establish", { PeerName: maker.name, PeeringToken });
-  return `${Buffer.from(PeeringToken, "base64").toString()}\n${answer}`;
+  const response = await taker.change("POST", "/v1/peering/establish", {
+    PeerName: maker.name,
+    PeeringToken,
+  });
+  return `${Buffer.from(PeeringToken, "base64").toString()}\n${response}`;
 }
 
 const dbCheck = (Status: string): object => ({

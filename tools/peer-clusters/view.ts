@@ -31,15 +31,15 @@ export async function viewOf({ name, servers }: PeerCluster, peer: string): Prom
   const seen = await Promise.all(
     servers.map(async (server, at) => {
       const request = `${name}-s${at + 1}`;
-      const answers = paths(peer).map(async (path): Promise<[string, string]> => {
-        const { status, text } = await server.ask("GET", path);
+      const responses = paths(peer).map(async (path): Promise<[string, string]> => {
+        const { status, text } = await server.send("GET", path);
         return [`${request} GET ${path}`, `${status} ${normalize(text)}`];
       });
       const found = names(peer).map(async (host): Promise<[string, string]> => [
         `${request} DNS ${host}`,
         await addresses(server, host),
       ]);
-      return Promise.all([...answers, ...found]);
+      return Promise.all([...responses, ...found]);
     }),
   );
   return new Map(seen.flat());

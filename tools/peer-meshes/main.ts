@@ -22,9 +22,9 @@ const meshOf = (side: Side): Mesh =>
 type Side = "ours" | "theirs";
 const isFrom =
   (id: string) =>
-  (answer: CallResult): boolean =>
-    typeof answer !== "string" && answer.id === id;
-const isRefused = (answer: CallResult): boolean => typeof answer === "string";
+  (response: CallResult): boolean =>
+    typeof response !== "string" && response.id === id;
+const isRefused = (response: CallResult): boolean => typeof response === "string";
 const exported = ["db", "shop"];
 
 interface Step {
@@ -33,7 +33,7 @@ interface Step {
   readonly intentions?: Readonly<Record<string, readonly object[]>>;
   readonly service: string;
   readonly path?: string;
-  readonly isWanted: (answer: CallResult) => boolean;
+  readonly isWanted: (response: CallResult) => boolean;
 }
 
 const nobody = { Name: "*", Action: "deny" };

@@ -99,11 +99,11 @@ function linkOf(path: string): string {
   }
 }
 
-function line(minutes: number, now: Sample, { answered, failures }: Workload): string {
+function line(minutes: number, now: Sample, { answered: responded, failures }: Workload): string {
   const shown = Object.entries(now)
     .filter(([name]) => !name.startsWith("objects: "))
     .map(([name, value]) => `${name} ${value.toFixed(name.endsWith("MiB") ? 1 : 0)}`);
-  return `${minutes.toFixed(1)} min: ${answered} requests, ${failures} failed; ${shown.join(", ")}`;
+  return `${minutes.toFixed(1)} min: ${responded} requests, ${failures} failed; ${shown.join(", ")}`;
 }
 
 async function main(minutes: number, rate: number): Promise<boolean> {

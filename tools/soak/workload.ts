@@ -107,7 +107,7 @@ export class Workload {
     ];
     const left = paths.map((path) =>
       fetch(this.#target.url + path, { signal: AbortSignal.timeout(hangUpMs) })
-        .then((answer) => answer.text())
+        .then((response) => response.text())
         .catch(() => undefined),
     );
     const { port } = new URL(this.#target.url);
@@ -151,14 +151,15 @@ export class Workload {
     }: { readonly body?: string; readonly headers?: Readonly<Record<string, string>> } = {},
   ): Promise<string> {
     try {
-      const answer = await fetch(this.#target.url + path, {
+      const response = await fetch(this.#target.url + path, {
         method,
         headers,
         ...(body === undefined ? {} : { body }),
         signal: AbortSignal.timeout(30_000),
       });
-      const text = await answer.text();
-      if (!answer.ok && answer.status !== 404) this.#fail(`${method} ${path}: ${answer.status} ${text}`);
+      const text = await response.text();
+      if (!response.ok && response.status !== 404)
+        this.#fail(`${method} ${path}: ${response.status} ${text}`);
       else this.answered += 1;
       return text;
     } catch (error) {

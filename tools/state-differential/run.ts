@@ -71,7 +71,7 @@ export async function runDifferential(options: DifferentialOptions): Promise<Cou
 }
 
 async function appliedIndex(server: MixedServer): Promise<number> {
-  const { text } = await server.ask("GET", "/v1/agent/self");
+  const { text } = await server.send("GET", "/v1/agent/self");
   return Number(
     (JSON.parse(text) as { Stats: { raft: { applied_index: string } } }).Stats.raft.applied_index,
   );
@@ -140,7 +140,7 @@ class DifferentialRun {
   async #send(number: number, write: Write): Promise<void> {
     const { method, path, body } = write;
     const { status, text } = await this.#leader
-      .ask(method, path, body === undefined ? undefined : Buffer.from(body))
+      .send(method, path, body === undefined ? undefined : Buffer.from(body))
       // Consul's HTTP handler panics on some bodies, and closes the connection.
       .catch((error: unknown) => {
         if (!this.#options.leader.isConsul || (error as Error).name === "TimeoutError") throw error;
@@ -156,14 +156,14 @@ class DifferentialRun {
 
   /** The leader reaps non-member nodes that have a serfHealth check at unpredictable times, so remove those checks. */
   async #dropGossipChecks(): Promise<void> {
-    const { text } = await this.#leader.ask("GET", "/v1/health/state/any");
+    const { text } = await this.#leader.send("GET", "/v1/health/state/any");
     for (const { Node, CheckID } of JSON.parse(text) as { Node: string; CheckID: string }[]) {
       if (
         CheckID.toLowerCase() === "serfhealth" &&
         Node !== this.#leader.name &&
         Node !== this.#follower.name
       )
-        await this.#leader.ask("PUT", "/v1/catalog/deregister", { Node, CheckID });
+        await this.#leader.send("PUT", "/v1/catalog/deregister", { Node, CheckID });
     }
   }
 
@@ -210,7 +210,7 @@ class DifferentialRun {
   }
 
   async #restore(archive: Uint8Array, attemptsLeft = attemptsMax): Promise<void> {
-    const { status, text } = await this.#leader.ask("PUT", "/v1/snapshot", archive);
+    const { status, text } = await this.#leader.send("PUT", "/v1/snapshot", archive);
     if (status === 200) return;
     // A busy machine can cost the leader its lease.
     if (attemptsLeft === 1 || !text.includes("leader"))
@@ -246,9 +246,9 @@ class DifferentialRun {
   /** Waits until the follower has applied all that the leader has. */
   async #caughtUp(): Promise<void> {
     await this.#leader.until("the leadership", async () => {
-      if ((await this.#leader.ask("GET", "/v1/status/leader")).text.includes(`:${this.#leader.rpcPort}"`))
+      if ((await this.#leader.send("GET", "/v1/status/leader")).text.includes(`:${this.#leader.rpcPort}"`))
         return true;
-      await this.#leader.ask("POST", "/v1/operator/raft/transfer-leader");
+      await this.#leader.send("POST", "/v1/operator/raft/transfer-leader");
       return false;
     });
     this.#markerCount += 1;
@@ -256,14 +256,14 @@ class DifferentialRun {
     const path = "/v1/kv/state-differential-mark";
     await this.#leader.until(
       "a write",
-      async () => (await this.#leader.ask("PUT", path, marker)).status === 200,
+      async () => (await this.#leader.send("PUT", path, marker)).status === 200,
     );
     // A server that is catching up forwards stale reads, so the mark alone proves nothing.
     const index = await appliedIndex(this.#leader);
     await this.#follower.until("the log", async () => (await appliedIndex(this.#follower)) >= index);
     await this.#follower.until(
       "the mark",
-      async () => (await this.#follower.ask("GET", `${path}?stale&raw`)).text === marker.toString(),
+      async () => (await this.#follower.send("GET", `${path}?stale&raw`)).text === marker.toString(),
     );
   }
 

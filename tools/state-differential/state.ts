@@ -85,13 +85,13 @@ export async function stateOf(server: MixedServer): Promise<State> {
   const archive = await server.snapshot("?stale");
   const { meta, state } = await readFullArchive(archiveTools, archive);
   const rows = snapshotRows(state);
-  const answers = await Promise.all(
+  const responses = await Promise.all(
     reads.map(async (path) => ({
       path,
-      ...(await server.ask("GET", `/v1/${path}${path.includes("?") ? "&" : "?"}stale`)),
+      ...(await server.send("GET", `/v1/${path}${path.includes("?") ? "&" : "?"}stale`)),
     })),
   );
-  for (const { path, status, text } of answers) {
+  for (const { path, status, text } of responses) {
     const value = status === 200 ? (parse(text, null, exactNumber) as JsonValue) : `${status} ${text}`;
     if (isJsonArray(value))
       for (const row of value) add(rows, `GET ${path} ${nameOf(row)}`, withSortedLists(row));

@@ -85,13 +85,13 @@ export class Writes {
   }
 
   /** Records the ids and indexes in a response, for later writes to refer to. */
-  learn({ operation, path }: Write, answer: string): void {
-    const indexes = [...answer.matchAll(/"ModifyIndex": ?(\d+)/gu)].map(([, digits]) => Number(digits));
+  learn({ operation, path }: Write, response: string): void {
+    const indexes = [...response.matchAll(/"ModifyIndex": ?(\d+)/gu)].map(([, digits]) => Number(digits));
     this.#indexes = [...indexes, ...this.#indexes].slice(0, idsMax);
-    const versions = [...answer.matchAll(/"Key": ?"([^"\\]+)"[^{}]*"ModifyIndex": ?(\d+)/gu)];
+    const versions = [...response.matchAll(/"Key": ?"([^"\\]+)"[^{}]*"ModifyIndex": ?(\d+)/gu)];
     const seen = versions.map(([, key = "", version = ""]) => ({ key, version }));
     this.#versions = [...seen, ...this.#versions].slice(0, idsMax);
-    const id = /^\{\s*"(?:Accessor)?ID": ?"([\da-f-]{36})"/u.exec(answer)?.[1];
+    const id = /^\{\s*"(?:Accessor)?ID": ?"([\da-f-]{36})"/u.exec(response)?.[1];
     if (id === undefined || operation.includes("{")) return;
     const area = path.split("/").slice(2, 4).join("/");
     this.#ids.set(area, [id, ...(this.#ids.get(area) ?? [])].slice(0, idsMax));

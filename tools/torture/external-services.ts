@@ -25,8 +25,8 @@ export class ExternalServices implements Disposable {
 
   /** Registers the renewed lease. Rejects if that fails. */
   static async start(servers: Servers): Promise<ExternalServices> {
-    const answer = await put(servers, 1, { path: "/v1/lease/register", body: steady });
-    if (!isOk(answer)) throw new Error(`the lease was not registered: ${JSON.stringify(answer)}`);
+    const response = await put(servers, 1, { path: "/v1/lease/register", body: steady });
+    if (!isOk(response)) throw new Error(`the lease was not registered: ${JSON.stringify(response)}`);
     return new ExternalServices(servers);
   }
 
@@ -87,9 +87,10 @@ export class ExternalServices implements Disposable {
   }
 
   async #renew(number: number): Promise<void> {
-    const answer = await put(this.#servers, number, { path: "/v1/lease/renew/steady/steady" });
-    if (isOk(answer)) this.#renewalCount += 1;
-    if (answer.kind === "answer" && answer.status === 404) this.#violations.add("a renewed lease vanished");
+    const response = await put(this.#servers, number, { path: "/v1/lease/renew/steady/steady" });
+    if (isOk(response)) this.#renewalCount += 1;
+    if (response.kind === "answer" && response.status === 404)
+      this.#violations.add("a renewed lease vanished");
     // The check is written again only after an expiry.
     const [check] = (await this.#read<Indexed[]>("/v1/health/node/steady?stale", number)) ?? [];
     if (check !== undefined && check.ModifyIndex !== check.CreateIndex)
@@ -97,8 +98,8 @@ export class ExternalServices implements Disposable {
   }
 
   async #read<T>(path: string, number = 1): Promise<T | undefined> {
-    const answer = await send(this.#servers, number, { method: "GET", path });
-    return isOk(answer) ? (JSON.parse(answer.body) as T) : undefined;
+    const response = await send(this.#servers, number, { method: "GET", path });
+    return isOk(response) ? (JSON.parse(response.body) as T) : undefined;
   }
 
   async #settle(violation: string, isSettled: () => Promise<boolean>): Promise<void> {
@@ -117,8 +118,8 @@ interface Indexed {
   readonly ModifyIndex: number;
 }
 
-function isOk(answer: Exchange): answer is Exchange & { readonly kind: "answer" } {
-  return answer.kind === "answer" && answer.status === 200;
+function isOk(response: Exchange): response is Exchange & { readonly kind: "answer" } {
+  return response.kind === "answer" && response.status === 200;
 }
 
 function put(

@@ -19,9 +19,9 @@ interface Instance {
   readonly Checks: readonly (SeenCheck & { readonly LastTransition?: string })[];
 }
 
-function indexed<T>(answer: Answer | undefined): Indexed<T> | undefined {
-  const index = Number(/^x-consul-index: *(\d+)/imu.exec(answer?.head ?? "")?.[1]);
-  return answer && { index, rows: JSON.parse(answer.body) as T[] };
+function indexed<T>(response: Answer | undefined): Indexed<T> | undefined {
+  const index = Number(/^x-consul-index: *(\d+)/imu.exec(response?.head ?? "")?.[1]);
+  return response && { index, rows: JSON.parse(response.body) as T[] };
 }
 
 /** Starts the clients, which use the servers' default token. */
@@ -29,8 +29,8 @@ export function startHealthClients(servers: Servers, rng: Rng): HealthClients {
   const ways = rng.fork("ways");
   const send = async (request: Request): Promise<Answer | undefined> => {
     const { address } = servers.endpoint(1 + ways.below(servers.count));
-    const answer = await exchange({ address, port: httpPort }, request, timeoutMs);
-    return answer.kind === "answer" && answer.status === 200 ? answer : undefined;
+    const response = await exchange({ address, port: httpPort }, request, timeoutMs);
+    return response.kind === "answer" && response.status === 200 ? response : undefined;
   };
   const put = (path: string, body: unknown): Promise<unknown> =>
     send({ method: "PUT", path, body: JSON.stringify(body) });
@@ -58,9 +58,9 @@ export function startHealthClients(servers: Servers, rng: Rng): HealthClients {
       },
       passing: async () => indexed(await get(`/v1/health/service/${Service}?passing`)),
       history: async () => {
-        const answer = await get(`/v1/health/history?service=${Service}`);
-        return /^x-proconsul-history: *on/imu.test(answer?.head ?? "")
-          ? indexed<SeenTransition>(answer)
+        const response = await get(`/v1/health/history?service=${Service}`);
+        return /^x-proconsul-history: *on/imu.test(response?.head ?? "")
+          ? indexed<SeenTransition>(response)
           : undefined;
       },
     },

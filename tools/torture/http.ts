@@ -51,14 +51,14 @@ export function exchange(
     });
     socket.on("data", (piece: Buffer) => {
       received = Buffer.concat([received, piece]);
-      const answer = parseResponse(received, false);
-      if (answer !== undefined) end({ kind: "answer", ...answer });
+      const response = parseResponse(received, false);
+      if (response !== undefined) end({ kind: "answer", ...response });
     });
     socket.on("error", (error) => lost(error.message));
     socket.on("close", () => {
-      const answer = parseResponse(received, true);
-      if (answer === undefined) lost("connection closed");
-      else end({ kind: "answer", ...answer });
+      const response = parseResponse(received, true);
+      if (response === undefined) lost("connection closed");
+      else end({ kind: "answer", ...response });
     });
   });
 }

@@ -149,7 +149,16 @@ async function main(options: Options): Promise<boolean> {
       ending.abort();
     });
   }
-  const { history, path, rights, health, backups, storage, crashes, notRecovered } = await torture({
+  const {
+    history,
+    path,
+    rights: permissions,
+    health,
+    backups,
+    storage,
+    crashes,
+    notRecovered,
+  } = await torture({
     ...options,
     folder,
     say,
@@ -158,9 +167,11 @@ async function main(options: Options): Promise<boolean> {
   if (notRecovered !== undefined) console.log(`NOT RECOVERED ${notRecovered}`);
   for (const text of crashes.slice(0, shownMax)) console.log(`CRASH ${text}`);
   if (storage !== undefined) console.log(renderCounts(Object.entries(storage)));
-  for (const text of rights.violations.slice(0, shownMax)) console.log(`VIOLATION ${text}`);
+  for (const text of permissions.violations.slice(0, shownMax)) console.log(`VIOLATION ${text}`);
   if (options.hasAcls)
-    console.log(`${rights.useCount} uses of limited tokens: ${rights.violations.length} violations`);
+    console.log(
+      `${permissions.useCount} uses of limited tokens: ${permissions.violations.length} violations`,
+    );
   for (const text of health?.violations.slice(0, shownMax) ?? []) console.log(`VIOLATION ${text}`);
   if (health !== undefined)
     console.log(`${health.seenCount} health transitions watched: ${health.violations.length} violations`);
@@ -170,7 +181,7 @@ async function main(options: Options): Promise<boolean> {
     print(checkHistory(history)) &&
     notRecovered === undefined &&
     crashes.length === 0 &&
-    rights.violations.length === 0 &&
+    permissions.violations.length === 0 &&
     !health?.violations.length &&
     !backups?.violations.length;
   console.log(`${isGood ? "good" : "BAD"}; judge again: npm run torture -- --judge ${path}`);

@@ -121,11 +121,11 @@ export async function torture(options: RunOptions): Promise<RunOutcome> {
   else await servers.keepState(options.folder);
   servers.keepOutput(options.folder);
   const { operations, faults } = recorder;
-  const rights = { violations: users?.judge(faults) ?? [], useCount: users?.useCount ?? 0 };
+  const permissions = { violations: users?.judge(faults) ?? [], useCount: users?.useCount ?? 0 };
   return {
     history: { run, operations, faults },
     path,
-    rights,
+    rights: permissions,
     health: flapping && judgeHealth(flapping.record),
     backups: await backups?.judge(operations),
     storage: names.some(isStorageFault) ? storage.counts() : undefined,

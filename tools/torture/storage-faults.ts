@@ -252,8 +252,8 @@ export class StorageFaults {
   /** Returns the leader if all servers follow it, none is under repair, and the voters can spare one. */
   async #leaderOfIntact(): Promise<Leader | undefined> {
     const { count } = this.#servers;
-    const answer = await this.#get(1, "/v1/agent/diagnose");
-    const { Servers: surveyed, Voters } = JSON.parse(answer.body) as QuorumDiagnosis;
+    const response = await this.#get(1, "/v1/agent/diagnose");
+    const { Servers: surveyed, Voters } = JSON.parse(response.body) as QuorumDiagnosis;
     const leader = surveyed?.find(({ Report }) => Report?.Role === "leader");
     const term = leader?.Report?.Term ?? 0;
     const intact = (surveyed ?? []).filter(
@@ -268,9 +268,9 @@ export class StorageFaults {
 
   async #get(number: number, path: string): Promise<Answer> {
     const host = { address: this.#servers.network.address(number), port: 8500 };
-    const answer = await exchange(host, { method: "GET", path }, requestMs);
-    if (answer.kind !== "answer") throw new Error(answer.why);
-    return answer;
+    const response = await exchange(host, { method: "GET", path }, requestMs);
+    if (response.kind !== "answer") throw new Error(response.why);
+    return response;
   }
 
   #logFolder(number: number): string {

@@ -25,17 +25,17 @@ export function startUsers({ servers, recorder, rng }: UsersDeps): AclClients {
   /** Uses the servers' default token. */
   const manage = async (method: Request["method"], path: string, given?: unknown): Promise<unknown> => {
     const body = given === undefined ? {} : { body: JSON.stringify(given) };
-    const answer = await send({ method, path: `/v1/acl/${path}`, ...body });
-    return answer.kind === "answer" && answer.status === 200 ? JSON.parse(answer.body) : undefined;
+    const response = await send({ method, path: `/v1/acl/${path}`, ...body });
+    return response.kind === "answer" && response.status === 200 ? JSON.parse(response.body) : undefined;
   };
   const use = async ({ key, secret, action }: AclRequest): Promise<boolean | undefined> => {
     const path = `/v1/kv/${key}${action === "stale" || action === "consistent" ? `?${action}` : ""}`;
     const request =
       action === "write" ? ({ method: "PUT", body: "x" } as const) : ({ method: "GET" } as const);
-    const answer = await send({ ...request, path, secret });
-    if (answer.kind !== "answer") return undefined;
-    if (answer.status === 403 && refusal.test(answer.body)) return false;
-    return answer.status === 200 || (answer.status === 404 && action !== "write") ? true : undefined;
+    const response = await send({ ...request, path, secret });
+    if (response.kind !== "answer") return undefined;
+    if (response.status === 403 && refusal.test(response.body)) return false;
+    return response.status === 200 || (response.status === 404 && action !== "write") ? true : undefined;
   };
   return new AclClients({
     rng,

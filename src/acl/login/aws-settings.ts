@@ -12,7 +12,7 @@ const fields = {
   EnableIAMEntityDetails: "flag",
   IAMEntityTags: "texts",
   ServerIDHeaderValue: "text",
-  MaxRetries: "whole",
+  MaxRetries: "integer",
   IAMEndpoint: "text",
   STSEndpoint: "text",
   AllowedSTSHeaderValues: "texts",

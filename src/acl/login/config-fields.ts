@@ -17,7 +17,7 @@ interface Kinds {
   readonly flag: boolean;
   /** A flag that is on if unset. */
   readonly onFlag: boolean;
-  readonly whole: number;
+  readonly integer: number;
   /** Nested fields, for another `readConfig`. */
   readonly block: JsonObject | null;
 }
@@ -61,7 +61,7 @@ const readText: Reader<string> = (value, fieldPath, problems) => {
   if (value === null) return "";
   if (typeof value === "boolean") return value ? "1" : "0";
   if (typeof value === "object")
-    return reportTypeMismatch(value, { place: fieldPath, wanted: "string", problems, instead: "" });
+    return reportTypeMismatch(value, { path: fieldPath, wanted: "string", problems, instead: "" });
   return String(value);
 };
 
@@ -94,7 +94,7 @@ const readFlag: Reader<boolean> = (value, fieldPath, problems) => {
   if (value === null || value === "") return false;
   if (typeof value === "boolean") return value;
   if (typeof value === "object")
-    return reportTypeMismatch(value, { place: fieldPath, wanted: "bool", problems, instead: false });
+    return reportTypeMismatch(value, { path: fieldPath, wanted: "bool", problems, instead: false });
   if (typeof value !== "string") return Number(value) !== 0;
   const read = coerce(value, "bool");
   if ("value" in read) return read.value === true;
@@ -105,7 +105,7 @@ const readFlag: Reader<boolean> = (value, fieldPath, problems) => {
 const readInteger: Reader<number> = (value, fieldPath, problems) => {
   if (value === null || value === "") return 0;
   if (typeof value === "object")
-    return reportTypeMismatch(value, { place: fieldPath, wanted: "int", problems, instead: 0 });
+    return reportTypeMismatch(value, { path: fieldPath, wanted: "int", problems, instead: 0 });
   if (typeof value !== "string") return Math.trunc(Number(value));
   const read = coerce(value, "int");
   if ("value" in read) return Number(read.value);
@@ -126,16 +126,16 @@ const readers: { readonly [K in keyof Kinds]: Reader<Kinds[K]> } = {
   map: readMap,
   flag: readFlag,
   onFlag: (value, fieldPath, problems) => readFlag(value ?? true, fieldPath, problems),
-  whole: readInteger,
+  integer: readInteger,
   block: readBlock,
 };
 
 function reportTypeMismatch<T>(
   value: JsonValue,
-  o: { readonly place: string; readonly wanted: string; readonly problems: string[]; readonly instead: T },
+  o: { readonly path: string; readonly wanted: string; readonly problems: string[]; readonly instead: T },
 ): T {
   const found = `got unconvertible type '${goType(value)}', value: '${goValue(value)}'`;
-  o.problems.push(`'${o.place}' expected type '${o.wanted}', ${found}`);
+  o.problems.push(`'${o.path}' expected type '${o.wanted}', ${found}`);
   return o.instead;
 }
 

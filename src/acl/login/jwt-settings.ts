@@ -24,9 +24,9 @@ const jwtFields = {
   JWKSCACert: "text",
   JWTValidationPubKeys: "texts",
   BoundIssuer: "text",
-  ExpirationLeeway: "whole",
-  NotBeforeLeeway: "whole",
-  ClockSkewLeeway: "whole",
+  ExpirationLeeway: "integer",
+  NotBeforeLeeway: "integer",
+  ClockSkewLeeway: "integer",
 } as const satisfies ConfigFields;
 
 const oidcFields = {

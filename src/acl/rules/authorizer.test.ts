@@ -82,16 +82,16 @@ const requests: readonly {
 describe("a token may", () => {
   for (const { rules, yes = [], no = [] } of requests) {
     const authorizer = by(rules);
-    test.each(yes.map(([right, name]) => [right, name] as const))(
+    test.each(yes.map(([permission, name]) => [permission, name] as const))(
       `do %s on %p by ${rules.join(" + ")}`,
-      (right, name) => {
-        expect(authorizer.may(right, name)).toBe(true);
+      (permission, name) => {
+        expect(authorizer.may(permission, name)).toBe(true);
       },
     );
-    test.each(no.map(([right, name]) => [right, name] as const))(
+    test.each(no.map(([permission, name]) => [permission, name] as const))(
       `not %s on %p by ${rules.join(" + ")}`,
-      (right, name) => {
-        expect(authorizer.may(right, name)).toBe(false);
+      (permission, name) => {
+        expect(authorizer.may(permission, name)).toBe(false);
       },
     );
   }

@@ -23,7 +23,7 @@ const one = { names: "one" } as const;
 describe("an explanation names the deciding rule and the missing rules", () => {
   test("a prefix rule grants too little", () => {
     const input = given('key_prefix "app/" { policy = "read" }');
-    expect(explain(input, { right: "key:write", name: "app/x", ...one })).toEqual({
+    expect(explain(input, { permission: "key:write", name: "app/x", ...one })).toEqual({
       Right: "key:write",
       Name: "app/x",
       Names: "one",
@@ -35,13 +35,13 @@ describe("an explanation names the deciding rule and the missing rules", () => {
   });
 
   test("no rule matches", () => {
-    const verdict = explain(given(""), { right: "operator:read", name: "", ...one });
+    const verdict = explain(given(""), { permission: "operator:read", name: "", ...one });
     expect(verdict).toMatchObject({ Allowed: "no", DecidedBy: null, MissingRules: 'operator = "read"' });
   });
 
   test("an exact deny rule must be removed first", () => {
     const input = given('key_prefix "" { policy = "write" }', 'key "x" { policy = "deny" }');
-    expect(explain(input, { right: "key:read", name: "x", ...one })).toMatchObject({
+    expect(explain(input, { permission: "key:read", name: "x", ...one })).toMatchObject({
       Allowed: "no",
       MissingRules: "",
       InTheWay: [{ Rule: 'key "x" { policy = "deny" }', PolicyID: "1", PolicyName: "p1" }],
@@ -50,7 +50,7 @@ describe("an explanation names the deciding rule and the missing rules", () => {
 
   test("a prefix check also needs rules for the exceptions under it", () => {
     const input = given('key_prefix "a/" { policy = "write" } key "a/b" { policy = "read" }');
-    expect(explain(input, { right: "key:write", name: "a/", names: "all" })).toMatchObject({
+    expect(explain(input, { permission: "key:write", name: "a/", names: "all" })).toMatchObject({
       Allowed: "partly",
       DecidedBy: { Rule: 'key "a/b" { policy = "read" }' },
       MissingRules: 'key "a/b" { policy = "write" }',
@@ -59,17 +59,19 @@ describe("an explanation names the deciding rule and the missing rules", () => {
 
   test("granting intentions leaves the service permission unchanged", () => {
     const input = given('service_prefix "" { policy = "read" }');
-    expect(explain(input, { right: "intention:write", name: "web", ...one })).toMatchObject({
+    expect(explain(input, { permission: "intention:write", name: "web", ...one })).toMatchObject({
       DecidedBy: { Rule: 'service_prefix "" { policy = "read" }' },
       MissingRules: 'service "web" { policy = "read", intentions = "write" }',
     });
   });
 
   test("mesh falls back to the operator rule", () => {
-    expect(explain(given('operator = "read"'), { right: "mesh:write", name: "", ...one })).toMatchObject({
-      DecidedBy: { Rule: 'operator = "read"' },
-      MissingRules: 'mesh = "write"',
-    });
+    expect(explain(given('operator = "read"'), { permission: "mesh:write", name: "", ...one })).toMatchObject(
+      {
+        DecidedBy: { Rule: 'operator = "read"' },
+        MissingRules: 'mesh = "write"',
+      },
+    );
   });
 });
 
@@ -106,7 +108,7 @@ test("rules round-trip through rendering and parsing", () => {
 
 test("applying an explanation grants the permission", () => {
   const query = fc.record({
-    right: fc.constantFrom(...permissions),
+    permission: fc.constantFrom(...permissions),
     name: fc.constantFrom(...names),
     names: fc.constantFrom("one" as const, "all" as const),
   });
@@ -116,16 +118,16 @@ test("applying an explanation grants the permission", () => {
       sets,
       query,
       fc.constantFrom("allow", "deny"),
-      (policies, { right, name, names }, defaultPolicy) => {
-        const resource = right.slice(0, right.indexOf(":")) as RuleResource;
+      (policies, { permission, name, names }, defaultPolicy) => {
+        const resource = permission.slice(0, permission.indexOf(":")) as RuleResource;
         const request: PermissionQuery = isPlain(resource)
-          ? { right, name: "", names: "one" }
-          : { right, name: right.startsWith("key:") ? utf8ByteString(name) : name, names };
+          ? { permission, name: "", names: "one" }
+          : { permission, name: permission.startsWith("key:") ? utf8ByteString(name) : name, names };
         const may = (sources: readonly (readonly Rule[])[]): boolean => {
           const authorizer = ruleAuthorizer(inputOf(sources, defaultPolicy));
           return request.names === "all"
-            ? authorizer.mayAll(right, request.name)
-            : authorizer.may(right, request.name);
+            ? authorizer.mayAll(permission, request.name)
+            : authorizer.may(permission, request.name);
         };
         const verdict = explain(inputOf(policies, defaultPolicy), request);
         expect(verdict.Allowed === "yes").toBe(may(policies));

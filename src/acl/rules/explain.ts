@@ -11,7 +11,7 @@ import { grants } from "./rule-table.ts";
 
 /** A permission check. Key names are byte strings. */
 export interface PermissionQuery {
-  readonly right: Permission;
+  readonly permission: Permission;
   readonly name: string;
   /** `all` checks every name with the prefix `name`; `any` requires one match. */
   readonly names: "one" | "all" | "any";
@@ -19,15 +19,15 @@ export interface PermissionQuery {
 
 export function explain(input: RuleAuthorizerInput, request: PermissionQuery): AclVerdict {
   const query = normalizeQuery(request);
-  const { right, name, names } = query;
+  const { permission, name, names } = query;
   const authorizer = new RuleAuthorizer(input);
-  const isAllowed = answer(authorizer, query);
-  const isPartly = !isAllowed && names === "all" && authorizer.maySome(right, name);
-  const deciding = needsNoRule(input, right) ? undefined : decidingRule(authorizer, query, isAllowed);
+  const isAllowed = decide(authorizer, query);
+  const isPartly = !isAllowed && names === "all" && authorizer.maySome(permission, name);
+  const deciding = needsNoRule(input, permission) ? undefined : decidingRule(authorizer, query, isAllowed);
   const missing = isAllowed ? undefined : missingRules(input, query);
   return {
-    Right: right,
-    Name: shown(right, name),
+    Right: permission,
+    Name: shown(permission, name),
     Names: names,
     Allowed: isAllowed ? "yes" : isPartly ? "partly" : "no",
     DecidedBy: deciding === undefined ? null : named(deciding.policy, deciding.rule),
@@ -38,27 +38,27 @@ export function explain(input: RuleAuthorizerInput, request: PermissionQuery): A
 
 /** Rewrites checks on the wildcard intention the way the authorizer evaluates them. */
 function normalizeQuery(query: PermissionQuery): PermissionQuery {
-  const { right, name, names } = query;
-  if (names !== "one" || name !== "*" || !right.startsWith("intention:")) return query;
-  return { right, name: "", names: right === "intention:write" ? "all" : "any" };
+  const { permission, name, names } = query;
+  if (names !== "one" || name !== "*" || !permission.startsWith("intention:")) return query;
+  return { permission, name: "", names: permission === "intention:write" ? "all" : "any" };
 }
 
-function needsNoRule({ keyListPolicy }: RuleAuthorizerInput, right: Permission): boolean {
-  return right === "key:list" && !keyListPolicy;
+function needsNoRule({ keyListPolicy }: RuleAuthorizerInput, permission: Permission): boolean {
+  return permission === "key:list" && !keyListPolicy;
 }
 
-function answer(authorizer: RuleAuthorizer, { right, name, names }: PermissionQuery): boolean {
-  if (names === "one") return authorizer.may(right, name);
-  return names === "all" ? authorizer.mayAll(right, name) : authorizer.maySome(right, name);
+function decide(authorizer: RuleAuthorizer, { permission, name, names }: PermissionQuery): boolean {
+  if (names === "one") return authorizer.may(permission, name);
+  return names === "all" ? authorizer.mayAll(permission, name) : authorizer.maySome(permission, name);
 }
 
 /** Returns the deciding rule, or `undefined` if the default policy decides. */
 function decidingRule(
   { tables }: RuleAuthorizer,
-  { right, name, names }: PermissionQuery,
+  { permission, name, names }: PermissionQuery,
   isAllowed: boolean,
 ): MergedRule | undefined {
-  const { resource, level } = needs[right];
+  const { resource, level } = needs[permission];
   const table = tables[resource];
   if (names === "one") return table.ruleFor(name);
   const base = table.ruleBelow(name);
@@ -85,25 +85,28 @@ function missingRules(input: RuleAuthorizerInput, query: PermissionQuery): Missi
     rules: { rules: policy.rules.rules.filter((rule) => !isBlocking(rule)) },
   }));
   const authorizer = new RuleAuthorizer({ ...input, policies });
-  if (answer(authorizer, query)) return { rules: [], blockingRules };
+  if (decide(authorizer, query)) return { rules: [], blockingRules };
   return { rules: grantingRules(authorizer, query), blockingRules };
 }
 
 /** Returns true for a deny rule with the same name as a rule that would be added. */
-function isBlockingDeny(rule: Rule, { right, name, names }: PermissionQuery): boolean {
-  const { resource } = needs[right];
+function isBlockingDeny(rule: Rule, { permission, name, names }: PermissionQuery): boolean {
+  const { resource } = needs[permission];
   const isService = resource === "intention";
   if (rule.resource !== (isService ? "service" : resource)) return false;
   if ((isService ? rule.intentions : rule.level) !== "deny") return false;
-  const its = shown(right, name);
+  const its = shown(permission, name);
   if (names === "any") return false;
   if (names === "all") return rule.name.startsWith(its);
-  if (rule.scope === "all" || right === "key:list") return rule.name === its || rule.scope === "all";
+  if (rule.scope === "all" || permission === "key:list") return rule.name === its || rule.scope === "all";
   return rule.name === its && rule.scope === "exact";
 }
 
-function grantingRules(authorizer: RuleAuthorizer, { right, name, names }: PermissionQuery): readonly Rule[] {
-  const need = needs[right];
+function grantingRules(
+  authorizer: RuleAuthorizer,
+  { permission, name, names }: PermissionQuery,
+): readonly Rule[] {
+  const need = needs[permission];
   const table = authorizer.tables[need.resource];
   if (names === "one") {
     // Listing needs a prefix rule to see the keys below.
@@ -137,8 +140,8 @@ function grantingRule(
   return { resource, scope, name: shown(`${resource}:read`, name), level };
 }
 
-function shown(right: Permission, name: string): string {
-  return right.startsWith("key:") ? displayText(name as ByteString) : name;
+function shown(permission: Permission, name: string): string {
+  return permission.startsWith("key:") ? displayText(name as ByteString) : name;
 }
 
 function named({ id, name }: PolicyRules, rule: Rule): AclNamedRule {

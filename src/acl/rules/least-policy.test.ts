@@ -8,8 +8,8 @@ import { leastPrivilegeRules } from "./least-policy.ts";
 import { renderRules } from "./render.ts";
 import { grants } from "./rule-table.ts";
 
-function recording(right: Permission, name = "", isAllowed = true): RecordedPermission {
-  return { right, name, names: "one", isAllowed };
+function recording(permission: Permission, name = "", isAllowed = true): RecordedPermission {
+  return { permission, name, names: "one", isAllowed };
 }
 
 function text(recordedPermissions: readonly RecordedPermission[], namesMin?: number): string {
@@ -59,9 +59,9 @@ const permissions: readonly Permission[] = [
   "key:list",
   ...resources.flatMap((resource) => [`${resource}:read`, `${resource}:write`] as const),
 ];
-const permission: fc.Arbitrary<RecordedPermission> = fc
+const recorded: fc.Arbitrary<RecordedPermission> = fc
   .record({
-    right: fc.constantFrom(
+    permission: fc.constantFrom(
       ...permissions,
       "key:read" as const,
       "key:write" as const,
@@ -72,18 +72,18 @@ const permission: fc.Arbitrary<RecordedPermission> = fc
     isAllowed: fc.boolean(),
   })
   .map((one) => {
-    const { resource } = needs[one.right];
+    const { resource } = needs[one.permission];
     const hasNames = resource === "intention" || !isPlain(resource);
     return hasNames ? one : { ...one, name: "", names: "one" };
   });
 
 /** Returns true if a note necessarily grants the permission on the name. */
 function implies(
-  { right, name, names: which }: RecordedPermission,
+  { permission, name, names: which }: RecordedPermission,
   wanted: Permission,
   wantedName: string,
 ): boolean {
-  const [from, to] = [needs[right], needs[wanted]];
+  const [from, to] = [needs[permission], needs[wanted]];
   const isSame =
     (from.resource === to.resource && grants(from.level, to.level)) ||
     (from.resource === "operator" && (to.resource === "mesh" || to.resource === "peering")) ||
@@ -94,7 +94,7 @@ function implies(
 test("the rules allow everything recorded, and without merging nothing else", () => {
   fc.assert(
     fc.property(
-      fc.array(permission, { maxLength: 12 }),
+      fc.array(recorded, { maxLength: 12 }),
       fc.constantFrom(undefined, 2),
       (recordedPermissions, namesMin) => {
         const rules = leastPrivilegeRules(recordedPermissions, { namesMin });
@@ -105,16 +105,18 @@ test("the rules allow everything recorded, and without merging nothing else", ()
           keyListPolicy: true,
         });
         const allowed = recordedPermissions.filter((one) => one.isAllowed);
-        for (const { right, name, names: which } of allowed) {
-          expect(which === "one" ? authorizer.may(right, name) : authorizer.mayAll(right, name)).toBe(true);
+        for (const { permission, name, names: which } of allowed) {
+          expect(
+            which === "one" ? authorizer.may(permission, name) : authorizer.mayAll(permission, name),
+          ).toBe(true);
         }
         if (namesMin !== undefined) return;
-        for (const right of permissions) {
-          const { resource } = needs[right];
+        for (const permission of permissions) {
+          const { resource } = needs[permission];
           const hasNames = resource === "intention" || !isPlain(resource);
           for (const name of hasNames ? names : [""]) {
-            if (allowed.some((one) => implies(one, right, name))) continue;
-            expect([right, name, authorizer.may(right, name)]).toEqual([right, name, false]);
+            if (allowed.some((one) => implies(one, permission, name))) continue;
+            expect([permission, name, authorizer.may(permission, name)]).toEqual([permission, name, false]);
           }
         }
       },

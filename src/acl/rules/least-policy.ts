@@ -27,7 +27,7 @@ export function leastPrivilegeRules(
   { namesMin }: MergeOptions,
 ): readonly Rule[] {
   const wanted = new GrantSet();
-  for (const permission of permissions) if (permission.isAllowed) wanted.add(permission);
+  for (const recorded of permissions) if (recorded.isAllowed) wanted.add(recorded);
   if (namesMin !== undefined) wanted.join(namesMin, denials(permissions));
   return wanted.rules();
 }
@@ -43,8 +43,8 @@ interface Grant {
 class GrantSet {
   readonly #wants = new Map<string, Grant>();
 
-  add({ right, name, names }: RecordedPermission): void {
-    const { resource, level } = needs[right];
+  add({ permission, name, names }: RecordedPermission): void {
+    const { resource, level } = needs[permission];
     // An "any" check is satisfied by the name in another note.
     if (names === "any") return;
     if (resource === "intention") {
@@ -115,9 +115,9 @@ interface Denial {
 
 function denials(permissions: readonly RecordedPermission[]): readonly Denial[] {
   return permissions
-    .filter((permission) => !permission.isAllowed)
-    .map(({ right, name }) => {
-      const { resource, level } = needs[right];
+    .filter((recorded) => !recorded.isAllowed)
+    .map(({ permission, name }) => {
+      const { resource, level } = needs[permission];
       return { resource, level, name: resource === "key" ? displayText(name as ByteString) : name };
     });
 }

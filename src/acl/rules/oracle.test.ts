@@ -47,7 +47,7 @@ test("may, mayAll and maySome agree with the brute-force result", () => {
           defaultPolicy: isAllowed ? "allow" : "deny",
           keyListPolicy: true,
         });
-        const right = `key:${wanted}` as const;
+        const permission = `key:${wanted}` as const;
         const may = new Map(
           names.map((name) => {
             const level = decides(policies.flat(), name);
@@ -57,10 +57,10 @@ test("may, mayAll and maySome agree with the brute-force result", () => {
         const every = (prefix: string): boolean =>
           names.every((name) => !name.startsWith(prefix) || may.get(name) === true);
         for (const [name, expected] of may) {
-          expect(authorizer.may(right, name)).toBe(expected);
-          if (name.length < 3) expect(authorizer.mayAll(right, name)).toBe(every(name));
+          expect(authorizer.may(permission, name)).toBe(expected);
+          if (name.length < 3) expect(authorizer.mayAll(permission, name)).toBe(every(name));
         }
-        expect(authorizer.maySome(right)).toBe([...may.values()].includes(true));
+        expect(authorizer.maySome(permission)).toBe([...may.values()].includes(true));
       },
     ),
     { numRuns: 125 },

@@ -36,8 +36,8 @@ test.each<[TemplateUse, string]>([
 ])("%j grants %s", (given, granted) => {
   expect(templateUseProblem(given)).toBeUndefined();
   const policies = [{ id: "", name: "", rules: parseStoredRules(templatedPolicy(given)?.rules ?? "") }];
-  const rights = ruleAuthorizer({ accessor: "", policies, defaultPolicy: "deny", keyListPolicy: false });
-  const allowed = requests.filter(([right, name]) => rights.may(right, name));
+  const authorizer = ruleAuthorizer({ accessor: "", policies, defaultPolicy: "deny", keyListPolicy: false });
+  const allowed = requests.filter(([permission, name]) => authorizer.may(permission, name));
   expect(allowed.map((one) => one.join(" ").trim()).join(", ")).toBe(granted);
 });
 

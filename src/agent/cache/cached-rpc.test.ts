@@ -6,7 +6,7 @@ import { CachedRpc } from "./cached-rpc.ts";
 
 const stale = { ...healthServiceNodes.request.zero, AllowStale: true };
 
-function world(useCache: boolean): { readonly asked: string[]; readonly rpc: CachedRpc } {
+function world(useCache: boolean): { readonly requests: string[]; readonly rpc: CachedRpc } {
   const requests: string[] = [];
   const direct = {
     call: ({ name }: { name: string }) => Promise.resolve(void requests.push(`server ${name}`)),
@@ -21,11 +21,11 @@ function world(useCache: boolean): { readonly asked: string[]; readonly rpc: Cac
       return Promise.resolve({ reply: undefined, isHit: true, ageMs: 0 });
     },
   } as unknown as AgentCache;
-  return { asked: requests, rpc: new CachedRpc(direct, cache, () => ({ useCache, cacheMaxAgeMs: 5 })) };
+  return { requests, rpc: new CachedRpc(direct, cache, () => ({ useCache, cacheMaxAgeMs: 5 })) };
 }
 
 test("serves cacheable RPCs from the cache if the caller allows stale reads", async () => {
-  const { asked: requests, rpc } = world(true);
+  const { requests, rpc } = world(true);
   rpc.callNow(healthServiceNodes, stale);
   rpc.keep(healthServiceNodes, stale);
   await rpc.call(healthServiceNodes, stale);
@@ -43,7 +43,7 @@ test("serves cacheable RPCs from the cache if the caller allows stale reads", as
 });
 
 test("sends everything to the servers when disabled", async () => {
-  const { asked: requests, rpc } = world(false);
+  const { requests, rpc } = world(false);
   rpc.callNow(healthServiceNodes, stale);
   rpc.keep(healthServiceNodes, stale);
   await rpc.call(healthServiceNodes, stale);

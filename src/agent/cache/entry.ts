@@ -175,7 +175,7 @@ export class CacheEntry<Q extends CacheableRequest, R> {
     try {
       const reply = await rpc.call(method, this.#buildRequest(), signal);
       signal.throwIfAborted();
-      this.#store(this.#type.kept(reply));
+      this.#store(this.#type.toCached(reply));
       this.#isWithheld = false;
       this.#error = undefined;
       this.#fetchedAtMs = clock.monotonicMs();

@@ -27,7 +27,7 @@ class World {
   }
 
   /** Sends a request and responds with this index. */
-  async ask(index: number, LastContact = 0): Promise<void> {
+  async send(index: number, LastContact = 0): Promise<void> {
     const pending = this.rpc.call(healthServiceNodes, web);
     this.calls.at(-1)?.resolve(IndexedCheckServiceNodes.make({ Nodes: [], Index: index, LastContact }));
     await pending;
@@ -59,7 +59,7 @@ describe("concurrent identical reads", () => {
     const both = [1, 2].map(() => world.rpc.call(healthServiceNodes, web).catch(String));
     world.calls[0]?.reject(new RpcError("boom"));
     expect(await Promise.all(both)).toEqual(["boom", "boom"]);
-    await world.ask(1);
+    await world.send(1);
     expect(world.calls.length).toBe(2);
   });
 
@@ -97,7 +97,7 @@ describe("a reply", () => {
   test("is reusable within the tick in which it arrived", async () => {
     const world = new World();
     expect(world.rpc.keep(healthServiceNodes, web)).toBeUndefined();
-    await world.ask(5);
+    await world.send(5);
     const retained = world.rpc.keep(healthServiceNodes, web);
     expect(retained?.reply.Index).toBe(5);
     expect(retained?.isCurrent()).toBe(true);
@@ -108,16 +108,16 @@ describe("a reply", () => {
 
   test("becomes current again if the next has the same index within a second", async () => {
     const world = new World();
-    await world.ask(5);
+    await world.send(5);
     const retained = world.rpc.keep(healthServiceNodes, web);
     world.endTurn();
     world.clock.advance(999);
-    await world.ask(5, 2e6);
+    await world.send(5, 2e6);
     expect(retained?.isCurrent()).toBe(true);
     expect(retained?.lastContactMs).toBe(2);
     world.endTurn();
     world.clock.advance(1);
-    await world.ask(5);
+    await world.send(5);
     expect(retained?.isCurrent()).toBe(false);
   });
 
@@ -125,17 +125,17 @@ describe("a reply", () => {
     "is not current with indexes $indexes",
     async ({ indexes: [before = 0, after = 0] }) => {
       const world = new World();
-      await world.ask(before);
+      await world.send(before);
       const retained = world.rpc.keep(healthServiceNodes, web);
       world.endTurn();
-      await world.ask(after);
+      await world.send(after);
       expect(retained?.isCurrent()).toBe(false);
     },
   );
 
   test("can be refreshed by its holder", async () => {
     const world = new World();
-    await world.ask(5);
+    await world.send(5);
     const retained = world.rpc.keep(healthServiceNodes, web);
     world.endTurn();
     const refreshed = retained?.refresh?.();

@@ -69,7 +69,7 @@ describe("a damped check", () => {
     const parts = observed();
     await addCheck(parts, { ...ttl, Damping });
     expect(await report(parts, ...flaps)).toBe("critical");
-    const { note: record, rest } = splitHoldNotice(parts.agent.state.check("c")?.Output ?? "");
+    const { notice: record, rest } = splitHoldNotice(parts.agent.state.check("c")?.Output ?? "");
     const nowMs = parts.clock.wallMs();
     expect(record).toEqual({
       status: "critical",

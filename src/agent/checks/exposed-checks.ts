@@ -72,11 +72,11 @@ export class ExposedChecks implements Disposable {
 
   #proxyChanged(serviceId: string): void {
     for (const { CheckID: checkId } of this.#deps.state.checksOf(serviceId, false)) {
-      const led = this.#routed.get(checkId);
-      if (led === undefined) continue;
-      const { type } = this.#routeOf(serviceId, led.wanted);
-      const isSame = type.ProxyHTTP === led.type.ProxyHTTP && type.ProxyGRPC === led.type.ProxyGRPC;
-      if (!isSame) this.#reroute(serviceId, led.wanted);
+      const routed = this.#routed.get(checkId);
+      if (routed === undefined) continue;
+      const { type } = this.#routeOf(serviceId, routed.wanted);
+      const isSame = type.ProxyHTTP === routed.type.ProxyHTTP && type.ProxyGRPC === routed.type.ProxyGRPC;
+      if (!isSame) this.#reroute(serviceId, routed.wanted);
     }
   }
 
@@ -115,16 +115,16 @@ export class ExposedChecks implements Disposable {
   }
 
   #forget(checkId: string): void {
-    const led = this.#routed.get(checkId);
+    const routed = this.#routed.get(checkId);
     this.#ports.delete(checkId);
     this.#routed.delete(checkId);
-    if (led !== undefined) this.#list(led.serviceId);
+    if (routed !== undefined) this.#list(routed.serviceId);
   }
 
   #list(serviceId: string): void {
     const checks = this.#deps.state.checksOf(serviceId, false);
-    const led = checks.map(({ CheckID }) => this.#routed.get(CheckID)).filter((one) => one !== undefined);
-    const open = led.filter(({ port }) => port !== 0).map(({ type }) => type);
+    const routed = checks.map(({ CheckID }) => this.#routed.get(CheckID)).filter((one) => one !== undefined);
+    const open = routed.filter(({ port }) => port !== 0).map(({ type }) => type);
     if (open.length === 0) this.#exposed.delete(serviceId);
     else this.#exposed.set(serviceId, open);
   }

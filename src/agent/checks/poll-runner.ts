@@ -104,8 +104,8 @@ export function httpPoll(io: CheckIo, check: CheckType, outputBytesMax: number):
   };
   return async (signal) => {
     const { status, statusText, output } = await io.http(probe, signal);
-    const answer = `${status} ${statusText}`.trim();
-    const text = `HTTP ${method} ${redactPassword(url)}: ${answer} Output: ${decodeOutput(output.tail)}`;
+    const statusLine = `${status} ${statusText}`.trim();
+    const text = `HTTP ${method} ${redactPassword(url)}: ${statusLine} Output: ${decodeOutput(output.tail)}`;
     if (status >= 200 && status <= 299) return { status: "passing", output: text };
     return { status: status === 429 ? "warning" : "critical", output: text };
   };

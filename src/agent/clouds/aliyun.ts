@@ -34,10 +34,10 @@ export const discoverAliyun: Discover = async (setting, host) => {
       PageSize: String(pageSize),
       ...tag,
     });
-    const answer = await getJson(host, `${base}/?${query}`, {});
-    const isLast = number * pageSize >= Number(at(answer, "TotalCount") ?? 0);
+    const response = await getJson(host, `${base}/?${query}`, {});
+    const isLast = number * pageSize >= Number(at(response, "TotalCount") ?? 0);
     return {
-      found: listAt(answer, "Instances", "Instance").flatMap(addressesOf),
+      found: listAt(response, "Instances", "Instance").flatMap(addressesOf),
       next: isLast ? "" : String(number + 1),
     };
   });

@@ -28,8 +28,8 @@ export async function findTasks(
   };
   const list = (action: string, member: string, body: object): Promise<readonly string[]> =>
     allPages(async (page) => {
-      const answer = await call(action, { ...body, ...(page === "" ? {} : { nextToken: page }) });
-      return { found: listAt(answer, member).map(String), next: textAt(answer, "nextToken") };
+      const response = await call(action, { ...body, ...(page === "" ? {} : { nextToken: page }) });
+      return { found: listAt(response, member).map(String), next: textAt(response, "nextToken") };
     });
   const addresses: string[] = [];
   for (const cluster of wanted === "" ? await list("ListClusters", "clusterArns", {}) : [wanted]) {
@@ -37,8 +37,8 @@ export async function findTasks(
     const tasks = await list("ListTasks", "taskArns", scope);
     for (let first = 0; first < tasks.length; first += tasksAtOnceMax) {
       const some = tasks.slice(first, first + tasksAtOnceMax);
-      const answer = await call("DescribeTasks", { cluster, tasks: some, include: ["TAGS"] });
-      const found = listAt(answer, "tasks").filter(
+      const response = await call("DescribeTasks", { cluster, tasks: some, include: ["TAGS"] });
+      const found = listAt(response, "tasks").filter(
         (task) =>
           textAt(task, "desiredStatus") === "RUNNING" &&
           listAt(task, "tags").some(

@@ -45,9 +45,9 @@ test.each([
 });
 
 test("reads all pages", async () => {
-  const answer = ({ body }: { readonly body: string }): string =>
+  const response = ({ body }: { readonly body: string }): string =>
     body.includes("NextToken=two") ? machines(second) : machines(first, "<nextToken>two</nextToken>");
-  const host = fakeCloudHost({ env: keys, answers: { [ec2]: answer } });
+  const host = fakeCloudHost({ env: keys, answers: { [ec2]: response } });
   expect(await discoverAddresses(query, host)).toEqual(["10.0.0.1", "10.0.0.2"]);
 });
 
@@ -159,13 +159,13 @@ const refused = (message: string): Refused =>
     `<Response><Errors><Error><Code>AuthFailure</Code><Message>${message}</Message></Error></Errors></Response>`,
   );
 
-test.each<{ readonly asked?: string; readonly world: CloudWorld; readonly problem: string }>([
+test.each<{ readonly query?: string; readonly world: CloudWorld; readonly problem: string }>([
   {
     world: { env: keys, answers: { [ec2]: refused("no such key") } },
     problem: "ec2.eu-west-1.amazonaws.com returned status 403: AuthFailure: no such key",
   },
   {
-    asked: `${query} access_key_id=A secret_access_key=very-secret session_token=long-session-token`,
+    query: `${query} access_key_id=A secret_access_key=very-secret session_token=long-session-token`,
     world: { answers: { [ec2]: refused("x-amz-security-token:long-session-token very-secret") } },
     problem:
       "ec2.eu-west-1.amazonaws.com returned status 403: AuthFailure: x-amz-security-token:hidden hidden",
@@ -182,19 +182,19 @@ test.each<{ readonly asked?: string; readonly world: CloudWorld; readonly proble
     world: { env: machineEnv },
     problem: "no AWS credentials: attach an instance role, or set access_key_id and secret_access_key",
   },
-  { asked: "provider=aws tag_key=a", world: { env: machineEnv }, problem: "no AWS region: set region" },
-  { asked: "provider=aws", world: {}, problem: "tag_key is missing" },
+  { query: "provider=aws tag_key=a", world: { env: machineEnv }, problem: "no AWS region: set region" },
+  { query: "provider=aws", world: {}, problem: "tag_key is missing" },
   {
-    asked: `${query} endpoint=:::`,
+    query: `${query} endpoint=:::`,
     world: { env: keys },
     problem: 'invalid address "https://:::"',
   },
   {
-    asked: `${query} access_key_id=ü secret_access_key=any`,
+    query: `${query} access_key_id=ü secret_access_key=any`,
     world: {},
     problem: "the region, access key ID or session token contains invalid characters",
   },
-])("$problem", async ({ asked: request = query, world, problem }) => {
+])("$problem", async ({ query: request = query, world, problem }) => {
   const failure = await rejection(discoverAddresses(request, fakeCloudHost(world)));
   expect(failure).toThrow(new DiscoveryError(`discover-aws: ${problem}`));
 });

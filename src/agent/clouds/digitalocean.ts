@@ -15,8 +15,8 @@ export const discoverDigitalOcean: Discover = async (setting, host) => {
   return allPages(async (page) => {
     const query = new URLSearchParams({ tag_name: tag, per_page: String(pageSize), page: page || "1" });
     const url = `https://api.digitalocean.com/v2/droplets?${query.toString()}`;
-    const answer = await getJson(host, url, headers);
-    const found = listAt(answer, "droplets")
+    const response = await getJson(host, url, headers);
+    const found = listAt(response, "droplets")
       .filter((droplet) => region === "" || textAt(droplet, "region", "slug") === region)
       .flatMap((droplet) =>
         listAt(droplet, "networks", "v4")
@@ -24,7 +24,7 @@ export const discoverDigitalOcean: Discover = async (setting, host) => {
           .map((network) => textAt(network, "ip_address"))
           .slice(0, 1),
       );
-    const isLast = at(answer, "links", "pages", "next") === undefined;
+    const isLast = at(response, "links", "pages", "next") === undefined;
     return { found, next: isLast ? "" : String(Number(page || "1") + 1) };
   });
 };

@@ -102,10 +102,10 @@ export interface JsonReply {
 
 /** Parses a 2xx reply. Throws a `DiscoveryError` with the cloud's reason for any other. */
 export function jsonOf(call: CloudCall, reply: HttpReply): unknown {
-  const answer = tryParseJson(reply.body);
-  if (reply.status < 200 || reply.status > 299) throw responseError(call, reply, reasonIn(answer));
-  if (answer === undefined) throw new DiscoveryError(`${hostOf(call)} did not return JSON`);
-  return answer;
+  const response = tryParseJson(reply.body);
+  if (reply.status < 200 || reply.status > 299) throw responseError(call, reply, reasonIn(response));
+  if (response === undefined) throw new DiscoveryError(`${hostOf(call)} did not return JSON`);
+  return response;
 }
 
 /** Like `requestJson`, with the reply's headers. */
@@ -183,9 +183,9 @@ const errorMessagePaths = [
   ["error"],
 ] as const;
 
-function reasonIn(answer: unknown): string {
+function reasonIn(response: unknown): string {
   for (const fieldPath of errorMessagePaths) {
-    const detail = textAt(answer, ...fieldPath);
+    const detail = textAt(response, ...fieldPath);
     if (detail !== "") return detail;
   }
   return "";

@@ -158,38 +158,38 @@ test("falls back to the pod's service account if the kubeconfig is unusable", as
 
 const noPod = "; and the agent is not running in a pod (KUBERNETES_SERVICE_HOST is not set)";
 
-test.each<{ readonly asked?: string; readonly world: CloudWorld; readonly problem: string }>([
+test.each<{ readonly query?: string; readonly world: CloudWorld; readonly problem: string }>([
   {
     world: { env: { HOME: "/u" } },
     problem: `open /u/.kube/config: no such file or directory${noPod}`,
   },
   {
-    asked: "provider=k8s kubeconfig=/k",
+    query: "provider=k8s kubeconfig=/k",
     world: {},
     problem: `open /k: no such file or directory${noPod}`,
   },
   {
-    asked: "provider=k8s kubeconfig=/k",
+    query: "provider=k8s kubeconfig=/k",
     world: { files: { "/k": "a: b" } },
     problem: `/k: there is no context ""${noPod}`,
   },
   {
-    asked: "provider=k8s kubeconfig=/k",
+    query: "provider=k8s kubeconfig=/k",
     world: { files: { "/k": "a: [secret" } },
     problem: `/k:1: invalid YAML (BAD_INDENT)${noPod}`,
   },
   {
-    asked: "provider=k8s kubeconfig=/k",
+    query: "provider=k8s kubeconfig=/k",
     world: { files: { "/k": "a: *b" } },
     problem: `/k: unresolved YAML alias${noPod}`,
   },
   {
-    asked: "provider=k8s kubeconfig=/k",
+    query: "provider=k8s kubeconfig=/k",
     world: { files: { "/k": kubeconfig("certificate-authority-data: '%'", "token: t") } },
     problem: `/k: certificate-authority-data: illegal base64 data at input byte 0${noPod}`,
   },
   {
-    asked: "provider=k8s host_network=maybe",
+    query: "provider=k8s host_network=maybe",
     world: inPod,
     problem: 'host_network must be boolean value: strconv.ParseBool: parsing "maybe": invalid syntax',
   },
@@ -200,7 +200,7 @@ test.each<{ readonly asked?: string; readonly world: CloudWorld; readonly proble
     },
     problem: "10.96.0.1 returned status 403: pods is forbidden",
   },
-])("$problem", async ({ asked: request = "provider=k8s", world, problem }) => {
+])("$problem", async ({ query: request = "provider=k8s", world, problem }) => {
   const failure = await rejection(discoverAddresses(request, fakeCloudHost(world)));
   expect(failure).toThrow(new DiscoveryError(`discover-k8s: ${problem}`));
 });

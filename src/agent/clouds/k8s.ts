@@ -22,15 +22,15 @@ export const discoverK8s: Discover = async (setting, host) => {
       ...(setting("label_selector") === "" ? {} : { labelSelector: setting("label_selector") }),
       ...(setting("field_selector") === "" ? {} : { fieldSelector: setting("field_selector") }),
     });
-    const answer = await requestJson(host, {
+    const response = await requestJson(host, {
       method: "GET",
       url: `${server}/api/v1/namespaces/${namespace}/pods?${query.toString()}`,
       headers: { Accept: "application/json", ...headers },
       body: "",
       ...connection,
     });
-    const found = listAt(answer, "items").flatMap((pod) => podAddress(pod, onHost));
-    return { found, next: textAt(answer, "metadata", "continue") };
+    const found = listAt(response, "items").flatMap((pod) => podAddress(pod, onHost));
+    return { found, next: textAt(response, "metadata", "continue") };
   });
 };
 

@@ -38,8 +38,8 @@ test.each([
 });
 
 test("an error redacts the token", async () => {
-  const answer = new Refused(401, { errors: [{ reason: "Invalid Token token-of-the-environment" }] });
-  const host = fakeCloudHost({ env, answers: { [`${list}?page=1&page_size=500`]: answer } });
+  const response = new Refused(401, { errors: [{ reason: "Invalid Token token-of-the-environment" }] });
+  const host = fakeCloudHost({ env, answers: { [`${list}?page=1&page_size=500`]: response } });
   const failure = await rejection(discoverAddresses("provider=linode", host));
   expect(failure).toThrow("discover-linode: 127.0.0.1:1 returned status 401: Invalid Token hidden");
 });

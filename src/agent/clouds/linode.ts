@@ -30,9 +30,9 @@ export const discoverLinode: Discover = async (setting, host) => {
   const base = host.environment("LINODE_URL").replace(/\/+$/u, "") || "https://api.linode.com/v4";
   return allPages(async (page) => {
     const url = `${base}/linode/instances?page=${page || "1"}&page_size=${pageSize}`;
-    const answer = await getJson(host, url, { ...headers, "X-Filter": filter });
+    const response = await getJson(host, url, { ...headers, "X-Filter": filter });
     const found: string[] = [];
-    for (const linode of listAt(answer, "data")) {
+    for (const linode of listAt(response, "data")) {
       const addresses = await getJson(
         host,
         `${base}/linode/instances/${String(at(linode, "id"))}/ips`,
@@ -41,6 +41,6 @@ export const discoverLinode: Discover = async (setting, host) => {
       found.push(...nonEmpty(textAt(addresses, ...addressPath)));
     }
     const number = Number(page || "1");
-    return { found, next: number < Number(at(answer, "pages") ?? 1) ? String(number + 1) : "" };
+    return { found, next: number < Number(at(response, "pages") ?? 1) ? String(number + 1) : "" };
   });
 };

@@ -12,19 +12,19 @@ export async function requestToken(
   url: string,
   form: Readonly<Record<string, string>>,
 ): Promise<string> {
-  const answer = await requestJson(host, {
+  const response = await requestJson(host, {
     method: "POST",
     url,
     headers: { "Content-Type": "application/x-www-form-urlencoded", Accept: "application/json" },
     body: new URLSearchParams(form).toString(),
     secrets: Object.entries(form).flatMap(([name, value]) => (secretField.test(name) ? [value] : [])),
   });
-  return parseAccessToken(answer);
+  return parseAccessToken(response);
 }
 
 /** Throws `DiscoveryError`. */
-export function parseAccessToken(answer: unknown, field = "access_token"): string {
-  const token = textAt(answer, field);
+export function parseAccessToken(response: unknown, field = "access_token"): string {
+  const token = textAt(response, field);
   if (token === "") throw new DiscoveryError("the cloud provider returned no token");
   return token;
 }

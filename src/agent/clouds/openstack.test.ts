@@ -23,7 +23,7 @@ const server = (id: string, addr: string, value = "server"): object => ({
     ],
   },
 });
-const answers = {
+const responses = {
   [`POST ${cloud}/identity/v3/auth/tokens`]: {
     token: {
       project: { id: "p1" },
@@ -45,12 +45,12 @@ function byPassword(domain: object): object {
 }
 
 // The expected requests match Consul's.
-test.each<{ readonly asked: string; readonly env?: CloudWorld["env"]; readonly identity: object }>([
-  { asked: `${query} domain_name=Default`, identity: byPassword({ name: "Default" }) },
-  { asked: `${query} domain_id=d1 insecure=1`, identity: byPassword({ id: "d1" }) },
-  { asked: query, identity: byPassword({ id: "default" }) },
+test.each<{ readonly query: string; readonly env?: CloudWorld["env"]; readonly identity: object }>([
+  { query: `${query} domain_name=Default`, identity: byPassword({ name: "Default" }) },
+  { query: `${query} domain_id=d1 insecure=1`, identity: byPassword({ id: "d1" }) },
+  { query, identity: byPassword({ id: "default" }) },
   {
-    asked: tag,
+    query: tag,
     env: {
       OS_AUTH_URL: `${cloud}/identity`,
       OS_PROJECT_ID: "p1",
@@ -61,11 +61,11 @@ test.each<{ readonly asked: string; readonly env?: CloudWorld["env"]; readonly i
     identity: byPassword({ name: "mine" }),
   },
   {
-    asked: `${tag} auth_url=${cloud}/identity/v2.0/ project_id=p1 token=t1`,
+    query: `${tag} auth_url=${cloud}/identity/v2.0/ project_id=p1 token=t1`,
     identity: { methods: ["token"], token: { id: "t1" } },
   },
-])("finds servers by metadata: $asked", async ({ asked: request, env = {}, identity }) => {
-  const host = fakeCloudHost({ env, answers, headers: { "x-subject-token": "session" } });
+])("finds servers by metadata: $query", async ({ query: request, env = {}, identity }) => {
+  const host = fakeCloudHost({ env, answers: responses, headers: { "x-subject-token": "session" } });
   expect(await discoverAddresses(request, host)).toEqual(["10.0.0.1", "10.0.0.3"]);
   expect(JSON.parse(host.calls[0]?.body ?? "")).toEqual({ auth: { identity, scope } });
   expect(host.calls[1]?.headers["X-Auth-Token"]).toBe("session");
@@ -83,7 +83,10 @@ test.each<{ readonly env: CloudWorld["env"]; readonly credential: object }>([
     credential: { name: "a", user: { name: "u", domain: { id: "default" } } },
   },
 ])("an application credential asks for no scope, case %#", async ({ env, credential }) => {
-  const host = fakeCloudHost({ env: { ...openrc, ...env, OS_APPLICATION_CREDENTIAL_SECRET: "s" }, answers });
+  const host = fakeCloudHost({
+    env: { ...openrc, ...env, OS_APPLICATION_CREDENTIAL_SECRET: "s" },
+    answers: responses,
+  });
   expect(await discoverAddresses(tag, host)).toHaveLength(2);
   const identity = {
     methods: ["application_credential"],
@@ -101,7 +104,7 @@ test("scopes by project name, and uses the TLS files of an openrc", async () => 
     OS_CACERT: "/ca",
     OS_CERT: "/c",
   };
-  const host = fakeCloudHost({ env, files: { "/ca": "CA", "/c": "PAIR" }, answers });
+  const host = fakeCloudHost({ env, files: { "/ca": "CA", "/c": "PAIR" }, answers: responses });
   expect(await discoverAddresses(tag, host)).toHaveLength(2);
   expect(JSON.parse(host.calls[0]?.body ?? "")).toMatchObject({
     auth: { scope: { project: { name: "web", domain: { name: "d" } } } },
@@ -110,16 +113,16 @@ test("scopes by project name, and uses the TLS files of an openrc", async () => 
     expect(tls).toMatchObject({ authority: "CA", certificate: "PAIR", key: "PAIR" });
 });
 
-test.each<{ readonly asked: string; readonly world: CloudWorld; readonly problem: string }>([
-  { asked: `${tag} project_id=p1`, world: {}, problem: "Auth url must be provided" },
-  { asked: `${tag} project_id=p1 auth_url=${cloud}`, world: {}, problem: "password or token is missing" },
+test.each<{ readonly query: string; readonly world: CloudWorld; readonly problem: string }>([
+  { query: `${tag} project_id=p1`, world: {}, problem: "Auth url must be provided" },
+  { query: `${tag} project_id=p1 auth_url=${cloud}`, world: {}, problem: "password or token is missing" },
   {
-    asked: `${query} region=three`,
-    world: { answers },
+    query: `${query} region=three`,
+    world: { answers: responses },
     problem: "there are no servers in region three, only in: RegionOne, two",
   },
   {
-    asked: tag,
+    query: tag,
     world: {
       env: { OS_AUTH_URL: cloud, OS_PROJECT_ID: "p1", OS_USERNAME: "u", OS_PASSWORD: "long-password" },
       answers: {
@@ -130,13 +133,13 @@ test.each<{ readonly asked: string; readonly world: CloudWorld; readonly problem
     },
     problem: "127.0.0.1:1 returned status 401: u may not use hidden",
   },
-])("$problem", async ({ asked: request, world, problem }) => {
+])("$problem", async ({ query: request, world, problem }) => {
   const failure = await rejection(discoverAddresses(request, fakeCloudHost(world)));
   expect(failure).toThrow(new DiscoveryError(`discover-os: ${problem}`));
 });
 
 test("an empty tag_value does not match servers without the key", async () => {
   const listed = [server("s1", "10.0.0.1", ""), { ...server("s2", "10.0.0.2"), metadata: {} }];
-  const host = fakeCloudHost({ answers: { ...answers, [servers]: { servers: listed } } });
+  const host = fakeCloudHost({ answers: { ...responses, [servers]: { servers: listed } } });
   expect(await discoverAddresses(query.replace(" tag_value=server", ""), host)).toEqual(["10.0.0.1"]);
 });

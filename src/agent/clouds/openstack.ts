@@ -42,14 +42,14 @@ export const discoverOpenStack: Discover = async (setting, host) => {
     });
     if (page !== "") query.set("marker", page);
     const url = `${computeUrl}/servers/detail?${query.toString()}`;
-    const answer = await getJson(secured, url, { "X-Auth-Token": token });
-    const servers = listAt(answer, "servers");
+    const response = await getJson(secured, url, { "X-Auth-Token": token });
+    const servers = listAt(response, "servers");
     const found = servers
       .filter((server) => at(server, "metadata", tag.key) === tag.value)
       .flatMap((server) => Object.values(at(server, "addresses") ?? {}).flat())
       .filter((address) => textAt(address, "OS-EXT-IPS:type") === "fixed")
       .map((address) => textAt(address, "addr"));
-    const hasNext = listAt(answer, "servers_links").some((link) => textAt(link, "rel") === "next");
+    const hasNext = listAt(response, "servers_links").some((link) => textAt(link, "rel") === "next");
     return { found, next: hasNext ? textAt(servers.at(-1), "id") : "" };
   });
 };
@@ -73,14 +73,14 @@ async function logIn(settingOrEnv: SettingOrEnv, host: CloudHost): Promise<Acces
   const { identity, secret } = identityOf(settingOrEnv);
   // Keystone refuses a scope for an application credential, which is bound to its project.
   const scope = "application_credential" in identity ? undefined : await scopeOf(settingOrEnv, host);
-  const { answer, headers } = await requestJsonReply(host, {
+  const { answer: response, headers } = await requestJsonReply(host, {
     method: "POST",
     url,
     headers: { "Content-Type": "application/json", Accept: "application/json" },
     body: JSON.stringify({ auth: { identity, scope } }),
     secrets: [secret],
   });
-  const endpoints = listAt(answer, "token", "catalog")
+  const endpoints = listAt(response, "token", "catalog")
     .filter((service) => textAt(service, "type") === "compute")
     .flatMap((service) => listAt(service, "endpoints"))
     .filter((endpoint) => textAt(endpoint, "interface") === "public");
@@ -93,7 +93,7 @@ async function logIn(settingOrEnv: SettingOrEnv, host: CloudHost): Promise<Acces
   }
   return {
     token: headers["x-subject-token"] ?? "",
-    project: textAt(scope, "project", "id") || textAt(answer, "token", "project", "id"),
+    project: textAt(scope, "project", "id") || textAt(response, "token", "project", "id"),
     computeUrl: textAt(found, "url").replace(/\/+$/u, ""),
   };
 }

@@ -33,7 +33,7 @@ export const discoverTencentCloud: Discover = async (setting, host) => {
     const first = Number(page || "0");
     const body = JSON.stringify({ Filters: filters, Offset: first, Limit: pageSize });
     const seconds = Math.floor(host.wallMs() / 1_000);
-    const answer = await requestJson(host, {
+    const response = await requestJson(host, {
       method: "POST",
       url: `https://${apiHost}/`,
       headers: {
@@ -47,13 +47,13 @@ export const discoverTencentCloud: Discover = async (setting, host) => {
       },
       body,
     });
-    const problem = textAt(answer, "Response", "Error", "Message");
+    const problem = textAt(response, "Response", "Error", "Message");
     if (problem !== "") throw new DiscoveryError(`${apiHost} refused: ${problem}`);
-    const machines = listAt(answer, "Response", "InstanceSet");
+    const machines = listAt(response, "Response", "InstanceSet");
     const next = first + pageSize;
     return {
       found: machines.flatMap((machine) => nonEmpty(textAt(machine, addressField, "0"))),
-      next: next < Number(at(answer, "Response", "TotalCount") ?? 0) ? String(next) : "",
+      next: next < Number(at(response, "Response", "TotalCount") ?? 0) ? String(next) : "",
     };
   });
 };

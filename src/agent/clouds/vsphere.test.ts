@@ -27,7 +27,7 @@ const output: Readonly<Record<string, string>> = {
     <returnval><obj type="VirtualMachine">vm-2</obj></returnval>`,
 };
 const actionOf = ({ body }: CloudCall): string => /<Body><(\w+)/u.exec(body)?.[1] ?? "";
-const answers = {
+const responses = {
   [`POST ${cis}/session`]: { value: "session" },
   [`DELETE ${cis}/session`]: {},
   [`GET ${tagging}/category`]: { value: ["urn:1", "urn:2"] },
@@ -50,7 +50,7 @@ const answers = {
 const headers = { "set-cookie": 'vmware_soap_session="s1"; Path=/; HttpOnly' };
 
 test("finds VMs by tag", async () => {
-  const host = fakeCloudHost({ answers, headers });
+  const host = fakeCloudHost({ answers: responses, headers });
   expect(await discoverAddresses(`${query} insecure_ssl=true`, host)).toEqual(["10.0.0.1", "2001:db8::1"]);
   const calls = host.calls.filter(({ url }) => url.endsWith("/sdk"));
   expect(calls.map(actionOf)).toEqual(["RetrieveServiceContent", "Login", "RetrieveProperties", "Logout"]);
@@ -61,17 +61,17 @@ test("finds VMs by tag", async () => {
   expect(host.calls.every(({ tls }) => tls?.skipsVerify === true)).toBe(true);
 });
 
-test.each<{ readonly asked?: string; readonly world: CloudWorld; readonly problem: string }>([
-  { asked: "provider=vsphere tag_name=a", world: {}, problem: "category_name is missing" },
+test.each<{ readonly query?: string; readonly world: CloudWorld; readonly problem: string }>([
+  { query: "provider=vsphere tag_name=a", world: {}, problem: "category_name is missing" },
   {
-    asked: query.replace("consul role", "none"),
-    world: { answers },
+    query: query.replace("consul role", "none"),
+    world: { answers: responses },
     problem: 'category name "none" not found',
   },
   {
     world: {
       answers: {
-        ...answers,
+        ...responses,
         [`POST ${server}/sdk`]: new Refused(
           500,
           soap("<soapenv:Fault><faultstring>a&amp;b is no password</faultstring></soapenv:Fault>"),
@@ -81,10 +81,10 @@ test.each<{ readonly asked?: string; readonly world: CloudWorld; readonly proble
     problem: "127.0.0.1:1 returned status 500: hidden is no password",
   },
   {
-    world: { answers: { ...answers, [`POST ${server}/sdk`]: "<html/>" } },
+    world: { answers: { ...responses, [`POST ${server}/sdk`]: "<html/>" } },
     problem: "127.0.0.1:1 did not return a vCenter response",
   },
-])("$problem", async ({ asked: request = query, world, problem }) => {
+])("$problem", async ({ query: request = query, world, problem }) => {
   const host = fakeCloudHost(world);
   const failure = await rejection(discoverAddresses(request, host));
   expect(failure).toThrow(new DiscoveryError(`discover-vsphere: ${problem}`));

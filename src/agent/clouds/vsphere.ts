@@ -31,7 +31,7 @@ export const discoverVsphere: Discover = async (setting, host) => {
   const secured: CloudHost = { ...host, call: (call) => host.call({ ...call, tls }) };
   const rest = await openRest(secured, `${server}/rest/com/vmware/cis`, user);
   try {
-    const machines = await taggedMachines(rest.ask, names);
+    const machines = await taggedMachines(rest.call, names);
     if (machines.length === 0) return [];
     const addresses = await guestAddresses({ host: secured, url: `${server}/sdk`, user }, machines);
     return addresses.filter(isUseful);
@@ -47,7 +47,7 @@ async function openRest(
   host: CloudHost,
   base: string,
   { name, password }: VsphereUser,
-): Promise<{ readonly ask: RestCall; close(): Promise<void> }> {
+): Promise<{ readonly call: RestCall; close(): Promise<void> }> {
   const session = {
     method: "POST",
     url: `${base}/session`,
@@ -56,7 +56,7 @@ async function openRest(
   };
   const headers = { "vmware-api-session-id": textAt(await requestJson(host, session), "value") };
   return {
-    ask: async (path, posted) => {
+    call: async (path, posted) => {
       const [method, body] = posted === undefined ? ["GET", ""] : ["POST", JSON.stringify(posted)];
       const typed = { ...headers, "Content-Type": "application/json" };
       return at(

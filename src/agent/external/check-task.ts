@@ -27,7 +27,7 @@ export class CheckTask {
   /** The latest result that passed the thresholds. */
   #result: PollResult | undefined;
   /** Rises with each result that differs from the status, and falls with each equal one. */
-  #opposed = 0;
+  #oppositeCount = 0;
   #criticalSinceMs: number | undefined;
   #outputDueMs = 0;
 
@@ -124,10 +124,10 @@ export class CheckTask {
     const threshold = result.status === "passing" ? config.passingThreshold : config.criticalThreshold;
     this.#criticalSinceMs = result.status === "critical" ? this.#criticalSinceMs : undefined;
     if (result.status === (this.#result?.status ?? this.#check.Status))
-      this.#opposed = Math.max(0, this.#opposed - 1);
-    else if (this.#probe.kind === "ping" || this.#opposed >= threshold) this.#opposed = 0;
+      this.#oppositeCount = Math.max(0, this.#oppositeCount - 1);
+    else if (this.#probe.kind === "ping" || this.#oppositeCount >= threshold) this.#oppositeCount = 0;
     else {
-      this.#opposed += 1;
+      this.#oppositeCount += 1;
       return;
     }
     this.#result = result;

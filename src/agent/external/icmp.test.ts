@@ -24,15 +24,21 @@ test.each([
     logged: ["warn"],
   },
   { with: "neither", socket: undefined, run: missing, answer: undefined, logged: ["warn"] },
-])("with $with, probes return $answer and log a fallback once", async ({ socket, run, answer, logged }) => {
-  const levels: string[] = [];
-  const log: Log = {
-    ...silentLog,
-    info: () => void levels.push("info"),
-    warn: () => void levels.push("warn"),
-  };
-  const icmp = icmpWithFallback(async () => socket, { run }, log);
-  const { signal } = new AbortController();
-  expect([await icmp("10.0.0.9", 1, signal), await icmp("10.0.0.8", 1, signal)]).toEqual([answer, answer]);
-  expect(levels).toEqual([...logged]);
-});
+])(
+  "with $with, probes return $answer and log a fallback once",
+  async ({ socket, run, answer: response, logged }) => {
+    const levels: string[] = [];
+    const log: Log = {
+      ...silentLog,
+      info: () => void levels.push("info"),
+      warn: () => void levels.push("warn"),
+    };
+    const icmp = icmpWithFallback(async () => socket, { run }, log);
+    const { signal } = new AbortController();
+    expect([await icmp("10.0.0.9", 1, signal), await icmp("10.0.0.8", 1, signal)]).toEqual([
+      response,
+      response,
+    ]);
+    expect(levels).toEqual([...logged]);
+  },
+);

@@ -19,12 +19,12 @@ export function icmpWithFallback(socket: IcmpProbe, io: Pick<CheckIo, "run">, lo
     const direct = await socket(address, timeoutMs, signal);
     if (direct !== undefined) return direct;
     const probe = { argv: ["ping", "-c", "1", address], timeoutMs, outputBytesMax: 256 };
-    const answer = await io.run(probe, signal).then(pingVerdict, () => undefined);
+    const result = await io.run(probe, signal).then(pingVerdict, () => undefined);
     if (signal.aborted) return false;
-    if (answer !== undefined && !hasUsedProgram) {
+    if (result !== undefined && !hasUsedProgram) {
       hasUsedProgram = true;
       log.info("cannot open an ICMP socket; probing external nodes with the ping program", { remedy });
-    } else if (answer === undefined && !hasWarned) {
+    } else if (result === undefined && !hasWarned) {
       hasWarned = true;
       log.warn(
         "cannot open an ICMP socket or run ping; probing external nodes by TCP on external_checks.ping_port, " +
@@ -32,7 +32,7 @@ export function icmpWithFallback(socket: IcmpProbe, io: Pick<CheckIo, "run">, lo
         { remedy },
       );
     }
-    return answer;
+    return result;
   };
 }
 

@@ -72,7 +72,7 @@ function pingPoll({ io, icmp, config, resolve }: ProbeDeps, host: string): Poll 
   return async (signal) => {
     const address = (await resolve(host, signal)).find(isAllowed);
     if (address === undefined) throw new Error(`ping ${host}: ${refusedAddressText}`);
-    const answer = config.usesIcmp ? await icmp(address, pingTimeoutMs, signal) : undefined;
-    return (answer ?? (await tcp(address, signal))) ? alive : unreachable;
+    const outcome = config.usesIcmp ? await icmp(address, pingTimeoutMs, signal) : undefined;
+    return (outcome ?? (await tcp(address, signal))) ? alive : unreachable;
   };
 }

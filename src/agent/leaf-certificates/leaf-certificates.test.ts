@@ -229,10 +229,10 @@ describe("when signing fails", () => {
 
   test.each(["no servers", `rpc error: ${signRateText}`])(
     "an existing certificate is still served: %s",
-    async (why) => {
+    async (reason) => {
       const world = new World();
       const { leaf } = await world.get();
-      world.failure = new RpcError(why);
+      world.failure = new RpcError(reason);
       world.rotate("b");
       expect((await world.get()).leaf).toBe(leaf);
       world.failure = undefined;

@@ -242,8 +242,8 @@ export class LeafCertificates {
       const { reply } = await this.#deps.cache.get(connectCaRootsCache, request, signal);
       this.#lastRoots = reply;
     } catch (error) {
-      const isForeseen = error instanceof ProconsulError || signal?.aborted === true;
-      if (entry.leaf === undefined || !isForeseen) throw error;
+      const isExpected = error instanceof ProconsulError || signal?.aborted === true;
+      if (entry.leaf === undefined || !isExpected) throw error;
       await pause(this.#deps.clock, Math.min(waitMs, retryMs), signal);
     }
     return this.#lastRoots;

@@ -191,7 +191,7 @@ test("requires service:write, also after the stream has started", async () => {
   const reader = world.watch();
   expect((await world.next(reader)).isAllowedByDefault).toBe(false);
   const coming = rejection(reader.next());
-  world.rights = {
+  world.authorizer = {
     ...allowAll,
     accessor: "a",
     may: (right, name) => right !== "service:write" || name !== "web",

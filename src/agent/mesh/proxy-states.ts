@@ -48,7 +48,7 @@ export interface ProxyStatesDeps extends IntentionSettings {
   /** Returns the default token, for services without one. */
   userToken(): string;
   /** Limits the streams of proxies that are not registered locally. Default: no limit. */
-  readonly places?: XdsStreamLimiter | undefined;
+  readonly streamLimiter?: XdsStreamLimiter | undefined;
 }
 
 /** Time slice for rebuilding states, so that a change affecting all proxies does not starve other requests. */
@@ -79,7 +79,7 @@ export class AgentProxyStates implements ProxyStates {
   }
 
   async *watch(query: ProxyQuery, signal: AbortSignal): AsyncGenerator<ProxyState> {
-    using streamSlot = this.#isLocal(query) ? undefined : this.#deps.places?.take();
+    using streamSlot = this.#isLocal(query) ? undefined : this.#deps.streamLimiter?.take();
     const ending = streamSlot === undefined ? signal : AbortSignal.any([signal, streamSlot.lost]);
     const { proxy, leave } = this.#join(query);
     try {

@@ -219,7 +219,7 @@ export class Sources {
   }
 
   /** Names of the services, or external destinations, that intentions allow a service to call. */
-  intendedUpstreams(service: string, what: "services" | "places"): Source<readonly string[]> {
+  intendedUpstreams(service: string, what: "services" | "destinations"): Source<readonly string[]> {
     const type = what === "services" ? intentionUpstreamsCache : intentionUpstreamsDestinationCache;
     const request = ServiceSpecificRequest.make({ ...this.#common(), ServiceName: service });
     return mapped(this.#cached(type, request), ({ Services }) => (Services ?? []).map(({ Name }) => Name));

@@ -66,7 +66,7 @@ export function destinationStates({
   datacenter,
   service,
 }: StateDeps): readonly DestinationState[] {
-  const names = read(sources.intendedUpstreams(service.Proxy.DestinationServiceName, "places")) ?? [];
+  const names = read(sources.intendedUpstreams(service.Proxy.DestinationServiceName, "destinations")) ?? [];
   return names.flatMap((name) => {
     const defaults = read(sources.entry("service-defaults", name));
     const gateways = read(sources.instances({ service: name, datacenter, filter: "" }));

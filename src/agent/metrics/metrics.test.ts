@@ -12,12 +12,12 @@ import { ManualClock, settled } from "../../lib/testing/manual-clock.ts";
 describe("filters", () => {
   const rules = { allowed: ["consul.raft.apply", "consul.rpc"], blocked: ["consul.raft", "consul.rpc"] };
   test.each([
-    { name: "consul.kvs.apply", whenDefault: true, kept: true },
-    { name: "consul.kvs.apply", whenDefault: false, kept: false },
-    { name: "consul.raft.commitTime", whenDefault: true, kept: false },
-    { name: "consul.raft.apply", whenDefault: false, kept: true },
-    { name: "consul.rpc.query", whenDefault: true, kept: false },
-  ])("$name, by default $whenDefault", ({ name, whenDefault, kept: isAllowed }) => {
+    { name: "consul.kvs.apply", whenDefault: true, stored: true },
+    { name: "consul.kvs.apply", whenDefault: false, stored: false },
+    { name: "consul.raft.commitTime", whenDefault: true, stored: false },
+    { name: "consul.raft.apply", whenDefault: false, stored: true },
+    { name: "consul.rpc.query", whenDefault: true, stored: false },
+  ])("$name, by default $whenDefault", ({ name, whenDefault, stored: isAllowed }) => {
     expect(isAllowedMetric(name, { ...rules, isDefaultAllowed: whenDefault })).toBe(isAllowed);
   });
 });

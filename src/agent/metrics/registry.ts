@@ -201,7 +201,7 @@ export class MetricsRegistry implements Metrics {
       this.#added(totals, key, emptySample(fullName, labels));
     const series = { labels, generation: this.#generation, running, total };
     // In a crowded table, every use must renew the series.
-    if (!isCrowded(totals)) this.#lastCounters.set(name, series);
+    if (!hasTooManySeries(totals)) this.#lastCounters.set(name, series);
     return series;
   }
 
@@ -320,14 +320,14 @@ function added<T>(into: Map<string, T>, key: string, sample: T): T {
   return sample;
 }
 
-function isCrowded(series: ReadonlyMap<string, unknown>): boolean {
+function hasTooManySeries(series: ReadonlyMap<string, unknown>): boolean {
   return series.size > seriesMax / 2;
 }
 
 /** Moves a series to the end of the eviction queue once the table is half full, so that one in use is not reset. */
 function renewed<T>(series: Map<string, T>, key: string): T | undefined {
   const sample = series.get(key);
-  if (sample !== undefined && isCrowded(series)) {
+  if (sample !== undefined && hasTooManySeries(series)) {
     series.delete(key);
     series.set(key, sample);
   }

@@ -87,7 +87,7 @@ describe("concurrent calls", () => {
     const files = new MemoryFiles();
     const parts = await started({ files });
     await Promise.all(["a", "b"].map((name) => addService(parts, name, [ttl])));
-    expect([...files.kept.keys()]).toEqual([
+    expect([...files.stored.keys()]).toEqual([
       "checks:service:a",
       "checks:service:b",
       "services:a",
@@ -100,7 +100,7 @@ describe("concurrent calls", () => {
     await addService(await started({ files }), "web", [ttl]);
     const parts = testAgent({ files });
     await Promise.all([parts.agent.start(), parts.agent.registrar.removeService("web")]);
-    expect([ports(parts), files.kept.size]).toEqual([{}, 0]);
+    expect([ports(parts), files.stored.size]).toEqual([{}, 0]);
   });
 });
 
@@ -117,7 +117,7 @@ test("a service is not registered if its sidecar is refused", async () => {
   expect(await rejection(addService(parts, { Name: "web", ...withSidecar }))).toThrow(
     "auto-assignment disabled",
   );
-  expect([ports(parts), files.kept.size]).toEqual([{}, 0]);
+  expect([ports(parts), files.stored.size]).toEqual([{}, 0]);
 });
 
 test("an upstream cannot have its sidecar's port, and an assigned port avoids the upstreams", async () => {
@@ -171,10 +171,10 @@ describe("disk errors", () => {
     files.failing = ["services"];
     expect(await rejection(deregister())).toThrow("EIO");
     expect(await rejection(deregister())).toThrow("EIO");
-    expect([...files.kept.keys()]).toEqual(["checks:service:web", "services:web"]);
+    expect([...files.stored.keys()]).toEqual(["checks:service:web", "services:web"]);
     files.failing = [];
     expect(await rejection(deregister())).toThrow('Unknown service ID "web"');
-    expect(files.kept.size).toBe(0);
+    expect(files.stored.size).toBe(0);
   });
 
   test("a service is not saved without its checks, and both are saved later", async () => {
@@ -182,10 +182,10 @@ describe("disk errors", () => {
     const parts = await started({ files });
     files.failing = ["checks"];
     expect(await rejection(addService(parts, "web", [ttl]))).toThrow("EIO");
-    expect(files.kept.size).toBe(0);
+    expect(files.stored.size).toBe(0);
     files.failing = [];
     await parts.clock.pass(5_000);
-    expect([...files.kept.keys()]).toEqual(["checks:service:web", "services:web"]);
+    expect([...files.stored.keys()]).toEqual(["checks:service:web", "services:web"]);
   });
 
   test("a TTL update succeeds despite a write error, and the next one rewrites the file", async () => {

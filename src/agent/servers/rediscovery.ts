@@ -28,7 +28,7 @@ export interface RediscoveryOptions {
 
 const pauseMinMs = 1_000;
 /** Pool size above which the delay grows proportionally. */
-const askersMax = 32;
+const requestersMax = 32;
 
 /** Reports whether joining could give a server a leader. With all peers present, it would only add load. */
 export function missesPeers(
@@ -66,7 +66,7 @@ async function findServers(clock: Clock, options: RediscoveryOptions, signal: Ab
 
 /** Applies ±50 % jitter and scales by pool size, so that agents do not retry together. */
 function spread(pauseMs: number, { poolSize, random }: RediscoveryOptions): number {
-  const share = Math.max(1, poolSize() / askersMax);
+  const share = Math.max(1, poolSize() / requestersMax);
   return share * (pauseMs / 2 + random(pauseMs));
 }
 

@@ -12,17 +12,11 @@ function setUp(outcomes: readonly (number | Error)[]) {
     return outcome instanceof Error ? Promise.reject(outcome) : Promise.resolve(outcome);
   };
   const find = (addresses: readonly string[]): Promise<readonly string[]> => Promise.resolve(addresses);
-  return { parts: { clock, log: silentLog }, clock, asked: requests, join, find };
+  return { parts: { clock, log: silentLog }, clock, requests, join, find };
 }
 
 test("retries until it has joined", async () => {
-  const {
-    parts,
-    clock,
-    asked: requests,
-    join,
-    find,
-  } = setUp([new Error("refused"), new Error("refused"), 1]);
+  const { parts, clock, requests, join, find } = setUp([new Error("refused"), new Error("refused"), 1]);
   const options = { addresses: ["a", "b"], intervalMs: 1_000, attemptsMax: undefined, join, find };
   const done = retryJoin(parts, options, new AbortController().signal);
   await clock.pass(2_500);
@@ -35,7 +29,7 @@ test("retries until it has joined", async () => {
 });
 
 test("gives up after the last attempt", async () => {
-  const { parts, clock, asked: requests, join, find } = setUp([new Error("refused")]);
+  const { parts, clock, requests, join, find } = setUp([new Error("refused")]);
   const options = { addresses: ["a"], intervalMs: 1_000, attemptsMax: 2, join, find };
   const done = retryJoin(parts, options, new AbortController().signal);
   const outcome = done.then(
@@ -48,7 +42,7 @@ test("gives up after the last attempt", async () => {
 });
 
 test("retries faster in the first interval, without giving up sooner", async () => {
-  const { parts, clock, asked: requests, join, find } = setUp([new Error("refused")]);
+  const { parts, clock, requests, join, find } = setUp([new Error("refused")]);
   const startMs = clock.monotonicMs();
   const triedMs: number[] = [];
   const recording = (addresses: readonly string[]): Promise<number> => {
@@ -67,7 +61,7 @@ test("retries faster in the first interval, without giving up sooner", async () 
 });
 
 test("stops when aborted, and does nothing without addresses", async () => {
-  const { parts, clock, asked: requests, join, find } = setUp([new Error("refused")]);
+  const { parts, clock, requests, join, find } = setUp([new Error("refused")]);
   const aborter = new AbortController();
   const options = { intervalMs: 1_000, attemptsMax: undefined, join, find };
   await retryJoin(parts, { ...options, addresses: [] }, aborter.signal);
@@ -79,9 +73,9 @@ test("stops when aborted, and does nothing without addresses", async () => {
 });
 
 test("repeats cloud discovery for each attempt", async () => {
-  const { parts, clock, asked: requests, join } = setUp([new Error("refused"), 1]);
-  const answers = [[], ["10.0.0.1"], ["10.0.0.2"]];
-  const find = (): Promise<readonly string[]> => Promise.resolve(answers.shift() ?? []);
+  const { parts, clock, requests, join } = setUp([new Error("refused"), 1]);
+  const responses = [[], ["10.0.0.1"], ["10.0.0.2"]];
+  const find = (): Promise<readonly string[]> => Promise.resolve(responses.shift() ?? []);
   const options = { addresses: ["provider=aws"], intervalMs: 1_000, attemptsMax: undefined, join, find };
   const done = retryJoin(parts, options, new AbortController().signal);
   await clock.pass(3_000);

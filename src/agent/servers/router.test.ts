@@ -44,7 +44,7 @@ class TestPool implements MemberPool {
 function routerOf(
   names: readonly string[],
   deaf: readonly string[] = [],
-): { router: Router; pool: TestPool; clock: ManualClock; asked: string[] } {
+): { router: Router; pool: TestPool; clock: ManualClock; requests: string[] } {
   const pool = new TestPool(names.map((name) => member(name)));
   const clock = new ManualClock();
   const requests: string[] = [];
@@ -60,7 +60,7 @@ function routerOf(
     clock,
     log: silentLog,
   });
-  return { router, pool, clock, asked: requests };
+  return { router, pool, clock, requests };
 }
 
 const names = ({ servers }: Router): string[] => servers.map(({ name }) => name);
@@ -105,7 +105,7 @@ describe("the server list", () => {
 
 describe("rebalancing", () => {
   test("runs every two to three minutes and puts a healthy server first", async () => {
-    const { router, clock, asked: requests } = routerOf(["s1", "s2", "s3"], ["s1"]);
+    const { router, clock, requests } = routerOf(["s1", "s2", "s3"], ["s1"]);
     await clock.pass(179_000);
     expect(requests).toEqual([]);
     await clock.pass(1_000);

@@ -230,17 +230,17 @@ export function addCheck(
 
 /** Files in memory, by kind and id. */
 export class MemoryFiles implements AgentFiles {
-  readonly kept = new Map<string, string>();
+  readonly stored = new Map<string, string>();
   list(kind: string): Promise<readonly PersistedFile[]> {
-    const mine = [...this.kept].filter(([key]) => key.startsWith(`${kind}:`));
+    const mine = [...this.stored].filter(([key]) => key.startsWith(`${kind}:`));
     return Promise.resolve(mine.map(([path, text]) => ({ path, text })));
   }
   write(kind: string, id: string, text: string): Promise<void> {
-    this.kept.set(`${kind}:${id}`, text);
+    this.stored.set(`${kind}:${id}`, text);
     return Promise.resolve();
   }
   remove(kind: string, id: string): Promise<void> {
-    this.kept.delete(`${kind}:${id}`);
+    this.stored.delete(`${kind}:${id}`);
     return Promise.resolve();
   }
   close(): Promise<void> {

@@ -79,7 +79,7 @@ export const configReadCommand = defineCommand({
     const client = await connect(context);
     const entry = await orFail(
       readEntry(client, context.flags, staleOption(context.flags)),
-      (why) => `Error reading config entry ${shown(context.flags)}: ${why}`,
+      (reason) => `Error reading config entry ${shown(context.flags)}: ${reason}`,
     );
     context.out(stringifyExact(entry, 4));
     return 0;
@@ -110,7 +110,7 @@ JSON may have trailing commas.`,
     const client = await connect(context);
     const isWritten = await orFail(
       writeEntry(client, entry, flags.cas ? flags["modify-index"] : undefined),
-      (why) => `Error writing config entry ${shown(entryKey)}: ${why}`,
+      (reason) => `Error writing config entry ${shown(entryKey)}: ${reason}`,
     );
     if (!isWritten) throw new CommandFailure(`Config entry not updated: ${shown(entryKey)}`);
     context.out(`Config entry written: ${shown(entryKey)}`);
@@ -136,7 +136,7 @@ export const configListCommand = defineCommand({
     const client = await connectForList(context);
     const entries = await orFail(
       listEntries(client, flags, staleOption(flags)),
-      (why) => `Error listing config entries for kind ${JSON.stringify(flags.kind)}: ${why}`,
+      (reason) => `Error listing config entries for kind ${JSON.stringify(flags.kind)}: ${reason}`,
     );
     // Not the whole entries: some hold private keys, which a list of names must not reveal.
     if (isJson)
@@ -175,7 +175,7 @@ export const configDeleteCommand = defineCommand({
     const client = await connect(context);
     const isGone = await orFail(
       deleteEntry(client, entryKey, flags.cas ? flags["modify-index"] : undefined),
-      (why) => `Error deleting config entry ${shown(entryKey)}: ${why}`,
+      (reason) => `Error deleting config entry ${shown(entryKey)}: ${reason}`,
     );
     if (!isGone) throw new CommandFailure(`Config entry not deleted: ${shown(entryKey)}`);
     context.out(`Config entry deleted: ${shown(entryKey)}`);

@@ -82,8 +82,8 @@ async function prepare(context: Context, client: Awaited<ReturnType<typeof conne
     self = await agentSelf(client);
   } catch (error) {
     if (!(error instanceof ProconsulError)) throw error;
-    const why = `${error.message}. verify connectivity and agent address`;
-    throw new CommandFailure(`error querying target agent: ${why}`);
+    const reason = `${error.message}. verify connectivity and agent address`;
+    throw new CommandFailure(`error querying target agent: ${reason}`);
   }
   const version = textField(toRecord(self["Config"], "Config"), "Version");
   const wanted = given.capture.length === 0 ? targets : given.capture;
@@ -92,13 +92,13 @@ async function prepare(context: Context, client: Awaited<ReturnType<typeof conne
   let capture = wanted.filter(isTarget);
   if (capture.includes("pprof")) {
     const isOn = boolField(toRecord(self["DebugConfig"], "DebugConfig"), "EnableDebug");
-    const why = !isOn
+    const reason = !isOn
       ? "Set enable_debug to true on target agent to enable profiling."
       : (await servesProfiles(client))
         ? undefined
         : "The target agent has no such profiles.";
-    if (why !== undefined) {
-      context.err(`[WARN] Unable to capture pprof. ${why}`);
+    if (reason !== undefined) {
+      context.err(`[WARN] Unable to capture pprof. ${reason}`);
       capture = capture.filter((name) => name !== "pprof");
     }
   }

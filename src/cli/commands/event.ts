@@ -37,7 +37,7 @@ It has a name and an optional payload; regular expressions on node, service and 
     const [payload] = args;
     const client = await connect(context);
     // Distinguishes an unreachable agent from a rejected event.
-    await orFail(agentIdentity(client), (why) => `Error querying Consul agent: ${why}`);
+    await orFail(agentIdentity(client), (reason) => `Error querying Consul agent: ${reason}`);
     const id = await orFail(
       eventFire(client, {
         name: flags.name,
@@ -46,7 +46,7 @@ It has a name and an optional payload; regular expressions on node, service and 
         serviceFilter: flags.service,
         tagFilter: flags.tag,
       }),
-      (why) => `Error firing event: ${why}`,
+      (reason) => `Error firing event: ${reason}`,
     );
     context.out(`Event ID: ${id}`);
     return 0;

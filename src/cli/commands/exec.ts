@@ -53,12 +53,12 @@ async function checkFilters({ flags: given }: Context): Promise<void> {
 
 /** Picks a server to bind the session to in a remote datacenter, where the local node is unknown. */
 async function foreignNode(context: Context, client: HttpClient): Promise<string | undefined> {
-  const self = await orFail(agentSelf(client), (why) => `Error querying Consul agent: ${why}`);
+  const self = await orFail(agentSelf(client), (reason) => `Error querying Consul agent: ${reason}`);
   const datacenter = context.flags.datacenter ?? "";
   if (datacenter === "" || datacenter === textField(toRecord(self["Config"]), "Datacenter")) return undefined;
   if (context.flags.verbose) context.out("Remote exec in foreign datacenter, using Session TTL");
   const missing = "Failed to create session: Failed to find Consul server in remote datacenter";
-  const [server] = await orFail(healthServiceNodes(client, "consul"), (why) => `${missing}: ${why}`);
+  const [server] = await orFail(healthServiceNodes(client, "consul"), (reason) => `${missing}: ${reason}`);
   if (server === undefined) throw new CommandFailure(missing);
   if (context.flags.verbose) context.out(`Binding session to remote node ${server}@${datacenter}`);
   return server;
@@ -148,6 +148,6 @@ event:write on _rexec. Each agent's token requires key:read and key:write on _re
       replicationMs: Number(given["wait-repl"]) / 1e6,
       sessionNode: await foreignNode(context, client),
     };
-    return orFail(run(context, client, job), (why) => why);
+    return orFail(run(context, client, job), (reason) => reason);
   },
 });

@@ -28,7 +28,7 @@ A member that is still alive rejoins automatically.`,
     const client = await connect(context);
     await orFail(
       agentForceLeave(client, node, { prune: flags.prune, wan: flags.wan }),
-      (why) => `Error force leaving: ${why}`,
+      (reason) => `Error force leaving: ${reason}`,
     );
     return 0;
   },

@@ -16,7 +16,7 @@ export const infoCommand = defineCommand({
   run: async (context) => {
     const isJson = isJsonWanted(context.flags);
     const client = await connect(context);
-    const self = await orFail(agentSelf(client), (why) => `Error querying agent: ${why}`);
+    const self = await orFail(agentSelf(client), (reason) => `Error querying agent: ${reason}`);
     if (self["Stats"] === undefined) {
       throw new CommandFailure(`Agent response did not contain 'Stats' key: ${JSON.stringify(self)}`);
     }

@@ -15,10 +15,10 @@ const pools = [
 ];
 
 /** Fake agent that always responds with `body` and records requests. */
-function agent(body: unknown, status = 200): { world: FakeWorld; asked: string[] } {
+function agent(body: unknown, status = 200): { world: FakeWorld; requests: string[] } {
   const requests: string[] = [];
   return {
-    asked: requests,
+    requests,
     world: {
       answer: (request) => {
         requests.push(`${request.method} ${request.target} ${request.body}`.trimEnd());
@@ -30,7 +30,7 @@ function agent(body: unknown, status = 200): { world: FakeWorld; asked: string[]
 
 describe("keyring", () => {
   test("lists the keys of every pool", async () => {
-    const { world, asked: requests } = agent(pools);
+    const { world, requests } = agent(pools);
     const { exit, stdout, stderr } = await runFake(["keyring", "-list", "-relay-factor=2"], world);
     expect({ exit, stderr }).toEqual({ exit: 0, stderr: "" });
     expect(requests).toEqual(["GET /v1/operator/keyring?relay-factor=2"]);
@@ -57,7 +57,7 @@ dc1 (LAN):
     { flag: "-use", method: "PUT", line: "Changing primary gossip encryption key..." },
     { flag: "-remove", method: "DELETE", line: "Removing gossip encryption key..." },
   ])("$flag", async ({ flag, method, line }) => {
-    const { world, asked: requests } = agent("");
+    const { world, requests } = agent("");
     const { exit, stdout } = await runFake(["keyring", flag, "a2V5"], world);
     expect({ exit, stdout }).toEqual({ exit: 0, stdout: `==> ${line}\n` });
     expect(requests).toEqual([`${method} /v1/operator/keyring {"Key":"a2V5"}`]);
@@ -84,9 +84,9 @@ dc1 (LAN):
       line: "Error validating local-only: local-only can only be set for list requests",
     },
   ])("refuses $argv", async ({ argv, line }) => {
-    const { world, asked: requests } = agent(pools);
+    const { world, requests } = agent(pools);
     const { exit, stderr } = await runFake(["keyring", ...argv], world);
-    expect({ exit, stderr, asked: requests }).toEqual({ exit: 1, stderr: `${line}\n`, asked: [] });
+    expect({ exit, stderr, requests }).toEqual({ exit: 1, stderr: `${line}\n`, requests: [] });
   });
 
   test("prints usage without an action", async () => {

@@ -100,8 +100,8 @@ async function apply(context: Context, change: Change): Promise<number> {
   return 0;
 }
 
-function explain(why: string): string {
-  return `error: ${why}`;
+function explain(reason: string): string {
+  return `error: ${reason}`;
 }
 
 /** Renders one pool: its name, node messages, and keys with their node counts. */

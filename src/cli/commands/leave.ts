@@ -25,7 +25,7 @@ A server first waits while that would cost the quorum, and refuses after its quo
       withProgress(context.host, "Leaving the cluster", () =>
         agentLeave(client, { force: context.flags.force }),
       ),
-      (why) => `Error leaving: ${why}`,
+      (reason) => `Error leaving: ${reason}`,
     );
     context.out("Graceful leave complete");
     return 0;

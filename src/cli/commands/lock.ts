@@ -149,8 +149,8 @@ async function endChild(context: Context, child: RunningChild, ended: Promise<un
 }
 
 async function releaseLock(context: Context, lock: SharedLock): Promise<void> {
-  await orFail(lock.release(), (why) => `Lock release failed: ${why}`);
-  const outcome = await orFail(lock.destroy(), (why) => `Lock cleanup failed: ${why}`);
+  await orFail(lock.release(), (reason) => `Lock release failed: ${reason}`);
+  const outcome = await orFail(lock.destroy(), (reason) => `Lock cleanup failed: ${reason}`);
   logVerbose(context, outcome === "removed" ? "Cleanup succeeded" : "Cleanup aborted, lock in use");
 }
 
@@ -174,16 +174,16 @@ the lock is a semaphore with several holders. The token, if any, requires write 
   run: async (context) => {
     const request = readRequest(context);
     const client = await connect(context);
-    await orFail(agentIdentity(client), (why) => `Error querying Consul agent: ${why}`);
+    await orFail(agentIdentity(client), (reason) => `Error querying Consul agent: ${reason}`);
     const lock = await orFail(
       Promise.resolve().then(() => makeLock(context, client, request)),
-      (why) => `Lock setup failed: ${why}`,
+      (reason) => `Lock setup failed: ${reason}`,
     );
     using interrupts = new Interrupts(context.host);
     logVerbose(context, "Attempting lock acquisition");
     const lost = await orFail(
       withProgress(context.host, "Waiting for the lock", () => lock.acquire(interrupts.stop)),
-      (why) => `Lock acquisition failed: ${why}`,
+      (reason) => `Lock acquisition failed: ${reason}`,
     );
     if (lost === undefined) {
       throw new CommandFailure("Shutdown triggered or timeout during lock acquisition");

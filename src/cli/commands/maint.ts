@@ -15,8 +15,11 @@ interface Maintenance {
 }
 
 async function listMaintenance(client: HttpClient): Promise<readonly Maintenance[]> {
-  const { nodeName } = await orFail(agentIdentity(client), (why) => `Error querying Consul agent: ${why}`);
-  const checks = await orFail(agentChecks(client), (why) => `Error getting checks: ${why}`);
+  const { nodeName } = await orFail(
+    agentIdentity(client),
+    (cause) => `Error querying Consul agent: ${cause}`,
+  );
+  const checks = await orFail(agentChecks(client), (cause) => `Error getting checks: ${cause}`);
   return checks
     .filter(({ CheckID }) => CheckID === "_node_maintenance" || CheckID.startsWith("_service_maintenance:"))
     .map(({ ServiceID, Notes }) => ({ Node: nodeName, ServiceID, Reason: Notes }));
@@ -71,7 +74,7 @@ mode.`,
     const target = service === "" ? {} : { serviceId: service };
     await orFail(
       agentMaintenance(client, { enable, reason, ...target }),
-      (why) => `Error ${enable ? "enabling" : "disabling"} ${what} maintenance: ${why}`,
+      (cause) => `Error ${enable ? "enabling" : "disabling"} ${what} maintenance: ${cause}`,
     );
     const state = enable ? "enabled" : "disabled";
     context.out(

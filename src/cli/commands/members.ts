@@ -118,7 +118,7 @@ export const membersCommand = defineCommand({
     const client = await connectForList(context);
     const found = await orFail(
       agentMembers(client, { wan: flags.wan, segment: flags.segment, filter: flags.filter }),
-      (why) => `Error retrieving members: ${why}`,
+      (reason) => `Error retrieving members: ${reason}`,
     );
     const members = found
       .filter((member) => wanted?.test(statusName(member)) ?? true)

@@ -26,7 +26,7 @@ Runs until interrupted.`,
     context.defer(() => watched[Symbol.dispose]());
     const lines = await orFail(
       agentMonitor(client, { level: flags["log-level"], json: flags["log-json"], signal: stop.signal }),
-      (why) => `Error starting ${flags["log-json"] ? "JSON monitor" : "monitor"}: ${why}`,
+      (reason) => `Error starting ${flags["log-json"] ? "JSON monitor" : "monitor"}: ${reason}`,
     );
     try {
       for await (const line of lines) context.out(line);

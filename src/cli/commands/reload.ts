@@ -15,7 +15,7 @@ export const reloadCommand = defineCommand({
     const client = await connect(context);
     await orFail(
       withProgress(context.host, "Reloading", () => agentReload(client)),
-      (why) => `Error reloading: ${why}`,
+      (reason) => `Error reloading: ${reason}`,
     );
     context.out("Configuration reload triggered");
     return 0;

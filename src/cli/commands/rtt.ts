@@ -18,7 +18,7 @@ function isNode(name: string, wanted: string): boolean {
 }
 
 async function findLan(client: HttpClient, names: readonly [string, string]): Promise<Pair> {
-  const entries = await orFail(coordinateNodes(client), (why) => `Error getting coordinates: ${why}`);
+  const entries = await orFail(coordinateNodes(client), (reason) => `Error getting coordinates: ${reason}`);
   const of = (name: string): ReadonlyMap<string, Coordinate> =>
     new Map(entries.filter((entry) => isNode(entry.Node, name)).map((entry) => [entry.Segment, entry.Coord]));
   const [first, second] = [of(names[0]), of(names[1])];
@@ -37,7 +37,7 @@ async function findWan(client: HttpClient, names: readonly [string, string]): Pr
   }
   const datacenters = await orFail(
     coordinateDatacenters(client),
-    (why) => `Error getting coordinates: ${why}`,
+    (reason) => `Error getting coordinates: ${reason}`,
   );
   const [first, second] = parts.map(([node = "", datacenter = ""]) =>
     datacenters
@@ -77,7 +77,7 @@ The second node defaults to the agent's own. Names are node names, as "{program}
     const client = await connect(context);
     let second = given;
     if (second === undefined) {
-      const self = await orFail(agentIdentity(client), (why) => `Unable to look up agent info: ${why}`);
+      const self = await orFail(agentIdentity(client), (reason) => `Unable to look up agent info: ${reason}`);
       second = flags.wan ? `${self.nodeName}.${self.datacenter}` : self.nodeName;
     }
     const find = flags.wan ? findWan : findLan;

@@ -28,7 +28,7 @@ describe("exec", () => {
   });
 
   /** Fake agent whose KV store holds two nodes' results once the event is fired. */
-  function answering(answers: Readonly<Record<string, string>>): FakeWorld {
+  function responding(responses: Readonly<Record<string, string>>): FakeWorld {
     let fired = false;
     let nowMs = 0;
     return {
@@ -51,11 +51,11 @@ describe("exec", () => {
         }
         if (!path.startsWith("/v1/kv/_rexec/s1/")) return { body: "true" };
         const local = path.replace("/v1/kv/_rexec/s1/", "");
-        if (local !== "" && local in answers) {
-          return { body: JSON.stringify([{ Key: path, Value: btoa(answers[local] ?? ""), Flags: 0 }]) };
+        if (local !== "" && local in responses) {
+          return { body: JSON.stringify([{ Key: path, Value: btoa(responses[local] ?? ""), Flags: 0 }]) };
         }
         nowMs += 500;
-        const keys = ["job", ...(fired ? Object.keys(answers) : [])].map((key) => `_rexec/s1/${key}`);
+        const keys = ["job", ...(fired ? Object.keys(responses) : [])].map((key) => `_rexec/s1/${key}`);
         return local === ""
           ? { body: JSON.stringify(keys), headers: { "x-consul-index": "7" } }
           : { body: "true" };
@@ -64,8 +64,11 @@ describe("exec", () => {
   }
 
   test("shows each node's output and exit code", async () => {
-    const answers = { "a/ack": "", "a/out/0000a": "one\ntwo\n", "a/exit": "0", "b/ack": "", "b/exit": "3" };
-    const { exit, stdout, sent } = await runFake(["exec", "-node=a|b", "uptime", "-p"], answering(answers));
+    const responses = { "a/ack": "", "a/out/0000a": "one\ntwo\n", "a/exit": "0", "b/ack": "", "b/exit": "3" };
+    const { exit, stdout, sent } = await runFake(
+      ["exec", "-node=a|b", "uptime", "-p"],
+      responding(responses),
+    );
     expect({ exit, stdout }).toEqual({
       exit: 2,
       stdout: `    a: one
@@ -89,7 +92,7 @@ describe("exec", () => {
   });
 
   test("succeeds when no node runs the command", async () => {
-    expect(await runFake(["exec", "uptime"], answering({}))).toMatchObject({
+    expect(await runFake(["exec", "uptime"], responding({}))).toMatchObject({
       exit: 0,
       stdout: "0 / 0 node(s) completed / acknowledged\n",
     });

@@ -47,8 +47,8 @@ function readWatch({ flags: given }: Context): Watch {
   if (given.passingonly !== "") {
     const isOn = parseGoBool(given.passingonly);
     if (isOn === undefined) {
-      const why = `strconv.ParseBool: parsing ${JSON.stringify(given.passingonly)}: invalid syntax`;
-      throw new CommandFailure(`Failed to parse passingonly flag: ${why}`);
+      const cause = `strconv.ParseBool: parsing ${JSON.stringify(given.passingonly)}: invalid syntax`;
+      throw new CommandFailure(`Failed to parse passingonly flag: ${cause}`);
     }
     params["passingonly"] = isOn;
   }
@@ -139,7 +139,7 @@ off to 3 minutes.`,
     }
     const client = await connect(context);
     // Distinguishes an unreachable agent from a failing watch.
-    await orFail(statusLeader(client), (why) => `Error querying Consul agent: ${why}`);
+    await orFail(statusLeader(client), (cause) => `Error querying Consul agent: ${cause}`);
     return follow(context, client, watch);
   },
 });

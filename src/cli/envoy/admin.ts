@@ -16,7 +16,7 @@ export const adminFlags = {
   ),
 } satisfies FlagTable;
 
-class EnvoyAnswerError extends ProconsulError {
+class EnvoyResponseError extends ProconsulError {
   readonly code = "envoy";
 }
 
@@ -36,13 +36,13 @@ export function envoyAdmin(
   const send = async (page: string): Promise<unknown> => {
     const url = `http://${hostPort(address)}/${page}`;
     const { status, body } = await httpRequest(host, { method: "GET", url, headers: {}, body: "" });
-    if (status !== 200) throw new EnvoyAnswerError(`${url} returned status ${status}`);
+    if (status !== 200) throw new EnvoyResponseError(`${url} returned status ${status}`);
     try {
       return JSON.parse(body);
     } catch {
-      throw new EnvoyAnswerError(`${url} did not return JSON: is it Envoy's admin API?`);
+      throw new EnvoyResponseError(`${url} did not return JSON: is it Envoy's admin API?`);
     }
   };
   return (page, what) =>
-    orFail(send(page), (why) => `unable to get ${what}: cannot connect to Envoy: ${why}`);
+    orFail(send(page), (reason) => `unable to get ${what}: cannot connect to Envoy: ${reason}`);
 }

@@ -30,8 +30,8 @@ const peerAdvice = "Check that the peer cluster exports the service and has a he
 const isPeerCluster = (cluster: string): boolean => cluster.includes(".external.");
 
 /** Checks the `/certs` response for expiry at `nowMs`. */
-export function checkCertificates(answer: unknown, nowMs: number): readonly Finding[] {
-  const certificates = toList(toRecord(answer)["certificates"]).map((one) => toRecord(one));
+export function checkCertificates(response: unknown, nowMs: number): readonly Finding[] {
+  const certificates = toList(toRecord(response)["certificates"]).map((one) => toRecord(one));
   if (certificates.length === 0) return [bad("No certificates found", [agentLog])];
   const expired = (member: string): boolean =>
     certificates
@@ -54,8 +54,8 @@ export function checkCounters(rejected: unknown, failed: unknown): readonly Find
   ];
 }
 
-function sumOf(answer: unknown): number {
-  const values = toList(toRecord(answer)["stats"]).map((one) => Number(toRecord(one)["value"] ?? 0));
+function sumOf(response: unknown): number {
+  const values = toList(toRecord(response)["stats"]).map((one) => Number(toRecord(one)["value"] ?? 0));
   return values.reduce((sum, value) => sum + value, 0);
 }
 
@@ -124,8 +124,8 @@ function checkCluster(
 }
 
 /** Returns the clusters with at least one healthy endpoint. */
-function healthyClusters(answer: unknown): ReadonlySet<string> {
-  const clusters = toList(toRecord(answer)["cluster_statuses"]).map((one) => toRecord(one));
+function healthyClusters(response: unknown): ReadonlySet<string> {
+  const clusters = toList(toRecord(response)["cluster_statuses"]).map((one) => toRecord(one));
   const isUp = (host: unknown): boolean => {
     const status = toRecord(toRecord(host)["health_status"]);
     return status["eds_health_status"] === "HEALTHY" && status["failed_outlier_check"] !== true;

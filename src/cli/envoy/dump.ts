@@ -35,8 +35,8 @@ export interface EnvoyDump {
 }
 
 /** Parses the response. Throws `DecodeError` if it is malformed. */
-export function readDump(answer: unknown): EnvoyDump {
-  const sections = recordsOf(toRecord(answer), "configs");
+export function readDump(response: unknown): EnvoyDump {
+  const sections = recordsOf(toRecord(response), "configs");
   const all = (type: string, list: string): readonly JsonRecord[] =>
     sections
       .filter((section) => textField(section, "@type").endsWith(`.${type}`))

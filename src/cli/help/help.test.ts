@@ -89,8 +89,8 @@ test.each([
   ["acl token ls", 1, '"acl token ls"; did you mean "acl token list"?'],
   ["config apply web.hcl", 1, '"config apply"; did you mean "config write"?'],
   ["help nodes", 127, '"nodes"; did you mean "catalog nodes" or "members"?'],
-])("%s is answered in one line", async (line, exit, answer) => {
-  const stderr = `proconsul has no command ${answer}\n`;
+])("%s is answered in one line", async (line, exit, response) => {
+  const stderr = `proconsul has no command ${response}\n`;
   expect(await runFake(line.split(" "))).toMatchObject({ exit, stdout: "", stderr });
 });
 

@@ -47,8 +47,8 @@ describe("agent queries", () => {
 
   test("coalesces identical concurrent requests", async () => {
     const request = await requests();
-    const answers = Array.from({ length: 50 }, () => request.refusal("db", peer, 1_000));
-    expect(new Set(await Promise.all(answers))).toEqual(new Set([undefined]));
+    const responses = Array.from({ length: 50 }, () => request.refusal("db", peer, 1_000));
+    expect(new Set(await Promise.all(responses))).toEqual(new Set([undefined]));
     expect(count).toBe(1);
   });
 

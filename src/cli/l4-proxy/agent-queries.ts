@@ -57,8 +57,8 @@ export class AgentQueries {
     for (;;) {
       try {
         const send = (): Promise<unknown> => client.json({ method: "POST", path, json });
-        const answer = toRecord(await this.#shared(`${uri} ${serial}`, send));
-        return answer["Authorized"] === true ? undefined : String(answer["Reason"]);
+        const response = toRecord(await this.#shared(`${uri} ${serial}`, send));
+        return response["Authorized"] === true ? undefined : String(response["Reason"]);
       } catch (error) {
         if (!isTransientError(error) || signal.aborted || clock.monotonicMs() > deadlineMs) throw error;
         await pause(clock, retryMs, signal);

@@ -17,7 +17,7 @@ export interface HeartbeatDeps {
 const ttlSeconds = 30;
 
 /** Settles when the proxy is deregistered, after `signal` has aborted. */
-export async function keepRegistered(
+export async function maintainRegistration(
   { client, clock, log, signal }: HeartbeatDeps,
   proxy: { readonly service: string; readonly idSuffix: string; readonly at: NetAddress },
 ): Promise<void> {

@@ -98,7 +98,7 @@ interface Cluster {
 
 /** Fake agent that serves certificates and instances of `db`. */
 function agentOf({ places: locations = [], isAuthorized }: Cluster): HttpTransport {
-  const answers: Readonly<Record<string, unknown>> = {
+  const responses: Readonly<Record<string, unknown>> = {
     "/v1/agent/connect/ca/roots": { TrustDomain: "1.consul", Roots: [{ RootCert: "root" }] },
     "/v1/agent/connect/ca/callers/db": [{ TrustDomain: "2.consul", RootPEMs: [beyond.root] }],
     "/v1/agent/connect/ca/peer/east": { TrustDomain: "2.consul", RootPEMs: [beyond.root] },
@@ -126,7 +126,7 @@ function agentOf({ places: locations = [], isAuthorized }: Cluster): HttpTranspo
         await new Promise((resolve) => signal?.addEventListener("abort", resolve));
       const body = path.startsWith("/v1/agent/connect/ca/leaf/")
         ? { CertPEM: "cert", PrivateKeyPEM: "key" }
-        : answers[path];
+        : responses[path];
       async function* bytes(): AsyncGenerator<Uint8Array> {
         yield new TextEncoder().encode(JSON.stringify(body));
       }
@@ -272,8 +272,8 @@ test.each([
   await start(local, { isAuthorized }, { service: "db", inboundListener, upstreams: [] });
   const request = `GET / HTTP/1.1\r\nHost: db\r\nX-Forwarded-Client-Cert: URI=${beyond.uri}\r\n\r\n`;
   const gateway = await net.host(ownGateway.host).connect(inboundListener.at, { timeoutMs: 1_000 });
-  const answer = await say(gateway, request);
-  expect(answer.split("\r\n")[0]).toBe(comes);
+  const response = await say(gateway, request);
+  expect(response.split("\r\n")[0]).toBe(comes);
 });
 
 describe("plans", () => {

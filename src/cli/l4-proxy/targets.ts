@@ -21,11 +21,11 @@ export async function targetsOf(
     return instancesOf(await client.json({ method: "GET", path: `/v1/health/connect/${name}`, query }), name);
   }
   const query = { connect: "true", dc };
-  const answer = toRecord(await client.json({ method: "GET", path: `/v1/query/${name}/execute`, query }));
+  const response = toRecord(await client.json({ method: "GET", path: `/v1/query/${name}/execute`, query }));
   // The query may have failed over to a peer.
-  const peer = textField(answer, "PeerName");
-  if (peer !== "") return targetsOfPeer(client, peer, answer["Nodes"]);
-  return instancesOf(answer["Nodes"], textField(answer, "Service"));
+  const peer = textField(response, "PeerName");
+  if (peer !== "") return targetsOfPeer(client, peer, response["Nodes"]);
+  return instancesOf(response["Nodes"], textField(response, "Service"));
 }
 
 interface Wanted {

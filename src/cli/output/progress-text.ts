@@ -24,9 +24,9 @@ const secondsPerMinute = 60;
 const secondsPerHour = 3_600;
 
 /** "Importing: 1,280 of 5,000 keys, 25%, 640/s, 6s left": one line of at most `columns` characters. */
-export function renderProgress(standing: ProgressState, columns: number): string {
-  const known = facts(standing).join(", ");
-  const line = known === "" ? `${standing.doing}...` : `${standing.doing}: ${known}`;
+export function renderProgress(state: ProgressState, columns: number): string {
+  const known = facts(state).join(", ");
+  const line = known === "" ? `${state.doing}...` : `${state.doing}: ${known}`;
   return [...line].slice(0, columns).join("");
 }
 

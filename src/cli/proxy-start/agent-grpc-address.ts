@@ -29,9 +29,9 @@ const defaultPort = 8502;
 /** Rejects with `CommandFailure`. */
 export async function findAgentGrpcAddress(
   { host, client, err }: { readonly host: CliHost; readonly client: HttpClient; err(line: string): void },
-  wishes: GrpcAddressOptions,
+  options: GrpcAddressOptions,
 ): Promise<AgentGrpcAddress> {
-  const { address, hasAuthorities } = wishes;
+  const { address, hasAuthorities } = options;
   if (/^unix:\/\//iu.test(address))
     return { at: address.slice("unix://".length), isTls: hasAuthorities, hostName: "" };
   const discovered = address === "" ? await discoverGrpcPort(client, hasAuthorities, err) : undefined;
@@ -46,7 +46,7 @@ export async function findAgentGrpcAddress(
   // Resolves here because Envoy's own name resolution differs between systems.
   const [ip = ""] = await orFail(
     host.resolve(parts.host),
-    (why) => `Failed to resolve agent address: ${why}`,
+    (reason) => `Failed to resolve agent address: ${reason}`,
   );
   return { at: { host: ip, port: parts.port }, isTls, hostName: parts.host };
 }

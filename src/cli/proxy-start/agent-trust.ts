@@ -35,6 +35,6 @@ export async function agentTrust(
 async function systemAuthorities({ env, files }: CliHost): Promise<string> {
   for (const path of systemCaPaths(env))
     if (await files.exists(path))
-      return new TextDecoder().decode(await orFail(files.read(path), (why) => why));
+      return new TextDecoder().decode(await orFail(files.read(path), (reason) => reason));
   return "";
 }

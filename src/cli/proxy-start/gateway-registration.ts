@@ -19,29 +19,29 @@ export interface GatewayOptions {
 }
 
 /** Builds the service registration request. Throws `CommandFailure`. */
-export function gatewayRegistration(wishes: GatewayOptions, network: HostNetwork): JsonRecord {
-  const [lan, wan] = [serviceAddress(wishes.lan, network), serviceAddress(wishes.wan, network)];
+export function gatewayRegistration(options: GatewayOptions, network: HostNetwork): JsonRecord {
+  const [lan, wan] = [serviceAddress(options.lan, network), serviceAddress(options.wan, network)];
   const tagged = Object.entries({ lan, wan }).filter(([, { Address }]) => Address !== "");
-  const settings = bindSettings(wishes, { lan, wan }, network);
+  const settings = bindSettings(options, { lan, wan }, network);
   // The gateway runs on the same host as its agent.
   const checked = { host: lan.Address === "" ? "127.0.0.1" : lan.Address, port: lan.Port };
   const check = {
-    Name: `${wishes.kind} listening`,
+    Name: `${options.kind} listening`,
     TCP: hostPort(checked),
     Interval: "10s",
-    DeregisterCriticalServiceAfter: wishes.deregisterAfter,
+    DeregisterCriticalServiceAfter: options.deregisterAfter,
   };
   return {
-    Kind: wishes.kind,
-    ID: wishes.id,
-    Name: wishes.name,
+    Kind: options.kind,
+    ID: options.id,
+    Name: options.name,
     Address: lan.Address,
     Port: lan.Port,
-    ...(wishes.exposesServers ? { Meta: { "consul-wan-federation": "1" } } : {}),
+    ...(options.exposesServers ? { Meta: { "consul-wan-federation": "1" } } : {}),
     TaggedAddresses: Object.fromEntries(tagged),
     ...(settings === undefined ? {} : { Proxy: { Config: settings } }),
     // An API gateway has no listener until one is configured.
-    ...(wishes.kind === "api-gateway" ? {} : { Check: check }),
+    ...(options.kind === "api-gateway" ? {} : { Check: check }),
   };
 }
 

@@ -104,7 +104,7 @@ async function ownAuthorities({ flags, host }: EnvoyContext): Promise<string | u
     read: (path: string) => host.files.read(path),
     listFiles: (path: string) => host.files.listTree(path),
   };
-  return (await orFail(readCaCertificates({ file, folder }, sources), (why) => why))?.join("");
+  return (await orFail(readCaCertificates({ file, folder }, sources), (reason) => reason))?.join("");
 }
 
 /** Warns if xDS is unreachable. Skipped with -bootstrap, whose output may be meant for another host. */
@@ -118,7 +118,7 @@ async function warnWithoutToken({ err }: EnvoyContext, client: HttpClient): Prom
   const path = "/v1/acl/token/self";
   const { status } = await orFail(
     client.request({ method: "GET", path, accept: [200, 401, 403, 404, 500] }),
-    (why) => why,
+    (reason) => reason,
   );
   // An agent with ACLs disabled returns 401.
   if (status !== 401)
@@ -135,7 +135,7 @@ async function adminAddress({ flags, host }: EnvoyContext): Promise<NetAddress> 
     );
   const [ip = ""] = await orFail(
     host.resolve(parts.host),
-    (why) => `Failed to resolve admin bind address: ${why}`,
+    (reason) => `Failed to resolve admin bind address: ${reason}`,
   );
   return { host: ip, port: parts.port };
 }

@@ -21,7 +21,7 @@ async function services(client: HttpClient, filter?: string): Promise<readonly J
 export async function sidecarOf(client: HttpClient, service: string): Promise<string> {
   const all = await orFail(
     services(client),
-    (why) => `Failed looking up sidecar proxy info for ${service}: ${why}`,
+    (reason) => `Failed looking up sidecar proxy info for ${service}: ${reason}`,
   );
   const ids = all
     .filter(({ Kind, Proxy }) => {
@@ -45,7 +45,7 @@ export async function gatewayOf(
 ): Promise<{ readonly id: string; readonly service: string }> {
   const found = await orFail(
     services(client, `Kind == \`${kind}\``),
-    (why) => `Failed looking up ${kind} instances: ${why}`,
+    (reason) => `Failed looking up ${kind} instances: ${reason}`,
   );
   const [one, ...others] = found;
   if (one === undefined) throw new CommandFailure(`No ${kind} services registered with this agent`);
@@ -96,7 +96,7 @@ interface Found {
 async function ofAgent(client: HttpClient, id: string): Promise<Found> {
   const service = await orFail(
     client.json({ method: "GET", path: `/v1/agent/service/${id}` }).then((one) => toRecord(one)),
-    (why) => `failed fetch proxy config from local agent: ${why}`,
+    (reason) => `failed fetch proxy config from local agent: ${reason}`,
   );
   return { service, datacenter: textField(service, "Datacenter") };
 }
@@ -106,14 +106,14 @@ async function ofCatalog(
   { id, node }: { readonly id: string; readonly node: string },
 ): Promise<Found> {
   const query = { filter: `ID == ${JSON.stringify(id)}`, "merge-central-config": "" };
-  const answer = await orFail(
+  const response = await orFail(
     client
       .json({ method: "GET", path: `/v1/catalog/node-services/${node}`, query })
       .then((one) => toRecord(one)),
-    (why) => `failed to fetch proxy config from catalog for node ${JSON.stringify(node)}: ${why}`,
+    (reason) => `failed to fetch proxy config from catalog for node ${JSON.stringify(node)}: ${reason}`,
   );
-  const [service] = toList(answer["Services"], "Services");
+  const [service] = toList(response["Services"], "Services");
   if (service === undefined)
     throw new CommandFailure(`Proxy service with ID ${JSON.stringify(id)} not found`);
-  return { service: toRecord(service), datacenter: textField(toRecord(answer["Node"]), "Datacenter") };
+  return { service: toRecord(service), datacenter: textField(toRecord(response["Node"]), "Datacenter") };
 }

@@ -33,15 +33,15 @@ export async function startEnvoy(host: CliHost, start: EnvoyStart): Promise<numb
   await host.flush();
   return orFail(
     host.become([program, "--config-path", pipe, ...hotRestart, ...drain, ...args]),
-    (why) => `Failed to exec envoy: ${why}`,
+    (reason) => `Failed to exec envoy: ${reason}`,
   );
 }
 
 async function checkVersion(host: CliHost, program: string): Promise<void> {
-  const text = await orFail(host.outputOf([program, "--version"]), (why) =>
-    why.includes("not found in $PATH")
-      ? `Couldn't find envoy binary: ${why}`
-      : `Couldn't get envoy version for compatibility check: ${why}`,
+  const text = await orFail(host.outputOf([program, "--version"]), (reason) =>
+    reason.includes("not found in $PATH")
+      ? `Couldn't find envoy binary: ${reason}`
+      : `Couldn't get envoy version for compatibility check: ${reason}`,
   );
   const [, major, minor] = /(\d+)\.(\d+)\.\d+/u.exec(text) ?? [];
   if (major === undefined || minor === undefined)
@@ -60,7 +60,7 @@ async function checkVersion(host: CliHost, program: string): Promise<void> {
 async function bootstrapPipe(host: CliHost, text: string): Promise<string> {
   const folder = host.env["TMPDIR"] ?? "/tmp";
   const path = `${folder.replace(/\/+$/u, "")}/envoy-${hexText(host.randomBytes(8)).replaceAll(":", "")}-bootstrap.json`;
-  const explain = (why: string): string => `Failed to make a pipe for Envoy's configuration: ${why}`;
+  const explain = (reason: string): string => `Failed to make a pipe for Envoy's configuration: ${reason}`;
   await orFail(host.makeFifo(path), explain);
   await orFail(
     host.spawn({

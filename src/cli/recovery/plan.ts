@@ -100,14 +100,14 @@ export function addressesToProbe(plan: RecoveryPlan, localId?: string): readonly
 }
 
 /** Renders `peers.json` and the recovery mark, which are the same on all survivors. */
-export function recoveryFiles(plan: RecoveryPlan): { readonly peers: string; readonly mark: string } {
+export function recoveryFiles(plan: RecoveryPlan): { readonly peers: string; readonly marker: string } {
   const source = sourceOf(plan);
   const peers = plan.Survivors.map((one) => ({
     id: one.ID,
     address: one.Address,
     non_voter: one !== source,
   }));
-  const mark = {
+  const marker = {
     Plan: plan.ID,
     Source: source.ID,
     KeptIndex: source.LastIndex,
@@ -115,7 +115,7 @@ export function recoveryFiles(plan: RecoveryPlan): { readonly peers: string; rea
     Term: plan.Term,
     Lost: plan.Lost.map(({ ID }) => ID),
   };
-  return { peers: `${JSON.stringify(peers, null, 2)}\n`, mark: `${JSON.stringify(mark, null, 2)}\n` };
+  return { peers: `${JSON.stringify(peers, null, 2)}\n`, marker: `${JSON.stringify(marker, null, 2)}\n` };
 }
 
 function checkSurvivors(survivors: readonly DataReport[]): void {
@@ -155,9 +155,9 @@ function confirmedLost(
   const isMember = ({ ID }: { readonly ID: string }): boolean => members.some((one) => one.ID === ID);
   const isCalled = ({ ID, Address }: RecoveryPlan["Lost"][number], name: string): boolean =>
     [ID, Address, ...catalog.flatMap((one) => (one.ID === ID ? [one.Name, one.Address] : []))].includes(name);
-  const stranger = named.find((name) => !absent.some((one) => isCalled(one, name)));
-  if (stranger !== undefined)
-    refuse(`-lost names ${stranger}, which is not an absent member of this cluster.`);
+  const outsider = named.find((name) => !absent.some((one) => isCalled(one, name)));
+  if (outsider !== undefined)
+    refuse(`-lost names ${outsider}, which is not an absent member of this cluster.`);
   const lost = absent.filter((one) => named.some((name) => isCalled(one, name)));
   const forgotten = absent.filter((one) => isMember(one) && !lost.includes(one));
   if (forgotten.length > 0)

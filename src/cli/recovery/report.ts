@@ -28,7 +28,7 @@ export interface StoppedServer extends Disposable {
   /** Copies the `raft` directory durably to a sibling with this name, and returns its path. */
   backUp(name: string): Promise<string>;
   /** Writes the files that the server applies at its next start. */
-  schedule(files: { readonly peers: string; readonly mark: string }): Promise<void>;
+  schedule(files: { readonly peers: string; readonly marker: string }): Promise<void>;
 }
 
 /** Readable contents of a damaged data directory, which is locked against its server until disposed. */

@@ -54,8 +54,8 @@ async function ofCatalog(
   { id, node }: { readonly id: string; readonly node: string },
 ): Promise<JsonRecord> {
   const query = { filter: `ID == ${JSON.stringify(id)}`, "merge-central-config": "" };
-  const answer = await client.json({ method: "GET", path: `/v1/catalog/node-services/${node}`, query });
-  const [service] = toList(toRecord(answer)["Services"], "Services");
+  const response = await client.json({ method: "GET", path: `/v1/catalog/node-services/${node}`, query });
+  const [service] = toList(toRecord(response)["Services"], "Services");
   if (service === undefined)
     throw new RegisteredProxyError(`proxy service with ID ${JSON.stringify(id)} not found`);
   return toRecord(service);

@@ -1,6 +1,6 @@
 /** Deletes the old backups that a new one supersedes. */
 import { readSnapshotBytes } from "../../client/operator/snapshot-archive.ts";
-import { originOf, unknownOrigin, whyUnrelated, type Origin } from "../../client/snapshot/origin.ts";
+import { originOf, unknownOrigin, unrelatedReason, type Origin } from "../../client/snapshot/origin.ts";
 import { backupName, isBackupName, UnavailableBackup } from "../../ports/backup-store.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import type { TakenSnapshot, Target } from "./backup.ts";
@@ -31,8 +31,8 @@ export class Rotation {
     const [deleted, failures]: [string[], string[]] = [[], []];
     const spared = new Map<string, string[]>();
     if (this.#retain === 0 || staticName !== "") return { deleted, spared, failures };
-    const spare = (name: string, why: string): void =>
-      void spared.set(why, [...(spared.get(why) ?? []), name]);
+    const spare = (name: string, reason: string): void =>
+      void spared.set(reason, [...(spared.get(reason) ?? []), name]);
     const newest = backupName(id);
     const names = [...new Set(await store.list("consul-"))].filter(isBackupName).sort();
     this.#origins = new Map([...this.#origins].filter(([name]) => names.includes(name))).set(newest, origin);
@@ -52,9 +52,9 @@ export class Rotation {
           older.delete(name);
           continue;
         }
-        const why = whyUnrelated(found, origin);
-        if (why === undefined) continue;
-        spare(name, why);
+        const reason = unrelatedReason(found, origin);
+        if (reason === undefined) continue;
+        spare(name, reason);
         older.delete(name);
         isShared = true;
       }

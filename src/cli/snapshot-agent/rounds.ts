@@ -107,8 +107,8 @@ export class Rounds {
     const { deleted, spared, failures } =
       outcome instanceof ProconsulError ? { deleted: [], spared: [], failures: [outcome.message] } : outcome;
     for (const name of deleted) log.debug("Deleted an old snapshot", { destination, name });
-    for (const [why, names] of spared)
-      log.warn(`Some snapshots are not rotated, since ${why}`, {
+    for (const [reason, names] of spared)
+      log.warn(`Some snapshots are not rotated, since ${reason}`, {
         destination,
         count: names.length,
         newest: names.at(-1) ?? "",

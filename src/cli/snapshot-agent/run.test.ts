@@ -22,7 +22,7 @@ const settings = await resolveClientSettings(
   { env: {}, read: async () => archive, listFiles: async () => [], warn: () => undefined },
 );
 
-function answer(body: string | Uint8Array, status = 200): HttpReply {
+function response(body: string | Uint8Array, status = 200): HttpReply {
   async function* chunks(): AsyncGenerator<Uint8Array> {
     yield typeof body === "string" ? new TextEncoder().encode(body) : body;
   }
@@ -80,22 +80,23 @@ class World {
   async #send(request: HttpRequest): Promise<HttpReply> {
     if (this.isDown)
       throw new NetworkError("refused", { errno: "ECONNREFUSED", address: undefined, cause: undefined });
-    if (this.unknownTokens.has(request.headers["X-Consul-Token"] ?? "")) return answer("ACL not found", 403);
+    if (this.unknownTokens.has(request.headers["X-Consul-Token"] ?? ""))
+      return response("ACL not found", 403);
     const path = decodeURIComponent(request.target);
     if (/^\/v1\/(?:kv|session)\//u.test(path)) return this.agent.send(request);
     if (path === "/v1/snapshot") {
       this.#unpackingCount += 1;
-      return answer(archive);
+      return response(archive);
     }
     if (path === "/v1/acl/login")
-      return answer(JSON.stringify({ SecretID: `token-${(this.loginCount += 1)}` }));
+      return response(JSON.stringify({ SecretID: `token-${(this.loginCount += 1)}` }));
     if (path === "/v1/operator/backup") this.reportCount += 1;
     const body: unknown =
       request.body instanceof Uint8Array ? JSON.parse(new TextDecoder().decode(request.body)) : {};
     const [, verb, id = ""] = /^\/v1\/agent\/\w+\/(\w+)\/consul-snapshot:(.*)$/u.exec(path) ?? [];
     if (verb === "update") this.checks.set(id, textAt(body, "Status"));
     if (verb === "deregister") this.checks.delete(id.includes(":") ? id : `${id}:saving`);
-    return answer("");
+    return response("");
   }
 }
 

@@ -324,8 +324,8 @@ export async function runFake(argv: readonly string[], world: FakeWorld = {}): P
     },
     ...fakeMachine(world, became),
     canConnect: async ({ port }) => world.openPorts?.includes(port) === true,
-    servePages: async (at, answer) => {
-      world.browser?.(at, answer);
+    servePages: async (at, response) => {
+      world.browser?.(at, response);
       return { port: at.port, [Symbol.asyncDispose]: async () => undefined };
     },
     planSalvage: () => Promise.reject(new FileError("no such directory")),

@@ -5,7 +5,7 @@ import { problemOf } from "../http/problem.ts";
 import { flag, listOf, objectOf, text, type Read } from "../json/reader.ts";
 
 /** A permission to check. */
-export interface Right {
+export interface Permission {
   /** `key`, `service`, `node`, `session`, `operator` … */
   readonly Resource: string;
   readonly Access: "read" | "list" | "write";
@@ -15,7 +15,7 @@ export interface Right {
 
 /** Maximum permissions per request. Source: Consul's HTTP API. */
 const permissionsPerRequestMax = 64;
-const toAnswers = listOf(objectOf({ Allow: flag }));
+const toDecisions = listOf(objectOf({ Allow: flag }));
 
 /**
  * Checks each permission against the client's token. Returns all true if ACLs are disabled or the agent lacks the
@@ -23,7 +23,7 @@ const toAnswers = listOf(objectOf({ Allow: flag }));
  */
 export async function authorize(
   client: HttpClient,
-  permissions: readonly Right[],
+  permissions: readonly Permission[],
   options: ReadOptions = {},
 ): Promise<readonly boolean[]> {
   const allowed: boolean[] = [];
@@ -36,13 +36,13 @@ export async function authorize(
 
 async function authorizePart(
   client: HttpClient,
-  permissions: readonly Right[],
+  permissions: readonly Permission[],
   options: ReadOptions,
 ): Promise<readonly boolean[]> {
   try {
     const path = "/v1/internal/acl/authorize";
     const reply = await client.json({ method: "POST", path, json: permissions, ...readRequest(options) });
-    return toAnswers(reply).map(({ Allow }) => Allow);
+    return toDecisions(reply).map(({ Allow }) => Allow);
   } catch (error) {
     if (problemOf(error)?.kind !== "absent") throw error;
     return permissions.map(() => true);

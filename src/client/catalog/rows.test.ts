@@ -15,7 +15,7 @@ import { PreparedQuery } from "../../wire/structs/prepared-query.ts";
 import { Session } from "../../wire/structs/session.ts";
 import { NodeState } from "../../wire/structs/node-state.ts";
 import { AutopilotServer, AutopilotState, GatewayService } from "../../wire/structs/operator-state.ts";
-import { ServiceState, ServiceTopologyAnswer } from "../../wire/structs/service-summary.ts";
+import { ServiceState, ServiceTopologyHttpResponse } from "../../wire/structs/service-summary.ts";
 import type { Reader } from "../json/reader.ts";
 import { toEvent } from "../agent/event.ts";
 import {
@@ -62,7 +62,7 @@ test.each<readonly [string, Reader<object>, Codec<unknown>]>([
   ["a step of it", toChainNode, DiscoveryGraphNode],
   ["an end of it", toChainTarget, DiscoveryTarget],
   ["a service behind a gateway", toLinkedService, GatewayService],
-  ["the neighbours of a service", toTopology, ServiceTopologyAnswer],
+  ["the neighbours of a service", toTopology, ServiceTopologyHttpResponse],
 ])("%s has only names that the API has", (_, read, schema) => {
   const known = namesOf(schema);
   expect(Object.keys(read({})).filter((name) => !known.includes(name))).toEqual([]);

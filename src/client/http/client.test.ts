@@ -169,15 +169,15 @@ type Answer = (request: HttpRequest) => {
 
 class FakeTransport implements HttpTransport {
   readonly sent: HttpRequest[] = [];
-  readonly #answer: Answer;
+  readonly #response: Answer;
 
-  constructor(answer: Answer) {
-    this.#answer = answer;
+  constructor(response: Answer) {
+    this.#response = response;
   }
 
   async send(request: HttpRequest): Promise<HttpReply> {
     this.sent.push(request);
-    const { status = 200, text = "", location } = this.#answer(request);
+    const { status = 200, text = "", location } = this.#response(request);
     return { status, header: (name) => (name === "location" ? location : undefined), body: bytes(text) };
   }
 

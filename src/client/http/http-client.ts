@@ -107,8 +107,8 @@ export async function readJson(body: AsyncIterable<Uint8Array>): Promise<unknown
   try {
     return JSON.parse(text);
   } catch (cause) {
-    const why = messageOf(cause);
-    throw new DecodeError(`failed to decode the agent's reply: ${why}`, { cause });
+    const reason = messageOf(cause);
+    throw new DecodeError(`failed to decode the agent's reply: ${reason}`, { cause });
   }
 }
 
@@ -212,8 +212,8 @@ export class HttpClient {
     } catch (cause) {
       if (!(cause instanceof NetworkError)) throw cause;
       const verb = request.method[0] + request.method.slice(1).toLowerCase();
-      const why = renderExchangeFailure(this.#settings.endpoint, cause);
-      throw new TransportError(`${verb} ${JSON.stringify(this.#url(target))}: ${why}`, { cause });
+      const reason = renderExchangeFailure(this.#settings.endpoint, cause);
+      throw new TransportError(`${verb} ${JSON.stringify(this.#url(target))}: ${reason}`, { cause });
     }
   }
 

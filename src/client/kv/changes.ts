@@ -89,7 +89,7 @@ async function transact(client: HttpClient, steps: readonly KvStep[]): Promise<r
   for (let rest = steps; rest.length > 0; rest = rest.filter((step) => !refusals.has(step))) {
     const refused = await attempt(client, rest);
     if (refused.size === 0) break;
-    for (const [step, why] of refused) refusals.set(step, why);
+    for (const [step, reason] of refused) refusals.set(step, reason);
   }
   return steps.map((step) => ({ step, refusal: refusals.get(step) }));
 }
@@ -104,9 +104,9 @@ async function attempt(client: HttpClient, steps: readonly KvStep[]): Promise<Re
   } catch (error) {
     if (!(error instanceof StatusError)) throw error;
     const refused = new Map<KvStep, string>();
-    for (const { at, why } of refusalsIn(error)) {
+    for (const { at, why: reason } of refusalsIn(error)) {
       const step = owners[at]?.step;
-      if (step !== undefined) refused.set(step, why);
+      if (step !== undefined) refused.set(step, reason);
     }
     if (refused.size === 0) throw error;
     return refused;

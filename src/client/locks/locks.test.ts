@@ -159,10 +159,10 @@ describe("a lock", () => {
     const lock = world.lock();
     await held(lock);
     world.agent.fault = "no-leader";
-    const why = "Unexpected response code: 500 (No cluster leader)";
-    expect(await problem(world.lock().acquire(never))).toBe(`failed to create session: ${why}`);
-    expect(await problem(lock.release())).toBe(`failed to release lock: ${why}`);
-    expect(await problem(lock.destroy())).toBe(`failed to read lock: ${why}`);
+    const reason = "Unexpected response code: 500 (No cluster leader)";
+    expect(await problem(world.lock().acquire(never))).toBe(`failed to create session: ${reason}`);
+    expect(await problem(lock.release())).toBe(`failed to release lock: ${reason}`);
+    expect(await problem(lock.destroy())).toBe(`failed to read lock: ${reason}`);
   });
 });
 

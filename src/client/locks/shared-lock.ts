@@ -131,9 +131,9 @@ export async function untilLost(
   let retriesLeft = options.monitorRetryCount;
   while (!over.aborted) {
     try {
-      const answer = await holds({ index, consistent: true, signal: over });
-      if (!answer.holds) return new LockError(answer.reason);
-      ({ index } = answer);
+      const result = await holds({ index, consistent: true, signal: over });
+      if (!result.holds) return new LockError(result.reason);
+      ({ index } = result);
       retriesLeft = options.monitorRetryCount;
     } catch (error) {
       if (!(error instanceof ProconsulError)) throw error;

@@ -51,7 +51,7 @@ export async function withoutUnknownRecords(
   const meta = await readArchive(archiveTools, source, { onState: (chunk) => take(splitter.push(chunk)) });
   take(splitter.end());
   const archive = await writeArchive(archiveTools, joinBytes([splitter.header, ...retained]), {
-    place: meta,
+    position: meta,
     modifiedSeconds: Math.floor(nowMs / 1000),
   });
   return { archive, skipped: describeRecordCounts(counts) };

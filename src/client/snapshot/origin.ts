@@ -31,7 +31,7 @@ export function originOf({ index, state }: SnapshotState): Origin {
 }
 
 /** Returns the reason why `newer` is no successor of `older`, or `undefined` if it may be one. */
-export function whyUnrelated(older: Origin, newer: Origin): string | undefined {
+export function unrelatedReason(older: Origin, newer: Origin): string | undefined {
   const differs = (name: "datacenter" | "clusterId"): boolean =>
     older[name] !== "" && newer[name] !== "" && older[name] !== newer[name];
   if (differs("datacenter")) return `they are of the datacenter ${older.datacenter}`;

@@ -126,7 +126,7 @@ function planPair({ saved, live }: Pair, context: PairContext): Planned | undefi
   const { rules, facts, prune } = context;
   const exemption = [saved, live]
     .map((item) => item && rules.exemption?.(item.fields, facts))
-    .find((why) => why !== undefined);
+    .find((cause) => cause !== undefined);
   if (saved === undefined) {
     if (!prune) return { action: "keep", note: "" };
     return exemption === undefined ? { action: "delete", note: "" } : { action: "skip", note: exemption };

@@ -100,10 +100,10 @@ export class FakeAgent implements HttpTransport {
     if (this.fault === "hangs") await this.#hang(request.signal);
     const needsLeader = !query.has("stale") && !/^\/v1\/(?:status|stream)/u.test(path);
     if (this.fault === "no-leader" && needsLeader) return reply(500, "No cluster leader");
-    const answered = this.#answer(request, path, query);
+    const response = this.#respond(request, path, query);
     return new Promise((resolve, reject) => {
       request.signal?.addEventListener("abort", () => reject(refused()));
-      this.deliver(answered).then(resolve, reject);
+      this.deliver(response).then(resolve, reject);
     });
   }
 
@@ -111,7 +111,7 @@ export class FakeAgent implements HttpTransport {
     return new Promise((_, reject) => signal?.addEventListener("abort", () => reject(refused())));
   }
 
-  #answer(request: HttpRequest, path: string, query: URLSearchParams): HttpReply {
+  #respond(request: HttpRequest, path: string, query: URLSearchParams): HttpReply {
     if (path.startsWith("/v1/kv/")) {
       return this.#kv(request, decodeURIComponent(path.slice("/v1/kv/".length)), query);
     }

@@ -16,11 +16,11 @@ interface Answer {
   readonly index?: string;
 }
 
-function clientOf(answer: (target: string) => Answer): HttpClient {
+function clientOf(response: (target: string) => Answer): HttpClient {
   return new HttpClient(
     {
       send: async (request) => {
-        const agent = answer(request.target);
+        const agent = response(request.target);
         async function* bytes(): AsyncGenerator<Uint8Array> {
           yield new TextEncoder().encode(agent.body);
         }
@@ -141,11 +141,11 @@ describe("events", () => {
 
   test("a handler runs for new events only: not at the start, and not again after a failed read", async () => {
     const fired = { body, index: "12719557416780829678" };
-    const answers: Answer[] = [{ body: "[]", index: "1" }, fired, { body: "down", status: 500 }, fired];
+    const responses: Answer[] = [{ body: "[]", index: "1" }, fired, { body: "down", status: 500 }, fired];
     const over = new AbortController();
     const client = clientOf(() => {
-      if (answers.length === 0) over.abort();
-      return answers.shift() ?? fired;
+      if (responses.length === 0) over.abort();
+      return responses.shift() ?? fired;
     });
     const handled: unknown[] = [];
     await runWatch({

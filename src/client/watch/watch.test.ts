@@ -7,17 +7,17 @@ import { watch, type WatchOptions } from "./watch.ts";
 
 /** Runs a watch over scripted responses, then blocks. */
 async function seen(
-  answers: readonly (Reading<string> | Error)[],
+  responses: readonly (Reading<string> | Error)[],
   { passMs, ...options }: Partial<WatchOptions> & { readonly passMs: number },
-): Promise<{ readonly events: readonly string[]; readonly asked: readonly (string | undefined)[] }> {
+): Promise<{ readonly events: readonly string[]; readonly requests: readonly (string | undefined)[] }> {
   const clock = new ManualClock();
   const over = new AbortController();
   const requests: (string | undefined)[] = [];
   const read = async ({ index }: ReadOptions): Promise<Reading<string>> => {
-    const answer = answers[requests.length];
+    const response = responses[requests.length];
     requests.push(index);
-    if (answer instanceof Error) throw answer;
-    return answer ?? new Promise(() => undefined);
+    if (response instanceof Error) throw response;
+    return response ?? new Promise(() => undefined);
   };
   const events: string[] = [];
   const ended = (async () => {
@@ -28,8 +28,8 @@ async function seen(
   })();
   await clock.pass(passMs);
   over.abort();
-  if (requests.length <= answers.length) await ended;
-  return { events, asked: requests };
+  if (requests.length <= responses.length) await ended;
+  return { events, requests };
 }
 
 const is = (value: string, index: string): Reading<string> => ({ value, index });
@@ -37,7 +37,7 @@ const is = (value: string, index: string): Reading<string> => ({ value, index })
 test("blocks on the last index", async () => {
   expect(await seen([is("a", "7"), is("a", "7"), is("b", "9")], { passMs: 0 })).toEqual({
     events: ["a", "same", "b"],
-    asked: [undefined, "7", "7", "9"],
+    requests: [undefined, "7", "7", "9"],
   });
 });
 
@@ -46,28 +46,28 @@ test("reports another value at the same index, as after a restore", async () => 
 });
 
 test("resets when the index goes backwards, even beyond 53 bits", async () => {
-  const answers = [is("a", "18446744073709551615"), is("b", "18446744073709551614"), is("c", "3")];
-  const { asked: requests } = await seen(answers, { passMs: 0 });
+  const responses = [is("a", "18446744073709551615"), is("b", "18446744073709551614"), is("c", "3")];
+  const { requests } = await seen(responses, { passMs: 0 });
   expect(requests).toEqual([undefined, "18446744073709551615", undefined, "3"]);
 });
 
 test("polls endpoints without an index", async () => {
   expect(await seen([is("a", "0"), is("b", "0")], { passMs: 1_999, pollIntervalMs: 1_000 })).toEqual({
     events: ["a", "b"],
-    asked: [undefined, undefined],
+    requests: [undefined, undefined],
   });
 });
 
 test("retries transient errors with a non-blocking read", async () => {
-  const answers = [
+  const responses = [
     is("a", "7"),
     new TransportError("refused"),
     new StatusError(500, "No cluster leader"),
     is("b", "8"),
   ];
-  expect(await seen(answers, { passMs: 3_000 })).toEqual({
+  expect(await seen(responses, { passMs: 3_000 })).toEqual({
     events: ["a", "silent 1000", "leaderless 2000", "b"],
-    asked: [undefined, "7", undefined, undefined, "8"],
+    requests: [undefined, "7", undefined, undefined, "8"],
   });
 });
 

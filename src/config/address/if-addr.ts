@@ -17,9 +17,9 @@ export interface Partition {
 }
 
 /** Formats an address as Go prints it. */
-export function renderIfAddr({ socket, interface: own }: IfAddr): string {
-  const { index, mtu, name, hardwareAddress } = own;
-  return `${renderSocketAddress(socket)} {${index} ${mtu} ${name} ${hardwareAddress} ${renderFlags(own)}}`;
+export function renderIfAddr({ socket, interface: hostInterface }: IfAddr): string {
+  const { index, mtu, name, hardwareAddress } = hostInterface;
+  return `${renderSocketAddress(socket)} {${index} ${mtu} ${name} ${hardwareAddress} ${renderFlags(hostInterface)}}`;
 }
 
 function renderFlags({ flags }: HostInterface): string {

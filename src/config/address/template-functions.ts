@@ -45,8 +45,8 @@ function uniqueBy(selector: string, sorted: readonly IfAddr[]): readonly IfAddr[
     if (sorted.length === 0) return sorted;
     throw new AddressTemplateError(`unsupported unique constraint ${quoteGoAscii(selector)}`);
   }
-  const key = ({ socket, interface: own }: IfAddr): string =>
-    name === "name" ? own.name : renderSocketAddress(socket);
+  const key = ({ socket, interface: hostInterface }: IfAddr): string =>
+    name === "name" ? hostInterface.name : renderSocketAddress(socket);
   return sorted.filter((one, at) => {
     const previous = sorted[at - 1];
     return previous === undefined || key(previous) !== key(one);

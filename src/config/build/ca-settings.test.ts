@@ -31,8 +31,8 @@ test.each([
   [{ RootCertTTL: "1h" }, "root cert TTL is set and is not greater than intermediate cert ttl"],
   [{ PrivateKeyType: "dsa" }, "private key type must be either 'ec' or 'rsa'"],
   [{ PrivateKeyType: "rsa" }, "RSA key length must be 2048 or 4096 bits"],
-])("%j is refused", (given, why) => {
-  expect(() => builtInSettings(given)).toThrow(why);
+])("%j is refused", (given, reason) => {
+  expect(() => builtInSettings(given)).toThrow(reason);
 });
 
 test.each(["LeafCertTTL", "IntermediateCertTTL", "RootCertTTL"])(

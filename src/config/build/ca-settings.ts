@@ -232,6 +232,6 @@ export function builtInSettings(given: JsonObject): BuiltInSettings {
   const rootCert = values.text("RootCert");
   if (privateKey === "" && rootCert !== "")
     throw new CaSettingsError("must provide a private key when providing a root cert");
-  const maySignCrosswise = !values.flag("DisableCrossSigning");
-  return { ...commonSettings(given), privateKey, rootCert, supportsCrossSigning: maySignCrosswise };
+  const mayCrossSign = !values.flag("DisableCrossSigning");
+  return { ...commonSettings(given), privateKey, rootCert, supportsCrossSigning: mayCrossSign };
 }

@@ -54,14 +54,14 @@ const ignoredPrefix = new RegExp(`^(?:${ignoredPrefixes.join("|").replaceAll("."
 /** Describes an ignored setting. */
 export interface IgnoredEffect {
   /** Effect in Consul, as a sentence that starts with a verb. */
-  readonly does: string;
+  readonly description: string;
   /** Security consequence of ignoring it. */
   readonly risk?: string | undefined;
 }
 
 /** Formats the warning for an ignored setting. It never contains the value. */
-export function ignoredWarning(name: string, { does, risk }: IgnoredEffect): string {
-  const effect = does.charAt(0).toLowerCase() + does.slice(1);
+export function ignoredWarning(name: string, { description, risk }: IgnoredEffect): string {
+  const effect = description.charAt(0).toLowerCase() + description.slice(1);
   const security = risk === undefined ? "" : ` This can weaken security: ${risk}.`;
   return `"${name}" has no effect in this version. In Consul, it ${effect}${security}`;
 }
@@ -75,10 +75,10 @@ export function isEmptySetting(value: SettingValue | undefined): boolean {
 
 /** Returns one warning for each configured key of Consul 1.17 to 2.1 that is ignored, in whole or in part. */
 function newerKeyWarnings({ settings }: Config): readonly string[] {
-  return newerKeys.flatMap(([path, , , , , does]) => {
+  return newerKeys.flatMap(([path, , , , , description]) => {
     // `false` warns too: several of these keys default to true in Consul.
     if (!isIgnoredKey(path) || (settings.at(path) ?? "") === "") return [];
-    return [ignoredWarning(path, { does })];
+    return [ignoredWarning(path, { description })];
   });
 }
 

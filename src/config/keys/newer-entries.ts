@@ -6,13 +6,16 @@ import type { SettingTree } from "../settings.ts";
 const rateLimitRisk = "these rate limits are not enforced";
 
 const newerKinds: ReadonlyMap<unknown, IgnoredEffect> = new Map([
-  ["rate-limit", { does: "Limits the RPC rate of the cluster (Enterprise only).", risk: rateLimitRisk }],
+  [
+    "rate-limit",
+    { description: "Limits the RPC rate of the cluster (Enterprise only).", risk: rateLimitRisk },
+  ],
   [
     "control-plane-request-limit",
-    { does: "Limits the RPC rate of each client address (Enterprise only).", risk: rateLimitRisk },
+    { description: "Limits the RPC rate of each client address (Enterprise only).", risk: rateLimitRisk },
   ],
-  ["product-usage", { does: "Configures usage reporting (Enterprise only)." }],
-  ["inference-gateway", { does: "Routes requests to AI models (Enterprise only)." }],
+  ["product-usage", { description: "Configures usage reporting (Enterprise only)." }],
+  ["inference-gateway", { description: "Routes requests to AI models (Enterprise only)." }],
 ]);
 
 /** Returns the warning for an entry that is skipped, or `undefined` for any other. */

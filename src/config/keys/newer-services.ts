@@ -4,7 +4,9 @@ import { ignoredWarning, isEmptySetting } from "./ignored-keys.ts";
 import type { Problems } from "../problems.ts";
 import { settingAt, type SettingTree } from "../settings.ts";
 
-const locality = { does: "Routes mesh traffic to instances in the same region and zone (Enterprise only)." };
+const locality = {
+  description: "Routes mesh traffic to instances in the same region and zone (Enterprise only).",
+};
 
 /** Records the warnings of a service and of its sidecar. */
 export function warnOfIgnoredServiceFields(

@@ -14,7 +14,7 @@ test("UDP responses fit the client's limit or hold a single record", async () =>
     index: fc.nat(300),
     node: fc.record({ Address: fc.constantFrom("10.9.9.9", "10.9.9.8", "2001:db8::9"), Meta: meta }),
   });
-  const wishes = fc.record({
+  const options = fc.record({
     name: fc.constantFrom(
       "web.service.consul.",
       "n1.node.consul.",
@@ -28,13 +28,13 @@ test("UDP responses fit the client's limit or hold a single record", async () =>
   await fc.assert(
     fc.asyncProperty(
       fc.array(one, { maxLength: 8 }),
-      wishes,
+      options,
       fc.boolean(),
-      async (parts, wish, compression) => {
+      async (parts, hints, compression) => {
         const nodes = parts.map(({ index, node }, at) => instance(at === 0 ? 1 : index, { node }));
         const local = resolverFixture(new Catalog(nodes, true), { compression });
-        const limit = Math.max(512, wish.ednsBytes ?? 0);
-        for (const answer of [await slow(local, wish), await slow(local, wish), quick(local, wish)]) {
+        const limit = Math.max(512, hints.ednsBytes ?? 0);
+        for (const answer of [await slow(local, hints), await slow(local, hints), quick(local, hints)]) {
           if (answer === undefined || answer.length <= limit) continue;
           const { answers, authority, additional } = decodeMessage(answer);
           expect(answers.length + authority.length).toBe(1);
@@ -53,15 +53,15 @@ test("drops metadata that does not fit with a single answer, without setting the
     Array.from({ length: 64 }, (_, index) => [`key-${index}`, "x".repeat(500)]),
   );
   const local = resolverFixture(new Catalog([instance(1, { node: { Meta } })]));
-  for (const wish of [
+  for (const hints of [
     { name: "n1.node.consul.", type: dnsType.A },
     { name: "web.service.consul.", type: dnsType.SRV },
   ]) {
-    const plain = await slow(local, wish);
+    const plain = await slow(local, hints);
     expect(plain.length).toBeLessThanOrEqual(512);
     expect(decodeMessage(plain)).toMatchObject({ truncated: false, answers: [{}] });
-    expect((await slow(local, { ...wish, ednsBytes: 4_096 })).length).toBeGreaterThan(3_000);
-    expect(decodeMessage(await slow(local, { ...wish, network: "tcp" })).additional.length).toBeGreaterThan(
+    expect((await slow(local, { ...hints, ednsBytes: 4_096 })).length).toBeGreaterThan(3_000);
+    expect(decodeMessage(await slow(local, { ...hints, network: "tcp" })).additional.length).toBeGreaterThan(
       63,
     );
   }

@@ -36,9 +36,9 @@ export interface SizeHints {
 }
 
 /** Returns the number of answers worth building: one more than can fit, so that truncation is detected. */
-export function maxAnswers(wish: SizeHints, { network, udpAnswerLimit }: TrimOptions): number {
-  if (network === "tcp") return wish.type === dnsType.SRV ? tcpServicesMax : tcpAnswersMax;
-  const bytes = udpBytes(wish.ednsBytes);
+export function maxAnswers(hints: SizeHints, { network, udpAnswerLimit }: TrimOptions): number {
+  if (network === "tcp") return hints.type === dnsType.SRV ? tcpServicesMax : tcpAnswersMax;
+  const bytes = udpBytes(hints.ednsBytes);
   if (bytes === plainUdpBytes) return answerLimit(udpAnswerLimit) + 1;
   return Math.ceil(bytes / recordBytesMin) + 1;
 }
@@ -49,13 +49,13 @@ export function answerLimit(udpAnswerLimit: number): number {
 }
 
 /** Returns the maximum response size in bytes. */
-export function maxResponseBytes(wish: SizeHints, network: DnsNetwork): number {
-  return network === "tcp" ? tcpBytesMax : udpBytes(wish.ednsBytes) - udpHeaderBytes;
+export function maxResponseBytes(hints: SizeHints, network: DnsNetwork): number {
+  return network === "tcp" ? tcpBytesMax : udpBytes(hints.ednsBytes) - udpHeaderBytes;
 }
 
 /** Reports whether the classic 512-byte UDP limit applies. */
-export function isPlainUdp(wish: SizeHints, network: DnsNetwork): boolean {
-  return network === "udp" && udpBytes(wish.ednsBytes) === plainUdpBytes;
+export function isPlainUdp(hints: SizeHints, network: DnsNetwork): boolean {
+  return network === "udp" && udpBytes(hints.ednsBytes) === plainUdpBytes;
 }
 
 /** Returns the trimmed message, and whether answers were dropped. */
@@ -64,10 +64,10 @@ export function trim(
   answer: DnsMessage,
   options: TrimOptions,
 ): { readonly message: DnsMessage; readonly trimmed: boolean } {
-  const wish = { type: request.questions[0]?.type ?? 0, ednsBytes: request.edns?.udpBytes };
-  const bytesMax = maxResponseBytes(wish, options.network);
+  const hints = { type: request.questions[0]?.type ?? 0, ednsBytes: request.edns?.udpBytes };
+  const bytesMax = maxResponseBytes(hints, options.network);
   const limit = answerLimit(options.udpAnswerLimit);
-  const isCut = isPlainUdp(wish, options.network) && answer.answers.length > limit;
+  const isCut = isPlainUdp(hints, options.network) && answer.answers.length > limit;
   const shorter = isCut ? withAnswers(answer, answer.answers.slice(0, limit)) : answer;
   // Measure non-EDNS responses uncompressed, since a forwarder may decompress them.
   const fitted = fit(shorter, { bytesMax, compress: options.compress && !isCut });

@@ -23,7 +23,7 @@ describe("cached answers", () => {
       address: fc.constantFrom("", "", "192.0.2.1", "192.0.2.2", "2001:db8::1"),
       node: fc.record({ Address: fc.constantFrom("10.9.9.9", "10.9.9.8", "2001:db8::9"), Meta: meta }),
     });
-    const wishes = fc.record({
+    const options = fc.record({
       name: fc.constantFrom(
         web.name,
         "WEB.Service.Consul.",
@@ -48,12 +48,12 @@ describe("cached answers", () => {
     });
     let planned = 0;
     await fc.assert(
-      fc.asyncProperty(fc.array(one, { maxLength: 60 }), wishes, settings, async (parts, wish, changed) => {
+      fc.asyncProperty(fc.array(one, { maxLength: 60 }), options, settings, async (parts, hints, changed) => {
         const nodes = parts.map(({ index, ...more }) => instance(index, more));
         const local = resolverFixture(new Catalog(nodes), changed);
-        const expected = await slow(local, wish);
-        expect(await slow(local, wish)).toEqual(expected);
-        const answer = quick(local, wish);
+        const expected = await slow(local, hints);
+        expect(await slow(local, hints)).toEqual(expected);
+        const answer = quick(local, hints);
         if (answer === undefined) return;
         planned += 1;
         expect(Buffer.from(answer).toString("hex")).toBe(Buffer.from(expected).toString("hex"));
@@ -66,8 +66,8 @@ describe("cached answers", () => {
   test("serve other IDs, sizes and transports of the same question", async () => {
     const local = resolverFixture(new Catalog(Array.from({ length: 1_000 }, (_, index) => instance(index))));
     const services = { name: "web.service.alt.example.", type: dnsType.SRV };
-    for (const wish of [web, web, services, services]) await slow(local, wish);
-    for (const wish of [
+    for (const hints of [web, web, services, services]) await slow(local, hints);
+    for (const hints of [
       services,
       { ...services, network: "tcp" as const },
       { ...services, ednsBytes: 30_000 },
@@ -77,7 +77,7 @@ describe("cached answers", () => {
       { ...web, ednsBytes: 65_535 },
       { ...web, network: "tcp" as const },
     ])
-      expect(quick(local, wish)).toEqual(await slow(local, wish));
+      expect(quick(local, hints)).toEqual(await slow(local, hints));
   });
 
   test("are created on the second query and invalidated by changes, reloads and age", async () => {
@@ -135,19 +135,19 @@ describe("cached answers", () => {
   test("are limited in number, and further questions are not cached", async () => {
     const catalog = new Catalog([instance(1)]);
     const local = resolverFixture(catalog);
-    const wish = (index: number): TestQuery => ({
+    const hints = (index: number): TestQuery => ({
       ...web,
       name: `_web._${"t".repeat(index % 50)}${index}.service.consul.`,
     });
     for (let round = 0; round < 2; round += 1)
-      for (let index = 0; index < 2_500; index += 1) await slow(local, wish(index));
+      for (let index = 0; index < 2_500; index += 1) await slow(local, hints(index));
     const { retainedCount } = catalog;
     expect(retainedCount).toBeLessThanOrEqual(2_048);
     // Hash collisions in the frequency table lose some questions.
     expect(retainedCount).toBeGreaterThan(1_500);
-    for (let index = 2_000; index < 2_500; index += 1) await slow(local, wish(index));
+    for (let index = 2_000; index < 2_500; index += 1) await slow(local, hints(index));
     expect(catalog.retainedCount).toBe(retainedCount);
-    expect(quick(local, wish(0)) ?? quick(local, wish(1))).toBeDefined();
+    expect(quick(local, hints(0)) ?? quick(local, hints(1))).toBeDefined();
   });
 
   test("pick instances uniformly", async () => {

@@ -48,7 +48,7 @@ describe("the NXDOMAIN fast path", () => {
       "x.alt.example.",
       "example.",
     );
-    const wishes = fc.record({
+    const options = fc.record({
       name: fc
         .tuple(
           fc.oneof(fc.tuple(label), fc.array(label, { minLength: 1, maxLength: 3 })),
@@ -72,12 +72,12 @@ describe("the NXDOMAIN fast path", () => {
     let answered = 0;
     // Few random queries take the fast path, so a fixed seed guarantees that some are compared.
     await fc.assert(
-      fc.asyncProperty(wishes, settings, async (wish, changed) => {
+      fc.asyncProperty(options, settings, async (hints, changed) => {
         const local = resolverFixture(new Catalog([instance(1)], true), changed);
-        const answer = quick(local, wish);
+        const answer = quick(local, hints);
         if (answer === undefined) return;
         answered += 1;
-        const expected = await slow(local, wish);
+        const expected = await slow(local, hints);
         expect(Buffer.from(answer).toString("hex")).toBe(Buffer.from(expected).toString("hex"));
       }),
       { numRuns: 1_000, seed: 1 },
@@ -102,8 +102,8 @@ describe("the NXDOMAIN fast path", () => {
     },
     { what: "the zone", wish: { name: "consul.", type: dnsType.SOA }, isAnswered: false },
     { what: "name servers of it", wish: { ...gone, type: dnsType.NS }, isAnswered: false },
-  ])("handles $what: $isAnswered", ({ wish, isAnswered }) => {
-    expect(quick(resolverFixture(new Catalog([instance(1)], true)), wish) !== undefined).toBe(isAnswered);
+  ])("handles $what: $isAnswered", ({ wish: hints, isAnswered }) => {
+    expect(quick(resolverFixture(new Catalog([instance(1)], true)), hints) !== undefined).toBe(isAnswered);
   });
 
   test("reads the catalog on each query until the name is frequent enough to cache", async () => {

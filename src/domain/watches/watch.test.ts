@@ -99,7 +99,7 @@ const index = (value: number): WatchCursor => ({ kind: "index", index: String(va
 async function run(readings: readonly (readonly [WatchCursor, string] | string)[]): Promise<{
   readonly handled: readonly string[];
   readonly failed: readonly string[];
-  readonly asked: readonly (WatchCursor | undefined)[];
+  readonly requests: readonly (WatchCursor | undefined)[];
 }> {
   const clock = new ManualClock();
   const over = new AbortController();
@@ -131,7 +131,7 @@ async function run(readings: readonly (readonly [WatchCursor, string] | string)[
     await clock.pass(200_000);
   }
   await running;
-  return { handled, failed, asked: requests };
+  return { handled, failed, requests };
 }
 
 describe("a watch", () => {
@@ -147,7 +147,7 @@ describe("a watch", () => {
       // A restore may change the result at the same index. A new index with the same result is not a change.
       handled: ["a", "b", "c"],
       failed: [],
-      asked: [undefined, index(1), index(1), index(2), index(3)],
+      requests: [undefined, index(1), index(1), index(2), index(3)],
     });
   });
 
@@ -165,7 +165,7 @@ describe("a watch", () => {
     expect(await run([[index(1), "a"], "e1", "e2", [index(1), "a"], "e3"])).toEqual({
       handled: ["a", "a"],
       failed: ["e1 5000", "e2 20000", "e3 5000"],
-      asked: [undefined, index(1), undefined, undefined, index(1), undefined],
+      requests: [undefined, index(1), undefined, undefined, index(1), undefined],
     });
     const { failed } = await run(["x", "x", "x", "x", "x", "x", "x"]);
     expect(failed.map((line) => line.slice(2))).toEqual(
@@ -174,7 +174,7 @@ describe("a watch", () => {
   });
 
   test("does not busy-poll an agent whose index stays 0", async () => {
-    const { handled, asked: requests } = await run([
+    const { handled, requests } = await run([
       [index(0), "a"],
       [index(0), "a"],
       [index(0), "a"],

@@ -46,9 +46,9 @@ export class Cores {
   serf<T>(call: (serf: Serf) => T): T {
     const { serf, clock } = this.#deps;
     serf.clock(clock.monotonicMs());
-    const answer = call(serf);
+    const result = call(serf);
     if (!this.#isStopped) this.#runLoop();
-    return answer;
+    return result;
   }
 
   /** Stops the loop and its timer. Serf calls still return, but their effects are not executed. */

@@ -313,8 +313,8 @@ describe("encryption", () => {
       if (name === "memberlist.udp.dropped") drops.push(labels);
     };
     await using a = await startNode("a", { ...encrypted(1), deps: { metrics: { ...noMetrics, count } } });
-    const answers: unknown[] = [];
-    const socket = createSocket("udp4").on("message", (bytes) => answers.push(bytes));
+    const replies: unknown[] = [];
+    const socket = createSocket("udp4").on("message", (bytes) => replies.push(bytes));
     // A plaintext ping, which an unencrypted pool would ack.
     const ping = Uint8Array.from([
       0,
@@ -331,7 +331,7 @@ describe("encryption", () => {
     await until("all are dropped", () => drops.length === 3);
     socket.close();
     expect(drops[0]).toEqual([{ name: "reason", value: "decrypt" }]);
-    expect(answers).toEqual([]);
+    expect(replies).toEqual([]);
   });
 
   test("keys are rotated and persisted on every node", async () => {
@@ -343,8 +343,8 @@ describe("encryption", () => {
     await untilStatus(b, "a", "alive");
     await untilStatus(a, "b", "alive");
     for (const operation of ["install", "use"] as const) {
-      const answer = await b.keyring({ operation, key: key(2) });
-      expect(answer).toMatchObject({ nodeCount: 2, responseCount: 2, failureCount: 0 });
+      const response = await b.keyring({ operation, key: key(2) });
+      expect(response).toMatchObject({ nodeCount: 2, responseCount: 2, failureCount: 0 });
     }
     expect(await b.keyring({ operation: "remove", key: key(2) })).toMatchObject({
       failureCount: 2,

@@ -67,13 +67,13 @@ function together(listener: NetListener, udp: UdpSocket): GossipSockets {
 }
 
 function refused(protocol: "TCP" | "UDP", at: NetAddress, cause: unknown): GossipError {
-  const why = bindErrorMessage(protocol === "TCP" ? "tcp" : "udp", hostPort(at), {
+  const reason = bindErrorMessage(protocol === "TCP" ? "tcp" : "udp", hostPort(at), {
     errno: cause instanceof NetworkError ? cause.errno : "",
     message: messageOf(cause),
   });
   return new GossipError(
     `Could not set up network transport: failed to obtain an address: ` +
-      `Failed to start ${protocol} listener on ${JSON.stringify(at.host)} port ${at.port}: ${why}`,
+      `Failed to start ${protocol} listener on ${JSON.stringify(at.host)} port ${at.port}: ${reason}`,
     { cause },
   );
 }

@@ -238,15 +238,15 @@ test("forged messages affect only the view of other nodes", async () => {
         for (const message of messages) socket.send(to, message);
         socket.send(to, encodeCompound(messages));
         for (const one of exchanges) await send(one);
-        const answer = await client.call({
+        const response = await client.call({
           to,
           message: { kind: "pushPull", join: false, nodes: [], userState: new Uint8Array(0) },
           timeoutMs: 5000,
         });
-        if (answer.kind !== "answered" || answer.message.kind !== "pushPull")
-          throw new Error(JSON.stringify(answer));
+        if (response.kind !== "answered" || response.message.kind !== "pushPull")
+          throw new Error(JSON.stringify(response));
         // The state must be re-encodable, which shows that no invalid value was accepted.
-        encodeStream(plain, answer.message, "dialler");
+        encodeStream(plain, response.message, "dialler");
         expect(victim.localMember()).toMatchObject({ status: "alive", address: "10.0.0.1" });
       },
     ),

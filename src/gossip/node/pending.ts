@@ -1,6 +1,6 @@
 /** In-flight requests, keyed by IDs that are never reused. */
 export class Pending<T> {
-  readonly #waiting = new Map<number, (answer: T) => void>();
+  readonly #waiting = new Map<number, (result: T) => void>();
   #lastId = 0;
   #final: { readonly answer: T } | undefined;
 
@@ -16,15 +16,15 @@ export class Pending<T> {
   }
 
   /** Resolves a request. Ignores unknown IDs. */
-  settle(id: number, answer: T): void {
+  settle(id: number, result: T): void {
     const resolve = this.#waiting.get(id);
     this.#waiting.delete(id);
-    resolve?.(answer);
+    resolve?.(result);
   }
 
-  /** Resolves all pending and future requests with `answer`. */
-  close(answer: T): void {
-    this.#final = { answer };
-    for (const id of this.#waiting.keys()) this.settle(id, answer);
+  /** Resolves all pending and future requests with `result`. */
+  close(result: T): void {
+    this.#final = { answer: result };
+    for (const id of this.#waiting.keys()) this.settle(id, result);
   }
 }

@@ -241,9 +241,9 @@ export class SerfEffectRunner {
     });
   }
 
-  #endQuery(queryId: number, answer: QueryResult | Refusal): void {
+  #endQuery(queryId: number, outcome: QueryResult | Refusal): void {
     this.#collected.delete(queryId);
-    this.#queries.settle(queryId, answer);
+    this.#queries.settle(queryId, outcome);
   }
 
   async #operate(operationId: number, operation: KeyOperationKind, key: Uint8Array): Promise<void> {
@@ -252,9 +252,9 @@ export class SerfEffectRunner {
   }
 }
 
-function accepted<T extends object>(answer: T | Refusal): T {
-  if ("refusal" in answer) throw new GossipError(answer.refusal);
-  return answer;
+function accepted<T extends object>(outcome: T | Refusal): T {
+  if ("refusal" in outcome) throw new GossipError(outcome.refusal);
+  return outcome;
 }
 
 function refuse(problem: string | undefined): void {

@@ -12,7 +12,7 @@ import { encodeStream, StreamAssembler } from "../../wire/gossip/stream-codec.ts
 import { dialText, readText } from "./network-text.ts";
 
 /** Result of a request. */
-export type StreamAnswer =
+export type StreamResponse =
   | { readonly kind: "answered"; readonly message: StreamMessage }
   /** The dial failed. */
   | { readonly kind: "unreached"; readonly text: string }
@@ -47,7 +47,7 @@ export class StreamClient {
   }
 
   /** Never rejects. */
-  async call({ to, node, message, timeoutMs }: StreamCall): Promise<StreamAnswer> {
+  async call({ to, node, message, timeoutMs }: StreamCall): Promise<StreamResponse> {
     const { net, clock, metrics, security, localHost } = this.#deps;
     const deadlineMs = clock.monotonicMs() + timeoutMs;
     let connection: Connection;
@@ -76,15 +76,15 @@ export class StreamClient {
     for (const connection of this.#open) connection.destroy();
   }
 
-  #read(connection: Connection, timeoutMs: number): Promise<StreamAnswer> {
+  #read(connection: Connection, timeoutMs: number): Promise<StreamResponse> {
     const assembler = new StreamAssembler(this.#deps.security(), "listener");
     this.#open.add(connection);
     return new Promise((resolve) => {
-      const finish = (answer: StreamAnswer): void => {
+      const finish = (response: StreamResponse): void => {
         timer[Symbol.dispose]();
         this.#open.delete(connection);
         connection.destroy();
-        resolve(answer);
+        resolve(response);
       };
       const broken = (error: unknown): void => finish({ kind: "broken", text: readText(connection, error) });
       const timer = this.#deps.clock.after(Math.max(0, timeoutMs), () => broken("timeout"));

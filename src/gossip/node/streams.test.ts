@@ -82,12 +82,12 @@ describe("a stream request", () => {
 
   test("to a closed port fails with Consul's message", async () => {
     const { caller } = await pair();
-    const answer = await caller.call({
+    const response = await caller.call({
       to: { host: "10.0.0.1", port: 1 },
       message: { kind: "ping", seqNo: 1, node: "" },
       timeoutMs: 1000,
     });
-    expect(answer).toEqual({ kind: "unreached", text: "dial tcp 10.0.0.1:1: connect: connection refused" });
+    expect(response).toEqual({ kind: "unreached", text: "dial tcp 10.0.0.1:1: connect: connection refused" });
   });
 
   test("from a plaintext client to an encrypting server gets an encrypted error that it cannot read", async () => {
@@ -117,10 +117,10 @@ describe("a stream request", () => {
         closed: () => undefined,
       });
     });
-    const answer = caller.call({ to, message: { kind: "ping", seqNo: 1, node: "" }, timeoutMs: 1000 });
+    const response = caller.call({ to, message: { kind: "ping", seqNo: 1, node: "" }, timeoutMs: 1000 });
     await accepted.promise;
     clock.fire();
-    expect(await answer).toMatchObject({
+    expect(await response).toMatchObject({
       kind: "broken",
       text: expect.stringContaining("i/o timeout") as unknown,
     });
@@ -133,10 +133,10 @@ describe("a stream request", () => {
     await net.host("10.0.0.3").listen(to, (connection) => {
       connection.handle({ data: () => accepted.resolve(), ended: () => undefined, closed: () => undefined });
     });
-    const answer = caller.call({ to, message: { kind: "ping", seqNo: 1, node: "" }, timeoutMs: 1000 });
+    const response = caller.call({ to, message: { kind: "ping", seqNo: 1, node: "" }, timeoutMs: 1000 });
     await accepted.promise;
     caller.close();
-    expect(await answer).toMatchObject({ kind: "broken" });
+    expect(await response).toMatchObject({ kind: "broken" });
   });
 });
 

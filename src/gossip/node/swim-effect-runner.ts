@@ -59,26 +59,27 @@ export class SwimEffectRunner {
 
   async #ping({ seqNo, to, node, message, timeoutMs }: StreamPing): Promise<void> {
     const { client, input } = this.#deps;
-    const answer = await client.call({ to, node, message, timeoutMs });
-    switch (answer.kind) {
+    const response = await client.call({ to, node, message, timeoutMs });
+    switch (response.kind) {
       case "answered":
-        return input({ kind: "streamPingAnswered", seqNo, message: answer.message });
+        return input({ kind: "streamPingAnswered", seqNo, message: response.message });
       case "unreached":
         // Expected for a dead node, so there is no reason to log.
         return input({ kind: "streamPingFailed", seqNo, reason: undefined });
       case "broken":
-        return input({ kind: "streamPingFailed", seqNo, reason: answer.text });
+        return input({ kind: "streamPingFailed", seqNo, reason: response.text });
       default:
-        return unreachable(answer);
+        return unreachable(response);
     }
   }
 
   async #exchange({ exchangeId, to, node, message, timeoutMs }: Exchange): Promise<void> {
     const { client, input, log } = this.#deps;
     log.debug(`memberlist: Initiating push/pull sync with: ${node ?? ""} ${to.host}:${to.port}`);
-    const answer = await client.call({ to, node, message, timeoutMs });
-    if (answer.kind === "answered") input({ kind: "exchangeAnswered", exchangeId, message: answer.message });
-    else input({ kind: "exchangeFailed", exchangeId, reason: answer.text });
+    const response = await client.call({ to, node, message, timeoutMs });
+    if (response.kind === "answered")
+      input({ kind: "exchangeAnswered", exchangeId, message: response.message });
+    else input({ kind: "exchangeFailed", exchangeId, reason: response.text });
   }
 
   #measure(metric: SwimMetric): void {

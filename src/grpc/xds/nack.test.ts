@@ -21,17 +21,21 @@ transport_socket {
   }
 }
 `;
-const why =
+const cause =
   "Proto constraint validation failed (ClusterValidationError.ConnectTimeout: value must be greater than 0s)";
 const cut = `${message.slice(0, message.indexOf("HUNTER2") + 3)}...(truncated)`;
 
 test.each([
-  ["of 1.40", `goo.gle/debugonly  \n${message}: ${why}`, `name: "shop": ${why}`],
-  ["of 1.36", `${message}: ${why}`, `name: "shop": ${why}`],
-  ["of 1.26", `${why}: ${message}`, `${why}: name: "shop"`],
-  ["that is cut", `${why}: ${cut}`, `${why}: name: "shop"`],
-  ["that begins with a key", `${why}: ${key}`, `${why}: inline_string`],
-  ["that is cut in its first member", `${why}: ${key.slice(0, 50)}...(truncated)`, `${why}: inline_string`],
+  ["of 1.40", `goo.gle/debugonly  \n${message}: ${cause}`, `name: "shop": ${cause}`],
+  ["of 1.36", `${message}: ${cause}`, `name: "shop": ${cause}`],
+  ["of 1.26", `${cause}: ${message}`, `${cause}: name: "shop"`],
+  ["that is cut", `${cause}: ${cut}`, `${cause}: name: "shop"`],
+  ["that begins with a key", `${cause}: ${key}`, `${cause}: inline_string`],
+  [
+    "that is cut in its first member",
+    `${cause}: ${key.slice(0, 50)}...(truncated)`,
+    `${cause}: inline_string`,
+  ],
   ["without a reason", `inline_bytes: "HUN...(truncated)`, "no reason given"],
   [
     "of one sentence",

@@ -92,7 +92,7 @@ class World {
           void this.counts.push(`${name} ${by} ${labels.map(({ value }) => value).join()}`),
       },
     });
-    const answer = form === "Delta" ? "DeltaDiscoveryResponse" : "DiscoveryResponse";
+    const response = form === "Delta" ? "DeltaDiscoveryResponse" : "DiscoveryResponse";
     this.ended = new Promise((resolve) => {
       const call: GrpcCall = {
         path: `/${service.name}/${form}AggregatedResources`,
@@ -103,7 +103,7 @@ class World {
         messages: () => this.#requests,
         send: (bytes) => {
           this.heard.put(
-            codec.decode(`${discovery}.${answer}`, decodeGrpcMessage(bytes)) as unknown as Message,
+            codec.decode(`${discovery}.${response}`, decodeGrpcMessage(bytes)) as unknown as Message,
           );
           return Promise.resolve();
         },
@@ -113,7 +113,10 @@ class World {
     });
   }
 
-  asks(request: object, form: "DeltaDiscoveryRequest" | "DiscoveryRequest" = "DeltaDiscoveryRequest"): void {
+  request(
+    request: object,
+    form: "DeltaDiscoveryRequest" | "DiscoveryRequest" = "DeltaDiscoveryRequest",
+  ): void {
     this.#requests.put(codec.encode(`${discovery}.${form}`, JSON.stringify(request)));
   }
 
@@ -139,7 +142,7 @@ const namesOf = (message: Message | undefined): readonly string[] =>
   (message?.resources ?? []).map(({ name }) => name.replace(/\..*|:.*/u, ""));
 
 test("a proxy receives its resources as Envoy API messages and can disconnect", async () => {
-  world.asks({ node, typeUrl: clusters });
+  world.request({ node, typeUrl: clusters });
   world.states.put(sidecarState({ upstreams: [serviceUpstream("db", 9191)] }));
   const first = await world.heard.next();
   expect([first?.typeUrl, namesOf(first)]).toEqual([clusters, ["local_app", "db"]]);
@@ -151,11 +154,11 @@ test("a proxy receives its resources as Envoy API messages and can disconnect", 
 });
 
 test("a NACK is logged once, and the stream continues", async () => {
-  world.asks({ node, typeUrl: listeners });
+  world.request({ node, typeUrl: listeners });
   world.states.put(sidecarState());
   for (const at of [1, 2]) {
     const { nonce = "" } = (await world.heard.next()) ?? {};
-    world.asks({
+    world.request({
       typeUrl: listeners,
       responseNonce: nonce,
       errorDetail: { code: 13, message: "no such port" },
@@ -172,25 +175,25 @@ test("an invalid escape-hatch cluster falls back to the default", async () => {
   const { proxy } = sidecarState();
   const envoy_local_cluster_json = JSON.stringify({ name: "local_app", nmae: "x" });
   const Config = { envoy_local_cluster_json };
-  world.asks({ node, typeUrl: clusters });
+  world.request({ node, typeUrl: clusters });
   world.states.put(sidecarState({ proxy: { ...proxy, Config }, upstreams: [serviceUpstream("db", 9191)] }));
   expect(namesOf(await world.heard.next())).toEqual(["local_app", "db"]);
   expect(world.log).toEqual([expect.stringMatching(/envoy_local_cluster_json.*nmae/u)]);
 });
 
 test("sends nothing before the node is identified, and ignores unsupported types", async () => {
-  world.asks({ typeUrl: clusters });
-  world.asks({ typeUrl: type("core.v3.TypedExtensionConfig") });
+  world.request({ typeUrl: clusters });
+  world.request({ typeUrl: type("core.v3.TypedExtensionConfig") });
   world.states.put(sidecarState());
   await settled();
   expect(world.queries).toEqual([]);
-  world.asks({ node, typeUrl: listeners });
+  world.request({ node, typeUrl: listeners });
   expect((await world.heard.next())?.typeUrl).toBe(clusters);
 });
 
 test("serves state-of-the-world xDS too", async () => {
   world = new World("Stream");
-  world.asks({ node, typeUrl: clusters }, "DiscoveryRequest");
+  world.request({ node, typeUrl: clusters }, "DiscoveryRequest");
   world.states.put(sidecarState());
   expect(await world.heard.next()).toMatchObject({ typeUrl: clusters, resources: [{ name: "local_app" }] });
 });
@@ -200,17 +203,17 @@ test.each([
   { status: "5 nobody knows it", refusal: new UnknownProxyError("nobody knows it") },
 ])("a watch error ends the stream with $status", async ({ refusal, status }) => {
   world.refusal = refusal;
-  world.asks({ node, typeUrl: clusters });
+  world.request({ node, typeUrl: clusters });
   world.states.put(sidecarState());
   expect(await world.ended).toBe(status);
   expect(world.log).toEqual(["rejected an xDS request; Envoy keeps its previous configuration"]);
 });
 
 test("requests without a type and Envoys that are too old are refused", async () => {
-  world.asks({ node });
+  world.request({ node });
   expect(await world.ended).toBe("3 type URL is required for ADS");
   world = new World();
   const version = { majorNumber: 1, minorNumber: 20, patch: 1 };
-  world.asks({ node: { ...node, userAgentBuildVersion: { version } }, typeUrl: clusters });
+  world.request({ node: { ...node, userAgentBuildVersion: { version } }, typeUrl: clusters });
   expect(await world.ended).toBe("3 Envoy 1.20.1 is too old: the minimum supported version is 1.23");
 });

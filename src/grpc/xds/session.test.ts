@@ -31,7 +31,7 @@ class Proxy {
     this.session = new Session({ isSotw, encode: (_, name) => (name === broken ? undefined : bytes) });
   }
 
-  asks(kind: ResourceKind, ...subscribe: readonly string[]): void {
+  request(kind: ResourceKind, ...subscribe: readonly string[]): void {
     this.session.receive(kind, { ...quiet, subscribe });
   }
 
@@ -75,9 +75,9 @@ const first = { cluster: { db: "c1" }, endpoint: { db: "e1" }, listener: { out: 
 function started(options: { readonly isSotw?: boolean } = {}): Proxy {
   const proxy = new Proxy(options);
   proxy.session.update(resources(first));
-  proxy.asks("cluster");
-  proxy.asks("endpoint", "db");
-  proxy.asks("listener");
+  proxy.request("cluster");
+  proxy.request("endpoint", "db");
+  proxy.request("listener");
   expect(proxy.receives()).toEqual(["cluster db=c1", "endpoint db=e1", "listener out=l1"]);
   return proxy;
 }
@@ -85,7 +85,7 @@ function started(options: { readonly isSotw?: boolean } = {}): Proxy {
 describe("a proxy receives", () => {
   test("nothing before the first state, and then everything", () => {
     const proxy = new Proxy();
-    proxy.asks("cluster");
+    proxy.request("cluster");
     expect(proxy.receives()).toEqual([]);
     proxy.session.update(resources({}));
     expect(proxy.receives()).toEqual(["cluster"]);
@@ -103,7 +103,7 @@ describe("a proxy receives", () => {
     const proxy = started();
     const next = { cluster: { api: "c1" }, endpoint: { api: "e1" }, listener: { out: "l2" } };
     proxy.session.update(resources(next));
-    proxy.asks("endpoint", "api");
+    proxy.request("endpoint", "api");
     expect(proxy.burst()).toEqual(["cluster api=c1", "endpoint api=e1"]);
     proxy.session.receive("cluster", { ...quiet, nonce: "00000004" });
     expect(proxy.burst()).toEqual([]);
@@ -119,20 +119,20 @@ describe("a proxy receives", () => {
     proxy.session.update(resources({ ...first, ...more }));
     expect(proxy.burst()).toEqual(["cluster v2=c1"]);
     proxy.session.update(resources(first));
-    proxy.asks("endpoint", "v2");
+    proxy.request("endpoint", "v2");
     expect(proxy.burst()).toEqual(["endpoint v2=e1"]);
     proxy.session.receive("cluster", { ...quiet, nonce: "00000004" });
     proxy.session.receive("endpoint", { ...quiet, nonce: "00000005" });
     expect(proxy.receives()).toEqual(["cluster -v2"]);
     proxy.session.update(resources(first));
-    proxy.asks("endpoint", "v2");
+    proxy.request("endpoint", "v2");
     expect(proxy.receives()).toEqual([]);
   });
 
   test("endpoints again after a cluster update, and routes after a listener update", () => {
     const proxy = started();
     const listener = { out: '{"rds":{"routeConfigName":"api"}}' };
-    proxy.asks("route", "api");
+    proxy.request("route", "api");
     proxy.session.update(resources({ ...first, listener, route: { api: "r1" } }));
     expect(proxy.receives()).toEqual([`listener out=${listener.out}`, "route api=r1"]);
     const newer = { out: `${listener.out} ` };
@@ -149,7 +149,7 @@ describe("a proxy receives", () => {
 
   test("a resource again when it resubscribes", () => {
     const proxy = started();
-    proxy.asks("endpoint", "db");
+    proxy.request("endpoint", "db");
     expect(proxy.receives()).toEqual(["endpoint db=e1"]);
     proxy.session.receive("endpoint", { ...quiet, unsubscribe: ["db"] });
     proxy.session.update(resources({ ...first, endpoint: { db: "e2" } }));
@@ -192,7 +192,7 @@ describe("a proxy that NACKs", () => {
   test("never gets a resource that fails to encode", () => {
     const proxy = new Proxy({ broken: "db" });
     proxy.session.update(resources({ cluster: { db: "c1", api: "c1" } }));
-    proxy.asks("cluster");
+    proxy.request("cluster");
     expect(proxy.receives()).toEqual(["cluster api=c1"]);
     proxy.session.update(resources({ cluster: { db: "c2", api: "c1" } }));
     expect(proxy.receives()).toEqual([]);

@@ -40,7 +40,7 @@ export class Subscription {
   /** Sent versions, by name. */
   readonly #sentVersions = new Map<string, string>();
   #unacked: { readonly nonce: string; readonly put: readonly string[] } | undefined;
-  #wasAnswered = false;
+  #hasResponded = false;
   /** Resources NACKed as a batch. They are resent one by one, so that a bad one does not block the rest. */
   readonly #sendIndividually = new Set<string>();
   /** Resources invalidated before the first request; their initial versions are ignored. */
@@ -119,7 +119,7 @@ export class Subscription {
       part === "put" || !this.#isWildcard
         ? []
         : [...this.#sentVersions.keys()].filter((name) => !resources.has(name));
-    const isAwaited = this.#isWildcard && !this.#wasAnswered && part !== "removed";
+    const isAwaited = this.#isWildcard && !this.#hasResponded && part !== "removed";
     return put.length + removed.length > 0 || isAwaited ? { put, removed } : undefined;
   }
 
@@ -144,7 +144,7 @@ export class Subscription {
     }
     for (const name of removed) this.#sentVersions.delete(name);
     if (nonce === undefined) return;
-    this.#wasAnswered = true;
+    this.#hasResponded = true;
     this.#unacked = { nonce, put };
   }
 }

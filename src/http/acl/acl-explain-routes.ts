@@ -23,7 +23,7 @@ import { list } from "../../wire/schema/collections.ts";
 import type { AclPolicy } from "../../wire/structs/acl.ts";
 import { AclExplanation } from "../../wire/structs/acl-explanation.ts";
 import type { AclTokenGetRequest, AclTokenResponse } from "../../wire/structs/acl-requests.ts";
-import { requiredPermissions, type AclAlternatives } from "./acl-questions.ts";
+import { requiredPermissions, type AclAlternatives } from "./required-permissions.ts";
 import { readParams } from "../read-params.ts";
 import { jsonResponse, parseJson, renderJson } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
@@ -33,7 +33,7 @@ const bodyBytesMax = 64 * 1024;
 /** Same limit as Consul's `/v1/internal/acl/authorize`. */
 const requestsMax = 64;
 const requestsJson = list(AclExplainRequest);
-const answersJson = list(AclExplanation);
+const explanationsJson = list(AclExplanation);
 
 type ExplainRequest = Infer<typeof AclExplainRequest>;
 type TokenRead = Infer<typeof AclTokenGetRequest>;
@@ -55,8 +55,8 @@ export function createAclExplainRoutes(agent: RouteAgent): readonly Route[] {
         const read = tokenRead(request, context);
         const access = accessOf(agent);
         const ways = alternativesOf(agent, requested);
-        const rights = authorizerInput(access, read, await context.rpc.call(aclTokenRead, read));
-        return jsonResponse(request, renderJson(AclExplanation, answer(rights, requested, ways)));
+        const ruleInput = authorizerInput(access, read, await context.rpc.call(aclTokenRead, read));
+        return jsonResponse(request, renderJson(AclExplanation, explainOne(ruleInput, requested, ways)));
       },
       POST: (request, context) => explainMany(agent, request, context),
     },
@@ -73,9 +73,9 @@ async function explainMany(
   const requested = parseRequests(await request.body(bodyBytesMax));
   if (requested.length > requestsMax) throw new HttpError(400, `More than ${requestsMax} questions`);
   const ways = requested.map((one) => alternativesOf(agent, one));
-  const rights = authorizerInput(access, read, await context.rpc.call(aclTokenRead, read));
-  const answers = requested.map((one, index) => answer(rights, one, ways[index] ?? []));
-  return jsonResponse(request, renderJson(answersJson, answers));
+  const ruleInput = authorizerInput(access, read, await context.rpc.call(aclTokenRead, read));
+  const explanations = requested.map((one, index) => explainOne(ruleInput, one, ways[index] ?? []));
+  return jsonResponse(request, renderJson(explanationsJson, explanations));
 }
 
 function accessOf({ access }: RouteAgent): Access {
@@ -95,14 +95,14 @@ function parseRequests(body: Uint8Array): readonly ExplainRequest[] {
 /** Returns the permission checks needed to answer a question. Throws `HttpError` 400. */
 function alternativesOf(
   agent: RouteAgent,
-  { Right: right, Name, Prefix, Method, Path }: ExplainRequest,
+  { Right: permission, Name, Prefix, Method, Path }: ExplainRequest,
 ): AclAlternatives {
-  if (right !== "") {
-    if (!isPermission(right)) throw new HttpError(400, unknownPermission(right));
-    const { resource } = needs[right];
-    if (resource !== "intention" && isPlain(resource)) return [[{ right, name: "", names: "one" }]];
+  if (permission !== "") {
+    if (!isPermission(permission)) throw new HttpError(400, unknownPermission(permission));
+    const { resource } = needs[permission];
+    if (resource !== "intention" && isPlain(resource)) return [[{ permission, name: "", names: "one" }]];
     const name = resource === "key" ? utf8ByteString(Name) : Name;
-    return [[{ right, name, names: Prefix || Name === "" ? "all" : "one" }]];
+    return [[{ permission, name, names: Prefix || Name === "" ? "all" : "one" }]];
   }
   if (Method === "" || Path === "") {
     throw new HttpError(
@@ -126,10 +126,10 @@ function isPermission(text: string): text is Permission {
   return Object.hasOwn(needs, text);
 }
 
-function unknownPermission(right: string): string {
-  const near = suggestWord(right, Object.keys(needs));
+function unknownPermission(permission: string): string {
+  const near = suggestWord(permission, Object.keys(needs));
   const hint = near === undefined ? `one of ${Object.keys(needs).join(", ")}` : `did you mean ${near}?`;
-  return `Unknown right ${quoteGo(right)}: ${hint}`;
+  return `Unknown right ${quoteGo(permission)}: ${hint}`;
 }
 
 /** Builds the request for the expanded token, including its policies. */
@@ -170,24 +170,24 @@ function applicableRules(datacenter: string, policy: AclPolicy | null): readonly
 }
 
 /** Explains the first alternative that is allowed, or else the first one. */
-function answer(
-  rights: RuleAuthorizerInput,
+function explainOne(
+  ruleInput: RuleAuthorizerInput,
   requested: ExplainRequest,
   ways: AclAlternatives,
 ): AclExplanation {
-  const evaluated = ways.map((way) => way.map((permissionQuery) => explain(rights, permissionQuery)));
+  const evaluated = ways.map((way) => way.map((permissionQuery) => explain(ruleInput, permissionQuery)));
   const verdicts =
     evaluated.find((way) => way.every(({ Allowed }) => Allowed === "yes")) ?? evaluated[0] ?? [];
-  const answers = new Set(verdicts.map((verdict) => verdict.Allowed));
-  const [only = "yes"] = answers;
+  const explanations = new Set(verdicts.map((verdict) => verdict.Allowed));
+  const [only = "yes"] = explanations;
   return {
-    AccessorID: rights.accessor,
+    AccessorID: ruleInput.accessor,
     Asked:
       requested.Right === ""
         ? `${requested.Method} ${requested.Path}`
         : `${requested.Right} ${requested.Name}`.trim(),
-    Allowed: answers.size > 1 ? "partly" : only,
-    DefaultPolicy: rights.defaultPolicy,
+    Allowed: explanations.size > 1 ? "partly" : only,
+    DefaultPolicy: ruleInput.defaultPolicy,
     Rights: verdicts,
   };
 }

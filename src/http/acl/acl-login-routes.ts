@@ -43,10 +43,10 @@ async function login(request: RoutedRequest, context: HttpContext): Promise<Http
     Datacenter: datacenterOf(request, context),
     Token: "",
   };
-  return tokenAnswer(request, await context.rpc.call(methods.aclLogin, args, request.signal));
+  return tokenResponse(request, await context.rpc.call(methods.aclLogin, args, request.signal));
 }
 
-function tokenAnswer(request: RoutedRequest, token: AclToken): HttpResponse {
+function tokenResponse(request: RoutedRequest, token: AclToken): HttpResponse {
   return jsonResponse(request, renderJson(AclToken, token));
 }
 
@@ -67,7 +67,7 @@ async function authUrl(request: RoutedRequest, context: HttpContext): Promise<Ht
 async function callback(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
   const wanted = await parseAclBody(request, AclOidcCallbackRequest, undecoded);
   const args = { ...wanted, Datacenter: datacenterOf(request, context) };
-  return tokenAnswer(request, await context.rpc.call(aclOidcCallback, args, request.signal));
+  return tokenResponse(request, await context.rpc.call(aclOidcCallback, args, request.signal));
 }
 
 async function browserMethods(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {

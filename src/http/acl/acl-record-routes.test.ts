@@ -25,7 +25,7 @@ interface Fixture {
 function setup(): Fixture {
   const orders: string[] = [];
   const seen = ["app/a", "app/b"].map((Name) => ({ Right: "key:read", Name, Names: "one", Allowed: true }));
-  const answer = (method: string, args: object): unknown => {
+  const response = (method: string, args: object): unknown => {
     if (method === "ACL.TokenRead") {
       const isKnown = AclTokenGetRequest.make(args).TokenID === "a1";
       return AclTokenResponse.make({ Token: isKnown ? AclToken.make({ AccessorID: "a1" }) : null });
@@ -39,7 +39,7 @@ function setup(): Fixture {
     return AclRecordResponse.make({ Tapes: isRunning ? [tape] : [], Missing: ["old"] });
   };
   const rpc = {
-    call: async (method: { readonly name: string }, args: object) => answer(method.name, args),
+    call: async (method: { readonly name: string }, args: object) => response(method.name, args),
   } as unknown as Rpc;
   const { agent } = testAgent();
   const recorder = new AclRecorder(new ManualClock());
@@ -69,7 +69,7 @@ function setup(): Fixture {
 test("recordings of the servers and this agent are merged into one policy", async () => {
   const { orders, recorder, send } = setup();
   expect((await send("PUT", "/v1/acl/record/a1?for=30m")).status).toBe(200);
-  const token = { ...mayOnly((right) => right === "agent:read"), accessor: "a1" };
+  const token = { ...mayOnly((permission) => permission === "agent:read"), accessor: "a1" };
   const watched = recorder.watched(token);
   watched.may("agent:read", "n1");
   watched.may("agent:write", "n1");

@@ -128,24 +128,22 @@ async function sendCommand(
 /** Deduplicates the permission checks recorded by several agents. */
 function mergeRecorded(permissions: readonly RecordedPermissionRow[]): readonly RecordedPermissionRow[] {
   const byPermission = new Map<string, RecordedPermissionRow>();
-  for (const permission of permissions) {
-    const key = `${permission.Right} ${permission.Name} ${permission.Names}`;
-    if (permission.Allowed || !byPermission.has(key)) byPermission.set(key, permission);
+  for (const recorded of permissions) {
+    const key = `${recorded.Right} ${recorded.Name} ${recorded.Names}`;
+    if (recorded.Allowed || !byPermission.has(key)) byPermission.set(key, recorded);
   }
-  return [...byPermission]
-    .sort(([one], [other]) => (one < other ? -1 : 1))
-    .map(([, permission]) => permission);
+  return [...byPermission].sort(([one], [other]) => (one < other ? -1 : 1)).map(([, recorded]) => recorded);
 }
 
 function toRecordedPermission({
-  Right: right,
+  Right: permission,
   Name,
   Names,
   Allowed,
 }: RecordedPermissionRow): RecordedPermission {
   return {
-    right: right as Permission,
-    name: right.startsWith("key:") ? utf8ByteString(Name) : Name,
+    permission: permission as Permission,
+    name: permission.startsWith("key:") ? utf8ByteString(Name) : Name,
     names: Names === "all" || Names === "any" ? Names : "one",
     isAllowed: Allowed,
   };

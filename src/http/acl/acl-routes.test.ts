@@ -35,7 +35,7 @@ async function setup(isOff = false): Promise<(line: string, body?: string | Uint
       "x-consul-token": rootSecret,
       "content-length": String(bytes.length),
     };
-    const answer = await app({
+    const response = await app({
       method,
       path,
       search,
@@ -44,7 +44,7 @@ async function setup(isOff = false): Promise<(line: string, body?: string | Uint
       signal: new AbortController().signal,
       remoteAddress: "127.0.0.1",
     });
-    return { status: answer.status, text: answer.body as string };
+    return { status: response.status, text: response.body as string };
   };
 }
 

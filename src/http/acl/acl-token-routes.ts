@@ -169,7 +169,7 @@ async function authorize(
     throw new HttpError(400, `Refusing to process more than ${requestsMax} authorizations at once`);
   const Datacenter = datacenterOf(request, context);
   const Token = tokenOf(request);
-  let answers: readonly requests.AclAuthorizationResponse[] = [];
+  let decisions: readonly requests.AclAuthorizationResponse[] = [];
   if (Requests.length > 0 && Datacenter !== context.datacenter) {
     // The token may be local to that datacenter.
     const args = requests.RemoteAclAuthorizationRequest.make({
@@ -178,16 +178,16 @@ async function authorize(
       Token,
       AllowStale: true,
     });
-    answers = (await context.rpc.call(methods.aclAuthorize, args, request.signal)) ?? [];
+    decisions = (await context.rpc.call(methods.aclAuthorize, args, request.signal)) ?? [];
   } else if (Requests.length > 0 && access !== undefined) {
     const authorizer = await access.authorizer(Token);
     try {
-      answers = authorizeAll(authorizer, Requests);
+      decisions = authorizeAll(authorizer, Requests);
     } catch (error) {
       throw error instanceof RpcError ? new HttpError(400, error.message) : error;
     }
   }
-  return jsonResponse(request, renderJson(list(requests.AclAuthorizationResponse), answers));
+  return jsonResponse(request, renderJson(list(requests.AclAuthorizationResponse), decisions));
 }
 
 export function createAclTokenRoutes(agent: Pick<Agent, "access">): readonly Route[] {

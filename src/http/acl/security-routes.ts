@@ -7,7 +7,7 @@ import type { HttpResponse, Route, RoutedRequest } from "../types.ts";
 
 /** `points` is called per request, because a reload can change the result. */
 export function createSecurityRoutes(guard: Guard, points: () => readonly ExposurePoint[]): readonly Route[] {
-  const answer = (request: RoutedRequest): HttpResponse => {
+  const respond = (request: RoutedRequest): HttpResponse => {
     const shown = points().map(({ name, title, isOpen, fact, remedy }) => ({
       Name: name,
       Title: title,
@@ -17,5 +17,5 @@ export function createSecurityRoutes(guard: Guard, points: () => readonly Exposu
     }));
     return jsonResponse(request, JSON.stringify(shown));
   };
-  return routesOf(securityApi, { "/v1/agent/security": { GET: answer } }, guard);
+  return routesOf(securityApi, { "/v1/agent/security": { GET: respond } }, guard);
 }

@@ -7,7 +7,7 @@ import { pathSuffix, wantsText } from "./agent-path.ts";
 import { jsonResponse, plainResponse } from "../respond.ts";
 import { HttpError, type HttpResponse, type RoutedRequest } from "../types.ts";
 
-interface Answer {
+interface HealthResponse {
   readonly code: number;
   readonly reason: string;
   readonly json: string;
@@ -18,7 +18,7 @@ function codeOf(status: string): number {
   return status === "warning" ? 429 : 503;
 }
 
-function respond(request: RoutedRequest, { code, reason, json }: Answer): HttpResponse {
+function respond(request: RoutedRequest, { code, reason, json }: HealthResponse): HttpResponse {
   const headers = { "X-Consul-Reason": reason };
   if (wantsText(request)) return plainResponse(code, reason, { ...headers, "Content-Type": "text/plain" });
   return { ...jsonResponse(request, json, headers), status: code };

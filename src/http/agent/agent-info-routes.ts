@@ -59,7 +59,7 @@ export function agentInfoRoutes(agent: Agent, compile: FilterCompiler | undefine
         "/v1/agent/maintenance": { PUT: maintenance },
       },
       // The registrar authorizes inside its queue. Awaiting ACLs here could reorder requests.
-      (rights, handle) => (handle === maintenance ? handle : guard(rights, handle)),
+      (permissions, handle) => (handle === maintenance ? handle : guard(permissions, handle)),
     ),
     ...agentTokenRoutes(agent),
   ];

@@ -18,9 +18,9 @@ const kindsWithProxy: readonly string[] = [
 
 /** The agent's view of a service, without its hash. */
 export function toAgentService(service: NodeService, datacenter: string): AgentService {
-  const { Weights: weights, Proxy, Connect, CreateIndex: _made, ModifyIndex: _changed, ...own } = service;
+  const { Weights: weights, Proxy, Connect, CreateIndex: _made, ModifyIndex: _changed, ...rest } = service;
   return AgentService.make({
-    ...own,
+    ...rest,
     Tags: service.Tags ?? [],
     Meta: service.Meta ?? {},
     Weights:

@@ -68,10 +68,10 @@ async function readService(agent: Agent, request: RoutedRequest): Promise<HttpRe
     agent.clock.monotonicMs() + Math.min(waitMaxMs, requestedWaitMs > 0 ? requestedWaitMs : waitDefaultMs);
   for (;;) {
     // Await only here, so no change is missed between reading the service and watching it.
-    const rights = await requestAuthorizer(agent, request);
+    const callerAuthorizer = await requestAuthorizer(agent, request);
     const service = agent.state.service(id);
     if (service === undefined) throw new HttpError(404, `unknown service ID: ${id}`);
-    requirePermission(rights, "service:read", service.Service);
+    requirePermission(callerAuthorizer, "service:read", service.Service);
     const current = toAgentService(service, agent.settings.datacenter);
     const isKnown = known !== "" && hashVersions.some((version) => contentHash(current, version) === known);
     const leftMs = deadlineMs - agent.clock.monotonicMs();

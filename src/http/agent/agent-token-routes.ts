@@ -18,8 +18,8 @@ export function agentTokenRoutes(agent: Agent): readonly Route[] {
   return routesOf(
     agentTokenApi,
     { "/v1/agent/token/{kind}": { PUT: (request) => setToken(agent, request) } },
-    (rights, handle) => {
-      const guarded = guard(rights, handle);
+    (permissions, handle) => {
+      const guarded = guard(permissions, handle);
       return (request, context) => {
         if (!agent.settings.aclEnabled) throw new HttpError(401, "ACL support disabled");
         return guarded(request, context);

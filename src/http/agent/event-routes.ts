@@ -61,9 +61,9 @@ async function listEvents(agent: Agent, request: RoutedRequest): Promise<HttpRes
     agent.clock.monotonicMs() + (requestedWaitMs > 0 ? Math.min(requestedWaitMs, waitMaxMs) : waitMaxMs);
   for (;;) {
     // Await only here, so no event is missed between listing and watching.
-    const rights = await requestAuthorizer(agent, request);
+    const callerAuthorizer = await requestAuthorizer(agent, request);
     const received = agent.events.list(request.query.get("name"));
-    const { rows: events, headers } = filterRows(request, rights, {
+    const { rows: events, headers } = filterRows(request, callerAuthorizer, {
       all: received,
       may: (authorizer, { Name }) => authorizer.may("event:read", Name),
     });

@@ -26,13 +26,13 @@ test.each([
     header: () => undefined,
     signal: new AbortController().signal,
   };
-  const answer = forceLeave(
+  const response = forceLeave(
     { host } as never,
     request as unknown as RoutedRequest,
     { rpc, datacenter: "dc1" } as unknown as HttpContext,
   );
   const refused = { status: 500, message: "agent: No node found with name 'ghost'" };
-  const outcome: unknown = await answer.catch((error: unknown) => error);
+  const outcome: unknown = await response.catch((error: unknown) => error);
   expect(outcome).toMatchObject(gone ? { status: 200 } : refused);
   expect(calls.includes("Catalog.Deregister ghost t")).toBe(gone);
 });

@@ -14,11 +14,11 @@ test("routes report their latency, and catalog routes also count outcomes", asyn
     gauge: (name, _value, labels) => record(name, labels),
     timer: (name, _ms, labels) => record(name, labels),
   };
-  const answer: HttpResponse = { status: 200, headers: {}, body: "" };
+  const response: HttpResponse = { status: 200, headers: {}, body: "" };
   const routes = measuredRoutes(
     [
-      { pattern: "/v1/kv/", methods: ["GET"], handle: () => answer },
-      { pattern: "/v1/catalog/nodes", methods: ["GET"], handle: () => Promise.resolve(answer) },
+      { pattern: "/v1/kv/", methods: ["GET"], handle: () => response },
+      { pattern: "/v1/catalog/nodes", methods: ["GET"], handle: () => Promise.resolve(response) },
       {
         pattern: "/v1/catalog/register",
         methods: ["PUT"],
@@ -30,8 +30,8 @@ test("routes report their latency, and catalog routes also count outcomes", asyn
   const request = { method: "GET" } as RoutedRequest;
   const context = { metrics } as HttpContext;
   const [kv, nodes, register] = routes;
-  expect(kv?.handle(request, context)).toBe(answer);
-  expect(await nodes?.handle(request, context)).toBe(answer);
+  expect(kv?.handle(request, context)).toBe(response);
+  expect(await nodes?.handle(request, context)).toBe(response);
   const failed = Promise.resolve(register?.handle({ ...request, method: "PUT" }, context));
   expect(await failed.catch((error: unknown) => String(error))).toBe("Error: no leader");
   expect(seen).toEqual([

@@ -85,11 +85,11 @@ function countedRoute(route: Route, name: string, { metrics, nodeName }: Measure
       return response;
     };
     context.metrics.count(`client.api.${name}`, 1, labels);
-    return answered(route, { request, context }).then(settled, failed);
+    return respond(route, { request, context }).then(settled, failed);
   });
 }
 
-async function answered(
+async function respond(
   route: Route,
   { request, context }: { readonly request: RoutedRequest; readonly context: HttpContext },
 ): Promise<HttpResponse> {

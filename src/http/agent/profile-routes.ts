@@ -38,7 +38,7 @@ const profiles: Readonly<Record<string, string>> = {
  */
 export function createProfileRoutes(source: ProfileSource, guard?: Guard): readonly Route[] {
   const handle: Route["handle"] = (request) =>
-    source.isOn() ? answer(request, source) : plainResponse(404, "");
+    source.isOn() ? respond(request, source) : plainResponse(404, "");
   // Go's handlers take any method.
   return routesOf(profileApi, { "/debug/pprof/{profile}": { GET: handle } }, guard).map((route) => ({
     ...route,
@@ -46,7 +46,7 @@ export function createProfileRoutes(source: ProfileSource, guard?: Guard): reado
   }));
 }
 
-async function answer(request: RoutedRequest, source: ProfileSource): Promise<HttpResponse> {
+async function respond(request: RoutedRequest, source: ProfileSource): Promise<HttpResponse> {
   switch (request.rest) {
     case "":
       return index();

@@ -83,7 +83,7 @@ async function call(method: string, target: string, body: unknown = ""): Promise
   const at = target.indexOf("?");
   const raw =
     body instanceof Uint8Array ? body : utf8.encode(typeof body === "string" ? body : JSON.stringify(body));
-  const answer = await app({
+  const response = await app({
     method,
     path: at < 0 ? target : target.slice(0, at),
     search: at < 0 ? "" : target.slice(at + 1),
@@ -92,8 +92,9 @@ async function call(method: string, target: string, body: unknown = ""): Promise
     signal: new AbortController().signal,
     remoteAddress: "127.0.0.1",
   });
-  const bytes = typeof answer.body === "string" ? utf8.encode(answer.body) : (answer.body as Uint8Array);
-  return { status: answer.status, headers: answer.headers, bytes, text: new TextDecoder().decode(bytes) };
+  const bytes =
+    typeof response.body === "string" ? utf8.encode(response.body) : (response.body as Uint8Array);
+  return { status: response.status, headers: response.headers, bytes, text: new TextDecoder().decode(bytes) };
 }
 const utf8 = new TextEncoder();
 
@@ -204,17 +205,17 @@ describe("invalid requests", () => {
     ["PUT", "/v1/snapshot", "garbage", 500, "failed to decompress snapshot: unexpected EOF"],
   ];
   test.each(refused)("%s %s %j", async (...[method, target, body, status, text]: Refused) => {
-    const answer = await call(method, target, body);
-    expect([answer.status, answer.text]).toEqual([status, text]);
+    const response = await call(method, target, body);
+    expect([response.status, response.text]).toEqual([status, text]);
   });
 
   test("a proxy needs a destination and a port", async () => {
-    const answer = await call("PUT", put, {
+    const response = await call("PUT", put, {
       Node: "a",
       Address: "x",
       Service: { Service: "p", Kind: "connect-proxy" },
     });
-    expect(answer.text).toBe(
+    expect(response.text).toBe(
       "2 errors occurred:\n\t* Port or SocketPath must be set for a connect-proxy\n" +
         "\t* Proxy.DestinationServiceName must be non-empty for Connect proxy services\n\n",
     );
@@ -341,14 +342,14 @@ describe("catalog and health", () => {
   test("a blocking query wakes only for its own service", async () => {
     await register({ Node: "a", Service: { Service: "web" } });
     const index = (await call("GET", "/v1/health/service/web")).headers["X-Consul-Index"];
-    let answered = false;
-    const waiting = call("GET", `/v1/health/service/web?index=${index}`).then((answer) => {
-      answered = true;
-      return answer;
+    let responded = false;
+    const waiting = call("GET", `/v1/health/service/web?index=${index}`).then((response) => {
+      responded = true;
+      return response;
     });
     await register({ Node: "b", Service: { Service: "db" } });
     await Promise.resolve();
-    expect(answered).toBe(false);
+    expect(responded).toBe(false);
     await register({ Node: "a", Service: { Service: "web", Port: 1 } });
     expect((await waiting).headers["X-Consul-Index"]).toBe("3");
   });

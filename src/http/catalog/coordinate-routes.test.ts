@@ -27,7 +27,7 @@ test.each([
   ["GET", "/v1/coordinate/node/n1"],
   ["PUT", "/v1/coordinate/update"],
 ])("%s %s is rejected if coordinates are disabled", async (method, path) => {
-  const answer = await off({
+  const response = await off({
     method,
     path,
     search: "",
@@ -36,5 +36,5 @@ test.each([
     signal: new AbortController().signal,
     remoteAddress: "127.0.0.1",
   });
-  expect(answer).toMatchObject({ status: 401, body: "Coordinate support disabled" });
+  expect(response).toMatchObject({ status: 401, body: "Coordinate support disabled" });
 });

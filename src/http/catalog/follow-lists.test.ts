@@ -59,14 +59,14 @@ class World {
     unprintableCharFilter: true,
   });
 
-  async ask(
+  async send(
     method: string,
     url: string,
     body: string | object = "",
   ): Promise<{ readonly rows: readonly Row[]; readonly index: number }> {
     const [path = "", search = ""] = url.split("?");
     const bytes = new TextEncoder().encode(typeof body === "string" ? body : JSON.stringify(body));
-    const answer = await this.#app({
+    const response = await this.#app({
       method,
       path,
       search,
@@ -75,10 +75,11 @@ class World {
       signal: new AbortController().signal,
       remoteAddress: "127.0.0.1",
     });
-    const text = answer.body instanceof Uint8Array ? new TextDecoder().decode(answer.body) : answer.body;
-    const isList = method === "GET" && answer.status === 200;
+    const text =
+      response.body instanceof Uint8Array ? new TextDecoder().decode(response.body) : response.body;
+    const isList = method === "GET" && response.status === 200;
     const rows = isList ? (JSON.parse(text as string) as readonly Row[]) : [];
-    return { rows, index: Number(answer.headers["X-Consul-Index"]) };
+    return { rows, index: Number(response.headers["X-Consul-Index"]) };
   }
 }
 
@@ -89,32 +90,32 @@ async function change(world: World, rng: Rng): Promise<void> {
   const session = pick("a", "b");
   switch (rng.below(8)) {
     case 0:
-      await world.ask("PUT", `/v1/kv/app/${pick("x", "y", "deep/x", "deep/y")}`, String(rng.below(9)));
+      await world.send("PUT", `/v1/kv/app/${pick("x", "y", "deep/x", "deep/y")}`, String(rng.below(9)));
       return;
     case 1:
-      await world.ask("DELETE", `/v1/kv/app/${pick("x", "deep/x", "deep/y", "deep/?recurse")}`);
+      await world.send("DELETE", `/v1/kv/app/${pick("x", "deep/x", "deep/y", "deep/?recurse")}`);
       return;
     case 2:
-      await world.ask(
+      await world.send(
         "PUT",
         "/v1/catalog/deregister",
         rng.chance(1, 3) ? { Node } : { Node, ServiceID: "w1" },
       );
       return;
     case 3: {
-      const { rows } = await world.ask("GET", `/v1/session/node/${session}`);
+      const { rows } = await world.send("GET", `/v1/session/node/${session}`);
       const id = String(rows[0]?.["ID"]);
       const act = pick("acquire", "release");
       if (rows.length > 0)
-        await world.ask("PUT", `/v1/kv/app/${pick("x", "y")}?${act}=${id}`, pick("1", "2"));
-      if (rng.chance(1, 4)) await world.ask("PUT", `/v1/session/destroy/${id}`);
+        await world.send("PUT", `/v1/kv/app/${pick("x", "y")}?${act}=${id}`, pick("1", "2"));
+      if (rng.chance(1, 4)) await world.send("PUT", `/v1/session/destroy/${id}`);
       return;
     }
     case 4:
-      await world.ask("PUT", "/v1/session/create", { Node, NodeChecks: [], Checks: [], LockDelay: "0s" });
+      await world.send("PUT", "/v1/session/create", { Node, NodeChecks: [], Checks: [], LockDelay: "0s" });
       return;
     default:
-      await world.ask("PUT", "/v1/catalog/register", {
+      await world.send("PUT", "/v1/catalog/register", {
         Node,
         Address: `10.0.0.${rng.below(3)}`,
         Service: { ID: pick("w1", "w2"), Service: pick("web", "db"), Tags: [pick("v1", "v2")] },
@@ -145,7 +146,7 @@ test.each([
       for (let count = 0; count < 60; count += 1) await change(world, rng);
     })().finally(() => (isWriting = false));
     for (let wait = rng.below(40); wait > 0; wait -= 1) await Promise.resolve();
-    const read = await world.ask("GET", list);
+    const read = await world.send("GET", list);
     const rows = new Map(read.rows.map((row) => [key.map((name) => row[name]).join(" "), row]));
     let MinQueryIndex = read.index;
     for (let isLast = false; !isLast;) {
@@ -163,7 +164,7 @@ test.each([
       await Promise.resolve();
     }
     await writing;
-    const now = (await world.ask("GET", list)).rows;
+    const now = (await world.send("GET", list)).rows;
     const sorted = (some: Iterable<Row>): readonly string[] =>
       [...some].map((row) => JSON.stringify(row)).sort();
     expect(sorted(rows.values())).toEqual(sorted(now));

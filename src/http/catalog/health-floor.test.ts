@@ -42,17 +42,17 @@ class World extends HttpWorld {
     this.clock.advance(1000);
     const Check = { CheckID: "c", ServiceID: "web", ...check };
     const body = { Node, Address: `10.0.0.${Node.charCodeAt(0)}`, Service, Check };
-    expect((await this.ask("PUT catalog/register", body)).text).toBe("true");
+    expect((await this.send("PUT catalog/register", body)).text).toBe("true");
   }
 
   async floor(MinHealthyPercent: number): Promise<void> {
-    expect((await this.ask("PUT health/floor/Web", { MinHealthyPercent })).text).toBe("true");
+    expect((await this.send("PUT health/floor/Web", { MinHealthyPercent })).text).toBe("true");
   }
 
   async passing(search = "", token = ""): Promise<string> {
     return namesOf(
       JSON.parse(
-        (await this.ask(`GET health/service/web?passing&${search}`, "", token)).text,
+        (await this.send(`GET health/service/web?passing&${search}`, "", token)).text,
       ) as CheckServiceNode[],
     );
   }
@@ -75,11 +75,11 @@ describe("?passing", () => {
 
   test("a header gives the reason, and the fields and the plain list are unchanged", async () => {
     const world = await World.of(0, up, down, down);
-    const before = await world.ask("GET health/service/web");
+    const before = await world.send("GET health/service/web");
     await world.floor(100);
     const [plain, passing] = [
-      await world.ask("GET health/service/web"),
-      await world.ask("GET health/service/web?passing"),
+      await world.send("GET health/service/web"),
+      await world.send("GET health/service/web?passing"),
     ];
     expect([plain.text, passing.text]).toEqual([before.text, before.text]);
     expect(plain.headers["X-Proconsul-Health-Floor"]).toBeUndefined();
@@ -130,10 +130,10 @@ describe("?passing", () => {
       [() => world.set("a", { Status: warn }), "a"],
       [() => world.set("b", { Status: up }), "b"],
       [() => world.floor(100), "ab"],
-      [() => world.ask("DELETE health/floor/web"), "b"],
+      [() => world.send("DELETE health/floor/web"), "b"],
     ];
     for (const [change, expected] of steps) {
-      const search = `index=${(await world.ask("GET health/service/web")).headers["X-Consul-Index"] ?? ""}`;
+      const search = `index=${(await world.send("GET health/service/web")).headers["X-Consul-Index"] ?? ""}`;
       const parked = world.passing(search);
       await settled();
       await change();
@@ -158,7 +158,7 @@ test("DNS and its prepared answers follow the share", async () => {
   expect(await counts()).toEqual([3]);
   await world.set("a", { Status: down });
   expect(await counts()).toEqual([3]);
-  await world.ask("DELETE health/floor/web");
+  await world.send("DELETE health/floor/web");
   expect(await counts()).toEqual([0]);
 });
 
@@ -166,10 +166,10 @@ test.each(["web.service.consul.", "q.query.consul."])(
   "a kept instance has a passing SRV weight in %s",
   async (name) => {
     const world = await World.of(100, down);
-    await world.ask("POST query", { Name: "q", Service: { Service: "web" } });
+    await world.send("POST query", { Name: "q", Service: { Service: "web" } });
     const dns = resolverFixture(new Catalog([]), {}, { rpc: () => world.rpc });
-    const { answers } = decodeMessage(await slow(dns, { name, type: dnsType.SRV }));
-    expect(answers).toMatchObject([{ data: { weight: 1 } }]);
+    const { answers: responses } = decodeMessage(await slow(dns, { name, type: dnsType.SRV }));
+    expect(responses).toMatchObject([{ data: { weight: 1 } }]);
   },
 );
 
@@ -198,15 +198,15 @@ test("a prepared query keeps failing instances, counts ignored checks as passing
   const world = await World.of(50, down, down, up, up);
   await world.set("c", { CheckID: "noisy", Status: down });
   await world.set("d", { Status: warn });
-  await world.ask("POST query", {
+  await world.send("POST query", {
     Name: "q",
     Service: { Service: "web", OnlyPassing: true, IgnoreCheckIDs: ["noisy"] },
   });
-  const { text, headers } = await world.ask("GET query/q/execute");
+  const { text, headers } = await world.send("GET query/q/execute");
   expect(namesOf((JSON.parse(text) as { Nodes: CheckServiceNode[] }).Nodes)).toBe("cd");
   expect(text).not.toContain("HealthFloor");
   expect(headers["X-Proconsul-Health-Floor"]).toBe("kept=1, passing=1, instances=4, min-percent=50");
-  expect(JSON.parse((await world.ask("GET query/q/explain")).text)).toMatchObject({
+  expect(JSON.parse((await world.send("GET query/q/explain")).text)).toMatchObject({
     HealthFloor: { Kept: [{ Node: "d", ServiceID: "web", Status: warn }] },
   });
 });
@@ -233,12 +233,12 @@ describe("configuration", () => {
   test("the list shows each share that the token may read", async () => {
     const world = await World.of(50, down);
     const Kept = [{ Node: "a", ServiceID: "web", Status: down }];
-    expect(JSON.parse((await world.ask("GET health/floors")).text)).toEqual([
+    expect(JSON.parse((await world.send("GET health/floors")).text)).toEqual([
       { Service: "web", MinHealthyPercent: 50, Instances: 1, Passing: 0, Kept },
     ]);
-    expect((await world.ask("GET health/floors", "", 'node_prefix "" { policy = "read" }')).text).toBe("[]");
-    await world.ask("DELETE health/floor/web");
-    expect((await world.ask("GET health/floors?service=web")).text).toBe("[]");
+    expect((await world.send("GET health/floors", "", 'node_prefix "" { policy = "read" }')).text).toBe("[]");
+    await world.send("DELETE health/floor/web");
+    expect((await world.send("GET health/floors?service=web")).text).toBe("[]");
   });
 
   test.each([
@@ -248,26 +248,26 @@ describe("configuration", () => {
     '{"Percent":5}',
     ...[101, -1, 0.5, '"5"'].map((one) => `{"MinHealthyPercent":${one}}`),
   ])("refuses %p", async (body) => {
-    expect((await new World().ask("PUT health/floor/web", body)).status).toBe(400);
+    expect((await new World().send("PUT health/floor/web", body)).status).toBe(400);
   });
 
   test("another spelling of the name needs write on the registered one", async () => {
     const world = await World.of(0, up);
-    const answer = await world.ask(
+    const response = await world.send(
       "PUT health/floor/WEB",
       { MinHealthyPercent: 5 },
       'service "WEB" { policy = "write" }',
     );
-    expect(answer.status).toBe(403);
+    expect(response.status).toBe(403);
   });
 
   test("an older server prevents setting a share, but not removing one", async () => {
     const world = await World.of(50, up);
     const self = testPool.localMember();
     world.members[0] = { ...self, tags: { ...self.tags, [proconsulFeatureTag]: "3" } };
-    expect((await world.ask("PUT health/floor/web", { MinHealthyPercent: 9 })).text).toContain(
+    expect((await world.send("PUT health/floor/web", { MinHealthyPercent: 9 })).text).toContain(
       "server-1 does not",
     );
-    expect((await world.ask("DELETE health/floor/web")).text).toBe("true");
+    expect((await world.send("DELETE health/floor/web")).text).toBe("true");
   });
 });

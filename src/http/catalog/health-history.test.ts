@@ -2,7 +2,7 @@ import { describe, expect, test } from "bun:test";
 import { settled } from "../../lib/testing/manual-clock.ts";
 import { healthRecording } from "../../server/leader/health-recording.ts";
 import { testPool } from "../../server/testing/kit.ts";
-import { healthHistoryLimits } from "../../state/catalog/health-change-log.ts";
+import { healthHistoryLimits } from "../../state/catalog/health-history-log.ts";
 import { proconsulFeatureTag } from "../../wire/gossip/agent-tags.ts";
 import { streamRead } from "../../wire/rpc/stream-methods.ts";
 import { HealthCheck } from "../../wire/structs/catalog.ts";
@@ -10,7 +10,7 @@ import { StreamRequest } from "../../wire/structs/stream.ts";
 import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
 import { HttpWorld } from "../testing/world.ts";
 import { ensureCheck } from "../../state/catalog/checks.ts";
-import { healthChangeLog } from "../../state/catalog/health-history.ts";
+import { healthHistoryLog } from "../../state/catalog/health-history.ts";
 
 type Row = Readonly<Record<"Node" | "CheckID" | "From" | "To" | "Output" | "Time", string>>;
 
@@ -28,12 +28,12 @@ class World extends HttpWorld {
     for (const Status of statuses) {
       const Check = { CheckID, Status, ServiceID: name, Output: `now ${Status}` };
       const body = { Node, Address: "10.0.0.1", Service: name && { Service: name }, Check };
-      expect((await this.ask("PUT catalog/register", body)).text).toBe("true");
+      expect((await this.send("PUT catalog/register", body)).text).toBe("true");
     }
   }
 
   async rows(search = "", token = ""): Promise<readonly Row[]> {
-    return JSON.parse((await this.ask(`GET health/history?${search}`, "", token)).text) as Row[];
+    return JSON.parse((await this.send(`GET health/history?${search}`, "", token)).text) as Row[];
   }
 
   async lines(search = "", token = ""): Promise<readonly string[]> {
@@ -60,7 +60,7 @@ describe("recording", () => {
     await world.set("a/c/web", "passing", "passing");
     world.clock.advance(1500);
     await world.set("a/c/web", "critical", "critical");
-    const { text, headers } = await world.ask("GET health/history");
+    const { text, headers } = await world.send("GET health/history");
     const owner = { Node: "a", CheckID: "c", Name: "", ServiceID: "web", ServiceName: "web" };
     const change = {
       From: "passing",
@@ -78,8 +78,8 @@ describe("recording", () => {
     const set = (Status: string): object => ({
       Check: { Verb: "set", Check: { Node: "a", CheckID: "c", Status } },
     });
-    await world.ask("PUT txn", [set("critical"), { KV: { Verb: "get", Key: "absent" } }]);
-    await world.ask("PUT txn", [set("warning")]);
+    await world.send("PUT txn", [set("critical"), { KV: { Verb: "get", Key: "absent" } }]);
+    await world.send("PUT txn", [set("warning")]);
     expect(await world.rows()).toMatchObject([{ To: "warning", Time: "2023-11-14T22:13:21Z" }]);
   });
 
@@ -92,7 +92,7 @@ describe("recording", () => {
         const [CheckID, Status] = [at < 100 ? "c" : `c${at >> 4}`, at % 2 === 0 ? "critical" : "passing"];
         ensureCheck(store, at + 9, HealthCheck.make({ Node: "a", CheckID, Status, Output: "é".repeat(600) }));
         store.commit();
-        peakBytes = Math.max(peakBytes, healthChangeLog.read(store).bytes);
+        peakBytes = Math.max(peakBytes, healthHistoryLog.read(store).bytes);
       }
     };
     flap(world, 0, 100);
@@ -103,8 +103,8 @@ describe("recording", () => {
     for (const one of [world, copy]) flap(one, 1000, 8000);
     expect(peakBytes).toBeLessThanOrEqual(healthHistoryLimits.totalBytes);
     expect(await world.rows("check=c")).toEqual([]);
-    expect(healthChangeLog.read(copy.store).filter(() => true)).toEqual(
-      healthChangeLog.read(world.store).filter(() => true),
+    expect(healthHistoryLog.read(copy.store).filter(() => true)).toEqual(
+      healthHistoryLog.read(world.store).filter(() => true),
     );
   });
 
@@ -115,7 +115,7 @@ describe("recording", () => {
     world.members[0] = { ...self, tags: { ...self.tags, [proconsulFeatureTag]: "3" } };
     await world.clock.pass(10_000);
     await world.set("a/c", "passing");
-    expect(await world.ask("GET health/history")).toMatchObject({
+    expect(await world.send("GET health/history")).toMatchObject({
       text: "[]",
       headers: { "X-Proconsul-History": "mixed-cluster" },
     });
@@ -131,7 +131,7 @@ describe("recording", () => {
     await world.set("a/c", "passing", "critical");
     const self = testPool.localMember();
     world.members[0] = { ...self, tags: { ...self.tags, [proconsulFeatureTag]: "3" } };
-    expect(await world.ask("GET health/history?stale")).toMatchObject({
+    expect(await world.send("GET health/history?stale")).toMatchObject({
       text: "[]",
       headers: { "X-Proconsul-History": "mixed-cluster" },
     });
@@ -161,14 +161,14 @@ describe("reading", () => {
   });
 
   test.each(["service-id=web", "limit=x"])("refuses %p", async (search) => {
-    expect((await new World().ask(`GET health/history?${search}`)).status).toBe(400);
+    expect((await new World().send(`GET health/history?${search}`)).status).toBe(400);
   });
 
   test.each(["a/w/web", "a/serfHealth"])(
     "a blocking query for a service wakes for %s only",
     async (location) => {
       const world = await filled();
-      const index = (await world.ask("GET health/history?service=web")).headers["X-Consul-Index"] ?? "";
+      const index = (await world.send("GET health/history?service=web")).headers["X-Consul-Index"] ?? "";
       const waiting = world.lines(`service=web&index=${index}`);
       await settled();
       await world.set("a/d/db", "passing");
@@ -181,7 +181,7 @@ describe("reading", () => {
 
   test("a transition keeps the permissions of its owner after deregistration and reuse of the ID", async () => {
     const world = await filled();
-    await world.ask("PUT catalog/deregister", { Node: "a", ServiceID: "db" });
+    await world.send("PUT catalog/deregister", { Node: "a", ServiceID: "db" });
     await world.set("a/d/web", "passing", "warning");
     await world.set("a/w/db", "passing");
     expect(await world.lines("check=d", reading("web"))).toEqual(["a/d passing>warning"]);

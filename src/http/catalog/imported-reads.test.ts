@@ -217,8 +217,8 @@ describe("imported data", () => {
     ],
     ["deregister", { Node: "n", PeerName: "east" }, "cannot deregister data imported from a peer"],
   ])("cannot be written by users: %s %j", async (path, body, text) => {
-    const answer = await call(`/v1/catalog/${path}`, { method: "PUT", body: JSON.stringify(body) });
-    expect([answer.status, String(answer.json)]).toEqual([500, expect.stringContaining(text)]);
+    const response = await call(`/v1/catalog/${path}`, { method: "PUT", body: JSON.stringify(body) });
+    expect([response.status, String(response.json)]).toEqual([500, expect.stringContaining(text)]);
     expect((await call("/v1/catalog/nodes?peer=east")).json).toMatchObject([{ Address: "10.0.0.1" }]);
     expect((await call("/v1/catalog/nodes")).json).toMatchObject([{ Address: "10.0.0.1" }]);
   });

@@ -165,8 +165,8 @@ test.each<[string, object]>([
     Check: { CheckID: "lease:db" },
   });
   const { lastIndex } = world;
-  const answer = await world.put("lease/register", { ...web, ...change });
-  expect([answer.slice(0, 18), answer.includes(reason), world.lastIndex]).toEqual([
+  const response = await world.put("lease/register", { ...web, ...change });
+  expect([response.slice(0, 18), response.includes(reason), world.lastIndex]).toEqual([
     "409 Lease conflict",
     true,
     lastIndex,
@@ -210,9 +210,9 @@ test.each<[string, object]>([
   ["at most 16 checks", { Service: { Name: "web", Checks: Array.from({ length: 17 }, () => probe) } }],
   ["SidecarService requires an agent", { Service: { Name: "web", Connect: { SidecarService: {} } } }],
 ])("a registration is refused: %s", async (reason, change) => {
-  const answer = await new LeaseWorld().put("lease/register", { ...web, ...change });
-  expect(answer).toStartWith("400");
-  expect(answer).toContain(reason);
+  const response = await new LeaseWorld().put("lease/register", { ...web, ...change });
+  expect(response).toStartWith("400");
+  expect(response).toContain(reason);
 });
 
 test("two processes of one service on one host get a lease each", async () => {
@@ -246,7 +246,7 @@ test("catalog writes and transactions cannot create a lease, or change its durat
       world.put("txn", [{ Check: { Verb: "set", Check } }]),
     ]);
   };
-  for (const answer of [...(await write("db", "10s")), ...(await write("web", "1000h"))])
-    expect(answer).toContain("must be registered with /v1/lease/register");
-  for (const answer of await write("web", "10s")) expect(answer).toStartWith("200");
+  for (const response of [...(await write("db", "10s")), ...(await write("web", "1000h"))])
+    expect(response).toContain("must be registered with /v1/lease/register");
+  for (const response of await write("web", "10s")) expect(response).toStartWith("200");
 });

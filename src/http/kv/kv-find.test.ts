@@ -44,7 +44,7 @@ async function send(
   { method = "GET", body = "", rpc = server }: { method?: string; body?: string; rpc?: Rpc } = {},
 ): Promise<{ status: number; text: string; headers: Readonly<Record<string, string>> }> {
   const [path = "", search = ""] = url.split("?");
-  const answer = await appOf(rpc)({
+  const response = await appOf(rpc)({
     method,
     path,
     search,
@@ -53,8 +53,8 @@ async function send(
     signal: new AbortController().signal,
     remoteAddress: "127.0.0.1",
   });
-  const text = typeof answer.body === "string" ? answer.body : "";
-  return { status: answer.status, text, headers: answer.headers };
+  const text = typeof response.body === "string" ? response.body : "";
+  return { status: response.status, text, headers: response.headers };
 }
 
 beforeEach(async () => {

@@ -11,7 +11,7 @@ import { proconsulFeatureTag } from "../../wire/gossip/agent-tags.ts";
 import { DeregisterRequest, Node } from "../../wire/structs/catalog.ts";
 import type { Answer } from "../testing/in-process.ts";
 import { HttpWorld } from "../testing/world.ts";
-import { kvs, kvChangeLog } from "../../state/kv/tables.ts";
+import { kvs, kvHistoryLog } from "../../state/kv/tables.ts";
 
 interface Row {
   readonly Key: string;
@@ -25,11 +25,11 @@ interface Row {
 
 class World extends HttpWorld {
   async put(key: string, ...values: readonly string[]): Promise<void> {
-    for (const value of values) expect((await this.ask(`PUT kv/${key}`, value)).text).toBe("true");
+    for (const value of values) expect((await this.send(`PUT kv/${key}`, value)).text).toBe("true");
   }
 
   async rows(target: string, token = ""): Promise<readonly Row[]> {
-    const { status, text } = await this.ask(`GET kv/${target}`, "", token);
+    const { status, text } = await this.send(`GET kv/${target}`, "", token);
     return status === 404 ? [] : (JSON.parse(text) as Row[]);
   }
 
@@ -41,7 +41,7 @@ class World extends HttpWorld {
 
   async session(Behavior: string): Promise<string> {
     ensureNode(this.store, 1, Node.make({ Node: "n", Address: "127.0.0.1" }));
-    const { text } = await this.ask("PUT session/create", { Behavior, NodeChecks: [], LockDelay: "0s" });
+    const { text } = await this.send("PUT session/create", { Behavior, NodeChecks: [], LockDelay: "0s" });
     return (JSON.parse(text) as { ID: string }).ID;
   }
 }
@@ -55,16 +55,16 @@ describe("recording", () => {
     const world = new World();
     await world.put("a", "one");
     world.clock.advance(1500);
-    await world.ask("PUT kv/a?flags=7", "three", allowing("", "write"));
-    const { text, headers } = await world.ask("GET kv/a?versions");
+    await world.send("PUT kv/a?flags=7", "three", allowing("", "write"));
+    const { text, headers } = await world.send("GET kv/a?versions");
     const same = { Key: "a", Operation: "set", Deleted: false };
     expect(JSON.parse(text)).toEqual([
       { ...same, Version: 2, Time: "2023-11-14T22:13:22.5Z", AccessorID: "accessor", Flags: 7, Size: 5 },
       { ...same, Version: 1, Time: "2023-11-14T22:13:21Z", Flags: 0, Size: 3 },
     ]);
     expect(headers).toMatchObject({ "X-Proconsul-History": "on", "X-Consul-Index": "2" });
-    expect((await world.ask("GET kv/a?version=1&raw")).text).toBe("one");
-    expect((await world.ask("GET kv/a?version=9")).status).toBe(404);
+    expect((await world.send("GET kv/a?version=1&raw")).text).toBe("one");
+    expect((await world.send("GET kv/a?version=9")).status).toBe(404);
     expect(Buffer.from((await world.context.consensus.snapshot()).state).includes("key_prefix")).toBe(false);
   });
 
@@ -72,11 +72,11 @@ describe("recording", () => {
     const world = new World();
     await world.put("a", "1", "1");
     await world.put("a?cas=1", "2");
-    await world.ask("PUT kv/a?cas=1", "stale");
-    await world.ask("DELETE kv/a");
-    await world.ask("PUT txn", [set("a", "hidden"), { KV: { Verb: "delete", Key: "a" } }, set("a", "3")]);
-    await world.ask("PUT txn", [set("a", "rolled back"), { KV: { Verb: "get", Key: "none" } }]);
-    await world.ask("DELETE kv/?recurse");
+    await world.send("PUT kv/a?cas=1", "stale");
+    await world.send("DELETE kv/a");
+    await world.send("PUT txn", [set("a", "hidden"), { KV: { Verb: "delete", Key: "a" } }, set("a", "3")]);
+    await world.send("PUT txn", [set("a", "rolled back"), { KV: { Verb: "get", Key: "none" } }]);
+    await world.send("DELETE kv/?recurse");
     await world.put("a?ttl=1s", "4");
     await world.put("a?ttl=2s", "4");
     for (const entry of kvs.scan(world.store).valuesWithPrefix("a"))
@@ -99,7 +99,7 @@ describe("recording", () => {
     await world.put(`a?acquire=${id}`, "1");
     await world.put(`a?release=${id}`, "1");
     await world.put(`a?acquire=${id}`, "2");
-    await world.ask(`PUT session/destroy/${id}`, "", 'session "n" { policy = "write" }');
+    await world.send(`PUT session/destroy/${id}`, "", 'session "n" { policy = "write" }');
     expect(await world.history("a")).toEqual(["session", "set 2", "set 1"]);
     expect((await world.rows("a?versions"))[0]?.AccessorID).toBe("accessor");
   });
@@ -125,7 +125,7 @@ describe("recording", () => {
     await world.put("a", "2");
     expect(await first).toHaveLength(2);
     const second = world.rows("a?versions&index=2");
-    await world.ask("PUT kv-history/purge?key=a");
+    await world.send("PUT kv-history/purge?key=a");
     expect(await second).toHaveLength(1);
   });
 
@@ -143,7 +143,7 @@ describe("recording", () => {
     world.clock.advance(1000);
     await world.put("a", "4");
     expect(await world.history("a")).toEqual(["set 4"]);
-    expect((await world.ask("GET kv/a?versions")).headers["X-Proconsul-History"]).toBe("mixed-cluster");
+    expect((await world.send("GET kv/a?versions")).headers["X-Proconsul-History"]).toBe("mixed-cluster");
     await world.context.consensus.removeServer(id);
     world.clock.advance(1000);
     await world.put("a", "5");
@@ -179,8 +179,9 @@ describe("revert and purge", () => {
   test("revert restores value and flags, checks the index, and repeats a deletion", async () => {
     const world = new World();
     await world.put("a//b?flags=3", "1");
-    await world.ask("DELETE kv/a//b");
-    const revert = (query: string): Promise<Answer> => world.ask(`PUT kv-history/revert?key=a%2F/b&${query}`);
+    await world.send("DELETE kv/a//b");
+    const revert = (query: string): Promise<Answer> =>
+      world.send(`PUT kv-history/revert?key=a%2F/b&${query}`);
     expect((await revert("version=1&cas=1")).text).toBe("false");
     expect((await revert("version=1&cas=0")).text).toBe("true");
     expect(await world.rows("a//b")).toMatchObject([{ Value: btoa("1"), Flags: 3 }]);
@@ -196,9 +197,9 @@ describe("revert and purge", () => {
   test("deleted keys are listed in pages, with the version to restore", async () => {
     const world = new World();
     for (const key of ["d/b", "d/a", "d/back", "e"]) await world.put(key, key);
-    await world.ask("DELETE kv/?recurse");
+    await world.send("DELETE kv/?recurse");
     await world.put("d/back", "again");
-    const { text, headers } = await world.ask("GET kv/d/?deleted&limit=1");
+    const { text, headers } = await world.send("GET kv/d/?deleted&limit=1");
     expect(JSON.parse(text)).toMatchObject([{ Key: "d/a", Version: 5, LastVersion: 2, Size: 3 }]);
     expect(headers).toMatchObject({ "X-Proconsul-Next": "d%2Fa", "X-Proconsul-Total-Count": "2" });
     expect(await world.rows("d/?deleted&after=d%2Fa")).toMatchObject([{ Key: "d/b" }]);
@@ -208,14 +209,14 @@ describe("revert and purge", () => {
     const world = new World();
     await world.put("s/a", "leaked", "new");
     await world.put("s/ab", "leaked");
-    await world.ask("DELETE kv/s/ab");
+    await world.send("DELETE kv/s/ab");
     await world.put("t", "1", "2");
-    await world.ask("PUT kv-history/purge?key=s/a");
+    await world.send("PUT kv-history/purge?key=s/a");
     expect([await world.history("s/a"), await world.history("s/ab")]).toEqual([
       ["set new"],
       ["delete", "set leaked"],
     ]);
-    await world.ask("PUT kv-history/purge?key=s/&recurse");
+    await world.send("PUT kv-history/purge?key=s/&recurse");
     expect(await world.rows("?deleted")).toEqual([]);
     expect(await world.history("t")).toHaveLength(2);
     expect(Buffer.from((await world.context.consensus.snapshot()).state).includes("leaked")).toBe(false);
@@ -230,16 +231,16 @@ describe("revert and purge", () => {
     "PUT kv-history/purge?recurse",
     "PUT kv-history/purge?key=",
   ])("%s is a bad request", async (line) => {
-    expect((await new World().ask(line)).status).toBe(400);
+    expect((await new World().send(line)).status).toBe(400);
   });
 });
 
 test("history needs the permissions of the key", async () => {
   const world = new World();
   for (const key of ["a/open", "a/secret"]) await world.put(key, "1");
-  await world.ask("DELETE kv/a/?recurse");
+  await world.send("DELETE kv/a/?recurse");
   const status = async (line: string, token: string): Promise<number> =>
-    (await world.ask(line, "", token)).status;
+    (await world.send(line, "", token)).status;
   const but = (policy: string): string => `${allowing("a/", policy)} key "a/secret" { policy = "deny" }`;
   expect(await status("GET kv/a/open?versions", but("read"))).toBe(200);
   expect(await status("GET kv/a/secret?versions", but("write"))).toBe(403);
@@ -262,15 +263,15 @@ describe("limits", () => {
       { Prefix: "a/", MaxVersions: 1 },
       { prefix: "a/off/", maxversions: 0 },
     ];
-    expect((await world.ask("PUT kv-history/limits", { Rules })).text).toBe("true");
+    expect((await world.send("PUT kv-history/limits", { Rules })).text).toBe("true");
     await world.put("a/off/k", "4");
     expect(await world.history("a/off/k")).toEqual(["set 4"]);
-    expect((await world.ask("GET kv/a/off/k?versions")).headers["X-Proconsul-History"]).toBe("off");
+    expect((await world.send("GET kv/a/off/k?versions")).headers["X-Proconsul-History"]).toBe("off");
     expect(await world.history("a/k")).toEqual(["set 3", "set 2"]);
     expect(await world.history("b")).toHaveLength(3);
     expect(Buffer.from((await world.context.consensus.snapshot()).state).includes("of a/off")).toBe(false);
     const defaults = { MaxAge: "720h0m0s", MaxBytes: 0 };
-    expect(JSON.parse((await world.ask("GET kv-history/limits")).text)).toEqual({
+    expect(JSON.parse((await world.send("GET kv-history/limits")).text)).toEqual({
       MaxTotalBytes: 16 << 20,
       Rules: [
         { Prefix: "", MaxVersions: 10, ...defaults },
@@ -282,7 +283,7 @@ describe("limits", () => {
 
   test("the keys of a rule share its bytes", async () => {
     const world = new World();
-    await world.ask("PUT kv-history/limits", { Rules: [{ Prefix: "a/", MaxBytes: 25_000 }] });
+    await world.send("PUT kv-history/limits", { Rules: [{ Prefix: "a/", MaxBytes: 25_000 }] });
     await world.put("a/old", "1", "2");
     await world.put("b", "1", "2");
     await world.put("a/big", ...["1", "2", "3", "4"].map((digit) => digit.repeat(10_000)));
@@ -296,7 +297,7 @@ describe("limits", () => {
     const world = new World();
     const trim = kvHistoryTrim(world.context, silentLog);
     trim.start();
-    await world.ask("PUT kv-history/limits", { Rules: [{ MaxAge: "2m" }] });
+    await world.send("PUT kv-history/limits", { Rules: [{ MaxAge: "2m" }] });
     await world.put("a", "old");
     await world.clock.pass(240_000);
     await world.put("a", "new");
@@ -305,7 +306,7 @@ describe("limits", () => {
     await world.clock.pass(180_000);
     trim.stop();
     expect(await world.history("a")).toEqual(["set new"]);
-    expect(kvChangeLog.read(world.store).bytes).toBe(0);
+    expect(kvHistoryLog.read(world.store).bytes).toBe(0);
   });
 
   test.each([
@@ -318,7 +319,7 @@ describe("limits", () => {
     [{ MaxTotalBytes: 0 }, "must be between"],
     ["[", "Invalid key history limits"],
   ])("%j is rejected", async (body, cause) => {
-    const { status, text } = await new World().ask("PUT kv-history/limits", body);
+    const { status, text } = await new World().send("PUT kv-history/limits", body);
     expect([status, text]).toEqual([400, expect.stringContaining(cause)]);
   });
 });
@@ -326,8 +327,8 @@ describe("limits", () => {
 test("writes that would ignore ?ttl refuse it", async () => {
   const world = new World();
   await world.put("a", "1", "2");
-  expect((await world.ask("PUT txn?ttl=1h", [set("a", "3")])).status).toBe(400);
-  expect((await world.ask("PUT kv-history/revert?key=a&version=1&ttl=1h")).status).toBe(400);
+  expect((await world.send("PUT txn?ttl=1h", [set("a", "3")])).status).toBe(400);
+  expect((await world.send("PUT kv-history/revert?key=a&version=1&ttl=1h")).status).toBe(400);
   expect(await world.history("a")).toEqual(["set 2", "set 1"]);
 });
 
@@ -337,7 +338,7 @@ test("pages of deleted keys are in key order, and show each key's lock and expir
   const Session = await world.session("release");
   await world.put(`held?acquire=${Session}&ttl=1h`, "v");
   for (const key of keys) await world.put(key, "v");
-  for (const key of ["held", ...keys]) await world.ask(`DELETE kv/${key}`);
+  for (const key of ["held", ...keys]) await world.send(`DELETE kv/${key}`);
   expect(await world.rows("held?deleted")).toMatchObject([{ Session, ExpiresAt: expect.any(String) }]);
   const listed: string[] = [];
   for (let page = 0; page < 17; page += 1)
@@ -350,11 +351,11 @@ test("pages of deleted keys are in key order, and show each key's lock and expir
 test("a purge compacts the journal only beside a server that always does", async () => {
   const world = new World();
   await world.put("a", ...Array.from({ length: 30 }, (_, at) => String(at)));
-  const { bytes } = kvChangeLog.read(world.store);
-  await world.ask("PUT kv-history/purge?key=none");
-  expect(kvChangeLog.read(world.store).bytes).toBe(bytes);
+  const { bytes } = kvHistoryLog.read(world.store);
+  await world.send("PUT kv-history/purge?key=none");
+  expect(kvHistoryLog.read(world.store).bytes).toBe(bytes);
   const self = testPool.localMember();
   world.members.push({ ...self, name: "old", tags: { ...self.tags, [proconsulFeatureTag]: "4" } });
-  await world.ask("PUT kv-history/purge?key=none");
-  expect(kvChangeLog.read(world.store).bytes).toBeLessThan(bytes);
+  await world.send("PUT kv-history/purge?key=none");
+  expect(kvHistoryLog.read(world.store).bytes).toBeLessThan(bytes);
 });

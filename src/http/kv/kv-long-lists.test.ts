@@ -20,12 +20,12 @@ test.each(["recurse", "keys"])("a long list is streamed in chunks and is complet
     agentToken: "",
   };
   const context = { rpc: { callNow: () => reply }, datacenter: "dc1" };
-  const answer = (await kvRoutes[0]!.handle(
+  const response = (await kvRoutes[0]!.handle(
     request as unknown as RoutedRequest,
     context as unknown as HttpContext,
   )) as HttpResponse;
   const pieces: string[] = [];
-  for await (const piece of answer.body as AsyncIterable<string | Uint8Array>)
+  for await (const piece of response.body as AsyncIterable<string | Uint8Array>)
     pieces.push(Buffer.from(piece).toString());
   expect(pieces.length).toBeGreaterThan(5);
   const rows = JSON.parse(pieces.join("")) as (string | { Key: string })[];

@@ -117,7 +117,7 @@ async function renew(request: RoutedRequest, context: HttpContext): Promise<Http
 function info(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
   const params = readParams(request, context);
   const id = named(request, "Missing session");
-  return answered(
+  return respond(
     request,
     context.rpc.call(sessionGet, { ...params, SessionID: id, Session: id }, request.signal),
   );
@@ -127,19 +127,19 @@ function node(request: RoutedRequest, context: HttpContext): Promise<HttpRespons
   const params = readParams(request, context);
   const Node = named(request, "Missing node name");
   const args = NodeSpecificRequest.make({ ...params, Node });
-  return answered(request, context.rpc.call(sessionNode, args, request.signal));
+  return respond(request, context.rpc.call(sessionNode, args, request.signal));
 }
 
 function all(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
   const params = readParams(request, context);
-  return answered(
+  return respond(
     request,
     context.rpc.call(sessionList, { ...params, SessionID: "", Session: "" }, request.signal),
   );
 }
 
 /** Consul sends query headers with errors from these reads too. */
-async function answered(request: RoutedRequest, reply: Promise<IndexedSessions>): Promise<HttpResponse> {
+async function respond(request: RoutedRequest, reply: Promise<IndexedSessions>): Promise<HttpResponse> {
   try {
     const found = await reply;
     return jsonResponse(request, sessionsJson.json(found.Sessions ?? []), readHeaders(found));

@@ -21,11 +21,11 @@ async function handle(request: RoutedRequest, context: HttpContext): Promise<Htt
   if (!Ops.some(isWrite)) {
     const params = readParams(request, context);
     const reply = await context.rpc.call(txnRead, { ...params, Ops }, request.signal);
-    return answer(request, { reply, json: readJson(reply), headers: contactHeaders(reply) });
+    return respond(request, { reply, json: readJson(reply), headers: contactHeaders(reply) });
   }
   const Datacenter = datacenterOf(request, context);
   const reply = await context.rpc.call(txnApply, { Datacenter, Ops, Token: tokenOf(request), Stamp: null });
-  return answer(request, { reply, json: TxnResponse.json(reply), headers: {} });
+  return respond(request, { reply, json: TxnResponse.json(reply), headers: {} });
 }
 
 async function givenOps(request: RoutedRequest, context: HttpContext): Promise<readonly TxnOp[]> {
@@ -50,14 +50,14 @@ function isWrite({ KV, Node, Service, Check }: TxnOp): boolean {
   return (Node ?? Service ?? Check)?.Verb !== "get";
 }
 
-interface Answer {
+interface TxnOutcome {
   readonly reply: TxnResponse;
   readonly json: string;
   readonly headers: Readonly<Record<string, string>>;
 }
 
 /** Responds with 409 if the transaction was rolled back. */
-function answer(request: RoutedRequest, { reply, json, headers }: Answer): HttpResponse {
+function respond(request: RoutedRequest, { reply, json, headers }: TxnOutcome): HttpResponse {
   const response = jsonResponse(request, json, headers);
   return (reply.Errors ?? []).length > 0 ? { ...response, status: 409 } : response;
 }

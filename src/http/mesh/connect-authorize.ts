@@ -58,8 +58,8 @@ async function peerOf(
 ): Promise<string> {
   const { datacenter: Datacenter } = agent.settings;
   const roots = DCSpecificRequest.make({ Datacenter });
-  const { reply: own } = await agent.cache.get(connectCaRootsCache, roots, signal);
-  if (own.TrustDomain.toLowerCase() === host.toLowerCase()) return "";
+  const { reply: localRoots } = await agent.cache.get(connectCaRootsCache, roots, signal);
+  if (localRoots.TrustDomain.toLowerCase() === host.toLowerCase()) return "";
   try {
     const args = TrustBundleListRequest.make({ ServiceName: Target, Token });
     const { reply } = await agent.cache.get(trustBundlesCache, args, signal);
@@ -79,12 +79,12 @@ export function authorizeRoute(agent: Agent): Route["handle"] {
     if (Target === "") throw problem("Target service must be specified");
     const client = parseClientId(ClientCertURI);
     requirePermission(await requestAuthorizer(agent, request), "service:write", Target);
-    const answer = (Authorized: boolean, Reason: string): string =>
+    const respond = (Authorized: boolean, Reason: string): string =>
       renderJson(ConnectAuthorizeResponse, { Authorized, Reason });
     if (client.partition !== "default")
       return jsonResponse(
         request,
-        answer(false, `Mismatched partitions: "${client.partition}" != "default"`),
+        respond(false, `Mismatched partitions: "${client.partition}" != "default"`),
       );
     const args = IntentionQueryRequest.make({
       Datacenter: agent.settings.datacenter,
@@ -106,6 +106,6 @@ export function authorizeRoute(agent: Agent): Route["handle"] {
       by === undefined
         ? `Default behavior configured by ${agent.settings.intentionPolicy === undefined ? "ACLs" : "default_intention_policy"}`
         : `Matched ${hasPermissions(by) ? "L7" : "L4"} intention: ${describeIntention(by)}`;
-    return jsonResponse(request, answer(isAllowed, reason), cacheHeaders(isHit, ageMs));
+    return jsonResponse(request, respond(isAllowed, reason), cacheHeaders(isHit, ageMs));
   };
 }

@@ -6,7 +6,7 @@ import { asObject } from "../../wire/schema/collections.ts";
 import { fromLooseJson } from "../../wire/schema/loose-json.ts";
 import { fromJsonValue } from "../../wire/schema/struct.ts";
 import {
-  DiscoveryChainAnswer,
+  DiscoveryChainHttpResponse,
   DiscoveryChainOverrides,
   DiscoveryChainRequest,
 } from "../../wire/structs/discovery-chain.ts";
@@ -25,7 +25,7 @@ async function read(request: RoutedRequest, context: HttpContext): Promise<HttpR
   });
   const { reply, cacheHeaders } = await callCached(request, context, { type: discoveryChainCache, args });
   const headers = { ...metaHeaders(reply), ...cacheHeaders };
-  return jsonResponse(request, renderJson(DiscoveryChainAnswer, reply), headers);
+  return jsonResponse(request, renderJson(DiscoveryChainHttpResponse, reply), headers);
 }
 
 const gatewayModes: readonly string[] = ["", "none", "local", "remote"];

@@ -10,7 +10,7 @@ import { CheckServiceNode } from "../../wire/structs/catalog.ts";
 import { DCSpecificRequest } from "../../wire/structs/common.ts";
 import {
   FederationState,
-  FederationStateAnswer,
+  FederationStateHttpResponse,
   FederationStateQuery,
 } from "../../wire/structs/federation-state.ts";
 import { callServer, requiredPathName } from "../catalog/discovery.ts";
@@ -41,8 +41,8 @@ async function one(request: RoutedRequest, context: HttpContext): Promise<HttpRe
   const args = FederationStateQuery.make({ ...params, TargetDatacenter: params.Datacenter, Datacenter });
   const reply = await callServer(request, context, { method: federationStateGet, args });
   if (reply.State === null) return plainResponse(404, "");
-  const answer = FederationStateAnswer.make({ ...reply, ConsistencyLevel: "" });
-  return jsonResponse(request, renderJson(FederationStateAnswer, answer), readHeaders(reply));
+  const response = FederationStateHttpResponse.make({ ...reply, ConsistencyLevel: "" });
+  return jsonResponse(request, renderJson(FederationStateHttpResponse, response), readHeaders(reply));
 }
 
 export const federationStateRoutes: readonly Route[] = routesOf(federationStatesApi, {

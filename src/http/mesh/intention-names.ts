@@ -26,8 +26,8 @@ export function parseIntentionParty(
   what: string,
   options: { readonly mayBePeer: boolean },
 ): IntentionParty {
-  const problem = (why: string): HttpError =>
-    new HttpError(500, `${what} ${quoteGo(text)} is invalid: ${why}`);
+  const problem = (reason: string): HttpError =>
+    new HttpError(500, `${what} ${quoteGo(text)} is invalid: ${reason}`);
   const isPeer = text.startsWith(peerPrefix);
   if (isPeer && !options.mayBePeer) throw problem("cannot specify a peer here");
   const parts = text.split("/");

@@ -53,9 +53,9 @@ async function readOne(
     const [found = Intention.zero] = reply.Intentions ?? [];
     return jsonResponse(request, renderJson(Intention, found), readHeaders(reply));
   } catch (error) {
-    const why = messageOf(error);
-    if (why.includes("Intention not found")) throw new HttpError(404, why);
-    if (why.includes("UUID")) throw new HttpError(400, why);
+    const reason = messageOf(error);
+    if (reason.includes("Intention not found")) throw new HttpError(404, reason);
+    if (reason.includes("UUID")) throw new HttpError(400, reason);
     throw error;
   }
 }

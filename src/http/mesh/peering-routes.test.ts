@@ -17,11 +17,11 @@ interface Send {
   (method: string, path: string, body?: string): Promise<readonly [status: number, body: unknown]>;
 }
 
-/** Creates an app backed by fake servers that reply with `answer`. */
-function open(answer: (method: RpcMethod<unknown, unknown>, request: unknown) => unknown): Send {
+/** Creates an app backed by fake servers that reply with `response`. */
+function open(response: (method: RpcMethod<unknown, unknown>, request: unknown) => unknown): Send {
   const rpc: Rpc = {
     call: async <Q, R>(method: RpcMethod<Q, R>, request: Q): Promise<R> =>
-      answer(method as never, request) as R,
+      response(method as never, request) as R,
   };
   const app = createApp({
     routes: peeringRoutes,

@@ -3,7 +3,7 @@ import { displayText } from "../../lib/bytes/byte-string.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { peeringStateName } from "../../domain/peering-state.ts";
-import { PeeringAnswer, peeringApi } from "../../wire/api/peerings.ts";
+import { PeeringResponse, peeringApi } from "../../wire/api/peerings.ts";
 import * as requests from "../../wire/peering/requests.ts";
 import { StreamStatus, type Peering } from "../../wire/peering/structs.ts";
 import * as methods from "../../wire/rpc/peering-methods.ts";
@@ -63,7 +63,7 @@ async function read(request: RoutedRequest, context: HttpContext): Promise<HttpR
   const args = requests.PeeringReadRequest.make({ ...leaderParams(request, context), Name });
   const reply = await context.rpc.call(methods.peeringRead, args, request.signal);
   if (reply.Peering === null) throw new HttpError(404, `Peering not found for ${quoteGo(Name)}`);
-  return jsonResponse(request, renderJson(PeeringAnswer, shown(reply.Peering)), readHeaders(reply));
+  return jsonResponse(request, renderJson(PeeringResponse, shown(reply.Peering)), readHeaders(reply));
 }
 
 async function remove(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
@@ -76,7 +76,7 @@ async function readAll(request: RoutedRequest, context: HttpContext): Promise<Ht
   const args = requests.PeeringListRequest.make(leaderParams(request, context));
   const reply = await context.rpc.call(methods.peeringList, args, request.signal);
   const links = (reply.Peerings ?? []).map(shown);
-  return jsonResponse(request, renderJson(list(PeeringAnswer), links), readHeaders(reply));
+  return jsonResponse(request, renderJson(list(PeeringResponse), links), readHeaders(reply));
 }
 
 async function listExported(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
@@ -107,12 +107,12 @@ function leaderParams(request: RoutedRequest, context: HttpContext): Omit<ReadPa
   return { ...params, AllowStale: false };
 }
 
-function shown(peering: Peering): PeeringAnswer {
-  return PeeringAnswer.make({
+function shown(peering: Peering): PeeringResponse {
+  return PeeringResponse.make({
     ...peering,
     State: peeringStateName(peering.State),
     StreamStatus: peering.StreamStatus ?? StreamStatus.zero,
-    Remote: peering.Remote ?? PeeringAnswer.zero.Remote,
+    Remote: peering.Remote ?? PeeringResponse.zero.Remote,
   });
 }
 

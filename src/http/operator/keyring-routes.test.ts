@@ -17,7 +17,7 @@ const plain = { Datacenter: "dc1", NumNodes: 1, Error: "1/1 nodes reported failu
 const empty = "Keyring is empty (encryption not enabled)";
 
 interface Fixture {
-  readonly asked: KeyringOperationRequest[];
+  readonly requests: KeyringOperationRequest[];
   send(method: string, target: string, body?: string): Promise<HttpResponse>;
 }
 
@@ -45,7 +45,7 @@ function setup(...pools: readonly Partial<KeyringResponse>[]): Fixture {
     unprintableCharFilter: false,
   });
   return {
-    asked: requests,
+    requests,
     send: async (method, target, body = "") => {
       const [path = "", search = ""] = target.split("?");
       return app({
@@ -64,7 +64,7 @@ function setup(...pools: readonly Partial<KeyringResponse>[]): Fixture {
 const path = "/v1/operator/keyring";
 
 test("lists the keys of every pool", async () => {
-  const { send, asked: requests } = setup({ ...well, WAN: true }, { ...well, Messages: { n2: "cut" } });
+  const { send, requests } = setup({ ...well, WAN: true }, { ...well, Messages: { n2: "cut" } });
   const { status, body } = await send("GET", `${path}?relay-factor=3&token=t`);
   expect(status).toBe(200);
   expect(body).toBe(
@@ -79,7 +79,7 @@ test.each([
   { method: "PUT", Operation: "use" },
   { method: "DELETE", Operation: "remove" },
 ])("$method: $Operation", async ({ method, Operation }) => {
-  const { send, asked: requests } = setup(well);
+  const { send, requests } = setup(well);
   const { status, body } = await send(method, path, '{"Key":"a2V5"}');
   expect({ status, body }).toEqual({ status: 200, body: "" });
   expect(requests).toMatchObject([{ Operation, Key: "a2V5" }]);
@@ -127,7 +127,7 @@ describe("refuses", () => {
       text: "Invalid use of local-only: local-only can only be set for list requests",
     },
   ])("$method $target", async ({ target, method, text }) => {
-    const { send, asked: requests } = setup(well);
+    const { send, requests } = setup(well);
     const { status, body } = await send(method, `${path}${target}`, target === "" ? "" : '{"Key":"a"}');
     expect({ status, body }).toEqual({ status: 400, body: text });
     expect(requests).toEqual([]);

@@ -51,8 +51,8 @@ function relayFactorOf({ query }: RoutedRequest): number | undefined {
   const text = query.get("relay-factor");
   if (text === "") return undefined;
   if (!/^[+-]?\d+$/.test(text)) {
-    const why = `strconv.Atoi: parsing ${JSON.stringify(text)}: invalid syntax`;
-    throw new HttpError(400, `Error parsing relay factor: ${why}`);
+    const reason = `strconv.Atoi: parsing ${JSON.stringify(text)}: invalid syntax`;
+    throw new HttpError(400, `Error parsing relay factor: ${reason}`);
   }
   const factor = Number(text);
   if (factor < 0 || factor > relayFactorMax)
@@ -65,8 +65,8 @@ function localOnlyOf({ query }: RoutedRequest, operation: KeyringOperation): boo
   if (text === "") return undefined;
   const isTrue = /^(?:1|t|T|true|TRUE|True)$/.test(text);
   if (!isTrue && !/^(?:0|f|F|false|FALSE|False)$/.test(text)) {
-    const why = `strconv.ParseBool: parsing ${JSON.stringify(text)}: invalid syntax`;
-    throw new HttpError(400, `Error parsing local-only: ${why}`);
+    const reason = `strconv.ParseBool: parsing ${JSON.stringify(text)}: invalid syntax`;
+    throw new HttpError(400, `Error parsing local-only: ${reason}`);
   }
   if (isTrue && operation !== "list")
     throw new HttpError(400, "Invalid use of local-only: local-only can only be set for list requests");

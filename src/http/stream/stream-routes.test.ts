@@ -325,14 +325,14 @@ describe("GET /v1/stream", () => {
       ].join(" "),
     },
   ])("$search is refused", async ({ search, status, text }) => {
-    const answer = await new TestApp().get(search);
-    expect([answer.status, answer.body]).toEqual([status, text]);
+    const response = await new TestApp().get(search);
+    expect([response.status, response.body]).toEqual([status, text]);
   });
 
   test("servers without stream support produce an explanatory error", async () => {
     const rpc = { call: () => Promise.reject(new RpcError("rpc: can't find service Stream.Read")) };
-    const answer = await new TestApp(rpc as unknown as Rpc).get("topic=catalog");
-    expect([answer.status, answer.body]).toEqual([
+    const response = await new TestApp(rpc as unknown as Rpc).get("topic=catalog");
+    expect([response.status, response.body]).toEqual([
       501,
       "Streaming requires Proconsul servers: the server that was queried is not one",
     ]);

@@ -36,7 +36,7 @@ export function clientOf(rpc: Server): Send {
   });
   return async (line, body = "", token = "") => {
     const [method = "", path = "", search = ""] = line.split(/[ ?]/u);
-    const answer = await app({
+    const response = await app({
       method,
       path: `/v1/${path}`,
       search,
@@ -45,7 +45,7 @@ export function clientOf(rpc: Server): Send {
       signal: new AbortController().signal,
       remoteAddress: "10.1.2.3",
     });
-    const text = answer.body instanceof Uint8Array ? Buffer.from(answer.body).toString() : answer.body;
-    return { status: answer.status, text: text as string, headers: answer.headers };
+    const text = response.body instanceof Uint8Array ? Buffer.from(response.body).toString() : response.body;
+    return { status: response.status, text: text as string, headers: response.headers };
   };
 }

@@ -18,7 +18,7 @@ export class HttpWorld {
   readonly warnings: string[] = [];
   readonly context: ServerContext;
   readonly rpc: Server;
-  readonly ask: Send;
+  readonly send: Send;
 
   constructor() {
     const { store, clock, members } = this;
@@ -32,6 +32,6 @@ export class HttpWorld {
     this.context = { ...base, log, clock, pool, access: testAccess(authorizerOf) };
     const rpc = new Server(this.context, serverEndpoints);
     this.rpc = rpc;
-    this.ask = clientOf(rpc);
+    this.send = clientOf(rpc);
   }
 }

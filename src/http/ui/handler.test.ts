@@ -102,8 +102,8 @@ describe("the page", () => {
     "/tools/ui/dc1/services/we%3Fb/%F0%9F%91%A9%E2%80%8D%F0%9F%92%BB?filter=a;b=%",
     "/tools/ui/dc1/kv/../%FF",
   ])("is served at %s", async (url) => {
-    const answer = await send(url);
-    expect(answer).toMatchObject({
+    const response = await send(url);
+    expect(response).toMatchObject({
       status: 200,
       headers: {
         "Content-Type": "text/html; charset=utf-8",
@@ -111,8 +111,8 @@ describe("the page", () => {
         "X-Content-Type-Options": "nosniff",
       },
     });
-    expect(textOf(answer)).toContain('<script src="/tools/ui/main-a1b2c3d4.js">');
-    expect(textOf(answer)).toContain("./here");
+    expect(textOf(response)).toContain('<script src="/tools/ui/main-a1b2c3d4.js">');
+    expect(textOf(response)).toContain("./here");
   });
 
   test("embeds the agent's settings", async () => {
@@ -141,11 +141,11 @@ describe("files", () => {
     { accepts: "gzip;q=1.0, br;q=0", packing: "gzip", text: "gzip:run()" },
     { accepts: "identity", packing: undefined, text: "run()" },
   ])("honor Accept-Encoding: $accepts", async ({ accepts, packing, text }) => {
-    const answer = await send("/tools/ui/main-a1b2c3d4.js", { "accept-encoding": accepts });
-    expect(answer.headers["Content-Encoding"]).toBe(packing as string);
-    expect(answer.headers["Cache-Control"]).toBe("public, max-age=31536000, immutable");
-    expect(answer.headers["Content-Type"]).toBe("text/javascript; charset=utf-8");
-    expect(textOf(answer)).toBe(text);
+    const response = await send("/tools/ui/main-a1b2c3d4.js", { "accept-encoding": accepts });
+    expect(response.headers["Content-Encoding"]).toBe(packing as string);
+    expect(response.headers["Cache-Control"]).toBe("public, max-age=31536000, immutable");
+    expect(response.headers["Content-Type"]).toBe("text/javascript; charset=utf-8");
+    expect(textOf(response)).toBe(text);
   });
 
   test("without a hash in the name are revalidated", async () => {
@@ -174,12 +174,12 @@ test("only reads are allowed, and every response has the CSP header", async () =
     headers: { Allow: "OPTIONS,GET,HEAD" },
     body: "method POST not allowed",
   });
-  for (const answer of [
+  for (const response of [
     refused,
     await send("/tools/ui"),
     await send("/robots.txt"),
     await send("/tools/ui/x.js"),
   ]) {
-    expect(answer.headers["Content-Security-Policy"]).toContain("default-src 'none'; script-src 'self'");
+    expect(response.headers["Content-Security-Policy"]).toContain("default-src 'none'; script-src 'self'");
   }
 });

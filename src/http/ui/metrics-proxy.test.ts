@@ -24,12 +24,12 @@ async function send(
   rest: string,
   overrides: Partial<MetricsProxySettings> = {},
   { search = "", isUiOn = true } = {},
-): Promise<{ readonly answer: HttpResponse; readonly asked: readonly Received[] }> {
+): Promise<{ readonly answer: HttpResponse; readonly requests: readonly Received[] }> {
   const requests: Received[] = [];
   const [route] = createMetricsProxyRoutes({
     isUiOn,
     settings: () => ({ ...settings, ...overrides }),
-    ask: (url, headers) => {
+    query: (url, headers) => {
       requests.push({ url, headers });
       return Promise.resolve({
         status: 200,
@@ -59,12 +59,12 @@ async function send(
     signal: new AbortController().signal,
     remoteAddress: "127.0.0.1",
   };
-  return { answer: await route.handle(request, {} as HttpContext), asked: requests };
+  return { answer: await route.handle(request, {} as HttpContext), requests };
 }
 
 test("forwards the path and query, with the configured headers", async () => {
   const search = "foo=bar&encoded=test%5B0%5D%26%26%3D%21%40%C2%A3%24%25%5E";
-  const { answer, asked: requests } = await send("api/a%20b%3Fc", {}, { search });
+  const { answer: response, requests } = await send("api/a%20b%3Fc", {}, { search });
   expect(requests).toEqual([
     {
       url: `http://metrics.example:9090/some/prefix/api/a%20b%3Fc?${search}`,
@@ -76,7 +76,7 @@ test("forwards the path and query, with the configured headers", async () => {
       },
     },
   ]);
-  expect(answer).toEqual({
+  expect(response).toEqual({
     status: 200,
     headers: {
       "Content-Type": "text/html",
@@ -89,11 +89,7 @@ test("forwards the path and query, with the configured headers", async () => {
 });
 
 test("a token parameter is forwarded unless it is this agent's ACL token", async () => {
-  const { asked: requests } = await send(
-    "q",
-    {},
-    { search: "token=of%2Dthe-server&a=1&t%6Fken=for%2Dthis-agent" },
-  );
+  const { requests } = await send("q", {}, { search: "token=of%2Dthe-server&a=1&t%6Fken=for%2Dthis-agent" });
   expect(requests[0]?.url).toEndWith("/q?token=of%2Dthe-server&a=1");
 });
 
@@ -109,7 +105,7 @@ describe("requests cannot escape the base URL", () => {
     ["%252e%252e%2Fb", "/some/prefix/%252e%252e/b"],
     ["a/%2E%2E/b", "/some/prefix/b"],
   ])("by %s", async (rest, path) => {
-    expect((await send(rest)).asked[0]?.url).toBe(`http://metrics.example:9090${path}`);
+    expect((await send(rest)).requests[0]?.url).toBe(`http://metrics.example:9090${path}`);
   });
 });
 
@@ -118,8 +114,8 @@ test.each([
   { pathAllowlist: ["/ok"], status: 403 },
   { pathAllowlist: ["/some/prefix/other"], status: 403 },
 ])("only allowlisted paths are forwarded: $pathAllowlist", async ({ pathAllowlist, status }) => {
-  const { answer, asked: requests } = await send("ok", { pathAllowlist });
-  expect([answer.status, requests.length]).toEqual([status, status === 200 ? 1 : 0]);
+  const { answer: response, requests } = await send("ok", { pathAllowlist });
+  expect([response.status, requests.length]).toEqual([status, status === 200 ? 1 : 0]);
 });
 
 test("returns 404 without a base URL or with the UI disabled", async () => {

@@ -46,7 +46,7 @@ export interface MetricsProxyOptions {
   readonly isUiOn: boolean;
   /** Called per request, since a reload may change the settings. */
   readonly settings: () => MetricsProxySettings;
-  readonly ask: MetricsServer;
+  readonly query: MetricsServer;
   readonly log: Log;
   /** Enforces ACLs: charts can show all nodes and services. */
   readonly guard?: Guard;
@@ -91,7 +91,7 @@ export function createMetricsProxyRoutes(options: MetricsProxyOptions): readonly
 }
 
 async function proxied(request: RoutedRequest, options: MetricsProxyOptions): Promise<HttpResponse> {
-  const { isUiOn, log, ask: metricsServer } = options;
+  const { isUiOn, log, query: metricsServer } = options;
   const { baseUrl, headers, pathAllowlist } = options.settings();
   if (!isUiOn) throw new HttpError(404, "UI is not enabled");
   if (baseUrl === undefined) throw new HttpError(404, "Metrics proxy is not enabled");
@@ -104,11 +104,11 @@ async function proxied(request: RoutedRequest, options: MetricsProxyOptions): Pr
   }
   url.search = withoutOwnTokens(request);
   try {
-    const answer = await metricsServer(url.href, headersFor(request, headers), request.signal);
+    const response = await metricsServer(url.href, headersFor(request, headers), request.signal);
     return {
-      status: answer.status,
-      headers: { ...shownHeaders(answer.headers), ...sandboxHeaders },
-      body: answer.body,
+      status: response.status,
+      headers: { ...shownHeaders(response.headers), ...sandboxHeaders },
+      body: response.body,
     };
   } catch (error) {
     log.error("the ui_config.metrics_proxy backend did not respond", { path, error: messageOf(error) });

@@ -44,7 +44,7 @@ async function call(
   body: object = {},
 ): Promise<{ readonly status: number; json(): unknown; readonly index: string | undefined }> {
   const [path = "", search = ""] = target.split("?");
-  const answer = await app({
+  const response = await app({
     method,
     path,
     search,
@@ -53,13 +53,13 @@ async function call(
     signal: new AbortController().signal,
     remoteAddress: "127.0.0.1",
   });
-  const { body: sent } = answer;
+  const { body: sent } = response;
   const text =
     sent instanceof Uint8Array ? new TextDecoder().decode(sent) : typeof sent === "string" ? sent : "";
   return {
-    status: answer.status,
+    status: response.status,
     json: () => JSON.parse(text) as unknown,
-    index: answer.headers["X-Consul-Index"],
+    index: response.headers["X-Consul-Index"],
   };
 }
 

@@ -30,7 +30,7 @@ import {
   LinkedServiceSummary,
   ServiceState,
   ServiceSummary,
-  ServiceTopologyAnswer,
+  ServiceTopologyHttpResponse,
   ServiceTopologySummary,
 } from "../../wire/structs/service-summary.ts";
 import { callServer, requiredPathName, peerOf } from "../catalog/discovery.ts";
@@ -89,13 +89,13 @@ const peerSortKey = (peer: string): readonly string[] => (peer === "" ? [] : [pe
 function joined<T>(local: readonly T[], imported: readonly T[]): readonly T[] {
   if (imported.length === 0) return local;
   const known = knownJoined.get(imported);
-  if (known?.own === local) return known.all as readonly T[];
+  if (known?.local === local) return known.all as readonly T[];
   const all = [...local, ...imported];
-  knownJoined.set(imported, { own: local, all });
+  knownJoined.set(imported, { local, all });
   return all;
 }
 
-const knownJoined = new WeakMap<object, { readonly own: unknown; readonly all: readonly unknown[] }>();
+const knownJoined = new WeakMap<object, { readonly local: unknown; readonly all: readonly unknown[] }>();
 
 /** Responds with a list or one page of it. `shared` is the reply object that identical requests share. */
 function listResponse<T>(
@@ -105,7 +105,7 @@ function listResponse<T>(
     shared,
     rows,
     json,
-    cursorOf: place,
+    cursorOf: cursor,
   }: {
     readonly shared: object;
     rows(): readonly T[];
@@ -114,7 +114,7 @@ function listResponse<T>(
   },
 ): HttpResponse {
   const headers = readHeaders(meta);
-  const page = pageOf(request, rows, place);
+  const page = pageOf(request, rows, cursor);
   if (page !== undefined) return pageResponse(request, page, { json, more: headers });
   const isPretty = request.isPretty;
   const variant = `${request.query.has("summary") ? "summary" : "whole"}${isPretty ? " pretty" : ""}`;
@@ -214,14 +214,14 @@ async function topology(request: RoutedRequest, context: HttpContext): Promise<H
   const args = ServiceSpecificRequest.make({ ...params, ServiceName, ServiceKind });
   const reply = await read(request, context, { method: internalServiceTopology, args });
   const found = reply.ServiceTopology ?? ServiceTopology.zero;
-  const answer = {
+  const response = {
     Protocol: found.MetricsProtocol,
     TransparentProxy: found.TransparentProxy,
     Upstreams: neighboursOf(found.Upstreams, found.UpstreamDecisions, found.UpstreamSources),
     Downstreams: neighboursOf(found.Downstreams, found.DownstreamDecisions, found.DownstreamSources),
     FilteredByACLs: reply.FilteredByACLs,
   };
-  return jsonResponse(request, renderJson(ServiceTopologyAnswer, answer), readHeaders(reply));
+  return jsonResponse(request, renderJson(ServiceTopologyHttpResponse, response), readHeaders(reply));
 }
 
 /** Lists services with instances by name, then services that exist only as routing configuration. */

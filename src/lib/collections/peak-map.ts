@@ -146,14 +146,14 @@ function peakBelow(tree: Tree, prefix: string): number {
   let peak = at.value;
   // Keys with the prefix are contiguous, so follow their left and right boundaries.
   for (let side = at.left; side !== undefined;) {
-    const isMeant = side.key.startsWith(prefix);
-    if (isMeant) peak = Math.max(peak, side.value, peakOf(side.right));
-    side = isMeant ? side.left : side.right;
+    const isSelected = side.key.startsWith(prefix);
+    if (isSelected) peak = Math.max(peak, side.value, peakOf(side.right));
+    side = isSelected ? side.left : side.right;
   }
   for (let side = at.right; side !== undefined;) {
-    const isMeant = side.key.startsWith(prefix);
-    if (isMeant) peak = Math.max(peak, side.value, peakOf(side.left));
-    side = isMeant ? side.right : side.left;
+    const isSelected = side.key.startsWith(prefix);
+    if (isSelected) peak = Math.max(peak, side.value, peakOf(side.left));
+    side = isSelected ? side.right : side.left;
   }
   return peak;
 }

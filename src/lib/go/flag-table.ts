@@ -153,8 +153,8 @@ export function optionalIntFlag(help: string, valueName = "value"): Flag<number 
     valueName,
     initial: undefined,
     read: (text) => {
-      const failed = (why: string): FlagReading<number | undefined> =>
-        problem(`strconv.Atoi: parsing ${JSON.stringify(text)}: ${why}`);
+      const failed = (reason: string): FlagReading<number | undefined> =>
+        problem(`strconv.Atoi: parsing ${JSON.stringify(text)}: ${reason}`);
       if (!/^[+-]?\d+$/u.test(text)) return failed("invalid syntax");
       const read = BigInt(text.replace(/^\+/u, ""));
       return BigInt.asIntN(64, read) === read ? value(Number(read)) : failed("value out of range");

@@ -43,12 +43,12 @@ export function openAuthority(deps: OpenAuthorityDeps): CaManager {
   const { datacenter, clock, log, uuid, host = outsideHost } = deps;
   const tools = keyTools;
   const rng = systemRng();
-  const ledger = new CaStore(deps);
+  const caStore = new CaStore(deps);
   const open = (provider: string): OpenProvider => {
     const outside = { clock, log: log.named(provider), host, rng, tools, uuid };
     switch (provider) {
       case "consul":
-        return (config) => BuiltInProvider.open({ ledger, tools, clock, uuid }, config);
+        return (config) => BuiltInProvider.open({ caStore, tools, clock, uuid }, config);
       case "vault":
         return (config) => VaultProvider.open(outside, config);
       case "aws-pca":
@@ -57,7 +57,7 @@ export function openAuthority(deps: OpenAuthorityDeps): CaManager {
         throw new CaError(`could not initialize provider: unknown CA provider ${JSON.stringify(provider)}`);
     }
   };
-  const shared = { datacenter, clock, log, metrics: deps.metrics, ledger, tools, open };
+  const shared = { datacenter, clock, log, metrics: deps.metrics, caStore, tools, open };
   const roleDeps = { ...shared, initial: deps.initial, uuid };
   const role = deps.primary === undefined ? new PrimaryCa(roleDeps) : new SecondaryCa(roleDeps, deps.primary);
   return new CaManager({

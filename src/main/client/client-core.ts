@@ -12,7 +12,7 @@ import { afterIo } from "../../runtime/clock.ts";
 import { RequestTimeout } from "../../client/http/request-timeout.ts";
 import { statusLeader } from "../../wire/rpc/methods.ts";
 import { DCSpecificRequest } from "../../wire/structs/common.ts";
-import { keepingLastVerdict } from "../../server/quorum/readiness.ts";
+import { withLastVerdict } from "../../server/quorum/readiness.ts";
 import type { SurveyDeps } from "../../server/quorum/survey.ts";
 import type { AutoConfigResponse } from "../../wire/structs/auto-config.ts";
 import { clientAccess, withRecorder } from "../access-control.ts";
@@ -137,7 +137,7 @@ function clientQuorum(
   };
   return {
     diagnose: async () => (await import("../../server/quorum/diagnosis.ts")).diagnoseCluster(deps),
-    readiness: keepingLastVerdict(async () => {
+    readiness: withLastVerdict(async () => {
       const request = DCSpecificRequest.make({ Datacenter: config.datacenter });
       using timeout = new RequestTimeout(clock, new AbortController().signal, readyTimeoutMs);
       const leader = await rpc.call(statusLeader, request, timeout.signal).catch(() => "");

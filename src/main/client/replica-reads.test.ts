@@ -14,7 +14,7 @@ import { MemoryNet } from "../../lib/testing/memory-net.ts";
 import { ClientRpc } from "../../rpc/client-rpc.ts";
 import { clientPoolOptions, RpcPool } from "../../rpc/rpc-pool.ts";
 import { defaultRpcListenerOptions, RpcListener } from "../../rpc/rpc-server.ts";
-import { answers, noSnapshots, testService } from "../../rpc/testing/kit.ts";
+import { testMethod, noSnapshots, testService } from "../../rpc/testing/kit.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { kvsGet } from "../../wire/rpc/methods.ts";
 import { statusRaftStats } from "../../wire/rpc/status-methods.ts";
@@ -63,11 +63,11 @@ async function agentOf(...names: readonly string[]) {
   for (const { name, address: host } of members) {
     const local = stub(name);
     const service = testService([
-      answers(statusRaftStats, async () => {
+      testMethod(statusRaftStats, async () => {
         polled.push(name);
         return { LastContact: `${local.contactSeconds}s`, LastTerm: 1, LastIndex: local.index };
       }),
-      answers(kvsGet, async (request) => {
+      testMethod(kvsGet, async (request) => {
         received.push(name);
         requests.push(request);
         if (local.fault === "hangs") return new Promise<never>(() => undefined);
@@ -108,7 +108,7 @@ async function agentOf(...names: readonly string[]) {
     for (let at = 0; at < count; at += 1) await read(over);
     return received.join(" ");
   };
-  return { clock, stub, asked: received, requests, polled, read, trace };
+  return { clock, stub, received, requests, polled, read, trace };
 }
 
 test("without replicas, stale reads stay with one server and nothing is polled", async () => {
@@ -143,7 +143,7 @@ test.each([{ contactSeconds: 3 }, { fault: new NoLeaderError() }])(
 );
 
 test("an endpoint's error is the answer, and the replica stays in use", async () => {
-  const { read, stub, asked: received } = await agentOf("r1", "v1");
+  const { read, stub, received } = await agentOf("r1", "v1");
   stub("r1").fault = new RpcError("Must provide key");
   for (let at = 0; at < 2; at += 1) expect(await read().catch(String)).toContain("Must provide key");
   expect(received).toEqual(["r1", "r1"]);

@@ -10,7 +10,7 @@ export class UnknownMemberError extends ProconsulError {
   }
 }
 
-interface LeavablePool extends Pick<MemberPool, "members"> {
+interface ForceLeavePool extends Pick<MemberPool, "members"> {
   forceLeave(name: string, prune: boolean): Promise<void>;
 }
 
@@ -25,7 +25,7 @@ export interface ForcedLeave {
 
 /** Rejects with `UnknownMemberError` or the pool's error. */
 export async function forceLeave(
-  { lan, wan }: { readonly lan: LeavablePool; readonly wan: LeavablePool | undefined },
+  { lan, wan }: { readonly lan: ForceLeavePool; readonly wan: ForceLeavePool | undefined },
   { name, datacenter, wanOnly, prune }: ForcedLeave,
 ): Promise<void> {
   const suffix = `.${datacenter}`;
@@ -35,7 +35,7 @@ export async function forceLeave(
   if (!inLan && !inWan) throw new UnknownMemberError(name);
 }
 
-async function leaveOne(pool: LeavablePool, name: string, prune: boolean): Promise<boolean> {
+async function leaveOne(pool: ForceLeavePool, name: string, prune: boolean): Promise<boolean> {
   if (!pool.members().some((member) => member.name === name)) return false;
   await pool.forceLeave(name, prune);
   return true;

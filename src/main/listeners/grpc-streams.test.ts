@@ -42,10 +42,12 @@ test("hundreds of clients receive each change and leak no watches", async () => 
       clients[at % 2 === 0 ? 0 : 1].stream(path, new Uint8Array(0)),
     );
     const next = async (): Promise<readonly string[]> => {
-      const answers = await Promise.all(streams.map((stream) => stream.next()));
-      const idOf = (answer: Uint8Array): string =>
-        new ProtoMessage(new ProtoMessage(answer).bytes(1)).text(1);
-      return [...new Set(answers.map(({ value }) => (value instanceof Uint8Array ? idOf(value) : "ended")))];
+      const responses = await Promise.all(streams.map((stream) => stream.next()));
+      const idOf = (response: Uint8Array): string =>
+        new ProtoMessage(new ProtoMessage(response).bytes(1)).text(1);
+      return [
+        ...new Set(responses.map(({ value }) => (value instanceof Uint8Array ? idOf(value) : "ended"))),
+      ];
     };
     expect(await next()).toEqual(["a"]);
     expect(watching.size).toBe(200);

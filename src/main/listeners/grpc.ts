@@ -109,7 +109,7 @@ class ConnectionCounts {
     this.#metrics = metrics;
   }
 
-  note(sessions: object, open: number, isNew: boolean): void {
+  record(sessions: object, open: number, isNew: boolean): void {
     this.#open.set(sessions, open);
     const sum = [...this.#open.values()].reduce((all, one) => all + one, 0);
     if (isNew) this.#metrics.count("grpc.server.connection.count", 1, externalLabels);
@@ -127,7 +127,7 @@ function openSessions(
   return openGrpcSessions(audit === undefined ? serve : auditedGrpc(serve, audit), log, {
     streamsMax,
     keepalive: config.grpcKeepalive,
-    counted: (open, isNew) => counts.note(services, open, isNew),
+    counted: (open, isNew) => counts.record(services, open, isNew),
   });
 }
 

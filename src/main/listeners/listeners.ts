@@ -134,7 +134,7 @@ function proxyStatesOf({ config: { dns }, core, agent, log }: ClientListenerDeps
     access,
     intentionPolicy: settings.intentionPolicy,
     userToken,
-    places: core.proxyStreamLimiter,
+    streamLimiter: core.proxyStreamLimiter,
   });
 }
 

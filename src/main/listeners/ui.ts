@@ -47,7 +47,7 @@ export function openMetricsProxy(config: () => Config, log: Log, guard: Guard): 
         pathAllowlist: ui.metricsProxyPathAllowlist,
       };
     },
-    ask: queryMetricsServer,
+    query: queryMetricsServer,
     log,
     guard,
   });

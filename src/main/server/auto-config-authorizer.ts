@@ -40,9 +40,9 @@ export function autoConfigHandler(deps: AutoConfigHandlerDeps): AutoConfigHandle
     }
     try {
       await authorize(deps, keys, request);
-      const answer = await configurationFor(deps, request);
+      const response = await configurationFor(deps, request);
       log.info("issued a configuration to a client", { node: request.Node });
-      return answer;
+      return response;
     } catch (error) {
       if (!(error instanceof ProconsulError)) throw error;
       log.warn("rejected a client's configuration request", { node: request.Node, reason: error.message });

@@ -38,13 +38,13 @@ export function bootstrapAfterFormerCluster(
   };
   const run = async (): Promise<void> => {
     for (let round = 0; isPristine(); round += 1) {
-      const answers = await Promise.all(voters.map((address) => hasLog(deps, address)));
-      const server = voters[answers.indexOf(true)];
+      const responses = await Promise.all(voters.map((address) => hasLog(deps, address)));
+      const server = voters[responses.indexOf(true)];
       if (server !== undefined)
         return log.warn("a server of this one's former cluster is running, disabling bootstrap mode", {
           server,
         });
-      const silent = voters.filter((_, at) => answers[at] === undefined);
+      const silent = voters.filter((_, at) => responses[at] === undefined);
       if (silent.length === 0 && isPristine()) {
         await consensus.bootstrap?.([{ id, address: hostPort(config.addresses.rpcAdvertise), voter: true }]);
         return consensus.campaignIfAlone?.();

@@ -19,7 +19,7 @@ export interface InsecureRpcDeps {
 
 /** Builds the RPC service for agents without a certificate: AutoEncrypt and AutoConfig. */
 export function insecureRpcService(deps: InsecureRpcDeps, introduce: AutoConfigHandler): RpcService {
-  const answers = new Map<
+  const handlers = new Map<
     string,
     readonly [RpcMethod<unknown, unknown>, (request: never) => Promise<unknown>]
   >([
@@ -33,12 +33,12 @@ export function insecureRpcService(deps: InsecureRpcDeps, introduce: AutoConfigH
     [autoConfigInitial.name, [autoConfigInitial as unknown as RpcMethod<unknown, unknown>, introduce]],
   ]);
   return {
-    methodNamed: (name) => answers.get(name)?.[0],
+    methodNamed: (name) => handlers.get(name)?.[0],
     methodAt: () => undefined,
-    hasService: (name) => [...answers.keys()].some((method) => method.startsWith(`${name}.`)),
+    hasService: (name) => [...handlers.keys()].some((method) => method.startsWith(`${name}.`)),
     call: async <Q, R>({ name }: RpcMethod<Q, R>, request: Q): Promise<R> => {
-      const [, answer] = must(answers.get(name), "only methods of this service are called");
-      return (await answer(request as never)) as R;
+      const [, handler] = must(handlers.get(name), "only methods of this service are called");
+      return (await handler(request as never)) as R;
     },
   };
 }

@@ -144,7 +144,7 @@ function replicationRoutines(deps: ServerDeps, context: LeaderDeps["context"]): 
     ...federationRoutines({
       context,
       token,
-      notes: deps.cluster,
+      observer: deps.cluster,
       log: deps.log.named("leader.federation"),
     }),
   ];

@@ -69,7 +69,7 @@ export function openRpcPort(
       },
       ...(tls === undefined
         ? {}
-        : { tls, enrolment: insecureRpcService({ config, rpc: service, tls }, introduce(tls)) }),
+        : { tls, insecureService: insecureRpcService({ config, rpc: service, tls }, introduce(tls)) }),
     },
     {
       ...defaultRpcListenerOptions,

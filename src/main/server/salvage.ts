@@ -26,9 +26,9 @@ export async function planSalvage(dataDir: string): Promise<Salvage> {
   const lock = await withFileErrors(() => lockStoppedServer(dataDir));
   try {
     const raft = join(dataDir, "raft");
-    const { damage, place } = await withFileErrors(() => findDamage(dataDir));
+    const { damage, archiveFolder } = await withFileErrors(() => findDamage(dataDir));
     const { snapshot, salvaged, lostIndex } = await withFileErrors(() =>
-      withRaftCopy(place ?? raft, async (copy) => {
+      withRaftCopy(archiveFolder ?? raft, async (copy) => {
         const newest = await (await openSnapshots(copy, { clock: systemClock, log: silentLog })).newest();
         const path = logFolderOf(copy);
         return {
@@ -48,9 +48,9 @@ export async function planSalvage(dataDir: string): Promise<Salvage> {
       lostIndex,
       apply: () =>
         withFileErrors(() =>
-          place === undefined
+          archiveFolder === undefined
             ? replaceLog(raft, write)
-            : restoreSetAside(raft, { place, snapshotId: snapshot?.id }, write),
+            : restoreSetAside(raft, { archiveFolder, snapshotId: snapshot?.id }, write),
         ),
       [Symbol.dispose]: () => lock[Symbol.dispose](),
     };
@@ -60,15 +60,17 @@ export async function planSalvage(dataDir: string): Promise<Salvage> {
   }
 }
 
-/** `place` is set if a start has moved the damaged files there, and no leader has replaced them. */
-async function findDamage(dataDir: string): Promise<{ readonly damage: string; readonly place?: string }> {
+/** `archiveFolder` is set if a start has moved the damaged files there, and no leader has replaced them. */
+async function findDamage(
+  dataDir: string,
+): Promise<{ readonly damage: string; readonly archiveFolder?: string }> {
   try {
     const isEmptied = await withCopiedStores(dataDir, async (stores) => {
       await storedLogOf(stores);
       return awaitsRepair(stores);
     });
-    const place = isEmptied ? await lastSetAside(join(dataDir, "raft")) : undefined;
-    if (place !== undefined) return { damage: setAsideText(place), place };
+    const archiveFolder = isEmptied ? await lastSetAside(join(dataDir, "raft")) : undefined;
+    if (archiveFolder !== undefined) return { damage: setAsideText(archiveFolder), archiveFolder };
   } catch (error) {
     if (isDamage(error)) return { damage: error.message };
     throw error;

@@ -130,7 +130,7 @@ async function assemble(
     pool.close();
     grpc.close();
   });
-  opened.own(trackServerFailures({ pool, grpc }, lan));
+  opened.adopt(trackServerFailures({ pool, grpc }, lan));
   const timeouts = new ConfiguredTimeouts(config);
   const transport = raftTransport({ ...deps, net }, lan);
   const running = await startServer({
@@ -161,9 +161,9 @@ async function assemble(
   const { rpcListener, close: closeRpcPort } = openRpcPort(deps, handlers, running.consensus);
   opened.add(closeRpcPort);
   if (federation !== undefined)
-    opened.own(federateByGateways(federation, rpcListener, running.context.store));
+    opened.adopt(federateByGateways(federation, rpcListener, running.context.store));
   opens(rpcListener);
-  for (const task of startTasks(deps, running, { lan, wan, pool })) opened.own(task);
+  for (const task of startTasks(deps, running, { lan, wan, pool })) opened.adopt(task);
   return {
     rpc: limitedService(service, limiter),
     ...(access === undefined ? {} : { access }),
@@ -197,7 +197,7 @@ function watchRaftData(deps: ServerCoreDeps, { consensus, quorum }: RunningServe
   if (dataDir === undefined) return;
   const watch = watchStorage(dataDir, { ...deps, log: deps.log.named("server.raft") }, consensus);
   opened.add(async () => await watch[Symbol.asyncDispose]());
-  if (!deps.config.devMode) opened.own(checkRejoin(dataDir, deps, quorum));
+  if (!deps.config.devMode) opened.adopt(checkRejoin(dataDir, deps, quorum));
 }
 
 /** Builds the list of ready servers and this server's share of xDS sessions. */
@@ -209,7 +209,7 @@ function loadBalancing(
   const ready = readyServers(autopilot);
   // With a count of 0, the limiter sets no limit.
   const proxyStreamLimiter = shareOf(context, () => (limits.balancesXds ? ready.current().length : 0));
-  opened.own(proxyStreamLimiter);
+  opened.adopt(proxyStreamLimiter);
   return { readyServers: ready, proxyStreamLimiter };
 }
 
@@ -389,7 +389,7 @@ class Opened {
     this.#closers.push(close);
   }
 
-  own(part: Disposable): void {
+  adopt(part: Disposable): void {
     this.add(() => part[Symbol.dispose]());
   }
 

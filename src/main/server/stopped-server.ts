@@ -32,7 +32,7 @@ export async function openStoppedServer(dataDir: string): Promise<StoppedServer>
         await withFileErrors(() => backUpDirectory(raft, join(dataDir, name)));
         return join(dataDir, name);
       },
-      schedule: ({ peers, mark: marker }) =>
+      schedule: ({ peers, marker }) =>
         withFileErrors(async () => {
           // The mark goes first: `peers.json` alone would start a recovery without the plan's protection.
           await writeForServer(join(raft, recoveryFileName), marker);

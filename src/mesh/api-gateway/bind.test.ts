@@ -90,21 +90,21 @@ describe("routes of API gateways", () => {
   });
 
   test.each([
-    { what: "of another host", more: { Hostnames: ["www.other"] }, says: "Bound False FailedToBind" },
-    { what: "of one of its hosts", more: { Hostnames: ["www.example"] }, says: "Bound True Bound" },
+    { what: "of another host", more: { Hostnames: ["www.other"] }, condition: "Bound False FailedToBind" },
+    { what: "of one of its hosts", more: { Hostnames: ["www.example"] }, condition: "Bound True Bound" },
     {
       what: "for a listener of another protocol",
       more: { Parents: [{ Name: "gw", SectionName: "raw" }] },
-      says: "Bound False FailedToBind",
+      condition: "Bound False FailedToBind",
     },
     {
       what: "to a service of another protocol",
       more: { Rules: [{ Services: [{ Name: "api" }, { Name: "db" }] }] },
-      says: "Accepted False InvalidDiscoveryChain",
+      condition: "Accepted False InvalidDiscoveryChain",
     },
-    { what: "to nowhere", more: { Rules: [] }, says: "Accepted False NoUpstreamServicesTargeted" },
-  ])("$what: $says", ({ more, says }) => {
-    expect(output(bind([gateway([web, raw]), httpRoute(more)]), "http-route")).toContain(says);
+    { what: "to nowhere", more: { Rules: [] }, condition: "Accepted False NoUpstreamServicesTargeted" },
+  ])("$what: $condition", ({ more, condition }) => {
+    expect(output(bind([gateway([web, raw]), httpRoute(more)]), "http-route")).toContain(condition);
   });
 
   test("stay bound while a JWT provider is missing, and say so", () => {

@@ -92,10 +92,10 @@ class Binding {
     const start = `failed to bind route ${route.Name} to gateway ${gateway}`;
     if (!this.isAccepted) return `${start}: gateway has not been accepted`;
     const named = (Listeners ?? []).filter(({ Name }) => SectionName === "" || SectionName === Name);
-    const speaking = named.filter(({ Protocol }) => fitsRoute(Protocol, protocolOf(route)));
-    const fitting = speaking.filter((one) => route.Kind === "tcp-route" || hostsOn(route, one).length > 0);
+    const compatible = named.filter(({ Protocol }) => fitsRoute(Protocol, protocolOf(route)));
+    const fitting = compatible.filter((one) => route.Kind === "tcp-route" || hostsOn(route, one).length > 0);
     if (named.length === 0) return `${start} with listener '${SectionName}'`;
-    if (speaking.length === 0)
+    if (compatible.length === 0)
       return SectionName === ""
         ? `${start}: it has no ${protocolOf(route)} listener`
         : `${start}: listener ${SectionName} is not a ${protocolOf(route)} listener`;
@@ -117,10 +117,11 @@ class Binding {
     const { Name: gateway, Listeners } = this.gateway;
     const listenerConditions = (Listeners ?? []).flatMap((listener): readonly UntimedCondition[] => {
       const listenerRef = { Kind: "api-gateway", Name: gateway, SectionName: listener.Name };
-      const isCrowded = listener.Protocol === "tcp" && (this.#routes.get(listener.Name) ?? []).length > 1;
+      const hasRouteConflict =
+        listener.Protocol === "tcp" && (this.#routes.get(listener.Name) ?? []).length > 1;
       return [
         this.#referenceFinding(listener, listenerRef),
-        isCrowded
+        hasRouteConflict
           ? found.conflict("TCP-based listeners currently only support binding a single route", listenerRef)
           : found.noConflict("listener has no route conflicts", listenerRef),
       ];
@@ -174,10 +175,12 @@ function routeFindings(
   const parentResults = (route.Parents ?? []).map((parent) => {
     const binding = bindings.get(parent.Name.toLowerCase());
     if (binding === undefined) return found.gatewayMissing("gateway was not found", parent);
-    const why = isAccepted
+    const cause = isAccepted
       ? binding.bind(route, parent)
       : `failed to bind route to gateway ${parent.Name}: route has not been accepted`;
-    return why === undefined ? found.bound("successfully bound route", parent) : found.notBound(why, parent);
+    return cause === undefined
+      ? found.bound("successfully bound route", parent)
+      : found.notBound(cause, parent);
   });
   const unverifiable = isAccepted ? missingProviderText(providersOfRoute(route), known) : undefined;
   return [unverifiable === undefined ? overall : found.routeProviderMissing(unverifiable), ...parentResults];

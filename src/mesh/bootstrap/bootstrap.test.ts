@@ -128,7 +128,7 @@ describe("proxy settings", () => {
       'invalid envoy_prometheus_metrics bind address: "9102" is not HOST:PORT',
     ],
     [{ envoy_bootstrap_json_tpl: "{{ nope }}" }, "envoy_bootstrap_json_tpl is invalid: "],
-  ])("are rejected if invalid: %j", (config, why) => {
-    expect(() => made(config)).toThrow(why);
+  ])("are rejected if invalid: %j", (config, reason) => {
+    expect(() => made(config)).toThrow(reason);
   });
 });

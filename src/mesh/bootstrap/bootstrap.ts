@@ -96,7 +96,7 @@ function adminListenersOf(
 function statsOf(settings: BootstrapSettings, facts: BootstrapArgs): Message {
   return statsConfig({
     given: settings.StatsTags ?? [],
-    own: {
+    fixedTags: {
       local_cluster: facts.cluster,
       "consul.source.service": facts.sourceService,
       "consul.source.namespace": facts.namespace,

@@ -42,7 +42,7 @@ const metrics = [
 
 const groups = (pattern: RegExp, metric: string): readonly unknown[] => [...(pattern.exec(metric) ?? [])];
 
-const { stats_tags: tags } = statsConfig({ given: [], own: {}, omitsDeprecated: false });
+const { stats_tags: tags } = statsConfig({ given: [], fixedTags: {}, omitsDeprecated: false });
 const patterns = new Map(
   (tags as readonly { tag_name: string; regex: string }[]).map((tag) => [tag.tag_name, tag.regex]),
 );

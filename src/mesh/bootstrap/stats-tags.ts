@@ -82,12 +82,12 @@ function givenTag(text: string): { readonly name: string; readonly value: string
 /** Builds `stats_config`. User-supplied tags override the proxy's identity tags. */
 export function statsConfig(o: {
   readonly given: readonly string[];
-  readonly own: Readonly<Record<string, string>>;
+  readonly fixedTags: Readonly<Record<string, string>>;
   readonly omitsDeprecated: boolean;
 }): Message {
   const fixed = (name: string, value: string): Message => ({ tag_name: name, fixed_value: value });
   const given = o.given.map(givenTag);
-  const fixedTags = Object.entries(o.own).filter(
+  const fixedTags = Object.entries(o.fixedTags).filter(
     ([name, value]) => value !== "" && !given.some((other) => other.name === name),
   );
   return {

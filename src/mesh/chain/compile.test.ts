@@ -4,7 +4,7 @@ import type { JsonObject } from "../../wire/schema/codec.ts";
 import type { ConfigEntry } from "../../wire/structs/config/entry.ts";
 import { entryFromJson } from "../../wire/structs/config/from-json.ts";
 import type { CompiledDiscoveryChain } from "../../wire/structs/discovery-chain.ts";
-import { followByHand, type Ends } from "./testing.ts";
+import { followManually, type Ends } from "./testing.ts";
 import { compileChain } from "./compile.ts";
 import { entriesIn } from "./entries.ts";
 import { ChainError } from "./error.ts";
@@ -112,7 +112,7 @@ describe("a discovery chain", () => {
     let compiledCount = 0;
     fc.assert(
       fc.property(entries, (given) => {
-        const expected = followByHand(given, "a");
+        const expected = followManually(given, "a");
         if (expected === undefined) return expect(() => compile(given, "a")).toThrow(ChainError);
         compiledCount += 1;
         const found = endsOf(compile(given, "a"));

@@ -184,7 +184,7 @@ function assertSimple({ Redirect, Subsets, Failover }: ServiceResolver, service:
   };
   for (const [what, isThere] of Object.entries(extras)) {
     if (!isThere) continue;
-    const why = `has an external SNI set; cannot define ${what} for external services`;
-    throw new ChainError(`service ${quoteGo(service)} ${why}`);
+    const reason = `has an external SNI set; cannot define ${what} for external services`;
+    throw new ChainError(`service ${quoteGo(service)} ${reason}`);
   }
 }

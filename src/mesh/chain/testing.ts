@@ -100,7 +100,10 @@ class Follower {
 }
 
 /** Returns undefined if the entries are invalid. */
-export function followByHand(entries: readonly ConfigEntry[], service: string): readonly Ends[] | undefined {
+export function followManually(
+  entries: readonly ConfigEntry[],
+  service: string,
+): readonly Ends[] | undefined {
   const follower = new Follower(entries);
   try {
     const routes = follower.ways(service);

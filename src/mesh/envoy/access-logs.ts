@@ -21,7 +21,7 @@ export function accessLogs(settings: ConnectProxyConfig["AccessLogs"], warn: War
   const format = formatOf(settings, warn);
   const sink = sinkOf(settings);
   const logger = (name: string, filter: Message): Message => ({
-    accessLog: [{ ...extension(name, sink.type, { ...sink.place, logFormat: format }), ...filter }],
+    accessLog: [{ ...extension(name, sink.type, { ...sink.destination, logFormat: format }), ...filter }],
   });
   const unrouted = { filter: { responseFlagFilter: { flags: ["NR"] } } };
   return {
@@ -32,12 +32,12 @@ export function accessLogs(settings: ConnectProxyConfig["AccessLogs"], warn: War
 
 function sinkOf({ Type: type, Path: path }: ConnectProxyConfig["AccessLogs"]): {
   readonly type: string;
-  readonly place: Message;
+  readonly destination: Message;
 } {
   const start = "envoy.extensions.access_loggers";
-  if (type === "file") return { type: `${start}.file.v3.FileAccessLog`, place: { path } };
+  if (type === "file") return { type: `${start}.file.v3.FileAccessLog`, destination: { path } };
   const stream = type === "stderr" ? "StderrAccessLog" : "StdoutAccessLog";
-  return { type: `${start}.stream.v3.${stream}`, place: {} };
+  return { type: `${start}.stream.v3.${stream}`, destination: {} };
 }
 
 function formatOf(settings: ConnectProxyConfig["AccessLogs"], warn: Warn): Message {

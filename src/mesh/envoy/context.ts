@@ -15,7 +15,7 @@ export interface ProxyContext extends FilterContext, Receiver {
 
 export function proxyContextOf(state: CommonState, receiver: Receiver): ProxyContext {
   const reasons = [state.proxy, state.datacenter, state.roots.TrustDomain];
-  return receiver.memo.get("kit", reasons, () => newProxyContext(state, receiver));
+  return receiver.memo.get("context", reasons, () => newProxyContext(state, receiver));
 }
 
 function newProxyContext(state: CommonState, receiver: Receiver): ProxyContext {

@@ -17,9 +17,9 @@ interface Exposed {
   readonly listener: readonly Message[];
 }
 
-export function exposedPaths(state: SidecarState, kit: ProxyContext): Exposed {
+export function exposedPaths(state: SidecarState, context: ProxyContext): Exposed {
   const { Expose: expose, LocalServicePort: ownPort } = state.proxy;
-  const ofChecks = expose.Checks ? state.exposedChecks.flatMap((check) => checkPath(check, kit)) : [];
+  const ofChecks = expose.Checks ? state.exposedChecks.flatMap((check) => checkPath(check, context)) : [];
   const paths = [...(expose.Paths ?? []), ...ofChecks].map((path) => {
     const port = path.LocalPathPort;
     const name = port === ownPort ? localCluster : `exposed_cluster_${port}`;
@@ -28,20 +28,21 @@ export function exposedPaths(state: SidecarState, kit: ProxyContext): Exposed {
   return {
     cluster: paths
       .filter(({ name }) => name !== localCluster)
-      .map((one) => appCluster(kit, state.proxy, one)),
-    listener: paths.map(({ path, ...to }) => pathListener(path, to, { state, kit })),
+      .map((one) => appCluster(context, state.proxy, one)),
+    listener: paths.map(({ path, ...to }) => pathListener(path, to, { state, context })),
   };
 }
 
 function pathListener(
   path: ExposePath,
   to: { readonly name: string; readonly protocol: string },
-  { state, kit }: { readonly state: SidecarState; readonly kit: ProxyContext },
+  { state, context }: { readonly state: SidecarState; readonly context: ProxyContext },
 ): Message {
   const word = path.Path.replaceAll(/[^a-zA-Z0-9]+/gu, "");
   const label = `exposed_path_filter_${word}_${path.ListenerPort}`;
-  const address = [kit.settings.BindAddress, state.service.Address].find((one) => one !== "") ?? "0.0.0.0";
-  const filter = proxyFilter(kit, {
+  const address =
+    [context.settings.BindAddress, state.service.Address].find((one) => one !== "") ?? "0.0.0.0";
+  const filter = proxyFilter(context, {
     protocol: to.protocol,
     label,
     scope: "",
@@ -60,7 +61,7 @@ function pathListener(
     .slice(0, address.includes(":") ? 3 : 2);
   const bind = { kind: "port", address, port: path.ListenerPort } as const;
   return {
-    ...listener(`exposed_path_${word}`, bind, { direction: "INBOUND", logs: kit.logs }),
+    ...listener(`exposed_path_${word}`, bind, { direction: "INBOUND", logs: context.logs }),
     filterChains: [
       { filters: [filter], ...(path.ParsedFromCheck ? { filterChainMatch: { sourcePrefixRanges } } : {}) },
     ],

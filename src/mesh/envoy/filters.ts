@@ -40,18 +40,18 @@ export interface FilterOptions {
 }
 
 /** Builds an HTTP connection manager or a TCP proxy, depending on the protocol. */
-export function proxyFilter(kit: FilterContext, options: FilterOptions): Message {
-  return isL7Protocol(options.protocol) ? httpFilter(kit, options) : tcpFilter(kit, options);
+export function proxyFilter(context: FilterContext, options: FilterOptions): Message {
+  return isL7Protocol(options.protocol) ? httpFilter(context, options) : tcpFilter(context, options);
 }
 
 const filterPackage = "envoy.extensions.filters";
 
 export function tcpFilter(
-  kit: FilterContext,
+  context: FilterContext,
   { scope, label, cluster = "" }: Pick<FilterOptions, "scope" | "label" | "cluster">,
 ): Message {
   return extension("envoy.filters.network.tcp_proxy", `${filterPackage}.network.tcp_proxy.v3.TcpProxy`, {
-    ...kit.logs.ofFilter,
+    ...context.logs.ofFilter,
     statPrefix: statPrefix(scope, label),
     cluster,
   });
@@ -62,18 +62,18 @@ const statPrefix = (scope: string, label: string): string => `${scope}${label.re
 
 const managerType = `${filterPackage}.network.http_connection_manager.v3.HttpConnectionManager`;
 
-function httpFilter(kit: FilterContext, options: FilterOptions): Message {
+function httpFilter(context: FilterContext, options: FilterOptions): Message {
   const { protocol, clientDetails, routeName, cluster } = options;
-  const maxRequestHeadersKb = options.maxRequestHeadersKb || kit.maxRequestHeadersKb;
+  const maxRequestHeadersKb = options.maxRequestHeadersKb || context.maxRequestHeadersKb;
   const certDetails = { subject: true, cert: true, chain: true, dns: true, uri: true };
   return extension("envoy.filters.network.http_connection_manager", managerType, {
-    ...kit.logs.ofFilter,
+    ...context.logs.ofFilter,
     statPrefix: statPrefix(options.scope, options.label),
     ...(cluster === undefined
-      ? { rds: { routeConfigName: routeName, configSource: kit.source } }
+      ? { rds: { routeConfigName: routeName, configSource: context.source } }
       : { routeConfig: oneRoute(options, cluster) }),
     httpFilters: [...(protocol === "grpc" ? grpcFilters : []), ...(options.httpFilters ?? []), router],
-    tracing: kit.tracing ?? { randomSampling: {} },
+    tracing: context.tracing ?? { randomSampling: {} },
     ...options.normalization,
     ...(maxRequestHeadersKb === 0 ? {} : { maxRequestHeadersKb }),
     ...(options.stripsPort === true ? { stripAnyHostPort: true } : {}),

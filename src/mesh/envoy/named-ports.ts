@@ -47,21 +47,21 @@ export function tlsToPort(tls: OutgoingTls, port: string): OutgoingTls {
   if (port === "") return tls;
   return (...target) => {
     const socket = tls(...target);
-    const context = memberOf(socket, "typedConfig") as Message;
-    const common = memberOf(context, "commonTlsContext") as Message;
+    const tlsContext = memberOf(socket, "typedConfig") as Message;
+    const common = memberOf(tlsContext, "commonTlsContext") as Message;
     const commonTlsContext = { ...common, alpnProtocols: [protocolOf(port), anyPort] };
-    return { ...socket, typedConfig: { ...context, commonTlsContext } };
+    return { ...socket, typedConfig: { ...tlsContext, commonTlsContext } };
   };
 }
 
 /** Builds the public listener and its routes, and the clusters of the service's named ports. */
-export function inboundParts(state: SidecarState, kit: ProxyContext): Omit<Parts, "endpoint"> {
-  const defaultPort = { ...publicParts(state, kit), cluster: [] };
+export function inboundParts(state: SidecarState, context: ProxyContext): Omit<Parts, "endpoint"> {
+  const defaultPort = { ...publicParts(state, context), cluster: [] };
   const [listener] = defaultPort.listener;
   const ports = state.proxy.LocalServicePorts ?? [];
   if (ports.length === 0 || listener === undefined) return defaultPort;
-  if (kit.settings.PublicListener !== "") {
-    kit.warn("envoy_public_listener_json decides where connections go, also those to a named port");
+  if (context.settings.PublicListener !== "") {
+    context.warn("envoy_public_listener_json decides where connections go, also those to a named port");
     return defaultPort;
   }
   const targets = [
@@ -72,7 +72,7 @@ export function inboundParts(state: SidecarState, kit: ProxyContext): Omit<Parts
     })),
     { suffix: "~unknown_port", port: 0, protocol: anyPort },
   ];
-  const copies = targets.map((target) => portParts(state, kit, target));
+  const copies = targets.map((target) => portParts(state, context, target));
   const chains = messagesIn(listener, "filterChains");
   const isPermissive = chains.length > 1;
   // Envoy rejects a listener with two chains of one match, and port numbers may repeat.
@@ -97,17 +97,17 @@ interface PortTarget {
 
 function portParts(
   state: SidecarState,
-  kit: ProxyContext,
+  context: ProxyContext,
   { suffix, port, protocol }: PortTarget,
 ): { readonly chains: readonly Message[]; readonly route: Parts["route"]; readonly cluster: Message } {
   const name = localCluster + suffix;
   const proxy = { ...state.proxy, LocalServicePort: port };
-  const { listener, route } = publicParts({ ...state, proxy }, kit, {
+  const { listener, route } = publicParts({ ...state, proxy }, context, {
     cluster: name,
     routes: publicRoutes + suffix,
   });
   const [secure, ...plaintext] = listener.flatMap((one) => messagesIn(one, "filterChains"));
-  const cluster = appCluster(kit, proxy, { name, port, protocol: kit.settings.Protocol });
+  const cluster = appCluster(context, proxy, { name, port, protocol: context.settings.Protocol });
   return {
     chains: [{ ...secure, filterChainMatch: { applicationProtocols: [protocol] } }, ...plaintext],
     route,

@@ -29,28 +29,32 @@ const defaultTarget = { cluster: localCluster, routes: publicRoutes };
 /** Builds the listener, and its route configuration for L7 protocols. */
 export function publicParts(
   state: SidecarState,
-  kit: ProxyContext,
+  context: ProxyContext,
   { cluster, routes } = defaultTarget,
 ): Pick<Parts, "listener" | "route"> {
-  const { settings, here } = kit;
+  const { settings, here } = context;
   const { Protocol: protocol } = settings;
   const rules: AccessRules = { ...state, trustDomain: here.trustDomain, peers: state.inboundPeers };
-  const transportSocket = incomingTls({ leaf: state.leaf, source: kit.source }, state.mesh?.TLS?.Incoming, {
-    protocol,
-    callers: state.inboundPeers.length === 0 ? undefined : inboundCallers,
-  });
+  const transportSocket = incomingTls(
+    { leaf: state.leaf, source: context.source },
+    state.mesh?.TLS?.Incoming,
+    {
+      protocol,
+      callers: state.inboundPeers.length === 0 ? undefined : inboundCallers,
+    },
+  );
   const readers = readersOf(state, protocol);
   const onConnection = connectionRbac(rules);
   const readsRequests = isL7Protocol(protocol);
-  const tokens = readsRequests ? jwtFilters(state.intentions, state.jwtProviders, kit.warn) : [];
+  const tokens = readsRequests ? jwtFilters(state.intentions, state.jwtProviders, context.warn) : [];
   const override = parseEscapeHatch(
     settings.PublicListener,
     { setting: "envoy_public_listener_json", type: "listener" },
-    kit,
+    context,
   );
   const hasPathRules = state.intentions.some(matchesOnPath) || hasRouteLimits(settings.RateLimits);
   const normalization = normalizationFields(state.mesh, { hasPathRules });
-  const limiters = rateLimitFilters(kit, readsRequests && override === undefined);
+  const limiters = rateLimitFilters(context, readsRequests && override === undefined);
   const httpFilters = [
     ...tokens,
     requestRbacByRoute,
@@ -71,7 +75,7 @@ export function publicParts(
   const filters = [
     ...(readsRequests ? [] : [onConnection]),
     ...connectionLimit(settings.MaxInboundConnections),
-    proxyFilter(kit, {
+    proxyFilter(context, {
       protocol,
       label: publicListener,
       scope: "",
@@ -81,18 +85,22 @@ export function publicParts(
       ...(readsRequests ? { httpFilters, ...clientDetails(readers) } : {}),
     }),
   ];
-  const open = permissiveChain(state, kit, cluster);
+  const open = permissiveChain(state, context, cluster);
   const address = [settings.BindAddress, state.service.Address].find((one) => one !== "") ?? "0.0.0.0";
   const port = settings.BindPort === 0 ? state.service.Port : settings.BindPort;
   const made = {
-    ...listener(publicListener, { kind: "port", address, port }, { direction: "INBOUND", logs: kit.logs }),
+    ...listener(
+      publicListener,
+      { kind: "port", address, port },
+      { direction: "INBOUND", logs: context.logs },
+    ),
     ...balance(settings.BalanceInboundConnections),
     filterChains: [{ filters, transportSocket }, ...open],
     ...(open.length === 0 ? {} : { listenerFilters: [originalDestination] }),
   };
   if (!readsRequests) return { listener: [made], route: [] };
   const host = {
-    ...requestHost(routeRbac(rules, state.jwtProviders), kit, cluster),
+    ...requestHost(routeRbac(rules, state.jwtProviders), context, cluster),
     ...stripXfccFields(readers),
   };
   return { listener: [made], route: [routeTable(routeNameForFilters(tokens, routes), [host])] };
@@ -106,16 +114,20 @@ function rateLimitFilters({ settings, warn }: ProxyContext, canLimit: boolean): 
 }
 
 /** Builds the virtual host that routes everything to the local application. */
-function requestHost(access: Message, kit: ProxyContext, cluster: string): Message {
-  const routes = inboundRoutes({ cluster, ...timeouts(kit) }, kit.settings.RateLimits);
+function requestHost(access: Message, context: ProxyContext, cluster: string): Message {
+  const routes = inboundRoutes({ cluster, ...timeouts(context) }, context.settings.RateLimits);
   return { name: publicListener, domains: ["*"], routes, typedPerFilterConfig: access };
 }
 
 /** Permissive mTLS: builds a plaintext filter chain for connections to the application's own port. */
-function permissiveChain({ proxy }: SidecarState, kit: ProxyContext, cluster: string): readonly Message[] {
+function permissiveChain(
+  { proxy }: SidecarState,
+  context: ProxyContext,
+  cluster: string,
+): readonly Message[] {
   const { Mode: mode, MutualTLSMode: mutualTlsMode, LocalServicePort: destinationPort } = proxy;
   if (mode !== "transparent" || mutualTlsMode !== "permissive" || destinationPort <= 0) return [];
-  const filter = tcpFilter(kit, { label: publicListener, scope: "permissive_", cluster });
+  const filter = tcpFilter(context, { label: publicListener, scope: "permissive_", cluster });
   return [{ filterChainMatch: { destinationPort }, filters: [filter] }];
 }
 

@@ -20,34 +20,40 @@ import { textOf } from "./escape-hatch.ts";
 const nothing: Parts = { cluster: [], endpoint: [], listener: [], route: [] };
 
 export function sidecarResources(given: SidecarState, receiver: Receiver): Parts {
-  const kit = proxyContextOf(given, receiver);
-  const state = { ...given, upstreams: given.upstreams.map((upstream) => forDestinationPort(upstream, kit)) };
-  const { memo } = kit;
+  const context = proxyContextOf(given, receiver);
+  const state = {
+    ...given,
+    upstreams: given.upstreams.map((upstream) => forDestinationPort(upstream, context)),
+  };
+  const { memo } = context;
   const { service, proxy, leaf, mesh, jwtProviders } = state;
-  const shown = [kit, service, leaf.Service, mesh];
-  const tls = memo.get("tls", shown, () => outgoingTls({ leaf, source: kit.source }, mesh?.TLS?.Outgoing));
-  const upstreamResources = state.upstreams.map((upstream) => upstreamResourcesOf(upstream, kit, tls));
+  const shown = [context, service, leaf.Service, mesh];
+  const tls = memo.get("tls", shown, () =>
+    outgoingTls({ leaf, source: context.source }, mesh?.TLS?.Outgoing),
+  );
+  const upstreamResources = state.upstreams.map((upstream) => upstreamResourcesOf(upstream, context, tls));
   const plans = upstreamResources.map(({ plan }) => plan);
   // A chain may target the same cluster as a peer upstream. Sort peer upstreams last, so that their settings win.
   const ranked = [...upstreamResources.entries()].toSorted(([, a], [, b]) => rankOf(a) - rankOf(b));
-  const transparent = proxy.Mode === "transparent" ? transparentParts(state, plans, { kit, tls }) : nothing;
+  const transparent =
+    proxy.Mode === "transparent" ? transparentParts(state, plans, { context, tls }) : nothing;
   const rules = [state.intentions, state.inboundPeers, jwtProviders, state.isAllowedByDefault];
   const checks = [state.advertiseAddress, ...state.exposedChecks];
-  const exposed = memo.get("exposed", [kit, service, ...checks], () => exposedPaths(state, kit));
-  const open = memo.get("public", [...shown, ...rules], () => inboundParts(state, kit));
+  const exposed = memo.get("exposed", [context, service, ...checks], () => exposedPaths(state, context));
+  const open = memo.get("public", [...shown, ...rules], () => inboundParts(state, context));
   const parts = {
     cluster: [
-      memo.get("app", [kit], () => ownAppCluster(kit, proxy)),
+      memo.get("app", [context], () => ownAppCluster(context, proxy)),
       ...open.cluster,
       ...ranked.flatMap(([, { cluster }]) => cluster),
       ...transparent.cluster,
-      ...memo.get("keys", [kit, jwtProviders], () => jwksClusters(jwtProviders, kit)),
+      ...memo.get("keys", [context, jwtProviders], () => jwksClusters(jwtProviders, context)),
       ...exposed.cluster,
     ],
     endpoint: [
       ...ranked.flatMap(([at, { plan }]) => {
         const upstream = state.upstreams[at];
-        return upstream === undefined ? [] : upstreamEndpoints(plan, upstream, kit);
+        return upstream === undefined ? [] : upstreamEndpoints(plan, upstream, context);
       }),
       ...transparent.endpoint,
     ],
@@ -61,9 +67,9 @@ export function sidecarResources(given: SidecarState, receiver: Receiver): Parts
   };
   const extensions = proxy.EnvoyExtensions ?? [];
   if (extensions.length === 0) return parts;
-  return memo.get("extended", [kit, ...Object.values(parts).flat()], () =>
+  return memo.get("extended", [context, ...Object.values(parts).flat()], () =>
     applyExtensions(parts, extensions, {
-      protocol: kit.settings.Protocol,
+      protocol: context.settings.Protocol,
       receiver,
       // Service names in extensions refer to the local cluster only.
       upstreams: upstreamResources
@@ -86,24 +92,24 @@ const rankOf = ({ plan }: UpstreamResources): number => (plan.upstream.Destinati
 
 function upstreamResourcesOf(
   upstream: UpstreamState,
-  kit: ProxyContext,
+  context: ProxyContext,
   tls: OutgoingTls,
 ): UpstreamResources {
   const name = `upstream ${upstreamId(upstream.upstream)}`;
-  const fixed = kit.memo.get(name, [kit, tls, ...planDependencies(upstream)], () => {
-    const plan = planOf(upstream, kit);
+  const fixed = context.memo.get(name, [context, tls, ...planDependencies(upstream)], () => {
+    const plan = planOf(upstream, context);
     const { bindAddress, ownListener, isReachable } = plan;
     const local =
-      bindAddress === undefined || !isReachable ? undefined : upstreamListener(plan, bindAddress, kit);
+      bindAddress === undefined || !isReachable ? undefined : upstreamListener(plan, bindAddress, context);
     return {
       plan,
-      cluster: upstreamClusters(plan, kit, tlsToPort(tls, plan.upstream.DestinationPort)),
+      cluster: upstreamClusters(plan, context, tlsToPort(tls, plan.upstream.DestinationPort)),
       listener: [ownListener ?? local].filter((one) => one !== undefined),
     };
   });
   const { id, chain, cluster, isReachable } = fixed.plan;
   if (cluster !== undefined || !isReachable || chain === undefined) return { ...fixed, route: [] };
-  const route = kit.memo.get(`routes of ${name}`, [fixed, ...downSplits(chain, upstream)], () => [
+  const route = context.memo.get(`routes of ${name}`, [fixed, ...downSplits(chain, upstream)], () => [
     routeTable(id, [chainHost(withLiveSplits(chain, upstream), id, ["*"])]),
   ]);
   return { ...fixed, route };

@@ -47,7 +47,7 @@ export interface UpstreamPlan {
   /** Local bind address; `undefined` if the upstream is reachable only by virtual IP. */
   readonly bindAddress: BindAddress | undefined;
   /** Expected TLS identity of a prepared query, which has no chain. */
-  readonly sought: UpstreamIdentity | undefined;
+  readonly expectedIdentity: UpstreamIdentity | undefined;
 }
 
 /** Returns the plan's memo dependencies, excluding instances where possible. */
@@ -61,17 +61,17 @@ export function planDependencies(state: UpstreamState): readonly unknown[] {
 const isQuery = ({ upstream, chain }: UpstreamState): boolean =>
   chain === undefined && upstream.DestinationPeer === "";
 
-export function planOf(state: UpstreamState, kit: ProxyContext): UpstreamPlan {
+export function planOf(state: UpstreamState, context: ProxyContext): UpstreamPlan {
   const { upstream, instances } = state;
   const id = upstreamId(upstream);
-  const warn = (problem: string): void => kit.warn(`upstream ${id}: ${problem}`);
+  const warn = (problem: string): void => context.warn(`upstream ${id}: ${problem}`);
   const settings = upstreamSettings(upstream.Config, warn);
   const chain = namedChainOf(state, settings);
   const isOfPeer = upstream.DestinationPeer !== "";
   const override = (text: string, type: "cluster" | "listener"): Message | undefined => {
     const setting = `envoy_${type}_json`;
     if (text === "" || chain === undefined || chain.Default)
-      return parseEscapeHatch(text, { setting, type }, { ...kit, warn });
+      return parseEscapeHatch(text, { setting, type }, { ...context, warn });
     warn(`${setting} is ignored, because config entries define the service's discovery chain`);
     return undefined;
   };
@@ -79,7 +79,7 @@ export function planOf(state: UpstreamState, kit: ProxyContext): UpstreamPlan {
   // The peer determines the protocol of its services.
   const protocol = (isOfPeer ? "" : settings.Protocol) || chain?.Protocol || "tcp";
   const ownName = ownCluster?.["name"];
-  const cluster = clusterOf({ upstream, chain }, kit);
+  const cluster = clusterOf({ upstream, chain }, context);
   return {
     upstream,
     chain,
@@ -94,9 +94,9 @@ export function planOf(state: UpstreamState, kit: ProxyContext): UpstreamPlan {
     ownListener: override(settings.EnvoyListenerJSON, "listener"),
     lambda: isBehindGateway(instances)
       ? undefined
-      : lambdaOf(chain?.EnvoyExtensions ?? null, protocol, { ...kit, warn }),
+      : lambdaOf(chain?.EnvoyExtensions ?? null, protocol, { ...context, warn }),
     bindAddress: bindAddressOf(upstream),
-    sought: chain === undefined ? queryIdentityOf(state, cluster ?? "", kit) : undefined,
+    expectedIdentity: chain === undefined ? queryIdentityOf(state, cluster ?? "", context) : undefined,
   };
 }
 
@@ -158,11 +158,11 @@ export function onlyCluster(chain: CompiledDiscoveryChain): string | undefined {
 function queryIdentityOf(
   { instances, bundles }: UpstreamState,
   sni: string,
-  kit: ProxyContext,
+  context: ProxyContext,
 ): UpstreamIdentity {
   const found = instances.get("") ?? [];
   const peer = found[0]?.Node?.PeerName ?? "";
-  return peer === "" ? { sni, uris: urisOf(found, kit), peer } : peerIdentity(peer, found, bundles);
+  return peer === "" ? { sni, uris: urisOf(found, context), peer } : peerIdentity(peer, found, bundles);
 }
 
 /** A prepared query may return several services. */

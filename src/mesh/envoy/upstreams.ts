@@ -16,21 +16,25 @@ import { isHttp2 } from "./settings.ts";
 import type { OutgoingTls } from "./tls.ts";
 import type { UpstreamPlan } from "./upstream-plan.ts";
 
-export function upstreamListener(plan: UpstreamPlan, bindAddress: BindAddress, kit: ProxyContext): Message {
+export function upstreamListener(
+  plan: UpstreamPlan,
+  bindAddress: BindAddress,
+  context: ProxyContext,
+): Message {
   return {
-    ...listener(plan.id, bindAddress, { direction: "OUTBOUND", logs: kit.logs }),
+    ...listener(plan.id, bindAddress, { direction: "OUTBOUND", logs: context.logs }),
     ...balance(plan.settings.BalanceOutboundConnections),
-    filterChains: [{ filters: [upstreamFilter(plan, kit)] }],
+    filterChains: [{ filters: [upstreamFilter(plan, context)] }],
   };
 }
 
 /** `shown` overrides the stat prefix. */
 export function upstreamFilter(
   { protocol, label, scope, id, cluster, lambda }: UpstreamPlan,
-  kit: ProxyContext,
+  context: ProxyContext,
   shown: { readonly scope?: string; readonly label?: string } = {},
 ): Message {
-  return proxyFilter(kit, {
+  return proxyFilter(context, {
     protocol,
     label,
     scope,
@@ -43,16 +47,16 @@ export function upstreamFilter(
 
 export function upstreamClusters(
   plan: UpstreamPlan,
-  kit: ProxyContext,
+  context: ProxyContext,
   tls: OutgoingTls,
 ): readonly Message[] {
   const { chain, settings, protocol, peerTargets: peerWays, upstream } = plan;
   if (!plan.isReachable) return [];
   const clusters =
     chain === undefined
-      ? [queryCluster(plan, kit, tls)]
+      ? [queryCluster(plan, context, tls)]
       : chainClusters(chain, {
-          kit,
+          context,
           settings,
           protocol,
           tls,
@@ -61,42 +65,44 @@ export function upstreamClusters(
         });
   if (plan.lambda !== undefined) return clusters.map(plan.lambda.cluster);
   if (plan.ownCluster === undefined) return clusters;
-  const { transport_socket: _, ...own } = plan.ownCluster;
-  return [{ ...own, transportSocket: clusters[0]?.["transportSocket"] }];
+  const { transport_socket: _, ...rest } = plan.ownCluster;
+  return [{ ...rest, transportSocket: clusters[0]?.["transportSocket"] }];
 }
 
 export function upstreamEndpoints(
   plan: UpstreamPlan,
   ends: Pick<UpstreamState, "instances" | "gateways">,
-  kit: ProxyContext,
+  context: ProxyContext,
 ): readonly Message[] {
   const { chain } = plan;
   if (plan.lambda !== undefined) return [];
   if (chain !== undefined) {
-    const found = chainEndpoints(chain, ends, kit);
+    const found = chainEndpoints(chain, ends, context);
     return plan.ownCluster === undefined
       ? found
       : found.map((one) => ({ ...one, clusterName: plan.cluster }));
   }
   const nodes = ends.instances.get("");
   if (nodes === undefined || plan.cluster === undefined) return [];
-  const from = { datacenter: kit.here.datacenter, warn: kit.warn };
+  const from = { datacenter: context.here.datacenter, warn: context.warn };
   return [loadAssignment(plan.cluster, { nodes, onlyPassing: false }, from)];
 }
 
 /** Builds the cluster of a prepared query, whose instances may belong to several services. */
 function queryCluster(
-  { settings, protocol, sought, cluster = "" }: UpstreamPlan,
-  kit: ProxyContext,
+  { settings, protocol, expectedIdentity, cluster = "" }: UpstreamPlan,
+  context: ProxyContext,
   tls: OutgoingTls,
 ): Message {
   return {
     name: cluster,
-    ...edsFields(kit.source),
+    ...edsFields(context.source),
     connectTimeout: durationOfMs(settings.ConnectTimeoutMs > 0 ? settings.ConnectTimeoutMs : 5_000),
     ...circuitBreakerFields(settings.Limits),
     ...outlierDetectionFields(settings.PassiveHealthCheck),
     ...(isHttp2(protocol) ? http2Fields : {}),
-    ...(sought === undefined ? {} : { transportSocket: tls(sought.sni, sought.uris, sought.peer) }),
+    ...(expectedIdentity === undefined
+      ? {}
+      : { transportSocket: tls(expectedIdentity.sni, expectedIdentity.uris, expectedIdentity.peer) }),
   };
 }

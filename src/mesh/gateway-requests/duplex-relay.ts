@@ -15,7 +15,7 @@ export class DuplexRelay {
   /** Discard further client data. */
   #isDiscarding = false;
   /** First server chunk since the last send. */
-  #answer: Uint8Array | undefined;
+  #response: Uint8Array | undefined;
   /** Wakes the waiter after a state change. */
   #wake = (): void => undefined;
 
@@ -41,15 +41,15 @@ export class DuplexRelay {
 
   /** Resolves when the server can accept more. */
   async send(bytes: Uint8Array): Promise<void> {
-    this.#answer = undefined;
+    this.#response = undefined;
     this.#isServerSlow = !this.#server.write(bytes);
     while (this.#isServerSlow && !this.#isServerGone) await this.#change();
   }
 
   /** Returns the first server chunk after the last send; empty if the server closes. */
-  async nextAnswer(): Promise<Uint8Array> {
-    while (this.#answer === undefined && !this.#isServerGone) await this.#change();
-    return this.#answer ?? new Uint8Array();
+  async nextResponse(): Promise<Uint8Array> {
+    while (this.#response === undefined && !this.#isServerGone) await this.#change();
+    return this.#response ?? new Uint8Array();
   }
 
   /** Pipes all remaining client data to the server. */
@@ -117,7 +117,7 @@ export class DuplexRelay {
     return new Promise((resolve) =>
       this.#server.handle({
         data: (bytes) => {
-          this.#answer ??= bytes;
+          this.#response ??= bytes;
           if (!this.#client.write(bytes)) this.#server.pause();
           this.#wake();
         },

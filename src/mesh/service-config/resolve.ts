@@ -38,7 +38,7 @@ export function resolveServiceConfig(find: FindEntry, query: ServiceConfigQuery)
   const isTransparent = query.Mode === transparent || shared.Mode === transparent;
   // Only a transparent proxy needs upstream configs without listing upstreams.
   if ((query.UpstreamServiceNames ?? []).length === 0 && !isTransparent) return shared;
-  const upstreams = upstreamSettings(find, query, { usual: proxyDefaults, own: serviceDefaults, shared });
+  const upstreams = upstreamSettings(find, query, { proxyDefaults, serviceDefaults, shared });
   return { ...shared, UpstreamConfigs: upstreams.length === 0 ? null : upstreams };
 }
 
@@ -92,8 +92,8 @@ function ownSettings(serviceDefaults: ServiceDefaults): JsonObject {
 }
 
 interface Known {
-  readonly usual: ProxyDefaults | undefined;
-  readonly own: ServiceDefaults | undefined;
+  readonly proxyDefaults: ProxyDefaults | undefined;
+  readonly serviceDefaults: ServiceDefaults | undefined;
   readonly shared: ServiceConfigResponse;
 }
 
@@ -102,7 +102,7 @@ const anyUpstream: PeeredServiceName = { ServiceName: { Name: "*" }, Peer: "" };
 function upstreamSettings(
   find: FindEntry,
   query: ServiceConfigQuery,
-  { usual: proxyDefaults, own: serviceDefaults, shared }: Known,
+  { proxyDefaults, serviceDefaults, shared }: Known,
 ): readonly UpstreamSettings[] {
   const defaults = serviceDefaults?.UpstreamConfig?.Defaults ?? undefined;
   const overrides = new Map(

@@ -33,13 +33,13 @@ export function nextSnapshotMetadata(state: RaftState): SnapshotMetadata | undef
  *
  * Keeps `trailingLogs` entries, so that a slightly lagging follower can catch up without an InstallSnapshot.
  */
-export function takeSnapshot(state: RaftState, snapshotMetadata: SnapshotMetadata): void {
-  if (state.snapshot !== undefined && snapshotMetadata.index <= state.snapshot.index) return;
-  assert(snapshotMetadata.index <= state.appliedIndex, "a snapshot holds applied entries only");
-  state.snapshot = snapshotMetadata;
+export function takeSnapshot(state: RaftState, metadata: SnapshotMetadata): void {
+  if (state.snapshot !== undefined && metadata.index <= state.snapshot.index) return;
+  assert(metadata.index <= state.appliedIndex, "a snapshot holds applied entries only");
+  state.snapshot = metadata;
   state.log.setSnapshotEnd({
-    index: snapshotMetadata.index,
-    term: state.rules.snapshotTerm(snapshotMetadata.term),
+    index: metadata.index,
+    term: state.rules.snapshotTerm(metadata.term),
   });
   compactLog(state, state.trailingLogs);
 }

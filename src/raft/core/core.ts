@@ -33,7 +33,7 @@ import { statusOf } from "./build-status.ts";
 import { RaftState } from "./state.ts";
 import type { RaftStart, RaftStatus } from "./status.ts";
 import {
-  answerPreVote,
+  decidePreVote,
   hasShortLog,
   isProvisional,
   mayGrantVote,
@@ -226,7 +226,7 @@ export class RaftCore {
       case "requestVote":
         return this.#requestVote(inboundId, message);
       case "requestPreVote":
-        return outbox.reply(inboundId, answerPreVote(this.#state, message));
+        return outbox.reply(inboundId, decidePreVote(this.#state, message));
       case "installSnapshot":
         return this.#installSnapshot(inboundId, { message, from });
       case "timeoutNow":
@@ -257,12 +257,12 @@ export class RaftCore {
   #installSnapshot(inboundId: number, receiving: Receiving): void {
     const state = this.#state;
     const { message } = receiving;
-    const answer = { kind: "installSnapshotResponse", header: state.header } as const;
+    const response = { kind: "installSnapshotResponse", header: state.header } as const;
     if (message.term < state.term)
-      return state.outbox.reply(inboundId, { ...answer, term: state.term, success: false });
+      return state.outbox.reply(inboundId, { ...response, term: state.term, success: false });
     this.#acceptLeader(message);
     if (isStaleSnapshot(state, message)) {
-      return state.outbox.replyAfterWrite(inboundId, { ...answer, term: state.term, success: true });
+      return state.outbox.replyAfterWrite(inboundId, { ...response, term: state.term, success: true });
     }
     this.#receiving.set(inboundId, receiving);
     state.outbox.receiveSnapshot({ inboundId, ...receiving });
@@ -283,13 +283,13 @@ export class RaftCore {
     if (problem !== undefined) return state.outbox.refuseRequest(inboundId, { message, from, problem });
     if (ok && this.#leading === undefined && !isStaleSnapshot(state, message)) acceptSnapshot(state, message);
     if (message.term === state.term && this.#leading === undefined) this.#recordContact();
-    const answer = {
+    const response = {
       kind: "installSnapshotResponse",
       header: state.header,
       term: state.term,
       success: ok,
     } as const;
-    state.outbox.replyAfterWrite(inboundId, answer);
+    state.outbox.replyAfterWrite(inboundId, response);
   }
 
   /** Handles RequestVote. A grant waits for the disk (R3) and resets the election timer; a denial does not (§3.4). */
@@ -305,14 +305,14 @@ export class RaftCore {
       state.vote(message.candidate);
       this.#recordContact();
     }
-    const answer = {
+    const response = {
       kind: "requestVoteResponse",
       header: state.header,
       term: state.term,
       ...voteOf(state, candidacy, granted),
     } as const;
-    if (granted && state.rules.replyWaitsForDisk()) state.outbox.replyAfterWrite(inboundId, answer);
-    else state.outbox.reply(inboundId, answer);
+    if (granted && state.rules.replyWaitsForDisk()) state.outbox.replyAfterWrite(inboundId, response);
+    else state.outbox.reply(inboundId, response);
   }
 
   /** Accepts the sender as leader and resets the election timer. Its term must not be lower than the local one. */
@@ -334,7 +334,7 @@ export class RaftCore {
       this.#state.outbox.refused({ message, from, problem });
       return this.#failed(requestId, undefined);
     }
-    if (message.kind === "requestPreVoteResponse") return this.#preVoteAnswered(requestId, message);
+    if (message.kind === "requestPreVoteResponse") return this.#handlePreVoteResponse(requestId, message);
     if ("term" in message && this.#state.rules.isNewerTerm(message.term, this.#state.term)) {
       return this.#enterTerm(message.term);
     }
@@ -351,7 +351,7 @@ export class RaftCore {
     this.#leading?.receive(requestId, message);
   }
 
-  #preVoteAnswered(requestId: number, message: RequestPreVoteResponse): void {
+  #handlePreVoteResponse(requestId: number, message: RequestPreVoteResponse): void {
     const voter = this.#voteRequests.get(requestId) ?? this.#previousPreVotes.get(requestId);
     if (message.granted || message.provisional) {
       if (voter !== undefined && this.#election?.kind === "preVote")

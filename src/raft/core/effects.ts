@@ -217,7 +217,7 @@ export type Outcome =
   | {
       readonly kind: "restorePlanned";
       readonly proposalId: number;
-      readonly snapshotMetadata: SnapshotMetadata;
+      readonly metadata: SnapshotMetadata;
     }
   /** Another server took over. */
   | { readonly kind: "transferred"; readonly proposalId: number }

@@ -33,16 +33,16 @@ export function acceptEntries(state: RaftState, inboundId: number, message: Appe
     state.commitThrough(state.rules.followerCommit(message.leaderCommit, matched));
   }
   if (matches && !state.isDiskStuck) endRepairIfComplete(state, message);
-  const answer = appendResponse(state, { lastLog, success: matches });
+  const reply = appendResponse(state, { lastLog, success: matches });
   // A heartbeat acknowledges no entries and must not wait for the disk, or a slow disk would cost the leader its lease.
   const acksEntries = matches && message.prevLogIndex + message.entries.length > 0;
   if ((acksEntries && state.rules.replyWaitsForDisk()) || state.hardStateIsDirty) {
     // Fail now. Responses are ordered, so holding this one would block the leader's connection.
     if (state.isDiskStuck)
       state.outbox.replyError(inboundId, state.isDiskFull ? diskFullError : diskHangsError);
-    else state.outbox.replyAfterWrite(inboundId, answer);
+    else state.outbox.replyAfterWrite(inboundId, reply);
   } else {
-    state.outbox.reply(inboundId, answer);
+    state.outbox.reply(inboundId, reply);
   }
 }
 
@@ -83,23 +83,23 @@ export function isStaleSnapshot(state: RaftState, message: InstallSnapshotReques
  */
 export function acceptSnapshot(state: RaftState, message: InstallSnapshotRequest): void {
   const term = state.rules.snapshotTerm(message.lastLogTerm);
-  const snapshotMetadata: SnapshotMetadata = {
+  const metadata: SnapshotMetadata = {
     index: message.lastLogIndex,
     term: message.lastLogTerm,
     configuration: message.configuration,
     configurationIndex: message.configurationIndex,
   };
-  if (state.log.termAt(snapshotMetadata.index) === snapshotMetadata.term) {
-    state.log.setSnapshotEnd({ index: snapshotMetadata.index, term });
-    state.commitThrough(snapshotMetadata.index);
+  if (state.log.termAt(metadata.index) === metadata.term) {
+    state.log.setSnapshotEnd({ index: metadata.index, term });
+    state.commitThrough(metadata.index);
   } else {
-    state.log.restart({ index: snapshotMetadata.index, term });
+    state.log.restart({ index: metadata.index, term });
     state.membership.restart({
-      configuration: snapshotMetadata.configuration,
-      index: snapshotMetadata.configurationIndex,
+      configuration: metadata.configuration,
+      index: metadata.configurationIndex,
     });
   }
-  state.jumpTo(snapshotMetadata);
+  state.jumpTo(metadata);
 }
 
 /** Runs the consistency check (§3.5). A compacted entry is committed, so it matches by Leader Completeness. */

@@ -57,18 +57,18 @@ describe("a follower", () => {
   test("neither votes nor campaigns until the disk has space", () => {
     const server = new TestServer({});
     server.step(full);
-    expect(server.ask(preVoteFrom({ term: 2, last: [9, 1] }))).toMatchObject({ granted: false });
-    expect(server.ask(voteFrom({ term: 2, last: [9, 1] }))).toMatchObject({ granted: false });
+    expect(server.send(preVoteFrom({ term: 2, last: [9, 1] }))).toMatchObject({ granted: false });
+    expect(server.send(voteFrom({ term: 2, last: [9, 1] }))).toMatchObject({ granted: false });
     server.pass(10_000);
     server.pass(10_000);
     expect(server.core.status().role).toBe("follower");
     server.step(room);
-    expect(server.ask(voteFrom({ term: 3, last: [9, 1] }))).toMatchObject({ granted: true });
+    expect(server.send(voteFrom({ term: 3, last: [9, 1] }))).toMatchObject({ granted: true });
   });
 
   test("responds to heartbeats and rejects new entries immediately with the reason", () => {
     const server = new TestServer({});
-    server.ask(appendFrom({ term: 2 }));
+    server.send(appendFrom({ term: 2 }));
     server.step(full);
     const heartbeat = server.receive(appendFrom({ term: 2 }));
     expect(server.replyTo(heartbeat)).toMatchObject({ success: true });
@@ -76,7 +76,7 @@ describe("a follower", () => {
     expect(server.replyTo(entries)).toBe("no space left on device");
     expect(server.core.status().lastIndex).toBe(logIndex(1));
     server.step(room);
-    expect(server.ask(appendFrom({ term: 2, previous: [1, 1], terms: [2, 2] }))).toMatchObject({
+    expect(server.send(appendFrom({ term: 2, previous: [1, 1], terms: [2, 2] }))).toMatchObject({
       success: true,
     });
   });

@@ -24,7 +24,7 @@ import type { RaftState } from "./state.ts";
 /** A pending restore of a user snapshot. */
 interface Restore {
   readonly proposalId: number;
-  readonly snapshotMetadata: SnapshotMetadata;
+  readonly metadata: SnapshotMetadata;
 }
 
 /** Reason for stepping down without having seen a higher term. */
@@ -62,8 +62,8 @@ export class LeaderState {
    */
   propose(proposalId: number, entries: readonly Proposal[]): void {
     const { log, commitIndex, options, outbox, term } = this.#state;
-    const obstacle = this.#refusalReason();
-    if (obstacle !== undefined) return outbox.refuse(proposalId, obstacle);
+    const refusal = this.#refusalReason();
+    if (refusal !== undefined) return outbox.refuse(proposalId, refusal);
     const uncommitted = log.lastIndex - commitIndex;
     if (uncommitted + entries.length > options.uncommittedEntriesMax)
       return outbox.refuse(proposalId, "overloaded");
@@ -82,9 +82,9 @@ export class LeaderState {
   changeConfiguration(o: { proposalId: number; change: ConfigurationChange; prevIndex?: LogIndex }): void {
     const { membership, commitIndex, rules, outbox, codec, log, term } = this.#state;
     const { latest } = membership;
-    const obstacle = this.#refusalReason();
-    if (obstacle !== undefined)
-      return outbox.refuse(o.proposalId, obstacle === "restoreInProgress" ? "changePending" : obstacle);
+    const refusal = this.#refusalReason();
+    if (refusal !== undefined)
+      return outbox.refuse(o.proposalId, refusal === "restoreInProgress" ? "changePending" : refusal);
     if (o.prevIndex !== undefined && o.prevIndex !== latest.index)
       return outbox.refuse(o.proposalId, "changeInvalid");
     const may = { commitIndex, configurationIndex: latest.index, termStart: this.#termStart };
@@ -125,30 +125,30 @@ export class LeaderState {
    */
   planRestore(proposalId: number, index: LogIndex): void {
     const { outbox, membership, log, term, commitIndex } = this.#state;
-    const obstacle = this.#refusalReason();
-    if (obstacle !== undefined) return outbox.refuse(proposalId, obstacle);
+    const refusal = this.#refusalReason();
+    if (refusal !== undefined) return outbox.refuse(proposalId, refusal);
     if (index > restoreIndexMax) return outbox.refuse(proposalId, "changeInvalid");
     const { latest, committed } = membership;
     // The snapshot's configuration must be committed, because it can never be rolled back.
     if (latest.index !== committed.index || commitIndex < this.#termStart)
       return outbox.refuse(proposalId, "changePending");
-    const snapshotMetadata = {
+    const metadata = {
       index: logIndex(Math.max(log.lastIndex, index) + 1),
       term,
       configuration: latest.configuration,
       configurationIndex: latest.index,
     };
-    this.#restore = { proposalId, snapshotMetadata };
-    outbox.outcome({ kind: "restorePlanned", proposalId, snapshotMetadata });
+    this.#restore = { proposalId, metadata };
+    outbox.outcome({ kind: "restorePlanned", proposalId, metadata });
   }
 
   /** Completes a restore: restarts the log after the snapshot and probes all followers again. */
   completeRestore(): void {
-    const { proposalId, snapshotMetadata } = must(this.#restore, "a plan must be active");
+    const { proposalId, metadata } = must(this.#restore, "a plan must be active");
     this.#restore = undefined;
-    this.#state.completeRestore(snapshotMetadata);
-    this.#replicator.startOver();
-    const firstIndex = logIndex(snapshotMetadata.index + 1);
+    this.#state.completeRestore(metadata);
+    this.#replicator.restart();
+    const firstIndex = logIndex(metadata.index + 1);
     // Once this no-op commits, a quorum has installed the snapshot.
     this.#append({ type: entryType.noop, data: nothing });
     this.#state.outbox.outcome({
@@ -156,7 +156,7 @@ export class LeaderState {
       proposalId,
       firstIndex,
       count: 1,
-      term: snapshotMetadata.term,
+      term: metadata.term,
     });
   }
 
@@ -279,8 +279,8 @@ export class LeaderState {
     const { rules, outbox, commitIndex } = this.#state;
     if (!this.#reads.isRoundInFlight || commitIndex < this.#termStart) return;
     const { round } = this.#reads;
-    const proved = this.#replicator.perVoter(round, (progress) => progress.ackedRound);
-    if (!rules.readIsConfirmed(proved, round)) return;
+    const acked = this.#replicator.perVoter(round, (progress) => progress.ackedRound);
+    if (!rules.readIsConfirmed(acked, round)) return;
     for (const read of this.#reads.takeConfirmed()) {
       outbox.outcome({ kind: "verified", proposalId: read.proposalId, readIndex: read.readIndex });
     }

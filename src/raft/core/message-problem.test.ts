@@ -14,7 +14,7 @@ import { appendFrom, configurationOf, jsonCodec, preVoteFrom, TestServer, voteFr
 /** A follower of "n2" in term 4: a configuration and entries of the terms 1, 2, 3, of which two are committed. */
 function follower(): TestServer {
   const server = new TestServer({ terms: [1, 2, 3] });
-  server.ask(appendFrom({ term: 4, previous: [3, 2], terms: [3], commit: 3 }));
+  server.send(appendFrom({ term: 4, previous: [3, 2], terms: [3], commit: 3 }));
   return server;
 }
 
@@ -118,7 +118,7 @@ describe("a follower rejects and stays unchanged", () => {
     expect(server.replyTo(inboundId)).toMatch(/^refused: /);
     expect(server.core.status()).toEqual(before);
     // Replication from the leader still works.
-    expect(server.ask(appendFrom({ term: 4, previous: [4, 3], terms: [4], commit: 5 }))).toMatchObject({
+    expect(server.send(appendFrom({ term: 4, previous: [4, 3], terms: [4], commit: 5 }))).toMatchObject({
       success: true,
     });
     expect(server.core.status().commitIndex).toBe(logIndex(5));
@@ -142,7 +142,7 @@ test("a leader rejects another leader in its term", () => {
   server.elect();
   const { term: local } = server.core.status();
   for (const message of [appendFrom({ term: local }), snapshot({ term: local, last: [9, 1] })]) {
-    expect(server.ask(message)).toMatch(/in which this server is the leader/);
+    expect(server.send(message)).toMatch(/in which this server is the leader/);
     expect(server.core.status().role).toBe("leader");
   }
 });
@@ -155,11 +155,11 @@ test("a superseded configuration is never truncated, even if not yet known to be
     type: entryType.configuration,
     data: jsonCodec.encode(configurationOf("n1", "n2", ...(at === 0 ? ["n3", "n4"] : ["n4"]))),
   }));
-  server.ask({ ...two, entries });
-  expect(server.ask(appendFrom({ term: 3, from: "n3", previous: [1, 1], terms: [3] }))).toMatch(
+  server.send({ ...two, entries });
+  expect(server.send(appendFrom({ term: 3, from: "n3", previous: [1, 1], terms: [3] }))).toMatch(
     /entry 2, where/,
   );
-  expect(server.ask(appendFrom({ term: 3, from: "n3", previous: [2, 2], terms: [3] }))).toMatchObject({
+  expect(server.send(appendFrom({ term: 3, from: "n3", previous: [2, 2], terms: [3] }))).toMatchObject({
     success: true,
   });
 });
@@ -172,7 +172,7 @@ describe("a snapshot that finishes arriving after the log has advanced", () => {
 
   test("is rejected and deleted if it conflicts with the committed log", () => {
     const { server, inboundId } = begun([5, 3]);
-    server.ask(appendFrom({ term: 4, previous: [4, 3], terms: [4], commit: 5 }));
+    server.send(appendFrom({ term: 4, previous: [4, 3], terms: [4], commit: 5 }));
     const { refused, dropSnapshots, installSnapshot } = server.step({
       kind: "snapshotReceived",
       inboundId,
@@ -241,7 +241,7 @@ test("an undecodable command is not appended", () => {
     terms: [1],
     commandProblem: ({ data }) => (data[0] === 4 ? "no command" : undefined),
   });
-  expect(server.ask(appendFrom({ term: 2, previous: [2, 1], terms: [2, 2] }))).toBe(
+  expect(server.send(appendFrom({ term: 2, previous: [2, 1], terms: [2, 2] }))).toBe(
     "refused: entry 4: no command",
   );
   expect(server.termsOfLog()).toEqual([1, 1]);
@@ -256,7 +256,7 @@ test("an undecodable command is rejected after a conflict, even if its index and
   const entries = message.entries.map((entry, at) =>
     at === 0 ? entry : { ...entry, data: Uint8Array.of(9) },
   );
-  expect(server.ask({ ...message, entries })).toBe("refused: entry 3: no command");
+  expect(server.send({ ...message, entries })).toBe("refused: entry 3: no command");
   expect(server.termsOfLog()).toEqual([1, 1, 2]);
 });
 

@@ -125,8 +125,8 @@ export class Outbox {
     this.#outcomes.push({ kind: "refused", proposalId, reason });
   }
 
-  installSnapshot(snapshotMetadata: SnapshotMetadata): void {
-    this.#installSnapshot = snapshotMetadata;
+  installSnapshot(metadata: SnapshotMetadata): void {
+    this.#installSnapshot = metadata;
   }
 
   lostFrom(index: LogIndex): void {

@@ -35,7 +35,7 @@ export class Progress {
   ackedRound = 0;
   heartbeatsInflight = 0;
   /** ID of the latest request that the follower has answered in this term. */
-  answeredRequestId = 0;
+  ackedRequestId = 0;
   /** The repair that the follower last reported, or 0. */
   repairId = 0;
   /**
@@ -148,7 +148,7 @@ export class Progress {
   }
 
   /** Abandons in-flight requests and probes from `matchIndex + 1`. */
-  startOver(): void {
+  restart(): void {
     this.#probeFrom(this.#matchIndex + 1);
   }
 

@@ -49,7 +49,7 @@ interface Model {
   readonly disk: TestLog;
   entries: Entry[];
   first: number;
-  markIndex: number;
+  snapshotIndex: number;
   writes: LogWrite[];
   token: number;
   term: number;
@@ -66,7 +66,7 @@ function play(model: Model, { kind, size }: Step): void {
       model.entries.push(entry);
     }
   } else if (kind === "cut") {
-    const from = Math.max(last - size, model.markIndex + 1, model.first);
+    const from = Math.max(last - size, model.snapshotIndex + 1, model.first);
     if (from > last) return;
     model.term += 1;
     model.log.truncateFrom(logIndex(from));
@@ -80,20 +80,20 @@ function play(model: Model, { kind, size }: Step): void {
       model.log.written(write.token);
     }
   } else if (kind === "snapshot") {
-    const through = Math.min(model.log.durableIndex, model.markIndex + size);
-    const markTerm = model.log.termAt(logIndex(through));
-    if (through <= model.markIndex || markTerm === undefined || model.writes.length > 0) return;
-    model.markIndex = through;
-    model.log.setSnapshotEnd({ index: logIndex(through), term: markTerm });
+    const through = Math.min(model.log.durableIndex, model.snapshotIndex + size);
+    const snapshotTerm = model.log.termAt(logIndex(through));
+    if (through <= model.snapshotIndex || snapshotTerm === undefined || model.writes.length > 0) return;
+    model.snapshotIndex = through;
+    model.log.setSnapshotEnd({ index: logIndex(through), term: snapshotTerm });
     model.log.compact(logIndex(through));
     model.disk.compact(logIndex(through));
     model.entries = model.entries.slice(through + 1 - model.first);
     model.first = through + 1;
   } else if (kind === "restart") {
-    model.markIndex = last + size;
-    model.log.restart({ index: logIndex(model.markIndex), term: term(model.term) });
+    model.snapshotIndex = last + size;
+    model.log.restart({ index: logIndex(model.snapshotIndex), term: term(model.term) });
     model.entries = [];
-    model.first = model.markIndex + 1;
+    model.first = model.snapshotIndex + 1;
   }
 }
 
@@ -115,7 +115,16 @@ test("behaves like an array under any sequence of operations", () => {
     fc.property(steps, fc.constantFrom(0, 3, 100), (list, windowEntriesMax) => {
       const disk = new TestLog();
       const log = new RaftLog(disk, nothing, { ...defaultRaftOptions, windowEntriesMax });
-      const model: Model = { log, disk, entries: [], first: 1, markIndex: 0, writes: [], token: 0, term: 1 };
+      const model: Model = {
+        log,
+        disk,
+        entries: [],
+        first: 1,
+        snapshotIndex: 0,
+        writes: [],
+        token: 0,
+        term: 1,
+      };
       for (const step of list) {
         play(model, step);
         expect(log.problems()).toEqual([]);

@@ -44,23 +44,23 @@ export class RaftLog {
   #issuedIndex: LogIndex;
   #pendingTruncateFrom: LogIndex | undefined;
   #restartAfter: LogIndex | undefined;
-  #markIndex: LogIndex;
-  #markTerm: Term;
+  #snapshotIndex: LogIndex;
+  #snapshotTerm: Term;
   readonly #pending: PendingWrite[] = [];
 
-  /** `snapshotMetadata` is the last index and term of the latest snapshot; (0, 0) without one. */
-  constructor(view: LogView, snapshotMetadata: { index: LogIndex; term: Term }, options: RaftOptions) {
+  /** `snapshotEnd` is the last index and term of the latest snapshot; (0, 0) without one. */
+  constructor(view: LogView, snapshotEnd: { index: LogIndex; term: Term }, options: RaftOptions) {
     this.#view = view;
     this.#windowEntriesMax = options.windowEntriesMax;
     this.#windowBytesMax = options.windowBytesMax;
-    this.#markIndex = snapshotMetadata.index;
-    this.#markTerm = snapshotMetadata.term;
+    this.#snapshotIndex = snapshotEnd.index;
+    this.#snapshotTerm = snapshotEnd.term;
     this.#firstIndex = view.firstIndex;
     this.#lastIndex = logIndex(Math.max(view.lastIndex, view.firstIndex - 1));
     this.#durableIndex = this.#lastIndex;
     this.#issuedIndex = this.#lastIndex;
     this.#tailFirst = logIndex(this.#lastIndex + 1);
-    if (!this.#continuesSnapshot()) this.restart(snapshotMetadata);
+    if (!this.#continuesSnapshot()) this.restart(snapshotEnd);
   }
 
   /** Index of the oldest readable entry; `lastIndex + 1` if there is none. */
@@ -88,9 +88,10 @@ export class RaftLog {
    * consistency check of the first entry needs.
    */
   termAt(index: LogIndex): Term | undefined {
-    if (index >= this.#tailFirst) return this.#tail[index - this.#tailFirst]?.term ?? this.#markTermAt(index);
-    if (index >= this.#firstIndex) return this.#view.termAt(index) ?? this.#markTermAt(index);
-    return this.#markTermAt(index);
+    if (index >= this.#tailFirst)
+      return this.#tail[index - this.#tailFirst]?.term ?? this.#snapshotTermAt(index);
+    if (index >= this.#firstIndex) return this.#view.termAt(index) ?? this.#snapshotTermAt(index);
+    return this.#snapshotTermAt(index);
   }
 
   /** Returns entries `from` … `through`. May return fewer, but at least one. `from` must not be compacted. */
@@ -123,7 +124,10 @@ export class RaftLog {
 
   /** Removes the entries from `from` on. They stop counting as durable, even if a pending write includes them. */
   truncateFrom(from: LogIndex): void {
-    assert(from > this.#markIndex && from >= this.#firstIndex, "snapshotted entries must not be truncated");
+    assert(
+      from > this.#snapshotIndex && from >= this.#firstIndex,
+      "snapshotted entries must not be truncated",
+    );
     const last = logIndex(from - 1);
     if (from <= this.#tailFirst) {
       this.#tail = [];
@@ -140,34 +144,34 @@ export class RaftLog {
     this.#capDurable(last);
   }
 
-  /** Discards the whole log, which then continues after the snapshot at `snapshotMetadata`. */
-  restart(snapshotMetadata: { index: LogIndex; term: Term }): void {
+  /** Discards the whole log, which then continues after the snapshot at `snapshotEnd`. */
+  restart(snapshotEnd: { index: LogIndex; term: Term }): void {
     this.#tail = [];
     this.#tailBytes = 0;
-    this.#markIndex = snapshotMetadata.index;
-    this.#markTerm = snapshotMetadata.term;
-    this.#firstIndex = logIndex(snapshotMetadata.index + 1);
+    this.#snapshotIndex = snapshotEnd.index;
+    this.#snapshotTerm = snapshotEnd.term;
+    this.#firstIndex = logIndex(snapshotEnd.index + 1);
     this.#tailFirst = this.#firstIndex;
-    this.#lastIndex = snapshotMetadata.index;
-    this.#issuedIndex = snapshotMetadata.index;
+    this.#lastIndex = snapshotEnd.index;
+    this.#issuedIndex = snapshotEnd.index;
     this.#pendingTruncateFrom = undefined;
-    this.#restartAfter = snapshotMetadata.index;
+    this.#restartAfter = snapshotEnd.index;
     // Entries in pending writes will be discarded, so they must not raise the durable index past the mark.
-    this.#durableIndex = snapshotMetadata.index;
-    for (const write of this.#pending) write.through = snapshotMetadata.index;
+    this.#durableIndex = snapshotEnd.index;
+    for (const write of this.#pending) write.through = snapshotEnd.index;
   }
 
   /** Records a newer snapshot. The entries remain until `compact`. */
-  setSnapshotEnd(snapshotMetadata: { index: LogIndex; term: Term }): void {
-    assert(snapshotMetadata.index >= this.#markIndex, "the snapshot index must not decrease");
-    this.#markIndex = snapshotMetadata.index;
-    this.#markTerm = snapshotMetadata.term;
+  setSnapshotEnd(snapshotEnd: { index: LogIndex; term: Term }): void {
+    assert(snapshotEnd.index >= this.#snapshotIndex, "the snapshot index must not decrease");
+    this.#snapshotIndex = snapshotEnd.index;
+    this.#snapshotTerm = snapshotEnd.term;
   }
 
   /** Discards the entries through `through`, which must be durable and covered by a snapshot. */
   compact(through: LogIndex): void {
     assert(
-      through <= this.#markIndex && through <= this.#durableIndex,
+      through <= this.#snapshotIndex && through <= this.#durableIndex,
       "only durable entries covered by a snapshot can be compacted",
     );
     if (through < this.#firstIndex) return;
@@ -214,15 +218,16 @@ export class RaftLog {
   problems(): readonly string[] {
     const found: string[] = [];
     if (this.#durableIndex > this.#lastIndex) found.push("durable index lies beyond the log");
-    if (this.#firstIndex > this.#markIndex + 1) found.push("entries are missing between snapshot and log");
+    if (this.#firstIndex > this.#snapshotIndex + 1)
+      found.push("entries are missing between snapshot and log");
     if (this.#tailFirst + this.#tail.length !== this.#lastIndex + 1)
       found.push("tail does not reach the last index");
     if (this.#tailFirst > this.#durableIndex + 1) found.push("an entry is neither in memory nor durable");
     return found;
   }
 
-  #markTermAt(index: LogIndex): Term | undefined {
-    if (index === this.#markIndex) return this.#markTerm;
+  #snapshotTermAt(index: LogIndex): Term | undefined {
+    if (index === this.#snapshotIndex) return this.#snapshotTerm;
     return index === 0 ? term(0) : undefined;
   }
 
@@ -230,10 +235,10 @@ export class RaftLog {
    * Reports whether the log continues the snapshot. False after a crash between installing one and resetting the log.
    */
   #continuesSnapshot(): boolean {
-    if (this.#lastIndex < this.#markIndex) return false;
-    assert(this.#firstIndex <= this.#markIndex + 1, "no entries are missing between snapshot and log");
-    if (this.#markIndex < this.#firstIndex) return true;
-    return this.#view.termAt(this.#markIndex) === this.#markTerm;
+    if (this.#lastIndex < this.#snapshotIndex) return false;
+    assert(this.#firstIndex <= this.#snapshotIndex + 1, "no entries are missing between snapshot and log");
+    if (this.#snapshotIndex < this.#firstIndex) return true;
+    return this.#view.termAt(this.#snapshotIndex) === this.#snapshotTerm;
   }
 
   /** Caps the durable index and all pending writes at `last`, so that truncated entries never count as durable. */

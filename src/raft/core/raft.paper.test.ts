@@ -18,7 +18,7 @@ const n3 = "n3" as ServerId;
 describe("§3.3 terms", () => {
   test("a server that sees a higher term adopts it and clears its vote", () => {
     const server = new TestServer({ hardState: { term: 1, votedFor: "n1:8300" } });
-    server.ask(appendFrom({ term: 5 }));
+    server.send(appendFrom({ term: 5 }));
     expect(server.hardState).toEqual({ term: term(5), votedFor: undefined });
     expect(server.core.status().leader).toEqual({ id: "n2" as ServerId, address: "n2:8300" });
   });
@@ -26,19 +26,19 @@ describe("§3.3 terms", () => {
   test("a leader that sees a newer term steps down", () => {
     const server = new TestServer({});
     server.elect();
-    server.ask(appendFrom({ term: 9 }));
+    server.send(appendFrom({ term: 9 }));
     expect(server.core.status()).toMatchObject({ role: "follower", term: term(9) });
     expect(server.outcomes).toEqual([]);
   });
 
   test("a request with a stale term is rejected with the current term", () => {
     const server = new TestServer({ hardState: { term: 7 } });
-    expect(server.ask(appendFrom({ term: 6 }))).toMatchObject({
+    expect(server.send(appendFrom({ term: 6 }))).toMatchObject({
       success: false,
       noRetryBackoff: false,
       term: 7,
     });
-    expect(server.ask(voteFrom({ term: 6, last: [9, 5] }))).toMatchObject({ granted: false, term: 7 });
+    expect(server.send(voteFrom({ term: 6, last: [9, 5] }))).toMatchObject({ granted: false, term: 7 });
   });
 });
 
@@ -70,21 +70,21 @@ describe("§3.4 leader election", () => {
     expect(server.replyTo(inboundId)).toBeUndefined();
     server.sync();
     expect(server.replyTo(inboundId)).toMatchObject({ granted: true });
-    expect(server.ask(voteFrom({ term: 2, from: "n3", last: [1, 1] }))).toMatchObject({ granted: false });
-    expect(server.ask(voteFrom({ term: 2, last: [1, 1] }))).toMatchObject({ granted: true });
+    expect(server.send(voteFrom({ term: 2, from: "n3", last: [1, 1] }))).toMatchObject({ granted: false });
+    expect(server.send(voteFrom({ term: 2, last: [1, 1] }))).toMatchObject({ granted: true });
   });
 
   test("a restarted server keeps its vote", () => {
     const server = new TestServer({ hardState: { term: 2, votedFor: "n3:8300" } });
-    expect(server.ask(voteFrom({ term: 2, last: [1, 1] }))).toMatchObject({ granted: false });
-    expect(server.ask(voteFrom({ term: 2, from: "n3", last: [1, 1] }))).toMatchObject({ granted: true });
+    expect(server.send(voteFrom({ term: 2, last: [1, 1] }))).toMatchObject({ granted: false });
+    expect(server.send(voteFrom({ term: 2, from: "n3", last: [1, 1] }))).toMatchObject({ granted: true });
   });
 
   test("a candidate becomes a follower on contact from a leader of its term", () => {
     const server = new TestServer({ options: { preVote: false } });
     server.pass(2_000);
     server.sync();
-    server.ask(appendFrom({ term: 2 }));
+    server.send(appendFrom({ term: 2 }));
     expect(server.core.status()).toMatchObject({ role: "follower", leader: { id: "n2" } });
   });
 
@@ -112,9 +112,9 @@ describe("§3.5 log replication", () => {
   test("entries are appended only if the previous entry matches", () => {
     const server = new TestServer({ terms: [1, 2] });
     const refused = { success: false, noRetryBackoff: true, lastLog: 3 };
-    expect(server.ask(appendFrom({ term: 3, previous: [3, 3], terms: [3] }))).toMatchObject(refused);
-    expect(server.ask(appendFrom({ term: 3, previous: [5, 2], terms: [3] }))).toMatchObject(refused);
-    expect(server.ask(appendFrom({ term: 3, previous: [3, 2], terms: [3] }))).toMatchObject({
+    expect(server.send(appendFrom({ term: 3, previous: [3, 3], terms: [3] }))).toMatchObject(refused);
+    expect(server.send(appendFrom({ term: 3, previous: [5, 2], terms: [3] }))).toMatchObject(refused);
+    expect(server.send(appendFrom({ term: 3, previous: [3, 2], terms: [3] }))).toMatchObject({
       success: true,
       lastLog: 3,
     });
@@ -146,14 +146,14 @@ describe("§3.5 log replication", () => {
     },
   ])("$name", ({ had, previous, terms, after }) => {
     const server = new TestServer({ terms: had });
-    server.ask(appendFrom({ term: 3, previous: [previous[0] ?? 0, previous[1] ?? 0], terms }));
+    server.send(appendFrom({ term: 3, previous: [previous[0] ?? 0, previous[1] ?? 0], terms }));
     expect(server.termsOfLog()).toEqual([...after]);
     expect(server.log.lastIndex).toBe(logIndex(after.length));
   });
 
   test("a follower commits no further than its log is known to match", () => {
     const server = new TestServer({ terms: [1, 2, 2] });
-    server.ask(appendFrom({ term: 3, previous: [2, 1], commit: 4 }));
+    server.send(appendFrom({ term: 3, previous: [2, 1], commit: 4 }));
     expect(server.core.status().commitIndex).toBe(logIndex(2));
   });
 
@@ -193,7 +193,7 @@ describe("§3.5 log replication", () => {
   test("entries with decreasing terms are rejected without effect", () => {
     const server = new TestServer({ terms: [1] });
     const message = appendFrom({ term: 3, previous: [2, 1], terms: [3, 2] });
-    expect(server.ask(message)).toMatch(/^refused: entry 4 of term 2/);
+    expect(server.send(message)).toMatch(/^refused: entry 4 of term 2/);
     expect(server.termsOfLog()).toEqual([1, 1]);
   });
 });
@@ -207,7 +207,7 @@ describe("§3.6.1 election restriction", () => {
     { last: [1, 3], granted: true, why: "shorter, but of a newer term" },
   ])("$why", ({ last, granted }) => {
     const message = voteFrom({ term: 4, last: [last[0] ?? 0, last[1] ?? 0] });
-    expect(new TestServer({ terms: [1, 2] }).ask(message)).toMatchObject({ granted });
+    expect(new TestServer({ terms: [1, 2] }).send(message)).toMatchObject({ granted });
   });
 });
 
@@ -236,14 +236,14 @@ describe("§3.10 leadership transfer", () => {
     expect(server.sent.some((o) => o.kind === "request" && o.message.kind === "timeoutNow")).toBe(false);
     server.acknowledge("n3");
     expect(server.takeRequests().find((r) => r.message.kind === "timeoutNow")?.to).toBe(n3);
-    server.ask(voteFrom({ term: 3, from: "n3", last: [2, 2], transfer: true }));
+    server.send(voteFrom({ term: 3, from: "n3", last: [2, 2], transfer: true }));
     expect(server.core.status()).toMatchObject({ role: "follower", term: term(3), votedFor: "n3:8300" });
     expect(server.outcomes.at(-1)).toEqual({ kind: "transferred", proposalId: 5 });
   });
 
   test("the target campaigns immediately, without a pre-vote", () => {
     const server = new TestServer({});
-    server.ask({ kind: "timeoutNow", header: { protocolVersion } });
+    server.send({ kind: "timeoutNow", header: { protocolVersion } });
     const [request] = server.takeRequests();
     expect(request?.message).toMatchObject({ kind: "requestVote", leadershipTransfer: true, term: 2 });
   });
@@ -286,9 +286,9 @@ describe("§4.1 one change at a time", () => {
       type: 5,
       data: new TextEncoder().encode(JSON.stringify(configurationOf("n1", "n2", "n3"))),
     };
-    server.ask({ ...(appendFrom({ term: 1, previous: [1, 1] }) as object), entries: [entry] } as never);
+    server.send({ ...(appendFrom({ term: 1, previous: [1, 1] }) as object), entries: [entry] } as never);
     expect(server.core.status().configuration.servers).toHaveLength(3);
-    server.ask(appendFrom({ term: 2, previous: [1, 1], terms: [2] }));
+    server.send(appendFrom({ term: 2, previous: [1, 1], terms: [2] }));
     expect(server.core.status().configuration.servers).toHaveLength(2);
   });
 
@@ -340,7 +340,7 @@ describe("§4.1 one change at a time", () => {
   test("§4.2.2 a server may campaign while its own removal is uncommitted", () => {
     const server = new TestServer({ members: ["n1", "n2"] });
     const data = new TextEncoder().encode(JSON.stringify(configurationOf("n2")));
-    server.ask({
+    server.send({
       ...(appendFrom({ term: 1, previous: [1, 1] }) as object),
       entries: [{ ...commandAt(2, 1), type: 5, data }],
     } as never);
@@ -353,11 +353,11 @@ describe("§4.1 one change at a time", () => {
   });
 
   test("a candidate outside the local configuration gets a vote if its log is up to date", () => {
-    expect(new TestServer({}).ask(voteFrom({ term: 2, from: "n9", last: [5, 1] }))).toMatchObject({
+    expect(new TestServer({}).send(voteFrom({ term: 2, from: "n9", last: [5, 1] }))).toMatchObject({
       granted: true,
     });
     const server = new TestServer({ terms: [1] });
-    expect(server.ask(voteFrom({ term: 9, from: "n9", last: [1, 1] }))).toMatchObject({
+    expect(server.send(voteFrom({ term: 9, from: "n9", last: [1, 1] }))).toMatchObject({
       granted: false,
       term: 1,
     });
@@ -365,7 +365,7 @@ describe("§4.1 one change at a time", () => {
 });
 
 describe("§5 log compaction", () => {
-  const snapshotMetadata: SnapshotMetadata = {
+  const metadata: SnapshotMetadata = {
     index: logIndex(10),
     term: term(3),
     configuration: configurationOf("n1", "n2", "n3"),
@@ -376,25 +376,25 @@ describe("§5 log compaction", () => {
     header: { protocolVersion, id: "n2" as ServerId, address: "n2:8300" },
     term: term(4),
     leader: "n2:8300",
-    lastLogIndex: snapshotMetadata.index,
-    lastLogTerm: snapshotMetadata.term,
-    configuration: snapshotMetadata.configuration,
-    configurationIndex: snapshotMetadata.configurationIndex,
+    lastLogIndex: metadata.index,
+    lastLogTerm: metadata.term,
+    configuration: metadata.configuration,
+    configurationIndex: metadata.configurationIndex,
     sizeBytes: 0,
   } as const;
 
   test("the first entry after a snapshot is checked against the snapshot's last index and term", () => {
-    const server = new TestServer({ snapshot: snapshotMetadata });
+    const server = new TestServer({ snapshot: metadata });
     expect(server.core.status()).toMatchObject({
       commitIndex: 10,
       appliedIndex: 10,
       lastIndex: 10,
       lastTerm: 3,
     });
-    expect(server.ask(appendFrom({ term: 4, previous: [11, 3], terms: [4] }))).toMatchObject({
+    expect(server.send(appendFrom({ term: 4, previous: [11, 3], terms: [4] }))).toMatchObject({
       success: false,
     });
-    expect(server.ask(appendFrom({ term: 4, previous: [10, 3], terms: [4] }))).toMatchObject({
+    expect(server.send(appendFrom({ term: 4, previous: [10, 3], terms: [4] }))).toMatchObject({
       success: true,
     });
   });
@@ -404,7 +404,7 @@ describe("§5 log compaction", () => {
     const inboundId = server.receive(install);
     expect(server.effects.receiveSnapshot).toHaveLength(1);
     server.step({ kind: "snapshotReceived", inboundId, ok: true });
-    expect(server.effects.installSnapshot).toEqual(snapshotMetadata);
+    expect(server.effects.installSnapshot).toEqual(metadata);
     expect(server.effects.write).toMatchObject({ restartAfter: 10 });
     server.sync();
     expect(server.replyTo(inboundId)).toMatchObject({ success: true });
@@ -426,13 +426,13 @@ describe("§5 log compaction", () => {
   test("a stale log left by a crash during snapshot installation is discarded", () => {
     const log = new TestLog();
     log.write({ restartAfter: undefined, truncateFrom: undefined, entries: commands(1, 1, 2) });
-    const torn = new TestServer({ snapshot: snapshotMetadata, log });
+    const torn = new TestServer({ snapshot: metadata, log });
     expect(torn.effects.write).toMatchObject({ restartAfter: 10, entries: [], hardState: { term: 3 } });
     expect(torn.core.status()).toMatchObject({ firstIndex: 11, lastIndex: 10, lastTerm: 3 });
   });
 
   test("a leader sends its snapshot if the follower's next entry is compacted", () => {
-    const server = new TestServer({ snapshot: snapshotMetadata, terms: [3, 3] });
+    const server = new TestServer({ snapshot: metadata, terms: [3, 3] });
     server.elect();
     const probe = server.takeRequests().find((r) => r.to === n3 && r.lane === "replicate");
     const effects = server.answer(probe?.requestId ?? 0, { to: "n3", success: false, lastLog: 2 });
@@ -493,7 +493,7 @@ describe("§6.2 and §6.4 lease and reads", () => {
     const server = new TestServer({});
     server.elect();
     server.step({ kind: "verifyLeader", proposalId: 1 });
-    server.ask(appendFrom({ term: 8 }));
+    server.send(appendFrom({ term: 8 }));
     server.step({ kind: "verifyLeader", proposalId: 2 });
     expect(server.outcomes).toEqual([
       { kind: "refused", proposalId: 1, reason: "leadershipLost" },
@@ -522,11 +522,11 @@ describe("§9.6 pre-vote", () => {
 
   test("is denied if there is a leader, a higher term or a newer log, and changes no state", () => {
     const server = new TestServer({ terms: [2] });
-    expect(server.ask(preVoteFrom({ term: 3, last: [2, 2] }))).toMatchObject({ granted: true, term: 3 });
-    expect(server.ask(preVoteFrom({ term: 1, last: [0, 0] }))).toMatchObject({ granted: false });
-    expect(server.ask(preVoteFrom({ term: 3, last: [1, 1] }))).toMatchObject({ granted: false });
-    server.ask(appendFrom({ term: 2 }));
-    expect(server.ask(preVoteFrom({ term: 3, from: "n3", last: [9, 2] }))).toMatchObject({ granted: false });
+    expect(server.send(preVoteFrom({ term: 3, last: [2, 2] }))).toMatchObject({ granted: true, term: 3 });
+    expect(server.send(preVoteFrom({ term: 1, last: [0, 0] }))).toMatchObject({ granted: false });
+    expect(server.send(preVoteFrom({ term: 3, last: [1, 1] }))).toMatchObject({ granted: false });
+    server.send(appendFrom({ term: 2 }));
+    expect(server.send(preVoteFrom({ term: 3, from: "n3", last: [9, 2] }))).toMatchObject({ granted: false });
     expect(server.core.status()).toMatchObject({ term: 2, votedFor: undefined });
   });
 });
@@ -544,7 +544,7 @@ test("§10.2.1 proposals that arrive during a write are batched into the next on
 test("an unsupported protocol version is rejected with hashicorp/raft's message", () => {
   const server = new TestServer({});
   const message = { kind: "timeoutNow", header: { protocolVersion: 1 } } as const;
-  expect(server.ask(message)).toBe("operation not supported with current protocol version");
+  expect(server.send(message)).toBe("operation not supported with current protocol version");
 });
 
 function commandAt(index: number, inTerm: number) {
@@ -562,7 +562,7 @@ describe("a user's snapshot (hashicorp/raft, restoreUserSnapshot)", () => {
     server.step({ kind: "planRestore", proposalId, index: logIndex(index) });
     const outcome = server.outcomes.find((one) => one.proposalId === proposalId);
     if (outcome?.kind !== "restorePlanned") throw new Error(`not planned: ${JSON.stringify(outcome)}`);
-    return outcome.snapshotMetadata;
+    return outcome.metadata;
   };
 
   test.each([
@@ -571,9 +571,9 @@ describe("a user's snapshot (hashicorp/raft, restoreUserSnapshot)", () => {
   ])("gets an index past both the log and its own index $archive", ({ archive, gap }) => {
     const server = leading();
     const last = server.core.status().lastIndex;
-    const snapshotMetadata = plan(server, 77, archive);
-    expect(Number(snapshotMetadata.index)).toBe(archive === 0 ? last + gap : gap);
-    expect(snapshotMetadata).toMatchObject({ term: server.core.status().term, configurationIndex: 1 });
+    const metadata = plan(server, 77, archive);
+    expect(Number(metadata.index)).toBe(archive === 0 ? last + gap : gap);
+    expect(metadata).toMatchObject({ term: server.core.status().term, configurationIndex: 1 });
   });
 
   test("blocks appends while it is being stored, and unblocks them if that fails", () => {
@@ -612,7 +612,7 @@ describe("a user's snapshot (hashicorp/raft, restoreUserSnapshot)", () => {
   test("is cancelled on step-down", () => {
     const server = leading();
     plan(server, 77);
-    server.ask(appendFrom({ term: 9 }));
+    server.send(appendFrom({ term: 9 }));
     expect(server.core.isRestoring(77)).toBe(false);
     server.step({ kind: "restoreFailed", proposalId: 77 });
   });
@@ -621,7 +621,7 @@ describe("a user's snapshot (hashicorp/raft, restoreUserSnapshot)", () => {
     const server = leading();
     const { index } = plan(server, 77);
     server.step({ kind: "restored", proposalId: 77 });
-    expect(server.ask(appendFrom({ term: 9, previous: [index - 1, 1], terms: [9] }))).toBe(
+    expect(server.send(appendFrom({ term: 9, previous: [index - 1, 1], terms: [9] }))).toBe(
       `refused: entry ${index}, where our committed log has another term`,
     );
     expect(server.core.status()).toMatchObject({ role: "leader", snapshotIndex: index });

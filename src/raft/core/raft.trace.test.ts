@@ -193,16 +193,16 @@ class TraceCluster {
     const inboundId = to.receive(message);
     if (to.effects.receiveSnapshot.length > 0) to.step({ kind: "snapshotReceived", inboundId, ok: true });
     this.#settle(to);
-    const answer = to.replyTo(inboundId);
+    const response = to.replyTo(inboundId);
     if (isTraced)
       this.#lines.splice(
         at,
         0,
-        `${line}: ${answer === undefined ? "waits for the disk" : describeAnswer(answer)}`,
+        `${line}: ${response === undefined ? "waits for the disk" : describeResponse(response)}`,
       );
-    if (answer === undefined) from.step({ kind: "failed", requestId });
-    else if (typeof answer === "string") from.step({ kind: "failed", requestId, remoteError: answer });
-    else from.step({ kind: "response", requestId, message: answer });
+    if (response === undefined) from.step({ kind: "failed", requestId });
+    else if (typeof response === "string") from.step({ kind: "failed", requestId, remoteError: response });
+    else from.step({ kind: "response", requestId, message: response });
     this.#settle(from);
   }
 }
@@ -226,10 +226,10 @@ function describe(m: RaftRequest): string {
   }
 }
 
-function describeAnswer(answer: RaftResponse | string): string {
-  if (typeof answer === "string") return `error ${answer}`;
-  if ("granted" in answer) return answer.granted ? "granted" : `refused t${answer.term}`;
-  if ("success" in answer) return answer.success ? "ok" : `refused t${answer.term}`;
+function describeResponse(response: RaftResponse | string): string {
+  if (typeof response === "string") return `error ${response}`;
+  if ("granted" in response) return response.granted ? "granted" : `refused t${response.term}`;
+  if ("success" in response) return response.success ? "ok" : `refused t${response.term}`;
   return "ok";
 }
 

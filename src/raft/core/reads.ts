@@ -51,9 +51,9 @@ export class ReadIndexQueue {
 
   /** Removes and returns the reads of the current round, once a quorum has acknowledged it. */
   takeConfirmed(): readonly WaitingRead[] {
-    const proved = this.#inFlight;
+    const acked = this.#inFlight;
     this.#inFlight = [];
-    return proved;
+    return acked;
   }
 
   /** Removes and returns all reads, on step-down. */

@@ -36,7 +36,7 @@ describe("an empty server's vote", () => {
     ["a damaged server, for an older log", damaged, [39, 3], { granted: false }],
   ] as const)("%s", (...[, start, last, vote]) => {
     for (const request of [preVoteFrom({ term: 5, last }), voteFrom({ term: 5, last })]) {
-      const { granted, provisional } = start().ask(request) as { granted: boolean; provisional?: true };
+      const { granted, provisional } = start().send(request) as { granted: boolean; provisional?: true };
       expect({ granted, provisional }).toEqual(vote as never);
     }
   });
@@ -61,13 +61,13 @@ describe("a candidate with provisional votes", () => {
       for (const { requestId, to, message } of server.takeRequests()) {
         if (votes[to] === undefined || !message.kind.endsWith("Vote") || !("term" in message)) continue;
         const vote = votes[to] === "full" ? { granted: true } : { granted: false, provisional: true };
-        const answer = {
+        const response = {
           kind: `${message.kind}Response`,
           header: { protocolVersion: 3 },
           term: message.term,
           ...vote,
         };
-        server.step({ kind: "response", requestId, message: answer as never });
+        server.step({ kind: "response", requestId, message: response as never });
       }
     }
     return server.core.status().role;
@@ -102,7 +102,7 @@ describe("a candidate with provisional votes", () => {
 
 describe("a follower under repair", () => {
   const send = (server: TestServer, request: RaftRequest, repairId?: number): AppendEntriesResponse =>
-    server.ask(
+    server.send(
       repairId === undefined ? request : ({ ...request, repairId } as RaftRequest),
     ) as AppendEntriesResponse;
 
@@ -151,7 +151,7 @@ describe("a leader", () => {
     server.takeRequests();
     return server;
   }
-  function answerAsEmpty(server: TestServer, { requestId }: OutgoingRequest): void {
+  function respondAsEmpty(server: TestServer, { requestId }: OutgoingRequest): void {
     const fields = {
       term: server.core.status().term,
       lastLog: logIndex(0),
@@ -171,14 +171,14 @@ describe("a leader", () => {
     const server = leader();
     server.step({ kind: "verifyLeader", proposalId: 5 });
     const before = server.takeRequests();
-    answerAsEmpty(
+    respondAsEmpty(
       server,
       before.find(({ to }) => to === "n2")!,
     );
     expect(server.core.status().followers[0]).toMatchObject({ id: "n2", matchIndex: 0 } as never);
     const after = server.takeRequests();
     expect(after.map(({ lane }) => lane)).toEqual(["heartbeat", "heartbeat"]);
-    answerAsEmpty(
+    respondAsEmpty(
       server,
       after.find(({ to }) => to === "n2")!,
     );

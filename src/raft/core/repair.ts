@@ -26,7 +26,7 @@ export class Repair {
   lostEnd: LogEnd;
   #leaderTerm = 0;
   /** The first commit index that the current leader has sent. A busy leader's latest one would keep running away. */
-  #goal: { readonly term: Term; readonly index: LogIndex } | undefined;
+  #target: { readonly term: Term; readonly index: LogIndex } | undefined;
 
   constructor(id: number, lostEnd: LogEnd) {
     this.id = id;
@@ -54,8 +54,8 @@ export class Repair {
    */
   isComplete({ term, leaderCommit }: AppendEntriesRequest, committed: () => LogEnd): boolean {
     if (leaderCommit === 0) return false;
-    if (this.#goal?.term !== term) this.#goal = { term, index: leaderCommit };
+    if (this.#target?.term !== term) this.#target = { term, index: leaderCommit };
     const reached = committed();
-    return reached.index >= this.#goal.index && reached.term === term;
+    return reached.index >= this.#target.index && reached.term === term;
   }
 }

@@ -64,8 +64,8 @@ export class Replicator {
   }
 
   /** Probes all followers again after a snapshot restore has replaced the log. */
-  startOver(): void {
-    for (const progress of this.#progress.values()) progress.startOver();
+  restart(): void {
+    for (const progress of this.#progress.values()) progress.restart();
   }
 
   /** Returns the follower's match index, or 0 if `id` is not a follower. */
@@ -223,7 +223,7 @@ export class Replicator {
     if (message.term !== this.#state.term) return this.#failed(sent);
     if (message.repairId !== undefined && message.repairId !== progress.repairId)
       return this.#startRepair(sent, message.repairId);
-    progress.answeredRequestId = Math.max(progress.answeredRequestId, requestId);
+    progress.ackedRequestId = Math.max(progress.ackedRequestId, requestId);
     if (progress.unconfirmedAfter !== undefined) return;
     // The repair is over. Followers without one get identical requests, which are encoded once.
     if (message.repairId === undefined) progress.repairId = 0;
@@ -256,14 +256,14 @@ export class Replicator {
 
   /** Reports whether enough voters have acknowledged this term since request `after`. */
   #isConfirmedSince(after: number): boolean {
-    const answered = this.perVoter(1, (one) => Number(one.answeredRequestId > after));
+    const responded = this.perVoter(1, (one) => Number(one.ackedRequestId > after));
     const intact = this.perVoter(1, (one) =>
-      Number(one.answeredRequestId > after && one.unconfirmedAfter === undefined),
+      Number(one.ackedRequestId > after && one.unconfirmedAfter === undefined),
     );
     return this.#state.rules.quorumIsIntact({
       intactCount: intact.filter(Boolean).length,
       voterCount: intact.length,
-      isUnanimous: answered.every(Boolean),
+      isUnanimous: responded.every(Boolean),
     });
   }
 

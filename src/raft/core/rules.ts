@@ -87,7 +87,7 @@ export interface Rules {
    * §6.4, ReadIndex: a read is confirmed once a quorum acknowledges a round that started after it. No newer leader can
    * have committed a write before that round (R8).
    */
-  readIsConfirmed(provedRounds: readonly number[], round: number): boolean;
+  readIsConfirmed(ackedRounds: readonly number[], round: number): boolean;
   /**
    * §6.2: a leader steps down unless a quorum responded within the lease, so a partitioned one cannot stall clients.
    */
@@ -124,7 +124,7 @@ export const defaultRules: Rules = Object.freeze({
   mayCommitByCounting: (entryTerm, current) => entryTerm === current,
   applyThrough: (commitIndex) => commitIndex,
   mayChangeConfiguration: (o) => o.commitIndex >= o.configurationIndex && o.commitIndex >= o.termStart,
-  readIsConfirmed: (provedRounds, round) => reachedByMajority(provedRounds) >= round,
+  readIsConfirmed: (ackedRounds, round) => reachedByMajority(ackedRounds) >= round,
   leaderLeaseHolds: (o) => o.nowMs - reachedByMajority(o.contacts) <= o.leaseMs,
   snapshotTerm: (term) => term,
 } satisfies Rules);

@@ -80,11 +80,12 @@ export class RaftState {
     this.snapshot = start.snapshot;
     this.#term = start.hardState.term;
     this.#votedFor = start.hardState.votedFor;
-    const markIndex = start.snapshot?.index ?? logIndex(0);
-    const markTerm = start.snapshot === undefined ? term(0) : this.rules.snapshotTerm(start.snapshot.term);
-    this.log = new RaftLog(start.log, { index: markIndex, term: markTerm }, start.options);
-    this.#commitIndex = markIndex;
-    this.#appliedIndex = markIndex;
+    const snapshotIndex = start.snapshot?.index ?? logIndex(0);
+    const snapshotTerm =
+      start.snapshot === undefined ? term(0) : this.rules.snapshotTerm(start.snapshot.term);
+    this.log = new RaftLog(start.log, { index: snapshotIndex, term: snapshotTerm }, start.options);
+    this.#commitIndex = snapshotIndex;
+    this.#appliedIndex = snapshotIndex;
     this.membership = new Membership(this.rules, {
       configuration: start.snapshot?.configuration ?? { servers: [] },
       index: start.snapshot?.configurationIndex ?? logIndex(0),
@@ -181,22 +182,22 @@ export class RaftState {
   }
 
   /** Advances the commit and applied indexes to a received snapshot, and tells the driver to install it. */
-  jumpTo(snapshotMetadata: SnapshotMetadata): void {
-    assert(snapshotMetadata.index > this.#appliedIndex, "the applied index must not decrease");
-    this.snapshot = snapshotMetadata;
-    this.#appliedIndex = snapshotMetadata.index;
-    if (snapshotMetadata.index > this.#commitIndex) this.#commitIndex = snapshotMetadata.index;
-    this.outbox.installSnapshot(snapshotMetadata);
+  jumpTo(metadata: SnapshotMetadata): void {
+    assert(metadata.index > this.#appliedIndex, "the applied index must not decrease");
+    this.snapshot = metadata;
+    this.#appliedIndex = metadata.index;
+    if (metadata.index > this.#commitIndex) this.#commitIndex = metadata.index;
+    this.outbox.installSnapshot(metadata);
   }
 
   /** Restarts the log at a user snapshot that the driver has already loaded into the state machine (R16). */
-  completeRestore(snapshotMetadata: SnapshotMetadata): void {
-    assert(snapshotMetadata.index > this.log.lastIndex, "a user snapshot must not replace an entry");
+  completeRestore(metadata: SnapshotMetadata): void {
+    assert(metadata.index > this.log.lastIndex, "a user snapshot must not replace an entry");
     assert(this.membership.committed.index === this.membership.latest.index, "no configuration is lost");
-    this.log.restart({ index: snapshotMetadata.index, term: this.rules.snapshotTerm(snapshotMetadata.term) });
-    this.snapshot = snapshotMetadata;
-    this.#commitIndex = snapshotMetadata.index;
-    this.#appliedIndex = snapshotMetadata.index;
+    this.log.restart({ index: metadata.index, term: this.rules.snapshotTerm(metadata.term) });
+    this.snapshot = metadata;
+    this.#commitIndex = metadata.index;
+    this.#appliedIndex = metadata.index;
   }
 
   /** Returns the next batch of committed entries and advances the applied index, so each is returned once (R7). */

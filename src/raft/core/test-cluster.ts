@@ -203,7 +203,7 @@ export class TestServer {
   }
 
   /** Delivers a peer's request, syncs and returns the reply. */
-  ask(message: RaftRequest): RaftResponse | string | undefined {
+  send(message: RaftRequest): RaftResponse | string | undefined {
     const inboundId = this.receive(message);
     this.sync();
     return this.replyTo(inboundId);
@@ -238,11 +238,11 @@ export class TestServer {
     const header = { protocolVersion, id: request.to };
     const { message, requestId } = request;
     if (message.kind === "requestPreVote") {
-      const answer = { kind: "requestPreVoteResponse", header, term: message.term, granted: true } as const;
-      this.step({ kind: "response", requestId, message: answer });
+      const response = { kind: "requestPreVoteResponse", header, term: message.term, granted: true } as const;
+      this.step({ kind: "response", requestId, message: response });
     } else if (message.kind === "requestVote") {
-      const answer = { kind: "requestVoteResponse", header, term: message.term, granted: true } as const;
-      this.step({ kind: "response", requestId, message: answer });
+      const response = { kind: "requestVoteResponse", header, term: message.term, granted: true } as const;
+      this.step({ kind: "response", requestId, message: response });
     }
   }
 

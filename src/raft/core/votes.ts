@@ -60,7 +60,7 @@ export function mayGrantVote(state: RaftState, candidacy: Candidacy): boolean {
 }
 
 /** Decides on a pre-vote. A grant is not binding, so it is not persisted and ignores `votedFor`. */
-export function answerPreVote(state: RaftState, message: RequestPreVoteRequest): RequestPreVoteResponse {
+export function decidePreVote(state: RaftState, message: RequestPreVoteRequest): RequestPreVoteResponse {
   const candidacy = toCandidacy(message);
   const granted =
     !state.isDiskStuck &&

@@ -34,11 +34,11 @@ export interface ApplierDeps {
 
 type Work =
   | { readonly kind: "entries"; readonly entries: readonly Entry[] }
-  | { readonly kind: "install"; readonly snapshotMetadata: SnapshotMetadata; readonly replace: () => void };
+  | { readonly kind: "install"; readonly metadata: SnapshotMetadata; readonly replace: () => void };
 
 /** A point-in-time snapshot of the state machine: metadata and data. */
 export interface Capture {
-  readonly snapshotMetadata: SnapshotMetadata;
+  readonly metadata: SnapshotMetadata;
   readonly chunks: Iterable<Uint8Array>;
 }
 
@@ -59,7 +59,7 @@ export class Applier {
   #isStopped = false;
   #stopError: unknown;
   /** Last applied index, with the term and configuration that a snapshot there needs. */
-  #snapshotMetadata: SnapshotMetadata;
+  #metadata: SnapshotMetadata;
   #waiters: {
     readonly index: number;
     readonly resolve: () => void;
@@ -67,13 +67,13 @@ export class Applier {
   }[] = [];
   #captures: CaptureWaiter[] = [];
 
-  constructor(deps: ApplierDeps, snapshotMetadata: SnapshotMetadata) {
+  constructor(deps: ApplierDeps, metadata: SnapshotMetadata) {
     this.#deps = deps;
-    this.#snapshotMetadata = snapshotMetadata;
+    this.#metadata = metadata;
   }
 
   get appliedIndex(): LogIndex {
-    return this.#snapshotMetadata.index;
+    return this.#metadata.index;
   }
   /** Total size of the entries applied since startup. */
   get appliedBytes(): number {
@@ -90,23 +90,23 @@ export class Applier {
   }
 
   /** Queues a snapshot installation. `replace` swaps in the snapshot's state. */
-  pushInstall(snapshotMetadata: SnapshotMetadata, replace: () => void): void {
-    this.#work.push({ kind: "install", snapshotMetadata, replace });
+  pushInstall(metadata: SnapshotMetadata, replace: () => void): void {
+    this.#work.push({ kind: "install", metadata, replace });
   }
 
   /**
    * Replaces the state machine's state with a user snapshot and discards the queue. Throws `DecodeError` without
    * changing anything.
    */
-  completeRestore(snapshotMetadata: SnapshotMetadata, state: Uint8Array): void {
+  completeRestore(metadata: SnapshotMetadata, state: Uint8Array): void {
     this.#deps.machine.prepare(state)();
     this.#work.length = 0;
     this.#at = 0;
     this.#queued = 0;
     this.#assembler.clear();
-    this.#deps.pending.lostThrough(snapshotMetadata.index, () => new AbortedByRestoreError());
-    this.#snapshotMetadata = snapshotMetadata;
-    this.#deps.log.info("restored user snapshot", { index: snapshotMetadata.index, bytes: state.length });
+    this.#deps.pending.lostThrough(metadata.index, () => new AbortedByRestoreError());
+    this.#metadata = metadata;
+    this.#deps.log.info("restored user snapshot", { index: metadata.index, bytes: state.length });
     this.#wake();
     this.#serveCaptures();
   }
@@ -131,7 +131,7 @@ export class Applier {
 
   /** Resolves when the entry at `index` is applied. */
   applied(index: LogIndex): Promise<void> {
-    if (index <= this.#snapshotMetadata.index) return Promise.resolve();
+    if (index <= this.#metadata.index) return Promise.resolve();
     if (this.#isStopped) return Promise.reject(this.#stopError);
     return new Promise((resolve, reject) => this.#waiters.push({ index, resolve, reject }));
   }
@@ -161,7 +161,7 @@ export class Applier {
       const work = must(this.#work[0], "the queue is not empty");
       if (work.kind === "install") {
         this.#work.shift();
-        this.#install(work.snapshotMetadata, work.replace);
+        this.#install(work.metadata, work.replace);
         continue;
       }
       while (this.#at < work.entries.length) {
@@ -181,10 +181,10 @@ export class Applier {
   #apply(entry: Entry): void {
     this.#assembler.enter(entry.term);
     this.#appliedBytes += entry.data.length;
-    const snapshotMetadata = this.#snapshotMetadata;
+    const metadata = this.#metadata;
     if (entry.type === entryType.configuration) {
       const configuration: Configuration = configurationCodec.decode(entry.data);
-      this.#snapshotMetadata = {
+      this.#metadata = {
         index: entry.index,
         term: entry.term,
         configuration,
@@ -192,8 +192,8 @@ export class Applier {
       };
     } else {
       // Avoid object spread, which would cost more than the rest of the per-entry work here.
-      const { configuration, configurationIndex } = snapshotMetadata;
-      this.#snapshotMetadata = { index: entry.index, term: entry.term, configuration, configurationIndex };
+      const { configuration, configurationIndex } = metadata;
+      this.#metadata = { index: entry.index, term: entry.term, configuration, configurationIndex };
     }
     const settle = this.#deps.pending.take(entry.index, entry.term);
     try {
@@ -223,22 +223,22 @@ export class Applier {
     return assembled === undefined ? undefined : machine.apply(entry.index, assembled.data, decoded);
   }
 
-  #install(snapshotMetadata: SnapshotMetadata, replace: () => void): void {
+  #install(metadata: SnapshotMetadata, replace: () => void): void {
     replace();
     this.#assembler.clear();
-    this.#deps.pending.lostThrough(snapshotMetadata.index);
-    this.#snapshotMetadata = snapshotMetadata;
-    this.#deps.log.info("installed remote snapshot", { index: snapshotMetadata.index });
+    this.#deps.pending.lostThrough(metadata.index);
+    this.#metadata = metadata;
+    this.#deps.log.info("installed remote snapshot", { index: metadata.index });
     this.#serveCaptures();
   }
 
   #serveCaptures(): void {
     if (this.#captures.length === 0 || !this.#assembler.isEmpty) return;
     for (const waiter of this.#captures.splice(0)) {
-      if (this.#snapshotMetadata.index === logIndex(0)) waiter.reject(new NothingToSnapshotError());
+      if (this.#metadata.index === logIndex(0)) waiter.reject(new NothingToSnapshotError());
       else
         waiter.resolve({
-          snapshotMetadata: this.#snapshotMetadata,
+          metadata: this.#metadata,
           chunks: prime(this.#deps.machine.snapshot()),
         });
     }
@@ -246,9 +246,9 @@ export class Applier {
 
   #wake(): void {
     if (this.#waiters.length === 0) return;
-    const still = this.#waiters.filter((waiter) => waiter.index > this.#snapshotMetadata.index);
+    const still = this.#waiters.filter((waiter) => waiter.index > this.#metadata.index);
     if (still.length === this.#waiters.length) return;
-    const ready = this.#waiters.filter((waiter) => waiter.index <= this.#snapshotMetadata.index);
+    const ready = this.#waiters.filter((waiter) => waiter.index <= this.#metadata.index);
     this.#waiters = still;
     for (const waiter of ready) waiter.resolve();
   }

@@ -87,7 +87,7 @@ export interface DriverDeps extends NodeDeps {
   readonly options: RaftOptions;
   readonly settings: NodeSettings;
   /** Initial position of the state machine. */
-  readonly snapshotMetadata: SnapshotMetadata;
+  readonly metadata: SnapshotMetadata;
   readonly leadershipChanged: (leadership: Leadership) => void;
   /** Called once on a fatal error: a bug or a storage failure. */
   readonly failed: (error: unknown) => void;
@@ -148,13 +148,13 @@ export class Driver {
     const { pending } = this;
     this.applier = new Applier(
       { machine, commands, pending, clock, log, defer, sliceMs: settings.applySliceMs, failed, drained },
-      deps.snapshotMetadata,
+      deps.metadata,
     );
     this.snapshotter = new Snapshotter({
       ...deps,
       store: snapshots,
       applier: this.applier,
-      complaints: this.#violations,
+      violations: this.#violations,
       input,
       snapshotIndex: () => deps.core.status().snapshotIndex,
       intervalMs: settings.snapshotIntervalMs,
@@ -208,15 +208,15 @@ export class Driver {
   }
 
   /**
-   * Installs a user snapshot stored under `snapshotMetadata`. Returns false if the restore is no longer planned. Throws
+   * Installs a user snapshot stored under `metadata`. Returns false if the restore is no longer planned. Throws
    * `DecodeError` without changing anything. Synchronous, because the next input could end the leadership.
    */
   completeRestore(
     proposalId: number,
-    user: { readonly snapshotMetadata: SnapshotMetadata; readonly state: Uint8Array },
+    user: { readonly metadata: SnapshotMetadata; readonly state: Uint8Array },
   ): boolean {
     if (this.#isStopped || !this.#deps.core.isRestoring(proposalId)) return false;
-    this.applier.completeRestore(user.snapshotMetadata, user.state);
+    this.applier.completeRestore(user.metadata, user.state);
     // Must precede the queued inputs, so that they are evaluated against the new log.
     this.#inputs.unshift({ kind: "restored", proposalId });
     this.#step();
@@ -354,11 +354,11 @@ export class Driver {
     if (!this.#isStopped) this.#commits.start();
   }
 
-  #install(snapshotMetadata: SnapshotMetadata | undefined): void {
-    if (snapshotMetadata === undefined) return;
-    const replace = this.snapshotter.received.take(snapshotMetadata);
+  #install(metadata: SnapshotMetadata | undefined): void {
+    if (metadata === undefined) return;
+    const replace = this.snapshotter.received.take(metadata);
     this.applier.pushInstall(
-      snapshotMetadata,
+      metadata,
       must(replace, "the core must accept the snapshot that was just stored"),
     );
   }

@@ -8,7 +8,7 @@ import { entryType, serverId, type Entry } from "../core/entry.ts";
 import { protocolVersion } from "../core/messages.ts";
 import { ViolationReporter } from "./violation-reporter.ts";
 import { TestCluster, text, until, type Member } from "./testing/kit.ts";
-import type { TransportAnswer } from "./transport/transport.ts";
+import type { TransportResult } from "./transport/transport.ts";
 
 const header = { protocolVersion, id: serverId("n2"), address: "n2:8300" };
 const configuration = {
@@ -50,7 +50,7 @@ class Victim implements AsyncDisposable {
     previous: readonly [number, number];
     commands: readonly string[];
     commit: number;
-  }): Promise<TransportAnswer> {
+  }): Promise<TransportResult> {
     const [prevLogIndex, prevLogTerm] = o.previous;
     const entries: Entry[] = o.commands.map((command, at) => ({
       index: logIndex(prevLogIndex + 1 + at),
@@ -76,7 +76,7 @@ class Victim implements AsyncDisposable {
     index: number,
     state: Uint8Array,
     { sizeBytes = state.length, chunks = twoPieces(state) }: Arriving = {},
-  ): Promise<TransportAnswer> {
+  ): Promise<TransportResult> {
     const message = {
       kind: "installSnapshot",
       header,
@@ -164,8 +164,8 @@ test("a slow snapshot transfer is superseded by the next one", async () => {
 
 test("an undecodable command rejects its whole batch", async () => {
   await using victim = await new Victim().start();
-  const answer = await victim.append({ previous: [2, 2], commands: ["fine", "\0bad"], commit: 4 });
-  expect(answer).toEqual({
+  const response = await victim.append({ previous: [2, 2], commands: ["fine", "\0bad"], commit: 4 });
+  expect(response).toEqual({
     kind: "failed",
     remoteError: "refused: entry 4: no command: a command that begins with a zero",
   });
@@ -175,8 +175,8 @@ test("an undecodable command rejects its whole batch", async () => {
 
 test("committed entries are not replaced", async () => {
   await using victim = await new Victim().start();
-  const answer = await victim.append({ previous: [0, 0], commands: ["other", "past"], commit: 2 });
-  expect(answer).toMatchObject({ kind: "failed", remoteError: expect.stringMatching(/^refused: entry 1/) });
+  const response = await victim.append({ previous: [0, 0], commands: ["other", "past"], commit: 2 });
+  expect(response).toMatchObject({ kind: "failed", remoteError: expect.stringMatching(/^refused: entry 1/) });
   await victim.expectWell();
 });
 
@@ -184,7 +184,7 @@ test("violations are always counted, but logged at most once per second per peer
   const clock = new ManualClock();
   const lines: (LogFields | undefined)[] = [];
   const counts = new Map<string, number>();
-  const complaints = new ViolationReporter({
+  const violations = new ViolationReporter({
     clock,
     log: { ...silentLog, error: (_text, fields) => void lines.push(fields) },
     metrics: {
@@ -196,16 +196,16 @@ test("violations are always counted, but logged at most once per second per peer
     },
   });
   const complaint = { message: "appendEntries", problem: "term 0", header };
-  for (let at = 0; at < 30; at += 1) complaints.add({ ...complaint, from: "10.0.0.2" });
-  complaints.add({ ...complaint, from: "10.0.0.3" });
-  complaints.add({ ...complaint, from: undefined, header: { protocolVersion } });
+  for (let at = 0; at < 30; at += 1) violations.add({ ...complaint, from: "10.0.0.2" });
+  violations.add({ ...complaint, from: "10.0.0.3" });
+  violations.add({ ...complaint, from: undefined, header: { protocolVersion } });
   expect(lines).toEqual([
     { from: "10.0.0.2", peer: "n2", message: "appendEntries", problem: "term 0", unsaid: undefined },
     { from: "10.0.0.3", peer: "n2", message: "appendEntries", problem: "term 0", unsaid: undefined },
     { from: "unknown", peer: undefined, message: "appendEntries", problem: "term 0", unsaid: undefined },
   ]);
   clock.advance(1_000);
-  complaints.add({ ...complaint, from: "10.0.0.2" });
+  violations.add({ ...complaint, from: "10.0.0.2" });
   expect(lines.at(-1)).toMatchObject({ from: "10.0.0.2", unsaid: 29 });
   expect(counts).toEqual(new Map([["raft.peer.refused appendEntries", 33]]));
 });
@@ -214,11 +214,11 @@ test("the number of tracked peers is bounded", () => {
   const clock = new ManualClock();
   let lineCount = 0;
   const log = { ...silentLog, error: () => void (lineCount += 1) };
-  const complaints = new ViolationReporter({ clock, log, metrics: noMetrics });
+  const violations = new ViolationReporter({ clock, log, metrics: noMetrics });
   for (let at = 0; at < 5_000; at += 1)
-    complaints.add({ from: `peer ${at}`, message: "requestVote", problem: "term 0" });
+    violations.add({ from: `peer ${at}`, message: "requestVote", problem: "term 0" });
   expect(lineCount).toBe(1_024);
   clock.advance(1_000);
-  complaints.add({ from: "peer 4999", message: "requestVote", problem: "term 0" });
+  violations.add({ from: "peer 4999", message: "requestVote", problem: "term 0" });
   expect(lineCount).toBe(1_025);
 });

@@ -8,7 +8,7 @@
 import { unreachable } from "../../lib/assert.ts";
 import type { RaftRequest } from "../core/messages.ts";
 import { RaftDataError } from "./refusal.ts";
-import type { Transport, TransportAnswer, TransportReply } from "./transport/transport.ts";
+import type { Transport, TransportResult, TransportReply } from "./transport/transport.ts";
 
 const refusalPattern = /^the sender was declared lost in a recovery at index (\d+)$/u;
 
@@ -48,9 +48,9 @@ export function fencedTransport(inner: Transport, deps: FenceDeps): Transport {
     });
   });
   let isExcluded = false;
-  const inspect = (answer: TransportAnswer, peer: string): void => {
-    if (answer.kind !== "failed" || isExcluded) return;
-    const index = refusalPattern.exec(answer.remoteError ?? "")?.[1];
+  const inspect = (result: TransportResult, peer: string): void => {
+    if (result.kind !== "failed" || isExcluded) return;
+    const index = refusalPattern.exec(result.remoteError ?? "")?.[1];
     // A rejoined server's heartbeat is refused too, by a follower that has not stored its membership yet.
     if (index === undefined || deps.ownLastIndex() >= Number(index)) return;
     isExcluded = true;
@@ -64,10 +64,10 @@ export function fencedTransport(inner: Transport, deps: FenceDeps): Transport {
   return {
     ...refusing,
     send: (to, message) => {
-      const answer = inner.send(to, message);
+      const result = inner.send(to, message);
       // Observed on the side, so that responses take no extra turn.
-      void answer.then((settled) => inspect(settled, to.address));
-      return answer;
+      void result.then((settled) => inspect(settled, to.address));
+      return result;
     },
   };
 }

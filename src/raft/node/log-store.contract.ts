@@ -38,7 +38,7 @@ function read(store: LogStore): readonly string[] {
     .map((entry) => `${entry.index}:${new TextDecoder().decode(entry.data)}`);
 }
 
-const picture = (store: LogStore): unknown => ({
+const contentsOf = (store: LogStore): unknown => ({
   first: store.firstIndex,
   last: store.lastIndex,
   hard: store.hardState,
@@ -64,7 +64,7 @@ function keeping(makeFixture: MakeFixture): void {
   test("a fresh store is empty", async () => {
     await using fixture = await makeFixture();
     const store = await fixture.open();
-    expect(picture(store)).toEqual({
+    expect(contentsOf(store)).toEqual({
       first: 1,
       last: 0,
       hard: { term: 0, votedFor: undefined },
@@ -91,10 +91,10 @@ function keeping(makeFixture: MakeFixture): void {
         change({ entries: [special] }),
       ],
     });
-    const before = picture(store);
+    const before = contentsOf(store);
     await store.close();
     store = await fixture.open();
-    expect(picture(store)).toEqual(before as never);
+    expect(contentsOf(store)).toEqual(before as never);
     expect(store.hardState).toEqual({ term: term(2), votedFor: "10.0.0.1:8300" });
     const [back] = store.entries(logIndex(4), logIndex(4), 0);
     expect({ ...back!, data: [...back!.data], extensions: [...back!.extensions!] }).toEqual({

@@ -22,7 +22,7 @@ export class MemorySnapshotStore implements SnapshotStore {
     return Promise.resolve(this.#snapshots[0]?.meta);
   }
 
-  async write(snapshotMetadata: SnapshotMetadata, chunks: Chunks): Promise<SnapshotMeta> {
+  async write(metadata: SnapshotMetadata, chunks: Chunks): Promise<SnapshotMeta> {
     const copies: Uint8Array[] = [];
     let sizeBytes = 0;
     for await (const chunk of chunks) {
@@ -30,8 +30,8 @@ export class MemorySnapshotStore implements SnapshotStore {
       sizeBytes += chunk.length;
     }
     const meta = {
-      ...snapshotMetadata,
-      id: `${snapshotMetadata.term}-${snapshotMetadata.index}-${this.#clock.wallMs()}`,
+      ...metadata,
+      id: `${metadata.term}-${metadata.index}-${this.#clock.wallMs()}`,
       sizeBytes,
     };
     this.#snapshots.unshift({ meta, chunks: copies });

@@ -19,7 +19,7 @@ export interface EntryWaiter {
 export type Settled =
   | { readonly kind: "proposed"; readonly firstIndex: LogIndex; readonly term: Term }
   | { readonly kind: "verified"; readonly readIndex: LogIndex }
-  | { readonly kind: "restorePlanned"; readonly snapshotMetadata: SnapshotMetadata }
+  | { readonly kind: "restorePlanned"; readonly metadata: SnapshotMetadata }
   | { readonly kind: "transferred" };
 
 interface RequestWaiter {

@@ -367,9 +367,9 @@ describe("three servers", () => {
     const local = cluster.member(leader);
     const gate = Promise.withResolvers<void>();
     const write = local.snapshots.write.bind(local.snapshots);
-    local.snapshots.write = async (snapshotMetadata, chunks) => {
+    local.snapshots.write = async (metadata, chunks) => {
       await gate.promise;
-      return write(snapshotMetadata, chunks);
+      return write(metadata, chunks);
     };
     const restoring = leader.restore(text('["x"]'));
     for (let turn = 0; turn < 10; turn += 1) await new Promise((resolve) => setImmediate(resolve));

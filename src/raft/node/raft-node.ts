@@ -76,13 +76,13 @@ export class RaftNode implements Consensus {
   /** Taken before the store closes, because the core reads the last term from it. */
   #finalStatus: ReturnType<RaftCore["status"]> | undefined;
 
-  /** For `openRaftNode` only. `snapshotMetadata` is the state machine's position. */
+  /** For `openRaftNode` only. `metadata` is the state machine's position. */
   constructor(
     deps: NodeDeps,
     start: {
       core: RaftCore;
       commands: Commands;
-      snapshotMetadata: SnapshotMetadata;
+      metadata: SnapshotMetadata;
       options: RaftNodeOptions;
     },
   ) {
@@ -97,7 +97,7 @@ export class RaftNode implements Consensus {
       commands: start.commands,
       options: start.options.raft,
       settings: this.#settings,
-      snapshotMetadata: start.snapshotMetadata,
+      metadata: start.metadata,
       leadershipChanged: (leadership) => this.#leadershipChanged(leadership),
       failed: (error) => {
         this.#report(false, this.#term);
@@ -237,15 +237,15 @@ export class RaftNode implements Consensus {
   async restore(state: Uint8Array, lastIndex = 0): Promise<void> {
     // Apply all acknowledged writes before replacing the state.
     await this.verifyLeader();
-    const { proposalId, snapshotMetadata } = await this.#planRestore(logIndex(lastIndex));
+    const { proposalId, metadata } = await this.#planRestore(logIndex(lastIndex));
     const { snapshotter } = this.#driver;
     let committed: Promise<unknown>;
     try {
-      await snapshotter.storeUser(snapshotMetadata, state);
-      committed = this.#completeRestore(proposalId, { snapshotMetadata, state });
+      await snapshotter.storeUser(metadata, state);
+      committed = this.#completeRestore(proposalId, { metadata, state });
     } catch (error) {
       this.#driver.input({ kind: "restoreFailed", proposalId });
-      await snapshotter.removeUser(snapshotMetadata);
+      await snapshotter.removeUser(metadata);
       throw error;
     }
     await committed;
@@ -289,14 +289,13 @@ export class RaftNode implements Consensus {
 
   #planRestore(
     index: LogIndex,
-  ): Promise<{ readonly proposalId: number; readonly snapshotMetadata: SnapshotMetadata }> {
+  ): Promise<{ readonly proposalId: number; readonly metadata: SnapshotMetadata }> {
     const driver = this.#driver;
     if (driver.isStopped) return Promise.reject(new RaftShutdownError());
     return new Promise((resolve, reject) => {
       const proposalId = driver.pending.request({
         resolve: (settled) => {
-          if (settled.kind === "restorePlanned")
-            resolve({ proposalId, snapshotMetadata: settled.snapshotMetadata });
+          if (settled.kind === "restorePlanned") resolve({ proposalId, metadata: settled.metadata });
         },
         reject,
       });
@@ -307,7 +306,7 @@ export class RaftNode implements Consensus {
   /** Installs the snapshot and settles with the no-op after it. Throws without changing anything if that fails. */
   #completeRestore(
     proposalId: number,
-    user: { readonly snapshotMetadata: SnapshotMetadata; readonly state: Uint8Array },
+    user: { readonly metadata: SnapshotMetadata; readonly state: Uint8Array },
   ): Promise<unknown> {
     const { pending } = this.#driver;
     const { promise, waiter } = entryPromise();
@@ -380,7 +379,7 @@ export async function openRaftNode(deps: NodeDeps, options: RaftNodeOptions): Pr
   if (problems.length > 0) throw new RaftDataError(`raft options: ${problems.join("; ")}`);
   const { store, clock, machine } = deps;
   const prepared = await prepareNewest(deps, machine);
-  const snapshot = prepared?.snapshotMetadata;
+  const snapshot = prepared?.metadata;
   const commands = new Commands(machine);
   const core = new RaftCore({
     id: serverId(options.id),
@@ -398,8 +397,8 @@ export async function openRaftNode(deps: NodeDeps, options: RaftNodeOptions): Pr
   });
   // Only now, since the core has read the whole log: damage must leave the state machine empty.
   prepared?.install();
-  const snapshotMetadata = snapshot ?? emptySnapshotMetadata;
-  const node = new RaftNode(deps, { core, commands, snapshotMetadata, options });
+  const metadata = snapshot ?? emptySnapshotMetadata;
+  const node = new RaftNode(deps, { core, commands, metadata, options });
   node.start();
   if (options.damage !== undefined) deps.metrics.count("raft.storage.damage");
   const { term: storedTerm, repair } = store.hardState;

@@ -150,7 +150,7 @@ test.each([
   const machine = new ListMachine();
   const prepared = await prepareNewest({ store, snapshots }, machine);
   prepared?.install();
-  expect(prepared?.snapshotMetadata).toMatchObject({
+  expect(prepared?.metadata).toMatchObject({
     index,
     term: snapshotTerm,
     configuration: configurationOf(id),
@@ -245,7 +245,7 @@ describe("on disk", () => {
         const machine = new ListMachine();
         const prepared = await prepareNewest(after, machine);
         prepared?.install();
-        expect(prepared?.snapshotMetadata).toMatchObject({
+        expect(prepared?.metadata).toMatchObject({
           index: 3,
           term: 2,
           configurationIndex: 1,

@@ -91,10 +91,10 @@ function checkOwnEntry(
       });
     return;
   }
-  const mistaken = servers.find(({ address }) => address === ownAddress);
-  if (mistaken !== undefined)
+  const sameAddress = servers.find(({ address }) => address === ownAddress);
+  if (sameAddress !== undefined)
     throw new RaftDataError(
-      `recovery failed: peers.json gives this server (${ownAddress}) the id "${mistaken.id}", but its node ID is "${ownId}"`,
+      `recovery failed: peers.json gives this server (${ownAddress}) the id "${sameAddress.id}", but its node ID is "${ownId}"`,
     );
   // No error: a server that is left out can be added by the others later.
   log.warn("peers.json does not name this server: it has no vote until a leader adds it", { id: ownId });
@@ -110,7 +110,7 @@ export async function recoverCluster(deps: RecoveryDeps, configuration: Configur
     );
   const prepared = await prepareNewest(deps, machine);
   prepared?.install();
-  const snapshot = prepared?.snapshotMetadata;
+  const snapshot = prepared?.metadata;
   if (snapshot === undefined && store.lastIndex === 0 && store.hardState.term === 0)
     throw new RaftDataError(
       "recovery failed: refused to recover cluster with no initial state, this is probably an operator error. " +
@@ -137,7 +137,7 @@ export async function recoverCluster(deps: RecoveryDeps, configuration: Configur
 export async function replayAll(deps: Pick<RecoveryDeps, "store" | "snapshots" | "machine">): Promise<void> {
   const prepared = await prepareNewest(deps, deps.machine);
   prepared?.install();
-  const snapshot = prepared?.snapshotMetadata;
+  const snapshot = prepared?.metadata;
   if (continuesSnapshot(deps.store, snapshot))
     applyAll(deps, snapshot ?? { index: logIndex(0), term: term(0) });
 }

@@ -7,7 +7,7 @@ import { newestUsable, type Stores } from "./stored-log.ts";
 
 /** A decoded snapshot that has not touched the state machine yet. */
 export interface PreparedSnapshot {
-  readonly snapshotMetadata: SnapshotMetadata;
+  readonly metadata: SnapshotMetadata;
   install(): void;
 }
 
@@ -24,7 +24,7 @@ export async function prepareNewest(
   const { index, term, configuration, configurationIndex } = meta;
   try {
     return {
-      snapshotMetadata: { index, term, configuration, configurationIndex },
+      metadata: { index, term, configuration, configurationIndex },
       install: machine.prepare(state),
     };
   } catch (error) {

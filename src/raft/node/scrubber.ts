@@ -93,12 +93,12 @@ export class Scrubber {
     const { store, snapshots, clock } = this.#deps;
     const { signal } = this.#stopping;
     let total = 0;
-    let rested = 0;
+    let pausedAt = 0;
     for (const integrity of [store.integrity, snapshots.integrity]) {
       for await (const bytes of integrity?.scrub() ?? []) {
         total += bytes;
-        if (total - rested >= stepBytes) {
-          rested = total;
+        if (total - pausedAt >= stepBytes) {
+          pausedAt = total;
           await pause(clock, stepMs, signal);
         }
         if (signal.aborted) return total;

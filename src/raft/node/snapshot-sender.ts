@@ -9,13 +9,13 @@ import type { Connection } from "../../lib/net.ts";
 import { StorageError } from "../../lib/errors/storage-error.ts";
 import { ByteQueue } from "./transport/byte-queue.ts";
 import { decodeReply, encodeRequest } from "./transport/message-codec.ts";
-import type { SnapshotTransfer, TransportAnswer } from "./transport/transport.ts";
+import type { SnapshotTransfer, TransportResult } from "./transport/transport.ts";
 import { ValueScanner } from "./transport/value-scanner.ts";
 
 /** The deadline grows by one I/O timeout per this many bytes. */
 const bytesPerTimeout = 256 * 1024;
-const answerBytesMax = 64 * 1024;
-const valuesOfAnswer = 2;
+const responseBytesMax = 64 * 1024;
+const valuesPerResponse = 2;
 
 /** Returns the time allowed for a snapshot of this size, computed as in hashicorp/raft. */
 export function snapshotDeadlineMs(o: { readonly sizeBytes: number; readonly ioTimeoutMs: number }): number {
@@ -30,7 +30,7 @@ export interface SenderDeps {
 }
 
 /** Resolves with the peer's response, or `failed` on a connection error or timeout. Rejects if `chunks` throws. */
-export async function sendSnapshot(deps: SenderDeps, transfer: SnapshotTransfer): Promise<TransportAnswer> {
+export async function sendSnapshot(deps: SenderDeps, transfer: SnapshotTransfer): Promise<TransportResult> {
   const { connection, clock, preamble, deadlineMs } = deps;
   const exchange = new Exchange(connection);
   const timer = clock.after(deadlineMs, () => exchange.settle({ kind: "failed" }));
@@ -58,18 +58,18 @@ async function streamChunks(exchange: Exchange, transfer: SnapshotTransfer): Pro
 }
 
 class Exchange {
-  readonly answer: Promise<TransportAnswer>;
+  readonly answer: Promise<TransportResult>;
   readonly #connection: Connection;
   readonly #received = new ByteQueue();
   readonly #scanner = new ValueScanner();
-  #resolve: (answer: TransportAnswer) => void = () => undefined;
+  #resolve: (result: TransportResult) => void = () => undefined;
   #isSettled = false;
   #drained: (() => void) | undefined;
 
   constructor(connection: Connection) {
     this.#connection = connection;
     this.answer = new Promise((resolve) => (this.#resolve = resolve));
-    this.#scanner.start(0, valuesOfAnswer);
+    this.#scanner.start(0, valuesPerResponse);
     connection.handle({
       data: (bytes) => this.#take(bytes),
       ended: () => this.settle({ kind: "failed" }),
@@ -88,10 +88,10 @@ class Exchange {
     await new Promise<void>((resolve) => (this.#drained = resolve));
   }
 
-  settle(answer: TransportAnswer): void {
+  settle(result: TransportResult): void {
     if (this.#isSettled) return;
     this.#isSettled = true;
-    this.#resolve(answer);
+    this.#resolve(result);
     this.#wake();
   }
 
@@ -109,7 +109,7 @@ class Exchange {
       if (end !== undefined) {
         const reply = decodeReply("installSnapshot", this.#received.take(end));
         this.settle(reply.kind === "response" ? reply : { kind: "failed", remoteError: reply.error });
-      } else if (this.#received.length > answerBytesMax) this.settle({ kind: "failed" });
+      } else if (this.#received.length > responseBytesMax) this.settle({ kind: "failed" });
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
       this.settle({ kind: "failed" });

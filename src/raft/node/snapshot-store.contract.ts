@@ -10,7 +10,7 @@ export interface SnapshotStoreFixture extends AsyncDisposable {
 }
 
 /** Builds snapshot metadata for a cluster of two servers. */
-export function snapshotMetadata(index: number, inTerm: number): SnapshotMetadata {
+export function metadata(index: number, inTerm: number): SnapshotMetadata {
   return {
     index: logIndex(index),
     term: term(inTerm),
@@ -34,12 +34,12 @@ export function snapshotStoreContract(label: string, makeFixture: () => Promise<
       const store = await fixture.open();
       expect(await store.newest()).toBeUndefined();
       const big = [...pieces("head", "", "er"), new Uint8Array(600_000).fill(7), ...pieces("tail")];
-      const meta = await store.write(snapshotMetadata(7, 2), big);
-      expect(meta).toMatchObject({ ...snapshotMetadata(7, 2), sizeBytes: 600_010 });
+      const meta = await store.write(metadata(7, 2), big);
+      expect(meta).toMatchObject({ ...metadata(7, 2), sizeBytes: 600_010 });
       expect(meta.id).toMatch(/^2-7-\d+$/);
       const reopened = await fixture.open();
       expect(await reopened.newest()).toMatchObject({
-        ...snapshotMetadata(7, 2),
+        ...metadata(7, 2),
         id: meta.id,
         sizeBytes: 600_010,
       });
@@ -51,20 +51,20 @@ export function snapshotStoreContract(label: string, makeFixture: () => Promise<
     test("a removed snapshot is gone, and the one before it the newest again", async () => {
       await using fixture = await makeFixture();
       const store = await fixture.open();
-      await store.write(snapshotMetadata(10, 2), pieces("x"));
-      await store.write(snapshotMetadata(20, 2), pieces("y"));
-      await store.remove(snapshotMetadata(20, 2));
-      await store.remove(snapshotMetadata(30, 2));
-      expect(await store.open(snapshotMetadata(20, 2))).toBeUndefined();
+      await store.write(metadata(10, 2), pieces("x"));
+      await store.write(metadata(20, 2), pieces("y"));
+      await store.remove(metadata(20, 2));
+      await store.remove(metadata(30, 2));
+      expect(await store.open(metadata(20, 2))).toBeUndefined();
       expect((await (await fixture.open()).newest())?.index).toBe(logIndex(10));
     });
 
     test("the newest two are kept, by term and index", async () => {
       await using fixture = await makeFixture();
       const store = await fixture.open();
-      await store.write(snapshotMetadata(10, 2), pieces("x"));
-      await store.write(snapshotMetadata(20, 2), pieces("y"));
-      await store.write(snapshotMetadata(15, 3), pieces("z"));
+      await store.write(metadata(10, 2), pieces("x"));
+      await store.write(metadata(20, 2), pieces("y"));
+      await store.write(metadata(15, 3), pieces("z"));
       expect((await store.newest())?.index as number).toBe(15);
       expect(await store.open({ index: logIndex(10), term: term(2) })).toBeUndefined();
       await using retained = await store.open({ index: logIndex(20), term: term(2) });
@@ -74,7 +74,7 @@ export function snapshotStoreContract(label: string, makeFixture: () => Promise<
     test("an empty state is a state", async () => {
       await using fixture = await makeFixture();
       const store = await fixture.open();
-      const meta = await store.write(snapshotMetadata(3, 1), []);
+      const meta = await store.write(metadata(3, 1), []);
       await using found = await store.open(meta);
       expect((await readSnapshot(found!)).length).toBe(0);
       expect((await store.newest())?.id).toBe(meta.id);
@@ -87,8 +87,8 @@ export function snapshotStoreContract(label: string, makeFixture: () => Promise<
         yield new Uint8Array(10);
         throw new Error("source broke");
       }
-      expect(await rejection(store.write(snapshotMetadata(3, 1), broken()))).toThrow("source broke");
-      await store.write(snapshotMetadata(2, 1), pieces("x"));
+      expect(await rejection(store.write(metadata(3, 1), broken()))).toThrow("source broke");
+      await store.write(metadata(2, 1), pieces("x"));
       expect((await store.newest())?.index as number).toBe(2);
     });
   });

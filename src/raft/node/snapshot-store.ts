@@ -35,7 +35,7 @@ export interface SnapshotStore {
    * Resolves once the snapshot is durable and checksummed, and deletes the oldest. Rejects with `StorageError` or the
    * error from `chunks`, leaving nothing behind. `crc` is the checksum that the chunks must have.
    */
-  write(snapshotMetadata: SnapshotMetadata, chunks: Chunks, crc?: Uint8Array): Promise<SnapshotMeta>;
+  write(metadata: SnapshotMetadata, chunks: Chunks, crc?: Uint8Array): Promise<SnapshotMeta>;
   /** Durably removes the snapshots with this last index and term, if any. */
   remove(end: { readonly index: LogIndex; readonly term: Term }): Promise<void>;
   /** Opens the snapshot with this last index and term; undefined if there is none. */

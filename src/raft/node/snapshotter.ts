@@ -32,7 +32,7 @@ export interface SnapshotterDeps extends SnapshotPlan {
   readonly store: SnapshotStore;
   readonly applier: Applier;
   readonly machine: StateMachine;
-  readonly complaints: ViolationReporter;
+  readonly violations: ViolationReporter;
   readonly clock: Clock;
   readonly rng: Rng;
   readonly log: Log;
@@ -86,19 +86,19 @@ export class Snapshotter {
     return this.#exclusively(async () => {
       const { applier, store, log, metrics, clock, input, snapshotIndex } = this.#deps;
       const startMs = clock.monotonicMs();
-      const { snapshotMetadata, chunks } = await applier.capture();
+      const { metadata, chunks } = await applier.capture();
       const { appliedBytes } = applier;
-      if (snapshotMetadata.index === snapshotIndex()) {
-        await using present = await store.open(snapshotMetadata);
+      if (metadata.index === snapshotIndex()) {
+        await using present = await store.open(metadata);
         if (present !== undefined) return present.meta;
       }
-      log.info("starting snapshot up to", { index: snapshotMetadata.index });
-      const meta = await store.write(snapshotMetadata, chunks);
+      log.info("starting snapshot up to", { index: metadata.index });
+      const meta = await store.write(metadata, chunks);
       this.#last = { sizeBytes: meta.sizeBytes, appliedBytes };
       const tookMs = clock.monotonicMs() - startMs;
       metrics.timer("raft.snapshot.takeSnapshot", tookMs);
       log.info("snapshot complete up to", {
-        index: snapshotMetadata.index,
+        index: metadata.index,
         bytes: meta.sizeBytes,
         ms: Math.round(tookMs),
       });
@@ -108,14 +108,14 @@ export class Snapshotter {
     });
   }
 
-  /** Stores a user snapshot under `snapshotMetadata`. */
-  storeUser(snapshotMetadata: SnapshotMetadata, state: Uint8Array): Promise<SnapshotMeta> {
-    return this.#exclusively(() => this.#deps.store.write(snapshotMetadata, pieces(state)));
+  /** Stores a user snapshot under `metadata`. */
+  storeUser(metadata: SnapshotMetadata, state: Uint8Array): Promise<SnapshotMeta> {
+    return this.#exclusively(() => this.#deps.store.write(metadata, pieces(state)));
   }
 
   /** Undoes `storeUser`, so that a restart cannot load that snapshot. */
-  removeUser(snapshotMetadata: SnapshotMetadata): Promise<void> {
-    return this.#exclusively(() => this.#deps.store.remove(snapshotMetadata));
+  removeUser(metadata: SnapshotMetadata): Promise<void> {
+    return this.#exclusively(() => this.#deps.store.remove(metadata));
   }
 
   /** Removes a received snapshot that will not be used. */
@@ -133,7 +133,7 @@ export class Snapshotter {
     this.#receivedCount += 1;
     const number = this.#receivedCount;
     let replace: (() => void) | undefined;
-    const snapshotMetadata: SnapshotMetadata = {
+    const metadata: SnapshotMetadata = {
       index: message.lastLogIndex,
       term: message.lastLogTerm,
       configuration: message.configuration,
@@ -145,11 +145,11 @@ export class Snapshotter {
       // A slow or endless transfer must not block a later leader's snapshot.
       const chunks = whileWanted(transfer.chunks, () => number === this.#receivedCount);
       const check = (state: Uint8Array): void => void (replace = machine.prepare(state));
-      return store.write(snapshotMetadata, checkedState(chunks, announced.sizeBytes, check), announced.crc);
+      return store.write(metadata, checkedState(chunks, announced.sizeBytes, check), announced.crc);
     });
     written.then(
       () => {
-        this.received.add(snapshotMetadata, must(replace, "a stored snapshot must have been read"));
+        this.received.add(metadata, must(replace, "a stored snapshot must have been read"));
         input({ kind: "snapshotReceived", inboundId, ok: true });
       },
       (error: unknown) => {
@@ -160,10 +160,10 @@ export class Snapshotter {
   }
 
   #notReceived({ message, from }: ReceiveSnapshot, error: unknown): void {
-    const { log, complaints } = this.#deps;
+    const { log, violations } = this.#deps;
     if (error instanceof DecodeError) {
       const problem = `a snapshot through ${message.lastLogIndex} that cannot be read: ${error.message}`;
-      complaints.add({ from, header: message.header, message: message.kind, problem });
+      violations.add({ from, header: message.header, message: message.kind, problem });
     } else log.error("failed to receive snapshot", { index: message.lastLogIndex, error: String(error) });
   }
 

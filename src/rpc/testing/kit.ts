@@ -18,7 +18,7 @@ export interface TestMethod {
 }
 
 /** Stubs one method. */
-export function answers<Q, R>(
+export function testMethod<Q, R>(
   method: RpcMethod<Q, R>,
   answer: (request: Q, signal: AbortSignal | undefined) => Promise<R>,
 ): TestMethod {

@@ -6,14 +6,14 @@ import { callOutside } from "./outside-call.ts";
 /** Short, because a login request is waiting. */
 const timeoutMs = 10_000;
 /** The JWKS of a large provider has hundreds of keys. */
-const answerBytesMax = 4 * 1024 * 1024;
+const responseBytesMax = 4 * 1024 * 1024;
 
 /** `env` holds the proxy variables. */
 export function createLoginHttp(env: Readonly<Record<string, string | undefined>>): LoginHttp {
   return async (request, authority) => {
     const tls = authority === "" ? {} : { ca: [normalizePem(authority)] };
-    const answer = await callOutside(request, { tls, env, timeoutMs, answerBytesMax });
-    return { ...answer, contentType: answer.headers["content-type"] ?? "" };
+    const response = await callOutside(request, { tls, env, timeoutMs, responseBytesMax });
+    return { ...response, contentType: response.headers["content-type"] ?? "" };
   };
 }
 

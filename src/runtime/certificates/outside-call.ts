@@ -26,7 +26,7 @@ export interface OutsideResponse<Body = string> {
 
 export interface OutsideLimits extends HttpEnvironment {
   readonly timeoutMs: number;
-  readonly answerBytesMax: number;
+  readonly responseBytesMax: number;
   /** Cancels the request before its timeout. */
   readonly signal?: AbortSignal;
 }
@@ -56,22 +56,22 @@ export async function transferOutside(
   };
   using deadline = new Deadline(limits.timeoutMs, limits.signal ?? new AbortController().signal);
   try {
-    const answer = await exchange(request, limits, deadline.signal);
+    const reply = await exchange(request, limits, deadline.signal);
     try {
       const chunks: Uint8Array[] = [];
       let length = 0;
-      for await (const chunk of answer.body) {
+      for await (const chunk of reply.body) {
         length += (chunk as Uint8Array).length;
-        if (length > limits.answerBytesMax) throw fail("the response is too large");
+        if (length > limits.responseBytesMax) throw fail("the response is too large");
         chunks.push(chunk as Uint8Array);
       }
       return {
-        status: answer.status,
-        headers: answer.headers,
+        status: reply.status,
+        headers: reply.headers,
         body: Buffer.concat(chunks),
       };
     } finally {
-      answer.close();
+      reply.close();
     }
   } catch (error) {
     if (error instanceof NetworkError) throw error;

@@ -15,7 +15,7 @@ import { callOutside } from "./outside-call.ts";
 /** The default of Vault's own client. */
 const defaultTimeoutMs = 60_000;
 /** Replies hold a few certificates. */
-const answerBytesMax = 4 * 1024 * 1024;
+const responseBytesMax = 4 * 1024 * 1024;
 
 /** `env` holds the proxies and credentials. */
 export function createOutsideHost(env: Environment): ExternalHost {
@@ -36,7 +36,7 @@ export function createOutsideHost(env: Environment): ExternalHost {
           socketPath: connection.socketPath ?? "",
           env: isNear ? {} : env,
           timeoutMs,
-          answerBytesMax,
+          responseBytesMax,
         });
       } catch (error) {
         if (!(error instanceof NetworkError) || !URL.canParse(request.url)) throw error;

@@ -46,7 +46,7 @@ export async function requestDocker(
         : await dial(target, deadline.signal);
     const name = typeof target === "string" ? "docker" : shown;
     return await overSocket(
-      { asked: requested, path: basePath + requested.path, host: name },
+      { request: requested, path: basePath + requested.path, host: name },
       socket,
       deadline.signal,
     );
@@ -59,13 +59,13 @@ export async function requestDocker(
 }
 
 interface SocketRequest {
-  readonly asked: DockerRequest;
+  readonly request: DockerRequest;
   readonly path: string;
   readonly host: string;
 }
 
 function overSocket(
-  { asked: requested, path, host }: SocketRequest,
+  { request: requested, path, host }: SocketRequest,
   socket: Socket,
   signal: AbortSignal,
 ): Promise<DockerReply> {
@@ -79,19 +79,19 @@ function overSocket(
     };
     signal.addEventListener("abort", giveUp);
     const sent = request({ method: requested.method, path, headers, createConnection: () => socket });
-    sent.on("response", (answer) => {
+    sent.on("response", (response) => {
       const tail = new TailBuffer(requested.outputBytesMax);
       const output = new CommandOutput((bytes) => tail.write(bytes));
-      const isFramed = requested.framed === true && answer.statusCode === 200;
-      answer.on("data", (chunk: Uint8Array) => (isFramed ? output.push(chunk) : tail.write(chunk)));
+      const isFramed = requested.framed === true && response.statusCode === 200;
+      response.on("data", (chunk: Uint8Array) => (isFramed ? output.push(chunk) : tail.write(chunk)));
       const done = (): void => {
         socket.destroy();
-        resolve({ status: answer.statusCode ?? 0, output: tail.captured() });
+        resolve({ status: response.statusCode ?? 0, output: tail.captured() });
       };
-      answer.on("end", done);
+      response.on("end", done);
       // The daemon resets the connection when an exec ends. The output received so far is complete.
-      answer.on("error", done);
-      answer.on("close", done);
+      response.on("error", done);
+      response.on("close", done);
     });
     sent.on("error", reject);
     sent.end(body);

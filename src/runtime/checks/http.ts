@@ -44,41 +44,41 @@ export async function probeHttp(
   const origin = parseClientUrl(probe.url);
   using deadline = new Deadline(probe.timeoutMs, signal);
   let hop: Hop = { ...probe, url: origin, headers: withDefaultHeaders(probe) };
-  let answer: HttpProbeResponse | undefined;
+  let response: HttpProbeResponse | undefined;
   try {
     for (let redirects = 0; ; redirects += 1) {
-      answer = await exchange(
+      response = await exchange(
         { ...probe, ...hop, url: renderClientUrl(hop.url), headers: withReferer(hop) },
         environment,
         deadline.signal,
       );
-      const next = probe.followRedirects ? redirected(hop, answer, origin) : undefined;
+      const next = probe.followRedirects ? redirected(hop, response, origin) : undefined;
       if (next === undefined) break;
-      answer.close();
-      answer = undefined;
+      response.close();
+      response = undefined;
       hop = next;
       if (redirects >= redirectsMax) throw new Error(`stopped after ${redirectsMax} redirects`);
     }
-    const output = await readTail(answer, probe.outputBytesMax, deadline.signal);
+    const output = await readTail(response, probe.outputBytesMax, deadline.signal);
     deadline.signal.throwIfAborted();
-    return { status: answer.status, statusText: answer.statusText, output };
+    return { status: response.status, statusText: response.statusText, output };
   } catch (error) {
     const verb = probe.method.slice(0, 1) + probe.method.slice(1).toLowerCase();
     const reason = deadline.isOver
-      ? timeoutMessage(answer)
+      ? timeoutMessage(response)
       : httpErrorMessage(networkErrorMessage(error, addressOf(hop.url)));
     const shown = hop.url === origin ? probe.url : renderClientUrl(hop.url);
     throw new Error(`${verb} ${quoteGo(redactPassword(shown))}: ${reason}`, { cause: error });
   } finally {
-    answer?.close();
+    response?.close();
   }
 }
 
-function timeoutMessage(answer: HttpProbeResponse | undefined): string {
-  if (answer === undefined)
+function timeoutMessage(response: HttpProbeResponse | undefined): string {
+  if (response === undefined)
     return "context deadline exceeded (Client.Timeout exceeded while awaiting headers)";
   const reason = "context deadline exceeded (Client.Timeout or context cancellation while reading body)";
-  return `${reason} after status ${answer.status}`;
+  return `${reason} after status ${response.status}`;
 }
 
 function httpErrorMessage(words: string): string {
@@ -130,13 +130,13 @@ function withReferer({ headers, url, previous }: Hop): HttpProbe["headers"] {
 }
 
 async function readTail(
-  answer: HttpProbeResponse,
+  response: HttpProbeResponse,
   bytesMax: number,
   signal: AbortSignal,
 ): Promise<CapturedOutput> {
-  const { "content-encoding": content = "", "transfer-encoding": transfer = "" } = answer.headers;
+  const { "content-encoding": content = "", "transfer-encoding": transfer = "" } = response.headers;
   const codings = codingsOf(`${content},${transfer}`).filter((coding) => coding !== "chunked");
-  let body = untilFailure(answer.body);
+  let body = untilFailure(response.body);
   for (const coding of codings.toReversed().slice(0, codingsMax)) {
     // Loaded on demand, to save its memory.
     const { decompress } = await import("./decompress.ts");

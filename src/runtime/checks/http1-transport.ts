@@ -14,7 +14,7 @@ export function sendHttp1(request: HttpRequest, socket: Socket): Promise<HttpPro
     const parts: Uint8Array[] = [];
     const parser = new ResponseParser(request.method, (bytes) => parts.push(bytes));
     let failure: Error | undefined;
-    let isAnswered = false;
+    let hasResponse = false;
     let isOver = false;
     async function* body(): AsyncGenerator<Uint8Array> {
       yield* received as AsyncIterable<Uint8Array>;
@@ -29,9 +29,9 @@ export function sendHttp1(request: HttpRequest, socket: Socket): Promise<HttpPro
       }
       const bytes = Buffer.concat(parts.splice(0));
       if (bytes.length > 0 && !received.push(bytes)) socket.pause();
-      if (parser.head !== undefined && !isAnswered) {
-        isAnswered = true;
-        resolve({ ...answerOf(parser.head), body: body(), close: () => void socket.destroy() });
+      if (parser.head !== undefined && !hasResponse) {
+        hasResponse = true;
+        resolve({ ...toProbeResponse(parser.head), body: body(), close: () => void socket.destroy() });
       }
       if (failure === undefined && !parser.isDone) return;
       isOver = true;
@@ -57,7 +57,11 @@ function renderHead({ method, target, authority, fields }: HttpRequest): string 
   return `${method} ${target} HTTP/1.1\r\n${lines.join("")}\r\n`;
 }
 
-function answerOf({ status, statusText, headers }: ResponseHead): Omit<HttpProbeResponse, "body" | "close"> {
+function toProbeResponse({
+  status,
+  statusText,
+  headers,
+}: ResponseHead): Omit<HttpProbeResponse, "body" | "close"> {
   return {
     status,
     statusText,

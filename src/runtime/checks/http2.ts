@@ -17,7 +17,7 @@ import type { TlsMaterial } from "./tls.ts";
 import { networkErrorMessage } from "./error-messages.ts";
 
 /** A health response has only a few bytes. */
-const answerBytesMax = 65_536;
+const responseBytesMax = 65_536;
 const healthRequest: ProtoTable = { service: [1, { kind: "text" }] };
 const statusField = 1;
 
@@ -95,17 +95,17 @@ async function callHealth(session: ClientHttp2Session, probe: GrpcProbe): Promis
       call.on("trailers", (found) => (last = { ...last, ...found }));
       call.on("data", (chunk: Uint8Array) => {
         byteCount += chunk.length;
-        if (byteCount > answerBytesMax) reject(new Error("the response is too large"));
+        if (byteCount > responseBytesMax) reject(new Error("the response is too large"));
         else chunks.push(chunk);
       });
       call.on("error", reject);
       call.on("close", () => resolve({ headers: last, body: Buffer.concat(chunks) }));
     },
   );
-  return readAnswer(headers, body);
+  return readGrpcResponse(headers, body);
 }
 
-function readAnswer(headers: IncomingHttpHeaders, body: Uint8Array): number {
+function readGrpcResponse(headers: IncomingHttpHeaders, body: Uint8Array): number {
   const status = headers["grpc-status"];
   if (status === undefined) throw httpError(Number(headers[":status"] ?? 0), headers["content-type"]);
   if (status !== "0") throw grpcError(Number(status), decodeMessage(String(headers["grpc-message"] ?? "")));

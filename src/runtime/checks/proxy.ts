@@ -3,7 +3,7 @@ import type { Socket } from "node:net";
 import { hostPort, type NetAddress } from "../../lib/net.ts";
 import { dial, startTls, type DialTarget } from "./dial.ts";
 
-const answerBytesMax = 16_384;
+const responseBytesMax = 16_384;
 const defaultPorts: Readonly<Record<string, number>> = { "https:": 443, "http:": 80, "socks5:": 1080 };
 
 /** Returns the URL's host and port, with the scheme's default port. */
@@ -66,9 +66,9 @@ async function httpConnect(socket: Socket, proxy: URL, target: NetAddress): Prom
   const fields = { Host: authority, ...proxyAuthorization(proxy) };
   const lines = Object.entries(fields).map(([name, value]) => `${name}: ${value}\r\n`);
   socket.write(`CONNECT ${authority} HTTP/1.1\r\n${lines.join("")}\r\n`);
-  const answer = await read(socket, headBytes);
+  const response = await read(socket, headBytes);
   const [, status, reason] =
-    /^HTTP\/1\.\d (\d{3})(?: ([^\r\n]*))?\r?\n/u.exec(answer.toString("latin1")) ?? [];
+    /^HTTP\/1\.\d (\d{3})(?: ([^\r\n]*))?\r?\n/u.exec(response.toString("latin1")) ?? [];
   if (status !== "200") throw new Error(reason || `malformed HTTP response from proxy ${proxy.host}`);
 }
 
@@ -76,7 +76,7 @@ async function httpConnect(socket: Socket, proxy: URL, target: NetAddress): Prom
 function headBytes(bytes: Buffer): number {
   const end = /\n\r?\n/u.exec(bytes.toString("latin1"));
   if (end !== null) return end.index + end[0].length;
-  return bytes.length < answerBytesMax ? bytes.length + 1 : bytes.length;
+  return bytes.length < responseBytesMax ? bytes.length + 1 : bytes.length;
 }
 
 const socksVersion = 5;

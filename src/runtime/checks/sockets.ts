@@ -53,8 +53,8 @@ export async function probeUdp(probe: UdpProbe, signal: AbortSignal): Promise<vo
     });
     // Only a connected socket receives ICMP errors.
     socket.connect(remote.port, remote.host, () => {
-      const { address, port: own } = socket.address();
-      local = hostPort({ host: address, port: own });
+      const { address, port: localPort } = socket.address();
+      local = hostPort({ host: address, port: localPort });
       socket.send(new Uint8Array(0), () => undefined);
     });
   });

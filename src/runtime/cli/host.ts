@@ -311,7 +311,7 @@ export function openCliHost(deps: CliDeps): CliHost {
     network: systemNetwork,
     mesh: lazyMesh,
     canConnect,
-    servePages: async (at, answer) => (await import("./page-server.ts")).servePages(at, answer),
+    servePages: async (at, respond) => (await import("./page-server.ts")).servePages(at, respond),
     agent: deps.agent,
     config: deps.config,
     planSalvage: deps.planSalvage,

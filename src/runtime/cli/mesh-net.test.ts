@@ -47,7 +47,7 @@ async function identityOf(
   return { cert, key, authorities: [authority.cert], callers: [] };
 }
 
-const [web, db, stranger] = await Promise.all([
+const [web, db, outsider] = await Promise.all([
   identityOf("spiffe://1.consul/ns/default/dc/dc1/svc/web"),
   identityOf("spiffe://1.consul/ns/default/dc/dc1/svc/db"),
   identityOf("spiffe://1.consul/ns/default/dc/dc1/svc/db", { by: other }),
@@ -99,7 +99,7 @@ test("a DNS SAN that imitates another service's URI is not taken as a URI", asyn
 test("rejects a certificate from another CA", async () => {
   const client = coming();
   const refused = client.then((connection) => rejection(meshNet.accept(connection, db, 10_000)));
-  const tried = meshNet.connectSecurely(listener.address, stranger, call);
+  const tried = meshNet.connectSecurely(listener.address, outsider, call);
   tried.then(
     ({ connection }) => connection.destroy(),
     () => undefined,
@@ -126,6 +126,6 @@ test("accepts a peer cluster's certificate only for that cluster's trust domain"
   };
   expect(await knock(await identityOf(uri, { by: other }))).toBe(uri);
   expect(await knock(web)).toBe("spiffe://1.consul/ns/default/dc/dc1/svc/web");
-  expect(await knock(stranger)).toContain("another cluster's CA");
+  expect(await knock(outsider)).toContain("another cluster's CA");
   expect(await knock(await identityOf(uri))).toContain("another cluster's CA");
 });

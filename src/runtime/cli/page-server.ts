@@ -22,11 +22,11 @@ async function send(response: ServerResponse, page: Page): Promise<void> {
 /** Rejects with `NetworkError` if the address cannot be listened on. */
 export async function servePages(
   at: NetAddress,
-  answer: (target: string) => Promise<Page>,
+  respond: (target: string) => Promise<Page>,
 ): Promise<PageServer> {
   const sent = new Set<Promise<void>>();
   const server = createServer((request, response) => {
-    const work = answer(request.url ?? "/").then((page) => send(response, page));
+    const work = respond(request.url ?? "/").then((page) => send(response, page));
     sent.add(work);
     void work.finally(() => sent.delete(work));
   });

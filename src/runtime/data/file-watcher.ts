@@ -28,17 +28,17 @@ export function watchFiles(
     seen = now;
     changed();
   };
-  const stirred = (): void => {
+  const onActivity = (): void => {
     if (!isOver) settling ??= clock.after(debounceMs, check);
   };
   const scheduleCheck = (): void => {
     timer = clock.after(pollIntervalMs, () => {
-      stirred();
+      onActivity();
       scheduleCheck();
     });
   };
   const folders = new Set(paths.flatMap((path) => (isFolder(path) ? [path] : [dirname(path)])));
-  const watchers = [...folders].flatMap((folder) => openWatcher(folder, stirred));
+  const watchers = [...folders].flatMap((folder) => openWatcher(folder, onActivity));
   scheduleCheck();
   return {
     [Symbol.dispose]: () => {
@@ -51,9 +51,9 @@ export function watchFiles(
 }
 
 /** A directory that cannot be watched is only polled. */
-function openWatcher(folder: string, stirred: () => void): readonly FSWatcher[] {
+function openWatcher(folder: string, onActivity: () => void): readonly FSWatcher[] {
   try {
-    const watcher = watch(folder, { persistent: false }, stirred);
+    const watcher = watch(folder, { persistent: false }, onActivity);
     watcher.on("error", () => watcher.close());
     return [watcher];
   } catch {

@@ -37,7 +37,7 @@ export class GrpcEtcdChannel implements EtcdChannel {
   readonly #dialed: Promise<DialedSession>;
   /** Fails each call in flight. */
   readonly #calls = new Set<(error: EtcdError) => void>();
-  #hasAnswered = false;
+  #hasResponded = false;
   #isClosed = false;
 
   /** `endpoint` is a URL with a port. Reads the TLS files, so that a new connection uses renewed ones. */
@@ -134,7 +134,7 @@ export class GrpcEtcdChannel implements EtcdChannel {
     const stream = session.request({ ...metadata, ...headers });
     let outcome: GrpcOutcome | undefined;
     const onHeaders = (received: Readonly<Record<string, unknown>>): void => {
-      this.#hasAnswered = true;
+      this.#hasResponded = true;
       outcome = grpcOutcome(received) ?? outcome;
     };
     stream.on("response", onHeaders);
@@ -149,7 +149,7 @@ export class GrpcEtcdChannel implements EtcdChannel {
 
   /** With TLS 1.3, a refused client certificate shows only as a connection that closes. */
   #hungUp(): EtcdError {
-    if (this.#hasAnswered) return this.#unavailable("the connection was lost");
+    if (this.#hasResponded) return this.#unavailable("the connection was lost");
     const guess = this.#endpoint.startsWith("https:")
       ? "it may require another client certificate in etcd.tls.cert_file"
       : "it may require https://, or not be etcd's client port";

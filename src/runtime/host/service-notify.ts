@@ -17,8 +17,8 @@ export async function notifyService(
 /** Sends systemd watchdog pings every WATCHDOG_USEC / 2 until disposed, if the watchdog is enabled for this process. */
 export function startWatchdog(clock: Clock, env: Readonly<NodeJS.ProcessEnv> = process.env): Disposable {
   const watchdogMs = Number(env["WATCHDOG_USEC"] ?? "") / 1000;
-  const isMeant = (env["WATCHDOG_PID"] ?? String(process.pid)) === String(process.pid);
-  if (!isMeant || !(watchdogMs > 0)) return { [Symbol.dispose]: () => undefined };
+  const isSelected = (env["WATCHDOG_PID"] ?? String(process.pid)) === String(process.pid);
+  if (!isSelected || !(watchdogMs > 0)) return { [Symbol.dispose]: () => undefined };
   const ping = (): Disposable => {
     void notifyService("alive", env["NOTIFY_SOCKET"]);
     return clock.after(watchdogMs / 2, () => (next = ping()));

@@ -225,9 +225,9 @@ export class HttpConnection {
     if (!request.content.isComplete && this.#input.length > 0)
       this.#input.consume(request.content.push(this.#input.pending()));
     if (this.#hasEnded) this.#cutOff(request);
-    const answer = this.#hooks.app(request);
-    if (answer instanceof Promise) void answer.then((one) => this.#respond(request, one));
-    else this.#respond(request, answer);
+    const reply = this.#hooks.app(request);
+    if (reply instanceof Promise) void reply.then((one) => this.#respond(request, one));
+    else this.#respond(request, reply);
   }
 
   #respond(request: ConnectionRequest, response: HttpResponse): void {
@@ -298,7 +298,7 @@ export class HttpConnection {
     }
     const { gzip } = this.#options;
     const isPacked = response.headers["Content-Encoding"] !== undefined;
-    if (!isPacked && gzip.isWorthwhile(body, request.head.fields.get("accept-encoding"))) {
+    if (!isPacked && gzip.shouldCompress(body, request.head.fields.get("accept-encoding"))) {
       body = gzip.compress(body);
       lines += "Content-Encoding: gzip\r\n";
     }

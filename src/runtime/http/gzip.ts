@@ -10,7 +10,7 @@ export class GzipCache {
   readonly #cache = new WeakMap<Uint8Array, Uint8Array>();
 
   /** Reports whether the body is large enough and `accepts`, the `Accept-Encoding` header, allows gzip. */
-  isWorthwhile(body: string | Uint8Array, accepts: string | undefined): boolean {
+  shouldCompress(body: string | Uint8Array, accepts: string | undefined): boolean {
     return body.length >= gzipBytesMin && acceptsGzip(accepts);
   }
 

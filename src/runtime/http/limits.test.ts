@@ -46,13 +46,13 @@ function exchange(
   begun: (socket: Socket) => void = () => undefined,
 ): Promise<string> {
   return new Promise((resolve, reject) => {
-    let answer = "";
+    let response = "";
     const socket = connect({ port: to, host: "127.0.0.1", allowHalfOpen: true });
-    socket.setEncoding("latin1").on("data", (piece) => (answer += String(piece)));
+    socket.setEncoding("latin1").on("data", (piece) => (response += String(piece)));
     socket.on("error", reject);
     socket.on("end", () => {
       socket.destroy();
-      resolve(answer);
+      resolve(response);
     });
     socket.write(text);
     begun(socket);
@@ -68,8 +68,8 @@ function drip(socket: Socket, byte: string): void {
 const head = (path: string, more = ""): string => `PUT ${path} HTTP/1.1\r\nHost: x\r\n${more}`;
 
 test("a head that is never finished", async () => {
-  const answer = await exchange(await port(), head("/a", "A: "), (socket) => drip(socket, "a"));
-  expect(answer).toStartWith("HTTP/1.1 408 Request Timeout");
+  const response = await exchange(await port(), head("/a", "A: "), (socket) => drip(socket, "a"));
+  expect(response).toStartWith("HTTP/1.1 408 Request Timeout");
   await until("a refusal", () => refusals.length > 0);
   expect(refusals).toEqual(["slow_head"]);
 });
@@ -77,9 +77,9 @@ test("a head that is never finished", async () => {
 test.each([
   { path: "/read", answered: "timed out reading the request body" },
   { path: "/unread", answered: "unread" },
-])("a trickling body: $path", async ({ path, answered }) => {
+])("a trickling body: $path", async ({ path, answered: responded }) => {
   const request = head(path, "Content-Length: 100000\r\n\r\n");
-  expect(await exchange(await port(), request, (socket) => drip(socket, "a"))).toEndWith(answered);
+  expect(await exchange(await port(), request, (socket) => drip(socket, "a"))).toEndWith(responded);
   await until("a refusal", () => refusals.length > 0);
   expect(refusals).toEqual(["slow_body"]);
 });

@@ -117,11 +117,11 @@ function send({ listener }: TestListener, wanted: Wanted): Promise<string> {
     ca: ours.ca,
     ...wanted,
   });
-  let answer = "";
+  let reply = "";
   socket.on("secureConnect", () => socket.write("GET / HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n"));
-  socket.on("data", (bytes) => (answer += String(bytes)));
+  socket.on("data", (bytes) => (reply += String(bytes)));
   socket.on("error", () => resolve("refused"));
-  socket.on("close", () => resolve(answer.endsWith("hello") ? "hello" : "refused"));
+  socket.on("close", () => resolve(reply.endsWith("hello") ? "hello" : "refused"));
   return promise;
 }
 

@@ -146,7 +146,7 @@ async function exchange(request: string, to?: number): Promise<string> {
   return await one.closed();
 }
 
-const bodyOf = (answer: string): string => answer.slice(answer.indexOf("\r\n\r\n") + 4);
+const bodyOf = (response: string): string => response.slice(response.indexOf("\r\n\r\n") + 4);
 const get = (path: string, more = ""): string => `GET ${path} HTTP/1.1\r\nHost: x\r\n${more}\r\n`;
 const last = "Connection: close\r\n";
 const post = (more: string, body: string): string =>
@@ -207,10 +207,10 @@ describe("rejects and closes on", () => {
     ["a huge chunk size", post("Transfer-Encoding: chunked\r\n", "fffffffffffffffff\r\na"), 400],
     ["a malformed trailer", post("Transfer-Encoding: chunked\r\n", "0\r\nA b\r\n\r\n"), 400],
   ])("%s", async (_, request, status) => {
-    const answer = await exchange(`${request}${get("/smuggled")}`);
-    expect(answer).toStartWith(`HTTP/1.1 ${status} `);
-    expect(answer).toContain("Connection: close\r\n");
-    expect(answer).not.toContain("smuggled");
+    const response = await exchange(`${request}${get("/smuggled")}`);
+    expect(response).toStartWith(`HTTP/1.1 ${status} `);
+    expect(response).toContain("Connection: close\r\n");
+    expect(response).not.toContain("smuggled");
   });
 
   test("a head above the limit", async () => {
@@ -246,9 +246,9 @@ describe("accepts", () => {
       "GET /e  0 ",
     ],
   ])("%s", async (_, request, body) => {
-    const answer = await exchange(request);
-    expect(bodyOf(answer)).toBe(body);
-    expect(answer).toMatch(/^HTTP\/1\.[01] 200 OK\r\n/);
+    const response = await exchange(request);
+    expect(bodyOf(response)).toBe(body);
+    expect(response).toMatch(/^HTTP\/1\.[01] 200 OK\r\n/);
   });
 
   test("a request and body sent byte by byte", async () => {
@@ -284,9 +284,9 @@ describe("accepts", () => {
   });
 
   test("HEAD gets no body", async () => {
-    const answer = await exchange(`HEAD /big HTTP/1.1\r\nHost: x\r\n\r\n${get("/e", last)}`);
-    expect(answer).toContain("Content-Length: 200000\r\n");
-    expect(bodyOf(answer)).toStartWith("HTTP/1.1 200 OK\r\n");
+    const response = await exchange(`HEAD /big HTTP/1.1\r\nHost: x\r\n\r\n${get("/e", last)}`);
+    expect(response).toContain("Content-Length: 200000\r\n");
+    expect(bodyOf(response)).toStartWith("HTTP/1.1 200 OK\r\n");
   });
 
   test("204 has neither body nor length", async () => {
@@ -298,9 +298,9 @@ describe("accepts", () => {
   });
 
   test("gzip if the client accepts it", async () => {
-    const answer = await exchange(get("/big", `Accept-Encoding: deflate, gzip;q=0.5\r\n${last}`));
-    expect(answer).toContain("Content-Encoding: gzip\r\n");
-    expect(gunzipSync(Buffer.from(bodyOf(answer), "latin1")).length).toBe(200_000);
+    const response = await exchange(get("/big", `Accept-Encoding: deflate, gzip;q=0.5\r\n${last}`));
+    expect(response).toContain("Content-Encoding: gzip\r\n");
+    expect(gunzipSync(Buffer.from(bodyOf(response), "latin1")).length).toBe(200_000);
     expect(await exchange(get("/big", `Accept-Encoding: gzip;q=0\r\n${last}`))).not.toContain(
       "Content-Encoding",
     );
@@ -308,9 +308,9 @@ describe("accepts", () => {
 
   test("gzip for streamed JSON, but not for other streams", async () => {
     const accepting = "HTTP/1.0\r\nAccept-Encoding: gzip\r\n\r\n";
-    const answer = await exchange(`GET /list ${accepting}`);
-    expect(answer).toContain("Content-Encoding: gzip\r\n");
-    expect(gunzipSync(Buffer.from(bodyOf(answer), "latin1")).toString()).toBe("onetwo");
+    const response = await exchange(`GET /list ${accepting}`);
+    expect(response).toContain("Content-Encoding: gzip\r\n");
+    expect(gunzipSync(Buffer.from(bodyOf(response), "latin1")).toString()).toBe("onetwo");
     expect(bodyOf(await exchange(`GET /stream ${accepting}`))).toBe("onetwo");
   });
 

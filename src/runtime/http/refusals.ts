@@ -13,11 +13,11 @@ export const httpsRequiredResponse = closingResponse(
 );
 
 /** Discards the client's input, because unread bytes would cause a reset that loses the response. */
-export function refuse(socket: Socket, answer: string): void {
+export function refuse(socket: Socket, response: string): void {
   socket.on("error", () => undefined);
   socket.on("end", () => socket.destroy());
   socket.resume();
-  socket.end(answer);
+  socket.end(response);
   setTimeout(() => socket.destroy(), refusalMs).unref();
 }
 

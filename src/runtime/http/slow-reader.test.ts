@@ -90,9 +90,9 @@ test.concurrent.each(cases)(
 );
 
 test("large parts arrive as valid chunks", async () => {
-  const answer = await fetch(`http://127.0.0.1:${listeners[0]?.port}/parts`);
-  expect(answer.headers.get("transfer-encoding")).toBe("chunked");
-  expect(Buffer.from(await answer.arrayBuffer()).equals(bytes)).toBe(true);
+  const response = await fetch(`http://127.0.0.1:${listeners[0]?.port}/parts`);
+  expect(response.headers.get("transfer-encoding")).toBe("chunked");
+  expect(Buffer.from(await response.arrayBuffer()).equals(bytes)).toBe(true);
 });
 
 test("drops a client that reads nothing", async () => {

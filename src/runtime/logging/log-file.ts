@@ -61,7 +61,7 @@ class LogWriter {
   /** The text of the write in flight. */
   #current = "";
   #writing: Promise<void> | undefined;
-  readonly #complaints = new Set<string>();
+  readonly #reportedErrors = new Set<string>();
 
   constructor(options: LogFileOptions) {
     const file = options.path.endsWith("/") ? join(options.path, "consul.log") : options.path;
@@ -74,7 +74,7 @@ class LogWriter {
 
   append(text: string): void {
     if (this.#waitingBytes > waitingBytesMax) {
-      this.#complain("log lines are lost", "the disk is too slow");
+      this.#reportError("log lines are lost", "the disk is too slow");
       return;
     }
     this.#waiting.push(text);
@@ -99,7 +99,7 @@ class LogWriter {
       await Promise.resolve();
       while (this.#waiting.length > 0) await this.#writeSome();
     } catch (error) {
-      this.#complain("cannot write the log file", String(error));
+      this.#reportError("cannot write the log file", String(error));
       this.#waiting = [];
       this.#waitingBytes = 0;
       this.#current = "";
@@ -137,13 +137,13 @@ class LogWriter {
       const isWritten = statSync(this.#file).size >= this.#bytes + Buffer.byteLength(this.#current);
       appendFileSync(this.#file, `${isWritten ? "" : this.#current}${this.#waiting.join("")}`);
     } catch (error) {
-      this.#complain("cannot write the log file", String(error));
+      this.#reportError("cannot write the log file", String(error));
     }
   }
 
-  #complain(what: string, why: string): void {
-    if (!this.#complaints.has(what)) process.stderr.write(`${what}: ${why}\n`);
-    this.#complaints.add(what);
+  #reportError(what: string, reason: string): void {
+    if (!this.#reportedErrors.has(what)) process.stderr.write(`${what}: ${reason}\n`);
+    this.#reportedErrors.add(what);
   }
 
   async #rotate(): Promise<void> {

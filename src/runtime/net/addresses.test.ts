@@ -24,11 +24,15 @@ beforeAll(async () => {
     requests.push(`${type} ${name}`);
     if (name.startsWith("mute") || (name === "old.test" && type === "AAAA")) return;
     const has = ["moving.test", "near.domain.test", "old.test"].includes(name);
-    const answers: Answer[] =
+    const responses: Answer[] =
       has && type === "A" ? [{ name, type: "A", ttl: 600, data: `127.0.0.${requests.length}` }] : [];
     const code = name.startsWith("broken") ? 2 : has ? 0 : 3;
     const reply = { id: packet.id, type: "response" as const, flags: 0x180 | code };
-    server.send(encode({ ...reply, questions: packet.questions ?? [], answers }), from.port, from.address);
+    server.send(
+      encode({ ...reply, questions: packet.questions ?? [], answers: responses }),
+      from.port,
+      from.address,
+    );
   });
   await new Promise<void>((resolve) => server.bind(0, "127.0.0.1", resolve));
   const [hostsFile, resolvConf] = [join(folder, "hosts"), join(folder, "resolv.conf")];

@@ -39,9 +39,9 @@ export async function hostAddresses(
   let failure: unknown;
   for (const name of searchNames(host, await textOf(sources.resolvConf))) {
     if (signal.aborted) break;
-    const answer = await send(name, sources, signal);
-    if (answer.addresses.length > 0) return answer.addresses;
-    failure ??= answer.failure;
+    const result = await send(name, sources, signal);
+    if (result.addresses.length > 0) return result.addresses;
+    failure ??= result.failure;
   }
   if (failure === undefined && !signal.aborted) return systemLookup(host, signal);
   const reason = codeOf(failure) === "ETIMEOUT" || signal.aborted ? "i/o timeout" : "server misbehaving";

@@ -23,11 +23,11 @@ interface StandIn extends Disposable {
   readonly url: string;
 }
 
-function standIn(answer: (request: Request) => Response | Promise<Response>, tls?: object): StandIn {
+function standIn(response: (request: Request) => Response | Promise<Response>, tls?: object): StandIn {
   const server = Bun.serve({
     port: 0,
     hostname: "127.0.0.1",
-    fetch: answer,
+    fetch: response,
     ...(tls === undefined ? {} : { tls }),
   });
   return {
@@ -75,8 +75,8 @@ test("calls Kubernetes over TLS with a kubeconfig", async () => {
     return `provider=k8s label_selector="app=consul" kubeconfig=${path}`;
   };
   expect(await discoverAddresses(write("right", authority.cert), hostOf())).toEqual(["10.1.0.1"]);
-  const stranger = testCertificates(["kubernetes"]).authority.cert;
-  expect(await rejection(discoverAddresses(write("wrong", stranger), hostOf()))).toThrow(
+  const outsider = testCertificates(["kubernetes"]).authority.cert;
+  expect(await rejection(discoverAddresses(write("wrong", outsider), hostOf()))).toThrow(
     /^discover-k8s: .*x509/u,
   );
 });

@@ -14,7 +14,7 @@ import { systemRng } from "../random.ts";
 
 const timeoutMs = 30_000;
 /** A page of a thousand instances has several megabytes. */
-const answerBytesMax = 32 * 1024 * 1024;
+const responseBytesMax = 32 * 1024 * 1024;
 
 export interface CloudHostDeps {
   readonly clock: Clock;
@@ -43,7 +43,7 @@ export function cloudHost({ clock, log, signal, env }: CloudHostDeps): CloudHost
           env: isNear ? {} : env,
           proxy,
           timeoutMs: wantedMs,
-          answerBytesMax,
+          responseBytesMax,
           signal,
         },
       ),
@@ -65,7 +65,7 @@ export function storageHost(deps: CloudHostDeps): StorageHost {
     env: deps.env,
     signal: deps.signal,
     timeoutMs: transferMs,
-    answerBytesMax: objectBytesMax,
+    responseBytesMax: objectBytesMax,
   };
   return {
     ...cloudHost(deps),

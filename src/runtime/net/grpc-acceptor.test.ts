@@ -73,12 +73,12 @@ test("reads the body, sends the response in order, and ends with a status traile
     await one.send(large);
     one.end(5, `${one.path} sees ${body.length} ü`, Uint8Array.of(1, 2));
   });
-  const answer = await call(acceptor.session, Uint8Array.of(1, 2));
-  expect(answer.bytes.length).toBe(2 + large.length);
-  expect([...answer.bytes.subarray(0, 3)]).toEqual([1, 2, 3]);
-  expect(answer.status).toBe("5");
-  expect(decodeURIComponent(String(answer.message))).toBe("/a.B/C sees 2 ü");
-  expect(answer.details).toBe("AQI");
+  const response = await call(acceptor.session, Uint8Array.of(1, 2));
+  expect(response.bytes.length).toBe(2 + large.length);
+  expect([...response.bytes.subarray(0, 3)]).toEqual([1, 2, 3]);
+  expect(response.status).toBe("5");
+  expect(decodeURIComponent(String(response.message))).toBe("/a.B/C sees 2 ü");
+  expect(response.details).toBe("AQI");
   expect(acceptor.session.remoteSettings.initialWindowSize).toBe(windowBytes);
 });
 
@@ -111,8 +111,8 @@ test("a body beyond the limit is refused", async () => {
     );
     one.end(3, text);
   });
-  const answer = await call(acceptor.session, new Uint8Array(11));
-  expect(decodeURIComponent(String(answer.message))).toContain("too large");
+  const response = await call(acceptor.session, new Uint8Array(11));
+  expect(decodeURIComponent(String(response.message))).toContain("too large");
 });
 
 /** Opens a stream that the test writes messages to. */

@@ -27,7 +27,7 @@ import { toDuplex } from "./connection-duplex.ts";
 
 const connectTimeoutMs = 10_000;
 /** Far above the size of a full list of peerings. */
-const answerBytesMax = 64 * 1024 * 1024;
+const responseBytesMax = 64 * 1024 * 1024;
 
 export interface GrpcCallerOptions {
   readonly idleMs: number;
@@ -182,11 +182,11 @@ function callOn(session: ClientHttp2Session, request: GrpcRequest): Promise<Grpc
     }, timeoutMs);
     signal?.addEventListener("abort", giveUp);
     if (signal?.aborted === true) giveUp();
-    const answer = new ResponseReader();
-    stream.on("response", (headers) => answer.headers(headers));
-    stream.on("trailers", (headers) => answer.trailers(headers));
+    const response = new ResponseReader();
+    stream.on("response", (headers) => response.headers(headers));
+    stream.on("trailers", (headers) => response.trailers(headers));
     stream.on("data", (chunk: Uint8Array) => {
-      if (answer.add(chunk)) return;
+      if (response.add(chunk)) return;
       fail("the response is too large");
       giveUp();
     });
@@ -195,7 +195,7 @@ function callOn(session: ClientHttp2Session, request: GrpcRequest): Promise<Grpc
       clearTimeout(late);
       signal?.removeEventListener("abort", giveUp);
       try {
-        const reply = answer.reply();
+        const reply = response.reply();
         if (reply === undefined) fail("the response ended without a status");
         else resolve(reply);
       } catch (error) {
@@ -226,7 +226,7 @@ class ResponseReader {
   /** Returns false if the size limit is exceeded. */
   add(chunk: Uint8Array): boolean {
     this.#byteCount += chunk.length;
-    if (this.#byteCount > answerBytesMax) return false;
+    if (this.#byteCount > responseBytesMax) return false;
     this.#chunks.push(chunk);
     return true;
   }

@@ -80,13 +80,13 @@ for (const name of [undefined, "server.dc1.peering.x.consul"]) {
   test(`both sides talk when they like, ${name === undefined ? "in the clear" : "with TLS"}`, async () => {
     await using serverTls = await startServer(name);
     const line = await lines.open(serverTls.target, "/a.B/C", 10_000);
-    const answers = line.messages()[Symbol.asyncIterator]();
+    const responses = line.messages()[Symbol.asyncIterator]();
     for (const word of ["one", "two", "x".repeat(300_000)]) {
       await line.send(bytes(word));
-      expect(text((await answers.next()).value)).toBe(word.toUpperCase());
+      expect(text((await responses.next()).value)).toBe(word.toUpperCase());
     }
     line.finish();
-    expect((await answers.next()).done).toBe(true);
+    expect((await responses.next()).done).toBe(true);
     line.close();
   }, 60_000);
 }
@@ -96,12 +96,12 @@ test("reports a clean end, an error status and a lost connection", async () => {
   const endOf = async (word: string): Promise<unknown> => {
     const line = await lines.open(serverTls.target, "/a.B/C", 10_000);
     await line.send(bytes(word));
-    const answers = line.messages()[Symbol.asyncIterator]();
+    const responses = line.messages()[Symbol.asyncIterator]();
     if (word === "wait") {
-      await answers.next();
+      await responses.next();
       serverTls.hangUp();
     }
-    return answers.next().then(
+    return responses.next().then(
       ({ done }) => done,
       (error: unknown) => error,
     );

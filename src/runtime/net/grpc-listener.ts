@@ -43,7 +43,7 @@ export async function listenGrpc(target: ListenTarget, options: GrpcListenOption
   const { sessions, clients, onRejected, tls, others } = options;
   const handshakes = tls && handshakesFor(sessions, tls);
   const otherHandshakes = tls && others && handshakesFor(others.sessions, { ...tls, tls: others.tls });
-  const greet = async (socket: Socket): Promise<void> => {
+  const accept = async (socket: Socket): Promise<void> => {
     if (others === undefined) return handshakes?.begin(socket);
     const name = await peekServerName(socket, clientHelloTimeoutMs);
     if (name === undefined) return void socket.destroy();
@@ -59,7 +59,7 @@ export async function listenGrpc(target: ListenTarget, options: GrpcListenOption
     }
     if (target.kind === "tcp") socket.setKeepAlive(true, keepAliveMs);
     if (handshakes === undefined) sessions.accept(socket);
-    else greet(socket).catch(() => socket.destroy());
+    else accept(socket).catch(() => socket.destroy());
   });
   await bindServer(server, target);
   const address = server.address();

@@ -14,7 +14,7 @@ const timeoutMsMax = 2 ** 31 - 1;
 /** The call ends automatically at the deadline in `grpc-timeout`. */
 export function toGrpcCall(stream: ServerHttp2Stream, headers: IncomingHttpHeaders): GrpcCall {
   const gone = new AbortController();
-  const answer = new ResponseWriter(stream);
+  const response = new ResponseWriter(stream);
   const text = (name: string): string => {
     const value = headers[name];
     return typeof value === "string" ? value : (value?.[0] ?? "");
@@ -25,7 +25,7 @@ export function toGrpcCall(stream: ServerHttp2Stream, headers: IncomingHttpHeade
       ? undefined
       : setTimeout(
           () => {
-            answer.end(grpcStatus.deadlineExceeded, "context deadline exceeded");
+            response.end(grpcStatus.deadlineExceeded, "context deadline exceeded");
             gone.abort();
           },
           Math.min(timeoutMs, timeoutMsMax),
@@ -43,8 +43,8 @@ export function toGrpcCall(stream: ServerHttp2Stream, headers: IncomingHttpHeade
     metadata: text,
     body: (bytesMax) => readBody(stream, bytesMax),
     messages: (bytesMax) => messagesOf(stream, bytesMax),
-    send: (bytes, headers) => answer.send(bytes, headers),
-    end: (status, message, details) => answer.end(status, message, details),
+    send: (bytes, headers) => response.send(bytes, headers),
+    end: (status, message, details) => response.end(status, message, details),
   };
 }
 

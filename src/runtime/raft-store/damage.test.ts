@@ -56,7 +56,7 @@ const append = (store: LogStore, count: number): Promise<void> =>
   store.commit({ changes: [change({ entries: entriesOf(store.lastIndex + 1, store.lastIndex + count) })] });
 
 const hardState = { term: term(4), votedFor: "a:8300" };
-const snapshotMetadata = {
+const metadata = {
   index: logIndex(300),
   term: term(2),
   configuration: { servers: [{ id: serverId("a"), address: "a:8300", suffrage: "voter" as const }] },
@@ -78,7 +78,7 @@ beforeAll(async () => {
   for (let count = 0; count < 10; count += 1) await append(store, 4);
   const before = readFileSync(join(live, "log/log-end"));
   await store.commit({ changes: [change({ hardState })] });
-  snapshotId = (await (await openSnapshots(live)).write(snapshotMetadata, [state])).id;
+  snapshotId = (await (await openSnapshots(live)).write(metadata, [state])).id;
   while (readFileSync(join(live, "log/log-end")).readDoubleLE(4) < 15) await Bun.sleep(1);
   expect(before.readDoubleLE(4)).toBeLessThan(15);
   cpSync(live, original, { recursive: true });
@@ -153,7 +153,7 @@ describe("a stopped server's log", () => {
       });
       if (damage !== undefined) expect(damage).toContain(file);
       if (file === "log-end") expect(damage).toBeUndefined();
-      const { entries } = salvageLog(join(folder.raft, "log"), snapshotMetadata, entryCodec);
+      const { entries } = salvageLog(join(folder.raft, "log"), metadata, entryCodec);
       expect(Bun.deepEquals(entries, entriesOf(301, 300 + entries.length))).toBe(true);
       if (file !== "data.mdb") expect(entries.length).toBeGreaterThanOrEqual(300);
     }
@@ -264,13 +264,13 @@ test.each(casesOf(["meta.json", "state.bin"]))(
       let read: Uint8Array | undefined;
       await damageOf(async () => {
         await using snapshot =
-          round % 2 === 0 || newest !== undefined ? await store.open(snapshotMetadata) : undefined;
+          round % 2 === 0 || newest !== undefined ? await store.open(metadata) : undefined;
         if (snapshot !== undefined) read = await readSnapshot(snapshot);
       });
       await scrub(store.integrity);
       if (newest !== undefined) {
         // The damage changed nothing, or only the name of the checksum's field.
-        expect(newest).toMatchObject(snapshotMetadata);
+        expect(newest).toMatchObject(metadata);
         expect(Buffer.compare(read!, state)).toBe(0);
       } else {
         expect(skipped[0]?.message).toContain(path);
@@ -284,7 +284,7 @@ test("a damaged snapshot withholds its last chunk, so that a receiver without ch
   using folder = copy();
   const path = join(folder.raft, "snapshots", snapshotId, "state.bin");
   writeFileSync(path, state.with(0, state[0]! ^ 1));
-  await using snapshot = await (await openSnapshots(folder.raft)).open(snapshotMetadata);
+  await using snapshot = await (await openSnapshots(folder.raft)).open(metadata);
   let sent = 0;
   const damage = await damageOf(async () => {
     for await (const chunk of snapshot!.chunks) sent += chunk.length;
@@ -297,10 +297,10 @@ test("a snapshot that differs from its announced checksum is not stored", async 
   using folder = copy();
   const store = await openSnapshots(folder.raft);
   const { crc } = (await store.newest())!;
-  const later = { ...snapshotMetadata, index: logIndex(400) };
+  const later = { ...metadata, index: logIndex(400) };
   expect(await rejection(store.write(later, [state.with(9, state[9]! ^ 1)], crc))).toThrow(
     "damaged in transit",
   );
-  expect((await store.newest())?.index).toBe(snapshotMetadata.index);
+  expect((await store.newest())?.index).toBe(metadata.index);
   expect((await store.write(later, [state], crc)).index).toBe(later.index);
 });

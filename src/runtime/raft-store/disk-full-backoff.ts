@@ -22,15 +22,15 @@ export class DiskFullBackoff {
   }
 
   /** Each false result counts toward `triesSkippedMax`. */
-  isWorthTrying(): boolean {
+  shouldRetry(): boolean {
     if (this.#freeBytes === undefined || freeBytes(this.#path) > this.#freeBytes) return true;
     this.#skipped += 1;
     return this.#skipped > triesSkippedMax;
   }
 
   /** Records the outcome of an attempt. */
-  tried(o: { readonly foundRoom: boolean }): void {
-    this.#freeBytes = o.foundRoom ? undefined : freeBytes(this.#path);
+  tried(o: { readonly foundSpace: boolean }): void {
+    this.#freeBytes = o.foundSpace ? undefined : freeBytes(this.#path);
     this.#skipped = 0;
   }
 }

@@ -3,7 +3,7 @@
  *
  * A journal that has lost its last records looks like one that never had them. This mark tells them apart. It is
  * written after a commit is durable, so it never runs ahead of the log. No commit waits for it: it survives a kill
- * after `markLagMs`, and a power failure after a second. A missing or damaged mark is ignored.
+ * after `markerLagMs`, and a power failure after a second. A missing or damaged mark is ignored.
  */
 import { closeSync, constants, openSync, readFileSync, write, writeSync } from "node:fs";
 import { join } from "node:path";
@@ -13,7 +13,7 @@ import { isMissing } from "../data/missing-file.ts";
 import { syncData } from "../data/sync.ts";
 import { checksumBytes, withChecksum, withoutChecksum } from "./checksum.ts";
 
-export const endMarkName = "log-end";
+export const endMarkerName = "log-end";
 
 const syncDelayMs = 1_000;
 const fieldCount = 4;
@@ -22,7 +22,7 @@ const fieldCount = 4;
  * Time by which the mark may trail a commit. A write on the thread pool for each one cost a tenth of the throughput
  * (measured with 32 clients), and one every 4 ms still 5 % in a cluster, whose servers have other copies.
  */
-export const markLagMs = { inline: 0, onlyCopy: 4, replicated: 50 } as const;
+export const markerLagMs = { inline: 0, onlyCopy: 4, replicated: 50 } as const;
 
 export interface EndMarker {
   /** Sequence of the newest commit. */
@@ -33,7 +33,7 @@ export interface EndMarker {
   readonly fingerprint: number | undefined;
 }
 
-export interface EndMarkWriter {
+export interface EndMarkerWriter {
   /** Records the mark within `lagMs`. With 0, it blocks the thread. Never fails: an old mark is safe. */
   update(marker: EndMarker, lagMs: number): void;
   /** Makes the last mark durable. */
@@ -44,7 +44,7 @@ export interface EndMarkWriter {
 export function readEndMarker(folder: string): EndMarker | undefined {
   let payload: Uint8Array | undefined;
   try {
-    payload = withoutChecksum(readFileSync(join(folder, endMarkName)));
+    payload = withoutChecksum(readFileSync(join(folder, endMarkerName)));
   } catch (error) {
     if (!isMissing(error) && (error as NodeJS.ErrnoException).code !== "EIO") throw error;
   }
@@ -59,7 +59,7 @@ export function readEndMarker(folder: string): EndMarker | undefined {
 }
 
 /** Opens the file, creating it if absent. Throws the system's error. */
-export class EndMarkFile implements EndMarkWriter {
+export class EndMarkerFile implements EndMarkerWriter {
   readonly #fd: number;
   readonly #fields = new DataView(new ArrayBuffer(8 * fieldCount));
   readonly #payload = new Uint8Array(this.#fields.buffer);
@@ -73,7 +73,7 @@ export class EndMarkFile implements EndMarkWriter {
   #syncing: Promise<void> | undefined;
 
   constructor(folder: string) {
-    this.#fd = openSync(join(folder, endMarkName), constants.O_WRONLY | constants.O_CREAT, 0o600);
+    this.#fd = openSync(join(folder, endMarkerName), constants.O_WRONLY | constants.O_CREAT, 0o600);
   }
 
   update(marker: EndMarker, lagMs: number): void {

@@ -53,21 +53,21 @@ export function toLogStoreError(error: unknown, path: string, wasNearlyFull = fa
   if (error instanceof StorageError) return error;
   const text = messageOf(error);
   const code = error instanceof Error && "code" in error ? error.code : undefined;
-  const says = (...words: readonly (string | number)[]): boolean =>
+  const mentions = (...words: readonly (string | number)[]): boolean =>
     words.some((word) => word === code || (typeof word === "string" && text.includes(word)));
   const cause = { cause: error };
   if (
-    says("ENOSPC", 28, "No space left", "MDB_MAP_FULL", "EDQUOT", 122) ||
-    (says("EIO", 5, "Input/output error") && (wasNearlyFull || isNearlyFull(path)))
+    mentions("ENOSPC", 28, "No space left", "MDB_MAP_FULL", "EDQUOT", 122) ||
+    (mentions("EIO", 5, "Input/output error") && (wasNearlyFull || isNearlyFull(path)))
   ) {
     return diskFullError(path, cause);
   }
-  if (says("EROFS", 30, "EACCES", 13, "EPERM", "Read-only file system", "Permission denied")) {
+  if (mentions("EROFS", 30, "EACCES", 13, "EPERM", "Read-only file system", "Permission denied")) {
     return new StorageError("read-only", `the raft log in ${path} cannot be written: ${text}`, cause);
   }
   if (
     error instanceof DecodeError ||
-    says("MDB_CORRUPTED", "MDB_INVALID", "MDB_PAGE_NOTFOUND", "MDB_VERSION_MISMATCH")
+    mentions("MDB_CORRUPTED", "MDB_INVALID", "MDB_PAGE_NOTFOUND", "MDB_VERSION_MISMATCH")
   ) {
     return new StorageError("corrupt", `the raft log in ${path} is damaged: ${text}`, cause);
   }

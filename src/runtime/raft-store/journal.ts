@@ -184,13 +184,13 @@ export class Journal {
 export function openJournal(options: JournalOptions): OpenedJournal {
   const { walks, live, sequence, damage } = readJournal(options);
   if (damage !== undefined) throw damage;
-  for (const { place: position } of live) rewriteRecords(position);
+  for (const { position } of live) rewriteRecords(position);
   const [a, b] = walks;
   const active = live.at(-1) ?? a;
   const other = active === a ? b : a;
   // LMDB has all its commits, so the file is reused from the start.
-  if (sequence === options.movedThrough) active.place.end = 0;
-  const journal = new Journal(options, { active: active.place, other: other.place });
+  if (sequence === options.movedThrough) active.position.end = 0;
+  const journal = new Journal(options, { active: active.position, other: other.position });
   return { journal, commits: live.flatMap(({ commits }) => commits) };
 }
 
@@ -200,7 +200,7 @@ export function intactCommits(options: JournalOptions): readonly JournaledCommit
 }
 
 interface Walk {
-  readonly place: FileCursor;
+  readonly position: FileCursor;
   /** Commits that are not yet in LMDB. */
   readonly commits: readonly JournaledCommit[];
   /** Set if a newer record lies beyond the end of the walk. */
@@ -222,12 +222,12 @@ function readJournal(options: JournalOptions): JournalContents {
   const b = walk({ file: files[1], path: join(path, journalNames[1]), end: 0, last: 0 }, options);
   const live: Walk[] = [];
   let sequence = movedThrough;
-  for (const one of a.place.last < b.place.last ? [a, b] : [b, a]) {
+  for (const one of a.position.last < b.position.last ? [a, b] : [b, a]) {
     if (one.commits[0]?.sequence !== sequence + 1) continue;
     live.push(one);
-    sequence = one.place.last;
+    sequence = one.position.last;
   }
-  const newest = Math.max(acknowledged, a.place.last, b.place.last);
+  const newest = Math.max(acknowledged, a.position.last, b.position.last);
   const lost = `the acknowledged commit ${sequence + 1} is neither in data.mdb, nor in ${journalNames.join(" or ")}`;
   const damage = a.damage ?? b.damage ?? (newest > sequence ? damaged(path, lost) : undefined);
   return { walks: [a, b], live, sequence, damage };
@@ -247,11 +247,11 @@ function walk(cursor: FileCursor, { nonce, movedThrough, codec }: JournalOptions
     const newest = newestSequenceFrom(file, cursor.end, nonce);
     const problem = `the record at byte ${cursor.end} cannot be read, but the later commit ${newest} is present`;
     const isDamaged = newest > Math.max(cursor.last, movedThrough);
-    return { place: cursor, commits, damage: isDamaged ? damaged(path, problem) : undefined };
+    return { position: cursor, commits, damage: isDamaged ? damaged(path, problem) : undefined };
   } catch (error) {
     const damage = toDamage(error, path);
     if (!(damage instanceof StorageError)) throw damage;
-    return { place: cursor, commits, damage };
+    return { position: cursor, commits, damage };
   }
 }
 

@@ -18,7 +18,7 @@ import { isDamage, type StorageError } from "../../lib/errors/storage-error.ts";
 import type { Entry, HardState, LogEnd } from "../../raft/core/entry.ts";
 import type { EntryCodec, LogCommit, LogIntegrity, LogStore } from "../../raft/node/log-store.ts";
 import { DiskFullBackoff } from "./disk-full-backoff.ts";
-import { markLagMs, type EndMarker, type EndMarkWriter } from "./end-marker.ts";
+import { markerLagMs, type EndMarker, type EndMarkerWriter } from "./end-marker.ts";
 import { diskFullError, toDamage, toLogStoreError } from "./error.ts";
 import { journalNames, type JournalFiles } from "./journal-file.ts";
 import { toLoggedCommit } from "./journal-record.ts";
@@ -42,8 +42,8 @@ export interface JournaledLogStoreDeps {
   readonly files: JournalFiles;
   readonly nonce: Uint8Array;
   /** The mark that the last process left, if it is readable. */
-  readonly mark?: EndMarker | undefined;
-  readonly markWriter: EndMarkWriter;
+  readonly marker?: EndMarker | undefined;
+  readonly markWriter: EndMarkerWriter;
   /** For tests: see `JournalOptions`. */
   readonly fullBytes?: number;
   /** Replaces the journal's files by empty ones. */
@@ -54,9 +54,9 @@ export interface JournaledLogStoreDeps {
 
 /** Replays the journal on top of the table. Throws `StorageError` "corrupt" if they are inconsistent. */
 export function openJournaledLogStore(deps: JournaledLogStoreDeps): LogStore {
-  const { table, path, log, mark } = deps;
+  const { table, path, log, marker } = deps;
   const { movedThrough } = table;
-  const { journal, commits } = openJournal({ ...deps, movedThrough, acknowledged: mark?.sequence ?? 0 });
+  const { journal, commits } = openJournal({ ...deps, movedThrough, acknowledged: marker?.sequence ?? 0 });
   const tail = new LogTail(table);
   for (const one of commits) {
     if (boundsAfter(tail.bounds, one.commit) === undefined)
@@ -104,9 +104,9 @@ class JournaledLogStore implements LogStore {
     this.#tail = tail;
     this.#diskFull = new DiskFullBackoff(deps.path);
     const [last] = this.entries(this.lastIndex, this.lastIndex, 0);
-    const { index, term: lastTerm } = last ?? deps.mark?.end ?? { index: logIndex(0), term: term(0) };
+    const { index, term: lastTerm } = last ?? deps.marker?.end ?? { index: logIndex(0), term: term(0) };
     this.#end = { index, term: lastTerm };
-    this.#mark(markLagMs.inline);
+    this.#marker(markerLagMs.inline);
     this.#startMoving();
   }
 
@@ -189,13 +189,13 @@ class JournaledLogStore implements LogStore {
     }
     this.#tail.add({ sequence: this.#journal.sequence, commit: logged });
     for (const { entries } of commit.changes) this.#end = entries.at(-1) ?? this.#end;
-    if (written === undefined) this.#mark(markLagMs.inline);
-    else this.#mark(commit.mayBlock === false ? markLagMs.replicated : markLagMs.onlyCopy);
+    if (written === undefined) this.#marker(markerLagMs.inline);
+    else this.#marker(commit.mayBlock === false ? markerLagMs.replicated : markerLagMs.onlyCopy);
   }
 
-  #mark(lagMs: number): void {
-    const mark = { sequence: this.#journal.sequence, end: this.#end, fingerprint: this.#table.fingerprint };
-    this.#deps.markWriter.update(mark, lagMs);
+  #marker(lagMs: number): void {
+    const marker = { sequence: this.#journal.sequence, end: this.#end, fingerprint: this.#table.fingerprint };
+    this.#deps.markWriter.update(marker, lagMs);
   }
 
   /** Yields the entries of a range within the bounds. The tail's shadow LMDB's. */
@@ -245,7 +245,7 @@ class JournaledLogStore implements LogStore {
 
   /** Moves commits up to `sequence` to LMDB in batches, yielding to the event loop between them. */
   async #move(sequence: number): Promise<void> {
-    if (!this.#diskFull.isWorthTrying()) return;
+    if (!this.#diskFull.shouldRetry()) return;
     try {
       while (this.#damage === undefined) {
         const commits = this.#tail.next(sequence);
@@ -254,10 +254,10 @@ class JournaledLogStore implements LogStore {
         const plan = new LogPlan(this.#table);
         for (const { commit } of commits) plan.add(commit);
         await this.#table.apply(plan, newest.sequence);
-        if (this.#diskFull.isFull) this.#diskFull.tried({ foundRoom: true });
+        if (this.#diskFull.isFull) this.#diskFull.tried({ foundSpace: true });
         this.#tail.moved(commits);
         this.#journal.moved(newest.sequence);
-        this.#mark(markLagMs.onlyCopy);
+        this.#marker(markerLagMs.onlyCopy);
       }
     } catch (error) {
       const failure = this.#fail(error);
@@ -265,7 +265,7 @@ class JournaledLogStore implements LogStore {
       const shouldLog = failure.reason !== "full" || !this.#diskFull.isFull;
       if (shouldLog) this.#deps.log.error("failed to checkpoint the journal", { error: failure.message });
       // Retried at the next rotation.
-      if (failure.reason === "full") this.#diskFull.tried({ foundRoom: false });
+      if (failure.reason === "full") this.#diskFull.tried({ foundSpace: false });
     }
   }
 
@@ -328,7 +328,7 @@ class JournaledLogStore implements LogStore {
     this.#journal = openJournal({ ...this.#deps, files, movedThrough, acknowledged: 0 }).journal;
     this.#damage = undefined;
     this.#isSetAside = false;
-    this.#mark(markLagMs.onlyCopy);
+    this.#marker(markerLagMs.onlyCopy);
   }
 
   *#encoded(from: number): Generator<Uint8Array> {

@@ -11,7 +11,7 @@ import type { EntryCodec, LogStore } from "../../raft/node/log-store.ts";
 import { DataDirError } from "../data/data-dir.ts";
 import { syncPathNow } from "../data/sync.ts";
 import { lockFile } from "./dir-lock.ts";
-import { EndMarkFile, readEndMarker, type EndMarker } from "./end-marker.ts";
+import { EndMarkerFile, readEndMarker, type EndMarker } from "./end-marker.ts";
 import { toDamage, toLogStoreError } from "./error.ts";
 import { createJournalFiles, journalNames, openJournalFiles, type JournalFiles } from "./journal-file.ts";
 import { blockBytes, nonceBytes } from "./journal-record.ts";
@@ -63,7 +63,7 @@ async function openOnDisk(options: LmdbLogStoreOptions, release: () => void): Pr
   const marker = readEndMarker(path);
   const table = await openTable(options, marker);
   let files: JournalFiles | undefined;
-  let markWriter: EndMarkFile | undefined;
+  let markWriter: EndMarkerFile | undefined;
   try {
     for (const file of journalNames.map((name) => join(path, name))) {
       const size = sizeOf(file);
@@ -71,7 +71,7 @@ async function openOnDisk(options: LmdbLogStoreOptions, release: () => void): Pr
         throw toDamage(new DecodeError(size < 0 ? "it is missing" : "it is cut short"), file);
     }
     files = openJournalFiles(path);
-    markWriter = new EndMarkFile(path);
+    markWriter = new EndMarkerFile(path);
     for (const directory of [path, dirname(path), dirname(dirname(path))]) syncPathNow(directory);
     const newFiles = (): JournalFiles => {
       createJournalFiles(path, { replaces: true });
@@ -83,7 +83,7 @@ async function openOnDisk(options: LmdbLogStoreOptions, release: () => void): Pr
       table,
       files,
       nonce,
-      mark: marker,
+      marker,
       markWriter,
       newFiles,
       release,

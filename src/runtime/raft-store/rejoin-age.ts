@@ -94,7 +94,7 @@ export function recordLastSeen(
     };
     return JSON.stringify(metadata);
   };
-  const complain = (error: unknown): void =>
+  const reportError = (error: unknown): void =>
     log.error("error writing server metadata", { error: String(error) });
   /** Synchronous. Used only at startup and shutdown, when no requests are served. */
   const recordNow = (): void => {
@@ -102,7 +102,7 @@ export function recordLastSeen(
       writeFileSync(aside, text(), { mode: 0o600 });
       renameSync(aside, path);
     } catch (error) {
-      complain(error);
+      reportError(error);
     }
   };
   /** Periodic writes are asynchronous, so that a hung disk does not block. */
@@ -111,7 +111,7 @@ export function recordLastSeen(
     const sinceMs = clock.wallMs() - recordedMs;
     if ((sinceMs >= writeIntervalMs || sinceMs < 0) && writing === undefined) {
       const written = writeFile(aside, text(), { mode: 0o600 }).then(() => rename(aside, path));
-      writing = written.catch(complain).then(() => void (writing = undefined));
+      writing = written.catch(reportError).then(() => void (writing = undefined));
     }
     timer = clock.after(clockCheckIntervalMs, check);
   };

@@ -11,7 +11,7 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { silentLog, type Log } from "../../lib/log.ts";
-import { snapshotMetadata, snapshotStoreContract } from "../../raft/node/snapshot-store.contract.ts";
+import { metadata, snapshotStoreContract } from "../../raft/node/snapshot-store.contract.ts";
 import { snapshotMetaCodec } from "../../raft/node/snapshot-meta.ts";
 import type { SnapshotStore } from "../../raft/node/snapshot-store.ts";
 import { systemClock } from "../clock.ts";
@@ -37,7 +37,7 @@ const state = (text: string): Uint8Array[] => [new TextEncoder().encode(text)];
 test("writes the same files as Consul", async () => {
   using tempDir = temporary();
   const store = await open(tempDir.path);
-  const { id } = await store.write(snapshotMetadata(18, 2), state("123456789"));
+  const { id } = await store.write(metadata(18, 2), state("123456789"));
   expect(readdirSync(tempDir.path)).toEqual([id]);
   expect(readFileSync(join(tempDir.path, id, "state.bin"), "utf8")).toBe("123456789");
   // Peers: msgpack list of the one voter's address; CRC: check value of CRC-64/XZ.
@@ -66,8 +66,8 @@ describe("corruption", () => {
     async (_, damage) => {
       using tempDir = temporary();
       const store = await open(tempDir.path);
-      const older = await store.write(snapshotMetadata(10, 2), state("old state"));
-      const newer = await store.write(snapshotMetadata(20, 2), state("new state"));
+      const older = await store.write(metadata(10, 2), state("old state"));
+      const newer = await store.write(metadata(20, 2), state("new state"));
       damage(join(tempDir.path, newer.id));
       const lines: string[] = [];
       const log: Log = {

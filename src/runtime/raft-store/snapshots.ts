@@ -99,8 +99,8 @@ class FileSnapshotStore implements SnapshotStore {
     return undefined;
   }
 
-  async write(snapshotMetadata: SnapshotMetadata, chunks: Chunks, crc?: Uint8Array): Promise<SnapshotMeta> {
-    const id = await this.#freeId(snapshotMetadata);
+  async write(metadata: SnapshotMetadata, chunks: Chunks, crc?: Uint8Array): Promise<SnapshotMeta> {
+    const id = await this.#freeId(metadata);
     const temporary = join(this.#path, `${id}.tmp`);
     try {
       await mkdir(temporary, { recursive: true, mode: 0o700 });
@@ -110,7 +110,7 @@ class FileSnapshotStore implements SnapshotStore {
           "failed",
           `snapshot ${id} was damaged in transit: its checksum does not match`,
         );
-      const meta = { ...snapshotMetadata, id, ...state };
+      const meta = { ...metadata, id, ...state };
       await writeSynced(join(temporary, "meta.json"), this.#codec.render(meta));
       await syncDirectory(temporary);
       await rename(temporary, join(this.#path, id));
@@ -206,10 +206,10 @@ class FileSnapshotStore implements SnapshotStore {
   }
 
   /** Returns a unique ID, even for the same index within one millisecond. */
-  async #freeId(snapshotMetadata: SnapshotMetadata): Promise<string> {
+  async #freeId(metadata: SnapshotMetadata): Promise<string> {
     const taken = new Set([...(await this.#names()), ...this.#removed]);
     for (let ms: number = this.#clock.wallMs(); ; ms += 1) {
-      const id = `${snapshotMetadata.term}-${snapshotMetadata.index}-${Math.trunc(ms)}`;
+      const id = `${metadata.term}-${metadata.index}-${Math.trunc(ms)}`;
       if (!taken.has(id)) return id;
     }
   }

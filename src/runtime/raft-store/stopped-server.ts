@@ -102,21 +102,21 @@ export async function replaceLog(raft: string, write: (path: string) => Promise<
   return aside;
 }
 
-/** Replaces an empty log by the one that `write` creates, and copies its snapshot from `place`, which it returns. */
+/** Replaces an empty log by the one that `write` creates, and copies its snapshot from `archiveFolder`, which it returns. */
 export async function restoreSetAside(
   raft: string,
-  { place, snapshotId }: { readonly place: string; readonly snapshotId: string | undefined },
+  { archiveFolder, snapshotId }: { readonly archiveFolder: string; readonly snapshotId: string | undefined },
   write: (path: string) => Promise<void>,
 ): Promise<string> {
   const fresh = await writeNewLog(raft, write);
   if (snapshotId !== undefined) {
-    const [from, to] = [join(place, "snapshots", snapshotId), join(raft, "snapshots", snapshotId)];
+    const [from, to] = [join(archiveFolder, "snapshots", snapshotId), join(raft, "snapshots", snapshotId)];
     if (!existsSync(to)) await backUpDirectory(from, to);
   }
   await rm(logFolderOf(raft), { recursive: true });
   await rename(fresh, logFolderOf(raft));
   syncPathNow(raft);
-  return place;
+  return archiveFolder;
 }
 
 async function writeNewLog(raft: string, write: (path: string) => Promise<void>): Promise<string> {

@@ -15,7 +15,7 @@ import type { NetListener } from "../../lib/net.ts";
 import { RpcListener, defaultRpcListenerOptions } from "../../rpc/rpc-server.ts";
 import { RpcPool, serverPoolOptions } from "../../rpc/rpc-pool.ts";
 import type { SnapshotService } from "../../rpc/service.ts";
-import { answers, testService } from "../../rpc/testing/kit.ts";
+import { testMethod, testService } from "../../rpc/testing/kit.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { statusLeader } from "../../wire/rpc/methods.ts";
 import { rpcType } from "../../wire/rpc/rpc-type.ts";
@@ -97,7 +97,7 @@ async function serve(keys: Keys, firstByteTimeoutMs = 2_000): Promise<TestServer
   if (threads !== undefined) tls.acceptOn(threads);
   const rpcListener = new RpcListener(
     {
-      service: testService([answers(statusLeader, () => Promise.resolve("10.0.0.1:8300"))]),
+      service: testService([testMethod(statusLeader, () => Promise.resolve("10.0.0.1:8300"))]),
       snapshots: noSnapshots,
       clock: systemClock,
       log,
@@ -142,7 +142,7 @@ async function send(pool: RpcPool, { port }: TestServer): Promise<string> {
   }
 }
 
-const answer = "10.0.0.1:8300";
+const response = "10.0.0.1:8300";
 const client1 = { ...trusting, ...client };
 
 describe("accepted connections", () => {
@@ -171,20 +171,20 @@ describe("accepted connections", () => {
     ],
   ])("%s", async (_, serverKeys, clientKeys) => {
     const { pool } = caller(clientKeys, "");
-    expect(await send(pool, await serve(serverKeys))).toBe(answer);
+    expect(await send(pool, await serve(serverKeys))).toBe(response);
   });
 });
 
 test("trusts an intermediate CA without its root", async () => {
   const between = await testAuthority(join(folder, "between"), true);
   const keys = { ...strict, ca_file: between.caFile, ...files(await between.issue(["server.dc1.consul"])) };
-  expect(await send(caller(keys).pool, await serve(keys))).toBe(answer);
+  expect(await send(caller(keys).pool, await serve(keys))).toBe(response);
 });
 
 describe("the server rejects and logs", () => {
   test("a plaintext peer", async () => {
     const server1 = await serve(guarded);
-    expect(await send(caller({}).pool, server1)).not.toBe(answer);
+    expect(await send(caller({}).pool, server1)).not.toBe(response);
     expect(await server1.lines.first()).toBe("Non-TLS connection attempted with VerifyIncoming set");
   });
 
@@ -203,7 +203,7 @@ describe("the server rejects and logs", () => {
   ])("a client %s", async (_, keys, reason) => {
     const server1 = await serve(guarded);
     const { pool } = caller({ ...trusting, ...(await keys()), verify_outgoing: true }, "");
-    expect(await send(pool, server1)).not.toBe(answer);
+    expect(await send(pool, server1)).not.toBe(response);
     expect(await server1.lines.first()).toBe(`refused a TLS connection ${reason}`);
   });
 });
@@ -325,20 +325,20 @@ describe("native TLS", () => {
 test("a reload affects new connections and keeps open ones", async () => {
   const server1 = await serve(guarded);
   const { pool } = caller({ ...client1, verify_outgoing: true }, "");
-  expect(await send(pool, server1)).toBe(answer);
+  expect(await send(pool, server1)).toBe(response);
   const next = { ca_file: theirs.caFile, ...files(await theirs.issue(["server.dc1.consul"])) };
   expect(() =>
     server1.tls.prepareReload(tlsConfig({ ...next, key_file: String(server["key_file"]) })),
   ).toThrow("Failed to load cert/key pair");
-  expect(await send(caller({ ...client1, verify_outgoing: true }, "").pool, server1)).toBe(answer);
+  expect(await send(caller({ ...client1, verify_outgoing: true }, "").pool, server1)).toBe(response);
   server1.tls.prepareReload(tlsConfig({ ...next, verify_incoming: true, verify_outgoing: true }))();
-  expect(await send(pool, server1)).toBe(answer);
+  expect(await send(pool, server1)).toBe(response);
   expect(await send(caller({ ...client1, verify_outgoing: true }, "").pool, server1)).toContain(
     "unknown authority",
   );
   const theirClient = files(await theirs.issue(["client.dc1.consul"]));
   const { pool: other } = caller({ ca_file: theirs.caFile, ...theirClient, verify_outgoing: true }, "");
-  expect(await send(other, server1)).toBe(answer);
+  expect(await send(other, server1)).toBe(response);
 });
 
 test("with auto_encrypt, RPCs wait for the certificate and then present it", async () => {
@@ -361,7 +361,7 @@ test("with auto_encrypt, RPCs wait for the certificate and then present it", asy
     clientAuthorities: [authority],
     verifyServerHostname: true,
   });
-  expect(await requested).toBe(answer);
+  expect(await requested).toBe(response);
   expect(server1.lines.all).toEqual([]);
 });
 
@@ -378,11 +378,11 @@ test("accepts mesh CA certificates only if they identify an agent", async () => 
     return send(pool, server1);
   };
   for (const path of ["ns/default/dc/dc1/svc/web", "gateway/mesh/dc/dc1"])
-    expect(await callAs([`spiffe://x.consul/${path}`])).not.toBe(answer);
-  expect(await callAs([])).not.toBe(answer);
+    expect(await callAs([`spiffe://x.consul/${path}`])).not.toBe(response);
+  expect(await callAs([])).not.toBe(response);
   expect(await server1.lines.first()).toContain("is for a service of the mesh, not for an agent");
-  expect(await callAs(["spiffe://x.consul/agent/client/dc/dc1/id/c1"])).toBe(answer);
-  expect(await send(caller({ ...client1, verify_outgoing: true }, "").pool, server1)).toBe(answer);
+  expect(await callAs(["spiffe://x.consul/agent/client/dc/dc1/id/c1"])).toBe(response);
+  expect(await send(caller({ ...client1, verify_outgoing: true }, "").pool, server1)).toBe(response);
 });
 
 describe("misbehaving clients", () => {
@@ -423,7 +423,7 @@ describe("misbehaving clients", () => {
     while (server1.inbound.connectionCount > 0) await new Promise((tick) => setTimeout(tick, 5));
     // On a busy machine, the valid handshake may time out too.
     const { pool } = caller({ ...client1, verify_outgoing: true }, "");
-    while ((await send(pool, server1)) !== answer);
+    while ((await send(pool, server1)) !== response);
   });
 
   test("a client that sends on after an invalid request is not counted once it closes", async () => {
@@ -450,7 +450,7 @@ describe("misbehaving clients", () => {
       () => new RpcPool({ net: tls.secured(systemNet), clock: systemClock }, serverPoolOptions),
     );
     const all = await Promise.all(pools.map((pool) => send(pool, server1)));
-    expect(new Set(all)).toEqual(new Set([answer]));
+    expect(new Set(all)).toEqual(new Set([response]));
     expect(server1.inbound.connectionCount).toBe(100);
     if (threads !== undefined) expect([...threads.threads][0]?.socketCount).toBeGreaterThanOrEqual(100);
     for (const pool of pools) pool.close();

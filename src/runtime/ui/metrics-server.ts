@@ -14,23 +14,23 @@ export const queryMetricsServer: MetricsServer = async (url, headers, signal) =>
     tlsServerName: "",
     tlsSkipVerify: false,
   };
-  const answer = await exchange(request, { tls: {}, env: process.env }, signal);
-  const { status, headers: given } = answer;
+  const response = await exchange(request, { tls: {}, env: process.env }, signal);
+  const { status, headers: given } = response;
   if (status === 204 || status === 304) {
-    answer.close();
+    response.close();
     return { status, headers: given, body: "" };
   }
   if (status >= 300 && status < 400) {
-    answer.close();
+    response.close();
     throw new Error(
-      `it redirects to ${answer.location ?? "another place"}, which may be the correct base_url`,
+      `it redirects to ${response.location ?? "another place"}, which may be the correct base_url`,
     );
   }
   async function* body(): AsyncGenerator<Uint8Array> {
     try {
-      yield* answer.body as AsyncIterable<Buffer>;
+      yield* response.body as AsyncIterable<Buffer>;
     } finally {
-      answer.close();
+      response.close();
     }
   }
   return { status, headers: given, body: body() };

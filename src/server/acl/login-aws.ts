@@ -57,7 +57,7 @@ export class AwsValidator implements Validator {
       const isLast = attempt >= retries;
       try {
         const reply = await this.#deps.http({ method: "POST", url, headers, body }, "");
-        if (isLast || (reply.status < 500 && reply.status !== 429)) return answerOf(reply);
+        if (isLast || (reply.status < 500 && reply.status !== 429)) return responseText(reply);
       } catch (error) {
         if (isLast && error instanceof NetworkError)
           throw new LoginError(`error making request: ${error.message}`, { cause: error });
@@ -68,7 +68,7 @@ export class AwsValidator implements Validator {
   }
 }
 
-function answerOf({ status, contentType, body }: LoginReply): string {
+function responseText({ status, contentType, body }: LoginReply): string {
   // AWS always responds with XML.
   if (!/^(?:text|application)\/xml\b/u.test(contentType)) throw new LoginError("response body is invalid");
   if (status !== 200) throw new LoginError(`received error code ${status}: ${body.slice(0, errorLengthMax)}`);

@@ -155,8 +155,8 @@ export class OidcValidator implements Validator {
     });
     const found = jsonObject(reply.body);
     if (reply.status === 200) return found;
-    const why = [found["error"], found["error_description"]].filter((one) => typeof one === "string");
-    throw new LoginError(`the provider returned status ${reply.status} ${why.join(": ")}`.trimEnd());
+    const cause = [found["error"], found["error_description"]].filter((one) => typeof one === "string");
+    throw new LoginError(`the provider returned status ${reply.status} ${cause.join(": ")}`.trimEnd());
   }
 
   async #identityOf(tokens: JsonObject, { nonce }: LoginState): Promise<Identity> {

@@ -90,9 +90,9 @@ function checked(server: ServerContext, given: AclPolicy): AclPolicy {
   if (Name === "") throw new RpcError("Invalid Policy: no Name is set");
   const problem = policyNameProblem(Name);
   if (problem !== undefined) throw new RpcError(problem);
-  const namesake = aclPolicies.named(store, Name);
-  if (given.ID !== "") checkChange(server, given, namesake);
-  else if (namesake !== undefined) {
+  const sameName = aclPolicies.named(store, Name);
+  if (given.ID !== "") checkChange(server, given, sameName);
+  else if (sameName !== undefined) {
     throw new RpcError(`Invalid Policy: A Policy with Name ${quoteGo(Name)} already exists`);
   }
   // Unchanged rules are not revalidated, so a policy with legacy rules can still be renamed or edited.
@@ -103,12 +103,12 @@ function checked(server: ServerContext, given: AclPolicy): AclPolicy {
   return { ...given, ID: freshId(server, (id) => aclPolicies.get(store, id) !== undefined) };
 }
 
-function checkChange({ store }: ServerContext, given: AclPolicy, namesake: AclPolicy | undefined): void {
+function checkChange({ store }: ServerContext, given: AclPolicy, sameName: AclPolicy | undefined): void {
   const { ID, Name, Rules, Datacenters } = given;
   if (!isUuid(ID)) throw new RpcError("Policy ID invalid UUID");
   const before = aclPolicies.get(store, ID);
   if (before === undefined) throw new RpcError(`cannot find policy ${ID}`);
-  if (before.Name !== Name && namesake !== undefined && namesake.ID !== before.ID)
+  if (before.Name !== Name && sameName !== undefined && sameName.ID !== before.ID)
     throw new RpcError(`Invalid Policy: A policy with name ${quoteGo(Name)} already exists`);
   const builtIn = builtInOf(ID);
   if (builtIn === undefined) return;

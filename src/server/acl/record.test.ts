@@ -77,6 +77,6 @@ test("reading a recording is not itself recorded", async () => {
 
 test("recording requires acl:write", async () => {
   const { handle } = endpointOf({ recorder: new AclRecorder(new ManualClock()) });
-  const reader: Caller = { ...caller, authorizer: mayOnly((right) => right === "acl:read") };
+  const reader: Caller = { ...caller, authorizer: mayOnly((permission) => permission === "acl:read") };
   expect(await rejection(handle(server, order("read"), reader))).toThrow("lacks permission 'acl:write'");
 });

@@ -125,8 +125,8 @@ function presentId({ store }: ServerContext, { ID, Name }: AclRole): string {
   if (!isUuid(ID)) throw new RpcError("Role ID invalid UUID");
   const before = aclRoles.get(store, ID);
   if (before === undefined) throw new RpcError(`cannot find role ${ID}`);
-  const namesake = before.Name === Name ? undefined : aclRoles.named(store, Name);
-  if (namesake !== undefined && namesake.ID !== before.ID)
+  const sameName = before.Name === Name ? undefined : aclRoles.named(store, Name);
+  if (sameName !== undefined && sameName.ID !== before.ID)
     throw new RpcError(`Invalid Role: A role with name ${quoteGo(Name)} already exists`);
   // The state machine compares ids as text.
   return before.ID;

@@ -33,16 +33,16 @@ test("servers and client agents grant the templates of a token and its roles, in
   const local = requireAcls(world.context);
   const deps = { rpc: world.server, clock: world.clock, log: silentLog, settings: local.settings };
   for (const access of [local, new RemoteAccess({ ...deps, role: "client" })]) {
-    const rights = await access.authorizer(SecretID);
+    const authorizer = await access.authorizer(SecretID);
     expect([
-      rights.may("service:write", "web"),
-      rights.may("node:write", "n1"),
-      rights.may("query:read", "q"),
+      authorizer.may("service:write", "web"),
+      authorizer.may("node:write", "n1"),
+      authorizer.may("query:read", "q"),
     ]).toEqual([true, true, true]);
     expect([
-      rights.may("service:write", "far"),
-      rights.may("node:write", "n2"),
-      rights.may("acl:read"),
+      authorizer.may("service:write", "far"),
+      authorizer.may("node:write", "n2"),
+      authorizer.may("acl:read"),
     ]).toEqual([false, false, false]);
   }
   await role(world, { ID });

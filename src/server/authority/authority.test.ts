@@ -12,7 +12,7 @@ const hourMs = 3_600_000;
 test("the first leader creates a root and signs leaf certificates with it", async () => {
   const world = new CaFixture();
   const leaf = await world.leaf("web");
-  const root = world.ledger.activeRoot();
+  const root = world.caStore.activeRoot();
   const opened = new X509Certificate(leaf.CertPEM);
   expect(opened.verify(new X509Certificate(root?.RootCert ?? "").publicKey)).toBe(true);
   expect(opened.subjectAltName).toBe(`URI:spiffe://${testClusterId}.consul/ns/default/dc/dc1/svc/web`);
@@ -37,13 +37,13 @@ test("no two certificates have the same serial number", async () => {
 test("the next leader reuses the root", async () => {
   const world = new CaFixture();
   await world.leaf("web");
-  const root = world.ledger.activeRoot();
+  const root = world.caStore.activeRoot();
   world.authority.stop();
   const next = world.open();
   next.start();
-  await next.configure({ ...world.ledger.config()!, ModifyIndex: 0 });
-  expect(world.ledger.activeRoot()).toEqual(root!);
-  expect(world.ledger.roots().roots.length).toBe(1);
+  await next.configure({ ...world.caStore.config()!, ModifyIndex: 0 });
+  expect(world.caStore.activeRoot()).toEqual(root!);
+  expect(world.caStore.roots().roots.length).toBe(1);
 });
 
 test.each([
@@ -78,11 +78,13 @@ test.each([200, 3_000])(
     world.authority.stop();
     const deep = Array.from({ length: depth }).reduce<JsonValue>((inner) => ({ inner }), 1);
     // Consul stores only the settings of the last update, so the leader adds the intermediate's TTL.
-    const Config = { ...world.ledger.config()!, Config: { Deep: deep }, ModifyIndex: 0 };
+    const Config = { ...world.caStore.config()!, Config: { Deep: deep }, ModifyIndex: 0 };
     await proposeCa(world.consensus, { Op: "set-config", Config }, "copy");
     world.authority.start();
     expect((await world.leaf("web")).Service).toBe("web");
-    expect(await rejection(world.ledger.setConfig({ ...Config, Config: { Other: deep } }))).toThrow("nested");
+    expect(await rejection(world.caStore.setConfig({ ...Config, Config: { Other: deep } }))).toThrow(
+      "nested",
+    );
   },
 );
 
@@ -95,12 +97,12 @@ test("a stopped CA reports that it is uninitialized", async () => {
 test("a new key rotates the root, which the old root cross-signs", async () => {
   const world = new CaFixture();
   const before = await world.leaf("web");
-  const old = world.ledger.activeRoot();
+  const old = world.caStore.activeRoot();
   await world.configure({ PrivateKeyType: "rsa", PrivateKeyBits: 2048 });
-  const root = world.ledger.activeRoot();
+  const root = world.caStore.activeRoot();
   expect(root).toMatchObject({ PrivateKeyType: "rsa", PrivateKeyBits: 2048 });
   expect(
-    world.ledger
+    world.caStore
       .roots()
       .roots.map(({ ID }) => ID)
       .sort(),
@@ -121,9 +123,9 @@ test("old roots are pruned after their leaf certificates have expired", async ()
   await world.leaf("web");
   await world.configure({ PrivateKeyBits: 384, LeafCertTTL: "1h" });
   await world.clock.pass(2 * hourMs);
-  expect(world.ledger.roots().roots.length).toBe(2);
+  expect(world.caStore.roots().roots.length).toBe(2);
   await world.clock.pass(2 * hourMs);
-  expect(world.ledger.roots().roots.map(({ PrivateKeyBits }) => PrivateKeyBits)).toEqual([384]);
+  expect(world.caStore.roots().roots.map(({ PrivateKeyBits }) => PrivateKeyBits)).toEqual([384]);
 });
 
 test("signing continues after the cross-signed certificate has expired, and omits it", async () => {
@@ -141,9 +143,9 @@ test("signing continues after the cross-signed certificate has expired, and omit
 test("changing a TTL does not rotate the root", async () => {
   const world = new CaFixture();
   await world.leaf("web");
-  const root = world.ledger.activeRoot();
+  const root = world.caStore.activeRoot();
   await world.configure({ LeafCertTTL: "1h" });
-  expect(world.ledger.activeRoot()).toEqual(root!);
+  expect(world.caStore.activeRoot()).toEqual(root!);
   const { ValidAfter, ValidBefore } = await world.leaf("db");
   expect((ValidBefore ?? 0) - (ValidAfter ?? 0)).toBe(hourMs);
 });
@@ -156,8 +158,8 @@ test.each([
 ])("an invalid configuration changes nothing: $wanted", async ({ wanted, text }) => {
   const world = new CaFixture();
   await world.leaf("web");
-  const before = [world.ledger.config(), world.ledger.activeRoot()];
+  const before = [world.caStore.config(), world.caStore.activeRoot()];
   expect(await world.configure(wanted).catch((error: Error) => error.message)).toContain(text);
-  expect([world.ledger.config(), world.ledger.activeRoot()]).toEqual(before);
+  expect([world.caStore.config(), world.caStore.activeRoot()]).toEqual(before);
   await world.leaf("web");
 });

@@ -54,7 +54,7 @@ export interface CaManagerDeps
   readonly clock: Clock;
   readonly log: Log;
   readonly metrics: Metrics;
-  readonly ledger: CaStore;
+  readonly caStore: CaStore;
   readonly tools: KeyTools;
   readonly open: (provider: string) => OpenProvider;
   readonly role: CaRole;
@@ -184,21 +184,21 @@ export class CaManager {
   }
 
   async #pruneRoots(): Promise<void> {
-    const { ledger, clock, log } = this.#deps;
-    const { index, roots } = ledger.roots();
-    const { leafTtlMs } = commonSettings({ ...ledger.config()?.Config, SkipValidate: true });
+    const { caStore, clock, log } = this.#deps;
+    const { index, roots } = caStore.roots();
+    const { leafTtlMs } = commonSettings({ ...caStore.config()?.Config, SkipValidate: true });
     const living = retainedRoots(roots, { leafTtlMs, nowMs: clock.wallMs() });
     if (living.length === roots.length) return;
     for (const { ID: id } of roots.filter((root) => !living.includes(root)))
       log.info("pruning old unused root CA", { id });
-    await ledger.setRoots(living, index);
+    await caStore.setRoots(living, index);
   }
 
   /** Authorizes a CSR and signs a leaf certificate. Rejects with a `ProconsulError`. */
   async sign(pem: string, authorizer: Authorizer): Promise<IssuedCert> {
-    const { ledger, datacenter, tools, clock } = this.#deps;
+    const { caStore, datacenter, tools, clock } = this.#deps;
     await this.#ready();
-    const config = ledger.config();
+    const config = caStore.config();
     if (config === undefined) throw notReady();
     const trustDomain = trustDomainOf(config.ClusterID);
     const signingRequest = readRequest(pem);
@@ -213,7 +213,7 @@ export class CaManager {
       const chain = this.#chainOf(signing.root);
       checkNotExpired(chain, clock.wallMs());
       // Concurrent, so that both log entries share an fsync. An unused index is harmless.
-      const [leaf, index] = await Promise.all([signing.provider.sign(request), ledger.nextLeafIndex()]);
+      const [leaf, index] = await Promise.all([signing.provider.sign(request), caStore.nextLeafIndex()]);
       return describeLeaf({ id, chain, leaf, index });
     });
   }

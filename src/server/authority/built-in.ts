@@ -19,7 +19,7 @@ import { caCommonName, formerStateIds, providerStateId, serialBytes } from "./na
 import type { CaProvider, ProviderConfig } from "./provider.ts";
 
 export interface BuiltInDeps {
-  readonly ledger: CaStore;
+  readonly caStore: CaStore;
   readonly tools: KeyTools;
   readonly clock: Pick<Clock, "wallMs">;
   uuid(): string;
@@ -73,36 +73,36 @@ export class BuiltInProvider implements CaProvider {
 
   /** Ensures that a provider state row exists, migrating one with a legacy ID. */
   async #claimState(): Promise<void> {
-    const { ledger, tools } = this.#deps;
-    if (ledger.providerState(this.#id) !== undefined) return;
+    const { caStore, tools } = this.#deps;
+    if (caStore.providerState(this.#id) !== undefined) return;
     const { privateKey, rootCert } = this.#settings;
     const former = formerStateIds(tools, { privateKey, rootCert, isPrimary: this.#config.isPrimary })
-      .map((id) => ledger.providerState(id))
+      .map((id) => caStore.providerState(id))
       .find((state) => state !== undefined);
-    await ledger.setProviderState({ ...former, ID: this.#id });
-    if (former !== undefined) await ledger.deleteProviderState(former.ID);
+    await caStore.setProviderState({ ...former, ID: this.#id });
+    if (former !== undefined) await caStore.deleteProviderState(former.ID);
   }
 
   async root(): Promise<string> {
     const state = this.#storedState();
     if (!this.#config.isPrimary) throw new CaError("provider is not the root certificate authority");
     if (state.RootCert !== "") return state.RootCert;
-    const { ledger, tools } = this.#deps;
+    const { caStore, tools } = this.#deps;
     const { key, privateKey, rootCert } = this.#settings;
     const PrivateKey = privateKey === "" ? await tools.generate(key) : privateKey;
     const RootCert = rootCert === "" ? await this.#newRoot(tools.open(PrivateKey)) : rootCert;
-    await ledger.setProviderState({ ...state, PrivateKey, RootCert });
+    await caStore.setProviderState({ ...state, PrivateKey, RootCert });
     return RootCert;
   }
 
   async #newRoot(key: SigningKey): Promise<string> {
-    const { ledger, tools } = this.#deps;
+    const { caStore, tools } = this.#deps;
     const subject = this.#newName(true);
     const keyId = tools.sha256(key.publicKey);
     return issueCertificate(key, {
       ...noNames,
       ...this.#validFor(this.#settings.rootTtlMs),
-      serial: serialBytes(await ledger.nextSerial()),
+      serial: serialBytes(await caStore.nextSerial()),
       issuer: subject,
       subject,
       publicKey: key.publicKey,
@@ -127,12 +127,12 @@ export class BuiltInProvider implements CaProvider {
   }
 
   async sign(request: ParsedCsr): Promise<string> {
-    const { tools, ledger } = this.#deps;
+    const { tools, caStore } = this.#deps;
     const { key, keyId, certificate } = this.#openSigner();
     return issueCertificate(key, {
       ...noNames,
       ...this.#validFor(this.#settings.leafTtlMs),
-      serial: serialBytes(await ledger.nextSerial()),
+      serial: serialBytes(await caStore.nextSerial()),
       issuer: certificate.subject,
       subject: emptyName,
       publicKey: request.publicKey,
@@ -148,13 +148,13 @@ export class BuiltInProvider implements CaProvider {
   }
 
   async signIntermediate(request: ParsedCsr): Promise<string> {
-    const { tools, ledger } = this.#deps;
+    const { tools, caStore } = this.#deps;
     checkIntermediateRequest(request, this.#ownUri());
     const { key, certificate } = this.#openSigner();
     return issueCertificate(key, {
       ...noNames,
       ...this.#validFor(this.#settings.intermediateTtlMs),
-      serial: serialBytes(await ledger.nextSerial()),
+      serial: serialBytes(await caStore.nextSerial()),
       issuer: certificate.subject,
       // Consul servers send an empty subject, but a CA must have one: RFC 5280, section 4.1.2.6.
       subject: request.subject.length > emptyName.length ? request.subject : this.#newName(false),
@@ -170,21 +170,21 @@ export class BuiltInProvider implements CaProvider {
   async crossSign(root: string): Promise<string> {
     if (!this.supportsCrossSigning) throw new CaError("cross-signing disabled");
     const { key, certificate } = this.#openSigner();
-    const serial = serialBytes(await this.#deps.ledger.nextSerial());
+    const serial = serialBytes(await this.#deps.caStore.nextSerial());
     return crossSign(key, root, { ...this.#validFor(crossSignedMs), serial, issuer: certificate });
   }
 
   async requestIntermediate(): Promise<{ readonly request: string; readonly opaque: string }> {
-    const { ledger, tools } = this.#deps;
+    const { caStore, tools } = this.#deps;
     if (this.#config.isPrimary) {
-      const why = "provider is the root certificate authority, cannot generate an intermediate CSR";
-      throw new CaError(why);
+      const reason = "provider is the root certificate authority, cannot generate an intermediate CSR";
+      throw new CaError(reason);
     }
     const PrivateKey = await tools.generate(this.#settings.key);
     const names = { uris: [this.#ownUri()], dnsNames: [], ipAddresses: [] };
     const wanted = { ...names, subject: this.#newName(false), isAuthority: true };
     const request = writeRequest(tools.open(PrivateKey), wanted);
-    await ledger.setProviderState({ ...this.#storedState(), PrivateKey });
+    await caStore.setProviderState({ ...this.#storedState(), PrivateKey });
     return { request, opaque: "" };
   }
 
@@ -195,21 +195,21 @@ export class BuiltInProvider implements CaProvider {
     readonly intermediate: string;
     readonly root: string;
   }): Promise<void> {
-    const { ledger, tools } = this.#deps;
+    const { caStore, tools } = this.#deps;
     if (this.#config.isPrimary) {
-      const why = "cannot set an intermediate using another root in the primary datacenter";
-      throw new CaError(why);
+      const reason = "cannot set an intermediate using another root in the primary datacenter";
+      throw new CaError(reason);
     }
     const state = this.#storedState();
     const { publicKey } = tools.open(state.PrivateKey);
     checkIntermediate({ intermediate, root, publicKey, uri: this.#ownUri() }, tools);
-    await ledger.setProviderState({ ...state, IntermediateCert: intermediate, RootCert: root });
+    await caStore.setProviderState({ ...state, IntermediateCert: intermediate, RootCert: root });
   }
 
   async cleanup({ isOther, settings }: Parameters<CaProvider["cleanup"]>[0]): Promise<void> {
     // Keep the state if the new configuration uses the same key and root.
     if (!isOther && this.#idOf(builtInSettings(settings)) === this.#id) return;
-    await this.#deps.ledger.deleteProviderState(this.#id);
+    await this.#deps.caStore.deleteProviderState(this.#id);
   }
 
   stop(): void {
@@ -226,7 +226,7 @@ export class BuiltInProvider implements CaProvider {
   }
 
   #storedState(): CaProviderState {
-    const state = this.#deps.ledger.providerState(this.#id);
+    const state = this.#deps.caStore.providerState(this.#id);
     if (state === undefined) throw new CaError("provider not initialized");
     return state;
   }

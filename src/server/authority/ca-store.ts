@@ -89,9 +89,9 @@ export class CaStore {
     const { Config } = request;
     const origin =
       Config && !hasRefusedChange(this.config()?.Config ?? {}, Config.Config ?? {}) ? "copy" : "input";
-    const answer = await proposeCa(this.#deps.consensus, request, origin);
-    if (answer instanceof Refusal) throw new CaError(answer.text);
-    return answer;
+    const result = await proposeCa(this.#deps.consensus, request, origin);
+    if (result instanceof Refusal) throw new CaError(result.text);
+    return result;
   }
 }
 

@@ -16,10 +16,10 @@ const intermediateTtl = { IntermediateCertTTL: "8760h" } as const;
 
 /** Returns the stored CA configuration, creating it if absent. Rejects if the Raft proposal fails. */
 export async function loadOrCreateConfig(
-  ledger: CaStore,
+  caStore: CaStore,
   initial: InitialCaConfig,
 ): Promise<CaConfiguration> {
-  const stored = ledger.config();
+  const stored = caStore.config();
   if (stored !== undefined && stored.Config?.["IntermediateCertTTL"] !== undefined) return stored;
   const next =
     stored === undefined
@@ -30,8 +30,8 @@ export async function loadOrCreateConfig(
         })
       : // Older clusters lack this setting.
         { ...stored, Config: { ...stored.Config, ...intermediateTtl } };
-  await ledger.setConfig({ ...next, ModifyIndex: 0 });
-  return ledger.config() ?? next;
+  await caStore.setConfig({ ...next, ModifyIndex: 0 });
+  return caStore.config() ?? next;
 }
 
 /** Throws `CaError` if the update changes `State` or has a stale `ModifyIndex`. */

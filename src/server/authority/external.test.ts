@@ -25,7 +25,7 @@ test("Vault signs leaf certificates with an intermediate under its root", async 
   await withVault(async (vault, settings) => {
     const world = new CaFixture(settings, { provider: "vault" });
     const leaf = await world.leaf("web");
-    const root = world.ledger.activeRoot();
+    const root = world.caStore.activeRoot();
     expect(root?.Name).toBe("Vault CA Primary Cert");
     expect(leaf.CertPEM.match(/BEGIN/gu)?.length).toBe(2);
     expect(isComplete(leaf.CertPEM, root?.RootCert ?? "")).toBe(true);
@@ -35,7 +35,7 @@ test("Vault signs leaf certificates with an intermediate under its root", async 
     const made = vault.calls.filter((call) => call.includes("generate")).length;
     const next = world.open(settings, { provider: "vault" });
     next.start();
-    await next.configure({ ...world.ledger.config()!, ModifyIndex: 0 });
+    await next.configure({ ...world.caStore.config()!, ModifyIndex: 0 });
     expect(vault.calls.filter((call) => call.includes("generate")).length).toBe(made);
     next.stop();
   });
@@ -45,12 +45,12 @@ test("migrating to Vault cross-signs its root with the old one", async () => {
   await withVault(async (_vault, settings) => {
     const world = new CaFixture();
     await world.leaf("web");
-    const old = world.ledger.activeRoot();
+    const old = world.caStore.activeRoot();
     await world.configure(settings, { Provider: "vault" });
     const { CertPEM } = await world.leaf("web");
     const [leaf = "", crossed = "", signer = ""] = CertPEM.split(/(?<=-----END CERTIFICATE-----\n)/u);
     expect(isComplete(`${leaf}${signer}${crossed}`, old?.RootCert ?? "")).toBe(true);
-    expect(isComplete(`${leaf}${signer}`, world.ledger.activeRoot()?.RootCert ?? "")).toBe(true);
+    expect(isComplete(`${leaf}${signer}`, world.caStore.activeRoot()?.RootCert ?? "")).toBe(true);
     // Migrating back removes Vault's intermediate mount.
     await world.configure({});
     const back = await world.leaf("web");
@@ -70,7 +70,7 @@ test("a secondary datacenter can use its own Vault", async () => {
     });
     await other.ready();
     const { CertPEM } = await other.leaf("web");
-    expect(isComplete(CertPEM, primary.ledger.activeRoot()?.RootCert ?? "")).toBe(true);
+    expect(isComplete(CertPEM, primary.caStore.activeRoot()?.RootCert ?? "")).toBe(true);
     other.authority.stop();
   });
 });
@@ -122,9 +122,9 @@ test("AWS Private CA signs leaf certificates with its root", async () => {
   const passing = setInterval(() => world.clock.advance(200), 5);
   try {
     await world.ready();
-    const root = world.ledger.activeRoot();
+    const root = world.caStore.activeRoot();
     expect(isComplete((await world.leaf("web")).CertPEM, root?.RootCert ?? "")).toBe(true);
-    expect(world.ledger.config()?.State).toEqual({ CA_ARN: aws.arn });
+    expect(world.caStore.config()?.State).toEqual({ CA_ARN: aws.arn });
     const refusal = await world.configure({}).catch((error: Error) => error.message);
     expect(refusal).toContain("does not support cross-signing");
     await world.configure({}, { ForceWithoutCrossSigning: true });

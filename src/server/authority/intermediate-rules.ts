@@ -30,8 +30,8 @@ export function checkIntermediate(
   tools: KeyTools,
 ): void {
   const facts = readCertificate(given.intermediate);
-  const refuse = (why: string): never => {
-    throw new CaError(why);
+  const refuse = (reason: string): never => {
+    throw new CaError(reason);
   };
   if (!facts.maySign) refuse("intermediate is not a CA certificate");
   if (facts.uris.length !== 1)

@@ -33,8 +33,8 @@ export function checkLeafNames(
   { dnsNames, ipAddresses }: Omit<AlternativeNames, "uris">,
   rules: NameRules,
 ): void {
-  const refuse = (name: string, why: string): never => {
-    throw new CaError(`CSR SAN contains the DNS name ${quoteGo(name)}, which ${why}`);
+  const refuse = (name: string, reason: string): never => {
+    throw new CaError(`CSR SAN contains the DNS name ${quoteGo(name)}, which ${reason}`);
   };
   // A server certificate requires `acl:write`, which can grant every other permission.
   if (id.kind === "server") return;
@@ -102,9 +102,9 @@ function authorizeForAgent(node: string, host: string, authorizer: Authorizer): 
   if (kind === "node" ? subject === node.toLowerCase() : kind === "service" && subject === consulService)
     return;
   const resource = kind === "node" || kind === "query" ? kind : "service";
-  const right = `${resource}:write` as const;
-  if (!subject.includes("*")) return requirePermission(authorizer, right, subject);
-  if (!authorizer.mayAll(right, "")) throw permissionDenied(authorizer, right, subject);
+  const permission = `${resource}:write` as const;
+  if (!subject.includes("*")) return requirePermission(authorizer, permission, subject);
+  if (!authorizer.mayAll(permission, "")) throw permissionDenied(authorizer, permission, subject);
 }
 
 /** Matches `SERVICE` and `[TAG.]SERVICE.KIND[.DC].DOMAIN`. */

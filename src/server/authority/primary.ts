@@ -15,7 +15,7 @@ export interface RoleDeps {
   readonly datacenter: string;
   readonly clock: Clock;
   readonly log: Log;
-  readonly ledger: CaStore;
+  readonly caStore: CaStore;
   readonly tools: KeyTools;
   readonly open: (provider: string) => OpenProvider;
   /** The CA configuration that a cluster's first leader writes. */
@@ -36,16 +36,16 @@ export class PrimaryCa implements CaRole {
   }
 
   async initialize(): Promise<Signing> {
-    const { ledger, uuid, initial } = this.#deps;
-    const config = await loadOrCreateConfig(ledger, { ...initial, clusterId: initial.clusterId ?? uuid() });
+    const { caStore, uuid, initial } = this.#deps;
+    const config = await loadOrCreateConfig(caStore, { ...initial, clusterId: initial.clusterId ?? uuid() });
     const provider = await this.#open(config);
     return stopOnFailure(provider, this.#activate(provider, config));
   }
 
   async #activate(provider: CaProvider, config: CaConfiguration): Promise<Signing> {
-    const { ledger, log } = this.#deps;
+    const { caStore, log } = this.#deps;
     const next = await this.#describe(provider, config);
-    const active = ledger.activeRoot();
+    const active = caStore.activeRoot();
     if (active !== undefined && (await isSigner(provider, active))) {
       if (active.ID !== next.ID)
         throw new CaError(`stored CA root "${next.ID}" is not the active root (${active.ID})`);
@@ -62,8 +62,8 @@ export class PrimaryCa implements CaRole {
   }
 
   async configure(now: Signing | undefined, wanted: CaConfiguration): Promise<Signing> {
-    const { ledger, log } = this.#deps;
-    const current = ledger.config();
+    const { caStore, log } = this.#deps;
+    const current = caStore.config();
     if (current === undefined) throw new CaError("CA has not finished initializing");
     checkUpdate(wanted, current);
     const isSameProvider = wanted.Provider === current.Provider;
@@ -76,14 +76,14 @@ export class PrimaryCa implements CaRole {
     const provider = await this.#open(config);
     try {
       const next = await this.#describe(provider, config);
-      const active = ledger.activeRoot();
+      const active = caStore.activeRoot();
       if (active?.ID === next.ID && (await isSigner(provider, active))) {
         const root = {
           ...next,
           IntermediateCerts: active.IntermediateCerts,
           SigningKeyID: active.SigningKeyID,
         };
-        await ledger.setConfig({ ...config, State: provider.state, ModifyIndex: current.ModifyIndex });
+        await caStore.setConfig({ ...config, State: provider.state, ModifyIndex: current.ModifyIndex });
         log.info("CA provider config updated");
         return { provider, root };
       }
@@ -107,8 +107,8 @@ export class PrimaryCa implements CaRole {
     const { notBeforeMs, notAfterMs } = readCertificate(await provider.signingCertificate());
     if (clock.wallMs() < (notBeforeMs + notAfterMs) / 2) return undefined;
     const next = await this.#withNewSigner(provider, root);
-    const { ledger } = this.#deps;
-    const config = ledger.config();
+    const { caStore } = this.#deps;
+    const config = caStore.config();
     if (config === undefined) return undefined;
     await this.#write(next, { ...config, State: provider.state });
     log.info("generated new intermediate certificate for primary datacenter");
@@ -155,13 +155,13 @@ export class PrimaryCa implements CaRole {
   }
 
   async #write(root: CaRoot, config: CaConfiguration): Promise<void> {
-    const { ledger, clock } = this.#deps;
-    const { index, roots } = ledger.roots();
-    const { ModifyIndex } = ledger.config() ?? CaConfiguration.zero;
+    const { caStore, clock } = this.#deps;
+    const { index, roots } = caStore.roots();
+    const { ModifyIndex } = caStore.config() ?? CaConfiguration.zero;
     const next = rotatedRoots(roots, root, clock.wallMs());
-    await ledger.setRootsAndConfig({ roots: next, index, config: { ...config, ModifyIndex } });
+    await caStore.setRootsAndConfig({ roots: next, index, config: { ...config, ModifyIndex } });
     // The FSM silently ignores the write if the roots changed concurrently.
-    if (ledger.activeRoot()?.ID !== root.ID)
+    if (caStore.activeRoot()?.ID !== root.ID)
       throw new CaError("could not atomically update roots and config");
   }
 

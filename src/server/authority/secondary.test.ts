@@ -29,13 +29,13 @@ test.if(hasOpenssl)("leaf certificates of every datacenter and root chain to the
   const other = new CaFixture({}, { datacenter: "dc2", primary: primary.link });
   await other.ready();
   const before = [await primary.leaf("web"), await other.leaf("web")] as const;
-  const old = primary.ledger.activeRoot()?.RootCert ?? "";
+  const old = primary.caStore.activeRoot()?.RootCert ?? "";
   expect(before.map((leaf) => verify(old, leaf))).toEqual(["leaf.pem: OK", "leaf.pem: OK"]);
 
   // After a root rotation, clients that trust only the old root still accept new leaf certificates.
   await primary.configure({ PrivateKeyBits: 384 });
-  const root = primary.ledger.activeRoot();
-  await until(() => other.ledger.activeRoot()?.ID === root?.ID);
+  const root = primary.caStore.activeRoot();
+  await until(() => other.caStore.activeRoot()?.ID === root?.ID);
   const after = [await primary.leaf("web"), await other.leaf("web")] as const;
   for (const trusted of [old, root?.RootCert ?? ""])
     expect(after.map((leaf) => verify(trusted, leaf))).toEqual(["leaf.pem: OK", "leaf.pem: OK"]);
@@ -55,7 +55,7 @@ test("a datacenter whose primary cannot be reached has no root, and tries again"
   const refused = other.leaf("web").catch((error: Error) => error.message);
   await other.clock.pass(600);
   expect(await refused).toContain("CA is uninitialized");
-  expect(other.ledger.activeRoot()).toBeUndefined();
+  expect(other.caStore.activeRoot()).toBeUndefined();
   isReachable = true;
   await other.clock.pass(5_000);
   await other.ready();
@@ -68,11 +68,11 @@ test("an intermediate certificate is renewed at half its lifetime", async () => 
   const other = new CaFixture({}, { datacenter: "dc2", primary: primary.link });
   await other.ready();
   await other.leaf("web");
-  const first = other.ledger.activeRoot()?.SigningKeyID;
+  const first = other.caStore.activeRoot()?.SigningKeyID;
   await other.clock.pass(1.5 * 3_600_000);
-  expect(other.ledger.activeRoot()?.SigningKeyID).toBe(first as string);
+  expect(other.caStore.activeRoot()?.SigningKeyID).toBe(first as string);
   await other.clock.pass(3_600_000);
-  await until(() => other.ledger.activeRoot()?.SigningKeyID !== first);
-  expect(other.ledger.roots().roots.length).toBe(1);
+  await until(() => other.caStore.activeRoot()?.SigningKeyID !== first);
+  expect(other.caStore.roots().roots.length).toBe(1);
   other.authority.stop();
 });

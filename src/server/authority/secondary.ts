@@ -32,8 +32,8 @@ export class SecondaryCa implements CaRole {
   }
 
   async initialize(): Promise<Signing> {
-    const { ledger, initial, log } = this.#deps;
-    const config = await loadOrCreateConfig(ledger, { ...initial, clusterId: undefined });
+    const { caStore, initial, log } = this.#deps;
+    const config = await loadOrCreateConfig(caStore, { ...initial, clusterId: undefined });
     const roots = await this.#primary.roots(0);
     const provider = await this.#open(config, roots);
     const signing = await stopOnFailure(provider, this.#adopt(provider, { roots, config, isDue: false }));
@@ -42,8 +42,8 @@ export class SecondaryCa implements CaRole {
   }
 
   async configure(now: Signing | undefined, wanted: CaConfiguration): Promise<Signing> {
-    const { ledger, log } = this.#deps;
-    const current = ledger.config();
+    const { caStore, log } = this.#deps;
+    const current = caStore.config();
     if (current === undefined) throw new CaError("CA has not finished initializing");
     checkUpdate(wanted, current);
     if (now !== undefined && isSameConfig(wanted, current)) return now;
@@ -58,9 +58,9 @@ export class SecondaryCa implements CaRole {
   }
 
   async renew({ provider, root }: Signing): Promise<Signing | undefined> {
-    const { ledger, clock } = this.#deps;
+    const { caStore, clock } = this.#deps;
     const roots = await this.#primary.roots(0);
-    const config = ledger.config();
+    const config = caStore.config();
     if (config === undefined) return undefined;
     const { notBeforeMs, notAfterMs } = readCertificate(await provider.signingCertificate());
     const isDue = clock.wallMs() >= (notBeforeMs + notAfterMs) / 2;
@@ -91,19 +91,19 @@ export class SecondaryCa implements CaRole {
     provider: CaProvider,
     o: { readonly roots: IndexedCaRoots; readonly config: CaConfiguration; readonly isDue: boolean },
   ): Promise<Signing> {
-    const { ledger } = this.#deps;
+    const { caStore } = this.#deps;
     const next = (o.roots.Roots ?? []).find(({ Active }) => Active);
     if (next === undefined)
       throw new CaError("primary datacenter does not have an active root CA for Connect");
     this.#seenIndex = o.roots.Index;
-    const active = ledger.activeRoot();
+    const active = caStore.activeRoot();
     const signer = await provider.signingCertificate();
     const isCurrent =
       active?.ID === next.ID &&
       signer !== "" &&
       active.SigningKeyID === hexText(readCertificate(signer).subjectKeyId);
     const root = isCurrent && !o.isDue ? active : await this.#newIntermediate(provider, next);
-    const current = ledger.config();
+    const current = caStore.config();
     const isUnchanged = root === active && current !== undefined && isSameConfig(o.config, current);
     if (!isUnchanged) await this.#write(root, { ...o.config, State: provider.state });
     return { provider, root };
@@ -119,10 +119,10 @@ export class SecondaryCa implements CaRole {
   }
 
   async #write(root: CaRoot, config: CaConfiguration): Promise<void> {
-    const { ledger, clock } = this.#deps;
-    const { index, roots } = ledger.roots();
-    const { ModifyIndex } = ledger.config() ?? CaConfiguration.zero;
-    await ledger.setRootsAndConfig({
+    const { caStore, clock } = this.#deps;
+    const { index, roots } = caStore.roots();
+    const { ModifyIndex } = caStore.config() ?? CaConfiguration.zero;
+    await caStore.setRootsAndConfig({
       roots: rotatedRoots(roots, root, clock.wallMs()),
       index,
       config: { ...config, ClusterID: root.ExternalTrustDomain, ModifyIndex },

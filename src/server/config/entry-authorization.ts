@@ -16,7 +16,7 @@ function permissionToRead(
   authorizer: Authorizer,
   entry: ConfigEntry,
 ): readonly [Permission, string] | undefined {
-  const { read, isReadByServiceWriters = false } = rowOfKind(entry.Kind).rights;
+  const { read, isReadByServiceWriters = false } = rowOfKind(entry.Kind).permissions;
   if (read === "public" || (isReadByServiceWriters && authorizer.maySome("service:write"))) return undefined;
   return scoped(read, entry);
 }
@@ -50,7 +50,7 @@ export function requireStoredRead(
 
 /** Throws `PermissionDeniedError`. Also requires read on every service that the entry routes to. */
 export function requireEntryWrite(authorizer: Authorizer, entry: ConfigEntry): void {
-  const { write } = rowOfKind(entry.Kind).rights;
+  const { write } = rowOfKind(entry.Kind).permissions;
   if (write === "controller") throw new PermissionDeniedError("only writeable by controller");
   requirePermission(authorizer, ...scoped(write, entry));
   for (const name of new Set(routingTargets(entry))) requirePermission(authorizer, "service:read", name);

@@ -45,7 +45,7 @@ function candidates(store: Scope, { side, toDestinations }: IntentionSubject): r
       distinct(namesOfKinds(scope, ["", "ingress-gateway"])),
     );
   if (toDestinations === true)
-    return store.cached("places", (scope) =>
+    return store.cached("destinations", (scope) =>
       distinct(
         readEntriesOf(scope, "service-defaults").flatMap(({ Destination, Name }) =>
           Destination === null ? [] : [Name],

@@ -62,13 +62,13 @@ export function matchIntentions(
   const destinations = externalDestinations(store);
   // A destination with an instance counts as a service, and its index is part of `matchIndex`.
   for (const name of destinations) store.dependOn(services.indexTopic("byName", foldName(name)));
-  const isMeant = (one: Intention): boolean =>
+  const isSelected = (one: Intention): boolean =>
     one.SourcePeer === "" &&
     ((toDestinations && one.DestinationName === anyService) ||
       isOutside(store, destinations, one.DestinationName) === toDestinations);
   return [...new Set([name, anyService])]
     .flatMap((source) => bySource.get(source) ?? [])
-    .filter(isMeant)
+    .filter(isSelected)
     .sort(byPrecedence);
 }
 

@@ -46,13 +46,13 @@ const allNodes = endpoint({
         key: "node-dump",
         read: nodeDump,
       });
-      if (request.PeerName !== "") return { index: imported.index, value: { own: [], imported } };
+      if (request.PeerName !== "") return { index: imported.index, value: { local: [], imported } };
       const local = scope.cached("node-dump", (scope) => nodeDump(scope));
-      return { index: Math.max(scope.maxIndex(...tables), imported.index), value: { own: local, imported } };
+      return { index: Math.max(scope.maxIndex(...tables), imported.index), value: { local, imported } };
     });
     const local = new AclFilter(caller);
     const others = new AclFilter(caller, anyPeer);
-    const Dump = visibleNodes(local, value.own, filter);
+    const Dump = visibleNodes(local, value.local, filter);
     const ImportedDump = orNull(visibleNodes(others, value.imported.value, filter));
     return { ImportedDump, Dump, ...others.markFiltered(local.markFiltered(meta)) };
   },

@@ -37,9 +37,9 @@ class Refusal extends ProconsulError {
 }
 
 /** A fake pool that records its calls. */
-function pool(answer: KeyringResult = well): KeyringPool & { readonly calls: KeyringCall[] } {
+function pool(response: KeyringResult = well): KeyringPool & { readonly calls: KeyringCall[] } {
   const calls: KeyringCall[] = [];
-  return { calls, keyring: async (call) => (calls.push(call), answer) };
+  return { calls, keyring: async (call) => (calls.push(call), response) };
 }
 
 function serverWith(overrides: Partial<GossipDependencies>): Server {

@@ -109,14 +109,14 @@ async function queryPool(
   const empty = { ...about, Messages: {}, Keys: {}, PrimaryKeys: {} };
   try {
     const call: KeyringCall = { operation, key: fromBase64(request.Key), relayFactor: request.RelayFactor };
-    const answer = await pool.keyring(call);
+    const response = await pool.keyring(call);
     return KeyringResponse.make({
       ...about,
-      Messages: answer.messages,
-      Keys: answer.keys,
-      PrimaryKeys: answer.primaryKeys,
-      NumNodes: answer.nodeCount,
-      Error: answer.problem ?? "",
+      Messages: response.messages,
+      Keys: response.keys,
+      PrimaryKeys: response.primaryKeys,
+      NumNodes: response.nodeCount,
+      Error: response.problem ?? "",
     });
   } catch (error) {
     if (error instanceof ProconsulError) return KeyringResponse.make({ ...empty, Error: error.message });
@@ -132,10 +132,10 @@ async function sendToOthers(
 ): Promise<readonly (KeyringResponse | null)[]> {
   if (others === undefined) return [];
   const names = others.names().filter((name) => name !== localDatacenter);
-  const answers = await Promise.all(
+  const responses = await Promise.all(
     names.map((name) => others.keyringOperation(name, { ...request, Datacenter: name, Forwarded: true })),
   );
-  return answers.flatMap(({ Responses }) => Responses ?? []);
+  return responses.flatMap(({ Responses }) => Responses ?? []);
 }
 
 /**

@@ -18,10 +18,10 @@ export function sourceOf({
   readonly PeerName: string;
   readonly Source: NearSource;
 }): NearSource {
-  return PeerName === "" ? Source : nowhere;
+  return PeerName === "" ? Source : noSource;
 }
 
-const nowhere: NearSource = { Datacenter: "", Node: "" };
+const noSource: NearSource = { Datacenter: "", Node: "" };
 
 /**
  * Stably sorts rows by distance from the source, with unknown distances last. Returns the same array if the source is

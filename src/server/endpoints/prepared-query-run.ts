@@ -43,9 +43,9 @@ interface Found {
 const searchDepth = 10;
 
 /** Returns the matching instances in random order. */
-export function runQuery(context: QueryContext, query: PreparedQuery, wishes: ExecuteOptions): QueryResult {
-  const { Nodes, HealthFloor } = instances(context, query, wishes);
-  return resultOf(context, query, { Nodes: limited(shuffled(context.server, Nodes), wishes), HealthFloor });
+export function runQuery(context: QueryContext, query: PreparedQuery, options: ExecuteOptions): QueryResult {
+  const { Nodes, HealthFloor } = instances(context, query, options);
+  return resultOf(context, query, { Nodes: limited(shuffled(context.server, Nodes), options), HealthFloor });
 }
 
 /** Returns the matching instances, nearest first if the query or caller asks for it, otherwise in random order. */

@@ -332,12 +332,12 @@ test("templates are explained and run by the name that was asked", async () => {
 });
 
 describe("other datacenters", () => {
-  function answering(
+  function responding(
     found: Readonly<Record<string, number>>,
-  ): QueryDatacenters & { readonly asked: string[] } {
+  ): QueryDatacenters & { readonly requests: string[] } {
     const requests: string[] = [];
     return {
-      asked: requests,
+      requests,
       byDistance: () => ["dc3", "dc2"],
       execute: (request) => {
         requests.push(request.Datacenter);
@@ -357,23 +357,23 @@ describe("other datacenters", () => {
   }
 
   test("are tried in order until one has instances", async () => {
-    const others = answering({ dc2: 2 });
+    const others = responding({ dc2: 2 });
     const { create, execute } = world(others);
     await create(failing(2));
     expect(await execute("q")).toMatchObject({ Datacenter: "dc2", Failovers: 2, Service: "gone" });
-    expect(others.asked).toEqual(["dc3", "dc2"]);
+    expect(others.requests).toEqual(["dc3", "dc2"]);
   });
 
   test("are not tried while there are local instances", async () => {
-    const others = answering({ dc2: 2 });
+    const others = responding({ dc2: 2 });
     const { create, execute } = world(others);
     await create({ ...failing(2), Service: { ...ServiceQuery.make({ Service: "web" }) } });
     expect(await execute("q")).toMatchObject({ Datacenter: "dc1", Failovers: 0 });
-    expect(others.asked).toEqual([]);
+    expect(others.requests).toEqual([]);
   });
 
   test("without instances yield an empty result that counts the attempts", async () => {
-    const { create, execute } = world(answering({}));
+    const { create, execute } = world(responding({}));
     await create(failing(1, "dc2", "dc9"));
     expect(await execute("q")).toMatchObject({ Failovers: 2, Nodes: [] });
   });

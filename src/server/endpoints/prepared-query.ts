@@ -41,8 +41,8 @@ const apply = endpoint({
     const startMs = server.clock.monotonicMs();
     const query = checkedQuery(server, request, caller);
     const logged: PreparedQueryRequest = { ...request, Query: query, Token: "" };
-    const answer = await propose(server.consensus, preparedQueryCommand, logged);
-    unlessRefused(answer, "raft apply failed: ");
+    const result = await propose(server.consensus, preparedQueryCommand, logged);
+    unlessRefused(result, "raft apply failed: ");
     server.metrics.timer("prepared-query.apply", server.clock.monotonicMs() - startMs);
     return query.ID;
   },
@@ -218,8 +218,8 @@ function preparedQueryProblem(query: PreparedQuery): string | undefined {
   if (query.Name === "" && query.Template.Type === "" && query.Session === "")
     return "Must be bound to a session";
   if (query.Token === redactedToken) {
-    const why = "it looks like a query definition with a redacted token was submitted";
-    return `Bad Token '${redactedToken}', ${why}`;
+    const reason = "it looks like a query definition with a redacted token was submitted";
+    return `Bad Token '${redactedToken}', ${reason}`;
   }
   const cost = costOf(query.Template.Regexp);
   // Every server compiles the pattern. The FSM refuses one of infinite cost itself.

@@ -43,7 +43,7 @@ test.each<[failover: Partial<Failover>, targets: readonly string[]]>([
 
 test("a failed target counts and the next is tried; peers are queried locally", async () => {
   const requests: string[] = [];
-  const answer = await failOver(
+  const response = await failOver(
     {
       log: silentLog,
       ownDatacenter: "a",
@@ -69,5 +69,5 @@ test("a failed target counts and the next is tried; peers are queried locally", 
     },
   );
   expect(requests).toEqual(["a/p", "b/", "c/"]);
-  expect(answer).toMatchObject({ Datacenter: "c", Failovers: 3 });
+  expect(response).toMatchObject({ Datacenter: "c", Failovers: 3 });
 });

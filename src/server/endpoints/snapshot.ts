@@ -69,7 +69,7 @@ export class Snapshots {
       },
     };
     const modifiedSeconds = Math.floor(clock.wallMs() / 1000);
-    const archive = await writeArchive(tools, state, { place: position, modifiedSeconds });
+    const archive = await writeArchive(tools, state, { position, modifiedSeconds });
     const status = consensus.status();
     return {
       archive,
@@ -118,8 +118,8 @@ export class Snapshots {
 
   /** Returns the server to forward to, or `undefined` to serve locally. */
   #leaderFor({ datacenter, allowStale }: SnapshotTarget): LeaderAddress | undefined {
-    const { consensus, forwarder, datacenter: own, serverOf } = this.#options;
-    if (datacenter !== own) {
+    const { consensus, forwarder, datacenter: localDatacenter, serverOf } = this.#options;
+    if (datacenter !== localDatacenter) {
       if (serverOf === undefined) throw new RpcError(noPathToDatacenter);
       return serverOf(datacenter);
     }

@@ -76,7 +76,7 @@ function isUsable({ Service, Checks }: CheckServiceNode): boolean {
   return isHealthy && Service?.Meta?.[wanFederationMetaKey] === "1";
 }
 
-function addressOf(gateway: CheckServiceNode, isFar: boolean): string {
-  const { address, port } = bestAddress(gateway, isFar);
+function addressOf(gateway: CheckServiceNode, isRemote: boolean): string {
+  const { address, port } = bestAddress(gateway, isRemote);
   return hostPort({ host: address, port });
 }

@@ -17,7 +17,7 @@ import { DirEntry, KVSRequest } from "../../wire/structs/kv.ts";
 import { changeStamp } from "../change-stamp.ts";
 import type { ServerContext } from "../context.ts";
 import type { Scope } from "../../state/store/scope.ts";
-import { kvs, kvChangeLog } from "../../state/kv/tables.ts";
+import { kvs, kvHistoryLog } from "../../state/kv/tables.ts";
 
 /** Maximum timer delay while a key has a TTL, to notice pauses and adjustments of the wall clock. */
 const recheckMs = 1000;
@@ -86,7 +86,7 @@ export class KvExpiry {
   start(): void {
     this.stop();
     this.#held = [];
-    this.#recordOutage(kvChangeLog.read(this.#options.store).timeMs);
+    this.#recordOutage(kvHistoryLog.read(this.#options.store).timeMs);
     this.#watch(this.#generation);
     this.#arm(this.#generation);
   }

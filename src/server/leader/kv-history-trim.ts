@@ -12,7 +12,7 @@ import { announceDiscard } from "../change-stamp.ts";
 import type { ServerContext } from "../context.ts";
 import { leaderController } from "./controller.ts";
 import type { LeaderRoutine } from "./leader-routine.ts";
-import { kvChangeLog } from "../../state/kv/tables.ts";
+import { kvHistoryLog } from "../../state/kv/tables.ts";
 
 export function kvHistoryTrim(context: ServerContext, log: Log): LeaderRoutine {
   const { clock, store, consensus } = context;
@@ -24,7 +24,7 @@ export function kvHistoryTrim(context: ServerContext, log: Log): LeaderRoutine {
       // Without a KV write, an older peer that is upgraded would otherwise be the only one without the history.
       if (announceDiscard(context))
         await propose(consensus, kvHistoryCommand, KeyHistoryCommand.make({ Op: "discard" }));
-      else if (needsTrim(kvChangeLog.read(store), Time))
+      else if (needsTrim(kvHistoryLog.read(store), Time))
         await propose(consensus, kvHistoryCommand, KeyHistoryCommand.make({ Op: "trim", Time }));
     },
     failed: (error) => log.warn("failed to trim the key history", { error: messageOf(error) }),

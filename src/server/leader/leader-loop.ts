@@ -96,7 +96,7 @@ class LeaderTerm {
       this.#queue.add({ member, reaped: kind === "reap" });
       if (this.#established && !this.#busy) void this.#drain();
     });
-    this.#listening = [members, deps.onReplaced(() => this.#startOver())];
+    this.#listening = [members, deps.onReplaced(() => this.#restart())];
     void this.#round();
   }
 
@@ -108,7 +108,7 @@ class LeaderTerm {
   }
 
   /** Re-establishes leadership after a restore, since the running routines refer to the old state. */
-  #startOver(): void {
+  #restart(): void {
     this.#replacements += 1;
     this.#mustAnnounce = true;
     this.#established = false;

@@ -51,10 +51,10 @@ export function chooseRows(store: Scope, rows: LeaseRows, sibling: LeaseRows | u
 /** Throws `PermissionDeniedError`, or `RpcError` if the registration would replace rows that are not its own. */
 export function registrationOps(store: Scope, authorizer: Authorizer, rows: LeaseRows): readonly TxnOp[] {
   const { node, service, lease, probes } = rows;
-  const rights = new CatalogAuthorizer(store, authorizer);
-  rights.writeService(node.Node, service);
+  const callerAuthorizer = new CatalogAuthorizer(store, authorizer);
+  callerAuthorizer.writeService(node.Node, service);
   const nodeOps = nodeOpsOf(store, rows);
-  if (nodeOps.length > 0) rights.setNode(node);
+  if (nodeOps.length > 0) callerAuthorizer.setNode(node);
   const conflict = findConflict(store, rows);
   if (conflict !== undefined) throw leaseConflict(conflict);
   const ModifyIndex = getService(store, node.Node, service.ID)?.ModifyIndex ?? 0;

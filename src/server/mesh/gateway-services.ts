@@ -58,7 +58,7 @@ export function allGatewayServices(store: Scope): ReadResult<readonly GatewaySer
       ...readEntriesOf(scope, "terminating-gateway"),
     ];
     const destinations = destinationNames(scope);
-    const value = gateways.flatMap((entry) => servicesBehind(scope, { entry, places: destinations }));
+    const value = gateways.flatMap((entry) => servicesBehind(scope, { entry, destinations }));
     const isByCatalog = gateways.some(
       (entry) => entry.Kind === "terminating-gateway" || namedServices(entry).some(isAny),
     );
@@ -75,14 +75,14 @@ function byGatewayAndService(a: GatewayService, b: GatewayService): number {
 
 interface Gateway {
   readonly entry: IngressGateway | TerminatingGateway;
-  readonly places: readonly string[];
+  readonly destinations: readonly string[];
 }
 
 /**
  * Returns a gateway's services. `*` expands to all eligible services that are not listed; an ingress listener matches
  * only services with its protocol.
  */
-function servicesBehind(store: Scope, { entry, places: destinations }: Gateway): readonly GatewayService[] {
+function servicesBehind(store: Scope, { entry, destinations }: Gateway): readonly GatewayService[] {
   const named = namedServices(entry);
   const kind = entry.Kind;
   const explicit = named.filter((row) => !isAny(row));
@@ -96,12 +96,12 @@ function servicesBehind(store: Scope, { entry, places: destinations }: Gateway):
   const listed = isIngress ? meshServices(store) : Object.keys(listServices(store, null));
   const names = listed.filter((name) => name !== "consul");
   const find = entriesOf(store);
-  const isMeant = (row: GatewayService, service: string): boolean =>
+  const isSelected = (row: GatewayService, service: string): boolean =>
     !known.has(rowKey(service, row)) &&
     (isIngress ? protocolOf(find, service) === row.Protocol : isReached(store, { kind, service }));
   const others = named.filter(isAny).flatMap((row) => {
     const meant = names
-      .filter((service) => isMeant(row, service))
+      .filter((service) => isSelected(row, service))
       .map((Name) => ({ ...row, Service: { Name }, FromWildcard: true }));
     if (kind !== "terminating-gateway") return meant;
     const outside = destinations
@@ -182,12 +182,12 @@ function gatewayNamesOf(store: Scope, wanted: Wanted): readonly string[] {
   if (kind !== "ingress-gateway" && kind !== "terminating-gateway") return [];
   const isDestination = (): boolean =>
     destinationNames(store).some((destination) => foldName(destination) === name);
-  const isMeantByAll = (): boolean =>
+  const isSelectedByAll = (): boolean =>
     isReached(store, wanted) || (kind === "terminating-gateway" && isDestination());
   return readEntriesOf(store, kind)
     .filter((entry) => {
       const names = new Set(namedServices(entry).map(({ Service }) => foldName(Service.Name)));
-      return names.has(name) || (names.has(anyService) && isMeantByAll());
+      return names.has(name) || (names.has(anyService) && isSelectedByAll());
     })
     .map(({ Name }) => Name);
 }

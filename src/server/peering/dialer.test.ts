@@ -25,7 +25,7 @@ const fails =
 
 /** Runs an exchange against fake servers while advancing the clock. */
 async function exchange(
-  answers: Readonly<Record<string, Answer>>,
+  responses: Readonly<Record<string, Answer>>,
   gateways: readonly string[] = [],
 ): Promise<{ readonly dialed: readonly string[]; readonly outcome: () => unknown }> {
   const clock = new ManualClock();
@@ -33,14 +33,14 @@ async function exchange(
   const open: GrpcStreamDialer["open"] = async ({ address }) => {
     const to = hostPort(address);
     dialed.push(to);
-    const answer = answers[to];
-    if (answer === undefined) throw new Error("nobody is there");
+    const reply = responses[to];
+    if (reply === undefined) throw new Error("nobody is there");
     let sent = new Uint8Array();
     return {
       messages: async function* () {
         const { PeerID, EstablishmentSecret } = request.decode(sent);
         expect(PeerID).toBe("id");
-        yield response.encode({ StreamSecret: answer(EstablishmentSecret) });
+        yield response.encode({ StreamSecret: reply(EstablishmentSecret) });
       },
       send: async (message) => void (sent = Uint8Array.from(message)),
       finish: () => undefined,

@@ -85,9 +85,9 @@ export class GrpcPeerDialer implements PeerDialer {
     try {
       await stream.send(message);
       stream.finish();
-      let answer: Uint8Array | undefined;
-      for await (const one of stream.messages()) answer = one;
-      return response.decode(answer ?? new Uint8Array()).StreamSecret;
+      let reply: Uint8Array | undefined;
+      for await (const one of stream.messages()) reply = one;
+      return response.decode(reply ?? new Uint8Array()).StreamSecret;
     } finally {
       stream.close();
     }

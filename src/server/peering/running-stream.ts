@@ -113,7 +113,7 @@ export class RunningStream {
         this.#terminated = this.#terminate();
         return done;
       case "note":
-        this.#deps.tracker.note(this.#call.peering.ID, effect.event);
+        this.#deps.tracker.record(this.#call.peering.ID, effect.event);
         if (effect.event.kind === "connected") this.#log("info", "peering stream established", {});
         return done;
       case "drain":

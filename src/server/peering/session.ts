@@ -142,7 +142,7 @@ export class PeerSession {
     if (this.#phase !== "open") return [];
     if (problem === undefined) {
       const event = { kind: "stored" } as const;
-      return [{ kind: "note", event }, ...servicesOf("imports", resource), answer(resource.url, nonce)];
+      return [{ kind: "note", event }, ...servicesOf("imports", resource), respond(resource.url, nonce)];
     }
     const { url, id } = resource;
     const reason = `upsert error, ResourceURL: "${url}", ResourceID: "${id}": ${problem}`;
@@ -252,7 +252,7 @@ function send(given: Partial<ReplicationMessage>): SessionEffect {
 
 type Refusal = NonNullable<NonNullable<ReplicationMessage["Request"]>["Error"]>;
 
-function answer(ResourceURL: string, ResponseNonce: string, refusal: Refusal | null = null): SessionEffect {
+function respond(ResourceURL: string, ResponseNonce: string, refusal: Refusal | null = null): SessionEffect {
   return send({ Request: { PeerID: "", ResponseNonce, ResourceURL, Error: refusal } });
 }
 
@@ -262,7 +262,7 @@ function refuse(
 ): Effects {
   return [
     { kind: "note", event: { kind: "unstored", reason } },
-    answer(url, nonce, { Code: grpcStatus[status], Message: reason }),
+    respond(url, nonce, { Code: grpcStatus[status], Message: reason }),
   ];
 }
 

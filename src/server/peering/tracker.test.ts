@@ -10,7 +10,7 @@ function track(...events: readonly StreamEvent[]): {
   const tracker = new StreamTracker(() => clock.wallMs());
   for (const event of events) {
     clock.advance(1);
-    tracker.note("a", event);
+    tracker.record("a", event);
   }
   return { clock, tracker };
 }

@@ -68,7 +68,7 @@ export class StreamTracker implements PeerStreams {
     return { ...stream, lastError: stream.streamError || stream.refusal || stream.storeError };
   }
 
-  note(id: string, event: StreamEvent): void {
+  record(id: string, event: StreamEvent): void {
     this.#streams.set(id, next(this.#streams.get(id) ?? fresh, event, this.#wallMs()));
   }
 

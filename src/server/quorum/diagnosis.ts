@@ -17,7 +17,7 @@ export async function diagnoseCluster(
   deps: SurveyDeps,
   localReport?: ServerReport,
 ): Promise<QuorumDiagnosis> {
-  return diagnose(await survey(deps, { own: localReport, probe: true, timeoutMs: surveyTimeoutMs }));
+  return diagnose(await survey(deps, { localReport, probe: true, timeoutMs: surveyTimeoutMs }));
 }
 
 export function diagnose(servers: readonly SurveyedServer[]): QuorumDiagnosis {

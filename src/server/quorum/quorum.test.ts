@@ -209,7 +209,7 @@ describe("judgeStop for b", () => {
 describe("Interlock", () => {
   function cluster(): {
     readonly gone: Set<string>;
-    ask(id: string, request?: Partial<StopRequest>): { answer?: boolean };
+    send(id: string, request?: Partial<StopRequest>): { answer?: boolean };
     pass(ms: number): Promise<void>;
   } {
     const clock = new ManualClock();
@@ -233,7 +233,7 @@ describe("Interlock", () => {
       );
     return {
       gone,
-      ask: (id, request) => {
+      send: (id, request) => {
         const result: { answer?: boolean } = {};
         void locks
           .get(id)
@@ -252,7 +252,7 @@ describe("Interlock", () => {
   }
 
   test("of two simultaneous requests one is granted, and the other is refused after the wait", async () => {
-    const { ask: send, pass } = cluster();
+    const { send, pass } = cluster();
     const results = [send("c"), send("b")];
     await pass(1_000);
     expect(results).toEqual([{}, { answer: true }]);
@@ -261,10 +261,10 @@ describe("Interlock", () => {
   });
 
   test("reservations exclude each other until they expire", async () => {
-    const { ask: send, pass } = cluster();
+    const { send, pass } = cluster();
     const results = ["a", "b", "c"].map((id) => send(id, { kind: "reserve", waitMs: 0, holdMs: 1_000 }));
     await pass(400);
-    expect(results.map(({ answer }) => answer)).toEqual([true, false, false]);
+    expect(results.map(({ answer: response }) => response)).toEqual([true, false, false]);
     const later = send("b", { kind: "check" });
     await pass(400);
     expect(later).toEqual({});
@@ -273,7 +273,7 @@ describe("Interlock", () => {
   });
 
   test("a cancelled request blocks no other server", async () => {
-    const { ask: send, pass, gone } = cluster();
+    const { send, pass, gone } = cluster();
     const cancel = new AbortController();
     gone.add("c");
     const first = send("a", { signal: cancel.signal });

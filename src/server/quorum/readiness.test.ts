@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import type { ConsensusStatus } from "../../ports/consensus.ts";
 import { ManualClock, settled } from "../../lib/testing/manual-clock.ts";
-import { checkServer, keepingLastVerdict } from "./readiness.ts";
+import { checkServer, withLastVerdict } from "./readiness.ts";
 
 const follower: ConsensusStatus = {
   role: "follower",
@@ -22,7 +22,7 @@ const follower: ConsensusStatus = {
 function setUp(isStandby = false) {
   const clock = new ManualClock();
   const world = { status: follower, leaderIndex: 9 as number | undefined, requestCount: 0 };
-  const send = keepingLastVerdict(() =>
+  const send = withLastVerdict(() =>
     checkServer({
       ownId: "b",
       clock,
@@ -44,7 +44,7 @@ function setUp(isStandby = false) {
     const { Ready, Reason } = await request;
     return `${Ready}: ${Reason}`;
   };
-  return { world, ask: send, verdict };
+  return { world, send, verdict };
 }
 
 test("a server is ready once it votes and has the leader's entries", async () => {
@@ -66,7 +66,7 @@ test("without a leader, the last verdict holds", async () => {
 });
 
 test("concurrent requests, which need no token, cost the leader one RPC", async () => {
-  const { world, ask: send } = setUp();
+  const { world, send } = setUp();
   await Promise.all([send(), send(), send()]);
   expect(world.requestCount).toBe(1);
 });

@@ -11,7 +11,7 @@ export type ReadyCheck = () => Promise<ReadyVerdict | undefined>;
  * Returns a function that runs `check`, once for concurrent callers. Without a leader the last verdict holds: an agent
  * that was ready keeps serving DNS and stale reads, and one that has just started has nothing current to serve.
  */
-export function keepingLastVerdict(check: ReadyCheck): () => Promise<ReadyVerdict> {
+export function withLastVerdict(check: ReadyCheck): () => Promise<ReadyVerdict> {
   let wasReady = false;
   let running: Promise<ReadyVerdict> | undefined;
   const run = async (): Promise<ReadyVerdict> => {

@@ -19,7 +19,7 @@ import { endpoint, type AnyEndpoint } from "../context.ts";
 import { serverMembers } from "../known-servers.ts";
 import { lastContactText } from "../telemetry/raft-stats.ts";
 import { Interlock, type StopRequest } from "./interlock.ts";
-import { checkServer, keepingLastVerdict } from "./readiness.ts";
+import { checkServer, withLastVerdict } from "./readiness.ts";
 import { readRecoveryMarker } from "./recovery-marker.ts";
 import type { StopQuery } from "./stop-rules.ts";
 import {
@@ -51,7 +51,7 @@ export interface ServerQuorumDeps extends SurveyDeps {
 export class ServerQuorum implements QuorumService {
   readonly #deps: ServerQuorumDeps;
   readonly #interlock: Interlock;
-  readonly readiness = keepingLastVerdict(() =>
+  readonly readiness = withLastVerdict(() =>
     checkServer({
       ...this.#deps,
       lastIndexAt: (address) => lastIndexAt(this.#deps, address),
@@ -106,7 +106,7 @@ export class ServerQuorum implements QuorumService {
 
   /** Asks all servers for their reports. Never rejects. */
   survey(): Promise<readonly SurveyedServer[]> {
-    return survey(this.#deps, { own: this.#report(), timeoutMs: responseTimeoutMs });
+    return survey(this.#deps, { localReport: this.#report(), timeoutMs: responseTimeoutMs });
   }
 
   async #probedReport(): Promise<ServerReport> {

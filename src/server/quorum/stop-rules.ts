@@ -52,9 +52,9 @@ function judgeWithoutQuorum(facts: ClusterFacts, { ownId }: StopQuery): StopVerd
   const candidates = [...facts.voters, ...futureVoters(facts)];
   const others = candidates.filter(({ ID }) => ID !== ownId);
   const localReport = candidates.find(({ ID }) => ID === ownId)?.Report;
-  const danger = dangerToState(facts, ownId);
-  if (danger !== undefined)
-    return no(`${danger}: run "proconsul snapshot save -stale FILE" on it before you stop it`);
+  const risk = dataLossRisk(facts, ownId);
+  if (risk !== undefined)
+    return no(`${risk}: run "proconsul snapshot save -stale FILE" on it before you stop it`);
   if (localReport?.ExternalLogError !== "") return yes("this server cannot lead");
   if (others.length === 0) return yes("this server is the only voter");
   const problems: string[] = [];
@@ -70,7 +70,7 @@ function judgeWithoutQuorum(facts: ClusterFacts, { ownId }: StopQuery): StopVerd
 }
 
 /** Explains why the server's memory may be the only copy of acknowledged writes, if it may. */
-function dangerToState({ responding }: ClusterFacts, ownId: string): string | undefined {
+function dataLossRisk({ responding }: ClusterFacts, ownId: string): string | undefined {
   const localReport = responding.find(({ ID }) => ID === ownId)?.Report;
   if (localReport === undefined || localReport.ExternalLogError === "") return undefined;
   if (localReport.ExternalLogLostEntries)

@@ -36,7 +36,7 @@ export interface SurveyDeps {
 
 export interface SurveyOptions {
   /** This agent's own report, if it is a server. */
-  readonly own?: ServerReport | undefined;
+  readonly localReport?: ServerReport | undefined;
   /** Makes each server ping the others. */
   readonly probe?: boolean;
   readonly timeoutMs: number;
@@ -49,7 +49,7 @@ export const responseTimeoutMs = 1_500;
 export async function survey(deps: SurveyDeps, options: SurveyOptions): Promise<readonly SurveyedServer[]> {
   const send = (servers: readonly SurveyedServer[]): Promise<SurveyedServer[]> =>
     Promise.all(servers.map((server) => queryServer(deps, server, options)));
-  const first = await send(knownServers(deps, options.own?.Configuration ?? []));
+  const first = await send(knownServers(deps, options.localReport?.Configuration ?? []));
   const configured = first.flatMap(({ Report }) => Report?.Configuration ?? []);
   const others = knownServers(deps, configured).filter(({ ID }) => !first.some((one) => one.ID === ID));
   return [...first, ...(await send(others))].toSorted((a, b) => (a.Name < b.Name ? -1 : 1));
@@ -63,7 +63,7 @@ export async function peerPositions(
 ): Promise<readonly PeerPosition[]> {
   const Configuration = configured.map(toConfiguredServer);
   const localReport = ServerReport.make({ ID: ownId, Configuration });
-  return (await survey(deps, { own: localReport, timeoutMs: responseTimeoutMs })).flatMap(
+  return (await survey(deps, { localReport, timeoutMs: responseTimeoutMs })).flatMap(
     ({ Name: name, Report }) =>
       Report === null || Report.ExternalLog === ""
         ? []
@@ -145,11 +145,14 @@ async function queryServer(
   server: SurveyedServer,
   options: SurveyOptions,
 ): Promise<SurveyedServer> {
-  if (server.ID === options.own?.ID) return { ...server, Partial: false, Report: options.own };
+  if (server.ID === options.localReport?.ID)
+    return { ...server, Partial: false, Report: options.localReport };
   try {
-    const answer = await withTimeout(deps.clock, options.timeoutMs, () => fetchReport(deps, server, options));
-    if (answer.Report.ID === server.ID) return { ...server, ...answer };
-    return { ...server, Error: `its address belongs to the server with the ID ${answer.Report.ID}` };
+    const response = await withTimeout(deps.clock, options.timeoutMs, () =>
+      fetchReport(deps, server, options),
+    );
+    if (response.Report.ID === server.ID) return { ...server, ...response };
+    return { ...server, Error: `its address belongs to the server with the ID ${response.Report.ID}` };
   } catch (error) {
     return { ...server, Error: causeOf(error) };
   }

@@ -3,17 +3,17 @@ import type { HealthCheck } from "../../wire/structs/catalog.ts";
 import type { HealthTransition } from "../../wire/structs/health-history.ts";
 import { instancesOf, services, checks, rowKey } from "./tables.ts";
 import { foldName } from "../store/fold-name.ts";
-import { healthHistoryLimits, HealthChangeLog } from "./health-change-log.ts";
+import { healthHistoryLimits, HealthHistoryLog } from "./health-history-log.ts";
 import { topic, type WatchTopic } from "../store/watch.ts";
 import type { Scope } from "../store/scope.ts";
 import { Cell } from "../store/cell.ts";
-import { kvChangeLog } from "../kv/tables.ts";
+import { kvHistoryLog } from "../kv/tables.ts";
 import { systemMetadata, getSystemMetadata } from "../cluster/system-metadata.ts";
 
 /** System metadata key that turns recording on. */
 export const healthHistoryKey = "health-history";
 
-export const healthChangeLog = new Cell("health-journal", "scope", () => new HealthChangeLog());
+export const healthHistoryLog = new Cell("health-journal", "scope", () => new HealthHistoryLog());
 
 /** Fires when transitions of any check may have been dropped, and when recording starts or ends. */
 const rewrittenTopic = topic("transitions-rewritten");
@@ -35,7 +35,7 @@ export function isRecordingHealth(scope: Scope): boolean {
 
 /** Follows a write of `healthHistoryKey`. Its removal discards the history, so that all servers are equal again. */
 export function applyHealthRecording(scope: Scope): void {
-  if (!isRecordingHealth(scope)) healthChangeLog.write(scope).replace([]);
+  if (!isRecordingHealth(scope)) healthHistoryLog.write(scope).replace([]);
   scope.fire(rewrittenTopic);
 }
 
@@ -63,7 +63,7 @@ function recordTransition(scope: Scope, Index: number, before: HealthCheck, afte
     Time: timeOf(scope, after),
     Index,
   };
-  if (healthChangeLog.write(scope).append(transition)) scope.fire(rewrittenTopic);
+  if (healthHistoryLog.write(scope).append(transition)) scope.fire(rewrittenTopic);
   scope.fire(nodeTopic(Node));
   if (ServiceID === "") scope.fire(hostTopic(Node));
   if (ServiceName !== "") scope.fire(serviceTopic(ServiceName));
@@ -71,7 +71,7 @@ function recordTransition(scope: Scope, Index: number, before: HealthCheck, afte
 
 /** A session check has no time of its own, but the command that destroys its session has a stamp. */
 function timeOf(scope: Scope, { LastTransition }: HealthCheck): number {
-  return LastTransition || (kvChangeLog.read(scope).stamp?.Time ?? 0);
+  return LastTransition || (kvHistoryLog.read(scope).stamp?.Time ?? 0);
 }
 
 function hasSameOwner(a: HealthCheck, b: HealthCheck): boolean {
@@ -91,27 +91,27 @@ function truncated(output: string): string {
 
 /** Returns the retained transitions that match, oldest first. */
 export function transitionsOf(scope: Scope, query: TransitionQuery): HealthTransition[] {
-  const history = healthChangeLog.read(scope.coveredBy());
+  const history = healthHistoryLog.read(scope.coveredBy());
   for (const covering of topicsOf(scope, query)) scope.dependOn(covering);
   return history.retained(history.filter(matcherOf(scope, query)));
 }
 
 /** Returns the matching transitions from `index` on, oldest first. */
 export function transitionsSince(scope: Scope, query: TransitionQuery, index: number): HealthTransition[] {
-  const recent = healthChangeLog.read(scope).tail(({ Index }) => Index >= index);
+  const recent = healthHistoryLog.read(scope).tail(({ Index }) => Index >= index);
   return recent.length === 0 ? recent : recent.filter(matcherOf(scope, query));
 }
 
 /** Returns the topics that cover the matching transitions. */
 function topicsOf(scope: Scope, { service, node }: TransitionQuery): readonly WatchTopic[] {
-  if (service === "") return [rewrittenTopic, node === "" ? healthChangeLog.topic : nodeTopic(node)];
+  if (service === "") return [rewrittenTopic, node === "" ? healthHistoryLog.topic : nodeTopic(node)];
   return [rewrittenTopic, serviceTopic(service), ...Array.from(hostsOf(scope, service), hostTopic)];
 }
 
 /** Returns the query index of `transitionsOf`. The history has no table index, which older servers would not raise. */
 export function transitionsIndex(scope: Scope, { service }: TransitionQuery): number {
   const others = scope.maxIndex(systemMetadata.spec.name, ...(service === "" ? [] : [services.spec.name]));
-  return Math.max(others, healthChangeLog.read(scope.coveredBy()).last?.Index ?? 0);
+  return Math.max(others, healthHistoryLog.read(scope.coveredBy()).last?.Index ?? 0);
 }
 
 function hostsOf(scope: Scope, service: string): ReadonlySet<string> {

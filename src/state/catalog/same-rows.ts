@@ -19,8 +19,8 @@ export const uncompared = {
 
 /** Compares two rows of one node. */
 export function isSameNode(scope: Scope, a: Node, b: Node): boolean {
-  const isSpelledAlike = hasLegacyRules(scope) ? a.Node === b.Node : isSameName(a.Node, b.Node);
-  return isSpelledAlike && isEqualIgnoring({ ...uncompared.node, Node: "", PeerName: "" }, a, b);
+  const isSameSpelling = hasLegacyRules(scope) ? a.Node === b.Node : isSameName(a.Node, b.Node);
+  return isSameSpelling && isEqualIgnoring({ ...uncompared.node, Node: "", PeerName: "" }, a, b);
 }
 
 export function isSameService(scope: Scope, a: NodeService, b: NodeService): boolean {

@@ -6,7 +6,7 @@ import type { DirEntry, KeyState } from "../../wire/structs/kv.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
 import type { Session } from "../../wire/structs/session.ts";
 import { nodes, services, checks, catalogTopics } from "../catalog/tables.ts";
-import { type TransitionQuery, healthChangeLog } from "../catalog/health-history.ts";
+import { type TransitionQuery, healthHistoryLog } from "../catalog/health-history.ts";
 import type { WatchTopic } from "../store/watch.ts";
 import { foldName } from "../store/fold-name.ts";
 import type { Scope } from "../store/scope.ts";
@@ -126,7 +126,7 @@ function watchTopicsOf(topic: Exclude<Topic, { kind: "kv" | "folder" | "key" }>)
       ];
     }
     case "transitions":
-      return [healthChangeLog.topic];
+      return [healthHistoryLog.topic];
     case "checks":
       return [checks.topic];
     case "catalog":

@@ -70,8 +70,8 @@ function touchedServices(scope: Scope, change: RowChange): readonly NodeService[
     case "nodes": {
       const { before, after } = change;
       // A service summary includes only the node's name, whose case may change.
-      const isSpelledAnew = before !== undefined && after !== undefined && before.Node !== after.Node;
-      return isSpelledAnew ? "node" : [];
+      const isRespelled = before !== undefined && after !== undefined && before.Node !== after.Node;
+      return isRespelled ? "node" : [];
     }
     case "checks": {
       if (isSameState(change.before, change.after)) return [];

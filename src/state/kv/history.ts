@@ -3,10 +3,10 @@ import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import type { KeyChange } from "../../wire/structs/kv-history.ts";
 import type { ChangeStamp, DirEntry } from "../../wire/structs/kv.ts";
 import type { HistoryLimits } from "./history-limits.ts";
-import { byteLimitedRules, isExpired, type KvChangeLog } from "./change-log.ts";
+import { byteLimitedRules, isExpired, type KvHistoryLog } from "./history-log.ts";
 import type { Scope } from "../store/scope.ts";
 import { topic } from "../store/watch.ts";
-import { kvs, kvChangeLog } from "./tables.ts";
+import { kvs, kvHistoryLog } from "./tables.ts";
 
 /** Name of the index of the changes to the history that no KV write accompanies. */
 export const kvHistoryTable = "kv-history";
@@ -23,7 +23,7 @@ export const noStamp: ChangeStamp = { Time: 0, AccessorID: "", Cause: "" };
  * It discards the history, so that all servers are equal again when recording resumes.
  */
 export function beginStamp(scope: Scope, index: number, stamp: ChangeStamp | null): void {
-  const history = kvChangeLog.write(scope);
+  const history = kvHistoryLog.write(scope);
   if (stamp === null && history.timeMs !== 0) {
     history.replace([]);
     markChanged(scope, index);
@@ -33,12 +33,12 @@ export function beginStamp(scope: Scope, index: number, stamp: ChangeStamp | nul
 }
 
 export function endStamp(scope: Scope): void {
-  kvChangeLog.write(scope).stamp = null;
+  kvHistoryLog.write(scope).stamp = null;
 }
 
 /** Runs the deletion of a key whose session ended. Catalog commands have no stamp, so a later trim sets the time. */
 export function asSessionEnd(scope: Scope, run: () => void): void {
-  const history = kvChangeLog.write(scope);
+  const history = kvHistoryLog.write(scope);
   const { stamp, timeMs } = history;
   if (timeMs !== 0) history.stamp = { ...(stamp ?? noStamp), Cause: "session" };
   if (timeMs !== 0 && stamp === null) scope.fire(undatedChangesTopic);
@@ -49,7 +49,7 @@ export function asSessionEnd(scope: Scope, run: () => void): void {
 /** Records that a key was created or deleted, or got another value or other flags. */
 // oxlint-disable-next-line max-params -- hot path: an options object would be allocated for each write
 export function recordChange(scope: Scope, Index: number, Key: ByteString, Before: DirEntry | null): void {
-  const history = kvChangeLog.write(scope);
+  const history = kvHistoryLog.write(scope);
   const { stamp: Stamp } = history;
   if (Stamp !== null && history.limits.ruleOf(Key).MaxVersions > 0)
     history.append({ Key, Index, Stamp, Before });
@@ -64,7 +64,7 @@ export function purgeHistory(
     skipsCompaction,
   }: { readonly matches: (key: string) => boolean; readonly skipsCompaction: boolean },
 ): void {
-  const history = kvChangeLog.write(scope);
+  const history = kvHistoryLog.write(scope);
   const purged = history.filter(({ Key }) => matches(Key));
   // Compacts first, so that versions beyond a byte limit do not reappear in the freed space.
   if (!skipsCompaction || byteLimitedRules(history, purged).size > 0) history.compact();
@@ -75,7 +75,7 @@ export function purgeHistory(
 
 /** Advances the history's clock: dates the undated changes and drops the expired ones. */
 export function trimHistory(scope: Scope, index: number, Time: number): void {
-  const history = kvChangeLog.write(scope);
+  const history = kvHistoryLog.write(scope);
   if (history.timeMs === 0) return;
   history.timeMs = Time;
   const dated = (change: KeyChange): KeyChange =>
@@ -85,7 +85,7 @@ export function trimHistory(scope: Scope, index: number, Time: number): void {
 }
 
 /** Reports whether a trim at `nowMs` would date or expire a change. */
-export function needsTrim(history: KvChangeLog, nowMs: number): boolean {
+export function needsTrim(history: KvHistoryLog, nowMs: number): boolean {
   const isDue = (change: KeyChange): boolean =>
     isUndated(change) || isExpired(change, history.limits.ruleOf(change.Key), nowMs);
   return history.filter(isDue).length > 0;
@@ -93,7 +93,7 @@ export function needsTrim(history: KvChangeLog, nowMs: number): boolean {
 
 /** Applies changed limits at once. Versions beyond the previous limits stay dropped. */
 export function applyHistoryLimits(scope: Scope, index: number, limits: HistoryLimits): void {
-  const history = kvChangeLog.write(scope);
+  const history = kvHistoryLog.write(scope);
   const both = [history.limits, limits];
   eraseReplaced(scope, (key) => both.some((one) => one.ruleOf(key).MaxVersions === 0));
   history.compact();
@@ -108,8 +108,8 @@ function eraseReplaced(scope: Scope, matches: (key: string) => boolean): void {
 }
 
 /** Returns the journal for a reader that depends on the keys whose changes it reads. */
-export function readKeyHistory(scope: Scope): KvChangeLog {
-  return kvChangeLog.read(scope.coveredBy(kvHistoryTopic));
+export function readKeyHistory(scope: Scope): KvHistoryLog {
+  return kvHistoryLog.read(scope.coveredBy(kvHistoryTopic));
 }
 
 function isUndated({ Stamp }: KeyChange): boolean {

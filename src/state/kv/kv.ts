@@ -125,10 +125,10 @@ export function kvDeleteCas(
 
 /** Deletes every key under a prefix. Leaves one tombstone for the prefix. */
 export function kvDeleteTree(scope: Scope, index: number, prefix: string): void {
-  const doomed = kvs.all(scope, prefix);
-  if (doomed.length === 0) return;
+  const deleted = kvs.all(scope, prefix);
+  if (deleted.length === 0) return;
   addTombstone(scope, index, prefix);
-  for (const entry of doomed) remove(scope, index, entry);
+  for (const entry of deleted) remove(scope, index, entry);
 }
 
 interface Write {

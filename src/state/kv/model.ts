@@ -8,7 +8,7 @@ export interface ModelOp {
   readonly value: string;
   readonly session: string;
   /** CAS operations use the key's current index if true, and a wrong one otherwise. */
-  readonly rightIndex: boolean;
+  readonly usesCurrentIndex: boolean;
 }
 
 export interface ModelEntry {
@@ -35,19 +35,19 @@ export class KvModel {
   }
 
   copy(): KvModel {
-    const twin = new KvModel(this.#sessions);
-    twin.entries = new Map(this.entries);
-    twin.clearedAt = this.clearedAt;
-    twin.stones = new Map(this.stones);
-    twin.maxIndex = this.maxIndex;
-    twin.touched = new Set(this.touched);
-    return twin;
+    const copy = new KvModel(this.#sessions);
+    copy.entries = new Map(this.entries);
+    copy.clearedAt = this.clearedAt;
+    copy.stones = new Map(this.stones);
+    copy.maxIndex = this.maxIndex;
+    copy.touched = new Set(this.touched);
+    return copy;
   }
 
   /** The index that a check-and-set operation carries. */
-  casIndex({ key, rightIndex }: ModelOp): number {
+  casIndex({ key, usesCurrentIndex }: ModelOp): number {
     const modified = this.entries.get(key)?.modified ?? 0;
-    return rightIndex ? modified : modified + 1_000_000;
+    return usesCurrentIndex ? modified : modified + 1_000_000;
   }
 
   /** Returns true if the operation succeeds. */
@@ -58,14 +58,14 @@ export class KvModel {
         this.#put(op, index, { session: old?.session ?? "", lock: 0 });
         return true;
       case "cas":
-        if (!op.rightIndex) return false;
+        if (!op.usesCurrentIndex) return false;
         this.#put(op, index, { session: old?.session ?? "", lock: 0 });
         return true;
       case "delete":
         this.#delete([op.key], op.key, index);
         return true;
       case "delete-cas":
-        if (old !== undefined && !op.rightIndex) return false;
+        if (old !== undefined && !op.usesCurrentIndex) return false;
         this.#delete([op.key], op.key, index);
         return true;
       case "delete-tree":
@@ -109,13 +109,13 @@ export class KvModel {
   }
 
   #delete(candidates: readonly string[], prefix: string, index: number): void {
-    const doomed = candidates.filter((key) => key.startsWith(prefix) && this.entries.has(key));
-    for (const key of doomed) {
+    const deleted = candidates.filter((key) => key.startsWith(prefix) && this.entries.has(key));
+    for (const key of deleted) {
       this.entries.delete(key);
       this.#changed(key, index);
     }
-    if (doomed.length > 0 && prefix !== "") this.stones.set(prefix, index);
-    else if (doomed.length > 0) this.clearedAt = index;
+    if (deleted.length > 0 && prefix !== "") this.stones.set(prefix, index);
+    else if (deleted.length > 0) this.clearedAt = index;
   }
 
   #changed(key: string, index: number): void {

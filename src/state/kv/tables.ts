@@ -2,7 +2,7 @@
 import { DirEntry } from "../../wire/structs/kv.ts";
 import { Cell } from "../store/cell.ts";
 import { Table } from "../store/table.ts";
-import { KvChangeLog } from "./change-log.ts";
+import { KvHistoryLog } from "./history-log.ts";
 
 /** Fits every safe integer, so that string order equals time order. */
 const expiryDigits = 16;
@@ -45,7 +45,7 @@ export const kvs = new Table<DirEntry, "bySession" | "byExpiry">({
   },
 });
 
-export const kvChangeLog = new Cell("kv-journal", "scope", () => new KvChangeLog());
+export const kvHistoryLog = new Cell("kv-journal", "scope", () => new KvHistoryLog());
 
 /**
  * Decoded values alias their message buffer, so a copy keeps a small value from retaining a large buffer. A small

@@ -39,15 +39,15 @@ export function tombstoneRestore(scope: Scope, key: string, deletedAt: number): 
 export function deletionIndex(scope: Scope, prefix: string): number {
   const rows = kvs.scan(scope, prefix);
   // A tombstone that matters here comes with a deletion below the prefix.
-  const stones = tombstones.read(scope.coveredBy());
-  let index = stones.peak(prefix);
+  const deletions = tombstones.read(scope.coveredBy());
+  let index = deletions.peak(prefix);
   if (index === 0 || rows.withPrefix(prefix).next().done !== true) return index;
   // The last keys may have been deleted with a parent folder. Keys that exist are newer than any such deletion.
-  for (let found = stones.atOrBefore(prefix); found !== undefined;) {
+  for (let found = deletions.atOrBefore(prefix); found !== undefined;) {
     const [key, deletedAt] = found;
     const length = sharedLength(key, prefix);
     if (length === key.length) index = Math.max(index, deletedAt);
-    found = length === 0 ? undefined : stones.atOrBefore(key.slice(0, Math.min(length, key.length - 1)));
+    found = length === 0 ? undefined : deletions.atOrBefore(key.slice(0, Math.min(length, key.length - 1)));
   }
   return index;
 }
@@ -57,15 +57,15 @@ export function deletionIndex(scope: Scope, prefix: string): number {
  * is shortened to the longest prefix that it shares with them, where it merges with others.
  */
 export function kvReap(scope: Scope, reapIndex: number): void {
-  const [stones, rows] = [tombstones.write(scope), kvs.scan(scope)];
+  const [deletions, rows] = [tombstones.write(scope), kvs.scan(scope)];
   const due: (readonly [string, number])[] = [];
   let lastIndex = 0;
-  for (const entry of stones.entries()) {
+  for (const entry of deletions.entries()) {
     if (entry[1] > reapIndex) continue;
     lastIndex = Math.max(lastIndex, entry[1]);
     if (due.length <= shortenedMax) due.push(entry);
   }
-  stones.dropThrough(reapIndex);
+  deletions.dropThrough(reapIndex);
   if (due.length > shortenedMax) return raiseFloor(scope, lastIndex);
   for (const [key, deletedAt] of due.sort((a, b) => b[1] - a[1])) {
     let shared = "";
@@ -76,7 +76,7 @@ export function kvReap(scope: Scope, reapIndex: number): void {
       shared = key.slice(0, length);
       isCovered = (rows.get(other)?.ModifyIndex ?? 0) >= deletedAt;
     }
-    if (shared !== "" && !isCovered && stones.peak(shared) < deletedAt) stones.set(shared, deletedAt);
+    if (shared !== "" && !isCovered && deletions.peak(shared) < deletedAt) deletions.set(shared, deletedAt);
   }
 }
 

@@ -6,7 +6,7 @@ import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import type { DeletedKey, KeyChange, KeyVersion } from "../../wire/structs/kv-history.ts";
 import type { DirEntry } from "../../wire/structs/kv.ts";
 import { kvHistoryTable, noStamp, readKeyHistory } from "./history.ts";
-import { byteLimitedRules, listedVersionsMax } from "./change-log.ts";
+import { byteLimitedRules, listedVersionsMax } from "./history-log.ts";
 import { kvGet, kvMaxIndex } from "./kv.ts";
 import type { Scope } from "../store/scope.ts";
 import { kvs } from "./tables.ts";

@@ -288,9 +288,9 @@ export function gatewaysTo(
   scope: Scope,
   { name: service, isOutside = false }: { readonly name: string; readonly isOutside?: boolean },
 ): readonly string[] {
-  const isMeant = (name: string): boolean =>
+  const isSelected = (name: string): boolean =>
     foldName(name) === foldName(service) || (isOutside && name === "*");
-  const gateways = configLinks.ownedBy(scope, gatewayKind).filter((link) => link.services.some(isMeant));
+  const gateways = configLinks.ownedBy(scope, gatewayKind).filter((link) => link.services.some(isSelected));
   return gateways.map(({ name }) => foldName(name));
 }
 

@@ -55,8 +55,8 @@ function storeWith(...queries: readonly Given[]): StateStore {
   return store;
 }
 
-function refusal(answer: unknown): string | undefined {
-  return answer instanceof Refusal ? answer.text : undefined;
+function refusal(response: unknown): string | undefined {
+  return response instanceof Refusal ? response.text : undefined;
 }
 
 function serviceFor(store: StateStore, name: string): string | undefined {
@@ -268,8 +268,12 @@ describe("templates", () => {
     ],
     [{ Near: "${1/0}" }, "Bad evaluation for '${1/0}' in Service.Near: __builtin_IntMath: divide by zero"],
   ])("%p is refused", (service, text) => {
-    const answer = preparedQuerySet(new StateStore(), 1, queryOf(0, { name: "t-", template: true, service }));
-    expect(refusal(answer)).toBe(`failed compiling template: ${text}`);
+    const response = preparedQuerySet(
+      new StateStore(),
+      1,
+      queryOf(0, { name: "t-", template: true, service }),
+    );
+    expect(refusal(response)).toBe(`failed compiling template: ${text}`);
   });
 
   test("name.suffix strips the prefix only if the case matches", () => {

@@ -63,8 +63,8 @@ describe("creation", () => {
     [{ ServiceChecks: [{ ID: "bad", Namespace: "" }] }, "Check 'bad' is in critical state"],
   ])("refuses %j", (given, text) => {
     const { store } = setup();
-    const answer = sessionCreate(store, 10, Session.make({ ID: s1, Node: "n1", ...given }));
-    expect(answer).toEqual(new Refusal(text));
+    const response = sessionCreate(store, 10, Session.make({ ID: s1, Node: "n1", ...given }));
+    expect(response).toEqual(new Refusal(text));
     expect(sessionMaxIndex(store)).toBe(0);
   });
 

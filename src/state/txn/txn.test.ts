@@ -51,7 +51,7 @@ const operation: fc.Arbitrary<ModelOp> = fc
     key: fc.constantFrom<string>(...keys),
     value: fc.constantFrom("", "x", "y"),
     session: fc.constantFrom<string>(...sessions, dead),
-    rightIndex: fc.boolean(),
+    usesCurrentIndex: fc.boolean(),
   })
   // Only delete-tree may use the empty key.
   .map((op) => (op.verb === "delete-tree" && op.key === "b" ? { ...op, key: "" } : op));
@@ -134,9 +134,9 @@ test("any transactions agree with a plain map, and wake exactly the readers they
             if (!next.apply(op, index)) failed.push(i);
           }
           const watched = watchAll(store);
-          const answer = txnApply(store, index, ops);
+          const response = txnApply(store, index, ops);
           store.commit();
-          expect((answer.Errors ?? []).map((error) => error.OpIndex)).toEqual(failed);
+          expect((response.Errors ?? []).map((error) => error.OpIndex)).toEqual(failed);
           const touched = failed.length > 0 ? [] : [...next.touched].sort();
           expect(watched.keys()).toEqual(touched);
           const concerned = prefixes.filter((prefix) => touched.some((key) => key.startsWith(prefix)));
@@ -234,8 +234,8 @@ describe("refusals", () => {
     ],
   ])("%s", (_name, op, What) => {
     const before = [...kvs.scan(store).entries()];
-    const answer: TxnResponse = txnApply(store, 50, [kvOp("set", key("other")), op]);
-    expect(answer).toEqual({ Results: null, Errors: [{ OpIndex: 1, What }] });
+    const response: TxnResponse = txnApply(store, 50, [kvOp("set", key("other")), op]);
+    expect(response).toEqual({ Results: null, Errors: [{ OpIndex: 1, What }] });
     expect([...kvs.scan(store).entries()]).toEqual(before);
   });
 });
@@ -317,8 +317,8 @@ describe("results", () => {
   });
 
   test("a read-only run refuses to write", () => {
-    const answer = txnRead(storeWithSessions(), [kvOp("set", { Key: "k" as ByteString })]);
-    expect(answer.Errors).toEqual([{ OpIndex: 0, What: "cannot insert in read-only transaction" }]);
+    const response = txnRead(storeWithSessions(), [kvOp("set", { Key: "k" as ByteString })]);
+    expect(response.Errors).toEqual([{ OpIndex: 0, What: "cannot insert in read-only transaction" }]);
   });
 });
 

@@ -71,7 +71,7 @@ function CheckBox({
 }): JSX.Element {
   const words = useText(text);
   const { Name, CheckID, Type, Interval, Notes, LastTransition } = check;
-  const { note, rest: Output } = splitHoldNotice(check.Output);
+  const { notice, rest: Output } = splitHoldNotice(check.Output);
   const state = healthOfCheck(check);
   return (
     <details class={`check check-${state}`} open={state !== "passing"}>
@@ -79,7 +79,7 @@ function CheckBox({
         <StatusBadge state={state} />
         <span class="check-name">{Name === "" ? CheckID : Name}</span>
         {aside}
-        <HoldTag note={note} />
+        <HoldTag notice={notice} />
         {owner === undefined ? null : <span class="check-owner">{owner.name}</span>}
         <span class="quiet">
           {[Type, Interval === "" ? "" : words.every(Interval), targetOf(check)]
@@ -107,12 +107,12 @@ function CheckBox({
 }
 
 /** Shows the hold of a flapping check. */
-export function HoldTag({ note }: { readonly note: HoldNotice | undefined }): JSX.Element | null {
+export function HoldTag({ notice }: { readonly notice: HoldNotice | undefined }): JSX.Element | null {
   const words = useText(text);
   const { nowMs, language } = useUi();
-  if (note === undefined) return null;
-  const until = renderMoment(note.untilMs, { nowMs: nowMs.peek(), language: language.value });
-  return <span class="tag">{words.held(until, note.penalty)}</span>;
+  if (notice === undefined) return null;
+  const until = renderMoment(notice.untilMs, { nowMs: nowMs.peek(), language: language.value });
+  return <span class="tag">{words.held(until, notice.penalty)}</span>;
 }
 
 const gistLengthMax = 240;

@@ -176,10 +176,10 @@ function Changes({
 }
 
 function Detail({ of: one, scope }: { readonly of: Transition; readonly scope: HistoryScope }): JSX.Element {
-  const { note, rest } = splitHoldNotice(one.Output);
+  const { notice, rest } = splitHoldNotice(one.Output);
   return (
     <div>
-      <CheckName of={one} scope={scope} /> <HoldTag note={note} />
+      <CheckName of={one} scope={scope} /> <HoldTag notice={notice} />
       {rest === "" ? null : <p class="transition-output">{rest.trim()}</p>}
     </div>
   );

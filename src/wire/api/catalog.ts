@@ -18,7 +18,7 @@ import {
   LinkedServiceSummary,
   ServiceState,
   ServiceSummary,
-  ServiceTopologyAnswer,
+  ServiceTopologyHttpResponse,
 } from "../structs/service-summary.ts";
 import { ServiceExplanation } from "./responses.ts";
 import { catalogWriteDetails, serviceListDetails } from "./details/acl.ts";
@@ -294,7 +294,7 @@ export const uiApi = area(
           ),
           ...reads,
         },
-        response: ServiceTopologyAnswer,
+        response: ServiceTopologyHttpResponse,
       },
     },
     "/v1/internal/ui/catalog-overview": {

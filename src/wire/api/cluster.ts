@@ -16,7 +16,7 @@ import {
   CoordinateUpdateRequest,
   RaftConfigurationResponse,
 } from "../structs/operator.ts";
-import { UsageAnswer } from "./responses.ts";
+import { UsageResponse } from "./responses.ts";
 import { area, choice, flag, nothing, text, integerParameter, type Operation } from "./operation.ts";
 import { consistency, datacenter, reads } from "./parameters.ts";
 
@@ -114,7 +114,7 @@ export const operatorApi = area(
         summary: "Counts nodes, services and instances.",
         permissions: ["operator:read"],
         query: { ...consistency, global: flag("Includes all datacenters.") },
-        response: UsageAnswer,
+        response: UsageResponse,
       },
     },
     "/v1/operator/backup": {

@@ -1,5 +1,5 @@
 /** Discovery chain endpoints. */
-import { DiscoveryChainAnswer, DiscoveryChainOverrides } from "../structs/discovery-chain.ts";
+import { DiscoveryChainHttpResponse, DiscoveryChainOverrides } from "../structs/discovery-chain.ts";
 import { area, text } from "./operation.ts";
 import { cached, reads } from "./parameters.ts";
 
@@ -18,7 +18,7 @@ export const discoveryChainApi = area(
         summary: "Compiles the discovery chain of a service.",
         permissions: ["service:read"],
         query,
-        response: DiscoveryChainAnswer,
+        response: DiscoveryChainHttpResponse,
         example: "curl http://127.0.0.1:8500/v1/discovery-chain/web",
       },
       POST: {
@@ -26,7 +26,7 @@ export const discoveryChainApi = area(
         permissions: ["service:read"],
         query,
         body: DiscoveryChainOverrides,
-        response: DiscoveryChainAnswer,
+        response: DiscoveryChainHttpResponse,
       },
     },
   },

@@ -1,7 +1,7 @@
 /** Federation state endpoints: the mesh gateways of other datacenters. */
 import { list, map } from "../schema/collections.ts";
 import { CheckServiceNode } from "../structs/catalog.ts";
-import { FederationState, FederationStateAnswer } from "../structs/federation-state.ts";
+import { FederationState, FederationStateHttpResponse } from "../structs/federation-state.ts";
 import { area } from "./operation.ts";
 import { reads } from "./parameters.ts";
 
@@ -30,7 +30,7 @@ export const federationStatesApi = area(
         summary: "Reads the federation state of a datacenter.",
         permissions: ["operator:read"],
         query: reads,
-        response: FederationStateAnswer,
+        response: FederationStateHttpResponse,
         mayBeAbsent: true,
       },
     },

@@ -6,7 +6,7 @@ import { DeletedKey, KeyHistoryLimits, KeyVersion } from "../structs/kv-history.
 import { DirEntry, KeyState } from "../structs/kv.ts";
 import { Session } from "../structs/session.ts";
 import { ApiTxnOp } from "../structs/txn.ts";
-import { TxnAnswer } from "./responses.ts";
+import { TxnHttpResponse } from "./responses.ts";
 import { keyHistoryLimitsDetails, keyReadDetails, keyWriteDetails } from "./details/kv.ts";
 import { area, bytesOf, duration, flag, plain, text, integerParameter } from "./operation.ts";
 import { consistency, datacenter, pages, reads } from "./parameters.ts";
@@ -146,7 +146,7 @@ export const txnApi = area("Transactions", "A transaction applies up to 128 oper
       permissions: ["key:read", "key:write", "node:read", "node:write", "service:read", "service:write"],
       query: { ...datacenter, ...consistency },
       body: list(ApiTxnOp),
-      response: TxnAnswer,
+      response: TxnHttpResponse,
       example: `curl -X PUT 'http://127.0.0.1:8500/v1/txn' \\
   -d '[{"KV": {"Verb": "set", "Key": "a", "Value": "MQ=="}}, {"KV": {"Verb": "get", "Key": "a"}}]'`,
     },

@@ -33,12 +33,12 @@ const problem: JsonObject = { $ref: "#/components/responses/problem" };
 
 /** Builds the document. `version` is the Proconsul version. */
 export function openApiDocument(version: string): JsonObject {
-  const book = new SchemaRegistry();
+  const registry = new SchemaRegistry();
   const paths: Record<string, Record<string, JsonValue>> = {};
   for (const area of areas) {
     for (const entry of entriesOf(area)) {
       const { path, method } = entry;
-      (paths[path] ??= {})[method.toLowerCase()] = { tags: [area.title], ...operationOf(entry, book) };
+      (paths[path] ??= {})[method.toLowerCase()] = { tags: [area.title], ...operationOf(entry, registry) };
     }
   }
   return {
@@ -54,7 +54,7 @@ export function openApiDocument(version: string): JsonObject {
     tags: areas.map(({ title, introduction }) => ({ name: title, description: withoutLinks(introduction) })),
     paths,
     components: {
-      schemas: book.schemas(),
+      schemas: registry.schemas(),
       parameters: common,
       responses: {
         problem: {
@@ -67,7 +67,7 @@ export function openApiDocument(version: string): JsonObject {
   };
 }
 
-function operationOf({ path, method, operation }: Entry, book: SchemaRegistry): JsonObject {
+function operationOf({ path, method, operation }: Entry, registry: SchemaRegistry): JsonObject {
   const { summary, permissions, query = {}, body, response } = operation;
   const parameters = [
     ...[...path.matchAll(/\{(\w+)\}/g)].map(([, name = ""]) => pathParameter(name)),
@@ -81,7 +81,7 @@ function operationOf({ path, method, operation }: Entry, book: SchemaRegistry): 
       ? {}
       : { description: `ACL required: ${permissions.join(", ")}.`, "x-rights": permissions }),
     parameters,
-    ...(body === undefined ? {} : { requestBody: { content: contentOf([body], book) } }),
+    ...(body === undefined ? {} : { requestBody: { content: contentOf([body], registry) } }),
     responses: {
       "200": {
         description:
@@ -90,7 +90,7 @@ function operationOf({ path, method, operation }: Entry, book: SchemaRegistry): 
             : "Success.",
         ...(isOpaqueContent(response) && response.media === ""
           ? {}
-          : { content: contentOf(answersOf(operation), book) }),
+          : { content: contentOf(responsesOf(operation), registry) }),
       },
       "4XX": problem,
       default: problem,
@@ -127,11 +127,11 @@ function withoutLinks(text: string): string {
 }
 
 /** Lists the default response, then those selected by parameters. */
-function answersOf({ response, query = {} }: Operation): readonly Content[] {
+function responsesOf({ response, query = {} }: Operation): readonly Content[] {
   return [response, ...Object.values(query).flatMap(({ response }) => response ?? [])];
 }
 
-function contentOf(forms: readonly Content[], book: SchemaRegistry): JsonObject {
+function contentOf(forms: readonly Content[], registry: SchemaRegistry): JsonObject {
   const schemas = new Map<string, JsonObject[]>();
   for (const form of forms) {
     const media = isOpaqueContent(form) ? form.media : "application/json";
@@ -139,7 +139,7 @@ function contentOf(forms: readonly Content[], book: SchemaRegistry): JsonObject 
     schemas.set(media, known);
     const schema = isOpaqueContent(form)
       ? { description: withoutLinks(form.description) }
-      : schemaOf(form, book);
+      : schemaOf(form, registry);
     // Several parameters may select the same schema.
     if (!known.some((one) => JSON.stringify(one) === JSON.stringify(schema))) known.push(schema);
   }
@@ -153,8 +153,8 @@ function contentOf(forms: readonly Content[], book: SchemaRegistry): JsonObject 
   );
 }
 
-function schemaOf(content: Exclude<Content, OpaqueContent>, book: SchemaRegistry): JsonObject {
-  if (!isUnionContent(content)) return book.schemaOf(content);
-  const one = book.schemaOfSeveral(content);
+function schemaOf(content: Exclude<Content, OpaqueContent>, registry: SchemaRegistry): JsonObject {
+  if (!isUnionContent(content)) return registry.schemaOf(content);
+  const one = registry.schemaOfSeveral(content);
   return content.isList ? { type: "array", items: one } : one;
 }

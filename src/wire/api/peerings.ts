@@ -18,7 +18,7 @@ import { blocking, consistency, datacenter, filter } from "./parameters.ts";
 const omitEmpty = { omitEmptyJson: true } as const;
 
 /** A peering as the HTTP API returns it. Source: Consul's api.Peering. */
-export const PeeringAnswer = struct("Peering", {
+export const PeeringResponse = struct("Peering", {
   ID: str,
   /** Local name of the peer cluster. */
   Name: str,
@@ -47,7 +47,7 @@ export const PeeringAnswer = struct("Peering", {
     Locality: field(ptr(Locality), omitEmpty),
   }),
 });
-export type PeeringAnswer = Infer<typeof PeeringAnswer>;
+export type PeeringResponse = Infer<typeof PeeringResponse>;
 
 /** No stale reads: only the leader knows the stream status. */
 const reads = { consistent: consistency.consistent, ...blocking } as const;
@@ -83,7 +83,7 @@ export const peeringApi = area(
         summary: "Reads a peering and its stream status.",
         permissions: ["peering:read"],
         query: reads,
-        response: PeeringAnswer,
+        response: PeeringResponse,
       },
       DELETE: {
         summary: "Terminates a peering on both sides. Imported data is removed asynchronously.",
@@ -96,7 +96,7 @@ export const peeringApi = area(
         summary: "Lists all peerings, sorted by name.",
         permissions: ["peering:read"],
         query: reads,
-        response: list(PeeringAnswer),
+        response: list(PeeringResponse),
       },
     },
     "/v1/exported-services": {

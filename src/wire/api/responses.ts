@@ -114,10 +114,10 @@ const queryMetaFields = {
   ResultsFilteredByACLs: bool,
 } as const;
 
-export const UsageAnswer = struct("Usage", { Usage: map(ServiceUsage), ...queryMetaFields });
+export const UsageResponse = struct("Usage", { Usage: map(ServiceUsage), ...queryMetaFields });
 
 /** Query metadata is present only for read-only transactions. */
-export const TxnAnswer = struct("TxnResponse", {
+export const TxnHttpResponse = struct("TxnResponse", {
   Results: list(TxnResult),
   Errors: list(TxnError),
   ...sparse(queryMetaFields),

@@ -6,10 +6,10 @@ import { NodeService, type ServiceDefinition } from "./service.ts";
 
 /** Returns the catalog entry of a definition. Its sidecar stays in `Connect`. */
 export function toNodeService(definition: ServiceDefinition): NodeService {
-  const { Name, Check: _check, Checks: _checks, Token: _token, Proxy, Connect, ...own } = definition;
+  const { Name, Check: _check, Checks: _checks, Token: _token, Proxy, Connect, ...rest } = definition;
   const proxy = Proxy ?? ConnectProxyConfig.zero;
   return NodeService.make({
-    ...withDefaultPort(own),
+    ...withDefaultPort(rest),
     ID: definition.ID === "" ? Name : definition.ID,
     Service: Name,
     Proxy: {

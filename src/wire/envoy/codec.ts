@@ -45,7 +45,7 @@ export class EnvoyCodec {
   encode(name: string, json: string): Uint8Array {
     const value = JSON.parse(json) as JsonValue;
     try {
-      return bytesOf(value, name, this.#described.usual);
+      return bytesOf(value, name, this.#described.baseRegistry);
     } catch {
       return this.#encodeWellKnown(value, name);
     }

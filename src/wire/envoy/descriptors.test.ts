@@ -7,7 +7,7 @@ import { EnvoyDescriptors } from "./descriptors.ts";
 const folder = join(import.meta.dirname, "../../mesh/envoy/testdata");
 
 test("the common descriptors cover all proxy config without extensions", async () => {
-  const { usual: defaults, all } = new EnvoyDescriptors(await readEnvoySchema());
+  const { baseRegistry: defaults, all } = new EnvoyDescriptors(await readEnvoySchema());
   const files = readdirSync(folder).filter((file) => !file.startsWith("extensions-"));
   const names = files.flatMap((file) =>
     [...readFileSync(join(folder, file), "utf8").matchAll(/"@type": "type.googleapis.com\/([^"]+)"/gu)].map(

@@ -81,7 +81,7 @@ export class EnvoyDescriptors {
   }
 
   /** The common descriptors, or the full set if already loaded. */
-  get usual(): FileRegistry {
+  get baseRegistry(): FileRegistry {
     return this.#all ?? (this.#baseFileNames ??= readAll(baseFiles(this.#schema)));
   }
 }

@@ -35,6 +35,6 @@ function coerceInteger(text: string, unsigned: boolean): Coerced {
   return { value: Number(value) };
 }
 
-function refused(name: string, text: string, why: string): Coerced {
-  return { problem: `strconv.${name}: parsing ${quoteGo(text)}: ${why}` };
+function refused(name: string, text: string, reason: string): Coerced {
+  return { problem: `strconv.${name}: parsing ${quoteGo(text)}: ${reason}` };
 }

@@ -61,7 +61,7 @@ test.each(evaluationCases)("%s is %p", (text, holds) => {
   expect(compileFilter(text, CheckServiceNode)(row)).toBe(holds);
 });
 
-const refused: readonly (readonly [text: string, why: string])[] = [
+const refused: readonly (readonly [text: string, reason: string])[] = [
   ["Nope == x", 'Selector "Nope" is not valid'],
   ["Node.Nope.More == x", 'Selector "Node.Nope" is not valid'],
   ["Node.Node.More == x", 'Selector "Node.Node.More" is not valid'],
@@ -83,8 +83,8 @@ const refused: readonly (readonly [text: string, why: string])[] = [
   ["Node.Node matches `(`", 'Failed to compile regular expression "(": error parsing regexp:'],
 ];
 
-test.each(refused)("rejects %s", (text, why) => {
-  expect(() => compileFilter(text, CheckServiceNode)).toThrow(why);
+test.each(refused)("rejects %s", (text, reason) => {
+  expect(() => compileFilter(text, CheckServiceNode)).toThrow(reason);
 });
 
 test("a null struct behaves like a missing key", () => {

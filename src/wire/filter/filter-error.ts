@@ -4,8 +4,8 @@ import { DecodeError } from "../../lib/errors.ts";
 export class FilterError extends DecodeError {
   /** The reason without the standard prefix. */
   readonly why: string;
-  constructor(why: string, options?: ErrorOptions) {
-    super(`Failed to create boolean expression evaluator: ${why}`, options);
-    this.why = why;
+  constructor(reason: string, options?: ErrorOptions) {
+    super(`Failed to create boolean expression evaluator: ${reason}`, options);
+    this.why = reason;
   }
 }

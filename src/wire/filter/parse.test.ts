@@ -56,7 +56,7 @@ test.each(accepted)("parses %s", (...[text, parsed]: Case) => {
 const value = String.raw`"-", "0", "\"", "${"`"}", [ \t\r\n], [1-9] or [a-zA-Z]`;
 const misses = "no match found, expected:";
 // Messages and positions match Consul's.
-const refused: readonly (readonly [text: string, why: string])[] = [
+const refused: readonly (readonly [text: string, reason: string])[] = [
   [" ", String.raw`1:2 (1): ${misses} "(", "-", "0", "\"", "${"`"}", "not", [ \t\r\n], [1-9] or [a-zA-Z]`],
   ["a = b", String.raw`1:3 (2): ${misses} "!=", "==", "contains", "in", "is", "matches", "not" or [ \t\r\n]`],
   ["and", String.raw`1:4 (3): ${misses} "!=", ".", "==", "[", [ \t\r\n] or [a-zA-Z0-9_]`],
@@ -83,8 +83,8 @@ const refused: readonly (readonly [text: string, why: string])[] = [
   ["a in 5", '1:6 (5): rule "match": Invalid selector'],
 ];
 
-test.each(refused)("rejects %s", (text, why) => {
-  expect(() => parseFilter(text)).toThrow(`Failed to create boolean expression evaluator: ${why}`);
+test.each(refused)("rejects %s", (text, reason) => {
+  expect(() => parseFilter(text)).toThrow(`Failed to create boolean expression evaluator: ${reason}`);
 });
 
 test("nesting is bounded", () => {

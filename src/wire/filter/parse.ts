@@ -281,11 +281,11 @@ class Parser {
   }
 
   /** Creates an error at `line:column (offset)`. Lines and columns count from 1, byte offsets from 0. */
-  #syntaxError(why: string): FilterError {
+  #syntaxError(reason: string): FilterError {
     const before = this.#text.slice(0, this.#at);
     const lines = before.split("\n");
     const column = Array.from(lines.at(-1) ?? "").length + 1;
-    return new FilterError(`${lines.length}:${column} (${utf8.encode(before).length}): ${why}`);
+    return new FilterError(`${lines.length}:${column} (${utf8.encode(before).length}): ${reason}`);
   }
 }
 

@@ -84,12 +84,12 @@ const samples: readonly GossipMessage[] = [
 function assembled(security: GossipSecurity, bytes: Uint8Array, from: StreamSide): StreamProgress {
   const full = new StreamAssembler(security, from).feed(bytes);
   const slow = new StreamAssembler(security, from);
-  let answer: StreamProgress = { kind: "needMore" };
+  let response: StreamProgress = { kind: "needMore" };
   for (const byte of bytes) {
-    answer = slow.feed(Uint8Array.of(byte));
-    if (answer.kind !== "needMore") break;
+    response = slow.feed(Uint8Array.of(byte));
+    if (response.kind !== "needMore") break;
   }
-  expect(answer).toEqual(full);
+  expect(response).toEqual(full);
   return full;
 }
 
@@ -280,14 +280,14 @@ describe.each([
       const bytes = bytesOf(vector[`${from}_hex`]);
       if (bytes.length === 0) continue;
       const side = from === "initiator" ? "dialler" : "listener";
-      const answer = assembled(security, bytes, side);
-      if (answer.kind !== "message") throw new Error(JSON.stringify(answer));
+      const response = assembled(security, bytes, side);
+      if (response.kind !== "message") throw new Error(JSON.stringify(response));
       const wanted = vector[`${from}_decompressed_hex`];
-      if (wanted !== undefined) expect(hexOf(encodeStreamMessage(answer.message))).toBe(wanted);
+      if (wanted !== undefined) expect(hexOf(encodeStreamMessage(response.message))).toBe(wanted);
       const fixed = isEncrypted
         ? { ...security, encryption: encryption(bytesOf(key), bytes.slice(6, 18)) }
         : security;
-      expect(hexOf(encodeStream(fixed, answer.message, side))).toBe(hexOf(bytes));
+      expect(hexOf(encodeStream(fixed, response.message, side))).toBe(hexOf(bytes));
     }
   });
 });
@@ -446,11 +446,11 @@ describe("streams", () => {
 
   test("an array that claims billions of elements and arrives slowly takes linear time", () => {
     const assembler = new StreamAssembler(plainSecurity, "listener");
-    let answer = assembler.feed(Uint8Array.of(6, 0xdd, 0xff, 0xff, 0xff, 0xff));
+    let response = assembler.feed(Uint8Array.of(6, 0xdd, 0xff, 0xff, 0xff, 0xff));
     const chunk = new Uint8Array(1024);
     const chunks = (20 * 1024 * 1024) / 1024;
-    for (let i = 0; i <= chunks && answer.kind === "needMore"; i += 1) answer = assembler.feed(chunk);
-    expect(answer).toMatchObject({ kind: "failed" });
+    for (let i = 0; i <= chunks && response.kind === "needMore"; i += 1) response = assembler.feed(chunk);
+    expect(response).toMatchObject({ kind: "failed" });
   });
 });
 
@@ -487,8 +487,8 @@ describe("malformed input", () => {
       fc.property(source, fc.constantFrom(...keys), (bytes, security) => {
         const { messages, drops } = new PacketCodec(() => security).decode(bytes);
         expect(messages.length + drops.length).toBeGreaterThanOrEqual(bytes[0] === 7 ? 0 : 1);
-        const answer = new StreamAssembler(security, "dialler").feed(bytes);
-        expect(["needMore", "message", "failed"]).toContain(answer.kind);
+        const response = new StreamAssembler(security, "dialler").feed(bytes);
+        expect(["needMore", "message", "failed"]).toContain(response.kind);
       }),
       { numRuns: 750 },
     );

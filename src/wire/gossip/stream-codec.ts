@@ -98,8 +98,8 @@ export class StreamAssembler {
     try {
       this.#append(chunk);
       for (;;) {
-        const answer = this.#step();
-        if (answer !== undefined) return answer;
+        const result = this.#step();
+        if (result !== undefined) return result;
       }
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;

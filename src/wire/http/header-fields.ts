@@ -41,8 +41,8 @@ export class HeaderFields {
   constructor(values: ReadonlyMap<string, string>) {
     this.#values = values;
     this.framing = framingOf(values);
-    const wishes = (values.get("connection") ?? "").toLowerCase().split(",");
-    const wants = (wish: string): boolean => wishes.some((one) => one.trim() === wish);
+    const options = (values.get("connection") ?? "").toLowerCase().split(",");
+    const wants = (option: string): boolean => options.some((one) => one.trim() === option);
     this.connection = wants("close") ? "close" : wants("keep-alive") ? "keep-alive" : undefined;
     const expect = values.get("expect");
     this.expectsContinue = expect !== undefined;

@@ -51,7 +51,7 @@ export interface CacheType<Q extends CacheableRequest, R> {
   /** Returns the index of a response, or 0 if it has none. */
   indexOf(reply: R): number;
   /** Prepares a response for caching. Hides the stale consistency level, which callers did not request. */
-  kept(reply: R): R;
+  toCached(reply: R): R;
 }
 
 /** Includes the `near` source node, which Consul omits from its key. */
@@ -81,7 +81,7 @@ export const healthServicesCache = cacheType({
   isRefreshed: true,
   keyOf: instancesKey,
   indexOf: ({ Index }) => Index,
-  kept: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
+  toCached: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
 });
 
 export const catalogServiceCache = cacheType({
@@ -90,7 +90,7 @@ export const catalogServiceCache = cacheType({
   isRefreshed: true,
   keyOf: instancesKey,
   indexOf: ({ Index }) => Index,
-  kept: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
+  toCached: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
 });
 
 export const catalogListCache = cacheType({
@@ -99,7 +99,7 @@ export const catalogListCache = cacheType({
   isRefreshed: true,
   keyOf: ({ NodeMetaFilters, Filter }) => [NodeMetaFilters, Filter],
   indexOf: ({ Index }) => Index,
-  kept: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
+  toCached: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
 });
 
 /** Service names only, local or imported from a peer. */
@@ -109,7 +109,7 @@ export const serviceListCache = cacheType({
   isRefreshed: true,
   keyOf: () => [],
   indexOf: ({ Index }) => Index,
-  kept: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
+  toCached: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
 });
 
 export const datacentersCache = cacheType({
@@ -118,7 +118,7 @@ export const datacentersCache = cacheType({
   isRefreshed: false,
   keyOf: () => [],
   indexOf: () => 0,
-  kept: (reply) => reply,
+  toCached: (reply) => reply,
 });
 
 export const nodeServicesCache = cacheType({
@@ -127,7 +127,7 @@ export const nodeServicesCache = cacheType({
   isRefreshed: true,
   keyOf: ({ Node, Filter }) => [Node, Filter],
   indexOf: ({ Index }) => Index,
-  kept: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
+  toCached: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
 });
 
 export const connectCaRootsCache = cacheType({
@@ -136,7 +136,7 @@ export const connectCaRootsCache = cacheType({
   isRefreshed: true,
   keyOf: () => [],
   indexOf: ({ Index }) => Index,
-  kept: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
+  toCached: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
 });
 
 export const intentionMatchCache = cacheType({
@@ -145,7 +145,7 @@ export const intentionMatchCache = cacheType({
   isRefreshed: true,
   keyOf: ({ Match }) => [Match],
   indexOf: ({ Index }) => Index,
-  kept: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
+  toCached: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
 });
 
 export const preparedQueryCache = cacheType({
@@ -154,7 +154,7 @@ export const preparedQueryCache = cacheType({
   isRefreshed: false,
   keyOf: ({ QueryIDOrName, Limit, Connect, Source }) => [QueryIDOrName, Limit, Connect, Source.Node],
   indexOf: () => 0,
-  kept: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
+  toCached: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
 });
 
 export const discoveryChainCache = cacheType({
@@ -169,7 +169,7 @@ export const discoveryChainCache = cacheType({
     request.OverrideConnectTimeout,
   ],
   indexOf: ({ Index }) => Index,
-  kept: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
+  toCached: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
 });
 
 export const serviceDumpCache = cacheType({
@@ -178,7 +178,7 @@ export const serviceDumpCache = cacheType({
   isRefreshed: true,
   keyOf: ({ ServiceKind, UseServiceKind, Filter }) => [ServiceKind, UseServiceKind, Filter],
   indexOf: ({ Index }) => Index,
-  kept: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
+  toCached: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
 });
 
 export const configEntryCache = cacheType({
@@ -187,7 +187,7 @@ export const configEntryCache = cacheType({
   isRefreshed: true,
   keyOf: ({ Kind, Name }) => [Kind, Name],
   indexOf: ({ Index }) => Index,
-  kept: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
+  toCached: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
 });
 
 export const configEntriesCache = cacheType({
@@ -196,7 +196,7 @@ export const configEntriesCache = cacheType({
   isRefreshed: true,
   keyOf: ({ Kind, Filter }) => [Kind, Filter],
   indexOf: ({ Index }) => Index,
-  kept: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
+  toCached: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
 });
 
 export const serviceConfigCache = cacheType({
@@ -210,7 +210,7 @@ export const serviceConfigCache = cacheType({
     (UpstreamServiceNames ?? []).map(({ ServiceName, Peer }) => `${Peer}/${ServiceName.Name}`).toSorted(),
   ],
   indexOf: ({ Index }) => Index,
-  kept: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
+  toCached: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
 });
 
 export const gatewayServicesCache = cacheType({
@@ -219,7 +219,7 @@ export const gatewayServicesCache = cacheType({
   isRefreshed: true,
   keyOf: ({ ServiceName }) => [ServiceName],
   indexOf: ({ Index }) => Index,
-  kept: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
+  toCached: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
 });
 
 export const intentionUpstreamsCache = cacheType({
@@ -228,7 +228,7 @@ export const intentionUpstreamsCache = cacheType({
   isRefreshed: true,
   keyOf: ({ ServiceName }) => [ServiceName],
   indexOf: ({ Index }) => Index,
-  kept: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
+  toCached: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
 });
 
 export const intentionUpstreamsDestinationCache = cacheType({
@@ -237,7 +237,7 @@ export const intentionUpstreamsDestinationCache = cacheType({
   isRefreshed: true,
   keyOf: ({ ServiceName }) => [ServiceName],
   indexOf: ({ Index }) => Index,
-  kept: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
+  toCached: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
 });
 
 /** Trust bundle of one peer. */
@@ -247,7 +247,7 @@ export const trustBundleCache = cacheType({
   isRefreshed: true,
   keyOf: ({ Name }) => [Name.toLowerCase()],
   indexOf: ({ Index }) => Index,
-  kept: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
+  toCached: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
 });
 
 /** Trust bundles of all peers that a service is exported to. */
@@ -257,7 +257,7 @@ export const trustBundlesCache = cacheType({
   isRefreshed: true,
   keyOf: ({ ServiceName, Kind }) => [ServiceName.toLowerCase(), Kind],
   indexOf: ({ Index }) => Index,
-  kept: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
+  toCached: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
 });
 
 /** Mesh gateways of all datacenters, from federation states. */
@@ -267,7 +267,7 @@ export const federationGatewaysCache = cacheType({
   isRefreshed: true,
   keyOf: () => [],
   indexOf: ({ Index }) => Index,
-  kept: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
+  toCached: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
 });
 
 export const peeringsCache = cacheType({
@@ -276,7 +276,7 @@ export const peeringsCache = cacheType({
   isRefreshed: true,
   keyOf: () => [],
   indexOf: ({ Index }) => Index,
-  kept: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
+  toCached: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
 });
 
 export const exportedServicesCache = cacheType({
@@ -285,7 +285,7 @@ export const exportedServicesCache = cacheType({
   isRefreshed: true,
   keyOf: () => [],
   indexOf: ({ Index }) => Index,
-  kept: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
+  toCached: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
 });
 
 /** Imported services that have a virtual IP. */
@@ -295,5 +295,5 @@ export const peeredUpstreamsCache = cacheType({
   isRefreshed: true,
   keyOf: () => [],
   indexOf: ({ Index }) => Index,
-  kept: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
+  toCached: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
 });

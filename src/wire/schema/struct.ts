@@ -305,10 +305,10 @@ function jsonDecoder(
     return entries.map(({ key }) => `${prefix}.${key}`);
   };
   // The items of a list share their path.
-  let last = { path: "", places: pathsUnder("") };
+  let last = { path: "", paths: pathsUnder("") };
   return (value, path, origin) => {
-    if (path !== last.path) last = { path, places: pathsUnder(path) };
-    return convert(value === null ? noMembers : asObject(value, path, goType), last.places, origin);
+    if (path !== last.path) last = { path, paths: pathsUnder(path) };
+    return convert(value === null ? noMembers : asObject(value, path, goType), last.paths, origin);
   };
 }
 

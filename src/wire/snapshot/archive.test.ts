@@ -99,7 +99,7 @@ describe("archives", () => {
       ConfigurationIndex: 1,
       Configuration: { Servers: [{ Suffrage: 0, ID: "s1", Address: "127.0.0.1:8300" }] },
     };
-    const written = await writeArchive(archiveTools, state, { place: position, modifiedSeconds: 0 });
+    const written = await writeArchive(archiveTools, state, { position, modifiedSeconds: 0 });
     const read = await readFullArchive(archiveTools, written);
     expect(read.meta).toMatchObject({ ...position, Version: 1, Size: state.length });
     expect(read.state).toEqual(state);

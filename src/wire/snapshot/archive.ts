@@ -72,10 +72,7 @@ export type SnapshotPosition = Pick<
 export async function writeArchive(
   tools: ArchiveTools,
   state: Uint8Array,
-  {
-    place: position,
-    modifiedSeconds,
-  }: { readonly place: SnapshotPosition; readonly modifiedSeconds: number },
+  { position, modifiedSeconds }: { readonly position: SnapshotPosition; readonly modifiedSeconds: number },
 ): Promise<Uint8Array> {
   const addresses = (position.Configuration.Servers ?? []).map(({ Address: address }) =>
     utf8.encode(address),

@@ -121,7 +121,7 @@ export const DiscoveryChainRequest = struct("DiscoveryChainRequest", {
 export type DiscoveryChainRequest = Infer<typeof DiscoveryChainRequest>;
 
 /** HTTP response body. */
-export const DiscoveryChainAnswer = struct("DiscoveryChain", { Chain: ptr(CompiledDiscoveryChain) });
+export const DiscoveryChainHttpResponse = struct("DiscoveryChain", { Chain: ptr(CompiledDiscoveryChain) });
 
 export const DiscoveryChainResponse = struct("DiscoveryChainResponse", {
   Chain: ptr(CompiledDiscoveryChain),

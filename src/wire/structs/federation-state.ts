@@ -40,7 +40,7 @@ export const FederationStateResponse = struct("FederationStateResponse", {
 });
 
 /** HTTP response body. Includes the query metadata that other endpoints send as headers. */
-export const FederationStateAnswer = struct("FederationStateAnswer", {
+export const FederationStateHttpResponse = struct("FederationStateAnswer", {
   State: ptr(FederationState),
   Index: uint,
   LastContact: durationNs,

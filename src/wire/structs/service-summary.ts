@@ -93,7 +93,7 @@ export const ServiceTopologySummary = struct("ServiceTopologySummary", {
 export type ServiceTopologySummary = Infer<typeof ServiceTopologySummary>;
 
 /** Service topology as the HTTP API returns it. */
-export const ServiceTopologyAnswer = struct("ServiceTopology", {
+export const ServiceTopologyHttpResponse = struct("ServiceTopology", {
   Protocol: str,
   TransparentProxy: bool,
   Upstreams: list(ServiceTopologySummary),

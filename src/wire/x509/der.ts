@@ -37,7 +37,7 @@ export interface DerValue {
   readonly type: number;
   readonly content: Uint8Array;
   /** With its tag and length. */
-  readonly whole: Uint8Array;
+  readonly encoded: Uint8Array;
 }
 
 /** Reads consecutive DER values. All methods throw `DecodeError` on truncated or unexpected input. */
@@ -63,7 +63,7 @@ export class DerReader {
     if (length > this.#bytes.length - from) throw malformed("truncated data");
     this.#at = from + length;
     const content = this.#bytes.subarray(from, this.#at);
-    return { type: found, content, whole: this.#bytes.subarray(start, this.#at) };
+    return { type: found, content, encoded: this.#bytes.subarray(start, this.#at) };
   }
 
   /** Returns a reader for the content of the next value. */
@@ -94,8 +94,8 @@ export class DerReader {
   }
 }
 
-function malformed(why: string): DecodeError {
-  return new DecodeError(`x509: malformed DER: ${why}`);
+function malformed(reason: string): DecodeError {
+  return new DecodeError(`x509: malformed DER: ${reason}`);
 }
 
 export function fromHex(text: string): Uint8Array {

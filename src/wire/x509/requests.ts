@@ -35,13 +35,13 @@ export function readRequest(pem: string): ParsedCsr {
   if (block.label !== label) throw new DecodeError(`first PEM-block should be ${label} type`);
   const request = new DerReader(block.bytes).inside();
   const info = request.next(tag.sequence);
-  const algorithm = request.next(tag.sequence).whole;
+  const algorithm = request.next(tag.sequence).encoded;
   // The first byte counts the unused bits of the last one: none.
   const signature = request.next(tag.bitString).content.subarray(1);
   const fields = new DerReader(info.content);
   fields.next(tag.integer);
-  const subject = fields.next(tag.sequence).whole;
-  const publicKey = fields.next(tag.sequence).whole;
+  const subject = fields.next(tag.sequence).encoded;
+  const publicKey = fields.next(tag.sequence).encoded;
   const names = requestedSans(fields);
   const scheme = schemeOfAlgorithm(algorithm);
   return {
@@ -52,7 +52,7 @@ export function readRequest(pem: string): ParsedCsr {
     dnsNames: names?.dnsNames ?? [],
     emailAddresses: names?.emailAddresses ?? [],
     ipAddresses: (names?.addresses ?? []).map(addressOf),
-    signed: scheme === undefined ? undefined : { scheme, body: info.whole, signature },
+    signed: scheme === undefined ? undefined : { scheme, body: info.encoded, signature },
   };
 }
 

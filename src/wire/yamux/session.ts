@@ -250,7 +250,7 @@ export class YamuxSession {
 
   #frame(header: FrameHeader, nowMs: MonotonicMs): void {
     if (header.type === frameType.ping) return this.#ping(header);
-    if (header.type === frameType.goAway) return this.#peerGoesAway(header.length);
+    if (header.type === frameType.goAway) return this.#handleGoAway(header.length);
     const { flags, streamId, length, type } = header;
     if ((flags & frameFlag.syn) !== 0 && !this.#offer(streamId)) return;
     const stream = this.#streams.get(streamId);
@@ -341,7 +341,7 @@ export class YamuxSession {
     } else if (length === this.#pingId) this.#pingSentMs = undefined;
   }
 
-  #peerGoesAway(reason: number): void {
+  #handleGoAway(reason: number): void {
     if (reason !== goAwayReason.normal)
       return this.#fail(`the peer went away with reason ${reason}`, undefined);
     this.#goAwayReceived = true;

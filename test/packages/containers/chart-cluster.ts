@@ -109,7 +109,9 @@ test(
     const address = (await servers[0].exec("sh", "-c", "echo $POD_IP")).trim();
     const lookUp = (): Promise<string> =>
       run("dig", "+short", "-p8600", `@${address}`, "consul.service.consul");
-    expect(await eventually(lookUp, (answer) => answer.trim().split("\n").length === 3)).toContain(address);
+    expect(await eventually(lookUp, (response) => response.trim().split("\n").length === 3)).toContain(
+      address,
+    );
     // A gauge appears once it has been measured.
     const scrape = (): Promise<string> => get("/v1/agent/metrics?format=prometheus", token("metrics"));
     const gauges = ["consul_raft_peers", "consul_host_disk_used_percent"];

@@ -122,13 +122,13 @@ export class MockHttpServer implements Disposable {
     this.url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   }
 
-  static async open(answer: (request: MockRequest) => Promise<MockReply>): Promise<MockHttpServer> {
+  static async open(result: (request: MockRequest) => Promise<MockReply>): Promise<MockHttpServer> {
     const server = createServer((request, response) => {
       const chunks: Buffer[] = [];
       request.on("data", (chunk: Buffer) => chunks.push(chunk));
       request.on("end", () => {
         const { method = "", url: path = "", headers } = request;
-        void answer(parseMockRequest({ method, path, headers, body: Buffer.concat(chunks).toString() })).then(
+        void result(parseMockRequest({ method, path, headers, body: Buffer.concat(chunks).toString() })).then(
           (reply) => response.writeHead(reply.status, reply.headers).end(replyText(reply)),
         );
       });

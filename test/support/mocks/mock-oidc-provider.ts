@@ -33,7 +33,7 @@ export class MockOidcProvider implements Disposable {
   readonly #server = Bun.serve({
     port: 0,
     hostname: "127.0.0.1",
-    fetch: (request): Response | Promise<Response> => this.#answer(request),
+    fetch: (request): Response | Promise<Response> => this.#response(request),
   });
 
   get url(): string {
@@ -50,9 +50,9 @@ export class MockOidcProvider implements Disposable {
 
   /** Visits `address` like a browser and returns the redirect target. */
   async visit(address: string): Promise<URL> {
-    const answer = await fetch(address, { redirect: "manual" });
-    const back = answer.headers.get("location");
-    if (back === null) throw new Error(`no way back: ${answer.status} ${await answer.text()}`);
+    const response = await fetch(address, { redirect: "manual" });
+    const back = response.headers.get("location");
+    if (back === null) throw new Error(`no way back: ${response.status} ${await response.text()}`);
     return new URL(back);
   }
 
@@ -60,7 +60,7 @@ export class MockOidcProvider implements Disposable {
     void this.#server.stop(true);
   }
 
-  #answer(request: Request): Response | Promise<Response> {
+  #response(request: Request): Response | Promise<Response> {
     const { url } = this;
     const { pathname, searchParams } = new URL(request.url);
     switch (pathname) {

@@ -34,10 +34,10 @@ export class PeeringMock {
 
   /** Intercepts the requests at `gate`. */
   constructor(gate: TestProxy) {
-    gate.answer = (url, request) => this.#answer(url, request);
+    gate.answer = (url, request) => this.#response(url, request);
   }
 
-  #answer({ pathname, searchParams }: URL, request: Request): Response | Promise<Response> | undefined {
+  #response({ pathname, searchParams }: URL, request: Request): Response | Promise<Response> | undefined {
     const name = /^\/v1\/peering\/(?<name>[^/]+)$/u.exec(pathname)?.groups?.["name"];
     if (request.method !== "GET" && name !== undefined) return this.#write(name, request);
     if (pathname === "/v1/peerings") return json(this.peerings.map(full));

@@ -63,7 +63,7 @@ export function describeField(all: Descriptions, object: DocumentedObject, name:
 
 /** Lists the fields and sections without a description, and the descriptions of things that do not exist. */
 export function checkDescriptions(all: Descriptions, sections: readonly Section[]): readonly string[] {
-  const objects = sections.flatMap(({ own: described, nested }) =>
+  const objects = sections.flatMap(({ main: described, nested }) =>
     described === undefined ? nested : [described, ...nested],
   );
   const titles = new Set([...sections, ...objects].map(({ title }) => title));

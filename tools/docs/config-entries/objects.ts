@@ -22,7 +22,7 @@ export interface DocumentedObject {
 export interface Section {
   readonly title: string;
   /** The struct whose table stands directly under the heading. */
-  readonly own: DocumentedObject | undefined;
+  readonly main: DocumentedObject | undefined;
   /** The structs that no earlier section has listed. */
   readonly nested: readonly DocumentedObject[];
 }
@@ -59,16 +59,16 @@ export function collectSections(): readonly Section[] {
   const withNested = (object: DocumentedObject): readonly DocumentedObject[] => [object, ...below(object)];
   const group = (title: string, objects: readonly DocumentedObject[]): Section => ({
     title,
-    own: undefined,
+    main: undefined,
     nested: objects.flatMap(withNested),
   });
   const kinds = configKinds.map((kind): Section => {
     const entry = objectOf(kind, codecOfKind(kind));
     const members = entry.members.filter(({ name }) => !CommonFields.fieldNames.includes(name));
-    return { title: kind, own: { ...entry, members }, nested: below(entry) };
+    return { title: kind, main: { ...entry, members }, nested: below(entry) };
   });
   return [
-    { title: "Common fields", own: objectOf("Common fields", CommonFields), nested: [] },
+    { title: "Common fields", main: objectOf("Common fields", CommonFields), nested: [] },
     ...kinds,
     group("Proxy settings", objectsOf(proxySettings).map(withFileNames)),
     group("Envoy extensions", objectsOf(extensionArguments)),

@@ -14,7 +14,7 @@ export function renderPage(all: Descriptions, sections: readonly Section[]): str
   const introduction = readFileSync(join(import.meta.dirname, "introduction.md"), "utf8")
     .replace("<!-- notice -->", notice)
     .replace("<!-- kinds -->", () => kindsTable(all));
-  const body = sections.flatMap(({ title, own: local, nested }) => [
+  const body = sections.flatMap(({ title, main: local, nested }) => [
     `## ${title}`,
     all.get(title)?.introduction ?? "",
     local === undefined ? "" : fieldsTable(all, local),
@@ -36,11 +36,11 @@ function kindsTable(all: Descriptions): string {
 }
 
 function permissionsOf(kind: ConfigKind): readonly [read: string, write: string] {
-  const { rights, chain } = rowOfKind(kind);
-  const read = rights.read === "public" ? "nothing" : `\`${rights.read}\``;
-  const write = rights.write === "controller" ? "only the leader" : `\`${rights.write}\``;
+  const { permissions, chain } = rowOfKind(kind);
+  const read = permissions.read === "public" ? "nothing" : `\`${permissions.read}\``;
+  const write = permissions.write === "controller" ? "only the leader" : `\`${permissions.write}\``;
   return [
-    rights.isReadByServiceWriters === true ? `${read}, or \`service:write\` on any service` : read,
+    permissions.isReadByServiceWriters === true ? `${read}, or \`service:write\` on any service` : read,
     chain.role === "routing" ? `${write}, and \`service:read\` on the targets` : write,
   ];
 }

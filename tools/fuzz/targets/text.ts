@@ -99,12 +99,12 @@ const regexpWords = [
 ];
 
 /** ACL rules must give the same decisions after being rendered and parsed again. */
-function answersByRules(text: string): void {
+function decidesByRules(text: string): void {
   const rules = parseRules(text);
   const [given, again] = [rules, parseRules(renderRules(rules.rules))].map((one) => {
     const policies = [{ id: "", name: "", rules: one }];
     const input = { accessor: "", policies, defaultPolicy: "deny", keyListPolicy: true } as const;
-    return texts.map((name) => explain(input, { right: "key:write", name, names: "all" }));
+    return texts.map((name) => explain(input, { permission: "key:write", name, names: "all" }));
   });
   if (JSON.stringify(given) !== JSON.stringify(again)) throw new TypeError("other rules than were written");
 }
@@ -138,7 +138,7 @@ export const textTargets: readonly FuzzTargetPlan[] = [
         '{"key_prefix":{"a/":{"policy":"write"}},"service":[{"web":{"policy":"deny"}}],"operator":"read"}',
       ],
     },
-    answersByRules,
+    decidesByRules,
   ),
   pureText(
     {

@@ -20,7 +20,7 @@ const card = (tags: object | undefined, ...addresses: readonly string[]): object
   },
 });
 const tagged = { consul: "server" };
-const answers = {
+const responses = {
   [login]: { access_token: "of-secret" },
   [`GET ${cards}`]: {
     value: [
@@ -34,7 +34,7 @@ const answers = {
 };
 
 test.each([byTag, byTag.replace("tag_name", "tag_key")])("finds VMs by tag: %s", async (request) => {
-  const host = fakeCloudHost({ answers });
+  const host = fakeCloudHost({ answers: responses });
   expect(await discoverAddresses(request, host)).toEqual(["10.0.0.1", "10.0.0.2", "10.0.0.5"]);
   expect(Object.fromEntries(new URLSearchParams(host.calls[0]?.body))).toEqual({
     grant_type: "client_credentials",
@@ -50,7 +50,7 @@ const sets =
 
 test("a scale set", async () => {
   const url = `GET ${sets}/v/networkInterfaces?api-version=2018-10-01`;
-  const host = fakeCloudHost({ answers: { ...answers, [url]: { value: [card(undefined, "10.0.1.1")] } } });
+  const host = fakeCloudHost({ answers: { ...responses, [url]: { value: [card(undefined, "10.0.1.1")] } } });
   const request = `provider=azure resource_group=g vm_scale_set=v ${identity}`;
   expect(await discoverAddresses(request, host)).toEqual(["10.0.1.1"]);
 });
@@ -120,7 +120,7 @@ test.each<{ readonly by: string; readonly world: CloudWorld; readonly sent: stri
     sent: resource,
   },
 ])("authenticates by $by", async ({ world, sent }) => {
-  const host = fakeCloudHost({ ...world, answers: { ...answers, ...world.answers } });
+  const host = fakeCloudHost({ ...world, answers: { ...responses, ...world.answers } });
   expect(await discoverAddresses(short, host)).toHaveLength(3);
   expect(host.calls[0]?.body).toContain(sent);
   expect(host.calls[1]?.headers["Authorization"]).toBe("Bearer t");
@@ -132,7 +132,7 @@ function onArc(keyPath: string): CloudWorld {
     files: { [keyPath]: "key" },
     headers: { "www-authenticate": `Basic realm=${keyPath}` },
     answers: {
-      ...answers,
+      ...responses,
       [`GET ${near}/token?api-version=2019-08-15&${resource}`]: ({ headers }) =>
         headers["Authorization"] === "Basic key" ? { access_token: "t" } : new Refused(401, {}),
     },
@@ -158,7 +158,7 @@ function withCertificate(name: string, prefix: string, password: string): CloudW
     [`${prefix}_PATH`]: "/c",
     [`${prefix}_PASSWORD`]: password,
   };
-  return { env, files: { "/c": fixture(name) }, answers };
+  return { env, files: { "/c": fixture(name) }, answers: responses };
 }
 
 test.each([
@@ -197,7 +197,7 @@ test("a long Retry-After ends the attempt", async () => {
 
 test.each(["AzureCloud", "AZUREPUBLICCLOUD", "public"])("%s is the public cloud", async (name) => {
   expect(
-    await discoverAddresses(byTag, fakeCloudHost({ env: { AZURE_ENVIRONMENT: name }, answers })),
+    await discoverAddresses(byTag, fakeCloudHost({ env: { AZURE_ENVIRONMENT: name }, answers: responses })),
   ).toHaveLength(3);
 });
 
@@ -206,7 +206,7 @@ test.each([
   "http://management.azure.com/",
   "https://management.azure.com@a.test/",
 ])("the token is not sent to the nextLink %s", async (nextLink) => {
-  const host = fakeCloudHost({ answers: { ...answers, [`GET ${cards}`]: { value: [], nextLink } } });
+  const host = fakeCloudHost({ answers: { ...responses, [`GET ${cards}`]: { value: [], nextLink } } });
   expect(await rejection(discoverAddresses(byTag, host))).toThrow(
     "the link to the next page points to a different host",
   );
@@ -224,14 +224,14 @@ test("the China and US Government clouds use their own endpoints", async () => {
   expect(await discoverAddresses(byTag, host)).toEqual([]);
 });
 
-test.each<{ readonly asked?: string; readonly world: CloudWorld; readonly problem: string }>([
+test.each<{ readonly query?: string; readonly world: CloudWorld; readonly problem: string }>([
   {
-    asked: `provider=azure tag_name=a ${identity}`,
+    query: `provider=azure tag_name=a ${identity}`,
     world: {},
     problem: "unclear configuration. use (tag name and value) or (resouce_group and vm_scale_set)",
   },
   {
-    asked: "provider=azure tag_name=a tag_value=b",
+    query: "provider=azure tag_name=a tag_value=b",
     world: {},
     problem: "subscription_id is missing",
   },
@@ -248,10 +248,10 @@ test.each<{ readonly asked?: string; readonly world: CloudWorld; readonly proble
     problem: "login.microsoftonline.com returned status 401: Invalid secret 'hidden'.",
   },
   {
-    world: { answers: { ...answers, [`GET ${cards}`]: { value: [], nextLink: "https://other.test/" } } },
+    world: { answers: { ...responses, [`GET ${cards}`]: { value: [], nextLink: "https://other.test/" } } },
     problem: "the link to the next page points to a different host",
   },
-])("$problem", async ({ asked: request = byTag, world, problem }) => {
+])("$problem", async ({ query: request = byTag, world, problem }) => {
   const failure = await rejection(discoverAddresses(request, fakeCloudHost(world)));
   expect(failure).toThrow(new DiscoveryError(`discover-azure: ${problem}`));
 });

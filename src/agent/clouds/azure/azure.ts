@@ -36,12 +36,12 @@ export const discoverAzure: Discover = async (setting, host) => {
     // The token must not go to another origin. Azure writes the default port in `nextLink`.
     if (!URL.canParse(url) || new URL(url).origin !== cloud.managementUrl)
       throw new DiscoveryError("the link to the next page points to a different host");
-    const answer = await get(url, true);
-    const found = listAt(answer, "value")
+    const response = await get(url, true);
+    const found = listAt(response, "value")
       .filter(isWanted)
       .flatMap((card) => listAt(card, "properties", "ipConfigurations"))
       .flatMap((address) => nonEmpty(textAt(address, "properties", "privateIPAddress")));
-    return { found, next: textAt(answer, "nextLink") };
+    return { found, next: textAt(response, "nextLink") };
   });
 };
 

@@ -112,10 +112,10 @@ test.each<CloudWorld>([
   expect(host.calls[0]?.body).toBe("grant_type=refresh_token&client_id=c&client_secret=s&refresh_token=r");
 });
 
-test.each<{ readonly asked?: string; readonly world: CloudWorld; readonly problem: string }>([
-  { asked: "provider=gce", world: {}, problem: "tag_value is missing" },
+test.each<{ readonly query?: string; readonly world: CloudWorld; readonly problem: string }>([
+  { query: "provider=gce", world: {}, problem: "tag_value is missing" },
   {
-    asked: `${query} zone_pattern=(`,
+    query: `${query} zone_pattern=(`,
     world: {},
     problem: "zone_pattern: error parsing regexp: missing closing ): `(`",
   },
@@ -124,17 +124,17 @@ test.each<{ readonly asked?: string; readonly world: CloudWorld; readonly proble
     problem: "open /none: no such file or directory",
   },
   {
-    asked: `${query} credentials_file=/f`,
+    query: `${query} credentials_file=/f`,
     world: { files: { "/f": '{"type":"gdch_service_account"}' } },
     problem: '/f: credentials of the type "gdch_service_account" are not supported',
   },
   {
-    asked: `${query} credentials_file=/f`,
+    query: `${query} credentials_file=/f`,
     world: { files: { "/f": '{"type":"service_account","private_key":"x"}' } },
     problem: "the private key is not an RSA key in PKCS #8",
   },
   {
-    asked: `${query} credentials_file=/f`,
+    query: `${query} credentials_file=/f`,
     world: {
       files: { "/f": JSON.stringify({ ...user, client_secret: "my-secret" }) },
       answers: {
@@ -156,7 +156,7 @@ test.each<{ readonly asked?: string; readonly world: CloudWorld; readonly proble
     },
     problem: "compute.googleapis.com returned status 403: Required 'compute.instances.list'",
   },
-])("$problem", async ({ asked: request = query, world, problem }) => {
+])("$problem", async ({ query: request = query, world, problem }) => {
   const failure = await rejection(discoverAddresses(request, fakeCloudHost(world)));
   expect(failure).toThrow(new DiscoveryError(`discover-gce: ${problem}`));
 });

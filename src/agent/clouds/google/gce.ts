@@ -20,14 +20,14 @@ export const discoverGce: Discover = async (setting, host) => {
     // A zone that is down does not hide the others.
     const query = new URLSearchParams({ maxResults: String(pageSize), returnPartialSuccess: "true" });
     if (page !== "") query.set("pageToken", page);
-    const answer = await getJson(host, `${url}?${query.toString()}`, headers);
-    const machines = Object.entries(at(answer, "items") ?? {}).flatMap(([scope, found]) =>
+    const response = await getJson(host, `${url}?${query.toString()}`, headers);
+    const machines = Object.entries(at(response, "items") ?? {}).flatMap(([scope, found]) =>
       isWanted(scope.replace(/^zones\//u, "")) ? listAt(found, "instances") : [],
     );
     const tagged = machines.filter((machine) => listAt(machine, "tags", "items").includes(tag));
     return {
       found: tagged.flatMap((machine) => nonEmpty(textAt(machine, "networkInterfaces", "0", "networkIP"))),
-      next: textAt(answer, "nextPageToken"),
+      next: textAt(response, "nextPageToken"),
     };
   });
 };

@@ -93,7 +93,7 @@ test("an external account on EC2 sends a signed request, then impersonates", asy
     url: `${near}/roles`,
     regional_cred_verification_url: "https://sts.{region}.test?Action=GetCallerIdentity&Version=2011-06-15",
   };
-  const answers = {
+  const responses = {
     [`PUT ${near}/session`]: "session",
     [`GET ${near}/zone`]: "us-east-2b",
     [`GET ${near}/roles`]: "web",
@@ -101,7 +101,7 @@ test("an external account on EC2 sends a signed request, then impersonates", asy
   };
   const host = hostWith(
     { ...external, credential_source, service_account_impersonation_url: impersonation },
-    { answers },
+    { answers: responses },
   );
   expect(await googleToken("/f", host)).toBe("impersonated");
   expect(host.calls[1]?.headers).toEqual({ "X-aws-ec2-metadata-token": "session" });

@@ -138,7 +138,7 @@ async function impersonate(
 ): Promise<string> {
   const seconds = Number(at(file, "service_account_impersonation", "token_lifetime_seconds")) || tokenSeconds;
   const delegates = listAt(file, "delegates");
-  const answer = await requestJson(host, {
+  const response = await requestJson(host, {
     method: "POST",
     url: textAt(file, "service_account_impersonation_url"),
     headers: { Authorization: `Bearer ${sourceToken}`, "Content-Type": "application/json" },
@@ -148,7 +148,7 @@ async function impersonate(
       ...(delegates.length > 0 ? { delegates } : {}),
     }),
   });
-  return parseAccessToken(answer, "accessToken");
+  return parseAccessToken(response, "accessToken");
 }
 
 /** Reads a path of the metadata server. Rejects with a `ProconsulError`. */

@@ -235,8 +235,12 @@ describe("S3", () => {
 
   test("a missing region is named, and AWS_CA_BUNDLE applies to S3 and STS", async () => {
     expect(await rejection(firstRequest({ s3_region: "" }))).toThrow("set s3_region or AWS_REGION");
-    const answers = { "POST https://sts.eu-west-1.amazonaws.com/": assumed };
-    const bucket = new Bucket("s3", { env: { AWS_CA_BUNDLE: "/ca" }, files: { "/ca": "PEM" }, answers });
+    const responses = { "POST https://sts.eu-west-1.amazonaws.com/": assumed };
+    const bucket = new Bucket("s3", {
+      env: { AWS_CA_BUNDLE: "/ca" },
+      files: { "/ca": "PEM" },
+      answers: responses,
+    });
     expect((await firstRequest({ role_arn }, bucket))?.authority).toBe("PEM");
     expect(bucket.host.calls[0]?.tls).toEqual({ authority: "PEM" });
   });

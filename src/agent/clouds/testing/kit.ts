@@ -34,7 +34,7 @@ export interface FakeCloudHost extends CloudHost {
 export function fakeCloudHost({
   env = {},
   files = {},
-  answers = {},
+  answers: responses = {},
   headers = {},
   programs = {},
 }: CloudWorld): FakeCloudHost {
@@ -59,15 +59,17 @@ export function fakeCloudHost({
       const requestLine = `${call.method} ${call.url}`;
       if (!URL.canParse(call.url)) throw new FileError(`invalid address ${JSON.stringify(call.url)}`);
       const bare = requestLine.replace(/\?.*$/su, "");
-      const answer = answers[requestLine] ?? answers[`${bare} ${actionOf(call)}`];
-      if (answer === undefined)
+      const response = responses[requestLine] ?? responses[`${bare} ${actionOf(call)}`];
+      if (response === undefined)
         throw new NetworkError(`no answer for ${requestLine}`, {
           errno: "EHOSTUNREACH",
           address: undefined,
           cause: undefined,
         });
       const given =
-        typeof answer === "function" ? (answer as (request: CloudCall) => string | object)(call) : answer;
+        typeof response === "function"
+          ? (response as (request: CloudCall) => string | object)(call)
+          : response;
       return { ...replyOf(given), headers };
     },
     run: async (program) => {
@@ -98,9 +100,9 @@ export class Refused {
   }
 }
 
-function replyOf(answer: string | object): Omit<HttpReply, "headers"> {
-  if (answer instanceof Refused) return { status: answer.status, body: answer.body };
-  return { status: 200, body: typeof answer === "string" ? answer : JSON.stringify(answer) };
+function replyOf(response: string | object): Omit<HttpReply, "headers"> {
+  if (response instanceof Refused) return { status: response.status, body: response.body };
+  return { status: 200, body: typeof response === "string" ? response : JSON.stringify(response) };
 }
 
 /** Restricts `host` to stub servers on 127.0.0.1. */

@@ -6,7 +6,7 @@ interface Read {
 }
 
 export class FakeServers implements Rpc {
-  readonly #answers = new Map<string, (request: never) => object>();
+  readonly #responses = new Map<string, (request: never) => object>();
   readonly #waiting = new Set<() => void>();
   #index = 1;
   /** If set, every call rejects with it. */
@@ -18,7 +18,7 @@ export class FakeServers implements Rpc {
 
   /** Sets a method's response and wakes blocked queries. */
   answer<Q, R>(method: RpcMethod<Q, R>, reply: (request: Q) => Partial<NonNullable<R>>): void {
-    this.#answers.set(method.name, reply as (request: never) => object);
+    this.#responses.set(method.name, reply as (request: never) => object);
     this.changed();
   }
 
@@ -34,7 +34,7 @@ export class FakeServers implements Rpc {
       signal?.throwIfAborted();
     }
     if (this.failure !== undefined) throw this.failure;
-    const reply = this.#answers.get(method.name)?.(request as never);
+    const reply = this.#responses.get(method.name)?.(request as never);
     if (Array.isArray(reply)) return reply as R;
     return { ...method.reply.zero, ...reply, Index: this.#index };
   }

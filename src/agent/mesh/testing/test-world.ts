@@ -60,7 +60,7 @@ export class MeshWorld {
   /** Logged reasons for incomplete states. */
   readonly warnings: string[] = [];
   readonly leafNames: (readonly string[])[] = [];
-  rights: Authorizer | undefined;
+  authorizer: Authorizer | undefined;
   /** Exposed checks, for any service. */
   checks: readonly CheckType[] = [];
   readonly states: AgentProxyStates;
@@ -85,7 +85,7 @@ export class MeshWorld {
     this.register(sidecar);
     const access = {
       settings: { defaultPolicy: "deny" },
-      authorizerNow: () => this.rights ?? allowAll,
+      authorizerNow: () => this.authorizer ?? allowAll,
     } as unknown as Access;
     this.states = new AgentProxyStates({
       nodeName: "n1",
@@ -102,7 +102,7 @@ export class MeshWorld {
       access: isGuarded ? access : undefined,
       intentionPolicy,
       userToken: () => "of the agent",
-      places: { take: () => ({ lost: this.slotRevoked.signal, [Symbol.dispose]: () => undefined }) },
+      streamLimiter: { take: () => ({ lost: this.slotRevoked.signal, [Symbol.dispose]: () => undefined }) },
     });
   }
 

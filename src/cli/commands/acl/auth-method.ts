@@ -106,7 +106,7 @@ Binding rules determine the permissions of its logins.`,
     printRow(
       context,
       authMethodFormat,
-      await orFail(made, (why) => `Failed to create new auth method: ${why}`),
+      await orFail(made, (reason) => `Failed to create new auth method: ${reason}`),
     );
     return 0;
   },
@@ -123,7 +123,7 @@ export const authMethodListCommand = defineCommand({
     checkFormat(context.flags);
     const client = await connect(context);
     const rows = aclList(client, aclAuthMethods, staleOption(context.flags));
-    const methods = await orFail(rows, (why) => `Failed to retrieve the auth method list: ${why}`);
+    const methods = await orFail(rows, (reason) => `Failed to retrieve the auth method list: ${reason}`);
     printRows(context, authMethodEntryFormat, methods);
     return 0;
   },
@@ -143,7 +143,7 @@ export const authMethodReadCommand = defineCommand({
     const client = await connect(context);
     const method = await orFail(
       aclFind(client, aclAuthMethods, { key: flags.name, ...staleOption(flags) }),
-      (why) => `Error reading auth method ${quoteGo(flags.name)}: ${why}`,
+      (reason) => `Error reading auth method ${quoteGo(flags.name)}: ${reason}`,
     );
     if (method === undefined)
       throw new CommandFailure(`Auth method not found with name ${quoteGo(flags.name)}`);
@@ -175,7 +175,7 @@ With -no-merge, omitted fields are cleared. The type cannot be changed.`,
     const client = await connect(context);
     const present = await orFail(
       aclFind(client, aclAuthMethods, { key: name }),
-      (why) => `Error when retrieving current auth method: ${why}`,
+      (reason) => `Error when retrieving current auth method: ${reason}`,
     );
     if (present === undefined) throw new CommandFailure(`Auth method not found with name ${quoteGo(name)}`);
     const config = await givenConfig(host, flags, "Error parsing JSON for auth method config");
@@ -199,7 +199,10 @@ With -no-merge, omitted fields are cleared. The type cannot be changed.`,
           Config: config ?? { ...present.Config, ...kubernetes },
         };
     const updated = aclUpdate(client, aclAuthMethods, { key: name, row });
-    const method = await orFail(updated, (why) => `Error updating auth method ${quoteGo(name)}: ${why}`);
+    const method = await orFail(
+      updated,
+      (reason) => `Error updating auth method ${quoteGo(name)}: ${reason}`,
+    );
     printRow(context, authMethodFormat, method);
     return 0;
   },
@@ -218,7 +221,7 @@ export const authMethodDeleteCommand = defineCommand({
     const client = await connect(context);
     await orFail(
       aclDelete(client, aclAuthMethods, name),
-      (why) => `Error deleting auth method ${quoteGo(name)}: ${why}`,
+      (reason) => `Error deleting auth method ${quoteGo(name)}: ${reason}`,
     );
     context.out(`Auth method ${quoteGo(name)} deleted successfully`);
     return 0;

@@ -111,7 +111,11 @@ a policy or a templated policy.`,
       BindVars: givenVariables(flags),
     };
     const made = aclCreate(client, aclBindingRules, rule);
-    printRow(context, fullFormat, await orFail(made, (why) => `Failed to create new binding rule: ${why}`));
+    printRow(
+      context,
+      fullFormat,
+      await orFail(made, (reason) => `Failed to create new binding rule: ${reason}`),
+    );
     return 0;
   },
 });
@@ -135,14 +139,17 @@ export const bindingRuleListCommand = defineCommand({
     printRows(
       context,
       entry,
-      await orFail(rows, (why) => `Failed to retrieve the binding rule list: ${why}`),
+      await orFail(rows, (reason) => `Failed to retrieve the binding rule list: ${reason}`),
     );
     return 0;
   },
 });
 
 function keyOf(client: HttpClient, id: string): Promise<string> {
-  return orFail(resolveIdPrefix(client, ruleIds, id), (why) => `Error determining binding rule ID: ${why}`);
+  return orFail(
+    resolveIdPrefix(client, ruleIds, id),
+    (reason) => `Error determining binding rule ID: ${reason}`,
+  );
 }
 
 /** `acl binding-rule read` */
@@ -159,7 +166,7 @@ export const bindingRuleReadCommand = defineCommand({
     const client = await connect(context);
     const key = await keyOf(client, flags.id);
     const found = aclFind(client, aclBindingRules, { key, ...staleOption(flags) });
-    const rule = await orFail(found, (why) => `Error reading binding rule ${quoteGo(key)}: ${why}`);
+    const rule = await orFail(found, (reason) => `Error reading binding rule ${quoteGo(key)}: ${reason}`);
     if (rule === undefined) throw new CommandFailure(`Binding rule not found with ID ${quoteGo(key)}`);
     printRow(context, fullFormat, rule);
     return 0;
@@ -195,7 +202,7 @@ With -no-merge, omitted fields are cleared. The auth method cannot be changed.`,
     const key = await keyOf(client, flags.id);
     const present = await orFail(
       aclFind(client, aclBindingRules, { key }),
-      (why) => `Error when retrieving current binding rule: ${why}`,
+      (reason) => `Error when retrieving current binding rule: ${reason}`,
     );
     if (present === undefined) throw new CommandFailure(`Binding rule not found with ID ${quoteGo(key)}`);
     const given = {
@@ -228,7 +235,7 @@ With -no-merge, omitted fields are cleared. The auth method cannot be changed.`,
           Selector: flags.selector ?? present.Selector,
         };
     const updated = aclUpdate(client, aclBindingRules, { key, row });
-    const rule = await orFail(updated, (why) => `Error updating binding rule ${quoteGo(key)}: ${why}`);
+    const rule = await orFail(updated, (reason) => `Error updating binding rule ${quoteGo(key)}: ${reason}`);
     printRow(context, fullFormat, rule);
     return 0;
   },
@@ -250,7 +257,7 @@ Tokens from earlier logins keep their permissions.`,
     const key = await keyOf(client, id);
     await orFail(
       aclDelete(client, aclBindingRules, key),
-      (why) => `Error deleting binding rule ${quoteGo(key)}: ${why}`,
+      (reason) => `Error deleting binding rule ${quoteGo(key)}: ${reason}`,
     );
     context.out(`Binding rule ${quoteGo(key)} deleted successfully`);
     return 0;

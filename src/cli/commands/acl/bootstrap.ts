@@ -33,7 +33,10 @@ input.`,
       throw new CommandFailure(`${problem}${sourceName(fileSource(source))} is empty`);
     }
     const client = await connect(context);
-    const token = await orFail(bootstrapAcl(client, secret), (why) => `Failed ACL bootstrapping: ${why}`);
+    const token = await orFail(
+      bootstrapAcl(client, secret),
+      (reason) => `Failed ACL bootstrapping: ${reason}`,
+    );
     printRow(context, tokenFormat, token);
     return 0;
   },

@@ -48,7 +48,7 @@ Without -accessor-id, the command explains your own token and requires no permis
     const fullId = typed === "" ? undefined : await resolveAccessor(client, typed, problem);
     const found = await orFail(
       explainAcl(client, { ...request, accessor: fullId }, staleOption(context.flags)),
-      (why) => `${problem}: ${why}`,
+      (reason) => `${problem}: ${reason}`,
     );
     context.out(format === "json" ? JSON.stringify(found, undefined, 4) : render(found));
     return found.Allowed === "no" ? deniedExitCode : 0;
@@ -63,13 +63,13 @@ function render({ AccessorID, Allowed, DefaultPolicy, Rights }: AclExplanation):
 
 function renderVerdict(verdict: AclVerdict, defaultPolicy: string): readonly string[] {
   const { Right, Allowed, DecidedBy, MissingRules, InTheWay } = verdict;
-  const why =
+  const reason =
     DecidedBy === undefined
       ? byDefault(verdict, defaultPolicy)
       : `by ${DecidedBy.PolicyName}: ${DecidedBy.Rule}`;
   return [
     `${Right}${namesOf(verdict)}: ${Allowed}`,
-    `  ${why}`,
+    `  ${reason}`,
     ...InTheWay.map(({ PolicyName, Rule }) => `  remove from ${PolicyName}: ${Rule}`),
     ...MissingRules.split("\n").flatMap((rule) => (rule === "" ? [] : [`  add: ${rule}`])),
   ];

@@ -35,7 +35,7 @@ export async function resolveLinks(
   for (const typed of wanted.ids) {
     const all =
       what === "policy" ? resolveIdPrefix(client, policyIds, typed) : resolveIdPrefix(client, roleIds, typed);
-    links.push({ ID: await orFail(all, (why) => `Error resolving ${what} ID ${typed}: ${why}`) });
+    links.push({ ID: await orFail(all, (reason) => `Error resolving ${what} ID ${typed}: ${reason}`) });
   }
   return links;
 }

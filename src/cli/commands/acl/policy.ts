@@ -64,12 +64,12 @@ function idOf(
     if (id !== "") return resolveIdPrefix(client, policyIds, id);
     const found = await orFail(
       aclFindNamed(client, aclPolicies, { name }),
-      (why) => `Error determining policy ID: Failed to find policy with name ${name}: ${why}`,
+      (reason) => `Error determining policy ID: Failed to find policy with name ${name}: ${reason}`,
     );
     if (found === undefined) throw new ClientUseError(`No such policy with name: ${name}`);
     return found.ID;
   };
-  return orFail(find(), (why) => `Error determining policy ID: ${why}`);
+  return orFail(find(), (reason) => `Error determining policy ID: ${reason}`);
 }
 
 /** `acl policy create` */
@@ -101,7 +101,7 @@ Its rules are in HCL or JSON.`,
       Rules: await loadTextSource(host, flags.rules, "Error loading rules: "),
     };
     const made = aclCreate(client, aclPolicies, policy);
-    printRow(context, policyFormat, await orFail(made, (why) => `Failed to create new policy: ${why}`));
+    printRow(context, policyFormat, await orFail(made, (reason) => `Failed to create new policy: ${reason}`));
     return 0;
   },
 });
@@ -117,7 +117,11 @@ export const policyListCommand = defineCommand({
     checkFormat(context.flags);
     const client = await connect(context);
     const rows = aclList(client, aclPolicies, staleOption(context.flags));
-    printRows(context, entry, await orFail(rows, (why) => `Failed to retrieve the policy list: ${why}`));
+    printRows(
+      context,
+      entry,
+      await orFail(rows, (reason) => `Failed to retrieve the policy list: ${reason}`),
+    );
     return 0;
   },
 });
@@ -147,7 +151,7 @@ export const policyReadCommand = defineCommand({
         ? aclFindNamed(client, aclPolicies, { name, ...options })
         : aclRead(client, aclPolicies, { key, ...options });
     const selector = id === "" ? `name:${name}` : `id:${key}`;
-    const row = await orFail(read, (why) => `Error reading policy ${quoteGo(selector)}: ${why}`);
+    const row = await orFail(read, (reason) => `Error reading policy ${quoteGo(selector)}: ${reason}`);
     if (row === undefined) throw new CommandFailure(`Error policy not found: ${name}`);
     printRow(context, policyFormat, row);
     return 0;
@@ -186,7 +190,7 @@ With -no-merge, omitted fields are cleared.`,
       ? undefined
       : await orFail(
           aclRead(client, aclPolicies, { key }),
-          (why) => `Error reading policy ${quoteGo(key)}: ${why}`,
+          (reason) => `Error reading policy ${quoteGo(key)}: ${reason}`,
         );
     const row = {
       ID: key,
@@ -199,7 +203,7 @@ With -no-merge, omitted fields are cleared.`,
     printRow(
       context,
       policyFormat,
-      await orFail(updated, (why) => `Error updating policy ${quoteGo(key)}: ${why}`),
+      await orFail(updated, (reason) => `Error updating policy ${quoteGo(key)}: ${reason}`),
     );
     return 0;
   },
@@ -222,7 +226,7 @@ Tokens and roles that link to it lose its permissions.`,
     const key = await idOf(client, { id, name });
     await orFail(
       aclDelete(client, aclPolicies, key),
-      (why) => `Error deleting policy ${quoteGo(key)}: ${why}`,
+      (reason) => `Error deleting policy ${quoteGo(key)}: ${reason}`,
     );
     context.out(`Policy ${quoteGo(key)} deleted successfully`);
     return 0;

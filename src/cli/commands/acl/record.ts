@@ -35,7 +35,10 @@ Send this to the application's agent, so that requests which it authorizes local
     const typed = takeArgument(context.args, "one", tokenName);
     const client = await connect(context);
     const accessor = await resolveAccessor(client, typed, problem);
-    await orFail(startRecording(client, accessor, context.flags.duration), (why) => `${problem}: ${why}`);
+    await orFail(
+      startRecording(client, accessor, context.flags.duration),
+      (reason) => `${problem}: ${reason}`,
+    );
     context.out(`Recording the permissions used by token ${accessor}`);
     return 0;
   },
@@ -68,7 +71,7 @@ Recording continues.`,
     const accessor = await resolveAccessor(client, typed, problem);
     const found = await orFail(
       readRecording(client, accessor, context.flags["merge-threshold"]),
-      (why) => `${problem}: ${why}`,
+      (reason) => `${problem}: ${reason}`,
     );
     if (isJson) {
       printJson(context, found);
@@ -91,7 +94,7 @@ export const aclRecordStopCommand = defineCommand({
     const typed = takeArgument(context.args, "one", tokenName);
     const client = await connect(context);
     const accessor = await resolveAccessor(client, typed, problem);
-    await orFail(stopRecording(client, accessor), (why) => `${problem}: ${why}`);
+    await orFail(stopRecording(client, accessor), (reason) => `${problem}: ${reason}`);
     context.out(`Stopped recording token ${accessor}`);
     return 0;
   },

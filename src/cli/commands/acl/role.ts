@@ -101,7 +101,7 @@ It requires at least one policy, identity or templated policy.`,
       TemplatedPolicies,
     };
     const made = aclCreate(client, aclRoles, role);
-    printRow(context, fullFormat, await orFail(made, (why) => `Failed to create new role: ${why}`));
+    printRow(context, fullFormat, await orFail(made, (reason) => `Failed to create new role: ${reason}`));
     return 0;
   },
 });
@@ -117,13 +117,13 @@ export const roleListCommand = defineCommand({
     checkFormat(context.flags);
     const client = await connect(context);
     const rows = aclList(client, aclRoles, staleOption(context.flags));
-    printRows(context, entry, await orFail(rows, (why) => `Failed to retrieve the role list: ${why}`));
+    printRows(context, entry, await orFail(rows, (reason) => `Failed to retrieve the role list: ${reason}`));
     return 0;
   },
 });
 
 function keyOf(client: HttpClient, id: string): Promise<string> {
-  return orFail(resolveIdPrefix(client, roleIds, id), (why) => `Error determining role ID: ${why}`);
+  return orFail(resolveIdPrefix(client, roleIds, id), (reason) => `Error determining role ID: ${reason}`);
 }
 
 /** `acl role read` */
@@ -145,7 +145,7 @@ export const roleReadCommand = defineCommand({
       id === ""
         ? aclFindNamed(client, aclRoles, { name, ...options })
         : aclFind(client, aclRoles, { key, ...options });
-    const role = await orFail(found, (why) => `Error reading role ${quoteGo(key)}: ${why}`);
+    const role = await orFail(found, (reason) => `Error reading role ${quoteGo(key)}: ${reason}`);
     if (role === undefined) {
       throw new CommandFailure(`Role not found with ${id === "" ? "name" : "ID"} ${quoteGo(key)}`);
     }
@@ -181,7 +181,7 @@ With -no-merge, omitted fields are cleared.`,
     const nodes = nodeIdentities(flags["node-identity"]);
     const present = await orFail(
       aclFind(client, aclRoles, { key }),
-      (why) => `Error when retrieving current role: ${why}`,
+      (reason) => `Error when retrieving current role: ${reason}`,
     );
     if (present === undefined) throw new CommandFailure(`Role not found with ID ${quoteGo(key)}`);
     const links = await resolveLinks(client, "policy", {
@@ -216,7 +216,7 @@ With -no-merge, omitted fields are cleared.`,
     printRow(
       context,
       fullFormat,
-      await orFail(updated, (why) => `Error updating role ${quoteGo(key)}: ${why}`),
+      await orFail(updated, (reason) => `Error updating role ${quoteGo(key)}: ${reason}`),
     );
     return 0;
   },
@@ -244,9 +244,12 @@ Tokens that link to it lose its permissions.`,
     const client = await connect(context);
     const key =
       id === ""
-        ? await orFail(keyOfName(client, name), (why) => `Error determining role ID: ${why}`)
+        ? await orFail(keyOfName(client, name), (reason) => `Error determining role ID: ${reason}`)
         : await keyOf(client, id);
-    await orFail(aclDelete(client, aclRoles, key), (why) => `Error deleting role ${quoteGo(key)}: ${why}`);
+    await orFail(
+      aclDelete(client, aclRoles, key),
+      (reason) => `Error deleting role ${quoteGo(key)}: ${reason}`,
+    );
     context.out(`Role ${quoteGo(key)} deleted successfully`);
     return 0;
   },

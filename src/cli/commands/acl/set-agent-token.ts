@@ -55,7 +55,7 @@ TYPE selects what the agent uses the token for:
     if (!isUse(type)) throw new CommandFailure("Unknown token type");
     const client = await connect(context);
     const set = setAgentToken(client, type, token);
-    await orFail(set, (why) => `Failed to set ACL token ${quoteGo(type)}: ${why}`);
+    await orFail(set, (reason) => `Failed to set ACL token ${quoteGo(type)}: ${reason}`);
     context.out(`ACL token ${quoteGo(type)} set successfully`);
     if (await isAccessor(client, token)) {
       context.err("Warning: this is the AccessorID of a token. The agent needs the SecretID.");

@@ -58,7 +58,7 @@ export const templateListCommand = defineCommand({
     printRow(
       context,
       listFormat,
-      await orFail(all, (why) => `Failed to retrieve the templated policies list: ${why}`),
+      await orFail(all, (reason) => `Failed to retrieve the templated policies list: ${reason}`),
     );
     return 0;
   },
@@ -82,7 +82,7 @@ export const templateReadCommand = defineCommand({
     checkFormat(flags);
     const template = await orFail(
       readTemplate(await connect(context), flags.name),
-      (why) => `Error reading templated policy ${quoteGo(flags.name)}: ${why}`,
+      (reason) => `Error reading templated policy ${quoteGo(flags.name)}: ${reason}`,
     );
     printRow(context, templateFormat(host.programName), template);
     return 0;
@@ -119,7 +119,7 @@ Nothing is stored.`,
     printRow(
       context,
       policyFormat,
-      await orFail(policy, (why) => `Failed to generate the templated policy preview: ${why}`),
+      await orFail(policy, (reason) => `Failed to generate the templated policy preview: ${reason}`),
     );
     return 0;
   },

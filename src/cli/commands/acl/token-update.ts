@@ -109,7 +109,7 @@ Policies, roles and identities replace the existing ones; the "append" flags add
     const key = await resolveAccessor(client, typed, "Error determining token ID");
     const present = await orFail(
       aclRead(client, aclTokens, { key }),
-      (why) => `Error when retrieving current token: ${why}`,
+      (reason) => `Error when retrieving current token: ${reason}`,
     );
     const services = identityChange(given, "service");
     const nodes = identityChange(given, "node");
@@ -139,7 +139,11 @@ Policies, roles and identities replace the existing ones; the "append" flags add
       ),
     };
     const updated = aclUpdate(client, aclTokens, { key, row });
-    printRow(context, tokenFormat, await orFail(updated, (why) => `Failed to update token ${key}: ${why}`));
+    printRow(
+      context,
+      tokenFormat,
+      await orFail(updated, (reason) => `Failed to update token ${key}: ${reason}`),
+    );
     return 0;
   },
 });

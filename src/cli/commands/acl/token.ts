@@ -51,7 +51,7 @@ export function typedAccessor(
 
 /** Resolves an accessor ID prefix. */
 export function resolveAccessor(client: HttpClient, typed: string, problem: string): Promise<string> {
-  return orFail(resolveIdPrefix(client, tokenIds, typed), (why) => `${problem}: ${why}`);
+  return orFail(resolveIdPrefix(client, tokenIds, typed), (reason) => `${problem}: ${reason}`);
 }
 
 /** `acl token create` */
@@ -114,7 +114,7 @@ It requires at least one policy, role, identity or templated policy.`,
       Roles: await resolveLinks(client, "role", { names: flags["role-name"], ids: flags["role-id"] }),
     };
     const made = aclCreate(client, aclTokens, token);
-    printRow(context, tokenFormat, await orFail(made, (why) => `Failed to create new token: ${why}`));
+    printRow(context, tokenFormat, await orFail(made, (reason) => `Failed to create new token: ${reason}`));
     return 0;
   },
 });
@@ -133,7 +133,7 @@ Secrets are redacted without acl:write.`,
     checkFormat(context.flags);
     const client = await connect(context);
     const rows = aclList(client, aclTokens, staleOption(context.flags));
-    const tokens = await orFail(rows, (why) => `Failed to retrieve the token list: ${why}`);
+    const tokens = await orFail(rows, (reason) => `Failed to retrieve the token list: ${reason}`);
     printRows(context, tokenEntryFormat, tokens);
     return 0;
   },
@@ -165,7 +165,7 @@ export const tokenReadCommand = defineCommand({
         );
       }
       const self = readOwnToken(await connect(context), options);
-      printRow(context, tokenFormat, await orFail(self, (why) => `Error reading token: ${why}`));
+      printRow(context, tokenFormat, await orFail(self, (reason) => `Error reading token: ${reason}`));
       return 0;
     }
     const typed = typedAccessor(context, {
@@ -174,7 +174,7 @@ export const tokenReadCommand = defineCommand({
     });
     const client = await connect(context);
     const key = await resolveAccessor(client, typed, "Error determining token ID");
-    const explain = (why: string): string => `Error reading token ${quoteGo(key)}: ${why}`;
+    const explain = (reason: string): string => `Error reading token ${quoteGo(key)}: ${reason}`;
     if (flags.expanded) {
       printRow(context, expandedTokenFormat, await orFail(aclExpandedToken(client, key, options), explain));
     } else {
@@ -206,7 +206,7 @@ export const tokenCloneCommand = defineCommand({
     const client = await connect(context);
     const accessor = await resolveAccessor(client, typed, "Error determining token Accessor ID");
     const made = cloneToken(client, accessor, flags.description);
-    printRow(context, tokenFormat, await orFail(made, (why) => `Error cloning token: ${why}`));
+    printRow(context, tokenFormat, await orFail(made, (reason) => `Error cloning token: ${reason}`));
     return 0;
   },
 });
@@ -227,7 +227,10 @@ Requests that still use it are rejected.`,
     });
     const client = await connect(context);
     const key = await resolveAccessor(client, typed, "Error determining token ID");
-    await orFail(aclDelete(client, aclTokens, key), (why) => `Error deleting token ${quoteGo(key)}: ${why}`);
+    await orFail(
+      aclDelete(client, aclTokens, key),
+      (reason) => `Error deleting token ${quoteGo(key)}: ${reason}`,
+    );
     context.out(`Token ${quoteGo(key)} deleted successfully`);
     return 0;
   },

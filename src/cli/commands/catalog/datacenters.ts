@@ -17,7 +17,7 @@ export const catalogDatacentersCommand = defineCommand({
     const client = await connect(context);
     const datacenters = await orFail(
       catalogDatacenters(client),
-      (why) => `Error listing datacenters: ${why}`,
+      (reason) => `Error listing datacenters: ${reason}`,
     );
     if (isJson) printJson(context, datacenters);
     else for (const datacenter of datacenters) context.out(context.inline(datacenter));

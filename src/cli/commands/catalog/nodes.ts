@@ -66,10 +66,10 @@ export const catalogNodesCommand = defineCommand({
     };
     const nodes =
       flags.service === ""
-        ? await orFail(catalogNodes(client, options), (why) => `Error listing nodes: ${why}`)
+        ? await orFail(catalogNodes(client, options), (reason) => `Error listing nodes: ${reason}`)
         : await orFail(
             catalogServiceNodes(client, flags.service, options),
-            (why) => `Error listing nodes for service: ${why}`,
+            (reason) => `Error listing nodes for service: ${reason}`,
           );
     if (isJson) {
       printJson(

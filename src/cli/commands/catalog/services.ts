@@ -36,10 +36,10 @@ export const catalogServicesCommand = defineCommand({
     const options = { nodeMeta: flags["node-meta"], ...staleOption(flags) };
     const services =
       flags.node === ""
-        ? await orFail(catalogServices(client, options), (why) => `Error listing services: ${why}`)
+        ? await orFail(catalogServices(client, options), (reason) => `Error listing services: ${reason}`)
         : await orFail(
             catalogNodeServices(client, flags.node, options),
-            (why) => `Error listing services for node: ${why}`,
+            (reason) => `Error listing services for node: ${reason}`,
           );
     const names = [...(services?.keys() ?? [])].sort();
     const tagsOf = (name: string): readonly string[] => [...(services?.get(name) ?? [])].sort();

@@ -21,7 +21,7 @@ It may contain a private key.`,
     const client = await connect(context, operatorCommand.connectFailure);
     const configuration = await orFail(
       caConfiguration(client, staleOption(context.flags)),
-      (why) => `Error querying CA configuration: ${why}`,
+      (reason) => `Error querying CA configuration: ${reason}`,
     );
     context.out(stringifyExact(configuration, "\t"));
     return 0;

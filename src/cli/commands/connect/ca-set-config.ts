@@ -40,7 +40,7 @@ gradually, and no connection is interrupted.`,
     const configuration = await readConfiguration(host, file);
     await orFail(
       setCaConfiguration(client, { ...configuration, ForceWithoutCrossSigning: flags[force] }),
-      (why) => `Error setting CA configuration: ${why}`,
+      (reason) => `Error setting CA configuration: ${reason}`,
     );
     context.out("Configuration updated!");
     return 0;
@@ -48,7 +48,7 @@ gradually, and no connection is interrupted.`,
 });
 
 async function readConfiguration(host: CliHost, file: string): Promise<JsonRecord> {
-  const bytes = await orFail(host.files.read(file), (why) => `Error reading config file: ${why}`);
+  const bytes = await orFail(host.files.read(file), (reason) => `Error reading config file: ${reason}`);
   const text = textOfSource(`@${file}`, bytes, "Error reading config file: ");
   return parseSource(`@${file}`, "Error parsing config file: ", () => parseUserObject(text));
 }

@@ -20,9 +20,9 @@ Used internally by "connect envoy".`,
     const path = takeArgument(args, "one", "PATH");
     const text = new TextDecoder().decode(await host.readStdin());
     const late = new Promise<boolean>((resolve) => void host.clock.after(timeoutMs, () => resolve(true)));
-    const given = orFail(host.files.append(path, text), (why) => `Failed writing bootstrap: ${why}`);
+    const given = orFail(host.files.append(path, text), (reason) => `Failed writing bootstrap: ${reason}`);
     const isLate = await Promise.race([given.then(() => false), late]);
-    await orFail(host.files.remove(path), (why) => why);
+    await orFail(host.files.remove(path), (reason) => reason);
     if (isLate) throw new CommandFailure(`No process read ${path} within ${timeoutMs / 1000} seconds`);
     return 0;
   },

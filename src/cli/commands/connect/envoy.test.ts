@@ -131,12 +131,12 @@ test.each([
   [["-gateway", "mesh", "-register", "-address", "10.0.0.5"], "will not be bindable"],
   [["-sidecar-for", "web", "-admin-bind", "19000"], '"19000" is not HOST:PORT'],
   [["-sidecar-for", "web"], "Couldn't get envoy version"],
-])("%j is refused", async (words, why) => {
+])("%j is refused", async (words, reason) => {
   const { exit, stderr } = await runFake(["connect", "envoy", ...words], {
     answer: agent,
     openPorts: [8502],
   });
-  expect([exit, stderr]).toEqual([1, expect.stringContaining(why)]);
+  expect([exit, stderr]).toEqual([1, expect.stringContaining(reason)]);
 });
 
 test.each([
@@ -145,7 +145,7 @@ test.each([
   [["-service", "web", "-listen", "127.0.0.1:1"], "-service-addr must be specified with -listen"],
   [["-service", "web", "-log-level", "loud"], "Invalid log level: loud"],
   [["web"], "Should have no non-flag arguments"],
-])("connect proxy %j is refused", async (words, why) => {
+])("connect proxy %j is refused", async (words, reason) => {
   const { exit, stderr } = await runFake(["connect", "proxy", ...words], { answer: agent });
-  expect([exit, stderr]).toEqual([1, expect.stringContaining(why)]);
+  expect([exit, stderr]).toEqual([1, expect.stringContaining(reason)]);
 });

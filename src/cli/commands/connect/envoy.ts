@@ -120,7 +120,7 @@ async function register(
   );
   await orFail(
     agentRegisterService(client, service),
-    (why) => `Error registering service ${JSON.stringify(name)}: ${why}`,
+    (reason) => `Error registering service ${JSON.stringify(name)}: ${reason}`,
   );
   // With -bootstrap, stdout must contain only the Envoy config.
   if (!given.bootstrap) out(`Registered service: ${name}`);

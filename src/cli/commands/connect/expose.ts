@@ -86,7 +86,7 @@ allows the gateway to connect to it.
     const client = await connect(context);
     const entry = await orFail(
       gatewayEntry(client, gateway),
-      (why) => `Error fetching existing ingress gateway configuration: ${why}`,
+      (reason) => `Error fetching existing ingress gateway configuration: ${reason}`,
     );
     const before = toList(entry["Listeners"] ?? []).map((one) => toRecord(one));
     const exposure = { gateway, service, port, protocol, hosts: flags.host };
@@ -96,7 +96,7 @@ allows the gateway to connect to it.
     const seen = "ModifyIndex" in entry ? numberField(entry, "ModifyIndex") : 0;
     const isWritten = await orFail(
       writeEntry(client, { ...entry, Listeners: listeners }, seen),
-      (why) => `Error writing ingress config entry: ${why}`,
+      (reason) => `Error writing ingress config entry: ${reason}`,
     );
     if (!isWritten)
       throw new CommandFailure(
@@ -107,7 +107,7 @@ allows the gateway to connect to it.
     const names = { source: gateway, destination: service };
     const old = await orFail(
       readIntention(client, names),
-      (why) => `Error looking up existing intention: ${why}`,
+      (reason) => `Error looking up existing intention: ${reason}`,
     );
     if (old?.action === "allow") {
       out(`Intention already exists for ${pairLabel}`);
@@ -115,7 +115,7 @@ allows the gateway to connect to it.
     }
     await orFail(
       replaceIntention(client, names, { Action: "allow" }),
-      (why) => `Error upserting intention: ${why}`,
+      (reason) => `Error upserting intention: ${reason}`,
     );
     out(`Successfully set up intention for ${pairLabel}`);
     return 0;

@@ -7,7 +7,7 @@ import { hostPort, parseHostPort, type NetAddress } from "../../../lib/net.ts";
 import { Interrupts } from "../../child.ts";
 import { clientFlags, connect, serverFlags } from "../../client-flags.ts";
 import { CommandFailure, defineCommand, type CommandContext } from "../../command.ts";
-import { keepRegistered } from "../../l4-proxy/heartbeat.ts";
+import { maintainRegistration } from "../../l4-proxy/heartbeat.ts";
 import { follow } from "../../l4-proxy/identity.ts";
 import { L4Proxy, type L4ProxyDeps } from "../../l4-proxy/l4-proxy.ts";
 import { parseLogLevel, proxyLog } from "../../l4-proxy/log.ts";
@@ -129,7 +129,7 @@ async function runFlags(context: Context, deps: L4ProxyDeps): Promise<void> {
     throw new CommandFailure(
       "Failed initializing registration: -register may only be specified with -service and -listen",
     );
-  await keepRegistered(deps, {
+  await maintainRegistration(deps, {
     service: plan.service,
     idSuffix: given["register-id"],
     at: inboundListener.at,
@@ -138,8 +138,8 @@ async function runFlags(context: Context, deps: L4ProxyDeps): Promise<void> {
 
 /** Throws `CommandFailure`. */
 function planOfFlags(given: Context["flags"]): L4Plan {
-  const fail = (why: string): never => {
-    throw new CommandFailure(`Error preparing configuration: ${why}`);
+  const fail = (reason: string): never => {
+    throw new CommandFailure(`Error preparing configuration: ${reason}`);
   };
   const addressOf = (flag: "listen" | "service-addr"): NetAddress =>
     parseHostPort(given[flag]) ?? fail(`-${flag} must be ADDRESS:PORT, not ${JSON.stringify(given[flag])}`);

@@ -67,7 +67,7 @@ With nft, it replaces the table "ip consul_tproxy" in one step. It does not remo
         ? { inboundPort, outboundPort, exceptInboundPorts: [] }
         : await orFail(
             registeredPorts(await connect(context), { id, node: flags["node-name"] }),
-            (why) => `==> Failed to create configuration to apply traffic redirection rules: ${why}`,
+            (reason) => `==> Failed to create configuration to apply traffic redirection rules: ${reason}`,
           );
     const redirection: Redirection = {
       ...ports,
@@ -118,8 +118,8 @@ async function hasNft(host: CliHost): Promise<boolean> {
 async function apply(host: CliHost, argv: readonly string[], input?: string): Promise<void> {
   const stdin: ChildSpec["stdin"] =
     input === undefined ? { kind: "none" } : { kind: "bytes", bytes: new TextEncoder().encode(input) };
-  const explain = (why: string): string =>
-    `==> Error setting up traffic redirection rules: failed to run command: ${argv.join(" ")}, err: ${why}`;
+  const explain = (reason: string): string =>
+    `==> Error setting up traffic redirection rules: failed to run command: ${argv.join(" ")}, err: ${reason}`;
   const child = await orFail(host.spawn({ argv, env: {}, stdin }), explain);
   const problem = exitError(await child.ended);
   if (problem !== undefined) throw new CommandFailure(explain(problem));

@@ -1,15 +1,15 @@
 /** Renders the output of health checks. It comes from the checked programs, which must not control the terminal. */
 
-const gistLengthMax = 120;
+const summaryLengthMax = 120;
 
 export function printable(text: string): string {
   return text.replaceAll(/\p{Cc}/gu, " ").trimEnd();
 }
 
 /** Returns the first line, shortened to fit a table. */
-export function outputGist(output: string): string {
+export function outputSummary(output: string): string {
   const line = printable(output.trimStart().split("\n", 1)[0] ?? "");
-  return line.length > gistLengthMax ? `${line.slice(0, gistLengthMax)}...` : line;
+  return line.length > summaryLengthMax ? `${line.slice(0, summaryLengthMax)}...` : line;
 }
 
 export function outputLines(output: string): readonly string[] {

@@ -4,7 +4,7 @@ import { runFake } from "../../testing/fake-host.ts";
 async function run(
   line: string,
   body: unknown,
-): Promise<{ asked: string[]; lines: string[]; stderr: string }> {
+): Promise<{ requests: string[]; lines: string[]; stderr: string }> {
   const requests: string[] = [];
   const headers = { "x-consul-index": "1", "x-proconsul-history": "on", "x-proconsul-total-count": "2" };
   const { stdout, stderr } = await runFake(["health", ...line.split(" ")], {
@@ -14,7 +14,7 @@ async function run(
     },
   });
   return {
-    asked: requests,
+    requests,
     lines: stdout
       .trimEnd()
       .split("\n")
@@ -33,7 +33,7 @@ const change = {
 };
 
 test("health history lists the changes without control characters, and says that there are more", async () => {
-  const { asked: requests, lines, stderr } = await run("history -service=web -limit=1", [change]);
+  const { requests, lines, stderr } = await run("history -service=web -limit=1", [change]);
   expect(requests[0]).toMatch(/^GET \/v1\/health\/history\?(?=.*service=web)(?=.*limit=1)/u);
   expect(lines[1]).toBe("2026-01-02T03:04:05Z n - c passing -> critical one [2J");
   expect(stderr).toContain("Showing 1 of 2");
@@ -41,8 +41,8 @@ test("health history lists the changes without control characters, and says that
 });
 
 test("health min-healthy sets, removes and lists shares", async () => {
-  expect((await run("min-healthy -percent=50 web", true)).asked).toEqual(["PUT /v1/health/floor/web"]);
-  expect((await run("min-healthy -percent=0 web", true)).asked).toEqual(["DELETE /v1/health/floor/web"]);
+  expect((await run("min-healthy -percent=50 web", true)).requests).toEqual(["PUT /v1/health/floor/web"]);
+  expect((await run("min-healthy -percent=0 web", true)).requests).toEqual(["DELETE /v1/health/floor/web"]);
   expect((await run("min-healthy -percent=5", true)).stderr).toContain("Missing SERVICE");
   const floor = {
     Service: "web",

@@ -5,7 +5,7 @@ import { clientFlags, serverFlags, staleOption } from "../../client-flags.ts";
 import { connectForList } from "../../list-client.ts";
 import { CommandFailure, defineCommand, orFail } from "../../command.ts";
 import { jsonTime, formatFlag, isJsonWanted, printJson } from "../../output/format.ts";
-import { outputGist, outputLines, printable } from "./check-output.ts";
+import { outputSummary, outputLines, printable } from "./check-output.ts";
 
 const flags = {
   ...clientFlags,
@@ -44,7 +44,7 @@ Requires Proconsul servers.`,
     const selector = { service, node, serviceId, check, limit: Number(limit) };
     const reading = healthHistory(await connectForList(context), selector, staleOption(context.flags));
     const { transitions, total, isRecording } = (
-      await orFail(reading, (why) => `Error reading the health history: ${why}`)
+      await orFail(reading, (reason) => `Error reading the health history: ${reason}`)
     ).value;
     if (!isRecording) context.err("No history is recorded until all servers run a current Proconsul.");
     if (isJson)
@@ -61,7 +61,7 @@ Requires Proconsul servers.`,
     } else
       context.table([
         ["Time", "Node", "Service", "Check", "Change", "Output"],
-        ...transitions.map((one) => [...cells(one), outputGist(one.Output)]),
+        ...transitions.map((one) => [...cells(one), outputSummary(one.Output)]),
       ]);
     if (total > transitions.length)
       context.err(`Showing ${transitions.length} of ${total} changes. Use -limit for more.`);

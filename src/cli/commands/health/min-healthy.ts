@@ -40,7 +40,7 @@ Requires Proconsul servers.`,
     if (percent !== undefined) {
       await orFail(
         setHealthFloor(client, service, Number(percent)),
-        (why) => `Error setting the share: ${why}`,
+        (reason) => `Error setting the share: ${reason}`,
       );
       context.out(
         percent === 0n
@@ -50,7 +50,7 @@ Requires Proconsul servers.`,
       return 0;
     }
     const reading = healthFloors(client, service, staleOption(context.flags));
-    const { value } = await orFail(reading, (why) => `Error reading the shares: ${why}`);
+    const { value } = await orFail(reading, (reason) => `Error reading the shares: ${reason}`);
     if (isJson) printJson(context, value);
     else if (value.length === 0) context.err("No minimum healthy share is set.");
     else context.table([["Service", "Minimum", "Passing", "Kept"], ...value.map(cells)]);

@@ -7,7 +7,7 @@ import { connectForList } from "../../list-client.ts";
 import { CommandFailure, defineCommand, orFail, takeArgument, type CommandContext } from "../../command.ts";
 import { longWork } from "../../output/long-work.ts";
 import { formatFlag, isJsonWanted, printJson } from "../../output/format.ts";
-import { outputGist, outputLines, printable } from "./check-output.ts";
+import { outputSummary, outputLines, printable } from "./check-output.ts";
 
 /** Bounds the size of each response. */
 const pageSize = 2_000;
@@ -76,7 +76,7 @@ function cells({ Node, ID, Address, Port, Status }: ShownInstance): readonly str
 
 function failingChecks({ Checks }: ShownInstance): string {
   const failing = Checks.filter(isFailing).map((check) =>
-    [printable(check.CheckID), outputGist(explanationOf(check))].filter((part) => part !== "").join(": "),
+    [printable(check.CheckID), outputSummary(explanationOf(check))].filter((part) => part !== "").join(": "),
   );
   return failing.join("; ") || "-";
 }
@@ -104,7 +104,7 @@ async function readInstances(
         const options = { ...staleOption(context.flags), limit: pageSize, after, signal: stop };
         const page = await orFail(
           serviceInstancePage(client, selector, options),
-          (why) => `Error listing the instances: ${why}`,
+          (reason) => `Error listing the instances: ${reason}`,
         );
         for (const one of page.value) instances.push(toShown(one));
         progress.add(page.value.length, page.total);

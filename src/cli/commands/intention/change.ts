@@ -77,12 +77,12 @@ async function replace(client: HttpClient, { body, ...names }: Wanted): Promise<
   const quoted = `source ${JSON.stringify(names.source)} and destination ${JSON.stringify(names.destination)}`;
   const old = await orFail(
     readIntention(client, intentionRef),
-    (why) => `Error looking up intention for replacement with ${quoted}: ${why}`,
+    (reason) => `Error looking up intention for replacement with ${quoted}: ${reason}`,
   );
   if (old === undefined) return false;
   await orFail(
     replaceIntention(client, old.id === "" ? intentionRef : old.id, body),
-    (why) => `Error replacing intention with ${quoted}: ${why}`,
+    (reason) => `Error replacing intention with ${quoted}: ${reason}`,
   );
   return true;
 }
@@ -129,7 +129,7 @@ With "-file", the arguments are files with intentions in JSON; "-" is standard i
       const line = describe({ ...one, permissions: [] });
       await orFail(
         createIntention(client, one.body),
-        (why) => `Error creating intention ${JSON.stringify(line)}: ${why}`,
+        (reason) => `Error creating intention ${JSON.stringify(line)}: ${reason}`,
       );
       context.out(`Created: ${line}`);
     }
@@ -146,7 +146,10 @@ export const intentionDeleteCommand = defineCommand({
   run: async (context) => {
     const intentionRef = parseIntentionArgs(context.args);
     const client = await connect(context);
-    await orFail(deleteIntention(client, intentionRef), (why) => `Error deleting the intention: ${why}`);
+    await orFail(
+      deleteIntention(client, intentionRef),
+      (reason) => `Error deleting the intention: ${reason}`,
+    );
     context.out("Intention deleted.");
     return 0;
   },

@@ -45,12 +45,12 @@ test("reports a flag placed after the arguments", async () => {
 
 test("names may be qualified with the default namespace", async () => {
   const sent: unknown[] = [];
-  const answer: Answer = ({ body }) => {
+  const response: Answer = ({ body }) => {
     sent.push(JSON.parse(body));
     return { body: '{"ID":"1"}' };
   };
   const create = (...names: readonly string[]): ReturnType<typeof runFake> =>
-    runFake(["intention", "create", ...names], { answer });
+    runFake(["intention", "create", ...names], { answer: response });
   expect((await create("default/web", "default/default/db")).stdout).toBe("Created: web => db (allow)\n");
   expect((await create("other/web", "db")).stdout).toBe("Created: other/web => db (allow)\n");
   expect(sent).toMatchObject([
@@ -63,19 +63,22 @@ test("names may be qualified with the default namespace", async () => {
 
 test("an intention is created from a file that was saved on Windows", async () => {
   const files = { "one.json": `\uFEFF${JSON.stringify(row, null, 2).replaceAll("\n", "\r\n")}` };
-  const answer: Answer = () => ({ body: '{"ID":"1"}' });
-  const made = await runFake(["intention", "create", "-file", "one.json"], { answer, files });
+  const response: Answer = () => ({ body: '{"ID":"1"}' });
+  const made = await runFake(["intention", "create", "-file", "one.json"], { answer: response, files });
   expect(made).toMatchObject({ exit: 0, stdout: "Created: web => db (allow)\n" });
   const requests = { "one.json": JSON.stringify({ ...row, Permissions: [{ Action: "allow" }] }) };
-  const refused = await runFake(["intention", "create", "-file", "one.json"], { answer, files: requests });
+  const refused = await runFake(["intention", "create", "-file", "one.json"], {
+    answer: response,
+    files: requests,
+  });
   expect(refused).toMatchObject({ exit: 1, stdout: "" });
   expect(refused.stderr).toContain("config write");
 });
 
 test("prints all fields of an intention", async () => {
   const found = { ...row, ID: "1-2", Meta: { team: "a" }, CreatedAt: "2026-12-22T05:13:54.5Z" };
-  const answer: Answer = () => ({ body: JSON.stringify(found) });
-  const { stdout } = await runFake(["intention", "get", "1-2"], { answer });
+  const response: Answer = () => ({ body: JSON.stringify(found) });
+  const { stdout } = await runFake(["intention", "get", "1-2"], { answer: response });
   const lines = stdout.trim().split("\n");
   expect(lines.slice(0, -1)).toEqual([
     "Source:       web",
@@ -91,20 +94,20 @@ test("prints all fields of an intention", async () => {
 });
 
 test("a peer's service is printed in the form that looks up its intention", async () => {
-  const answer: Answer = ({ target }) => {
+  const response: Answer = ({ target }) => {
     const found = { ...row, SourcePeer: "east" };
     const isRead = target === "/v1/connect/intentions/exact?destination=db&source=peer%3Aeast%2Fweb";
     return { body: JSON.stringify(isRead ? found : [found]) };
   };
-  const { stdout: all } = await runFake(["intention", "list"], { answer });
+  const { stdout: all } = await runFake(["intention", "list"], { answer: response });
   expect(all).toContain("peer:east/web");
-  const { stdout: one } = await runFake(["intention", "get", "peer:east/web", "db"], { answer });
+  const { stdout: one } = await runFake(["intention", "get", "peer:east/web", "db"], { answer: response });
   expect(one).toContain("peer:east/web");
 });
 
 test("a failed check has a different exit code than a denial", async () => {
-  const answer: Answer = () => ({ status: 500, body: "no" });
-  expect(await runFake(["intention", "check", "web", "db"], { answer })).toMatchObject({
+  const response: Answer = () => ({ status: 500, body: "no" });
+  expect(await runFake(["intention", "check", "web", "db"], { answer: response })).toMatchObject({
     exit: 2,
     stderr: "Error checking the connection: Unexpected response code: 500 (no)\n",
   });
@@ -113,14 +116,14 @@ test("a failed check has a different exit code than a denial", async () => {
 test("expose keeps the gateway's existing services", async () => {
   const sent: unknown[] = [];
   const Listeners = [{ Port: 80, Protocol: "http", Services: [{ Name: "api" }] }];
-  const answer: Answer = ({ method, target, body }) => {
+  const response: Answer = ({ method, target, body }) => {
     if (method !== "GET") sent.push(target, JSON.parse(body));
     else if (target.startsWith("/v1/connect")) return { status: 404, body: "Intention not found" };
     else return { body: JSON.stringify({ Kind: "ingress-gateway", Name: "in", ModifyIndex: 7, Listeners }) };
     return { body: "true" };
   };
   const argv = ["connect", "expose", "-ingress-gateway=in", "-service=web", "-port=80", "-protocol=http"];
-  const done = await runFake([...argv, "-host=web.example"], { answer });
+  const done = await runFake([...argv, "-host=web.example"], { answer: response });
   expect(done).toMatchObject({ exit: 0, stderr: "" });
   expect(sent[0]).toBe("/v1/config?cas=7");
   expect(sent[1]).toMatchObject({
@@ -130,7 +133,7 @@ test("expose keeps the gateway's existing services", async () => {
     "/v1/connect/intentions/exact?destination=web&source=in",
     { Action: "allow" },
   ]);
-  expect(await runFake([...argv, "-protocol=tcp"], { answer })).toMatchObject({
+  expect(await runFake([...argv, "-protocol=tcp"], { answer: response })).toMatchObject({
     exit: 1,
     stderr: 'Listener on port 80 already configured with conflicting protocol "http"\n',
   });

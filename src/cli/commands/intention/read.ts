@@ -52,7 +52,7 @@ export const intentionCheckCommand = defineCommand({
       isJson = isJsonWanted(context.flags);
       isAllowed = await orFail(
         checkConnection(client, { source, destination }),
-        (why) => `Error checking the connection: ${why}`,
+        (reason) => `Error checking the connection: ${reason}`,
       );
     } catch (error) {
       if (!(error instanceof CommandFailure)) throw error;
@@ -101,7 +101,7 @@ export const intentionGetCommand = defineCommand({
     const client = await connect(context);
     const found = await orFail(
       readIntention(client, intentionRef),
-      (why) => `Error reading the intention: ${why}`,
+      (reason) => `Error reading the intention: ${reason}`,
     );
     if (found === undefined) {
       const which =
@@ -133,7 +133,7 @@ export const intentionListCommand = defineCommand({
     const client = await connectForList(context);
     const all = await orFail(
       listIntentions(client),
-      (why) => `Failed to retrieve the intentions list: ${why}`,
+      (reason) => `Failed to retrieve the intentions list: ${reason}`,
     );
     if (isJson) {
       printJson(context, all.map(intentionJson));
@@ -168,7 +168,7 @@ export const intentionMatchCommand = defineCommand({
     const client = await connect(context);
     const found = await orFail(
       matchIntentions(client, flags.source ? "source" : "destination", name),
-      (why) => `Error matching the connection: ${why}`,
+      (reason) => `Error matching the connection: ${reason}`,
     );
     if (isJson) printJson(context, found.map(intentionJson));
     else for (const one of found) context.out(context.inline(describe(one)));

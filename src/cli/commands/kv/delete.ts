@@ -42,9 +42,9 @@ matches "food" and "foo/bar".`,
         : { kind: "key", key };
     const done = await orFail(
       withProgress(context.host, "Deleting", () => kvDelete(client, deletion)),
-      (why) => {
-        if (recurse) return `Error! Did not delete prefix ${key}: ${why}`;
-        return cas ? `Error! Did not delete key ${key}: ${why}` : `Error deleting key ${key}: ${why}`;
+      (reason) => {
+        if (recurse) return `Error! Did not delete prefix ${key}: ${reason}`;
+        return cas ? `Error! Did not delete key ${key}: ${reason}` : `Error deleting key ${key}: ${reason}`;
       },
     );
     if (cas && !done) throw new CommandFailure(`Error! Did not delete key ${key}: CAS failed`);

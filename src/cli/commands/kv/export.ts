@@ -40,7 +40,7 @@ A key with a TTL has its expiry time in "expiresAt".`,
         const onBytes = (count: number, total: number | undefined): void => progress.add(count, total);
         return orFail(
           kvList(client, prefix, { ...staleOption(context.flags), signal: stop, onBytes }),
-          (why) => `Error querying Consul agent: ${why}`,
+          (reason) => `Error querying Consul agent: ${reason}`,
         );
       },
       () => "no key was exported",

@@ -78,7 +78,7 @@ async function readMany(context: Context, client: HttpClient, prefix: string): P
         ...staleOption(context.flags),
         onBytes: (count, total) => progress.add(count, total),
       });
-      return orFail(reading, (why) => `Error querying Consul agent: ${why}`);
+      return orFail(reading, (reason) => `Error querying Consul agent: ${reason}`);
     });
   if (recurse) {
     (isJson ? printPairsJson : writePairs)(
@@ -114,7 +114,7 @@ A missing key is an error; a key without a value prints nothing. The empty name 
     const client = await connect(context);
     const pair = await orFail(
       kvGet(client, key, staleOption(context.flags)),
-      (why) => `Error querying Consul agent: ${why}`,
+      (reason) => `Error querying Consul agent: ${reason}`,
     );
     if (pair === undefined) throw new CommandFailure(`Error! No key exists at: ${key}`);
     if (isJson) printJson(context, pairJson(pair, { withValue: true }));

@@ -119,12 +119,12 @@ describe("kv revert", () => {
 
   test("-deleted restores a key that a path cannot name, reports a refused one, and goes on", async () => {
     const keys = ["a", "denied", "x\ty"].map((key) => deleted(key, 20));
-    const { answer } = agent({ PUT: true, deleted: keys, "version=7": [versions[1]] });
+    const { answer: response } = agent({ PUT: true, deleted: keys, "version=7": [versions[1]] });
     const { exit, stdout, stderr } = await run("revert -deleted", {
       answer: (request) => {
         if (request.target.startsWith("/v1/kv/x%09y")) return { status: 400, body: "" };
         if (request.target.startsWith("/v1/kv/denied")) return { status: 403, body: "Permission denied" };
-        return answer?.(request) ?? {};
+        return response?.(request) ?? {};
       },
     });
     expect([exit, stdout]).toEqual([1, "Restored: a\nRestored: x\ty\n"]);

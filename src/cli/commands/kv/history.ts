@@ -32,7 +32,7 @@ const flags = {
 
 type Context = CommandContext<typeof flags>;
 
-const explain = (why: string): string => `Error querying Consul agent: ${why}`;
+const explain = (reason: string): string => `Error querying Consul agent: ${reason}`;
 const heads = ["Operation", "Time", "Accessor", "Size"];
 const notRecorded: Readonly<Record<string, string>> = {
   off: "The history is turned off for this key.",

@@ -237,7 +237,7 @@ describe("kv export and import", () => {
     /** Fake agent that rejects one key. */
     function refusing(bad: string): FakeWorld & { readonly kept: string[] } {
       const stored: string[] = [];
-      const answer = ({ target, body }: SentRequest): FakeReply => {
+      const response = ({ target, body }: SentRequest): FakeReply => {
         const keys = target.startsWith("/v1/txn")
           ? (JSON.parse(body) as { KV: { Key: string } }[]).map(({ KV }) => KV.Key)
           : [target.replace(/^\/v1\/kv\/|\?.*$/gu, "")];
@@ -245,7 +245,7 @@ describe("kv export and import", () => {
         stored.push(...keys);
         return { body: "true" };
       };
-      return { kept: stored, answer };
+      return { kept: stored, answer: response };
     }
 
     test("writes in order, in batches of up to 128", async () => {
@@ -315,13 +315,16 @@ describe("keys with a TTL", () => {
 });
 
 test("kv put -ttl warns if the agent ignores it, and rejects a TTL below 1ms", async () => {
-  const answer = ({ method }: { readonly method: string }): { body: string } => ({
+  const response = ({ method }: { readonly method: string }): { body: string } => ({
     body: method === "PUT" ? "true" : '[{"Key":"a"}]',
   });
-  const { sent, stderr } = await runFake(["kv", "put", "-ttl=30s", "a", "1"], { answer });
+  const { sent, stderr } = await runFake(["kv", "put", "-ttl=30s", "a", "1"], { answer: response });
   expect(sent[0]?.target).toBe("/v1/kv/a?ttl=30000ms");
   expect(stderr).toBe("Warning: this agent does not support TTLs, so the key is permanent\n");
-  expect(await runFake(["kv", "put", "-ttl=0", "a", "1"], { answer })).toMatchObject({ exit: 1, sent: [] });
+  expect(await runFake(["kv", "put", "-ttl=0", "a", "1"], { answer: response })).toMatchObject({
+    exit: 1,
+    sent: [],
+  });
 });
 
 test("kv put -ttl succeeds if only the read after the write fails", async () => {

@@ -27,7 +27,7 @@ The current value stays. Requires Proconsul servers.`,
     const client = await connect(context);
     await orFail(
       withProgress(context.host, "Purging the history", () => kvPurge(client, { key, recurse })),
-      (why) => `Error! Did not purge the history of ${subject}: ${why}`,
+      (reason) => `Error! Did not purge the history of ${subject}: ${reason}`,
     );
     context.out(`Success! Purged the history of ${subject}`);
     return 0;

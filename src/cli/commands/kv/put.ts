@@ -117,10 +117,10 @@ the value is empty.`,
     const client = await connect(context);
     const done = await orFail(
       kvPut(client, { key, value, flags: values.flags, ttlMs, condition: wanted }),
-      (why) =>
+      (reason) =>
         wanted.kind === "cas"
-          ? `Error! Did not write to ${key}: ${why}`
-          : `Error! Failed writing data: ${why}`,
+          ? `Error! Did not write to ${key}: ${reason}`
+          : `Error! Failed writing data: ${reason}`,
     );
     const refused = done ? undefined : refusal(key, wanted);
     if (refused !== undefined) throw new CommandFailure(refused);

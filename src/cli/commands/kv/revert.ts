@@ -123,9 +123,9 @@ async function restoreDeleted(context: Context, client: HttpClient, prefix: stri
   );
   for (const [at, { Key }] of keys.entries()) {
     const result = results[at];
-    const why = result instanceof StatusError ? result.message : "the key or its history has changed";
+    const reason = result instanceof StatusError ? result.message : "the key or its history has changed";
     if (result === true) context.out(`Restored: ${context.inline(Key)}`);
-    else context.err(`Did not restore ${context.inline(Key)}: ${why}`);
+    else context.err(`Did not restore ${context.inline(Key)}: ${reason}`);
   }
   if (results.some((result) => result !== true))
     throw new CommandFailure(`Error! Did not restore all keys with prefix: ${prefix}`);
@@ -157,7 +157,7 @@ refused is reported, and the rest go on.`,
     const revert = deleted ? restoreDeleted : revertKey;
     await orFail(
       revert(context, await connect(context), key),
-      (why) => `Error! Did not revert ${key}: ${why}`,
+      (reason) => `Error! Did not revert ${key}: ${reason}`,
     );
     return 0;
   },

@@ -174,8 +174,8 @@ describe("with a browser", () => {
             : { SecretID: secret },
         ),
       }),
-      browser: (_, answer) => {
-        visit = answer;
+      browser: (_, response) => {
+        visit = response;
       },
       child: ({ argv: words }) => {
         expect(words).toEqual(["xdg-open", "https://idp/auth?state=s1"]);

@@ -39,7 +39,7 @@ async function bearerToken({ host, flags: given }: Context): Promise<string> {
     return (await import("./aws.ts")).awsBearerToken(host, given);
   }
   if (path === "") throw new CommandFailure("Missing required '-bearer-token-file' flag");
-  const bytes = await orFail(host.files.read(path), (why) => why);
+  const bytes = await orFail(host.files.read(path), (reason) => reason);
   const token = parseToken(textOfSource(`@${path}`, bytes, ""), path);
   if (token === "") throw new CommandFailure(`No bearer token found in ${path}`);
   return token;
@@ -55,7 +55,7 @@ async function newToken(context: Context): Promise<AclToken | undefined> {
   const BearerToken = await bearerToken(context);
   const client = await connectAnonymously(context);
   const login = logIn(client, { AuthMethod: method, BearerToken, Meta: meta });
-  return orFail(login, (why) => `Error logging in: ${why}`);
+  return orFail(login, (reason) => `Error logging in: ${reason}`);
 }
 
 /** `login` */
@@ -82,7 +82,7 @@ export const loginCommand = defineCommand({
     if (token === undefined) return 1;
     await orFail(
       writeAtomic(host, given["token-sink-file"], { text: token.SecretID, mode: privateMode }),
-      (why) => `Error writing token to file sink: ${why}`,
+      (reason) => `Error writing token to file sink: ${reason}`,
     );
     return 0;
   },

@@ -13,7 +13,7 @@ export const logoutCommand = defineCommand({
   run: async (context) => {
     if (context.args.length > 0) throw new CommandFailure("Should have no non-flag arguments.");
     const client = await connect(context);
-    await orFail(logOut(client), (why) => `Error destroying token: ${why}`);
+    await orFail(logOut(client), (reason) => `Error destroying token: ${reason}`);
     return 0;
   },
 });

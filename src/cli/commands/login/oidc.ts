@@ -62,7 +62,7 @@ export async function browserLogin(
   );
   await using server = await orFail(
     host.servePages(at, (target) => visits.answer(target)),
-    (why) => `Error waiting for the browser: ${why}`,
+    (reason) => `Error waiting for the browser: ${reason}`,
   );
   const url = await orFail(
     beginBrowserLogin(client, {
@@ -70,7 +70,7 @@ export async function browserLogin(
       RedirectURI: `http://${renderHostPort(at.host, server.port)}${callbackPath}`,
       Meta: meta,
     }),
-    (why) => `Error logging in: ${why}`,
+    (reason) => `Error logging in: ${reason}`,
   );
   visits.expect(new URL(url).searchParams.get("state") ?? "");
   using interrupts = new Interrupts(host);
@@ -79,7 +79,7 @@ export async function browserLogin(
   const returned = unlessAborted(visits.token, [interrupts.stop, late.signal]);
   err(`Log in with your browser:\n\n    ${url}\n`);
   await openBrowser(host, url);
-  const token = await orFail(returned, (why) => `Error logging in: ${why}`);
+  const token = await orFail(returned, (reason) => `Error logging in: ${reason}`);
   if (late.signal.aborted)
     throw new CommandFailure("Error logging in: no callback from the browser within 10 minutes");
   return token;

@@ -18,7 +18,7 @@ export const autopilotGetConfigCommand = defineCommand({
     const client = await connect(context, operatorCommand.connectFailure);
     const settings = await orFail(
       autopilotConfiguration(client, staleOption(context.flags)),
-      (why) => `Error querying Autopilot configuration: ${why}`,
+      (reason) => `Error querying Autopilot configuration: ${reason}`,
     );
     if (isJson) {
       printJson(context, settings);

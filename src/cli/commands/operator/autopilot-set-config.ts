@@ -52,7 +52,7 @@ Omitted settings are unchanged.`,
     const client = await connect(context, operatorCommand.connectFailure);
     const before = await orFail(
       autopilotConfiguration(client),
-      (why) => `Error querying Autopilot configuration: ${why}`,
+      (reason) => `Error querying Autopilot configuration: ${reason}`,
     );
     const after = {
       ...before,
@@ -68,7 +68,7 @@ Omitted settings are unchanged.`,
     };
     const updated = await orFail(
       autopilotCas(client, after),
-      (why) => `Error setting Autopilot configuration: ${why}`,
+      (reason) => `Error setting Autopilot configuration: ${reason}`,
     );
     if (updated) {
       context.out("Configuration updated!");

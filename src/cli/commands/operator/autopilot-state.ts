@@ -24,7 +24,7 @@ export const autopilotStateCommand = defineCommand({
     const client = await connect(context, operatorCommand.connectFailure);
     const state = await orFail(
       autopilotState(client, staleOption(context.flags)),
-      (why) => `Error querying Autopilot state: ${why}`,
+      (reason) => `Error querying Autopilot state: ${reason}`,
     );
     const isJson = isJsonWanted({ format }, `Unknown format: ${format}`);
     context.out(isJson ? JSON.stringify(state, null, 4) : renderAutopilotState(inlineFields(context, state)));

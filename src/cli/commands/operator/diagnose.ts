@@ -11,16 +11,16 @@ import { withProgress } from "../../output/progress.ts";
 /** Exit code 1 means that the command itself failed. */
 const exitCodes: Readonly<Record<string, number>> = { passing: 0, warning: 2, critical: 3 };
 
-function explainFailure(why: string): string {
+function explainFailure(reason: string): string {
   const isToken = [noLeaderText, "Permission denied", "ACL not found", "No known Consul servers"].some(
-    (text) => why.includes(text),
+    (text) => reason.includes(text),
   );
   const hint = isToken
     ? "\nThe token needs agent permissions on this node. Without a leader, use the agent's acl.tokens.agent_recovery."
-    : why.includes("404")
+    : reason.includes("404")
       ? "\nThis command needs a current Proconsul agent, which may be a client."
       : "";
-  return `Error querying the agent: ${why}${hint}`;
+  return `Error querying the agent: ${reason}${hint}`;
 }
 
 /** `operator diagnose` */

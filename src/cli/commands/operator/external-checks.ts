@@ -19,7 +19,7 @@ none does.
     const client = await connect(context);
     const { monitors, checks } = await orFail(
       externalChecks(client),
-      (why) => `Error querying external checks: ${why}`,
+      (reason) => `Error querying external checks: ${reason}`,
     );
     if (isJson) {
       printJson(context, { Monitors: monitors, Checks: checks });

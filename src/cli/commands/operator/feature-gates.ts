@@ -38,7 +38,7 @@ export const featureListCommand = defineCommand({
     const isJson = isJsonWanted(context.flags, invalidFormat);
     const gates = await orFail(
       listFeatureGates(await connect(context), staleOption(context.flags)),
-      (why) => `Error listing feature gates: ${why}`,
+      (reason) => `Error listing feature gates: ${reason}`,
     );
     if (isJson) context.out(JSON.stringify(gates, null, 4));
     else context.table(tableOf(gates));
@@ -57,7 +57,7 @@ export const featureGetCommand = defineCommand({
     const isJson = isJsonWanted(context.flags, invalidFormat);
     const gate = await orFail(
       readFeatureGate(await connect(context), name, staleOption(context.flags)),
-      (why) => `Error reading feature gate: ${why}`,
+      (reason) => `Error reading feature gate: ${reason}`,
     );
     if (isJson) context.out(JSON.stringify(gate, null, 4));
     else context.table(tableOf([gate]));
@@ -81,7 +81,7 @@ In Proconsul, this does not change what is in effect: a feature is either always
     const isJson = isJsonWanted(context.flags, invalidFormat);
     const reply = await orFail(
       setFeatureGate(await connect(context), name, { isEnabled: state === "enabled", cas }),
-      (why) => `Error setting feature gate: ${why}`,
+      (reason) => `Error setting feature gate: ${reason}`,
     );
     if (!reply.Applied)
       throw new CommandFailure(`Feature gate was not updated because policy index ${cas} did not match`);

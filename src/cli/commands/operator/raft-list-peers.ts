@@ -37,7 +37,7 @@ export const raftListPeersCommand = defineCommand({
     const client = await connect(context, operatorCommand.connectFailure);
     const { servers, externalLog } = await orFail(
       raftConfiguration(client, staleOption(context.flags)),
-      (why) => `Error getting peers: Failed to retrieve raft configuration: ${why}`,
+      (reason) => `Error getting peers: Failed to retrieve raft configuration: ${reason}`,
     );
     const leaderIndex = servers.find((server) => server.Leader)?.LastIndex ?? 0;
     const rows = servers.map((server) => [

@@ -22,7 +22,7 @@ If "{program} members" still shows it, prefer "{program} force-leave".`,
   flagErrorLine: operatorCommand.flagErrorLine,
   run: async (context) => {
     const { address, id } = context.flags;
-    const explain = (why: string): string => `Error removing peer: ${why}`;
+    const explain = (reason: string): string => `Error removing peer: ${reason}`;
     const client = await connect(context, operatorCommand.connectFailure);
     if (address === "" && id === "") {
       throw new CommandFailure(explain("an address or id is required for the peer to remove"));

@@ -26,7 +26,7 @@ export const raftTransferLeaderCommand = defineCommand({
       withProgress(context.host, "Transferring leadership", () =>
         raftTransferLeader(client, { id: context.flags.id, ...staleOption(context.flags) }),
       ),
-      (why) => `${explain} ${why}`,
+      (reason) => `${explain} ${reason}`,
     );
     if (!moved) throw new CommandFailure(explain);
     context.out("Success");

@@ -18,7 +18,7 @@ Later writes are lost. Use it only if no other server and no backup has them. Th
     const path = takeArgument(context.args, "one", "DATA-DIR");
     using salvage = await orFail(
       withProgress(host, "Reading the log", () => host.planSalvage(path)),
-      (why) => `Error reading ${path}: ${why}`,
+      (reason) => `Error reading ${path}: ${reason}`,
     );
     const { damage, retainedIndex, lostIndex } = salvage;
     out(inline(`${damage}.`));
@@ -30,7 +30,7 @@ Later writes are lost. Use it only if no other server and no backup has them. Th
     if (!flags.yes) await confirm(host);
     const aside = await orFail(
       withProgress(host, "Writing the new log", () => salvage.apply()),
-      (why) => `Error salvaging the log: ${why}`,
+      (reason) => `Error salvaging the log: ${reason}`,
     );
     out(inline(`Wrote a new log. The damaged one is in ${aside}.`));
     out("Start the server. In a cluster, first salvage the other damaged servers.");

@@ -75,7 +75,7 @@ describe("plan", () => {
     expect(JSON.parse(stdout)).toMatchObject({ Survivors: [b] });
   });
 
-  const stranger = report("x", {
+  const outsider = report("x", {
     Address: "10.0.0.2:8300",
     Configuration: [{ ID: "x", Address: "", Voter: true }],
   });
@@ -88,7 +88,7 @@ describe("plan", () => {
     ],
     ["-lost names b", [a, b], ["-lost=b", "-lost=c"]],
     ["still running at 10.0.0.1:8302", [a, b], ["-lost=c"], { openPorts: [8302] }],
-    ["different clusters", [b, stranger], []],
+    ["different clusters", [b, outsider], []],
     ["given twice", [b, b], []],
     ["has no Raft data", [b, report("c", { LastIndex: 0 })], []],
     ["Two survivors have the address", [a, b], ["-address=a=10.0.0.1:8301"]],

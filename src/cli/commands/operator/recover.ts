@@ -119,10 +119,10 @@ Apply the same plan to all survivors before you start any of them.`,
     const stamp = new Date(host.clock.wallMs()).toISOString().replaceAll(/[-:.]/gu, "");
     const copy = await orFail(
       withProgress(host, "Copying the raft directory", () => server.backUp(`raft.before-recovery-${stamp}`)),
-      (why) => `Error copying: ${why}`,
+      (reason) => `Error copying: ${reason}`,
     );
     out(`Saved a copy of the raft directory: ${copy}`);
-    await orFail(server.schedule(recoveryFiles(plan)), (why) => `Error applying the plan: ${why}`);
+    await orFail(server.schedule(recoveryFiles(plan)), (reason) => `Error applying the plan: ${reason}`);
     out("Wrote raft/peers.json. Start the survivors once the plan is applied to all of them.");
     return 0;
   },
@@ -130,7 +130,7 @@ Apply the same plan to all survivors before you start any of them.`,
 
 function openServer(host: CliHost, path: string): Promise<StoppedServer> {
   const opening = withProgress(host, "Reading the data directory", () => host.openStoppedServer(path));
-  return orFail(opening, (why) => `Error reading ${path}: ${why}`);
+  return orFail(opening, (reason) => `Error reading ${path}: ${reason}`);
 }
 
 async function inspect(host: CliHost, path: string): Promise<NamedReport> {
@@ -153,11 +153,11 @@ function readJson<T extends { readonly ID: string }>(
     if (value.ID === "") throw new CommandFailure(`Error reading ${path}: it has no ID`);
     return value;
   };
-  return orFail(load(), (why) => `Error reading ${path}: ${why}`);
+  return orFail(load(), (reason) => `Error reading ${path}: ${reason}`);
 }
 
 function orRefuse<T>(step: () => T): Promise<T> {
-  return orFail(Promise.try(step), (why) => `Refused: ${why}`);
+  return orFail(Promise.try(step), (reason) => `Refused: ${reason}`);
 }
 
 /** A running server may be part of the old quorum, or its leader. */
@@ -219,9 +219,9 @@ function explain(plan: RecoveryPlan): readonly string[] {
  */
 function describeLoss(lastIndex: number, lostCount: number, survivingCount: number): string {
   if (lostCount < survivingCount) return "No acknowledged write is lost: the lost voters were not a quorum.";
-  const why =
+  const reason =
     lostCount > survivingCount
       ? "the lost voters were a quorum, and could acknowledge writes by themselves"
       : "the lost voters were half of all, and became a quorum if their leader added or removed a voter";
-  return `Writes after index ${lastIndex} may be lost: ${why}.`;
+  return `Writes after index ${lastIndex} may be lost: ${reason}.`;
 }

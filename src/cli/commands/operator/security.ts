@@ -23,7 +23,7 @@ export const securityCommand = defineCommand({
     const isJson = isJsonWanted(context.flags);
     takeArgument(context.args, "none");
     const client = await connect(context);
-    const points = await orFail(agentSecurity(client), (why) => `Error querying the agent: ${why}`);
+    const points = await orFail(agentSecurity(client), (reason) => `Error querying the agent: ${reason}`);
     const rows = points.map(({ Title: title, Open: open, Fact: fact, Remedy: remedy }) => [
       open ? "warning" : "ok",
       title,

@@ -33,7 +33,7 @@ export const usageInstancesCommand = defineCommand({
     const client = await connect(context);
     const usage = await orFail(
       serviceUsage(client, { global }),
-      (why) => `Error fetching usage information: ${why}`,
+      (reason) => `Error fetching usage information: ${reason}`,
     );
     const sorted: Usage = new Map([...usage].sort(([a], [b]) => (a < b ? -1 : 1)));
     if (isJson) {

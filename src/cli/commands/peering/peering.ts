@@ -38,7 +38,7 @@ A new token for the same name replaces an unused one, and does not affect an act
     const addresses = given.filter((one) => one !== "");
     const PeeringToken = await orFail(
       generatePeeringToken(client, { name, meta: flags.meta, addresses }),
-      (why) => `Error generating peering token for ${name}: ${why}`,
+      (reason) => `Error generating peering token for ${name}: ${reason}`,
     );
     out(isJson ? JSON.stringify({ PeeringToken }) : PeeringToken);
     return 0;
@@ -70,7 +70,7 @@ export const peeringEstablishCommand = defineCommand({
     const client = await connect(context);
     await orFail(
       establishPeering(client, { name, meta: flags.meta, token: token.replace(/\s/gu, "") }),
-      (why) => `Error establishing peering for ${name}: ${why}`,
+      (reason) => `Error establishing peering for ${name}: ${reason}`,
     );
     out(`Successfully established peering connection with ${name}`);
     return 0;
@@ -89,7 +89,7 @@ Imported data is removed in the background; the peering is listed until then.`,
   run: async (context) => {
     const name = requiredFlag(context.flags, "name");
     const client = await connect(context);
-    await orFail(deletePeering(client, name), (why) => `Error deleting peering for ${name}: ${why}`);
+    await orFail(deletePeering(client, name), (reason) => `Error deleting peering for ${name}: ${reason}`);
     context.out(`Successfully submitted peering connection, ${name}, for deletion`);
     return 0;
   },

@@ -45,7 +45,7 @@ export const peeringExportedServicesCommand = defineCommand({
 });
 
 async function requirePeering(client: HttpClient, name: string): Promise<JsonRecord> {
-  const found = await orFail(find(client, name), (why) => `Error reading peering: ${why}`);
+  const found = await orFail(find(client, name), (reason) => `Error reading peering: ${reason}`);
   if (found === undefined) throw new CommandFailure(`No peering with name ${name} found.`);
   return found;
 }
@@ -109,7 +109,7 @@ export const peeringListCommand = defineCommand({
     const client = await connect(context);
     const found = await orFail(
       client.json({ method: "GET", path: peeringsPath }),
-      (why) => `Error listing peerings: ${why}`,
+      (reason) => `Error listing peerings: ${reason}`,
     );
     const records = toList(found)
       .map((one) => toRecord(one))

@@ -37,7 +37,7 @@ unless one is {} or has an empty "services" list.`,
       if (id === "") continue;
       await orFail(
         agentDeregisterService(client, id),
-        (why) => `Error deregistering service ${JSON.stringify(service.Name)}: ${why}`,
+        (reason) => `Error deregistering service ${JSON.stringify(service.Name)}: ${reason}`,
       );
       context.out(`Deregistered service: ${id}`);
     }

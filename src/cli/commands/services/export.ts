@@ -41,7 +41,7 @@ export const servicesExportCommand = defineCommand({
     const given = { service, namespace: flags.namespace ?? "", consumers };
     await orFail(
       changeEntry(client, entryKey, (entry) => withConsumers(entry ?? { Name: entryKey.name }, given)),
-      (why) => `Error writing config entry: ${why}`,
+      (reason) => `Error writing config entry: ${reason}`,
     );
     const consumerLabels = [
       ...(peers === "" ? [] : [`to cluster peers ${JSON.stringify(peers)}`]),

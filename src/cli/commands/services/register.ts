@@ -114,7 +114,7 @@ no service, unless one is {} or has an empty "services" list.`,
       const name = String(registration["Name"]);
       await orFail(
         agentRegisterService(client, registration),
-        (why) => `Error registering service ${JSON.stringify(name)}: ${why}`,
+        (reason) => `Error registering service ${JSON.stringify(name)}: ${reason}`,
       );
       context.out(`Registered service: ${name}`);
     }

@@ -37,7 +37,7 @@ function listCommand<Row>({ direction, about, header, list, cellsOf }: Listing<R
       const client = await connect(context);
       const { value: rows } = await orFail(
         list(client, { ...staleOption(flags), filter: flags.filter || undefined }),
-        (why) => `Error reading ${direction} services: ${why}`,
+        (reason) => `Error reading ${direction} services: ${reason}`,
       );
       if (isJson) context.out(JSON.stringify(rows, null, 4));
       else if (rows.length === 0) context.out(`No ${direction} services found`);

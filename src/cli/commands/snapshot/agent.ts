@@ -58,7 +58,7 @@ Flags override the configuration files.`,
         datacenter: client.datacenter || undefined,
       },
     });
-    const invalid = (why: string): string => configError(why).message;
+    const invalid = (reason: string): string => configError(reason).message;
     const log = await orFail(
       tools.openLog(config.log, (line) => context.out(line)),
       invalid,

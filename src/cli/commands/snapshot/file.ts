@@ -17,7 +17,7 @@ export interface SnapshotListener extends ArchiveListener {
   readonly isQuiet?: boolean;
 }
 
-const extracting = (why: string): string => `Error extracting snapshot data: ${why}`;
+const extracting = (reason: string): string => `Error extracting snapshot data: ${reason}`;
 
 /** Streams the snapshot to `listener`. Rejects with `CommandFailure`. */
 export async function readSnapshotFile(
@@ -25,7 +25,7 @@ export async function readSnapshotFile(
   file: string,
   listener: SnapshotListener,
 ): Promise<SnapshotSummary> {
-  const chunks = await orFail(host.files.stream(file), (why) => `Error opening snapshot file: ${why}`);
+  const chunks = await orFail(host.files.stream(file), (reason) => `Error opening snapshot file: ${reason}`);
   using progress = new Progress(host);
   if (listener.isQuiet !== true) progress.begin("Reading the snapshot", "bytes", await host.files.size(file));
   const source = progress.through(chunks);
@@ -37,7 +37,10 @@ export async function readSnapshotFile(
     };
     await orFail(feed(), extracting);
   } else {
-    meta = await orFail(readSnapshotArchive(source, listener), (why) => `Error reading snapshot: ${why}`);
+    meta = await orFail(
+      readSnapshotArchive(source, listener),
+      (reason) => `Error reading snapshot: ${reason}`,
+    );
   }
   const finish = async (): Promise<void> => listener.onEnd();
   await orFail(finish(), extracting);
@@ -49,7 +52,7 @@ async function readRawMeta(host: CliHost, file: string, listener: ArchiveListene
   const folder = file.slice(0, file.lastIndexOf("/") + 1);
   const metaBytes = await orFail(
     host.files.read(`${folder}meta.json`),
-    (why) => `Error reading meta.json from internal snapshot dir: ${why}`,
+    (reason) => `Error reading meta.json from internal snapshot dir: ${reason}`,
   );
   const parse = async (): Promise<SnapshotSummary> => {
     const text = decodeTextFile(metaBytes);
@@ -57,5 +60,5 @@ async function readRawMeta(host: CliHost, file: string, listener: ArchiveListene
     listener.onMeta?.(text);
     return meta;
   };
-  return orFail(parse(), (why) => `Error parsing meta.json from internal snapshot dir: ${why}`);
+  return orFail(parse(), (reason) => `Error parsing meta.json from internal snapshot dir: ${reason}`);
 }

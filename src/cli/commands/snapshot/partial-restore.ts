@@ -46,7 +46,7 @@ export async function restorePart(context: Output, request: PartialRestore): Pro
       ...selection,
       wallMs: () => host.clock.wallMs(),
     }),
-    (why) => `Error reading the cluster's state: ${why}`,
+    (reason) => `Error reading the cluster's state: ${reason}`,
   );
   const steps = plans.flatMap((plan) => plan.steps);
   for (const step of steps) out(inline(stepText(step)));

@@ -20,11 +20,11 @@ interface Upload {
 }
 
 async function openUpload(host: CliHost, file: string, skipsUnknown: boolean): Promise<Upload> {
-  const source = await orFail(host.files.stream(file), (why) => `Error opening snapshot file: ${why}`);
+  const source = await orFail(host.files.stream(file), (reason) => `Error opening snapshot file: ${reason}`);
   if (!skipsUnknown) return { archive: source, size: await host.files.size(file), skipped: "" };
   const { archive, skipped } = await orFail(
     withProgress(host, "Reading the snapshot", () => withoutUnknownRecords(source, host.clock.wallMs())),
-    (why) => `Error reading snapshot: ${why}`,
+    (reason) => `Error reading snapshot: ${reason}`,
   );
   async function* chunks(): AsyncGenerator<Uint8Array> {
     for (let at = 0; at < archive.length; at += chunkBytes) yield archive.subarray(at, at + chunkBytes);
@@ -90,7 +90,7 @@ Enterprise namespace or partition.`,
         }
         return orFail(
           snapshotRestore(client, sending(), { signal: stop }),
-          (why) => `Error restoring snapshot: ${why}`,
+          (reason) => `Error restoring snapshot: ${reason}`,
         );
       },
       () =>

@@ -17,14 +17,14 @@ async function appendToName(client: HttpClient, file: string, parts: string): Pr
   if (wanted.includes("version")) {
     const version = await orFail(
       leaderVersion(client),
-      (why) => `Error fetching version of Consul agent Leader: ${why}`,
+      (reason) => `Error fetching version of Consul agent Leader: ${reason}`,
     );
     appended += `-${version ?? ""}`;
   }
   if (wanted.includes("dc")) {
     const { datacenter } = await orFail(
       agentIdentity(client),
-      (why) => `Error connecting to Consul agent and fetching datacenter/version: ${why}`,
+      (reason) => `Error connecting to Consul agent and fetching datacenter/version: ${reason}`,
     );
     appended += `-${datacenter}`;
   }
@@ -50,23 +50,26 @@ async function save(
   progress.begin("Waiting for the snapshot", "time");
   const { index, archive } = await orFail(
     snapshotSave(client, { ...stale, signal: stop, onBytes: (count, total) => progress.add(count, total) }),
-    (why) => `Error saving snapshot: ${why}`,
+    (reason) => `Error saving snapshot: ${reason}`,
   );
   const unverified = `${file}.unverified`;
   try {
     progress.begin("Saving the snapshot", "bytes");
-    await orFail(files.write(unverified, archive), (why) => `Error writing unverified snapshot file: ${why}`);
+    await orFail(
+      files.write(unverified, archive),
+      (reason) => `Error writing unverified snapshot file: ${reason}`,
+    );
     progress.begin("Checking the snapshot", "bytes", await files.size(unverified));
     const saved = await orFail(
       files.stream(unverified),
-      (why) => `Error opening snapshot file for verify: ${why}`,
+      (reason) => `Error opening snapshot file for verify: ${reason}`,
     );
     await orFail(
       readSnapshotArchive(progress.through(saved, stop), { onState: () => undefined }),
-      (why) => `Error verifying snapshot file: ${why}`,
+      (reason) => `Error verifying snapshot file: ${reason}`,
     );
     const names = `${JSON.stringify(unverified)} to ${JSON.stringify(file)}`;
-    await orFail(files.rename(unverified, file), (why) => `Error renaming ${names}: ${why}`);
+    await orFail(files.rename(unverified, file), (reason) => `Error renaming ${names}: ${reason}`);
   } catch (error) {
     await files.remove(unverified);
     throw error;

@@ -34,7 +34,7 @@ export function loadLiveSnapshot(
     progress.begin("Receiving the snapshot", "bytes");
     return readSnapshotState(archive);
   });
-  return orFail(loading, (why) => `Error taking a snapshot of the cluster: ${why}`);
+  return orFail(loading, (reason) => `Error taking a snapshot of the cluster: ${reason}`);
 }
 
 /** Rejects with `CommandFailure`. */
@@ -50,7 +50,7 @@ export function decodeItems(host: CliHost, { state }: SnapshotState): Promise<St
     }
     return itemsOf(counted());
   });
-  return orFail(decoding, (why) => `Error extracting snapshot data: ${why}`);
+  return orFail(decoding, (reason) => `Error extracting snapshot data: ${reason}`);
 }
 
 /** Expands the values of `-kind`, which may be lists with commas, and groups. Throws `CommandFailure`. */

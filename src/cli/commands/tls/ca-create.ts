@@ -58,7 +58,7 @@ HTTP API or the UI are reached by another name, add that.`.replaceAll("\n", " ")
           : [],
         uris: flags["cluster-id"] === "" ? [] : [spiffeUri(flags["cluster-id"], domain)],
       }),
-      (why) => why,
+      (reason) => reason,
     );
     await saveCertificate(context, pair, names);
     return 0;

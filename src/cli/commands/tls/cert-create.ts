@@ -88,7 +88,7 @@ async function run(context: Context): Promise<number> {
       nowMs: host.clock.wallMs(),
       ...contents(context, kind),
     }),
-    (why) => why,
+    (reason) => reason,
   );
   await saveCertificate(context, pair, names);
   return 0;
@@ -118,7 +118,7 @@ function readPem(
   { what, parse }: { readonly what: string; readonly parse: typeof parseKeyFile },
 ): Promise<string> {
   const read = async (): Promise<string> => parse(path, await host.files.read(path));
-  return orFail(read(), (why) => `Error reading ${what}: ${why}`);
+  return orFail(read(), (reason) => `Error reading ${what}: ${reason}`);
 }
 
 /** Returns the subject, SANs and key usages. CLI certificates ignore additional DNS names. */

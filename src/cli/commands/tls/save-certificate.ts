@@ -19,7 +19,7 @@ export async function saveCertificate(
   names: CertificateNames,
 ): Promise<void> {
   const save = async (name: string, text: string, mode: number): Promise<void> => {
-    await orFail(writeAtomic(host, name, { text, mode }), (why) => why);
+    await orFail(writeAtomic(host, name, { text, mode }), (reason) => reason);
     out(`==> Saved ${name}`);
   };
   await save(names.cert, pair.cert, publicMode);

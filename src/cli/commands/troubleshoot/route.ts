@@ -8,7 +8,7 @@ import { renderTable, type Inline } from "../../output/columns.ts";
 import { CommandFailure, defineCommand, orFail } from "../../command.ts";
 import { formatFlag, isJsonWanted, printJson } from "../../output/format.ts";
 
-const toAnswer = objectOf({ Chain: toChain });
+const toChainResponse = objectOf({ Chain: toChain });
 
 /** Formats a target, such as `web (v2) in dc2`. */
 function formatTarget({ Service, ServiceSubset, Datacenter, Peer }: ChainTarget, here: string): string {
@@ -77,8 +77,8 @@ The output combines all routers, splitters and resolvers of the discovery chain.
     const client = await connect(context);
     const path = `/v1/discovery-chain/${service}` as const;
     const { value } = await orFail(
-      read(client, { path }, { to: toAnswer }),
-      (why) => `Error reading the routes: ${why}`,
+      read(client, { path }, { to: toChainResponse }),
+      (reason) => `Error reading the routes: ${reason}`,
     );
     const routes = routesOf(stepsOf(value.Chain), "all", value.Chain.Datacenter);
     if (isJson) printJson(context, routes);

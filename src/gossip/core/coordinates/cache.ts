@@ -17,7 +17,7 @@ export class CoordinateCache {
     this.#client = new CoordinateClient(context.rng.fork("coordinate"));
   }
 
-  get own(): Coordinate {
+  get local(): Coordinate {
     return this.#client.coordinate;
   }
 
@@ -27,12 +27,12 @@ export class CoordinateCache {
 
   /** Returns a node's latest coordinate. Always defined for the local node. */
   of(name: string): Coordinate | undefined {
-    return name === this.#context.nodeName ? this.own : this.#peers.get(name);
+    return name === this.#context.nodeName ? this.local : this.#peers.get(name);
   }
 
   /** Returns the encoded local coordinate for an ack payload. */
   payload(): Uint8Array {
-    this.#payload ??= this.#context.codec.encodeCoordinate(this.own);
+    this.#payload ??= this.#context.codec.encodeCoordinate(this.local);
     return this.#payload;
   }
 
@@ -40,14 +40,14 @@ export class CoordinateCache {
   measured(node: string, rttMs: number, payload: Uint8Array): void {
     const other = this.#decode(payload);
     if (other === undefined) return;
-    const before = this.own;
+    const before = this.local;
     const problem = this.#client.update(node, other, rttMs / 1000);
     if (problem !== undefined) {
       this.#context.count("coordinate.rejected");
       return this.#context.log("trace", `Rejected coordinate from ${node}: ${problem}`);
     }
     this.#payload = undefined;
-    this.#context.sample("coordinate.adjustment-ms", distanceSeconds(before, this.own) * 1000);
+    this.#context.sample("coordinate.adjustment-ms", distanceSeconds(before, this.local) * 1000);
     this.#peers.set(node, other);
   }
 

@@ -87,10 +87,10 @@ export class CoordinateClient {
   #updateVivaldi(other: Coordinate, measuredSeconds: number): void {
     const rtt = Math.max(measuredSeconds, zeroThreshold);
     const distance = distanceSeconds(this.#coordinate, other);
-    const wrongness = Math.abs(distance - rtt) / rtt;
+    const relativeError = Math.abs(distance - rtt) / rtt;
     const localError = this.#coordinate.Error;
     const weight = localError / Math.max(localError + other.Error, zeroThreshold);
-    const error = errorTuning * weight * wrongness + localError * (1 - errorTuning * weight);
+    const error = errorTuning * weight * relativeError + localError * (1 - errorTuning * weight);
     const coordinate = { ...this.#coordinate, Error: Math.min(error, errorMax) };
     const force = positionTuning * weight * (rtt - distance);
     this.#coordinate = applyForce(coordinate, other, { force, rng: this.#rng });

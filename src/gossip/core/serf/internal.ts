@@ -27,7 +27,7 @@ export interface InternalDeps {
   readonly queries: QueryTracker;
   readonly isEncrypted: boolean;
   /** Starts a query. Returns an error message on failure. */
-  readonly ask: (spec: QuerySpec, listener: QueryListener) => string | undefined;
+  readonly startQuery: (spec: QuerySpec, listener: QueryListener) => string | undefined;
   /** Called when this node loses a name conflict vote. */
   readonly lost: () => void;
 }
@@ -56,7 +56,7 @@ export class InternalQueries {
 
   /** Starts a key operation on every node. Returns an error message on failure. */
   keyring(request: KeyringRequest): string | undefined {
-    const { members, queries, ask: send } = this.#deps;
+    const { members, queries, startQuery: send } = this.#deps;
     const { operation, key, relayFactor = 0 } = request;
     const collector = new KeyCollector(this.#context, request, {
       nodeCount: members.presentCount,
@@ -80,7 +80,10 @@ export class InternalQueries {
         this.#isVoting = false;
       },
     });
-    const problem = this.#deps.ask({ name: conflictName, payload: new TextEncoder().encode(name) }, vote);
+    const problem = this.#deps.startQuery(
+      { name: conflictName, payload: new TextEncoder().encode(name) },
+      vote,
+    );
     this.#isVoting = problem === undefined;
     if (problem !== undefined)
       this.#context.log("error", `Failed to start name resolution query: ${problem}`);
@@ -93,8 +96,8 @@ export class InternalQueries {
     this.#context.log("debug", `Got conflict resolution query for '${name}'`);
     const member = this.#deps.members.get(name);
     const body = member === undefined ? null : toConflictMember(member);
-    const answer = this.#context.encode({ kind: "conflictResponse", body });
-    const problem = this.#deps.queries.respond(query, answer);
+    const response = this.#context.encode({ kind: "conflictResponse", body });
+    const problem = this.#deps.queries.respond(query, response);
     if (problem !== undefined) this.#context.log("error", `Failed to respond to conflict query: ${problem}`);
   }
 }

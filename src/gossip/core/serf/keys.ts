@@ -34,9 +34,9 @@ export class KeyResponder {
   >();
   #operationId = 0;
 
-  constructor(context: SerfContext, book: QueryTracker, isEncrypted: boolean) {
+  constructor(context: SerfContext, tracker: QueryTracker, isEncrypted: boolean) {
     this.#context = context;
-    this.#queries = book;
+    this.#queries = tracker;
     this.#isEncrypted = isEncrypted;
   }
 
@@ -154,7 +154,7 @@ export class KeyCollector implements QueryListener {
     this.#context.push({
       kind: "keyringAnswered",
       requestId: this.#request.requestId,
-      answer: this.#answer(),
+      answer: this.#response(),
     });
   }
 
@@ -179,7 +179,7 @@ export class KeyCollector implements QueryListener {
     this.#primaryKeys[PrimaryKey] = (this.#primaryKeys[PrimaryKey] ?? 0) + 1;
   }
 
-  #answer(): KeyringResult {
+  #response(): KeyringResult {
     const counts = {
       nodeCount: this.#nodeCount,
       responseCount: this.#responseCount,

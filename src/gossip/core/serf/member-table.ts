@@ -327,8 +327,8 @@ export class MemberTable {
     const text = tags[reconnectTimeoutTag];
     if (text === undefined) return timeoutMs;
     try {
-      const ownMs = parseGoDurationMs(text);
-      return ownMs === 0 ? timeoutMs : ownMs;
+      const memberMs = parseGoDurationMs(text);
+      return memberMs === 0 ? timeoutMs : memberMs;
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
       this.#context.log(

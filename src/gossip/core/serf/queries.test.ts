@@ -17,7 +17,7 @@ function trio(): { pool: TestPool; a: TestNode; b: TestNode; c: TestNode } {
 }
 
 /** Makes each node respond to its pending queries with its name. */
-function answer(pool: TestPool, ...nodes: readonly TestNode[]): void {
+function response(pool: TestPool, ...nodes: readonly TestNode[]): void {
   for (const node of nodes)
     for (const { query } of take(node, "query")) node.serf.respond(query, utf8.encode(node.swim.name));
   pool.settle();
@@ -29,9 +29,9 @@ describe("queries", () => {
     expect(a.serf.query({ queryId: 5, name: "q", payload: utf8.encode("?"), ack: true })).toBeUndefined();
     pool.settle();
     expect(new Set(take(a, "queryAck").map(({ from }) => from))).toEqual(new Set(["a", "b", "c"]));
-    answer(pool, a, b, c);
-    const answers = take(a, "queryResponse").map(({ from, payload }) => [from, text(payload)]);
-    expect(Object.fromEntries(answers)).toEqual({ a: "a", b: "b", c: "c" });
+    response(pool, a, b, c);
+    const responses = take(a, "queryResponse").map(({ from, payload }) => [from, text(payload)]);
+    expect(Object.fromEntries(responses)).toEqual({ a: "a", b: "b", c: "c" });
     pool.pass(3_100);
     expect(take(a, "queryDone")).toEqual([]);
     pool.pass(200);
@@ -147,7 +147,7 @@ describe("queries", () => {
     const { pool, a, b, c } = trio();
     a.serf.query({ queryId: 1, name: "q", payload: utf8.encode("?"), ack: true, relayFactor: 2 });
     pool.settle();
-    answer(pool, a, b, c);
+    response(pool, a, b, c);
     expect(take(a, "queryResponse")).toHaveLength(3);
     const names = take(a, "count").map(({ name }) => name);
     expect(names.filter((name) => name === "serf.query_duplicate_responses").length).toBeGreaterThan(2);
@@ -158,7 +158,7 @@ describe("queries", () => {
     const { pool, a, b, c } = trio();
     a.serf.query({ queryId: 1, name: "q", payload: utf8.encode("?"), relayFactor: 3 });
     pool.settle();
-    answer(pool, a, b, c);
+    response(pool, a, b, c);
     expect(take(a, "queryResponse")).toHaveLength(3);
     expect(take(a, "count").filter(({ name }) => name.includes("duplicate"))).toEqual([]);
   });
@@ -243,9 +243,9 @@ describe("keyring", () => {
       primaryKey: "one",
     }));
     pool.settle();
-    const answer = take(a, "keyringAnswered")[0]?.answer;
-    expect(answer?.keys).toEqual({ one: 3, two: 1 });
-    expect(answer?.primaryKeys).toEqual({ one: 3 });
+    const response = take(a, "keyringAnswered")[0]?.answer;
+    expect(response?.keys).toEqual({ one: 3, two: 1 });
+    expect(response?.primaryKeys).toEqual({ one: 3 });
   });
 
   test("distinguishes a failure from a missing response", () => {
@@ -274,10 +274,12 @@ describe("keyring", () => {
     a.serf.keyring({ requestId: 1, operation: "list", key: new Uint8Array() });
     a.serf.keyring({ requestId: 2, operation: "remove", key: new Uint8Array(16) });
     pool.settle();
-    const answers = Object.fromEntries(take(a, "keyringAnswered").map((one) => [one.requestId, one.answer]));
-    expect(answers[1]?.messages["b"]).toBe("Keyring is empty (encryption not enabled)");
-    expect(answers[2]?.messages["c"]).toBe("No keyring to modify (encryption not enabled)");
-    expect(answers[2]?.problem).toBe("3/3 nodes reported failure");
+    const responses = Object.fromEntries(
+      take(a, "keyringAnswered").map((one) => [one.requestId, one.answer]),
+    );
+    expect(responses[1]?.messages["b"]).toBe("Keyring is empty (encryption not enabled)");
+    expect(responses[2]?.messages["c"]).toBe("No keyring to modify (encryption not enabled)");
+    expect(responses[2]?.problem).toBe("3/3 nodes reported failure");
   });
 
   test("truncates an oversized key list and reports it", () => {
@@ -288,12 +290,12 @@ describe("keyring", () => {
     const keys = Array.from({ length: 50 }, (_, at) => String(at).padStart(24, "x"));
     operate(nodes, () => ({ problem: "", keys, primaryKey: keys[0] ?? "" }));
     pool.settle();
-    const answer = take(a, "keyringAnswered")[0]?.answer;
-    const shown = Object.keys(answer?.keys ?? {}).length;
+    const response = take(a, "keyringAnswered")[0]?.answer;
+    const shown = Object.keys(response?.keys ?? {}).length;
     expect(shown).toBeGreaterThan(30);
     expect(shown).toBeLessThan(40);
-    expect(answer?.messages["b"]).toBe(`truncated key list response, showing first ${shown} of 50 keys`);
-    expect(answer?.problem).toBeUndefined();
+    expect(response?.messages["b"]).toBe(`truncated key list response, showing first ${shown} of 50 keys`);
+    expect(response?.problem).toBeUndefined();
   });
 
   test("counts an invalid response as a failure", () => {

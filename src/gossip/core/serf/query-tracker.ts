@@ -34,7 +34,7 @@ interface Running {
   readonly acks: Set<string>;
   readonly responses: Set<string>;
   /** Cap on distinct responders, which bounds memory if sender names are forged. */
-  readonly answersMax: number;
+  readonly responsesMax: number;
 }
 
 export interface QueryTrackerDeps {
@@ -59,7 +59,7 @@ export class QueryTracker {
   readonly #recent: TimeSlots<number>;
   /** Keyed by Lamport time and ID, because many queries share one time if a peer has saturated the clock. */
   readonly #running = new Map<string, Running>();
-  readonly #answered = new WeakSet<ReceivedQuery>();
+  readonly #responded = new WeakSet<ReceivedQuery>();
 
   constructor(context: SerfContext, deps: QueryTrackerDeps) {
     this.#context = context;
@@ -114,7 +114,7 @@ export class QueryTracker {
       deadlineMs: (context.nowMs + timeoutMs) as MonotonicMs,
       acks: new Set(),
       responses: new Set(),
-      answersMax: Math.max(64, members.size * 2),
+      responsesMax: Math.max(64, members.size * 2),
     });
     return { query, bytes };
   }
@@ -164,9 +164,9 @@ export class QueryTracker {
     const { queryResponseBytesMax } = this.#context.options;
     if (bytes.length > queryResponseBytesMax)
       return `response exceeds limit of ${queryResponseBytesMax} bytes`;
-    if (this.#answered.has(query)) return "response already sent";
+    if (this.#responded.has(query)) return "response already sent";
     if (this.#context.nowMs > query.deadlineMs) return "response is past the deadline";
-    this.#answered.add(query);
+    this.#responded.add(query);
     return this.#reply(query, bytes);
   }
 
@@ -192,7 +192,7 @@ export class QueryTracker {
     const what = isAck ? "acks" : "responses";
     const seen = running[what];
     if (seen.has(From)) return this.#context.count(`query_duplicate_${what}`);
-    if (seen.size >= running.answersMax)
+    if (seen.size >= running.responsesMax)
       return this.#context.log("warn", "Failed to deliver query response, dropping");
     seen.add(From);
     this.#context.count(`query_${what}`);

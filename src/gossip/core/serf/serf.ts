@@ -114,7 +114,7 @@ export class Serf implements SwimDelegate {
       members: this.#members,
       queries: this.#queries,
       isEncrypted: start.isEncrypted,
-      ask: (spec, listener) => this.#startQuery(spec, listener),
+      startQuery: (spec, listener) => this.#startQuery(spec, listener),
       lost: () => {
         this.#departure.shutdown();
         this.#context.push({ kind: "shutdown" });
@@ -181,7 +181,7 @@ export class Serf implements SwimDelegate {
 
   /** Returns the local coordinate, or `undefined` if coordinates are disabled. */
   coordinate(): Coordinate | undefined {
-    return this.#coordinates?.own;
+    return this.#coordinates?.local;
   }
 
   /** Returns the latest coordinate received from `name`. */

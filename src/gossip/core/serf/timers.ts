@@ -9,9 +9,9 @@ export class SerfTimers {
   readonly #tasks: Readonly<Record<PeriodicTask, () => void>>;
   readonly #dueMs: Record<PeriodicTask, number>;
 
-  constructor(context: SerfContext, chores: Readonly<Record<PeriodicTask, () => void>>) {
+  constructor(context: SerfContext, tasks: Readonly<Record<PeriodicTask, () => void>>) {
     this.#context = context;
-    this.#tasks = chores;
+    this.#tasks = tasks;
     this.#dueMs = {
       reap: this.#after("reap"),
       reconnect: this.#after("reconnect"),
@@ -26,20 +26,20 @@ export class SerfTimers {
 
   /** Runs each due task once. Missed intervals are not made up. */
   fire(): void {
-    for (const chore of Object.keys(this.#dueMs) as PeriodicTask[]) {
-      if (this.#dueMs[chore] > this.#context.nowMs) continue;
-      this.#dueMs[chore] = this.#after(chore);
-      this.#tasks[chore]();
+    for (const task of Object.keys(this.#dueMs) as PeriodicTask[]) {
+      if (this.#dueMs[task] > this.#context.nowMs) continue;
+      this.#dueMs[task] = this.#after(task);
+      this.#tasks[task]();
     }
   }
 
-  #after(chore: PeriodicTask): number {
+  #after(task: PeriodicTask): number {
     const { reapIntervalMs, reconnectIntervalMs, queueCheckIntervalMs } = this.#context.options;
     const intervals = {
       reap: reapIntervalMs,
       reconnect: reconnectIntervalMs,
       queueCheck: queueCheckIntervalMs,
     };
-    return this.#context.nowMs + intervals[chore];
+    return this.#context.nowMs + intervals[task];
   }
 }

@@ -7,7 +7,7 @@ import type { MemberCheck } from "./member-checks.ts";
 /** `isServer` identifies a server by its tags. */
 export function wanChecks(isServer: (member: Member) => boolean): MemberCheck {
   return (members) => {
-    const stranger = members.find((member) => !isServer(member));
-    return stranger === undefined ? undefined : `Member '${stranger.name}' is not a server`;
+    const outsider = members.find((member) => !isServer(member));
+    return outsider === undefined ? undefined : `Member '${outsider.name}' is not a server`;
   };
 }

@@ -289,8 +289,8 @@ describe("handling pings", () => {
   test("acks to the ping's source address, with the delegate's payload", () => {
     const n = new TestNode("a", { options });
     const source = { host: "10.8.8.8", port: 9 };
-    const answer = n.receive({ kind: "ping", seqNo: 9, node: "a", source });
-    const [first] = sent(answer);
+    const response = n.receive({ kind: "ping", seqNo: 9, node: "a", source });
+    const [first] = sent(response);
     expect(first).toEqual({
       to: source,
       message: { kind: "ack", seqNo: 9, payload: new TextEncoder().encode("coordinate") },
@@ -339,8 +339,8 @@ describe("relaying indirect pings", () => {
     const n = helper();
     const { seqNo, to } = local(n);
     expect(to).toBe(addressOf("t").host);
-    const answer = sent(n.receive({ kind: "ack", seqNo, payload: Uint8Array.of(1) }));
-    expect(answer).toEqual([{ to: requester, message: { kind: "ack", seqNo: 70, payload: null } }]);
+    const response = sent(n.receive({ kind: "ack", seqNo, payload: Uint8Array.of(1) }));
+    expect(response).toEqual([{ to: requester, message: { kind: "ack", seqNo: 70, payload: null } }]);
     expect(kinds(n.pass(2_000))).toEqual([]);
   });
 
@@ -369,8 +369,8 @@ describe("relaying indirect pings", () => {
 
   test("port 0 of the target means this node's own bind port", () => {
     const n = helper();
-    const [answer] = sent(n.receive({ ...send, target: { host: "10.7.7.7", port: 0 } }));
-    expect(answer?.to).toEqual({ host: "10.7.7.7", port: 8301 });
+    const [response] = sent(n.receive({ ...send, target: { host: "10.7.7.7", port: 0 } }));
+    expect(response?.to).toEqual({ host: "10.7.7.7", port: 8301 });
   });
 
   test("limits concurrent relays", () => {

@@ -41,13 +41,13 @@ interface Probe {
   nacksExpected: number;
   nackCount: number;
   /** True once the TCP fallback ping was acked. */
-  isContacted: boolean;
+  hasTcpAck: boolean;
 }
 
 /** Dependencies of the detector. */
 export interface DetectorDeps {
   readonly state: SwimState;
-  readonly news: Dissemination;
+  readonly dissemination: Dissemination;
   readonly membership: Membership;
 }
 
@@ -61,7 +61,7 @@ export class Detector {
   #isTickDue = false;
 
   /** Staggers the first tick randomly within one interval, so that nodes started together do not probe in lockstep. */
-  constructor({ state, news: dissemination, membership }: DetectorDeps) {
+  constructor({ state, dissemination, membership }: DetectorDeps) {
     this.#state = state;
     this.#dissemination = dissemination;
     this.#membership = membership;
@@ -118,7 +118,7 @@ export class Detector {
   }
 
   /** Handles the response to the TCP ping. It takes effect at the deadline, because a UDP ack may still arrive. */
-  streamAnswered(seqNo: number, message: StreamMessage): void {
+  handleStreamResponse(seqNo: number, message: StreamMessage): void {
     const probe = this.#probe;
     if (probe === undefined || probe.ping.seqNo !== seqNo) return;
     if (message.kind !== "ack") {
@@ -126,7 +126,7 @@ export class Detector {
     } else if (message.seqNo !== seqNo) {
       this.streamFailed(seqNo, `Sequence number from ack (${message.seqNo}) doesn't match ping (${seqNo})`);
     } else {
-      probe.isContacted = true;
+      probe.hasTcpAck = true;
     }
   }
 
@@ -182,7 +182,7 @@ export class Detector {
       isDirect: true,
       nacksExpected: 0,
       nackCount: 0,
-      isContacted: false,
+      hasTcpAck: false,
     };
     if (target.kind === "alive") return this.#dissemination.sendWithPiggyback(target, ping);
     // Lifeguard's buddy system: attach the suspect message, so that the target can refute without waiting for gossip.
@@ -250,7 +250,7 @@ export class Detector {
     const { outbox, name } = this.#state;
     const { nacksExpected, nackCount } = probe;
     const { node, incarnation } = probe.target;
-    if (probe.isContacted) {
+    if (probe.hasTcpAck) {
       outbox.log(
         "warn",
         `Was able to connect to ${node} over TCP but UDP probes failed, network may be misconfigured`,

@@ -38,8 +38,8 @@ describe("joining", () => {
         message: full([listed("a")], { join: true, userState: bytes("mine") }),
       },
     ]);
-    const answer = full([listed("b"), listed("c")], { join: true });
-    const { outcomes } = n.step({ kind: "exchangeAnswered", exchangeId: 1, message: answer });
+    const response = full([listed("b"), listed("c")], { join: true });
+    const { outcomes } = n.step({ kind: "exchangeAnswered", exchangeId: 1, message: response });
     expect(outcomes).toEqual([{ kind: "joined", joinId: 5, problem: undefined }]);
     expect(n.delegate.seen).toEqual([
       "joined a",
@@ -163,7 +163,7 @@ describe("merging", () => {
     n.step({ kind: "pushPullRequest", inboundId: 1, from, message: full([listed("b", "dead")]) });
     const [item] = n.swim
       .inside()
-      .news.queue.view()
+      .dissemination.queue.view()
       .filter(({ name }) => name === "b");
     expect(new TextDecoder().decode(item?.bytes)).toContain('"from":"a"');
   });

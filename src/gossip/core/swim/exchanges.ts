@@ -93,7 +93,7 @@ export class Exchanges {
   }
 
   /** Handles the response to an outbound push/pull. */
-  answered(exchangeId: number, message: StreamMessage): void {
+  handleResponse(exchangeId: number, message: StreamMessage): void {
     const open = this.#open.get(exchangeId);
     if (open === undefined) return;
     this.#open.delete(exchangeId);

@@ -48,7 +48,7 @@ test("the local node marked dead without leaving, at an incarnation that it did 
 });
 
 test("a queued broadcast without a node name", () => {
-  const found = broken((n) => n.swim.inside().news.queue.add(Uint8Array.of(1)));
+  const found = broken((n) => n.swim.inside().dissemination.queue.add(Uint8Array.of(1)));
   expect(found).toEqual(["G6: at most one broadcast about a node is queued"]);
 });
 

@@ -15,7 +15,7 @@ const node = (options = {}): TestNode => new TestNode("a", { options: { ...quiet
 const queuedBroadcasts = (n: TestNode): string[] =>
   n.swim
     .inside()
-    .news.queue.view()
+    .dissemination.queue.view()
     .map(({ name }) => name ?? "?")
     .toSorted();
 
@@ -328,11 +328,11 @@ describe("suspicions", () => {
     const n = knowing("alive", { probeIntervalMs: 10_000 });
     for (const other of ["c", "d", "e"]) n.receive(aliveOf(other));
     const spread = ["x", "x", "y", "z", "w"].map((from) => {
-      const before = n.swim.inside().news.queue.view().length;
+      const before = n.swim.inside().dissemination.queue.view().length;
       n.receive(suspect("b", 5, from));
       const [first] = n.swim
         .inside()
-        .news.queue.view()
+        .dissemination.queue.view()
         .filter(({ name }) => name === "b");
       return before > 0 && first !== undefined && new TextDecoder().decode(first.bytes).includes(`"${from}"`);
     });
@@ -484,7 +484,9 @@ describe("leaving", () => {
     const n = knowing("alive");
     n.step({ kind: "leave" });
     n.pass(10_000);
-    const answers = sent(n.receive({ kind: "ping", seqNo: 3, node: "a" })).map(({ message }) => message.kind);
-    expect(answers).toEqual(["ack"]);
+    const responses = sent(n.receive({ kind: "ping", seqNo: 3, node: "a" })).map(
+      ({ message }) => message.kind,
+    );
+    expect(responses).toEqual(["ack"]);
   });
 });

@@ -92,9 +92,9 @@ export class Membership {
     const { self, name } = this.#state;
     if (this.#isLeaving) return this.#state.outbox.outcome(outcome);
     this.#isLeaving = true;
-    const farewell = { kind: "dead", node: name, from: name, incarnation: self.incarnation } as const;
+    const leaveMessage = { kind: "dead", node: name, from: name, incarnation: self.incarnation } as const;
     const hasOthers = this.#state.hasOthers();
-    this.#markDeadOrLeft(self, farewell, hasOthers ? outcome : undefined);
+    this.#markDeadOrLeft(self, leaveMessage, hasOthers ? outcome : undefined);
     if (!hasOthers) this.#state.outbox.outcome(outcome);
   }
 
@@ -314,7 +314,7 @@ export class Membership {
   /** Marks a node as suspect and starts its timer. The delegate is not notified: a suspect is still a member. */
   #markSuspect(claim: AliveMessage, { node, from, incarnation }: SuspectMessage): void {
     const { table, nowMs } = this.#state;
-    const suspicion = new Suspicion(from, this.#suspicionTerms(table.size), nowMs);
+    const suspicion = new Suspicion(from, this.#suspicionParams(table.size), nowMs);
     const suspected: Suspected = { kind: "suspect", node, claim, incarnation, suspicion };
     table.set(suspected);
     this.#suspicionTimers.add(suspicion.deadlineMs, suspected);
@@ -323,7 +323,7 @@ export class Membership {
   /**
    * Returns the suspicion parameters, cached per cluster size because a mass failure starts thousands of suspicions.
    */
-  #suspicionTerms(nodeCount: number): SuspicionParams {
+  #suspicionParams(nodeCount: number): SuspicionParams {
     if (this.#params?.nodeCount === nodeCount) return this.#params;
     const { options } = this.#state;
     // Expect two confirmations fewer than the multiplier, because the timing of other nodes' probes is unknown.

@@ -49,7 +49,7 @@ export class Relays {
   }
 
   /** Pings `message.target` for the sender under a local sequence number, since the origin's could collide. */
-  ask(message: IndirectPingMessage, from: NetAddress): void {
+  relayPing(message: IndirectPingMessage, from: NetAddress): void {
     const { options, outbox, nowMs, name, address } = this.#state;
     if (this.#open.size >= options.relaysMax) return outbox.count("relays.refused");
     const seqNo = this.#state.nextSequence();

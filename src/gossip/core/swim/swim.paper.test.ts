@@ -70,7 +70,7 @@ describe("SWIM 4.1: infection-style dissemination", () => {
     expect(first?.message).toMatchObject({ kind: "alive" });
     const transmits = n.swim
       .inside()
-      .news.queue.view()
+      .dissemination.queue.view()
       .map((item) => item.transmits);
     expect(Math.max(...transmits) - Math.min(...transmits)).toBeLessThanOrEqual(1);
     expect(names.length).toBeGreaterThan(1);
@@ -147,7 +147,7 @@ describe("Lifeguard: LHA-Suspicion", () => {
       n.receive({ kind: "suspect", node: "m", from, incarnation: 1 });
       const [item] = n.swim
         .inside()
-        .news.queue.view()
+        .dissemination.queue.view()
         .filter(({ name }) => name === "m");
       return new TextDecoder().decode(item?.bytes).includes(`"from":"${from}"`);
     });

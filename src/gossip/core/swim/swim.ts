@@ -40,7 +40,7 @@ export interface SwimStatus {
 /** Internals exposed to tests and `checkInvariants`. */
 export interface SwimInternals {
   readonly state: SwimState;
-  readonly news: Dissemination;
+  readonly dissemination: Dissemination;
   readonly membership: Membership;
   readonly wakeAtMs: MonotonicMs;
 }
@@ -115,7 +115,7 @@ export class Swim {
   /** Exposes internals for `checkInvariants`. Callers must not modify them. */
   inside(): SwimInternals {
     const wakeAtMs = this.#wakeAtMs();
-    return { state: this.#state, news: this.#dissemination, membership: this.#membership, wakeAtMs };
+    return { state: this.#state, dissemination: this.#dissemination, membership: this.#membership, wakeAtMs };
   }
 
   #started(): Running {
@@ -136,11 +136,11 @@ export class Swim {
       case "streamUser":
         return this.#state.delegate.userMessage(input.bytes, this.#state.nowMs);
       case "streamPingAnswered":
-        return this.#started().detector.streamAnswered(input.seqNo, input.message);
+        return this.#started().detector.handleStreamResponse(input.seqNo, input.message);
       case "streamPingFailed":
         return this.#started().detector.streamFailed(input.seqNo, input.reason);
       case "exchangeAnswered":
-        return this.#started().exchanges.answered(input.exchangeId, input.message);
+        return this.#started().exchanges.handleResponse(input.exchangeId, input.message);
       case "exchangeFailed":
         return this.#started().exchanges.failed(input.exchangeId, input.reason);
       case "join":
@@ -161,7 +161,7 @@ export class Swim {
       case "ping":
         return this.#started().detector.ping(message, from);
       case "indirectPing":
-        return this.#relays.ask(message, from);
+        return this.#relays.relayPing(message, from);
       case "ack":
         if (!this.#started().detector.ack(message.seqNo, message.payload)) this.#relays.ack(message.seqNo);
         return;
@@ -191,7 +191,11 @@ export class Swim {
     const { nowMs, rng, options } = this.#state;
     this.#membership.announce();
     this.#running = {
-      detector: new Detector({ state: this.#state, news: this.#dissemination, membership: this.#membership }),
+      detector: new Detector({
+        state: this.#state,
+        dissemination: this.#dissemination,
+        membership: this.#membership,
+      }),
       exchanges: new Exchanges(this.#state, this.#membership),
       gossipAtMs: (nowMs +
         (options.gossipIntervalMs === 0 ? Infinity : rng.below(options.gossipIntervalMs))) as MonotonicMs,
@@ -200,9 +204,9 @@ export class Swim {
   }
 
   #streamPing(inboundId: number, node: string, seqNo: number): void {
-    const isMeant = node === "" || node === this.#state.name;
-    if (!isMeant) this.#state.outbox.log("warn", `Got ping for unexpected node ${node}`);
-    const message = isMeant ? ({ kind: "ack", seqNo, payload: null } as const) : undefined;
+    const isSelected = node === "" || node === this.#state.name;
+    if (!isSelected) this.#state.outbox.log("warn", `Got ping for unexpected node ${node}`);
+    const message = isSelected ? ({ kind: "ack", seqNo, payload: null } as const) : undefined;
     this.#state.outbox.streamReply({ inboundId, message });
   }
 

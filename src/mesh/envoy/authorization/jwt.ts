@@ -26,7 +26,7 @@ export function jwtMatcher(
   logic: Logic,
 ): Message | undefined {
   const alternatives = (requirement?.Providers ?? []).map(({ Name: name, VerifyClaims: claims }) => {
-    const says = (path: readonly string[], value: Message): Message =>
+    const claimMatches = (path: readonly string[], value: Message): Message =>
       metadataIs([payloadKey(name), ...path], value);
     // An unknown provider produces no metadata, so nothing matches.
     const issuer = providers.find((provider) => provider.Name === name)?.Issuer;
@@ -34,9 +34,12 @@ export function jwtMatcher(
       // Without an issuer no claim is certain to exist, but the header of every valid token names its algorithm.
       issuer === ""
         ? metadataIs([headerKey(name), "alg"], { presentMatch: true })
-        : says(["iss"], text(issuer ?? "")),
+        : claimMatches(["iss"], text(issuer ?? "")),
       ...(claims ?? []).map(({ Path: path, Value: value }) =>
-        logic.some([says(path ?? [], text(value)), says(path ?? [], { listMatch: { oneOf: text(value) } })]),
+        logic.some([
+          claimMatches(path ?? [], text(value)),
+          claimMatches(path ?? [], { listMatch: { oneOf: text(value) } }),
+        ]),
       ),
     ]);
   });

@@ -25,8 +25,8 @@ import type { OutgoingTls } from "../tls.ts";
 
 type Resolver = DiscoveryGraphNode & { readonly Resolver: NonNullable<DiscoveryGraphNode["Resolver"]> };
 
-export interface ClusterParts {
-  readonly kit: ProxyContext;
+export interface ClusterInputs {
+  readonly context: ProxyContext;
   readonly settings: UpstreamConfig;
   readonly protocol: string;
   readonly tls: OutgoingTls;
@@ -36,7 +36,7 @@ export interface ClusterParts {
   readonly mayEjectAll?: boolean;
 }
 
-export function chainClusters(chain: CompiledDiscoveryChain, parts: ClusterParts): readonly Message[] {
+export function chainClusters(chain: CompiledDiscoveryChain, parts: ClusterInputs): readonly Message[] {
   return resolversOf(chain).flatMap((node) => {
     const steps = stepsOf(chain, node);
     const clusters = steps.map((step) => targetCluster(step, node, parts));
@@ -49,12 +49,12 @@ export function chainClusters(chain: CompiledDiscoveryChain, parts: ClusterParts
 export function chainEndpoints(
   chain: CompiledDiscoveryChain,
   upstreamState: Pick<UpstreamState, "instances" | "gateways">,
-  kit: ProxyContext,
+  context: ProxyContext,
 ): readonly Message[] {
-  const from = { datacenter: kit.here.datacenter, warn: kit.warn };
+  const from = { datacenter: context.here.datacenter, warn: context.warn };
   return resolversOf(chain).flatMap((node) =>
     stepsOf(chain, node).flatMap(({ cluster, target }) => {
-      const instances = instancesOf(target, upstreamState, kit);
+      const instances = instancesOf(target, upstreamState, context);
       return instances === undefined ? [] : [loadAssignment(cluster, instances, from)];
     }),
   );
@@ -122,10 +122,10 @@ function failoverCluster(name: string, node: Resolver, steps: readonly Step[]): 
 function targetCluster(
   { cluster, target, hasFailover = false }: Step,
   node: Resolver,
-  parts: ClusterParts,
+  parts: ClusterInputs,
 ): Message {
-  const { kit, settings, tls, protocol, peerTargets: peerWays } = parts;
-  const where = { datacenter: target.Datacenter, trustDomain: kit.here.trustDomain };
+  const { context, settings, tls, protocol, peerTargets: peerWays } = parts;
+  const where = { datacenter: target.Datacenter, trustDomain: context.here.trustDomain };
   const peerTarget = peerWays?.get(target.ID);
   // A peer's endpoints are its gateways, so only failed requests reveal that the instances behind them are down.
   const mayEjectAll =
@@ -133,7 +133,7 @@ function targetCluster(
   return {
     name: cluster,
     altStatName: cluster,
-    ...discoveryFields({ cluster, target }, peerTarget, kit),
+    ...discoveryFields({ cluster, target }, peerTarget, context),
     connectTimeout: durationOfNs(node.Resolver.ConnectTimeout),
     ...circuitBreakerFields(settings.Limits),
     ...outlierDetectionFields(settings.PassiveHealthCheck, { hasFailover, mayEjectAll }),

@@ -7,10 +7,12 @@ import { durationOfMs, pipeAddress, socketAddress, type Message } from "../proto
 import { isHttp2 } from "../settings.ts";
 import { parseEscapeHatch } from "../escape-hatch.ts";
 
-export function ownAppCluster(kit: ProxyContext, proxy: ConnectProxyConfig): Message {
-  const { LocalCluster: text, Protocol: protocol } = kit.settings;
-  const override = parseEscapeHatch(text, { setting: "envoy_local_cluster_json", type: "cluster" }, kit);
-  return override ?? appCluster(kit, proxy, { name: localCluster, port: proxy.LocalServicePort, protocol });
+export function ownAppCluster(context: ProxyContext, proxy: ConnectProxyConfig): Message {
+  const { LocalCluster: text, Protocol: protocol } = context.settings;
+  const override = parseEscapeHatch(text, { setting: "envoy_local_cluster_json", type: "cluster" }, context);
+  return (
+    override ?? appCluster(context, proxy, { name: localCluster, port: proxy.LocalServicePort, protocol })
+  );
 }
 
 /** Builds the cluster for one of the application's ports. */

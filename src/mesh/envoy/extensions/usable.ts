@@ -40,9 +40,9 @@ function fits(constraint: string, version: string | undefined): boolean {
 /** Warns that an extension is skipped, or throws `ExtensionError` if it is required. */
 export function refuse(
   { Name: name, Required: isRequired }: EnvoyExtension,
-  why: string,
+  reason: string,
   { warn }: Receiver,
 ): void {
-  if (isRequired) throw new ExtensionError(`extension ${name} is required, but cannot be applied: ${why}`);
-  warn(`extension ${name} is ignored: ${why}`);
+  if (isRequired) throw new ExtensionError(`extension ${name} is required, but cannot be applied: ${reason}`);
+  warn(`extension ${name} is ignored: ${reason}`);
 }

@@ -14,9 +14,9 @@ export interface GatewayContext extends ProxyContext {
 }
 
 export function gatewayContextOf(state: CommonState, receiver: Receiver): GatewayContext {
-  const kit = proxyContextOf(state, receiver);
-  return receiver.memo.get("gateway", [kit], () => ({
-    ...kit,
+  const context = proxyContextOf(state, receiver);
+  return receiver.memo.get("gateway", [context], () => ({
+    ...context,
     gateway: gatewaySettings(state.proxy.Config, receiver.warn),
   }));
 }
@@ -26,26 +26,26 @@ export interface GatewayCluster extends Instances {
   /** Connect timeout from config entries; 0 uses the gateway's setting. */
   readonly timeoutNs?: number;
   /** Remote cluster: applies the TCP keepalive settings. */
-  readonly isFar: boolean;
+  readonly isRemote: boolean;
   /** Extra cluster fields, such as TLS. */
   readonly more?: Message;
 }
 
 /** Builds a cluster, and its load assignment if it uses EDS. */
 export function gatewayCluster(
-  { name, timeoutNs, isFar, more = {}, ...instances }: GatewayCluster,
-  kit: GatewayContext,
+  { name, timeoutNs, isRemote, more = {}, ...instances }: GatewayCluster,
+  context: GatewayContext,
 ): { readonly cluster: Message; readonly endpoints: readonly Message[] } {
-  const from = { datacenter: kit.here.datacenter, warn: kit.warn };
+  const from = { datacenter: context.here.datacenter, warn: context.warn };
   const named = hostnameInstances(instances.nodes, from.datacenter);
-  const type = kit.gateway.DnsDiscoveryType === "strict_dns" ? "STRICT_DNS" : "LOGICAL_DNS";
+  const type = context.gateway.DnsDiscoveryType === "strict_dns" ? "STRICT_DNS" : "LOGICAL_DNS";
   // Keep Envoy's panic mode: a gateway has no alternative to unhealthy endpoints.
-  const { commonLbConfig: _, ...eds } = edsFields(kit.source);
+  const { commonLbConfig: _, ...eds } = edsFields(context.source);
   const cluster = {
     name,
-    connectTimeout: connectTimeout(kit.gateway, timeoutNs),
+    connectTimeout: connectTimeout(context.gateway, timeoutNs),
     ...outlierDetectionFields(),
-    ...(isFar ? keepaliveFields(kit.gateway) : {}),
+    ...(isRemote ? keepaliveFields(context.gateway) : {}),
     ...(named.length === 0
       ? eds
       : hostnameClusterFields(name, { ...instances, nodes: named }, { ...from, type })),

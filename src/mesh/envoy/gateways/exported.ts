@@ -25,44 +25,44 @@ export interface ExportedParts extends Omit<Parts, "listener"> {
 
 const nothing: ExportedParts = { filterChains: [], cluster: [], endpoint: [], route: [] };
 
-export function exportedParts(state: MeshGatewayState, kit: GatewayContext): readonly ExportedParts[] {
+export function exportedParts(state: MeshGatewayState, context: GatewayContext): readonly ExportedParts[] {
   const { leaf, mesh, exports } = state;
-  const identity = leaf === undefined ? undefined : { leaf, source: kit.source };
+  const identity = leaf === undefined ? undefined : { leaf, source: context.source };
   return exports.map((service) => {
     const { name, peers, chain, instances } = service;
-    const reasons = [kit, mesh, leaf === undefined, chain, ...peers, ...instances.values()];
-    return kit.memo.get(`export ${name}`, reasons, () => partsOf(service, { mesh, identity }, kit));
+    const reasons = [context, mesh, leaf === undefined, chain, ...peers, ...instances.values()];
+    return context.memo.get(`export ${name}`, reasons, () => partsOf(service, { mesh, identity }, context));
   });
 }
 
 function partsOf(
-  { name, peers, chain: whole, instances }: ExportedServiceState,
+  { name, peers, chain: fullChain, instances }: ExportedServiceState,
   { mesh, identity }: Pick<MeshGatewayState, "mesh"> & { readonly identity: Identity | undefined },
-  kit: GatewayContext,
+  context: GatewayContext,
 ): ExportedParts {
-  const chain = localChain(whole, kit.here.datacenter);
+  const chain = localChain(fullChain, context.here.datacenter);
   const { Protocol: protocol } = chain;
   const readsRequests = isL7Protocol(protocol);
   // A filter chain without server names would match all connections.
   if (peers.length === 0 || (readsRequests && identity === undefined)) return nothing;
-  const serverNames = peers.map((bundle) => exportedSni(name, bundle.PeerName, kit.here));
+  const serverNames = peers.map((bundle) => exportedSni(name, bundle.PeerName, context.here));
   const common = { protocol, label: chainLabel(chain), scope: "mesh_gateway_local_peered.", routeName: name };
-  const endpoint = chainEndpoints(chain, { instances, gateways: new Map() }, kit);
+  const endpoint = chainEndpoints(chain, { instances, gateways: new Map() }, context);
   const clusters = (tls: ReturnType<typeof outgoingTls>): readonly Message[] =>
-    chainClusters(chain, { kit, settings: knownUpstreamSettings(null), protocol, tls });
+    chainClusters(chain, { context, settings: knownUpstreamSettings(null), protocol, tls });
   if (!readsRequests || identity === undefined) {
     const cluster = onlyCluster(chain);
     if (cluster === undefined) return nothing;
     return {
       filterChains: [
-        { filterChainMatch: { serverNames }, filters: [proxyFilter(kit, { ...common, cluster })] },
+        { filterChainMatch: { serverNames }, filters: [proxyFilter(context, { ...common, cluster })] },
       ],
       cluster: clusters(() => ({})).map(withoutTls),
       endpoint,
       route: [],
     };
   }
-  const filter = proxyFilter(kit, { ...common, cluster: undefined, clientDetails: "SANITIZE_SET" });
+  const filter = proxyFilter(context, { ...common, cluster: undefined, clientDetails: "SANITIZE_SET" });
   const inboundTls = { protocol, callers: callersOf(peers) };
   return {
     filterChains: [

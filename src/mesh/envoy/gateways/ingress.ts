@@ -31,50 +31,50 @@ interface IngressUpstream {
 
 interface OpenPort {
   readonly port: IngressListener;
-  readonly entrances: readonly IngressUpstream[];
+  readonly ingressUpstreams: readonly IngressUpstream[];
 }
 
 export function ingressGatewayResources(state: IngressGatewayState, receiver: Receiver): Parts {
-  const kit = proxyContextOf(state, receiver);
-  const tls = outgoingTls({ leaf: state.leaf, source: kit.source }, state.mesh?.TLS?.Outgoing);
+  const context = proxyContextOf(state, receiver);
+  const tls = outgoingTls({ leaf: state.leaf, source: context.source }, state.mesh?.TLS?.Outgoing);
   const ports = state.listeners.map(({ listener: port, services }) => ({
     port,
-    entrances: services.map((service) =>
-      ingressUpstreamOf(service, { port, kit, defaults: state.entry?.Defaults ?? null }),
+    ingressUpstreams: services.map((service) =>
+      ingressUpstreamOf(service, { port, context, defaults: state.entry?.Defaults ?? null }),
     ),
   }));
   // A service may be on several listeners; the first defines its clusters.
   const byId = new Map(
     ports
-      .flatMap(({ entrances }) => entrances)
+      .flatMap(({ ingressUpstreams }) => ingressUpstreams)
       .toReversed()
       .map((one) => [one.plan.id, one]),
   );
   const once = [...byId.values()].toReversed();
   const bindAddresses = gatewayBindAddresses(state, gatewaySettings(state.proxy.Config, receiver.warn));
   return {
-    cluster: once.flatMap(({ plan }) => upstreamClusters(plan, kit, tls)),
-    endpoint: once.flatMap(({ plan, ends }) => upstreamEndpoints(plan, ends, kit)),
+    cluster: once.flatMap(({ plan }) => upstreamClusters(plan, context, tls)),
+    endpoint: once.flatMap(({ plan, ends }) => upstreamEndpoints(plan, ends, context)),
     listener: bindAddresses.flatMap(({ address }) =>
-      ports.flatMap((open) => portListener(open, { address, state, kit })),
+      ports.flatMap((open) => portListener(open, { address, state, context })),
     ),
-    route: ports.flatMap(({ port, entrances }) =>
-      isL7Protocol(port.Protocol) ? tablesOf(port, entrances) : [],
+    route: ports.flatMap(({ port, ingressUpstreams }) =>
+      isL7Protocol(port.Protocol) ? tablesOf(port, ingressUpstreams) : [],
     ),
   };
 }
 
-interface IngressUpstreamParts {
+interface IngressUpstreamInputs {
   readonly port: IngressListener;
-  readonly kit: ProxyContext;
+  readonly context: ProxyContext;
   readonly defaults: IngressGateway["Defaults"];
 }
 
 function ingressUpstreamOf(
   { service, upstream }: IngressServiceState,
-  { port, kit, defaults }: IngressUpstreamParts,
+  { port, context, defaults }: IngressUpstreamInputs,
 ): IngressUpstream {
-  const plan = planOf(upstream, kit);
+  const plan = planOf(upstream, context);
   const limit = (name: "MaxConnections" | "MaxPendingRequests" | "MaxConcurrentRequests"): number | null =>
     service[name] || (defaults?.[name] ?? 0) || null;
   const serviceCheck = service.PassiveHealthCheck;
@@ -115,38 +115,39 @@ function ingressUpstreamOf(
 const hasOwnCertificate = ({ TLS }: IngressService): boolean => (TLS?.SDS?.CertResource ?? "") !== "";
 
 function portListener(
-  { port, entrances }: OpenPort,
+  { port, ingressUpstreams }: OpenPort,
   {
     address,
     state,
-    kit,
-  }: { readonly address: string; readonly state: IngressGatewayState; readonly kit: ProxyContext },
+    context,
+  }: { readonly address: string; readonly state: IngressGatewayState; readonly context: ProxyContext },
 ): readonly Message[] {
-  const [first] = entrances;
+  const [first] = ingressUpstreams;
   if (first === undefined) return [];
   const bind = { kind: "port", address, port: port.Port } as const;
-  const about = { direction: "OUTBOUND", logs: kit.logs } as const;
-  const common = ingressListenerTls({ ...state, source: kit.source }, port);
+  const about = { direction: "OUTBOUND", logs: context.logs } as const;
+  const common = ingressListenerTls({ ...state, source: context.source }, port);
   if (!isL7Protocol(port.Protocol)) {
     if (!first.plan.isReachable) return [];
-    const filters = [upstreamFilter(first.plan, kit)];
+    const filters = [upstreamFilter(first.plan, context)];
     return [{ ...listener(first.plan.id, bind, about), filterChains: [{ filters, ...common }] }];
   }
   const filter = (table: string): Message =>
-    proxyFilter(kit, {
+    proxyFilter(context, {
       protocol: port.Protocol,
       label: table,
       scope: "ingress_upstream_",
       routeName: table,
       cluster: undefined,
     });
-  const special = entrances.filter(({ service }) => hasOwnCertificate(service));
+  const special = ingressUpstreams.filter(({ service }) => hasOwnCertificate(service));
   const chains = special.map(({ service, table }) => ({
     filterChainMatch: { serverNames: service.Hosts ?? [] },
     filters: [filter(table)],
     ...ingressServiceTls(state, port, service),
   }));
-  const rest = special.length < entrances.length ? [{ filters: [filter(String(port.Port))], ...common }] : [];
+  const rest =
+    special.length < ingressUpstreams.length ? [{ filters: [filter(String(port.Port))], ...common }] : [];
   return [
     {
       ...listener(port.Protocol, bind, about),
@@ -156,9 +157,9 @@ function portListener(
   ];
 }
 
-function tablesOf(port: IngressListener, entrances: readonly IngressUpstream[]): readonly Message[] {
+function tablesOf(port: IngressListener, ingressUpstreams: readonly IngressUpstream[]): readonly Message[] {
   const tables = new Map<string, Message[]>();
-  for (const { service, plan, ends, table } of entrances) {
+  for (const { service, plan, ends, table } of ingressUpstreams) {
     const { chain } = plan;
     if (chain === undefined) continue;
     const host = {

@@ -20,30 +20,30 @@ import { subsetsOf, type ServiceWithSubsets } from "./subsets.ts";
 /** A gateway cluster other than those of local services. */
 interface SniRoute extends GatewayCluster {
   /** SNI pattern of its filter chain; `undefined` if only the default chain routes to it. */
-  readonly asked: string | undefined;
+  readonly requested: string | undefined;
   readonly scope: string;
   /** Stat prefix, appended to the listener name. */
   readonly label: string;
 }
 
 export function meshGatewayResources(state: MeshGatewayState, receiver: Receiver): Parts {
-  const kit = gatewayContextOf(state, receiver);
+  const context = gatewayContextOf(state, receiver);
   const sniRoutes = [
-    ...datacenterRoutes(state, kit),
+    ...datacenterRoutes(state, context),
     ...serverRoutes(state),
-    ...peeringServerRoutes(state, kit),
+    ...peeringServerRoutes(state, context),
   ];
   const services = state.services.flatMap((service) =>
-    kit.memo.get(`service ${service.name}`, [kit, service.resolver, service.instances], () =>
-      serviceClusters(service, kit),
+    context.memo.get(`service ${service.name}`, [context, service.resolver, service.instances], () =>
+      serviceClusters(service, context),
     ),
   );
-  const exported = exportedParts(state, kit);
-  const dialed = dialedServers(state, kit);
+  const exported = exportedParts(state, context);
+  const dialed = dialedServers(state, context);
   const made = [
-    ...sniRoutes.map((sniRoute) => gatewayCluster(sniRoute, kit)),
+    ...sniRoutes.map((sniRoute) => gatewayCluster(sniRoute, context)),
     ...services,
-    ...importedClusters(state, kit),
+    ...importedClusters(state, context),
     ...dialed,
   ];
   const filterChains = [
@@ -53,7 +53,7 @@ export function meshGatewayResources(state: MeshGatewayState, receiver: Receiver
   const clusters = [...made.map(({ cluster }) => cluster), ...exported.flatMap(({ cluster }) => cluster)];
   const { limits } = state;
   const limited = (cluster: Message): Message =>
-    kit.memo.get(`limited ${textOf(cluster)}`, [cluster, limits], () => ({
+    context.memo.get(`limited ${textOf(cluster)}`, [cluster, limits], () => ({
       ...cluster,
       ...circuitBreakerFields(limits),
     }));
@@ -63,8 +63,8 @@ export function meshGatewayResources(state: MeshGatewayState, receiver: Receiver
       ...made.flatMap(({ endpoints }) => endpoints),
       ...exported.flatMap(({ endpoint }) => endpoint),
     ],
-    listener: gatewayBindAddresses(state, kit.gateway).map((bindAddress) =>
-      gatewayListener(bindAddress, { ways: sniRoutes, filterChains }, kit),
+    listener: gatewayBindAddresses(state, context.gateway).map((bindAddress) =>
+      gatewayListener(bindAddress, { ways: sniRoutes, filterChains }, context),
     ),
     route: exported.flatMap(({ route }) => route),
   };
@@ -72,21 +72,21 @@ export function meshGatewayResources(state: MeshGatewayState, receiver: Receiver
 
 function serviceClusters(
   service: ServiceWithSubsets,
-  kit: GatewayContext,
+  context: GatewayContext,
 ): readonly ReturnType<typeof gatewayCluster>[] {
   // Hash policies need to read requests, which a passthrough gateway cannot.
   const balancer = service.resolver?.LoadBalancer ?? null;
   const isByHash = ["ring_hash", "maglev"].includes(balancer?.Policy ?? "");
   const more = loadBalancerFields(isByHash ? null : balancer);
   const timeoutNs = service.resolver?.ConnectTimeout ?? 0;
-  return subsetsOf(service, kit).map(({ sni, ...instances }) =>
-    gatewayCluster({ name: sni, ...instances, timeoutNs, more, isFar: false }, kit),
+  return subsetsOf(service, context).map(({ sni, ...instances }) =>
+    gatewayCluster({ name: sni, ...instances, timeoutNs, more, isRemote: false }, context),
   );
 }
 
 function datacenterRoutes(
   { gateways, datacenter, federation }: MeshGatewayState,
-  kit: GatewayContext,
+  context: GatewayContext,
 ): readonly SniRoute[] {
   const others = [...gateways]
     .filter(([name, nodes]) => name !== datacenter && nodes.length > 0)
@@ -96,12 +96,12 @@ function datacenterRoutes(
       name: cluster,
       nodes,
       onlyPassing: false,
-      isFar: true,
-      asked: `*.${cluster}`,
+      isRemote: true,
+      requested: `*.${cluster}`,
       scope: "mesh_gateway_remote.",
       label: name,
     });
-    const toServices = sniRoute(`${name}.internal.${kit.here.trustDomain}`);
+    const toServices = sniRoute(`${name}.internal.${context.here.trustDomain}`);
     return federation === undefined
       ? [toServices]
       : [toServices, sniRoute(serverName(name, federation.domain))];
@@ -117,8 +117,8 @@ function serverRoutes({ datacenter, federation }: MeshGatewayState): readonly Sn
       name,
       nodes,
       onlyPassing: false,
-      isFar: false,
-      asked: node === "" ? undefined : name,
+      isRemote: false,
+      requested: node === "" ? undefined : name,
       scope: "mesh_gateway_local_server.",
       label: datacenter,
     };
@@ -128,11 +128,11 @@ function serverRoutes({ datacenter, federation }: MeshGatewayState): readonly Sn
 }
 
 /** Routes peers' servers to the local ones if the `mesh` entry enables peering through gateways. */
-function peeringServerRoutes(state: MeshGatewayState, kit: GatewayContext): readonly SniRoute[] {
-  const servers = serversForPeers(state, kit);
+function peeringServerRoutes(state: MeshGatewayState, context: GatewayContext): readonly SniRoute[] {
+  const servers = serversForPeers(state, context);
   if (servers === undefined) return [];
   const scope = "mesh_gateway_local_peering_server.";
-  return [{ ...servers, asked: servers.name, scope, label: state.datacenter }];
+  return [{ ...servers, requested: servers.name, scope, label: state.datacenter }];
 }
 
 const serverName = (datacenter: string, domain: string): string =>
@@ -144,15 +144,15 @@ function gatewayListener(
     ways: sniRoutes,
     filterChains,
   }: { readonly ways: readonly SniRoute[]; readonly filterChains: readonly Message[] },
-  kit: GatewayContext,
+  context: GatewayContext,
 ): Message {
-  const chains = sniRoutes.flatMap(({ asked: requested, name: cluster, scope, label }) => {
+  const chains = sniRoutes.flatMap(({ requested, name: cluster, scope, label }) => {
     if (requested === undefined) return [];
-    const filters = [tcpFilter(kit, { scope, label: `${name}.${label}`, cluster })];
+    const filters = [tcpFilter(context, { scope, label: `${name}.${label}`, cluster })];
     return [{ filterChainMatch: { serverNames: [requested] }, filters }];
   });
   return {
-    ...listener(name, { kind: "port", address, port }, { direction: "UNSPECIFIED", logs: kit.logs }),
+    ...listener(name, { kind: "port", address, port }, { direction: "UNSPECIFIED", logs: context.logs }),
     listenerFilters: [tlsInspectorFilter],
     filterChains: [
       ...filterChains,
@@ -160,7 +160,7 @@ function gatewayListener(
       {
         filters: [
           sniClusterFilter,
-          tcpFilter(kit, { scope: "mesh_gateway_local.", label: name, cluster: "" }),
+          tcpFilter(context, { scope: "mesh_gateway_local.", label: name, cluster: "" }),
         ],
       },
     ],

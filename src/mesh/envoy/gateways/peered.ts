@@ -16,13 +16,16 @@ import { connectTimeout } from "./settings.ts";
 type Clusters = ReturnType<typeof gatewayCluster>;
 
 /** Builds a cluster per imported service, named by its SNI in the peer. */
-export function importedClusters({ imports }: MeshGatewayState, kit: GatewayContext): readonly Clusters[] {
+export function importedClusters(
+  { imports }: MeshGatewayState,
+  context: GatewayContext,
+): readonly Clusters[] {
   return imports.flatMap((nodes) => {
     const name = nodes[0]?.Service?.Connect.PeerMeta?.SNI?.[0];
     if (name === undefined) return [];
     return [
-      kit.memo.get(`import ${name}`, [kit, nodes], () =>
-        gatewayCluster({ name, nodes, onlyPassing: false, isFar: true }, kit),
+      context.memo.get(`import ${name}`, [context, nodes], () =>
+        gatewayCluster({ name, nodes, onlyPassing: false, isRemote: true }, context),
       ),
     ];
   });
@@ -31,22 +34,22 @@ export function importedClusters({ imports }: MeshGatewayState, kit: GatewayCont
 /** Builds the cluster through which peers reach the local voting servers on their gRPC TLS port. */
 export function serversForPeers(
   { peering, datacenter }: MeshGatewayState,
-  kit: GatewayContext,
+  context: GatewayContext,
 ): GatewayCluster | undefined {
   const nodes = (peering?.servers ?? []).flatMap((server): readonly CheckServiceNode[] => {
     const { Service: service } = server;
     const port = Number(service?.Meta?.["grpc_tls_port"]);
     if (service === null || service.Meta?.["read_replica"] === "true") return [];
     if (Number.isInteger(port) && port > 0) return [{ ...server, Service: { ...service, Port: port } }];
-    kit.warn(`peers cannot reach the server ${server.Node?.Node}, which has no gRPC TLS port`);
+    context.warn(`peers cannot reach the server ${server.Node?.Node}, which has no gRPC TLS port`);
     return [];
   });
   if (nodes.length === 0) return undefined;
   return {
-    name: peeringServerName(datacenter, kit.here.trustDomain),
+    name: peeringServerName(datacenter, context.here.trustDomain),
     nodes,
     onlyPassing: false,
-    isFar: false,
+    isRemote: false,
   };
 }
 
@@ -55,7 +58,10 @@ export interface DialedServers extends Clusters {
   readonly filterChain: Message;
 }
 
-export function dialedServers({ peering }: MeshGatewayState, kit: GatewayContext): readonly DialedServers[] {
+export function dialedServers(
+  { peering }: MeshGatewayState,
+  context: GatewayContext,
+): readonly DialedServers[] {
   // Several peerings may share a server name; the most recently modified one wins.
   const byName = new Map<string, Peering>();
   for (const dialedPeering of peering?.dialed ?? []) {
@@ -69,22 +75,22 @@ export function dialedServers({ peering }: MeshGatewayState, kit: GatewayContext
       const addresses = addressesToDial(dialedPeering).flatMap((address) => parseHostPort(address) ?? []);
       if (addresses.length === 0) return [];
       const scope = "mesh_gateway_remote_peering_servers.";
-      const filters = [tcpFilter(kit, { scope, label: name, cluster: name })];
+      const filters = [tcpFilter(context, { scope, label: name, cluster: name })];
       const filterChain = { filterChainMatch: { serverNames: [name] }, filters };
-      return [{ ...addressesCluster(name, addresses, kit), filterChain }];
+      return [{ ...addressesCluster(name, addresses, context), filterChain }];
     });
 }
 
 /** A cluster cannot mix host names and IP addresses here; host names take precedence. */
-function addressesCluster(name: string, addresses: readonly NetAddress[], kit: GatewayContext): Clusters {
+function addressesCluster(name: string, addresses: readonly NetAddress[], context: GatewayContext): Clusters {
   const named = addresses.filter(({ host }) => parseIp(host) === undefined);
   const lbEndpoints = (named.length === 0 ? addresses : named).map(({ host, port }) => ({
     endpoint: { address: socketAddress(host, port) },
   }));
-  const common = { name, connectTimeout: connectTimeout(kit.gateway), ...outlierDetectionFields() };
+  const common = { name, connectTimeout: connectTimeout(context.gateway), ...outlierDetectionFields() };
   if (named.length > 0)
     return { cluster: { ...common, ...dnsClusterFields(name, "STRICT_DNS", lbEndpoints) }, endpoints: [] };
-  const { commonLbConfig: _, ...eds } = edsFields(kit.source);
+  const { commonLbConfig: _, ...eds } = edsFields(context.source);
   return {
     cluster: { ...common, ...eds },
     endpoints: [{ clusterName: name, endpoints: [{ lbEndpoints }] }],

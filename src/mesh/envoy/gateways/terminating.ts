@@ -48,37 +48,37 @@ interface EgressTarget {
 }
 
 export function terminatingGatewayResources(state: TerminatingGatewayState, receiver: Receiver): Parts {
-  const kit = gatewayContextOf(state, receiver);
-  const { memo } = kit;
+  const context = gatewayContextOf(state, receiver);
+  const { memo } = context;
   const exits = state.services
-    .flatMap((service) => egressTargetsOf(service, kit))
+    .flatMap((service) => egressTargetsOf(service, context))
     // Keep a stable order, or Envoy would replace the listener.
     .toSorted((a, b) => (a.sni < b.sni ? -1 : 1));
-  const forAll = [kit, state.service, state.mesh, state.jwtProviders, state.isAllowedByDefault];
+  const forAll = [context, state.service, state.mesh, state.jwtProviders, state.isAllowedByDefault];
   const chains = exits.map((exit) => {
     const { link, leaf, intentions, inboundPeers, settings, extensions } = exit.service;
     const reasons = [...forAll, link, leaf.Service, intentions, inboundPeers, settings, extensions];
-    return memo.get(`chain ${exit.sni}`, reasons, () => chainOf(exit, state, kit));
+    return memo.get(`chain ${exit.sni}`, reasons, () => chainOf(exit, state, context));
   });
   return {
     cluster: [...exits.map(({ cluster }) => cluster), ...jwksClusters(state.jwtProviders, receiver)],
     endpoint: exits.flatMap(({ endpoints }) => endpoints),
     listener: memo.get("listeners", [...forAll, ...chains], () =>
-      gatewayBindAddresses(state, kit.gateway).map((bindAddress) =>
-        gatewayListener(bindAddress, chains, kit),
+      gatewayBindAddresses(state, context.gateway).map((bindAddress) =>
+        gatewayListener(bindAddress, chains, context),
       ),
     ),
-    route: exits.flatMap((exit) => (isL7Protocol(exit.protocol) ? [routeOf(exit, state, kit)] : [])),
+    route: exits.flatMap((exit) => (isL7Protocol(exit.protocol) ? [routeOf(exit, state, context)] : [])),
   };
 }
 
 function gatewayListener(
   { name, address, port }: NamedBindAddress,
   chains: readonly Message[],
-  kit: GatewayContext,
+  context: GatewayContext,
 ): Message {
   return {
-    ...listener(name, { kind: "port", address, port }, { direction: "INBOUND", logs: kit.logs }),
+    ...listener(name, { kind: "port", address, port }, { direction: "INBOUND", logs: context.logs }),
     listenerFilters: [tlsInspectorFilter],
     // The fallback chain keeps the listener open for health checks even without linked services.
     filterChains: [
@@ -86,18 +86,18 @@ function gatewayListener(
       {
         filters: [
           sniClusterFilter,
-          tcpFilter(kit, { scope: "terminating_gateway.", label: name, cluster: "" }),
+          tcpFilter(context, { scope: "terminating_gateway.", label: name, cluster: "" }),
         ],
       },
     ],
   };
 }
 
-function egressTargetsOf(service: LinkedServiceState, kit: GatewayContext): readonly EgressTarget[] {
+function egressTargetsOf(service: LinkedServiceState, context: GatewayContext): readonly EgressTarget[] {
   const { link, settings, destination, resolver, instances, extensions } = service;
-  const reasons = [kit, link, settings, destination, resolver, instances, extensions];
+  const reasons = [context, link, settings, destination, resolver, instances, extensions];
   const make = destination === null ? instanceTargets : destinationTargets;
-  const exits = kit.memo.get(`exits ${link.Service.Name}`, reasons, () => make(service, kit));
+  const exits = context.memo.get(`exits ${link.Service.Name}`, reasons, () => make(service, context));
   return exits.map((exit) => ({ ...exit, service }));
 }
 
@@ -106,18 +106,18 @@ function settingsOf({ settings, link }: LinkedServiceState, { warn }: GatewayCon
   return proxySettings(settings, ofService);
 }
 
-function instanceTargets(service: LinkedServiceState, kit: GatewayContext): readonly EgressTarget[] {
+function instanceTargets(service: LinkedServiceState, context: GatewayContext): readonly EgressTarget[] {
   const { link, resolver, instances, extensions } = service;
-  const protocol = settingsOf(service, kit).Protocol;
-  const lambda = lambdaOf(extensions, protocol, kit);
+  const protocol = settingsOf(service, context).Protocol;
+  const lambda = lambdaOf(extensions, protocol, context);
   const more = {
     ...loadBalancerFields(resolver?.LoadBalancer ?? null),
     ...(isHttp2(protocol) ? http2Fields : {}),
     ...originTls(link),
   };
   const timeoutNs = resolver?.ConnectTimeout ?? 0;
-  return subsetsOf({ name: link.Service.Name, resolver, instances }, kit).map(({ sni, ...offer }) => {
-    const made = gatewayCluster({ name: sni, ...offer, timeoutNs, isFar: true, more }, kit);
+  return subsetsOf({ name: link.Service.Name, resolver, instances }, context).map(({ sni, ...offer }) => {
+    const made = gatewayCluster({ name: sni, ...offer, timeoutNs, isRemote: true, more }, context);
     const cluster = lambda === undefined ? made.cluster : lambda.cluster(made.cluster);
     const endpoints = lambda === undefined ? made.endpoints : [];
     return { service, sni, protocol, cluster, endpoints, lambda, renamesHost: lambda === undefined };
@@ -125,18 +125,18 @@ function instanceTargets(service: LinkedServiceState, kit: GatewayContext): read
 }
 
 /** Builds one cluster per address of a `service-defaults` destination, which has no catalog instances. */
-function destinationTargets(service: LinkedServiceState, kit: GatewayContext): readonly EgressTarget[] {
+function destinationTargets(service: LinkedServiceState, context: GatewayContext): readonly EgressTarget[] {
   const { link, destination } = service;
-  const protocol = settingsOf(service, kit).Protocol;
+  const protocol = settingsOf(service, context).Protocol;
   return (destination?.Addresses ?? []).map((address) => {
-    const sni = destinationName(link.Service.Name, address, kit.here);
+    const sni = destinationName(link.Service.Name, address, context.here);
     const endpoints = [{ endpoint: { address: socketAddress(address, destination?.Port ?? 0) } }];
     const isIp = parseIp(address) !== undefined;
     const cluster = {
       name: sni,
-      connectTimeout: connectTimeout(kit.gateway),
+      connectTimeout: connectTimeout(context.gateway),
       ...outlierDetectionFields(),
-      ...keepaliveFields(kit.gateway),
+      ...keepaliveFields(context.gateway),
       ...(isIp
         ? { type: "STATIC", loadAssignment: { clusterName: sni, endpoints: [{ lbEndpoints: endpoints }] } }
         : dnsClusterFields(sni, "LOGICAL_DNS", endpoints)),
@@ -147,20 +147,20 @@ function destinationTargets(service: LinkedServiceState, kit: GatewayContext): r
   });
 }
 
-function chainOf(exit: EgressTarget, state: TerminatingGatewayState, kit: GatewayContext): Message {
+function chainOf(exit: EgressTarget, state: TerminatingGatewayState, context: GatewayContext): Message {
   const { service, sni, protocol, lambda } = exit;
   const { leaf, intentions, inboundPeers, link } = service;
   const { mesh, jwtProviders } = state;
-  const rules = rulesOf(service, state, kit);
-  const label = `${link.Service.Name}.default.default.${kit.here.datacenter}`;
-  const tokens = isL7Protocol(protocol) ? jwtFilters(intentions, jwtProviders, kit.warn) : [];
+  const rules = rulesOf(service, state, context);
+  const label = `${link.Service.Name}.default.default.${context.here.datacenter}`;
+  const tokens = isL7Protocol(protocol) ? jwtFilters(intentions, jwtProviders, context.warn) : [];
   const common = { protocol, label, scope: "upstream.", routeName: routeNameForFilters(tokens, sni) };
-  const { RateLimits: limits, MaxRequestHeadersKB: maxRequestHeadersKb } = settingsOf(service, kit);
+  const { RateLimits: limits, MaxRequestHeadersKB: maxRequestHeadersKb } = settingsOf(service, context);
   const limiters = hasRateLimits(limits) ? [rateLimitFilter] : [];
   const hasPathRules = intentions.some(matchesOnPath) || hasRouteLimits(limits);
   const filters = isL7Protocol(protocol)
     ? [
-        proxyFilter(kit, {
+        proxyFilter(context, {
           ...common,
           cluster: undefined,
           normalization: normalizationFields(mesh, { hasPathRules }),
@@ -170,11 +170,11 @@ function chainOf(exit: EgressTarget, state: TerminatingGatewayState, kit: Gatewa
           ...clientDetails(readersOf(service, state)),
         }),
       ]
-    : [connectionRbac(rules), proxyFilter(kit, { ...common, cluster: sni })];
+    : [connectionRbac(rules), proxyFilter(context, { ...common, cluster: sni })];
   return {
-    filterChainMatch: { serverNames: [sni, ...exportedNames(exit, kit)] },
+    filterChainMatch: { serverNames: [sni, ...exportedNames(exit, context)] },
     filters,
-    transportSocket: incomingTls({ leaf, source: kit.source }, mesh?.TLS?.Incoming, {
+    transportSocket: incomingTls({ leaf, source: context.source }, mesh?.TLS?.Incoming, {
       protocol: "tcp",
       callers: callersOf(inboundPeers),
     }),
@@ -211,7 +211,7 @@ function rulesOf(
 function routeOf(
   { sni, service, renamesHost }: EgressTarget,
   state: TerminatingGatewayState,
-  kit: GatewayContext,
+  context: GatewayContext,
 ): Message {
   const { resolver } = service;
   const timeout = resolver?.RequestTimeout ?? 0;
@@ -221,13 +221,13 @@ function routeOf(
     ...(renamesHost && !service.keepsHost ? { autoHostRewrite: true } : {}),
     ...(timeout > 0 ? { timeout: durationOfNs(timeout) } : {}),
   };
-  const rules = rulesOf(service, state, kit);
+  const rules = rulesOf(service, state, context);
   const members = {
     ...stripXfccFields(readersOf(service, state)),
     typedPerFilterConfig: routeRbac(rules, state.jwtProviders),
   };
-  const routes = inboundRoutes(route, settingsOf(service, kit).RateLimits);
-  const tokens = jwtFilters(service.intentions, state.jwtProviders, kit.warn);
+  const routes = inboundRoutes(route, settingsOf(service, context).RateLimits);
+  const tokens = jwtFilters(service.intentions, state.jwtProviders, context.warn);
   return routeTable(routeNameForFilters(tokens, sni), [{ name: sni, domains: ["*"], routes, ...members }]);
 }
 
@@ -240,7 +240,7 @@ function originTls({ CAFile: ca, CertFile: certificate, KeyFile: key, SNI: sni }
   const isIp = parseIp(sni) !== undefined;
   const names = [{ sanType: isIp ? "IP_ADDRESS" : "DNS", matcher: { exact: sni } }];
   const pair = { certificateChain: { filename: certificate }, privateKey: { filename: key } };
-  const context = {
+  const tlsContext = {
     commonTlsContext: {
       tlsParams: {},
       ...(certificate === "" || key === "" ? {} : { tlsCertificates: [pair] }),
@@ -252,5 +252,5 @@ function originTls({ CAFile: ca, CertFile: certificate, KeyFile: key, SNI: sni }
     ...(sni === "" ? {} : { sni }),
   };
   const type = "envoy.extensions.transport_sockets.tls.v3.UpstreamTlsContext";
-  return { transportSocket: extension("tls", type, context) };
+  return { transportSocket: extension("tls", type, tlsContext) };
 }

@@ -30,31 +30,33 @@ export interface DestinationParts {
 
 export function destinationParts(
   destinations: readonly DestinationState[],
-  kit: ProxyContext,
+  context: ProxyContext,
   tls: OutgoingTls,
 ): DestinationParts {
-  const outlets = destinations.flatMap((one) => outletsOf(one, kit));
-  const withRequests = outlets.filter((outlet) => isL7Protocol(outlet.protocol));
-  const tables = [...new Set(withRequests.map((outlet) => outlet.port))].map((port) => {
-    const some = withRequests.filter((outlet) => outlet.port === port);
-    return { port, some, name: destinationName("~http", String(port), kit.here) };
+  const targets = destinations.flatMap((one) => destinationAddressesOf(one, context));
+  const withRequests = targets.filter((target) => isL7Protocol(target.protocol));
+  const tables = [...new Set(withRequests.map((target) => target.port))].map((port) => {
+    const some = withRequests.filter((target) => target.port === port);
+    return { port, some, name: destinationName("~http", String(port), context.here) };
   });
   return {
-    cluster: outlets.map((outlet) => outletCluster(outlet, kit, tls)),
-    endpoint: outlets.map(({ cluster, gateways: nodes }) =>
+    cluster: targets.map((target) => destinationCluster(target, context, tls)),
+    endpoint: targets.map(({ cluster, gateways: nodes }) =>
       loadAssignment(
         cluster,
         { nodes, onlyPassing: false },
-        { datacenter: kit.here.datacenter, warn: kit.warn },
+        { datacenter: context.here.datacenter, warn: context.warn },
       ),
     ),
-    route: tables.map(({ name, some }) => routeTable(name, some.map(outletHost))),
+    route: tables.map(({ name, some }) => routeTable(name, some.map(destinationHost))),
     chains: [
-      ...outlets.filter((outlet) => !isL7Protocol(outlet.protocol)).map((outlet) => outletChain(outlet, kit)),
+      ...targets
+        .filter((target) => !isL7Protocol(target.protocol))
+        .map((target) => destinationChain(target, context)),
       // HTTP destinations on one port are routed by Host header.
       ...tables.map(({ name, port, some }) => ({
-        goal: { places: [], port },
-        filter: proxyFilter(kit, {
+        match: { addresses: [], port },
+        filter: proxyFilter(context, {
           protocol: some[0]?.protocol ?? "http",
           label: name,
           scope: "upstream.",
@@ -66,7 +68,7 @@ export function destinationParts(
   };
 }
 
-function outletsOf(
+function destinationAddressesOf(
   { defaults, gateways }: DestinationState,
   { here }: ProxyContext,
 ): readonly DestinationAddress[] {
@@ -81,7 +83,7 @@ function outletsOf(
   }));
 }
 
-function outletCluster(
+function destinationCluster(
   { cluster, service }: DestinationAddress,
   { source, here }: ProxyContext,
   tls: OutgoingTls,
@@ -97,17 +99,17 @@ function outletCluster(
   };
 }
 
-function outletHost({ cluster, address, port }: DestinationAddress): Message {
+function destinationHost({ cluster, address, port }: DestinationAddress): Message {
   const routes = [{ match: { prefix: "/" }, route: { cluster } }];
   return { name: cluster, domains: [address, `${address}:${port}`], routes };
 }
 
-function outletChain(
+function destinationChain(
   { cluster, address, port }: DestinationAddress,
-  kit: ProxyContext,
+  context: ProxyContext,
 ): DestinationFilterChain {
   return {
-    goal: { places: [address], port },
-    filter: tcpFilter(kit, { label: cluster, scope: "upstream.", cluster }),
+    match: { addresses: [address], port },
+    filter: tcpFilter(context, { label: cluster, scope: "upstream.", cluster }),
   };
 }

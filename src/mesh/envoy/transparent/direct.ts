@@ -23,30 +23,30 @@ function originalCluster(name: string, timeoutNs: number): Message {
 
 export const passthroughCluster = originalCluster(outside, connectTimeoutNs);
 
-export function passthroughFilter(kit: ProxyContext): Message {
-  return tcpFilter(kit, { label: outside, scope: "upstream.", cluster: outside });
+export function passthroughFilter(context: ProxyContext): Message {
+  return tcpFilter(context, { label: outside, scope: "upstream.", cluster: outside });
 }
 
 /** Forwards connections addressed to an instance's own IP to that instance, over mTLS. */
 export function directDialResources(
   { chain, directAddresses }: UpstreamState,
-  kit: ProxyContext,
+  context: ProxyContext,
   tls: OutgoingTls,
 ): readonly { readonly cluster: Message; readonly chain: DestinationFilterChain }[] {
   return [...directAddresses].flatMap(([id, addresses]) => {
     const target = chain?.Targets?.[id] ?? undefined;
     if (target === undefined) return [];
-    const sni = serviceSni(target.Service, kit.here);
+    const sni = serviceSni(target.Service, context.here);
     const name = `passthrough~${sni}`;
-    const label = `${target.Service}.${defaultTenancy}.${defaultTenancy}.${kit.here.datacenter}`;
+    const label = `${target.Service}.${defaultTenancy}.${defaultTenancy}.${context.here.datacenter}`;
     const timeoutNs = target.ConnectTimeout > 0 ? target.ConnectTimeout : connectTimeoutNs;
-    const transportSocket = tls(sni, [serviceUri(target.Service, kit.here)]);
+    const transportSocket = tls(sni, [serviceUri(target.Service, context.here)]);
     return [
       {
         cluster: { ...originalCluster(name, timeoutNs), transportSocket },
         chain: {
-          goal: { places: addresses },
-          filter: tcpFilter(kit, { label, scope: "upstream.", cluster: name }),
+          match: { addresses },
+          filter: tcpFilter(context, { label, scope: "upstream.", cluster: name }),
         },
       },
     ];

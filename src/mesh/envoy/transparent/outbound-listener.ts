@@ -18,50 +18,50 @@ import { directDialResources, passthroughCluster, passthroughFilter } from "./di
 
 const defaultOutboundPort = 15001;
 
-interface OutboundParts {
-  readonly kit: ProxyContext;
+interface OutboundInputs {
+  readonly context: ProxyContext;
   readonly tls: OutgoingTls;
   /** Virtual IPs of each upstream. */
-  readonly places: readonly (readonly string[])[];
+  readonly addresses: readonly (readonly string[])[];
 }
 
 /** `plans` is parallel to `state.upstreams`. */
 export function transparentParts(
   state: SidecarState,
   plans: readonly UpstreamPlan[],
-  parts: Omit<OutboundParts, "places">,
+  parts: Omit<OutboundInputs, "addresses">,
 ): Parts {
   const virtualIps = state.upstreams.map((upstream, at) => virtualAddresses(upstream, plans[at]?.chain));
   const direct = state.upstreams.map(({ directAddresses }) => [...directAddresses]);
   const beyond = state.destinations.flatMap(({ defaults, gateways }) => [defaults, gateways]);
   const reasons = [
-    parts.kit,
+    parts.context,
     parts.tls,
     state.mesh,
     JSON.stringify([virtualIps, direct]),
     ...plans,
     ...beyond,
   ];
-  return parts.kit.memo.get("transparent", reasons, () =>
-    outboundParts(state, plans, { ...parts, places: virtualIps }),
+  return parts.context.memo.get("transparent", reasons, () =>
+    outboundParts(state, plans, { ...parts, addresses: virtualIps }),
   );
 }
 
 function outboundParts(
   state: SidecarState,
   plans: readonly UpstreamPlan[],
-  { kit, tls, places: virtualIps }: OutboundParts,
+  { context, tls, addresses: virtualIps }: OutboundInputs,
 ): Parts {
-  const destinations = destinationParts(state.destinations, kit, tls);
-  const direct = state.upstreams.flatMap((upstream) => directDialResources(upstream, kit, tls));
+  const destinations = destinationParts(state.destinations, context, tls);
+  const direct = state.upstreams.flatMap((upstream) => directDialResources(upstream, context, tls));
   const virtual = plans.flatMap((plan, at) => {
     const hasOtherListener = plan.bindAddress !== undefined || plan.ownListener !== undefined;
     return hasOtherListener || !plan.isReachable
       ? []
-      : [{ goal: { places: virtualIps[at] ?? [] }, filter: upstreamFilter(plan, kit) }];
+      : [{ match: { addresses: virtualIps[at] ?? [] }, filter: upstreamFilter(plan, context) }];
   });
   const chains = [...virtual, ...destinations.chains, ...direct.map((directRoute) => directRoute.chain)];
-  const filterChains = chainsInOrder(chains, kit.warn);
+  const filterChains = chainsInOrder(chains, context.warn);
   const isOpen = state.mesh?.TransparentProxy.MeshDestinationsOnly !== true;
   const hasNames = filterChains.some((chain) => "serverNames" in (chain["filterChainMatch"] as Message));
   const port = state.proxy.TransparentProxy.OutboundListenerPort || defaultOutboundPort;
@@ -69,7 +69,7 @@ function outboundParts(
     ...listener(
       "outbound_listener",
       { kind: "port", address: "127.0.0.1", port },
-      { direction: "OUTBOUND", logs: kit.logs },
+      { direction: "OUTBOUND", logs: context.logs },
     ),
     listenerFilters: [
       originalDestination,
@@ -77,7 +77,7 @@ function outboundParts(
       ...(destinations.route.length > 0 ? [httpInspector] : []),
     ],
     filterChains,
-    ...(isOpen ? { defaultFilterChain: { filters: [passthroughFilter(kit)] } } : {}),
+    ...(isOpen ? { defaultFilterChain: { filters: [passthroughFilter(context)] } } : {}),
   };
   return {
     cluster: [

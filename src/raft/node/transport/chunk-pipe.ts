@@ -61,7 +61,7 @@ export class ChunkPipe {
     this.#isDropping = true;
     this.#pieces.length = 0;
     this.#held = 0;
-    this.#relieve();
+    this.#resumeIfDrained();
     this.#notify();
   }
 
@@ -77,7 +77,7 @@ export class ChunkPipe {
         const piece = this.#pieces.shift();
         if (piece !== undefined) {
           this.#held -= piece.length;
-          if (this.#held < heldBytesMin) this.#relieve();
+          if (this.#held < heldBytesMin) this.#resumeIfDrained();
           yield piece;
         } else if (this.#error !== undefined) throw this.#error;
         else if (this.#missing === 0 || this.#isDropping) return;
@@ -88,7 +88,7 @@ export class ChunkPipe {
     }
   }
 
-  #relieve(): void {
+  #resumeIfDrained(): void {
     if (!this.#isPaused) return;
     this.#isPaused = false;
     this.#deps.resume();

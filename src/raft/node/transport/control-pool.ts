@@ -1,7 +1,7 @@
 /** Connection pool for votes and TimeoutNow. Each connection carries one request at a time. */
-import { AnswerTimeoutError, RequestLane, toTransportAnswer } from "./request-lane.ts";
-import type { LaneAnswer, LaneDeps, LaneRequest } from "./request-lane.ts";
-import type { TransportAnswer } from "./transport.ts";
+import { ResponseTimeoutError, RequestLane, toTransportResult } from "./request-lane.ts";
+import type { LaneResult, LaneDeps, LaneRequest } from "./request-lane.ts";
+import type { TransportResult } from "./transport.ts";
 
 /** Same pool size as in Consul. */
 const idleMax = 3;
@@ -20,25 +20,25 @@ export class ControlPool {
     const lost = (lane: RequestLane, error: Error): void => {
       const at = this.#idle.indexOf(lane);
       if (at >= 0) this.#idle.splice(at, 1);
-      else if (error instanceof AnswerTimeoutError) deps.lost(lane, error);
+      else if (error instanceof ResponseTimeoutError) deps.lost(lane, error);
     };
     this.#deps = { ...deps, lost };
   }
 
   /** Sends without waiting for a flush. Never rejects. */
-  async send(request: LaneRequest): Promise<TransportAnswer> {
+  async send(request: LaneRequest): Promise<TransportResult> {
     if (this.#busy.size >= busyMax) return { kind: "failed" };
     const pooled = this.#idle.pop();
     if (pooled !== undefined) {
-      const answer = await this.#sendOn(pooled, request);
+      const result = await this.#sendOn(pooled, request);
       // The pooled connection may be stale after a peer restart. Raft RPCs are idempotent, so retry on a new one.
-      if (answer.kind !== "gone" || this.#isClosed) return toTransportAnswer(answer);
+      if (result.kind !== "gone" || this.#isClosed) return toTransportResult(result);
     }
-    const answer = await this.#sendOn(new RequestLane(this.#deps), request);
+    const result = await this.#sendOn(new RequestLane(this.#deps), request);
     // Peers without pre-vote support close the connection. That must not block this server's election.
-    if (answer.kind === "gone" && request.kind === "requestPreVote")
+    if (result.kind === "gone" && request.kind === "requestPreVote")
       return { kind: "failed", remoteError: unexpectedCommand };
-    return toTransportAnswer(answer);
+    return toTransportResult(result);
   }
 
   /** Closes connections idle since `beforeMs`. Returns true if none remain. */
@@ -55,11 +55,11 @@ export class ControlPool {
     for (const lane of [...this.#busy, ...this.#idle.splice(0)]) lane.close();
   }
 
-  async #sendOn(lane: RequestLane, request: LaneRequest): Promise<LaneAnswer> {
+  async #sendOn(lane: RequestLane, request: LaneRequest): Promise<LaneResult> {
     this.#busy.add(lane);
-    const answer = lane.send(request);
+    const result = lane.send(request);
     lane.flush();
-    const settled = await answer;
+    const settled = await result;
     this.#busy.delete(lane);
     if (lane.isConnected && !this.#isClosed && this.#idle.length < idleMax) this.#idle.push(lane);
     else lane.close();

@@ -22,7 +22,7 @@ import type { TransportHandler, TransportReply } from "./transport.ts";
 import { ValueScanner } from "./value-scanner.ts";
 
 /** Maximum in-flight requests per connection. Reading pauses at this limit. */
-const unansweredMax = 128;
+const inFlightMax = 128;
 /** Smaller requests are exempt from the buffer limit shared by all peers. */
 const largeBytes = 64 * 1024;
 
@@ -130,7 +130,7 @@ export class InboundConnection {
 
   /** Parses and dispatches one request. Returns true if it made progress. */
   #takeRequest(): boolean {
-    if (this.#slots.length >= unansweredMax || this.#isWriteBlocked || this.#received.length === 0)
+    if (this.#slots.length >= inFlightMax || this.#isWriteBlocked || this.#received.length === 0)
       return false;
     const { bytes } = this.#received;
     const kind = requestKindOf(bytes[0] ?? -1);
@@ -235,7 +235,7 @@ export class InboundConnection {
   #setPaused(): void {
     const mustPause =
       this.#isWriteBlocked ||
-      (this.#body === undefined ? this.#slots.length >= unansweredMax : this.#body.pipe.isPaused);
+      (this.#body === undefined ? this.#slots.length >= inFlightMax : this.#body.pipe.isPaused);
     if (mustPause === this.#isPaused || this.#isClosed) return;
     this.#isPaused = mustPause;
     if (mustPause) this.#deps.connection.pause();
@@ -259,7 +259,7 @@ export class InboundConnection {
     this.#isClosed = true;
     this.#silence?.[Symbol.dispose]();
     this.#body?.pipe.fail(error ?? new Error("the snapshot's sender disconnected"));
-    assert(this.#slots.length <= unansweredMax + 1, "pending responses must be bounded");
+    assert(this.#slots.length <= inFlightMax + 1, "pending responses must be bounded");
     this.#deps.closed(this);
   }
 }

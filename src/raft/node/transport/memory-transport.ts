@@ -3,12 +3,12 @@ import { assert } from "../../../lib/assert.ts";
 import type {
   Destination,
   Transport,
-  TransportAnswer,
+  TransportResult,
   TransportHandler,
   TransportReply,
 } from "./transport.ts";
 
-const noAnswer: TransportAnswer = { kind: "failed" };
+const noResponse: TransportResult = { kind: "failed" };
 
 /** Routes messages between its transports by address. */
 export class MemoryNetwork {
@@ -44,12 +44,12 @@ export class MemoryNetwork {
   async #deliver(
     route: { readonly from: string; readonly to: Destination },
     call: (handler: TransportHandler) => Promise<TransportReply>,
-  ): Promise<TransportAnswer> {
+  ): Promise<TransportResult> {
     await Promise.resolve();
     const handler = this.#handlers.get(route.to.address);
-    if (handler === undefined || this.#isCut(route)) return noAnswer;
+    if (handler === undefined || this.#isCut(route)) return noResponse;
     const reply = await call(handler);
-    if (this.#isCut(route) || this.#handlers.get(route.to.address) !== handler) return noAnswer;
+    if (this.#isCut(route) || this.#handlers.get(route.to.address) !== handler) return noResponse;
     return reply.kind === "response" ? reply : { kind: "failed", remoteError: reply.error };
   }
 

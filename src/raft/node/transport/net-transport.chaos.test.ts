@@ -20,12 +20,12 @@ function propose(node: RaftNode, command: string, ledger: { acknowledged: string
     .then(
       () => ledger.acknowledged.push(command),
       (error: unknown) => {
-        const isForeseen =
+        const isExpected =
           error instanceof NotLeaderError ||
           error instanceof RaftRefusedError ||
           error instanceof LeadershipLostError ||
           error instanceof RaftShutdownError;
-        if (!isForeseen) throw error;
+        if (!isExpected) throw error;
       },
     )
     .finally(() => (ledger.waiting -= 1));

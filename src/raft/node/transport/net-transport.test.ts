@@ -10,7 +10,7 @@ import { decodeReply, encodeRequest } from "./message-codec.ts";
 import { snapshotDeadlineMs } from "../snapshot-sender.ts";
 import { openNetEnd, type NetEnd } from "../testing/net-end.ts";
 import {
-  answerTo,
+  responseTo,
   appendAt,
   Echo,
   installed,
@@ -72,7 +72,7 @@ class Slow implements TransportHandler {
   count = 0;
   request(message: RaftRequest): Promise<TransportReply> {
     this.count += 1;
-    return new Promise((resolve) => this.waiting.push(() => resolve(answerTo(message))));
+    return new Promise((resolve) => this.waiting.push(() => resolve(responseTo(message))));
   }
   snapshot(): Promise<TransportReply> {
     return Promise.resolve(installed);
@@ -85,13 +85,13 @@ describe("outbound", () => {
     await using client = await openNetEnd();
     const slow = new Slow();
     using _ = server.transport.serve(slow);
-    const answers = [1, 2, 3].map((at) => client.transport.send(destination(server), appendAt(at)));
+    const responses = [1, 2, 3].map((at) => client.transport.send(destination(server), appendAt(at)));
     client.transport.flush();
     await when(() => slow.waiting.length === 3);
     // The handler responds out of order, but the responses are sent in order.
-    for (const answer of slow.waiting.toReversed()) answer();
-    expect((await Promise.all(answers)).map((one) => one.kind === "response" && one.message)).toEqual(
-      [1, 2, 3].map((at) => (answerTo(appendAt(at)) as { message: unknown }).message) as never,
+    for (const result of slow.waiting.toReversed()) result();
+    expect((await Promise.all(responses)).map((one) => one.kind === "response" && one.message)).toEqual(
+      [1, 2, 3].map((at) => (responseTo(appendAt(at)) as { message: unknown }).message) as never,
     );
     expect(server.connections.size).toBe(1);
   });
@@ -110,7 +110,7 @@ describe("outbound", () => {
     expect(await beat).toEqual({ kind: "failed" });
     expect(await append).toEqual({ kind: "failed" });
     // The server closes the old connections once their abandoned requests complete.
-    for (const answer of slow.waiting) answer();
+    for (const result of slow.waiting) result();
     await when(() => server.connections.size === 0);
     const next = client.transport.send(destination(server), appendAt(3));
     client.transport.flush();
@@ -167,9 +167,9 @@ describe("outbound", () => {
     let address: string | undefined = "nonsense";
     await using client = await openNetEnd({ resolveAddress: (id) => (id === "s" ? address : undefined) });
     const send = (): Promise<unknown> => {
-      const answer = client.transport.send(destination({ address: "127.0.0.1:1" }), appendAt(1));
+      const result = client.transport.send(destination({ address: "127.0.0.1:1" }), appendAt(1));
       client.transport.flush();
-      return answer;
+      return result;
     };
     expect(await send()).toEqual({ kind: "failed" });
     address = server.address;
@@ -201,10 +201,10 @@ describe("outbound", () => {
     await using client = await openNetEnd({ settings: { idleTimeoutMs: 20 } });
     using _ = server.transport.serve(new Echo());
     await client.transport.send(destination(server, { lane: "control" }), appendAt(1));
-    const answer = client.transport.send(destination(server), appendAt(1));
+    const result = client.transport.send(destination(server), appendAt(1));
     client.transport.flush();
     // Each lane has opened a connection, and both must be closed.
-    await answer;
+    await result;
     await when(() => server.connections.size === 0);
   });
 
@@ -251,7 +251,7 @@ describe("inbound", () => {
       peer.connection.write(Uint8Array.of(byte));
       await new Promise((resolve) => setImmediate(resolve));
     }
-    await when(() => countAnswers(peer.received()) === 2);
+    await when(() => countResponses(peer.received()) === 2);
     peer.connection.destroy();
   });
 
@@ -335,7 +335,7 @@ describe("inbound", () => {
     await when(() => slow.waiting.length === 1);
     slow.waiting[0]!();
     await when(peer.isClosed);
-    expect(countAnswers(peer.received())).toBe(1);
+    expect(countResponses(peer.received())).toBe(1);
   });
 
   test("a disconnect during a snapshot fails its stream", async () => {
@@ -386,7 +386,7 @@ describe("inbound", () => {
       }
     }
     const transfer = { message: installOf(60_000_000), chunks: counted() };
-    const answer = client.transport.sendSnapshot(destination(server), transfer);
+    const result = client.transport.sendSnapshot(destination(server), transfer);
     let before = -1;
     await when(() => {
       const isStill = sent === before && sent > 0;
@@ -395,7 +395,7 @@ describe("inbound", () => {
     });
     expect(sent).toBeLessThan(50_000_000);
     gate.resolve();
-    expect(await answer).toEqual(installed as never);
+    expect(await result).toEqual(installed as never);
     expect(held).toBe(60_000_000);
   });
 
@@ -413,7 +413,7 @@ describe("inbound", () => {
 });
 
 /** Counts the complete responses in `bytes`. */
-function countAnswers(bytes: Uint8Array): number {
+function countResponses(bytes: Uint8Array): number {
   const scanner = new ValueScanner();
   let at = 0;
   for (let count = 0; ; count += 1) {
@@ -439,12 +439,12 @@ test("arbitrary bytes get a response or close the connection", async () => {
     { numRuns: 37 },
   );
   const client = await openNetEnd();
-  const answer = client.transport.send(destination(server), {
+  const result = client.transport.send(destination(server), {
     ...appendAt(4),
     term: term(1),
     prevLogIndex: logIndex(4),
   });
   client.transport.flush();
-  expect((await answer).kind).toBe("response");
+  expect((await result).kind).toBe("response");
   await client[Symbol.asyncDispose]();
 });

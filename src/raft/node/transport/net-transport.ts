@@ -20,13 +20,13 @@ import { ViolationReporter } from "../violation-reporter.ts";
 import { ControlPool } from "./control-pool.ts";
 import { InboundConnection } from "./inbound-connection.ts";
 import { encodeRequest } from "./message-codec.ts";
-import { AnswerTimeoutError, RequestLane, toTransportAnswer, type LaneRequest } from "./request-lane.ts";
+import { ResponseTimeoutError, RequestLane, toTransportResult, type LaneRequest } from "./request-lane.ts";
 import { sendSnapshot, snapshotDeadlineMs } from "../snapshot-sender.ts";
 import type {
   Destination,
   SnapshotTransfer,
   Transport,
-  TransportAnswer,
+  TransportResult,
   TransportHandler,
 } from "./transport.ts";
 
@@ -74,7 +74,7 @@ interface Peer {
   readonly control: ControlPool;
 }
 
-const noAnswer: TransportAnswer = { kind: "failed" };
+const noResponse: TransportResult = { kind: "failed" };
 
 export class NetTransport implements Transport {
   readonly #deps: NetTransportDeps;
@@ -97,7 +97,7 @@ export class NetTransport implements Transport {
     this.#preamble = leadingByte === null ? new Uint8Array(0) : Uint8Array.of(leadingByte);
   }
 
-  send(to: Destination, message: RaftRequest): Promise<TransportAnswer> {
+  send(to: Destination, message: RaftRequest): Promise<TransportResult> {
     const peer = this.#peer(to);
     const bytes = message.kind === "appendEntries" ? this.#appends.encode(message) : encodeRequest(message);
     const request = { kind: message.kind, bytes, timeoutMs: to.timeoutMs };
@@ -118,7 +118,7 @@ export class NetTransport implements Transport {
     this.#unflushed.clear();
   }
 
-  async sendSnapshot(to: Destination, transfer: SnapshotTransfer): Promise<TransportAnswer> {
+  async sendSnapshot(to: Destination, transfer: SnapshotTransfer): Promise<TransportResult> {
     const { clock, log } = this.#deps;
     const { ioTimeoutMs } = this.#settings;
     let connection: Connection | undefined;
@@ -130,7 +130,7 @@ export class NetTransport implements Transport {
       return await sendSnapshot({ connection, clock, preamble: this.#preamble, deadlineMs }, transfer);
     } catch (error) {
       log.warn("failed to send a snapshot", { peer: to.id, error: messageOf(error) });
-      return noAnswer;
+      return noResponse;
     } finally {
       if (connection !== undefined) this.#snapshots.delete(connection);
     }
@@ -183,9 +183,9 @@ export class NetTransport implements Transport {
     for (const inbound of this.#inbound) inbound.destroy();
   }
 
-  #sendOn(lane: RequestLane, request: LaneRequest): Promise<TransportAnswer> {
+  #sendOn(lane: RequestLane, request: LaneRequest): Promise<TransportResult> {
     this.#unflushed.add(lane);
-    return lane.send(request).then(toTransportAnswer);
+    return lane.send(request).then(toTransportResult);
   }
 
   #addressOf(to: Destination): string {
@@ -226,7 +226,7 @@ export class NetTransport implements Transport {
     const { log } = this.#deps;
     const peer = this.#peers.get(id);
     log.debug("lost a raft connection", { peer: id, error: messageOf(error) });
-    if (peer === undefined || !(error instanceof AnswerTimeoutError)) return;
+    if (peer === undefined || !(error instanceof ResponseTimeoutError)) return;
     for (const other of [peer.heartbeat, peer.replicate]) {
       if (other !== lane && other.isSilentSince(error.sentMs)) other.close();
     }

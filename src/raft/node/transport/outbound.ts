@@ -5,11 +5,11 @@ import type { Clock } from "../../../lib/clock.ts";
 import type { Log } from "../../../lib/log.ts";
 import type { Input, OutgoingRequest, SendSnapshot } from "../../core/effects.ts";
 import type { SnapshotStore } from "../snapshot-store.ts";
-import type { Transport, TransportAnswer } from "./transport.ts";
+import type { Transport, TransportResult } from "./transport.ts";
 
 /** Interval of the timeout sweep. A timer per request would cost more than the request itself. */
 const sweepMs = 250;
-const noAnswer: TransportAnswer = { kind: "failed" };
+const noResponse: TransportResult = { kind: "failed" };
 
 export interface OutboundDeps {
   readonly transport: Transport;
@@ -42,8 +42,8 @@ export class Outbound {
   send(request: OutgoingRequest): void {
     const { requestId, to, address, lane, timeoutMs, message } = request;
     this.#track(requestId, timeoutMs);
-    const answer = this.#deps.transport.send({ id: to, address, lane, timeoutMs }, message);
-    this.#follow({ requestId, to }, answer);
+    const result = this.#deps.transport.send({ id: to, address, lane, timeoutMs }, message);
+    this.#follow({ requestId, to }, result);
   }
 
   sendSnapshot(send: SendSnapshot): void {
@@ -57,12 +57,12 @@ export class Outbound {
     this.#inFlight.clear();
   }
 
-  async #streamSnapshot(send: SendSnapshot): Promise<TransportAnswer> {
+  async #streamSnapshot(send: SendSnapshot): Promise<TransportResult> {
     const { snapshots, transport, log, snapshotTimeoutMs } = this.#deps;
     const { lastLogIndex, lastLogTerm } = send.message;
     await using snapshot = await snapshots.open({ index: lastLogIndex, term: lastLogTerm });
     // Usually a newer snapshot has replaced this one. The core retries with that.
-    if (snapshot === undefined) return this.#deps.snapshotMissing().then(() => noAnswer);
+    if (snapshot === undefined) return this.#deps.snapshotMissing().then(() => noResponse);
     log.info("sending snapshot", { peer: send.to, id: snapshot.meta.id, bytes: snapshot.meta.sizeBytes });
     const to = { id: send.to, address: send.address, lane: "control", timeoutMs: snapshotTimeoutMs } as const;
     const { sizeBytes, crc } = snapshot.meta;
@@ -70,22 +70,22 @@ export class Outbound {
     return await transport.sendSnapshot(to, { message, chunks: snapshot.chunks });
   }
 
-  #follow(request: PendingRequest, answer: Promise<TransportAnswer>): void {
-    answer.then(
+  #follow(request: PendingRequest, result: Promise<TransportResult>): void {
+    result.then(
       (settled) => this.#settle(request, settled),
       (error: unknown) => {
         this.#deps.log.warn("request to a peer failed", { error: String(error) });
-        this.#settle(request, noAnswer);
+        this.#settle(request, noResponse);
       },
     );
   }
 
-  #settle({ requestId, to }: PendingRequest, answer: TransportAnswer): void {
+  #settle({ requestId, to }: PendingRequest, result: TransportResult): void {
     if (!this.#inFlight.delete(requestId)) return;
     this.#deps.input(
-      answer.kind === "response"
-        ? { kind: "response", requestId, message: answer.message, from: to }
-        : { ...answer, requestId },
+      result.kind === "response"
+        ? { kind: "response", requestId, message: result.message, from: to }
+        : { ...result, requestId },
     );
   }
 
@@ -99,7 +99,7 @@ export class Outbound {
     if (this.#isStopped) return;
     const nowMs = this.#deps.clock.monotonicMs();
     for (const [requestId, deadlineMs] of this.#inFlight) {
-      if (deadlineMs <= nowMs) this.#settle({ requestId }, noAnswer);
+      if (deadlineMs <= nowMs) this.#settle({ requestId }, noResponse);
     }
     if (this.#inFlight.size > 0) this.#sweep = this.#deps.clock.after(sweepMs, () => this.#sweepNow());
   }

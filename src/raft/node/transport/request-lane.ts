@@ -11,15 +11,15 @@ import type { RaftRequest } from "../../core/messages.ts";
 import { ByteQueue } from "./byte-queue.ts";
 import { joinBytes } from "../../../lib/bytes/join-bytes.ts";
 import { decodeReply } from "./message-codec.ts";
-import type { TransportAnswer } from "./transport.ts";
+import type { TransportResult } from "./transport.ts";
 import { ValueScanner } from "./value-scanner.ts";
 
 /** Further in-flight requests fail. The core stays far below this limit. */
-const unansweredMax = 512;
+const inFlightMax = 512;
 /** A larger response closes the connection. */
-const answerBytesMax = 1024 * 1024;
+const responseBytesMax = 1024 * 1024;
 /** A response consists of an error string and a body. */
-const valuesOfAnswer = 2;
+const valuesPerResponse = 2;
 
 export interface LaneDeps {
   readonly clock: Clock;
@@ -32,7 +32,7 @@ export interface LaneDeps {
 }
 
 /** `gone` means that the peer closed the connection, possibly because it does not support the request. */
-export type LaneAnswer = TransportAnswer | { readonly kind: "gone" };
+export type LaneResult = TransportResult | { readonly kind: "gone" };
 
 /** An encoded request. */
 export interface LaneRequest {
@@ -45,11 +45,11 @@ interface Slot {
   readonly kind: RaftRequest["kind"];
   readonly sentMs: number;
   readonly deadlineMs: number;
-  readonly resolve: (answer: LaneAnswer) => void;
+  readonly resolve: (result: LaneResult) => void;
 }
 
 /** A request timed out. */
-export class AnswerTimeoutError extends Error {
+export class ResponseTimeoutError extends Error {
   /** Send time of the oldest in-flight request, on the lane's clock. */
   readonly sentMs: number;
   constructor(sentMs: number) {
@@ -94,8 +94,8 @@ export class RequestLane {
   }
 
   /** Queues a request until `flush`. Never rejects; settles within `timeoutMs`. */
-  send(request: LaneRequest): Promise<LaneAnswer> {
-    if (this.#slots.length >= unansweredMax) return Promise.resolve({ kind: "failed" });
+  send(request: LaneRequest): Promise<LaneResult> {
+    if (this.#slots.length >= inFlightMax) return Promise.resolve({ kind: "failed" });
     const nowMs = this.#deps.clock.monotonicMs();
     this.#lastUsedMs = nowMs;
     this.#outgoing.push(request.bytes);
@@ -141,7 +141,7 @@ export class RequestLane {
     const attempt = this.#attempt;
     this.#connection = connection;
     this.#received = new ByteQueue();
-    this.#scanner.start(0, valuesOfAnswer);
+    this.#scanner.start(0, valuesPerResponse);
     connection.handle({
       data: (bytes) => {
         if (attempt === this.#attempt) this.#take(bytes);
@@ -164,17 +164,17 @@ export class RequestLane {
       for (;;) {
         const end = this.#scanner.scan(this.#received.bytes);
         if (end === undefined) break;
-        this.#answer(this.#received.take(end));
-        this.#scanner.start(0, valuesOfAnswer);
+        this.#result(this.#received.take(end));
+        this.#scanner.start(0, valuesPerResponse);
       }
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
       return this.#lost(error);
     }
-    if (this.#received.length > answerBytesMax) this.#lost(new DecodeError("raft: response too large"));
+    if (this.#received.length > responseBytesMax) this.#lost(new DecodeError("raft: response too large"));
   }
 
-  #answer(bytes: Uint8Array): void {
+  #result(bytes: Uint8Array): void {
     const slot = this.#slots[0];
     if (slot === undefined) throw new DecodeError("raft: unsolicited response");
     const reply = decodeReply(slot.kind, bytes);
@@ -187,12 +187,12 @@ export class RequestLane {
     this.#lost(error, { kind: "gone" });
   }
 
-  #lost(error: Error, answer: LaneAnswer = { kind: "failed" }): void {
-    this.#drop(answer);
+  #lost(error: Error, result: LaneResult = { kind: "failed" }): void {
+    this.#drop(result);
     this.#deps.lost(this, error);
   }
 
-  #drop(answer: LaneAnswer): void {
+  #drop(result: LaneResult): void {
     this.#attempt += 1;
     this.#isDialling = false;
     this.#connection?.destroy();
@@ -200,7 +200,7 @@ export class RequestLane {
     this.#outgoing = [];
     this.#timer?.[Symbol.dispose]();
     this.#timer = undefined;
-    for (const slot of this.#slots.splice(0)) slot.resolve(answer);
+    for (const slot of this.#slots.splice(0)) slot.resolve(result);
   }
 
   /** Arms a single timer for the oldest request, whose response comes first. */
@@ -213,13 +213,13 @@ export class RequestLane {
       this.#timer = undefined;
       const first = this.#slots[0];
       if (first !== undefined && first.deadlineMs <= clock.monotonicMs())
-        this.#lost(new AnswerTimeoutError(first.sentMs));
+        this.#lost(new ResponseTimeoutError(first.sentMs));
       else this.#watch();
     });
   }
 }
 
 /** Maps `gone` to `failed`, for callers that do not distinguish them. */
-export function toTransportAnswer(answer: LaneAnswer): TransportAnswer {
-  return answer.kind === "gone" ? { kind: "failed" } : answer;
+export function toTransportResult(result: LaneResult): TransportResult {
+  return result.kind === "gone" ? { kind: "failed" } : result;
 }

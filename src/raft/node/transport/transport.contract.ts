@@ -66,7 +66,7 @@ export const installed: TransportReply = {
   message: { kind: "installSnapshotResponse", header, term: term(2), success: true },
 };
 
-export function answerTo(message: RaftRequest): TransportReply {
+export function responseTo(message: RaftRequest): TransportReply {
   if (message.kind !== "appendEntries") return { kind: "error", error: "unexpected command" };
   return {
     kind: "response",
@@ -90,7 +90,7 @@ export class Echo implements TransportHandler {
 
   request(message: RaftRequest): Promise<TransportReply> {
     this.seen.push(message);
-    return Promise.resolve(answerTo(message));
+    return Promise.resolve(responseTo(message));
   }
   async snapshot(transfer: SnapshotTransfer): Promise<TransportReply> {
     if (!this.takes) return { kind: "error", error: "no room" };
@@ -134,9 +134,9 @@ function requestContract(open: () => Promise<TransportPair>): void {
       async (lane) => {
         await using pair = await open();
         using _ = pair.server.serve(new Echo());
-        const answer = pair.client.send(to(pair, lane), appendAt(7));
+        const result = pair.client.send(to(pair, lane), appendAt(7));
         pair.client.flush();
-        expect(await answer).toEqual(answerTo(appendAt(7)) as never);
+        expect(await result).toEqual(responseTo(appendAt(7)) as never);
       },
     );
 
@@ -145,14 +145,14 @@ function requestContract(open: () => Promise<TransportPair>): void {
       const echo = new Echo();
       using _ = pair.server.serve(echo);
       const sent = Array.from({ length: 100 }, (_one, at) => appendAt(at + 1));
-      const answers = sent.map((message) => {
-        const answer = pair.client.send(to(pair), message);
+      const responses = sent.map((message) => {
+        const result = pair.client.send(to(pair), message);
         if (message.prevLogIndex % 7 === 0) pair.client.flush();
-        return answer;
+        return result;
       });
       pair.client.flush();
-      const lasts = (await Promise.all(answers)).map((answer) =>
-        answer.kind === "response" && "lastLog" in answer.message ? Number(answer.message.lastLog) : -1,
+      const lasts = (await Promise.all(responses)).map((result) =>
+        result.kind === "response" && "lastLog" in result.message ? Number(result.message.lastLog) : -1,
       );
       expect(lasts).toEqual(sent.map(({ prevLogIndex }) => Number(prevLogIndex)));
       expect(echo.seen).toEqual(sent);
@@ -161,9 +161,9 @@ function requestContract(open: () => Promise<TransportPair>): void {
     test("an answer that is only an error keeps its text", async () => {
       await using pair = await open();
       using _ = pair.server.serve(new Echo());
-      const answer = pair.client.send(to(pair, "control"), preVote);
+      const result = pair.client.send(to(pair, "control"), preVote);
       pair.client.flush();
-      expect(await answer).toEqual({ kind: "failed", remoteError: "unexpected command" });
+      expect(await result).toEqual({ kind: "failed", remoteError: "unexpected command" });
     });
 
     test("nobody there is no answer, and somebody later is one", async () => {
@@ -221,11 +221,11 @@ function snapshotContract(open: () => Promise<TransportPair>): void {
         yield* pieces(3, 1_000);
         throw new Error("disk");
       }
-      const answer = pair.client.sendSnapshot(to(pair, "control"), {
+      const result = pair.client.sendSnapshot(to(pair, "control"), {
         message: installOf(9_000),
         chunks: broken(),
       });
-      expect((await answer.catch(() => ({ kind: "failed" }))).kind).toBe("failed");
+      expect((await result.catch(() => ({ kind: "failed" }))).kind).toBe("failed");
       expect(echo.snapshots).toEqual([]);
     });
   });

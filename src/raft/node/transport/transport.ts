@@ -13,7 +13,7 @@ export interface Destination {
 }
 
 /** Result of a request. `failed` has `remoteError` if the peer returned an error, and none if it did not respond. */
-export type TransportAnswer =
+export type TransportResult =
   | { readonly kind: "response"; readonly message: RaftResponse }
   | { readonly kind: "failed"; readonly remoteError?: string };
 
@@ -42,11 +42,11 @@ export interface Transport {
    * Sends a request, possibly buffering it until `flush`. Requests on one lane to one server arrive in order. Settles
    * within `timeoutMs` and never rejects.
    */
-  send(to: Destination, message: RaftRequest): Promise<TransportAnswer>;
+  send(to: Destination, message: RaftRequest): Promise<TransportResult>;
   /** Writes the buffered requests as one batch. */
   flush(): void;
   /** Sends a snapshot. Never rejects; fails if `chunks` does. */
-  sendSnapshot(to: Destination, transfer: SnapshotTransfer): Promise<TransportAnswer>;
+  sendSnapshot(to: Destination, transfer: SnapshotTransfer): Promise<TransportResult>;
   /** Dispatches inbound requests to `handler` until disposed. Allows one handler at a time. */
   serve(handler: TransportHandler): Disposable;
 }

@@ -17,11 +17,13 @@ export class OneConnection implements Disposable {
 
   get(path: string, headers: Readonly<Record<string, string>> = {}): Promise<Answer> {
     return new Promise((resolve, reject) => {
-      const sent = request(this.#url + path, { agent: this.#agent, headers }, (answer) => {
+      const sent = request(this.#url + path, { agent: this.#agent, headers }, (response) => {
         let text = "";
-        answer.on("data", (part) => (text += String(part)));
-        answer.on("error", reject);
-        answer.on("end", () => resolve({ status: answer.statusCode ?? 0, headers: answer.headers, text }));
+        response.on("data", (part) => (text += String(part)));
+        response.on("error", reject);
+        response.on("end", () =>
+          resolve({ status: response.statusCode ?? 0, headers: response.headers, text }),
+        );
       });
       sent.on("error", reject).end();
     });

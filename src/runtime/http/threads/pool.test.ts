@@ -69,11 +69,11 @@ describe.skipIf(!canHandOffSockets())("HTTP threads", () => {
     const crashed = (reason: string): void => void reasons.push(reason);
     const { connect, pool } = await listening({ connectionsPerClientMax: 1, pool: { crashed } });
     using client = connect();
-    const answer = client.get("/block").catch(() => "closed");
+    const response = client.get("/block").catch(() => "closed");
     await until("the request", () => blocked !== undefined);
     // Not a batch, so the thread throws.
     for (const { worker } of pool.threads) worker.postMessage(null);
-    expect(await answer).toBe("closed");
+    expect(await response).toBe("closed");
     await until("the report", () => reasons.length === 1);
     expect([blocked?.aborted, (await client.get("/")).status]).toEqual([true, 200]);
   });

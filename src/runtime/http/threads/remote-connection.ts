@@ -105,9 +105,9 @@ export class RemoteConnection {
   }
 
   #handle(request: HttpRequest): void {
-    const answer = this.#deps.app(request);
-    if (answer instanceof Promise) void answer.then((one) => this.#respond(request, one));
-    else this.#respond(request, answer);
+    const response = this.#deps.app(request);
+    if (response instanceof Promise) void response.then((one) => this.#respond(request, one));
+    else this.#respond(request, response);
   }
 
   #respond({ repeat }: HttpRequest, { status, headers, body }: HttpResponse): void {

@@ -129,25 +129,26 @@ export class AwsProvider implements CaProvider {
     return textIn(await this.#call("GetCertificateAuthorityCsr"), "Csr");
   }
 
-  async #certificates(): Promise<{ readonly own: string; readonly chain: string }> {
+  async #certificates(): Promise<{ readonly certificate: string; readonly chain: string }> {
     try {
       const found = await this.#call("GetCertificateAuthorityCertificate");
       const text = (name: string): string => withLineEnd(textIn(found, name));
-      return { own: text("Certificate"), chain: text("CertificateChain") };
+      return { certificate: text("Certificate"), chain: text("CertificateChain") };
     } catch (error) {
       // A CA that is not signed yet has no certificate.
-      if (error instanceof AwsError && error.kind === "InvalidStateException") return { own: "", chain: "" };
+      if (error instanceof AwsError && error.kind === "InvalidStateException")
+        return { certificate: "", chain: "" };
       throw error;
     }
   }
 
   async root(): Promise<string> {
     if (!this.#config.isPrimary) throw new CaError("provider is not the root certificate authority");
-    return (await this.#certificates()).own;
+    return (await this.#certificates()).certificate;
   }
 
   async signingCertificate(): Promise<string> {
-    return (await this.#certificates()).own;
+    return (await this.#certificates()).certificate;
   }
 
   sign({ pem }: ParsedCsr): Promise<string> {

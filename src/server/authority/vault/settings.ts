@@ -39,8 +39,8 @@ export function vaultSettings(given: JsonObject): VaultSettings {
   const values = new CaSettingsReader(given);
   const token = values.text("Token");
   const login = loginOf(values.object("AuthMethod"));
-  const refuse = (why: string): never => {
-    throw new CaSettingsError(why);
+  const refuse = (reason: string): never => {
+    throw new CaSettingsError(reason);
   };
   if (token === "" && login === undefined)
     refuse("must provide a Vault token or configure a Vault auth method");

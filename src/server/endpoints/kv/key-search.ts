@@ -25,7 +25,7 @@ export const defaultSearchLimits: SearchLimits = {
 /** Bytes of a value that count as one key. */
 const bytesPerWork = 256;
 /** A page ends once its values exceed this size. */
-const answerBytesMax = 8 * 1024 * 1024;
+const responseBytesMax = 8 * 1024 * 1024;
 
 /** The reason a walk stopped. After `folder` or `pause`, more keys may follow. */
 type Stop = "end" | "folder" | "pause";
@@ -52,7 +52,7 @@ export class KeySearch {
   #isListed = false;
   #scanned = 0;
   #valueBytes = 0;
-  #answerBytes = 0;
+  #responseBytes = 0;
   #work = 0;
   #total = 0;
   #next = "" as ByteString;
@@ -170,14 +170,14 @@ export class KeySearch {
     this.#total += 1;
     const { Limit, WithValues } = this.#request;
     const count = this.#rows.length;
-    if (count >= Limit || this.#answerBytes >= answerBytesMax) {
+    if (count >= Limit || this.#responseBytes >= responseBytesMax) {
       if (count > 0) this.#next = (this.#rows[count - 1] as KeyState).Key;
       return this.#isCounting;
     }
     this.#rows.push(folder === "" ? keyState(entry) : folderState(folder));
     if (!WithValues) return true;
     this.#entries.push(entry);
-    this.#answerBytes += entry.Value?.length ?? 0;
+    this.#responseBytes += entry.Value?.length ?? 0;
     return true;
   }
 }

@@ -33,11 +33,11 @@ import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../
 import { findOlderServer } from "../../mixed-cluster.ts";
 import { unlessRefused } from "../../refused.ts";
 import { kvPreApply } from "./kv-pre-apply.ts";
-import { kvs, kvChangeLog } from "../../../state/kv/tables.ts";
+import { kvs, kvHistoryLog } from "../../../state/kv/tables.ts";
 
 function recordingOf(server: ServerContext, key: string): string {
   if (!allServersKeepHistory(server)) return "mixed-cluster";
-  return kvChangeLog.read(server.store).limits.ruleOf(key).MaxVersions === 0 ? "off" : "on";
+  return kvHistoryLog.read(server.store).limits.ruleOf(key).MaxVersions === 0 ? "off" : "on";
 }
 
 async function versions(

@@ -36,9 +36,9 @@ async function apply(server: ServerContext, request: KVSRequest, caller: Caller)
   // Tokens must not be written to the Raft log.
   const expiring = request.TTL > 0 ? expiresLater(server, request) : neverExpires(request);
   const logged = { ...expiring, Token: "", Stamp: changeStamp(server, caller) };
-  const answer = await propose(server.consensus, kvsCommand, logged);
+  const result = await propose(server.consensus, kvsCommand, logged);
   server.metrics.timer("kvs.apply", server.clock.monotonicMs() - startMs);
-  return unlessRefused(answer, "raft apply failed: ");
+  return unlessRefused(result, "raft apply failed: ");
 }
 
 /**
@@ -162,7 +162,7 @@ const keysAtOnceMax = 2_500;
 function keysRead(
   server: ServerContext,
   request: KeyListRequest,
-  { caller, rights: filterContext }: { readonly caller: Caller; readonly rights: FilterContext },
+  { caller, filterContext }: { readonly caller: Caller; readonly filterContext: FilterContext },
 ): Read<readonly ByteString[]> {
   const { clock } = server;
   const { Prefix: prefix, Seperator: separator } = request;
@@ -186,18 +186,14 @@ const listKeys = endpoint<KeyListRequest, IndexedKeyList>({
   method: kvsListKeys,
   handle: async (server, request, caller) => {
     const filterContext = { aclFilter: new AclFilter(caller) };
-    const read = keysRead(server, request, { caller, rights: filterContext });
+    const read = keysRead(server, request, { caller, filterContext });
     return keysReply(filterContext, await blockingRead({ server, caller }, request, read));
   },
   now: (server, request, caller) => {
     if (!caller.authorizer.isUnlimited && kvs.scan(caller.scope.coveredBy()).size > keysAtOnceMax)
       return undefined;
     const filterContext = { aclFilter: new AclFilter(caller) };
-    const found = readNow(
-      request,
-      keysRead(server, request, { caller, rights: filterContext }),
-      unretained(caller),
-    );
+    const found = readNow(request, keysRead(server, request, { caller, filterContext }), unretained(caller));
     return found && keysReply(filterContext, found);
   },
 });

@@ -50,11 +50,11 @@ async function apply(server: ServerContext, request: SessionRequest, caller: Cal
   const Stamp = request.Op === "destroy" ? changeStamp(server, caller) : null;
   const logged: SessionRequest = { ...request, Session, Token: "", Stamp };
   const outcome = await propose(server.consensus, sessionCommand, logged);
-  const answer = unlessRefused(outcome, "apply failed: ");
+  const result = unlessRefused(outcome, "apply failed: ");
   if (request.Op === "destroy") server.sessionTimers.forget(Session.ID.toLowerCase());
   else if (ttlMs > 0) server.sessionTimers.renew(Session.ID, ttlMs);
   server.metrics.timer("session.apply", server.clock.monotonicMs() - startMs);
-  return answer ?? "";
+  return result ?? "";
 }
 
 /** Authorizes the operation. Returns false if the session to destroy does not exist. */

@@ -23,7 +23,11 @@ export interface CheckedOps {
 
 /** Checks every operation, so that all errors are reported together. */
 export function txnPreApply(server: ServerContext, caller: Caller, ops: readonly TxnOp[]): CheckedOps {
-  const checking = { server, caller, rights: new CatalogAuthorizer(server.store, caller.authorizer) };
+  const checking = {
+    server,
+    caller,
+    catalogAuthorizer: new CatalogAuthorizer(server.store, caller.authorizer),
+  };
   const checked: TxnOp[] = [];
   const errors: TxnError[] = [];
   for (const [OpIndex, op] of ops.entries()) {
@@ -42,12 +46,12 @@ interface Checking {
   readonly server: ServerContext;
   readonly caller: Caller;
   /** Shared by all operations of the transaction. */
-  readonly rights: CatalogAuthorizer;
+  readonly catalogAuthorizer: CatalogAuthorizer;
 }
 
 /** Checks the first field that is set, in the FSM's order. Throws `RpcError` or `PermissionDeniedError`. */
 function checkedOp(checking: Checking, op: TxnOp): TxnOp {
-  const { server, caller, rights: catalogAuthorizer } = checking;
+  const { server, caller, catalogAuthorizer } = checking;
   // A Consul server in the same cluster would apply it, and nothing authorizes it.
   if (op.Intention !== null) throw new RpcError("intention operations are not allowed in transactions");
   if (op.KV !== null) {
@@ -91,10 +95,7 @@ function checkNode({ Node, ID }: { readonly Node: string; readonly ID: string })
   }
 }
 
-function checkedCheck(
-  { server, caller, rights: catalogAuthorizer }: Checking,
-  given: HealthCheck,
-): HealthCheck {
+function checkedCheck({ server, caller, catalogAuthorizer }: Checking, given: HealthCheck): HealthCheck {
   const CheckID = given.CheckID === "" ? given.Name : given.CheckID;
   const check = { ...given, CheckID, LastTransition: server.clock.wallMs() };
   // Consul requires write on the claimed name. This also keeps unprivileged callers out of the Raft log.

@@ -21,9 +21,9 @@ async function apply(server: ServerContext, request: TxnRequest, caller: Caller)
   const { ops, errors } = txnPreApply(server, caller, request.Ops ?? []);
   if (errors.length > 0) return { Results: null, Errors: errors };
   const logged: TxnRequest = { ...request, Ops: ops, Token: "", Stamp: changeStamp(server, caller) };
-  const answer = await proposeTxn(server, logged);
+  const result = await proposeTxn(server, logged);
   server.metrics.timer("txn.apply", server.clock.monotonicMs() - startMs);
-  return readable(answer, new AclFilter(caller));
+  return readable(result, new AclFilter(caller));
 }
 
 async function read(
@@ -35,8 +35,8 @@ async function read(
   const { value, meta } = await blockingRead({ server, caller }, { ...request, MinQueryIndex: 0 }, () => {
     const { ops, errors } = txnPreApply(server, caller, request.Ops ?? []);
     const refused = errors.length > 0;
-    const answer = refused ? { Results: null, Errors: errors } : txnRead(server.store, ops);
-    return { index: 1, value: { answer, refused } };
+    const result = refused ? { Results: null, Errors: errors } : txnRead(server.store, ops);
+    return { index: 1, value: { answer: result, refused } };
   });
   server.metrics.timer("txn.read", server.clock.monotonicMs() - startMs);
   // Consul fills in the metadata only if the read has run.
@@ -45,8 +45,8 @@ async function read(
   return { ...readable(value.answer, aclFilter), ...aclFilter.markFiltered(known), ConsistencyLevel: "" };
 }
 
-function readable(answer: TxnResponse, aclFilter: AclFilter): TxnResponse {
-  return { ...answer, Results: answer.Results && aclFilter.rows(answer.Results, mayRead) };
+function readable(result: TxnResponse, aclFilter: AclFilter): TxnResponse {
+  return { ...result, Results: result.Results && aclFilter.rows(result.Results, mayRead) };
 }
 
 function mayRead(authorizer: Authorizer, { KV, Node, Service, Check }: TxnResult): boolean {

@@ -88,7 +88,8 @@ const apply = endpoint({
     requireEntryWrite(caller.authorizer, Entry);
     refuseIf(costProblem(Entry));
     refuseIf(entryProblem(Entry));
-    if (Entry.Kind === "inline-certificate") for (const why of certificateProblems(Entry)) refuseIf(why);
+    if (Entry.Kind === "inline-certificate")
+      for (const reason of certificateProblems(Entry)) refuseIf(reason);
     if (Entry.Kind === "exported-services") refuseIf(ineffectiveExportProblem(Entry));
     refuseIf(envoyProblem(Entry));
     const before = readConfigEntry(server.store, { kind: Entry.Kind, name: nameOfEntry(Entry) });

@@ -29,7 +29,7 @@ interface World {
   write(json: JsonObject): Promise<boolean>;
   register(name: string, more?: Partial<NodeService>): void;
   /** Returns the upstream names of `web` and the index. */
-  ask(
+  send(
     seen?: number,
     toDestinations?: boolean,
   ): Promise<{ readonly names: readonly string[]; readonly index: number }>;
@@ -54,7 +54,7 @@ function open(more: Partial<ServerContext> = {}): World {
       ensureService(store, (lastIndex += 1), "n1", NodeService.make({ ID: name, Service: name, ...service }));
       store.commit();
     },
-    ask: async (seen = 0, toDestinations = false) => {
+    send: async (seen = 0, toDestinations = false) => {
       const method = toDestinations ? internalIntentionUpstreamsDestination : internalIntentionUpstreams;
       const wait = { MinQueryIndex: seen, MaxQueryTime: 60 * secondNs };
       const request = ServiceSpecificRequest.make({ ServiceName: "web", Token: "t", ...wait });
@@ -71,7 +71,7 @@ const allowed = (Name: string, Sources: readonly JsonObject[]): JsonObject => ({
 });
 
 test("upstreams follow from intentions and the default policy", async () => {
-  const { write, register, ask: send } = open();
+  const { write, register, send } = open();
   for (const name of ["web", "db", "cache", "consul"]) register(name);
   register("db-proxy", { Kind: "connect-proxy" });
   expect((await send()).names).toEqual(["cache", "db"]);
@@ -81,7 +81,7 @@ test("upstreams follow from intentions and the default policy", async () => {
 });
 
 test("external destinations are queried separately", async () => {
-  const { write, ask: send } = open();
+  const { write, send } = open();
   const Destination = { Addresses: ["maps.example"], Port: 443 };
   await write({ Kind: "service-defaults", Name: "maps", Protocol: "tcp", Destination });
   await write({ Kind: "service-defaults", Name: "mail", Protocol: "tcp", Destination });
@@ -90,7 +90,7 @@ test("external destinations are queried separately", async () => {
 });
 
 test("a blocking query wakes only when the upstreams change", async () => {
-  const { write, register, ask: send } = open();
+  const { write, register, send } = open();
   register("db");
   const { index } = await send();
   const waiting = send(index);
@@ -101,14 +101,14 @@ test("a blocking query wakes only when the upstreams change", async () => {
 
 test("names that the caller may not see are left out", async () => {
   const access = testAccess(() => mayOnly((right, name) => right !== "service:read" || name === "db"));
-  const { write, register, ask: send } = open({ access });
+  const { write, register, send } = open({ access });
   await write(allowed("*", [{ Name: "*", Action: "allow" }]));
   for (const name of ["db", "cache"]) register(name);
   expect((await send()).names).toEqual(["db"]);
 });
 
 test("a query with the last index blocks despite unrelated instance changes", async () => {
-  const { register, ask: send } = open();
+  const { register, send } = open();
   register("db");
   const { index } = await send();
   register("db", { Port: 1 });

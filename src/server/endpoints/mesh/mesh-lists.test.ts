@@ -45,10 +45,12 @@ test("without peers the lists are empty, and blocking queries wait", async () =>
   const server = new Server(context, meshListEndpoints);
   expect(await server.call(internalExportedServices, request)).toMatchObject({ Services: {}, Index: 1 });
   expect(await server.call(internalPeeredUpstreams, request)).toMatchObject({ Services: [], Index: 1 });
-  let isAnswered = false;
-  void server.call(internalPeeredUpstreams, { ...request, MinQueryIndex: 1 }).then(() => (isAnswered = true));
+  let hasResponse = false;
+  void server
+    .call(internalPeeredUpstreams, { ...request, MinQueryIndex: 1 })
+    .then(() => (hasResponse = true));
   await settled();
-  expect(isAnswered).toBe(false);
+  expect(hasResponse).toBe(false);
 });
 
 describe("with peers", () => {
@@ -86,12 +88,12 @@ describe("with peers", () => {
   test("a blocking query wakes only when the exports change", async () => {
     const { cluster, server } = await peeredCluster();
     const { Index: MinQueryIndex } = await server.call(internalExportedToPeer, toPeer("west"));
-    let isAnswered = false;
+    let hasResponse = false;
     const waiting = server.call(internalExportedToPeer, toPeer("west", { MinQueryIndex }));
-    void waiting.then(() => (isAnswered = true));
+    void waiting.then(() => (hasResponse = true));
     await cluster.serve("other");
     await settled();
-    expect(isAnswered).toBe(false);
+    expect(hasResponse).toBe(false);
     const Services = [{ Name: "web", Consumers: [{ Peer: "west" }] }];
     await cluster.write({ Kind: "exported-services", Name: "default", Services });
     expect((await waiting).Services).toEqual([{ Name: "web" }]);

@@ -27,7 +27,7 @@ interface World {
   write(json: JsonObject): Promise<boolean>;
   /** A service with a sidecar that has these upstreams. */
   register(name: string, upstreams?: readonly string[], mode?: string): void;
-  ask(service: string, kind?: string): Promise<ServiceTopology>;
+  send(service: string, kind?: string): Promise<ServiceTopology>;
 }
 
 function open(more: Partial<ServerContext> = {}): World {
@@ -54,7 +54,7 @@ function open(more: Partial<ServerContext> = {}): World {
       ensureService(store, 1, "n1", NodeService.make(proxy));
       store.commit();
     },
-    ask: async (ServiceName, ServiceKind = "") => {
+    send: async (ServiceName, ServiceKind = "") => {
       const request = ServiceSpecificRequest.make({ ServiceName, ServiceKind, Token: "t" });
       const { ServiceTopology: found } = await server.call(internalServiceTopology, request);
       if (found === null) throw new Error("an answer holds a topology");
@@ -64,7 +64,7 @@ function open(more: Partial<ServerContext> = {}): World {
 }
 
 test("the topology lists sidecar upstreams with their intention decisions", async () => {
-  const { write, register, ask: send } = open();
+  const { write, register, send } = open();
   register("web", ["db", "cache"]);
   for (const name of ["db", "cache", "other"]) register(name);
   await write({ Kind: "service-intentions", Name: "db", Sources: [{ Name: "web", Action: "deny" }] });
@@ -83,7 +83,7 @@ test("the topology lists sidecar upstreams with their intention decisions", asyn
 });
 
 test("a transparent proxy has every allowed service as an upstream", async () => {
-  const { write, register, ask: send } = open();
+  const { write, register, send } = open();
   register("web", [], "transparent");
   for (const name of ["db", "cache"]) register(name);
   await write({ Kind: "service-intentions", Name: "*", Sources: [{ Name: "*", Action: "deny" }] });
@@ -94,7 +94,7 @@ test("a transparent proxy has every allowed service as an upstream", async () =>
 });
 
 test("an ingress gateway is a downstream of the services in its entry", async () => {
-  const { write, register, ask: send } = open();
+  const { write, register, send } = open();
   register("web");
   const Listeners = [{ Port: 80, Protocol: "tcp", Services: [{ Name: "web" }] }];
   await write({ Kind: "ingress-gateway", Name: "front", Listeners });
@@ -105,7 +105,7 @@ test("an ingress gateway is a downstream of the services in its entry", async ()
 
 test("names that the caller may not see are left out", async () => {
   const mayRead = mayOnly((right, name) => right !== "service:read" || ["web", "db"].includes(name));
-  const { register, ask: send } = open({ access: testAccess(() => mayRead) });
+  const { register, send } = open({ access: testAccess(() => mayRead) });
   register("web", ["db", "cache"]);
   for (const name of ["db", "cache"]) register(name);
   const web = await send("web");

@@ -21,7 +21,7 @@ interface PeeringEndpoint<Q, R> extends Pick<Endpoint<Q, R>, "method"> {
 export function peeringEndpoint<Q extends { readonly Partition: string }, R>({
   method,
   timer,
-  answer,
+  answer: response,
 }: PeeringEndpoint<Q, R>): AnyEndpoint {
   return endpoint({
     method,
@@ -29,7 +29,7 @@ export function peeringEndpoint<Q extends { readonly Partition: string }, R>({
       const deps = depsOf(server);
       checkPartition(request);
       const startMs = server.clock.monotonicMs();
-      const reply = await answer({ server, caller, deps }, request);
+      const reply = await response({ server, caller, deps }, request);
       server.metrics.timer(`peering.${timer}`, server.clock.monotonicMs() - startMs);
       return reply;
     },

@@ -14,7 +14,7 @@ import type { ServerContext } from "../../context.ts";
 import { SharedEvent } from "./stream-rows.ts";
 import type { NamedTopic } from "./stream-topics.ts";
 import type { Scope } from "../../../state/store/scope.ts";
-import { kvs, kvChangeLog } from "../../../state/kv/tables.ts";
+import { kvs, kvHistoryLog } from "../../../state/kv/tables.ts";
 
 /** Rows filtered and characters rendered before yielding to the event loop. */
 const rowsInOneGo = 500;
@@ -27,25 +27,25 @@ const cachedUnitsMax = 1024 * 1024;
 const topicsByNode: ReadonlySet<Topic["kind"]> = new Set(["catalog", "nodes", "checks", "health"]);
 
 /** Callers choose topics and positions, so the cache is limited in entries and in characters. */
-const answersMax = 1024;
+const resultsMax = 1024;
 const unitsMax = 32 * 1024 * 1024;
 /** Size of an event that is not rendered. */
 const eventUnits = 200;
 
 /** The unfiltered result shared by identical requests. */
-interface Answer {
+interface SharedResult {
   readonly all: readonly SharedEvent[];
   /** The rendered list, once a caller could read all of it. */
-  whole?: readonly StreamEvent[];
+  snapshotEvents?: readonly StreamEvent[];
 }
 
 interface Entry {
-  readonly answer: Answer;
+  readonly answer: SharedResult;
   renderedUnits: number;
 }
 
 /** When it is full, it keeps only the latest answer: the subscribers that a commit wakes ask in a row. */
-class SharedAnswers {
+class SharedResults {
   readonly version: string;
   readonly #entries = new Map<string, Entry>();
   #units = 0;
@@ -54,13 +54,13 @@ class SharedAnswers {
     this.version = version;
   }
 
-  get(key: string): Answer | undefined {
+  get(key: string): SharedResult | undefined {
     return this.#entries.get(key)?.answer;
   }
 
-  add(key: string, all: readonly SharedEvent[]): Answer {
+  add(key: string, all: readonly SharedEvent[]): SharedResult {
     const entry = { answer: { all }, renderedUnits: 0 };
-    if (this.#entries.size >= answersMax) return entry.answer;
+    if (this.#entries.size >= resultsMax) return entry.answer;
     this.#entries.set(key, entry);
     this.#grow(key, entry, key.length + all.length * eventUnits);
     return entry.answer;
@@ -89,14 +89,14 @@ class SharedAnswers {
   }
 }
 
-const caches = new WeakMap<Scope, SharedAnswers>();
+const caches = new WeakMap<Scope, SharedResults>();
 
 /** Returns the cache for the store's current state. */
-function sharedAnswersOf(store: Scope): SharedAnswers {
+function sharedResultsOf(store: Scope): SharedResults {
   const { epoch, lastIndex, erasures } = store.changes;
   const version = `${epoch} ${lastIndex} ${erasures}`;
   let cache = caches.get(store);
-  if (cache?.version !== version) caches.set(store, (cache = new SharedAnswers(version)));
+  if (cache?.version !== version) caches.set(store, (cache = new SharedResults(version)));
   return cache;
 }
 
@@ -115,7 +115,7 @@ export async function snapshotEvents(
   { topics, authorizer }: Subscription,
 ): Promise<readonly StreamEvent[]> {
   const key = `all ${keyOf(topics)}`;
-  const shared = sharedAnswersOf(store);
+  const shared = sharedResultsOf(store);
   const { all } =
     shared.get(key) ??
     shared.add(
@@ -172,27 +172,29 @@ export function changeEvents(store: Scope, resumption: Resumption): readonly Str
   const isByNode = topics.some(({ topic }) => topicsByNode.has(topic.kind));
   if (isByNode && respelledNodes(store, commits).some((node) => authorizer.may("node:read", node)))
     return undefined;
-  const answer = changesAnswer(store, commits, resumption);
-  if (answer === undefined) return undefined;
-  if (authorizer.isUnlimited && answer.whole !== undefined) return answer.whole;
-  const events = answer.all.flatMap((one) => one.seenBy(authorizer) ?? []);
+  const result = changesResult(store, commits, resumption);
+  if (result === undefined) return undefined;
+  if (authorizer.isUnlimited && result.snapshotEvents !== undefined) return result.snapshotEvents;
+  const events = result.all.flatMap((one) => one.seenBy(authorizer) ?? []);
   const units = events.reduce((sum, { Data }) => sum + Data.length, 0);
-  sharedAnswersOf(store).recordRendered(`${from} ${keyOf(topics)}`, units);
-  return answer.all.every((one, at) => one.isWhole(events[at])) ? (answer.whole ??= events) : events;
+  sharedResultsOf(store).recordRendered(`${from} ${keyOf(topics)}`, units);
+  return result.all.every((one, at) => one.isSnapshotEvent(events[at]))
+    ? (result.snapshotEvents ??= events)
+    : events;
 }
 
 /** Caches each topic's events too, for subscribers with other topic combinations. */
-function changesAnswer(
+function changesResult(
   store: Scope,
   commits: readonly Commit[],
   { topics, from }: Resumption,
-): Answer | undefined {
-  const shared = sharedAnswersOf(store);
+): SharedResult | undefined {
+  const shared = sharedResultsOf(store);
   const keyFrom = (some: readonly NamedTopic[]): string => `${from} ${keyOf(some)}`;
   const known = shared.get(keyFrom(topics));
   if (known !== undefined) return known;
-  const answers = new Map(topics.map((named) => [named, shared.get(keyFrom([named]))]));
-  const missing = topics.filter((named) => answers.get(named) === undefined);
+  const results = new Map(topics.map((named) => [named, shared.get(keyFrom([named]))]));
+  const missing = topics.filter((named) => results.get(named) === undefined);
   const found = eventsOfTopics(
     store,
     commits,
@@ -202,9 +204,9 @@ function changesAnswer(
   for (const [at, named] of missing.entries()) {
     const about = { text: named.text, isSnapshot: false };
     const events = (found[at] ?? []).map((event) => new SharedEvent(event, about));
-    answers.set(named, shared.add(keyFrom([named]), events.sort(byIndex)));
+    results.set(named, shared.add(keyFrom([named]), events.sort(byIndex)));
   }
-  const parts = [...answers.values()];
+  const parts = [...results.values()];
   if (parts.length === 1) return parts[0];
   return shared.add(keyFrom(topics), parts.flatMap((part) => part?.all ?? []).sort(byIndex));
 }
@@ -227,7 +229,7 @@ function hasWithheldValue(
   return commits.some(({ changes }) =>
     changes.some(({ table, key, after, isErased }) => {
       if (table !== "kvs" || after === undefined) return false;
-      const isUnrecorded = !isConnected && kvChangeLog.read(store).limits.ruleOf(key).MaxVersions === 0;
+      const isUnrecorded = !isConnected && kvHistoryLog.read(store).limits.ruleOf(key).MaxVersions === 0;
       const isWithheld = isErased === true || (isUnrecorded && kvs.get(store, key) !== after);
       return isWithheld && authorizer.may("key:read", key) && isSubscribed(key);
     }),

@@ -54,7 +54,7 @@ export class SharedEvent {
   }
 
   /** Reports whether `event` is the unfiltered rendering. */
-  isWhole(event: StreamEvent | undefined): boolean {
+  isSnapshotEvent(event: StreamEvent | undefined): boolean {
     return event !== undefined && event === this.#snapshotEvent;
   }
 }

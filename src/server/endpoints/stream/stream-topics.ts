@@ -79,8 +79,8 @@ export function authorizeTopics(
   if (authorizer.isUnlimited) return topics;
   return topics.filter(({ topic }) => {
     if ("prefix" in topic) requirePermission(authorizer, "key:list", topic.prefix);
-    const right = neededPermissions[topic.kind];
-    return right === undefined || authorizer.maySome(right);
+    const permission = neededPermissions[topic.kind];
+    return permission === undefined || authorizer.maySome(permission);
   });
 }
 

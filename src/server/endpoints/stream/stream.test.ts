@@ -184,12 +184,12 @@ describe("a stream", () => {
         MinQueryIndex: from,
       });
       const context = testContext(world.store, world.consensus);
-      const answer = await streamed?.handle(context, request as never, {
+      const response = await streamed?.handle(context, request as never, {
         authorizer,
         signal: undefined,
         scope: context.store,
       });
-      return ((answer as StreamReply).Events ?? []).map(({ Op, Data }) => {
+      return ((response as StreamReply).Events ?? []).map(({ Op, Data }) => {
         const { key, row } = JSON.parse(Data) as { key: string; row?: { Nodes: string[] } };
         return [Op, key, row?.Nodes];
       });
@@ -216,12 +216,12 @@ describe("a stream", () => {
     const request = StreamRequest.make({ Topics: [utf8ByteString("kv:")] });
     const authorizer = mayOnly((right) => right !== "key:read");
     const context = testContext(world.store, world.consensus);
-    const answer = (await read?.handle(context, request as never, {
+    const response = (await read?.handle(context, request as never, {
       authorizer,
       signal: undefined,
       scope: context.store,
     })) as StreamReply;
-    expect(answer.Events).toEqual([]);
+    expect(response.Events).toEqual([]);
   });
 
   test.each(["node", "health:", "key:", "checks:sick", "kv", ""])(

@@ -31,7 +31,7 @@ export interface ReplicatedKind {
   readonly kind: AclReplicationKind;
   /** Lists the primary's rows, blocking until the index exceeds `seenIndex`. */
   list(primary: Rpc, query: PrimaryQuery, waiting: Waiting): Promise<RemoteRows>;
-  own(store: Scope): readonly RowDigest[];
+  local(store: Scope): readonly RowDigest[];
   /** Fetches rows from the primary and returns size-limited writes that store them locally. */
   fetch(primary: Rpc, query: PrimaryQuery, ids: readonly string[]): Promise<readonly Write[]>;
   remove(consensus: Consensus, ids: readonly string[]): Promise<Refusal | undefined>;
@@ -111,7 +111,7 @@ export const policyReplication: ReplicatedKind = {
     const { Policies, Index } = await primary.call(methods.aclPolicyList, request, signal);
     return { digests: present(Policies).map(digestOf), index: Index };
   },
-  own: (store) => aclPolicies.all(store).map(digestOf),
+  local: (store) => aclPolicies.all(store).map(digestOf),
   fetch: async (primary, query, PolicyIDs) => {
     const request = requests.AclPolicyBatchGetRequest.make({ ...query, PolicyIDs });
     const { Policies } = await primary.call(methods.aclPolicyBatchRead, request);
@@ -133,7 +133,7 @@ export const roleReplication: ReplicatedKind = {
     const { Roles, Index } = await primary.call(methods.aclRoleList, request, signal);
     return { digests: present(Roles).map(roleDigest), index: Index };
   },
-  own: (store) => aclRoles.all(store).map(roleDigest),
+  local: (store) => aclRoles.all(store).map(roleDigest),
   fetch: async (primary, query, RoleIDs) => {
     const request = requests.AclRoleBatchGetRequest.make({ ...query, RoleIDs });
     const { Roles } = await primary.call(methods.aclRoleBatchRead, request);
@@ -159,7 +159,7 @@ export const tokenReplicationKind: ReplicatedKind = {
     const { Tokens, Index } = await primary.call(methods.aclTokenList, request, signal);
     return { digests: present(Tokens).map(tokenDigest), index: Index };
   },
-  own: (store) =>
+  local: (store) =>
     aclTokens
       .all(store)
       .filter(({ Local }) => !Local)

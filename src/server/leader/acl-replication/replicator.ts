@@ -97,7 +97,7 @@ export class AclReplicator {
     const hasOlderServer = findOlderServer(context) !== undefined;
     const storable = (digests: readonly RowDigest[]): readonly RowDigest[] =>
       hasOlderServer ? digests.map((digest) => ({ ...digest, added: "" })) : digests;
-    const { deletions, updates } = differences(storable(kind.own(store)), storable(there.digests));
+    const { deletions, updates } = differences(storable(kind.local(store)), storable(there.digests));
     // Fetch from the leader: another follower may lag behind the one that listed the rows.
     const fresh = { ...request, AllowStale: false };
     const writes = updates.length === 0 ? [] : await kind.fetch(primary, fresh, updates);

@@ -141,8 +141,8 @@ describe("the view", () => {
     const all = new Map(ids.map((id) => [id, known(id)]));
     const some = new Map(all).set("c", known("c", "failed"));
     const first = nextView(undefined, inputs(0, { configuration, known: some, leaderId: "d" }));
-    const answers = new Map(ids.map((id) => [id, stats()]));
-    const second = nextView(first, inputs(9, { configuration, known: all, leaderId: "d", stats: answers }));
+    const responses = new Map(ids.map((id) => [id, stats()]));
+    const second = nextView(first, inputs(9, { configuration, known: all, leaderId: "d", stats: responses }));
     expect(second.voters).toEqual(["d", "a", "b", "c"]);
   });
 

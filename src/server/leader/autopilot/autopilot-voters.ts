@@ -142,7 +142,7 @@ function preference(
   migration: Migration,
 ): (a: Candidate, b: Candidate) => number {
   const leader = candidates.find(({ state }) => state === "leader");
-  const merits = (server: Candidate): readonly boolean[] => [
+  const criteria = (server: Candidate): readonly boolean[] => [
     migration === "ready" && server.isTarget,
     server.isVoter,
     server === leader,
@@ -150,8 +150,8 @@ function preference(
     migration === "waiting" && server.isTarget === leader?.isTarget,
   ];
   return (a, b) => {
-    const others = merits(b);
-    const differences = merits(a).map((merit, at) => Number(others[at]) - Number(merit));
+    const others = criteria(b);
+    const differences = criteria(a).map((criterion, at) => Number(others[at]) - Number(criterion));
     return differences.find((difference) => difference !== 0) ?? a.stableSinceMs - b.stableSinceMs;
   };
 }

@@ -11,7 +11,7 @@ import { testPool } from "../../testing/kit.ts";
 
 const info = must(parseServer(testPool.localMember()), "the test's member is a server");
 const server = (id: string): ServerInfo => ({ ...info, id, name: `node-${id}` });
-const answer: RaftStats = { LastContact: "12.5ms", LastTerm: 3, LastIndex: 7 };
+const response: RaftStats = { LastContact: "12.5ms", LastTerm: 3, LastIndex: 7 };
 
 test("timely responses count, and a hanging server is queried only once", async () => {
   const clock = new ManualClock();
@@ -23,7 +23,7 @@ test("timely responses count, and a hanging server is queried only once", async 
     raftStats: ({ id }) => {
       requests.push(id);
       if (id === "slow") return hanging.promise;
-      return id === "sick" ? Promise.reject(new Error("refused")) : Promise.resolve(answer);
+      return id === "sick" ? Promise.reject(new Error("refused")) : Promise.resolve(response);
     },
   });
   const servers = [server("well"), server("slow"), server("sick")];
@@ -38,7 +38,7 @@ test("timely responses count, and a hanging server is queried only once", async 
   expect(await fetcher.fetch(servers, 1_000)).toEqual(expected);
   expect(requests).toEqual(["well", "slow", "sick", "well", "sick"]);
 
-  hanging.resolve(answer);
+  hanging.resolve(response);
   await new Promise((turn) => setImmediate(turn));
   expect((await fetcher.fetch(servers, 1_000)).size).toBe(2);
 });
@@ -52,6 +52,6 @@ test("last contact is formatted as a Go duration", () => {
     LastTerm: 2,
     LastIndex: 9,
   });
-  expect(toLogStats({ ...answer, LastContact: "never" }).lastContactMs).toBe(0);
-  expect(toLogStats({ ...answer, LastContact: "0" }).lastContactMs).toBe(0);
+  expect(toLogStats({ ...response, LastContact: "never" }).lastContactMs).toBe(0);
+  expect(toLogStats({ ...response, LastContact: "0" }).lastContactMs).toBe(0);
 });

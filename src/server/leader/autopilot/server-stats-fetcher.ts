@@ -31,17 +31,17 @@ export class StatsFetcher {
 
   /** Returns the stats that arrive within `timeoutMs`, by server ID. Never rejects. */
   async fetch(servers: readonly ServerInfo[], timeoutMs: number): Promise<Map<string, ServerLogStats>> {
-    const answers = new Map<string, ServerLogStats>();
+    const responses = new Map<string, ServerLogStats>();
     const idle = servers.filter((server) => !this.#isBusy(server));
-    const answered = Promise.all(
+    const responded = Promise.all(
       idle.map(async (server) => {
         const stats = await this.#send(server);
-        if (stats !== undefined) answers.set(server.id, stats);
+        if (stats !== undefined) responses.set(server.id, stats);
       }),
     );
-    if (idle.length > 0) await this.#within(answered, timeoutMs);
+    if (idle.length > 0) await this.#within(responded, timeoutMs);
     // A copy, so that late responses do not change the caller's map.
-    return new Map(answers);
+    return new Map(responses);
   }
 
   #isBusy(server: ServerInfo): boolean {

@@ -28,7 +28,7 @@ export interface FederationDeps {
   /** The agent's token for the primary datacenter. */
   token(): string;
   /** Notified after each attempt to reach the primary datacenter. */
-  readonly notes?: { recordPrimaryContact?(isReached: boolean): void } | undefined;
+  readonly observer?: { recordPrimaryContact?(isReached: boolean): void } | undefined;
 }
 
 /** Interval at which the primary prunes the states of removed datacenters. */
@@ -81,7 +81,7 @@ function copy(deps: FederationDeps, primary: Rpc): LeaderRoutine {
     const query = { Datacenter: settings.primaryDatacenter, AllowStale: true, Token: deps.token() };
     const request = DCSpecificRequest.make({ ...query, MinQueryIndex });
     const { States, Index } = await primary.call(federationStateList, request, signal);
-    deps.notes?.recordPrimaryContact?.(true);
+    deps.observer?.recordPrimaryContact?.(true);
     const byName = (states: readonly FederationState[]): ReadonlyMap<string, FederationState> =>
       new Map(states.map((state) => [state.Datacenter, state]));
     const there = byName(States ?? []);
@@ -103,7 +103,7 @@ function copy(deps: FederationDeps, primary: Rpc): LeaderRoutine {
     return Index;
   };
   const failed = (error: unknown): void => {
-    deps.notes?.recordPrimaryContact?.(false);
+    deps.observer?.recordPrimaryContact?.(false);
     log.warn("failed to replicate mesh gateways of other datacenters, will retry", {
       error: messageOf(error),
     });

@@ -104,7 +104,7 @@ async function keepStream(deps: PeeringWorkDeps, id: string, signal: AbortSignal
       failedCount = clock.monotonicMs() - beganMs > heartbeatMs ? 1 : failedCount + 1;
       const delayMs = retryDelayMs(failedCount, error);
       const reason = messageOf(error);
-      tracker.note(id, { kind: "unreachable", reason });
+      tracker.record(id, { kind: "unreachable", reason });
       log[delayMs < 1000 ? "debug" : "warn"]("failed to establish a peering stream", {
         peer,
         address,

@@ -53,8 +53,8 @@ export function readInstances(message: Uint8Array, from: ImportedFrom): readonly
   return found;
 }
 
-function refused(why: string): RpcError {
-  return new RpcError(`cannot import what the peer exports: ${why}`);
+function refused(reason: string): RpcError {
+  return new RpcError(`cannot import what the peer exports: ${reason}`);
 }
 
 function readInstance(

@@ -81,8 +81,8 @@ export class TestCluster {
   }
 }
 
-function noRefusal(answer: Refusal | undefined): void {
-  if (answer !== undefined) throw new Error(`refused: ${answer.text}`);
+function noRefusal(response: Refusal | undefined): void {
+  if (response !== undefined) throw new Error(`refused: ${response.text}`);
 }
 
 /** Returns the fields of a service's sidecar proxy. */

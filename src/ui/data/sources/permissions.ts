@@ -1,8 +1,8 @@
-import { authorize, type Right } from "../../../client/acl/acl.ts";
+import { authorize, type Permission } from "../../../client/acl/acl.ts";
 import type { Source } from "../live.ts";
 
 /** Checks each permission for the current token. All are granted if ACLs are disabled. */
-export function permissionsTo(permissions: readonly Right[]): Source<readonly boolean[]> {
+export function permissionsTo(permissions: readonly Permission[]): Source<readonly boolean[]> {
   return {
     key: `rights:${JSON.stringify(permissions)}`,
     topics: [],

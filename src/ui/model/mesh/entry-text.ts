@@ -1,5 +1,5 @@
 /** Converts config entries to and from the text of the editor. Members that the UI does not know pass through. */
-import type { Right } from "../../../client/acl/acl.ts";
+import type { Permission } from "../../../client/acl/acl.ts";
 import type { JsonRecord } from "../../../client/json/shape.ts";
 import { stringifyExact } from "../../../lib/text/stringify-exact.ts";
 
@@ -25,7 +25,13 @@ export function withSecretsOf(stored: JsonRecord, edited: JsonRecord): JsonRecor
 }
 
 /** Returns the permission that writing an entry requires. */
-export function writePermission({ kind, name }: { readonly kind: string; readonly name: string }): Right {
+export function writePermission({
+  kind,
+  name,
+}: {
+  readonly kind: string;
+  readonly name: string;
+}): Permission {
   if (!kind.startsWith("service-")) return { Resource: "mesh", Access: "write" };
   return {
     Resource: kind === "service-intentions" ? "intention" : "service",

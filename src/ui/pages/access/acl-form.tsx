@@ -1,6 +1,6 @@
 /** Shared form and delete button for ACL resources. */
 import type { ComponentChildren, JSX } from "preact";
-import type { Right } from "../../../client/acl/acl.ts";
+import type { Permission } from "../../../client/acl/acl.ts";
 import {
   aclCreate,
   aclDelete,
@@ -14,7 +14,7 @@ import { RowForm, type RowFormProps } from "../../parts/rows/row-form.tsx";
 import { useDisabledReason } from "../../parts/rows/use-disabled-reason.ts";
 import { useUi } from "../../parts/ui.ts";
 
-const permission: Right = { Resource: "acl", Access: "write" };
+const permission: Permission = { Resource: "acl", Access: "write" };
 
 /** Returns the reason why ACLs cannot be edited; undefined if there is no known one. */
 export function useAclDisabledReason(): string | undefined {

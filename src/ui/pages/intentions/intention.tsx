@@ -1,6 +1,6 @@
 /** Page to view, edit or create an intention. */
 import type { JSX } from "preact";
-import type { Right } from "../../../client/acl/acl.ts";
+import type { Permission } from "../../../client/acl/acl.ts";
 import { intentionOf, toRawIntention, type RawIntention } from "../../data/sources/mesh.ts";
 import { ClientUseError } from "../../../client/http/errors.ts";
 import { peerings } from "../../data/sources/peers.ts";
@@ -109,7 +109,7 @@ function KnownIntention({ ends }: { readonly ends: Endpoints }): JSX.Element {
 }
 
 /** Intentions are authorized against the destination service. */
-function permissionTo(destination: string): Right {
+function permissionTo(destination: string): Permission {
   return { Resource: "intention", Access: "write", Segment: destination };
 }
 

@@ -1,5 +1,5 @@
 /** Determines why KV writes are disabled, so that buttons can explain it up front. */
-import type { Right } from "../../../client/acl/acl.ts";
+import type { Permission } from "../../../client/acl/acl.ts";
 import { permissionsTo } from "../../data/sources/permissions.ts";
 import { messages } from "../../text/language.ts";
 import { useLive } from "../../parts/hooks/use-live.ts";
@@ -26,7 +26,7 @@ export function useReadOnlyReasons(paths: readonly string[]): readonly (string |
   const words = useText(text);
   const { live, config } = useUi();
   // Skips the permission check if ACLs are disabled.
-  const requested = (config.aclsEnabled ? paths : []).map((path): Right => ({
+  const requested = (config.aclsEnabled ? paths : []).map((path): Permission => ({
     Resource: "key",
     Access: "write",
     Segment: path,

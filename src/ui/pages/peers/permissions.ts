@@ -1,7 +1,7 @@
-import type { Right } from "../../../client/acl/acl.ts";
+import type { Permission } from "../../../client/acl/acl.ts";
 
 /** Permission to create and delete peerings. */
-export const peeringWrite: Right = { Resource: "peering", Access: "write" };
+export const peeringWrite: Permission = { Resource: "peering", Access: "write" };
 
 /** Permission to change exported services. */
-export const meshWrite: Right = { Resource: "mesh", Access: "write" };
+export const meshWrite: Permission = { Resource: "mesh", Access: "write" };

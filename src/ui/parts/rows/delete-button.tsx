@@ -1,7 +1,7 @@
 /** Delete button with a confirmation dialog. */
 import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
-import type { Right } from "../../../client/acl/acl.ts";
+import type { Permission } from "../../../client/acl/acl.ts";
 import type { Route } from "../../model/address.ts";
 import { ConfirmDialog } from "../confirm.tsx";
 import { useText, useUi } from "../ui.ts";
@@ -18,7 +18,7 @@ export function DeleteButton({
 }: {
   readonly name: string;
   /** Required permission. */
-  readonly permission: Right;
+  readonly permission: Permission;
   readonly remove: () => Promise<unknown>;
   /** Route to open after the deletion. */
   readonly next: Route;

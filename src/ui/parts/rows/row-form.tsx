@@ -1,7 +1,7 @@
 /** Generic edit form: saves, shows errors, and warns before overwriting a concurrent change. */
 import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
-import type { Right } from "../../../client/acl/acl.ts";
+import type { Permission } from "../../../client/acl/acl.ts";
 import { ErrorMessage } from "../error-message.tsx";
 import { MissingPermission } from "../missing-rule.tsx";
 import { useText, useUi } from "../ui.ts";
@@ -21,7 +21,7 @@ export interface RowStore<Row, Request> {
 export interface RowFormProps<Row, Draft, Request> {
   readonly store: RowStore<Row, Request>;
   /** Required permission. */
-  readonly permission: Right;
+  readonly permission: Permission;
   readonly isNew: boolean;
   readonly row: Row;
   readonly draft: RowDraft<Row, Draft>;

@@ -1,5 +1,5 @@
 /** Permission checks and error messages for forms and buttons. */
-import type { Right } from "../../../client/acl/acl.ts";
+import type { Permission } from "../../../client/acl/acl.ts";
 import { problemOf } from "../../../client/http/problem.ts";
 import { permissionsTo } from "../../data/sources/permissions.ts";
 import { useProblemText } from "../loaded.tsx";
@@ -8,12 +8,12 @@ import { useText, useUi } from "../ui.ts";
 import { text } from "./text.ts";
 
 /** Returns the reason why the token lacks `right`; undefined if it has it or the check is pending. */
-export function useDisabledReason(permission: Right): string | undefined {
+export function useDisabledReason(permission: Permission): string | undefined {
   return useDisabledReasons([permission])[0];
 }
 
 /** Checks several permissions in one request. */
-export function useDisabledReasons(permissions: readonly Right[]): readonly (string | undefined)[] {
+export function useDisabledReasons(permissions: readonly Permission[]): readonly (string | undefined)[] {
   const words = useText(text);
   const { config } = useUi();
   // Skips the check if ACLs are disabled.
@@ -24,7 +24,7 @@ export function useDisabledReasons(permissions: readonly Right[]): readonly (str
 }
 
 /** Formats a permission as in ACL errors, such as `acl:write`. */
-export function permissionName({ Resource, Access }: Right): string {
+export function permissionName({ Resource, Access }: Permission): string {
   return `${Resource}:${Access}`;
 }
 

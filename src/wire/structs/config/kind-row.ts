@@ -31,7 +31,7 @@ interface KindRules<E> {
   readonly validate: (entry: E) => Problems;
   /** Validates the name, before a deletion too. */
   readonly validateName?: (entry: E) => Problems;
-  readonly rights: KindPermissions;
+  readonly permissions: KindPermissions;
   readonly chain: ChainRole<E>;
   /** Replicated from the primary datacenter to secondaries. */
   readonly isReplicated: boolean;

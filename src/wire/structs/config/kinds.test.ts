@@ -13,7 +13,7 @@ test("the lists that all servers of a cluster must agree on are Consul's", () =>
 });
 
 test("only kinds about one service can be written with service:write", () => {
-  expect(kindsWhere((kind) => rowOfKind(kind).rights.write === "service:write")).toBe(
+  expect(kindsWhere((kind) => rowOfKind(kind).permissions.write === "service:write")).toBe(
     "service-defaults service-router service-splitter service-resolver",
   );
 });
@@ -28,7 +28,7 @@ test("an incomplete row, or one under another kind's name, does not compile", ()
   } as const;
   // @ts-expect-error -- the rights are missing
   row(Mesh, rules);
-  const mesh = row(Mesh, { ...rules, rights: { read: "public", write: "mesh:write" } });
+  const mesh = row(Mesh, { ...rules, permissions: { read: "public", write: "mesh:write" } });
   // @ts-expect-error -- the struct's kind is "mesh"
   byKind({ other: mesh });
   expect(byKind({ mesh }).mesh.struct).toBe(Mesh);

@@ -56,7 +56,7 @@ export const kindRows = byKind({
   "service-defaults": row(ServiceDefaults, {
     normalize: normalizeServiceDefaults,
     validate: serviceDefaultsProblems,
-    rights: servicePermissions,
+    permissions: servicePermissions,
     chain: { role: "defaults" },
     isReplicated: true,
     holdsVirtualIp: true,
@@ -65,7 +65,7 @@ export const kindRows = byKind({
     normalize: normalizeProxyDefaults,
     validate: proxyDefaultsProblems,
     validateName: proxyDefaultsNameProblems,
-    rights: publicPermissions,
+    permissions: publicPermissions,
     chain: { role: "global" },
     isReplicated: true,
     holdsVirtualIp: false,
@@ -73,7 +73,7 @@ export const kindRows = byKind({
   "service-router": row(ServiceRouter, {
     normalize: normalizeRouter,
     validate: routerProblems,
-    rights: servicePermissions,
+    permissions: servicePermissions,
     chain: { role: "routing", targets: routerTargets },
     isReplicated: true,
     holdsVirtualIp: true,
@@ -81,7 +81,7 @@ export const kindRows = byKind({
   "service-splitter": row(ServiceSplitter, {
     normalize: normalizeSplitter,
     validate: splitterProblems,
-    rights: servicePermissions,
+    permissions: servicePermissions,
     chain: { role: "routing", targets: splitterTargets },
     isReplicated: true,
     holdsVirtualIp: true,
@@ -89,7 +89,7 @@ export const kindRows = byKind({
   "service-resolver": row(ServiceResolver, {
     normalize: unchanged,
     validate: resolverProblems,
-    rights: servicePermissions,
+    permissions: servicePermissions,
     chain: { role: "routing", targets: resolverTargets },
     isReplicated: true,
     holdsVirtualIp: true,
@@ -97,7 +97,7 @@ export const kindRows = byKind({
   "service-intentions": row(ServiceIntentions, {
     normalize: normalizeIntentions,
     validate: intentionProblems,
-    rights: { read: "intention:read", write: "intention:write" },
+    permissions: { read: "intention:read", write: "intention:write" },
     chain: { role: "consumer", services: l7Destinations },
     isReplicated: true,
     holdsVirtualIp: true,
@@ -105,7 +105,7 @@ export const kindRows = byKind({
   mesh: row(Mesh, {
     normalize: unchanged,
     validate: meshProblems,
-    rights: publicPermissions,
+    permissions: publicPermissions,
     chain: { role: "none" },
     isReplicated: true,
     holdsVirtualIp: false,
@@ -113,7 +113,7 @@ export const kindRows = byKind({
   "ingress-gateway": row(IngressGateway, {
     normalize: normalizeIngress,
     validate: ingressProblems,
-    rights: gatewayPermissions,
+    permissions: gatewayPermissions,
     chain: { role: "consumer", services: ingressServices },
     isReplicated: true,
     holdsVirtualIp: false,
@@ -121,7 +121,7 @@ export const kindRows = byKind({
   "terminating-gateway": row(TerminatingGateway, {
     normalize: unchanged,
     validate: terminatingProblems,
-    rights: gatewayPermissions,
+    permissions: gatewayPermissions,
     chain: { role: "none" },
     isReplicated: true,
     holdsVirtualIp: false,
@@ -129,7 +129,7 @@ export const kindRows = byKind({
   "exported-services": row(ExportedServices, {
     normalize: unchanged,
     validate: exportProblems,
-    rights: meshPermissions,
+    permissions: meshPermissions,
     chain: { role: "none" },
     // Only the primary datacenter exports services.
     isReplicated: false,
@@ -139,7 +139,7 @@ export const kindRows = byKind({
     normalize: normalizeJwtProvider,
     validate: providerProblems,
     // Authors of intentions need the names of the providers.
-    rights: { ...meshPermissions, isReadByServiceWriters: true },
+    permissions: { ...meshPermissions, isReadByServiceWriters: true },
     chain: { role: "none" },
     isReplicated: true,
     holdsVirtualIp: false,
@@ -147,7 +147,7 @@ export const kindRows = byKind({
   "api-gateway": row(APIGateway, {
     normalize: normalizeApiGateway,
     validate: gatewayProblems,
-    rights: gatewayPermissions,
+    permissions: gatewayPermissions,
     chain: { role: "none" },
     isReplicated: true,
     holdsVirtualIp: false,
@@ -155,7 +155,7 @@ export const kindRows = byKind({
   "bound-api-gateway": row(BoundAPIGateway, {
     normalize: unchanged,
     validate: onlyMetaProblems,
-    rights: { read: "service:read", write: "controller" },
+    permissions: { read: "service:read", write: "controller" },
     chain: { role: "none" },
     // Each datacenter binds the routes of its own gateways.
     isReplicated: false,
@@ -164,7 +164,7 @@ export const kindRows = byKind({
   "http-route": row(HTTPRoute, {
     normalize: normalizeHttpRoute,
     validate: httpRouteProblems,
-    rights: meshPermissions,
+    permissions: meshPermissions,
     chain: { role: "none" },
     isReplicated: true,
     holdsVirtualIp: false,
@@ -172,7 +172,7 @@ export const kindRows = byKind({
   "tcp-route": row(TCPRoute, {
     normalize: normalizeTcpRoute,
     validate: tcpRouteProblems,
-    rights: meshPermissions,
+    permissions: meshPermissions,
     chain: { role: "none" },
     isReplicated: true,
     holdsVirtualIp: false,
@@ -180,7 +180,7 @@ export const kindRows = byKind({
   "inline-certificate": row(InlineCertificate, {
     normalize: unchanged,
     validate: onlyMetaProblems,
-    rights: meshPermissions,
+    permissions: meshPermissions,
     chain: { role: "none" },
     isReplicated: true,
     holdsVirtualIp: false,
@@ -188,7 +188,7 @@ export const kindRows = byKind({
   "file-system-certificate": row(FileSystemCertificate, {
     normalize: unchanged,
     validate: certificateFileProblems,
-    rights: meshPermissions,
+    permissions: meshPermissions,
     chain: { role: "none" },
     isReplicated: true,
     holdsVirtualIp: false,
@@ -196,7 +196,7 @@ export const kindRows = byKind({
   "sameness-group": row(SamenessGroup, {
     normalize: unchanged,
     validate: () => ["sameness-groups are an enterprise-only feature"],
-    rights: publicPermissions,
+    permissions: publicPermissions,
     chain: { role: "none" },
     isReplicated: true,
     holdsVirtualIp: false,

@@ -53,27 +53,27 @@ function targetOffers({ listener, routes }: OpenPort, gateway: Gateway): readonl
 }
 
 function listenerOffers(
-  { listener, certificates: own }: OpenPort,
+  { listener, certificates: portCertificates }: OpenPort,
   gateway: Gateway,
   identity: Identity,
 ): readonly Offer[] {
   const forAll = (context: Message | undefined, label?: string): readonly Offer[] => [
     { label, hosts: [], context },
   ];
-  const [first] = own;
+  const [first] = portCertificates;
   if (first === undefined) {
     const sds = [listener.TLS.SDS, gateway.TLS.SDS].find((one) => (one?.CertResource ?? "") !== "") ?? null;
     if (sds !== null) return forAll(sdsCertificate(sds.CertResource, sds.ClusterName));
     return forAll(gateway.TLS.Enabled || hasTlsOptions(listener.TLS) ? certificates(identity) : undefined);
   }
-  const entries = own.map(({ entry }) => entry);
+  const entries = portCertificates.map(({ entry }) => entry);
   // Only Envoy can read the hosts of a certificate file. It selects by SNI too, and falls back to the first.
   const hasFiles = entries.some(({ Kind }) => Kind === "file-system-certificate");
-  if (hasFiles || (own.length === 1 && !gateway.TLS.Enabled))
+  if (hasFiles || (portCertificates.length === 1 && !gateway.TLS.Enabled))
     return forAll(ownCertificates(entries, identity.source), first.entry.Name);
   // A host covered by two certificates gets the leaf certificate, like an unknown host.
-  const all = own.flatMap(({ hosts }) => hosts);
-  const special = own.map(({ entry, hosts }) => ({
+  const all = portCertificates.flatMap(({ hosts }) => hosts);
+  const special = portCertificates.map(({ entry, hosts }) => ({
     label: entry.Name,
     hosts: hosts.filter((host) => all.indexOf(host) === all.lastIndexOf(host)),
     context: ownCertificates([entry], identity.source),

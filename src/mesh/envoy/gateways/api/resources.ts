@@ -38,10 +38,10 @@ interface Backend {
   readonly hasOwnLimits: boolean;
 }
 
-interface GatewayParts {
+interface GatewayInputs {
   readonly state: ApiGatewayState;
   readonly backends: ReadonlyMap<string, Backend>;
-  readonly kit: ProxyContext;
+  readonly context: ProxyContext;
 }
 
 /** The resources of one port, for any bind address. */
@@ -54,22 +54,22 @@ interface Port {
 }
 
 export function apiGatewayResources(state: ApiGatewayState, receiver: Receiver): Parts {
-  const kit = proxyContextOf(state, receiver);
-  const tls = outgoingTls({ leaf: state.leaf, source: kit.source }, state.mesh?.TLS?.Outgoing);
-  const backends = backendsOf(state, kit);
+  const context = proxyContextOf(state, receiver);
+  const tls = outgoingTls({ leaf: state.leaf, source: context.source }, state.mesh?.TLS?.Outgoing);
+  const backends = backendsOf(state, context);
   const ports = openPorts(state).flatMap((open) =>
-    (isL7Protocol(open.listener.Protocol) ? httpPort : tcpPort)(open, { state, backends, kit }),
+    (isL7Protocol(open.listener.Protocol) ? httpPort : tcpPort)(open, { state, backends, context }),
   );
   // Chains may share a cluster. Its last definition applies, which should be one with a target's own limits.
   const ordered = [...backends.values()].toSorted((a, b) => Number(a.hasOwnLimits) - Number(b.hasOwnLimits));
   const bindAddresses = gatewayBindAddresses(state, gatewaySettings(state.proxy.Config, receiver.warn));
-  const about = { direction: "OUTBOUND", logs: kit.logs } as const;
+  const about = { direction: "OUTBOUND", logs: context.logs } as const;
   return {
     cluster: [
-      ...ordered.flatMap(({ plan }) => upstreamClusters(plan, kit, tls)),
-      ...jwksClusters([...new Set(ports.flatMap(({ providers }) => providers))], kit),
+      ...ordered.flatMap(({ plan }) => upstreamClusters(plan, context, tls)),
+      ...jwksClusters([...new Set(ports.flatMap(({ providers }) => providers))], context),
     ],
-    endpoint: ordered.flatMap(({ plan, upstream }) => upstreamEndpoints(plan, upstream, kit)),
+    endpoint: ordered.flatMap(({ plan, upstream }) => upstreamEndpoints(plan, upstream, context)),
     listener: bindAddresses.flatMap(({ address }) =>
       ports.map(({ name, port, chainFields }) => ({
         ...listener(name, { kind: "port", address, port }, about),
@@ -80,12 +80,12 @@ export function apiGatewayResources(state: ApiGatewayState, receiver: Receiver):
   };
 }
 
-function backendsOf(state: ApiGatewayState, kit: ProxyContext): ReadonlyMap<string, Backend> {
+function backendsOf(state: ApiGatewayState, context: ProxyContext): ReadonlyMap<string, Backend> {
   const all = state.listeners.flatMap(({ routes }) => routes.flatMap(targetsOfRoute));
   const pairs = state.upstreams.map((upstream) => {
     const name = upstream.upstream.DestinationName;
     const targets = all.filter(({ Name }) => Name === name);
-    const plan = planOf(upstream, kit);
+    const plan = planOf(upstream, context);
     const backend = {
       upstream,
       plan: { ...plan, settings: { ...plan.settings, ...mergeLimits(targets, state.entry.Defaults) } },
@@ -122,23 +122,23 @@ function distinct<T>(items: readonly T[], keyOf: (item: T) => string): readonly 
 /** Stat prefix. */
 const scope = "ingress_upstream_";
 
-function tcpPort(open: OpenPort, { state, backends, kit }: GatewayParts): readonly Port[] {
+function tcpPort(open: OpenPort, { state, backends, context }: GatewayInputs): readonly Port[] {
   const [service = ""] = open.routes.flatMap(servicesOfRoute);
   const plan = backends.get(service)?.plan;
   if (plan === undefined || !plan.isReachable) return [];
-  const shown = listenerCertificates(open, state.entry, { leaf: state.leaf, source: kit.source });
+  const shown = listenerCertificates(open, state.entry, { leaf: state.leaf, source: context.source });
   const chainFields = filterChainFields(shown, ({ label }) =>
-    upstreamFilter(plan, kit, label === undefined ? {} : { scope, label }),
+    upstreamFilter(plan, context, label === undefined ? {} : { scope, label }),
   );
   return [{ name: plan.id, port: open.listener.Port, chainFields, tables: [], providers: [] }];
 }
 
-function httpPort(open: OpenPort, { state, backends, kit }: GatewayParts): readonly Port[] {
+function httpPort(open: OpenPort, { state, backends, context }: GatewayInputs): readonly Port[] {
   const { Port: port, Protocol: protocol, MaxRequestHeadersKB: headersKb } = open.listener;
-  const guard = jwtGuardOf(open, state.jwtProviders, kit.warn);
+  const guard = jwtGuardOf(open, state.jwtProviders, context.warn);
   // Requests without a valid token use up no rate limit.
   const httpFilters = [...guard.filters, ...(isRateLimited(open) ? [rateLimitFilter] : [])];
-  const shown = listenerCertificates(open, state.entry, { leaf: state.leaf, source: kit.source });
+  const shown = listenerCertificates(open, state.entry, { leaf: state.leaf, source: context.source });
   const routes = open.routes.filter((route) => route.Kind === "http-route");
   // A route with its own certificate is never served in plaintext.
   const plainRoutes = routes.filter(
@@ -157,7 +157,7 @@ function httpPort(open: OpenPort, { state, backends, kit }: GatewayParts): reado
     }),
   );
   const chainFields = filterChainFields(shown, (chain) =>
-    proxyFilter(kit, {
+    proxyFilter(context, {
       protocol,
       label: chain.label ?? String(port),
       scope,

@@ -17,14 +17,14 @@ import { conditionsOf, joinMatches } from "./conditions.ts";
 import type { JwtGuard } from "./jwt-guard.ts";
 import { RateBuckets } from "./rate-buckets.ts";
 
-export interface TableParts {
+export interface RouteTableInputs {
   readonly listener: APIGatewayListener;
   /** Returns the routes of a service's chain; none while it is unknown or unreachable. */
   readonly routesOf: (service: string) => readonly ChainRoute[];
   readonly guard: JwtGuard;
 }
 
-export function listenerTable(name: string, routes: readonly HTTPRoute[], parts: TableParts): Message {
+export function listenerTable(name: string, routes: readonly HTTPRoute[], parts: RouteTableInputs): Message {
   const { listener } = parts;
   const buckets = new RateBuckets(listener.RateLimits);
   const byHost = rulesByHost(listener, routes);
@@ -45,7 +45,7 @@ const weightOf = ({ Weight }: HTTPService): number => Math.max(1, Weight);
  * Gives each target its own routes, because weighted clusters cannot differ in timeouts, retries, JWTs or routers.
  * Envoy draws one random number per request for all runtime fractions, so cumulative shares divide the traffic.
  */
-function ruleRoutes(matched: MatchedRule, buckets: RateBuckets, parts: TableParts): readonly Message[] {
+function ruleRoutes(matched: MatchedRule, buckets: RateBuckets, parts: RouteTableInputs): readonly Message[] {
   const { id, rule } = matched;
   const conditions = conditionsOf(matched.match);
   const targets = (rule.Services ?? [])

@@ -90,15 +90,15 @@ function isUnset(value: unknown): boolean {
     : value === null || value === 0;
 }
 
-function* listenerTlsProblems({ TLS: own }: APIGatewayListener, { TLS: all }: APIGateway): Problems {
-  yield* sdsProblems(own.SDS);
-  if ((own.SDS?.CertResource ?? "") !== "" && (own.Certificates ?? []).length > 0)
+function* listenerTlsProblems({ TLS: listenerTls }: APIGatewayListener, { TLS: all }: APIGateway): Problems {
+  yield* sdsProblems(listenerTls.SDS);
+  if ((listenerTls.SDS?.CertResource ?? "") !== "" && (listenerTls.Certificates ?? []).length > 0)
     yield "TLS.SDS and TLS.Certificates are mutually exclusive";
   // Inherited cipher suites are no conflict: they have no effect with TLS 1.3.
   yield* tlsProblems({
-    TLSMinVersion: own.MinVersion || all.TLSMinVersion,
-    TLSMaxVersion: own.MaxVersion || all.TLSMaxVersion,
-    CipherSuites: own.CipherSuites,
+    TLSMinVersion: listenerTls.MinVersion || all.TLSMinVersion,
+    TLSMaxVersion: listenerTls.MaxVersion || all.TLSMaxVersion,
+    CipherSuites: listenerTls.CipherSuites,
   });
 }
 

@@ -99,8 +99,8 @@ function* sdsProblems(gateway: IngressGateway, listener: IngressListener, servic
 
 function* hostProblems(host: string, hasTls: boolean): Problems {
   if (host === "*") {
-    const why = "all hosts must be valid DNS records to add as a DNSSAN";
-    if (hasTls) yield `Host '*' is not allowed when TLS is enabled, ${why}`;
+    const reason = "all hosts must be valid DNS records to add as a DNSSAN";
+    if (hasTls) yield `Host '*' is not allowed when TLS is enabled, ${reason}`;
     return;
   }
   const name = host.replace(/^\*\./u, "");
@@ -139,9 +139,9 @@ export function* exportProblems(entry: ExportedServices): Problems {
   yield* asMultiError(metaProblems(entry.Meta));
   const services = [...(entry.Services ?? []).entries()];
   const consumers = services.flatMap(([at, { Consumers }]) =>
-    (Consumers ?? []).map((one, location) => ({ ...one, place: `Services[${at}].Consumers[${location}]` })),
+    (Consumers ?? []).map((one, location) => ({ ...one, path: `Services[${at}].Consumers[${location}]` })),
   );
-  for (const { place: location, Partition, SamenessGroup } of consumers) {
+  for (const { path: location, Partition, SamenessGroup } of consumers) {
     if (Partition !== "" && Partition !== "default")
       yield `${location}: partitions are an enterprise-only feature`;
     if (SamenessGroup !== "") yield `${location}: sameness-groups are an enterprise-only feature`;
@@ -150,7 +150,7 @@ export function* exportProblems(entry: ExportedServices): Problems {
     if (Name === "") yield `Services[${at}]: service name cannot be empty`;
     if ((Consumers ?? []).length === 0) yield `Services[${at}]: must have at least one consumer`;
   }
-  for (const { place: location, Partition, Peer } of consumers) {
+  for (const { path: location, Partition, Peer } of consumers) {
     if (Peer !== "" && Partition !== "")
       yield `${location}: must define at most one of Peer, Partition, or SamenessGroup`;
     if (Peer === "*") yield `${location}: exporting to all peers (wildcard) is not supported`;

@@ -32,9 +32,9 @@ export function changedIntentions(
   const writer: IntentionWriter = isByLegacyId(op, change) ? "legacy" : "entry";
   const sources = before?.Sources ?? [];
   if (writer === "legacy" && sources.some(({ LegacyID }) => LegacyID === "")) {
-    const why = "cannot use legacy intention API to edit intentions with a destination of";
+    const reason = "cannot use legacy intention API to edit intentions with a destination of";
     const name = quoteGo(before?.Name ?? "");
-    return refused(`${why} ${name} after editing them via a service-intentions config entry`);
+    return refused(`${reason} ${name} after editing them via a service-intentions config entry`);
   }
   const after = changedSources(sources, op, change);
   if (typeof after === "string") return refused(after);
@@ -42,11 +42,11 @@ export function changedIntentions(
   if (after.length === 0) return { kind: "entry", entry: undefined };
   const given = before ?? ServiceIntentions.make({ Name: change.Destination.Name });
   const entry = withHash(normalizeIntentions({ ...given, Sources: after }, writer));
-  for (const why of first(intentionProblems(entry, writer))) return refused(why);
+  for (const reason of first(intentionProblems(entry, writer))) return refused(reason);
   return { kind: "entry", entry };
 }
 
-const refused = (why: string): ChangedEntry => ({ kind: "refused", why });
+const refused = (reason: string): ChangedEntry => ({ kind: "refused", why: reason });
 
 /** Returns the same list for a no-op, or an error message. */
 function changedSources(sources: Sources, op: string, change: IntentionMutation): Sources | string {

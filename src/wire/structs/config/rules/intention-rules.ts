@@ -52,7 +52,7 @@ export function* intentionProblems(entry: ServiceIntentions, writer: IntentionWr
   const seen = new Set<string>();
   for (const [at, source] of sources.entries()) {
     const errorPrefix = `Sources[${at}]`;
-    yield* sourceProblems(source, { place: errorPrefix, isForAll: entry.Name === anyService, writer });
+    yield* sourceProblems(source, { path: errorPrefix, isForAll: entry.Name === anyService, writer });
     const name = `${source.Peer === "" ? "" : `peer(${quoteGo(source.Peer)}) `}${quoteGo(source.Name)}`;
     if (seen.has(name)) yield `${errorPrefix} defines ${name} more than once`;
     seen.add(name);
@@ -73,7 +73,7 @@ function* tokenProblems(required: IntentionJWTRequirement | null): Problems {
 const isDecision = (action: string): boolean => action === "allow" || action === "deny";
 
 interface SourceContext {
-  readonly place: string;
+  readonly path: string;
   /** The destination is `*`. */
   readonly isForAll: boolean;
   readonly writer: IntentionWriter;
@@ -81,7 +81,7 @@ interface SourceContext {
 
 function* sourceProblems(
   source: SourceIntention,
-  { place: errorPrefix, isForAll, writer }: SourceContext,
+  { path: errorPrefix, isForAll, writer }: SourceContext,
 ): Problems {
   const permissions = source.Permissions ?? [];
   if (source.Name === "") yield `${errorPrefix}.Name is required`;

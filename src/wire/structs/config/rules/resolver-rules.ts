@@ -47,8 +47,8 @@ function* subsetProblems({ Subsets }: ServiceResolver): Problems {
       const ends = "begin or end with lower case alphanumeric characters";
       yield `${start} 63 characters or fewer, ${ends}, and contain lower case alphanumeric characters or '-' in between`;
     }
-    const why = filter === "" ? undefined : filterProblem(filter);
-    if (why !== undefined) yield `Filter for subset ${quoteGo(name)} is not a valid expression: ${why}`;
+    const reason = filter === "" ? undefined : filterProblem(filter);
+    if (reason !== undefined) yield `Filter for subset ${quoteGo(name)} is not a valid expression: ${reason}`;
   }
 }
 

@@ -23,8 +23,8 @@ describe("lock delays", () => {
   });
 });
 
-describe("session leases", () => {
-  function leases(fail = 0): {
+describe("session TTL timers", () => {
+  function sessionTimers(fail = 0): {
     readonly clock: ManualClock;
     readonly expired: string[];
     readonly timers: ReturnType<typeof createSessionTimers>;
@@ -43,7 +43,7 @@ describe("session leases", () => {
   }
 
   test("last twice the TTL from the last renewal", async () => {
-    const { clock, expired, timers } = leases();
+    const { clock, expired, timers } = sessionTimers();
     timers.renew("a", 10_000);
     clock.advance(19_999);
     timers.renew("A", 10_000);
@@ -56,7 +56,7 @@ describe("session leases", () => {
   });
 
   test("start with leadership, for sessions with a TTL, and stop with it", () => {
-    const { clock, expired, timers } = leases();
+    const { clock, expired, timers } = sessionTimers();
     timers.startAll([
       { ID: "a", TTL: "15s" },
       { ID: "b", TTL: "" },
@@ -73,7 +73,7 @@ describe("session leases", () => {
   });
 
   test("retry a failed expiry indefinitely", async () => {
-    const { clock, expired, timers } = leases(20);
+    const { clock, expired, timers } = sessionTimers(20);
     timers.renew("a", 10_000);
     clock.advance(20_000);
     await turn();
@@ -89,7 +89,7 @@ describe("session leases", () => {
   });
 
   test("stop retrying once the session is renewed", async () => {
-    const { clock, expired, timers } = leases(1);
+    const { clock, expired, timers } = sessionTimers(1);
     timers.renew("a", 10_000);
     clock.advance(20_000);
     timers.renew("a", 10_000);

@@ -26,15 +26,15 @@ interface KeyBudget {
   index: number;
 }
 
-export class KvChangeLog extends HistoryLog<KeyChange> {
+export class KvHistoryLog extends HistoryLog<KeyChange> {
   limits = defaultHistoryLimits;
   /** The leader's time in the latest stamp or trim; 0 while no history is recorded. */
   timeMs = 0;
   /** Stamp of the command that is being applied. */
   stamp: ChangeStamp | null = null;
 
-  clone(): KvChangeLog {
-    const copy = new KvChangeLog();
+  clone(): KvHistoryLog {
+    const copy = new KvHistoryLog();
     this.shareWith(copy);
     copy.limits = this.limits;
     copy.timeMs = this.timeMs;
@@ -97,7 +97,7 @@ export class KvChangeLog extends HistoryLog<KeyChange> {
 
 /** Returns the rules with a byte limit that apply to any of `changes`. */
 export function byteLimitedRules(
-  { limits }: KvChangeLog,
+  { limits }: KvHistoryLog,
   changes: readonly KeyChange[],
 ): ReadonlySet<KeyHistoryRule> {
   const rules = new Set<KeyHistoryRule>();

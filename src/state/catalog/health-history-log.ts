@@ -9,9 +9,9 @@ export const healthHistoryLimits = { perCheck: 32, outputBytes: 1024, totalBytes
 /** Memory of a transition without its text. */
 const overheadBytes = 192;
 
-export class HealthChangeLog extends HistoryLog<HealthTransition> {
-  clone(): HealthChangeLog {
-    const copy = new HealthChangeLog();
+export class HealthHistoryLog extends HistoryLog<HealthTransition> {
+  clone(): HealthHistoryLog {
+    const copy = new HealthHistoryLog();
     this.shareWith(copy);
     return copy;
   }

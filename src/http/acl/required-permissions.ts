@@ -43,19 +43,19 @@ export function requiredPermissions(request: ExplainedRequest): AclAlternatives 
   const inPath = operation.names["key"];
   const inQuery = path.startsWith("/v1/kv-history/") ? rawParam(search, "key") : undefined;
   const keyName = inPath === undefined ? inQuery : decodePath(inPath);
-  const requests = operation.permissions.map((right) =>
-    permissionQueryFor(right, { request, operation, isTree, keyName }),
+  const requests = operation.permissions.map((permission) =>
+    permissionQueryFor(permission, { request, operation, isTree, keyName }),
   );
-  const key = requests.find(({ right }) => right === "key:read");
+  const key = requests.find(({ permission }) => permission === "key:read");
   const isListed = isTree && request.keyListPolicy && key !== undefined;
-  return [isListed ? [{ ...key, right: "key:list", names: "one" }, ...requests] : requests];
+  return [isListed ? [{ ...key, permission: "key:list", names: "one" }, ...requests] : requests];
 }
 
 /** See `mayReadImported` of an `Authorizer`. */
 function importedReadPermissions(permissions: readonly Permission[]): AclAlternatives {
   return [
-    permissions.map((right) => ({ right, name: "", names: "all" })),
-    [{ right: "service:write", name: "", names: "any" }],
+    permissions.map((permission) => ({ permission, name: "", names: "all" })),
+    [{ permission: "service:write", name: "", names: "any" }],
   ];
 }
 
@@ -67,21 +67,21 @@ interface RouteContext {
 }
 
 function permissionQueryFor(
-  right: Permission,
+  permission: Permission,
   { request, operation, isTree, keyName }: RouteContext,
 ): PermissionQuery {
-  const { resource } = needs[right];
-  if (resource !== "intention" && isPlain(resource)) return { right, name: "", names: "one" };
+  const { resource } = needs[permission];
+  if (resource !== "intention" && isPlain(resource)) return { permission, name: "", names: "one" };
   if (resource === "key" && keyName !== undefined)
-    return { right, name: keyName, names: isTree ? "all" : "one" };
-  const name = nameFor(right, request, operation) ?? (request.name === "" ? undefined : request.name);
+    return { permission, name: keyName, names: isTree ? "all" : "one" };
+  const name = nameFor(permission, request, operation) ?? (request.name === "" ? undefined : request.name);
   if (name !== undefined)
-    return { right, name: resource === "key" ? utf8ByteString(name) : name, names: "one" };
-  return { right, name: "", names: right.endsWith(":write") ? "any" : "all" };
+    return { permission, name: resource === "key" ? utf8ByteString(name) : name, names: "one" };
+  return { permission, name: "", names: permission.endsWith(":write") ? "any" : "all" };
 }
 
 function nameFor(
-  right: Permission,
+  permission: Permission,
   request: ExplainedRequest,
   { path, names }: FoundOperation,
 ): string | undefined {
@@ -90,7 +90,7 @@ function nameFor(
     return value === undefined ? undefined : displayText(decodePath(value));
   };
   const isOwn = path.startsWith("/v1/agent/") || path === "/v1/session/create";
-  const { resource } = needs[right];
+  const { resource } = needs[permission];
   switch (resource) {
     case "agent":
       return request.nodeName;
@@ -100,7 +100,7 @@ function nameFor(
       return given("id");
     case "node":
     case "session":
-      return given("node") ?? (isOwn && right.endsWith(":write") ? request.nodeName : undefined);
+      return given("node") ?? (isOwn && permission.endsWith(":write") ? request.nodeName : undefined);
     case "service":
     case "intention": {
       const id = path.startsWith("/v1/agent/service/") ? given("id") : undefined;

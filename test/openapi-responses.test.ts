@@ -56,7 +56,7 @@ class Document {
   }
 
   /** Returns the validation error for a response, or `undefined` if it is valid. */
-  problemOf(method: string, path: string, answer: unknown): string | undefined {
+  problemOf(method: string, path: string, reply: unknown): string | undefined {
     const fieldPath = [
       "paths",
       path,
@@ -69,7 +69,7 @@ class Document {
       .join("/");
     const isValid = this.#known.get(fieldPath) ?? this.#ajv.compile({ $ref: `api#/${fieldPath}` });
     this.#known.set(fieldPath, isValid);
-    if (isValid(answer)) return undefined;
+    if (isValid(reply)) return undefined;
     return this.#ajv.errorsText(isValid.errors, { dataVar: "" });
   }
 }
