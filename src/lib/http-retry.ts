@@ -1,4 +1,5 @@
 /** Retries of HTTP requests that a service throttled or could not serve, with jittered exponential backoff. */
+import { backoffMs, equalJitter, type BackoffPolicy } from "./async/backoff.ts";
 import type { Clock } from "./clock.ts";
 import { pause } from "./async/pause.ts";
 import type { Rng } from "./rng.ts";
@@ -21,18 +22,6 @@ export function sleeperOf(clock: Clock, rng: Sleeper["rng"], signal: AbortSignal
   };
 }
 
-/** Upper bounds of the first delay and of all delays. */
-export interface Backoff {
-  readonly firstMs: number;
-  readonly maxMs: number;
-}
-
-/** Returns a random delay in the upper half of a bound that doubles with each retry; `retry` counts from 0. */
-export function backoffMs({ firstMs, maxMs }: Backoff, retry: number, rng: Sleeper["rng"]): number {
-  const halfMs = Math.floor(Math.min(maxMs, firstMs * 2 ** retry) / 2);
-  return halfMs + rng.below(halfMs);
-}
-
 export interface HttpReply {
   readonly status: number;
   readonly body: string;
@@ -40,7 +29,7 @@ export interface HttpReply {
   readonly headers: Readonly<Record<string, string>>;
 }
 
-export interface RetryPolicy extends Backoff {
+export interface RetryPolicy extends BackoffPolicy {
   readonly retriesMax: number;
   isTransient(reply: HttpReply): boolean;
 }
@@ -54,12 +43,13 @@ export async function withRetries<Reply extends HttpReply>(
   policy: RetryPolicy,
   sleeper: Sleeper,
 ): Promise<Reply> {
+  const jitter = equalJitter((limit) => sleeper.rng.below(limit));
   for (let retry = 0; ; retry += 1) {
     const reply = await send();
     if (retry === policy.retriesMax || !policy.isTransient(reply)) return reply;
     const retryAfter = reply.headers["retry-after"] ?? "";
     const demandedMs = /^\d+$/u.test(retryAfter) ? Number(retryAfter) * 1_000 : 0;
     if (demandedMs > policy.maxMs) return reply;
-    if (!(await sleeper.sleep(demandedMs + backoffMs(policy, retry, sleeper.rng)))) return reply;
+    if (!(await sleeper.sleep(demandedMs + backoffMs(policy, retry, jitter)))) return reply;
   }
 }

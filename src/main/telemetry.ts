@@ -10,6 +10,7 @@ import {
   type StatsdDeps,
 } from "../agent/metrics/statsd-sink.ts";
 import type { Config, TelemetryConfig } from "../config/config.ts";
+import { Backoff } from "../lib/async/backoff.ts";
 import { ProconsulError } from "../lib/errors.ts";
 import { openUnixDatagrams } from "../runtime/net/unix-datagram.ts";
 
@@ -24,8 +25,7 @@ export interface Telemetry extends Disposable {
   reload(config: Config): void;
 }
 
-const retryBaseMs = 1_000;
-const retryMaxMs = 300_000;
+const retryPolicy = { firstMs: 1_000, maxMs: 300_000 };
 
 /** Opens the registry and the sinks. Rejects in the cases where Consul fails to start. */
 export async function openTelemetry(
@@ -87,17 +87,18 @@ function retried({ deps, address, problem }: Retried, open: () => void): Disposa
   const { log, clock, net } = deps;
   let isOver = false;
   let timer: Disposable | undefined;
-  const wait = (reason: string, delayMs: number): void => {
+  const backoff = new Backoff(retryPolicy);
+  const wait = (reason: string): void => {
     log.warn("failed configure sinks", { error: reason });
-    timer = clock.after(delayMs, () => {
+    timer = clock.after(backoff.nextMs(), () => {
       void addressProblem(net, address).then((found) => {
         if (isOver) return;
         if (found === undefined) open();
-        else wait(found, Math.min(retryMaxMs, delayMs * 2));
+        else wait(found);
       });
     });
   };
-  wait(problem, retryBaseMs);
+  wait(problem);
   return {
     [Symbol.dispose]: () => {
       isOver = true;

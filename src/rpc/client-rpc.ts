@@ -5,6 +5,7 @@
  * RPCs that are safe to repeat are retried with jittered exponential backoff for up to the hold timeout. Source: Consul
  * 1.16's client; protocol reference, RPC section 5.
  */
+import { backoffMs, fullJitter } from "../lib/async/backoff.ts";
 import type { Clock } from "../lib/clock.ts";
 import { messageOf } from "../lib/errors.ts";
 import type { Log } from "../lib/log.ts";
@@ -114,8 +115,8 @@ export class ClientRpc implements Rpc {
   #pause(attempt: number, signal: AbortSignal | undefined): Promise<void> {
     const { clock, random, timeouts } = this.#deps;
     const holdMs = timeouts.rpcHoldTimeoutMs;
-    const limitMs = Math.min(holdMs, (holdMs / firstPauseFraction) * 2 ** (attempt - 1));
-    return pause(clock, 1 + random(Math.max(1, Math.floor(limitMs))), signal);
+    const policy = { firstMs: holdMs / firstPauseFraction, maxMs: holdMs };
+    return pause(clock, backoffMs(policy, attempt - 1, fullJitter(random)), signal);
   }
 }
 

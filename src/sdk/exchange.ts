@@ -7,6 +7,7 @@ import { RequestTimeout } from "../client/http/request-timeout.ts";
 import { isTransient, problemOf } from "../client/http/problem.ts";
 import type { HttpTransport } from "../client/http/transport.ts";
 import { escapePath, renderQuery } from "../client/http/url.ts";
+import { backoffMs } from "../lib/async/backoff.ts";
 import { DecodeError, messageOf } from "../lib/errors.ts";
 import { parseGoBool } from "../lib/go/flags.ts";
 import { parseGoDurationMs } from "../lib/go/duration.ts";
@@ -35,7 +36,7 @@ interface Plan {
 
 const callMs = 30_000;
 const retryCount = 3;
-const firstRetryMs = 100;
+const backoff = { firstMs: 100, maxMs: Infinity };
 /** The agent's default wait time for blocking queries. */
 const agentWaitMs = 300_000;
 /** Agents add up to 1/16 of jitter to the wait time. */
@@ -214,7 +215,7 @@ export class Exchange {
         const problem = problemOf(error);
         const mayHelp = problem !== undefined && isTransient(problem) && isRead;
         if (!mayHelp || failureCount >= retries) throw toConsulError(error, call);
-        await pause(clock, firstRetryMs * 2 ** failureCount, deadline.signal);
+        await pause(clock, backoffMs(backoff, failureCount), deadline.signal);
         if (deadline.signal.aborted && !signal.aborted) throw timeoutError(call, timeMs, error);
       }
     }

@@ -10,6 +10,7 @@ import {
   type KvReading,
   type KvWrite,
 } from "../client/kv/kv.ts";
+import { backoffMs } from "../lib/async/backoff.ts";
 import { pause } from "../lib/async/pause.ts";
 import { toBase64 } from "../lib/bytes/base64.ts";
 import { messageOf } from "../lib/errors.ts";
@@ -32,7 +33,7 @@ import type { CallOptions, WatchOptions } from "./options.ts";
 import { clock } from "./runtime.ts";
 
 /** Bounds of the random delay after a check-and-set conflict. The bound doubles with each conflict. */
-const backoffMs = { first: 10, max: 500 };
+const backoff = { firstMs: 10, maxMs: 500 };
 
 /**
  * A view of the KV store with values of type `T`. `consul.kv` has text values; `json`, `bytes`, `codec` and `prefix`
@@ -158,7 +159,7 @@ export class Kv<T> {
       if (value === undefined) return entry?.value;
       const condition = { cas: entry?.modifyIndex ?? 0, flags: entry?.flags };
       if (await this.put(key, value, { ...options, ...condition })) return value;
-      const delayMs = Math.random() * Math.min(backoffMs.max, backoffMs.first * 2 ** (attempt - 1));
+      const delayMs = Math.random() * backoffMs(backoff, attempt - 1);
       if (clock.monotonicMs() + delayMs >= endMs) {
         const message = `kv.update ${this.#path(key)}: other writers changed the key during all ${attempt} attempts`;
         throw new ConsulError(message, { code: "CONFLICT", retryable: true });

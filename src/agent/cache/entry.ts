@@ -5,6 +5,7 @@
  * repeated failures it backs off exponentially, until a request cuts the delay short. If both a value and an error are
  * set, the error is newer. Source: Consul 1.16's agent/cache.
  */
+import { addedJitter, backoffMs } from "../../lib/async/backoff.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import type { Metrics } from "../../lib/metrics.ts";
@@ -19,7 +20,7 @@ const queryTimeMs = 600_000;
 const connectedAfterMs = 31_000;
 /** Failures before backoff starts. */
 const failuresBeforeBackoff = 3;
-const backoffMaxMs = 60_000;
+const backoff = { firstMs: 1_000, maxMs: 60_000 };
 const waitAfterRestoreMs = 1000;
 
 export interface EntryDeps {
@@ -224,9 +225,7 @@ export class CacheEntry<Q extends CacheableRequest, R> {
 
   #backoffMs(): number {
     const beyond = this.#failures - failuresBeforeBackoff;
-    if (beyond <= 0) return 0;
-    const pauseMs = Math.min(backoffMaxMs, 1000 * 2 ** Math.min(beyond, 16));
-    return pauseMs + this.#deps.random(pauseMs);
+    return beyond <= 0 ? 0 : backoffMs(backoff, beyond, addedJitter(this.#parts.random));
   }
 
   /** `fetchNow` cuts the delay short unless `mayEnd` is false. */

@@ -5,6 +5,7 @@
  * so they are joined again. A server's first join also succeeds if it reaches only itself. One success informs the
  * whole pool, so members of a larger pool retry less often, which bounds the DNS load.
  */
+import { Backoff } from "../../lib/async/backoff.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { ConsensusStatus } from "../../ports/consensus.ts";
 import { pause } from "../../lib/async/pause.ts";
@@ -54,13 +55,12 @@ export async function rediscoverServers(
 }
 
 async function findServers(clock: Clock, options: RediscoveryOptions, signal: AbortSignal): Promise<void> {
-  let pauseMs = pauseMinMs;
+  const backoff = new Backoff({ firstMs: pauseMinMs, maxMs: Math.max(options.intervalMs, pauseMinMs) });
   for (;;) {
-    await pause(clock, spread(pauseMs, options), signal);
+    await pause(clock, spread(backoff.nextMs(), options), signal);
     if (signal.aborted || !options.lacksServers()) return;
     // A failed attempt is retried.
     await options.join(options.addresses).catch(() => 0);
-    pauseMs = Math.min(pauseMs * 2, Math.max(options.intervalMs, pauseMinMs));
   }
 }
 

@@ -4,6 +4,7 @@
  * Within the first interval it retries after 1, 2, 4, … seconds, so that agents that start together join quickly. These
  * extra tries do not count toward the attempt limit. Source: Consul's retry join and its `retry_join` documentation.
  */
+import { Backoff } from "../../lib/async/backoff.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { renderGoDurationMs } from "../../lib/go/duration.ts";
@@ -42,18 +43,17 @@ export async function retryJoin(
   if (options.addresses.length === 0) return;
   log.info("Joining cluster...");
   const intervalMs = Math.max(1, options.intervalMs);
-  let quickMs = pauseMinMs;
+  const backoff = new Backoff({ firstMs: pauseMinMs, maxMs: intervalMs });
   for (let waitedMs = 0; !signal.aborted;) {
     const problem = await attemptJoin(options, log);
     if (problem === undefined) return;
     const triesMax = options.attemptsMax;
     if (triesMax !== undefined && waitedMs >= triesMax * intervalMs) throw new JoinExhaustedError();
-    const pauseMs = waitedMs < intervalMs ? Math.min(quickMs, intervalMs - waitedMs) : intervalMs;
+    const pauseMs = waitedMs < intervalMs ? Math.min(backoff.nextMs(), intervalMs - waitedMs) : intervalMs;
     const retryInterval = renderGoDurationMs(pauseMs);
     log.warn("Join cluster failed, will retry", { retry_interval: retryInterval, error: problem });
     await pause(clock, pauseMs, signal);
     waitedMs += pauseMs;
-    quickMs *= 2;
   }
 }
 

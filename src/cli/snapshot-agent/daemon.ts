@@ -2,6 +2,7 @@
 import { RequestTimeout } from "../../client/http/request-timeout.ts";
 import { KeyLock } from "../../client/locks/key-lock.ts";
 
+import { Backoff } from "../../lib/async/backoff.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { messageOf, ProconsulError } from "../../lib/errors.ts";
 import { attempt, type AgentDeps } from "./deps.ts";
@@ -58,16 +59,16 @@ export class Daemon {
   /** Returns `undefined` if the agent stops first. */
   async #acquire(): Promise<HeldLock | undefined> {
     const { clock, log, stop } = this.#deps;
-    for (let failureCount = 0; !stop.aborted;) {
+    const backoff = new Backoff({ firstMs: firstRetryMs, maxMs: retryMsMax });
+    while (!stop.aborted) {
       const held = await attempt(this.#contend());
       if (held instanceof ProconsulError) {
         if (!stop.aborted) log.error("Failed to obtain leadership", { error: held.message });
-        await pause(clock, Math.min(retryMsMax, firstRetryMs * 2 ** failureCount), stop);
-        failureCount += 1;
+        await pause(clock, backoff.nextMs(), stop);
         continue;
       }
       if (held !== undefined) return held;
-      failureCount = 0;
+      backoff.reset();
       // Another instance leads, and answers for the backups.
       this.#freshAtMs = undefined;
       await this.#registration.setSaving(undefined);

@@ -1,3 +1,4 @@
+import { Backoff } from "../../lib/async/backoff.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { isTransient, problemOf, type Problem } from "./problem.ts";
 
@@ -10,23 +11,18 @@ export interface TransientFailure {
   readonly retryMs: number;
 }
 
-const firstMs = 1_000;
-const longestMs = 15_000;
-
 /** Exponential backoff: 1, 2, 4, 8, 15, 15 … seconds. */
 export class Retry {
-  #failureCount = 0;
+  readonly #backoff = new Backoff({ firstMs: 1_000, maxMs: 15_000 });
 
   /** Resets the backoff. */
   succeeded(): void {
-    this.#failureCount = 0;
+    this.#backoff.reset();
   }
 
   /** Counts a failure and returns the delay; `undefined` if it is not retryable. */
   next(problem: Problem): number | undefined {
-    if (!isTransient(problem)) return undefined;
-    this.#failureCount += 1;
-    return Math.min(longestMs, firstMs * 2 ** (this.#failureCount - 1));
+    return isTransient(problem) ? this.#backoff.nextMs() : undefined;
   }
 
   /** Describes a retryable failure. Rethrows any other. */

@@ -6,6 +6,7 @@
  */
 import { join } from "node:path";
 import type { Config } from "../../config/config.ts";
+import { addedJitter, Backoff } from "../../lib/async/backoff.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { DecodeError, ProconsulError } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
@@ -23,8 +24,7 @@ import { resolveJoinAddresses } from "../gossip/cloud-join.ts";
 import { fromBindAddress } from "../rpc-source.ts";
 
 const callTimeoutMs = 30_000;
-const retryMinMs = 1_000;
-const retryMaxMs = 60_000;
+const retryPolicy = { firstMs: 1_000, maxMs: 60_000 };
 /** The file holds credentials that allow impersonating the agent. */
 const fileMode = 0o600;
 
@@ -55,7 +55,7 @@ export async function getConfigured(
   if (stored !== undefined) return stored;
   log.info("retrieving initial agent auto configuration remotely");
   const tls = new AgentTls(config, log.named("tlsutil"));
-  let retryMs = retryMinMs;
+  const backoff = new Backoff(retryPolicy, addedJitter(random));
   while (!signal.aborted) {
     try {
       const response = await requestFromServers(deps, tls, signal);
@@ -65,8 +65,7 @@ export async function getConfigured(
       if (signal.aborted) break;
       if (!(error instanceof ProconsulError)) throw error;
       log.error(error.message);
-      await pause(clock, retryMs + random(retryMs), signal);
-      retryMs = Math.min(retryMaxMs, retryMs * 2);
+      await pause(clock, backoff.nextMs(), signal);
     }
   }
   return undefined;

@@ -4,6 +4,7 @@
  * Until it has one, it makes no other RPCs, since they would be plaintext. Source: Consul's auto-config package.
  */
 import type { Router } from "../../agent/servers/router.ts";
+import { addedJitter, Backoff } from "../../lib/async/backoff.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { hostPort, type Net } from "../../lib/net.ts";
 import { pause } from "../../lib/async/pause.ts";
@@ -15,8 +16,7 @@ import { followRoots, type AgentIdentity, type RenewalDeps } from "../certificat
 import { certificateRequest } from "./auto-config.ts";
 
 const callTimeoutMs = 30_000;
-const retryMinMs = 1_000;
-const retryMaxMs = 60_000;
+const retryPolicy = { firstMs: 1_000, maxMs: 60_000 };
 
 export interface AutoEncryptionDeps extends RenewalDeps {
   readonly tls: AgentTls;
@@ -38,7 +38,8 @@ export function autoEncryption(deps: AutoEncryptionDeps): Disposable {
 
 async function keepCertified(deps: AutoEncryptionDeps, signal: AbortSignal): Promise<void> {
   const { clock, log, random } = deps;
-  for (let retryMs = retryMinMs; !signal.aborted; retryMs = Math.min(retryMaxMs, retryMs * 2)) {
+  const backoff = new Backoff(retryPolicy, addedJitter(random));
+  while (!signal.aborted) {
     try {
       const identity = identityOf(deps, await getCertificate(deps, signal));
       log.info("automatically upgraded to TLS");
@@ -46,7 +47,7 @@ async function keepCertified(deps: AutoEncryptionDeps, signal: AbortSignal): Pro
     } catch (error) {
       if (signal.aborted) return;
       log.error("the servers issued no certificate", { error: messageOf(error) });
-      await pause(clock, retryMs + random(retryMs), signal);
+      await pause(clock, backoff.nextMs(), signal);
     }
   }
 }

@@ -5,6 +5,7 @@ import { readSignedLogin, type SignedRequest } from "../../acl/login/aws-request
 import { awsSettings, checkTrusted, type AwsSettings } from "../../acl/login/aws-settings.ts";
 import type { Identity, BindingSchema } from "../../acl/login/identity.ts";
 import { LoginError } from "../../acl/login/method-error.ts";
+import { backoffMs } from "../../lib/async/backoff.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";
 import { pause } from "../../lib/async/pause.ts";
 import type { JsonObject } from "../../wire/schema/codec.ts";
@@ -13,7 +14,7 @@ import type { LoginDeps, Validator } from "./login-validator.ts";
 
 /** Caps `MaxRetries`, since a client is waiting and can retry the login itself. */
 const retriesMax = 5;
-const retryMs = 500;
+const backoff = { firstMs: 500, maxMs: Infinity };
 /** Maximum length of an AWS error body quoted in messages. */
 const errorLengthMax = 1_000;
 
@@ -63,7 +64,7 @@ export class AwsValidator implements Validator {
           throw new LoginError(`error making request: ${error.message}`, { cause: error });
         if (isLast || !(error instanceof NetworkError)) throw error;
       }
-      await pause(this.#deps.clock, retryMs * 2 ** attempt);
+      await pause(this.#deps.clock, backoffMs(backoff, attempt));
     }
   }
 }

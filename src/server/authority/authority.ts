@@ -6,6 +6,7 @@
  */
 import { requirePermission, type Authorizer } from "../../acl/authorizer.ts";
 import { commonSettings, renewalCheckMs, signingLimits } from "../../config/build/ca-settings.ts";
+import { backoffMs } from "../../lib/async/backoff.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { hexText } from "../../lib/bytes/hex-text.ts";
@@ -60,7 +61,7 @@ export interface CaManagerDeps
   readonly role: CaRole;
 }
 
-const retryMs = { min: 2_000, max: 256_000 } as const;
+const backoff = { firstMs: 2_000, maxMs: 256_000 };
 /** Maximum wait of a request for a new leader's CA initialization. */
 const initTimeoutMs = 500;
 
@@ -92,7 +93,7 @@ export class CaManager {
     this.#reporting = reportExpiry(this.#deps, () =>
       this.#signing === undefined ? undefined : this.#chainOf(this.#signing.root),
     );
-    void this.#setUp(this.#generation, retryMs.min);
+    void this.#setUp(this.#generation, 0);
   }
 
   /** Safe to call without `start`. */
@@ -109,7 +110,7 @@ export class CaManager {
     for (const wake of this.#waiting) wake();
   }
 
-  async #setUp(generation: number, pauseMs: number): Promise<void> {
+  async #setUp(generation: number, retry: number): Promise<void> {
     const { log, role, clock } = this.#deps;
     try {
       await this.#change(generation, () => (this.#signing === undefined ? role.initialize() : undefined));
@@ -119,8 +120,7 @@ export class CaManager {
     } catch (error) {
       if (generation !== this.#generation) return;
       log.error("Failed to initialize Connect CA", { error: messageOf(error) });
-      const next = Math.min(retryMs.max, pauseMs * 2);
-      this.#timer = clock.after(pauseMs, () => void this.#setUp(generation, next));
+      this.#timer = clock.after(backoffMs(backoff, retry), () => void this.#setUp(generation, retry + 1));
     }
   }
 
@@ -171,7 +171,7 @@ export class CaManager {
       } catch (error) {
         if (generation !== this.#generation) return;
         log.error("CA root replication failed, will retry", { error: messageOf(error) });
-        await pause(clock, retryMs.min * 2, signal);
+        await pause(clock, backoff.firstMs * 2, signal);
       }
     }
   }

@@ -6,6 +6,7 @@
  * `maybeBootstrap`.
  */
 import { unreachable } from "../../lib/assert.ts";
+import { backoffMs } from "../../lib/async/backoff.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { Consensus, ConsensusServer } from "../../ports/consensus.ts";
 import type { Log } from "../../lib/log.ts";
@@ -17,7 +18,7 @@ import { RpcError } from "../../wire/rpc/method.ts";
 /** Attempts to query a server's peers before assuming it has none, as in Consul. */
 const peerAttemptsMax = 6;
 /** Doubles with each attempt. */
-const firstRetryMs = 1_000;
+const backoff = { firstMs: 1_000, maxMs: Infinity };
 
 export interface BootstrapView {
   readonly members: readonly Member[];
@@ -206,7 +207,7 @@ export class BootstrapExpect implements Disposable {
       try {
         return await peersOf(server);
       } catch (error) {
-        const retryMs = firstRetryMs * 2 ** attempt;
+        const retryMs = backoffMs(backoff, attempt);
         log.error("Failed to confirm peer status for server (will retry).", {
           server: server.name,
           retry_interval: `${retryMs / 1_000}s`,

@@ -5,6 +5,7 @@
  * configuration with gossip: all members at first and every minute, and each one as it changes. A leader that cannot
  * establish leadership transfers it. Source: Consul's leader loop.
  */
+import { backoffMs } from "../../lib/async/backoff.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { Consensus } from "../../ports/consensus.ts";
 import { messageOf } from "../../lib/errors.ts";
@@ -138,7 +139,7 @@ class LeaderTerm {
   #pauseMs(): number {
     if (!this.#established) return 0;
     if (this.#failures === 0) return reconcileIntervalMs;
-    return Math.min(reconcileIntervalMs, retryMinMs * 2 ** (this.#failures - 1));
+    return backoffMs({ firstMs: retryMinMs, maxMs: reconcileIntervalMs }, this.#failures - 1);
   }
 
   /** Applies all earlier entries before session timers start, so that destroyed sessions get none. */

@@ -4,6 +4,7 @@
  * A timer runs for twice the TTL, so a session never expires early and clients can tolerate network delays. A new
  * leader restarts every timer in full. Source: Consul's session_ttl.go.
  */
+import { backoffMs } from "../../lib/async/backoff.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { millisecondNs, parseDuration } from "../../lib/duration.ts";
 import { messageOf } from "../../lib/errors.ts";
@@ -12,9 +13,8 @@ import type { Session } from "../../wire/structs/session.ts";
 import type { SessionTimers } from "../context.ts";
 
 const ttlMultiplier = 2;
-/** Initial backoff of a failed expiry, which is retried while this server is the leader. */
-const retryBaseMs = 10_000;
-const retryMaxMs = 60_000;
+/** Backoff of a failed expiry, which is retried while this server is the leader. */
+const backoff = { firstMs: 10_000, maxMs: 60_000 };
 
 export interface SessionTimersOptions {
   readonly clock: Clock;
@@ -55,7 +55,7 @@ export function createSessionTimers({ clock, log, expire }: SessionTimersOptions
       // Renewed or canceled meanwhile.
       if (timers.get(id) !== running) return;
       // Never give up: with a full disk there may be no leader change, and a lock would be held forever.
-      schedule(id, Math.min(retryMaxMs, retryBaseMs * 2 ** attempt), () => void end(id, attempt + 1));
+      schedule(id, backoffMs(backoff, attempt), () => void end(id, attempt + 1));
       return;
     }
     if (timers.get(id) === running) timers.delete(id);

@@ -3,8 +3,8 @@
  *
  * Sources: Vault's documentation of tokens and of the token auth method's API; the lifetime watcher of its Go client.
  */
+import { backoffMs, equalJitter } from "../../../lib/async/backoff.ts";
 import { messageOf } from "../../../lib/errors.ts";
-import { backoffMs, type Backoff } from "../../../lib/http-retry.ts";
 import { at, textAt } from "../../../lib/text/json-path.ts";
 import { CaError } from "../ca-store.ts";
 import type { LoginContext } from "./cloud-login.ts";
@@ -22,7 +22,7 @@ interface Lease {
 /** Share of a lease after which it is refreshed. */
 const refreshShare = 2 / 3;
 const refreshDelayMinMs = 500;
-const failureBackoff: Backoff = { firstMs: 2_000, maxMs: 60_000 };
+const failureBackoff = { firstMs: 2_000, maxMs: 60_000 };
 /** Within this time after a login, a 403 more likely comes from the policy than from the token. */
 const recentLoginMs = 10_000;
 const lookupPath = "auth/token/lookup-self";
@@ -112,7 +112,8 @@ export class VaultToken {
     } catch (error) {
       if (this.#context.stopped.aborted || secret !== this.#secret) return;
       log.error("Error renewing token for Vault provider", { error: messageOf(error), retries: failures });
-      this.#schedule(backoffMs(failureBackoff, failures, rng), failures + 1);
+      const jitter = equalJitter((limit) => rng.below(limit));
+      this.#schedule(backoffMs(failureBackoff, failures, jitter), failures + 1);
     }
   }
 
