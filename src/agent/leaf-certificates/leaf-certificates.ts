@@ -5,6 +5,7 @@
  * A certificate is signed on first request. It is renewed when due, during a blocking query or on the next request.
  * After a root rotation, renewals are staggered. Source: Consul's agent/leafcert.
  */
+import { Semaphore } from "../../lib/async/semaphore.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { pause } from "../../lib/async/pause.ts";
@@ -18,7 +19,6 @@ import { DCSpecificRequest } from "../../wire/structs/common.ts";
 import { CaSignRequest, IndexedCaRoots, type IssuedCert } from "../../wire/structs/connect-ca.ts";
 import type { AgentCache } from "../cache/cache.ts";
 import { reportLeaves, type LeafStatus, type RenewalFailure } from "./leaf-metrics.ts";
-import { ConcurrencyLimit } from "./concurrency-limit.ts";
 import { renewalWindow, rotationSpreadMs } from "./renewal.ts";
 
 /** A SPIFFE ID without its trust domain, which the cluster supplies. */
@@ -110,7 +110,7 @@ export class LeafCertificates {
   readonly #deps: LeafDeps;
   /** In LRU order. */
   readonly #entries = new Map<string, { readonly entry: Entry; requestedAtMs: number }>();
-  readonly #signingSlots = new ConcurrencyLimit(signingMax);
+  readonly #signingSlots = new Semaphore(signingMax);
   #lastRoots: IndexedCaRoots = IndexedCaRoots.zero;
 
   constructor(deps: LeafDeps) {

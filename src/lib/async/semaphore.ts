@@ -1,22 +1,49 @@
-/** A semaphore: limits concurrent tasks. Waiting tasks start in FIFO order. */
+import type { Clock } from "../clock.ts";
+
+/** Bounds the wait for a slot. */
+interface WaitLimit {
+  readonly clock: Clock;
+  readonly waitMsMax: number;
+  /** Creates the rejection of a task that waited too long. */
+  error(): Error;
+}
+
+/** Limits concurrent tasks. Waiting tasks start in FIFO order. */
 export class Semaphore {
-  #freeCount: number;
+  /** A change applies to later calls of `run`. */
+  limit: number;
+  #runningCount = 0;
   readonly #waiting: (() => void)[] = [];
 
-  constructor(count: number) {
-    this.#freeCount = count;
+  constructor(limit: number) {
+    this.limit = limit;
   }
 
-  /** Settles as `work` does. */
-  async run<T>(work: () => Promise<T>): Promise<T> {
-    if (this.#freeCount > 0) this.#freeCount -= 1;
-    else await new Promise<void>((begin) => this.#waiting.push(begin));
+  /** Settles as `work` does. Starts it synchronously if a slot is free. */
+  async run<T>(work: () => Promise<T>, wait?: WaitLimit): Promise<T> {
+    if (this.#runningCount < this.limit) this.#runningCount += 1;
+    else await this.#slot(wait);
     try {
       return await work();
     } finally {
+      // The slot passes directly to the next waiter, so that no new task can take it in between.
       const next = this.#waiting.shift();
-      if (next === undefined) this.#freeCount += 1;
+      if (next === undefined) this.#runningCount -= 1;
       else next();
     }
+  }
+
+  #slot(wait: WaitLimit | undefined): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const take = (): void => {
+        timer?.[Symbol.dispose]();
+        resolve();
+      };
+      const timer = wait?.clock.after(wait.waitMsMax, () => {
+        this.#waiting.splice(this.#waiting.indexOf(take), 1);
+        reject(wait.error());
+      });
+      this.#waiting.push(take);
+    });
   }
 }

@@ -2,6 +2,7 @@
  * Rate and concurrency limits for leaf signing. After a root rotation, every service requests a certificate at once;
  * rejected agents retry with jitter.
  */
+import { Semaphore } from "../../lib/async/semaphore.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { signRateText } from "../../wire/rpc/error-text.ts";
 import { CaError } from "./ca-store.ts";
@@ -20,8 +21,7 @@ export class SignLimits {
   readonly #clock: Clock;
   /** Monotonic time of the next free slot. */
   #nextMs = 0;
-  #running = 0;
-  readonly #queue: (() => void)[] = [];
+  readonly #slots = new Semaphore(0);
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -34,15 +34,8 @@ export class SignLimits {
       return work();
     }
     if (csrMaxConcurrent <= 0) return work();
-    await this.#acquireSlot(csrMaxConcurrent);
-    try {
-      return await work();
-    } finally {
-      // The slot passes directly to the next waiter, so that no new request can take it in between.
-      const next = this.#queue.shift();
-      if (next === undefined) this.#running -= 1;
-      else next();
-    }
+    this.#slots.limit = csrMaxConcurrent;
+    return this.#slots.run(work, { clock: this.#clock, waitMsMax, error: () => new CaError(signRateText) });
   }
 
   #waitForRate(everyMs: number): Promise<void> {
@@ -52,23 +45,5 @@ export class SignLimits {
     this.#nextMs = atMs + everyMs;
     if (atMs === nowMs) return Promise.resolve();
     return new Promise((resolve) => void this.#clock.after(atMs - nowMs, resolve));
-  }
-
-  #acquireSlot(slotsMax: number): Promise<void> {
-    if (this.#running < slotsMax) {
-      this.#running += 1;
-      return Promise.resolve();
-    }
-    return new Promise((resolve, reject) => {
-      const take = (): void => {
-        late[Symbol.dispose]();
-        resolve();
-      };
-      const late = this.#clock.after(waitMsMax, () => {
-        this.#queue.splice(this.#queue.indexOf(take), 1);
-        reject(new CaError(signRateText));
-      });
-      this.#queue.push(take);
-    });
   }
 }
