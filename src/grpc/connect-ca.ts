@@ -3,6 +3,7 @@
  *
  * Source: Consul 1.16, proto-public/pbconnectca.
  */
+import { nextIndex } from "../lib/async/blocking-queries.ts";
 import { DecodeError, messageOf } from "../lib/errors.ts";
 import { encodeProto, ProtoWriter, type ProtoTable } from "../wire/protobuf/encode.ts";
 import { connectCaRoots, connectCaSign } from "../wire/rpc/connect-ca-methods.ts";
@@ -59,8 +60,7 @@ export function connectCaService(deps: ConnectCaDeps): GrpcService {
             .call(connectCaRoots, { ...read, MinQueryIndex: index }, call.signal)
             .catch(throwRootsError);
           if (call.signal.aborted) return;
-          // The index may go backwards after a snapshot restore.
-          index = found.Index < index ? 0 : found.Index;
+          index = nextIndex(index, found.Index);
           await sender.send(encodeRoots(found));
         }
       }),

@@ -3,6 +3,8 @@
  *
  * Node checks count too, except other aliases, which could keep each other and themselves unhealthy forever.
  */
+import { backoffMs } from "../../lib/async/backoff.ts";
+import { nextIndex, runBlockingQueries } from "../../lib/async/blocking-queries.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { catalogNodeServices, healthNodeChecks } from "../../wire/rpc/methods.ts";
 import type { HealthCheck } from "../../wire/structs/catalog.ts";
@@ -11,8 +13,7 @@ import type { CheckRunner, RunnerDeps } from "./runner.ts";
 
 /** Interval for re-evaluating local state without a notification. */
 const refreshMs = 60_000;
-const retryMs = 1_000;
-const retryMaxMs = 60_000;
+const backoff = { firstMs: 1_000, maxMs: 60_000 };
 const queryTimeNs = 60e9;
 /** Maximum staleness of a response. */
 const staleMaxNs = 15e9;
@@ -79,14 +80,20 @@ class RemoteAlias implements CheckRunner {
   readonly #deps: RunnerDeps;
   readonly #options: AliasOptions;
   readonly #abort = new AbortController();
-  #timer: Disposable;
+  readonly #timer: Disposable;
   #index = 0;
-  #failures = 0;
 
   constructor(deps: RunnerDeps, options: AliasOptions) {
     this.#deps = deps;
     this.#options = options;
-    this.#timer = deps.clock.after(0, () => void this.#query());
+    const loop = {
+      clock: deps.clock,
+      signal: this.#abort.signal,
+      query: () => this.#query(),
+      failed: (error: unknown, retry: number) => this.#failed(error, retry),
+      restMs: () => 0,
+    };
+    this.#timer = deps.clock.after(0, () => void runBlockingQueries(loop));
   }
 
   stop(): void {
@@ -95,7 +102,7 @@ class RemoteAlias implements CheckRunner {
   }
 
   async #query(): Promise<void> {
-    const { rpc, datacenter, state, clock } = this.#deps;
+    const { rpc, datacenter, state } = this.#deps;
     const { checkId, node, serviceId, token } = this.#options;
     const request = NodeSpecificRequest.make({
       Datacenter: datacenter,
@@ -106,30 +113,24 @@ class RemoteAlias implements CheckRunner {
       MaxStaleDuration: staleMaxNs,
       Token: token,
     });
-    let delayMs = 0;
-    try {
-      const reply = await rpc.call(healthNodeChecks, request, this.#abort.signal);
-      if (this.#abort.signal.aborted) return;
-      this.#failures = 0;
-      // Never 0, which would busy-loop against a server that returns no index.
-      this.#index = reply.Index < this.#index ? 1 : Math.max(1, reply.Index);
-      const checks = reply.HealthChecks ?? [];
-      const hasChecks = checks.some((check) => check.ServiceID === serviceId);
-      const exists = hasChecks || (await this.#exists());
-      if (this.#abort.signal.aborted) return;
-      const ownNode = state.check(checkId)?.Node ?? "";
-      const result = aliasStatus(checks, { serviceId, node, exists, ownNode });
-      state.updateCheck(checkId, result.status, result.output);
-    } catch (error) {
-      if (this.#abort.signal.aborted) return;
-      this.#failures += 1;
-      delayMs = Math.min(retryMaxMs, retryMs * 2 ** Math.min(this.#failures - 1, 6));
-      if (this.#failures > 1) {
-        const reason = messageOf(error);
-        state.updateCheck(checkId, "critical", `Failure checking aliased node or service: ${reason}`);
-      }
-    }
-    this.#timer = clock.after(delayMs, () => void this.#query());
+    const reply = await rpc.call(healthNodeChecks, request, this.#abort.signal);
+    if (this.#abort.signal.aborted) return;
+    // Never 0, which would busy-loop against a server that returns no index.
+    this.#index = Math.max(1, nextIndex(this.#index, reply.Index));
+    const checks = reply.HealthChecks ?? [];
+    const hasChecks = checks.some((check) => check.ServiceID === serviceId);
+    const exists = hasChecks || (await this.#exists());
+    if (this.#abort.signal.aborted) return;
+    const ownNode = state.check(checkId)?.Node ?? "";
+    const result = aliasStatus(checks, { serviceId, node, exists, ownNode });
+    state.updateCheck(checkId, result.status, result.output);
+  }
+
+  /** Tolerates a single failure. Returns the delay before the retry. */
+  #failed(error: unknown, retry: number): number {
+    const output = `Failure checking aliased node or service: ${messageOf(error)}`;
+    if (retry > 0) this.#deps.state.updateCheck(this.#options.checkId, "critical", output);
+    return backoffMs(backoff, retry);
   }
 
   /** Reports whether the node has the service, which may have no checks. Assumes it does on error. */

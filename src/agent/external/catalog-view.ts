@@ -1,5 +1,5 @@
 /** Follows the monitors and the external part of the catalog, with blocking queries that Consul 1.16 answers too. */
-import { pause } from "../../lib/async/pause.ts";
+import { runBlockingQueries } from "../../lib/async/blocking-queries.ts";
 import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
 import { secondNs } from "../../lib/duration.ts";
 import { messageOf } from "../../lib/errors.ts";
@@ -30,17 +30,30 @@ export function followCatalog(
   changed: (view: CatalogView) => void,
   signal: AbortSignal,
 ): void {
+  const { rpc, clock, log } = parts;
   const { nodeMeta: NodeMetaFilters, kvPath } = deps.config;
   const follow = <Q, R extends { readonly Index: number }>(
     method: RpcMethod<Q, R>,
     request: Q,
   ): Followed<R> => {
     const followed: Followed<R> = {};
-    const take = (reply: R): void => {
-      followed.reply = reply;
-      publish();
-    };
-    void repeat(deps, { method, request, take }, signal);
+    void runBlockingQueries<number>({
+      clock,
+      signal,
+      query: async (MinQueryIndex = 0) => {
+        const blocking = { ...request, ...requestFields(parts), MinQueryIndex, MaxQueryTime: waitNs };
+        const reply: R = await rpc.call(method, blocking, signal);
+        followed.reply = reply;
+        if (!signal.aborted) publish();
+        return Math.max(1, reply.Index);
+      },
+      failed: (error, retry) => {
+        const about = { method: method.name, error: messageOf(error) };
+        log[retry > 0 ? "debug" : "warn"]("failed to read external checks, will retry", about);
+        return retryMs;
+      },
+      restMs: () => spacingMs,
+    });
     return followed;
   };
   const keys = follow(kvsList, KeyRequest.make({ Key: utf8ByteString(kvPath) }));
@@ -63,38 +76,4 @@ export function followCatalog(
 
 interface Followed<R> {
   reply?: R;
-}
-
-interface Query<Q, R> {
-  readonly method: RpcMethod<Q, R>;
-  readonly request: Q;
-  take(reply: R): void;
-}
-
-async function repeat<Q, R extends { readonly Index: number }>(
-  deps: MonitorDeps,
-  query: Query<Q, R>,
-  signal: AbortSignal,
-): Promise<void> {
-  const { rpc, clock, log } = deps;
-  let MinQueryIndex = 0;
-  let isFailing = false;
-  while (!signal.aborted) {
-    try {
-      const request = { ...query.request, ...requestFields(deps), MinQueryIndex, MaxQueryTime: waitNs };
-      const reply: R = await rpc.call(query.method, request, signal);
-      MinQueryIndex = Math.max(1, reply.Index);
-      isFailing = false;
-      if (!signal.aborted) query.take(reply);
-    } catch (error) {
-      const about = { method: query.method.name, error: messageOf(error) };
-      log[isFailing || signal.aborted ? "debug" : "warn"](
-        "failed to read external checks, will retry",
-        about,
-      );
-      MinQueryIndex = 0;
-      isFailing = true;
-    }
-    await pause(clock, isFailing ? retryMs : spacingMs, signal);
-  }
 }

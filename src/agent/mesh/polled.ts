@@ -1,9 +1,10 @@
 /** Polling for values that the cache cannot watch. */
+import { backoffMs } from "../../lib/async/backoff.ts";
+import { runBlockingQueries } from "../../lib/async/blocking-queries.ts";
 import type { Clock } from "../../lib/clock.ts";
-import { pause } from "../../lib/async/pause.ts";
 import type { CacheSubscription } from "../cache/cache.ts";
 
-const retryMs = { first: 500, most: 10_000 } as const;
+const backoff = { firstMs: 500, maxMs: 10_000 };
 
 /**
  * Calls `poll` with the last value in a loop until disposed, backing off after errors. `poll` should block until there is
@@ -18,24 +19,22 @@ export function polled<R>(
   const { signal } = ending;
   let reply: R | undefined;
   let error: unknown;
-  const run = async (): Promise<void> => {
-    for (let failures = 0; !signal.aborted;) {
-      try {
-        const next = await poll(reply, signal);
-        if (signal.aborted) return;
-        const isNew = next !== reply;
-        [reply, error, failures] = [next, undefined, 0];
-        if (isNew) changed();
-      } catch (reason) {
-        if (signal.aborted) return;
-        error = reason;
-        changed();
-        await pause(clock, Math.min(retryMs.most, retryMs.first * 2 ** failures), signal);
-        failures += 1;
-      }
-    }
-  };
-  void run();
+  void runBlockingQueries({
+    clock,
+    signal,
+    query: async () => {
+      const next = await poll(reply, signal);
+      if (signal.aborted) return;
+      const isNew = next !== reply;
+      [reply, error] = [next, undefined];
+      if (isNew) changed();
+    },
+    failed: (reason, retry) => {
+      error = reason;
+      changed();
+      return backoffMs(backoff, retry);
+    },
+  });
   return {
     get reply() {
       return reply;

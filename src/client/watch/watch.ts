@@ -5,8 +5,9 @@
  *
  * Index handling follows Consul's documentation: an index that goes backwards resets the watch.
  */
+import { must } from "../../lib/assert.ts";
+import { blockingQueries, nextIndex } from "../../lib/async/blocking-queries.ts";
 import type { Clock } from "../../lib/clock.ts";
-import { pause } from "../../lib/async/pause.ts";
 import type { Reading, ReadOptions } from "../http/http-client.ts";
 import { Retry, type TransientFailure } from "../http/retry.ts";
 
@@ -34,28 +35,25 @@ export async function* watch<T>(
   { clock, signal, restMs = 0, pollIntervalMs = pollMs }: WatchOptions,
 ): AsyncGenerator<WatchEvent<T>> {
   const retry = new Retry();
-  let index = "0";
-  let value: T | undefined;
-  while (!signal.aborted) {
-    try {
+  let failure: TransientFailure | undefined;
+  const outcomes = blockingQueries<{ reading: Reading<T>; isSame: boolean; index: string }>({
+    clock,
+    signal,
+    query: async (last) => {
+      const index = last?.index ?? "0";
       const reading = await read({ signal, ...(index === "0" ? {} : { index }) });
-      if (signal.aborted) return;
       retry.succeeded();
       // A restored snapshot may have other content at the same index.
       const isSame =
-        reading.index !== "0" && reading.index === index && textOf(reading.value) === textOf(value);
-      ({ value } = reading);
-      yield isSame ? { kind: "same" } : { kind: "value", reading };
-      index = BigInt(reading.index) < BigInt(index) ? "0" : reading.index;
-      await pause(clock, reading.index === "0" ? pollIntervalMs : restMs, signal);
-    } catch (error) {
-      if (signal.aborted) return;
-      const failure = retry.recordFailure(error);
-      yield failure;
-      // Changes may have been missed, so do not block.
-      index = "0";
-      await pause(clock, failure.retryMs, signal);
-    }
+        index !== "0" && reading.index === index && textOf(reading.value) === textOf(last?.reading.value);
+      return { reading, isSame, index: String(nextIndex(BigInt(index), BigInt(reading.index))) };
+    },
+    failed: (error) => (failure = retry.recordFailure(error)).retryMs,
+    restMs: ({ reading }) => (reading.index === "0" ? pollIntervalMs : restMs),
+  });
+  for await (const outcome of outcomes) {
+    if (outcome.kind === "failure") yield must(failure, "a failure is recorded before it is yielded");
+    else yield outcome.result.isSame ? { kind: "same" } : { kind: "value", reading: outcome.result.reading };
   }
 }
 

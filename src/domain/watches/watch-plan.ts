@@ -5,6 +5,7 @@
  * unchanged, since updates may have been missed. Handlers run sequentially, and changes during a run are coalesced.
  * Source: Consul's watch plan; the intervals were measured.
  */
+import { blockingQueries } from "../../lib/async/blocking-queries.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { pause } from "../../lib/async/pause.ts";
@@ -61,53 +62,38 @@ const idleMs = 1_000;
 /** Runs until the signal aborts. Rejects only if the handler does, or on a bug. */
 export async function runWatch(plan: WatchPlan): Promise<void> {
   const { source, clock, signal } = plan;
-  let last: WatchCursor | undefined;
   let handledJson: string | undefined;
-  let failureCount = 0;
-  while (!signal.aborted) {
-    const reading = await readOnce(source, last, signal);
-    if (signal.aborted) return;
-    if (reading.kind === "failure") {
-      failureCount += 1;
-      last = undefined;
-      const retryMs = Math.min(retryMaxMs, retryBaseMs * failureCount ** 2);
-      plan.failed(reading.reason, retryMs);
-      if (plan.pauseRetry === undefined) await pause(clock, retryMs, signal);
-      else if ((await plan.pauseRetry(retryMs, signal)) === "news") failureCount = 0;
-      continue;
-    }
-    failureCount = 0;
-    const { view } = reading;
-    // A restored snapshot may have other content at the same index.
-    const hasIndex = view.cursor.kind === "index" && view.cursor.index !== "0";
-    const isReplaced = hasIndex && view.json !== handledJson && view.hasNoEvents !== true;
-    if (last !== undefined && isSame(last, view.cursor) && !isReplaced) {
-      if (view.cursor.kind === "index" && view.cursor.index === "0") await pause(clock, idleMs, signal);
-      continue;
-    }
-    const isFirst = last === undefined;
-    last = view.cursor;
+  const outcomes = blockingQueries<{ view: WatchView; isFirst: boolean; isUnchanged: boolean }>({
+    clock,
+    signal,
+    query: async (last) => {
+      const view = await source.read(last?.view.cursor, signal);
+      // A restored snapshot may have other content at the same index.
+      const hasIndex = view.cursor.kind === "index" && view.cursor.index !== "0";
+      const isReplaced = hasIndex && view.json !== handledJson && view.hasNoEvents !== true;
+      const isUnchanged = last !== undefined && isSame(last.view.cursor, view.cursor) && !isReplaced;
+      return { view, isFirst: last === undefined, isUnchanged };
+    },
+    failed: (error, retry) => {
+      if (!(error instanceof ProconsulError)) throw error;
+      const retryMs = Math.min(retryMaxMs, retryBaseMs * (retry + 1) ** 2);
+      plan.failed(error.message, retryMs);
+      return retryMs;
+    },
+    restMs: ({ view: { cursor }, isUnchanged }) =>
+      isUnchanged && cursor.kind === "index" && cursor.index === "0" ? idleMs : undefined,
+    wait: async (delayMs, hasFailed) => {
+      if (!hasFailed || plan.pauseRetry === undefined) return pause(clock, delayMs, signal);
+      return (await plan.pauseRetry(delayMs, signal)) === "news" ? "reset" : undefined;
+    },
+  });
+  for await (const outcome of outcomes) {
+    if (outcome.kind === "failure" || outcome.result.isUnchanged) continue;
+    const { view, isFirst } = outcome.result;
     if (view.hasNoEvents === true && plan.handlesNoEvents !== true) continue;
     if (!isFirst && view.json === handledJson) continue;
     handledJson = view.json;
     await plan.handle(view);
-  }
-}
-
-type Reading =
-  | { readonly kind: "view"; readonly view: WatchView }
-  | { readonly kind: "failure"; readonly reason: string };
-
-async function readOnce(
-  source: WatchSource,
-  last: WatchCursor | undefined,
-  signal: AbortSignal,
-): Promise<Reading> {
-  try {
-    return { kind: "view", view: await source.read(last, signal) };
-  } catch (error) {
-    if (!(error instanceof ProconsulError)) throw error;
-    return { kind: "failure", reason: error.message };
   }
 }
 

@@ -1,6 +1,7 @@
 /** Keeps a client agent's CA roots current, and renews its certificate before expiry and after a root rotation. */
 import { renewalWindow, rotationSpreadMs } from "../../agent/leaf-certificates/renewal.ts";
 import type { Config } from "../../config/config.ts";
+import { runBlockingQueries } from "../../lib/async/blocking-queries.ts";
 import { pause } from "../../lib/async/pause.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { millisecondNs } from "../../lib/duration.ts";
@@ -46,8 +47,10 @@ export async function followRoots(
   const { config, rpc, clock, log } = deps;
   let dueMs = dueOf(deps, identity);
   let index = 0;
-  while (!signal.aborted) {
-    try {
+  await runBlockingQueries({
+    clock,
+    signal,
+    query: async () => {
       // Comes first, because an expired certificate cannot query the roots.
       if (clock.wallMs() >= dueMs) {
         await identity.renew(signal);
@@ -66,8 +69,8 @@ export async function followRoots(
       if (isOther) dueMs = Math.min(dueMs, clock.wallMs() + deps.random(rotationSpreadMs));
       if (roots.Index !== index || isOther) await identity.useRoots(roots);
       index = roots.Index;
-    } catch (error) {
-      if (signal.aborted) return;
+    },
+    failed: (error) => {
       // Failures before renewal is due are harmless: no server may be known yet.
       const level = clock.wallMs() < dueMs ? "debug" : "warn";
       log[level]("the agent certificate has not been renewed yet, will retry", { error: messageOf(error) });

@@ -2,6 +2,7 @@
  * The CA of a secondary datacenter. It signs leaf certificates with an intermediate from the primary, and gets a new
  * one when the primary's root changes. Source: Consul's CAManager.
  */
+import { nextIndex } from "../../lib/async/blocking-queries.ts";
 import { CaConfiguration, type CaRoot, type IndexedCaRoots } from "../../wire/structs/connect-ca.ts";
 import { hexText } from "../../lib/bytes/hex-text.ts";
 import { readCertificate } from "../../wire/x509/issue.ts";
@@ -70,8 +71,7 @@ export class SecondaryCa implements CaRole {
 
   async changed(signal: AbortSignal): Promise<void> {
     const { Index } = await this.#primary.roots(this.#seenIndex, signal);
-    // A lower index means that a snapshot was restored.
-    if (Index !== this.#seenIndex) this.#seenIndex = Index < this.#seenIndex ? 0 : Index;
+    this.#seenIndex = nextIndex(this.#seenIndex, Index);
   }
 
   #open(config: CaConfiguration, { TrustDomain }: IndexedCaRoots): Promise<CaProvider> {

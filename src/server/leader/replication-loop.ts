@@ -1,11 +1,13 @@
 /** The loop that replicates one kind of data from the primary datacenter. */
+import { Backoff } from "../../lib/async/backoff.ts";
+import { nextIndex, runBlockingQueries } from "../../lib/async/blocking-queries.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { pause } from "../../lib/async/pause.ts";
 
 /** Minimum time from the start of one round to the start of the next, unless a writer waits. */
 const roundMs = 1000;
 /** Backoff after consecutive failures, doubled each time. Source: Consul's replication.go. */
-const retryMs = { min: 2000, max: 64_000 } as const;
+const retryPolicy = { firstMs: 2000, maxMs: 64_000 };
 
 export interface Round {
   /** The primary's index up to which all is replicated; 0: the listing must not block. */
@@ -62,30 +64,35 @@ export async function runReplicationLoop(
   signal: AbortSignal,
 ): Promise<void> {
   signal.addEventListener("abort", () => requests.close(), { once: true });
-  let seenIndex = 0;
-  let failures = 0;
-  while (!signal.aborted) {
-    const interrupt = new AbortController();
+  // The loop's own count would also be reset by an interrupted round.
+  const backoff = new Backoff(retryPolicy);
+  let interrupt = new AbortController();
+  let startMs = 0;
+  const query = async (seenIndex = 0): Promise<number> => {
+    interrupt = new AbortController();
+    startMs = clock.monotonicMs();
     const release = requests.begin(interrupt);
     const allowStale = release === undefined;
-    const startMs = clock.monotonicMs();
+    // A requested round does not block, and runs to its end, or a stream of writers would starve it.
+    const [sent, listing] = allowStale ? [seenIndex, interrupt.signal] : [0, signal];
     try {
-      // A requested round runs to its end, or a stream of writers would starve it.
-      const listing = allowStale ? interrupt.signal : signal;
-      const index = await round({ seenIndex: allowStale ? seenIndex : 0, allowStale, listing, signal });
-      // An index that went back belongs to a restored snapshot.
-      seenIndex = allowStale && index < seenIndex ? 0 : index;
-      failures = 0;
+      const index = await round({ seenIndex: sent, allowStale, listing, signal });
+      backoff.reset();
+      return nextIndex(sent, index);
     } catch (error) {
-      if (signal.aborted || (allowStale && interrupt.signal.aborted)) continue;
-      seenIndex = 0;
-      failures += 1;
+      if (listing.aborted) return seenIndex;
       failed(error);
+      throw error;
     } finally {
       release?.();
     }
-    const backoffMs = Math.min(retryMs.max, retryMs.min * 2 ** (failures - 1));
-    const delayMs = failures === 0 ? startMs + roundMs - clock.monotonicMs() : backoffMs;
-    if (delayMs > 0) await pause(clock, delayMs, interrupt.signal);
-  }
+  };
+  await runBlockingQueries({
+    clock,
+    signal,
+    query,
+    failed: () => backoff.nextMs(),
+    restMs: () => startMs + roundMs - clock.monotonicMs(),
+    wait: async (delayMs) => (delayMs > 0 ? pause(clock, delayMs, interrupt.signal) : undefined),
+  });
 }
