@@ -1,8 +1,9 @@
 /** Sends one HTTP/2 request over a TLS connection. */
 import { STATUS_CODES } from "node:http";
-import { connect, type IncomingHttpHeaders, type OutgoingHttpHeaders } from "node:http2";
+import type { IncomingHttpHeaders, OutgoingHttpHeaders } from "node:http2";
 import type { Socket } from "node:net";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
+import { openSession } from "../net/http2-client.ts";
 import type { HttpProbeResponse, HttpRequest } from "./http-request.ts";
 
 /** HTTP/2 forbids these. Source: RFC 9113, section 8.2.2. */
@@ -19,7 +20,7 @@ const limits = { maxHeaderListPairs: 100_000, settings: { maxHeaderListSize: 10 
 export function sendHttp2(request: HttpRequest, socket: Socket): Promise<HttpProbeResponse> {
   return new Promise((resolve, reject) => {
     // The authority is unused: the connection exists, and the request names its own.
-    const session = connect("https://localhost", { ...limits, createConnection: () => socket });
+    const session = openSession("https://localhost", socket, limits);
     session.on("error", reject);
     session.on("close", () => reject(new Error("EOF")));
     const endStream = request.body.length === 0;

@@ -1,14 +1,15 @@
 /** HTTP/2 for checks: PING, and the gRPC health protocol (grpc.health.v1). */
 import { STATUS_CODES } from "node:http";
-import { connect, type ClientHttp2Session, type IncomingHttpHeaders } from "node:http2";
+import type { ClientHttp2Session } from "node:http2";
 import type { Socket } from "node:net";
 import type { GrpcProbe, Http2Probe } from "../../agent/checks/io.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { hostPort, type NetAddress } from "../../lib/net.ts";
 import { proxyOf } from "../../lib/proxy-environment.ts";
-import { decodeGrpcMessage, encodeGrpcMessage } from "../../wire/grpc/framing.ts";
+import { decodeGrpcMessage, grpcStatus } from "../../wire/grpc/framing.ts";
 import { decodeProto } from "../../wire/protobuf/decode.ts";
 import { encodeProto, type ProtoTable } from "../../wire/protobuf/encode.ts";
+import { GrpcExchange, grpcHeaders, openSession } from "../net/http2-client.ts";
 import { Deadline } from "./deadline.ts";
 import { dialTarget, startTls } from "./dial.ts";
 import type { HttpEnvironment } from "./exchange.ts";
@@ -26,9 +27,7 @@ const statusNames: readonly string[] =
   "OK Canceled Unknown InvalidArgument DeadlineExceeded NotFound AlreadyExists PermissionDenied ResourceExhausted FailedPrecondition Aborted OutOfRange Unimplemented Internal Unavailable DataLoss Unauthenticated".split(
     " ",
   );
-const unavailable = 14;
-const deadlineExceeded = 4;
-const internal = 13;
+const { unavailable, deadlineExceeded, internal, unknown: unknownCode } = grpcStatus;
 
 /** Resolves when the peer acknowledges a PING. */
 export function probeH2Ping(probe: Http2Probe, tls: TlsMaterial, signal: AbortSignal): Promise<void> {
@@ -76,39 +75,15 @@ function grpcError(code: number, description: string): Error {
 class GrpcCallError extends Error {}
 
 async function callHealth(session: ClientHttp2Session, probe: GrpcProbe): Promise<number> {
-  const call = session.request({
-    ":method": "POST",
-    ":path": "/grpc.health.v1.Health/Check",
+  const call = new GrpcExchange(session, {
+    ...grpcHeaders("/grpc.health.v1.Health/Check"),
     ":authority": probe.address,
-    "content-type": "application/grpc",
-    te: "trailers",
     "user-agent": "Consul Health Check",
   });
-  call.end(encodeGrpcMessage(encodeProto(healthRequest, { service: probe.service })));
-  const { headers, body } = await new Promise<{ headers: IncomingHttpHeaders; body: Uint8Array }>(
-    (resolve, reject) => {
-      const chunks: Uint8Array[] = [];
-      let byteCount = 0;
-      let last: IncomingHttpHeaders = {};
-      // A trailers-only response carries the status in its headers.
-      call.on("response", (found) => (last = { ...found }));
-      call.on("trailers", (found) => (last = { ...last, ...found }));
-      call.on("data", (chunk: Uint8Array) => {
-        byteCount += chunk.length;
-        if (byteCount > responseBytesMax) reject(new Error("the response is too large"));
-        else chunks.push(chunk);
-      });
-      call.on("error", reject);
-      call.on("close", () => resolve({ headers: last, body: Buffer.concat(chunks) }));
-    },
-  );
-  return readGrpcResponse(headers, body);
-}
-
-function readGrpcResponse(headers: IncomingHttpHeaders, body: Uint8Array): number {
-  const status = headers["grpc-status"];
-  if (status === undefined) throw httpError(Number(headers[":status"] ?? 0), headers["content-type"]);
-  if (status !== "0") throw grpcError(Number(status), decodeMessage(String(headers["grpc-message"] ?? "")));
+  const body = await call.unary(encodeProto(healthRequest, { service: probe.service }), responseBytesMax);
+  const { outcome, headers = {} } = call;
+  if (outcome === undefined) throw httpError(Number(headers[":status"] ?? 0), headers["content-type"]);
+  if (outcome.status !== grpcStatus.ok) throw grpcError(outcome.status, outcome.text);
   try {
     const field = decodeProto(decodeGrpcMessage(body)).find((one) => one.fieldNumber === statusField);
     return field?.kind === "int" ? field.value : 0;
@@ -120,15 +95,14 @@ function readGrpcResponse(headers: IncomingHttpHeaders, body: Uint8Array): numbe
 /** Maps HTTP statuses to gRPC codes; others are Unknown. Source: gRPC, "HTTP to gRPC status code mapping". */
 const codesOfHttp: Readonly<Record<number, number>> = {
   400: internal,
-  401: 16,
-  403: 7,
-  404: 12,
+  401: grpcStatus.unauthenticated,
+  403: grpcStatus.permissionDenied,
+  404: grpcStatus.unimplemented,
   429: unavailable,
   502: unavailable,
   503: unavailable,
   504: unavailable,
 };
-const unknownCode = 2;
 
 /** Builds the error for a response that is not gRPC. */
 function httpError(status: number, contentType: string | undefined): Error {
@@ -142,15 +116,6 @@ function httpError(status: number, contentType: string | undefined): Error {
     codesOfHttp[status] ?? unknownCode,
     `unexpected HTTP status code received from server: ${status} (${name}); ${odd}`,
   );
-}
-
-/** Percent-decodes the message. Malformed input is returned unchanged. */
-function decodeMessage(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
 }
 
 const timeoutText = "context deadline exceeded";
@@ -184,9 +149,8 @@ async function withSession<T>(
       socket = (await startTls(socket, choice, deadline.signal)).socket;
     }
     stage = "preface";
-    const opened = socket;
     const scheme = probe.tls === undefined ? "http" : "https";
-    const session = connect(`${scheme}://${hostPort(target)}`, { createConnection: () => opened });
+    const session = openSession(`${scheme}://${hostPort(target)}`, socket);
     session.on("remoteSettings", () => (stage = "session"));
     return await inSession(session, deadline.signal, use);
   } catch (error) {

@@ -1,5 +1,4 @@
 /** One gRPC connection to an etcd member. */
-import { constants, type ClientHttp2Stream } from "node:http2";
 import type { EtcdConfig } from "../../config/config.ts";
 import type { ChannelCall, EtcdChannel } from "../../etcd/client.ts";
 import { must } from "../../lib/assert.ts";
@@ -8,9 +7,9 @@ import { parseHostPort, type Net } from "../../lib/net.ts";
 import { TlsHandshakeError } from "../../lib/errors/tls-refusal.ts";
 import { EtcdError, statusError } from "../../wire/etcd/errors.ts";
 import { encodeGrpcMessage, GrpcFrames } from "../../wire/grpc/framing.ts";
-import { grpcOutcome, type GrpcOutcome } from "../../wire/grpc/outcome.ts";
 import { dialSession, type DialedSession } from "../net/grpc-dial.ts";
 import { messagesOf } from "../net/grpc-messages.ts";
+import { GrpcExchange, grpcHeaders } from "../net/http2-client.ts";
 import { readTlsFiles, TlsSetupError } from "../tls/options.ts";
 import { rotatingNet } from "./rotating-net.ts";
 
@@ -23,13 +22,6 @@ export interface ChannelOptions {
   /** Selects the first address to try, if the endpoint's name has several. */
   readonly turn: number;
   readonly tls: EtcdConfig["tls"];
-}
-
-/** A request, and the status with which etcd ended it. */
-interface Exchange {
-  readonly stream: ClientHttp2Stream;
-  /** Returns the reason why the stream closed. */
-  failure(): EtcdError;
 }
 
 export class GrpcEtcdChannel implements EtcdChannel {
@@ -52,7 +44,8 @@ export class GrpcEtcdChannel implements EtcdChannel {
     const { promise, resolve, reject } = Promise.withResolvers<Uint8Array>();
     const late = setTimeout(() => reject(this.#unavailable(`no response within ${timeoutMs} ms`)), timeoutMs);
     this.#calls.add(reject);
-    const exchange = ({ stream, failure }: Exchange): void => {
+    const exchange = (started: GrpcExchange): void => {
+      const { stream } = started;
       const frames = new GrpcFrames(messageBytesMax);
       stream.on("data", (chunk: Uint8Array) => {
         try {
@@ -64,7 +57,7 @@ export class GrpcEtcdChannel implements EtcdChannel {
           reject(this.#unavailable(messageOf(error)));
         }
       });
-      stream.on("close", () => reject(failure()));
+      stream.on("close", () => reject(this.#failure(started)));
       if (call.staysOpen === true) stream.write(encodeGrpcMessage(call.message));
       else stream.end(encodeGrpcMessage(call.message));
     };
@@ -76,8 +69,9 @@ export class GrpcEtcdChannel implements EtcdChannel {
   }
 
   async *stream(call: ChannelCall, signal: AbortSignal): AsyncGenerator<Uint8Array> {
-    const { stream, failure } = await this.#request(call);
-    const cancel = (): void => stream.close(constants.NGHTTP2_CANCEL);
+    const exchange = await this.#request(call);
+    const { stream } = exchange;
+    const cancel = (): void => exchange.cancel();
     signal.addEventListener("abort", cancel);
     try {
       if (signal.aborted) return;
@@ -89,7 +83,7 @@ export class GrpcEtcdChannel implements EtcdChannel {
       signal.removeEventListener("abort", cancel);
       cancel();
     }
-    if (!signal.aborted) throw failure();
+    if (!signal.aborted) throw this.#failure(exchange);
   }
 
   close(): void {
@@ -127,24 +121,17 @@ export class GrpcEtcdChannel implements EtcdChannel {
     }
   }
 
-  async #request({ path, metadata }: ChannelCall): Promise<Exchange> {
+  async #request({ path, metadata }: ChannelCall): Promise<GrpcExchange> {
     const { session } = await this.#dialed;
     if (this.#isClosed || session.closed || session.destroyed) throw this.#hungUp();
-    const headers = { ":method": "POST", ":path": path, "content-type": "application/grpc", te: "trailers" };
-    const stream = session.request({ ...metadata, ...headers });
-    let outcome: GrpcOutcome | undefined;
-    const onHeaders = (received: Readonly<Record<string, unknown>>): void => {
-      this.#hasResponded = true;
-      outcome = grpcOutcome(received) ?? outcome;
-    };
-    stream.on("response", onHeaders);
-    stream.on("trailers", onHeaders);
-    // An error also closes the stream.
-    stream.on("error", () => undefined);
-    return {
-      stream,
-      failure: () => (outcome === undefined ? this.#hungUp() : statusError(this.#endpoint, outcome)),
-    };
+    const exchange = new GrpcExchange(session, { ...metadata, ...grpcHeaders(path) });
+    exchange.stream.on("response", () => (this.#hasResponded = true));
+    return exchange;
+  }
+
+  /** Returns the reason why a stream closed. */
+  #failure({ outcome }: GrpcExchange): EtcdError {
+    return outcome === undefined ? this.#hungUp() : statusError(this.#endpoint, outcome);
   }
 
   /** With TLS 1.3, a refused client certificate shows only as a connection that closes. */

@@ -4,19 +4,13 @@
  * An idle connection is closed after a timeout. A busy one is pinged, because a blocking query may wait for minutes and
  * a host that loses power sends no reset.
  */
-import {
-  connect,
-  constants,
-  type ClientHttp2Session,
-  type ClientHttp2Stream,
-  type IncomingHttpHeaders,
-} from "node:http2";
+import type { ClientHttp2Session } from "node:http2";
+import { messageOf } from "../../lib/errors.ts";
 import { hostPort, type Connection, type Net } from "../../lib/net.ts";
 import type { GrpcCaller, GrpcReply, GrpcRequest } from "../../rpc/grpc-caller.ts";
 import type { RpcServer } from "../../rpc/service.ts";
-import { decodeGrpcMessage, encodeGrpcMessage, grpcStatus } from "../../wire/grpc/framing.ts";
+import { decodeGrpcMessage, grpcStatus } from "../../wire/grpc/framing.ts";
 import { relayedGrpcError } from "../../wire/grpc/grpc-error.ts";
-import { grpcOutcome, type GrpcOutcome } from "../../wire/grpc/outcome.ts";
 import {
   dialError,
   makingCallPrefix,
@@ -24,6 +18,7 @@ import {
   RpcTimeoutError,
 } from "../../wire/rpc/error-text.ts";
 import { toDuplex } from "./connection-duplex.ts";
+import { GrpcExchange, grpcHeaders, openSession } from "./http2-client.ts";
 
 const connectTimeoutMs = 10_000;
 /** Far above the size of a full list of peerings. */
@@ -114,9 +109,7 @@ class PooledConnection {
     this.#connection = connection;
     this.#forget = forget;
     this.#options = options;
-    this.#session = connect(`http://${hostPort(server.rpc)}`, {
-      createConnection: () => toDuplex(connection, new Uint8Array()),
-    });
+    this.#session = openSession(`http://${hostPort(server.rpc)}`, toDuplex(connection, new Uint8Array()));
     // Connection errors surface through the calls.
     this.#session.on("error", () => this.close());
     this.#session.on("goaway", forget);
@@ -163,80 +156,26 @@ class PooledConnection {
   }
 }
 
-function callOn(session: ClientHttp2Session, request: GrpcRequest): Promise<GrpcReply> {
+async function callOn(session: ClientHttp2Session, request: GrpcRequest): Promise<GrpcReply> {
   const { path, metadata, message, timeoutMs, signal } = request;
-  return new Promise((resolve, reject) => {
-    const fail = (reason: string): void =>
-      reject(new RpcConnectionError(makingCallPrefix + reason, { mayHaveArrived: true }));
-    const stream: ClientHttp2Stream = session.request({
-      ...metadata,
-      ":method": "POST",
-      ":path": path,
-      "content-type": "application/grpc",
-      te: "trailers",
-    });
-    const giveUp = (): void => stream.close(constants.NGHTTP2_CANCEL);
-    const late = setTimeout(() => {
-      reject(new RpcTimeoutError(`${makingCallPrefix}no response within ${timeoutMs} ms`));
-      giveUp();
-    }, timeoutMs);
-    signal?.addEventListener("abort", giveUp);
-    if (signal?.aborted === true) giveUp();
-    const response = new ResponseReader();
-    stream.on("response", (headers) => response.headers(headers));
-    stream.on("trailers", (headers) => response.trailers(headers));
-    stream.on("data", (chunk: Uint8Array) => {
-      if (response.add(chunk)) return;
-      fail("the response is too large");
-      giveUp();
-    });
-    stream.on("error", (error) => fail(error.message));
-    stream.on("close", () => {
-      clearTimeout(late);
-      signal?.removeEventListener("abort", giveUp);
-      try {
-        const reply = response.reply();
-        if (reply === undefined) fail("the response ended without a status");
-        else resolve(reply);
-      } catch (error) {
-        reject(error);
-      }
-    });
-    stream.end(encodeGrpcMessage(message));
+  const broken = (reason: string): Error =>
+    new RpcConnectionError(makingCallPrefix + reason, { mayHaveArrived: true });
+  const exchange = new GrpcExchange(session, { ...metadata, ...grpcHeaders(path) });
+  const cancel = (): void => exchange.cancel();
+  const { promise, resolve, reject } = Promise.withResolvers<Uint8Array>();
+  const late = setTimeout(() => {
+    reject(new RpcTimeoutError(`${makingCallPrefix}no response within ${timeoutMs} ms`));
+    cancel();
+  }, timeoutMs);
+  signal?.addEventListener("abort", cancel);
+  if (signal?.aborted === true) cancel();
+  exchange.unary(message, responseBytesMax).then(resolve, (error: unknown) => reject(broken(messageOf(error))));
+  const body = await promise.finally(() => {
+    clearTimeout(late);
+    signal?.removeEventListener("abort", cancel);
   });
-}
-
-/** Accumulates a response. */
-class ResponseReader {
-  readonly #chunks: Uint8Array[] = [];
-  #byteCount = 0;
-  #headers: IncomingHttpHeaders = {};
-  #outcome: GrpcOutcome | undefined;
-
-  headers(headers: IncomingHttpHeaders): void {
-    this.#headers = headers;
-    // A trailers-only response carries its status in the headers.
-    this.trailers(headers);
-  }
-
-  trailers(headers: IncomingHttpHeaders): void {
-    this.#outcome = grpcOutcome(headers) ?? this.#outcome;
-  }
-
-  /** Returns false if the size limit is exceeded. */
-  add(chunk: Uint8Array): boolean {
-    this.#byteCount += chunk.length;
-    if (this.#byteCount > responseBytesMax) return false;
-    this.#chunks.push(chunk);
-    return true;
-  }
-
-  /** Returns `undefined` if no status arrived. Throws the server's error, or `DecodeError`. */
-  reply(): GrpcReply | undefined {
-    const outcome = this.#outcome;
-    if (outcome === undefined) return undefined;
-    if (outcome.status !== grpcStatus.ok) throw relayedGrpcError(outcome.status, outcome.text);
-    const header = (name: string): string => String(this.#headers[name] ?? "");
-    return { message: decodeGrpcMessage(new Uint8Array(Buffer.concat(this.#chunks))), header };
-  }
+  const { outcome, headers } = exchange;
+  if (outcome === undefined) throw broken("the response ended without a status");
+  if (outcome.status !== grpcStatus.ok) throw relayedGrpcError(outcome.status, outcome.text);
+  return { message: decodeGrpcMessage(body), header: (name) => String(headers?.[name] ?? "") };
 }

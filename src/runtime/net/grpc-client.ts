@@ -1,14 +1,14 @@
 /** Streaming gRPC client for peer clusters. Each call has its own connection. */
-import type { ClientHttp2Session, ClientHttp2Stream } from "node:http2";
+import type { ClientHttp2Stream } from "node:http2";
 import type { Net } from "../../lib/net.ts";
 import type { GrpcStreamDialer, GrpcClientStream } from "../../rpc/grpc-stream.ts";
 import { encodeGrpcMessage, grpcStatus } from "../../wire/grpc/framing.ts";
-import { grpcOutcome, type GrpcOutcome } from "../../wire/grpc/outcome.ts";
 import { GrpcError } from "../../wire/grpc/grpc-error.ts";
 import { RpcConnectionError } from "../../wire/rpc/error-text.ts";
-import { dialSession } from "./grpc-dial.ts";
+import { dialSession, type DialedSession } from "./grpc-dial.ts";
 import { messagesOf, writeAll } from "./grpc-messages.ts";
 import { keepAlive } from "./grpc-keepalive.ts";
+import { GrpcExchange, grpcHeaders } from "./http2-client.ts";
 
 /** Matches the server's limit. */
 const messageBytesMax = 50 * 1024 * 1024;
@@ -20,64 +20,35 @@ export function openGrpcStreamClient(net: Pick<Net, "connect">): GrpcStreamDiale
   return {
     open: async ({ address, tls: given }, path, timeoutMs) => {
       const tls = given && { ca: given.authorities, serverName: given.serverName };
-      const { session, hangUp } = await dialSession(net, { address, tls }, timeoutMs);
-      keepAlive(session, keepalive);
-      return new ClientStream(session, path, hangUp);
+      const dialed = await dialSession(net, { address, tls }, timeoutMs);
+      keepAlive(dialed.session, keepalive);
+      return clientStream(dialed, path);
     },
   };
 }
 
-class ClientStream implements GrpcClientStream {
-  readonly #session: ClientHttp2Session;
-  readonly #stream: ClientHttp2Stream;
-  readonly #hangUp: () => void;
-  /** A trailers-only response carries its status in the headers. */
-  #outcome: GrpcOutcome | undefined;
-  #error: Error | undefined;
-
-  constructor(session: ClientHttp2Session, path: string, hangUp: () => void) {
-    this.#session = session;
-    this.#hangUp = hangUp;
-    this.#stream = session.request({
-      ":method": "POST",
-      ":path": path,
-      "content-type": "application/grpc",
-      te: "trailers",
-    });
-    const onHeaders = (headers: Readonly<Record<string, unknown>>): void => {
-      this.#outcome = grpcOutcome(headers) ?? this.#outcome;
-    };
-    const failed = (error: Error): void => void (this.#error ??= error);
-    session.on("error", failed);
-    this.#stream.on("response", onHeaders);
-    this.#stream.on("trailers", onHeaders);
-    this.#stream.on("error", failed);
-  }
-
-  async *messages(): AsyncGenerator<Uint8Array> {
-    yield* messagesOf(this.#stream, messageBytesMax);
-    if (this.#outcome === undefined) await closed(this.#stream);
-    if (this.#outcome === undefined) {
-      throw new RpcConnectionError("the connection ended", { mayHaveArrived: true, cause: this.#error });
-    }
-    const { status, text } = this.#outcome;
-    if (status !== grpcStatus.ok) throw new GrpcError(status, text);
-  }
-
-  async send(message: Uint8Array): Promise<void> {
-    if (this.#stream.destroyed || this.#stream.writableEnded) return;
-    await writeAll(this.#stream, encodeGrpcMessage(message));
-  }
-
-  finish(): void {
-    this.#stream.end();
-  }
-
-  close(): void {
-    this.#session.destroy();
-    // The session does not close the connection.
-    this.#hangUp();
-  }
+function clientStream({ session, hangUp }: DialedSession, path: string): GrpcClientStream {
+  const exchange = new GrpcExchange(session, grpcHeaders(path));
+  const { stream } = exchange;
+  session.on("error", (error) => (exchange.error ??= error));
+  return {
+    async *messages() {
+      yield* messagesOf(stream, messageBytesMax);
+      if (exchange.outcome === undefined) await closed(stream);
+      const { outcome, error: cause } = exchange;
+      if (outcome === undefined)
+        throw new RpcConnectionError("the connection ended", { mayHaveArrived: true, cause });
+      if (outcome.status !== grpcStatus.ok) throw new GrpcError(outcome.status, outcome.text);
+    },
+    send: async (message) => {
+      if (!stream.destroyed && !stream.writableEnded) await writeAll(stream, encodeGrpcMessage(message));
+    },
+    finish: () => void stream.end(),
+    close: () => {
+      session.destroy();
+      hangUp();
+    },
+  };
 }
 
 /** Trailers may come after the last byte. */

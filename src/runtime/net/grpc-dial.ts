@@ -1,5 +1,5 @@
 /** Opens an HTTP/2 session for gRPC, with or without TLS. */
-import { connect, type ClientHttp2Session } from "node:http2";
+import type { ClientHttp2Session } from "node:http2";
 import { createSecureContext } from "node:tls";
 import { assert } from "../../lib/assert.ts";
 import { hostPort, type Connection, type Net, type NetAddress } from "../../lib/net.ts";
@@ -11,6 +11,7 @@ import { secureClient } from "../tls/handshakes.ts";
 import { tlsOptions } from "../tls/options.ts";
 import { toDuplex } from "./connection-duplex.ts";
 import { widenWindow, windowBytes } from "./grpc-window.ts";
+import { openSession } from "./http2-client.ts";
 import { SocketConnection } from "./socket-connection.ts";
 
 export interface SessionTarget {
@@ -33,8 +34,7 @@ export async function dialSession(
 ): Promise<DialedSession> {
   const connection = await dial(net, target, timeoutMs);
   const duplex = toDuplex(connection, new Uint8Array());
-  const session = connect(`http://${hostPort(target.address)}`, {
-    createConnection: () => duplex,
+  const session = openSession(`http://${hostPort(target.address)}`, duplex, {
     settings: { initialWindowSize: windowBytes },
   });
   widenWindow(session);
