@@ -225,7 +225,7 @@ export class CacheEntry<Q extends CacheableRequest, R> {
 
   #backoffMs(): number {
     const beyond = this.#failures - failuresBeforeBackoff;
-    return beyond <= 0 ? 0 : backoffMs(backoff, beyond, addedJitter(this.#parts.random));
+    return beyond <= 0 ? 0 : backoffMs(backoff, beyond, addedJitter(this.#deps.random));
   }
 
   /** `fetchNow` cuts the delay short unless `mayEnd` is false. */

@@ -30,7 +30,7 @@ export function followCatalog(
   changed: (view: CatalogView) => void,
   signal: AbortSignal,
 ): void {
-  const { rpc, clock, log } = parts;
+  const { rpc, clock, log } = deps;
   const { nodeMeta: NodeMetaFilters, kvPath } = deps.config;
   const follow = <Q, R extends { readonly Index: number }>(
     method: RpcMethod<Q, R>,
@@ -41,7 +41,7 @@ export function followCatalog(
       clock,
       signal,
       query: async (MinQueryIndex = 0) => {
-        const blocking = { ...request, ...requestFields(parts), MinQueryIndex, MaxQueryTime: waitNs };
+        const blocking = { ...request, ...requestFields(deps), MinQueryIndex, MaxQueryTime: waitNs };
         const reply: R = await rpc.call(method, blocking, signal);
         followed.reply = reply;
         if (!signal.aborted) publish();

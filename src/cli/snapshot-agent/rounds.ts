@@ -1,5 +1,6 @@
 /** Schedules the backups of each destination, and reports their outcome. */
 import { RequestTimeout } from "../../client/http/request-timeout.ts";
+import { backoffMs } from "../../lib/async/backoff.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { millisecondNs, renderDuration } from "../../lib/duration.ts";
 import { attempt, requestMsMax, type AgentDeps } from "./deps.ts";
@@ -76,7 +77,7 @@ export class Rounds {
   }
 
   #backoffMs(failureCount: number): number {
-    return Math.min(this.#deps.config.snapshot.interval, firstRetryMs * 2 ** failureCount);
+    return backoffMs({ firstMs: firstRetryMs, maxMs: this.#deps.config.snapshot.interval }, failureCount);
   }
 
   async #save(schedule: Schedule, snapshot: TakenSnapshot, startMs: number): Promise<readonly string[]> {

@@ -39,5 +39,5 @@ test("a failure that the caller rethrows ends the loop", async () => {
       throw error;
     },
   });
-  expect(await rejection(running)).toBe(denied);
+  expect(await rejection(running)).toThrow("denied");
 });

@@ -6,11 +6,11 @@ export interface QueryLoop<Result> {
   readonly clock: Clock;
   /** Aborting ends the loop. The outcome of the query in flight is dropped. */
   readonly signal: AbortSignal;
-  /** Sends one query, which blocks on `last`. There is none at first, or after a failure: changes may have been missed. */
+  /** Sends one query, which blocks on `last`. There is none at first, and none after a failure. */
   query(last: Result | undefined): Promise<Result>;
   /** Returns the delay before a retry; `retry` counts from 0 since the last success. Throwing ends the loop. */
   failed(error: unknown, retry: number): number;
-  /** Returns the delay after a result, which bounds the query rate. With `undefined`, the next query follows at once. */
+  /** Returns the delay after a result, which bounds the query rate. `undefined` sets no timer. */
   restMs?(result: Result): number | undefined;
   /** Replaces the timer of a delay. Must resolve when `signal` aborts. Resolving with "reset" resets `retry`. */
   wait?(delayMs: number, hasFailed: boolean): Promise<"reset" | void>;

@@ -2,7 +2,6 @@
 import { renewalWindow, rotationSpreadMs } from "../../agent/leaf-certificates/renewal.ts";
 import type { Config } from "../../config/config.ts";
 import { runBlockingQueries } from "../../lib/async/blocking-queries.ts";
-import { pause } from "../../lib/async/pause.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import { messageOf } from "../../lib/errors.ts";
@@ -74,9 +73,9 @@ export async function followRoots(
       // Failures before renewal is due are harmless: no server may be known yet.
       const level = clock.wallMs() < dueMs ? "debug" : "warn";
       log[level]("the agent certificate has not been renewed yet, will retry", { error: messageOf(error) });
-      await pause(clock, retryMs + deps.random(retryMs), signal);
-    }
-  }
+      return retryMs + deps.random(retryMs);
+    },
+  });
 }
 
 function dueOf({ clock, random }: RenewalDeps, identity: AgentIdentity): number {
