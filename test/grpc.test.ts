@@ -11,7 +11,7 @@ import { decodeMessage } from "../src/wire/dns/decode.ts";
 import { ProtoWriter } from "../src/wire/protobuf/encode.ts";
 import { must } from "../src/lib/assert.ts";
 import { decodeProto } from "../src/wire/protobuf/decode.ts";
-import { ProtoMessage } from "../src/wire/protobuf/message.ts";
+import { ProtoMessage } from "../src/wire/protobuf/testing/raw-message.ts";
 import { startAgent, type AgentProcess } from "./support/agent-process.ts";
 import { runCommand } from "./support/cluster.ts";
 import { GrpcClient } from "./support/grpc-client.ts";

@@ -1,6 +1,7 @@
 /** gRPC ACL login and logout, as used by consul-dataplane. Source: Consul 1.16, proto-public/pbacl. */
 import { messageOf } from "../lib/errors.ts";
-import { encodeProto, type ProtoTable } from "../wire/protobuf/encode.ts";
+import { protoString } from "../wire/protobuf/fields.ts";
+import { protoMap, protoMessage } from "../wire/protobuf/message.ts";
 import { aclLogin, aclLogout } from "../wire/rpc/acl-methods.ts";
 import { mayRetry } from "../wire/rpc/error-text.ts";
 import { PermissionDeniedError, type Rpc } from "../wire/rpc/method.ts";
@@ -12,30 +13,35 @@ export interface AclServiceDeps {
   readonly datacenter: string;
 }
 
-const text = { kind: "text" } as const;
-const loginToken: ProtoTable = { AccessorID: [1, text], SecretID: [2, text] };
-const loginResponse: ProtoTable = { token: [1, { kind: "nested", message: loginToken }] };
+const LoginRequest = protoMessage({
+  AuthMethod: [1, protoString],
+  BearerToken: [2, protoString],
+  Meta: [3, protoMap(protoString)],
+  Datacenter: [6, protoString],
+});
+const LoginResponse = protoMessage({
+  token: [1, protoMessage({ AccessorID: [1, protoString], SecretID: [2, protoString] })],
+});
+const LogoutRequest = protoMessage({ secret: [1, protoString], Datacenter: [2, protoString] });
 
 export function aclService({ rpc, datacenter }: AclServiceDeps): GrpcService {
   const datacenterOf = (given: string): string => (given === "" ? datacenter : given);
   return {
     name: "hashicorp.consul.acl.ACLService",
     methods: {
-      Login: unary(async (request, call) => {
-        const method = request.text(1);
-        const auth = { AuthMethod: method, BearerToken: request.text(2), Meta: request.textMap(3) };
-        const args = { Auth: auth, Datacenter: datacenterOf(request.text(6)), Token: "" };
+      Login: unary(LoginRequest, async ({ Datacenter, ...auth }, call) => {
+        const method = auth.AuthMethod;
+        const args = { Auth: auth, Datacenter: datacenterOf(Datacenter), Token: "" };
         const token = await rpc.call(aclLogin, args, call.signal).catch((error: unknown) => {
           if (messageOf(error).includes(`auth method ${JSON.stringify(method)} not found`))
             throw new GrpcError("invalidArgument", `auth method ${JSON.stringify(method)} not found`);
           throw toGrpcError(error, "unauthenticated");
         });
-        return encodeProto(loginResponse, { token });
+        return LoginResponse.encode({ token });
       }),
-      Logout: unary(async (request, call) => {
-        const secret = request.text(1);
+      Logout: unary(LogoutRequest, async ({ secret, Datacenter }, call) => {
         if (secret === "") throw new GrpcError("invalidArgument", "token is required");
-        const args = { Datacenter: datacenterOf(request.text(2)), Token: secret };
+        const args = { Datacenter: datacenterOf(Datacenter), Token: secret };
         await rpc.call(aclLogout, args, call.signal).catch((error: unknown) => {
           // Logout is idempotent.
           if (!messageOf(error).includes("ACL not found")) throw toGrpcError(error, "internal");

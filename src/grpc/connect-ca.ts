@@ -5,7 +5,8 @@
  */
 import { nextIndex } from "../lib/async/blocking-queries.ts";
 import { DecodeError, messageOf } from "../lib/errors.ts";
-import { encodeProto, ProtoWriter, type ProtoTable } from "../wire/protobuf/encode.ts";
+import { protoBool, protoString, protoTime, protoUint64 } from "../wire/protobuf/fields.ts";
+import { protoList, protoMessage } from "../wire/protobuf/message.ts";
 import { connectCaRoots, connectCaSign } from "../wire/rpc/connect-ca-methods.ts";
 import { connectOffText, signRateText } from "../wire/rpc/error-text.ts";
 import { PermissionDeniedError, type Rpc, RpcError } from "../wire/rpc/method.ts";
@@ -21,25 +22,25 @@ export interface ConnectCaDeps extends AuthDeps {
   readonly datacenter: string;
 }
 
-const text = { kind: "text" } as const;
-const timestamp: ProtoTable = { seconds: [1, { kind: "int" }], nanos: [2, { kind: "int" }] };
-const rootTable: ProtoTable = {
-  ID: [1, text],
-  Name: [2, text],
-  SerialNumber: [3, { kind: "int" }],
-  SigningKeyID: [4, text],
-  RootCert: [5, text],
-  IntermediateCerts: [6, { kind: "texts" }],
-  Active: [7, { kind: "bool" }],
-  rotatedOutAt: [8, { kind: "nested", message: timestamp }],
-};
-const rootsTable: ProtoTable = {
-  ActiveRootID: [1, text],
-  TrustDomain: [2, text],
-  roots: [3, { kind: "list", message: rootTable }],
-};
+const Root = protoMessage({
+  ID: [1, protoString],
+  Name: [2, protoString],
+  SerialNumber: [3, protoUint64],
+  SigningKeyID: [4, protoString],
+  RootCert: [5, protoString],
+  IntermediateCerts: [6, protoList(protoString)],
+  Active: [7, protoBool],
+  RotatedOutAt: [8, protoTime],
+});
+const Roots = protoMessage({
+  ActiveRootID: [1, protoString],
+  TrustDomain: [2, protoString],
+  roots: [3, protoList(Root)],
+});
+const SignRequest = protoMessage({ csr: [1, protoString] });
+const SignResponse = protoMessage({ CertPEM: [2, protoString] });
 /** Go's zero time, which Consul sends for a root that has not been rotated out. */
-const zeroTime = { seconds: -62_135_596_800, nanos: 0 };
+const zeroTimeMs = -62_135_596_800_000;
 
 export function connectCaService(deps: ConnectCaDeps): GrpcService {
   const { rpc, datacenter } = deps;
@@ -47,7 +48,7 @@ export function connectCaService(deps: ConnectCaDeps): GrpcService {
     name: "hashicorp.consul.connectca.ConnectCAService",
     methods: {
       WatchRoots: streaming(async (call) => {
-        await requestOf(call);
+        await requestOf(call, protoMessage({}));
         await requireToken(deps, call);
         const sender = new DedupingSender(call);
         const read = DCSpecificRequest.make({
@@ -64,28 +65,24 @@ export function connectCaService(deps: ConnectCaDeps): GrpcService {
           await sender.send(encodeRoots(found));
         }
       }),
-      Sign: unary(async (request, call) => {
-        const csr = request.text(1);
+      Sign: unary(SignRequest, async ({ csr }, call) => {
         if (csr === "") throw new GrpcError("invalidArgument", "CSR is required");
         await validateCsr(csr);
         const requested = CaSignRequest.make({ Datacenter: datacenter, CSR: csr, Token: tokenOf(call) });
-        const { CertPEM } = await rpc.call(connectCaSign, requested, call.signal).catch(throwSignError);
-        const writer = new ProtoWriter();
-        writer.text(2, CertPEM);
-        return writer.bytes();
+        return SignResponse.encode(
+          await rpc.call(connectCaSign, requested, call.signal).catch(throwSignError),
+        );
       }),
     },
   };
 }
 
-function encodeRoots({ Roots, ...rest }: IndexedCaRoots): Uint8Array {
-  const roots = (Roots ?? []).map((root) => ({ ...root, rotatedOutAt: timestampOf(root.RotatedOutAt) }));
-  return encodeProto(rootsTable, { ...rest, roots });
-}
-
-function timestampOf(atMs: number | null): typeof zeroTime {
-  if (atMs === null) return zeroTime;
-  return { seconds: Math.floor(atMs / 1000), nanos: Math.floor(atMs % 1000) * 1_000_000 };
+function encodeRoots(found: IndexedCaRoots): Uint8Array {
+  const roots = found.Roots?.map((root) => ({
+    ...root,
+    RotatedOutAt: Math.floor(root.RotatedOutAt ?? zeroTimeMs),
+  }));
+  return Roots.encode({ ...found, roots });
 }
 
 function throwRootsError(error: unknown): never {

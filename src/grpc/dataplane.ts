@@ -6,8 +6,8 @@
 import { ownValue } from "../lib/own-value.ts";
 import { accessLogs } from "../mesh/envoy/access-logs.ts";
 import type { ConnectProxyConfig } from "../wire/definitions/proxy.ts";
-import type { ProtoMessage } from "../wire/protobuf/message.ts";
-import { encodeProto, type ProtoTable } from "../wire/protobuf/encode.ts";
+import { protoBool, protoString, protoStruct, protoUint } from "../wire/protobuf/fields.ts";
+import { protoList, protoMessage, type ProtoValue } from "../wire/protobuf/message.ts";
 import type { Rpc } from "../wire/rpc/method.ts";
 import { catalogNodes, catalogNodeServices } from "../wire/rpc/methods.ts";
 import { DCSpecificRequest, NodeSpecificRequest } from "../wire/structs/common.ts";
@@ -20,9 +20,6 @@ export interface DataplaneDeps extends AuthDeps {
   readonly datacenter: string;
 }
 
-const text = { kind: "text" } as const;
-const int = { kind: "int" } as const;
-
 /** In order: server watch, certificate signing, Envoy bootstrap configuration, FIPS 140. */
 const features = [
   { feature: 1, isSupported: true },
@@ -30,21 +27,31 @@ const features = [
   { feature: 3, isSupported: true },
   { feature: 4, isSupported: false },
 ];
-const featureTable: ProtoTable = { feature: [1, int], isSupported: [2, { kind: "bool" }] };
-const featuresTable: ProtoTable = { features: [1, { kind: "list", message: featureTable }] };
+const Features = protoMessage({
+  features: [1, protoList(protoMessage({ feature: [1, protoUint], isSupported: [2, protoBool] }))],
+});
 
-const paramsTable: ProtoTable = {
-  serviceKind: [1, int],
-  service: [2, text],
-  namespace: [3, text],
-  partition: [4, text],
-  datacenter: [5, text],
-  config: [6, { kind: "anyMap" }],
-  nodeId: [7, text],
-  nodeName: [8, text],
-  accessLogs: [9, { kind: "texts" }],
-  identity: [10, text],
-};
+const ParamsRequest = protoMessage({
+  nodeId: [1, protoString],
+  nodeName: [2, protoString],
+  serviceId: [3, protoString],
+  /** Replaces `serviceId`. */
+  proxyId: [6, protoString],
+});
+type ParamsRequest = ProtoValue<typeof ParamsRequest>;
+
+const Params = protoMessage({
+  serviceKind: [1, protoUint],
+  service: [2, protoString],
+  namespace: [3, protoString],
+  partition: [4, protoString],
+  datacenter: [5, protoString],
+  config: [6, protoStruct],
+  nodeId: [7, protoString],
+  nodeName: [8, protoString],
+  accessLogs: [9, protoList(protoString)],
+  identity: [10, protoString],
+});
 
 const proxyKind = "connect-proxy";
 const kinds: Readonly<Record<string, number>> = {
@@ -60,18 +67,20 @@ export function dataplaneService(deps: DataplaneDeps): GrpcService {
   return {
     name: "hashicorp.consul.dataplane.DataplaneService",
     methods: {
-      GetSupportedDataplaneFeatures: unary(async (_, call) => {
+      GetSupportedDataplaneFeatures: unary(protoMessage({}), async (_, call) => {
         await requireToken(deps, call);
-        return encodeProto(featuresTable, { features });
+        return Features.encode({ features });
       }),
-      GetEnvoyBootstrapParams: unary((request, call) => bootstrapParams(deps, request, tokenOf(call))),
+      GetEnvoyBootstrapParams: unary(ParamsRequest, (request, call) =>
+        bootstrapParams(deps, request, tokenOf(call)),
+      ),
     },
   };
 }
 
 async function bootstrapParams(
   deps: DataplaneDeps,
-  request: ProtoMessage,
+  request: ParamsRequest,
   token: string,
 ): Promise<Uint8Array> {
   const { rpc, datacenter } = deps;
@@ -82,12 +91,11 @@ async function bootstrapParams(
     NodeSpecificRequest.make({ ...read, Node: node, MergeCentralConfig: true }),
   );
   if (found?.Node === null || found?.Node === undefined) throw new GrpcError("notFound", "node not found");
-  // `proxy_id` replaces `service_id`.
-  const service = ownValue(found.Services ?? {}, request.text(6) || request.text(3));
+  const service = ownValue(found.Services ?? {}, request.proxyId || request.serviceId);
   if (service === undefined) throw new GrpcError("notFound", "Service not found");
   const { Kind, Proxy } = service;
   const identity = Kind === proxyKind ? Proxy.DestinationServiceName : service.Service;
-  return encodeProto(paramsTable, {
+  return Params.encode({
     serviceKind: ownValue(kinds, Kind) ?? 0,
     service: identity,
     identity,
@@ -110,10 +118,10 @@ function adminLogs({ AccessLogs: settings }: ConnectProxyConfig): readonly strin
 /** Callers identify the node by ID or name. */
 async function nodeNameOf(
   { rpc }: DataplaneDeps,
-  request: ProtoMessage,
+  request: ParamsRequest,
   read: { readonly Datacenter: string; readonly Token: string; readonly AllowStale: boolean },
 ): Promise<string> {
-  const [id, name] = [request.text(1).toLowerCase(), request.text(2)];
+  const [id, name] = [request.nodeId.toLowerCase(), request.nodeName];
   if (id === "") {
     if (name === "") throw new GrpcError("invalidArgument", "Node ID or name required to lookup the service");
     return name;

@@ -5,7 +5,8 @@
  *
  * Source: Consul 1.16, proto-public/pbdns.
  */
-import { ProtoWriter } from "../wire/protobuf/encode.ts";
+import { protoBytes, protoUint } from "../wire/protobuf/fields.ts";
+import { protoMessage } from "../wire/protobuf/message.ts";
 import { tokenOf } from "./auth.ts";
 import { unary, type GrpcService } from "./service.ts";
 import { GrpcError } from "../wire/grpc/grpc-error.ts";
@@ -17,25 +18,24 @@ export type AnswerDns = (
   token: string,
 ) => Promise<Uint8Array | undefined>;
 
+const DnsRequest = protoMessage({ message: [1, protoBytes], protocol: [2, protoUint] });
+const DnsResponse = protoMessage({ message: [1, protoBytes] });
 const networks: Readonly<Record<number, "tcp" | "udp">> = { 1: "tcp", 2: "udp" };
 
 export function dnsService(answer: AnswerDns): GrpcService {
   return {
     name: "hashicorp.consul.dns.DNSService",
     methods: {
-      Query: unary(async (request, call) => {
-        const protocol = request.int(2);
+      Query: unary(DnsRequest, async ({ message, protocol }, call) => {
         const network = networks[protocol];
         if (network === undefined) {
           const shown = protocol === 0 ? "PROTOCOL_UNSET_UNSPECIFIED" : String(protocol);
           throw new GrpcError("invalidArgument", `error protocol type not set: ${shown}`);
         }
-        const answered = await answer(request.bytes(1), { network, address: call.from }, tokenOf(call));
+        const answered = await answer(message, { network, address: call.from }, tokenOf(call));
         if (answered === undefined)
           throw new GrpcError("internal", "failure decoding dns request: dns: not a question");
-        const writer = new ProtoWriter();
-        writer.chunk(1, answered);
-        return writer.bytes();
+        return DnsResponse.encode({ message: answered });
       }),
     },
   };

@@ -1,5 +1,5 @@
 /** Standard health service for load balancers and `grpc` checks. Source: gRPC Health Checking Protocol. */
-import { ProtoWriter } from "../wire/protobuf/encode.ts";
+import { HealthRequest, HealthResponse } from "../wire/grpc/health.ts";
 import { reply, requestOf, streaming, unary, type GrpcService } from "./service.ts";
 import { GrpcError } from "../wire/grpc/grpc-error.ts";
 import { waitForDisconnect } from "./watch.ts";
@@ -14,22 +14,16 @@ export function healthService(services: readonly GrpcService[]): GrpcService {
   return {
     name,
     methods: {
-      Check: unary((request) => {
-        if (!known.has(request.text(1))) throw new GrpcError("notFound", "unknown service");
-        return statusMessage(serving);
+      Check: unary(HealthRequest, ({ service }) => {
+        if (!known.has(service)) throw new GrpcError("notFound", "unknown service");
+        return HealthResponse.encode({ status: serving });
       }),
       // The status never changes during a connection.
       Watch: streaming(async (call) => {
-        const service = (await requestOf(call)).text(1);
-        await reply(call, statusMessage(known.has(service) ? serving : serviceUnknown));
+        const { service } = await requestOf(call, HealthRequest);
+        await reply(call, HealthResponse.encode({ status: known.has(service) ? serving : serviceUnknown }));
         await waitForDisconnect(call);
       }),
     },
   };
-}
-
-function statusMessage(status: number): Uint8Array {
-  const writer = new ProtoWriter();
-  writer.int(1, status);
-  return writer.bytes();
 }

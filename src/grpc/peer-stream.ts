@@ -5,7 +5,7 @@ import { peerStreamService as name } from "../wire/peering/stream.ts";
 import { structMessage } from "../wire/protobuf/struct-message.ts";
 import type { Rpc } from "../wire/rpc/method.ts";
 import { peeringExchangeSecret } from "../wire/rpc/peering-methods.ts";
-import { messageBytesMax, reply, requestBytesOf, streaming, type GrpcService } from "./service.ts";
+import { messageBytesMax, reply, streaming, unary, type GrpcService } from "./service.ts";
 
 /** Accepts peering streams. */
 export interface PeerStreamAcceptor {
@@ -20,13 +20,9 @@ export function peerStreamService(rpc: Rpc, acceptor: PeerStreamAcceptor): GrpcS
   return {
     name,
     methods: {
-      ExchangeSecret: {
-        isStream: false,
-        answer: async (call) => {
-          const given = request.decode(await requestBytesOf(call));
-          await reply(call, response.encode(await rpc.call(peeringExchangeSecret, given, call.signal)));
-        },
-      },
+      ExchangeSecret: unary(request, async (given, call) =>
+        response.encode(await rpc.call(peeringExchangeSecret, given, call.signal)),
+      ),
       StreamResources: streaming((call) =>
         acceptor.accept(
           { messages: () => call.messages(messageBytesMax), send: (message) => reply(call, message) },

@@ -3,10 +3,11 @@
  *
  * Source: Consul 1.16, proto-public/pbserverdiscovery.
  */
+import { protoBool, protoString } from "../wire/protobuf/fields.ts";
+import { protoList, protoMessage } from "../wire/protobuf/message.ts";
 import type { Rpc } from "../wire/rpc/method.ts";
 import { catalogNodes } from "../wire/rpc/methods.ts";
 import { DCSpecificRequest } from "../wire/structs/common.ts";
-import { encodeProto, type ProtoTable } from "../wire/protobuf/encode.ts";
 import { parseHostPort } from "../lib/net.ts";
 import { requireToken, tokenOf, type AuthDeps } from "./auth.ts";
 import { requestOf, streaming, type GrpcService } from "./service.ts";
@@ -33,16 +34,16 @@ export interface ServerDiscoveryDeps extends AuthDeps {
   readonly datacenter: string;
 }
 
-const text = { kind: "text" } as const;
-const serverTable: ProtoTable = { id: [1, text], address: [2, text], version: [3, text] };
-const serversTable: ProtoTable = { servers: [1, { kind: "list", message: serverTable }] };
+const WatchRequest = protoMessage({ isWan: [1, protoBool] });
+const Server = protoMessage({ id: [1, protoString], address: [2, protoString], version: [3, protoString] });
+const Servers = protoMessage({ servers: [1, protoList(Server)] });
 
 export function serverDiscoveryService(deps: ServerDiscoveryDeps): GrpcService {
   return {
     name: "hashicorp.consul.serverdiscovery.ServerDiscoveryService",
     methods: {
       WatchServers: streaming(async (call) => {
-        const isWan = (await requestOf(call)).bool(1);
+        const { isWan } = await requestOf(call, WatchRequest);
         await requireToken(deps, call);
         const sender = new DedupingSender(call);
         let hasChanged = true;
@@ -61,7 +62,7 @@ export function serverDiscoveryService(deps: ServerDiscoveryDeps): GrpcService {
           hasChanged = false;
           const found = deps.servers.current();
           const servers = isWan ? await withWanAddresses(deps, found, tokenOf(call)) : found;
-          if (servers.length > 0) await sender.send(encodeProto(serversTable, { servers }));
+          if (servers.length > 0) await sender.send(Servers.encode({ servers }));
         }
       }),
     },

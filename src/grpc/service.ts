@@ -2,7 +2,7 @@
 import type { GrpcCall } from "../rpc/grpc-call.ts";
 import { encodeGrpcMessage } from "../wire/grpc/framing.ts";
 import { GrpcError } from "../wire/grpc/grpc-error.ts";
-import { ProtoMessage } from "../wire/protobuf/message.ts";
+import type { ProtoMessageType } from "../wire/protobuf/message.ts";
 
 /** Handles a call. The status is OK if it resolves, and is derived from the error otherwise. */
 type Handler = (call: GrpcCall) => Promise<void>;
@@ -23,23 +23,12 @@ export interface GrpcService {
 export const messageBytesMax = 50 * 1024 * 1024;
 /** Requests are read before their token is checked. The largest single one is a login. */
 const singleRequestBytesMax = 1024 * 1024;
-/** A reconnecting Envoy sends up to four fields for each resource that it has. */
-const requestFieldsMax = 500_000;
 
-/** Yields the request messages. Rejects like `GrpcCall.messages`, or with `DecodeError`. */
-export async function* requestsOf(call: GrpcCall): AsyncGenerator<ProtoMessage> {
-  for await (const bytes of call.messages(messageBytesMax))
-    yield new ProtoMessage(bytes, { left: requestFieldsMax });
-}
+type RequestType<Request> = Pick<ProtoMessageType<Request>, "decode">;
 
-/** Reads the single request message. */
-export async function requestOf(call: GrpcCall): Promise<ProtoMessage> {
-  return new ProtoMessage(await requestBytesOf(call));
-}
-
-/** Like `requestOf`, but returns the undecoded bytes. */
-export async function requestBytesOf(call: GrpcCall): Promise<Uint8Array> {
-  for await (const bytes of call.messages(singleRequestBytesMax)) return bytes;
+/** Reads the single request message. Rejects like `GrpcCall.messages`, or with `DecodeError`. */
+export async function requestOf<Request>(call: GrpcCall, type: RequestType<Request>): Promise<Request> {
+  for await (const bytes of call.messages(singleRequestBytesMax)) return type.decode(bytes);
   throw new GrpcError("internal", "EOF");
 }
 
@@ -49,16 +38,17 @@ export function reply(call: GrpcCall, message: Uint8Array): Promise<void> {
 }
 
 /** Defines a unary method. */
-export function unary(
-  handler: (request: ProtoMessage, call: GrpcCall) => Uint8Array | Promise<Uint8Array>,
+export function unary<Request>(
+  type: RequestType<Request>,
+  handler: (request: Request, call: GrpcCall) => Uint8Array | Promise<Uint8Array>,
 ): GrpcMethod {
   return {
     isStream: false,
-    answer: async (call) => reply(call, await handler(await requestOf(call), call)),
+    answer: async (call) => reply(call, await handler(await requestOf(call, type), call)),
   };
 }
 
-/** Defines a streaming method, which reads with `requestsOf` or `requestOf` and sends with `reply`. */
+/** Defines a streaming method, which reads with `requestOf` or `call.messages` and sends with `reply`. */
 export function streaming(handler: Handler): GrpcMethod {
   return { isStream: true, answer: handler };
 }

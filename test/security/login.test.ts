@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { Resolver } from "node:dns/promises";
 import { messageOf } from "../../src/lib/errors.ts";
 import { ProtoWriter } from "../../src/wire/protobuf/encode.ts";
-import { ProtoMessage } from "../../src/wire/protobuf/message.ts";
+import { ProtoMessage } from "../../src/wire/protobuf/testing/raw-message.ts";
 import { startAgent, type AgentProcess } from "../support/agent-process.ts";
 import { GrpcClient } from "../support/grpc-client.ts";
 import { startMockKubernetes, podToken, type MockKubernetes } from "../support/mocks/mock-kubernetes.ts";

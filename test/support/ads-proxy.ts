@@ -9,7 +9,7 @@ import { resourceTypes, type ResourceKind } from "../../src/mesh/envoy/resources
 import { typePrefix } from "../../src/wire/envoy/type-names.ts";
 import { encodeGrpcMessage, GrpcFrames } from "../../src/wire/grpc/framing.ts";
 import { ProtoWriter } from "../../src/wire/protobuf/encode.ts";
-import { ProtoMessage } from "../../src/wire/protobuf/message.ts";
+import { ProtoMessage } from "../../src/wire/protobuf/testing/raw-message.ts";
 
 export interface AdsProxyOptions {
   readonly grpcPort: number;

@@ -1,8 +1,8 @@
 /** xDS request and response messages. Source: `discovery.proto` and `base.proto` of Envoy's v3 API. */
 import { resourceTypes, type ResourceKind } from "../../mesh/envoy/resources.ts";
 import { typePrefix } from "../../wire/envoy/type-names.ts";
-import { ProtoWriter } from "../../wire/protobuf/encode.ts";
-import type { ProtoMessage } from "../../wire/protobuf/message.ts";
+import { protoBytes, protoString, protoUint } from "../../wire/protobuf/fields.ts";
+import { protoList, protoMap, protoMessage, type ProtoValue } from "../../wire/protobuf/message.ts";
 import type { Reply } from "./session.ts";
 import type { Request } from "./subscription.ts";
 
@@ -28,75 +28,103 @@ export interface DiscoveryRequest extends Pick<Request, "nonce" | "refusal"> {
   readonly kind: ResourceKind | undefined;
 }
 
+const strings = protoList(protoString);
+const Status = protoMessage({ message: [2, protoString] });
+const Version = protoMessage({ major: [1, protoUint], minor: [2, protoUint], patch: [3, protoUint] });
+const Node = protoMessage({
+  id: [1, protoString],
+  /** A google.protobuf.Struct, of which only the strings at the top are decoded. */
+  metadata: [3, protoMessage({ fields: [1, protoMap(protoMessage({ text: [3, protoString] }))] })],
+  userAgent: [6, protoString],
+  build: [8, protoMessage({ version: [1, Version] })],
+});
+const DeltaRequest = protoMessage({
+  node: [1, Node],
+  type: [2, protoString],
+  subscribe: [3, strings],
+  unsubscribe: [4, strings],
+  versions: [5, protoMap(protoString)],
+  nonce: [6, protoString],
+  error: [7, Status],
+});
+const SotwRequest = protoMessage({
+  node: [2, Node],
+  names: [3, strings],
+  type: [4, protoString],
+  nonce: [5, protoString],
+  error: [6, Status],
+});
+
+const Any = protoMessage({ type: [1, protoString], bytes: [2, protoBytes] });
+const DeltaResponse = protoMessage({
+  resources: [
+    2,
+    protoList(protoMessage({ version: [1, protoString], resource: [2, Any], name: [3, protoString] })),
+  ],
+  type: [4, protoString],
+  nonce: [5, protoString],
+  removed: [6, strings],
+});
+const SotwResponse = protoMessage({
+  version: [1, protoString],
+  resources: [2, protoList(Any)],
+  type: [4, protoString],
+  nonce: [5, protoString],
+});
+
+/** Requests are read before their token is checked. A reconnecting Envoy sends up to four fields for each resource. */
+const requestFieldsMax = 500_000;
+
 /** Decodes a `DeltaDiscoveryRequest`. Throws `DecodeError`. */
-export function readDelta(message: ProtoMessage): DiscoveryRequest & Request {
-  return {
-    ...common(message, { node: 1, type: 2, nonce: 6, refusal: 7 }),
-    subscribe: message.texts(3),
-    unsubscribe: message.texts(4),
-    versions: message.textMap(5),
-  };
+export function readDelta(bytes: Uint8Array): DiscoveryRequest & Request {
+  const request = DeltaRequest.decode(bytes, { left: requestFieldsMax });
+  return { ...request, ...common(request) };
 }
 
 /** Decodes a SotW `DiscoveryRequest`. Throws `DecodeError`. */
-export function readSotw(message: ProtoMessage): DiscoveryRequest & { readonly names: readonly string[] } {
-  return { ...common(message, { node: 2, type: 4, nonce: 5, refusal: 6 }), names: message.texts(3) };
+export function readSotw(bytes: Uint8Array): DiscoveryRequest & { readonly names: readonly string[] } {
+  const request = SotwRequest.decode(bytes, { left: requestFieldsMax });
+  return { names: request.names, ...common(request) };
 }
 
-function common(
-  message: ProtoMessage,
-  at: Readonly<Record<"node" | "type" | "nonce" | "refusal", number>>,
-): DiscoveryRequest {
-  const type = message.text(at.type);
-  const node = message.message(at.node);
+function common({
+  type,
+  nonce,
+  error,
+  node,
+}: Omit<ProtoValue<typeof SotwRequest>, "names">): DiscoveryRequest {
   return {
     type,
     kind: kinds.get(type),
-    nonce: message.text(at.nonce),
-    refusal: message.message(at.refusal)?.text(2),
-    node: node === undefined ? undefined : readNode(node),
+    nonce,
+    refusal: error?.message,
+    node: node === null ? undefined : readNode(node),
   };
 }
 
-function readNode(node: ProtoMessage): ProxyNode {
-  const version = node.text(6) === "envoy" ? node.message(8)?.message(1) : undefined;
+function readNode({ id, metadata, userAgent, build }: ProtoValue<typeof Node>): ProxyNode {
+  const version = userAgent === "envoy" ? build?.version : undefined;
   return {
-    id: node.text(1),
-    nodeName: node.message(3)?.mapMember(1, "node_name")?.text(3) ?? "",
-    version: version && [1, 2, 3].map((part) => version.int(part)).join("."),
+    id,
+    nodeName: metadata?.fields["node_name"]?.text ?? "",
+    version: version ? `${version.major}.${version.minor}.${version.patch}` : undefined,
   };
 }
 
 /** Encodes a `DeltaDiscoveryResponse`. */
 export function writeDelta({ kind, nonce, put, removed }: Reply): Uint8Array {
-  const writer = new ProtoWriter();
-  for (const { name, version, bytes } of put) {
-    writer.message(2, () => {
-      writer.text(1, version);
-      writeResource(writer, kind, bytes);
-      writer.text(3, name);
-    });
-  }
-  writer.text(4, `${typePrefix}${resourceTypes[kind]}`);
-  writer.text(5, nonce);
-  for (const name of removed) writer.text(6, name);
-  return writer.bytes();
+  const type = `${typePrefix}${resourceTypes[kind]}`;
+  const resources = put.map(({ name, version, bytes }) => ({ version, resource: { type, bytes }, name }));
+  return DeltaResponse.encode({ resources, type, nonce, removed: removed.filter((name) => name !== "") });
 }
 
 /** Encodes a SotW `DiscoveryResponse`. */
 export function writeSotw({ kind, nonce, put }: Reply): Uint8Array {
-  const writer = new ProtoWriter();
-  writer.text(1, nonce);
-  for (const { bytes } of put) writeResource(writer, kind, bytes);
-  writer.text(4, `${typePrefix}${resourceTypes[kind]}`);
-  writer.text(5, nonce);
-  return writer.bytes();
-}
-
-/** Writes a `google.protobuf.Any` as field 2, its number in both `Resource` and `DiscoveryResponse`. */
-function writeResource(writer: ProtoWriter, kind: ResourceKind, bytes: Uint8Array): void {
-  writer.message(2, () => {
-    writer.text(1, `${typePrefix}${resourceTypes[kind]}`);
-    writer.chunk(2, bytes);
+  const type = `${typePrefix}${resourceTypes[kind]}`;
+  return SotwResponse.encode({
+    version: nonce,
+    resources: put.map(({ bytes }) => ({ type, bytes })),
+    type,
+    nonce,
   });
 }

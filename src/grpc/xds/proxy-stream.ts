@@ -11,7 +11,6 @@ import { resourcesOf } from "../../mesh/envoy/resources-of.ts";
 import { resourceTypes, type ResourceKind } from "../../mesh/envoy/resources.ts";
 import type { ProxyState } from "../../mesh/proxy-state.ts";
 import type { GrpcCall } from "../../rpc/grpc-call.ts";
-import type { ProtoMessage } from "../../wire/protobuf/message.ts";
 import { reply } from "../service.ts";
 import { GrpcError } from "../../wire/grpc/grpc-error.ts";
 import { readDelta, readSotw, writeDelta, writeSotw } from "./messages.ts";
@@ -61,7 +60,7 @@ export class ProxyStream {
    * Handles a request, sends any due responses and returns the proxy's identity. Rejects with `DecodeError` or
    * `GrpcError`.
    */
-  async receive(message: ProtoMessage): Promise<ProxyNode | undefined> {
+  async receive(message: Uint8Array): Promise<ProxyNode | undefined> {
     const request = this.#deps.isSotw ? this.#handleSotw(message) : this.#handleDelta(message);
     if (request.type === "") throw new GrpcError("invalidArgument", "type URL is required for ADS");
     this.#node ??= request.node;
@@ -129,14 +128,14 @@ export class ProxyStream {
     }
   }
 
-  #handleDelta(message: ProtoMessage): DiscoveryRequest {
+  #handleDelta(message: Uint8Array): DiscoveryRequest {
     const request = readDelta(message);
     const { kind } = request;
     if (kind !== undefined && this.#session.receive(kind, request)) this.#reportNack(kind, request);
     return request;
   }
 
-  #handleSotw(message: ProtoMessage): DiscoveryRequest {
+  #handleSotw(message: Uint8Array): DiscoveryRequest {
     const request = readSotw(message);
     const { kind, names } = request;
     if (kind !== undefined && this.#session.handleSotwRequest(kind, names, request))

@@ -8,7 +8,7 @@ import type { ProxyQuery, ProxyStates } from "../../mesh/proxy-state.ts";
 import { UnknownProxyError } from "../../mesh/unknown-proxy.ts";
 import type { GrpcCall } from "../../rpc/grpc-call.ts";
 import { tokenOf } from "../auth.ts";
-import { requestsOf } from "../service.ts";
+import { messageBytesMax } from "../service.ts";
 import { GrpcError } from "../../wire/grpc/grpc-error.ts";
 import type { ProxyNode } from "./messages.ts";
 import { ProxyStream } from "./proxy-stream.ts";
@@ -61,7 +61,7 @@ export async function serve(deps: ServeDeps, call: GrpcCall, isSotw: boolean): P
     await new Promise<void>((resolve, reject) => {
       const readRequests = async (): Promise<void> => {
         let isKnown = false;
-        for await (const message of requestsOf(call)) {
+        for await (const message of call.messages(messageBytesMax)) {
           const node = await stream.receive(message);
           if (isKnown || node === undefined) continue;
           isKnown = true;

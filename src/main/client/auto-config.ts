@@ -86,7 +86,7 @@ export function issuedTls({ Config: pushed, CARoots: roots, ...response }: AutoC
 export async function persistAutoConfig(config: Config, response: AutoConfigResponse): Promise<void> {
   const path = fileOf(config);
   if (path === undefined) return;
-  const text = `${JSON.stringify(AutoConfigResponse.toJson(response), undefined, 3)}\n`;
+  const text = `${JSON.stringify(AutoConfigResponse.json.render(response), undefined, 3)}\n`;
   await replaceFile(path, { aside: `${path}.tmp`, text, mode: fileMode });
 }
 
@@ -103,7 +103,7 @@ async function readPersisted({
   const text = path === undefined ? undefined : await readTextIfExists(path);
   if (text === undefined) return undefined;
   try {
-    const stored = AutoConfigResponse.fromJson(parseJsonText(text), "") ?? undefined;
+    const stored = AutoConfigResponse.json.parse(parseJsonText(text), "") ?? undefined;
     if ((stored?.Certificate?.ValidBefore ?? 0) > clock.wallMs()) {
       log.info("read persisted configuration", { path });
       return stored;

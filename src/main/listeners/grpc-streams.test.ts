@@ -6,7 +6,7 @@ import { silentLog } from "../../lib/log.ts";
 import { noMetrics } from "../../lib/metrics.ts";
 import { openGrpcSessions } from "../../runtime/net/grpc-acceptor.ts";
 import { listenGrpc } from "../../runtime/net/grpc-listener.ts";
-import { ProtoMessage } from "../../wire/protobuf/message.ts";
+import { ProtoMessage } from "../../wire/protobuf/testing/raw-message.ts";
 import type { Rpc } from "../../wire/rpc/method.ts";
 import { GrpcClient } from "../../../test/support/grpc-client.ts";
 

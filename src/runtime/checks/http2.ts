@@ -7,8 +7,7 @@ import { messageOf } from "../../lib/errors.ts";
 import { hostPort, type NetAddress } from "../../lib/net.ts";
 import { proxyOf } from "../../lib/proxy-environment.ts";
 import { decodeGrpcMessage, grpcStatus } from "../../wire/grpc/framing.ts";
-import { decodeProto } from "../../wire/protobuf/decode.ts";
-import { encodeProto, type ProtoTable } from "../../wire/protobuf/encode.ts";
+import { HealthRequest, HealthResponse } from "../../wire/grpc/health.ts";
 import { GrpcExchange, grpcHeaders, openSession } from "../net/http2-client.ts";
 import { Deadline } from "./deadline.ts";
 import { dialTarget, startTls } from "./dial.ts";
@@ -19,8 +18,6 @@ import { networkErrorMessage } from "./error-messages.ts";
 
 /** A health response has only a few bytes. */
 const responseBytesMax = 65_536;
-const healthRequest: ProtoTable = { service: [1, { kind: "text" }] };
-const statusField = 1;
 
 /** gRPC status code names by number. Source: gRPC, "Status codes". */
 const statusNames: readonly string[] =
@@ -80,13 +77,12 @@ async function callHealth(session: ClientHttp2Session, probe: GrpcProbe): Promis
     ":authority": probe.address,
     "user-agent": "Consul Health Check",
   });
-  const body = await call.unary(encodeProto(healthRequest, { service: probe.service }), responseBytesMax);
+  const body = await call.unary(HealthRequest.encode({ service: probe.service }), responseBytesMax);
   const { outcome, headers = {} } = call;
   if (outcome === undefined) throw httpError(Number(headers[":status"] ?? 0), headers["content-type"]);
   if (outcome.status !== grpcStatus.ok) throw grpcError(outcome.status, outcome.text);
   try {
-    const field = decodeProto(decodeGrpcMessage(body)).find((one) => one.fieldNumber === statusField);
-    return field?.kind === "int" ? field.value : 0;
+    return HealthResponse.decode(decodeGrpcMessage(body)).status;
   } catch (error) {
     throw grpcError(internal, messageOf(error));
   }

@@ -169,7 +169,9 @@ async function callOn(session: ClientHttp2Session, request: GrpcRequest): Promis
   }, timeoutMs);
   signal?.addEventListener("abort", cancel);
   if (signal?.aborted === true) cancel();
-  exchange.unary(message, responseBytesMax).then(resolve, (error: unknown) => reject(broken(messageOf(error))));
+  exchange
+    .unary(message, responseBytesMax)
+    .then(resolve, (error: unknown) => reject(broken(messageOf(error))));
   const body = await promise.finally(() => {
     clearTimeout(late);
     signal?.removeEventListener("abort", cancel);

@@ -1,12 +1,18 @@
 /** Lazily loaded descriptors of the thousands of Envoy API messages. */
 import { createFileRegistry, fromBinary, type FileRegistry } from "@bufbuild/protobuf";
 import { FileDescriptorSetSchema } from "@bufbuild/protobuf/wkt";
-import { decodeProto } from "../protobuf/decode.ts";
-import { ProtoWriter } from "../protobuf/encode.ts";
-import { ProtoMessage } from "../protobuf/message.ts";
+import { protoBytes, protoString } from "../protobuf/fields.ts";
+import { protoList, protoMessage } from "../protobuf/message.ts";
 
-/** Field numbers. Source: `google/protobuf/descriptor.proto`. */
-const fields = { file: 1, name: 1, package: 2, dependency: 3, message: 4 } as const;
+/** Source: `google/protobuf/descriptor.proto`. */
+const FileSet = protoMessage({ files: [1, protoList(protoBytes)] });
+const FileHead = protoMessage({
+  name: [1, protoString],
+  package: [2, protoString],
+  dependencies: [3, protoList(protoString)],
+  messages: [4, protoList(protoBytes)],
+});
+const MessageHead = protoMessage({ name: [1, protoString] });
 
 /** Messages sent to proxies that use no custom config or extensions. */
 const baseFileNames: readonly string[] = [
@@ -42,27 +48,21 @@ const readAll = (schema: Uint8Array): FileRegistry =>
 
 /** Reduces a `FileDescriptorSet` to the files that the `baseFileNames` messages need, keeping their order. */
 function baseFiles(schema: Uint8Array): Uint8Array {
-  const files = new Map<string, { readonly bytes: Uint8Array; readonly text: ProtoMessage }>();
-  for (const field of decodeProto(schema)) {
-    if (field.kind !== "bytes") continue;
-    const text = new ProtoMessage(field.value);
-    files.set(text.text(fields.name), { bytes: field.value, text });
-  }
+  const heads = FileSet.decode(schema).files.map((bytes) => ({ ...FileHead.decode(bytes), bytes }));
+  const files = new Map(heads.map((head) => [head.name, head]));
   const wanted = new Set<string>();
   const want = (file: string): void => {
     if (wanted.has(file)) return;
     wanted.add(file);
-    for (const other of files.get(file)?.text.texts(fields.dependency) ?? []) want(other);
+    for (const other of files.get(file)?.dependencies ?? []) want(other);
   };
-  for (const [file, { text }] of files) {
-    const start = `${text.text(fields.package)}.`;
+  for (const head of heads) {
+    const start = `${head.package}.`;
     if (!baseFileNames.some((name) => name.startsWith(start))) continue;
-    const names = text.messages(fields.message).map((message) => start + message.text(fields.name));
-    if (names.some((name) => baseFileNames.includes(name))) want(file);
+    const names = head.messages.map((message) => start + MessageHead.decode(message).name);
+    if (names.some((name) => baseFileNames.includes(name))) want(head.name);
   }
-  const writer = new ProtoWriter();
-  for (const [file, { bytes }] of files) if (wanted.has(file)) writer.chunk(fields.file, bytes);
-  return writer.bytes();
+  return FileSet.encode({ files: heads.filter(({ name }) => wanted.has(name)).map(({ bytes }) => bytes) });
 }
 
 /** Loads the common descriptors first, which takes half as long, and the full set only on demand. */

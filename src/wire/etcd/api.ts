@@ -1,7 +1,6 @@
 /** The calls of etcd's v3 API that the log needs. Source: etcd's `etcdserverpb/rpc.proto` and `mvccpb/kv.proto`. */
-import { unreachable } from "../../lib/assert.ts";
-import { ProtoWriter } from "../protobuf/encode.ts";
-import { ProtoMessage } from "../protobuf/message.ts";
+import { protoBool, protoBytes, protoInt64, protoString, protoUint } from "../protobuf/fields.ts";
+import { protoList, protoMessage } from "../protobuf/message.ts";
 
 /** A gRPC method. `decode` throws `DecodeError`. */
 export interface EtcdMethod<Request, Response> {
@@ -48,133 +47,122 @@ export interface WatchResponse {
 const compareTarget = { modRevision: 2, value: 3 } as const;
 const deleteEvent = 1;
 
-function method<Request, Response>(
+const keyRange = { key: [1, protoString], end: [2, protoString] } as const;
+const StoredValue = protoMessage({
+  key: [1, protoString],
+  modRevision: [3, protoUint],
+  value: [5, protoBytes],
+});
+const LeaseId = protoMessage({ id: [1, protoUint] });
+const LeaseTtl = protoMessage({ ttlSeconds: [3, protoUint] });
+const Nothing = protoMessage({});
+
+function method<Request, Message, Response>(
   name: string,
-  write: (writer: ProtoWriter, request: Request) => void,
-  read: (message: ProtoMessage) => Response,
+  encode: (request: Request) => Uint8Array,
+  [message, read]: readonly [{ decode(bytes: Uint8Array): Message }, (message: Message) => Response],
 ): EtcdMethod<Request, Response> {
-  return {
-    path: `/etcdserverpb.${name}`,
-    encode: (request) => {
-      const writer = new ProtoWriter();
-      write(writer, request);
-      return writer.bytes();
-    },
-    decode: (bytes) => read(new ProtoMessage(bytes)),
-  };
+  return { path: `/etcdserverpb.${name}`, encode, decode: (bytes) => read(message.decode(bytes)) };
 }
 
-function writeRange(writer: ProtoWriter, { key, end = "" }: KeyRange): void {
-  writer.text(1, key);
-  writer.text(2, end);
-}
-
-function writeCompare(writer: ProtoWriter, compare: Compare): void {
-  writer.int(2, "value" in compare ? compareTarget.value : compareTarget.modRevision);
-  writer.text(3, compare.key);
-  if ("value" in compare) writer.chunk(7, compare.value);
-  else writer.varintAlways(6, compare.modRevision);
-}
-
-function writeOperation(writer: ProtoWriter, operation: Operation): void {
-  switch (operation.kind) {
-    case "put":
-      return writer.message(2, () => {
-        writer.text(1, operation.key);
-        writer.chunk(2, operation.value);
-        writer.int(3, operation.lease ?? 0);
-      });
-    case "delete":
-      return writer.message(3, () => writeRange(writer, operation));
-    default:
-      return unreachable(operation);
-  }
-}
-
-function readKeyValue(message: ProtoMessage | undefined): KeyValue {
-  return {
-    key: message?.text(1) ?? "",
-    modRevision: message?.int(3) ?? 0,
-    value: message?.bytes(5) ?? new Uint8Array(0),
-  };
-}
+const RangeRequest = protoMessage({ ...keyRange, limit: [3, protoUint] });
+const RangeResponse = protoMessage({
+  header: [1, protoMessage({ revision: [3, protoUint] })],
+  found: [2, protoList(StoredValue)],
+});
 
 /** A linearizable read, in key order. `revision` is that of the whole store. */
 export const range = method(
   "KV/Range",
-  (writer, request: KeyRange & { readonly limit?: number }) => {
-    writeRange(writer, request);
-    writer.int(3, request.limit ?? 0);
-  },
-  (message) => ({ revision: message.message(1)?.int(3) ?? 0, found: message.messages(2).map(readKeyValue) }),
+  (request: KeyRange & { readonly limit?: number }) => RangeRequest.encode(request),
+  [RangeResponse, ({ header, found }) => ({ revision: header?.revision ?? 0, found })],
 );
+
+const TxnCompare = protoMessage({
+  target: [2, protoUint],
+  key: [3, protoString],
+  modRevision: [6, { ...protoUint, hasPresence: true }],
+  value: [7, protoBytes],
+});
+const TxnOperation = protoMessage({
+  put: [2, protoMessage({ key: [1, protoString], value: [2, protoBytes], lease: [3, protoUint] })],
+  delete: [3, protoMessage(keyRange)],
+});
+const TxnRequest = protoMessage({
+  compares: [1, protoList(TxnCompare)],
+  operations: [2, protoList(TxnOperation)],
+});
 
 /** Returns false if a comparison failed. */
 export const txn = method(
   "KV/Txn",
-  (writer, { compares, operations }: Transaction) => {
-    for (const compare of compares) writer.message(1, () => writeCompare(writer, compare));
-    for (const operation of operations) writer.message(2, () => writeOperation(writer, operation));
-  },
-  (message) => message.bool(2),
+  ({ compares, operations }: Transaction) =>
+    TxnRequest.encode({
+      compares: compares.map((one) => ({
+        ...one,
+        target: compareTarget["value" in one ? "value" : "modRevision"],
+      })),
+      operations: operations.map((one) => (one.kind === "put" ? { put: one } : { delete: one })),
+    }),
+  [protoMessage({ succeeded: [2, protoBool] }), ({ succeeded }) => succeeded],
 );
+
+const CompactRequest = protoMessage({ revision: [1, protoUint] });
 
 /** Discards the history of all keys before a revision. */
-export const compact = method(
-  "KV/Compact",
-  (writer, revision: number) => writer.int(1, revision),
+export const compact = method("KV/Compact", (revision: number) => CompactRequest.encode({ revision }), [
+  Nothing,
   () => undefined,
-);
+]);
+
+const GrantRequest = protoMessage({ ttlSeconds: [1, protoUint], id: [2, protoUint] });
 
 /** Returns the granted TTL in seconds, which etcd may raise to its minimum. */
-export const leaseGrant = method(
-  "Lease/LeaseGrant",
-  (writer, { id, ttlSeconds }: { readonly id: number; readonly ttlSeconds: number }) => {
-    writer.int(1, ttlSeconds);
-    writer.int(2, id);
-  },
-  (message) => message.int(3),
-);
+export const leaseGrant = method("Lease/LeaseGrant", GrantRequest.encode, [
+  LeaseTtl,
+  ({ ttlSeconds }) => ttlSeconds,
+]);
+
+const encodeLeaseId = (id: number): Uint8Array => LeaseId.encode({ id });
 
 /** Returns the new TTL in seconds; 0 if the lease has expired. A stream, used for one exchange. */
 export const leaseKeepAlive: EtcdMethod<number, number> = {
-  ...method(
-    "Lease/LeaseKeepAlive",
-    (writer, id: number) => writer.int(1, id),
-    (message) => message.int(3),
-  ),
+  ...method("Lease/LeaseKeepAlive", encodeLeaseId, [LeaseTtl, ({ ttlSeconds }) => ttlSeconds]),
   staysOpen: true,
 };
 
-export const leaseRevoke = method(
-  "Lease/LeaseRevoke",
-  (writer, id: number) => writer.int(1, id),
-  () => undefined,
-);
+export const leaseRevoke = method("Lease/LeaseRevoke", encodeLeaseId, [Nothing, () => undefined]);
 
 /** Returns a token. */
 export const authenticate = method(
   "Auth/Authenticate",
-  (writer, { name, password }: { readonly name: string; readonly password: string }) => {
-    writer.text(1, name);
-    writer.text(2, password);
-  },
-  (message) => message.text(2),
+  protoMessage({ name: [1, protoString], password: [2, protoString] }).encode,
+  [protoMessage({ token: [2, protoString] }), ({ token }) => token],
 );
+
+const WatchRequest = protoMessage({
+  create: [1, protoMessage({ ...keyRange, startRevision: [3, protoUint], fragment: [8, protoBool] })],
+});
+const WatchEvents = protoMessage({
+  isCanceled: [4, protoBool],
+  compactRevision: [5, protoInt64],
+  reason: [6, protoString],
+  events: [11, protoList(protoMessage({ type: [1, protoUint], stored: [2, StoredValue] }))],
+});
 
 /** Streams changes from `startRevision` on. Large responses arrive in fragments of whole events. */
 export const watch = method(
   "Watch/Watch",
-  (writer, request: KeyRange & { readonly startRevision: number }) =>
-    writer.message(1, () => {
-      writeRange(writer, request);
-      writer.int(3, request.startRevision);
-      writer.bool(8, true);
+  (request: KeyRange & { readonly startRevision: number }) =>
+    WatchRequest.encode({ create: { ...request, fragment: true } }),
+  [
+    WatchEvents,
+    ({ isCanceled, compactRevision, reason, events }): WatchResponse => ({
+      canceled: isCanceled ? { isCompacted: compactRevision > 0, reason } : undefined,
+      events: events.map(({ type, stored }) => ({
+        ...(stored ?? StoredValue.make({})),
+        isDelete: type === deleteEvent,
+      })),
     }),
-  (message): WatchResponse => ({
-    canceled: message.bool(4) ? { isCompacted: message.int(5) > 0, reason: message.text(6) } : undefined,
-    events: message
-      .messages(11)
-      .map((event) => ({ ...readKeyValue(event.message(2)), isDelete: event.int(1) === deleteEvent })),
-  }),
+  ],
 );

@@ -1,8 +1,8 @@
 /** The keys and values of a datacenter in etcd. This is a stored format: see docs/internals/etcd.md. */
 import type { ConsensusServer } from "../../ports/consensus.ts";
 import { DecodeError } from "../../lib/errors.ts";
-import { ProtoWriter } from "../protobuf/encode.ts";
-import { ProtoMessage } from "../protobuf/message.ts";
+import { protoBytes, protoString, protoUint } from "../protobuf/fields.ts";
+import { protoList, protoMessage } from "../protobuf/message.ts";
 import type { KeyRange } from "./api.ts";
 
 export const layoutVersion = 1;
@@ -197,33 +197,27 @@ export const manifestCodec = json<Manifest>((value) => {
   };
 });
 
-/** Protobuf: fields 1 to 3 are `previous`, 4 the term, 5 the epoch, and each 6 an entry (1: kind, 2: data). */
+const StoredRecord = protoMessage({
+  previousIndex: [1, protoUint],
+  previousTerm: [2, protoUint],
+  previousEpoch: [3, protoString],
+  term: [4, protoUint],
+  epoch: [5, protoString],
+  entries: [6, protoList(protoMessage({ kind: [1, protoUint], data: [2, protoBytes] }))],
+});
+
 export const recordCodec: ValueCodec<LogRecord> = {
-  encode: ({ previous, term, epoch, entries }) => {
-    const writer = new ProtoWriter();
-    writer.int(1, previous.index);
-    writer.int(2, previous.term);
-    writer.text(3, previous.epoch);
-    writer.int(4, term);
-    writer.text(5, epoch);
-    for (const { kind, data } of entries) {
-      writer.message(6, () => {
-        writer.int(1, kind);
-        writer.chunk(2, data);
-      });
-    }
-    return writer.bytes();
-  },
+  encode: ({ previous: { index, term, epoch }, ...record }) =>
+    StoredRecord.encode({ previousIndex: index, previousTerm: term, previousEpoch: epoch, ...record }),
   decode: (bytes) => {
-    const message = new ProtoMessage(bytes);
-    const entries = message.messages(6).map((entry) => ({ kind: entry.int(1), data: entry.bytes(2) }));
+    const { previousIndex, previousTerm, previousEpoch, term, epoch, entries } = StoredRecord.decode(bytes);
     if (entries.length === 0) throw new DecodeError("the record has no entries");
     const unknown = entries.find(({ kind }) => !Object.values<number>(entryKind).includes(kind));
     if (unknown !== undefined) throw new DecodeError(`the entry kind ${unknown.kind} is unknown`);
     return {
-      previous: { index: message.int(1), term: message.int(2), epoch: message.text(3) },
-      term: message.int(4),
-      epoch: message.text(5),
+      previous: { index: previousIndex, term: previousTerm, epoch: previousEpoch },
+      term,
+      epoch,
       entries,
     };
   },

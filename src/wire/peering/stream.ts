@@ -4,11 +4,12 @@
  * The dialer opens the stream. Each side then subscribes to resource types by URL, receives the current resources and
  * all later changes, and acknowledges each by its nonce. Source: Consul's private/pbpeerstream messages (1.16).
  */
+import { protoList, protoMessage } from "../protobuf/message.ts";
 import type { Infer } from "../schema/codec.ts";
 import { list, ptr } from "../schema/collections.ts";
 import { bytes, int, str } from "../schema/scalars.ts";
 import { field, struct } from "../schema/struct.ts";
-import { checkServiceNodeProto } from "../subscribe/check-service-node.ts";
+import { protoInstance } from "../subscribe/check-service-node.ts";
 import { structMessage, type StructMessage } from "../protobuf/struct-message.ts";
 import { CheckServiceNode } from "../structs/catalog.ts";
 import { RemoteInfo } from "./structs.ts";
@@ -71,15 +72,8 @@ export const ExportedService = struct("ExportedService", { Nodes: list(CheckServ
 export type ExportedService = Infer<typeof ExportedService>;
 export const ServerAddresses = struct("PeeringServerAddresses", { Addresses: list(str) });
 
-/** Protobuf encoding of `ExportedService`. */
-export const exportedServiceMessage: StructMessage<ExportedService> = structMessage(ExportedService, {
-  Nodes: [
-    1,
-    {
-      kind: "list",
-      get message() {
-        return checkServiceNodeProto();
-      },
-    },
-  ],
-});
+/** Protobuf encoding of `ExportedService`. Decoding drops the exporter's indexes. */
+export const exportedServiceMessage: StructMessage<ExportedService> = {
+  ...structMessage(ExportedService),
+  encode: protoMessage({ Nodes: [1, protoList(protoInstance)] }).encode,
+};

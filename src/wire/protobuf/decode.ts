@@ -18,18 +18,27 @@ export function protoText(field: ProtoField): string {
   return utf8.decode(field.value);
 }
 
-/** Returns all fields in order. Throws `DecodeError`, also for more than `fieldsMax`. */
-export function decodeProto(bytes: Uint8Array, fieldsMax = Infinity): readonly ProtoField[] {
+/** The fields that a message and its nested messages may still decode. Two bytes become over a hundred. */
+export interface FieldBudget {
+  left: number;
+}
+
+/** Returns all fields in order. Throws `DecodeError`, also when they exceed the budget. */
+export function decodeProto(
+  bytes: Uint8Array,
+  budget: FieldBudget = { left: Infinity },
+): readonly ProtoField[] {
   const fields: ProtoField[] = [];
   const reader = new BinaryReader(bytes);
   try {
     while (reader.pos < reader.len) {
       const field = readField(reader);
-      if (field !== undefined && fields.push(field) > fieldsMax) throw new DecodeError("too many fields");
+      if (field !== undefined && fields.push(field) > budget.left) throw new DecodeError("too many fields");
     }
   } catch (cause) {
     throw new DecodeError(`protobuf: ${messageOf(cause)}`, { cause });
   }
+  budget.left -= fields.length;
   return fields;
 }
 

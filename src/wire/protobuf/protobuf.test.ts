@@ -1,68 +1,78 @@
 import { expect, test } from "bun:test";
 import { DecodeError } from "../../lib/errors.ts";
 import { decodeProto } from "./decode.ts";
-import { encodeProto, ProtoWriter, type ProtoTable } from "./encode.ts";
+import { ProtoWriter } from "./encode.ts";
+import { protoDuration, protoInt64, protoString, protoStruct } from "./fields.ts";
+import { protoList, protoMap, protoMessage, type ProtoFields } from "./message.ts";
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString("hex");
-const text = { kind: "text" } as const;
-const int = { kind: "int" } as const;
 
-test.each<{ name: string; table: ProtoTable; value: object; expected: string }>([
+test.each<{
+  name: string;
+  table: ProtoFields;
+  value: Record<string, string | number | object | null>;
+  expected: string;
+}>([
   // The first two are the examples of protobuf.dev.
-  { name: "a varint", table: { a: [1, int] }, value: { a: 150 }, expected: "089601" },
-  { name: "text", table: { b: [2, text] }, value: { b: "testing" }, expected: "120774657374696e67" },
+  { name: "a varint", table: { a: [1, protoInt64] }, value: { a: 150 }, expected: "089601" },
+  { name: "text", table: { b: [2, protoString] }, value: { b: "testing" }, expected: "120774657374696e67" },
   {
     name: "a negative integer",
-    table: { a: [1, int] },
+    table: { a: [1, protoInt64] },
     value: { a: -2 },
     expected: "08feffffffffffffffff01",
   },
-  { name: "zero values", table: { a: [1, int], b: [2, text] }, value: { a: 0, b: "" }, expected: "" },
+  {
+    name: "zero values",
+    table: { a: [1, protoInt64], b: [2, protoString] },
+    value: { a: 0, b: "" },
+    expected: "",
+  },
   {
     name: "a message",
-    table: { c: [3, { kind: "nested", message: { a: [1, int] } }] },
+    table: { c: [3, protoMessage({ a: [1, protoInt64] })] },
     value: { c: { a: 150 } },
     expected: "1a03089601",
   },
   {
-    name: "fields of the same object",
-    table: { X: [7, { kind: "same", message: { a: [1, int] } }] },
-    value: { a: 1 },
-    expected: "3a020801",
+    name: "a zero with presence",
+    table: { a: [1, { ...protoInt64, hasPresence: true }] },
+    value: { a: 0 },
+    expected: "0800",
   },
   {
     name: "a list of text",
-    table: { d: [4, { kind: "texts" }] },
+    table: { d: [4, protoList(protoString)] },
     value: { d: ["a", ""] },
     expected: "2201612200",
   },
   {
     name: "a map",
-    table: { e: [5, { kind: "textMap" }] },
+    table: { e: [5, protoMap(protoString)] },
     value: { e: { k: "v" } },
     expected: "2a060a016b120176",
   },
   {
     name: "a duration",
-    table: { f: [6, { kind: "durationNs" }] },
+    table: { f: [6, protoDuration] },
     value: { f: 1.5e9 },
     expected: "320808011080cab5ee01",
   },
   {
     name: "null",
-    table: { a: [1, int], e: [5, { kind: "textMap" }] },
+    table: { a: [1, protoInt64], e: [5, protoMap(protoString)] },
     value: { a: null, e: null },
     expected: "",
   },
 ])("$name", ({ table, value, expected }) => {
-  expect(hex(encodeProto(table, value))).toBe(expected);
+  expect(hex(protoMessage(table).encode(value))).toBe(expected);
 });
 
 test("encodes schemaless values as google.protobuf.Struct", () => {
-  const bytes = encodeProto(
-    { g: [1, { kind: "anyMap" }] },
-    { g: { s: "x", n: 1.5, b: false, z: null, l: [true], o: {} } },
-  );
+  const message = protoMessage({ g: [1, protoStruct] });
+  const value = { g: { s: "x", n: 1.5, b: false, z: null, l: [true], o: {} } };
+  const bytes = message.encode(value);
+  expect(message.decode(bytes)).toEqual(value);
   const [struct] = decodeProto(bytes);
   const entries = struct?.kind === "bytes" ? decodeProto(struct.value) : [];
   const shown = entries.map((entry) => {

@@ -1,151 +1,93 @@
-/** Encodes and decodes structs as protobuf messages, using their field numbers. */
-import { must, unreachable } from "../../lib/assert.ts";
-import { secondNs } from "../../lib/duration.ts";
-import { DecodeError } from "../../lib/errors.ts";
-import type { Codec, FormMember, JsonValue, ScalarKind } from "../schema/codec.ts";
-import { decodeProto, protoText, type ProtoField } from "./decode.ts";
-import { encodeProto, type ProtoTable } from "./encode.ts";
-import { protoNumber, protoTable } from "./struct-table.ts";
+/** Derives the protobuf message of a struct from its fields and their numbers. */
+import { assert, must } from "../../lib/assert.ts";
+import { once } from "../../lib/once.ts";
+import type { Codec } from "../schema/codec.ts";
+import {
+  protoBool,
+  protoBytes,
+  protoDouble,
+  protoDuration,
+  protoInt64,
+  protoString,
+  protoStruct,
+  protoTime,
+} from "./fields.ts";
+import {
+  protoList,
+  protoMap,
+  protoMessage,
+  type ProtoFields,
+  type ProtoMessageType,
+  type ProtoType,
+} from "./message.ts";
 
 /** Protobuf codec of a struct. */
-export interface StructMessage<T> {
-  encode(value: T): Uint8Array;
-  /** Absent fields are zero. Throws `DecodeError`. */
-  decode(bytes: Uint8Array): T;
-}
+export type StructMessage<T> = Pick<ProtoMessageType<T>, "encode" | "decode">;
 
-/** Creates the protobuf codec of a struct. `table` replaces the derived table when encoding. */
-export function structMessage<T extends object>(codec: Codec<T>, table?: ProtoTable): StructMessage<T> {
-  let made = table;
+/** Derives the message on first use, since a process loads many structs that it never uses. */
+export function structMessage<T extends object>(codec: Codec<T>): StructMessage<T> {
+  const message = once(() => protoMessage(structFields(codec)));
   return {
-    encode: (value) => encodeProto((made ??= protoTable(codec)), value),
-    decode: (bytes) => decodeStruct(codec, bytes) as T,
+    encode: (value) => message().encode(value as Record<string, never>),
+    decode: (bytes) => ({ ...formOf(codec).zero, ...message().decode(bytes) }) as T,
   };
 }
 
-function decodeStruct(codec: Codec<unknown>, bytes: Uint8Array): unknown {
-  const form = must(codec.form, "a message field must have a supported kind");
-  if (form.kind !== "struct") throw new TypeError("only structs are messages");
-  const fields = new Map<number, ProtoField[]>();
-  for (const field of decodeProto(bytes)) {
-    const same = fields.get(field.fieldNumber);
-    if (same === undefined) fields.set(field.fieldNumber, [field]);
-    else same.push(field);
-  }
-  const found = form.members.flatMap((member, at) => {
-    const of = fields.get(protoNumber(form.members, at) ?? 0);
-    return of === undefined ? [] : [[member.name, valueOf(member, of)] as const];
+/** If no field of the struct has a number, fields are numbered from 1. Otherwise those without one are left out. */
+export function structFields(codec: Codec<unknown>): ProtoFields {
+  const { members } = formOf(codec);
+  const isCounted = members.every(({ proto }) => proto === undefined);
+  const fields = members.flatMap(({ name, codec: member, proto }, index) => {
+    const fieldNumber = isCounted ? index + 1 : proto;
+    return fieldNumber === undefined ? [] : [[name, [fieldNumber, typeOf(member)]] as const];
   });
-  return { ...form.zero, ...Object.fromEntries(found) };
+  return Object.fromEntries(fields);
 }
 
-function valueOf({ codec }: Pick<FormMember, "codec">, found: readonly ProtoField[]): unknown {
+function formOf({ form }: Codec<unknown>): Extract<Codec<unknown>["form"], { kind: "struct" }> {
+  assert(form?.kind === "struct", "only structs are messages");
+  return form;
+}
+
+/** An absent field has the struct's zero value, which is `null` for a list, a map or a pointer. */
+function typeOf(codec: Codec<unknown>): ProtoType<unknown> {
+  return { ...baseTypeOf(codec), zero: codec.zero };
+}
+
+const scalarTypes = {
+  text: protoString,
+  bool: protoBool,
+  int: protoInt64,
+  float: protoDouble,
+  duration: protoDuration,
+  time: protoTime,
+  bytes: protoBytes,
+};
+
+function baseTypeOf(codec: Codec<unknown>): ProtoType<unknown> {
   const form = must(codec.form, "a message field must have a supported kind");
-  if (form.kind === "struct") return decodeStruct(codec, bytesOf(found));
-  if (form.kind === "list") return found.map((one) => valueOf({ codec: form.item }, [one]));
-  return form.kind === "map" ? mapOf(form.item, found) : scalarOf(form.kind, found);
-}
-
-function scalarOf(kind: ScalarKind, found: readonly ProtoField[]): unknown {
-  switch (kind) {
-    case "text":
-      return protoText(last(found));
-    case "bool":
-      return numberOf(found) !== 0;
-    case "int":
-      return numberOf(found);
-    case "bytes":
-      return bytesOf(found);
-    case "duration": {
-      const { seconds, nanos } = secondsOf(found);
-      return seconds * secondNs + nanos;
-    }
-    case "time": {
-      const { seconds, nanos } = secondsOf(found);
-      return seconds * 1000 + Math.floor(nanos / 1e6);
-    }
-    case "any":
-      return anyOf(bytesOf(found));
-    case "float":
-      return doubleOf(last(found));
-    default:
-      return unreachable(kind);
+  if (form.kind === "list") return protoList(typeOf(form.item));
+  if (form.kind === "map") {
+    const kind = form.item.form?.kind;
+    return kind === "any" ? protoStruct : protoMap(kind === "list" ? wrappedStrings : typeOf(form.item));
   }
-}
-
-/** A map is a list of messages {1: key, 2: value}. A list value is wrapped in another message. */
-function mapOf(item: Codec<unknown>, found: readonly ProtoField[]): object {
-  // A map of schemaless values is a single google.protobuf.Struct.
-  if (item.form?.kind === "any") return entriesOf(decodeProto(bytesOf(found)), (value) => anyOf(value));
-  return entriesOf(found, (value, field) => {
-    if (item.form?.kind === "list") return decodeProto(value).map(protoText);
-    return field === undefined ? item.zero : valueOf({ codec: item }, [field]);
-  });
-}
-
-function entriesOf(
-  found: readonly ProtoField[],
-  read: (bytes: Uint8Array, field: ProtoField | undefined) => unknown,
-): object {
-  const entries = Object.create(null) as Record<string, unknown>;
-  for (const one of found) {
-    const parts = decodeProto(bytesOf([one]));
-    const key = parts.findLast(({ fieldNumber }) => fieldNumber === 1);
-    const value = parts.findLast(({ fieldNumber }) => fieldNumber === 2);
-    const bytes = value?.kind === "bytes" ? value.value : new Uint8Array();
-    entries[key === undefined ? "" : protoText(key)] = read(bytes, value);
+  if (form.kind !== "struct") {
+    assert(form.kind !== "any", "only maps hold schemaless values");
+    return scalarTypes[form.kind];
   }
-  return entries;
-}
-
-/** google.protobuf.Value. */
-function anyOf(bytes: Uint8Array): JsonValue {
-  const field = decodeProto(bytes).at(-1);
-  if (field === undefined) return null;
-  switch (field.fieldNumber) {
-    case 2:
-      return doubleOf(field);
-    case 3:
-      return protoText(field);
-    case 4:
-      return numberOf([field]) !== 0;
-    case 5:
-      return entriesOf(decodeProto(bytesOf([field])), anyOf) as JsonValue;
-    case 6:
-      return decodeProto(bytesOf([field])).map((one) => anyOf(bytesOf([one])));
-    default:
-      return null;
-  }
-}
-
-function doubleOf(field: ProtoField): number {
-  if (field.kind !== "double") throw new DecodeError(`protobuf: field ${field.fieldNumber} is not a float64`);
-  return field.value;
-}
-
-function secondsOf(found: readonly ProtoField[]): { readonly seconds: number; readonly nanos: number } {
-  const parts = decodeProto(bytesOf(found));
-  const part = (wanted: number): number => {
-    const same = parts.filter(({ fieldNumber }) => fieldNumber === wanted);
-    return same.length === 0 ? 0 : numberOf(same);
+  const message = once(() => protoMessage(structFields(codec)));
+  return {
+    zero: null,
+    write: (writer, fieldNumber, value) => message().write(writer, fieldNumber, value),
+    read: (field, budget) => ({ ...form.zero, ...message().read(field, budget) }),
   };
-  return { seconds: part(1), nanos: part(2) };
 }
 
-/** The last occurrence of a field wins. */
-function last(found: readonly ProtoField[]): ProtoField {
-  return must(found.at(-1), "only fields that were found can be read");
-}
+const Strings = protoMessage({ values: [1, protoList(protoString)] });
 
-function numberOf(found: readonly ProtoField[]): number {
-  const field = last(found);
-  if (field.kind === "int") return field.value;
-  if (field.kind === "big") return Number(BigInt.asIntN(64, field.value));
-  throw new DecodeError(`protobuf: field ${field.fieldNumber} is not a number`);
-}
-
-function bytesOf(found: readonly ProtoField[]): Uint8Array {
-  const field = last(found);
-  if (field.kind !== "bytes") throw new DecodeError(`protobuf: field ${field.fieldNumber} is not a message`);
-  return field.value;
-}
+/** A map's value cannot be repeated, so a list is wrapped in a message. */
+const wrappedStrings: ProtoType<readonly string[]> = {
+  zero: [],
+  write: (writer, fieldNumber, values) => Strings.write(writer, fieldNumber, { values }),
+  read: (field, budget) => Strings.read(field, budget).values,
+};

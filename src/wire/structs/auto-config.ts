@@ -2,17 +2,8 @@
  * Auto-config request and response; the response is also the content of `auto-config.json`. Sources: Consul's
  * pbautoconf, pbconfig and pbconnect.
  */
-import {
-  protoBool,
-  protoInt32,
-  protoList,
-  protoMessage,
-  protoString,
-  protoStrings,
-  protoTime,
-  protoUint64,
-  type ProtoValue,
-} from "../protobuf/typed-message.ts";
+import { protoBool, protoInt32, protoString, protoTime, protoUint64 } from "../protobuf/fields.ts";
+import { protoList, protoMessage, type ProtoValue } from "../protobuf/message.ts";
 import type { IndexedCaRoots, IssuedCert } from "./connect-ca.ts";
 
 export const AutoConfigRequest = protoMessage({
@@ -52,7 +43,7 @@ const GossipEncryption = protoMessage({
   VerifyOutgoing: [3, protoBool],
 });
 
-const Gossip = protoMessage({ Encryption: [1, GossipEncryption], RetryJoinLAN: [2, protoStrings] });
+const Gossip = protoMessage({ Encryption: [1, GossipEncryption], RetryJoinLAN: [2, protoList(protoString)] });
 
 const Tls = protoMessage({
   VerifyOutgoing: [1, protoBool],
@@ -86,7 +77,7 @@ const Root = protoMessage({
   NotBefore: [6, protoTime],
   NotAfter: [7, protoTime],
   RootCert: [8, protoString],
-  IntermediateCerts: [9, protoStrings],
+  IntermediateCerts: [9, protoList(protoString)],
   Active: [12, protoBool],
   RotatedOutAt: [13, protoTime],
   PrivateKeyType: [14, protoString],
@@ -117,7 +108,7 @@ export const AutoConfigResponse = protoMessage({
   CARoots: [2, Roots],
   Certificate: [3, Certificate],
   /** CA certificates (PEM) of the servers' own certificates. */
-  ExtraCACertificates: [4, protoStrings],
+  ExtraCACertificates: [4, protoList(protoString)],
 });
 export type AutoConfigResponse = ProtoValue<typeof AutoConfigResponse>;
 

@@ -19,11 +19,11 @@ import { encodeMessage } from "../../../src/wire/dns/encode.ts";
 import { parseSimpleQuery } from "../../../src/dns/simple-query.ts";
 import { FrameReader } from "../../../src/dns/frames.ts";
 import { decodeGrpcMessage, GrpcFrames } from "../../../src/wire/grpc/framing.ts";
+import { HealthRequest } from "../../../src/wire/grpc/health.ts";
 import { ChunkedDecoder } from "../../../src/wire/http/chunked.ts";
 import { RequestHeadParser } from "../../../src/wire/http/request-head.ts";
 import { MsgpackReader } from "../../../src/wire/msgpack/reader.ts";
 import { decodeProto } from "../../../src/wire/protobuf/decode.ts";
-import { ProtoMessage } from "../../../src/wire/protobuf/message.ts";
 import { PairReader, readRequestHeader, readResponseHeader } from "../../../src/wire/rpc/framing.ts";
 import { readFullArchive } from "../../../src/wire/snapshot/archive.ts";
 import { readTar } from "../../../src/wire/snapshot/read-tar.ts";
@@ -209,7 +209,7 @@ export const wireTargets: readonly FuzzTargetPlan[] = [
   ),
   pure({ name: "grpc-frame", form: "bytes", seeds: () => [utf8("\0\0\0\0\u0003abc")] }, (input) => {
     refusable(() => decodeGrpcMessage(input));
-    for (const message of new GrpcFrames(pairBytesMax).push(input)) new ProtoMessage(message).text(1);
+    for (const message of new GrpcFrames(pairBytesMax).push(input)) HealthRequest.decode(message);
   }),
   pure(
     {
