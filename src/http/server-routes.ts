@@ -10,13 +10,14 @@ import { leaseRoutes } from "./catalog/lease-routes.ts";
 import { operatorRoutes } from "./operator/operator-routes.ts";
 import { queryRoutes } from "./catalog/query-routes.ts";
 import { sessionRoutes } from "./kv/session-routes.ts";
-import { statusRoutes } from "./operator/status-routes.ts";
 import { txnRoutes } from "./kv/txn-routes.ts";
+import { plainRoutes } from "./table-routes.ts";
 import { uiRoutes } from "./ui/ui-routes.ts";
 import type { Route } from "./types.ts";
 
 /** Excludes routes that need the agent itself: local services, streams and snapshots. */
 export const serverRoutes: readonly Route[] = [
+  ...plainRoutes(),
   ...kvRoutes,
   ...kvHistoryRoutes,
   ...txnRoutes,
@@ -28,7 +29,6 @@ export const serverRoutes: readonly Route[] = [
   ...healthRoutes,
   ...healthHistoryRoutes,
   ...coordinateRoutes,
-  ...statusRoutes,
   ...operatorRoutes,
   ...keyringRoutes,
 ];

@@ -1,16 +1,32 @@
-/** Builds routes from the API tables in `src/wire/api`. Operations and handlers must match one to one. */
-import { displayText } from "../lib/bytes/byte-string.ts";
+/** Builds routes from the API tables in `src/wire/api`. An operation has an RPC or a handler. */
+import { must } from "../lib/assert.ts";
 import type { Permission } from "../wire/acl/permission.ts";
-import type { Area, Method, Operations, Paths } from "../wire/api/operation.ts";
+import type { Area, Method, Paths } from "../wire/api/operation.ts";
+import type { Fields } from "../wire/api/rpc-operation.ts";
+import { areas, entriesOf, type Entry } from "../wire/api/table.ts";
+import { pathSuffix } from "./request-fields.ts";
 import { jsonResponse } from "./respond.ts";
-import { decodePath, HttpError, type Route } from "./types.ts";
+import { rpcHandler, type Parser } from "./rpc-handler.ts";
+import { HttpError, type Route } from "./types.ts";
 
 type Handle = Route["handle"];
 
-/** A handler for every method of every path. */
-type Handlers<P extends Paths> = {
-  readonly [Path in keyof P]: { readonly [Method in keyof P[Path]]: Handle };
-};
+/** A handler for every operation that is not an RPC, and a parser for every `parsedRpc`. */
+type Handlers<P extends Paths> = WithoutEmpty<{
+  readonly [Path in keyof P]: WithoutEmpty<{
+    readonly [Method in keyof P[Path]]: HandlerOf<P[Path][Method]>;
+  }>;
+}>;
+
+type HandlerOf<O> = O extends { readonly rpc: { readonly parsed?: infer Parsed } }
+  ? [Parsed] extends [never]
+    ? object
+    : { readonly parse: Parser<Parsed> }
+  : Handle;
+
+type WithoutEmpty<T> = { readonly [K in keyof T as object extends T[K] ? never : K]: T[K] };
+
+type Given = Handle | { readonly parse: Parser<Fields> };
 
 /** Handlers for one suffix, such as `/execute`, of paths that share a prefix. "" matches any other suffix. */
 interface Branch {
@@ -28,27 +44,32 @@ export function routesOf<P extends Paths>(
   guard: Guard = (_, handle) => handle,
 ): readonly Route[] {
   const byPattern = new Map<string, Branch[]>();
-  for (const [path, given] of Object.entries<Branch["handlers"]>(handlers)) {
-    const one = guarded(guard, given, (area.paths as Paths)[path] ?? {});
+  const given = handlers as Readonly<Record<string, Readonly<Record<string, Given>>>>;
+  for (const entry of entriesOf(area)) {
+    const { path, method, operation } = entry;
+    const one = { [method]: guard(operation.permissions, handlerOf(entry, given[path]?.[method])) };
     const pattern = patternOf(path);
     const branch = { end: path.includes("{") ? path.slice(path.lastIndexOf("}") + 1) : "", handlers: one };
     const known = byPattern.get(pattern) ?? [];
     byPattern.set(pattern, known);
     const twin = known.findIndex(({ end }) => end === branch.end);
-    // Merge paths like `/v1/config/{kind}` and `/v1/config/{kind}/{name}`. Their handlers parse the names.
+    // Merge the methods of a path, and paths like `/v1/config/{kind}` and `/v1/config/{kind}/{name}`.
     if (twin < 0) known.push(branch);
     else known[twin] = { ...branch, handlers: { ...known[twin]?.handlers, ...branch.handlers } };
   }
   return [...byPattern].map(([pattern, branches]) => routeOf(pattern, branches));
 }
 
-function guarded(guard: Guard, handlers: Branch["handlers"], operations: Operations): Branch["handlers"] {
-  return Object.fromEntries(
-    Object.entries(handlers).map(([method, handle]) => [
-      method,
-      guard(operations[method as Method]?.permissions ?? [], handle),
-    ]),
-  );
+function handlerOf(entry: Entry, given: Given | undefined): Handle {
+  if (typeof given === "function") return given;
+  return rpcHandler(entry, must(entry.operation.rpc, "an operation has a handler or an RPC"), given?.parse);
+}
+
+/** Builds the routes of the areas that need no code here: all their operations are declared with `rpc`. */
+export function plainRoutes(): readonly Route[] {
+  return areas
+    .filter((area) => entriesOf(area).every(({ operation }) => operation.rpc?.hasParser === false))
+    .flatMap((area) => routesOf(area, {}));
 }
 
 /** Returns the route pattern of a table path: everything before the first `{`. */
@@ -76,7 +97,7 @@ function routeOf(pattern: string, branches: readonly Branch[]): Route {
 function dispatchBySuffix(branches: readonly Branch[]): Handle {
   return (request, context) => {
     // Match the suffix with the leading slash included: `/v1/query/execute` executes the query named "execute".
-    const path = `/${displayText(decodePath(request.rest))}`;
+    const path = `/${pathSuffix(request)}`;
     const ended = branches.find(({ end }) => end !== "" && path.endsWith(end));
     const { handlers } = ended ?? (branches.find(({ end }) => end === "") as Branch);
     const allow = Object.keys(handlers).join(",");

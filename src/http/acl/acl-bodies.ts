@@ -4,12 +4,26 @@ import type { Codec, JsonValue } from "../../wire/schema/codec.ts";
 import { isJsonArray } from "../../wire/schema/collections.ts";
 import { fromJsonValue } from "../../wire/schema/struct.ts";
 import { assertKnownFields, fieldsOf } from "../known-fields.ts";
+import { pathSuffix } from "../request-fields.ts";
 import { parseJson } from "../respond.ts";
 import { HttpError, type RoutedRequest } from "../types.ts";
 
 /** Throws `HttpError` 400, with `failed` as the message prefix. */
 export async function parseAclBody<T>(request: RoutedRequest, codec: Codec<T>, failed: string): Promise<T> {
   return decodeAclBody(await request.body(), codec, failed);
+}
+
+/** Parses a policy, role or binding rule, whose ID is in the path. Throws `HttpError` 400 if the body has another. */
+export async function parseAclObject<T extends { readonly ID: string }>(
+  request: RoutedRequest,
+  codec: Codec<T>,
+  what: string,
+): Promise<T> {
+  const given = await parseAclBody(request, codec, `${what} decoding failed`);
+  const ID = pathSuffix(request);
+  if (given.ID !== "" && given.ID !== ID)
+    throw new HttpError(400, `${what} ID in URL and payload do not match`);
+  return { ...given, ID };
 }
 
 /** Like `parseAclBody`, for a body that was already read. */

@@ -8,11 +8,11 @@ import { AclBootstrapBody, aclTokenApi } from "../../wire/api/acl.ts";
 import * as methods from "../../wire/rpc/acl-methods.ts";
 import { PermissionDeniedError, RpcError } from "../../wire/rpc/method.ts";
 import { list } from "../../wire/schema/collections.ts";
-import { AclBootstrapReply, AclToken, AclTokenListStub } from "../../wire/structs/acl.ts";
+import { AclBootstrapReply, AclToken } from "../../wire/structs/acl.ts";
 import * as requests from "../../wire/structs/acl-requests.ts";
-import { DCSpecificRequest } from "../../wire/structs/common.ts";
+import { pathSuffix } from "../request-fields.ts";
 import { parseAclBody } from "./acl-bodies.ts";
-import { callServer } from "../catalog/discovery.ts";
+import { callServer, requiredPathName } from "../catalog/discovery.ts";
 import { readHeaders } from "../read-headers.ts";
 import { datacenterOf, readParams, tokenOf } from "../read-params.ts";
 import { jsonResponse, renderJson } from "../respond.ts";
@@ -45,24 +45,19 @@ async function bootstrap(request: RoutedRequest, context: HttpContext): Promise<
   }
 }
 
-async function listTokens(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  const { query } = request;
+function parseTokenFilter({ query }: RoutedRequest): Partial<typeof requests.AclTokenListRequest.zero> {
   if (query.get("authmethod-ns") !== "") {
     const problem = 'Invalid query parameter: "authmethod-ns"';
     throw new HttpError(400, `${problem} - Namespaces are a Consul Enterprise feature`);
   }
-  const args = requests.AclTokenListRequest.make({
-    ...readParams(request, context),
+  return {
     IncludeLocal: true,
     IncludeGlobal: true,
     Policy: query.get("policy"),
     Role: query.get("role"),
     AuthMethod: query.get("authmethod"),
     ServiceName: query.get("servicename"),
-  });
-  const reply = await callServer(request, context, { method: methods.aclTokenList, args });
-  const rows = (reply.Tokens ?? []).filter((token) => token !== null);
-  return jsonResponse(request, renderJson(list(AclTokenListStub), rows), readHeaders(reply));
+  };
 }
 
 async function readSelf(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
@@ -78,7 +73,7 @@ async function read(request: RoutedRequest, context: HttpContext): Promise<HttpR
   const Expanded = request.query.has("expanded");
   const args = requests.AclTokenGetRequest.make({
     ...readParams(request, context),
-    TokenID: accessorOf(request),
+    TokenID: requiredPathName(request, "Missing token AccessorID"),
     TokenIDType: "accessor",
     Expanded,
   });
@@ -91,71 +86,26 @@ async function read(request: RoutedRequest, context: HttpContext): Promise<HttpR
   return jsonResponse(request, json, readHeaders(reply));
 }
 
-function accessorOf(request: RoutedRequest): string {
-  const id = displayText(decodePath(request.rest));
-  if (id === "") throw new HttpError(400, "Missing token AccessorID");
-  return id;
-}
-
 const decodingFailed = "Token decoding failed";
 
-async function create(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  const ACLToken = await parseAclBody(request, AclToken, decodingFailed);
-  return write(request, context, { ACLToken, Create: true });
+type TokenChange = Pick<typeof requests.AclTokenSetRequest.zero, "ACLToken" | "Create">;
+
+async function parseCreation(request: RoutedRequest): Promise<TokenChange> {
+  return { ACLToken: await parseAclBody(request, AclToken, decodingFailed), Create: true };
 }
 
-async function update(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
+async function parseUpdate(request: RoutedRequest): Promise<TokenChange> {
   const given = await parseAclBody(request, AclToken, decodingFailed);
-  const AccessorID = displayText(decodePath(request.rest));
+  const AccessorID = pathSuffix(request);
   if (given.AccessorID !== "" && given.AccessorID !== AccessorID)
     throw new HttpError(400, "Token Accessor ID in URL and payload do not match");
-  return write(request, context, { ACLToken: { ...given, AccessorID }, Create: false });
+  return { ACLToken: { ...given, AccessorID }, Create: false };
 }
 
-async function write(
-  request: RoutedRequest,
-  { rpc, datacenter: Datacenter }: HttpContext,
-  change: { readonly ACLToken: AclToken; readonly Create: boolean },
-): Promise<HttpResponse> {
-  const args = { ...change, Datacenter, Token: tokenOf(request) };
-  const reply = await rpc.call(methods.aclTokenSet, args, request.signal);
-  return jsonResponse(request, renderJson(AclToken, reply));
-}
-
-async function clone(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
+async function parseClone(request: RoutedRequest): Promise<TokenChange> {
   const given = await parseAclBody(request, AclToken, decodingFailed);
   const AccessorID = displayText(decodePath(request.rest.slice(0, -cloneEnd.length)));
-  const args = {
-    ACLToken: { ...given, AccessorID },
-    Create: true,
-    Datacenter: context.datacenter,
-    Token: tokenOf(request),
-  };
-  const reply = await context.rpc.call(methods.aclTokenClone, args, request.signal);
-  return jsonResponse(request, renderJson(AclToken, reply));
-}
-
-async function remove(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  const TokenID = accessorOf(request);
-  const args = { TokenID, Datacenter: context.datacenter, Token: tokenOf(request) };
-  await awaitDeletion("token", context.rpc.call(methods.aclTokenDelete, args, request.signal));
-  return jsonResponse(request, "true");
-}
-
-/** Maps "ACL not found" from a delete to 404. An unknown request token produces the same error. */
-export async function awaitDeletion(what: string, deletion: Promise<unknown>): Promise<void> {
-  try {
-    await deletion;
-  } catch (error) {
-    if (messageOf(error).includes("ACL not found")) throw new HttpError(404, `Cannot find ${what} to delete`);
-    throw error;
-  }
-}
-
-async function replication(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  const args = DCSpecificRequest.make(readParams(request, context));
-  const reply = await context.rpc.call(methods.aclReplicationStatus, args, request.signal);
-  return jsonResponse(request, renderJson(requests.AclReplicationStatus, reply));
+  return { ACLToken: { ...given, AccessorID }, Create: true };
 }
 
 async function authorize(
@@ -193,13 +143,12 @@ async function authorize(
 export function createAclTokenRoutes(agent: Pick<Agent, "access">): readonly Route[] {
   const routes = routesOf(aclTokenApi, {
     "/v1/acl/bootstrap": { PUT: bootstrap },
-    "/v1/acl/tokens": { GET: listTokens },
-    "/v1/acl/token": { PUT: create },
+    "/v1/acl/tokens": { GET: { parse: parseTokenFilter } },
+    "/v1/acl/token": { PUT: { parse: parseCreation } },
     "/v1/acl/token/self": { GET: readSelf },
-    "/v1/acl/token/{accessor}": { GET: read, PUT: update, DELETE: remove },
-    "/v1/acl/token/{accessor}/clone": { PUT: clone },
+    "/v1/acl/token/{accessor}": { GET: read, PUT: { parse: parseUpdate } },
+    "/v1/acl/token/{accessor}/clone": { PUT: { parse: parseClone } },
     "/v1/internal/acl/authorize": { POST: (request, context) => authorize(agent, request, context) },
-    "/v1/acl/replication": { GET: replication },
   });
   // Consul allows the same methods regardless of the path's suffix.
   return routes.map((route) =>

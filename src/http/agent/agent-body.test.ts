@@ -1,3 +1,4 @@
+import { DecodeError } from "../../lib/errors.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
 import { describe, expect, test } from "bun:test";
 import { checkBody, serviceBody } from "./agent-body.ts";
@@ -27,6 +28,6 @@ describe("H2PING checks use TLS by default", () => {
 
 test("unknown fields in a service's checks are rejected", async () => {
   expect(await rejection(serviceBody(requestWith({ Name: "s", Checks: [{ Bogus: 1 }] })))).toThrow(
-    'Request decode failed: json: unknown field "Bogus"',
+    new DecodeError('json: unknown field "Bogus"'),
   );
 });

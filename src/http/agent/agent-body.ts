@@ -6,7 +6,7 @@ import { CheckDefinition, CheckType } from "../../wire/definitions/check.ts";
 import { ServiceDefinition } from "../../wire/definitions/service.ts";
 import { LeaseRegistration } from "../../wire/structs/lease.ts";
 import { parseJson } from "../respond.ts";
-import { HttpError, type RoutedRequest } from "../types.ts";
+import type { RoutedRequest } from "../types.ts";
 
 /** Accepted fields of a check, in lowercase. */
 
@@ -27,9 +27,9 @@ export interface CheckBody {
   readonly serviceId: string;
 }
 
-/** Parses a check definition. Throws `HttpError` 400. */
+/** Parses a check definition. Throws `DecodeError`. */
 export async function checkBody(request: RoutedRequest): Promise<CheckBody> {
-  return decoded(request, (body) => {
+  return decodeObject(await request.body(), (body) => {
     assertNoFile(body, "check");
     assertKnown(body, checkNames);
     return {
@@ -39,49 +39,40 @@ export async function checkBody(request: RoutedRequest): Promise<CheckBody> {
   });
 }
 
-/** Parses a service definition. Throws `HttpError` 400. */
+/** Parses a service definition. Throws `DecodeError`. */
 export async function serviceBody(request: RoutedRequest): Promise<ServiceDefinition> {
-  return decoded(request, (body) => {
+  return decodeObject(await request.body(), (body) => {
     assertNoFile(body, "service");
     assertKnown(body, serviceNames);
     return fromJsonValue(ServiceDefinition, mapFields(body, checkMember));
   });
 }
 
-/** Parses a lease registration. Throws `HttpError` 400. */
-export async function leaseBody(request: Pick<RoutedRequest, "body">): Promise<LeaseRegistration> {
+/** Parses a lease registration. Throws `DecodeError`. */
+export function leaseBody(bytes: Uint8Array): LeaseRegistration {
   const serviceMember = (name: string, member: JsonValue): JsonValue => {
     if (fold(name) !== "service" || !isObject(member)) return member;
     assertKnown(member, serviceNames);
     return mapFields(member, checkMember);
   };
-  return decoded(request, (body) => {
+  return decodeObject(bytes, (body) => {
     assertKnown(body, leaseNames);
     return fromJsonValue(LeaseRegistration, mapFields(body, serviceMember));
   });
 }
 
-/** Parses a check update. Throws `HttpError` 400. */
-export async function updateBody(
-  request: Pick<RoutedRequest, "body">,
-): Promise<{ readonly status: string; readonly output: string }> {
-  return decoded(request, (body) => {
+/** Parses a check update. Throws `DecodeError`. */
+export function updateBody(bytes: Uint8Array): { readonly status: string; readonly output: string } {
+  return decodeObject(bytes, (body) => {
     assertKnown(body, updateNames);
     return { status: stringField(body, "status"), output: stringField(body, "output") };
   });
 }
 
-async function decoded<T>(request: Pick<RoutedRequest, "body">, read: (body: JsonObject) => T): Promise<T> {
-  const bytes = await request.body();
-  try {
-    const body = parseJson(bytes);
-    if (body === null) return read({});
-    if (!isObject(body)) throw new DecodeError("json: cannot unmarshal the body into a Go struct");
-    return read(body);
-  } catch (error) {
-    if (!(error instanceof DecodeError)) throw error;
-    throw new HttpError(400, `Request decode failed: ${error.message}`);
-  }
+function decodeObject<T>(bytes: Uint8Array, read: (body: JsonObject) => T): T {
+  const body = parseJson(bytes) ?? {};
+  if (!isObject(body)) throw new DecodeError("json: cannot unmarshal the body into a Go struct");
+  return read(body);
 }
 
 /** Applies check defaults to a service's `Check` or `Checks` field. Throws `DecodeError` for unknown fields. */

@@ -2,11 +2,12 @@
 import { mayReadLocalCheck } from "../../acl/local-registration.ts";
 import type { Agent } from "../../agent/agent.ts";
 import { agentCheckApi } from "../../wire/api/agent.ts";
+import { pathSuffix } from "../request-fields.ts";
 import { checkBody, updateBody } from "./agent-body.ts";
 import { filterOf, type FilterCompiler } from "./agent-filter.ts";
 import { checksJson } from "./agent-json.ts";
 import { requestAuthorizer, filterRows } from "./agent-acl.ts";
-import { done, doneAfter, pathSuffix, throwRegistrarError } from "./agent-path.ts";
+import { done, doneAfter, throwRegistrarError } from "./agent-path.ts";
 import { tokenOf } from "../read-params.ts";
 import { jsonResponse } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
@@ -46,7 +47,7 @@ function report(agent: Agent, request: RoutedRequest, status: string): Promise<H
 }
 
 async function update(agent: Agent, request: RoutedRequest): Promise<HttpResponse> {
-  return reportTtl(agent, request, await updateBody(request));
+  return reportTtl(agent, request, updateBody(await request.body()));
 }
 
 /** Handles a TTL renewal without a promise where possible. Hot path: every TTL check calls it periodically. */

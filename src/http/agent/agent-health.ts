@@ -1,9 +1,10 @@
 /** `/v1/agent/health/service/…`: reports a service's health as the HTTP status, for load balancers. */
 import { requirePermission } from "../../acl/authorizer.ts";
 import type { Agent } from "../../agent/agent.ts";
+import { pathSuffix } from "../request-fields.ts";
 import { requestAuthorizer } from "./agent-acl.ts";
 import { aggregatedStatus, serviceHealthJson, toAgentService } from "./agent-json.ts";
-import { pathSuffix, wantsText } from "./agent-path.ts";
+import { wantsText } from "./agent-path.ts";
 import { jsonResponse, plainResponse } from "../respond.ts";
 import { HttpError, type HttpResponse, type RoutedRequest } from "../types.ts";
 

@@ -1,28 +1,20 @@
 /** Helpers shared by the agent routes. */
-import { displayText } from "../../lib/bytes/byte-string.ts";
 import { ProconsulError } from "../../lib/errors.ts";
+import { parseBool } from "../request-fields.ts";
 import { plainResponse } from "../respond.ts";
-import { decodePath, HttpError, type HttpResponse, type RoutedRequest } from "../types.ts";
-
-/** Returns the decoded path after the route's pattern. */
-export function pathSuffix(request: RoutedRequest): string {
-  return displayText(decodePath(request.rest));
-}
+import { HttpError, type HttpResponse, type RoutedRequest } from "../types.ts";
 
 /** 200 without a body. */
 export function done(): HttpResponse {
   return plainResponse(200, "");
 }
 
-const truths: readonly string[] = ["1", "t", "T", "TRUE", "true", "True"];
-const falsehoods: readonly string[] = ["0", "f", "F", "FALSE", "false", "False"];
-
 /** Parses the required `?enable` parameter. Throws `HttpError` 400. */
 export function enableParam(request: RoutedRequest): boolean {
   if (!request.query.has("enable")) throw new HttpError(400, "Missing value for enable");
   const text = request.query.get("enable");
-  if (truths.includes(text)) return true;
-  if (falsehoods.includes(text)) return false;
+  const isEnabled = parseBool(text);
+  if (isEnabled !== undefined) return isEnabled;
   throw new HttpError(400, `Invalid value for enable: ${JSON.stringify(text)}`);
 }
 

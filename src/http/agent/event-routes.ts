@@ -7,7 +7,7 @@ import type { Infer } from "../../wire/schema/codec.ts";
 import { list } from "../../wire/schema/collections.ts";
 import { PermissionDeniedError } from "../../wire/rpc/method.ts";
 import { UserEvent } from "../../wire/structs/gossip.ts";
-import { pathSuffix } from "./agent-path.ts";
+import { pathSuffix } from "../request-fields.ts";
 import { requestAuthorizer, filterRows } from "./agent-acl.ts";
 import { datacenterOf, waitParams, tokenOf } from "../read-params.ts";
 import { jsonResponse } from "../respond.ts";

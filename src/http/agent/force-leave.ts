@@ -5,7 +5,8 @@ import { gossipCheckId } from "../../domain/well-known-names.ts";
 import { catalogDeregister, healthNodeChecks } from "../../wire/rpc/methods.ts";
 import { DeregisterRequest } from "../../wire/structs/catalog.ts";
 import { NodeSpecificRequest } from "../../wire/structs/common.ts";
-import { done, pathSuffix } from "./agent-path.ts";
+import { pathSuffix } from "../request-fields.ts";
+import { done } from "./agent-path.ts";
 import { tokenOf } from "../read-params.ts";
 import { HttpError, type HttpContext, type HttpResponse, type RoutedRequest } from "../types.ts";
 

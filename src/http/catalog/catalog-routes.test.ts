@@ -13,12 +13,12 @@ import { statusEndpoints } from "../../server/endpoints/status.ts";
 import { InstantConsensus, stoppedClock, testContext } from "../../server/testing/kit.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { createApp, type App } from "../app.ts";
+import { plainRoutes } from "../table-routes.ts";
 import { catalogRoutes } from "./catalog-routes.ts";
 import { coordinateRoutes } from "./coordinate-routes.ts";
 import { healthRoutes } from "./health-routes.ts";
 import { operatorRoutes } from "../operator/operator-routes.ts";
 import { snapshotRoutes } from "../operator/snapshot-routes.ts";
-import { statusRoutes } from "../operator/status-routes.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
 
 let app: App;
@@ -42,7 +42,7 @@ beforeEach(() => {
       ...coordinateRoutes,
       ...operatorRoutes,
       ...snapshotRoutes,
-      ...statusRoutes,
+      ...plainRoutes(),
     ],
     context: {
       rpc: server,

@@ -5,10 +5,8 @@ import { catalogListCache, catalogServiceCache, datacentersCache } from "../../w
 import { list, map } from "../../wire/schema/collections.ts";
 import { str } from "../../wire/schema/scalars.ts";
 import * as methods from "../../wire/rpc/methods.ts";
-import { catalogGatewayServices } from "../../wire/rpc/operator-methods.ts";
-import { Node, NodeServiceList, NodeServices, ServiceSpecificRequest } from "../../wire/structs/catalog.ts";
+import { Node, NodeServiceList, NodeServices } from "../../wire/structs/catalog.ts";
 import { NodeSpecificRequest } from "../../wire/structs/common.ts";
-import { GatewayService } from "../../wire/structs/operator-state.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
 import {
   callCached,
@@ -30,7 +28,6 @@ import type { HttpContext, HttpResponse, Route, RoutedRequest } from "../types.t
 const Nodes = list(Node);
 const Services = map(list(str));
 const ServiceNodes = list(ServiceNode);
-const GatewayServices = list(GatewayService);
 
 async function register(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
   const body = await parseRegistration(request);
@@ -186,16 +183,6 @@ async function nodeServices(request: RoutedRequest, context: HttpContext): Promi
   return jsonResponse(request, renderJson(NodeServiceList, shown), metaHeaders(reply));
 }
 
-async function gatewayServices(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  const params = readParams(request, context);
-  const args = ServiceSpecificRequest.make({
-    ...params,
-    ServiceName: requiredPathName(request, "Missing gateway name"),
-  });
-  const reply = await callServer(request, context, { method: catalogGatewayServices, args });
-  return jsonResponse(request, renderJson(GatewayServices, reply.Services ?? []), metaHeaders(reply));
-}
-
 export const catalogRoutes: readonly Route[] = routesOf(catalogApi, {
   "/v1/catalog/register": { PUT: register },
   "/v1/catalog/deregister": { PUT: deregister },
@@ -206,5 +193,4 @@ export const catalogRoutes: readonly Route[] = routesOf(catalogApi, {
   "/v1/catalog/connect/{service}": { GET: (request, context) => instances(request, context, true) },
   "/v1/catalog/node/{node}": { GET: node },
   "/v1/catalog/node-services/{node}": { GET: nodeServices },
-  "/v1/catalog/gateway-services/{gateway}": { GET: gatewayServices },
 });

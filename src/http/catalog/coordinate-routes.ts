@@ -1,35 +1,19 @@
 /** `/v1/coordinate/…`. Source: Consul's HTTP API. */
-import { displayText } from "../../lib/bytes/byte-string.ts";
 import { coordinateApi } from "../../wire/api/cluster.ts";
 import { list } from "../../wire/schema/collections.ts";
 import * as methods from "../../wire/rpc/methods.ts";
-import { coordinateDatacenters, coordinateUpdate } from "../../wire/rpc/operator-methods.ts";
 import { DCSpecificRequest, NodeSpecificRequest } from "../../wire/structs/common.ts";
-import { Coordinate } from "../../wire/structs/operator.ts";
-import { DatacenterMap } from "../../wire/structs/operator-state.ts";
+import { Coordinate, type CoordinateUpdateRequest } from "../../wire/structs/operator.ts";
+import { pathSuffix } from "../request-fields.ts";
 import { callServer } from "./discovery.ts";
-import { readParams, datacenterOf, tokenOf } from "../read-params.ts";
+import { readParams } from "../read-params.ts";
 import { parseCoordinateUpdate } from "../agent/registration-fields.ts";
 import { readHeaders } from "../read-headers.ts";
 import { jsonResponse, plainResponse, renderJson } from "../respond.ts";
-import { routesOf } from "../table-routes.ts";
-import {
-  decodePath,
-  HttpError,
-  type HttpContext,
-  type HttpResponse,
-  type Route,
-  type RoutedRequest,
-} from "../types.ts";
+import { routesOf, type Guard } from "../table-routes.ts";
+import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
 
 const Coordinates = list(Coordinate);
-const DatacenterMaps = list(DatacenterMap);
-
-async function datacenters(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  const maps = (await context.rpc.call(coordinateDatacenters, {}, request.signal)) ?? [];
-  const shown = maps.map((one) => ({ ...one, Coordinates: one.Coordinates ?? [] }));
-  return jsonResponse(request, renderJson(DatacenterMaps, shown));
-}
 
 async function nodes(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
   const args = DCSpecificRequest.make(readParams(request, context));
@@ -42,7 +26,7 @@ async function nodes(request: RoutedRequest, context: HttpContext): Promise<Http
 }
 
 async function node(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  const Node = displayText(decodePath(request.rest));
+  const Node = pathSuffix(request);
   const args = NodeSpecificRequest.make({ ...readParams(request, context), Node });
   const reply = await callServer(request, context, { method: methods.coordinateNode, args });
   const shown = inSegment(request, reply.Coordinates);
@@ -55,26 +39,23 @@ function inSegment({ query }: RoutedRequest, rows: readonly Coordinate[] | null)
   return (rows ?? []).filter((row) => row.Segment === query.get("segment"));
 }
 
-async function update(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  const body = await parseCoordinateUpdate(request);
-  const args = { ...body, Datacenter: datacenterOf(request, context), Token: tokenOf(request) };
-  await context.rpc.call(coordinateUpdate, args, request.signal);
-  return plainResponse(200, "");
-}
-
 /** Wraps a handler to return 401 if coordinates are disabled. */
-function requireCoordinates(
-  handle: (request: RoutedRequest, context: HttpContext) => Promise<HttpResponse>,
-): Route["handle"] {
-  return (request, context) => {
-    if (context.coordinatesOff === true) throw new HttpError(401, "Coordinate support disabled");
-    return handle(request, context);
-  };
+const requireCoordinates: Guard = (_, handle) => (request, context) => {
+  if (context.coordinatesOff === true) throw new HttpError(401, "Coordinate support disabled");
+  return handle(request, context);
+};
+
+async function parseUpdate(request: RoutedRequest): Promise<Partial<typeof CoordinateUpdateRequest.zero>> {
+  const { Datacenter: _, Token: __, ...update } = await parseCoordinateUpdate(request);
+  return update;
 }
 
-export const coordinateRoutes: readonly Route[] = routesOf(coordinateApi, {
-  "/v1/coordinate/datacenters": { GET: requireCoordinates(datacenters) },
-  "/v1/coordinate/nodes": { GET: requireCoordinates(nodes) },
-  "/v1/coordinate/node/{node}": { GET: requireCoordinates(node) },
-  "/v1/coordinate/update": { PUT: requireCoordinates(update) },
-});
+export const coordinateRoutes: readonly Route[] = routesOf(
+  coordinateApi,
+  {
+    "/v1/coordinate/nodes": { GET: nodes },
+    "/v1/coordinate/node/{node}": { GET: node },
+    "/v1/coordinate/update": { PUT: { parse: parseUpdate } },
+  },
+  requireCoordinates,
+);

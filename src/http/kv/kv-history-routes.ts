@@ -4,21 +4,26 @@
  * Writes have their own paths. A Consul agent would ignore an unknown parameter, and overwrite or delete the key.
  */
 import { utf8ByteString, type ByteString } from "../../lib/bytes/byte-string.ts";
-import { DecodeError } from "../../lib/errors.ts";
-import { kvHistoryApi } from "../../wire/api/keys.ts";
+import { kvHistoryApi, noHistoryText } from "../../wire/api/keys.ts";
 import { isUnknownMethod } from "../../wire/rpc/error-text.ts";
 import * as methods from "../../wire/rpc/history-methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { list } from "../../wire/schema/collections.ts";
-import { DCSpecificRequest } from "../../wire/structs/common.ts";
-import { DeletedKey, KeyHistoryLimits, KeyVersion } from "../../wire/structs/kv-history.ts";
+import {
+  DeletedKey,
+  KeyHistoryLimits,
+  KeyVersion,
+  type KeyPurgeRequest,
+  type KeyRevertRequest,
+} from "../../wire/structs/kv-history.ts";
+import { parseBody } from "../request-fields.ts";
 import { parseHistoryLimitsBody } from "./kv-history-limits.ts";
 import { checkKeyName, missingKey, refuseConflicts, refuseTtl } from "./kv-params.ts";
 import { rawValueResponse } from "./kv-raw.ts";
 import { escapeCursor, limitOf, rawParam } from "../paging.ts";
 import { readHeaders } from "../read-headers.ts";
-import { datacenterOf, readParams, tokenOf } from "../read-params.ts";
-import { jsonResponse, parseJson, plainResponse } from "../respond.ts";
+import { readParams } from "../read-params.ts";
+import { jsonResponse, plainResponse } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
 import {
   HttpError,
@@ -95,54 +100,28 @@ async function deletedKeys(
   });
 }
 
-async function revert(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
+function parseRevert(request: RoutedRequest, context: HttpContext): Partial<KeyRevertRequest> {
   const { query } = request;
   const Key = keyParam(request);
   checkKeyName(Key, context);
   refuseTtl(request);
   const CAS = query.has("cas");
-  const args = {
-    ...writeParams(request, context),
+  return {
     Key,
     Version: indexParam(query, "version", 1),
     CAS,
     ModifyIndex: CAS ? indexParam(query, "cas", 0) : 0,
   };
-  return jsonResponse(request, String(await context.rpc.call(methods.kvsRevert, args).catch(rethrow)));
 }
 
-async function purge(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
+function parsePurge(request: RoutedRequest): Partial<KeyPurgeRequest> {
   const IsPrefix = request.query.has("recurse");
-  const args = { ...writeParams(request, context), Key: keyParam(request, IsPrefix), IsPrefix };
-  return jsonResponse(request, String(await context.rpc.call(methods.kvsPurge, args).catch(rethrow)));
+  return { Key: keyParam(request, IsPrefix), IsPrefix };
 }
 
-async function getLimits(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  const args = DCSpecificRequest.make(readParams(request, context));
-  const reply = await context.rpc.call(methods.kvsHistoryLimits, args, request.signal).catch(rethrow);
-  return jsonResponse(request, KeyHistoryLimits.json(reply.Limits), readHeaders(reply));
-}
-
-async function setLimits(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  const body = await request.body(limitsBytesMax);
-  let Limits: KeyHistoryLimits;
-  try {
-    Limits = parseHistoryLimitsBody(parseJson(body));
-  } catch (error) {
-    if (!(error instanceof DecodeError)) throw error;
-    throw new HttpError(400, `${methods.invalidLimitsText}: ${error.message}`);
-  }
-  await context.rpc
-    .call(methods.kvsSetHistoryLimits, { ...writeParams(request, context), Limits })
-    .catch(rethrow);
-  return jsonResponse(request, "true");
-}
-
-function writeParams(
-  request: RoutedRequest,
-  context: HttpContext,
-): { readonly Datacenter: string; readonly Token: string } {
-  return { Datacenter: datacenterOf(request, context), Token: tokenOf(request) };
+async function parseLimits(request: RoutedRequest): Promise<{ readonly Limits: KeyHistoryLimits }> {
+  const options = { prefix: methods.invalidLimitsText, bytesMax: limitsBytesMax };
+  return { Limits: await parseBody(request, parseHistoryLimitsBody, options) };
 }
 
 function keyParam({ query, search }: RoutedRequest, mayBeEmpty = false): ByteString {
@@ -158,22 +137,15 @@ function indexParam(query: QueryParams, name: string, min: number): number {
   return Number(text);
 }
 
-/** Maps the servers' errors to statuses. Forwarding may have prefixed their messages. */
+/** Reports a server without a key history as 501. */
 function rethrow(error: unknown): never {
-  if (!(error instanceof RpcError)) throw error;
-  const { message } = error;
-  for (const [text, status] of [
-    [methods.unknownVersionText, 404],
-    [methods.invalidLimitsText, 400],
-  ] as const) {
-    if (message.includes(text)) throw new HttpError(status, message.slice(message.indexOf(text)));
-  }
-  if (!isUnknownMethod(message)) throw error;
-  throw new HttpError(501, "Key history requires Proconsul servers: the server that was queried is not one");
+  throw error instanceof RpcError && isUnknownMethod(error.message)
+    ? new HttpError(501, noHistoryText)
+    : error;
 }
 
 export const kvHistoryRoutes: readonly Route[] = routesOf(kvHistoryApi, {
-  "/v1/kv-history/revert": { PUT: revert },
-  "/v1/kv-history/purge": { PUT: purge },
-  "/v1/kv-history/limits": { GET: getLimits, PUT: setLimits },
+  "/v1/kv-history/revert": { PUT: { parse: parseRevert } },
+  "/v1/kv-history/purge": { PUT: { parse: parsePurge } },
+  "/v1/kv-history/limits": { PUT: { parse: parseLimits } },
 });

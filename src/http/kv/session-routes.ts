@@ -1,48 +1,30 @@
 /** `/v1/session/`. Messages, statuses and headers match Consul. */
 import { missingUnitText } from "../../lib/duration.ts";
-import { displayText } from "../../lib/bytes/byte-string.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { parseGoDuration } from "../../lib/go/duration.ts";
 import { gossipCheckId } from "../../domain/well-known-names.ts";
 import { sessionApi } from "../../wire/api/keys.ts";
-import { RpcError } from "../../wire/rpc/method.ts";
-import { sessionApply, sessionGet, sessionList, sessionNode, sessionRenew } from "../../wire/rpc/methods.ts";
 import type { JsonObject, JsonValue } from "../../wire/schema/codec.ts";
-import { asObject, list } from "../../wire/schema/collections.ts";
-import { quoteJson } from "../../wire/schema/json-text.ts";
-import { NodeSpecificRequest } from "../../wire/structs/common.ts";
-import { Session, type IndexedSessions } from "../../wire/structs/session.ts";
-import { readHeaders } from "../read-headers.ts";
-import { datacenterOf, readParams, tokenOf } from "../read-params.ts";
-import { jsonResponse, parseJson } from "../respond.ts";
+import { asObject } from "../../wire/schema/collections.ts";
+import { Session, type SessionRequest, type SessionSpecificRequest } from "../../wire/structs/session.ts";
+import { requiredPathName } from "../catalog/discovery.ts";
+import { readParams } from "../read-params.ts";
+import { parseJson } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
-import {
-  decodePath,
-  HttpError,
-  type HttpContext,
-  type HttpResponse,
-  type Route,
-  type RoutedRequest,
-} from "../types.ts";
+import type { HttpContext, Route, RoutedRequest } from "../types.ts";
 
 const lockDelayNsDefault = 15e9;
 /** A lock delay given as a number below this is in seconds, else in nanoseconds. */
 const lockDelaySecondsMax = 1000;
-const sessionsJson = list(Session);
 
-async function create(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  const body = await request.body();
-  const id = await context.rpc.call(sessionApply, {
-    Datacenter: datacenterOf(request, context),
-    Op: "create",
-    Session: givenSession(body, context.nodeName),
-    Token: tokenOf(request),
-    Stamp: null,
-  });
-  return jsonResponse(request, `{"ID":${quoteJson(id)}}`);
+async function parseCreation(
+  request: RoutedRequest,
+  { nodeName }: HttpContext,
+): Promise<Partial<SessionRequest>> {
+  return { Op: "create", Session: givenSession(await request.body(), nodeName) };
 }
 
-/** Parses a session and applies defaults. Throws `HttpError` 400. */
+/** Parses a session and applies defaults. Throws `DecodeError`. */
 function givenSession(body: Uint8Array, nodeName: string): Session {
   const defaults = Session.make({
     Node: nodeName,
@@ -52,13 +34,8 @@ function givenSession(body: Uint8Array, nodeName: string): Session {
     Behavior: "release",
   });
   if (body.length === 0) return withChecks(defaults);
-  try {
-    const json = parseJson(body);
-    return withChecks(json === null ? defaults : merged(defaults, asObject(json, "", "structs.Session")));
-  } catch (error) {
-    if (error instanceof DecodeError) throw new HttpError(400, `Request decode failed: ${error.message}`);
-    throw error;
-  }
+  const json = parseJson(body);
+  return withChecks(json === null ? defaults : merged(defaults, asObject(json, "", "structs.Session")));
 }
 
 /** Fields in the body override the defaults. A null overrides only the check lists. */
@@ -95,77 +72,13 @@ function withChecks(session: Session): Session {
   return (session.NodeChecks ?? []).length === 0 ? { ...session, Checks: null } : session;
 }
 
-async function destroy(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  await context.rpc.call(sessionApply, {
-    Datacenter: datacenterOf(request, context),
-    Op: "destroy",
-    Session: Session.make({ ID: named(request, "Missing session") }),
-    Token: tokenOf(request),
-    Stamp: null,
-  });
-  return jsonResponse(request, "true");
-}
-
-async function renew(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
+function parseRenewal(request: RoutedRequest, context: HttpContext): SessionSpecificRequest {
   const params = readParams(request, context);
-  const id = named(request, "Missing session");
-  const { Sessions } = await context.rpc.call(sessionRenew, { ...params, SessionID: id, Session: id });
-  if (Sessions === null) throw new HttpError(404, `Session id '${id}' not found`);
-  return jsonResponse(request, sessionsJson.json(Sessions));
-}
-
-function info(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  const params = readParams(request, context);
-  const id = named(request, "Missing session");
-  return respond(
-    request,
-    context.rpc.call(sessionGet, { ...params, SessionID: id, Session: id }, request.signal),
-  );
-}
-
-function node(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  const params = readParams(request, context);
-  const Node = named(request, "Missing node name");
-  const args = NodeSpecificRequest.make({ ...params, Node });
-  return respond(request, context.rpc.call(sessionNode, args, request.signal));
-}
-
-function all(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  const params = readParams(request, context);
-  return respond(
-    request,
-    context.rpc.call(sessionList, { ...params, SessionID: "", Session: "" }, request.signal),
-  );
-}
-
-/** Consul sends query headers with errors from these reads too. */
-async function respond(request: RoutedRequest, reply: Promise<IndexedSessions>): Promise<HttpResponse> {
-  try {
-    const found = await reply;
-    return jsonResponse(request, sessionsJson.json(found.Sessions ?? []), readHeaders(found));
-  } catch (error) {
-    if (!(error instanceof RpcError)) throw error;
-    throw new HttpError(500, error.message, readHeaders({ Index: 0, KnownLeader: false, LastContact: 0 }));
-  }
-}
-
-function named(request: RoutedRequest, missing: string): string {
-  if (request.rest === "") throw new HttpError(400, missing);
-  return displayText(decodePath(request.rest));
-}
-
-/** Converts a synchronous throw to a rejection, so that all errors take the same path. */
-function settled(
-  handle: (request: RoutedRequest, context: HttpContext) => Promise<HttpResponse>,
-): Route["handle"] {
-  return async (request, context) => handle(request, context);
+  const id = requiredPathName(request, "Missing session");
+  return { ...params, SessionID: id, Session: id };
 }
 
 export const sessionRoutes: readonly Route[] = routesOf(sessionApi, {
-  "/v1/session/create": { PUT: create },
-  "/v1/session/destroy/{id}": { PUT: destroy },
-  "/v1/session/renew/{id}": { PUT: renew },
-  "/v1/session/info/{id}": { GET: settled(info) },
-  "/v1/session/node/{node}": { GET: settled(node) },
-  "/v1/session/list": { GET: settled(all) },
+  "/v1/session/create": { PUT: { parse: parseCreation } },
+  "/v1/session/renew/{id}": { PUT: { parse: parseRenewal } },
 });

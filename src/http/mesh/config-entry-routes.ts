@@ -1,10 +1,8 @@
 /** `/v1/config…`. Source: Consul's agent/config_endpoint.go. */
-import { displayText } from "../../lib/bytes/byte-string.ts";
-import { DecodeError } from "../../lib/errors.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { configEntryApi } from "../../wire/api/config-entries.ts";
 import * as methods from "../../wire/rpc/config-entry-methods.ts";
-import type { JsonObject } from "../../wire/schema/codec.ts";
+import type { JsonValue } from "../../wire/schema/codec.ts";
 import { asObject } from "../../wire/schema/collections.ts";
 import {
   AnyConfigEntry,
@@ -17,23 +15,17 @@ import { ConfigEntryQuery, type ConfigEntryRequest } from "../../wire/structs/co
 import { callServer } from "../catalog/discovery.ts";
 import { readHeaders } from "../read-headers.ts";
 import { datacenterOf, readParams, tokenOf } from "../read-params.ts";
-import { jsonResponse, parseJson, renderJson } from "../respond.ts";
+import { parseBody, pathSuffix } from "../request-fields.ts";
+import { jsonResponse, renderJson } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
-import {
-  decodePath,
-  HttpError,
-  type HttpContext,
-  type HttpResponse,
-  type Route,
-  type RoutedRequest,
-} from "../types.ts";
+import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
 
 /** Parses the kind and the optional name from the path. */
 function parseKindAndName(request: RoutedRequest): {
   readonly kind: string;
   readonly name: string | undefined;
 } {
-  const rest = displayText(decodePath(request.rest));
+  const rest = pathSuffix(request);
   const at = rest.indexOf("/");
   const kind = at < 0 ? rest : rest.slice(0, at);
   return { kind, name: at < 0 ? undefined : rest.slice(at + 1) };
@@ -85,15 +77,10 @@ async function write(request: RoutedRequest, context: HttpContext): Promise<Http
 }
 
 /** Throws `HttpError`. */
-async function entryOf(request: RoutedRequest): Promise<ConfigEntry> {
-  const body = await request.body();
-  try {
-    const object: JsonObject = asObject(parseJson(body), "", "map[string]interface {}");
-    return entryFromJson(object);
-  } catch (error) {
-    if (!(error instanceof DecodeError)) throw error;
-    throw new HttpError(400, `Request decoding failed: ${error.message}`);
-  }
+function entryOf(request: RoutedRequest): Promise<ConfigEntry> {
+  const decode = (json: JsonValue): ConfigEntry =>
+    entryFromJson(asObject(json, "", "map[string]interface {}"));
+  return parseBody(request, decode, { prefix: "Request decoding failed" });
 }
 
 async function remove(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {

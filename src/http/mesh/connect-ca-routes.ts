@@ -2,10 +2,9 @@
 import { requirePermission } from "../../acl/authorizer.ts";
 import type { Agent } from "../../agent/agent.ts";
 import { requestAuthorizer } from "../agent/agent-acl.ts";
-import { displayText } from "../../lib/bytes/byte-string.ts";
 import { dayMs } from "../../domain/certificate-expiry.ts";
 import { millisecondNs } from "../../lib/duration.ts";
-import { DecodeError, messageOf } from "../../lib/errors.ts";
+import { messageOf } from "../../lib/errors.ts";
 import { agentCaApi, caApi } from "../../wire/api/connect-ca.ts";
 import { PeeringReadRequest, TrustBundleListRequest } from "../../wire/peering/requests.ts";
 import { isPeeringUnavailable } from "../../wire/peering/unavailable.ts";
@@ -27,16 +26,10 @@ import { cacheHeaders } from "../cache-headers.ts";
 import { callServer } from "../catalog/discovery.ts";
 import { readHeaders } from "../read-headers.ts";
 import { datacenterOf, readParams, tokenOf, waitParams } from "../read-params.ts";
+import { parseBool, pathSuffix } from "../request-fields.ts";
 import { jsonResponse, parseJson, plainResponse, renderJson } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
-import {
-  decodePath,
-  HttpError,
-  type HttpContext,
-  type HttpResponse,
-  type Route,
-  type RoutedRequest,
-} from "../types.ts";
+import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
 
 function renderRoots(reply: IndexedCaRoots, nowMs: number): string {
   const Roots = reply.Roots?.map((root) => ({
@@ -61,21 +54,18 @@ async function roots(agent: Agent, request: RoutedRequest, context: HttpContext)
 
 function pemWanted({ query }: RoutedRequest): boolean {
   const text = query.get("pem");
-  if (["1", "t", "T", "true", "TRUE", "True"].includes(text)) return true;
-  if (["", "0", "f", "F", "false", "FALSE", "False"].includes(text)) return false;
+  const isPem = text === "" ? false : parseBool(text);
+  if (isPem !== undefined) return isPem;
   throw new HttpError(400, "The 'pem' query parameter must be a boolean value");
-}
-
-async function configuration(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  const args = DCSpecificRequest.make(readParams(request, context));
-  const reply = await context.rpc.call(methods.connectCaConfigurationGet, args, request.signal);
-  return jsonResponse(request, renderJson(CaConfiguration, reply));
 }
 
 async function configure(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
   const args = CaRequest.make({
     Datacenter: datacenterOf(request, context),
-    Config: await parseCaConfiguration(request),
+    Config: fromJsonValue(
+      CaConfiguration,
+      asObject(parseJson(await request.body()), "", "structs.CAConfiguration"),
+    ),
     Token: tokenOf(request),
   });
   try {
@@ -88,22 +78,12 @@ async function configure(request: RoutedRequest, context: HttpContext): Promise<
   return plainResponse(200, "");
 }
 
-async function parseCaConfiguration(request: RoutedRequest): Promise<CaConfiguration> {
-  try {
-    const given = parseJson(await request.body());
-    return fromJsonValue(CaConfiguration, asObject(given, "", "structs.CAConfiguration"));
-  } catch (error) {
-    if (error instanceof DecodeError) throw new HttpError(400, `Request decode failed: ${error.message}`);
-    throw error;
-  }
-}
-
 /** Returns the CA routes. The routes under `/v1/agent` are served from the agent cache. */
 export function createConnectCaRoutes(agent: Agent): readonly Route[] {
   return [
     ...routesOf(caApi, {
       "/v1/connect/ca/roots": { GET: (request, context) => roots(agent, request, context) },
-      "/v1/connect/ca/configuration": { GET: configuration, PUT: configure },
+      "/v1/connect/ca/configuration": { PUT: configure },
     }),
     ...routesOf(agentCaApi, {
       "/v1/agent/connect/ca/roots": { GET: (request, context) => cachedRoots(agent, request, context) },
@@ -128,7 +108,7 @@ async function cachedRoots(
 }
 
 async function peerTrust(agent: Agent, request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  const Name = displayText(decodePath(request.rest));
+  const Name = pathSuffix(request);
   const args = PeeringReadRequest.make({ ...readParams(request, context), Name });
   const { reply, isHit, ageMs } = await agent.cache.get(trustBundleCache, args, request.signal);
   const headers = { ...readHeaders(reply), ...cacheHeaders(isHit, ageMs) };
@@ -149,7 +129,7 @@ async function callersTrust(
   request: RoutedRequest,
   context: HttpContext,
 ): Promise<HttpResponse> {
-  const ServiceName = displayText(decodePath(request.rest));
+  const ServiceName = pathSuffix(request);
   const args = TrustBundleListRequest.make({ ...readParams(request, context), ServiceName });
   try {
     const { reply, isHit, ageMs } = await agent.cache.get(trustBundlesCache, args, request.signal);
@@ -162,7 +142,7 @@ async function callersTrust(
 }
 
 async function leaf(agent: Agent, request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  const service = displayText(decodePath(request.rest));
+  const service = pathSuffix(request);
   if (service === "") throw new HttpError(500, "URI must be either service, agent, server, or kind");
   // A cached leaf certificate includes its private key, so authorize every request.
   requirePermission(await requestAuthorizer(agent, request), "service:write", service);

@@ -1,31 +1,23 @@
 /** `/v1/discovery-chain/…`. Source: Consul's HTTP API. */
 import { DecodeError } from "../../lib/errors.ts";
 import { discoveryChainApi } from "../../wire/api/discovery-chain.ts";
-import { discoveryChainCache } from "../../wire/rpc/cache-types.ts";
 import { asObject } from "../../wire/schema/collections.ts";
 import { fromLooseJson } from "../../wire/schema/loose-json.ts";
 import { fromJsonValue } from "../../wire/schema/struct.ts";
-import {
-  DiscoveryChainHttpResponse,
-  DiscoveryChainOverrides,
-  DiscoveryChainRequest,
-} from "../../wire/structs/discovery-chain.ts";
-import { callCached, requiredPathName } from "../catalog/discovery.ts";
+import { DiscoveryChainOverrides, type DiscoveryChainRequest } from "../../wire/structs/discovery-chain.ts";
+import { requiredPathName } from "../catalog/discovery.ts";
 import { readParams } from "../read-params.ts";
-import { jsonResponse, metaHeaders, parseJson, renderJson } from "../respond.ts";
+import { parseJson } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
-import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
+import { HttpError, type HttpContext, type Route, type RoutedRequest } from "../types.ts";
 
-async function read(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  const args = DiscoveryChainRequest.make({
+async function parse(request: RoutedRequest, context: HttpContext): Promise<Partial<DiscoveryChainRequest>> {
+  return {
     ...readParams(request, context),
     Name: requiredPathName(request, "Missing chain name"),
     EvaluateInDatacenter: request.query.get("compile-dc"),
-    ...(request.method === "POST" ? await parseOverrides(request) : {}),
-  });
-  const { reply, cacheHeaders } = await callCached(request, context, { type: discoveryChainCache, args });
-  const headers = { ...metaHeaders(reply), ...cacheHeaders };
-  return jsonResponse(request, renderJson(DiscoveryChainHttpResponse, reply), headers);
+    ...(await parseOverrides(request)),
+  };
 }
 
 const gatewayModes: readonly string[] = ["", "none", "local", "remote"];
@@ -55,5 +47,5 @@ function decoded<T>(decode: () => T, wrong = ""): T {
 }
 
 export const discoveryChainRoutes: readonly Route[] = routesOf(discoveryChainApi, {
-  "/v1/discovery-chain/{service}": { GET: read, POST: read },
+  "/v1/discovery-chain/{service}": { POST: { parse } },
 });

@@ -1,45 +1,26 @@
 /** `/v1/connect/intentions…`. Source: Consul's intentions_endpoint.go. */
 import type { Agent } from "../../agent/agent.ts";
-import { displayText } from "../../lib/bytes/byte-string.ts";
-import { DecodeError, messageOf } from "../../lib/errors.ts";
+import { messageOf } from "../../lib/errors.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { intentionApi } from "../../wire/api/intentions.ts";
 import { intentionMatchCache } from "../../wire/rpc/cache-types.ts";
 import * as methods from "../../wire/rpc/intention-methods.ts";
+import type { JsonValue } from "../../wire/schema/codec.ts";
 import { list, map } from "../../wire/schema/collections.ts";
 import { fromJsonValue } from "../../wire/schema/struct.ts";
-import { CreatedId } from "../../wire/structs/common.ts";
-import {
-  Intention,
-  IntentionListRequest,
-  IntentionQueryCheckResponse,
-  IntentionQueryRequest,
-  IntentionRequest,
-} from "../../wire/structs/intention.ts";
+import { Intention, IntentionQueryRequest, type IntentionRequest } from "../../wire/structs/intention.ts";
+import { parseBody, pathSuffix } from "../request-fields.ts";
 import { authorizeRoute } from "./connect-authorize.ts";
 import { callCached, callServer, requiredPathName } from "../catalog/discovery.ts";
 import { singleParam, parseIntentionParty } from "./intention-names.ts";
 import { readHeaders } from "../read-headers.ts";
-import { datacenterOf, readParams, tokenOf } from "../read-params.ts";
+import { readParams } from "../read-params.ts";
 import { jsonResponse, metaHeaders, parseJson, renderJson } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
-import {
-  decodePath,
-  HttpError,
-  type HttpContext,
-  type HttpResponse,
-  type Route,
-  type RoutedRequest,
-} from "../types.ts";
+import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
 
 const Intentions = list(Intention);
 const Matches = map(Intentions);
-
-async function listAll(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  const args = IntentionListRequest.make(readParams(request, context));
-  const reply = await callServer(request, context, { method: methods.intentionList, args });
-  return jsonResponse(request, renderJson(Intentions, reply.Intentions ?? []), readHeaders(reply));
-}
 
 /** One intention, by its names or by its id. */
 async function readOne(
@@ -94,20 +75,7 @@ function namesOf(request: RoutedRequest): Pick<Intention, "SourceName" | "Destin
   return { SourceName, DestinationName };
 }
 
-/** Parses an intention body. Throws `HttpError` with the given status and message prefix. */
-async function parseIntention(
-  request: RoutedRequest,
-  { status, start }: { readonly status: number; readonly start: string },
-): Promise<Intention> {
-  try {
-    return fromJsonValue(Intention, parseJson(await request.body()));
-  } catch (error) {
-    if (error instanceof DecodeError) throw new HttpError(status, `${start}: ${error.message}`);
-    throw error;
-  }
-}
-
-const undecoded = { status: 400, start: "Request decode failed" } as const;
+const decodeIntention = (json: JsonValue): Intention => fromJsonValue(Intention, json);
 
 /** Throws `HttpError` for non-default namespaces and partitions, which are Enterprise-only. */
 function refuseScopes(given: Intention): void {
@@ -122,47 +90,31 @@ function refuseScopes(given: Intention): void {
   }
 }
 
-function apply(
-  request: RoutedRequest,
-  context: HttpContext,
-  change: { readonly Op: string; readonly Intention: Intention },
-): Promise<string> {
-  const common = { Datacenter: datacenterOf(request, context), Token: tokenOf(request) };
-  const args = IntentionRequest.make({ ...common, ...change });
-  return context.rpc.call(methods.intentionApply, args, request.signal);
-}
+type Change = Pick<IntentionRequest, "Op" | "Intention">;
 
-async function writeExact(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
+async function parseUpsert(request: RoutedRequest): Promise<Change> {
   const names = namesOf(request);
-  const given = await parseIntention(request, undecoded);
-  await apply(request, context, { Op: "upsert", Intention: { ...given, ID: "", ...names } });
-  return jsonResponse(request, "true");
+  const given = decodeIntention(parseJson(await request.body()));
+  return { Op: "upsert", Intention: { ...given, ID: "", ...names } };
 }
 
-async function removeExact(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  await apply(request, context, { Op: "delete", Intention: Intention.make(namesOf(request)) });
-  return jsonResponse(request, "true");
+function parseDeletion(request: RoutedRequest): Change {
+  return { Op: "delete", Intention: Intention.make(namesOf(request)) };
 }
 
-async function create(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  const given = await parseIntention(request, { status: 500, start: "Failed to decode request body" });
+async function parseCreation(request: RoutedRequest): Promise<Change> {
+  const given = await parseBody(request, decodeIntention, {
+    status: 500,
+    prefix: "Failed to decode request body",
+  });
   refuseScopes(given);
-  const ID = await apply(request, context, { Op: "create", Intention: given });
-  return jsonResponse(request, renderJson(CreatedId, { ID }));
+  return { Op: "create", Intention: given };
 }
 
-const idOf = (request: RoutedRequest): string => displayText(decodePath(request.rest));
-
-async function replace(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  const given = await parseIntention(request, undecoded);
+async function parseUpdate(request: RoutedRequest): Promise<Change> {
+  const given = decodeIntention(parseJson(await request.body()));
   refuseScopes(given);
-  const ID = await apply(request, context, { Op: "update", Intention: { ...given, ID: idOf(request) } });
-  return jsonResponse(request, renderJson(CreatedId, { ID }));
-}
-
-async function remove(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  await apply(request, context, { Op: "delete", Intention: Intention.make({ ID: idOf(request) }) });
-  return jsonResponse(request, "true");
+  return { Op: "update", Intention: { ...given, ID: pathSuffix(request) } };
 }
 
 async function match(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
@@ -183,43 +135,39 @@ async function match(request: RoutedRequest, context: HttpContext): Promise<Http
   return jsonResponse(request, renderJson(Matches, found), { ...metaHeaders(reply), ...cacheHeaders });
 }
 
-async function aboutGateway(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  const params = readParams(request, context);
-  const Name = requiredPathName(request, "Missing gateway name");
-  const Entries = [{ Partition: "", Namespace: "default", Name }];
-  const Match = { Type: "destination", Entries, WithSamenessGroups: false };
-  const args = IntentionQueryRequest.make({ ...params, Match });
-  const reply = await callServer(request, context, { method: methods.internalGatewayIntentions, args });
-  return jsonResponse(request, renderJson(Intentions, reply.Intentions ?? []), readHeaders(reply));
+function parseGateway(request: RoutedRequest): Partial<IntentionQueryRequest> {
+  const Entries = [
+    { Partition: "", Namespace: "default", Name: requiredPathName(request, "Missing gateway name") },
+  ];
+  return { Match: { Type: "destination", Entries, WithSamenessGroups: false } };
 }
 
-async function check(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  const params = readParams(request, context);
+function parseCheck(request: RoutedRequest): Partial<IntentionQueryRequest> {
   const SourceType = request.query.get("source-type") || "consul";
   const [SourceName = "", DestinationName = ""] = ["source", "destination"].map(
     (parameter) => parseIntentionParty(singleParam(request, parameter), parameter, { mayBePeer: false }).name,
   );
   if (SourceType !== "consul") throw new HttpError(500, `unsupported SourceType: ${quoteGo(SourceType)}`);
   const { SourcePeer: _, SourceSamenessGroup: __, ...names } = exactNames;
-  const Check = { ...names, SourceName, DestinationName, SourceType };
-  const args = IntentionQueryRequest.make({ ...params, Check });
-  const reply = await context.rpc.call(methods.intentionCheck, args, request.signal);
-  return jsonResponse(request, renderJson(IntentionQueryCheckResponse, reply));
+  return { Check: { ...names, SourceName, DestinationName, SourceType } };
 }
 
 export function createIntentionRoutes(agent: Agent): readonly Route[] {
   return routesOf(intentionApi, {
-    "/v1/connect/intentions": { GET: listAll, POST: create },
-    "/v1/connect/intentions/exact": { GET: readExact, PUT: writeExact, DELETE: removeExact },
+    "/v1/connect/intentions": { POST: { parse: parseCreation } },
+    "/v1/connect/intentions/exact": {
+      GET: readExact,
+      PUT: { parse: parseUpsert },
+      DELETE: { parse: parseDeletion },
+    },
     "/v1/connect/intentions/match": { GET: match },
-    "/v1/connect/intentions/check": { GET: check },
+    "/v1/connect/intentions/check": { GET: { parse: parseCheck } },
     "/v1/connect/intentions/{id}": {
       GET: (request, context) =>
-        readOne(request, context, { ...readParams(request, context), IntentionID: idOf(request) }),
-      PUT: replace,
-      DELETE: remove,
+        readOne(request, context, { ...readParams(request, context), IntentionID: pathSuffix(request) }),
+      PUT: { parse: parseUpdate },
     },
-    "/v1/internal/ui/gateway-intentions/{gateway}": { GET: aboutGateway },
+    "/v1/internal/ui/gateway-intentions/{gateway}": { GET: { parse: parseGateway } },
     "/v1/agent/connect/authorize": { POST: authorizeRoute(agent) },
   });
 }

@@ -1,12 +1,10 @@
 /** `/v1/operator/keyring`: manages the gossip encryption keys of all pools. Source: Consul's HTTP API. */
-import { DecodeError } from "../../lib/errors.ts";
 import { keyringApi } from "../../wire/api/cluster.ts";
 import { internalKeyringOperation } from "../../wire/rpc/gossip-methods.ts";
 import { list, ptr } from "../../wire/schema/collections.ts";
-import { fromJsonValue } from "../../wire/schema/struct.ts";
 import { KeyringBody, KeyringOperationRequest, KeyringResponse } from "../../wire/structs/gossip.ts";
 import { tokenOf } from "../read-params.ts";
-import { assertKnownFields } from "../known-fields.ts";
+import { decodeStrictly, parseBool } from "../request-fields.ts";
 import { jsonResponse, parseJson, plainResponse, renderJson } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
 import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
@@ -21,7 +19,10 @@ async function keyring(
   context: HttpContext,
   operation: KeyringOperation,
 ): Promise<HttpResponse> {
-  const body = operation === "list" ? KeyringBody.zero : await bodyOf(request);
+  const body =
+    operation === "list"
+      ? KeyringBody.zero
+      : decodeStrictly(KeyringBody, parseJson(await request.body(bodyBytesMax)));
   const args = KeyringOperationRequest.make({
     Operation: operation,
     Key: body.Key,
@@ -34,17 +35,6 @@ async function keyring(
   if (problems.length > 0) throw new HttpError(500, renderProblems(problems));
   if (operation !== "list") return plainResponse(200, "");
   return jsonResponse(request, renderJson(list(ptr(KeyringResponse)), Responses));
-}
-
-async function bodyOf(request: RoutedRequest): Promise<typeof KeyringBody.zero> {
-  try {
-    const json = parseJson(await request.body(bodyBytesMax));
-    assertKnownFields(json, { names: KeyringBody.fieldNames });
-    return fromJsonValue(KeyringBody, json);
-  } catch (error) {
-    if (error instanceof DecodeError) throw new HttpError(400, `Request decode failed: ${error.message}`);
-    throw error;
-  }
 }
 
 function relayFactorOf({ query }: RoutedRequest): number | undefined {
@@ -63,8 +53,8 @@ function relayFactorOf({ query }: RoutedRequest): number | undefined {
 function localOnlyOf({ query }: RoutedRequest, operation: KeyringOperation): boolean | undefined {
   const text = query.get("local-only");
   if (text === "") return undefined;
-  const isTrue = /^(?:1|t|T|true|TRUE|True)$/.test(text);
-  if (!isTrue && !/^(?:0|f|F|false|FALSE|False)$/.test(text)) {
+  const isTrue = parseBool(text);
+  if (isTrue === undefined) {
     const reason = `strconv.ParseBool: parsing ${JSON.stringify(text)}: invalid syntax`;
     throw new HttpError(400, `Error parsing local-only: ${reason}`);
   }

@@ -1,17 +1,16 @@
 /** `/v1/operator/…`. Source: Consul's HTTP API. */
-import { DecodeError } from "../../lib/errors.ts";
 import { operatorApi } from "../../wire/api/cluster.ts";
+import type { Infer, JsonValue } from "../../wire/schema/codec.ts";
 import { asObject } from "../../wire/schema/collections.ts";
-import { fromJsonValue } from "../../wire/schema/struct.ts";
 import * as methods from "../../wire/rpc/methods.ts";
 import {
   operatorAutopilotState,
   operatorServerHealth,
-  operatorTransferLeader,
   operatorUsage,
 } from "../../wire/rpc/operator-methods.ts";
+import { BackupReport } from "../../wire/structs/backup.ts";
 import { DCSpecificRequest } from "../../wire/structs/common.ts";
-import { AutopilotConfig, RaftConfigurationResponse } from "../../wire/structs/operator.ts";
+import { AutopilotConfig, type AutopilotSetConfigRequest } from "../../wire/structs/operator.ts";
 import {
   AutopilotState,
   OperatorHealthReply,
@@ -21,9 +20,8 @@ import {
   type AutopilotStateReply,
 } from "../../wire/structs/operator-state.ts";
 import { callServer } from "../catalog/discovery.ts";
-import { reportBackup } from "./backup-routes.ts";
-import { listFeatureGates, readFeatureGate, setFeatureGate } from "./feature-gate-routes.ts";
-import { assertKnownFields } from "../known-fields.ts";
+import { decodeStrictly, parseBody } from "../request-fields.ts";
+import { parseFeatureGate, readFeatureGate } from "./feature-gate-routes.ts";
 import { readParams, datacenterOf, tokenOf } from "../read-params.ts";
 import { jsonResponse, metaHeaders, parseJson, plainResponse, renderJson } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
@@ -38,12 +36,6 @@ const defaultAutopilotJson = {
   MaxTrailingLogs: 250,
   ServerStabilizationTime: "10s",
 } as const;
-
-async function raftConfiguration(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  const args = DCSpecificRequest.make(readParams(request, context));
-  const reply = await context.rpc.call(methods.raftConfiguration, args, request.signal);
-  return jsonResponse(request, renderJson(RaftConfigurationResponse, reply));
-}
 
 async function removePeer(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
   const { query } = request;
@@ -67,57 +59,33 @@ async function removePeer(request: RoutedRequest, context: HttpContext): Promise
   return plainResponse(200, "");
 }
 
-async function transferLeader(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  const args = {
-    Datacenter: datacenterOf(request, context),
-    ID: request.query.get("id"),
-    Token: tokenOf(request),
-  };
-  const { Success: success } = await context.rpc.call(operatorTransferLeader, args, request.signal);
-  return jsonResponse(request, `{"Success":${success}}`);
-}
-
-async function getConfiguration(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  const args = DCSpecificRequest.make(readParams(request, context));
-  const reply = await context.rpc.call(methods.autopilotGetConfiguration, args, request.signal);
-  return jsonResponse(request, renderJson(AutopilotConfig, reply));
-}
-
-async function setConfiguration(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  const config = await parseAutopilotConfig(request);
-  const cas = request.query.has("cas");
+async function parseConfigurationUpdate(
+  request: RoutedRequest,
+): Promise<Pick<Infer<typeof AutopilotSetConfigRequest>, "Config" | "CAS">> {
+  const config = await parseBody(request, decodeConfiguration, {
+    prefix: "Error parsing autopilot config",
+    bytesMax: configurationBytesMax,
+  });
+  const CAS = request.query.has("cas");
   const index = request.query.get("cas");
-  if (cas && !/^\d+$/.test(index)) {
-    throw new HttpError(
-      400,
-      `Error parsing cas value: strconv.ParseUint: parsing ${JSON.stringify(index)}: invalid syntax`,
-    );
+  if (CAS && !/^\d+$/.test(index)) {
+    const why = `strconv.ParseUint: parsing ${JSON.stringify(index)}: invalid syntax`;
+    throw new HttpError(400, `Error parsing cas value: ${why}`);
   }
-  const args = {
-    Datacenter: datacenterOf(request, context),
-    Config: { ...config, CreateIndex: 0, ModifyIndex: cas ? Number(index) : 0 },
-    CAS: cas,
-    Token: tokenOf(request),
-  };
-  const done = await context.rpc.call(methods.autopilotSetConfiguration, args, request.signal);
-  return jsonResponse(request, String(cas ? done : true));
+  return { Config: { ...config, CreateIndex: 0, ModifyIndex: CAS ? Number(index) : 0 }, CAS };
 }
 
-/** Parses an autopilot configuration. Omitted fields get their defaults. */
-async function parseAutopilotConfig(request: RoutedRequest): Promise<AutopilotConfig> {
-  try {
-    const given = asObject(
-      parseJson(await request.body(configurationBytesMax)) ?? {},
-      "",
-      "api.AutopilotConfiguration",
-    );
-    assertKnownFields(given, { names: AutopilotConfig.fieldNames });
-    return fromJsonValue(AutopilotConfig, { ...defaultAutopilotJson, ...given });
-  } catch (error) {
-    if (error instanceof DecodeError)
-      throw new HttpError(400, `Error parsing autopilot config: ${error.message}`);
-    throw error;
-  }
+/** Omitted fields get their defaults. */
+function decodeConfiguration(json: JsonValue): AutopilotConfig {
+  const given = asObject(json ?? {}, "", "api.AutopilotConfiguration");
+  return decodeStrictly(AutopilotConfig, { ...defaultAutopilotJson, ...given });
+}
+
+async function parseBackupReport(request: RoutedRequest): Promise<{ readonly MaxAge: number }> {
+  const given = asObject(parseJson(await request.body()) ?? {}, "", "BackupReport");
+  const { MaxAge } = decodeStrictly(BackupReport, given);
+  if (MaxAge <= 0) throw new HttpError(400, 'MaxAge must be a positive duration, such as "2h"');
+  return { MaxAge };
 }
 
 async function health(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
@@ -185,14 +153,11 @@ async function usage(request: RoutedRequest, context: HttpContext): Promise<Http
 }
 
 export const operatorRoutes: readonly Route[] = routesOf(operatorApi, {
-  "/v1/operator/raft/configuration": { GET: raftConfiguration },
   "/v1/operator/raft/peer": { DELETE: removePeer },
-  "/v1/operator/raft/transfer-leader": { POST: transferLeader },
-  "/v1/operator/autopilot/configuration": { GET: getConfiguration, PUT: setConfiguration },
+  "/v1/operator/autopilot/configuration": { PUT: { parse: parseConfigurationUpdate } },
   "/v1/operator/autopilot/health": { GET: health },
   "/v1/operator/autopilot/state": { GET: state },
   "/v1/operator/usage": { GET: usage },
-  "/v1/operator/backup": { PUT: reportBackup },
-  "/v1/operator/features": { GET: listFeatureGates },
-  "/v1/operator/feature/{name}": { GET: readFeatureGate, PUT: setFeatureGate },
+  "/v1/operator/backup": { PUT: { parse: parseBackupReport } },
+  "/v1/operator/feature/{name}": { GET: readFeatureGate, PUT: { parse: parseFeatureGate } },
 });

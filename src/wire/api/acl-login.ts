@@ -1,4 +1,6 @@
 /** Auth method, binding rule and login endpoints. */
+import { aclBrowserMethods, aclOidcAuthUrl, aclOidcCallback } from "../rpc/acl-login-methods.ts";
+import * as methods from "../rpc/acl-methods.ts";
 import { list, ptr } from "../schema/collections.ts";
 import { bool } from "../schema/scalars.ts";
 import { AclAuthMethod, AclAuthMethodListStub, AclBindingRule, AclToken } from "../structs/acl.ts";
@@ -12,13 +14,14 @@ import { AclLoginParams } from "../structs/acl-requests.ts";
 import { authMethodDetails } from "./details/auth-method.ts";
 import { area, text } from "./operation.ts";
 import { datacenter, reads } from "./parameters.ts";
+import { parsedRpc, rpc } from "./rpc-operation.ts";
 
 export const aclLoginApi = area(
   "Login and auth methods",
   "Issues tokens to applications and users that authenticate through an auth method; see [Auth methods](../secure/auth-methods.md).",
   {
     "/v1/acl/login": {
-      POST: {
+      POST: parsedRpc(methods.aclLogin, {
         summary: "Exchanges an auth method's bearer token for an ACL token.",
         permissions: [],
         query: datacenter,
@@ -26,118 +29,141 @@ export const aclLoginApi = area(
         response: AclToken,
         example: `curl -X POST http://127.0.0.1:8500/v1/acl/login \\
   -d '{"AuthMethod": "pods", "BearerToken": "eyJhbGciOi…"}'`,
-      },
+      }),
     },
     "/v1/acl/logout": {
-      POST: {
+      POST: parsedRpc(methods.aclLogout, {
         summary: "Deletes the request's token, which must have been created by a login.",
         permissions: [],
         query: datacenter,
         response: bool,
-      },
+        reply: () => true,
+      }),
     },
     "/v1/acl/oidc/auth-url": {
-      POST: {
+      POST: parsedRpc(aclOidcAuthUrl, {
         summary: "Returns the OIDC provider's authorization URL for a browser login.",
         permissions: [],
         query: datacenter,
         body: AclOidcAuthUrlRequest,
         response: AclOidcAuthUrlResponse,
-      },
+      }),
     },
     "/v1/acl/oidc/callback": {
-      POST: {
+      POST: parsedRpc(aclOidcCallback, {
         summary: "Exchanges an OIDC authorization code for an ACL token.",
         permissions: [],
         query: datacenter,
         body: AclOidcCallbackRequest,
         response: AclToken,
-      },
+      }),
     },
     "/v1/internal/ui/oidc-auth-methods": {
-      GET: {
+      GET: rpc(aclBrowserMethods, {
         summary: "Lists the OIDC auth methods, for login pages. It needs no token.",
         permissions: [],
         query: reads,
         response: list(AclBrowserMethod),
-      },
+        reply: "Methods",
+      }),
     },
     "/v1/acl/auth-methods": {
-      GET: {
+      GET: rpc(methods.aclAuthMethodList, {
         summary: "Lists auth methods, without their configuration.",
         permissions: ["acl:read"],
         query: reads,
         response: list(ptr(AclAuthMethodListStub)),
-      },
+        reply: "AuthMethods",
+      }),
     },
     "/v1/acl/auth-method": {
-      PUT: {
+      PUT: parsedRpc(methods.aclAuthMethodSet, {
         summary: "Creates or replaces an auth method.",
         details: authMethodDetails,
         permissions: ["acl:write"],
         query: datacenter,
         body: AclAuthMethod,
         response: AclAuthMethod,
-      },
+      }),
     },
     "/v1/acl/auth-method/{name}": {
-      GET: {
+      GET: rpc(methods.aclAuthMethodRead, {
         summary: "Reads an auth method.",
         permissions: ["acl:read"],
         query: reads,
         response: AclAuthMethod,
-      },
-      PUT: {
+        request: { AuthMethodName: "{name}" },
+        missing: "Missing auth method name",
+        reply: "AuthMethod",
+        absent: "Requested auth method does not exist: ACL not found",
+        absentHasHeaders: true,
+      }),
+      PUT: parsedRpc(methods.aclAuthMethodSet, {
         summary: "Replaces an auth method.",
         permissions: ["acl:write"],
         query: datacenter,
         body: AclAuthMethod,
         response: AclAuthMethod,
-      },
-      DELETE: {
+      }),
+      DELETE: rpc(methods.aclAuthMethodDelete, {
         summary: "Deletes an auth method, its binding rules and the tokens that it issued.",
         permissions: ["acl:write"],
         query: datacenter,
         response: bool,
-      },
+        request: { AuthMethodName: "{name}" },
+        missing: "Missing auth method name",
+        reply: () => true,
+        notFound: { text: "auth method does not exist", message: "Cannot find auth method to delete" },
+      }),
     },
     "/v1/acl/binding-rules": {
-      GET: {
+      GET: rpc(methods.aclBindingRuleList, {
         summary: "Lists binding rules.",
         permissions: ["acl:read"],
         query: { ...reads, authmethod: text("Filters by auth method name.") },
         response: list(ptr(AclBindingRule)),
-      },
+        request: { AuthMethod: "?authmethod" },
+        reply: "BindingRules",
+      }),
     },
     "/v1/acl/binding-rule": {
-      PUT: {
+      PUT: parsedRpc(methods.aclBindingRuleSet, {
         summary: "Creates a binding rule.",
         permissions: ["acl:write"],
         query: datacenter,
         body: AclBindingRule,
         response: AclBindingRule,
-      },
+      }),
     },
     "/v1/acl/binding-rule/{id}": {
-      GET: {
+      GET: rpc(methods.aclBindingRuleRead, {
         summary: "Reads a binding rule.",
         permissions: ["acl:read"],
         query: reads,
         response: AclBindingRule,
-      },
-      PUT: {
+        request: { BindingRuleID: "{id}" },
+        missing: "Missing binding rule ID",
+        reply: "BindingRule",
+        absent: "Requested binding rule does not exist: ACL not found",
+        absentHasHeaders: true,
+      }),
+      PUT: parsedRpc(methods.aclBindingRuleSet, {
         summary: "Replaces a binding rule.",
         permissions: ["acl:write"],
         query: datacenter,
         body: AclBindingRule,
         response: AclBindingRule,
-      },
-      DELETE: {
+      }),
+      DELETE: rpc(methods.aclBindingRuleDelete, {
         summary: "Deletes a binding rule.",
         permissions: ["acl:write"],
         query: datacenter,
         response: bool,
-      },
+        request: { BindingRuleID: "{id}" },
+        missing: "Missing binding rule ID",
+        reply: () => true,
+        notFound: { text: "binding rule does not exist", message: "Cannot find binding rule to delete" },
+      }),
     },
   },
 );

@@ -1,4 +1,5 @@
 /** ACL token, policy and role endpoints. */
+import * as methods from "../rpc/acl-methods.ts";
 import { list, map } from "../schema/collections.ts";
 import { bool } from "../schema/scalars.ts";
 import { struct } from "../schema/struct.ts";
@@ -22,12 +23,25 @@ import {
 import { tokenDetails, policyDetails } from "./details/acl.ts";
 import { area, flag, text } from "./operation.ts";
 import { datacenter, reads } from "./parameters.ts";
+import { parsedRpc, rpc } from "./rpc-operation.ts";
 
 /** Optional caller-supplied secret for the initial management token. */
 export const AclBootstrapBody = struct("api.BootstrapRequest", { BootstrapSecret: str });
 
 const write = { permissions: ["acl:write"] } as const;
 const read = { permissions: ["acl:read"], query: reads } as const;
+
+const absent = (what: string): string => `Requested ${what} does not exist: ACL not found`;
+/** An unknown request token produces the same error as an unknown object. */
+const deletion = (what: string) =>
+  ({
+    ...write,
+    response: bool,
+    reply: () => true,
+    notFound: { text: "ACL not found", message: `Cannot find ${what} to delete` },
+  }) as const;
+const withoutNulls = <T>(rows: readonly (T | null)[] | null): readonly T[] =>
+  (rows ?? []).filter((row) => row !== null);
 
 export const aclTokenApi = area(
   "Tokens",
@@ -43,7 +57,7 @@ export const aclTokenApi = area(
       },
     },
     "/v1/acl/tokens": {
-      GET: {
+      GET: parsedRpc(methods.aclTokenList, {
         summary: "Lists tokens. Secrets are redacted unless the caller has `acl:write`.",
         ...read,
         query: {
@@ -56,10 +70,11 @@ export const aclTokenApi = area(
           authmethod: text("Filters by the auth method that issued the token."),
         },
         response: list(AclTokenListStub),
-      },
+        reply: ({ Tokens }) => withoutNulls(Tokens),
+      }),
     },
     "/v1/acl/token": {
-      PUT: {
+      PUT: parsedRpc(methods.aclTokenSet, {
         summary: "Creates a token. Omitted IDs are generated.",
         details: tokenDetails,
         ...write,
@@ -67,7 +82,7 @@ export const aclTokenApi = area(
         response: AclToken,
         example: `curl -X PUT -H "X-Consul-Token: $TOKEN" http://127.0.0.1:8500/v1/acl/token \\
   -d '{"Policies":[{"Name":"builtin/global-read-only"}]}'`,
-      },
+      }),
     },
     "/v1/acl/token/self": {
       GET: { summary: "Reads the request's own token.", permissions: [], query: reads, response: AclToken },
@@ -82,21 +97,26 @@ export const aclTokenApi = area(
         },
         response: AclToken,
       },
-      PUT: {
+      PUT: parsedRpc(methods.aclTokenSet, {
         summary: "Replaces a token's permissions, name and description.",
         ...write,
         body: AclToken,
         response: AclToken,
-      },
-      DELETE: { summary: "Deletes a token.", ...write, response: bool },
+      }),
+      DELETE: rpc(methods.aclTokenDelete, {
+        summary: "Deletes a token.",
+        request: { TokenID: "{accessor}" },
+        missing: "Missing token AccessorID",
+        ...deletion("token"),
+      }),
     },
     "/v1/acl/token/{accessor}/clone": {
-      PUT: {
+      PUT: parsedRpc(methods.aclTokenClone, {
         summary: "Clones a token. The body may set a new `Name` and `Description`.",
         ...write,
         body: AclToken,
         response: AclToken,
-      },
+      }),
     },
     "/v1/internal/acl/authorize": {
       POST: {
@@ -108,12 +128,12 @@ export const aclTokenApi = area(
       },
     },
     "/v1/acl/replication": {
-      GET: {
+      GET: rpc(methods.aclReplicationStatus, {
         summary: "Reads the ACL replication status of a secondary datacenter.",
         permissions: [],
         query: reads,
         response: AclReplicationStatus,
-      },
+      }),
     },
   },
 );
@@ -123,10 +143,15 @@ export const aclPolicyApi = area(
   "A policy is a set of ACL rules. A role is a set of policies that tokens can share.",
   {
     "/v1/acl/policies": {
-      GET: { summary: "Lists policies, without their rules.", ...read, response: list(AclPolicyListStub) },
+      GET: rpc(methods.aclPolicyList, {
+        summary: "Lists policies, without their rules.",
+        ...read,
+        response: list(AclPolicyListStub),
+        reply: ({ Policies }) => withoutNulls(Policies),
+      }),
     },
     "/v1/acl/policy": {
-      PUT: {
+      PUT: parsedRpc(methods.aclPolicySet, {
         summary: "Creates a policy.",
         details: policyDetails,
         ...write,
@@ -134,36 +159,91 @@ export const aclPolicyApi = area(
         response: AclPolicy,
         example: `curl -X PUT -H "X-Consul-Token: $TOKEN" http://127.0.0.1:8500/v1/acl/policy \\
   -d '{"Name":"readers","Rules":"key_prefix \\"\\" { policy = \\"read\\" }"}'`,
-      },
+      }),
     },
     "/v1/acl/policy/{id}": {
-      GET: { summary: "Reads a policy.", ...read, response: AclPolicy },
-      PUT: { summary: "Replaces a policy.", ...write, body: AclPolicy, response: AclPolicy },
-      DELETE: {
-        summary: "Deletes a policy. Tokens and roles lose its permissions.",
+      GET: rpc(methods.aclPolicyRead, {
+        summary: "Reads a policy.",
+        ...read,
+        response: AclPolicy,
+        request: { PolicyID: "{id}" },
+        missing: "Missing policy ID",
+        reply: "Policy",
+        absent: absent("policy"),
+      }),
+      PUT: parsedRpc(methods.aclPolicySet, {
+        summary: "Replaces a policy.",
         ...write,
-        response: bool,
-      },
+        body: AclPolicy,
+        response: AclPolicy,
+      }),
+      DELETE: rpc(methods.aclPolicyDelete, {
+        summary: "Deletes a policy. Tokens and roles lose its permissions.",
+        request: { PolicyID: "{id}" },
+        missing: "Missing policy ID",
+        ...deletion("policy"),
+      }),
     },
     "/v1/acl/policy/name/{name}": {
-      GET: { summary: "Reads a policy by name.", ...read, response: AclPolicy },
+      GET: parsedRpc(methods.aclPolicyRead, {
+        summary: "Reads a policy by name.",
+        ...read,
+        response: AclPolicy,
+        reply: "Policy",
+        absent: absent("policy"),
+      }),
     },
     "/v1/acl/roles": {
-      GET: {
+      GET: rpc(methods.aclRoleList, {
         summary: "Lists roles.",
         ...read,
         query: { ...reads, policy: text("Filters by policy ID.") },
         response: list(AclRole),
-      },
+        request: { Policy: "?policy" },
+        reply: ({ Roles }) => withoutNulls(Roles),
+      }),
     },
-    "/v1/acl/role": { PUT: { summary: "Creates a role.", ...write, body: AclRole, response: AclRole } },
+    "/v1/acl/role": {
+      PUT: parsedRpc(methods.aclRoleSet, {
+        summary: "Creates a role.",
+        ...write,
+        body: AclRole,
+        response: AclRole,
+      }),
+    },
     "/v1/acl/role/{id}": {
-      GET: { summary: "Reads a role.", ...read, response: AclRole },
-      PUT: { summary: "Replaces a role.", ...write, body: AclRole, response: AclRole },
-      DELETE: { summary: "Deletes a role. Tokens lose its permissions.", ...write, response: bool },
+      GET: rpc(methods.aclRoleRead, {
+        summary: "Reads a role.",
+        ...read,
+        response: AclRole,
+        request: { RoleID: "{id}" },
+        missing: "Missing role ID",
+        reply: "Role",
+        absent: absent("role"),
+      }),
+      PUT: parsedRpc(methods.aclRoleSet, {
+        summary: "Replaces a role.",
+        ...write,
+        body: AclRole,
+        response: AclRole,
+      }),
+      DELETE: rpc(methods.aclRoleDelete, {
+        summary: "Deletes a role. Tokens lose its permissions.",
+        request: { RoleID: "{id}" },
+        missing: "Missing role ID",
+        ...deletion("role"),
+      }),
     },
     "/v1/acl/role/name/{name}": {
-      GET: { summary: "Reads a role by name.", ...read, response: AclRole },
+      GET: rpc(methods.aclRoleRead, {
+        summary: "Reads a role by name.",
+        ...read,
+        response: AclRole,
+        request: { RoleName: "{name}" },
+        missing: "Missing role Name",
+        reply: "Role",
+        absent: absent("role"),
+      }),
     },
   },
 );

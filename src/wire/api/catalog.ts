@@ -1,5 +1,6 @@
 /** The catalog: nodes, services and checks of a whole datacenter. */
 import { ServiceNode } from "../definitions/service-node.ts";
+import { catalogGatewayServices } from "../rpc/operator-methods.ts";
 import { list, map, ptr } from "../schema/collections.ts";
 import { bool, str } from "../schema/scalars.ts";
 import {
@@ -41,6 +42,7 @@ import {
   peer,
   reads,
 } from "./parameters.ts";
+import { rpc } from "./rpc-operation.ts";
 
 const both = ["node:read", "service:read"] as const;
 const instances = {
@@ -144,12 +146,15 @@ export const catalogApi = area(
       },
     },
     "/v1/catalog/gateway-services/{gateway}": {
-      GET: {
+      GET: rpc(catalogGatewayServices, {
         summary: "Lists the services linked to a gateway.",
-        permissions: ["service:read"],
         query: reads,
         response: list(GatewayService),
-      },
+        request: { ServiceName: "{gateway}" },
+        missing: "Missing gateway name",
+        reply: "Services",
+        reportsConsistency: true,
+      }),
     },
   },
 );

@@ -1,4 +1,19 @@
 /** Cluster endpoints: status, operator, gossip keyring, snapshots and coordinates. */
+import {
+  autopilotGetConfiguration,
+  autopilotSetConfiguration,
+  raftConfiguration,
+  statusLeader,
+  statusPeers,
+} from "../rpc/methods.ts";
+import {
+  coordinateDatacenters,
+  coordinateUpdate,
+  operatorFeatureGates,
+  operatorReportBackup,
+  operatorSetFeatureGate,
+  operatorTransferLeader,
+} from "../rpc/operator-methods.ts";
 import { list, ptr } from "../schema/collections.ts";
 import { bool, str } from "../schema/scalars.ts";
 import { BackupReport } from "../structs/backup.ts";
@@ -19,25 +34,26 @@ import {
 import { UsageResponse } from "./responses.ts";
 import { area, choice, flag, nothing, text, integerParameter, type Operation } from "./operation.ts";
 import { consistency, datacenter, reads } from "./parameters.ts";
+import { parsedRpc, rpc } from "./rpc-operation.ts";
 
 const nonBlockingReads = { ...datacenter, ...consistency } as const;
 
 export const statusApi = area("Status", "The Raft leader and peers of a datacenter.", {
   "/v1/status/leader": {
-    GET: {
+    GET: rpc(statusLeader, {
       summary: "Returns the leader's address, or an empty string if there is no leader.",
       permissions: [],
       query: datacenter,
       response: str,
-    },
+    }),
   },
   "/v1/status/peers": {
-    GET: {
+    GET: rpc(statusPeers, {
       summary: "Lists the addresses of the Raft peers.",
       permissions: [],
       query: datacenter,
       response: list(str),
-    },
+    }),
   },
 });
 
@@ -46,12 +62,11 @@ export const operatorApi = area(
   "Raft membership, autopilot, usage and feature gates of a datacenter.",
   {
     "/v1/operator/raft/configuration": {
-      GET: {
+      GET: rpc(raftConfiguration, {
         summary: "Reads the Raft configuration: the servers and their voting status.",
-        permissions: ["operator:read"],
         query: nonBlockingReads,
         response: RaftConfigurationResponse,
-      },
+      }),
     },
     "/v1/operator/raft/peer": {
       DELETE: {
@@ -66,23 +81,21 @@ export const operatorApi = area(
       },
     },
     "/v1/operator/raft/transfer-leader": {
-      POST: {
+      POST: rpc(operatorTransferLeader, {
         summary: "Transfers leadership to another server.",
-        permissions: ["operator:write"],
         query: { ...datacenter, id: text("ID of the server that should become the leader.") },
         response: TransferLeaderResponse,
-      },
+        request: { ID: "?id" },
+      }),
     },
     "/v1/operator/autopilot/configuration": {
-      GET: {
+      GET: rpc(autopilotGetConfiguration, {
         summary: "Reads the autopilot configuration.",
-        permissions: ["operator:read"],
         query: nonBlockingReads,
         response: AutopilotConfig,
-      },
-      PUT: {
+      }),
+      PUT: parsedRpc(autopilotSetConfiguration, {
         summary: "Replaces the autopilot configuration.",
-        permissions: ["operator:write"],
         query: {
           ...datacenter,
           cas: integerParameter(
@@ -91,7 +104,8 @@ export const operatorApi = area(
         },
         body: AutopilotConfig,
         response: bool,
-      },
+        reply: (isApplied, { CAS }) => isApplied || !CAS,
+      }),
     },
     "/v1/operator/autopilot/health": {
       GET: {
@@ -118,21 +132,21 @@ export const operatorApi = area(
       },
     },
     "/v1/operator/backup": {
-      PUT: {
+      PUT: parsedRpc(operatorReportBackup, {
         summary: "Records that a backup was verified just now. The servers export its age as a metric.",
-        permissions: ["acl:write"],
         query: datacenter,
         body: BackupReport,
         response: bool,
-      },
+      }),
     },
     "/v1/operator/features": {
-      GET: {
+      GET: rpc(operatorFeatureGates, {
         summary: "Lists the feature gates.",
-        permissions: ["operator:read"],
         query: reads,
         response: list(FeatureGate),
-      },
+        reply: "Features",
+        reportsConsistency: true,
+      }),
     },
     "/v1/operator/feature/{name}": {
       GET: {
@@ -141,10 +155,9 @@ export const operatorApi = area(
         query: reads,
         response: FeatureGate,
       },
-      PUT: {
+      PUT: parsedRpc(operatorSetFeatureGate, {
         summary:
           "Stores the desired state of a feature gate. It changes neither behavior nor `EffectiveEnabled`. `api-gateway-upstream-routing` and `consul-ai` are always enabled; `localized-dns` and `peering-multiport-upstreams` are not implemented. If set otherwise, their `Reason` is `always-enabled` or `not-implemented`.",
-        permissions: ["operator:write"],
         query: {
           ...datacenter,
           cas: integerParameter(
@@ -153,7 +166,7 @@ export const operatorApi = area(
         },
         body: FeatureGateSetting,
         response: FeatureGateSetResponse,
-      },
+      }),
     },
   },
 );
@@ -214,11 +227,12 @@ export const coordinateApi = area(
   "Network coordinates, which estimate the round-trip time between nodes.",
   {
     "/v1/coordinate/datacenters": {
-      GET: {
+      GET: rpc(coordinateDatacenters, {
         summary: "Lists the servers of every datacenter with their coordinates.",
         permissions: [],
         response: list(DatacenterMap),
-      },
+        reply: (maps) => (maps ?? []).map((one) => ({ ...one, Coordinates: one.Coordinates ?? [] })),
+      }),
     },
     "/v1/coordinate/nodes": {
       GET: {
@@ -238,13 +252,13 @@ export const coordinateApi = area(
       },
     },
     "/v1/coordinate/update": {
-      PUT: {
+      PUT: parsedRpc(coordinateUpdate, {
         summary: "Sets the coordinate of a node that has no agent.",
         permissions: ["node:write"],
         query: datacenter,
         body: CoordinateUpdateRequest,
         response: nothing,
-      },
+      }),
     },
   },
 );

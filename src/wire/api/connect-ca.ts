@@ -1,10 +1,12 @@
 /** Service mesh CA endpoints. */
 import { PeeringTrustBundle } from "../peering/structs.ts";
+import { connectCaConfigurationGet } from "../rpc/connect-ca-methods.ts";
 import { list } from "../schema/collections.ts";
 import { CaConfiguration, CaRootList, IssuedCert } from "../structs/connect-ca.ts";
 import { caConfigurationDetails, leafDetails } from "./details/ca.ts";
 import { area, choice, nothing } from "./operation.ts";
 import { blocking, datacenter, reads } from "./parameters.ts";
+import { rpc } from "./rpc-operation.ts";
 
 export const caApi = area(
   "Certificate authority",
@@ -20,12 +22,12 @@ export const caApi = area(
       },
     },
     "/v1/connect/ca/configuration": {
-      GET: {
+      GET: rpc(connectCaConfigurationGet, {
         summary: "Reads the CA configuration.",
         permissions: ["operator:write"],
         query: datacenter,
         response: CaConfiguration,
-      },
+      }),
       PUT: {
         summary: "Replaces the CA configuration. A new key or provider rotates the root without downtime.",
         details: caConfigurationDetails,

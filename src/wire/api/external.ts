@@ -1,4 +1,6 @@
 /** Services without an agent: leases and external checks. */
+import { olderServerText } from "../rpc/error-text.ts";
+import * as methods from "../rpc/lease-methods.ts";
 import { ExternalChecks } from "../structs/external-checks.ts";
 import { Lease, LeaseHealth, LeaseRegistration } from "../structs/lease.ts";
 import { bool } from "../schema/scalars.ts";
@@ -6,13 +8,24 @@ import { externalCheckDetails } from "./details/health.ts";
 import { leaseDetails } from "./details/services.ts";
 import { area } from "./operation.ts";
 import { datacenter } from "./parameters.ts";
+import { parsedRpc, rpc } from "./rpc-operation.ts";
+
+const failures = {
+  errors: {
+    [methods.invalidLeaseText]: 400,
+    [methods.unknownLeaseText]: 404,
+    [methods.leaseConflictText]: 409,
+    [methods.leaseLimitText]: 429,
+  },
+  unsupported: `A lease ${olderServerText}: the server that answered does not`,
+} as const;
 
 export const leaseApi = area(
   "Leases",
   "A service without an agent registers with a lease, and renews it through any agent. A Proconsul extension; see [Leases](../build/services.md#leases).",
   {
     "/v1/lease/register": {
-      PUT: {
+      PUT: parsedRpc(methods.leaseRegister, {
         summary:
           "Registers a service with a lease, or replaces that registration. Creating or changing the node requires `node:write`.",
         details: leaseDetails,
@@ -22,24 +35,28 @@ export const leaseApi = area(
         response: Lease,
         example: `curl -X PUT http://127.0.0.1:8500/v1/lease/register \\
   -d '{"Node": "camera-7", "TTL": "30s", "Service": {"Name": "camera", "Port": 554}}'`,
-      },
+        ...failures,
+      }),
     },
     "/v1/lease/renew/{id}": {
-      PUT: {
+      PUT: parsedRpc(methods.leaseRenew, {
         summary: "Renews a lease. Status 404 means that the service must register again.",
         permissions: ["service:write"],
         query: datacenter,
         body: LeaseHealth,
         response: Lease,
-      },
+        ...failures,
+      }),
     },
     "/v1/lease/revoke/{id}": {
-      PUT: {
+      PUT: rpc(methods.leaseRevoke, {
         summary: "Ends a lease and deregisters its service. Returns `false` if the lease does not exist.",
         permissions: ["service:write"],
         query: datacenter,
         response: bool,
-      },
+        request: { ID: "{id}" },
+        ...failures,
+      }),
     },
   },
 );

@@ -1,38 +1,46 @@
 /** Federation state endpoints: the mesh gateways of other datacenters. */
+import {
+  federationStateGateways,
+  federationStateGet,
+  federationStateList,
+} from "../rpc/federation-state-methods.ts";
 import { list, map } from "../schema/collections.ts";
 import { CheckServiceNode } from "../structs/catalog.ts";
 import { FederationState, FederationStateHttpResponse } from "../structs/federation-state.ts";
 import { area } from "./operation.ts";
 import { reads } from "./parameters.ts";
+import { parsedRpc, rpc } from "./rpc-operation.ts";
 
 export const federationStatesApi = area(
   "Federation states",
   "The mesh gateway information that Consul servers exchange for WAN federation through mesh gateways.",
   {
     "/v1/internal/federation-states": {
-      GET: {
+      GET: rpc(federationStateList, {
         summary: "Lists the federation states of all datacenters.",
-        permissions: ["operator:read"],
         query: reads,
         response: list(FederationState),
-      },
+        reply: "States",
+      }),
     },
     "/v1/internal/federation-states/mesh-gateways": {
-      GET: {
+      GET: rpc(federationStateGateways, {
         summary: "Lists the mesh gateways of each datacenter that the token may read.",
         permissions: [],
         query: reads,
         response: map(list(CheckServiceNode)),
-      },
+        reply: "DatacenterNodes",
+      }),
     },
     "/v1/internal/federation-state/{datacenter}": {
-      GET: {
+      GET: parsedRpc(federationStateGet, {
         summary: "Reads the federation state of a datacenter.",
-        permissions: ["operator:read"],
         query: reads,
         response: FederationStateHttpResponse,
         mayBeAbsent: true,
-      },
+        reply: (reply) =>
+          reply.State === null ? null : FederationStateHttpResponse.make({ ...reply, ConsistencyLevel: "" }),
+      }),
     },
   },
 );

@@ -1,4 +1,5 @@
 /** The health history and the minimum healthy share. Proconsul extensions. */
+import { healthFloors, healthHistory, healthSetFloor, invalidFloorText } from "../rpc/health-methods.ts";
 import { list } from "../schema/collections.ts";
 import { bool } from "../schema/scalars.ts";
 import { HealthFloor, HealthFloorSetting } from "../structs/health-floor.ts";
@@ -6,13 +7,14 @@ import { HealthTransition } from "../structs/health-history.ts";
 import { healthHistoryDetails, minimumShareDetails } from "./details/health.ts";
 import { area, integerParameter, text } from "./operation.ts";
 import { datacenter, filter, reads } from "./parameters.ts";
+import { parsedRpc, rpc } from "./rpc-operation.ts";
 
 export const healthHistoryApi = area(
   "Health history and minimum healthy share",
   "Proconsul extensions; see [Health history](../build/health-checks.md#history).",
   {
     "/v1/health/history": {
-      GET: {
+      GET: parsedRpc(healthHistory, {
         summary: "Lists the last status changes of checks, newest first.",
         details: healthHistoryDetails,
         permissions: ["node:read", "service:read"],
@@ -27,32 +29,45 @@ export const healthHistoryApi = area(
         },
         response: list(HealthTransition),
         example: "curl 'http://127.0.0.1:8500/v1/health/history?service=web&limit=10'",
-      },
+        reply: "Transitions",
+        reportsConsistency: true,
+        headers: {
+          "X-Proconsul-History": ({ IsRecording }) => (IsRecording ? "on" : "mixed-cluster"),
+          "X-Proconsul-Total-Count": "Total",
+        },
+      }),
     },
     "/v1/health/floors": {
-      GET: {
+      GET: rpc(healthFloors, {
         summary:
           "Lists the services that have a minimum healthy share, with the failing instances that it keeps.",
         permissions: ["node:read", "service:read"],
         query: { ...reads, service: text("Selects one service.") },
         response: list(HealthFloor),
-      },
+        request: { Service: "?service" },
+        reply: "Floors",
+        reportsConsistency: true,
+      }),
     },
     "/v1/health/floor/{service}": {
-      PUT: {
+      PUT: parsedRpc(healthSetFloor, {
         summary: "Sets the minimum healthy share of a service.",
         details: minimumShareDetails,
         permissions: ["service:write"],
         query: datacenter,
         body: HealthFloorSetting,
         response: bool,
-      },
-      DELETE: {
+        errors: { [invalidFloorText]: 400 },
+      }),
+      DELETE: rpc(healthSetFloor, {
         summary: "Removes the minimum healthy share of a service.",
         permissions: ["service:write"],
         query: datacenter,
         response: bool,
-      },
+        request: { Service: "{service}" },
+        missing: "Missing service name",
+        errors: { [invalidFloorText]: 400 },
+      }),
     },
   },
 );

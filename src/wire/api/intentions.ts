@@ -1,4 +1,10 @@
 /** Intention endpoints. */
+import {
+  intentionApply,
+  intentionCheck,
+  intentionList,
+  internalGatewayIntentions,
+} from "../rpc/intention-methods.ts";
 import { list, map } from "../schema/collections.ts";
 import { bool } from "../schema/scalars.ts";
 import { CreatedId } from "../structs/common.ts";
@@ -10,6 +16,7 @@ import {
 } from "../structs/intention.ts";
 import { area, text, texts } from "./operation.ts";
 import { cached, datacenter, filter, reads } from "./parameters.ts";
+import { parsedRpc, rpc } from "./rpc-operation.ts";
 
 const between = {
   source: text("Source service; `*` for all."),
@@ -21,19 +28,21 @@ export const intentionApi = area(
   "Intentions control which services may connect to each other; see [Intentions](../mesh/intentions.md).",
   {
     "/v1/connect/intentions": {
-      GET: {
+      GET: rpc(intentionList, {
         summary: "Lists intentions, highest precedence first.",
         permissions: ["intention:read"],
         query: { ...reads, ...filter },
         response: list(Intention),
-      },
-      POST: {
+        reply: "Intentions",
+      }),
+      POST: parsedRpc(intentionApply, {
         summary: "Creates a legacy intention with an ID. New clients should use the `exact` endpoint.",
         permissions: ["intention:write"],
         query: datacenter,
         body: Intention,
         response: CreatedId,
-      },
+        reply: (ID) => ({ ID }),
+      }),
     },
     "/v1/connect/intentions/exact": {
       GET: {
@@ -42,7 +51,7 @@ export const intentionApi = area(
         query: { ...reads, ...between },
         response: Intention,
       },
-      PUT: {
+      PUT: parsedRpc(intentionApply, {
         summary:
           "Creates or replaces an intention by source and destination. Requires `Action` or `Permissions`.",
         permissions: ["intention:write"],
@@ -51,13 +60,15 @@ export const intentionApi = area(
         response: bool,
         example: `curl -X PUT 'http://127.0.0.1:8500/v1/connect/intentions/exact?source=web&destination=db' \\
   -d '{"Action": "allow"}'`,
-      },
-      DELETE: {
+        reply: () => true,
+      }),
+      DELETE: parsedRpc(intentionApply, {
         summary: "Deletes an intention by source and destination, if it exists.",
         permissions: ["intention:write"],
         query: { ...datacenter, ...between },
         response: bool,
-      },
+        reply: () => true,
+      }),
     },
     "/v1/connect/intentions/match": {
       GET: {
@@ -73,14 +84,14 @@ export const intentionApi = area(
       },
     },
     "/v1/connect/intentions/check": {
-      GET: {
+      GET: parsedRpc(intentionCheck, {
         summary:
           "Checks whether a service may connect to another. An intention with L7 permissions counts as a denial.",
         permissions: ["service:read"],
         query: { ...reads, ...between, "source-type": text("Only `consul` is supported.") },
         response: IntentionQueryCheckResponse,
         example: "curl 'http://127.0.0.1:8500/v1/connect/intentions/check?source=web&destination=db'",
-      },
+      }),
     },
     "/v1/connect/intentions/{id}": {
       GET: {
@@ -89,27 +100,31 @@ export const intentionApi = area(
         query: reads,
         response: Intention,
       },
-      PUT: {
+      PUT: parsedRpc(intentionApply, {
         summary: "Replaces a legacy intention by ID.",
         permissions: ["intention:write"],
         query: datacenter,
         body: Intention,
         response: CreatedId,
-      },
-      DELETE: {
+        reply: (ID) => ({ ID }),
+      }),
+      DELETE: rpc(intentionApply, {
         summary: "Deletes a legacy intention by ID.",
         permissions: ["intention:write"],
         query: datacenter,
         response: bool,
-      },
+        request: { Op: () => "delete", Intention: ({ id = "" }) => Intention.make({ ID: id }) },
+        reply: () => true,
+      }),
     },
     "/v1/internal/ui/gateway-intentions/{gateway}": {
-      GET: {
+      GET: parsedRpc(internalGatewayIntentions, {
         summary: "Lists the intentions for the services linked to a gateway.",
         permissions: ["service:read"],
         query: reads,
         response: list(Intention),
-      },
+        reply: "Intentions",
+      }),
     },
     "/v1/agent/connect/authorize": {
       POST: {

@@ -1,4 +1,13 @@
 /** KV, transaction and session endpoints. */
+import {
+  invalidLimitsText,
+  kvsHistoryLimits,
+  kvsPurge,
+  kvsRevert,
+  kvsSetHistoryLimits,
+  unknownVersionText,
+} from "../rpc/history-methods.ts";
+import { sessionApply, sessionGet, sessionList, sessionNode, sessionRenew } from "../rpc/methods.ts";
 import { list } from "../schema/collections.ts";
 import { bool, str } from "../schema/scalars.ts";
 import { CreatedId } from "../structs/common.ts";
@@ -10,6 +19,7 @@ import { TxnHttpResponse } from "./responses.ts";
 import { keyHistoryLimitsDetails, keyReadDetails, keyWriteDetails } from "./details/kv.ts";
 import { area, bytesOf, duration, flag, plain, text, integerParameter } from "./operation.ts";
 import { consistency, datacenter, pages, reads } from "./parameters.ts";
+import { parsedRpc, rpc } from "./rpc-operation.ts";
 
 const searchesPage = "see [Search](../build/kv.md#search)";
 const found = list(KeyState);
@@ -85,12 +95,14 @@ export const kvApi = area(
   },
 );
 
+export const noHistoryText = "Key history requires Proconsul servers: the server that was queried is not one";
+
 export const kvHistoryApi = area(
   "Key history",
   `Servers keep earlier versions of keys. A Proconsul extension; ${historyPage}.`,
   {
     "/v1/kv-history/revert": {
-      PUT: {
+      PUT: parsedRpc(kvsRevert, {
         summary:
           "Restores a version of a key; a deletion deletes it. Returns `false` if the check-and-set fails.",
         permissions: ["key:write"],
@@ -103,10 +115,12 @@ export const kvHistoryApi = area(
           ),
         },
         response: bool,
-      },
+        errors: { [unknownVersionText]: 404 },
+        unsupported: noHistoryText,
+      }),
     },
     "/v1/kv-history/purge": {
-      PUT: {
+      PUT: parsedRpc(kvsPurge, {
         summary: "Removes the history of a key or a prefix. Current values stay.",
         permissions: ["key:write"],
         query: {
@@ -117,23 +131,30 @@ export const kvHistoryApi = area(
           ),
         },
         response: bool,
-      },
+        unsupported: noHistoryText,
+      }),
     },
     "/v1/kv-history/limits": {
-      GET: {
+      GET: rpc(kvsHistoryLimits, {
         summary: "Reads the limits of the key history.",
         permissions: ["operator:read"],
         query: reads,
         response: KeyHistoryLimits,
-      },
-      PUT: {
+        reply: "Limits",
+        unsupported: noHistoryText,
+        isDirect: true,
+      }),
+      PUT: parsedRpc(kvsSetHistoryLimits, {
         summary: "Replaces the limits of the key history. Omitted fields get their defaults.",
         details: keyHistoryLimitsDetails,
         permissions: ["operator:write"],
         query: datacenter,
         body: KeyHistoryLimits,
         response: bool,
-      },
+        reply: () => true,
+        errors: { [invalidLimitsText]: 400 },
+        unsupported: noHistoryText,
+      }),
     },
   },
 );
@@ -158,54 +179,67 @@ export const sessionApi = area(
   "A session holds locks on keys. It ends when its TTL expires, its node is removed or a check fails.",
   {
     "/v1/session/create": {
-      PUT: {
+      PUT: parsedRpc(sessionApply, {
         summary: "Creates a session.",
         permissions: ["session:write"],
         query: datacenter,
         body: Session,
         response: CreatedId,
         example: `curl -X PUT -d '{"Name": "my-lock", "TTL": "15s"}' 'http://127.0.0.1:8500/v1/session/create'`,
-      },
+        reply: (ID) => ({ ID }),
+      }),
     },
     "/v1/session/destroy/{id}": {
-      PUT: {
+      PUT: rpc(sessionApply, {
         summary: "Destroys a session.",
         permissions: ["session:write"],
         query: datacenter,
         response: bool,
-      },
+        request: { Op: () => "destroy", Session: ({ id = "" }) => Session.make({ ID: id }) },
+        missing: "Missing session",
+        reply: () => true,
+      }),
     },
     "/v1/session/renew/{id}": {
-      PUT: {
+      PUT: parsedRpc(sessionRenew, {
         summary: "Renews a session's TTL.",
         permissions: ["session:write"],
         query: datacenter,
         response: list(Session),
-      },
+        reply: "Sessions",
+        absent: ({ SessionID }) => `Session id '${SessionID}' not found`,
+      }),
     },
     "/v1/session/info/{id}": {
-      GET: {
+      GET: rpc(sessionGet, {
         summary: "Reads a session.",
         permissions: ["session:read"],
         query: reads,
         response: list(Session),
-      },
+        request: { SessionID: "{id}", Session: "{id}" },
+        missing: "Missing session",
+        reply: "Sessions",
+      }),
     },
     "/v1/session/node/{node}": {
-      GET: {
+      GET: rpc(sessionNode, {
         summary: "Lists the sessions of a node.",
         permissions: ["session:read"],
         query: reads,
         response: list(Session),
-      },
+        request: { Node: "{node}" },
+        missing: "Missing node name",
+        reply: "Sessions",
+      }),
     },
     "/v1/session/list": {
-      GET: {
+      GET: rpc(sessionList, {
         summary: "Lists all sessions.",
         permissions: ["session:read"],
         query: reads,
         response: list(Session),
-      },
+        reply: "Sessions",
+      }),
     },
   },
 );

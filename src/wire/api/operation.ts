@@ -10,13 +10,16 @@
  */
 import type { Permission } from "../acl/permission.ts";
 import type { Codec } from "../schema/codec.ts";
+import type { RpcBinding } from "./rpc-operation.ts";
 
 export type Method = "GET" | "PUT" | "POST" | "DELETE";
 
+/** A `flag` is set by its presence; a `choice` takes `true` or `false`. */
+type ParameterKind = "flag" | "choice" | "text" | "integer" | "duration";
+
 /** Type and description of a query parameter. */
-export interface Parameter {
-  /** A `flag` is set by its presence; a `choice` takes `true` or `false`. */
-  readonly kind: "flag" | "choice" | "text" | "integer" | "duration";
+export interface Parameter<Kind extends ParameterKind = ParameterKind> {
+  readonly kind: Kind;
   readonly description: string;
   /** May be given several times. */
   readonly isRepeated?: true;
@@ -26,22 +29,26 @@ export interface Parameter {
 
 export type Parameters = Readonly<Record<string, Parameter>>;
 
-export const flag = (description: string, response?: Content): Parameter => ({
+export const flag = (description: string, response?: Content): Parameter<"flag"> => ({
   kind: "flag",
   description,
   ...(response === undefined ? {} : { response }),
 });
-export const choice = (description: string): Parameter => ({ kind: "choice", description });
-export const text = (description: string, response?: Content): Parameter => ({
+export const choice = (description: string): Parameter<"choice"> => ({ kind: "choice", description });
+export const text = (description: string, response?: Content): Parameter<"text"> => ({
   ...flag(description, response),
   kind: "text",
 });
-export const texts = (description: string): Parameter => ({ kind: "text", description, isRepeated: true });
-export const integerParameter = (description: string, response?: Content): Parameter => ({
+export const texts = (description: string): Parameter<"text"> & { readonly isRepeated: true } => ({
+  kind: "text",
+  description,
+  isRepeated: true,
+});
+export const integerParameter = (description: string, response?: Content): Parameter<"integer"> => ({
   ...flag(description, response),
   kind: "integer",
 });
-export const duration = (description: string): Parameter => ({ kind: "duration", description });
+export const duration = (description: string): Parameter<"duration"> => ({ kind: "duration", description });
 
 /** A request or response body without a schema. */
 export interface OpaqueContent {
@@ -91,6 +98,8 @@ export interface Operation {
   readonly mayBeAbsent?: true;
   /** Example shell command. */
   readonly example?: string;
+  /** Set by `rpc` and `parsedRpc`. */
+  readonly rpc?: RpcBinding;
 }
 
 /** Operations of one path, by method. */

@@ -1,5 +1,16 @@
 /** Cluster peering endpoints. */
+import { peeringStateName } from "../../domain/peering-state.ts";
+import { quoteGo } from "../../lib/go/quote.ts";
 import { Locality } from "../definitions/service.ts";
+import { StreamStatus, type Peering } from "../peering/structs.ts";
+import {
+  peeringDelete,
+  peeringEstablish,
+  peeringGenerateToken,
+  peeringList,
+  peeringRead,
+} from "../rpc/peering-methods.ts";
+import { resolvedExports, resolvedImports } from "../rpc/shared-service-methods.ts";
 import type { Infer } from "../schema/codec.ts";
 import { list, map, ptr } from "../schema/collections.ts";
 import { str, uint } from "../schema/scalars.ts";
@@ -14,6 +25,7 @@ import {
 import { ImportedService, ResolvedExportedService } from "../structs/shared-services.ts";
 import { area, nothing } from "./operation.ts";
 import { blocking, consistency, datacenter, filter } from "./parameters.ts";
+import { parsedRpc, rpc } from "./rpc-operation.ts";
 
 const omitEmpty = { omitEmptyJson: true } as const;
 
@@ -49,8 +61,18 @@ export const PeeringResponse = struct("Peering", {
 });
 export type PeeringResponse = Infer<typeof PeeringResponse>;
 
+function toAnswer(peering: Peering): PeeringResponse {
+  return PeeringResponse.make({
+    ...peering,
+    State: peeringStateName(peering.State),
+    StreamStatus: peering.StreamStatus ?? StreamStatus.zero,
+    Remote: peering.Remote ?? PeeringResponse.zero.Remote,
+  });
+}
+
 /** No stale reads: only the leader knows the stream status. */
 const reads = { consistent: consistency.consistent, ...blocking } as const;
+const missingName = "Must specify a name to fetch.";
 const serviceLists = { ...datacenter, ...consistency, ...blocking, ...filter } as const;
 
 export const peeringApi = area(
@@ -58,17 +80,17 @@ export const peeringApi = area(
   "One cluster generates a token, and the other establishes the peering. Each can then export services to the other.",
   {
     "/v1/peering/token": {
-      POST: {
+      POST: parsedRpc(peeringGenerateToken, {
         summary:
           "Generates a peering token for another cluster. Invalidates earlier unused tokens of this peering.",
         permissions: ["peering:write"],
         body: GenerateTokenRequest,
         response: GenerateTokenResponse,
         example: `curl -X POST http://127.0.0.1:8500/v1/peering/token -d '{"PeerName": "west"}'`,
-      },
+      }),
     },
     "/v1/peering/establish": {
-      POST: {
+      POST: parsedRpc(peeringEstablish, {
         summary:
           "Establishes a peering with the cluster that generated the token, once that cluster accepts it.",
         permissions: ["peering:write"],
@@ -76,44 +98,56 @@ export const peeringApi = area(
         response: PeeringDone,
         example: `curl -X POST http://127.0.0.1:8500/v1/peering/establish \\
   -d '{"PeerName": "east", "PeeringToken": "eyJDQSI6…"}'`,
-      },
+      }),
     },
     "/v1/peering/{name}": {
-      GET: {
+      GET: rpc(peeringRead, {
         summary: "Reads a peering and its stream status.",
         permissions: ["peering:read"],
         query: reads,
         response: PeeringResponse,
-      },
-      DELETE: {
+        request: { Name: "{name}", AllowStale: () => false },
+        missing: missingName,
+        reply: ({ Peering }) => Peering && toAnswer(Peering),
+        absent: ({ Name }) => `Peering not found for ${quoteGo(Name)}`,
+        isDirect: true,
+      }),
+      DELETE: rpc(peeringDelete, {
         summary: "Terminates a peering on both sides. Imported data is removed asynchronously.",
         permissions: ["peering:write"],
         response: nothing,
-      },
+        request: { Name: "{name}" },
+        missing: missingName,
+      }),
     },
     "/v1/peerings": {
-      GET: {
+      GET: rpc(peeringList, {
         summary: "Lists all peerings, sorted by name.",
         permissions: ["peering:read"],
         query: reads,
         response: list(PeeringResponse),
-      },
+        request: { AllowStale: () => false },
+        reply: ({ Peerings }) => (Peerings ?? []).map(toAnswer),
+        isDirect: true,
+      }),
     },
     "/v1/exported-services": {
-      GET: {
+      GET: rpc(resolvedExports, {
         summary: "Lists the exported services and their consumers, with wildcards resolved.",
-        permissions: ["mesh:read"],
         query: serviceLists,
         response: list(ResolvedExportedService),
-      },
+        reply: "Services",
+        reportsConsistency: true,
+      }),
     },
     "/v1/imported-services": {
-      GET: {
+      GET: rpc(resolvedImports, {
         summary: "Lists the services that are imported from peers.",
-        permissions: ["mesh:read"],
         query: serviceLists,
         response: list(ImportedService),
-      },
+        reply: "Services",
+        reportsConsistency: true,
+      }),
     },
   },
 );

@@ -1,4 +1,11 @@
 /** Prepared query endpoints. */
+import {
+  preparedQueryApply,
+  preparedQueryExplain,
+  preparedQueryGet,
+  preparedQueryList,
+  queryNotFoundText,
+} from "../rpc/prepared-query-methods.ts";
 import { list, ptr } from "../schema/collections.ts";
 import { CreatedId } from "../structs/common.ts";
 import {
@@ -8,8 +15,10 @@ import {
 } from "../structs/prepared-query.ts";
 import { area, choice, nothing, integerParameter } from "./operation.ts";
 import { cached, consistency, datacenter, near } from "./parameters.ts";
+import { parsedRpc, rpc } from "./rpc-operation.ts";
 
 const reads = { ...datacenter, ...consistency } as const;
+const lookup = { notFound: { text: queryNotFoundText }, reportsConsistency: true } as const;
 const queries = list(ptr(PreparedQuery));
 
 export const queryApi = area(
@@ -17,13 +26,15 @@ export const queryApi = area(
   "Stored service lookups that can fail over to other datacenters if no local instance is healthy.",
   {
     "/v1/query": {
-      GET: {
+      GET: rpc(preparedQueryList, {
         summary: "Lists prepared queries.",
         permissions: ["query:read"],
         query: reads,
         response: queries,
-      },
-      POST: {
+        reply: "Queries",
+        ...lookup,
+      }),
+      POST: rpc(preparedQueryApply, {
         summary: "Creates a prepared query.",
         permissions: ["query:write"],
         query: datacenter,
@@ -31,28 +42,34 @@ export const queryApi = area(
         response: CreatedId,
         example: `curl -X POST 'http://127.0.0.1:8500/v1/query' \\
   -d '{"Name": "web", "Service": {"Service": "web", "OnlyPassing": true, "Failover": {"NearestN": 2}}}'`,
-      },
+        request: { Op: () => "create", Query: "body" },
+        reply: (ID) => ({ ID }),
+      }),
     },
     "/v1/query/{id}": {
-      GET: {
+      GET: rpc(preparedQueryGet, {
         summary: "Reads a prepared query.",
         permissions: ["query:read"],
         query: reads,
         response: queries,
-      },
-      PUT: {
+        request: { QueryID: "{id}" },
+        reply: "Queries",
+        ...lookup,
+      }),
+      PUT: parsedRpc(preparedQueryApply, {
         summary: "Replaces a prepared query.",
         permissions: ["query:write"],
         query: datacenter,
         body: PreparedQuery,
         response: nothing,
-      },
-      DELETE: {
+      }),
+      DELETE: rpc(preparedQueryApply, {
         summary: "Deletes a prepared query.",
         permissions: ["query:write"],
         query: datacenter,
         response: nothing,
-      },
+        request: { Op: () => "delete", Query: ({ id = "" }) => PreparedQuery.make({ ID: id }) },
+      }),
     },
     "/v1/query/{id}/execute": {
       GET: {
@@ -69,12 +86,13 @@ export const queryApi = area(
       },
     },
     "/v1/query/{id}/explain": {
-      GET: {
+      GET: parsedRpc(preparedQueryExplain, {
         summary: "Returns the query that a name resolves to, with its template rendered.",
         permissions: ["query:read"],
         query: reads,
         response: PreparedQueryExplainResponse,
-      },
+        ...lookup,
+      }),
     },
   },
 );

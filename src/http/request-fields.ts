@@ -1,0 +1,101 @@
+/** Parses path variables, query parameters and JSON bodies into the fields of RPC requests. */
+import { must } from "../lib/assert.ts";
+import { displayText } from "../lib/bytes/byte-string.ts";
+import { parseDuration } from "../lib/duration.ts";
+import { DecodeError } from "../lib/errors.ts";
+import type { Parameter } from "../wire/api/operation.ts";
+import type { Fields, PathVariables, RpcBinding } from "../wire/api/rpc-operation.ts";
+import type { Entry } from "../wire/api/table.ts";
+import type { Codec, JsonValue } from "../wire/schema/codec.ts";
+import { fromJsonValue } from "../wire/schema/struct.ts";
+import { assertKnownFields, fieldsOf } from "./known-fields.ts";
+import { parseJson } from "./respond.ts";
+import { decodePath, HttpError, type QueryParams, type RoutedRequest } from "./types.ts";
+
+/** Returns a parser for the request fields that an operation declares. It throws `HttpError` 400 or `DecodeError`. */
+export function declaredFields(
+  { path, operation: { query = {}, body: codec } }: Entry,
+  { request: inputs = {}, missing }: RpcBinding,
+): (request: RoutedRequest) => Promise<Fields> {
+  const variablesOf = variableParser(path);
+  return async (request) => {
+    const variables = variablesOf(request);
+    if (missing !== undefined && Object.values(variables).includes("")) throw new HttpError(400, missing);
+    const body =
+      codec === undefined ? {} : decodeStrictly(codec as Codec<Fields>, parseJson(await request.body()));
+    const valueOf = (input: (typeof inputs)[string]): unknown => {
+      if (typeof input === "function") return input(variables);
+      if (input === "body") return body;
+      if (input.startsWith("{")) return variables[input.slice(1, -1)];
+      const name = input.slice(1);
+      return parameterValue(request.query, name, must(query[name], "an input names a declared parameter"));
+    };
+    const fields = Object.fromEntries(Object.entries(inputs).map(([name, input]) => [name, valueOf(input)]));
+    return Object.values(inputs).includes("body") ? fields : { ...body, ...fields };
+  };
+}
+
+/** The last variable may contain slashes. If the path does not match, every variable is "". */
+function variableParser(path: string): (request: RoutedRequest) => PathVariables {
+  const names = [...path.matchAll(/\{(\w+)\}/gu)].map(([, name = ""]) => name);
+  const source = path
+    .replace(/^[^{]*/u, "")
+    .replace(/\{\w+\}(?!.*\{)/u, "(.*)")
+    .replaceAll(/\{\w+\}/gu, "([^/]*)");
+  const pattern = new RegExp(`^${source}$`, "su");
+  return (request) => {
+    const found = pattern.exec(pathSuffix(request));
+    return Object.fromEntries(names.map((name, at) => [name, found?.[at + 1] ?? ""]));
+  };
+}
+
+function parameterValue(query: QueryParams, name: string, { kind, isRepeated }: Parameter): unknown {
+  if (kind === "flag") return query.has(name);
+  if (isRepeated === true) return query.all(name);
+  const text = query.get(name);
+  if (kind === "text") return text;
+  if (text === "") return kind === "choice" ? false : 0;
+  const value = { choice: parseBool, integer: parseCount, duration: parseDuration }[kind](text);
+  if (value === undefined) throw new HttpError(400, `Invalid ${name} ${JSON.stringify(text)}`);
+  return value;
+}
+
+function parseCount(text: string): number | undefined {
+  return /^\d{1,15}$/u.test(text) ? Number(text) : undefined;
+}
+
+/** Parses a boolean like Go's `strconv.ParseBool`; `undefined` if invalid. */
+export function parseBool(text: string): boolean | undefined {
+  if (/^(?:1|t|T|true|TRUE|True)$/u.test(text)) return true;
+  return /^(?:0|f|F|false|FALSE|False)$/u.test(text) ? false : undefined;
+}
+
+/** Returns the decoded path after the route's pattern. */
+export function pathSuffix({ rest }: RoutedRequest): string {
+  return displayText(decodePath(rest));
+}
+
+/** Decodes JSON and rejects unknown fields at any depth. Throws `DecodeError`, which the app reports as 400. */
+export function decodeStrictly<T>(codec: Codec<T>, json: JsonValue): T {
+  const known = fieldsOf(codec);
+  if (known !== undefined) assertKnownFields(json, known);
+  return fromJsonValue(codec, json);
+}
+
+/** Reads and decodes a JSON body, for routes whose error differs from the app's "Request decode failed". */
+export async function parseBody<T>(
+  request: RoutedRequest,
+  decode: (json: JsonValue) => T,
+  {
+    prefix,
+    status = 400,
+    bytesMax,
+  }: { readonly prefix: string; readonly status?: number; readonly bytesMax?: number },
+): Promise<T> {
+  const body = await request.body(bytesMax);
+  try {
+    return decode(parseJson(body));
+  } catch (error) {
+    throw error instanceof DecodeError ? new HttpError(status, `${prefix}: ${error.message}`) : error;
+  }
+}

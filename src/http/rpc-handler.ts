@@ -1,0 +1,112 @@
+/** Serves the operations that are declared as one RPC (`src/wire/api/rpc-operation.ts`). */
+import { messageOf } from "../lib/errors.ts";
+import { isOpaqueContent, type Operation } from "../wire/api/operation.ts";
+import type { Fields, RpcBinding } from "../wire/api/rpc-operation.ts";
+import type { Entry } from "../wire/api/table.ts";
+import type { CacheableRequest } from "../wire/rpc/cache-types.ts";
+import { isUnknownMethod } from "../wire/rpc/error-text.ts";
+import type { Codec } from "../wire/schema/codec.ts";
+import { callCached, callServer, type MaybeCached } from "./catalog/discovery.ts";
+import { readHeaders } from "./read-headers.ts";
+import { datacenterOf, readParams, tokenOf } from "./read-params.ts";
+import { declaredFields } from "./request-fields.ts";
+import { jsonResponse, metaHeaders, plainResponse } from "./respond.ts";
+import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "./types.ts";
+
+/** Parses the fields of an RPC request. They override the common ones, such as the datacenter. */
+export type Parser<Parsed> = (request: RoutedRequest, context: HttpContext) => Promise<Parsed> | Parsed;
+
+const unsupportedText =
+  "This route requires servers that run a current Proconsul: the one that was queried does not";
+const forwardingPrefixes = /^(?:rpc error making call: )+/u;
+
+export function rpcHandler(entry: Entry, rpc: RpcBinding, parser?: Parser<Fields>): Route["handle"] {
+  const parse = parser ?? declaredFields(entry, rpc);
+  return async (request, context) => {
+    const { zero } = rpc.method.request;
+    const common = Object.entries(commonFields(entry, request, context)).filter(([name]) => name in zero);
+    const args = { ...zero, ...Object.fromEntries(common), ...(await parse(request, context)) };
+    const result = await send(request, context, { rpc, args }).catch((error: unknown) => {
+      throw httpErrorOf(rpc, error);
+    });
+    return respond(request, { operation: entry.operation, rpc, args }, result);
+  };
+}
+
+function commonFields({ method, operation }: Entry, request: RoutedRequest, context: HttpContext): Fields {
+  const Datacenter = operation.query?.["dc"] ? datacenterOf(request, context) : context.datacenter;
+  return method === "GET" ? readParams(request, context) : { Datacenter, Token: tokenOf(request) };
+}
+
+interface Call {
+  readonly rpc: RpcBinding;
+  readonly args: Fields;
+}
+
+async function send(
+  request: RoutedRequest,
+  context: HttpContext,
+  { rpc, args }: Call,
+): Promise<MaybeCached<Fields>> {
+  const { method, cache } = rpc;
+  if (cache !== undefined)
+    return callCached(request, context, {
+      type: cache,
+      args: args as Fields & CacheableRequest & { UseCache: boolean },
+    });
+  if (isQuery(rpc) && rpc.isDirect !== true)
+    return { reply: await callServer(request, context, { method, args }), cacheHeaders: {} };
+  // As in Consul, a write proceeds even if its client hangs up.
+  const signal = request.method === "GET" ? request.signal : undefined;
+  return { reply: await context.rpc.call(method, args, signal), cacheHeaders: {} };
+}
+
+/** Reports whether the method is a read whose reply has query metadata. */
+function isQuery({ method: { kind, reply } }: RpcBinding): boolean {
+  return kind === "read" && Object.hasOwn(reply.zero ?? {}, "KnownLeader");
+}
+
+function httpErrorOf(
+  { errors = {}, notFound, unsupported = unsupportedText }: RpcBinding,
+  error: unknown,
+): unknown {
+  const whole = messageOf(error);
+  if (notFound !== undefined && whole.includes(notFound.text))
+    return new HttpError(404, notFound.message ?? whole, error instanceof HttpError ? error.headers : {});
+  const text = whole.replace(forwardingPrefixes, "");
+  const status = Object.entries(errors).find(([start]) => text.startsWith(start))?.[1];
+  if (status !== undefined) return new HttpError(status, text);
+  return text.startsWith("rpc: ") && isUnknownMethod(text) ? new HttpError(501, unsupported) : error;
+}
+
+function respond(
+  request: RoutedRequest,
+  { operation: { response, mayBeAbsent }, rpc, args }: Call & { readonly operation: Operation },
+  { reply, cacheHeaders }: MaybeCached<Fields>,
+): HttpResponse {
+  if (isOpaqueContent(response)) return plainResponse(200, "");
+  const { reply: select = () => reply, absent } = rpc;
+  const value = typeof select === "string" ? reply[select] : select(reply, args);
+  const headers = { ...headersOf(rpc, reply), ...cacheHeaders };
+  if (value === null && mayBeAbsent === true) return plainResponse(404, "");
+  if (value === null && absent !== undefined) {
+    const text = typeof absent === "string" ? absent : absent(args);
+    throw new HttpError(404, text, rpc.absentHasHeaders === true ? headers : {});
+  }
+  const codec = response as Codec<unknown>;
+  return jsonResponse(request, codec.json(value ?? emptyOf(codec)), headers);
+}
+
+function headersOf(rpc: RpcBinding, reply: Fields): Readonly<Record<string, string>> {
+  const queryHeaders = rpc.reportsConsistency === true ? metaHeaders : readHeaders;
+  const headers = isQuery(rpc) ? queryHeaders(reply as Fields & Parameters<typeof metaHeaders>[0]) : {};
+  for (const [name, source] of Object.entries(rpc.headers ?? {}))
+    headers[name] = typeof source === "string" ? String(reply[source]) : source(reply);
+  return headers;
+}
+
+/** Clients expect an empty list or map where the reply has null. */
+function emptyOf({ form, zero }: Codec<unknown>): unknown {
+  if (form?.kind === "list") return [];
+  return form?.kind === "map" ? {} : zero;
+}

@@ -1,0 +1,133 @@
+/**
+ * Declares an operation that is one RPC. `src/http/rpc-handler.ts` serves it, so it needs no handler.
+ *
+ *     GET: rpc(aclRoleRead, {
+ *       summary: "Reads a role.",
+ *       query: reads,
+ *       response: AclRole,
+ *       request: { RoleID: "{id}" },
+ *       reply: "Role",
+ *       absent: "Requested role does not exist",
+ *     }),
+ *
+ * Every request gets the token, and the datacenter: `?dc` if the operation accepts it, else the agent's. A `GET` also
+ * gets the consistency, blocking and filter parameters. A reply with query metadata yields the query headers.
+ */
+import type { Permission } from "../acl/permission.ts";
+import type { CacheableRequest, CacheType } from "../rpc/cache-types.ts";
+import type { FieldOf, RpcMethod } from "../rpc/method.ts";
+import type { Codec } from "../schema/codec.ts";
+import type { OpaqueContent, Operation, Parameter, Parameters } from "./operation.ts";
+
+/** Decoded path variables by name. */
+export type PathVariables = Readonly<Record<string, string>>;
+
+/** Source of a request field: a query parameter of its type, a path variable, the body, or a function of the path. */
+type Input<Value, Query, Body> =
+  | { [Name in keyof Query & string]: ValueOf<Query[Name]> extends Value ? `?${Name}` : never }[keyof Query &
+      string]
+  | (string extends Value ? `{${string}}` : never)
+  | ([Body] extends [never] ? never : Body extends Value ? "body" : never)
+  | ((path: PathVariables) => Value);
+
+/** Parsed value of a query parameter. A duration is in nanoseconds. An absent parameter has the zero value. */
+type ValueOf<P> = P extends { readonly isRepeated: true }
+  ? readonly string[]
+  : P extends Parameter<"text">
+    ? string
+    : P extends Parameter<"flag" | "choice">
+      ? boolean
+      : number;
+
+/** Maps the outcome of an RPC to the HTTP response. */
+interface Outputs<Q, R> {
+  /** Text of the 404 for a null response. `mayBeAbsent` gives a 404 without text. */
+  readonly absent?: string | ((request: Q) => string);
+  /** The 404 of `absent` has the query headers. */
+  readonly absentHasHeaders?: true;
+  /** Adds `X-Consul-Effective-Consistency` to the query headers. */
+  readonly reportsConsistency?: true;
+  /** Response headers, from fields of the reply. */
+  readonly headers?: Readonly<Record<string, FieldOf<R, string | number> | ((reply: R) => string)>>;
+  /** Statuses of the server's errors, by the start of their message. */
+  readonly errors?: Readonly<Record<string, number>>;
+  /** Errors that contain `text` become a 404, with `message` in place of their own. */
+  readonly notFound?: { readonly text: string; readonly message?: string };
+  /** Text of the 501 if the server lacks the method. */
+  readonly unsupported?: string;
+  /** Skips the retry for `max_stale`, and sends no query headers with errors. */
+  readonly isDirect?: true;
+  /** Serves `?cached` from the agent cache. */
+  readonly cache?: CacheType<Q & CacheableRequest, R>;
+}
+
+/** The reply's field that is the response, or a function that builds it. A null list or map is sent empty. */
+type Reply<Q, R, T> = FieldOf<R, T | null> | ((reply: R, request: Q) => T | null);
+
+type Declaration<Q, R, T, Query, Body> = Omit<
+  Operation,
+  "permissions" | "query" | "body" | "response" | "rpc"
+> &
+  Outputs<NoInfer<Q>, NoInfer<R>> & {
+    /** Defaults to the permission that the method requires. */
+    readonly permissions?: readonly Permission[];
+    readonly query?: Query;
+    readonly body?: Codec<Body>;
+    readonly response: Codec<T> | OpaqueContent;
+    /** Defaults to the whole reply. */
+    readonly reply?: Reply<NoInfer<Q>, NoInfer<R>, NoInfer<T>>;
+  } & NoInfer<[R] extends [T] ? unknown : { readonly reply: unknown }>;
+
+interface Inputs<Q, Query, Body> {
+  /** Fills the request's fields. If none takes the body, the body's fields fill those of the same name. */
+  readonly request?: { readonly [Name in keyof Q]?: Input<Q[Name], Query, Body> };
+  /** Text of the 400 for an empty path variable. */
+  readonly missing?: string;
+}
+
+/** A declaration with its types erased, as the handler reads it. */
+export interface RpcBinding extends Omit<Outputs<Fields, Fields>, "headers"> {
+  readonly method: RpcMethod<Fields, Fields>;
+  /** True if `src/http` supplies a parser for the request. */
+  readonly hasParser: boolean;
+  readonly request?: Readonly<Record<string, string | ((path: PathVariables) => unknown)>>;
+  readonly missing?: string;
+  readonly reply?: string | ((reply: Fields, request: Fields) => unknown);
+  readonly headers?: Readonly<Record<string, string | ((reply: Fields) => string)>>;
+}
+
+/** A struct of any type. */
+export type Fields = Readonly<Record<string, unknown>>;
+
+/** An operation that is one RPC. `Parsed` is the result of its parser, or `never` if it has none. */
+export interface RpcOperation<T, Query extends Parameters, Parsed> extends Operation {
+  readonly query?: Query;
+  readonly response: Codec<T> | OpaqueContent;
+  readonly rpc: RpcBinding & { readonly parsed?: Parsed };
+}
+
+type NoParameters = Readonly<Record<never, Parameter>>;
+
+export function rpc<Q, R, T = unknown, Query extends Parameters = NoParameters, Body = never>(
+  method: RpcMethod<Q, R>,
+  declaration: Declaration<Q, R, T, Query, Body> & NoInfer<Inputs<Q, Query, Body>>,
+): RpcOperation<T, NoInfer<Query>, never> {
+  return bind(method, declaration, false);
+}
+
+/** Like `rpc`, for a request with quirks. The area's `routesOf` must supply a `parse` function for its fields. */
+export function parsedRpc<Q, R, T = unknown, Query extends Parameters = NoParameters, Body = never>(
+  method: RpcMethod<Q, R>,
+  declaration: Declaration<Q, R, T, Query, Body>,
+): RpcOperation<T, NoInfer<Query>, Partial<Q>> {
+  return bind(method, declaration, true);
+}
+
+function bind<Bound>(
+  method: Pick<RpcMethod<unknown, unknown>, "requires">,
+  declaration: object,
+  hasParser: boolean,
+): Bound {
+  const permissions = method.requires === undefined ? [] : [method.requires.permission];
+  return { permissions, ...declaration, rpc: { ...declaration, method, hasParser } } as Bound;
+}
