@@ -91,7 +91,7 @@ export function compileEncoder(fields: readonly WireField[]): (writer: MsgpackWr
     const isSet = omissibleZeros.has(codec.zero) ? `!isSparse || v${at} !== z${at}` : "true";
     return `const v${at} = value[${literal(key)}];
       const has${at} = ${omitEmpty ? `!c${at}.isEmpty(v${at})` : isSet};
-      if (!has${at}) count -= 1; ${omitEmpty && added !== undefined ? `else writer.noteAddition(p${at}.added);` : ""}`;
+      if (!has${at}) count -= 1; ${omitEmpty && added !== undefined ? `else writer.recordAddition(p${at}.added);` : ""}`;
   });
   const writing = fields.map(
     ({ wireKey }, at) => `if (has${at}) {
