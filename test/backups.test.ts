@@ -58,7 +58,7 @@ function run(line: string, snapshot: Uint8Array, { stdin = "", token = secret, o
     return { status: reply.status, headers: Object.fromEntries(reply.headers), body: await reply.bytes() };
   };
   return runFake(line.split(" "), {
-    answer: response,
+    respond: response,
     stdin,
     snapshotTools,
     clock: systemClock,

@@ -42,14 +42,14 @@ function watchConfig(key: string): string {
 }
 
 /** Creates a per-test directory in which child processes log their progress. */
-function scene(name: string): { readonly folder: string; said(): readonly string[]; go(): void } {
+function scene(name: string): { readonly folder: string; output(): readonly string[]; go(): void } {
   const folder = join(cluster.folder, name);
   mkdirSync(folder);
   const log = join(folder, "log");
   writeFileSync(log, "");
   return {
     folder,
-    said: () => readFileSync(log, "utf8").split("\n").filter(Boolean),
+    output: () => readFileSync(log, "utf8").split("\n").filter(Boolean),
     go: () => writeFileSync(join(folder, "go"), ""),
   };
 }
@@ -66,7 +66,7 @@ async function keysBelow(prefix: string): Promise<readonly Pair[]> {
 }
 
 test("two agents' locks exclude one another, and leave nothing behind", async () => {
-  const { folder, said: output, go } = scene("exclude");
+  const { folder, output, go } = scene("exclude");
   const first = server.cli("lock", "jobs/a", waiter(folder, "first"));
   await until("the first runs", () => output().length === 1);
   const second = client.cli("lock", "-verbose", "jobs/a", waiter(folder, "second"));
@@ -93,7 +93,7 @@ test("two agents' locks exclude one another, and leave nothing behind", async ()
 }, 180_000);
 
 test("lock gives up after its timeout", async () => {
-  const { folder, said: output, go } = scene("timeout");
+  const { folder, output, go } = scene("timeout");
   const first = server.cli("lock", "jobs/t", waiter(folder, "first"));
   await until("the first runs", () => output().length === 1);
   expect(await client.cli("lock", "-timeout=300ms", "jobs/t", "echo never")).toEqual({
@@ -110,7 +110,7 @@ test("lock gives up after its timeout", async () => {
 }, 180_000);
 
 test("the loss of its session ends the child: with SIGTERM, and if need be with SIGKILL", async () => {
-  const { folder, said: output } = scene("loss");
+  const { folder, output } = scene("loss");
   const child = (name: string, onTerm: string): string =>
     `trap '${onTerm}' TERM; echo $$ > ${folder}/${name}; while :; do sleep 0.05; done`;
   const polite = server.cli(
@@ -136,7 +136,7 @@ test("the loss of its session ends the child: with SIGTERM, and if need be with 
 }, 180_000);
 
 test("a semaphore admits holders up to its limit", async () => {
-  const { folder, said: output, go } = scene("semaphore");
+  const { folder, output, go } = scene("semaphore");
   const names = ["a", "b", "c"];
   const running = names.map((name, at) =>
     (at === 1 ? client : server).cli("lock", "-n=2", "jobs/s", waiter(folder, name)),
@@ -188,7 +188,7 @@ test("an agent's watch runs its handler on changes, and watches another key afte
 }, 180_000);
 
 test("lock terminates its child when the agent dies", async () => {
-  const { folder, said: output } = scene("gone");
+  const { folder, output } = scene("gone");
   const child = `trap 'echo told >> ${folder}/log; exit 0' TERM; echo starts >> ${folder}/log; while :; do sleep 0.05; done`;
   const running = client.cli("lock", "-monitor-retry=1", "jobs/gone", child);
   await until("the child runs", () => output().length === 1);

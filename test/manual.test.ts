@@ -19,7 +19,7 @@ const secret = "3a5ebf6b-ca6f-1e4f-9f0d-f0a4c4b6e0c5";
 const tokens = `tokens { initial_management = "${secret}" default = "${secret}" }`;
 /** The API examples run with a management token. */
 const agentOfApi = [`proconsul agent -dev -hcl='acl { enabled = true ${tokens} }'`, `TOKEN=${secret}`].map(
-  (command) => ({ place: "before", command, shown: undefined }),
+  (command) => ({ location: "before", command, shown: undefined }),
 );
 
 /** Needs several machines: `packages/production-cluster.ts` runs it. */

@@ -6,9 +6,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 test.each([
-  { ci: "true", code: 1, says: "tests need no-such-tool: it is not installed" },
-  { ci: "", code: 0, says: "skipped: tests with no-such-tool: it is not installed" },
-])("with CI=$ci the run ends with $code and says why", ({ ci, code, says }) => {
+  { ci: "true", code: 1, message: "tests need no-such-tool: it is not installed" },
+  { ci: "", code: 0, message: "skipped: tests with no-such-tool: it is not installed" },
+])("with CI=$ci the run ends with $code and says why", ({ ci, code, message }) => {
   const folder = mkdtempSync(join(tmpdir(), "needs-"));
   try {
     const needs = join(import.meta.dirname, "support/needs.ts");
@@ -23,7 +23,7 @@ test.each([
       env: { ...process.env, CI: ci },
       encoding: "utf8",
     });
-    expect(run.stdout + run.stderr).toContain(says);
+    expect(run.stdout + run.stderr).toContain(message);
     expect(run.status).toBe(code);
   } finally {
     rmSync(folder, { recursive: true, force: true });

@@ -40,79 +40,79 @@ describe("imports between folders", () => {
       from: "src/lib/a.ts",
       line: `import { x } from "../wire/b.ts";`,
       target: "src/wire/b.ts",
-      says: "lib may not import wire",
+      message: "lib may not import wire",
     },
     {
       from: "src/server/leader/a.ts",
       line: `import type { x } from "../endpoints/b.ts";`,
       target: "src/server/endpoints/b.ts",
-      says: "src/server/leader/ may not import src/server/endpoints/",
+      message: "src/server/leader/ may not import src/server/endpoints/",
     },
     {
       from: "src/raft/core/a.ts",
       line: `import { x } from "../../wire/b.ts";`,
       target: "src/wire/b.ts",
-      says: "only `import type`",
+      message: "only `import type`",
     },
     {
       from: "src/state/a.ts",
       line: `export { x } from "../fsm/b.ts";`,
       target: "src/fsm/b.ts",
-      says: "may not import fsm",
+      message: "may not import fsm",
     },
     {
       from: "src/fsm/a.ts",
       line: `type T = import("../acl/b.ts").T;`,
       target: "src/acl/b.ts",
-      says: "may not import acl",
+      message: "may not import acl",
     },
     {
       from: "src/http/a.ts",
       line: `await import("../agent/b.ts");`,
       target: "src/agent/b.ts",
-      says: "only `import type`",
+      message: "only `import type`",
     },
     {
       from: "src/gossip/core/a.ts",
       line: `import "../node/b.ts";`,
       target: "src/gossip/node/b.ts",
-      says: "gossip/core may not import gossip/node",
+      message: "gossip/core may not import gossip/node",
     },
     {
       from: "src/server/a.ts",
       line: `import { x } from "../runtime/b.ts";`,
       target: "src/runtime/b.ts",
-      says: "may not import runtime",
+      message: "may not import runtime",
     },
     {
       from: "src/lib/a.ts",
       line: `import { x } from "./b.test.ts";`,
       target: "src/lib/b.test.ts",
-      says: "for tests only",
+      message: "for tests only",
     },
     {
       from: "src/lib/a.ts",
       line: `import { x } from "./gone.ts";`,
       target: undefined,
-      says: "names no file",
+      message: "names no file",
     },
     {
       from: "src/agent/a.ts",
       line: `import { x } from "../../sim/world.ts";`,
       target: undefined,
-      says: "outside src",
+      message: "outside src",
     },
-    { from: "src/agent/a.ts", line: "const x = await import(name);", target: undefined, says: "computed" },
+    { from: "src/agent/a.ts", line: "const x = await import(name);", target: undefined, message: "computed" },
     {
       from: "src/surprise/a.ts",
       line: "export const x = 1;",
       target: undefined,
-      says: "not in tools/layers.ts",
+      message: "not in tools/layers.ts",
     },
-  ])("$from may not contain $line", ({ from, line, target, says }) => {
+  ])("$from may not contain $line", ({ from, line, target, message }) => {
     const problems = oneImport(from, line, target);
     expect(problems).toHaveLength(1);
-    expect(problems[0]).toContain(says);
+    expect(problems[0]).toContain(message);
   });
 });
 
@@ -127,18 +127,22 @@ describe("external modules", () => {
   });
 
   test.each([
-    { from: "src/wire/a.ts", line: `import { Buffer } from "node:buffer";`, says: "wire is pure" },
-    { from: "src/acl/a.ts", line: `import x from "left-pad";`, says: "acl is pure" },
-    { from: "src/raft/node/a.ts", line: `import { open } from "node:fs/promises";`, says: "only runtime" },
-    { from: "src/cli/a.ts", line: `import { spawn } from "bun";`, says: "only runtime" },
-    { from: "src/cli/a.ts", line: `import { Database } from "bun:sqlite";`, says: "only runtime" },
-    { from: "src/server/a.ts", line: `const fs = require("node:fs");`, says: "only runtime" },
-    { from: "src/main.ts", line: `import net = require("node:net");`, says: "only runtime" },
-    { from: "src/runtime/a.ts", line: `import { open } from "fs/promises";`, says: "say node:fs/promises" },
-  ])("$from may not contain $line", ({ from, line, says }) => {
+    { from: "src/wire/a.ts", line: `import { Buffer } from "node:buffer";`, message: "wire is pure" },
+    { from: "src/acl/a.ts", line: `import x from "left-pad";`, message: "acl is pure" },
+    { from: "src/raft/node/a.ts", line: `import { open } from "node:fs/promises";`, message: "only runtime" },
+    { from: "src/cli/a.ts", line: `import { spawn } from "bun";`, message: "only runtime" },
+    { from: "src/cli/a.ts", line: `import { Database } from "bun:sqlite";`, message: "only runtime" },
+    { from: "src/server/a.ts", line: `const fs = require("node:fs");`, message: "only runtime" },
+    { from: "src/main.ts", line: `import net = require("node:net");`, message: "only runtime" },
+    {
+      from: "src/runtime/a.ts",
+      line: `import { open } from "fs/promises";`,
+      message: "say node:fs/promises",
+    },
+  ])("$from may not contain $line", ({ from, line, message }) => {
     const problems = oneImport(from, line);
     expect(problems).toHaveLength(1);
-    expect(problems[0]).toContain(says);
+    expect(problems[0]).toContain(message);
   });
 });
 

@@ -15,32 +15,32 @@ test.each([
     what: "tests of each kind",
     text: `${head}test("good", () => {}); test("bad", () => expect(1).toBe(2)); test.skip("later", () => {});`,
     counts: { passed: 1, failed: 1, skipped: 1 },
-    says: "(fail) bad",
+    message: "(fail) bad",
   },
   {
     what: "an error outside of any test",
     text: `${head}test("good", () => {}); throw new Error("broken file");`,
     counts: { failed: 1, skipped: 0 },
-    says: "broken file",
+    message: "broken file",
   },
   {
     what: "a test that ends the process",
     text: `${head}test("good", () => {}); test("out", () => process.exit(7));`,
     counts: { passed: 0, failed: 1, skipped: 0 },
-    says: "ended with code 7",
+    message: "ended with code 7",
   },
   {
     what: "a process that is left behind",
     text: `${head}test("good", () => void Bun.spawn(["sleep", "600"], { stdout: "inherit" }));`,
     counts: { passed: 1, failed: 0, skipped: 0 },
-    says: "",
+    message: "",
   },
-])("$what", async ({ text, counts, says }) => {
+])("$what", async ({ text, counts, message }) => {
   const path = "one.test.ts";
   writeFileSync(join(root, path), text);
   const outcome = await runTestGroup({ root, group: { name: path, paths: [path] }, folder: root });
   expect(outcome).toMatchObject({ name: path, ...counts });
-  expect(outcome.output).toContain(says);
+  expect(outcome.output).toContain(message);
 });
 
 test("files that share a process", async () => {

@@ -17,6 +17,7 @@ test("a check that saw no file fails", () => {
 
 test.each([
   { what: "500 lines", path: "src/a.ts", text: lines(500) },
+  { what: "a coined word outside a name", path: "src/a.ts", text: 'f("usual"); // as usual.\n' },
   { what: "a long test", path: "src/a.test.ts", text: lines(900) },
   { what: "a long table", path: "src/a.table.ts", text: lines(900) },
   { what: "a long struct file", path: "src/wire/structs/a.ts", text: lines(900) },
@@ -38,33 +39,38 @@ test.each([
 });
 
 test.each([
-  { what: "501 lines", path: "src/a.ts", text: lines(501), says: "501 lines" },
-  { what: "a long line", path: "src/a.ts", text: `const a = ${"x + ".repeat(40)}x;\n`, says: "172 columns" },
-  { what: "a long comment", path: "src/a.ts", text: `// ${"x".repeat(120)}\n`, says: "123 columns" },
+  { what: "501 lines", path: "src/a.ts", text: lines(501), message: "501 lines" },
+  {
+    what: "a long line",
+    path: "src/a.ts",
+    text: `const a = ${"x + ".repeat(40)}x;\n`,
+    message: "172 columns",
+  },
+  { what: "a long comment", path: "src/a.ts", text: `// ${"x".repeat(120)}\n`, message: "123 columns" },
   {
     what: "a test that waits inside a matcher",
     path: "src/a.test.ts",
     text: `expect(a).${"rejects"}.toThrow();\n`,
-    says: "blocks the loop",
+    message: "blocks the loop",
   },
-  { what: "a fix-me", path: "docs/a.md", text: `a\n${"FIX"}ME\n`, says: ":2: finish it" },
-  { what: "a to-do", path: "src/a.ts", text: `// ${"TO"}DO say it\n`, says: "issue number" },
+  { what: "a fix-me", path: "docs/a.md", text: `a\n${"FIX"}ME\n`, message: ":2: finish it" },
+  { what: "a to-do", path: "src/a.ts", text: `// ${"TO"}DO say it\n`, message: "issue number" },
   {
     what: "a machine path",
     path: "src/a.ts",
     text: `const a = "/${"home"}/ada/x";\n`,
-    says: "somebody's machine",
+    message: "somebody's machine",
   },
   {
     what: "a registry host",
     path: "package-lock.json",
     text: `{ "resolved": "https://r/x.tgz" }\n`,
-    says: "registry",
+    message: "registry",
   },
-])("$what is reported", ({ path, text, says }) => {
+])("$what is reported", ({ path, text, message }) => {
   const problems = checkText(path, text);
   expect(problems).toHaveLength(1);
-  expect(problems[0]).toContain(says);
+  expect(problems[0]).toContain(message);
 });
 
 test("code that does not parse throws a SyntaxError", () => {
@@ -78,3 +84,12 @@ test("a folder holds at most 40 files, not counting its subfolders", () => {
     "a/b:1: 41 files, at most 40: sort them by subject",
   ]);
 });
+
+test.each(["const heir = 1;", "f({ heir });", "class A { #heir = 1; }", "interface A { heir: 1 }"])(
+  "a coined name is reported once: %s",
+  (line) => {
+    expect(checkText("src/a.ts", `\n${line}\n`)).toEqual([
+      "src/a.ts:2: rename heir: use an established term, such as successor",
+    ]);
+  },
+);

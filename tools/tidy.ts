@@ -3,7 +3,8 @@
  *
  * Code files have at most 500 lines (except tables, schemas and tests) and 120 columns, not counting literals, which a
  * formatter cannot break. Tests use no `.rejects` or `.resolves` matchers. No fix-me marks; a to-do names its issue. No
- * file contains a local machine path, and the lockfile names no registry host. Fails if it finds no files.
+ * file contains a local machine path, and the lockfile names no registry host. No identifier is one of `coinedNames`.
+ * Fails if it finds no files.
  */
 import { readFileSync } from "node:fs";
 import { join, posix } from "node:path";
@@ -28,6 +29,25 @@ const machinePath = new RegExp(`(^|[^\\w./-])/${"(work|home|Users|farm|root)"}/[
 
 /** src/lib/testing/rejection.ts explains why these block under `bun test`. */
 const blockingMatcher = /\)\.(rejects|resolves)\./;
+
+/** Everyday words that are rejected as identifiers, each with the term to use. */
+const coinedNames: ReadonlyMap<string, string> = new Map([
+  ["does", "summary"],
+  ["says", "description"],
+  ["usual", "defaults"],
+  ["isSaid", "isSet"],
+  ["noted", "recorded"],
+  ["elsewhere", "remoteDatacenter"],
+  ["placeOf", "cursorOf"],
+  ["circle", "cycle"],
+  ["heir", "successor"],
+  ["riders", "batchedChecks"],
+  ["tenure", "leadership"],
+  ["surroundings", "runtime"],
+  ["door", "listener"],
+]);
+/** Prefilter for the AST walk, which costs ten times as much as parsing. */
+const coinedWord = new RegExp(`\\b(?:${[...coinedNames.keys()].join("|")})\\b(?! \\w)`, "u");
 
 const textEndings = /\.(ts|tsx|md|json|jsonc|sh|yml|yaml|html|css|hcl|txt|toml)$|^(bin|\.ci)\/|^[A-Z]+$/;
 
@@ -71,7 +91,21 @@ function checkCode(path: string, text: string): readonly string[] {
       problems.push(`${path}:${index + 1}: ${line.length} columns, at most ${columnCountMax}`);
     }
   }
+  if (coinedWord.test(text)) problems.push(...checkNames(path, parsed.program, text));
   return problems;
+}
+
+function checkNames(path: string, program: ParseResult["program"], text: string): readonly string[] {
+  // A set, because a shorthand property is visited as key and as value.
+  const problems = new Set<string>();
+  const check = ({ name, start }: { readonly name: string; readonly start: number }): void => {
+    const term = coinedNames.get(name);
+    if (term === undefined) return;
+    const line = text.slice(0, start).split("\n").length;
+    problems.add(`${path}:${line}: rename ${name}: use an established term, such as ${term}`);
+  };
+  new Visitor({ Identifier: check, PrivateIdentifier: check }).visit(program);
+  return [...problems];
 }
 
 function isLengthExempt(path: string): boolean {

@@ -74,13 +74,13 @@ func (s *listSnapshot) Persist(sink raft.SnapshotSink) error {
 
 func (s *listSnapshot) Release() {}
 
-// door is the Raft stream layer. It prefixes connections with a type byte, as on Consul's RPC port.
-type door struct {
+// streamLayer is the Raft stream layer. It prefixes connections with a type byte, as on Consul's RPC port.
+type streamLayer struct {
 	net.Listener
 	leading byte
 }
 
-func (d *door) Accept() (net.Conn, error) {
+func (d *streamLayer) Accept() (net.Conn, error) {
 	for {
 		conn, err := d.Listener.Accept()
 		if err != nil {
@@ -97,7 +97,7 @@ func (d *door) Accept() (net.Conn, error) {
 	}
 }
 
-func (d *door) Dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
+func (d *streamLayer) Dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	conn, err := net.DialTimeout("tcp", string(address), timeout)
 	if err != nil {
 		return nil, err
@@ -174,7 +174,7 @@ func main() {
 	}
 	logger := hclog.New(&hclog.LoggerOptions{Name: *id, Level: hclog.Debug, Output: os.Stderr})
 	transport := raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		Stream: &door{listener, byte(*leading)}, MaxPool: 3, Timeout: 10 * time.Second, Logger: logger,
+		Stream: &streamLayer{listener, byte(*leading)}, MaxPool: 3, Timeout: 10 * time.Second, Logger: logger,
 	})
 	config := raft.DefaultConfig()
 	config.LocalID = raft.ServerID(*id)

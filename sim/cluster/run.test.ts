@@ -23,7 +23,7 @@ const faultKinds = [
 const replayed = 15;
 
 test(`seeds ${freshSeeds.join(", ")} pass, in brief, and do something`, () => {
-  const sum = { watches: 0, operations: 0, applied: 0, digests: 0, leaders: 0, rights: 0 };
+  const sum = { watches: 0, operations: 0, applied: 0, digests: 0, leaders: 0, aclChecks: 0 };
   const faults = new Set<string>();
   for (const seed of freshSeeds) {
     const verdict = runClusterSeed(seed, { brief: true });
@@ -33,7 +33,7 @@ test(`seeds ${freshSeeds.join(", ")} pass, in brief, and do something`, () => {
     sum.applied += verdict.appliedCount;
     sum.digests += verdict.digestCount;
     sum.leaders += verdict.leaderCount;
-    sum.rights += verdict.aclCheckCount;
+    sum.aclChecks += verdict.aclCheckCount;
     for (const kind of Object.keys(verdict.faults)) faults.add(kind);
   }
   expect([...faults].toSorted()).toEqual(faultKinds);
@@ -42,7 +42,7 @@ test(`seeds ${freshSeeds.join(", ")} pass, in brief, and do something`, () => {
   expect(sum.applied).toBeGreaterThan(100 * freshSeeds.length);
   expect(sum.digests).toBeGreaterThan(2 * freshSeeds.length);
   expect(sum.leaders).toBeGreaterThan(freshSeeds.length);
-  expect(sum.rights).toBeGreaterThan(2 * freshSeeds.length);
+  expect(sum.aclChecks).toBeGreaterThan(2 * freshSeeds.length);
 }, 600_000);
 
 test("a seed replays identically, with or without logging", () => {

@@ -41,7 +41,6 @@ export function allowsUnmatched({ intentionPolicy }: IntentionSettings, access: 
   return (intentionPolicy ?? access?.settings.defaultPolicy) !== "deny";
 }
 
-/** The secret of the anonymous token. */
 export const anonymousSecret = "anonymous";
 
 /** Legacy authorizer names, never valid as secrets. Source: Consul's acl.RootAuthorizer. */
@@ -53,7 +52,6 @@ export function normalizeSecret(given: string): string {
   return given === "" ? anonymousSecret : given;
 }
 
-/** Returns the error for an unknown secret. */
 export function unknownToken(): PermissionDeniedError {
   return PermissionDeniedError.relayed("ACL not found");
 }

@@ -433,7 +433,6 @@ export class AntiEntropy {
   }
 }
 
-/** Reports whether a row needs syncing. */
 function needsSync({ inSync, deleted }: { readonly inSync: boolean; readonly deleted: boolean }): boolean {
   return deleted || !inSync;
 }

@@ -38,7 +38,7 @@ test.each(commands)("%s sends the token from every source", async (command, ...a
   ];
   for (const { flags, env, token } of sources) {
     const argv = [...command.split(" "), ...flags, ...args];
-    const { sent } = await runFake(argv, { answer: () => ({ status: 500, body: "no" }), env, files });
+    const { sent } = await runFake(argv, { respond: () => ({ status: 500, body: "no" }), env, files });
     expect(sent.length).toBeGreaterThan(0);
     expect(sent.map((request) => request.headers["X-Consul-Token"])).toEqual(sent.map(() => token));
   }

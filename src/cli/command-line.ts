@@ -6,7 +6,6 @@
  * command. Source: observed behaviour of Consul's CLI library.
  */
 
-/** A parsed command line. */
 export interface CommandLine {
   /** Longest known sequence of words, or the first word if none is known; "" without any. */
   readonly name: string;

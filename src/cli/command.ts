@@ -84,7 +84,6 @@ function ignoredWarning(count: number, hint: string | undefined): string {
   return hint === undefined ? warning : `${warning}\n${hint}`;
 }
 
-/** Turns a definition into a command. */
 export function defineCommand<Table extends FlagTable>(definition: CommandDefinition<Table>): Command {
   const help = (programName: string): string => renderHelp(definition, programName);
   return {

@@ -127,7 +127,6 @@ export interface CertificatePair {
   readonly key: string;
 }
 
-/** Parameters of a new CA. */
 export interface CaRequest {
   /** "" derives a name from the serial number. */
   readonly commonName: string;
@@ -141,7 +140,6 @@ export interface CaRequest {
   readonly uris: readonly string[];
 }
 
-/** Parameters of a new certificate. */
 export interface CertificateRequest {
   /** The signing CA's certificate and key, in PEM. */
   readonly authority: CertificatePair;

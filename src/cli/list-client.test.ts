@@ -7,7 +7,7 @@ const filters = { ...denies, "x-consul-results-filtered-by-acls": "true" };
 
 function run(line: string, reply: FakeReply, world: FakeWorld = {}): Promise<FakeOutcome> {
   const body = line === "catalog services" ? "{}" : "[]";
-  return runFake(line.split(" "), { ...world, answer: () => ({ body, ...reply }) });
+  return runFake(line.split(" "), { ...world, respond: () => ({ body, ...reply }) });
 }
 
 test.each([

@@ -2,7 +2,6 @@ import type { Command } from "./command.ts";
 import type { CliHost } from "./host.ts";
 import type { RegistryEntry } from "./registry-entry.ts";
 
-/** Loads a registry entry's command. */
 export async function loadCommand(entry: RegistryEntry, host: CliHost): Promise<Command> {
   return (await entry.load()) ?? agentCommand(host);
 }

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { runFake, type FakeWorld } from "./testing/fake-host.ts";
 
-const agent: FakeWorld = { answer: () => ({ body: "{}" }) };
+const agent: FakeWorld = { respond: () => ({ body: "{}" }) };
 const ignored = "ignored: this command takes only options.\n";
 
 test.each([
@@ -45,6 +45,9 @@ test.each([
   { line: "members", address: "http://h:1/ui", reply: { status: 404 }, message: `404 (${advice}` },
   { line: "reload", address: "h:1", reply: page, message: "http://h:1 is not the address of the API" },
 ])("$line at $address names the wrong address", async ({ line, address, reply, message }) => {
-  const outcome = await runFake(line.split(" "), { answer: () => reply, env: { CONSUL_HTTP_ADDR: address } });
+  const outcome = await runFake(line.split(" "), {
+    respond: () => reply,
+    env: { CONSUL_HTTP_ADDR: address },
+  });
   expect(outcome).toMatchObject({ exit: 1, stdout: "", stderr: expect.stringContaining(message) });
 });

@@ -2,7 +2,7 @@
 import { describe, expect, test } from "bun:test";
 import { runFake, type FakeWorld } from "./testing/fake-host.ts";
 
-const response: FakeWorld["answer"] = () => ({ body: "true" });
+const response: FakeWorld["respond"] = () => ({ body: "true" });
 
 describe("JSON files", () => {
   const commands = [
@@ -25,7 +25,7 @@ describe("JSON files", () => {
         ["{}\n{}", "invalid character '{' after top-level value at line 2, column 1"],
         ['{"a":1,"a":2}', 'key "a" is given twice, at line 1, column 2 and at line 1, column 8'],
       ] as const) {
-        const outcome = await runFake(argv, { answer: response, files: { "a.json": text } });
+        const outcome = await runFake(argv, { respond: response, files: { "a.json": text } });
         expect(outcome).toMatchObject({ exit: 1, sent: [] });
         expect(outcome.stderr).toContain(`a.json: ${message}`);
       }
@@ -34,7 +34,7 @@ describe("JSON files", () => {
 
   test("config write accepts a trailing comma, with a warning for a .json file", async () => {
     const text = '{"Kind":"mesh",}';
-    const world = { answer: response, files: { "a.hcl": text, "a.json": text } };
+    const world = { respond: response, files: { "a.hcl": text, "a.json": text } };
     expect(await runFake(["config", "write", "a.hcl"], world)).toMatchObject({ exit: 0, stderr: "" });
     const { exit, stderr } = await runFake(["config", "write", "a.json"], world);
     expect(exit).toBe(0);
@@ -54,7 +54,7 @@ describe("kv import", () => {
     "keeps the key %s, and sends it outside the path",
     async (key) => {
       const data = JSON.stringify([{ key, value: "" }]);
-      const { sent } = await runFake(["kv", "import", "-prefix=p/", data], { answer: response });
+      const { sent } = await runFake(["kv", "import", "-prefix=p/", data], { respond: response });
       expect(sent.map(({ target }) => target)).toEqual(["/v1/txn"]);
       expect(JSON.parse(sent[0]?.body ?? "")).toMatchObject([{ KV: { Key: `p/${key}` } }]);
     },
@@ -62,13 +62,13 @@ describe("kv import", () => {
 
   test("names a key that the agent refuses for an unprintable character", async () => {
     const data = JSON.stringify([{ key: "a\nb", value: "" }]);
-    const { stderr } = await runFake(["kv", "import", data], { answer: () => ({ status: 400 }) });
+    const { stderr } = await runFake(["kv", "import", data], { respond: () => ({ status: 400 }) });
     expect(stderr).toContain(String.raw`for key a\nb: `);
     expect(stderr).toContain("400 (the path has the unprintable character U+000A)");
   });
 
   test("refuses an entry whose value is misspelled", async () => {
-    const outcome = await runFake(["kv", "import", '[{"key":"a","val":"eA=="}]'], { answer: response });
+    const outcome = await runFake(["kv", "import", '[{"key":"a","val":"eA=="}]'], { respond: response });
     expect(outcome).toMatchObject({ exit: 1, sent: [] });
     expect(outcome.stderr).toContain('entry 1: no "value", but "val"');
   });
@@ -79,7 +79,7 @@ describe("address and token", () => {
 
   test("trims whitespace around environment variables", async () => {
     const env = { CONSUL_HTTP_ADDR: "h:1/\r", CONSUL_HTTP_TOKEN: "t \r", CONSUL_HTTP_SSL: "true\r" };
-    const outcome = await runFake(put, { answer: response, env });
+    const outcome = await runFake(put, { respond: response, env });
     expect(outcome).toMatchObject({ exit: 0, stderr: "", opened: ["https://h:1"] });
     expect(outcome.sent).toMatchObject([{ target: "/v1/kv/a", headers: { "X-Consul-Token": "t" } }]);
   });
@@ -94,7 +94,7 @@ describe("address and token", () => {
       ["s3cret\r\n\r\nold: s3cret\r\n", "has a second line (line 3)"],
       ["s3cret\u200b\n", "has the invalid character U+200B at line 1, column 7"],
     ] as const) {
-      const outcome = await runFake(argv, { answer: response, files: { f: text } });
+      const outcome = await runFake(argv, { respond: response, files: { f: text } });
       expect(outcome).toMatchObject({ exit: 1, sent: [] });
       expect(outcome.stderr).toContain(message);
       expect(outcome.stderr).toMatch(/\bf\b/u);
@@ -103,7 +103,7 @@ describe("address and token", () => {
   });
 
   test("an empty token file is named", async () => {
-    const world = { answer: response, env: { CONSUL_HTTP_TOKEN_FILE: "f" }, files: { f: "\n" } };
+    const world = { respond: response, env: { CONSUL_HTTP_TOKEN_FILE: "f" }, files: { f: "\n" } };
     expect((await runFake(put, world)).stderr).toBe("Warning: the token file f is empty, and is ignored\n");
     const outcome = await runFake(["acl", "bootstrap", "f"], world);
     expect(outcome).toMatchObject({
@@ -123,7 +123,7 @@ describe("address and token", () => {
     ["h:85000", "Invalid port 85000"],
     ['"h:1"', `Invalid character '"'`],
   ])("kv export with the address %s writes no empty backup", async (address, message) => {
-    const world = { answer: () => ({ status: 404 }), env: { CONSUL_HTTP_ADDR: address } };
+    const world = { respond: () => ({ status: 404 }), env: { CONSUL_HTTP_ADDR: address } };
     const outcome = await runFake(["kv", "export"], world);
     expect(outcome).toMatchObject({ exit: 1, stdout: "" });
     expect(outcome.stderr).toContain(message);
@@ -140,7 +140,7 @@ describe("integers beyond 53 bits", () => {
   test.each(["config write entry.hcl", "connect ca set-config -config-file=config.json"])(
     "%s sends all digits",
     async (line) => {
-      const { sent } = await runFake(line.split(" "), { answer: response, files });
+      const { sent } = await runFake(line.split(" "), { respond: response, files });
       expect(sent.at(-1)?.body).toContain(config);
     },
   );
@@ -148,7 +148,7 @@ describe("integers beyond 53 bits", () => {
   test.each(["config read -kind=proxy-defaults -name=global", "connect ca get-config"])(
     "%s prints all digits",
     async (line) => {
-      const { stdout } = await runFake(line.split(" "), { answer: () => ({ body: files["config.json"] }) });
+      const { stdout } = await runFake(line.split(" "), { respond: () => ({ body: files["config.json"] }) });
       expect(stdout).toContain('"n": 9007199254740993,');
     },
   );

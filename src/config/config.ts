@@ -144,7 +144,6 @@ export interface AutopilotConfig {
   readonly serverHealthIntervalMs: number;
 }
 
-/** Timing of one gossip pool. */
 export interface GossipPoolConfig {
   readonly gossipIntervalMs: number;
   readonly gossipNodes: number;

@@ -139,5 +139,4 @@ export function buildFileSchema(): ObjectNode {
   return root;
 }
 
-/** The schema of a configuration file. */
 export const fileSchema: ObjectNode = buildFileSchema();

@@ -127,7 +127,6 @@ export interface TestQuery {
   readonly id?: number;
 }
 
-/** Builds the query message. */
 export function question({ name, type, ednsBytes, id = 7 }: TestQuery): DnsMessage {
   return {
     ...blankQuery,

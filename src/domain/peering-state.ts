@@ -1,6 +1,5 @@
 /** Cluster peering states and helpers for the stored peering structs. */
 
-/** Lifecycle states of a peering. */
 export const peeringState = {
   undefined: 0,
   /** A peering token was generated, but no peer has used it yet. */

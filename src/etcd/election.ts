@@ -19,11 +19,10 @@ const nonVoterDelayMs = 1_000;
 /** Time that a successor has to take over, before the previous leader resumes. */
 export const transferTimeoutMs = 2_000;
 
-/** A won election. */
 export interface ElectionWin {
   readonly claim: LeaderClaim;
   readonly leaseId: number;
-  /** Monotonic time before which the lease cannot expire. */
+  /** Monotonic time before which the leader lease cannot expire. */
   readonly expiresMs: number;
 }
 
@@ -82,7 +81,7 @@ export async function campaign(deps: EngineDeps, meta: Meta): Promise<ElectionWi
       ...recordOperations(keys, record),
     ],
   };
-  // An unused lease expires by itself.
+  // An unused leader lease expires by itself.
   if (!(await client.call(txn, transaction, probeTimeoutMs))) return undefined;
   replica.apply(record);
   return { claim, leaseId, expiresMs: startMs + ttlSeconds * 1_000 };

@@ -1,6 +1,6 @@
 /**
- * One leadership. Safety rests on the comparisons in each transaction. The lease only decides when another server may
- * take over, and this one steps down before that.
+ * One leadership. Safety rests on the comparisons in each transaction. The leader lease only decides when another
+ * server may take over, and this one steps down before that.
  */
 import { pause } from "../lib/async/pause.ts";
 import {
@@ -139,7 +139,7 @@ export class Leadership {
     });
   }
 
-  /** Steps down and revokes the lease, so that the others need not wait for it. Never rejects. */
+  /** Steps down and revokes the leader lease, so that the others need not wait for it. Never rejects. */
   async resign(): Promise<void> {
     const { space, log } = this.#deps;
     if (this.#isOver) return;

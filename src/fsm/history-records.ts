@@ -1,7 +1,7 @@
 /**
  * Snapshot records of the key and health histories.
  *
- * Consul refuses a snapshot with an unknown record type. The journals therefore travel as unknown fields of record 29,
+ * Consul refuses a snapshot with an unknown record type. The history logs therefore travel as unknown fields of record 29,
  * the state of chunked commands, which Consul accepts any number of times.
  */
 import type { Infer } from "../wire/schema/codec.ts";
@@ -66,7 +66,7 @@ function* healthRecords(view: Scope): Iterable<SnapshotRecord> {
     yield recordOf({ HealthJournal: { CompactAtBytes: history.compactAtBytes, Transitions } });
 }
 
-function restore(scope: Scope, { KeyJournal, HealthJournal: HealthHistoryLog }: ChunkingRecord): void {
+function restore(scope: Scope, { KeyJournal, HealthJournal }: ChunkingRecord): void {
   if (KeyJournal !== null) {
     const history = kvHistoryLog.write(scope);
     history.timeMs = KeyJournal.Time;
@@ -76,10 +76,10 @@ function restore(scope: Scope, { KeyJournal, HealthJournal: HealthHistoryLog }: 
       history.restore({ Key, Index, Stamp, Before: owned });
     }
   }
-  if (HealthHistoryLog !== null) {
+  if (HealthJournal !== null) {
     const history = healthHistoryLog.write(scope);
-    history.compactAtBytes = HealthHistoryLog.CompactAtBytes;
-    for (const transition of HealthHistoryLog.Transitions ?? []) history.restore(transition);
+    history.compactAtBytes = HealthJournal.CompactAtBytes;
+    for (const transition of HealthJournal.Transitions ?? []) history.restore(transition);
   }
 }
 

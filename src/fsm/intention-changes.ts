@@ -29,7 +29,6 @@ export function entryChangeOf(
   return { ...request, Entry: entry, Op: "upsert" };
 }
 
-/** Finds the entry that contains the intention with this legacy id. */
 function findEntryByLegacyId(scope: Scope, id: string): ServiceIntentions | undefined {
   return readConfigEntries(scope, "service-intentions").find(
     (entry): entry is ServiceIntentions =>

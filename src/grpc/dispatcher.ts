@@ -26,7 +26,7 @@ export function createGrpcDispatcher(
 ): (call: GrpcCall) => Promise<void> {
   const byName = new Map(services.map((service) => [service.name, service]));
   let streamCount = 0;
-  const counted = async (call: GrpcCall, { isStream, answer: response }: GrpcMethod): Promise<void> => {
+  const counted = async (call: GrpcCall, { isStream, handle: response }: GrpcMethod): Promise<void> => {
     if (!isStream) return response(call);
     metrics.count("grpc.server.stream.count", 1, labels);
     streamCount += 1;

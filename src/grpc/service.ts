@@ -10,7 +10,7 @@ type Handler = (call: GrpcCall) => Promise<void>;
 export interface GrpcMethod {
   /** True for streaming methods, whose calls may last for days. */
   readonly isStream: boolean;
-  readonly answer: Handler;
+  readonly handle: Handler;
 }
 
 export interface GrpcService {
@@ -44,11 +44,11 @@ export function unary<Request>(
 ): GrpcMethod {
   return {
     isStream: false,
-    answer: async (call) => reply(call, await handler(await requestOf(call, type), call)),
+    handle: async (call) => reply(call, await handler(await requestOf(call, type), call)),
   };
 }
 
 /** Defines a streaming method, which reads with `requestOf` or `call.messages` and sends with `reply`. */
 export function streaming(handler: Handler): GrpcMethod {
-  return { isStream: true, answer: handler };
+  return { isStream: true, handle: handler };
 }

@@ -222,7 +222,7 @@ describe("response headers", () => {
     unprintableCharFilter: true,
     apiHeaders: { "X-Consul-Default-Acl-Policy": "allow" },
     alwaysPretty: true,
-    ui: { path: "/ui/", covers: () => false, answer: () => Promise.reject(new NoLeaderError()) },
+    ui: { path: "/ui/", covers: () => false, handle: () => Promise.reject(new NoLeaderError()) },
   });
 
   test("API responses, including errors, carry the default ACL policy; other responses do not", async () => {

@@ -88,7 +88,7 @@ export function createApp(options: AppOptions): App {
   return (request) => {
     if (ui?.covers(request.path) === true) {
       const failed = (error: unknown): HttpResponse => headersOf.all(failure(error, request, log));
-      return settled(() => ui.answer(request), { complete: headersOf.all, failed });
+      return settled(() => ui.handle(request), { complete: headersOf.all, failed });
     }
     const resolved = resolveRoute(request, setUp);
     if (!("route" in resolved)) return headersOf.all(resolved);

@@ -24,13 +24,11 @@ function clipped(text: string): string {
   return `${text.slice(0, loggedLengthMax).replace(/\S{0,256}$/u, "")}... (${text.length} characters)`;
 }
 
-/** Returns the URL with secrets redacted. */
 export function redactedUrl({ path, search }: Pick<HttpRequest, "path" | "search">): string {
   const shown = path.replace(aclPath, `$1${hidden}`);
   return search === "" ? shown : `${shown}?${redactedQuery(search)}`;
 }
 
-/** Redacts tokens in a query string. */
 export function redactedQuery(search: string): string {
   return search.replace(tokenParam, `$1$2${hidden}`);
 }

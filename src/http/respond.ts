@@ -30,7 +30,6 @@ export function jsonResponse(
   };
 }
 
-/** Builds a plain text response. */
 export function plainResponse(
   status: number,
   body: HttpBody,

@@ -2,9 +2,7 @@
 import { DecodeError } from "./errors.ts";
 import { parseGoDuration, renderGoDuration } from "./go/duration.ts";
 
-/** One second in nanoseconds. */
 export const secondNs = 1e9;
-/** One millisecond in nanoseconds. */
 export const millisecondNs = 1e6;
 
 /** Reports whether a bare number is too small to be meant as nanoseconds: 30 probably means seconds or minutes. */

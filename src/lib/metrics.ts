@@ -10,7 +10,6 @@ export interface Metrics {
   count(name: string, by?: number, labels?: readonly MetricLabel[]): void;
   /** Exports a counter as 0 before its first event. The series never expires. */
   declareCounter?(name: string, labels: readonly MetricLabel[]): void;
-  /** Sets a gauge. */
   gauge(name: string, value: number, labels?: readonly MetricLabel[]): void;
   /** Records a duration in milliseconds. */
   timer(name: string, ms: number, labels?: readonly MetricLabel[]): void;

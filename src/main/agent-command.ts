@@ -75,7 +75,6 @@ export async function runAgent(argv: readonly string[], host: CliHost): Promise<
 
 /** Maximum wait for the log file to flush at exit. */
 const lastLinesMs = 2_000;
-/** Timeout of a graceful leave. */
 const gracefulTimeoutMs = 15_000;
 
 /** Supported Consul protocol versions. */

@@ -52,7 +52,6 @@ export interface InboundIntention {
   readonly Precedence: number;
 }
 
-/** Discovery state of one upstream. */
 export interface UpstreamState {
   /** The registration merged with defaults. An implicit upstream has only a name and the defaults. */
   readonly upstream: Upstream;
@@ -153,7 +152,6 @@ export interface ApiGatewayState extends CommonState {
   readonly upstreams: readonly UpstreamState[];
 }
 
-/** A service exported to peers. */
 export interface ExportedServiceState {
   readonly name: string;
   /** Peers that it is exported to, sorted by name. */

@@ -26,7 +26,6 @@ export async function sendArchive(
   }
 }
 
-/** Collects an archive. */
 export class ArchiveBuffer {
   readonly #bytesMax: number;
   readonly #chunks: Uint8Array[] = [];

@@ -59,7 +59,7 @@ const failure = (promise: Promise<unknown>): Promise<Error> =>
 
 async function rpcServer(leaderlessTimes: number): Promise<{ rpcListener: TestRpcServer; calls: string[] }> {
   const calls: string[] = [];
-  const answer =
+  const respond =
     <R>(reply: R) =>
     (): Promise<R> => {
       calls.push("call");
@@ -67,7 +67,7 @@ async function rpcServer(leaderlessTimes: number): Promise<{ rpcListener: TestRp
     };
   const opened = await startTestRpcServer({
     methods: [
-      testMethod(kvsGet, answer(IndexedDirEntries.make({ Index: 3 }))),
+      testMethod(kvsGet, respond(IndexedDirEntries.make({ Index: 3 }))),
       testMethod(kvsApply as RpcMethod<KVSRequest, boolean>, () => {
         calls.push("apply");
         return Promise.reject(new RpcError("Must provide key"));

@@ -53,7 +53,6 @@ export class CountedConnection implements Connection, ConnectionHandler {
     this.remote = inner.remote;
   }
 
-  /** The underlying connection. */
   get underlying(): Connection {
     return this.#inner;
   }

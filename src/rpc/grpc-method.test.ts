@@ -67,7 +67,7 @@ const request = PeeringReadRequest.make({
 test("query options and query metadata travel as gRPC metadata", async () => {
   const { pool, server } = await startTestRpcServer({ methods: [] });
   const requests: PeeringReadRequest[] = [];
-  const answer = PeeringReadResponse.make({
+  const respond = PeeringReadResponse.make({
     Peering: Peering.make({ ID: "1", Name: "west" }),
     Index: 9,
     KnownLeader: true,
@@ -76,10 +76,10 @@ test("query options and query metadata travel as gRPC metadata", async () => {
   const { caller: grpc, sent } = bridge([
     testMethod(peeringRead, (given) => {
       requests.push(given);
-      return Promise.resolve(answer);
+      return Promise.resolve(respond);
     }),
   ]);
-  expect(await callServer({ pool, grpc }, server, { method: peeringRead, request })).toEqual(answer);
+  expect(await callServer({ pool, grpc }, server, { method: peeringRead, request })).toEqual(respond);
   expect(requests).toEqual([request]);
   expect(sent).toEqual([
     {

@@ -43,7 +43,6 @@ interface ReadReply {
   readonly LastContact?: number;
 }
 
-/** One stale read. */
 export interface StaleRead<Q, R> {
   readonly method: RpcMethod<Q, R>;
   readonly request: Q;

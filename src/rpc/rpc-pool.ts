@@ -73,7 +73,6 @@ export interface PoolCall<Q, R> {
   readonly timeoutMs?: number | undefined;
 }
 
-/** A dial in progress. */
 interface PendingDial {
   readonly made: Promise<PoolConnection>;
   /** Rejects everyone waiting for the dial. */

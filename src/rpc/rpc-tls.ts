@@ -13,7 +13,6 @@ export interface SecureRequest {
   readonly mode: RpcTlsMode;
   /** Bytes already read. */
   readonly rest: Uint8Array;
-  /** Handshake timeout. */
   readonly timeoutMs: number;
 }
 

@@ -12,7 +12,6 @@ export interface RpcService extends Rpc {
 
 /** A server as identified by the pool. */
 export interface RpcServer {
-  /** Node name. */
   readonly name: string;
   /** Address of its RPC listener. */
   readonly rpc: { readonly host: string; readonly port: number };

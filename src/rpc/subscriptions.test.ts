@@ -114,9 +114,12 @@ function served(
     call: <Q, R>(_: unknown, request: Q, signal?: AbortSignal): Promise<R> => {
       const reply = replies[requests.length];
       requests.push(request as unknown as ServiceSpecificRequest);
-      const answer = IndexedCheckServiceNodes.make({ Index: reply?.index ?? 0, Nodes: reply?.nodes ?? null });
-      if (reply !== undefined) return Promise.resolve(answer as R);
-      return new Promise((resolve) => signal?.addEventListener("abort", () => resolve(answer as R)));
+      const respond = IndexedCheckServiceNodes.make({
+        Index: reply?.index ?? 0,
+        Nodes: reply?.nodes ?? null,
+      });
+      if (reply !== undefined) return Promise.resolve(respond as R);
+      return new Promise((resolve) => signal?.addEventListener("abort", () => resolve(respond as R)));
     },
   };
   return { rpc, requests };

@@ -233,7 +233,6 @@ export class YamuxConnection {
   }
 }
 
-/** One stream of a connection. */
 export class YamuxStream {
   readonly id: number;
   readonly #owner: YamuxConnection;

@@ -3,7 +3,6 @@ import { utcOffsetMinutes } from "./host/time-zone.ts";
 
 const timers = { pending: 0 };
 
-/** The system clock. */
 export const systemClock: Clock = {
   monotonicMs: () => monotonicMs(performance.now()),
   wallMs: () => wallMs(Date.now()),

@@ -11,7 +11,6 @@ export interface LeaderAddress {
   readonly datacenter?: string;
 }
 
-/** A request to forward. */
 export interface ForwardedCall<Q, R> {
   readonly method: RpcMethod<Q, R>;
   readonly request: Q;

@@ -5,7 +5,6 @@
  */
 import type { Clock } from "../lib/clock.ts";
 
-/** Duration of one slice. */
 const sliceMs = 2;
 
 /** A computation that yields between small steps and returns its result. Its input must not change meanwhile. */

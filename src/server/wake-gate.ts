@@ -62,7 +62,6 @@ export class WakeGate {
 /** One gate per store, whose readers share an event loop. */
 const gates = new WeakMap<Scope, WakeGate>();
 
-/** Returns the store's wake gate. */
 export function wakeGateOf(store: Scope, clock: Clock): WakeGate {
   const known = gates.get(store);
   if (known !== undefined) return known;

@@ -7,7 +7,7 @@ const accessor = "4be56c77-8244-4c7d-b08c-667b8c71baed";
 
 function run(line: string): Promise<FakeOutcome> {
   return runFake(line.split(" "), {
-    answer: ({ target }) => ({ body: target.includes("floors") ? "[]" : "{}" }),
+    respond: ({ target }) => ({ body: target.includes("floors") ? "[]" : "{}" }),
   });
 }
 

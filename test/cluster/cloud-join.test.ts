@@ -30,7 +30,7 @@ test(
         "-server=false",
         "-retry-interval=1s",
         `-retry-join=${refused}`,
-        `-retry-join=${pods.question}`,
+        `-retry-join=${pods.joinQuery}`,
       ],
     });
     const self = await (await fetch(`${client.httpUrl}/v1/agent/self`)).text();

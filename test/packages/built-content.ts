@@ -17,7 +17,12 @@ async function build(): Promise<string> {
   mkdirSync(join(root, "dist"), { recursive: true });
   const folder = mkdtempSync(join(root, "dist/test-content-"));
   atEnd(() => Promise.resolve(rmSync(folder, { recursive: true, force: true })));
-  const sources = { root, kept: join(root, "dist/build-tools"), version: "0.0.1", ui: await uiPlugin() };
+  const sources = {
+    root,
+    cacheFolder: join(root, "dist/build-tools"),
+    version: "0.0.1",
+    ui: await uiPlugin(),
+  };
   await writeTexts(sources, folder);
   await writeExecutable(sources, folder, process.arch === "arm64" ? "linux-arm64" : "linux-x64");
   return folder;

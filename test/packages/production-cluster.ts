@@ -137,7 +137,7 @@ export async function followProductionCluster(
   };
 
   let output = "";
-  for (const { host, place: location, command, shown } of stepsOfPage()) {
+  for (const { host, location, command, shown } of stepsOfPage()) {
     const machine = machineOf(host);
     const isRight = async (): Promise<boolean> => {
       const outcome = await perform(machine, command);

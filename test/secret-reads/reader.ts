@@ -149,7 +149,7 @@ export class Reader implements Disposable {
         resolve(reply.body);
         return new Promise(() => undefined);
       };
-      runFake(line.split(" "), { env: { CONSUL_HTTP_TOKEN: token }, answer: result }).then(
+      runFake(line.split(" "), { env: { CONSUL_HTTP_TOKEN: token }, respond: result }).then(
         ({ stdout, stderr }) => resolve(stdout + stderr),
         reject,
       );

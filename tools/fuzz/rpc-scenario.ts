@@ -249,7 +249,7 @@ export class RpcScenario {
       this.#turns.run();
       const bytes = this.#end.take();
       if (this.#isHonest && this.#end.isClosed) {
-        expect(this.#mayHangUp, "the door does not hang up on who behaves");
+        expect(this.#mayHangUp, "the listener does not close the connection of a well-behaved client");
         this.#isHonest = false;
       }
       if (bytes.length === 0 && this.#session?.hasOutput !== true) return;

@@ -13,7 +13,7 @@ export interface Sources {
   /** Directory of `package.json`. */
   readonly root: string;
   /** Cache directory for tools and runtimes. */
-  readonly kept: string;
+  readonly cacheFolder: string;
   readonly version: string;
   /** The web UI, which is the same for all platforms. */
   readonly ui: BunPlugin;
@@ -35,7 +35,7 @@ export async function writeTexts({ root, version }: Sources, folder: string): Pr
 
 /** Writes the executable for one platform, replacing the previous one. */
 export async function writeExecutable(
-  { root, kept: cached, ui }: Sources,
+  { root, cacheFolder: cached, ui }: Sources,
   folder: string,
   name: PlatformName,
 ): Promise<void> {

@@ -23,7 +23,7 @@ const root = join(import.meta.dirname, "../..");
 const { version } = description;
 
 async function buildRelease(wanted: readonly PlatformName[], out: string): Promise<void> {
-  const sources = { root, version, kept: join(root, "dist/build-tools"), ui: await uiPlugin() };
+  const sources = { root, version, cacheFolder: join(root, "dist/build-tools"), ui: await uiPlugin() };
   const timeS = commitTimeS(root);
   rmSync(out, { recursive: true, force: true });
   mkdirSync(out, { recursive: true });
@@ -39,7 +39,7 @@ async function buildRelease(wanted: readonly PlatformName[], out: string): Promi
       if (arch === undefined) continue;
       const request = { root, content, version, arch, timeS, target: out };
       for (const packager of ["deb", "rpm"] as const) {
-        makePackage(findNfpm(sources.kept), packager, request);
+        makePackage(findNfpm(sources.cacheFolder), packager, request);
       }
     }
   } finally {

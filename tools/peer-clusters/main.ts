@@ -30,7 +30,7 @@ const taken = steps.slice(0, Number(given.steps));
 /** Consecutive identical views needed for a stable baseline. */
 const sameTimes = 4;
 /** Timeout of a step. Longer if it breaks the peering stream, which reconnects with backoff. */
-const settledMs = { usual: 25_000, reconnecting: 120_000 };
+const settledMs = { normal: 25_000, reconnecting: 120_000 };
 
 type Servers = readonly [Side, Side];
 const reference: Servers = ["theirs", "theirs"];
@@ -59,7 +59,7 @@ async function inspect({ east, west }: Pair): Promise<View> {
 
 /** Polls until `predicate` holds or the step times out. Returns the last view. */
 async function inspectAfter({ breaks }: Step, pair: Pair, predicate: (view: View) => boolean): Promise<View> {
-  const deadlineMs = performance.now() + (breaks ? settledMs.reconnecting : settledMs.usual);
+  const deadlineMs = performance.now() + (breaks ? settledMs.reconnecting : settledMs.normal);
   for (;;) {
     const view = await inspect(pair);
     if (predicate(view) || performance.now() > deadlineMs) return view;

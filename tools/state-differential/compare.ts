@@ -4,7 +4,7 @@ import type { Rows } from "./state.ts";
 
 export interface Difference {
   /** The row's name, a colon, and the field path. */
-  readonly place: string;
+  readonly path: string;
   readonly left: JsonValue | undefined;
   readonly right: JsonValue | undefined;
 }
@@ -15,7 +15,7 @@ export function differences(left: Rows, right: Rows, isLoose: boolean): readonly
   const walk = (path: string, a: JsonValue | undefined, b: JsonValue | undefined): void => {
     if (Object.is(a, b) || (isLoose && isZero(a) && isZero(b))) return;
     if (!isContainer(a) || !isContainer(b) || Array.isArray(a) !== Array.isArray(b))
-      return void found.push({ place: path, left: a, right: b });
+      return void found.push({ path, left: a, right: b });
     const [ofA, ofB] = [new Map(Object.entries(a)), new Map(Object.entries(b))];
     for (const key of new Set([...ofA.keys(), ...ofB.keys()]))
       walk(`${path}.${key}`, ofA.get(key), ofB.get(key));
@@ -34,7 +34,7 @@ function isZero(value: JsonValue | undefined): boolean {
   return value === undefined || value === null || value === "" || value === 0 || value === false;
 }
 
-export function differenceText({ place: path, left, right }: Difference): string {
+export function differenceText({ path, left, right }: Difference): string {
   const shown = (value: JsonValue | undefined): string => JSON.stringify(value)?.slice(0, 400) ?? "absent";
   return `${path.slice(0, 300)}\n      ${shown(left)}\n      ${shown(right)}`;
 }

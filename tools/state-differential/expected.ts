@@ -10,88 +10,85 @@ export type Across = "programs" | "time" | "consul-restore";
 
 interface Expected {
   readonly across: Across;
-  readonly place: RegExp;
+  readonly path: RegExp;
   readonly reason: string;
 }
 
 const expected: readonly Expected[] = [
   {
     across: "time",
-    place:
-      /^(index|coordinate|federation) |"(leader|follower|state-differential-mark|server-management-token|proconsul-history-id)"/u,
+    path: /^(index|coordinate|federation) |"(leader|follower|state-differential-mark|server-management-token|proconsul-history-id)"/u,
     reason:
       "A leader goes on writing by itself: its servers, coordinates, federation states, and so table indexes.",
   },
   {
     across: "time",
-    place: /^key-journal .*\.Time$/su,
+    path: /^key-journal .*\.Time$/su,
     reason: "Each write of the tool's own mark advances the clock of the key history.",
   },
   {
     across: "programs",
-    place: /^(index|chunks) /u,
+    path: /^(index|chunks) /u,
     reason: "The programs name and keep table indexes differently. The indexes of rows are compared.",
   },
   {
     across: "programs",
-    place:
-      /^GET (config\/file-system-certificate|kv\/\S*\?(deleted|versions)|kv-history\/|operator\/features|exported-services)/u,
+    path: /^GET (config\/file-system-certificate|kv\/\S*\?(deleted|versions)|kv-history\/|operator\/features|exported-services)/u,
     reason: "Consul 1.16 lacks these reads. The snapshot records show what is stored.",
   },
   {
     across: "programs",
-    place: /^(check|federation) .*\.LastTransition$/su,
+    path: /^(check|federation) .*\.LastTransition$/su,
     reason: "An addition of Proconsul, which Consul ignores.",
   },
   {
     across: "programs",
-    place: /^(entry |GET config\/|GET connect\/intentions).*:\.Hash$/su,
+    path: /^(entry |GET config\/|GET connect\/intentions).*:\.Hash$/su,
     reason:
       "Each program hashes config entries its own way, and Consul hashes them anew when it restores a snapshot.",
   },
   {
     across: "programs",
-    place:
-      /^GET .*\.SidecarService\.Checks?(\.\d+)?\.(Interval|Timeout|TTL|DeregisterCriticalServiceAfter)$/su,
+    path: /^GET .*\.SidecarService\.Checks?(\.\d+)?\.(Interval|Timeout|TTL|DeregisterCriticalServiceAfter)$/su,
     reason:
       "JSON only: these durations are shown as text here and as numbers there. Their records are compared.",
   },
   {
     across: "programs",
-    place: /^GET acl\/tokens .*:\.ExpirationTime$/su,
+    path: /^GET acl\/tokens .*:\.ExpirationTime$/su,
     reason:
       "JSON only: the instant is shown in UTC here and in its given zone there. The records are compared.",
   },
   {
     across: "programs",
-    place: /^node .*:\.Locality/su,
+    path: /^node .*:\.Locality/su,
     reason: "Consul leaves a node's locality out of its snapshots. The reads compare it.",
   },
   {
     across: "consul-restore",
-    place: /^GET .*(:|\.Node)\.Locality/su,
+    path: /^GET .*(:|\.Node)\.Locality/su,
     reason: "Consul's snapshots lack a node's locality.",
   },
   {
     across: "programs",
-    place: /^(entry|GET config\/\S+) "(api-gateway|http-route|tcp-route)" .*:\.Status/su,
+    path: /^(entry|GET config\/\S+) "(api-gateway|http-route|tcp-route)" .*:\.Status/su,
     reason:
       "Consul's leader sorts and sets the stored status in place, outside of the log. Indexes show its writes.",
   },
   {
     across: "consul-restore",
-    place: /^ca-provider .*:$/su,
+    path: /^ca-provider .*:$/su,
     reason:
       "Consul's leader sets up its CA provider again after a restore, and may write a new provider state.",
   },
   {
     across: "consul-restore",
-    place: /^virtual-ip .*:\.ManualIPs/su,
+    path: /^virtual-ip .*:\.ManualIPs/su,
     reason: "Consul drops manual virtual addresses when it restores a snapshot.",
   },
   {
     across: "consul-restore",
-    place: /^(check |GET ).*\.Service(Name|Tags)(\.\d+)?$|^GET health\/checks\//su,
+    path: /^(check |GET ).*\.Service(Name|Tags)(\.\d+)?$|^GET health\/checks\//su,
     reason:
       "Consul copies the present name and tags of a service into its checks when it restores a snapshot.",
   },
@@ -144,6 +141,6 @@ export function isWithheld({ method, path, body = "" }: Write, consulLeads: bool
   );
 }
 
-export function isExpected({ place: fieldPath }: Difference, across: readonly Across[]): boolean {
-  return expected.some((one) => across.includes(one.across) && one.place.test(fieldPath));
+export function isExpected({ path: fieldPath }: Difference, across: readonly Across[]): boolean {
+  return expected.some((one) => across.includes(one.across) && one.path.test(fieldPath));
 }

@@ -25,8 +25,7 @@ test("leader and follower hold one state, through kill -9 and snapshots", async 
 test("a comparison names the field that differs, and distinguishes empty from absent unless loose", () => {
   const left = new Map([["node n1", { Meta: {}, Address: "a" }]]);
   const right = new Map([["node n1", { Meta: null, Address: "b" }]]);
-  const locations = (isLoose: boolean): string[] =>
-    differences(left, right, isLoose).map(({ place: path }) => path);
+  const locations = (isLoose: boolean): string[] => differences(left, right, isLoose).map(({ path }) => path);
   expect(locations(false)).toEqual(["node n1:.Meta", "node n1:.Address"]);
   expect(locations(true)).toEqual(["node n1:.Address"]);
 });

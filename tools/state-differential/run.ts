@@ -278,7 +278,7 @@ class DifferentialRun {
     this.#counts.differences += found.length;
     if (found.length === 0) return;
     // HTTP reads duplicate the differences in snapshot records.
-    const records = found.filter(({ place: fieldPath }) => !fieldPath.startsWith("GET "));
+    const records = found.filter(({ path: fieldPath }) => !fieldPath.startsWith("GET "));
     const title = `request ${this.#counts.requests}: ${what}: ${found.length} differences`;
     this.#options.report(
       [title, ...(records.length > 0 ? records : found).slice(0, shownMax).map(differenceText)].join("\n  "),

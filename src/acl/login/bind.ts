@@ -43,9 +43,7 @@ export interface Bindings {
 
 export interface BindingContext {
   readonly datacenter: string;
-  /** Returns the ID of the named role, if it exists. */
   roleId(name: string): string | undefined;
-  /** Returns the ID of the named policy, if it exists. */
   policyId(name: string): string | undefined;
 }
 

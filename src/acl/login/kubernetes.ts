@@ -33,7 +33,6 @@ export function kubernetesSettings(config: JsonObject | null): KubernetesSetting
   return { ...settings, ServiceAccountJWT: ServiceAccountJWT.trim(), address: addressOf(Host.trim()) };
 }
 
-/** Returns the error for an invalid CA certificate. */
 export function invalidCaCertError(): LoginError {
   const problem = "data does not contain any valid RSA or ECDSA certificates";
   return new LoginError(`error parsing kubernetes ca cert: ${problem}`);

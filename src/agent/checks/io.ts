@@ -35,7 +35,6 @@ export interface TcpProbe extends Restricted {
   readonly tlsSkipVerify: boolean;
 }
 
-/** TLS options of a check. */
 export interface CheckTls {
   /** Name to verify. "" means the host. */
   readonly serverName: string;
@@ -61,7 +60,6 @@ export interface GrpcProbe extends Http2Probe {
   readonly service: string;
 }
 
-/** One request to the Docker daemon. */
 export interface DockerRequest {
   readonly method: "GET" | "POST";
   readonly path: string;

@@ -28,7 +28,6 @@ export class PollRunner implements CheckRunner {
   readonly hasResult: Promise<void>;
   #onResult: () => void = () => undefined;
   #timer: Disposable;
-  /** The last logged status. */
   #loggedStatus: string | undefined;
 
   constructor(deps: RunnerDeps, options: PollOptions) {

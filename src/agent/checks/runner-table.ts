@@ -68,7 +68,6 @@ export class RunnerTable {
     return Promise.all(first.map((runner) => runner.hasResult)).then(() => undefined);
   }
 
-  /** The runner of a TTL check, if there is one. */
   ttl(checkId: string): TtlRunner | undefined {
     const runner = this.#byKind.get("ttl")?.get(checkId);
     return runner instanceof TtlRunner ? runner : undefined;

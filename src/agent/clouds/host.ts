@@ -95,7 +95,7 @@ export async function allPages(
 }
 
 export interface JsonReply {
-  readonly answer: unknown;
+  readonly json: unknown;
   /** Names are lower case. */
   readonly headers: Readonly<Record<string, string>>;
 }
@@ -111,7 +111,7 @@ export function jsonOf(call: CloudCall, reply: HttpReply): unknown {
 /** Like `requestJson`, with the reply's headers. */
 export async function requestJsonReply(host: CloudHost, call: CloudCall): Promise<JsonReply> {
   const reply = await host.call(call);
-  return { answer: jsonOf(call, reply), headers: reply.headers };
+  return { json: jsonOf(call, reply), headers: reply.headers };
 }
 
 /** Returns the body of a 200 reply. Rejects with a `ProconsulError`. */
@@ -122,7 +122,7 @@ export async function requestText(host: CloudHost, call: CloudCall): Promise<str
 }
 
 export async function requestJson(host: CloudHost, call: CloudCall): Promise<unknown> {
-  return (await requestJsonReply(host, call)).answer;
+  return (await requestJsonReply(host, call)).json;
 }
 
 /** Builds a Basic authentication header. Source: RFC 7617, with UTF-8. */

@@ -73,7 +73,7 @@ async function logIn(settingOrEnv: SettingOrEnv, host: CloudHost): Promise<Acces
   const { identity, secret } = identityOf(settingOrEnv);
   // Keystone refuses a scope for an application credential, which is bound to its project.
   const scope = "application_credential" in identity ? undefined : await scopeOf(settingOrEnv, host);
-  const { answer: response, headers } = await requestJsonReply(host, {
+  const { json: response, headers } = await requestJsonReply(host, {
     method: "POST",
     url,
     headers: { "Content-Type": "application/json", Accept: "application/json" },

@@ -20,7 +20,6 @@ import { cachedSource } from "./cached-source.ts";
 import type { Source } from "./dependencies.ts";
 import { mapped } from "./mapped.ts";
 
-/** A service imported from a peer. */
 interface PeeredService {
   readonly name: string;
   readonly peer: string;

@@ -23,13 +23,13 @@ afterEach(() => {
 /** Peers with `east`, whose services have one instance each. */
 function peeredWorld(): MeshWorld {
   const peered = new MeshWorld();
-  peered.servers.answer(healthServiceNodes, ({ PeerName }) => ({
+  peered.servers.handle(healthServiceNodes, ({ PeerName }) => ({
     Nodes: [instance(PeerName === "east" ? "10.9.0.1" : "10.0.0.1")],
   }));
-  peered.servers.answer(trustBundleRead, ({ Name: PeerName }) =>
+  peered.servers.handle(trustBundleRead, ({ Name: PeerName }) =>
     PeerName === "east" ? { Bundle: PeeringTrustBundle.make({ PeerName, TrustDomain: "e.consul" }) } : {},
   );
-  peered.servers.answer(internalServiceDump, () => ({ Nodes: [instance("10.0.0.7")] }));
+  peered.servers.handle(internalServiceDump, () => ({ Nodes: [instance("10.0.0.7")] }));
   return peered;
 }
 
@@ -82,7 +82,7 @@ test("config entries can target peers", async () => {
     Name: "db",
     Failover: { "*": { Targets: [{ Peer: "east" }, { Datacenter: "dc2" }] } },
   });
-  world.servers.answer(discoveryChainGet, ({ Name: service }) => ({
+  world.servers.handle(discoveryChainGet, ({ Name: service }) => ({
     Chain: compileChain(entriesIn([failover]), { service, datacenter: "dc1", trustDomain: "1.consul" }),
   }));
   expect(shown(await follow({}))).toEqual([
@@ -102,7 +102,7 @@ test("config entries can target peers", async () => {
 test("a prepared query that fails over to a peer includes its trust bundle", async () => {
   const beyond = instance("10.9.0.1");
   const Nodes = [{ ...beyond, Node: Node.make({ Address: "10.9.0.1", PeerName: "east" }) }];
-  world.servers.answer(preparedQueryExecute, () => ({ Nodes }));
+  world.servers.handle(preparedQueryExecute, () => ({ Nodes }));
   const DestinationType = "prepared_query";
   const Upstreams = [Upstream.make({ DestinationName: "near", DestinationType, LocalBindPort: 1 })];
   expect(shown(await follow({ Upstreams }))).toEqual([
@@ -111,12 +111,12 @@ test("a prepared query that fails over to a peer includes its trust bundle", asy
 });
 
 test("a transparent proxy reaches all imported services", async () => {
-  world.servers.answer(internalIntentionUpstreams, () => ({ Services: [{ Name: "mail" }] }));
+  world.servers.handle(internalIntentionUpstreams, () => ({ Services: [{ Name: "mail" }] }));
   const service = (Name: string): { ServiceName: { Name: string }; Peer: string } => ({
     ServiceName: { Name },
     Peer: "east",
   });
-  world.servers.answer(internalPeeredUpstreams, () => ({ Services: [service("mail"), service("db")] }));
+  world.servers.handle(internalPeeredUpstreams, () => ({ Services: [service("mail"), service("db")] }));
   const Upstreams = [
     Upstream.make({ DestinationName: "db", DestinationPeer: "east", LocalBindPort: 9191 }),
     Upstream.make({ DestinationName: "*", CentrallyConfigured: true, MeshGateway: { Mode: "local" } }),

@@ -46,7 +46,7 @@ test("the first state is complete, and each change yields a new one", async () =
   world.dbAt("10.0.0.1", "10.0.0.2");
   expect(addressesOf(await world.next(reader))).toEqual(["10.0.0.1", "10.0.0.2"]);
   const SourceName = "api";
-  world.servers.answer(intentionMatch, () => ({ Matches: [[Intention.make({ SourceName })]] }));
+  world.servers.handle(intentionMatch, () => ({ Matches: [[Intention.make({ SourceName })]] }));
   expect((await world.next(reader)).intentions).toMatchObject([{ SourceName }]);
 });
 
@@ -93,7 +93,7 @@ test("keeps the state while servers are down, and catches up when one returns", 
 });
 
 test("an unreachable upstream delays the others by at most ten seconds", async () => {
-  world.servers.answer(healthServiceNodes, () => {
+  world.servers.handle(healthServiceNodes, () => {
     throw new NoServersError();
   });
   const reader = world.watch();
@@ -105,7 +105,7 @@ test("an unreachable upstream delays the others by at most ten seconds", async (
 });
 
 test("the state is complete if peering is disabled", async () => {
-  world.servers.answer(trustBundleListByService, () => {
+  world.servers.handle(trustBundleListByService, () => {
     throw new GrpcError("failedPrecondition", "peering must be enabled to use this endpoint");
   });
   expect((await world.next(world.watch())).inboundPeers).toEqual([]);
@@ -132,7 +132,7 @@ test("a proxy that is never registered is reported as unknown", async () => {
 });
 
 test("agentless proxies come from the catalog, with the stream's token", async () => {
-  world.servers.answer(catalogNodeServices, ({ Node: node }) => ({
+  world.servers.handle(catalogNodeServices, ({ Node: node }) => ({
     NodeServices: { Node: null, Services: node === "other" ? { "web-proxy": { ...sidecar, Port: 1 } } : {} },
   }));
   const reader = world.watch({ node: "other", token: "streams" });
@@ -211,9 +211,9 @@ test("a transparent proxy gets the upstreams that intentions allow, with the ups
   const names = (...all: readonly string[]): { readonly Services: readonly { readonly Name: string }[] } => ({
     Services: all.map((Name) => ({ Name })),
   });
-  world.servers.answer(internalIntentionUpstreams, () => names("db", "mail", "shop"));
-  world.servers.answer(internalIntentionUpstreamsDestination, () => names("maps"));
-  world.servers.answer(configEntryGet, ({ Kind, Name }) =>
+  world.servers.handle(internalIntentionUpstreams, () => names("db", "mail", "shop"));
+  world.servers.handle(internalIntentionUpstreamsDestination, () => names("maps"));
+  world.servers.handle(configEntryGet, ({ Kind, Name }) =>
     Kind === "service-defaults" ? { Entry: entryFromJson({ Kind, Name, Protocol: "tcp" }) } : {},
   );
   world.register({ ...sidecar, Proxy: { ...sidecar.Proxy, Mode: "transparent", Upstreams } });
@@ -239,21 +239,21 @@ test("includes the addresses of directly dialed instances", async () => {
     ...instance("10.0.0.7"),
     Service: { ...sidecar, Proxy: { ...sidecar.Proxy, TransparentProxy } },
   };
-  world.servers.answer(internalIntentionUpstreams, () => ({ Services: [{ Name: "shop" }] }));
-  world.servers.answer(healthServiceNodes, () => ({ Nodes: [instance("10.0.0.6"), direct] }));
+  world.servers.handle(internalIntentionUpstreams, () => ({ Services: [{ Name: "shop" }] }));
+  world.servers.handle(healthServiceNodes, () => ({ Nodes: [instance("10.0.0.6"), direct] }));
   world.register({ ...sidecar, Proxy: { ...sidecar.Proxy, Mode: "transparent", Upstreams: null } });
   const { upstreams } = await world.next(world.watch());
   expect([...(upstreams[0]?.directAddresses ?? [])]).toEqual([["shop.default.default.dc1", ["10.0.0.7"]]]);
 });
 
 test("omits data that the token cannot read, and logs that once", async () => {
-  world.servers.answer(discoveryChainGet, () => {
+  world.servers.handle(discoveryChainGet, () => {
     throw new PermissionDeniedError("db");
   });
   const reader = world.watch();
   expect((await world.next(reader)).upstreams).toEqual([]);
   const SourceName = "api";
-  world.servers.answer(intentionMatch, () => ({ Matches: [[Intention.make({ SourceName })]] }));
+  world.servers.handle(intentionMatch, () => ({ Matches: [[Intention.make({ SourceName })]] }));
   await world.next(reader);
   expect(world.warnings).toEqual(["Permission denied: db"]);
 });

@@ -212,7 +212,6 @@ export class Sources {
     );
   }
 
-  /** Services associated with a gateway. */
   gatewayServices(gateway: string): Source<readonly GatewayService[]> {
     const request = ServiceSpecificRequest.make({ ...this.#common(), ServiceName: gateway });
     return mapped(this.#cached(gatewayServicesCache, request), ({ Services }) => Services ?? []);

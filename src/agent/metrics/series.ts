@@ -5,7 +5,6 @@ import type { MetricLabel } from "../../lib/metrics.ts";
 const quantileWindowMs = 10_000;
 /** Quantiles use at most this many of the latest values. */
 const recentCountMax = 512;
-/** Reported quantiles. */
 export const quantiles: readonly number[] = [0.5, 0.9, 0.99];
 
 /** Ring buffer of the latest values with their times. */

@@ -50,7 +50,7 @@ beforeEach(() => {
 });
 
 const speak = (protocol: string): void =>
-  servers.answer(resolveServiceConfig, () => ({ ProxyConfig: { protocol } }));
+  servers.handle(resolveServiceConfig, () => ({ ProxyConfig: { protocol } }));
 async function register(service: NodeService): Promise<void> {
   using prefetch = defaults.prefetch(service, "");
   await prefetch?.ready;

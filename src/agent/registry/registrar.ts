@@ -158,10 +158,10 @@ export class Registrar {
       wanted.map(async ({ service, token }) => ({
         service,
         token,
-        rights: await this.#authorizerFor(token),
+        authorizer: await this.#authorizerFor(token),
       })),
     ).then(async (callers) => {
-      for (const { service, token, rights: authorizer } of callers) {
+      for (const { service, token, authorizer } of callers) {
         const isAllowed = authorizer.may("service:write", service.Service);
         const prefetch = isAllowed ? this.#defaults.prefetch(service, token) : undefined;
         if (prefetch !== undefined) prefetches.push(prefetch);
@@ -171,12 +171,11 @@ export class Registrar {
     });
     try {
       await this.#change(keysOfServices(wanted), input, (callers) => {
-        for (const { service, rights: authorizer } of callers)
-          authorizeLocalService(this.#deps, authorizer, service);
+        for (const { service, authorizer } of callers) authorizeLocalService(this.#deps, authorizer, service);
         const planner = new Planner(this.#deps, "api");
         const plans = wanted.map((one) => planner.service(one));
         // A check replaces the one with its ID, which may belong to another service or to the node.
-        for (const [at, { rights: authorizer }] of callers.entries())
+        for (const [at, { authorizer }] of callers.entries())
           for (const { check } of plans[at]?.checks ?? [])
             demandCheckRegistration(this.#deps, authorizer, check);
         this.#putServices(plans, options.replaceExistingChecks);

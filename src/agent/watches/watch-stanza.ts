@@ -16,7 +16,6 @@ export type WatchHandler =
   | { readonly kind: "script"; readonly line: string }
   | { readonly kind: "http"; readonly config: HttpHandlerConfig };
 
-/** One watch of an agent. */
 export interface AgentWatch {
   readonly watch: Watch;
   readonly handler: WatchHandler;

@@ -4,7 +4,7 @@ import { runFake, type FakeReply, type FakeWorld } from "../testing/fake-host.ts
 /** Responds by path, ignoring the query. Unknown paths get 404. */
 function routes(table: Readonly<Record<string, unknown>>): FakeWorld {
   return {
-    answer: ({ target }): FakeReply => {
+    respond: ({ target }): FakeReply => {
       const path = target.replace(/\?.*$/u, "");
       if (!Object.hasOwn(table, path)) return { status: 404, body: `no such path: ${path}` };
       const value = table[path];
@@ -122,7 +122,7 @@ describe("maint", () => {
       stdout: 'Service maintenance is now disabled for "w"\n',
     },
   ])("$argv", async ({ argv, target, stdout }) => {
-    const outcome = await runFake(["maint", ...argv], { answer: () => ({}) });
+    const outcome = await runFake(["maint", ...argv], { respond: () => ({}) });
     expect(outcome.sent).toMatchObject([{ method: "PUT", target }]);
     expect(outcome.stdout).toBe(stdout);
   });
@@ -148,14 +148,14 @@ describe("join, leave, reload, force-leave", () => {
     { argv: ["reload"], target: "/v1/agent/reload", stdout: "Configuration reload triggered\n" },
     { argv: ["force-leave", "-prune", "n"], target: "/v1/agent/force-leave/n?prune=1", stdout: "" },
   ])("$argv", async ({ argv, target, stdout }) => {
-    const outcome = await runFake(argv, { answer: () => ({}) });
+    const outcome = await runFake(argv, { respond: () => ({}) });
     expect(outcome).toMatchObject({ exit: 0, stdout, stderr: "" });
     expect(outcome.sent).toMatchObject([{ method: "PUT", target }]);
   });
 
   test("join goes on after an address that fails, and fails if all do", async () => {
     const world: FakeWorld = {
-      answer: ({ target }) => (target.endsWith("/good") ? {} : { status: 500, body: "refused" }),
+      respond: ({ target }) => (target.endsWith("/good") ? {} : { status: 500, body: "refused" }),
     };
     expect(await run(["join", "bad", "good"], world)).toEqual({
       exit: 0,
@@ -208,7 +208,7 @@ describe("event", () => {
 describe("monitor", () => {
   test("prints lines until the agent ends them, which is an error", async () => {
     const outcome = await runFake(["monitor", "-log-level=debug", "-log-json"], {
-      answer: () => ({ body: "one\ntwo\r\n\nlast" }),
+      respond: () => ({ body: "one\ntwo\r\n\nlast" }),
     });
     expect(outcome.sent).toMatchObject([{ target: "/v1/agent/monitor?logjson=true&loglevel=debug" }]);
     expect(outcome.exit).toBe(1);
@@ -219,7 +219,7 @@ describe("monitor", () => {
 
   test("reports a log level that the agent rejects", async () => {
     const { stderr } = await run(["monitor", "-log-level=x"], {
-      answer: () => ({ status: 400, body: "Unknown log level: x" }),
+      respond: () => ({ status: 400, body: "Unknown log level: x" }),
     });
     expect(stderr).toBe("Error starting monitor: Unexpected response code: 400 (Unknown log level: x)\n");
   });
@@ -237,7 +237,7 @@ describe("services", () => {
       "-meta=k=v",
       "-tagged-address=lan=[::1]:8080",
     ];
-    const outcome = await runFake(argv, { answer: () => ({}) });
+    const outcome = await runFake(argv, { respond: () => ({}) });
     expect(outcome.stdout).toBe("Registered service: web\n");
     expect(JSON.parse(outcome.sent[0]?.body ?? "")).toEqual({
       Name: "web",
@@ -249,7 +249,7 @@ describe("services", () => {
   });
 
   const fromFiles: FakeWorld = {
-    answer: () => ({}),
+    respond: () => ({}),
     config: {
       services: async () => ({
         kind: "valid",

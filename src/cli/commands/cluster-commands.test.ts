@@ -3,7 +3,7 @@ import { runFake, type FakeReply, type FakeWorld } from "../testing/fake-host.ts
 
 function routes(table: Readonly<Record<string, unknown>>): FakeWorld {
   return {
-    answer: ({ target }): FakeReply => {
+    respond: ({ target }): FakeReply => {
       const path = target.replace(/\?.*$/u, "");
       if (!Object.hasOwn(table, path)) return { status: 404, body: `no such path: ${path}` };
       return { body: JSON.stringify(table[path]) };
@@ -145,7 +145,7 @@ n4    id-4  10.0.0.1:8300  follower  true   3             21            0 commit
       stdout: 'Removed peer with address "a:1"\n',
     },
   ])("remove-peer $argv", async ({ argv, target, stdout }) => {
-    const outcome = await runFake(["operator", "raft", "remove-peer", ...argv], { answer: () => ({}) });
+    const outcome = await runFake(["operator", "raft", "remove-peer", ...argv], { respond: () => ({}) });
     expect(outcome.sent).toMatchObject([{ method: "DELETE", target }]);
     expect(outcome.stdout).toBe(stdout);
   });
@@ -163,12 +163,12 @@ n4    id-4  10.0.0.1:8300  follower  true   3             21            0 commit
 
   test("transfer-leader passes the server ID and reports failure", async () => {
     const argv = ["operator", "raft", "transfer-leader", "-id=x"];
-    const outcome = await runFake(argv, { answer: () => ({ body: '{"Success":true}' }) });
+    const outcome = await runFake(argv, { respond: () => ({ body: '{"Success":true}' }) });
     expect(outcome).toMatchObject({ exit: 0, stdout: "Success\n" });
     expect(outcome.sent).toMatchObject([
       { method: "POST", target: "/v1/operator/raft/transfer-leader?id=x" },
     ]);
-    expect((await run(argv, { answer: () => ({ body: '{"Success":false}' }) })).stderr).toBe(
+    expect((await run(argv, { respond: () => ({ body: '{"Success":false}' }) })).stderr).toBe(
       "Error transfering leadership: Failed to transfer leadership\n",
     );
   });
@@ -267,7 +267,7 @@ UpgradeVersionTag = ""
 
   test("set-config changes what was given, guarded by the index it read", async () => {
     const world: FakeWorld = {
-      answer: ({ method }) => ({ body: method === "GET" ? JSON.stringify(autopilot) : "true" }),
+      respond: ({ method }) => ({ body: method === "GET" ? JSON.stringify(autopilot) : "true" }),
     };
     const argv = [
       "operator",
@@ -290,7 +290,7 @@ UpgradeVersionTag = ""
 
   test("set-config keeps integers of 64 bits, those that it read and those that it is given", async () => {
     const stored = '{"MaxTrailingLogs":18446744073709551615,"ModifyIndex":5}';
-    const world: FakeWorld = { answer: ({ method }) => ({ body: method === "GET" ? stored : "true" }) };
+    const world: FakeWorld = { respond: ({ method }) => ({ body: method === "GET" ? stored : "true" }) };
     const { sent } = await runFake(
       ["operator", "autopilot", "set-config", "-min-quorum=9007199254740993"],
       world,
@@ -300,7 +300,7 @@ UpgradeVersionTag = ""
 
   test("set-config reports a check-and-set conflict", async () => {
     const world: FakeWorld = {
-      answer: ({ method }) => ({ body: method === "GET" ? JSON.stringify(autopilot) : "false" }),
+      respond: ({ method }) => ({ body: method === "GET" ? JSON.stringify(autopilot) : "false" }),
     };
     expect(await run(["operator", "autopilot", "set-config", "-min-quorum=3"], world)).toEqual({
       exit: 1,

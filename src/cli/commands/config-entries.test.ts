@@ -3,20 +3,22 @@ import { runFake, type FakeWorld } from "../testing/fake-host.ts";
 
 test("an entry in HCL is written, and read without its hash", async () => {
   const sent: string[] = [];
-  const response: FakeWorld["answer"] = ({ method, target, body }) => {
+  const response: FakeWorld["respond"] = ({ method, target, body }) => {
     sent.push(`${method} ${target}`);
     if (method === "PUT") sent.push(body);
     return { body: method === "PUT" ? "true" : '{"Kind":"service-defaults","Name":"web","Hash":5}' };
   };
   const files = { "web.hcl": 'kind = "service-defaults"\nname = "web"\n' };
   const written = await runFake(["config", "write", "-cas", "-modify-index=7", "web.hcl"], {
-    answer: response,
+    respond: response,
     files,
   });
   expect(written).toMatchObject({ exit: 0, stdout: "Config entry written: service-defaults/web\n" });
   expect(sent[0]).toBe("PUT /v1/config?cas=7");
   expect(JSON.parse(sent[1] ?? "")).toEqual({ kind: "service-defaults", name: "web" });
-  const read = await runFake(["config", "read", "-kind=service-defaults", "-name=web"], { answer: response });
+  const read = await runFake(["config", "read", "-kind=service-defaults", "-name=web"], {
+    respond: response,
+  });
   expect(JSON.parse(read.stdout)).toEqual({ Kind: "service-defaults", Name: "web" });
 });
 

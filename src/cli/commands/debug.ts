@@ -22,7 +22,6 @@ const durationMinNs = 10n * secondNs;
 const intervalMinNs = 5n * secondNs;
 /** Added to the duration, so that the last interval is complete. */
 const graceNs = 2n * secondNs;
-/** Archive format version. */
 const archiveVersion = 1;
 
 const flags = {
@@ -170,7 +169,6 @@ async function withErrorPrefix<Value>(what: string, work: Promise<Value>): Promi
   }
 }
 
-/** `debug` */
 export const debugCommand = defineCommand({
   usage: "debug [options]",
   about: `Captures an agent's configuration, host information, members, metrics and logs for the given duration, into

@@ -6,7 +6,6 @@ import { CommandFailure, defineCommand, orFail } from "../command.ts";
 import { stringFlag } from "../../lib/go/flag-table.ts";
 import { compileRegexp } from "../go-regexp.ts";
 
-/** `event` */
 export const eventCommand = defineCommand({
   usage: "event [options] [payload]",
   about: `Fires a user event in the datacenter.

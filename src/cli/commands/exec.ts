@@ -118,7 +118,6 @@ async function run(context: Context, client: HttpClient, job: RemoteJob): Promis
   return failed > 0 || ended < acknowledged ? 2 : 0;
 }
 
-/** `exec` */
 export const execCommand = defineCommand({
   usage: "exec [options] [-|command...]",
   about: `Runs a command on the nodes of the cluster and shows what it prints.

@@ -4,7 +4,6 @@ import { clientFlags, connect, partitionFlag } from "../client-flags.ts";
 import { CommandFailure, defineCommand, orFail } from "../command.ts";
 import { boolFlag } from "../../lib/go/flag-table.ts";
 
-/** `force-leave` */
 export const forceLeaveCommand = defineCommand({
   usage: "force-leave [options] name",
   about: `Moves a member to the "left" state, for failed nodes that will not return.

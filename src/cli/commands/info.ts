@@ -5,7 +5,6 @@ import { clientFlags, connect } from "../client-flags.ts";
 import { CommandFailure, defineCommand, orFail } from "../command.ts";
 import { formatFlag, isJsonWanted, printJson } from "../output/format.ts";
 
-/** `info` */
 export const infoCommand = defineCommand({
   usage: "info [options]",
   about: `Shows the agent's statistics, for debugging.

@@ -8,7 +8,6 @@ import { longWork } from "../output/long-work.ts";
 
 const urlProblem = "expected the host or host:port of a member's gossip listener, not a URL";
 
-/** `join` */
 export const joinCommand = defineCommand({
   usage: "join [options] address ...",
   about: `Joins the running agent to a cluster, given the address of one or more of its members.

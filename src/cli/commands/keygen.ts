@@ -3,7 +3,6 @@ import { defineCommand } from "../command.ts";
 
 const keyBytes = 32;
 
-/** `keygen` */
 export const keygenCommand = defineCommand({
   usage: "keygen",
   about: `Generates a 32-byte gossip encryption key, in the format that the agent's configuration accepts.

@@ -20,7 +20,7 @@ function agent(body: unknown, status = 200): { world: FakeWorld; requests: strin
   return {
     requests,
     world: {
-      answer: (request) => {
+      respond: (request) => {
         requests.push(`${request.method} ${request.target} ${request.body}`.trimEnd());
         return { status, body: typeof body === "string" ? body : JSON.stringify(body) };
       },

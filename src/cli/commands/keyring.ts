@@ -46,7 +46,6 @@ const announcements: Readonly<Record<Change, string>> = {
   remove: "Removing gossip encryption key...",
 };
 
-/** `keyring` */
 export const keyringCommand = defineCommand({ ...page, run });
 
 async function run(context: Context): Promise<number> {

@@ -5,7 +5,6 @@ import { clientFlags, connect } from "../client-flags.ts";
 import { CommandFailure, defineCommand, orFail } from "../command.ts";
 import { withProgress } from "../output/progress.ts";
 
-/** `leave` */
 export const leaveCommand = defineCommand({
   usage: "leave [options]",
   about: `Makes the agent leave its cluster gracefully and shut down.

@@ -154,7 +154,6 @@ async function releaseLock(context: Context, lock: SharedLock): Promise<void> {
   logVerbose(context, outcome === "removed" ? "Cleanup succeeded" : "Cleanup aborted, lock in use");
 }
 
-/** `lock` */
 export const lockCommand = defineCommand({
   usage: "lock [options] prefix child...",
   about: `Acquires the lock at a KV prefix, runs a child process while it is held, and releases it.

@@ -31,7 +31,6 @@ function render({ Node, ServiceID, Reason }: Maintenance, inline: Inline): strin
   return `${head}\n  Reason: ${inline(Reason)}\n`;
 }
 
-/** `maint` */
 export const maintCommand = defineCommand({
   usage: "maint [options]",
   about: `Puts the agent's node, or one of its services, into maintenance mode: a critical check excludes it from DNS

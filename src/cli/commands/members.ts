@@ -88,7 +88,6 @@ const standardHeader = [
 ];
 const detailedHeader = ["Node", "Address", "Status", "Tags"];
 
-/** `members` */
 export const membersCommand = defineCommand({
   usage: "members [options]",
   about: `Lists the members of the cluster as the agent sees them.

@@ -5,7 +5,6 @@ import { clientFlags, connect } from "../client-flags.ts";
 import { defineCommand, orFail } from "../command.ts";
 import { boolFlag, stringFlag } from "../../lib/go/flag-table.ts";
 
-/** `monitor` */
 export const monitorCommand = defineCommand({
   usage: "monitor [options]",
   about: `Streams the agent's log, including levels below the agent's own log level.

@@ -4,7 +4,6 @@ import { clientFlags, connect } from "../client-flags.ts";
 import { defineCommand, orFail } from "../command.ts";
 import { withProgress } from "../output/progress.ts";
 
-/** `reload` */
 export const reloadCommand = defineCommand({
   usage: "reload",
   about: `Reloads the agent's configuration files, like SIGHUP.

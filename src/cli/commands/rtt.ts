@@ -52,7 +52,6 @@ async function findWan(client: HttpClient, names: readonly [string, string]): Pr
   return { names, coordinates: [undefined, undefined] };
 }
 
-/** `rtt` */
 export const rttCommand = defineCommand({
   usage: "rtt [options] node1 [node2]",
   about: `Estimates the round-trip time between two nodes from their network coordinates.

@@ -41,7 +41,7 @@ describe("exec", () => {
           return { [Symbol.dispose]: () => clearImmediate(timer) };
         },
       },
-      answer: ({ target }): FakeReply => {
+      respond: ({ target }): FakeReply => {
         const path = target.replace(/\?.*/u, "");
         if (path === "/v1/agent/self") return { body: '{"Config":{"Datacenter":"dc1"}}' };
         if (path === "/v1/session/create") return { body: '{"ID":"s1"}' };
@@ -162,7 +162,7 @@ function eagerClock(): Clock {
 function debugAgent(debugConfig: object, profiles: boolean): FakeWorld {
   return {
     clock: eagerClock(),
-    answer: ({ target }): FakeReply => {
+    respond: ({ target }): FakeReply => {
       const path = target.replace(/\?.*$/u, "");
       const table: Readonly<Record<string, string>> = {
         "/v1/agent/self": JSON.stringify({
@@ -301,10 +301,10 @@ describe("debug", () => {
       ["debug", "-output=o", "-archive=false", "-capture=host", "-capture=agent"],
       {
         ...world,
-        answer: (request) =>
+        respond: (request) =>
           request.target === "/v1/agent/host"
             ? { status: 403, body: "Permission denied" }
-            : (world.answer?.(request) ?? {}),
+            : (world.respond?.(request) ?? {}),
       },
     );
     expect({ exit, stderr, names: [...files.keys()] }).toEqual({

@@ -3,7 +3,6 @@ import { unreachable } from "../../lib/assert.ts";
 import { CommandFailure, defineCommand } from "../command.ts";
 import { boolFlag, stringFlag } from "../../lib/go/flag-table.ts";
 
-/** `validate` */
 export const validateCommand = defineCommand({
   usage: "validate [options] FILE_OR_DIRECTORY...",
   about: `Validates configuration files as the agent would load them.

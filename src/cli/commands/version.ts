@@ -39,7 +39,6 @@ function renderJson(build: CliBuild): string {
   );
 }
 
-/** `version` */
 export const versionCommand = defineCommand({
   usage: "version [options]",
   about: `Prints the version of this program and the Consul version that it is compatible with.

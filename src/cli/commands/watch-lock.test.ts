@@ -8,7 +8,7 @@ const pair = `[{"LockIndex":0,"Key":"a","Flags":0,"Value":"PHY+","CreateIndex":5
 /** An agent with a leader and one key. */
 function agent(more: (request: SentRequest) => FakeReply | undefined = () => undefined): FakeWorld {
   return {
-    answer: (request) => {
+    respond: (request) => {
       const special = more(request);
       if (special !== undefined) return special;
       if (request.target === "/v1/status/leader") return { body: `"127.0.0.1:8300"` };
@@ -156,7 +156,7 @@ describe("watch", () => {
 function lockAgent(more: (request: SentRequest) => FakeReply | undefined = () => undefined): FakeWorld {
   let session = "";
   return {
-    answer: (request) => {
+    respond: (request) => {
       const special = more(request);
       if (special !== undefined) return special;
       const { target, method } = request;

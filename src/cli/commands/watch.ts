@@ -113,7 +113,6 @@ async function follow(context: Context, client: HttpClient, watch: Watch): Promi
   return exitCode;
 }
 
-/** `watch` */
 export const watchCommand = defineCommand({
   usage: "watch [options] [child...]",
   about: `Watches data in the cluster.

@@ -72,7 +72,7 @@ test.each(["", "kv", "kv put", "operator raft list-peers", "health floor"])(
 );
 
 test('"help" is an ordinary argument of a command', async () => {
-  const { sent } = await runFake(["kv", "put", "help", "help"], { answer: () => ({ body: "true" }) });
+  const { sent } = await runFake(["kv", "put", "help", "help"], { respond: () => ({ body: "true" }) });
   expect(sent).toMatchObject([{ target: "/v1/kv/help", body: "help" }]);
 });
 

@@ -75,7 +75,6 @@ export class AgentQueries {
   }
 }
 
-/** Reports whether an error is transient. */
 function isTransientError(error: unknown): boolean {
   const problem = problemOf(error);
   return problem !== undefined && isTransient(problem);

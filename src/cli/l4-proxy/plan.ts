@@ -26,7 +26,6 @@ export interface Target {
   readonly authorities?: readonly string[];
 }
 
-/** The public listener. */
 export interface L4PublicListener {
   readonly at: NetAddress;
   readonly service: NetAddress;

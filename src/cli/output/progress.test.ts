@@ -13,7 +13,7 @@ function slow(answerMs: number): FakeWorld {
     clock.advance(answerMs);
     return { body: "true" };
   };
-  return { clock, stdin: entries, answer: response };
+  return { clock, stdin: entries, respond: response };
 }
 
 describe("on a terminal", () => {

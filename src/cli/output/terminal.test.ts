@@ -4,7 +4,7 @@ import { runFake, type FakeWorld } from "../testing/fake-host.ts";
 const name = "a\u001B[2J\r\nb\u009B\u202Eé";
 const escaped = "a\\x1b[2J\\r\\nb\\u009b\\u202eé";
 const value = "\u001B[31m\r";
-const replying = (body: unknown): FakeWorld => ({ answer: () => ({ body: JSON.stringify(body) }) });
+const replying = (body: unknown): FakeWorld => ({ respond: () => ({ body: JSON.stringify(body) }) });
 const pairs = replying([{ Key: name, Value: btoa(value) }]);
 
 test.each([
@@ -43,7 +43,7 @@ test("the rules of a policy keep their lines on a terminal", async () => {
 
 test("an agent's error text is escaped", async () => {
   const { stderr } = await runFake(["members"], {
-    answer: () => ({ status: 500, body: name }),
+    respond: () => ({ status: 500, body: name }),
     isTerminal: true,
   });
   expect(stderr).toContain(String.raw`a\x1b[2J`);
@@ -62,7 +62,7 @@ test("the value of one key stays exact on a terminal", async () => {
 
 test("error messages hide the credentials of URLs", async () => {
   const { stderr } = await runFake(["members"], {
-    answer: () => ({
+    respond: () => ({
       status: 500,
       body: "https://user:hunter2@a.test/?token=hunter2 https://hunter2@a.test",
     }),

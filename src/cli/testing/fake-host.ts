@@ -45,7 +45,7 @@ export interface FakeReply {
 /** Test setup. */
 export interface FakeWorld {
   /** Handles a request; if absent, the agent refuses connections. */
-  readonly answer?: (request: SentRequest) => FakeReply | Promise<FakeReply>;
+  readonly respond?: (request: SentRequest) => FakeReply | Promise<FakeReply>;
   readonly env?: Readonly<Record<string, string>>;
   readonly stdin?: string;
   readonly files?: Readonly<Record<string, string | Uint8Array>>;
@@ -207,13 +207,13 @@ function fakeTransports(
           log.sent.push(sent);
           // Other paths belong to a proxy's admin API.
           if (sent.target.startsWith("/v1/")) checkRequest(sent.method, sent.target);
-          if (world.answer === undefined)
+          if (world.respond === undefined)
             throw new NetworkError("refused", {
               errno: "ECONNREFUSED",
               address: undefined,
               cause: undefined,
             });
-          const reply = await orAborted(Promise.resolve(world.answer(sent)), request.signal);
+          const reply = await orAborted(Promise.resolve(world.respond(sent)), request.signal);
           return {
             status: reply.status ?? 200,
             header: (name) => reply.headers?.[name],

@@ -4,7 +4,6 @@ import { readRequest } from "../http/http-client.ts";
 import { problemOf } from "../http/problem.ts";
 import { flag, listOf, objectOf, text, type Read } from "../json/reader.ts";
 
-/** A permission to check. */
 export interface Permission {
   /** `key`, `service`, `node`, `session`, `operator` … */
   readonly Resource: string;

@@ -3,7 +3,6 @@ import { toAclToken, type AclToken } from "./rows.ts";
 import type { HttpClient } from "../http/http-client.ts";
 import { listOf, objectOf, text, type Read } from "../json/reader.ts";
 
-/** A login request. */
 export interface AclLogin {
   readonly AuthMethod: string;
   /** Proof of identity, such as a JWT. */

@@ -11,7 +11,6 @@ import type { Row } from "../wire-row.ts";
 /** A member of the gossip pool. `Status` is Serf's number: 0 none, 1 alive, 2 leaving, 3 left, 4 failed. */
 export type AgentMember = Row<Pick<Infer<typeof Member>, "Name" | "Addr" | "Port" | "Tags" | "Status">>;
 
-/** A check that is registered with the agent. */
 export type AgentCheck = Pick<Check, "CheckID" | "ServiceID" | "Notes" | "Status">;
 
 /** Configuration, statistics and metadata of the agent, as it reports them. */
@@ -59,7 +58,6 @@ export async function agentMembers(
   });
 }
 
-/** Checks registered with the agent. */
 export async function agentChecks(client: HttpClient): Promise<readonly AgentCheck[]> {
   const checks = toRecord(await client.json({ method: "GET", path: "/v1/agent/checks" }));
   return Object.values(checks).map((value) => {
@@ -78,7 +76,6 @@ export async function agentRegisterService(client: HttpClient, definition: JsonR
   await client.send({ method: "PUT", path: "/v1/agent/service/register", json: definition });
 }
 
-/** Removes a service from the agent. */
 export async function agentDeregisterService(client: HttpClient, serviceId: string): Promise<void> {
   await client.send({ method: "PUT", path: `/v1/agent/service/deregister/${serviceId}` });
 }

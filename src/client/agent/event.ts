@@ -23,7 +23,6 @@ export const toEvent = objectOf({
   TagFilter: text,
   LTime: number,
 });
-/** An event that the agent received. */
 export type ReceivedEvent = Read<typeof toEvent>;
 
 /** Lists the agent's recent events, oldest first. */

@@ -48,7 +48,6 @@ export class RemoteExecError extends ProconsulError {
   readonly code = "client-remote-exec";
 }
 
-/** Dependencies of `remoteExec`. */
 export interface RemoteExecDeps {
   readonly client: HttpClient;
   readonly clock: Clock;

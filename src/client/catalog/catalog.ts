@@ -40,7 +40,6 @@ export async function catalogDatacenters(client: HttpClient): Promise<readonly s
   return textListField({ datacenters: list }, "datacenters");
 }
 
-/** Nodes of a datacenter. */
 export async function catalogNodes(
   client: HttpClient,
   options: CatalogOptions = {},

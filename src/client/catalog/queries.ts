@@ -49,7 +49,6 @@ const toResult = objectOf({
   Failovers: number,
   Nodes: listOf(toInstance),
 });
-/** Result of executing a query. */
 export type QueryResult = Read<typeof toResult>;
 
 /** All queries that the token may see. */
@@ -99,7 +98,6 @@ export async function queryUpdate(
   await client.send({ method: "PUT", path: `/v1/query/${id}`, json: definition });
 }
 
-/** Deletes a query. */
 export async function queryDelete(client: HttpClient, id: string): Promise<void> {
   await client.send({ method: "DELETE", path: `/v1/query/${id}` });
 }

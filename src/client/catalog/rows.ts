@@ -152,7 +152,6 @@ const toLineOfNode = objectOf({
   /** Time when the node entered its worst check's status. */
   LastTransition: instant,
 });
-/** Summary of a node. */
 export type NodeSummary = Read<typeof toLineOfNode>;
 
 const toFullNode = objectOf({

@@ -63,7 +63,6 @@ export interface Reading<T> {
   readonly isFiltered?: boolean;
 }
 
-/** An accepted reply. */
 export interface ApiReply {
   readonly status: number;
   /** `X-Consul-Index`, where the reply has one. */
@@ -288,7 +287,6 @@ function indexOf(reply: HttpReply): string | undefined {
   return text !== undefined && /^\d+$/u.test(text) ? text : undefined;
 }
 
-/** The query parameters of `options`. */
 export function readQuery(options: ReadOptions): QueryParameters {
   const { stale, consistent, index, waitMs } = options;
   return {

@@ -45,7 +45,6 @@ export interface HttpReply {
   readonly body: AsyncIterable<Uint8Array>;
 }
 
-/** A transport to one agent. */
 export interface HttpTransport {
   /** Rejects with `NetworkError` if no reply arrives; so does the body if it breaks off. */
   send(request: HttpRequest): Promise<HttpReply>;

@@ -11,7 +11,7 @@ export function parseExactJson(text: string): unknown {
   try {
     if (!/\d{16}/u.test(text)) return JSON.parse(text);
     let marker = "#";
-    // No encoder escapes "#", so this search finds any string that starts with the mark.
+    // No encoder escapes "#", so this search finds any string that starts with the marker.
     while (text.includes(`"${marker}`)) marker += "#";
     const marked = text.replace(stringOrNumber, (found) =>
       /^-?\d{16,}$/u.test(found) && !Number.isSafeInteger(Number(found)) ? `"${marker}${found}"` : found,

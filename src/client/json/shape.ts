@@ -12,7 +12,6 @@ function kindOf(value: unknown): string {
   return value === null ? "null" : typeof value;
 }
 
-/** Creates a type mismatch error. */
 export function mismatch(where: string, wanted: string, value: unknown): DecodeError {
   return new DecodeError(`json: cannot unmarshal ${kindOf(value)} into ${where} of type ${wanted}`);
 }

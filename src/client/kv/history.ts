@@ -7,7 +7,6 @@ import { instant } from "../json/reader.ts";
 import { numberField, textField, toList, toRecord } from "../json/shape.ts";
 import { flagsOf, requestKey, type KeyReadOptions, type KvReading } from "./kv.ts";
 
-/** One change of a key. */
 export interface KvChange {
   readonly Key: string;
   /** Raft index of the change. */

@@ -14,7 +14,6 @@ import { mayBeFiltered } from "../http/indexed-read.ts";
 import { instant } from "../json/reader.ts";
 import { numberField, textField, toList, toRecord } from "../json/shape.ts";
 
-/** One entry. */
 export interface KvPair {
   readonly Key: string;
   readonly Value: Uint8Array;
@@ -38,7 +37,6 @@ export type KvCondition =
   | { readonly kind: "acquire"; readonly session: string }
   | { readonly kind: "release"; readonly session: string };
 
-/** A write. */
 export interface KvWrite {
   readonly key: string;
   readonly value: Uint8Array;

@@ -6,7 +6,6 @@ import { kvCount } from "./pages.ts";
 import { problemOf } from "../http/problem.ts";
 import { textListField } from "../json/shape.ts";
 
-/** A search query. */
 export interface KvSearchQuery {
   /** Each must occur in the key, case-insensitively. */
   readonly words: readonly string[];
@@ -18,7 +17,6 @@ export interface KvSearchQuery {
   readonly signal: AbortSignal;
 }
 
-/** A search result. */
 export interface KvSearchResult {
   readonly keys: readonly string[];
   /** Cursor of the next page; `undefined` at the end. */

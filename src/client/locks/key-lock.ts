@@ -29,7 +29,6 @@ function lossReason(holder: string | undefined): string {
   return holder === "" ? "its session was invalidated or released it" : `session ${holder} took it`;
 }
 
-/** A lock at `key`. */
 export class KeyLock implements SharedLock {
   readonly #key: string;
   readonly #options: LockOptions;

@@ -7,7 +7,6 @@ import { readJson, type HttpClient } from "../http/http-client.ts";
 import { RequestTimeout } from "../http/request-timeout.ts";
 import { textField, toList, toRecord } from "../json/shape.ts";
 
-/** A session to create. */
 export interface NewSession {
   readonly name: string;
   /** A Go duration: the session ends unless it is renewed that often. */
@@ -53,7 +52,6 @@ export async function sessionRenew(
   return first === undefined ? undefined : textField(toRecord(first), "TTL");
 }
 
-/** Ends a session. */
 export async function sessionDestroy(client: HttpClient, id: string, signal?: AbortSignal): Promise<void> {
   const path = `/v1/session/destroy/${id}` as const;
   await client.send({ method: "PUT", path, ...(signal === undefined ? {} : { signal }) });

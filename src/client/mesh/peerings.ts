@@ -35,13 +35,11 @@ export const toPeering = objectOf({
   CreateIndex: number,
   ModifyIndex: number,
 });
-/** A cluster peering. */
 export type PeeringRow = Read<typeof toPeering>;
 
 export const peeringsPath = "/v1/peerings";
 export const peeringPath = (name: string): `/v1/peering/${string}` => `/v1/peering/${name}`;
 
-/** Lists all peerings. */
 export async function peeringList(
   client: HttpClient,
   options: ReadOptions = {},

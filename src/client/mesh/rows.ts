@@ -74,7 +74,6 @@ export const toChainNode = objectOf({
     Failover: objectOf({ Targets: texts }),
   }),
 });
-/** A discovery chain node. */
 export type ChainNode = Read<typeof toChainNode>;
 
 export const toChainTarget = objectOf({
@@ -114,7 +113,6 @@ export const toLinkedService = objectOf({
   SNI: text,
   FromWildcard: flag,
 });
-/** A service linked to a gateway. */
 export type LinkedService = Read<typeof toLinkedService>;
 
 export const toNeighbour = objectOf({

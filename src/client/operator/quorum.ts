@@ -5,7 +5,6 @@ import { flag, listOf, objectOf, text, type Read } from "../json/reader.ts";
 import { read } from "../http/indexed-read.ts";
 
 const toRaftServer = objectOf({ ID: text, Node: text, Address: text, Leader: flag, Voter: flag });
-/** A server in the Raft configuration. */
 export type StaleRaftServer = Read<typeof toRaftServer>;
 
 const toRaftConfiguration = objectOf({ Servers: listOf(toRaftServer), ExternalLog: text });

@@ -58,7 +58,6 @@ const names = [
   "DeleteOnExit",
 ] as const;
 
-/** Name of a CA setting. */
 export type CaSetting = (typeof names)[number];
 
 const byPlainName: ReadonlyMap<string, CaSetting> = new Map(names.map((name) => [plain(name), name]));

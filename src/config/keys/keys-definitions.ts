@@ -61,9 +61,7 @@ function rowsBelow(codec: Codec<unknown>, prefix: string): readonly FieldRow[] {
   });
 }
 
-/** Fields of a check. */
 export const checkFields = rowsBelow(CheckDefinition, "");
-/** Fields of a service. */
 export const serviceFields = rowsBelow(ServiceDefinition, "");
 /** Fields of a service's proxy. `expose.port` is accepted and ignored, as in Consul. */
 export const proxyFields: readonly FieldRow[] = [

@@ -26,7 +26,6 @@ export interface WatchView {
   pretty(): string;
 }
 
-/** The data source of a watch. */
 export interface WatchSource {
   /**
    * Returns immediately without `last`. Otherwise blocks until the result differs from it, or for a few minutes.

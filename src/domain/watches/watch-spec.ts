@@ -36,7 +36,6 @@ export type WatchSpec =
   | { readonly kind: "connect_leaf"; readonly service: string }
   | { readonly kind: "agent_service"; readonly serviceId: string };
 
-/** Settings of an HTTP watch handler. */
 export interface HttpHandlerConfig {
   readonly url: string;
   readonly method: string;

@@ -48,7 +48,6 @@ export class InboundStreams {
     this.#deps = deps;
   }
 
-  /** Handles an accepted connection. */
   accept(connection: Connection): void {
     const { clock, log, metrics, security, timeoutMs } = this.#deps;
     metrics.count("memberlist.tcp.accept");

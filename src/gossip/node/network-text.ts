@@ -13,13 +13,11 @@ const dialTexts: Readonly<Record<string, string>> = {
   ETIMEDOUT: "i/o timeout",
 };
 
-/** Formats a dial error. */
 export function dialText(to: NetAddress, error: unknown): string {
   const known = error instanceof NetworkError ? dialTexts[error.errno] : undefined;
   return `dial tcp ${hostPort(to)}: ${known ?? messageOf(error)}`;
 }
 
-/** Formats a read error. */
 export function readText({ local, remote }: Connection, error: unknown): string {
   const route = `read tcp ${hostPort(local)}->${hostPort(remote)}`;
   if (error === "timeout") return `${route}: i/o timeout`;

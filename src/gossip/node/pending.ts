@@ -2,11 +2,11 @@
 export class Pending<T> {
   readonly #waiting = new Map<number, (result: T) => void>();
   #lastId = 0;
-  #final: { readonly answer: T } | undefined;
+  #final: { readonly result: T } | undefined;
 
   /** Registers a request and passes its ID to `start`, which may settle it synchronously. Never rejects. */
   open(start: (id: number) => void): Promise<T> {
-    if (this.#final !== undefined) return Promise.resolve(this.#final.answer);
+    if (this.#final !== undefined) return Promise.resolve(this.#final.result);
     this.#lastId += 1;
     const id = this.#lastId;
     return new Promise((resolve) => {
@@ -24,7 +24,7 @@ export class Pending<T> {
 
   /** Resolves all pending and future requests with `result`. */
   close(result: T): void {
-    this.#final = { answer: result };
+    this.#final = { result };
     for (const id of this.#waiting.keys()) this.settle(id, result);
   }
 }

@@ -200,7 +200,7 @@ export class SerfEffectRunner {
       case "keyOperation":
         return void this.#operate(effect.operationId, effect.operation, effect.key);
       case "keyringAnswered":
-        return this.#keyrings.settle(effect.requestId, effect.answer);
+        return this.#keyrings.settle(effect.requestId, effect.result);
       case "forceLeft":
         return this.#forced.settle(effect.requestId, effect.problem);
       case "leaveSwim":

@@ -92,7 +92,7 @@ function parseRequests(body: Uint8Array): readonly ExplainRequest[] {
   }
 }
 
-/** Returns the permission checks needed to answer a question. Throws `HttpError` 400. */
+/** Returns the permission checks that a request to explain needs. Throws `HttpError` 400. */
 function alternativesOf(
   agent: RouteAgent,
   { Right: permission, Name, Prefix, Method, Path }: ExplainRequest,

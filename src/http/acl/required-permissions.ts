@@ -24,7 +24,6 @@ export interface ExplainedRequest {
   readonly nodeName: string;
   /** Looks up a local service's name by its ID. */
   readonly serviceName: (id: string) => string | undefined;
-  /** Listing keys requires the `list` permission. */
   readonly keyListPolicy: boolean;
 }
 

@@ -11,7 +11,6 @@ export interface AgentRouteOptions {
   readonly filter?: FilterCompiler;
 }
 
-/** The routes of one agent. */
 export function createAgentRoutes(agent: Agent, options: AgentRouteOptions = {}): readonly Route[] {
   return [
     ...agentInfoRoutes(agent, options.filter),

@@ -18,7 +18,6 @@ import { HttpError, type HttpContext, type HttpResponse, type Route, type Routed
 const payloadBytesMax = 512 * 1024;
 const waitMaxMs = 600_000;
 
-/** A user event as JSON. */
 export function userEventJson(event: Infer<typeof UserEvent>): string {
   return UserEvent.json(event);
 }

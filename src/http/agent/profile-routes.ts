@@ -11,7 +11,6 @@ import { HttpError, type HttpResponse, type Route, type RoutedRequest } from "..
 
 /** Produces profiles. Rejection messages are safe to expose. */
 export interface ProfileSource {
-  /** Reports whether profiling is enabled. */
   isOn(): boolean;
   /** The process's arguments. */
   readonly commandLine: readonly string[];

@@ -28,7 +28,6 @@ const statesJson = list(KeyState);
 const entriesJson = list(DirEntry);
 const keysJson = list(byteStr);
 
-/** Reports whether a KV read is a search. */
 export function isSearch(query: QueryParams): boolean {
   return query.has("match") || query.has("locked") || query.has("summary");
 }

@@ -14,8 +14,8 @@ import { authorizeRoute } from "./connect-authorize.ts";
 import type { HttpContext, RoutedRequest } from "../types.ts";
 
 const servers = new FakeServers();
-servers.answer(connectCaRoots, () => ({ TrustDomain: "here.consul" }));
-servers.answer(trustBundleListByService, () => ({
+servers.handle(connectCaRoots, () => ({ TrustDomain: "here.consul" }));
+servers.handle(trustBundleListByService, () => ({
   Bundles: [PeeringTrustBundle.make({ PeerName: "east", TrustDomain: "east.consul" })],
 }));
 const Sources = [
@@ -23,7 +23,7 @@ const Sources = [
   { Name: "web", Action: "deny" },
 ];
 const entry = ServiceIntentions.fromJson({ Name: "db", Sources } as never, "");
-servers.answer(intentionMatch, () => ({ Matches: [intentionsOf(entry)] }));
+servers.handle(intentionMatch, () => ({ Matches: [intentionsOf(entry)] }));
 const agent = {
   settings: { datacenter: "dc1" },
   cache: new AgentCache({

@@ -16,10 +16,10 @@ import type { HttpContext } from "../types.ts";
 
 test("peer trust bundles can be read by peer name or by exported service", async () => {
   const servers = new FakeServers();
-  servers.answer(trustBundleRead, ({ Name: PeerName }) =>
+  servers.handle(trustBundleRead, ({ Name: PeerName }) =>
     PeerName === "east" ? { Bundle: PeeringTrustBundle.make({ PeerName, RootPEMs: ["root"] }) } : {},
   );
-  servers.answer(trustBundleListByService, ({ ServiceName }) => {
+  servers.handle(trustBundleListByService, ({ ServiceName }) => {
     if (ServiceName !== "db") throw new GrpcError("failedPrecondition", "off");
     return { Bundles: [PeeringTrustBundle.make({ PeerName: "south" })] };
   });

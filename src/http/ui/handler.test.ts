@@ -57,7 +57,7 @@ function send(
     signal: new AbortController().signal,
     remoteAddress: "127.0.0.1",
   };
-  return at.answer(request);
+  return at.handle(request);
 }
 
 function textOf({ body }: HttpResponse): string {

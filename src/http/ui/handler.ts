@@ -17,7 +17,7 @@ export interface UiHandler {
   readonly path: string;
   /** Reports whether the UI handles a path. */
   covers(path: string): boolean;
-  answer(request: HttpRequest): Promise<HttpResponse>;
+  handle(request: HttpRequest): Promise<HttpResponse>;
 }
 
 const pageName = "index.html";
@@ -34,7 +34,7 @@ export function createUiHandler(path: string, site: UiSite): UiHandler {
   return {
     path,
     covers: (requested) => isBelow(requested) || requested === bare || requested === robotsPath,
-    answer: async (request) => {
+    handle: async (request) => {
       const { status, headers, body } = await reply(site, request, path);
       return { status, headers: { ...site.headers, ...headers }, body };
     },

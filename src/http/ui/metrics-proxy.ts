@@ -21,7 +21,6 @@ import {
   type RoutedRequest,
 } from "../types.ts";
 
-/** Settings from `ui_config.metrics_proxy`. */
 export interface MetricsProxySettings {
   /** `undefined` disables the proxy. */
   readonly baseUrl: string | undefined;

@@ -13,5 +13,4 @@ const loaded = sortedBtree.default as unknown as TreeMaker | { readonly default:
 
 /** An ordered map; see the package for its methods. The comparator must order all keys totally. */
 export const SortedTree: TreeMaker = typeof loaded === "function" ? loaded : loaded.default;
-/** An instance of `SortedTree`. */
 export type SortedTree<K, V> = BTree<K, V>;

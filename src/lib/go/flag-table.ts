@@ -15,7 +15,6 @@ export type FlagReading<Value> =
   | { readonly kind: "value"; readonly value: Value }
   | { readonly kind: "problem"; readonly problem: string };
 
-/** One flag. */
 export interface Flag<Value> {
   readonly help: string;
   /** Word shown for the value: `-name=<word>`; `undefined` for a boolean. */
@@ -51,7 +50,6 @@ function problem(text: string): { readonly kind: "problem"; readonly problem: st
 
 const base = { section: "command", defaultText: undefined, isBoolean: false } as const;
 
-/** A boolean flag. */
 export function boolFlag(help: string, initial = false): Flag<boolean> {
   return {
     ...base,
@@ -83,7 +81,6 @@ export function stringFlag(
   };
 }
 
-/** An optional string flag. */
 export function optionalStringFlag(help: string, valueName = "value"): Flag<string | undefined> {
   return { ...base, help, valueName, initial: undefined, read: (text) => value<string | undefined>(text) };
 }
@@ -162,7 +159,6 @@ export function optionalIntFlag(help: string, valueName = "value"): Flag<number 
   };
 }
 
-/** An optional floating-point flag. */
 export function optionalFloatFlag(help: string, valueName = "value"): Flag<number | undefined> {
   return {
     ...base,
@@ -231,7 +227,6 @@ export function durationFlag(help: string, initialNs: bigint): Flag<bigint> {
   };
 }
 
-/** A repeatable string flag. */
 export function listFlag(help: string): Flag<readonly string[]> {
   return {
     ...base,

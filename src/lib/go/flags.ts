@@ -61,7 +61,6 @@ function splitFlagWord(word: string): { readonly name: string; readonly inline?:
 export interface FlagReader {
   /** Reports whether a flag takes no separate value; `undefined` for an unknown flag. */
   isBoolean(name: string): boolean | undefined;
-  /** The names of all flags. */
   names(): Iterable<string>;
   /** Handles one occurrence of a flag. Throws `FlagError` for an invalid value. */
   take(name: string, text: string): void;

@@ -13,7 +13,7 @@ export function stringifyExact(value: unknown, indent?: number | string): string
     );
   const text = render("");
   if (!hasBigint) return text;
-  // The numbers pass through as strings that begin with a mark which the text does not hold.
+  // The numbers pass through as strings that begin with a marker which the text does not hold.
   let marker = "#";
   while (text.includes(marker)) marker += marker;
   return render(`${marker}:`).replaceAll(new RegExp(`"${marker}:(-?\\d+)"`, "gu"), "$1");

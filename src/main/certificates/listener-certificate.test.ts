@@ -13,7 +13,7 @@ import type { Rpc } from "../../wire/rpc/method.ts";
 import { IndexedCaRoots, IssuedCert } from "../../wire/structs/connect-ca.ts";
 import { ListenerCertificate, type ListenerCertificateDeps } from "./listener-certificate.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "door-"));
+const folder = mkdtempSync(join(tmpdir(), "listener-"));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 const authority = await testAuthority(folder);

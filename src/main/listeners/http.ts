@@ -97,7 +97,6 @@ function listenSettings({ limits: { httpMaxConnsPerClient: most } }: Config): Li
   return most === undefined ? {} : { connectionsPerClientMax: most };
 }
 
-/** Converts a configured address to a listen target. */
 export function listenTarget(address: ListenAddress, config: Config): ListenTarget {
   if (address.kind === "tcp") return address;
   return { kind: "unix", path: address.path, owner: config.unixSockets };

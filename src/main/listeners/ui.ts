@@ -34,7 +34,6 @@ export function openUi(config: () => Config, build: BuildInfo, log: Log): UiHand
   );
 }
 
-/** Builds the routes of the UI's metrics proxy. */
 export function openMetricsProxy(config: () => Config, log: Log, guard: Guard): readonly Route[] {
   const { enabled, dir } = config().ui;
   return createMetricsProxyRoutes({

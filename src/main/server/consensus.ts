@@ -20,7 +20,6 @@ import { applyPendingRecovery, withRecoveryFence } from "./recovery.ts";
 import { fetchPeerPositions } from "./quorum.ts";
 import type { Engine, ServerDeps } from "./server-deps.ts";
 
-/** Builds a state machine, for a recovery. */
 type MachineOf = (store: StateStore) => StateMachine;
 
 /** The state machine that the log drives, and its state. */

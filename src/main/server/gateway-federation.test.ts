@@ -16,7 +16,7 @@ test("gateways come from cloud auto-join until the primary's federation state ar
     node_name: "a",
     server: true,
     connect: { enabled: true, enable_mesh_gateway_wan_federation: true },
-    primary_gateways: ["192.0.2.1:443", pods.question],
+    primary_gateways: ["192.0.2.1:443", pods.joinQuery],
     primary_gateways_interval: "10ms",
   };
   const { config } = testLoad("-config-file f.json", { "f.json": file });

@@ -44,7 +44,7 @@ export async function applyPendingRecovery(
   await recoverFromPeersFile({ ...stores, machine: machineOf(store), log, planned, ownId, ownAddress }, file);
 }
 
-/** Converts the mark that `operator recover apply` wrote. `store` is the recovery's scratch state. */
+/** Converts the marker that `operator recover apply` wrote. `store` is the recovery's scratch state. */
 export function plannedRecovery(
   text: string,
   { store, ownId, wallMs }: { readonly store: StateStore; readonly ownId: string; readonly wallMs: number },

@@ -46,7 +46,6 @@ export interface ServerDeps {
   failed(error: unknown): void;
 }
 
-/** The engine of a server. */
 export interface Engine extends Consensus {
   configureSnapshots(settings: SnapshotSettings): void;
   /** Writes the first configuration. Absent if the engine needs none. */
@@ -106,7 +105,6 @@ export interface ServerCluster {
   readonly callServer?: CallServer;
   /** Calls a server of this datacenter, which need not be in gossip. */
   readonly callOne: CallOneServer;
-  /** Raft transport. */
   readonly transport: Transport;
   /** Forwards RPCs to the leader. */
   readonly forwarder: Forwarder;

@@ -64,7 +64,7 @@ test("a restore that skips unknown records keeps the others unchanged, and lists
   );
   expect([meta.Index, Buffer.from(state)]).toEqual([9, Buffer.from(stateOf([key]))]);
   const argv = ["snapshot", "restore", "-skip-unknown-records", "f"];
-  const { stdout } = await runFake(argv, { files: { f }, answer: () => ({}) });
+  const { stdout } = await runFake(argv, { files: { f }, respond: () => ({}) });
   expect(stdout).toBe(`Restored snapshot\nSkipped records of unknown types: ${listed}\n`);
 });
 
@@ -80,7 +80,7 @@ test.each<Records[number]>([
   };
   const outcome = await runFake(["snapshot", "restore", "-skip-unknown-records", "f"], {
     files,
-    answer: () => ({}),
+    respond: () => ({}),
   });
   expect(outcome).toMatchObject({ exit: 1, sent: [], stderr: expect.stringContaining('namespace "team"') });
 });

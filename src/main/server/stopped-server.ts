@@ -34,7 +34,7 @@ export async function openStoppedServer(dataDir: string): Promise<StoppedServer>
       },
       schedule: ({ peers, marker }) =>
         withFileErrors(async () => {
-          // The mark goes first: `peers.json` alone would start a recovery without the plan's protection.
+          // The marker goes first: `peers.json` alone would start a recovery without the plan's protection.
           await writeForServer(join(raft, recoveryFileName), marker);
           await writeForServer(join(raft, "peers.json"), peers);
         }),

@@ -221,7 +221,6 @@ function isDefaultResolver(entry: ServiceResolver): boolean {
   return isPlain && isEmpty && entry.LoadBalancer === null && entry.PrioritizeByLocality === null;
 }
 
-/** Builds the catch-all route. */
 function catchAllRoute(Service: string): ServiceRoute {
   return ServiceRoute.fromJson(
     {

@@ -10,7 +10,6 @@ type EntryOf<K> = Extract<ConfigEntry, { readonly Kind: K }>;
 /** Finds an entry by kind and service name, case-insensitively. */
 export type FindEntry = <K extends ChainKind>(kind: K, name: string) => EntryOf<K> | undefined;
 
-/** Lists all entries of a kind. */
 export type ListEntries = <K extends ConfigEntry["Kind"]>(kind: K) => readonly EntryOf<K>[];
 
 /** A write or deletion of an entry, with access to the other entries. */

@@ -8,7 +8,6 @@ import { ChainError } from "./error.ts";
 import { noOverrides, type Overrides } from "./overrides.ts";
 import { idOf, applyRedirect, sniOf, type TargetKey } from "./targets.ts";
 
-/** Default connect timeout. */
 const connectTimeoutNs = 5 * secondNs;
 
 interface ChainContext {

@@ -21,7 +21,6 @@ export function targetKeyOf(service: string, datacenter: string): TargetKey {
   };
 }
 
-/** Returns the target key of a peered service. */
 export function peerTargetKeyOf(service: string, peer: string): TargetKey {
   return { ...targetKeyOf(service, ""), Peer: peer };
 }

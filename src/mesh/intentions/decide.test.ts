@@ -33,14 +33,14 @@ function mayConnect(actions: Actions, names: readonly [string, string], isAllowe
 }
 
 test.each([
-  { said: {}, expected: true },
-  { said: { "* => *": "deny" }, expected: false },
-  { said: { "* => *": "deny", "web => *": "allow" }, expected: true },
-  { said: { "web => *": "allow", "* => db": "deny" }, expected: false },
-  { said: { "* => db": "deny", "web => db": "allow" }, expected: true },
-  { said: { "web => db": "requests" }, expected: false },
-  { said: { "other => db": "deny", "web => other": "deny" }, expected: true },
-])("web may connect to db given $said: $expected", ({ said: actions, expected }) => {
+  { actions: {}, expected: true },
+  { actions: { "* => *": "deny" }, expected: false },
+  { actions: { "* => *": "deny", "web => *": "allow" }, expected: true },
+  { actions: { "web => *": "allow", "* => db": "deny" }, expected: false },
+  { actions: { "* => db": "deny", "web => db": "allow" }, expected: true },
+  { actions: { "web => db": "requests" }, expected: false },
+  { actions: { "other => db": "deny", "web => other": "deny" }, expected: true },
+])("web may connect to db given $actions: $expected", ({ actions, expected }) => {
   expect(mayConnect(actions as unknown as Actions, ["web", "db"])).toBe(expected);
 });
 

@@ -6,7 +6,7 @@
  *     follower ───────────────────▶ candidate ─────────────────▶ leader
  *        ▲ ▲   higher term, leader     │                            │
  *        │ └───────────────────────────┘                            │
- *        └─────────────── higher term, lease expired, removed ──────┘
+ *        └────────────── higher term, leader lease expired, removed ┘
  *
  * This file holds the role transitions (Ongaro 2014, §3.3–3.4). The logic of each role is in `votes`, `follower`,
  * `election` and `leader`. The invariants are R1… in docs/internals/raft.md.
@@ -127,7 +127,6 @@ export class RaftCore {
     return voters.length === 1 && voters[0] === this.#state.id;
   }
 
-  /** Reports whether the restore planned by `proposalId` is still pending. */
   isRestoring(proposalId: number): boolean {
     return this.#leading?.restoringId === proposalId;
   }
@@ -388,7 +387,7 @@ export class RaftCore {
       this.#recordVote(this.#state.id, this.#state.repair !== undefined);
   }
 
-  /** Campaigns once the election timeout expires. Uses `heardMs`, so that unread heartbeats trigger no election. */
+  /** Campaigns once the election timeout expires. Uses `lastHeardMs`: unread heartbeats trigger no election. */
   #fireTimers(): void {
     const state = this.#state;
     if (this.#leading !== undefined || state.lastHeardMs < this.#electionDeadlineMs) return;

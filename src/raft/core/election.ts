@@ -38,6 +38,7 @@ export class Election {
     return this.#provisional.add(voter).size === 1;
   }
 
+  /** Requires a quorum of grants (§3.4). If some are provisional, the others must suffice by `quorumIsIntact`. */
   isWon({ rules, membership }: RaftState): boolean {
     const { voters, latest } = membership;
     if (!rules.electionIsWon(this.#granted, voters)) return false;

@@ -1,10 +1,10 @@
 /**
- * Leader state for one term: proposals, commit, membership changes, ReadIndex, leadership transfer and the lease.
+ * Leader state for one term: proposals, commit, membership changes, ReadIndex, leadership transfer, leader lease.
  *
  * It is created on election and discarded on step-down, so match indexes and pending reads cannot leak into a later
  * term.
  *
- * The lease is CheckQuorum in etcd/raft's terms: it makes a partitioned leader step down, so that clients can retry
+ * The leader lease is etcd/raft's CheckQuorum: it makes a partitioned leader step down, so that clients can retry
  * elsewhere (R12). Reads never rely on it, so their safety does not depend on clocks (R8).
  *
  * Source: Ongaro 2014, §3.5–3.6, §3.10, §4, §6.2, §6.4.
@@ -34,7 +34,6 @@ const nothing = new Uint8Array(0);
 /** Highest accepted index of a user snapshot: beyond any real log, and well below the limit of exact integers. */
 const restoreIndexMax = 2 ** 52;
 
-/** The leader role. See the file comment. */
 export class LeaderState {
   readonly #state: RaftState;
   readonly #replicator: Replicator;
@@ -169,6 +168,7 @@ export class LeaderState {
     this.#replicator.receive(requestId, message);
   }
 
+  /** Handles a request that got no valid response. Only a failed TimeoutNow aborts a transfer. */
   fail(requestId: number): void {
     if (!this.#transfer.fail(requestId)) this.#replicator.fail(requestId);
   }
@@ -242,14 +242,14 @@ export class LeaderState {
     return this.#replicator.perVoter(leaderValue, (progress) => progress.lastContactMs);
   }
 
-  /** Returns the expiry time of the lease. A sole voter's lease never expires. */
+  /** Returns the expiry time of the leader lease. A sole voter's never expires. */
   #leaderLeaseEndMs(): number {
     const { nowMs, options, membership, id } = this.#state;
     if (membership.voters.length === 1 && membership.isVoter(id)) return Infinity;
     return reachedByMajority(this.#contacts(nowMs)) + options.leaderLeaseTimeoutMs + 1;
   }
 
-  /** Checks the lease against `heardMs`, so that a paused process first reads the responses already queued (R12). */
+  /** Uses `lastHeardMs`, so that a paused process first reads the responses already queued (R12). */
   #leaderLeaseHolds(): boolean {
     const { nowMs, lastHeardMs, rules, options } = this.#state;
     return rules.leaderLeaseHolds({

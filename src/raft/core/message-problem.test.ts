@@ -213,7 +213,7 @@ test("a response with an implausibly high term counts as a failure", () => {
   const server = new TestServer({ terms: [1] });
   server.elect();
   const [request] = server.takeRequests();
-  const { refused } = server.answer(request!.requestId, { to: "n2", success: true, term: termMax });
+  const { refused } = server.respond(request!.requestId, { to: "n2", success: true, term: termMax });
   expect(refused).toHaveLength(1);
   expect(server.core.status().role).toBe("leader");
 });
@@ -231,7 +231,7 @@ test("a follower that reports a mismatch at index 0 is retried with backoff", ()
       expect(turn).toBeLessThan(6);
       return;
     }
-    server.answer(request.requestId, { to: "n3", success: false, lastLog: 0 });
+    server.respond(request.requestId, { to: "n3", success: false, lastLog: 0 });
   }
   throw new Error("it is asked for ever");
 });

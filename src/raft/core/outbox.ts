@@ -59,7 +59,6 @@ export class Outbox {
   #compactThrough: LogIndex | undefined;
   #requestId = 0;
 
-  /** Later requests get higher IDs. */
   get lastRequestId(): number {
     return this.#requestId;
   }

@@ -8,8 +8,8 @@ export function majority(voters: number): number {
 /**
  * Returns the highest value that a quorum has reached, or -Infinity without voters. O(n log n).
  *
- * For match indexes this is the candidate commit index, for contact times the start of the lease, and for ReadIndex
- * rounds the latest confirmed round.
+ * For match indexes this is the candidate commit index, for contact times the start of the leader lease, and for
+ * ReadIndex rounds the latest confirmed round.
  */
 export function reachedByMajority(values: readonly number[]): number {
   const sorted = values.toSorted((a, b) => b - a);

@@ -29,7 +29,6 @@ interface PendingWrite {
   through: LogIndex;
 }
 
-/** Owned by one core. See the file comment. */
 export class RaftLog {
   readonly #view: LogView;
   readonly #windowEntriesMax: number;
@@ -156,7 +155,7 @@ export class RaftLog {
     this.#issuedIndex = snapshotEnd.index;
     this.#pendingTruncateFrom = undefined;
     this.#restartAfter = snapshotEnd.index;
-    // Entries in pending writes will be discarded, so they must not raise the durable index past the mark.
+    // Entries in pending writes will be discarded, so they must not raise the durable index past the snapshot.
     this.#durableIndex = snapshotEnd.index;
     for (const write of this.#pending) write.through = snapshotEnd.index;
   }

@@ -185,7 +185,7 @@ describe("§3.5 log replication", () => {
     const server = new TestServer({ terms: [1, 1, 1, 1] });
     server.elect();
     const probe = server.takeRequests().find((r) => r.to === n3 && r.lane === "replicate");
-    server.answer(probe?.requestId ?? 0, { to: "n3", success: false, lastLog: 2 });
+    server.respond(probe?.requestId ?? 0, { to: "n3", success: false, lastLog: 2 });
     const next = server.takeRequests().find((r) => r.to === n3 && r.lane === "replicate")?.message;
     expect(next).toMatchObject({ prevLogIndex: 2, prevLogTerm: 1 });
   });
@@ -218,7 +218,7 @@ test("§3.6.2 entries of earlier terms commit only with an entry of the current 
   const { requestId } = server.takeRequests().filter((r) => r.to === n3 && r.lane === "replicate")[0] ?? {
     requestId: 0,
   };
-  server.answer(requestId, { to: "n3", success: false, lastLog: 2 });
+  server.respond(requestId, { to: "n3", success: false, lastLog: 2 });
   server.acknowledge("n3");
   expect(server.core.status().followers.find((f) => f.id === n3)?.matchIndex).toBe(logIndex(3));
   expect(server.core.status().commitIndex).toBe(logIndex(0));
@@ -435,7 +435,7 @@ describe("§5 log compaction", () => {
     const server = new TestServer({ snapshot: metadata, terms: [3, 3] });
     server.elect();
     const probe = server.takeRequests().find((r) => r.to === n3 && r.lane === "replicate");
-    const effects = server.answer(probe?.requestId ?? 0, { to: "n3", success: false, lastLog: 2 });
+    const effects = server.respond(probe?.requestId ?? 0, { to: "n3", success: false, lastLog: 2 });
     expect(effects.sendSnapshot).toMatchObject([{ to: "n3", message: { lastLogIndex: 10, lastLogTerm: 3 } }]);
   });
 
@@ -484,7 +484,7 @@ describe("§6.2 and §6.4 lease and reads", () => {
     server.takeRequests();
     server.step({ kind: "verifyLeader", proposalId: 1 });
     for (const { requestId, to, lane } of server.takeRequests()) {
-      if (lane === "heartbeat") server.answer(requestId, { to, success: true });
+      if (lane === "heartbeat") server.respond(requestId, { to, success: true });
     }
     expect(server.outcomes).toEqual([]);
   });

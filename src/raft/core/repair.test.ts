@@ -184,9 +184,9 @@ describe("a leader", () => {
     );
     expect([server.outcomes, server.takeRequests()]).toEqual([[], []]);
     // A response to an earlier request proves nothing about the time of the loss.
-    server.answer(before.find(({ to }) => to === "n3")!.requestId, { to: "n3", success: true });
+    server.respond(before.find(({ to }) => to === "n3")!.requestId, { to: "n3", success: true });
     expect(server.takeRequests()).toEqual([]);
-    server.answer(after.find(({ to }) => to === "n3")!.requestId, { to: "n3", success: true });
+    server.respond(after.find(({ to }) => to === "n3")!.requestId, { to: "n3", success: true });
     expect(server.takeRequests()).toMatchObject([
       { to: "n2", lane: "replicate", message: { repairId: 77 } },
     ] as never);
@@ -200,7 +200,7 @@ describe("a leader", () => {
       throw new StorageError("corrupt", "damaged");
     };
     const probe = server.takeRequests().find(({ to, lane }) => to === "n2" && lane === "replicate")!;
-    server.answer(probe.requestId, { to: "n2", success: false, lastLog: 1 });
+    server.respond(probe.requestId, { to: "n2", success: false, lastLog: 1 });
     expect([server.core.status().role, server.takeRequests()]).toEqual(["leader", []]);
   });
 });

@@ -74,8 +74,8 @@ export class Replicator {
   }
 
   /**
-   * Returns one value per voter for a quorum computation: `leaderValue` for this server, `of` for the others. A leader that is
-   * removing itself is not a voter and does not count (§4.2.2).
+   * Returns one value per voter for a quorum computation: `leaderValue` for this server, `of` for the others. A leader
+   * that is removing itself is not a voter and does not count (§4.2.2).
    */
   perVoter(leaderValue: number, of: (progress: Progress) => number): number[] {
     return this.#state.membership.voters.map((id) => {
@@ -213,8 +213,8 @@ export class Replicator {
 
   /**
    * Handles an AppendEntries or heartbeat response. Any response in the current term acknowledges this leader, even a
-   * log mismatch, so it extends the lease and counts for the request's ReadIndex round. The match index comes from the
-   * request, never from `lastLog`, which may include a stale suffix.
+   * log mismatch, so it extends the leader lease and counts for the request's ReadIndex round. The match index comes
+   * from the request, never from `lastLog`, which may include a stale suffix.
    */
   #handleAppendResponse(requestId: number, sent: Sent, message: AppendEntriesResponse): void {
     const { progress } = sent;

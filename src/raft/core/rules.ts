@@ -88,9 +88,7 @@ export interface Rules {
    * have committed a write before that round (R8).
    */
   readIsConfirmed(ackedRounds: readonly number[], round: number): boolean;
-  /**
-   * §6.2: a leader steps down unless a quorum responded within the lease, so a partitioned one cannot stall clients.
-   */
+  /** §6.2: a leader steps down unless a quorum responded within the leader lease, or it could stall clients. */
   leaderLeaseHolds(o: { contacts: readonly number[]; nowMs: MonotonicMs; leaseMs: number }): boolean;
   /** §5.1: a snapshot retains its last included term for the consistency check of the next entry. */
   snapshotTerm(term: Term): Term;

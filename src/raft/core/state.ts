@@ -29,7 +29,6 @@ import type { RaftStart } from "./status.ts";
 const scanBytesMax = 1_048_576;
 const repairIdMax = 2 ** 32 - 1;
 
-/** See the file comment. */
 export class RaftState {
   readonly id: ServerId;
   readonly address: string;

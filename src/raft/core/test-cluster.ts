@@ -252,12 +252,12 @@ export class TestServer {
       const { requestId, to, message } = request;
       if (message.kind !== "appendEntries") continue;
       if (from.length > 0 && !from.includes(to)) this.sent.push(request);
-      else this.answer(requestId, { to, success: true });
+      else this.respond(requestId, { to, success: true });
     }
   }
 
   /** Answers one AppendEntries. */
-  answer(requestId: number, o: { to: string; success: boolean; lastLog?: number; term?: number }): Effects {
+  respond(requestId: number, o: { to: string; success: boolean; lastLog?: number; term?: number }): Effects {
     return this.step({
       kind: "response",
       requestId,

@@ -14,7 +14,6 @@ import type { LogCommit, LogStore } from "./log-store.ts";
 /** Maximum entries compacted per commit, so that compaction never delays a write for long. */
 const compactEntriesMax = 2_048;
 
-/** Retry interval on a full disk. */
 const diskFullRetryMs = 500;
 
 /** A write that takes this long counts as stalled. */

@@ -38,7 +38,7 @@ export async function sendSnapshot(deps: SenderDeps, transfer: SnapshotTransfer)
     if (preamble.length > 0) connection.write(preamble);
     await exchange.write(encodeRequest(transfer.message));
     await streamChunks(exchange, transfer);
-    return await exchange.answer;
+    return await exchange.result;
   } finally {
     timer[Symbol.dispose]();
     connection.destroy();
@@ -58,7 +58,7 @@ async function streamChunks(exchange: Exchange, transfer: SnapshotTransfer): Pro
 }
 
 class Exchange {
-  readonly answer: Promise<TransportResult>;
+  readonly result: Promise<TransportResult>;
   readonly #connection: Connection;
   readonly #received = new ByteQueue();
   readonly #scanner = new ValueScanner();
@@ -68,7 +68,7 @@ class Exchange {
 
   constructor(connection: Connection) {
     this.#connection = connection;
-    this.answer = new Promise((resolve) => (this.#resolve = resolve));
+    this.result = new Promise((resolve) => (this.#resolve = resolve));
     this.#scanner.start(0, valuesPerResponse);
     connection.handle({
       data: (bytes) => this.#take(bytes),

@@ -4,7 +4,6 @@ import { StorageError } from "../../lib/errors/storage-error.ts";
 import type { SnapshotMetadata } from "../core/entry.ts";
 import type { Integrity } from "./integrity.ts";
 
-/** Metadata of a stored snapshot. */
 export interface SnapshotMeta extends SnapshotMetadata {
   /** `<term>-<index>-<milliseconds since 1970>`. */
   readonly id: string;

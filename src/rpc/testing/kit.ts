@@ -14,18 +14,17 @@ import type { HealthFilterField } from "../health-filter.ts";
 
 export interface TestMethod {
   readonly method: RpcMethod<unknown, unknown>;
-  answer(request: unknown, signal: AbortSignal | undefined): Promise<unknown>;
+  respond(request: unknown, signal: AbortSignal | undefined): Promise<unknown>;
 }
 
 /** Stubs one method. */
 export function testMethod<Q, R>(
   method: RpcMethod<Q, R>,
-  answer: (request: Q, signal: AbortSignal | undefined) => Promise<R>,
+  respond: (request: Q, signal: AbortSignal | undefined) => Promise<R>,
 ): TestMethod {
-  return { method, answer } as unknown as TestMethod;
+  return { method, respond } as unknown as TestMethod;
 }
 
-/** A service of the given methods. */
 export function testService(methods: readonly TestMethod[]): RpcService {
   const byName = new Map(methods.map((one) => [one.method.name, one]));
   return {
@@ -35,7 +34,7 @@ export function testService(methods: readonly TestMethod[]): RpcService {
     call: async <Q, R>(method: RpcMethod<Q, R>, request: Q, signal?: AbortSignal): Promise<R> => {
       const found = byName.get(method.name);
       if (found === undefined) throw new RpcError("the test calls what it declares");
-      return (await found.answer(request, signal)) as R;
+      return (await found.respond(request, signal)) as R;
     },
   };
 }

@@ -26,7 +26,6 @@ export interface HttpProbeResponse {
   readonly headers: Readonly<Record<string, string>>;
   /** Throws after the last bytes if the body is cut short. */
   readonly body: AsyncIterable<Uint8Array>;
-  /** Closes the connection. */
   close(): void;
 }
 

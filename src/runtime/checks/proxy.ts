@@ -120,7 +120,6 @@ function replyBytes(head: Uint8Array): number {
   return 4 + address + 2;
 }
 
-/** Encodes a length-prefixed string. */
 function lengthPrefixed(text: string): Uint8Array {
   const bytes = Buffer.from(text);
   if (bytes.length > 255) throw new Error("a SOCKS field cannot exceed 255 bytes");

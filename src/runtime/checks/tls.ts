@@ -18,7 +18,6 @@ export interface TlsMaterial {
   readonly nodeName?: string;
 }
 
-/** Files of a TLS configuration. */
 export interface TlsFiles {
   readonly caFile: string | undefined;
   /** Directory of CA files. All of them are read. */

@@ -8,7 +8,6 @@ export interface RequestConnection {
   readonly remoteAddress: string;
   readonly remotePort: number | undefined;
   readonly signal: AbortSignal;
-  /** Sends `100 Continue`. */
   sendContinue(): void;
   /** Resumes the socket so that the handler can read the body. */
   resume(): void;

@@ -478,7 +478,7 @@ test.if(process.platform === "linux")("enables TCP keepalive on idle connections
 });
 
 test("serves on a Unix socket and replaces a stale one", async () => {
-  const path = join(tmpdir(), `door-${process.pid}-${Math.floor(performance.now())}.sock`);
+  const path = join(tmpdir(), `listener-${process.pid}-${Math.floor(performance.now())}.sock`);
   const listener = await listenHttp(app, {
     kind: "unix",
     path,

@@ -35,7 +35,6 @@ export interface GrpcListener {
 
 /** TCP keepalive delay, to detect clients that vanished. */
 const keepAliveMs = 30_000;
-/** Timeout for the ClientHello. */
 const clientHelloTimeoutMs = 10_000;
 
 /** Rejects with `ListenError` or `SocketOwnerError`. */

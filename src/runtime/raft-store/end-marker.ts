@@ -19,7 +19,7 @@ const syncDelayMs = 1_000;
 const fieldCount = 4;
 
 /**
- * Time by which the mark may trail a commit. A write on the thread pool for each one cost a tenth of the throughput
+ * Time by which the marker may trail a commit. A write on the thread pool for each one cost a tenth of the throughput
  * (measured with 32 clients), and one every 4 ms still 5 % in a cluster, whose servers have other copies.
  */
 export const markerLagMs = { inline: 0, onlyCopy: 4, replicated: 50 } as const;
@@ -34,13 +34,13 @@ export interface EndMarker {
 }
 
 export interface EndMarkerWriter {
-  /** Records the mark within `lagMs`. With 0, it blocks the thread. Never fails: an old mark is safe. */
+  /** Records the marker within `lagMs`. With 0, it blocks the thread. Never fails: an old marker is safe. */
   update(marker: EndMarker, lagMs: number): void;
   /** Makes the last mark durable. */
   close(): Promise<void>;
 }
 
-/** Returns `undefined` if the mark is missing or damaged. Throws the system's error. */
+/** Returns `undefined` if the marker is missing or damaged. Throws the system's error. */
 export function readEndMarker(folder: string): EndMarker | undefined {
   let payload: Uint8Array | undefined;
   try {

@@ -41,7 +41,7 @@ export interface JournaledLogStoreDeps {
   readonly table: LogTable;
   readonly files: JournalFiles;
   readonly nonce: Uint8Array;
-  /** The mark that the last process left, if it is readable. */
+  /** The marker that the last process left, if it is readable. */
   readonly marker?: EndMarker | undefined;
   readonly markWriter: EndMarkerWriter;
   /** For tests: see `JournalOptions`. */

@@ -17,7 +17,6 @@ const reasons: Readonly<Record<string, string>> = {
   ERR_SSL_TLSV1_ALERT_UNKNOWN_CA: "remote error: tls: unknown certificate authority",
 };
 
-/** Formats a handshake error. */
 export function handshakeErrorMessage(error: unknown): string {
   const { code: found } = error as { readonly code?: unknown };
   const code = typeof found === "string" ? found : "";

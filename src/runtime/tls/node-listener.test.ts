@@ -9,7 +9,7 @@ import { createInterface } from "node:readline";
 import { connect, type ConnectionOptions } from "node:tls";
 import { testAuthority } from "./testing/authority.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "node-door-"));
+const folder = mkdtempSync(join(tmpdir(), "node-listener-"));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 test("trusts an intermediate CA without its root, and no other CA", async () => {
@@ -19,13 +19,13 @@ test("trusts an intermediate CA without its root, and no other CA", async () => 
   const { outputs } = await Bun.build({
     entrypoints: [join(import.meta.dirname, "testing/node-listener.ts")],
     outdir: folder,
-    naming: "door.mjs",
+    naming: "listener.mjs",
     target: "node",
   });
   expect(outputs).toHaveLength(1);
   const serverProcess = spawn(
     "node",
-    [join(folder, "door.mjs"), local.certFile, local.keyFile, between.caFile],
+    [join(folder, "listener.mjs"), local.certFile, local.keyFile, between.caFile],
     {
       stdio: ["ignore", "pipe", "inherit"],
     },

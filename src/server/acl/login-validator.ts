@@ -6,7 +6,6 @@ import type { Clock } from "../../lib/clock.ts";
 import type { Log } from "../../lib/log.ts";
 import type { LoginHttp } from "./login-http.ts";
 
-/** Dependencies of validators. */
 export interface LoginDeps {
   readonly clock: Clock;
   readonly log: Log;

@@ -66,7 +66,6 @@ function isSame(one: string | undefined, other: string): boolean {
   return one?.toLowerCase() === other.toLowerCase();
 }
 
-/** Returns true if a link has this ID. */
 export function hasLink(links: readonly AclLink[] | null, id: string): boolean {
   return (links ?? []).some(({ ID }) => isSame(ID, id));
 }

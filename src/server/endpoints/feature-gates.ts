@@ -20,14 +20,18 @@ const gates = [
   {
     name: "api-gateway-upstream-routing",
     isAvailable: true,
-    does: "Applies service routers and resolvers to the upstreams of API gateways.",
+    description: "Applies service routers and resolvers to the upstreams of API gateways.",
   },
-  { name: "consul-ai", isAvailable: true, does: "Accepts the AI block of services." },
-  { name: "localized-dns", isAvailable: false, does: "Resolves virtual service names in the sidecar." },
+  { name: "consul-ai", isAvailable: true, description: "Accepts the AI block of services." },
+  {
+    name: "localized-dns",
+    isAvailable: false,
+    description: "Resolves virtual service names in the sidecar.",
+  },
   {
     name: "peering-multiport-upstreams",
     isAvailable: false,
-    does: "Routes to the named ports of a peer's services.",
+    description: "Routes to the named ports of a peer's services.",
   },
 ] as const;
 
@@ -45,7 +49,7 @@ function policyIndex(store: Scope): number {
 
 function listGates(store: Scope): readonly FeatureGate[] {
   const settings = settingsOf(store);
-  return gates.map(({ name, isAvailable, does }) => {
+  return gates.map(({ name, isAvailable, description }) => {
     const isSet = settings.has(name);
     const isDesired = isSet ? settings.get(name) === "true" : isAvailable;
     const asDesired = `${isSet ? "operator" : "default"}-${isDesired ? "enabled" : "disabled"}`;
@@ -56,7 +60,7 @@ function listGates(store: Scope): readonly FeatureGate[] {
       MinVersion: "2.1.0",
       DefaultEnabled: isAvailable,
       BeforeMinimumVersion: "disabled",
-      Description: `${does} ${isAvailable ? "Always enabled" : "Not implemented"} in Proconsul.`,
+      Description: `${description} ${isAvailable ? "Always enabled" : "Not implemented"} in Proconsul.`,
       Owner: "proconsul",
       DesiredEnabled: isDesired,
       EffectiveEnabled: isAvailable,

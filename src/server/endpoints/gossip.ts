@@ -33,7 +33,6 @@ export interface OtherDatacenters {
   keyringOperation(datacenter: string, request: KeyringOperationRequest): Promise<KeyringResponses>;
 }
 
-/** The gossip dependencies of these endpoints. */
 export interface GossipDependencies {
   /** The LAN pool. */
   readonly events: Pick<UserEventPool, "userEvent">;

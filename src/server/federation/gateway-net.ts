@@ -130,7 +130,6 @@ interface PacketConnectionDeps {
   closed(): void;
 }
 
-/** The outbound packet connection to one server. */
 class PacketConnection {
   readonly #deps: PacketConnectionDeps;
   #connection: Connection | undefined;
@@ -191,7 +190,6 @@ class PacketConnection {
   }
 }
 
-/** Returns the error for a datacenter that no gateway reaches. */
 export function noGateway(datacenter: string): NetworkError {
   return new NetworkError(`no mesh gateway is known for the datacenter ${datacenter}`, {
     errno: "EHOSTUNREACH",

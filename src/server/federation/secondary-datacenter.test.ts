@@ -116,7 +116,7 @@ class Datacenters {
   }
 
   /** Returns the permissions that the server and the client agent resolve for a secret. */
-  rights(secret: string): Promise<readonly string[]> {
+  permissions(secret: string): Promise<readonly string[]> {
     return Promise.all(
       [this.context.access as LocalAccess, this.client].map(async (access) => {
         const authorizer = await access.authorizer(secret);
@@ -134,12 +134,12 @@ describe("without token replication", () => {
   test("servers and clients resolve policies and roles, with or without their replicas", async () => {
     const world = await Datacenters.open();
     const { SecretID } = await world.user();
-    expect(await world.rights(SecretID)).toEqual(["rw", "rw"]);
-    expect(await world.rights("")).toEqual(["--", "--"]);
-    expect(await rejection(world.rights("unknown"))).toThrow("ACL not found");
+    expect(await world.permissions(SecretID)).toEqual(["rw", "rw"]);
+    expect(await world.permissions("")).toEqual(["--", "--"]);
+    expect(await rejection(world.permissions("unknown"))).toThrow("ACL not found");
     await world.replicate();
     await world.clock.pass(30_000);
-    expect(await world.rights(SecretID)).toEqual(["rw", "rw"]);
+    expect(await world.permissions(SecretID)).toEqual(["rw", "rw"]);
   });
 
   test("a local token of the primary datacenter is refused", async () => {
@@ -175,14 +175,14 @@ describe("without token replication", () => {
     ] as const)("%s gives a cached token %s and another %s", async (downPolicy, cached, other) => {
       const world = await Datacenters.open({ downPolicy });
       const { SecretID } = await world.user();
-      await world.rights(SecretID);
+      await world.permissions(SecretID);
       world.link = link;
       world.clock.advance(30_000);
       expect(await world.call(statusLeader)).toBe("127.0.0.1:8300");
-      const authorizer = Promise.all([world.rights(SecretID), world.rights("other")]);
+      const authorizer = Promise.all([world.permissions(SecretID), world.permissions("other")]);
       await world.clock.pass(5000);
       expect((await authorizer).flat()).toEqual([cached, cached, other, other]);
-      expect(await world.rights(SecretID)).toEqual([cached, cached]);
+      expect(await world.permissions(SecretID)).toEqual([cached, cached]);
     });
   });
 
@@ -210,10 +210,10 @@ describe("without token replication", () => {
       const world = await Datacenters.open({ downPolicy });
       const { SecretID, Policies } = await world.user();
       await world.replicate();
-      await world.rights(SecretID);
+      await world.permissions(SecretID);
       await world.main.policy({ ...Policies?.[0], Rules: "" });
       await world.clock.pass(1000);
-      expect((await world.rights(SecretID))[0]).toBe("-w");
+      expect((await world.permissions(SecretID))[0]).toBe("-w");
     },
   );
 });
@@ -221,13 +221,13 @@ describe("without token replication", () => {
 test("client agents resolve local tokens, and global ones while the primary datacenter is down", async () => {
   const world = await Datacenters.open({ tokenReplication: true });
   const global = await world.user();
-  expect(await world.rights(rootSecret)).toEqual(["ww", "ww"]);
+  expect(await world.permissions(rootSecret)).toEqual(["ww", "ww"]);
   await world.replicate();
   world.link = "down";
   const local = await world.call(acl.aclTokenSet, {
     ACLToken: AclToken.make({ Local: true, Roles: global.Roles }),
   });
-  expect([await world.rights(global.SecretID), await world.rights(local.SecretID)].flat()).toEqual([
+  expect([await world.permissions(global.SecretID), await world.permissions(local.SecretID)].flat()).toEqual([
     "rw",
     "rw",
     "-w",
@@ -249,11 +249,11 @@ describe("a write through the secondary datacenter", () => {
       });
       expect((await world.call(acl.aclRoleRead, { RoleID: role.ID })).Role?.Name).toBe("r");
       const token = await world.call(acl.aclTokenSet, { ACLToken: AclToken.make({ Roles: [role] }) });
-      expect(await world.rights(token.SecretID)).toEqual(["rr", "rr"]);
+      expect(await world.permissions(token.SecretID)).toEqual(["rr", "rr"]);
       await world.call(acl.aclRoleDelete, { RoleID: role.ID });
-      expect((await world.rights(token.SecretID))[0]).toBe("--");
+      expect((await world.permissions(token.SecretID))[0]).toBe("--");
       await world.call(acl.aclTokenDelete, { TokenID: token.AccessorID });
-      expect(await rejection(world.rights(token.SecretID))).toThrow("ACL not found");
+      expect(await rejection(world.permissions(token.SecretID))).toThrow("ACL not found");
     },
   );
 

@@ -36,7 +36,6 @@ const parallelMax = 64;
  */
 const discoveryGraceMs = 30_000;
 
-/** A member to reconcile. */
 export interface ReconcileTarget {
   readonly member: Member;
   /** Gossip has removed it. */

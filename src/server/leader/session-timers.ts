@@ -29,7 +29,6 @@ export interface LeaderSessionTimers extends SessionTimers {
   startAll(sessions: Iterable<Pick<Session, "ID" | "TTL">>): void;
   /** Cancels all timers on loss of leadership. */
   stopAll(): void;
-  /** Returns the number of active timers. */
   count(): number;
 }
 

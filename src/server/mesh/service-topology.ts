@@ -24,7 +24,6 @@ export interface TopologyQuery {
   readonly isAllowedByDefault: boolean;
 }
 
-/** Builds the topology. */
 export function serviceTopology(store: Scope, request: TopologyQuery): ServiceTopology {
   const { service, kind, isAllowedByDefault } = request;
   const proxies = kind === "" ? checkServiceNodes(store, inMesh(service)) : [];

@@ -24,9 +24,7 @@ import { structMessage } from "../../wire/protobuf/struct-message.ts";
 import type { PeerResource } from "./deps.ts";
 import type { StreamEvent } from "./tracker.ts";
 
-/** Heartbeat interval. */
 export const heartbeatMs = 15_000;
-/** Heartbeat timeout. */
 export const heartbeatTimeoutMs = 120_000;
 /** Time to wait for the peer to close the stream of a deleted peering. */
 export const drainMs = 10_000;

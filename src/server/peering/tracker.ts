@@ -2,7 +2,6 @@
 import { unreachable } from "../../lib/assert.ts";
 import type { PeerStreams, PeerStreamState } from "./deps.ts";
 
-/** An event on a peering stream. */
 export type StreamEvent =
   | { readonly kind: "connected" }
   /** `reason` is "" for a graceful close. */

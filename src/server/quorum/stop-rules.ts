@@ -12,7 +12,7 @@ export interface StopQuery {
   readonly ownId: string;
   /** The server also gives up its vote, which shrinks the quorum. */
   readonly leaves: boolean;
-  /** Set for a signal or a leave, as opposed to an orchestrator's question. */
+  /** Set for a signal or a leave, as opposed to an orchestrator's query. */
   readonly shutsDown: boolean;
   /** Log index that a voter must have to count. */
   readonly committedIndex: number;

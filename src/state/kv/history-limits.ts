@@ -8,7 +8,7 @@ export const historyLimitsKey = "kv-history-limits";
 
 const mebibyte = 1024 * 1024;
 const totalBytesMin = mebibyte;
-/** Reads and compactions scan the journal, so its size bounds their duration. */
+/** Reads and compactions scan the history log, so its size bounds their duration. */
 const totalBytesMax = 256 * mebibyte;
 const versionsMax = 1000;
 const rulesMax = 64;

@@ -107,7 +107,7 @@ function eraseReplaced(scope: Scope, matches: (key: string) => boolean): void {
   scope.changes.erase((entry) => matches(entry.Key) && kvs.get(scope, entry.Key) !== entry);
 }
 
-/** Returns the journal for a reader that depends on the keys whose changes it reads. */
+/** Returns the history log for a reader that depends on the keys whose changes it reads. */
 export function readKeyHistory(scope: Scope): KvHistoryLog {
   return kvHistoryLog.read(scope.coveredBy(kvHistoryTopic));
 }

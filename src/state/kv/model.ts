@@ -85,7 +85,6 @@ export class KvModel {
     }
   }
 
-  /** The index of a listing. */
   listIndex(prefix: string): number {
     const under = [
       ...[...this.entries].filter(([key]) => key.startsWith(prefix)).map(([, entry]) => entry.modified),

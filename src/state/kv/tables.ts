@@ -1,4 +1,4 @@
-/** The table of KV entries, and the journal of their changes. */
+/** The table of KV entries, and the history log of their changes. */
 import { DirEntry } from "../../wire/structs/kv.ts";
 import { Cell } from "../store/cell.ts";
 import { Table } from "../store/table.ts";

@@ -77,7 +77,6 @@ export function listPeerings(scope: Scope): Found<readonly Peering[]> {
   return { index: peerings.lastIndex(scope), value: peerings.all(scope) };
 }
 
-/** Returns a peer's trust bundle. */
 export function getTrustBundle(scope: Scope, name: string): Found<PeeringTrustBundle | undefined> {
   const value = trustBundles.get(scope, name.toLowerCase());
   return { index: value?.ModifyIndex ?? trustBundles.lastIndex(scope), value };

@@ -1,4 +1,4 @@
-/** State that is not a table of rows, such as a journal. It has one topic. */
+/** State that is not a table of rows, such as a history log. It has one topic. */
 import type { Scope } from "./scope.ts";
 import { slot, type Cloneable, type Level, type Slot } from "./slot.ts";
 import { topic, type WatchTopic } from "./watch.ts";

@@ -1,10 +1,10 @@
 /** An append-only list in log order that counts its bytes and clones in O(1). */
 
-/** Smaller journals are not compacted. */
+/** Smaller history logs are not compacted. */
 const compactAtBytesMin = 256 * 1024;
 
 export abstract class HistoryLog<Entry> {
-  /** Shared with clones, which see only their own `#length`. Slots below the live journal's length never change. */
+  /** Shared with clones, which see only their own `#length`. Slots below the live history log's length never change. */
   #entries: Entry[] = [];
   #length = 0;
   #bytes = 0;
@@ -16,7 +16,7 @@ export abstract class HistoryLog<Entry> {
   /** Returns the newest of `entries` that are within the limits, oldest first. */
   abstract retained(entries: readonly Entry[], bytesMax?: number): Entry[];
 
-  /** Of a journal and its clones, only one may be appended to; a rollback hands that role to the savepoint. */
+  /** Of a history log and its clones, only one may be appended to; a rollback hands that role to the savepoint. */
   protected shareWith(copy: HistoryLog<Entry>): void {
     copy.#entries = this.#entries;
     copy.#length = this.#length;
@@ -49,7 +49,7 @@ export abstract class HistoryLog<Entry> {
     return this.#entries.slice(start, this.#length);
   }
 
-  /** Amortized O(1): compacts whenever the journal has doubled. Returns true if it did. */
+  /** Amortized O(1): compacts whenever the history log has doubled. Returns true if it did. */
   append(entry: Entry): boolean {
     this.restore(entry);
     const isDue = this.#bytes > this.compactAtBytes;
@@ -64,7 +64,7 @@ export abstract class HistoryLog<Entry> {
     this.#bytes += this.bytesOf(entry);
   }
 
-  /** Drops the entries beyond the limits. A full journal keeps its newer half, which amortizes the scan. */
+  /** Drops the entries beyond the limits. A full history log keeps its newer half, which amortizes the scan. */
   compact(): void {
     const { bytesMax } = this;
     this.#entries.length = this.#length;

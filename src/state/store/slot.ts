@@ -1,4 +1,4 @@
-/** The unit of storage in a scope: a table, a journal or the tombstones. */
+/** The unit of storage in a scope: a table, a history log or the tombstones. */
 
 /** `cluster` data exists once, and every scope sees it. `scope` data exists separately in each scope. */
 export type Level = "cluster" | "scope";

@@ -82,7 +82,6 @@ export type GossipMessage =
 export type NodeState = "alive" | "suspect" | "dead" | "left";
 export const nodeStates: readonly NodeState[] = ["alive", "suspect", "dead", "left"];
 
-/** One node in a push/pull. */
 export interface PushNodeState {
   readonly name: string;
   readonly address: NetAddress;
@@ -101,7 +100,6 @@ export interface PushPullMessage {
   readonly userState: Uint8Array;
 }
 
-/** Any stream message. */
 export type StreamMessage =
   | PingMessage
   | AckMessage

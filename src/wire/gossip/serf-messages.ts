@@ -49,7 +49,6 @@ export type JoinIntent = Infer<typeof JoinIntent>;
 export const UserEventBody = struct("UserEventBody", { Name: str, Payload: bytes });
 export type UserEventBody = Infer<typeof UserEventBody>;
 
-/** The user events of one Lamport time. */
 export const UserEvents = struct("UserEvents", { LTime: lamport, Events: list(UserEventBody) });
 export type UserEvents = Infer<typeof UserEvents>;
 

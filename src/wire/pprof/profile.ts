@@ -13,7 +13,6 @@ import {
   ValueType as MeasuredType,
 } from "pprof-format";
 
-/** A stack frame. */
 export interface ProfileFrame {
   readonly name: string;
   /** "" if unknown. */

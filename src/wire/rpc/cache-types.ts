@@ -240,7 +240,6 @@ export const intentionUpstreamsDestinationCache = cacheType({
   toCached: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
 });
 
-/** Trust bundle of one peer. */
 export const trustBundleCache = cacheType({
   name: "peer-trust-bundle",
   method: trustBundleRead,

@@ -13,7 +13,6 @@ export interface JsonScan {
   readonly end: number;
 }
 
-/** A member of an object. */
 export interface JsonMember {
   readonly name: string;
   /** Offset of the key. */

@@ -42,7 +42,6 @@ export interface ArchiveTools {
   sha256(): IncrementalHash;
 }
 
-/** An incremental hash. */
 export interface IncrementalHash {
   add(bytes: Uint8Array): Promise<void>;
   /** Finalizes the hash and returns it in lower-case hex. */

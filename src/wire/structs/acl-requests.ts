@@ -191,7 +191,6 @@ export const AclAuthMethodBatchDelete = struct("ACLAuthMethodBatchDeleteRequest"
   AuthMethodNames: list(str),
 });
 
-/** Login credentials. */
 export const AclLoginParams = struct("ACLLoginParams", {
   AuthMethod: str,
   BearerToken: str,

@@ -11,7 +11,6 @@ import { HealthCheckDefinition } from "../definitions/check.ts";
 import { newer } from "../definitions/presence.ts";
 import { Locality, NodeService } from "../definitions/service.ts";
 
-/** A catalog node. */
 export const Node = struct("Node", {
   ID: field(str, { proto: 1 }),
   Node: field(str, { proto: 2 }),

@@ -67,7 +67,6 @@ export type NodeSpecificRequest = Infer<typeof NodeSpecificRequest>;
 export const ServiceAddress = struct("ServiceAddress", { Address: str, Port: int });
 export type ServiceAddress = Infer<typeof ServiceAddress>;
 
-/** A service by its name alone. */
 export const ServiceName = struct("ServiceName", { Name: str });
 
 /** Response to a create request. */

@@ -44,7 +44,7 @@ export const HealthHistory = struct("HealthHistory", {
 });
 export type HealthHistory = Infer<typeof HealthHistory>;
 
-/** A run of the journal's transitions in a snapshot. Each run repeats the compaction threshold. */
+/** A run of the history log's transitions in a snapshot. Each run repeats the compaction threshold. */
 export const HealthHistoryRecord = struct("HealthJournalRecord", {
   CompactAtBytes: uint,
   Transitions: list(HealthTransition),

@@ -174,7 +174,6 @@ export const ServiceUsage = struct("ServiceUsage", {
 });
 export type ServiceUsage = Infer<typeof ServiceUsage>;
 
-/** Usage by datacenter. */
 export const Usage = struct("Usage", { Usage: map(ServiceUsage), ...queryMeta });
 export type Usage = Infer<typeof Usage>;
 
@@ -194,7 +193,6 @@ export const DatacenterMap = struct("DatacenterMap", {
 });
 export type DatacenterMap = Infer<typeof DatacenterMap>;
 
-/** A service bound to a gateway. */
 export const GatewayService = struct("GatewayService", {
   Gateway: ServiceName,
   Service: ServiceName,

@@ -33,7 +33,6 @@ export const countedFields = {
   PeerName: field(str, emptyJson),
 } as const;
 
-/** A service linked to a gateway. */
 export const LinkedServiceSummary = struct("ServiceSummary", countedFields);
 export type LinkedServiceSummary = Infer<typeof LinkedServiceSummary>;
 

@@ -17,7 +17,6 @@ export interface CheckCounts {
 
 type Counted = Pick<HealthCheck, "Status" | "LastTransition">;
 
-/** Counts checks by state. */
 export function countChecks(checks: Iterable<Counted>): CheckCounts {
   const counts = [0, 0, 0];
   const firstMs = [0, 0, 0];

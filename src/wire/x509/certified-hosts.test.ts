@@ -32,13 +32,13 @@ function certificate(commonName: string, dnsNames: readonly string[]): string {
 
 test.each([
   {
-    says: "names",
+    description: "names",
     commonName: "a.example",
     dnsNames: ["B.example", "*.c.example"],
     is: ["b.example", "*.c.example"],
   },
-  { says: "only a common name", commonName: "A.example", dnsNames: [], is: ["a.example"] },
-  { says: "only a name for people", commonName: "Our shop", dnsNames: [], is: [] },
-])("a certificate that has $says", ({ commonName, dnsNames, is }) => {
+  { description: "only a common name", commonName: "A.example", dnsNames: [], is: ["a.example"] },
+  { description: "only a name for people", commonName: "Our shop", dnsNames: [], is: [] },
+])("a certificate that has $description", ({ commonName, dnsNames, is }) => {
   expect(certifiedHosts(certificate(commonName, dnsNames))).toEqual(is);
 });

@@ -8,7 +8,6 @@ import { readExtensions, readNames } from "./read-leaf.ts";
 import { decodePem, encodePem } from "./pem.ts";
 import { algorithmBytes, schemeOfAlgorithm } from "./write-certificate.ts";
 
-/** A parsed CSR. */
 export interface ParsedCsr extends AlternativeNames {
   /** Subject name in DER; `emptyName` if there is none. */
   readonly subject: Uint8Array;

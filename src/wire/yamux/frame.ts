@@ -11,7 +11,6 @@ export const frameHeaderBytes = 12;
 
 export const frameType = { data: 0, windowUpdate: 1, ping: 2, goAway: 3 } as const;
 export const frameFlag = { syn: 1, ack: 2, fin: 4, rst: 8 } as const;
-/** Reasons of a go-away frame. */
 export const goAwayReason = { normal: 0, protocolError: 1, internalError: 2 } as const;
 
 const version = 0;

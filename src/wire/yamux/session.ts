@@ -121,7 +121,6 @@ export class YamuxSession {
     return stream.id;
   }
 
-  /** Accepts an inbound stream. */
   accept(streamId: number): void {
     const stream = this.#streams.get(streamId);
     if (stream?.phase !== "offered") return;

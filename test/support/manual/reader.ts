@@ -153,7 +153,7 @@ export class Reader implements AsyncDisposable {
   }
 
   /** Runs a step. Throws if the result differs from the page. */
-  async take({ place: location, command, shown }: Step): Promise<void> {
+  async take({ location, command, shown }: Step): Promise<void> {
     let output = "";
     const isRight = async (): Promise<boolean> => {
       const outcome = await this.#do(command, shown);

@@ -52,11 +52,11 @@ $ sudo true
 
 test("the steps of a page are its commands, each with the output below it", () => {
   expect(stepsOf("a.md", page)).toEqual([
-    { place: "a.md:2", command: "cat > a <<END\ntext\nEND", shown: undefined },
-    { place: "a.md:14", command: "proconsul agent -dev", shown: undefined },
-    { place: "a.md:24", command: "cat > a.hcl <<'END'\nb = 2\nEND", shown: undefined },
-    { place: "a.md:35", command: "one \\\n  more", shown: "first\n\nlast" },
-    { place: "a.md:35", command: "two", shown: undefined },
+    { location: "a.md:2", command: "cat > a <<END\ntext\nEND", shown: undefined },
+    { location: "a.md:14", command: "proconsul agent -dev", shown: undefined },
+    { location: "a.md:24", command: "cat > a.hcl <<'END'\nb = 2\nEND", shown: undefined },
+    { location: "a.md:35", command: "one \\\n  more", shown: "first\n\nlast" },
+    { location: "a.md:35", command: "two", shown: undefined },
   ]);
 });
 

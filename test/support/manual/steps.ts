@@ -13,7 +13,7 @@ import { whyLeftOut } from "./left-out.ts";
 
 export interface Step {
   /** Location, such as `docs/build/dns.md:12`. */
-  readonly place: string;
+  readonly location: string;
   readonly command: string;
   /** The output that the page shows, `undefined` if it shows none. */
   readonly shown: string | undefined;
@@ -51,9 +51,9 @@ export function stepsOf(page: string, text: string): readonly Step[] {
   return blocksOf(text).flatMap(({ line, language, text: body, remark, file }) => {
     const location = `${page}:${line}`;
     const instead = /^in tests: (.*)$/u.exec(remark)?.[1];
-    if (instead !== undefined) return [{ place: location, command: instead, shown: undefined }];
+    if (instead !== undefined) return [{ location, command: instead, shown: undefined }];
     if (file !== undefined)
-      return [{ place: location, command: `cat > ${file} <<'END'\n${body}\nEND`, shown: undefined }];
+      return [{ location, command: `cat > ${file} <<'END'\n${body}\nEND`, shown: undefined }];
     if (remark.startsWith("not in tests: ")) return [];
     const steps = stepsOfBlock(location, { language, text: body });
     return steps.every(({ command }) => whyLeftOut(command) === undefined) ? steps : [];
@@ -65,7 +65,7 @@ export function stepsOfBlock(
   location: string,
   { language, text }: Pick<Block, "language" | "text">,
 ): readonly Step[] {
-  if (language === "sh") return [{ place: location, command: text, shown: undefined }];
+  if (language === "sh") return [{ location, command: text, shown: undefined }];
   return language === "console" ? conversation(location, text) : [];
 }
 
@@ -77,7 +77,7 @@ function conversation(location: string, body: string): readonly Step[] {
       const [command = "", ...output] = part.replaceAll(/\\\n/gu, "\\\0").split("\n");
       const shown = output.join("\n").trimEnd();
       return {
-        place: location,
+        location,
         command: command.replaceAll("\0", "\n"),
         shown: shown === "" ? undefined : shown,
       };

@@ -5,7 +5,7 @@ import { join } from "node:path";
 
 export interface MockPodsApi extends Disposable {
   /** Auto-join string that points to the mock, so no other server is contacted. */
-  readonly question: string;
+  readonly joinQuery: string;
 }
 
 /** Starts the mock. Each pod is an IP address and its join port. */
@@ -24,7 +24,7 @@ export function startMockPodsApi(...pods: readonly (readonly [string, number])[]
   };
   writeFileSync(path, JSON.stringify(file));
   return {
-    question: `provider=k8s kubeconfig=${path}`,
+    joinQuery: `provider=k8s kubeconfig=${path}`,
     [Symbol.dispose]: () => {
       void api.stop(true);
       rmSync(folder, { recursive: true });

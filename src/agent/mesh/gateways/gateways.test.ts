@@ -33,8 +33,8 @@ test("an ingress gateway exposes each service that its entry matches, with a cer
   const service = { Name: "*", Hosts: null };
   const Listeners = [{ Port: 443, Protocol: "http", TLS: { Enabled: true }, Services: [service] }];
   const Entry = IngressGateway.fromJson({ Kind: "ingress-gateway", Name: "gate", Listeners } as never, "");
-  world.servers.answer(configEntryGet, ({ Kind }) => (Kind === "ingress-gateway" ? { Entry } : {}));
-  world.servers.answer(catalogGatewayServices, () => ({
+  world.servers.handle(configEntryGet, ({ Kind }) => (Kind === "ingress-gateway" ? { Entry } : {}));
+  world.servers.handle(catalogGatewayServices, () => ({
     Services: [linked("db", { Port: 443, Protocol: "http", FromWildcard: true, Hosts: ["db.example"] })],
   }));
   const state = await stateOf("ingress-gateway");
@@ -46,10 +46,10 @@ test("an ingress gateway exposes each service that its entry matches, with a cer
 });
 
 test("a terminating gateway represents services and destinations", async () => {
-  world.servers.answer(catalogGatewayServices, () => ({
+  world.servers.handle(catalogGatewayServices, () => ({
     Services: [linked("db"), linked("far", { ServiceKind: "destination" })],
   }));
-  world.servers.answer(resolveServiceConfig, ({ Name }) => ({
+  world.servers.handle(resolveServiceConfig, ({ Name }) => ({
     ProxyConfig: { protocol: "http" },
     Destination: { Addresses: [`${Name}.example`], Port: 443 },
   }));
@@ -61,13 +61,13 @@ test("a terminating gateway represents services and destinations", async () => {
 });
 
 test("a mesh gateway has the local services and the remote gateways", async () => {
-  world.servers.answer(catalogServices, () => ({ Services: { db: [], "db-sidecar-proxy": [], plain: [] } }));
-  world.servers.answer(catalogDatacenters, () => ["dc1", "dc2"]);
-  world.servers.answer(internalServiceDump, ({ Datacenter }) => ({
+  world.servers.handle(catalogServices, () => ({ Services: { db: [], "db-sidecar-proxy": [], plain: [] } }));
+  world.servers.handle(catalogDatacenters, () => ["dc1", "dc2"]);
+  world.servers.handle(internalServiceDump, ({ Datacenter }) => ({
     Nodes: Datacenter === "dc2" ? [instance("10.2.0.1")] : [],
   }));
   // From the federation state, since the datacenter may not be reachable yet.
-  world.servers.answer(federationStateGateways, () => ({ DatacenterNodes: { dc3: [instance("10.3.0.1")] } }));
+  world.servers.handle(federationStateGateways, () => ({ DatacenterNodes: { dc3: [instance("10.3.0.1")] } }));
   const state = await stateOf("mesh-gateway", { "consul-wan-federation": "1" });
   if (state.kind !== "mesh-gateway") throw new Error(state.kind);
   expect(state.services.map(({ name }) => name)).toEqual(["db"]);
@@ -80,24 +80,24 @@ test("a mesh gateway has the local services and the remote gateways", async () =
 
 test("a mesh gateway has the exports, imports and server addresses of its peers", async () => {
   const east = PeeringTrustBundle.make({ PeerName: "east", TrustDomain: "east.consul" });
-  world.servers.answer(trustBundleListByService, ({ Kind }) => ({
+  world.servers.handle(trustBundleListByService, ({ Kind }) => ({
     Bundles: Kind === "mesh-gateway" ? [east] : [],
   }));
-  world.servers.answer(internalExportedServices, () => ({
+  world.servers.handle(internalExportedServices, () => ({
     Services: { east: [{ Name: "db" }], pending: [{ Name: "db" }, { Name: "other" }] },
   }));
-  world.servers.answer(catalogServiceList, ({ PeerName }) => ({
+  world.servers.handle(catalogServiceList, ({ PeerName }) => ({
     Services: PeerName === "east" ? [{ Name: "far" }, { Name: "empty" }] : [],
   }));
-  world.servers.answer(catalogDatacenters, () => ["dc1"]);
+  world.servers.handle(catalogDatacenters, () => ["dc1"]);
   const seen: string[] = [];
-  world.servers.answer(healthServiceNodes, ({ PeerName, ServiceName, Connect }) => {
+  world.servers.handle(healthServiceNodes, ({ PeerName, ServiceName, Connect }) => {
     seen.push([PeerName, ServiceName, Connect].join());
     return { Nodes: ["db", "far", "consul"].includes(ServiceName) ? [instance("10.9.0.1")] : [] };
   });
   const mesh = { Kind: "mesh", Peering: { PeerThroughMeshGateways: true } };
-  world.servers.answer(configEntryGet, ({ Kind }) => (Kind === "mesh" ? { Entry: entryFromJson(mesh) } : {}));
-  world.servers.answer(peeringList, () => ({ Peerings: [Peering.make({ Name: "east" })] }));
+  world.servers.handle(configEntryGet, ({ Kind }) => (Kind === "mesh" ? { Entry: entryFromJson(mesh) } : {}));
+  world.servers.handle(peeringList, () => ({ Peerings: [Peering.make({ Name: "east" })] }));
   const state = await stateOf("mesh-gateway");
   if (state.kind !== "mesh-gateway") throw new Error(state.kind);
   expect(state.exports.map(({ name, peers }) => [name, peers])).toEqual([["db", [east]]]);
@@ -131,7 +131,7 @@ test("an API gateway opens its conflict-free listeners with their bound routes",
     "http-route/r": { Rules: [{ Services: [{ Name: "db" }, { Name: "db" }] }] },
     "inline-certificate/broken": { Certificate: "-" },
   };
-  world.servers.answer(configEntryGet, ({ Kind, Name }) => {
+  world.servers.handle(configEntryGet, ({ Kind, Name }) => {
     const json = entries[`${Kind}/${Name}`];
     return json === undefined ? {} : { Entry: entryFromJson({ Kind, Name, ...json }) };
   });
@@ -144,11 +144,11 @@ test("an API gateway opens its conflict-free listeners with their bound routes",
 });
 
 test("a mesh gateway takes its limits from its own service-defaults", async () => {
-  world.servers.answer(catalogServices, () => ({ Services: {} }));
-  world.servers.answer(catalogDatacenters, () => ["dc1"]);
+  world.servers.handle(catalogServices, () => ({ Services: {} }));
+  world.servers.handle(catalogDatacenters, () => ["dc1"]);
   const UpstreamConfig = { Defaults: { Limits: { MaxConnections: 7 } } };
   const Entry = entryFromJson({ Kind: "service-defaults", Name: "gate", UpstreamConfig });
-  world.servers.answer(configEntryGet, ({ Kind, Name }) =>
+  world.servers.handle(configEntryGet, ({ Kind, Name }) =>
     Kind === Entry.Kind && Name === "gate" ? { Entry } : {},
   );
   expect(await stateOf("mesh-gateway")).toMatchObject({ limits: { MaxConnections: 7 } });

@@ -17,7 +17,7 @@ export class FakeServers implements Rpc {
   }
 
   /** Sets a method's response and wakes blocked queries. */
-  answer<Q, R>(method: RpcMethod<Q, R>, reply: (request: Q) => Partial<NonNullable<R>>): void {
+  handle<Q, R>(method: RpcMethod<Q, R>, reply: (request: Q) => Partial<NonNullable<R>>): void {
     this.#responses.set(method.name, reply as (request: never) => object);
     this.changed();
   }

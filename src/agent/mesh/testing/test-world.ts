@@ -73,14 +73,14 @@ export class MeshWorld {
     intentionPolicy,
   }: { readonly isGuarded?: boolean } & IntentionSettings = {}) {
     const { clock, cache, state } = this;
-    this.servers.answer(connectCaRoots, () => ({
+    this.servers.handle(connectCaRoots, () => ({
       TrustDomain: "1.consul",
       Roots: [CaRoot.make({ ID: "r" })],
     }));
-    this.servers.answer(discoveryChainGet, ({ Name: service, EvaluateInDatacenter: datacenter }) => ({
+    this.servers.handle(discoveryChainGet, ({ Name: service, EvaluateInDatacenter: datacenter }) => ({
       Chain: compileChain(entriesIn([]), { service, datacenter, trustDomain: "1.consul" }),
     }));
-    this.servers.answer(intentionMatch, () => ({ Matches: [null] }));
+    this.servers.handle(intentionMatch, () => ({ Matches: [null] }));
     this.dbAt("10.0.0.1");
     this.register(sidecar);
     const access = {
@@ -111,7 +111,7 @@ export class MeshWorld {
   }
 
   dbAt(...addresses: readonly string[]): void {
-    this.servers.answer(healthServiceNodes, ({ ServiceName }) => ({
+    this.servers.handle(healthServiceNodes, ({ ServiceName }) => ({
       Nodes: ServiceName === "db" ? addresses.map(instance) : [],
     }));
   }

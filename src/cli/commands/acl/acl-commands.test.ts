@@ -91,7 +91,7 @@ async function run(line: string, world: FakeWorld = {}): Promise<FakeOutcome> {
   const words = line.match(/(?:'[^']*'|[^\s'])+/gu) ?? [];
   return runFake(
     words.map((word) => word.replaceAll("'", "")),
-    { answer: response, ...world },
+    { respond: response, ...world },
   );
 }
 
@@ -181,7 +181,7 @@ Config:
   });
 
   test("an empty list is silent", async () => {
-    const none = { answer: (): FakeReply => ({ body: "[]" }) };
+    const none = { respond: (): FakeReply => ({ body: "[]" }) };
     expect(await run("acl auth-method list", none)).toMatchObject({ exit: 0, stdout: "", stderr: "" });
     expect(await run("acl auth-method list -format=json", none)).toMatchObject({ stdout: "[]\n" });
   });
@@ -203,7 +203,7 @@ Config:
       ResolvedByAgent: "n1",
     };
     const { stdout, sent } = await run(`acl token read -expanded -accessor-id=${token.AccessorID}`, {
-      answer: () => ({ body: JSON.stringify(expanded) }),
+      respond: () => ({ body: JSON.stringify(expanded) }),
     });
     expect(sent.map((one) => one.target)).toEqual([`/v1/acl/token/${token.AccessorID}?expanded=true`]);
     const rules = `\t\tDescription: what web reads\n\t\tRules:\n\t\t\t${policy.Rules}\n\n`;

@@ -64,7 +64,6 @@ function ttlText(ttlNs: bigint): string {
   return ttlNs > 0n ? renderGoDuration(ttlNs) : "";
 }
 
-/** `acl auth-method create` */
 export const authMethodCreateCommand = defineCommand({
   usage: "acl auth-method create -name NAME -type TYPE [options]",
   about: `Creates an auth method.
@@ -112,7 +111,6 @@ Binding rules determine the permissions of its logins.`,
   },
 });
 
-/** `acl auth-method list` */
 export const authMethodListCommand = defineCommand({
   usage: "acl auth-method list [options]",
   about: `Lists all auth methods, without their configuration.
@@ -129,7 +127,6 @@ export const authMethodListCommand = defineCommand({
   },
 });
 
-/** `acl auth-method read` */
 export const authMethodReadCommand = defineCommand({
   usage: "acl auth-method read -name NAME [options]",
   about: `Shows an auth method with its configuration, which may contain secrets.
@@ -152,7 +149,6 @@ export const authMethodReadCommand = defineCommand({
   },
 });
 
-/** `acl auth-method update` */
 export const authMethodUpdateCommand = defineCommand({
   usage: "acl auth-method update -name NAME [options]",
   about: `Updates the given fields of an auth method; -config replaces the whole configuration.
@@ -208,7 +204,6 @@ With -no-merge, omitted fields are cleared. The type cannot be changed.`,
   },
 });
 
-/** `acl auth-method delete` */
 export const authMethodDeleteCommand = defineCommand({
   usage: "acl auth-method delete -name NAME [options]",
   about: `Deletes an auth method, its binding rules and the tokens that it created.

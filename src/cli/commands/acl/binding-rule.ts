@@ -72,7 +72,6 @@ function givenVariables(flags: FlagValues<typeof variableFlags>): AclBindingRule
   return parseVariables([...flags["bind-vars"], ...flags["bind-var"]], "bind-vars");
 }
 
-/** `acl binding-rule create` */
 export const bindingRuleCreateCommand = defineCommand({
   usage: "acl binding-rule create [options]",
   about: `Creates a binding rule.
@@ -120,7 +119,6 @@ a policy or a templated policy.`,
   },
 });
 
-/** `acl binding-rule list` */
 export const bindingRuleListCommand = defineCommand({
   usage: "acl binding-rule list [options]",
   about: `Lists all binding rules, or those of one auth method.
@@ -152,7 +150,6 @@ function keyOf(client: HttpClient, id: string): Promise<string> {
   );
 }
 
-/** `acl binding-rule read` */
 export const bindingRuleReadCommand = defineCommand({
   usage: "acl binding-rule read -id ID [options]",
   about: `Shows a binding rule.
@@ -173,7 +170,6 @@ export const bindingRuleReadCommand = defineCommand({
   },
 });
 
-/** `acl binding-rule update` */
 export const bindingRuleUpdateCommand = defineCommand({
   usage: "acl binding-rule update -id ID [options]",
   about: `Updates the given fields of a binding rule.
@@ -241,7 +237,6 @@ With -no-merge, omitted fields are cleared. The auth method cannot be changed.`,
   },
 });
 
-/** `acl binding-rule delete` */
 export const bindingRuleDeleteCommand = defineCommand({
   usage: "acl binding-rule delete -id ID [options]",
   about: `Deletes a binding rule.

@@ -7,7 +7,6 @@ import { checkFormat, printRow } from "./print.ts";
 import { tokenFormat } from "./token-format.ts";
 import { formatFlag } from "../../output/format.ts";
 
-/** `acl bootstrap` */
 export const aclBootstrapCommand = defineCommand({
   usage: "acl bootstrap [options]",
   about: `Creates the initial management token and prints its secret: store it safely.

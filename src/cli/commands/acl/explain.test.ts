@@ -25,7 +25,7 @@ const denied = {
     },
   ],
 };
-const world: FakeWorld = { answer: () => ({ body: JSON.stringify(denied) }) };
+const world: FakeWorld = { respond: () => ({ body: JSON.stringify(denied) }) };
 
 test("a denial names the deciding rule and the missing rule", async () => {
   const { exit, stdout, sent } = await runFake(["acl", "explain", "PUT", "/v1/kv/app/x"], world);

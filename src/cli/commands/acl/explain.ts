@@ -16,7 +16,6 @@ import { formatFlag } from "../../output/format.ts";
 const deniedExitCode = 2;
 const problem = "Error explaining";
 
-/** `acl explain` */
 export const aclExplainCommand = defineCommand({
   usage: "acl explain [options] PERMISSION [NAME] | METHOD PATH [NAME]",
   about: `Explains whether a token is allowed a request, which rule of which policy decides, and what is missing.

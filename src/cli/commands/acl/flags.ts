@@ -3,7 +3,6 @@ import { boolFlag, listFlag } from "../../../lib/go/flag-table.ts";
 import { clientFlags, serverFlags, tenancyFlags } from "../../client-flags.ts";
 import { formatFlag } from "../../output/format.ts";
 
-/** Connection flags. */
 export const connectionFlags = { ...clientFlags, ...serverFlags, ...tenancyFlags } as const;
 
 /** Output flags. */

@@ -72,7 +72,6 @@ function idOf(
   return orFail(find(), (reason) => `Error determining policy ID: ${reason}`);
 }
 
-/** `acl policy create` */
 export const policyCreateCommand = defineCommand({
   usage: "acl policy create -name NAME [options]",
   about: `Creates a policy.
@@ -106,7 +105,6 @@ Its rules are in HCL or JSON.`,
   },
 });
 
-/** `acl policy list` */
 export const policyListCommand = defineCommand({
   usage: "acl policy list [options]",
   about: `Lists all policies, without their rules.
@@ -126,7 +124,6 @@ export const policyListCommand = defineCommand({
   },
 });
 
-/** `acl policy read` */
 export const policyReadCommand = defineCommand({
   usage: "acl policy read [options] POLICY",
   about: `Shows a policy with its rules.
@@ -158,7 +155,6 @@ export const policyReadCommand = defineCommand({
   },
 });
 
-/** `acl policy update` */
 export const policyUpdateCommand = defineCommand({
   usage: "acl policy update [options]",
   about: `Updates the given fields of a policy.
@@ -209,7 +205,6 @@ With -no-merge, omitted fields are cleared.`,
   },
 });
 
-/** `acl policy delete` */
 export const policyDeleteCommand = defineCommand({
   usage: "acl policy delete [options] -id POLICY",
   about: `Deletes a policy.

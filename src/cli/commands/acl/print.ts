@@ -29,7 +29,6 @@ export function checkFormat({ format }: PrintFlags): void {
   isJsonWanted({ format }, `Unknown format: ${format}`);
 }
 
-/** Prints one row. */
 export function printRow<Row>(context: Printer, rowFormat: RowFormat<Row>, row: Row): void {
   const { format, meta = false } = context.flags;
   context.out(

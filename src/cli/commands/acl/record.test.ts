@@ -14,7 +14,7 @@ const recording = {
   ],
 };
 const world: FakeWorld = {
-  answer: ({ method }) => (method === "GET" ? { body: JSON.stringify(recording) } : { body: "" }),
+  respond: ({ method }) => (method === "GET" ? { body: JSON.stringify(recording) } : { body: "" }),
 };
 
 test("only the rules go to stdout, so they can be redirected to a file", async () => {

@@ -14,7 +14,6 @@ import { formatFlag, isJsonWanted, printJson } from "../../output/format.ts";
 const tokenName = "ACCESSOR-ID";
 const problem = "Error with the recording";
 
-/** `acl record start` */
 export const aclRecordStartCommand = defineCommand({
   usage: "acl record start [options] ACCESSOR-ID",
   about: `Starts recording the permissions that a token uses.
@@ -44,7 +43,6 @@ Send this to the application's agent, so that requests which it authorizes local
   },
 });
 
-/** `acl record show` */
 export const aclRecordShowCommand = defineCommand({
   usage: "acl record show [options] ACCESSOR-ID",
   about: `Prints a least-privilege policy for the token's requests since "acl record start".
@@ -83,7 +81,6 @@ Recording continues.`,
   },
 });
 
-/** `acl record stop` */
 export const aclRecordStopCommand = defineCommand({
   usage: "acl record stop [options] ACCESSOR-ID",
   about: `Stops a recording and discards it.

@@ -62,7 +62,6 @@ const changeFlags = {
   description: stringFlag("Description."),
 } as const;
 
-/** `acl role create` */
 export const roleCreateCommand = defineCommand({
   usage: "acl role create -name NAME [options]",
   about: `Creates a role.
@@ -106,7 +105,6 @@ It requires at least one policy, identity or templated policy.`,
   },
 });
 
-/** `acl role list` */
 export const roleListCommand = defineCommand({
   usage: "acl role list [options]",
   about: `Lists all roles.
@@ -126,7 +124,6 @@ function keyOf(client: HttpClient, id: string): Promise<string> {
   return orFail(resolveIdPrefix(client, roleIds, id), (reason) => `Error determining role ID: ${reason}`);
 }
 
-/** `acl role read` */
 export const roleReadCommand = defineCommand({
   usage: "acl role read [options] ROLE",
   about: `Shows a role.
@@ -154,7 +151,6 @@ export const roleReadCommand = defineCommand({
   },
 });
 
-/** `acl role update` */
 export const roleUpdateCommand = defineCommand({
   usage: "acl role update [options]",
   about: `Updates a role, adding the given policies and identities to the existing ones.
@@ -228,7 +224,6 @@ async function keyOfName(client: HttpClient, name: string): Promise<string> {
   return role.ID;
 }
 
-/** `acl role delete` */
 export const roleDeleteCommand = defineCommand({
   usage: "acl role delete [options] -id ROLE",
   about: `Deletes a role.

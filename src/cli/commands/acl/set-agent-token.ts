@@ -18,7 +18,6 @@ async function isAccessor(client: HttpClient, text: string): Promise<boolean> {
   return found !== undefined && found.SecretID !== text;
 }
 
-/** `acl set-agent-token` */
 export const setAgentTokenCommand = defineCommand({
   usage: "acl set-agent-token [options] TYPE TOKEN",
   about: `Sets an ACL token on a running agent.

@@ -45,7 +45,7 @@ function response({ method, target, body }: SentRequest): FakeReply {
 }
 
 const run = (line: string, stdin = ""): Promise<FakeOutcome> =>
-  runFake(["acl", ...line.split(" ")], { answer: response, stdin });
+  runFake(["acl", ...line.split(" ")], { respond: response, stdin });
 const sentBy = async (line: string, stdin?: string): Promise<Record<string, unknown>> =>
   JSON.parse((await run(line, stdin)).sent.at(-1)?.body ?? "") as Record<string, unknown>;
 

@@ -45,7 +45,6 @@ function templateFormat(program: string): RowFormat<AclPolicyTemplate> {
   };
 }
 
-/** `acl templated-policy list` */
 export const templateListCommand = defineCommand({
   usage: "acl templated-policy list [options]",
   about: `Lists the templated policies: built-in rule sets that tokens and roles can have without a stored policy.
@@ -64,7 +63,6 @@ export const templateListCommand = defineCommand({
   },
 });
 
-/** `acl templated-policy read` */
 export const templateReadCommand = defineCommand({
   usage: "acl templated-policy read -name NAME [options]",
   about: `Shows a templated policy with its variables.
@@ -89,7 +87,6 @@ export const templateReadCommand = defineCommand({
   },
 });
 
-/** `acl templated-policy preview` */
 export const templatePreviewCommand = defineCommand({
   usage: "acl templated-policy preview [options]",
   about: `Shows the policy that a templated policy yields.

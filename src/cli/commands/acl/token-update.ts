@@ -87,7 +87,6 @@ async function changedLinks(
   return isSet && !given[`merge-${all}`] ? links : withLinks(present, links);
 }
 
-/** `acl token update` */
 export const tokenUpdateCommand = defineCommand({
   usage: "acl token update [options]",
   about: `Updates the given fields of a token.

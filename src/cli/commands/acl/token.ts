@@ -54,7 +54,6 @@ export function resolveAccessor(client: HttpClient, typed: string, problem: stri
   return orFail(resolveIdPrefix(client, tokenIds, typed), (reason) => `${problem}: ${reason}`);
 }
 
-/** `acl token create` */
 export const tokenCreateCommand = defineCommand({
   usage: "acl token create [options]",
   about: `Creates a token and prints its secret.
@@ -119,7 +118,6 @@ It requires at least one policy, role, identity or templated policy.`,
   },
 });
 
-/** `acl token list` */
 export const tokenListCommand = defineCommand({
   usage: "acl token list [options]",
   about: `Lists all tokens.
@@ -139,7 +137,6 @@ Secrets are redacted without acl:write.`,
   },
 });
 
-/** `acl token read` */
 export const tokenReadCommand = defineCommand({
   usage: "acl token read [options] -accessor-id TOKENID",
   about: `Shows the token with the given accessor ID, or your own.
@@ -184,7 +181,6 @@ export const tokenReadCommand = defineCommand({
   },
 });
 
-/** `acl token clone` */
 export const tokenCloneCommand = defineCommand({
   usage: "acl token clone [options]",
   about: `Creates a token with the same permissions as an existing one, and prints its secret.
@@ -211,7 +207,6 @@ export const tokenCloneCommand = defineCommand({
   },
 });
 
-/** `acl token delete` */
 export const tokenDeleteCommand = defineCommand({
   usage: "acl token delete [options] -accessor-id TOKEN",
   about: `Deletes a token.

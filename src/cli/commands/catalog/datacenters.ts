@@ -4,7 +4,6 @@ import { clientFlags, connect, serverFlags } from "../../client-flags.ts";
 import { defineCommand, orFail, takeArgument } from "../../command.ts";
 import { formatFlag, isJsonWanted, printJson } from "../../output/format.ts";
 
-/** `catalog datacenters` */
 export const catalogDatacentersCommand = defineCommand({
   usage: "catalog datacenters [options]",
   about: `Lists the known datacenters, nearest first.

@@ -25,7 +25,6 @@ function row(node: CatalogNode, detailed: boolean): readonly string[] {
   return [node.Node, node.ID, node.Address, node.Datacenter, ...maps];
 }
 
-/** `catalog nodes` */
 export const catalogNodesCommand = defineCommand({
   usage: "catalog nodes [options]",
   about: `Lists the nodes of a datacenter.

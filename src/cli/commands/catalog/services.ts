@@ -7,7 +7,6 @@ import { defineCommand, orFail, takeArgument } from "../../command.ts";
 import { boolFlag, mapFlag, stringFlag } from "../../../lib/go/flag-table.ts";
 import { formatFlag, isJsonWanted, printJson } from "../../output/format.ts";
 
-/** `catalog services` */
 export const catalogServicesCommand = defineCommand({
   usage: "catalog services [options]",
   about: `Lists the services of a datacenter.

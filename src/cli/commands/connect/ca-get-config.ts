@@ -6,7 +6,6 @@ import { defineCommand, orFail } from "../../command.ts";
 import { operatorCommand } from "../../operator-command.ts";
 import { isJsonWanted, jsonOnlyFormatFlag } from "../../output/format.ts";
 
-/** `connect ca get-config` */
 export const connectCaGetConfigCommand = defineCommand({
   usage: "connect ca get-config [options]",
   about: `Shows the CA configuration, in the format that "{program} connect ca set-config" accepts.

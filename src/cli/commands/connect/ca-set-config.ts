@@ -11,7 +11,6 @@ import { operatorCommand } from "../../operator-command.ts";
 
 const force = "force-without-cross-signing";
 
-/** `connect ca set-config` */
 export const connectCaSetConfigCommand = defineCommand({
   usage: "connect ca set-config [options]",
   about: `Updates the CA configuration.

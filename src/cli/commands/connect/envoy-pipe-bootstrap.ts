@@ -7,7 +7,6 @@ import { CommandFailure, defineCommand, orFail, takeArgument } from "../../comma
 /** Timeout in case Envoy fails to start and never reads the pipe. */
 const timeoutMs = 10_000;
 
-/** `connect envoy pipe-bootstrap` */
 export const pipeBootstrapCommand = defineCommand({
   usage: "connect envoy pipe-bootstrap PATH",
   about: `Writes standard input to the named pipe PATH, and removes the pipe once it has been read.

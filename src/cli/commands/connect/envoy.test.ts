@@ -24,7 +24,7 @@ const children: FakeWorld["child"] = () => ({ ended: Promise.resolve({ kind: "ex
 
 test("finds the sidecar and points Envoy at the agent's gRPC port", async () => {
   const { exit, stdout, stderr } = await runFake(["connect", "envoy", "-sidecar-for", "web", "-bootstrap"], {
-    answer: agent,
+    respond: agent,
   });
   expect([exit, stderr]).toEqual([0, ""]);
   const made = JSON.parse(stdout) as { readonly node: object };
@@ -34,7 +34,7 @@ test("finds the sidecar and points Envoy at the agent's gRPC port", async () => 
 
 test("uses the gRPC TLS port when a CA is configured", async () => {
   const { stdout } = await runFake(["connect", "envoy", "-proxy-id", "web-sidecar-proxy", "-bootstrap"], {
-    answer: agent,
+    respond: agent,
     env: { CONSUL_GRPC_CACERT: "ca.pem" },
     files: { "ca.pem": "-----BEGIN CERTIFICATE-----\nMAA=\n-----END CERTIFICATE-----\n" },
   });
@@ -45,7 +45,7 @@ test("uses the gRPC TLS port when a CA is configured", async () => {
 describe("a TLS listener without a configured CA", () => {
   const run = (host: string, world: Partial<FakeWorld>): ReturnType<typeof runFake> =>
     runFake(["connect", "envoy", "-sidecar-for=web", "-bootstrap", `-grpc-addr=https://${host}:8503`], {
-      answer: agent,
+      respond: agent,
       ...world,
     });
   const files = { "/etc/ssl/cert.pem": "system roots", "own.pem": "own roots" };
@@ -79,7 +79,7 @@ describe("a TLS listener without a configured CA", () => {
 
 test("execs Envoy with the pass-through options", async () => {
   const { exit, became } = await runFake(["connect", "envoy", "-sidecar-for", "web", "--", "-l", "debug"], {
-    answer: agent,
+    respond: agent,
     child: children,
     outputs: { "envoy --version": "envoy  version: 69958e4/1.40.2/Distribution/RELEASE/BoringSSL" },
     openPorts: [8502],
@@ -93,7 +93,7 @@ test("execs Envoy with the pass-through options", async () => {
 test("explicit Envoy options override the defaults", async () => {
   const local = ["--drain-strategy", "gradual", "--restart-epoch", "1"];
   const { became } = await runFake(["connect", "envoy", "-sidecar-for", "web", "--", ...local], {
-    answer: agent,
+    respond: agent,
     child: children,
     outputs: { "envoy --version": "envoy  version: 69958e4/1.40.2/Distribution/RELEASE/BoringSSL" },
     openPorts: [8502],
@@ -112,7 +112,7 @@ test("a gateway is registered first", async () => {
     "10.0.0.5",
     "-bootstrap",
   ];
-  const { sent } = await runFake([...words, "-bind-address", "public=0.0.0.0:443"], { answer: agent });
+  const { sent } = await runFake([...words, "-bind-address", "public=0.0.0.0:443"], { respond: agent });
   const body = sent.find(({ method }) => method === "PUT")?.body ?? "";
   expect(JSON.parse(body)).toMatchObject({
     Kind: "ingress-gateway",
@@ -133,7 +133,7 @@ test.each([
   [["-sidecar-for", "web"], "Couldn't get envoy version"],
 ])("%j is refused", async (words, reason) => {
   const { exit, stderr } = await runFake(["connect", "envoy", ...words], {
-    answer: agent,
+    respond: agent,
     openPorts: [8502],
   });
   expect([exit, stderr]).toEqual([1, expect.stringContaining(reason)]);
@@ -146,6 +146,6 @@ test.each([
   [["-service", "web", "-log-level", "loud"], "Invalid log level: loud"],
   [["web"], "Should have no non-flag arguments"],
 ])("connect proxy %j is refused", async (words, reason) => {
-  const { exit, stderr } = await runFake(["connect", "proxy", ...words], { answer: agent });
+  const { exit, stderr } = await runFake(["connect", "proxy", ...words], { respond: agent });
   expect([exit, stderr]).toEqual([1, expect.stringContaining(reason)]);
 });

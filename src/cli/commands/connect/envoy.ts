@@ -16,7 +16,6 @@ interface Chosen {
   readonly kind: string;
 }
 
-/** `connect envoy` */
 export const connectEnvoyCommand = defineCommand({
   usage: "connect envoy [options] [-- pass-through options]",
   about: `Starts Envoy as a sidecar proxy or gateway, configured by the agent over xDS.

@@ -94,7 +94,7 @@ describe("connect redirect-traffic", () => {
     const response = ({ target }: SentRequest): { readonly body: string } => ({
       body: JSON.stringify(target.startsWith("/v1/agent/service/") ? service : checks),
     });
-    const ran = (await rules(["-proxy-uid=99", "-proxy-id=web-proxy"], { answer: response })).join("\n");
+    const ran = (await rules(["-proxy-uid=99", "-proxy-id=web-proxy"], { respond: response })).join("\n");
     expect(ran).toContain("-A CONSUL_PROXY_IN_REDIRECT -p tcp -j REDIRECT --to-port 20001");
     expect(ran).toContain("-A CONSUL_PROXY_REDIRECT -p tcp -j REDIRECT --to-port 15002");
     expect(Array.from(ran.matchAll(/--dport (\d+) -j RETURN/gu), ([, port]) => port)).toEqual([
@@ -111,7 +111,7 @@ describe("connect redirect-traffic", () => {
       );
       return { body: JSON.stringify({ Services: [service] }) };
     };
-    const ran = await rules(["-proxy-uid=99", "-proxy-id=web-proxy", "-node-name=n2"], { answer: response });
+    const ran = await rules(["-proxy-uid=99", "-proxy-id=web-proxy", "-node-name=n2"], { respond: response });
     expect(ran.join("\n")).toContain("--to-port 20001");
   });
 
@@ -189,7 +189,7 @@ describe("troubleshoot", () => {
     changed: Readonly<Record<string, unknown>> = {},
   ): Promise<FakeOutcome> =>
     runFake(["troubleshoot", ...argv], {
-      answer: ({ target }) => ({
+      respond: ({ target }) => ({
         body: JSON.stringify({ ...pages, ...changed }[target.replace(/\?.*$/u, "")]),
       }),
     });
@@ -245,8 +245,8 @@ describe("troubleshoot", () => {
   test.each([
     [["proxy"], {}, "-upstream-envoy-id OR -upstream-ip is required."],
     [["upstreams", "-envoy-admin-endpoint=19000"], {}, `"19000" is not HOST:PORT`],
-    [["upstreams"], { answer: () => ({ body: "<html>" }) }, "did not return JSON"],
-    [["upstreams"], { answer: () => ({ status: 404 }) }, "returned status 404"],
+    [["upstreams"], { respond: () => ({ body: "<html>" }) }, "did not return JSON"],
+    [["upstreams"], { respond: () => ({ status: 404 }) }, "returned status 404"],
     [["upstreams"], {}, "unable to get Envoy config dump: cannot connect to Envoy: "],
   ])("%j fails with a reason", async (argv, world, reason) => {
     const outcome = await runFake(["troubleshoot", ...argv], world);
@@ -286,7 +286,7 @@ describe("troubleshoot route", () => {
       expect(target).toBe("/v1/discovery-chain/web");
       return { body: JSON.stringify({ Chain }) };
     };
-    const { stdout, exit } = await runFake(["troubleshoot", "route", "web"], { answer: response });
+    const { stdout, exit } = await runFake(["troubleshoot", "route", "web"], { respond: response });
     expect(exit).toBe(0);
     expect(stdout.split("\n")).toEqual([
       "Requests  Weight  Target    Failover",

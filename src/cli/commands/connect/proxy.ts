@@ -47,7 +47,6 @@ const flags = {
 };
 type Context = CommandContext<typeof flags>;
 
-/** `connect proxy` */
 export const connectProxyCommand = defineCommand({
   usage: "connect proxy [options]",
   about: `Runs the built-in L4 proxy until interrupted.

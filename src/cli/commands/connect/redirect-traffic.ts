@@ -11,7 +11,6 @@ import { intFlag, listFlag, stringFlag } from "../../../lib/go/flag-table.ts";
 
 const again = "May be given several times.";
 
-/** `connect redirect-traffic` */
 export const connectRedirectTrafficCommand = defineCommand({
   usage: "connect redirect-traffic [options]",
   about: `Installs rules that redirect the IPv4 TCP traffic of this host, or of a network namespace, through a

@@ -8,7 +8,7 @@ async function run(
   const requests: string[] = [];
   const headers = { "x-consul-index": "1", "x-proconsul-history": "on", "x-proconsul-total-count": "2" };
   const { stdout, stderr } = await runFake(["health", ...line.split(" ")], {
-    answer: ({ method, target }) => {
+    respond: ({ method, target }) => {
       requests.push(`${method} ${target}`);
       return { headers, body: JSON.stringify(body) };
     },

@@ -24,7 +24,6 @@ function cells({ Time, Node, ServiceID, CheckID, From, To }: Transition): readon
   return [time, Node, ServiceID || "-", CheckID, `${From} -> ${To}`].map(printable);
 }
 
-/** `health history` */
 export const healthHistoryCommand = defineCommand({
   usage: "health history [options]",
   about: `Lists the last status changes of health checks, newest first, with the output of each check at that moment.

@@ -17,7 +17,6 @@ function cells({ Service, MinHealthyPercent, Passing, Instances, Kept }: HealthF
   return [Service, `${MinHealthyPercent}%`, `${Passing}/${Instances}`, keptByFloor || "-"];
 }
 
-/** `health min-healthy` */
 export const healthMinHealthyCommand = defineCommand({
   usage: "health min-healthy [options] [SERVICE]",
   about: `Shows or sets the minimum healthy share of a service.

@@ -20,7 +20,7 @@ const pages = [
 
 function run(line: string): Promise<FakeOutcome> {
   return runFake(["health", "service", ...line.split(" ")], {
-    answer: ({ target }) =>
+    respond: ({ target }) =>
       target.includes("after=")
         ? { body: JSON.stringify(pages[1]) }
         : { body: JSON.stringify(pages[0]), headers: { "x-proconsul-next": "n1%2Fweb-1" } },
@@ -50,6 +50,6 @@ test("-detailed shows every check with its whole output", async () => {
 });
 
 test("says on stderr that nothing matches", async () => {
-  const outcome = await runFake(["health", "service", "web"], { answer: () => ({ body: "[]" }) });
+  const outcome = await runFake(["health", "service", "web"], { respond: () => ({ body: "[]" }) });
   expect(outcome).toMatchObject({ exit: 0, stdout: "", stderr: 'No instances of "web" match.\n' });
 });

@@ -116,7 +116,6 @@ async function readInstances(
   );
 }
 
-/** `health service` */
 export const healthServiceCommand = defineCommand({
   usage: "health service [options] NAME",
   about: `Lists the instances of a service with their node, address and health, and the output of failing checks.

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { runFake, type FakeWorld } from "../../testing/fake-host.ts";
 
-type Answer = NonNullable<FakeWorld["answer"]>;
+type Answer = NonNullable<FakeWorld["respond"]>;
 
 const row = {
   SourceName: "web",
@@ -21,8 +21,8 @@ test("a replaced intention keeps its id; one without an id is replaced by its na
       return { body: method === "GET" ? JSON.stringify({ ...row, ID }) : "{}" };
     };
   const argv = ["intention", "create", "-replace", "-deny", "web", "db"];
-  expect(await runFake(argv, { answer: answerWith("1-2") })).toMatchObject({ exit: 0, stdout: "" });
-  expect(await runFake(argv, { answer: answerWith("") })).toMatchObject({ exit: 0, stdout: "" });
+  expect(await runFake(argv, { respond: answerWith("1-2") })).toMatchObject({ exit: 0, stdout: "" });
+  expect(await runFake(argv, { respond: answerWith("") })).toMatchObject({ exit: 0, stdout: "" });
   const read = "GET /v1/connect/intentions/exact?destination=db&source=web";
   expect(sent).toEqual([
     read,
@@ -50,7 +50,7 @@ test("names may be qualified with the default namespace", async () => {
     return { body: '{"ID":"1"}' };
   };
   const create = (...names: readonly string[]): ReturnType<typeof runFake> =>
-    runFake(["intention", "create", ...names], { answer: response });
+    runFake(["intention", "create", ...names], { respond: response });
   expect((await create("default/web", "default/default/db")).stdout).toBe("Created: web => db (allow)\n");
   expect((await create("other/web", "db")).stdout).toBe("Created: other/web => db (allow)\n");
   expect(sent).toMatchObject([
@@ -64,11 +64,11 @@ test("names may be qualified with the default namespace", async () => {
 test("an intention is created from a file that was saved on Windows", async () => {
   const files = { "one.json": `\uFEFF${JSON.stringify(row, null, 2).replaceAll("\n", "\r\n")}` };
   const response: Answer = () => ({ body: '{"ID":"1"}' });
-  const made = await runFake(["intention", "create", "-file", "one.json"], { answer: response, files });
+  const made = await runFake(["intention", "create", "-file", "one.json"], { respond: response, files });
   expect(made).toMatchObject({ exit: 0, stdout: "Created: web => db (allow)\n" });
   const requests = { "one.json": JSON.stringify({ ...row, Permissions: [{ Action: "allow" }] }) };
   const refused = await runFake(["intention", "create", "-file", "one.json"], {
-    answer: response,
+    respond: response,
     files: requests,
   });
   expect(refused).toMatchObject({ exit: 1, stdout: "" });
@@ -78,7 +78,7 @@ test("an intention is created from a file that was saved on Windows", async () =
 test("prints all fields of an intention", async () => {
   const found = { ...row, ID: "1-2", Meta: { team: "a" }, CreatedAt: "2026-12-22T05:13:54.5Z" };
   const response: Answer = () => ({ body: JSON.stringify(found) });
-  const { stdout } = await runFake(["intention", "get", "1-2"], { answer: response });
+  const { stdout } = await runFake(["intention", "get", "1-2"], { respond: response });
   const lines = stdout.trim().split("\n");
   expect(lines.slice(0, -1)).toEqual([
     "Source:       web",
@@ -99,15 +99,15 @@ test("a peer's service is printed in the form that looks up its intention", asyn
     const isRead = target === "/v1/connect/intentions/exact?destination=db&source=peer%3Aeast%2Fweb";
     return { body: JSON.stringify(isRead ? found : [found]) };
   };
-  const { stdout: all } = await runFake(["intention", "list"], { answer: response });
+  const { stdout: all } = await runFake(["intention", "list"], { respond: response });
   expect(all).toContain("peer:east/web");
-  const { stdout: one } = await runFake(["intention", "get", "peer:east/web", "db"], { answer: response });
+  const { stdout: one } = await runFake(["intention", "get", "peer:east/web", "db"], { respond: response });
   expect(one).toContain("peer:east/web");
 });
 
 test("a failed check has a different exit code than a denial", async () => {
   const response: Answer = () => ({ status: 500, body: "no" });
-  expect(await runFake(["intention", "check", "web", "db"], { answer: response })).toMatchObject({
+  expect(await runFake(["intention", "check", "web", "db"], { respond: response })).toMatchObject({
     exit: 2,
     stderr: "Error checking the connection: Unexpected response code: 500 (no)\n",
   });
@@ -123,7 +123,7 @@ test("expose keeps the gateway's existing services", async () => {
     return { body: "true" };
   };
   const argv = ["connect", "expose", "-ingress-gateway=in", "-service=web", "-port=80", "-protocol=http"];
-  const done = await runFake([...argv, "-host=web.example"], { answer: response });
+  const done = await runFake([...argv, "-host=web.example"], { respond: response });
   expect(done).toMatchObject({ exit: 0, stderr: "" });
   expect(sent[0]).toBe("/v1/config?cas=7");
   expect(sent[1]).toMatchObject({
@@ -133,7 +133,7 @@ test("expose keeps the gateway's existing services", async () => {
     "/v1/connect/intentions/exact?destination=web&source=in",
     { Action: "allow" },
   ]);
-  expect(await runFake([...argv, "-protocol=tcp"], { answer: response })).toMatchObject({
+  expect(await runFake([...argv, "-protocol=tcp"], { respond: response })).toMatchObject({
     exit: 1,
     stderr: 'Listener on port 80 already configured with conflicting protocol "http"\n',
   });

@@ -5,7 +5,6 @@ import { CommandFailure, defineCommand, orFail, takeArgument } from "../../comma
 import { boolFlag, uintFlag } from "../../../lib/go/flag-table.ts";
 import { withProgress } from "../../output/progress.ts";
 
-/** `kv delete` */
 export const kvDeleteCommand = defineCommand({
   usage: "kv delete [options] KEY_OR_PREFIX",
   about: `Deletes a key or a tree of keys.

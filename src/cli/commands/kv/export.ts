@@ -20,7 +20,6 @@ function renderEntry(pair: KvPair): string {
   return `\t{\n\t\t${fields.join(",\n\t\t")}\n\t}`;
 }
 
-/** `kv export` */
 export const kvExportCommand = defineCommand({
   usage: "kv export [KEY_OR_PREFIX]",
   about: `Writes all keys that start with the prefix to standard output, as JSON that "{program} kv import" reads.

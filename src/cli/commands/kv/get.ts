@@ -93,7 +93,6 @@ async function readMany(context: Context, client: HttpClient, prefix: string): P
   return 0;
 }
 
-/** `kv get` */
 export const kvGetCommand = defineCommand({
   usage: "kv get [options] [KEY_OR_PREFIX]",
   about: `Prints the value of a key as it was stored.

@@ -25,7 +25,7 @@ const deleted = (Key: string, Version: number): object => ({
 /** Replies by the first of `bodies`' names that occurs in the request line. */
 function agent(bodies: Readonly<Record<string, unknown>>, recording = "on"): FakeWorld {
   return {
-    answer: ({ method, target }) => ({
+    respond: ({ method, target }) => ({
       headers: { "x-consul-index": "1", ...(recording === "" ? {} : { "x-proconsul-history": recording }) },
       body: JSON.stringify(
         Object.entries(bodies).find(([part]) => `${method} ${target}`.includes(part))?.[1],
@@ -119,9 +119,9 @@ describe("kv revert", () => {
 
   test("-deleted restores a key that a path cannot name, reports a refused one, and goes on", async () => {
     const keys = ["a", "denied", "x\ty"].map((key) => deleted(key, 20));
-    const { answer: response } = agent({ PUT: true, deleted: keys, "version=7": [versions[1]] });
+    const { respond: response } = agent({ PUT: true, deleted: keys, "version=7": [versions[1]] });
     const { exit, stdout, stderr } = await run("revert -deleted", {
-      answer: (request) => {
+      respond: (request) => {
         if (request.target.startsWith("/v1/kv/x%09y")) return { status: 400, body: "" };
         if (request.target.startsWith("/v1/kv/denied")) return { status: 403, body: "Permission denied" };
         return response?.(request) ?? {};

@@ -116,7 +116,6 @@ async function listVersions(context: Context, client: HttpClient, key: string): 
   else context.table([["Version", ...heads], ...found.map((one) => [String(one.Version), ...cells(one)])]);
 }
 
-/** `kv history` */
 export const kvHistoryCommand = defineCommand({
   usage: "kv history [options] KEY_OR_PREFIX",
   about: `Lists the versions of a key, newest first, with the time of each change and the accessor ID of the token

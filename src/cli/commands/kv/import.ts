@@ -11,7 +11,6 @@ import { longWork } from "../../output/long-work.ts";
 
 const listedKeysMax = 20;
 
-/** `kv import` */
 export const kvImportCommand = defineCommand({
   usage: "kv import [DATA]",
   about: `Imports keys from the JSON that "{program} kv export" writes, or that /v1/kv/?recurse returns.

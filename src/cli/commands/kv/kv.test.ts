@@ -13,7 +13,7 @@ const pair = (key: string, value: string, more: object = {}): object => ({
 
 function replying(body: unknown, status = 200): FakeWorld {
   return {
-    answer: (): FakeReply => ({
+    respond: (): FakeReply => ({
       status,
       headers: { "x-consul-index": "1" },
       body: typeof body === "string" ? body : JSON.stringify(body),
@@ -245,7 +245,7 @@ describe("kv export and import", () => {
         stored.push(...keys);
         return { body: "true" };
       };
-      return { kept: stored, answer: response };
+      return { kept: stored, respond: response };
     }
 
     test("writes in order, in batches of up to 128", async () => {
@@ -318,10 +318,10 @@ test("kv put -ttl warns if the agent ignores it, and rejects a TTL below 1ms", a
   const response = ({ method }: { readonly method: string }): { body: string } => ({
     body: method === "PUT" ? "true" : '[{"Key":"a"}]',
   });
-  const { sent, stderr } = await runFake(["kv", "put", "-ttl=30s", "a", "1"], { answer: response });
+  const { sent, stderr } = await runFake(["kv", "put", "-ttl=30s", "a", "1"], { respond: response });
   expect(sent[0]?.target).toBe("/v1/kv/a?ttl=30000ms");
   expect(stderr).toBe("Warning: this agent does not support TTLs, so the key is permanent\n");
-  expect(await runFake(["kv", "put", "-ttl=0", "a", "1"], { answer: response })).toMatchObject({
+  expect(await runFake(["kv", "put", "-ttl=0", "a", "1"], { respond: response })).toMatchObject({
     exit: 1,
     sent: [],
   });
@@ -329,7 +329,7 @@ test("kv put -ttl warns if the agent ignores it, and rejects a TTL below 1ms", a
 
 test("kv put -ttl succeeds if only the read after the write fails", async () => {
   const outcome = await run(["kv", "put", "-ttl=30s", "a", "1"], {
-    answer: ({ method }) =>
+    respond: ({ method }) =>
       method === "PUT" ? { body: "true" } : { status: 500, body: "No cluster leader" },
   });
   expect(outcome).toEqual({

@@ -5,7 +5,6 @@ import { clientFlags, connect, serverFlags } from "../../client-flags.ts";
 import { CommandFailure, defineCommand, orFail, takeArgument } from "../../command.ts";
 import { withProgress } from "../../output/progress.ts";
 
-/** `kv purge` */
 export const kvPurgeCommand = defineCommand({
   usage: "kv purge [options] KEY_OR_PREFIX",
   about: `Removes the earlier versions of a key from all servers, for example after a secret has leaked.

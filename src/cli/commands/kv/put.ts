@@ -78,7 +78,6 @@ async function ttlWarning(client: HttpClient, key: string): Promise<string | und
   }
 }
 
-/** `kv put` */
 export const kvPutCommand = defineCommand({
   usage: "kv put [options] KEY [DATA]",
   about: `Writes the value of a key.

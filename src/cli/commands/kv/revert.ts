@@ -131,7 +131,6 @@ async function restoreDeleted(context: Context, client: HttpClient, prefix: stri
     throw new CommandFailure(`Error! Did not restore all keys with prefix: ${prefix}`);
 }
 
-/** `kv revert` */
 export const kvRevertCommand = defineCommand({
   usage: "kv revert [options] KEY_OR_PREFIX",
   about: `Writes the value and flags of an earlier version as a new version.

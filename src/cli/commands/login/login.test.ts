@@ -5,7 +5,7 @@ import type { Page } from "../../host.ts";
 
 const secret = "dddddddd-1111-4222-8333-444444444444";
 const world: FakeWorld = {
-  answer: () => ({ body: JSON.stringify({ AccessorID: "a", SecretID: secret }) }),
+  respond: () => ({ body: JSON.stringify({ AccessorID: "a", SecretID: secret }) }),
   env: { CONSUL_HTTP_TOKEN: "old", CONSUL_HTTP_TOKEN_FILE: "gone" },
   files: { jwt: "\ufeffa.b.c\r\n" },
 };
@@ -52,7 +52,7 @@ test.each([
 
 test("a logout destroys the token that it sends", async () => {
   const outcome = await runFake(["logout", "-token-file=t"], {
-    answer: () => ({}),
+    respond: () => ({}),
     files: { t: `${secret}\n` },
   });
   expect(outcome).toMatchObject({ exit: 0, stdout: "", stderr: "" });
@@ -108,7 +108,7 @@ describe("with AWS", () => {
     const { sent, opened } = await runFake(
       [...argv, "-aws-include-entity", "-aws-sts-endpoint=https://sts.local/", `-aws-region=${region}`],
       {
-        answer: ({ target }) => ({
+        respond: ({ target }) => ({
           body: target.startsWith("/v1") ? JSON.stringify({ SecretID: secret }) : `<r><Arn>${Arn}</Arn></r>`,
         }),
         env,
@@ -167,7 +167,7 @@ describe("with a browser", () => {
       for (const target of visits) pages.push(must(await visit?.(target), "pages are served"));
     };
     return {
-      answer: ({ target }) => ({
+      respond: ({ target }) => ({
         body: JSON.stringify(
           target === "/v1/acl/oidc/auth-url"
             ? { AuthURL: "https://idp/auth?state=s1" }

@@ -58,7 +58,6 @@ async function newToken(context: Context): Promise<AclToken | undefined> {
   return orFail(login, (reason) => `Error logging in: ${reason}`);
 }
 
-/** `login` */
 export const loginCommand = defineCommand({
   usage: "login [options]",
   about: `Logs in through an auth method and writes the resulting token to a file.

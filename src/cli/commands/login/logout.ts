@@ -3,7 +3,6 @@ import { logOut } from "../../../client/acl/login.ts";
 import { clientFlags, connect, serverFlags } from "../../client-flags.ts";
 import { CommandFailure, defineCommand, orFail } from "../../command.ts";
 
-/** `logout` */
 export const logoutCommand = defineCommand({
   usage: "logout [options]",
   about: `Destroys the given token, which must have been created by "{program} login".

@@ -61,7 +61,7 @@ export async function browserLogin(
     endBrowserLogin(client, { ...login, State, Code: code }),
   );
   await using server = await orFail(
-    host.servePages(at, (target) => visits.answer(target)),
+    host.servePages(at, (target) => visits.handle(target)),
     (reason) => `Error waiting for the browser: ${reason}`,
   );
   const url = await orFail(
@@ -105,7 +105,7 @@ class CallbackHandler {
     this.#state = state;
   }
 
-  async answer(target: string): Promise<Page> {
+  async handle(target: string): Promise<Page> {
     const url = new URL(target, "http://localhost");
     const parameter = (name: string): string => url.searchParams.get(name) ?? "";
     if (url.pathname !== callbackPath || parameter("state") !== this.#state) return pages.unknown;

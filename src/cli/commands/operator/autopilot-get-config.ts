@@ -5,7 +5,6 @@ import { defineCommand, orFail } from "../../command.ts";
 import { operatorCommand } from "../../operator-command.ts";
 import { formatFlag, isJsonWanted, printJson } from "../../output/format.ts";
 
-/** `operator autopilot get-config` */
 export const autopilotGetConfigCommand = defineCommand({
   usage: "operator autopilot get-config [options]",
   about: `Shows the Autopilot configuration.

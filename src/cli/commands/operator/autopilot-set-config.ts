@@ -15,7 +15,6 @@ function durationText(ns: bigint | undefined): string | undefined {
   return ns === undefined ? undefined : renderGoDuration(ns);
 }
 
-/** `operator autopilot set-config` */
 export const autopilotSetConfigCommand = defineCommand({
   usage: "operator autopilot set-config [options]",
   about: `Updates the Autopilot configuration.

@@ -7,7 +7,6 @@ import { operatorCommand } from "../../operator-command.ts";
 import { inlineFields } from "../../output/inline-fields.ts";
 import { formatFlag, isJsonWanted } from "../../output/format.ts";
 
-/** `operator autopilot state` */
 export const autopilotStateCommand = defineCommand({
   usage: "operator autopilot state [options]",
   about: `Shows the servers and their health as Autopilot sees them.

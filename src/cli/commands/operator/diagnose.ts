@@ -23,7 +23,6 @@ function explainFailure(reason: string): string {
   return `Error querying the agent: ${reason}${hint}`;
 }
 
-/** `operator diagnose` */
 export const diagnoseCommand = defineCommand({
   usage: "operator diagnose [options]",
   about: `Queries every server, and explains why there is no leader, which servers are missing and what is safe to do.
@@ -93,7 +92,6 @@ function print(
   ]);
 }
 
-/** `operator may-stop` */
 export const mayStopCommand = defineCommand({
   usage: "operator may-stop [options]",
   about: `Checks whether the agent can stop without loss of quorum.

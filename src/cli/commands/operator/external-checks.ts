@@ -5,7 +5,6 @@ import { renderTabs } from "../../output/columns.ts";
 import { defineCommand, orFail, takeArgument } from "../../command.ts";
 import { formatFlag, isJsonWanted, printJson } from "../../output/format.ts";
 
-/** `operator external-checks` */
 export const externalChecksCommand = defineCommand({
   usage: "operator external-checks [options]",
   about: `Lists the checks of nodes and services without an agent, each with the agent that runs it, or the reason why

@@ -3,7 +3,7 @@ import { expect, test } from "bun:test";
 import { runFake, type FakeOutcome } from "../../testing/fake-host.ts";
 
 const run = (argv: readonly string[], reply: unknown): Promise<FakeOutcome> =>
-  runFake(argv, { answer: () => ({ body: JSON.stringify(reply) }) });
+  runFake(argv, { respond: () => ({ body: JSON.stringify(reply) }) });
 
 test("lists exported and imported services", async () => {
   const rows = [{ Service: "web", Consumers: { Peers: ["east", "west"] } }];

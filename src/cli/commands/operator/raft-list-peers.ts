@@ -23,7 +23,6 @@ function trailing(server: RaftServer, leaderIndex: number): string {
   return `${count} ${count === 1 ? "commit" : "commits"}`;
 }
 
-/** `operator raft list-peers` */
 export const raftListPeersCommand = defineCommand({
   usage: "operator raft list-peers [options]",
   about: `Lists the servers in the Raft configuration, and how far each lags behind the leader.

@@ -5,7 +5,6 @@ import { CommandFailure, defineCommand, orFail } from "../../command.ts";
 import { stringFlag } from "../../../lib/go/flag-table.ts";
 import { operatorCommand } from "../../operator-command.ts";
 
-/** `operator raft remove-peer` */
 export const raftRemovePeerCommand = defineCommand({
   usage: "operator raft remove-peer [options]",
   about: `Removes a server from the Raft configuration, for a server that is gone but still counts towards the quorum.

@@ -6,7 +6,6 @@ import { stringFlag } from "../../../lib/go/flag-table.ts";
 import { operatorCommand } from "../../operator-command.ts";
 import { withProgress } from "../../output/progress.ts";
 
-/** `operator raft transfer-leader` */
 export const raftTransferLeaderCommand = defineCommand({
   usage: "operator raft transfer-leader [options]",
   about: `Transfers leadership to the given server, or to one that the leader picks.

@@ -4,7 +4,6 @@ import { defineCommand, orFail, takeArgument } from "../../command.ts";
 import { confirm } from "../../confirm.ts";
 import { withProgress } from "../../output/progress.ts";
 
-/** `operator recover salvage` */
 export const recoverSalvageCommand = defineCommand({
   usage: "operator recover salvage [options] DATA-DIR",
   about: `Keeps the newest intact snapshot of a stopped server, and the log entries up to the first damage.

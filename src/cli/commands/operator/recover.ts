@@ -32,7 +32,6 @@ const ignoreFlag = listFlag(
 
 type Output = Pick<CommandContext, "out" | "table" | "inline">;
 
-/** `operator recover inspect` */
 export const recoverInspectCommand = defineCommand({
   usage: "operator recover inspect [options] DATA-DIR",
   about: `Shows the ID, last log entry, snapshot and Raft configuration of a stopped server.
@@ -52,7 +51,6 @@ Reads a copy of the log and snapshots in the temporary directory, which needs th
   },
 });
 
-/** `operator recover plan` */
 export const recoverPlanCommand = defineCommand({
   usage: "operator recover plan [options] DATA-DIR|REPORT...",
   about: `Compares the surviving servers, names the newest log and states what may be lost.
@@ -83,7 +81,6 @@ Reports and plans may be UTF-8 or UTF-16, as PowerShell writes them.`,
   },
 });
 
-/** `operator recover apply` */
 export const recoverApplyCommand = defineCommand({
   usage: "operator recover apply [options] -plan=FILE DATA-DIR",
   about: `Prepares a stopped server for a recovery: copies its raft directory, and writes raft/peers.json.

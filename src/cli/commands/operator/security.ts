@@ -6,7 +6,6 @@ import { defineCommand, orFail, takeArgument } from "../../command.ts";
 import { boolFlag } from "../../../lib/go/flag-table.ts";
 import { formatFlag, isJsonWanted, printJson } from "../../output/format.ts";
 
-/** `operator security` */
 export const securityCommand = defineCommand({
   usage: "operator security [options]",
   about: `Audits the agent's security settings, and shows how to fix each finding.

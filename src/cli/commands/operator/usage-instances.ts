@@ -9,7 +9,6 @@ import { formatFlag, isJsonWanted, printJson } from "../../output/format.ts";
 type Rows = readonly (readonly string[])[];
 type Usage = ReadonlyMap<string, ServiceUsage>;
 
-/** `operator usage instances` */
 export const usageInstancesCommand = defineCommand({
   usage: "operator usage instances [options]",
   about: `Counts the services, service instances and nodes of a datacenter: the agent's own, or all.

@@ -31,7 +31,7 @@ const south = {
 };
 
 const world: FakeWorld = {
-  answer: ({ target }): FakeReply => {
+  respond: ({ target }): FakeReply => {
     switch (target) {
       case "/v1/peering/token":
         return { body: '{"PeeringToken":"e30="}' };
@@ -80,7 +80,7 @@ test("lists peerings sorted by name", async () => {
   );
   const json = await runFake(["peering", "list", "-format=json"], world);
   expect(json.stdout).toBe(`${JSON.stringify([south, west])}\n`);
-  const none = await runFake(["peering", "list"], { answer: () => ({ body: "[]" }) });
+  const none = await runFake(["peering", "list"], { respond: () => ({ body: "[]" }) });
   expect(none.stdout).toBe("There are no peering connections.\n");
 });
 
@@ -137,7 +137,7 @@ describe("services export", () => {
     entry: object | undefined,
   ): Promise<{ readonly stdout: string; readonly target: unknown; readonly written: unknown }> => {
     const { stdout, sent } = await runFake(["services", "export", ...line.split(" ")], {
-      answer: ({ method }): FakeReply => {
+      respond: ({ method }): FakeReply => {
         if (method === "PUT") return { body: "true" };
         return entry === undefined
           ? { status: 404, body: "Config entry not found" }

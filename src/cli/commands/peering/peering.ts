@@ -9,7 +9,6 @@ import { formatFlag, isJsonWanted } from "../../output/format.ts";
 
 const metaFlag = mapFlag("Metadata of the peering. May be given several times.", "key=value");
 
-/** `peering generate-token` */
 export const peeringGenerateTokenCommand = defineCommand({
   usage: "peering generate-token [options] -name <peer name>",
   about: `Generates a single-use peering token, with which another cluster establishes a peering with this one.
@@ -45,7 +44,6 @@ A new token for the same name replaces an unused one, and does not affect an act
   },
 });
 
-/** `peering establish` */
 export const peeringEstablishCommand = defineCommand({
   usage: "peering establish [options] -name <peer name> -peering-token <token>",
   about: `Establishes a peering with the cluster that generated the token.
@@ -77,7 +75,6 @@ export const peeringEstablishCommand = defineCommand({
   },
 });
 
-/** `peering delete` */
 export const peeringDeleteCommand = defineCommand({
   usage: "peering delete [options] -name <peer name>",
   about: `Deletes a peering on both sides.

@@ -10,7 +10,6 @@ import { goTimeText } from "../acl/text.ts";
 import { invalidFormat, requiredFlag, peerNameFlag } from "./flags.ts";
 import { formatFlag, isJsonWanted } from "../../output/format.ts";
 
-/** `peering read` */
 export const peeringReadCommand = defineCommand({
   usage: "peering read [options] -name <peer name>",
   about: `Shows a peering and the status of its stream.
@@ -26,7 +25,6 @@ export const peeringReadCommand = defineCommand({
   },
 });
 
-/** `peering exported-services` */
 export const peeringExportedServicesCommand = defineCommand({
   usage: "peering exported-services [options] -name <peer name>",
   about: `Lists the services that have been sent to a peer, one per line.
@@ -97,7 +95,6 @@ function describe(record: JsonRecord): string {
   return lines.join("\n");
 }
 
-/** `peering list` */
 export const peeringListCommand = defineCommand({
   usage: "peering list [options]",
   about: `Lists the peerings.

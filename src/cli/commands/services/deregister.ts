@@ -5,7 +5,6 @@ import { CommandFailure, defineCommand, orFail } from "../../command.ts";
 import { stringFlag } from "../../../lib/go/flag-table.ts";
 import { readServiceFiles } from "./service-files.ts";
 
-/** `services deregister` */
 export const servicesDeregisterCommand = defineCommand({
   usage: "services deregister [options] [FILE...]",
   about: `Deregisters services from the local agent: those defined in configuration files, or the one with the given

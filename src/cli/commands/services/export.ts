@@ -6,7 +6,6 @@ import { clientFlags, connect, serverFlags, tenancyFlags } from "../../client-fl
 import { CommandFailure, defineCommand, orFail } from "../../command.ts";
 import { requiredFlag } from "../peering/flags.ts";
 
-/** `services export` */
 export const servicesExportCommand = defineCommand({
   usage: "services export [options] -name <service name> -consumer-peers <other cluster name>",
   about: `Exports a service to peer clusters, in addition to its existing consumers.

@@ -82,7 +82,6 @@ function describingFlags(values: FlagValues<typeof flags>): readonly string[] {
   return [...texts, ...(values.port === 0 ? [] : ["port"]), ...lists].map((name) => `-${name}`);
 }
 
-/** `services register` */
 export const servicesRegisterCommand = defineCommand({
   usage: "services register [options] [FILE...]",
   about: `Registers services with the local agent: those that configuration files define, or one that the flags

@@ -13,7 +13,6 @@ import { Login } from "../../snapshot-agent/login.ts";
 import { attempt } from "../../snapshot-agent/deps.ts";
 import { runSnapshotAgent } from "../../snapshot-agent/run.ts";
 
-/** `snapshot agent` */
 export const snapshotAgentCommand = defineCommand({
   usage: "snapshot agent [options]",
   about: `Saves a snapshot at each interval to a directory, S3, Azure Blob Storage or Google Cloud Storage.

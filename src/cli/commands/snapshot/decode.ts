@@ -25,7 +25,6 @@ function withoutSecrets({ name, json, hasSchema }: RecordJson): string {
 
 const recordJson = (name: string, json: string): string => `{"Data":${json},"Type":${JSON.stringify(name)}}`;
 
-/** `snapshot decode` */
 export const snapshotDecodeCommand = defineCommand({
   usage: "snapshot decode [options] FILE",
   about: `Prints the records of a snapshot as JSON, one per line.

@@ -11,7 +11,6 @@ import { defineVerdictCommand } from "../../verdict-command.ts";
 import { formatFlag, isJsonWanted } from "../../output/format.ts";
 import { announced } from "../../output/progress.ts";
 
-/** `snapshot diff` */
 export const snapshotDiffCommand = defineVerdictCommand({
   usage: "snapshot diff [options] OLD [NEW]",
   about: `Lists what was added (+), removed (-) or changed (~) between two snapshots, by kind and key.

@@ -6,7 +6,6 @@ import { readSnapshotFile } from "./file.ts";
 import { renderSnapshot, type SnapshotReport } from "./text.ts";
 import { formatFlag, isJsonWanted } from "../../output/format.ts";
 
-/** `snapshot inspect` */
 export const snapshotInspectCommand = defineCommand({
   usage: "snapshot inspect [options] FILE",
   about: `Shows the record types in a snapshot file, and their sizes.

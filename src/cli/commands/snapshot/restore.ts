@@ -32,7 +32,6 @@ async function openUpload(host: CliHost, file: string, skipsUnknown: boolean): P
   return { archive: chunks(), size: archive.length, skipped };
 }
 
-/** `snapshot restore` */
 export const snapshotRestoreCommand = defineCommand({
   usage: "snapshot restore [options] FILE",
   about: `Replaces the servers' state with a snapshot.

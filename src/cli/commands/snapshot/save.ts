@@ -77,7 +77,6 @@ async function save(
   return index;
 }
 
-/** `snapshot save` */
 export const snapshotSaveCommand = defineCommand({
   usage: "snapshot save [options] FILE",
   about: `Saves a point-in-time snapshot of the servers' state: KV entries, catalog, prepared queries, sessions and

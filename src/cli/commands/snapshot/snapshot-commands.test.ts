@@ -29,7 +29,7 @@ const archive = snapshot(state);
 
 describe("snapshot save", () => {
   const serving: FakeWorld = {
-    answer: ({ target }) => {
+    respond: ({ target }) => {
       if (target.startsWith("/v1/agent/self")) return { body: '{"Config":{"Datacenter":"dc1"}}' };
       if (target.startsWith("/v1/operator/autopilot/health")) {
         return { status: 429, body: '{"Servers":[{"Leader":true,"Version":"1.16.4"}]}' };
@@ -59,7 +59,7 @@ describe("snapshot save", () => {
   });
 
   test("leaves nothing behind if the archive is broken", async () => {
-    const world: FakeWorld = { answer: () => ({ body: archive.subarray(0, 100) }) };
+    const world: FakeWorld = { respond: () => ({ body: archive.subarray(0, 100) }) };
     const outcome = await runFake(["snapshot", "save", "a.snap"], world);
     expect(outcome).toMatchObject({
       exit: 1,
@@ -85,7 +85,7 @@ describe("snapshot save", () => {
 describe("snapshot restore", () => {
   test("sends the file", async () => {
     const outcome = await runFake(["snapshot", "restore", "f"], {
-      answer: () => ({}),
+      respond: () => ({}),
       files: { f: "bytes" },
     });
     expect(outcome).toMatchObject({ exit: 0, stdout: "Restored snapshot\n" });
@@ -93,10 +93,10 @@ describe("snapshot restore", () => {
   });
 
   test("reports errors", async () => {
-    const missing = await runFake(["snapshot", "restore", "f"], { answer: () => ({}) });
+    const missing = await runFake(["snapshot", "restore", "f"], { respond: () => ({}) });
     expect(missing.stderr).toBe("Error opening snapshot file: open f: no such file or directory\n");
     const refused = await runFake(["snapshot", "restore", "f"], {
-      answer: () => ({ status: 500, body: "failed to decompress" }),
+      respond: () => ({ status: 500, body: "failed to decompress" }),
       files: { f: "bytes" },
     });
     expect(refused.stderr).toBe(

@@ -30,7 +30,6 @@ function configLines(verdict: ConfigVerdict | undefined): readonly string[] {
   return [...verdict.warnings.map((warning) => `Warning: ${warning}`), "The configuration is valid."];
 }
 
-/** `operator upgrade check` */
 export const upgradeCheckCommand = defineVerdictCommand({
   usage: "operator upgrade check [options] [FILE]",
   about: `Checks that this program can take over a cluster's data.

@@ -6,7 +6,6 @@ import { saveCertificate } from "./save-certificate.ts";
 /** Five years. */
 const daysIfAbsent = 1825;
 
-/** `tls ca create` */
 export const tlsCaCreateCommand = defineCommand({
   usage: "tls ca create [options]",
   about: `Creates a certificate authority (CA) for the agents of a cluster: a certificate and a private key.

@@ -40,7 +40,6 @@ const serverWarning = `==> WARNING: Server Certificates grants authority to beco
     and all ACL tokens. Do not distribute them to production hosts
     that are not server nodes. Store them as securely as CA keys.`;
 
-/** `tls cert create` */
 export const tlsCertCreateCommand = defineCommand({
   usage: "tls cert create [options]",
   about: `Creates a certificate and its key for one of -server, -client and -cli.

@@ -74,26 +74,26 @@ describe("tls cert create", () => {
   test.each([
     {
       argv: ["-server", "-node=n1", "-additional-dnsname= foo ", "-additional-dnsname="],
-      said: `${warning}==> Using consul-agent-ca.pem and consul-agent-ca-key.pem\n`,
+      output: `${warning}==> Using consul-agent-ca.pem and consul-agent-ca-key.pem\n`,
       prefix: "dc1-server-consul-0",
       names: "DNS:foo, DNS:n1.server.dc1.consul, DNS:server.dc1.consul, DNS:localhost, IP Address:127.0.0.1",
       usages: ["1.3.6.1.5.5.7.3.1", "1.3.6.1.5.5.7.3.2"],
     },
     {
       argv: ["-client", "-dc=dc2", "-additional-ipaddress=10.0.0.1"],
-      said: "==> Using consul-agent-ca.pem and consul-agent-ca-key.pem\n",
+      output: "==> Using consul-agent-ca.pem and consul-agent-ca-key.pem\n",
       prefix: "dc2-client-consul-0",
       names: "DNS:client.dc2.consul, DNS:localhost, IP Address:10.0.0.1, IP Address:127.0.0.1",
       usages: ["1.3.6.1.5.5.7.3.2", "1.3.6.1.5.5.7.3.1"],
     },
     {
       argv: ["-cli", "-additional-dnsname=dropped"],
-      said: "==> Using consul-agent-ca.pem and consul-agent-ca-key.pem\n",
+      output: "==> Using consul-agent-ca.pem and consul-agent-ca-key.pem\n",
       prefix: "dc1-cli-consul-0",
       names: "DNS:cli.dc1.consul, DNS:localhost",
       usages: undefined,
     },
-  ])("$argv", async ({ argv, said: output, prefix, names, usages }) => {
+  ])("$argv", async ({ argv, output, prefix, names, usages }) => {
     const outcome = await runFake(["tls", "cert", "create", ...argv], world);
     expect(outcome).toMatchObject({
       exit: 0,

@@ -17,7 +17,6 @@ function hostOf(address: string): string {
   return authority.split(":").length === 2 ? authority.replace(/:.*$/u, "") : authority;
 }
 
-/** `troubleshoot ports` */
 export const troubleshootPortsCommand = defineCommand({
   usage: "troubleshoot ports [options]",
   about: `Connects to the default ports of a server, or to those of -ports, and reports which are open.

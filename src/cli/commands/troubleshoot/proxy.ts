@@ -13,7 +13,6 @@ import { readDump } from "../../envoy/dump.ts";
 import { stringFlag } from "../../../lib/go/flag-table.ts";
 import { formatFlag, isJsonWanted, printJson } from "../../output/format.ts";
 
-/** `troubleshoot proxy` */
 export const troubleshootProxyCommand = defineCommand({
   usage: "troubleshoot proxy [options]",
   about: `Reads the configuration, certificates and statistics of the local Envoy, and reports why requests do not

@@ -60,7 +60,6 @@ function render(routes: readonly Route[], inline: Inline): string {
     .join("\n");
 }
 
-/** `troubleshoot route` */
 export const troubleshootRouteCommand = defineCommand({
   usage: "troubleshoot route [options] SERVICE",
   about: `Shows where requests to a service are routed: the matches, the weights and the failover targets.

@@ -6,7 +6,6 @@ import { readDump } from "../../envoy/dump.ts";
 import { listedUpstreams, upstreamAddresses } from "../../envoy/upstreams.ts";
 import { formatFlag, isJsonWanted, printJson } from "../../output/format.ts";
 
-/** `troubleshoot upstreams` */
 export const troubleshootUpstreamsCommand = defineCommand({
   usage: "troubleshoot upstreams [options]",
   about: `Lists the upstreams of the local Envoy, for use with "{program} troubleshoot proxy".

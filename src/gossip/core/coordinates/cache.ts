@@ -36,7 +36,7 @@ export class CoordinateCache {
     return this.#payload;
   }
 
-  /** Records an RTT sample from a probe of `node`. `payload` holds that node's coordinate. */
+  /** Records an RTT sample. `payload` holds `node`'s coordinate, which is cached only if Vivaldi accepts it. */
   measured(node: string, rttMs: number, payload: Uint8Array): void {
     const other = this.#decode(payload);
     if (other === undefined) return;

@@ -31,7 +31,6 @@ export class SerfContext {
     this.nowMs = nowMs;
   }
 
-  /** Appends an effect. */
   push(effect: SerfEffect): void {
     this.#effects.push(effect);
   }

@@ -80,7 +80,7 @@ export type SerfEffect =
       /** Raw key; empty for `list`. */
       readonly key: Uint8Array;
     }
-  | { readonly kind: "keyringAnswered"; readonly requestId: number; readonly answer: KeyringResult }
+  | { readonly kind: "keyringAnswered"; readonly requestId: number; readonly result: KeyringResult }
   /** A force-leave was broadcast, or failed with `problem`. */
   | { readonly kind: "forceLeft"; readonly requestId: number; readonly problem: string | undefined }
   /** The leave intent was broadcast: make SWIM leave, then call `swimHasLeft`. */

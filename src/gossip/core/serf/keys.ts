@@ -154,7 +154,7 @@ export class KeyCollector implements QueryListener {
     this.#context.push({
       kind: "keyringAnswered",
       requestId: this.#request.requestId,
-      answer: this.#response(),
+      result: this.#response(),
     });
   }
 

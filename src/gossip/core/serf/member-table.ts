@@ -86,7 +86,6 @@ export class MemberTable {
     return Array.from(this.#rows.values(), ({ member }) => member);
   }
 
-  /** Reports whether any other member is alive. */
   hasAliveOthers(): boolean {
     for (const { member } of this.#rows.values())
       if (member.status === "alive" && member.name !== this.#context.nodeName) return true;

@@ -7,7 +7,6 @@ import type { SwimNode } from "../swim/delegate.ts";
 
 type Described = Pick<SwimNode, "name" | "address" | "meta" | "vsn">;
 
-/** Builds a member with the given status. Undecodable metadata yields no tags. */
 export function toMember(codec: SerfCodec, node: Described, status: MemberStatus): Member {
   const [
     protocolMin = 0,
@@ -32,11 +31,11 @@ export function toMember(codec: SerfCodec, node: Described, status: MemberStatus
   };
 }
 
-/** Returns the member that an alive message describes. */
 export function claimedMember(codec: SerfCodec, message: AliveMessage): Member {
   return toMember(codec, { ...message, name: message.node }, "none");
 }
 
+/** Returns no tags for undecodable metadata, which comes from a peer and must not throw. */
 export function readTags(codec: SerfCodec, meta: Uint8Array): Readonly<Record<string, string>> {
   try {
     return codec.decodeTags(meta);

@@ -46,7 +46,6 @@ export interface SerfOptions {
   readonly queryResponseBytesMax: number;
 }
 
-/** Defaults for the LAN pool. */
 export const serfLanDefaults: SerfOptions = {
   reapIntervalMs: 15_000,
   reconnectIntervalMs: 30_000,
@@ -71,7 +70,6 @@ export const serfLanDefaults: SerfOptions = {
   queryResponseBytesMax: 1_024,
 };
 
-/** Defaults for the WAN pool. */
 export const serfWanDefaults: SerfOptions = { ...serfLanDefaults, gossipIntervalMs: 500 };
 
 /** Hard limit on the size of a user event, regardless of the options. */

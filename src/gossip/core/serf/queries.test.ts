@@ -217,7 +217,7 @@ describe("keyring", () => {
       {
         kind: "keyringAnswered",
         requestId: 4,
-        answer: {
+        result: {
           messages: {},
           keys: {},
           primaryKeys: { "": 3 },
@@ -243,7 +243,7 @@ describe("keyring", () => {
       primaryKey: "one",
     }));
     pool.settle();
-    const response = take(a, "keyringAnswered")[0]?.answer;
+    const response = take(a, "keyringAnswered")[0]?.result;
     expect(response?.keys).toEqual({ one: 3, two: 1 });
     expect(response?.primaryKeys).toEqual({ one: 3 });
   });
@@ -257,7 +257,7 @@ describe("keyring", () => {
       node.swim.name === "b" ? { ...done, problem: "Requested key is not in the keyring" } : done,
     );
     pool.settle();
-    const failed = take(a, "keyringAnswered")[0]?.answer;
+    const failed = take(a, "keyringAnswered")[0]?.result;
     expect(failed?.problem).toBe("1/3 nodes reported failure");
     expect(failed?.messages).toEqual({ b: "Requested key is not in the keyring" });
 
@@ -265,7 +265,7 @@ describe("keyring", () => {
     pool.settle();
     operate(nodes.slice(0, 2), () => done);
     pool.pass(4_000);
-    expect(take(a, "keyringAnswered")[0]?.answer.problem).toBe("2/3 nodes reported success");
+    expect(take(a, "keyringAnswered")[0]?.result.problem).toBe("2/3 nodes reported success");
   });
 
   test("a pool without encryption has no keys", () => {
@@ -275,7 +275,7 @@ describe("keyring", () => {
     a.serf.keyring({ requestId: 2, operation: "remove", key: new Uint8Array(16) });
     pool.settle();
     const responses = Object.fromEntries(
-      take(a, "keyringAnswered").map((one) => [one.requestId, one.answer]),
+      take(a, "keyringAnswered").map((one) => [one.requestId, one.result]),
     );
     expect(responses[1]?.messages["b"]).toBe("Keyring is empty (encryption not enabled)");
     expect(responses[2]?.messages["c"]).toBe("No keyring to modify (encryption not enabled)");
@@ -290,7 +290,7 @@ describe("keyring", () => {
     const keys = Array.from({ length: 50 }, (_, at) => String(at).padStart(24, "x"));
     operate(nodes, () => ({ problem: "", keys, primaryKey: keys[0] ?? "" }));
     pool.settle();
-    const response = take(a, "keyringAnswered")[0]?.answer;
+    const response = take(a, "keyringAnswered")[0]?.result;
     const shown = Object.keys(response?.keys ?? {}).length;
     expect(shown).toBeGreaterThan(30);
     expect(shown).toBeLessThan(40);
@@ -309,7 +309,7 @@ describe("keyring", () => {
     });
     a.serf.userMessage(bogus, monotonicMs(pool.nowMs));
     pool.pass(4_000);
-    expect(take(a, "keyringAnswered")[0]?.answer.messages).toEqual({
+    expect(take(a, "keyringAnswered")[0]?.result.messages).toEqual({
       x: "Invalid key query response type: [9 1]",
     });
   });

@@ -125,7 +125,7 @@ export class QueryTracker {
       if (running.listener === listener) this.#running.delete(name);
   }
 
-  /** Handles a query, local ones included. `received` is set if it is new and its filters match this node. */
+  /** Handles a query, local ones included. `delivered` is set if it is new and its filters match this node. */
   receive(query: SerfQuery): {
     readonly shouldRebroadcast: boolean;
     readonly delivered: ReceivedQuery | undefined;
@@ -158,7 +158,7 @@ export class QueryTracker {
     return { shouldRebroadcast, delivered: received };
   }
 
-  /** Responds to a received query. Returns an error message or `undefined`. */
+  /** Responds to a received query, at most once and only before its deadline. Returns an error message, if any. */
   respond(query: ReceivedQuery, payload: Uint8Array): string | undefined {
     const bytes = this.encodeResponse(query, payload);
     const { queryResponseBytesMax } = this.#context.options;

@@ -1,4 +1,4 @@
-/** Serf's periodic tasks. */
+/** Serf's periodic tasks. Each is rescheduled from the time at which it ran, so a pause causes no burst. */
 import type { MonotonicMs } from "../../../lib/clock.ts";
 import type { SerfContext } from "./context.ts";
 
@@ -24,7 +24,6 @@ export class SerfTimers {
     return Math.min(...Object.values(this.#dueMs)) as MonotonicMs;
   }
 
-  /** Runs each due task once. Missed intervals are not made up. */
   fire(): void {
     for (const task of Object.keys(this.#dueMs) as PeriodicTask[]) {
       if (this.#dueMs[task] > this.#context.nowMs) continue;

@@ -44,7 +44,6 @@ interface Probe {
   hasTcpAck: boolean;
 }
 
-/** Dependencies of the detector. */
 export interface DetectorDeps {
   readonly state: SwimState;
   readonly dissemination: Dissemination;

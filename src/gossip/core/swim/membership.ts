@@ -69,7 +69,6 @@ export class Membership {
     return this.#incarnation;
   }
 
-  /** Returns the deadline of the next suspicion timeout. */
   nextSuspicionTimeoutMs(): MonotonicMs | undefined {
     return this.#suspicionTimers.nextMs();
   }

@@ -20,7 +20,6 @@ export interface Suspected {
   readonly suspicion: Suspicion;
 }
 
-/** A node that is dead or has left. */
 export interface DeadOrLeft {
   readonly kind: "dead" | "left";
   readonly node: string;
@@ -32,12 +31,10 @@ export interface DeadOrLeft {
 /** `kind` is the node's state. */
 export type NodeRecord = AliveMessage | Suspected | DeadOrLeft;
 
-/** Returns the last accepted alive message. */
 export function lastAliveMessage(record: NodeRecord): AliveMessage {
   return record.kind === "alive" ? record : record.claim;
 }
 
-/** Reports whether the node is dead or has left. */
 export function isDeadOrLeft(record: NodeRecord): record is DeadOrLeft {
   return record.kind === "dead" || record.kind === "left";
 }

@@ -32,7 +32,6 @@ export interface SwimStatus {
   readonly healthScore: number;
   /** Known nodes by state, this node included. */
   readonly counts: Readonly<Record<NodeState, number>>;
-  /** Number of queued broadcasts. */
   readonly queuedCount: number;
   readonly relayCount: number;
 }

@@ -16,7 +16,6 @@ const payloadKey = (provider: string): string => `jwt_payload_${provider}`;
 /** Metadata key of the validated token's header. */
 const headerKey = (provider: string): string => `jwt_header_${provider}`;
 
-/** Name of a provider's JWKS cluster. */
 export const jwksClusterName = (provider: string): string => `jwks_cluster_${provider}`;
 
 /** Matches a valid token from any listed provider with the required claims. Returns `undefined` if none is required. */

@@ -22,13 +22,11 @@ export interface TrustDomains {
  */
 export type PrincipalsOf = (clusters: TrustDomains, peer: string) => ((name: string) => Message) | undefined;
 
-/** Principals for L4 RBAC. */
 export const l4Principals: PrincipalsOf = (clusters, peer) => {
   const uriOf = urisIn(clusters, peer);
   return uriOf && ((name) => certificatePrincipal(uriOf(name)));
 };
 
-/** Principals for L7 RBAC. */
 export const l7Principals: PrincipalsOf = (clusters, peer) => {
   const uriOf = urisIn(clusters, peer);
   if (uriOf === undefined || peer === "") return uriOf && ((name) => certificatePrincipal(uriOf(name)));

@@ -83,7 +83,6 @@ function requestRules(rules: AccessRules, providers: readonly JWTProvider[]): Me
 
 const actionOf = ({ isAllowedByDefault }: AccessRules): string => (isAllowedByDefault ? "DENY" : "ALLOW");
 
-/** Reports whether an intention matches on request paths. */
 export function matchesOnPath({ Permissions }: InboundIntention): boolean {
   return (Permissions ?? []).some(({ HTTP: http }) =>
     [http?.PathExact, http?.PathPrefix, http?.PathRegex].some((path) => (path ?? "") !== ""),

@@ -41,7 +41,6 @@ export function hostnameClusterFields(
   ]);
 }
 
-/** Builds the fields of a DNS discovery cluster. */
 export function dnsClusterFields(
   clusterName: string,
   type: string,

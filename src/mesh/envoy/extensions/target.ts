@@ -41,7 +41,6 @@ export function timeoutOf(target: ExtAuthzTarget | null | undefined): string | u
   return text === "" ? undefined : durationOfNs(Number(parseGoDuration(text)));
 }
 
-/** Builds Envoy's `GrpcService`. */
 export function grpcServiceOf(service: GrpcService | null, clusterName: string): Message {
   const metadata = (service?.InitialMetadata ?? []).map(({ Key, Value }) => ({ key: Key, value: Value }));
   const authority = service?.Authority ?? "";

@@ -11,7 +11,6 @@ import { routeTable } from "../routes.ts";
 import type { OutgoingTls } from "../tls.ts";
 import type { DestinationFilterChain } from "./chains.ts";
 
-/** One address of a destination. */
 interface DestinationAddress {
   readonly address: string;
   readonly port: number;

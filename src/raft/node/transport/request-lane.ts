@@ -34,7 +34,6 @@ export interface LaneDeps {
 /** `gone` means that the peer closed the connection, possibly because it does not support the request. */
 export type LaneResult = TransportResult | { readonly kind: "gone" };
 
-/** An encoded request. */
 export interface LaneRequest {
   readonly kind: RaftRequest["kind"];
   readonly bytes: Uint8Array;

@@ -94,7 +94,7 @@ class Workload {
 
   async reopen(): Promise<void> {
     await this.close();
-    // Without the mark, the next checkpoint rewrites the table.
+    // Without the marker, the next checkpoint rewrites the table.
     if (this.#store !== undefined && this.#rng.chance(1, 5)) rmSync(join(this.#path, "log-end"));
     this.#store = await this.#retryIfFull(() =>
       openLmdbLogStore({ path: this.#path, codec: entryCodec, log: silentLog }),

@@ -19,7 +19,6 @@ import { CaError } from "../ca-store.ts";
 import { parseReply, type ExternalProviderDeps } from "../external.ts";
 import { awsHost } from "./host.ts";
 
-/** An error reply of AWS. */
 export class AwsError extends CaError {
   /** AWS's error code, else the HTTP status. */
   readonly kind: string;

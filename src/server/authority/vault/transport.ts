@@ -7,7 +7,6 @@ import { parseReply, type ExternalProviderDeps } from "../external.ts";
 import { canonicalPath } from "./paths.ts";
 import type { VaultSettings } from "./settings.ts";
 
-/** An error reply of Vault. */
 export class VaultError extends CaError {
   readonly status: number;
   constructor({ status, body }: HttpReply, path: string) {

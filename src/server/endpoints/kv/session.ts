@@ -34,7 +34,6 @@ import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../
 import { AclFilter } from "../../acl-filter.ts";
 import { unlessRefused } from "../../refused.ts";
 
-/** Maximum session TTL. */
 const ttlMsMax = 24 * 3600e3;
 
 /** Returns the new session's ID, or "" for a destroy. */

@@ -36,13 +36,13 @@ async function read(
     const { ops, errors } = txnPreApply(server, caller, request.Ops ?? []);
     const refused = errors.length > 0;
     const result = refused ? { Results: null, Errors: errors } : txnRead(server.store, ops);
-    return { index: 1, value: { answer: result, refused } };
+    return { index: 1, value: { result, refused } };
   });
   server.metrics.timer("txn.read", server.clock.monotonicMs() - startMs);
   // Consul fills in the metadata only if the read has run.
   const known = value.refused ? { ...meta, Index: 0, KnownLeader: false, LastContact: 0 } : meta;
   const aclFilter = new AclFilter(caller);
-  return { ...readable(value.answer, aclFilter), ...aclFilter.markFiltered(known), ConsistencyLevel: "" };
+  return { ...readable(value.result, aclFilter), ...aclFilter.markFiltered(known), ConsistencyLevel: "" };
 }
 
 function readable(result: TxnResponse, aclFilter: AclFilter): TxnResponse {

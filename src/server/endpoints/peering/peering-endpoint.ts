@@ -14,14 +14,14 @@ export interface PeeringCall {
 interface PeeringEndpoint<Q, R> extends Pick<Endpoint<Q, R>, "method"> {
   /** The request duration is recorded as `peering.NAME`. */
   readonly timer: string;
-  answer(call: PeeringCall, request: Q): Promise<R>;
+  handle(call: PeeringCall, request: Q): Promise<R>;
 }
 
 /** Declares an endpoint that rejects all requests if peering is disabled. */
 export function peeringEndpoint<Q extends { readonly Partition: string }, R>({
   method,
   timer,
-  answer: response,
+  handle: response,
 }: PeeringEndpoint<Q, R>): AnyEndpoint {
   return endpoint({
     method,

@@ -22,7 +22,7 @@ import type { Scope } from "../../../state/store/scope.ts";
 const read = peeringEndpoint({
   method: methods.peeringRead,
   timer: "read",
-  answer: async ({ server, caller, deps }, request) => {
+  handle: async ({ server, caller, deps }, request) => {
     requirePermission(caller.authorizer, "peering:read");
     const find = steady((scope) => getPeering(scope, request.Name));
     const { value, meta } = await blockingRead({ server, caller }, request, find);
@@ -36,7 +36,7 @@ const read = peeringEndpoint({
 const list = peeringEndpoint({
   method: methods.peeringList,
   timer: "list",
-  answer: async ({ server, caller, deps }, request) => {
+  handle: async ({ server, caller, deps }, request) => {
     requirePermission(caller.authorizer, "peering:read");
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => listPeerings(scope));
     const Peerings = value.map((peering) => withStream(peering, deps.streams.stateOf(peering.ID)));
@@ -79,7 +79,7 @@ function orNull(names: readonly string[]): readonly string[] | null {
 const trustBundleRead = peeringEndpoint({
   method: methods.trustBundleRead,
   timer: "trust_bundle_read",
-  answer: async ({ server, caller }, request) => {
+  handle: async ({ server, caller }, request) => {
     const { authorizer } = caller;
     if (!authorizer.maySome("service:write"))
       throw permissionDenied(authorizer, "service:write", "any service");
@@ -92,7 +92,7 @@ const trustBundleRead = peeringEndpoint({
 const trustBundleListByService = peeringEndpoint({
   method: methods.trustBundleListByService,
   timer: "trust_bundle_list_by_service",
-  answer: async ({ server, caller }, request) => {
+  handle: async ({ server, caller }, request) => {
     const { ServiceName: service, Kind } = request;
     if (service === "") throw new RpcError("missing service name");
     requirePermission(caller.authorizer, "service:write", service);

@@ -21,7 +21,7 @@ const takenNameText = "A peering already exists with the name";
 const generateToken = peeringEndpoint({
   method: methods.peeringGenerateToken,
   timer: "generate_token",
-  answer: async ({ server, caller, deps }, request) => {
+  handle: async ({ server, caller, deps }, request) => {
     checkNewPeer(request);
     requirePermission(caller.authorizer, "peering:write");
     if (deps.grpcTlsPort <= 0)
@@ -79,7 +79,7 @@ async function writeAccepting(
 const establish = peeringEndpoint({
   method: methods.peeringEstablish,
   timer: "establish",
-  answer: async (call, request) => {
+  handle: async (call, request) => {
     const { server, caller, deps } = call;
     checkNewPeer(request);
     const token = await readToken(request.PeeringToken);
@@ -131,7 +131,7 @@ function dialingPeering(
 const remove = peeringEndpoint({
   method: methods.peeringDelete,
   timer: "delete",
-  answer: async ({ server, caller }, request) => {
+  handle: async ({ server, caller }, request) => {
     requirePermission(caller.authorizer, "peering:write");
     const existing = getPeering(server.store, request.Name).value;
     if (existing === undefined || existing.State === peeringState.deleting) return {};

@@ -40,7 +40,7 @@ interface SharedResult {
 }
 
 interface Entry {
-  readonly answer: SharedResult;
+  readonly result: SharedResult;
   renderedUnits: number;
 }
 
@@ -55,15 +55,15 @@ class SharedResults {
   }
 
   get(key: string): SharedResult | undefined {
-    return this.#entries.get(key)?.answer;
+    return this.#entries.get(key)?.result;
   }
 
   add(key: string, all: readonly SharedEvent[]): SharedResult {
-    const entry = { answer: { all }, renderedUnits: 0 };
-    if (this.#entries.size >= resultsMax) return entry.answer;
+    const entry = { result: { all }, renderedUnits: 0 };
+    if (this.#entries.size >= resultsMax) return entry.result;
     this.#entries.set(key, entry);
     this.#grow(key, entry, key.length + all.length * eventUnits);
-    return entry.answer;
+    return entry.result;
   }
 
   /** Records that a caller has rendered this many characters of an answer's events. */

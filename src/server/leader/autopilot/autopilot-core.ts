@@ -84,7 +84,6 @@ export interface ClusterView {
   readonly voters: readonly string[];
 }
 
-/** The inputs of a new view. */
 export interface ClusterInputs {
   readonly nowMs: MonotonicMs;
   readonly wallMs: WallMs;

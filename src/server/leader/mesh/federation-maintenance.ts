@@ -35,7 +35,6 @@ export interface FederationDeps {
 const pruningMs = 3_600_000;
 const gateways = list(CheckServiceNode);
 
-/** Returns the leader routines for federation states. */
 export function federationRoutines(deps: FederationDeps): readonly LeaderRoutine[] {
   const { primary } = deps.context;
   return [ownGateways(deps), primary === undefined ? pruning(deps) : copy(deps, primary)];

@@ -36,7 +36,6 @@ export interface PeeringWorkDeps {
   readonly tracker: StreamTracker;
 }
 
-/** The parameters for dialing a peer. */
 interface DialParams {
   readonly peering: Peering;
   readonly secret: string;

@@ -29,7 +29,6 @@ import { readCaConfig } from "../../../state/mesh/ca.ts";
 import { foldName } from "../../../state/store/fold-name.ts";
 import type { Scope } from "../../../state/store/scope.ts";
 
-/** A service exported to a peer. */
 export interface ExportedService {
   readonly name: string;
   /** Its discovery chain; `undefined` if it is not in the mesh. */

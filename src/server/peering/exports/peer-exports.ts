@@ -30,7 +30,6 @@ import { gatewayProxies, plainInstances } from "./instances.ts";
 import { readCaConfig } from "../../../state/mesh/ca.ts";
 import type { Scope } from "../../../state/store/scope.ts";
 
-/** The server dependencies of the exporter. */
 export type Exporter = Pick<ServerContext, "store" | "clock" | "log"> & {
   readonly settings: Pick<ServerContext["settings"], "datacenter">;
 };

@@ -25,7 +25,6 @@ import { planImport, type Wanted } from "./plan.ts";
 import { foldName } from "../../../state/store/fold-name.ts";
 import { Refusal } from "../../../state/store/refusal.ts";
 
-/** The server dependencies of the importer. */
 export type Importer = Pick<ServerContext, "store" | "consensus" | "clock">;
 
 /** Instances per batch. */
@@ -40,7 +39,6 @@ interface Change extends Work {
   wanted(): Wanted;
 }
 
-/** Import state of one peering. */
 interface ImportState {
   readonly changes: Batches<Change>;
   /**

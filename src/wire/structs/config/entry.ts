@@ -27,7 +27,6 @@ export function rowOfKind(kind: ConfigKind): KindRow<ConfigEntry> {
   return kindRows[kind] as unknown as KindRow<ConfigEntry>;
 }
 
-/** The struct of a kind. */
 export function codecOfKind(kind: ConfigKind): StructCodec<ConfigEntry> {
   return rowOfKind(kind).struct;
 }
@@ -131,7 +130,6 @@ export function wrapped<T>(
   };
 }
 
-/** Returns the codec for entries of one kind. */
 export function entryCodec(kind: string): Codec<ConfigEntry> {
   return entryOf(() => kind);
 }
