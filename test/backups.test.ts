@@ -51,14 +51,14 @@ interface Setup {
 }
 
 function run(line: string, snapshot: Uint8Array, { stdin = "", token = secret, onWrite }: Setup = {}) {
-  const response = async ({ method, target, body }: SentRequest): Promise<FakeReply> => {
+  const respond = async ({ method, target, body }: SentRequest): Promise<FakeReply> => {
     const instead = method === "GET" ? undefined : await onWrite?.();
     if (instead !== undefined) return instead;
     const reply = await send(method, target, { body, token });
     return { status: reply.status, headers: Object.fromEntries(reply.headers), body: await reply.bytes() };
   };
   return runFake(line.split(" "), {
-    respond: response,
+    respond,
     stdin,
     snapshotTools,
     clock: systemClock,

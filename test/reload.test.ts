@@ -109,7 +109,7 @@ function recordTtl(agent: AgentProcess, name: string): Promise<number> {
 }
 
 /** Opens `count` concurrent connections and returns how many are served. */
-async function responded(agent: AgentProcess, count: number): Promise<number> {
+async function countResponses(agent: AgentProcess, count: number): Promise<number> {
   const { port } = new URL(agent.httpUrl);
   const sockets: Socket[] = [];
   const one = (): Promise<boolean> =>
@@ -142,7 +142,7 @@ test(
     expect(node).toMatchObject({ Node: { Meta: { rack: "1" } } });
     expect(await overHttps(caA)).toContain("127.0.0.1");
     expect(await recordTtl(agent, "web.service.consul")).toBe(1);
-    expect(await responded(agent, 6)).toBe(6);
+    expect(await countResponses(agent, 6)).toBe(6);
     await put(agent, "/v1/agent/check/update/web-ttl", JSON.stringify({ Status: "passing", Output: "much" }));
     expect(JSON.stringify(await json(agent, "/v1/agent/metrics"))).not.toContain("consul.api.http");
 
@@ -168,7 +168,7 @@ test(
     expect(await overHttps(caA)).not.toContain("127.0.0.1");
     expect(await overHttps(caB)).toContain("127.0.0.1");
     expect(await recordTtl(agent, "web.service.consul")).toBe(7);
-    expect(await responded(agent, 6)).toBeLessThanOrEqual(3);
+    expect(await countResponses(agent, 6)).toBeLessThanOrEqual(3);
     await put(agent, "/v1/agent/check/update/web-ttl", JSON.stringify({ Status: "warning", Output: "much" }));
     expect(await json(agent, "/v1/agent/checks")).toMatchObject({
       "web-ttl": { Status: "warning", Output: "" },
@@ -223,7 +223,7 @@ test(
         (output) => output.includes(problem),
       );
       expect(await services()).toEqual(["one"]);
-      expect(await responded(agent, 6)).toBe(6);
+      expect(await countResponses(agent, 6)).toBe(6);
     }
     expect(agent.output().match(/Caught signal/gu)).toHaveLength(bad.length);
     expect(agent.output()).not.toContain("'handler' field in watches");

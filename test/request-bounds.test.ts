@@ -116,7 +116,7 @@ function send(method: string, { target, body = "" }: LargeRequest): Promise<stri
 }
 
 /**
- * Describes the cost of a request if it exceeds the budget. `sendRequest` resolves to the response's status, or "" for none.
+ * Describes the cost of a request if it exceeds the budget. `sendRequest` resolves to the status, or "" for none.
  *
  * A garbage collection or a Raft snapshot may coincide with a request, and a reset may overtake the refusal of a body.
  */

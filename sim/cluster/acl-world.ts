@@ -41,9 +41,10 @@ export function anyServer({ scheduler, rng, servers }: AclWorldDeps): AnyServer 
       const rpc = host?.core?.rpc;
       scheduler.after(rpc === undefined ? 1 : timeoutMs, undefined, () => resolve(undefined));
       if (host === undefined || rpc === undefined) return;
-      const responded = (response: R | Error): void => scheduler.after(1, undefined, () => resolve(response));
+      const onResponse = (response: R | Error): void =>
+        scheduler.after(1, undefined, () => resolve(response));
       scheduler.after(1, host.life, () => {
-        call(rpc).then(responded, (error: unknown) => responded(new Error(messageOf(error))));
+        call(rpc).then(onResponse, (error: unknown) => onResponse(new Error(messageOf(error))));
       });
     });
   const done = async <R>(call: (rpc: Rpc) => Promise<R>): Promise<R | undefined> => {

@@ -117,8 +117,8 @@ export class KvClients {
         sendRequest(through, { key, action, isDirty, secret: this.#deps.secret });
       const response = name === undefined || reads === undefined ? send(rpc) : reads.read(name, rpc, send);
       // The response leaves the host immediately and survives a later crash.
-      const responded = (result: Result): void => scheduler.after(1, undefined, () => done(result));
-      response.then(responded, (error: unknown) => responded(toFailure(error)));
+      const onResponse = (result: Result): void => scheduler.after(1, undefined, () => done(result));
+      response.then(onResponse, (error: unknown) => onResponse(toFailure(error)));
     });
   }
 

@@ -86,14 +86,14 @@ export class Watchers {
       MinQueryIndex: index,
       MaxQueryTime: waitMs * millisecondNs,
     });
-    const responded = (reply: IndexedDirEntries): void => {
+    const onResponse = (reply: IndexedDirEntries): void => {
       scheduler.after(1, undefined, () => {
         if (isOver) return;
         isOver = true;
         this.#handleResponse(watch, reply);
       });
     };
-    scheduler.after(1, life, () => void core.rpc.call(kvsList, request).then(responded, giveUp));
+    scheduler.after(1, life, () => void core.rpc.call(kvsList, request).then(onResponse, giveUp));
   }
 
   #handleResponse(watch: Watch, reply: IndexedDirEntries): void {

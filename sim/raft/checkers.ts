@@ -192,7 +192,7 @@ export class Checkers {
   }
 
   /**
-   * Checks that a quorum confirmed a read. `responded` reports whether a peer responded to a request sent after the read
+   * Checks that a quorum confirmed a read. `responded` reports whether a peer acked a request sent after the read
    * began.
    */
   provedByMajority(core: RaftCore, responded: (id: ServerId) => boolean): void {

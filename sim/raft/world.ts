@@ -130,7 +130,7 @@ export class World {
     if (metadata === undefined || metadata.index === server.disk.snapshot?.metadata.index) return;
     this.record(server, () => `snapshot at ${metadata.index}`);
     const snapshot = { metadata, digest: server.machineDigest };
-    this.#localEvent(server, this.#rng.below(20), { kind: "snapshotStored", snapshot, inboundId: undefined });
+    this.#schedule(server, this.#rng.below(20), { kind: "snapshotStored", snapshot, inboundId: undefined });
   }
 
   #start(server: SimServer): void {
@@ -152,7 +152,7 @@ export class World {
       case "deliver":
         return this.#deliver(event.rpc, event.isCopy);
       case "answer":
-        return this.#response(event.rpc, event.reply);
+        return this.#respond(event.rpc, event.reply);
       case "fail":
         if (event.rpc.from.incarnation !== event.rpc.incarnation) return;
         return this.input(event.rpc.from, { kind: "failed", requestId: event.rpc.requestId });
@@ -187,7 +187,7 @@ export class World {
     }
   }
 
-  #localEvent(server: SimServer, delayMs: number, what: OwnEvent): void {
+  #schedule(server: SimServer, delayMs: number, what: OwnEvent): void {
     this.#queue.add(this.nowMs + delayMs, { kind: "own", server, incarnation: server.incarnation, what });
   }
 
@@ -200,7 +200,7 @@ export class World {
   #processAt(server: SimServer, atMs: number): void {
     if (server.processAtMs <= atMs) return;
     server.processAtMs = atMs;
-    this.#localEvent(server, atMs - this.nowMs, { kind: "process" });
+    this.#schedule(server, atMs - this.nowMs, { kind: "process" });
   }
 
   #process(server: SimServer): void {
@@ -263,7 +263,7 @@ export class World {
     }
     server.lastToken = token;
     server.syncDueMs = Math.max(server.syncDueMs, this.nowMs + 1 + this.#rng.below(this.#plan.syncMs));
-    this.#localEvent(server, server.syncDueMs - this.nowMs, { kind: "synced", token });
+    this.#schedule(server, server.syncDueMs - this.nowMs, { kind: "synced", token });
   }
 
   /** Crashes when the vote is probably durable and sent, but other candidates' requests are still to come. */
@@ -282,7 +282,7 @@ export class World {
     const isFull = this.nowMs < server.diskFullUntilMs;
     if (isFull !== server.knowsDiskFull) this.input(server, { kind: "diskFull", isFull });
     server.knowsDiskFull = isFull;
-    if (isFull) return this.#localEvent(server, 1 + this.#rng.below(diskRetryMs), { kind: "synced", token });
+    if (isFull) return this.#schedule(server, 1 + this.#rng.below(diskRetryMs), { kind: "synced", token });
     server.disk.sync(token);
     server.syncedToken = token;
     this.input(server, { kind: "written", token });
@@ -363,11 +363,7 @@ export class World {
    */
   #storeRestored(
     server: SimServer,
-    plan: {
-      readonly proposalId: number;
-      readonly metadata: SnapshotMetadata;
-      readonly digest: number;
-    },
+    plan: Readonly<{ proposalId: number; metadata: SnapshotMetadata; digest: number }>,
   ): void {
     const { incarnation } = server;
     const { proposalId, metadata, digest } = plan;
@@ -470,11 +466,11 @@ export class World {
     const snapshot = must(this.#arriving.get(inboundId), "snapshots come with their bytes");
     const delayMs = 1 + this.#rng.below(30);
     if (this.#rng.chance(1, 10))
-      return this.#localEvent(server, delayMs, { kind: "snapshotBroken", inboundId });
-    this.#localEvent(server, delayMs, { kind: "snapshotStored", snapshot, inboundId });
+      return this.#schedule(server, delayMs, { kind: "snapshotBroken", inboundId });
+    this.#schedule(server, delayMs, { kind: "snapshotStored", snapshot, inboundId });
   }
 
-  #response(rpc: Rpc, reply: OutgoingReply): void {
+  #respond(rpc: Rpc, reply: OutgoingReply): void {
     const { from, requestId } = rpc;
     if (from.incarnation !== rpc.incarnation) return;
     if (this.network.isCut(rpc.to, from)) return this.#lose(rpc);

@@ -216,7 +216,7 @@ class World {
     const isInCatalog = serverErrorPercent === 0 && !(isAhead && ttlStatus in call.writes);
     const hangUp = new AbortController();
     if (rng.chance(1, 10)) this.#scheduler.after(rng.below(20), undefined, () => hangUp.abort());
-    const status = await this.#responded(label, this.#process.send(call, token, hangUp.signal));
+    const status = await this.#awaitResponse(label, this.#process.send(call, token, hangUp.signal));
     if (hangUp.signal.aborted) this.#counts.hungUp += 1;
     if (hangUp.signal.aborted || status === undefined || (status === 500 && this.#plan.diskErrorPercent > 0))
       return;
@@ -240,7 +240,7 @@ class World {
       () => 200,
       () => 500,
     );
-    const status = await this.#responded(label, reloading);
+    const status = await this.#awaitResponse(label, reloading);
     if (status === 500 && this.#plan.diskErrorPercent === 0) throw new Violation(`${label} fails`);
     if (status !== 200) return;
     settle(writes, "acknowledged");
@@ -267,7 +267,7 @@ class World {
   }
 
   /** Resolves with `undefined` if the process began to stop meanwhile, which closes its connections. */
-  async #responded(label: string, response: Promise<number>): Promise<number | undefined> {
+  async #awaitResponse(label: string, response: Promise<number>): Promise<number | undefined> {
     const { restarts } = this.#counts;
     this.#openCount += 1;
     const status = await response;

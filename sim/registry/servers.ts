@@ -29,7 +29,7 @@ export class SimServers {
       call: async (method, request) => {
         await new Promise<void>((resolve) => this.#scheduler.after(latencyMs(), undefined, resolve));
         const fails = !this.isHealthy && this.#rng.chance(this.#plan.serverErrorPercent, 100);
-        const reply = fails && this.#rng.chance(1, 2) ? undefined : await this.#response(method, request);
+        const reply = fails && this.#rng.chance(1, 2) ? undefined : await this.#respond(method, request);
         await delay(clock, latencyMs());
         if (fails || reply === undefined) throw new RpcError("connection reset");
         return reply;
@@ -37,7 +37,7 @@ export class SimServers {
     };
   }
 
-  #response<Q, R>(method: RpcMethod<Q, R>, request: Q): Promise<R> {
+  #respond<Q, R>(method: RpcMethod<Q, R>, request: Q): Promise<R> {
     const { AllowStale = false, MinQueryIndex } = request as { AllowStale?: boolean; MinQueryIndex?: number };
     if (method.name === "ConfigEntry.ResolveServiceConfig") {
       const defaults = { ...ServiceConfigResponse.zero, Index: 1, ProxyConfig: { protocol: "http" } };

@@ -28,12 +28,8 @@ export function splitHoldNotice(output: string): {
 } {
   const [matched = "", status = "", until = "", latest = "", penalty = ""] = form.exec(output) ?? [];
   // oxlint-disable-next-line no-restricted-globals -- parses timestamps and reads no clock.
-  const notice = {
-    status,
-    penalty: Number(penalty),
-    untilMs: Date.parse(until),
-    latestMs: Date.parse(latest),
-  };
-  const isNotice = !Number.isNaN(notice.untilMs + notice.latestMs);
+  const [untilMs, latestMs] = [Date.parse(until), Date.parse(latest)];
+  const notice = { status, penalty: Number(penalty), untilMs, latestMs };
+  const isNotice = !Number.isNaN(untilMs + latestMs);
   return isNotice ? { notice, rest: output.slice(matched.length) } : { notice: undefined, rest: output };
 }

@@ -1,7 +1,7 @@
 /**
  * Snapshot records of the key and health histories.
  *
- * Consul refuses a snapshot with an unknown record type. The history logs therefore travel as unknown fields of record 29,
+ * Consul refuses a snapshot with an unknown record type. The histories therefore travel as unknown fields of record 29,
  * the state of chunked commands, which Consul accepts any number of times.
  */
 import type { Infer } from "../wire/schema/codec.ts";

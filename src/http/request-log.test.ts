@@ -18,7 +18,7 @@ test.each([
   expect(redactedUrl({ path, search })).toBe(shown);
 });
 
-function recording(wanted: readonly LogLevel[]): { readonly log: Log; readonly lines: string[] } {
+function recordingLog(wanted: readonly LogLevel[]): { readonly log: Log; readonly lines: string[] } {
   const lines: string[] = [];
   const at =
     (level: LogLevel): Log["debug"] =>
@@ -51,7 +51,7 @@ function request(given: Partial<HttpRequest>): HttpRequest {
 }
 
 test("requests are logged with their latency at debug level only", async () => {
-  const { log, lines } = recording(["debug", "warn"]);
+  const { log, lines } = recordingLog(["debug", "warn"]);
   const clock = new ManualClock();
   const finished = new RequestLog(log, clock).begin(request({ search: "index=1" }));
   await clock.pass(1500);
@@ -59,11 +59,11 @@ test("requests are logged with their latency at debug level only", async () => {
   expect(lines).toEqual([
     "debug Request finished method=GET url=/v1/kv/a?index=1 from=127.0.0.1:4000 latency=1.5s",
   ]);
-  expect(new RequestLog(recording(["warn"]).log, clock).begin(request({}))).toBeUndefined();
+  expect(new RequestLog(recordingLog(["warn"]).log, clock).begin(request({}))).toBeUndefined();
 });
 
 test("logged errors have the request's secrets redacted", () => {
-  const { log, lines } = recording([]);
+  const { log, lines } = recordingLog([]);
   const header = (name: string): string | undefined => (name === "x-consul-token" ? "secret-1" : undefined);
   const requests = new RequestLog(log, undefined);
   requests.failed(request({ header, search: "token=secret%2D2" }), "secret-1 and secret-2 are no tokens");
@@ -75,7 +75,7 @@ test("logged errors have the request's secrets redacted", () => {
 });
 
 test("a long URL and error are cut, but not within a secret", () => {
-  const { log, lines } = recording([]);
+  const { log, lines } = recordingLog([]);
   const secret = "s3cret-s3cret-s3cret";
   const search = `token=${secret}&wait=${"x".repeat(100_000)}`;
   new RequestLog(log, undefined).failed(request({ search }), `${"x ".repeat(2_043)}${secret}`.repeat(10));
@@ -86,7 +86,7 @@ test("a long URL and error are cut, but not within a secret", () => {
 });
 
 test("a cancelled request is not logged as an error", () => {
-  const { log, lines } = recording([]);
+  const { log, lines } = recordingLog([]);
   new RequestLog(log, undefined).failed(request({ signal: AbortSignal.abort() }), "canceled");
   expect(lines).toEqual([
     "debug Request cancelled method=GET url=/v1/kv/a from=127.0.0.1:4000 error=canceled",

@@ -95,14 +95,14 @@ test(
     expect((await fetch(`${address}/v1/status/leader`)).status).toBe(200);
     child.kill("SIGKILL");
     const isOver = async (): Promise<boolean> =>
-      !(await responses(address)) && readdirSync(folder).length === 0;
+      !(await responds(address)) && readdirSync(folder).length === 0;
     while (!(await isOver())) await new Promise((tick) => setTimeout(tick, 20));
     rmSync(folder, { recursive: true });
   },
   slowMs,
 );
 
-async function responses(address: string): Promise<boolean> {
+async function responds(address: string): Promise<boolean> {
   try {
     await fetch(`${address}/v1/status/leader`);
     return true;

@@ -92,9 +92,9 @@ test(
       [first, "dc2"],
       [second, "dc1"],
     ] as const) {
-      const responses = async (): Promise<boolean> => (await nodesIn(httpUrl, other)).includes(`"${other}"`);
+      const responds = async (): Promise<boolean> => (await nodesIn(httpUrl, other)).includes(`"${other}"`);
       const explain = (): string => `${first.output()}\n${second.output()}`;
-      await until(`${other} answers`, responses, { timeoutMs: timeoutMs / 2, explain });
+      await until(`${other} answers`, responds, { timeoutMs: timeoutMs / 2, explain });
     }
     expect([...serverNames]).toContain("server.dc1.consul");
     expect([...serverNames]).toContain("n1.server.dc2.consul");

@@ -134,7 +134,7 @@ export class Reader implements Disposable {
   #run(line: string): Promise<string> {
     const { agents, token } = this.#deps;
     return new Promise((resolve, reject) => {
-      const result = async ({ method, target, headers, body }: SentRequest): Promise<FakeReply> => {
+      const respond = async ({ method, target, headers, body }: SentRequest): Promise<FakeReply> => {
         const response = await fetch(`${agents.at(-1)?.url}${target}`, {
           method,
           headers,
@@ -149,7 +149,7 @@ export class Reader implements Disposable {
         resolve(reply.body);
         return new Promise(() => undefined);
       };
-      runFake(line.split(" "), { env: { CONSUL_HTTP_TOKEN: token }, respond: result }).then(
+      runFake(line.split(" "), { env: { CONSUL_HTTP_TOKEN: token }, respond }).then(
         ({ stdout, stderr }) => resolve(stdout + stderr),
         reject,
       );

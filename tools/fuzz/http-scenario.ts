@@ -45,7 +45,7 @@ function answersTo(input: Uint8Array, cut: () => number, rng?: Rng): readonly st
   const connection = new HttpConnection(
     socket.asSocket,
     { ...shared, repeats: undefined },
-    { app: response, defer: turns.defer },
+    { app: handle, defer: turns.defer },
   );
   for (let at = 0; at < input.length;) {
     const end = at + Math.max(1, cut());
@@ -67,7 +67,7 @@ function answersTo(input: Uint8Array, cut: () => number, rng?: Rng): readonly st
 }
 
 /** Responds immediately, later, in chunks or never, depending on the path. Reads any body first, as handlers do. */
-function response(request: HttpRequest): HttpResponse | Promise<HttpResponse> {
+function handle(request: HttpRequest): HttpResponse | Promise<HttpResponse> {
   const hasBody =
     request.header("content-length") !== undefined || request.header("transfer-encoding") !== undefined;
   return hasBody ? respondWithBody(request) : responseTo(request, "");

@@ -114,7 +114,7 @@ export class PoolScenario {
       case 2:
         return this.#cores.input(this.#stream());
       case 3:
-        return this.#response();
+        return this.#respond();
       case 4:
       case 5:
         return this.#localEvent();
@@ -140,7 +140,7 @@ export class PoolScenario {
     return { kind: "pushPullRequest", inboundId: this.#id, from, message: this.#peer.pushPull() };
   }
 
-  #response(): void {
+  #respond(): void {
     const [input] = this.#open.splice(this.#choices.below(Math.max(1, this.#open.length)), 1);
     if (input !== undefined) this.#cores.input(input);
   }
@@ -207,7 +207,7 @@ export class PoolScenario {
   #join(ignoreOld: boolean): void {
     if (this.#cores.serf((serf) => serf.beginJoin(ignoreOld)) !== undefined) return;
     this.#cores.input({ kind: "join", joinId: this.#id, to: this.#peer.address("b") });
-    this.#response();
+    this.#respond();
     this.#cores.serf((serf) => serf.endJoin(ignoreOld, this.#choices.below(2)));
   }
 

@@ -24,7 +24,7 @@ const options = {
 };
 
 /** Serializes the state that a rejected message must not change. */
-function retained({
+function storedState({
   role,
   term: currentTerm,
   votedFor,
@@ -108,10 +108,10 @@ export class RaftCoreScenario {
   #send(message: RaftRequest): void {
     this.#inboundId += 1;
     this.#requests.add(this.#inboundId);
-    const before = retained(this.#server.core.status());
+    const before = storedState(this.#server.core.status());
     const effects = this.#step({ kind: "request", inboundId: this.#inboundId, message });
     this.#expect(
-      effects.refused.length === 0 || before === retained(this.#server.core.status()),
+      effects.refused.length === 0 || before === storedState(this.#server.core.status()),
       "a refused request changes nothing",
     );
   }
@@ -124,11 +124,11 @@ export class RaftCoreScenario {
       const remoteError = this.#choices.pick(["unexpected command", "nonsense"]);
       return void this.#step({ kind: "failed", requestId, remoteError });
     }
-    const before = retained(this.#server.core.status());
+    const before = storedState(this.#server.core.status());
     const { refused } = this.#step({ kind: "response", requestId, message: this.#response(request) });
     // A rejected response counts as lost: at most it ends a transfer or slows a follower.
     this.#expect(
-      refused.length === 0 || before === retained(this.#server.core.status()),
+      refused.length === 0 || before === storedState(this.#server.core.status()),
       "a refused answer changes nothing",
     );
   }

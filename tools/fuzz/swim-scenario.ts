@@ -48,7 +48,7 @@ export class SwimScenario {
         return this.#streams();
       case 3:
       case 4:
-        return this.#response();
+        return this.#respond();
       case 5:
         return this.#localEvent();
       default:
@@ -78,7 +78,7 @@ export class SwimScenario {
   }
 
   /** Completes a pending driver operation, sometimes late or twice. */
-  #response(): void {
+  #respond(): void {
     const choices = this.#choices;
     if (this.#open.length === 0) return;
     const at = choices.below(this.#open.length);

@@ -8,7 +8,7 @@ import { leastPrivilegeRules } from "./least-policy.ts";
 import { renderRules } from "./render.ts";
 import { grants } from "./rule-table.ts";
 
-function recording(permission: Permission, name = "", isAllowed = true): RecordedPermission {
+function recordedPermission(permission: Permission, name = "", isAllowed = true): RecordedPermission {
   return { permission, name, names: "one", isAllowed };
 }
 
@@ -19,16 +19,18 @@ function text(recordedPermissions: readonly RecordedPermission[], namesMin?: num
 describe("rules generated from a recording", () => {
   test("each name gets a rule with the highest level, and denied checks get none", () => {
     const recordedPermissions = [
-      recording("key:read", "app/a"),
-      recording("key:write", "app/a"),
-      recording("key:read", "other", false),
-      recording("operator:read"),
+      recordedPermission("key:read", "app/a"),
+      recordedPermission("key:write", "app/a"),
+      recordedPermission("key:read", "other", false),
+      recordedPermission("operator:read"),
     ];
     expect(text(recordedPermissions)).toBe('key "app/a" { policy = "write" }\noperator = "read"');
   });
 
   test("many keys in one folder are merged on request", () => {
-    const recordedPermissions = ["a/1", "a/2", "a/3", "b/1"].map((name) => recording("key:read", name));
+    const recordedPermissions = ["a/1", "a/2", "a/3", "b/1"].map((name) =>
+      recordedPermission("key:read", name),
+    );
     expect(text(recordedPermissions, 3)).toBe(
       'key_prefix "a/" { policy = "read" }\nkey "b/1" { policy = "read" }',
     );
@@ -37,18 +39,18 @@ describe("rules generated from a recording", () => {
 
   test("nothing is merged across a denial", () => {
     const recordedPermissions = [
-      ...["a/1", "a/2"].map((name) => recording("key:read", name)),
-      recording("key:read", "a/secret", false),
+      ...["a/1", "a/2"].map((name) => recordedPermission("key:read", name)),
+      recordedPermission("key:read", "a/secret", false),
     ];
     expect(text(recordedPermissions, 2)).toBe('key "a/1" { policy = "read" }\nkey "a/2" { policy = "read" }');
   });
 
   test("services are merged for reading only", () => {
     const recordedPermissions = [
-      ...["a", "b"].map((name) => recording("service:read", name)),
-      recording("service:write", "web"),
+      ...["a", "b"].map((name) => recordedPermission("service:read", name)),
+      recordedPermission("service:write", "web"),
     ];
-    expect(text([...recordedPermissions, recording("service:write", "x")], 2)).toBe(
+    expect(text([...recordedPermissions, recordedPermission("service:write", "x")], 2)).toBe(
       'service_prefix "" { policy = "read" }\nservice "web" { policy = "write" }\nservice "x" { policy = "write" }',
     );
   });

@@ -41,7 +41,7 @@ export class CachedRpc implements Rpc {
   async call<Q, R>(method: RpcMethod<Q, R>, request: Q, signal?: AbortSignal): Promise<R> {
     const type = this.#typeFor(method, request);
     if (type === undefined) return this.#rpc.call(method, request, signal);
-    const { reply } = await this.#cache.get(type, this.#cacheable(request), signal);
+    const { reply } = await this.#cache.get(type, this.#toCacheable(request), signal);
     return reply as R;
   }
 
@@ -58,10 +58,10 @@ export class CachedRpc implements Rpc {
   }
 
   #peek<R>(type: AnyType, request: unknown): RetainedReply<R> | undefined {
-    return this.#cache.peek(type, this.#cacheable(request)) as RetainedReply<R> | undefined;
+    return this.#cache.peek(type, this.#toCacheable(request)) as RetainedReply<R> | undefined;
   }
 
-  #cacheable(request: unknown): CacheableRequest {
+  #toCacheable(request: unknown): CacheableRequest {
     const MaxAge = (this.#use().cacheMaxAgeMs ?? 0) * millisecondNs;
     return { ...(request as CacheableRequest), MaxAge };
   }

@@ -27,7 +27,7 @@ test("requests are signed as Alibaba Cloud's own library signs them", async () =
 
 test("finds instances by tag", async () => {
   const requests: URLSearchParams[] = [];
-  const response = ({ url }: CloudCall): object => {
+  const respond = ({ url }: CloudCall): object => {
     const query = new URL(url).searchParams;
     requests.push(query);
     const IpAddress = [`10.0.0.${query.get("PageNumber")}`];
@@ -40,7 +40,7 @@ test("finds instances by tag", async () => {
   const base = "http://127.0.0.1:1";
   const host = fakeCloudHost({
     env: { ECS_ENDPOINT: base },
-    answers: { [`GET ${base}/ DescribeInstances`]: response },
+    answers: { [`GET ${base}/ DescribeInstances`]: respond },
   });
   const query =
     "provider=aliyun region=cn-beijing tag_key=consul tag_value=server access_key_id=i access_key_secret=s";

@@ -45,9 +45,9 @@ test.each([
 });
 
 test("reads all pages", async () => {
-  const response = ({ body }: { readonly body: string }): string =>
+  const respond = ({ body }: { readonly body: string }): string =>
     body.includes("NextToken=two") ? machines(second) : machines(first, "<nextToken>two</nextToken>");
-  const host = fakeCloudHost({ env: keys, answers: { [ec2]: response } });
+  const host = fakeCloudHost({ env: keys, answers: { [ec2]: respond } });
   expect(await discoverAddresses(query, host)).toEqual(["10.0.0.1", "10.0.0.2"]);
 });
 

@@ -7,7 +7,7 @@ import type { CacheSubscription } from "../cache/cache.ts";
 const backoff = { firstMs: 500, maxMs: 10_000 };
 
 /**
- * Calls `poll` with the last value in a loop until disposed, backing off after errors. `poll` should block until there is
+ * Calls `poll` with the last value in a loop until disposed, backing off after errors. It should block until there is
  * a new value.
  */
 export function polled<R>(

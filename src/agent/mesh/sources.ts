@@ -86,7 +86,7 @@ export class Sources {
   }
 
   roots(): Source<IndexedCaRoots> {
-    return this.#cached(connectCaRootsCache, DCSpecificRequest.make(this.#common()));
+    return this.#cachedSource(connectCaRootsCache, DCSpecificRequest.make(this.#common()));
   }
 
   leaf(
@@ -124,19 +124,19 @@ export class Sources {
       ...this.#common(),
       Match: { Type: "destination", Entries, WithSamenessGroups: false },
     });
-    return mapped(this.#cached(intentionMatchCache, request), ({ Matches }) => Matches?.[0] ?? []);
+    return mapped(this.#cachedSource(intentionMatchCache, request), ({ Matches }) => Matches?.[0] ?? []);
   }
 
   /** Yields `null` if the entry does not exist. */
   entry<K extends ConfigKind>(Kind: K, Name: string): Source<EntryOf<K> | null> {
     const request = ConfigEntryQuery.make({ ...this.#common(), Kind, Name });
-    return mapped(this.#cached(configEntryCache, request), ({ Entry }) => Entry as EntryOf<K> | null);
+    return mapped(this.#cachedSource(configEntryCache, request), ({ Entry }) => Entry as EntryOf<K> | null);
   }
 
   entries<K extends ConfigKind>(Kind: K): Source<readonly EntryOf<K>[]> {
     const request = ConfigEntryQuery.make({ ...this.#common(), Kind });
     return mapped(
-      this.#cached(configEntriesCache, request),
+      this.#cachedSource(configEntriesCache, request),
       ({ Entries }) => (Entries ?? []) as readonly EntryOf<K>[],
     );
   }
@@ -144,14 +144,14 @@ export class Sources {
   /** The resolved central config of a proxy and its upstreams. */
   defaults(query: Partial<ServiceConfigQuery>): Source<ServiceConfigResponse> {
     const request = ServiceConfigRequest.make({ ...this.#common(), ...query });
-    return this.#cached(serviceConfigCache, request);
+    return this.#cachedSource(serviceConfigCache, request);
   }
 
   chain(cachedSource: Partial<DiscoveryChainRequest>): Source<CompiledDiscoveryChain> {
     return this.#known.get(JSON.stringify(cachedSource), () => {
       const request = DiscoveryChainRequest.make({ ...this.#common(), ...cachedSource });
       return mapped(
-        this.#cached(discoveryChainCache, request),
+        this.#cachedSource(discoveryChainCache, request),
         ({ Chain }) => Chain as CompiledDiscoveryChain,
       );
     });
@@ -168,7 +168,7 @@ export class Sources {
         Filter: filter,
         Connect: isConnect,
       });
-      return mapped(this.#cached(healthServicesCache, request), withKeptAsPassing);
+      return mapped(this.#cachedSource(healthServicesCache, request), withKeptAsPassing);
     });
   }
 
@@ -200,33 +200,37 @@ export class Sources {
       ServiceKind: "mesh-gateway",
       UseServiceKind: true,
     });
-    return mapped(this.#cached(serviceDumpCache, request), ({ Nodes }) => Nodes ?? []);
+    return mapped(this.#cachedSource(serviceDumpCache, request), ({ Nodes }) => Nodes ?? []);
   }
 
   /** Mesh gateways from the federation states, available even before a datacenter is reachable. */
   federatedGateways(): Source<Readonly<Record<string, readonly CheckServiceNode[] | null>>> {
     const request = DCSpecificRequest.make(this.#common());
     return mapped(
-      this.#cached(federationGatewaysCache, request),
+      this.#cachedSource(federationGatewaysCache, request),
       ({ DatacenterNodes }) => DatacenterNodes ?? {},
     );
   }
 
   gatewayServices(gateway: string): Source<readonly GatewayService[]> {
     const request = ServiceSpecificRequest.make({ ...this.#common(), ServiceName: gateway });
-    return mapped(this.#cached(gatewayServicesCache, request), ({ Services }) => Services ?? []);
+    return mapped(this.#cachedSource(gatewayServicesCache, request), ({ Services }) => Services ?? []);
   }
 
   /** Names of the services, or external destinations, that intentions allow a service to call. */
   intendedUpstreams(service: string, what: "services" | "destinations"): Source<readonly string[]> {
     const type = what === "services" ? intentionUpstreamsCache : intentionUpstreamsDestinationCache;
     const request = ServiceSpecificRequest.make({ ...this.#common(), ServiceName: service });
-    return mapped(this.#cached(type, request), ({ Services }) => (Services ?? []).map(({ Name }) => Name));
+    return mapped(this.#cachedSource(type, request), ({ Services }) =>
+      (Services ?? []).map(({ Name }) => Name),
+    );
   }
 
   serviceNames(): Source<readonly string[]> {
     const request = DCSpecificRequest.make(this.#common());
-    return mapped(this.#cached(catalogListCache, request), ({ Services }) => Object.keys(Services ?? {}));
+    return mapped(this.#cachedSource(catalogListCache, request), ({ Services }) =>
+      Object.keys(Services ?? {}),
+    );
   }
 
   datacenters(): Source<readonly string[]> {
@@ -247,7 +251,7 @@ export class Sources {
     return { Datacenter: this.#deps.datacenter, Token: this.#token };
   }
 
-  #cached<Q extends CacheableRequest, R>(type: CacheType<Q, R>, request: Q): Source<R> {
+  #cachedSource<Q extends CacheableRequest, R>(type: CacheType<Q, R>, request: Q): Source<R> {
     return cachedSource(this.#deps.cache, type, request);
   }
 }

@@ -33,7 +33,7 @@ const agent: HttpTransport = {
   close: () => undefined,
 };
 
-async function requests(): Promise<AgentQueries> {
+async function openQueries(): Promise<AgentQueries> {
   return new AgentQueries({ client: await testClient(agent), clock, signal: new AbortController().signal });
 }
 
@@ -46,14 +46,14 @@ describe("agent queries", () => {
   const peer = { uri: "spiffe://1.consul/ns/default/dc/dc1/svc/web", serial: "01" };
 
   test("coalesces identical concurrent requests", async () => {
-    const request = await requests();
+    const request = await openQueries();
     const responses = Array.from({ length: 50 }, () => request.refusal("db", peer, 1_000));
     expect(new Set(await Promise.all(responses))).toEqual(new Set([undefined]));
     expect(count).toBe(1);
   });
 
   test("serves cached instances while the agent is down", async () => {
-    const request = await requests();
+    const request = await openQueries();
     const before = await request.targets(upstream, "1.consul");
     isGone = true;
     expect(await request.targets(upstream, "1.consul")).toBe(before);
@@ -61,7 +61,7 @@ describe("agent queries", () => {
   });
 
   test("retries authorization through a brief outage, then fails closed", async () => {
-    const request = await requests();
+    const request = await openQueries();
     isGone = true;
     const waiting = request.refusal("db", peer, 1_000);
     await clock.pass(500);

@@ -9,11 +9,11 @@ const entries = JSON.stringify(Array.from({ length: 300 }, (_, at) => ({ key: `k
 /** Fake agent with this latency per request. */
 function slow(answerMs: number): FakeWorld {
   const clock = new ManualClock();
-  const response = (): { readonly body: string } => {
+  const respond = (): { readonly body: string } => {
     clock.advance(answerMs);
     return { body: "true" };
   };
-  return { clock, stdin: entries, respond: response };
+  return { clock, stdin: entries, respond };
 }
 
 describe("on a terminal", () => {

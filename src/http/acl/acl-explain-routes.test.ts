@@ -28,7 +28,7 @@ function setup(aclEnabled = true): {
   send(method: string, url: string, body?: string): Promise<HttpResponse>;
 } {
   const reads: string[] = [];
-  const reply = (method: string, args: unknown): unknown => {
+  const respond = (method: string, args: unknown): unknown => {
     expect(method).toBe(aclTokenRead.name);
     const { TokenID, TokenIDType, Expanded } = AclTokenGetRequest.make(args as object);
     expect(Expanded).toBe(true);
@@ -40,7 +40,7 @@ function setup(aclEnabled = true): {
     });
   };
   const rpc = {
-    call: async (method: { name: string }, args: unknown) => reply(method.name, args),
+    call: async (method: { name: string }, args: unknown) => respond(method.name, args),
   } as unknown as Rpc;
   const { agent } = testAgent();
   const access = aclEnabled
@@ -122,8 +122,8 @@ test("services imported from peers are readable with service:write on any local 
 
 test("another token is read by its accessor", async () => {
   const { reads, send } = setup();
-  const reply = json(await send("GET", "/v1/acl/explain?right=service:write&name=web&accessor=a1"));
-  expect(reply).toMatchObject({
+  const respond = json(await send("GET", "/v1/acl/explain?right=service:write&name=web&accessor=a1"));
+  expect(respond).toMatchObject({
     Allowed: "yes",
     Rights: [{ DecidedBy: { PolicyID: "", PolicyName: 'service identity "web"' }, MissingRules: "" }],
   });
@@ -145,12 +145,12 @@ describe("permissions required by requests", () => {
   ];
   test.each(cases)("%s", async (requested, allowed, permissions) => {
     const [method = "", path = ""] = requested.split(" ");
-    const reply = json(await setup().send("GET", request(method, path))) as {
+    const respond = json(await setup().send("GET", request(method, path))) as {
       readonly Allowed: string;
       readonly Rights: readonly Readonly<Record<string, string>>[] | null;
     };
-    expect(reply.Allowed).toBe(allowed);
-    const seen = (reply.Rights ?? []).map(
+    expect(respond.Allowed).toBe(allowed);
+    const seen = (respond.Rights ?? []).map(
       (one) => `${one["Right"]} ${one["Names"]} ${one["Name"]} ${one["Allowed"]}`,
     );
     expect(seen).toEqual([...permissions]);
@@ -159,8 +159,8 @@ describe("permissions required by requests", () => {
 
 test("?name supplies the name that the request body would contain", async () => {
   const register = request("PUT", "/v1/agent/service/register");
-  const reply = json(await setup().send("GET", `${register}&name=db`));
-  expect(reply).toMatchObject({
+  const respond = json(await setup().send("GET", `${register}&name=db`));
+  expect(respond).toMatchObject({
     Allowed: "no",
     Rights: [{ Names: "one", MissingRules: 'service "db" { policy = "write" }' }],
   });

@@ -25,7 +25,7 @@ interface Fixture {
 function setup(): Fixture {
   const orders: string[] = [];
   const seen = ["app/a", "app/b"].map((Name) => ({ Right: "key:read", Name, Names: "one", Allowed: true }));
-  const response = (method: string, args: object): unknown => {
+  const respond = (method: string, args: object): unknown => {
     if (method === "ACL.TokenRead") {
       const isKnown = AclTokenGetRequest.make(args).TokenID === "a1";
       return AclTokenResponse.make({ Token: isKnown ? AclToken.make({ AccessorID: "a1" }) : null });
@@ -39,7 +39,7 @@ function setup(): Fixture {
     return AclRecordResponse.make({ Tapes: isRunning ? [tape] : [], Missing: ["old"] });
   };
   const rpc = {
-    call: async (method: { readonly name: string }, args: object) => response(method.name, args),
+    call: async (method: { readonly name: string }, args: object) => respond(method.name, args),
   } as unknown as Rpc;
   const { agent } = testAgent();
   const recorder = new AclRecorder(new ManualClock());

@@ -35,7 +35,7 @@ export function createUiHandler(path: string, site: UiSite): UiHandler {
     path,
     covers: (requested) => isBelow(requested) || requested === bare || requested === robotsPath,
     handle: async (request) => {
-      const { status, headers, body } = await reply(site, request, path);
+      const { status, headers, body } = await serveFile(site, request, path);
       return { status, headers: { ...site.headers, ...headers }, body };
     },
   };
@@ -44,7 +44,7 @@ export function createUiHandler(path: string, site: UiSite): UiHandler {
 const reads = ["GET", "HEAD"];
 const allow = ["OPTIONS", ...reads].join(",");
 
-async function reply(site: UiSite, request: HttpRequest, path: string): Promise<HttpResponse> {
+async function serveFile(site: UiSite, request: HttpRequest, path: string): Promise<HttpResponse> {
   const { method, search } = request;
   if (method === "OPTIONS") return plainResponse(200, "", { Allow: allow });
   if (!reads.includes(method)) return plainResponse(405, `method ${method} not allowed`, { Allow: allow });

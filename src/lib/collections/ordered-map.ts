@@ -72,7 +72,7 @@ export class OrderedMap<V> {
   }
 
   /**
-   * Visits the values whose key starts with `prefix`, in order from `cursor`, until `visit` returns `false`. About three
+   * Visits the values whose key starts with `prefix`, in order from `cursor`, until `visit` returns false. About three
    * times faster than `withPrefix`. Do not change the map meanwhile.
    */
   scanPrefix(prefix: string, cursor: string, visit: (value: V) => boolean): void {

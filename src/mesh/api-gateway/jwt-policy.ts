@@ -11,7 +11,7 @@ const providersOf = (jwt: Requirement): readonly Provider[] => jwt?.Providers ??
 /**
  * Returns the providers of which one must have issued the token; none if no token is needed.
  *
- * The first of `routeRequirements` with a provider replaces the listener's default. The listener's override then selects the
+ * The first route requirement with a provider replaces the listener's default. The listener's override then selects the
  * providers and adds its claims. It keeps the claims on other paths, so that it never opens a stricter route of the
  * same provider.
  */

@@ -32,17 +32,13 @@ export function publicParts(
   context: ProxyContext,
   { cluster, routes } = defaultTarget,
 ): Pick<Parts, "listener" | "route"> {
-  const { settings, here } = context;
+  const { settings, here, source, logs } = context;
   const { Protocol: protocol } = settings;
   const rules: AccessRules = { ...state, trustDomain: here.trustDomain, peers: state.inboundPeers };
-  const transportSocket = incomingTls(
-    { leaf: state.leaf, source: context.source },
-    state.mesh?.TLS?.Incoming,
-    {
-      protocol,
-      callers: state.inboundPeers.length === 0 ? undefined : inboundCallers,
-    },
-  );
+  const transportSocket = incomingTls({ leaf: state.leaf, source }, state.mesh?.TLS?.Incoming, {
+    protocol,
+    callers: state.inboundPeers.length === 0 ? undefined : inboundCallers,
+  });
   const readers = readersOf(state, protocol);
   const onConnection = connectionRbac(rules);
   const readsRequests = isL7Protocol(protocol);
@@ -89,11 +85,7 @@ export function publicParts(
   const address = [settings.BindAddress, state.service.Address].find((one) => one !== "") ?? "0.0.0.0";
   const port = settings.BindPort === 0 ? state.service.Port : settings.BindPort;
   const made = {
-    ...listener(
-      publicListener,
-      { kind: "port", address, port },
-      { direction: "INBOUND", logs: context.logs },
-    ),
+    ...listener(publicListener, { kind: "port", address, port }, { direction: "INBOUND", logs }),
     ...balance(settings.BalanceInboundConnections),
     filterChains: [{ filters, transportSocket }, ...open],
     ...(open.length === 0 ? {} : { listenerFilters: [originalDestination] }),

@@ -50,7 +50,7 @@ export type Input =
   /**
    * The current time, and the core's only clock. Must not decrease.
    *
-   * Every message that arrived by `lastHeardMs` (default `nowMs`) is in this step or an earlier one. The election timeout
+   * Every message that arrived by `lastHeardMs` (default `nowMs`) is in this or an earlier step. The election timeout
    * and the leader lease are checked against it. Otherwise a process paused for longer than a timeout would campaign or
    * step down while heartbeats wait unread in its sockets.
    */

@@ -28,7 +28,7 @@ function frame(stream: "stdout" | "stderr", text: string): Uint8Array {
 }
 
 /** Fake daemon with the containers `web` (the exec ID holds the command's exit code), `paused` and `broken`. */
-async function reply(request: IncomingMessage): Promise<{ status: number; text: string | Uint8Array }> {
+async function respond(request: IncomingMessage): Promise<{ status: number; text: string | Uint8Array }> {
   const body = await bodyOf(request);
   requests.push(`${request.method} ${request.url} ${body}`);
   const url = request.url ?? "";
@@ -51,7 +51,7 @@ async function reply(request: IncomingMessage): Promise<{ status: number; text: 
 
 beforeAll(async () => {
   daemon = createServer((request, response) => {
-    void reply(request).then(({ status, text }) => response.writeHead(status).end(text));
+    void respond(request).then(({ status, text }) => response.writeHead(status).end(text));
   });
   await new Promise<void>((resolve) => daemon.listen(socketPath, resolve));
 });

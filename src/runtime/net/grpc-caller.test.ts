@@ -13,7 +13,7 @@ const leadingByte = 8;
 const message = new TextEncoder().encode("hello");
 
 /** Responds differently for each path. */
-async function response(call: GrpcCall): Promise<void> {
+async function respond(call: GrpcCall): Promise<void> {
   const body = decodeGrpcMessage(await call.body(1_000));
   switch (call.path) {
     case "/echo":
@@ -47,7 +47,7 @@ function isSocket(path: string): boolean {
 
 test("a call yields the message, the status error or the transport error, and leaks no socket", async () => {
   const before = socketCount();
-  const accept = openGrpcAcceptor(response, silentLog);
+  const accept = openGrpcAcceptor(respond, silentLog);
   let connectionCount = 0;
   const listener = await systemNet.listen({ host: "127.0.0.1", port: 0 }, (connection) => {
     connectionCount += 1;

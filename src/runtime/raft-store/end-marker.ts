@@ -3,7 +3,7 @@
  *
  * A journal that has lost its last records looks like one that never had them. This mark tells them apart. It is
  * written after a commit is durable, so it never runs ahead of the log. No commit waits for it: it survives a kill
- * after `markerLagMs`, and a power failure after a second. A missing or damaged mark is ignored.
+ * after `markerLagMs`, and a power failure after a second. A missing or damaged marker is ignored.
  */
 import { closeSync, constants, openSync, readFileSync, write, writeSync } from "node:fs";
 import { join } from "node:path";

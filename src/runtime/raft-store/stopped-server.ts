@@ -102,7 +102,7 @@ export async function replaceLog(raft: string, write: (path: string) => Promise<
   return aside;
 }
 
-/** Replaces an empty log by the one that `write` creates, and copies its snapshot from `archiveFolder`, which it returns. */
+/** Replaces an empty log by the one from `write`, copies its snapshot from `archiveFolder`, and returns that. */
 export async function restoreSetAside(
   raft: string,
   { archiveFolder, snapshotId }: { readonly archiveFolder: string; readonly snapshotId: string | undefined },

@@ -1,5 +1,5 @@
 /**
- * Reads of the key history, O(history log length). A change holds the entry that it replaced, so the value of a version is
+ * Reads of the key history, O(its length). A change holds the entry that it replaced, so the value of a version is
  * found in the key's next change, or in the KV table.
  */
 import type { ByteString } from "../../lib/bytes/byte-string.ts";

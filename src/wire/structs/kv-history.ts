@@ -141,7 +141,7 @@ export const KeyHistoryCommand = struct("KeyHistoryCommand", {
   Op: str,
   Key: byteStr,
   Time: instantMs,
-  /** A purge compacts the history log only if it must. Before format 7 it always did, and all servers must do the same. */
+  /** A purge compacts the history only if it must. Before format 7 it always did, and all servers must do the same. */
   SkipsCompaction: field(bool, { omitEmptyWire: true, omitEmptyJson: true }),
 });
 export type KeyHistoryCommand = Infer<typeof KeyHistoryCommand>;
@@ -155,7 +155,7 @@ export const KeyChange = struct("KeyChange", {
 });
 export type KeyChange = Infer<typeof KeyChange>;
 
-/** A run of the history log's changes in a snapshot. Each run repeats the history log's clock and compaction threshold. */
+/** A run of the history's changes in a snapshot. Each run repeats the history's clock and compaction threshold. */
 export const KeyHistoryRecord = struct("KeyJournalRecord", {
   Time: instantMs,
   CompactAtBytes: uint,

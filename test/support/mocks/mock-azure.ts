@@ -25,7 +25,7 @@ export function mockAzure({ pages, tokenSeconds, readIntervalSeconds }: AzureLim
   const calls: CloudCall[] = [];
   const expiries = new Map<string, number>();
   let nextReadAt = 0;
-  const response = (call: CloudCall): HttpReply => {
+  const respond = (call: CloudCall): HttpReply => {
     const now = world.wallMs() / 1_000;
     const url = new URL(call.url);
     if (url.origin === "https://login.microsoftonline.com") {
@@ -54,7 +54,7 @@ export function mockAzure({ pages, tokenSeconds, readIntervalSeconds }: AzureLim
     calls,
     call: async (call) => {
       calls.push(call);
-      return response(call);
+      return respond(call);
     },
   };
 }

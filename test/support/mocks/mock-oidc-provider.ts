@@ -33,7 +33,7 @@ export class MockOidcProvider implements Disposable {
   readonly #server = Bun.serve({
     port: 0,
     hostname: "127.0.0.1",
-    fetch: (request): Response | Promise<Response> => this.#response(request),
+    fetch: (request): Response | Promise<Response> => this.#respond(request),
   });
 
   get url(): string {
@@ -60,7 +60,7 @@ export class MockOidcProvider implements Disposable {
     void this.#server.stop(true);
   }
 
-  #response(request: Request): Response | Promise<Response> {
+  #respond(request: Request): Response | Promise<Response> {
     const { url } = this;
     const { pathname, searchParams } = new URL(request.url);
     switch (pathname) {

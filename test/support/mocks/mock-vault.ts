@@ -156,11 +156,11 @@ export class MockVault implements Disposable {
           issuing_ca: defaultIssuer?.certificate,
         });
       default:
-        return this.#retained(mount, method, path);
+        return this.#handleStored(mount, method, path);
     }
   }
 
-  #retained(mount: Mount, method: string, path: string): MockReply {
+  #handleStored(mount: Mount, method: string, path: string): MockReply {
     const [kind = "", id = ""] = path.split("/");
     if (kind === "roles") return ok();
     if (method === "GET") return ok({ key_id: id });

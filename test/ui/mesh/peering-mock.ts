@@ -34,16 +34,16 @@ export class PeeringMock {
 
   /** Intercepts the requests at `gate`. */
   constructor(gate: TestProxy) {
-    gate.answer = (url, request) => this.#response(url, request);
+    gate.answer = (url, request) => this.#respond(url, request);
   }
 
-  #response({ pathname, searchParams }: URL, request: Request): Response | Promise<Response> | undefined {
+  #respond({ pathname, searchParams }: URL, request: Request): Response | Promise<Response> | undefined {
     const name = /^\/v1\/peering\/(?<name>[^/]+)$/u.exec(pathname)?.groups?.["name"];
     if (request.method !== "GET" && name !== undefined) return this.#write(name, request);
-    if (pathname === "/v1/peerings") return json(this.peerings.map(full));
+    if (pathname === "/v1/peerings") return json(this.peerings.map(toPeeringJson));
     if (name !== undefined) {
       const found = this.peerings.find(({ Name }) => Name === name);
-      if (found !== undefined) return json(full(found));
+      if (found !== undefined) return json(toPeeringJson(found));
       return new Response(`Peering not found for ${JSON.stringify(name)}`, { status: 404 });
     }
     const peer = searchParams.get("peer") ?? undefined;
@@ -107,7 +107,7 @@ export class PeeringMock {
 }
 
 /** Adds the ID and indexes that an agent assigns. */
-function full(peering: MockPeering): unknown {
+function toPeeringJson(peering: MockPeering): unknown {
   return { ID: `id-of-${peering.Name}`, CreateIndex: 1, ModifyIndex: 1, ...peering };
 }
 

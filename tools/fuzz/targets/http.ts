@@ -133,12 +133,12 @@ function startRequest(server: FuzzServer, routes: readonly Route[], input: Uint8
     remoteAddress: "127.0.0.1",
   };
   const rejected = (error: unknown): void => void (failure = toError(error));
-  const responded = async ({ status, body: sent }: HttpResponse): Promise<void> => {
+  const onResponse = async ({ status, body: sent }: HttpResponse): Promise<void> => {
     assert(status >= 200 && status < 600, "the status is valid");
     if (typeof sent === "object" && sent !== null && Symbol.asyncIterator in sent)
       await Array.fromAsync(sent);
   };
-  server.act(() => void Promise.resolve(app(request)).then(responded).catch(rejected));
+  server.act(() => void Promise.resolve(app(request)).then(onResponse).catch(rejected));
   server.pass(20);
   return () => {
     leave.abort();

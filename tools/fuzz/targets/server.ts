@@ -194,7 +194,7 @@ function callOne(
 ): void {
   const leave = new AbortController();
   let failure: Error | undefined;
-  const responded = [
+  const onResponse = [
     (reply: unknown): void => {
       try {
         encodeMsgpack(method.reply, reply);
@@ -206,7 +206,7 @@ function callOne(
       if (!(error instanceof ProconsulError)) failure = toError(error);
     },
   ] as const;
-  server.act(() => void rpc.call(method, request, leave.signal).then(...responded));
+  server.act(() => void rpc.call(method, request, leave.signal).then(...onResponse));
   server.pass(50);
   leave.abort();
   server.pass(10);
@@ -226,11 +226,11 @@ function dnsQuestion(server: FuzzServer, input: Uint8Array): void {
     resolver.answerNow(input, client.network);
     const question = refusable(() => decodeMessage(input));
     if (question === undefined) continue;
-    const responded = (reply: DnsReply): void => {
+    const onResponse = (reply: DnsReply): void => {
       if (reply.kind === "message") refusable(() => encodeMessage(reply.message, { compress: true }));
     };
     const rejected = (error: unknown): void => void (failure = toError(error));
-    server.act(() => void resolver.answer(question, input, client).then(responded).catch(rejected));
+    server.act(() => void resolver.answer(question, input, client).then(onResponse).catch(rejected));
   }
   server.pass(20);
   if (failure !== undefined) throw failure;

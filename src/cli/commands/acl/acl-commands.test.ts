@@ -80,7 +80,7 @@ const rows: Readonly<Record<string, object>> = {
 };
 
 /** Fake agent that serves these rows and echoes writes. */
-function response({ method: verb, target, body }: SentRequest): FakeReply {
+function respond({ method: verb, target, body }: SentRequest): FakeReply {
   if (verb === "PUT") return { body };
   if (verb === "DELETE") return { body: "true" };
   const row = rows[target.replace(/\?.*$/u, "")];
@@ -91,7 +91,7 @@ async function run(line: string, world: FakeWorld = {}): Promise<FakeOutcome> {
   const words = line.match(/(?:'[^']*'|[^\s'])+/gu) ?? [];
   return runFake(
     words.map((word) => word.replaceAll("'", "")),
-    { respond: response, ...world },
+    { respond, ...world },
   );
 }
 

@@ -40,12 +40,12 @@ const rows: Readonly<Record<string, object>> = {
   "/v1/acl/templated-policy/preview/builtin/service": synthetic("web"),
 };
 
-function response({ method, target, body }: SentRequest): FakeReply {
+function respond({ method, target, body }: SentRequest): FakeReply {
   return { body: method === "PUT" ? body : JSON.stringify(rows[target.replace(/\?.*$/u, "")]) };
 }
 
 const run = (line: string, stdin = ""): Promise<FakeOutcome> =>
-  runFake(["acl", ...line.split(" ")], { respond: response, stdin });
+  runFake(["acl", ...line.split(" ")], { respond, stdin });
 const sentBy = async (line: string, stdin?: string): Promise<Record<string, unknown>> =>
   JSON.parse((await run(line, stdin)).sent.at(-1)?.body ?? "") as Record<string, unknown>;
 

@@ -91,10 +91,10 @@ describe("connect redirect-traffic", () => {
   const checks = { a: { ExposedPort: 21_500 }, b: {} };
 
   test("takes the ports of a proxy from its registration", async () => {
-    const response = ({ target }: SentRequest): { readonly body: string } => ({
+    const respond = ({ target }: SentRequest): { readonly body: string } => ({
       body: JSON.stringify(target.startsWith("/v1/agent/service/") ? service : checks),
     });
-    const ran = (await rules(["-proxy-uid=99", "-proxy-id=web-proxy"], { respond: response })).join("\n");
+    const ran = (await rules(["-proxy-uid=99", "-proxy-id=web-proxy"], { respond })).join("\n");
     expect(ran).toContain("-A CONSUL_PROXY_IN_REDIRECT -p tcp -j REDIRECT --to-port 20001");
     expect(ran).toContain("-A CONSUL_PROXY_REDIRECT -p tcp -j REDIRECT --to-port 15002");
     expect(Array.from(ran.matchAll(/--dport (\d+) -j RETURN/gu), ([, port]) => port)).toEqual([
@@ -105,13 +105,13 @@ describe("connect redirect-traffic", () => {
   });
 
   test("asks the catalog for a proxy of another node", async () => {
-    const response = ({ target }: SentRequest): { readonly body: string } => {
+    const respond = ({ target }: SentRequest): { readonly body: string } => {
       expect(target).toBe(
         "/v1/catalog/node-services/n2?filter=ID+%3D%3D+%22web-proxy%22&merge-central-config=",
       );
       return { body: JSON.stringify({ Services: [service] }) };
     };
-    const ran = await rules(["-proxy-uid=99", "-proxy-id=web-proxy", "-node-name=n2"], { respond: response });
+    const ran = await rules(["-proxy-uid=99", "-proxy-id=web-proxy", "-node-name=n2"], { respond });
     expect(ran.join("\n")).toContain("--to-port 20001");
   });
 
@@ -282,11 +282,11 @@ describe("troubleshoot route", () => {
   };
 
   test("shows traffic shares per target", async () => {
-    const response = ({ target }: SentRequest): FakeReply => {
+    const respond = ({ target }: SentRequest): FakeReply => {
       expect(target).toBe("/v1/discovery-chain/web");
       return { body: JSON.stringify({ Chain }) };
     };
-    const { stdout, exit } = await runFake(["troubleshoot", "route", "web"], { respond: response });
+    const { stdout, exit } = await runFake(["troubleshoot", "route", "web"], { respond });
     expect(exit).toBe(0);
     expect(stdout.split("\n")).toEqual([
       "Requests  Weight  Target    Failover",

@@ -237,7 +237,7 @@ describe("kv export and import", () => {
     /** Fake agent that rejects one key. */
     function refusing(bad: string): FakeWorld & { readonly kept: string[] } {
       const stored: string[] = [];
-      const response = ({ target, body }: SentRequest): FakeReply => {
+      const respond = ({ target, body }: SentRequest): FakeReply => {
         const keys = target.startsWith("/v1/txn")
           ? (JSON.parse(body) as { KV: { Key: string } }[]).map(({ KV }) => KV.Key)
           : [target.replace(/^\/v1\/kv\/|\?.*$/gu, "")];
@@ -245,7 +245,7 @@ describe("kv export and import", () => {
         stored.push(...keys);
         return { body: "true" };
       };
-      return { kept: stored, respond: response };
+      return { kept: stored, respond };
     }
 
     test("writes in order, in batches of up to 128", async () => {
@@ -315,13 +315,13 @@ describe("keys with a TTL", () => {
 });
 
 test("kv put -ttl warns if the agent ignores it, and rejects a TTL below 1ms", async () => {
-  const response = ({ method }: { readonly method: string }): { body: string } => ({
+  const respond = ({ method }: { readonly method: string }): { body: string } => ({
     body: method === "PUT" ? "true" : '[{"Key":"a"}]',
   });
-  const { sent, stderr } = await runFake(["kv", "put", "-ttl=30s", "a", "1"], { respond: response });
+  const { sent, stderr } = await runFake(["kv", "put", "-ttl=30s", "a", "1"], { respond });
   expect(sent[0]?.target).toBe("/v1/kv/a?ttl=30000ms");
   expect(stderr).toBe("Warning: this agent does not support TTLs, so the key is permanent\n");
-  expect(await runFake(["kv", "put", "-ttl=0", "a", "1"], { respond: response })).toMatchObject({
+  expect(await runFake(["kv", "put", "-ttl=0", "a", "1"], { respond })).toMatchObject({
     exit: 1,
     sent: [],
   });

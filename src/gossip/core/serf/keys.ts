@@ -154,7 +154,7 @@ export class KeyCollector implements QueryListener {
     this.#context.push({
       kind: "keyringAnswered",
       requestId: this.#request.requestId,
-      result: this.#response(),
+      result: this.#buildResult(),
     });
   }
 
@@ -179,7 +179,7 @@ export class KeyCollector implements QueryListener {
     this.#primaryKeys[PrimaryKey] = (this.#primaryKeys[PrimaryKey] ?? 0) + 1;
   }
 
-  #response(): KeyringResult {
+  #buildResult(): KeyringResult {
     const counts = {
       nodeCount: this.#nodeCount,
       responseCount: this.#responseCount,

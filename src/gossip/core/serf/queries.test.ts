@@ -17,7 +17,7 @@ function trio(): { pool: TestPool; a: TestNode; b: TestNode; c: TestNode } {
 }
 
 /** Makes each node respond to its pending queries with its name. */
-function response(pool: TestPool, ...nodes: readonly TestNode[]): void {
+function respond(pool: TestPool, ...nodes: readonly TestNode[]): void {
   for (const node of nodes)
     for (const { query } of take(node, "query")) node.serf.respond(query, utf8.encode(node.swim.name));
   pool.settle();
@@ -29,7 +29,7 @@ describe("queries", () => {
     expect(a.serf.query({ queryId: 5, name: "q", payload: utf8.encode("?"), ack: true })).toBeUndefined();
     pool.settle();
     expect(new Set(take(a, "queryAck").map(({ from }) => from))).toEqual(new Set(["a", "b", "c"]));
-    response(pool, a, b, c);
+    respond(pool, a, b, c);
     const responses = take(a, "queryResponse").map(({ from, payload }) => [from, text(payload)]);
     expect(Object.fromEntries(responses)).toEqual({ a: "a", b: "b", c: "c" });
     pool.pass(3_100);
@@ -147,7 +147,7 @@ describe("queries", () => {
     const { pool, a, b, c } = trio();
     a.serf.query({ queryId: 1, name: "q", payload: utf8.encode("?"), ack: true, relayFactor: 2 });
     pool.settle();
-    response(pool, a, b, c);
+    respond(pool, a, b, c);
     expect(take(a, "queryResponse")).toHaveLength(3);
     const names = take(a, "count").map(({ name }) => name);
     expect(names.filter((name) => name === "serf.query_duplicate_responses").length).toBeGreaterThan(2);
@@ -158,7 +158,7 @@ describe("queries", () => {
     const { pool, a, b, c } = trio();
     a.serf.query({ queryId: 1, name: "q", payload: utf8.encode("?"), relayFactor: 3 });
     pool.settle();
-    response(pool, a, b, c);
+    respond(pool, a, b, c);
     expect(take(a, "queryResponse")).toHaveLength(3);
     expect(take(a, "count").filter(({ name }) => name.includes("duplicate"))).toEqual([]);
   });
@@ -194,7 +194,7 @@ function operate(nodes: readonly TestNode[], result: (node: TestNode) => KeyOper
 
 const done: KeyOperationResult = { problem: "", keys: [], primaryKey: "" };
 
-function request(nodes: readonly TestNode[]): TestNode {
+function firstOf(nodes: readonly TestNode[]): TestNode {
   const [first] = nodes;
   if (first === undefined) throw new Error("no nodes");
   return first;
@@ -203,7 +203,7 @@ function request(nodes: readonly TestNode[]): TestNode {
 describe("keyring", () => {
   test("installs a key on every node and finishes as soon as all have responded", () => {
     const { pool, nodes } = keyed(true);
-    const a = request(nodes);
+    const a = firstOf(nodes);
     const key = utf8.encode("0123456789abcdef");
     expect(a.serf.keyring({ requestId: 4, operation: "install", key })).toBeUndefined();
     pool.settle();
@@ -234,7 +234,7 @@ describe("keyring", () => {
 
   test("keys are counted over the nodes", () => {
     const { pool, nodes } = keyed(true);
-    const a = request(nodes);
+    const a = firstOf(nodes);
     a.serf.keyring({ requestId: 1, operation: "list", key: new Uint8Array() });
     pool.settle();
     operate(nodes, (node) => ({
@@ -250,7 +250,7 @@ describe("keyring", () => {
 
   test("distinguishes a failure from a missing response", () => {
     const { pool, nodes } = keyed(true);
-    const a = request(nodes);
+    const a = firstOf(nodes);
     a.serf.keyring({ requestId: 1, operation: "use", key: utf8.encode("0123456789abcdef") });
     pool.settle();
     operate(nodes, (node) =>
@@ -270,7 +270,7 @@ describe("keyring", () => {
 
   test("a pool without encryption has no keys", () => {
     const { pool, nodes } = keyed(false);
-    const a = request(nodes);
+    const a = firstOf(nodes);
     a.serf.keyring({ requestId: 1, operation: "list", key: new Uint8Array() });
     a.serf.keyring({ requestId: 2, operation: "remove", key: new Uint8Array(16) });
     pool.settle();
@@ -284,7 +284,7 @@ describe("keyring", () => {
 
   test("truncates an oversized key list and reports it", () => {
     const { pool, nodes } = keyed(true);
-    const a = request(nodes);
+    const a = firstOf(nodes);
     a.serf.keyring({ requestId: 1, operation: "list", key: new Uint8Array() });
     pool.settle();
     const keys = Array.from({ length: 50 }, (_, at) => String(at).padStart(24, "x"));
@@ -300,7 +300,7 @@ describe("keyring", () => {
 
   test("counts an invalid response as a failure", () => {
     const { pool, nodes } = keyed(true);
-    const a = request(nodes);
+    const a = firstOf(nodes);
     a.serf.keyring({ requestId: 1, operation: "list", key: new Uint8Array() });
     pool.settle();
     const bogus = serfCodec.encode({

@@ -163,7 +163,7 @@ export class RequestLane {
       for (;;) {
         const end = this.#scanner.scan(this.#received.bytes);
         if (end === undefined) break;
-        this.#result(this.#received.take(end));
+        this.#handleResponse(this.#received.take(end));
         this.#scanner.start(0, valuesPerResponse);
       }
     } catch (error) {
@@ -173,7 +173,7 @@ export class RequestLane {
     if (this.#received.length > responseBytesMax) this.#lost(new DecodeError("raft: response too large"));
   }
 
-  #result(bytes: Uint8Array): void {
+  #handleResponse(bytes: Uint8Array): void {
     const slot = this.#slots[0];
     if (slot === undefined) throw new DecodeError("raft: unsolicited response");
     const reply = decodeReply(slot.kind, bytes);
