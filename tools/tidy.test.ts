@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { checkFolders, checkText, checkTree } from "./tidy.ts";
 
-const lines = (count: number): string => "let a = 1;\n".repeat(count);
+const lines = (count: number): string => "f(1);\n".repeat(count);
 
 test("a check that saw no file fails", () => {
   const empty = mkdtempSync(join(tmpdir(), "tidy-"));
@@ -91,5 +91,16 @@ test.each(["const heir = 1;", "f({ heir });", "class A { #heir = 1; }", "interfa
     expect(checkText("src/a.ts", `\n${line}\n`)).toEqual([
       "src/a.ts:2: rename heir: use an established term, such as successor",
     ]);
+  },
+);
+
+test.each(["let a = 1;", "export const a = new WeakMap<object, number>();", "const a: A = new WeakSet();"])(
+  "module-level state is reported in product code only: %s",
+  (text) => {
+    expect(checkText("src/agent/a.ts", text)).toEqual([
+      "src/agent/a.ts:1: module-level state: make it a field of its owner",
+    ]);
+    expect(checkText("src/agent/a.test.ts", text)).toEqual([]);
+    expect(checkText("src/agent/a.ts", `function f() {\n  ${text.replace("export ", "")}\n}`)).toEqual([]);
   },
 );

@@ -4,7 +4,7 @@
  * Code files have at most 500 lines (except tables, schemas and tests) and 120 columns, not counting literals, which a
  * formatter cannot break. Tests use no `.rejects` or `.resolves` matchers. No fix-me marks; a to-do names its issue. No
  * file contains a local machine path, and the lockfile names no registry host. No identifier is one of `coinedNames`.
- * Fails if it finds no files.
+ * Product code has no module-level state. Fails if it finds no files.
  */
 import { readFileSync } from "node:fs";
 import { join, posix } from "node:path";
@@ -76,6 +76,7 @@ function checkCode(path: string, text: string): readonly string[] {
   const parsed = parseSync(path, text);
   const problem = parsed.errors[0];
   if (problem !== undefined) throw new SyntaxError(`${path}: ${problem.message}`);
+  problems.push(...moduleStateProblems(path, text));
   const mayBreak = (line: string): boolean => line.length > columnCountMax || blockingMatcher.test(line);
   const rawLines = text.split("\n");
   // Stripping literals keeps the line count and only shortens lines, so most files can skip it.
@@ -106,6 +107,30 @@ function checkNames(path: string, program: ParseResult["program"], text: string)
   };
   new Visitor({ Identifier: check, PrivateIdentifier: check }).visit(program);
   return [...problems];
+}
+
+/** The formatter indents all other declarations. */
+const moduleState = /^(?:export )?(?:let |const \w+(?::.*)? = new Weak(?:Map|Set)\b)/;
+const mayHaveModuleState: readonly RegExp[] = [
+  // The module is the thread, or the page.
+  /^src\/runtime\/.*\/entry\.ts$/,
+  /^src\/ui\//,
+  // A build replaces the module with its result.
+  /^src\/runtime\/ui\/pack\.ts$/,
+  // Not converted yet.
+  /^src\/(?:server|http|runtime\/http\/threads)\//,
+];
+
+function moduleStateProblems(path: string, text: string): readonly string[] {
+  if (!path.startsWith("src/") || isTestFile(path) || mayHaveModuleState.some((one) => one.test(path)))
+    return [];
+  return text
+    .split("\n")
+    .flatMap((line, index) =>
+      moduleState.test(line)
+        ? [`${path}:${index + 1}: module-level state: make it a field of its owner`]
+        : [],
+    );
 }
 
 function isLengthExempt(path: string): boolean {

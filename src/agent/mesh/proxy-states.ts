@@ -8,6 +8,7 @@ import { allowsUnmatched, type Access, type IntentionSettings } from "../../acl/
 import { requirePermission } from "../../acl/authorizer.ts";
 import { TimeSlicer } from "../../lib/async/time-slicer.ts";
 import type { Clock } from "../../lib/clock.ts";
+import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import type { Log } from "../../lib/log.ts";
 import type { ProxyQuery, ProxyState, ProxyStates } from "../../mesh/proxy-state.ts";
 import { mergeServiceConfig, queryFor } from "../../mesh/service-config/merge.ts";
@@ -19,6 +20,7 @@ import type { AgentCache } from "../cache/cache.ts";
 import type { LeafCertificates } from "../leaf-certificates/leaf-certificates.ts";
 import type { LocalState } from "../registry/local-state.ts";
 import type { ReadSource } from "./dependencies.ts";
+import { DerivedUpstreams } from "./derived-upstreams.ts";
 import { apiGatewayState } from "./gateways/api.ts";
 import { ingressGatewayState } from "./gateways/ingress.ts";
 import { meshGatewayState } from "./gateways/mesh.ts";
@@ -63,8 +65,14 @@ function withDefaults(read: ReadSource, sources: Sources, service: NodeService):
   return defaults === undefined ? undefined : mergeServiceConfig(service, defaults);
 }
 
+/** Evicted sources are simply recreated. */
+const tokensMax = 1_000;
+
 export class AgentProxyStates implements ProxyStates {
   readonly #deps: ProxyStatesDeps;
+  /** By token. Proxies with the same token share their sources. */
+  readonly #sources = new Map<string, Sources>();
+  readonly #derived = new DerivedUpstreams();
   readonly #turns: TimeSlicer;
   readonly #proxies = new Map<string, { readonly proxy: WatchedProxy; readers: number }>();
 
@@ -166,13 +174,16 @@ export class AgentProxyStates implements ProxyStates {
       isLocal ? localRegistration(this.#deps, query.id) : catalogRegistration(this.#deps, query),
     );
     if (registration === undefined) return undefined;
-    const sources = new Sources(this.#deps, registration.token);
+    const { token } = registration;
+    if (!this.#sources.has(token) && this.#sources.size >= tokensMax) this.#sources.clear();
+    const sources = getOrCreate(this.#sources, token, () => new Sources(this.#deps, token));
     const service = isLocal ? registration.service : withDefaults(read, sources, registration.service);
     if (service === undefined) return undefined;
     return stateOf({
       read,
       service,
       sources,
+      derived: this.#derived,
       node: isLocal ? nodeName : query.node,
       datacenter,
       agent: isLocal ? this.#deps : undefined,

@@ -1,6 +1,5 @@
 /** Builds the state of a sidecar proxy. */
 import type { SidecarState } from "../../mesh/proxy-state.ts";
-import { collectorUpstream } from "./derived-upstreams.ts";
 import { exposedChecksSource } from "./exposed-checks.ts";
 import { commonState, type StateDeps } from "./state-deps.ts";
 import { destinationStates, hasLocalBind, impliedUpstreams } from "./transparent.ts";
@@ -22,7 +21,7 @@ export function sidecarState(deps: StateDeps): SidecarState | undefined {
   const inboundPeers = read(sources.peers.callersOf(service));
   // Skips entries that only carry upstream defaults.
   const written = (Upstreams ?? []).filter((one) => !one.CentrallyConfigured && one.DestinationName !== "*");
-  const collector = collectorUpstream(deps.service);
+  const collector = deps.derived.collector(deps.service);
   const upstreams = [...written, ...(collector === undefined ? [] : [collector])]
     .filter((one) => !isTransparent || hasLocalBind(one))
     .map((upstream) => upstreamState(deps, upstream));

@@ -2,23 +2,10 @@ import type { Source } from "./dependencies.ts";
 
 /** Far more than the proxies of one token use. An evicted source is simply recreated. */
 const sourcesMax = 10_000;
-const tokensMax = 1_000;
-
-const byToken = new WeakMap<object, Map<string, SourceCache>>();
 
 /** Memoizes sources. A proxy rereads all its sources on each change, and many proxies share them. */
 export class SourceCache {
   readonly #sources = new Map<string, Source<unknown>>();
-
-  /** Returns the instance for an owner and token. */
-  static of(owner: object, token: string): SourceCache {
-    const known = byToken.get(owner) ?? new Map<string, SourceCache>();
-    byToken.set(owner, known);
-    const found = known.get(token) ?? new SourceCache();
-    if (!known.has(token) && known.size >= tokensMax) known.clear();
-    known.set(token, found);
-    return found;
-  }
 
   /** `make` is called once for each name. */
   get<R>(name: string, make: () => Source<R>): Source<R> {

@@ -75,13 +75,12 @@ const pollNs = pollMs * millisecondNs;
 export class Sources {
   readonly #deps: SourceDeps;
   readonly #token: string;
-  readonly #known: SourceCache;
+  readonly #known = new SourceCache();
   readonly peers: PeerSources;
 
   constructor(deps: SourceDeps, token: string) {
     this.#deps = deps;
     this.#token = token;
-    this.#known = SourceCache.of(deps, token);
     this.peers = new PeerSources(deps.cache, this.#common());
   }
 

@@ -1,6 +1,7 @@
 import type { CommonState } from "../../mesh/proxy-state.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
 import type { ReadSource } from "./dependencies.ts";
+import type { DerivedUpstreams } from "./derived-upstreams.ts";
 import type { ExposedCheckProvider } from "./exposed-checks.ts";
 import type { Sources } from "./sources.ts";
 
@@ -8,6 +9,7 @@ import type { Sources } from "./sources.ts";
 export interface StateDeps {
   readonly read: ReadSource;
   readonly sources: Sources;
+  readonly derived: DerivedUpstreams;
   /** The proxy, with central defaults merged in. */
   readonly service: NodeService;
   readonly node: string;

@@ -5,7 +5,6 @@ import type { DestinationState, UpstreamState } from "../../mesh/proxy-state.ts"
 import { Upstream } from "../../wire/definitions/proxy.ts";
 import type { CheckServiceNode } from "../../wire/structs/catalog.ts";
 import type { DiscoveryTarget } from "../../wire/structs/discovery-chain.ts";
-import { derivedUpstream } from "./derived-upstreams.ts";
 import type { StateDeps } from "./state-deps.ts";
 import { upstreamState } from "./upstreams.ts";
 
@@ -23,7 +22,7 @@ export function impliedUpstreams(deps: StateDeps): readonly UpstreamState[] {
     const named = { DestinationName: one.name, DestinationPeer: one.peer };
     const settings = known.get(upstreamId(Upstream.make(named))) ?? known.get("*");
     if (settings !== undefined && hasLocalBind(settings)) return [];
-    const upstream = derivedUpstream(settings ?? service, named, settings ?? { MeshGateway });
+    const upstream = deps.derived.get(settings ?? service, named, settings ?? { MeshGateway });
     const found = upstreamState(deps, upstream);
     return found === undefined ? [] : [{ ...found, isImplied: true }];
   });

@@ -1,7 +1,6 @@
 /** Resolves a proxy's upstreams to their endpoints. */
 import { millisecondNs } from "../../lib/duration.ts";
 import { gatewayDatacenter, idOf, peerTargetKeyOf, targetKeyOf } from "../../mesh/chain/targets.ts";
-import { knownUpstreamSettings } from "../../mesh/envoy/settings.ts";
 import type { UpstreamState } from "../../mesh/proxy-state.ts";
 import type { Upstream } from "../../wire/definitions/proxy.ts";
 import type { CheckServiceNode } from "../../wire/structs/catalog.ts";
@@ -14,8 +13,7 @@ export function upstreamState(deps: StateDeps, upstream: Upstream): UpstreamStat
   if (upstream.DestinationType === "prepared_query") return queryState(deps, upstream);
   if (upstream.DestinationPeer !== "") return peeredState(deps, upstream);
   const { read, sources, datacenter } = deps;
-  // Invalid settings are ignored here. The Envoy config generator reports them.
-  const settings = knownUpstreamSettings(upstream.Config);
+  const settings = deps.derived.settingsOf(upstream);
   const chain = read(
     sources.chain({
       Name: upstream.DestinationName,

@@ -5,6 +5,7 @@
  * cumulative, and only its gauges expire.
  */
 import type { Clock } from "../../lib/clock.ts";
+import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import type { MetricLabel, Metrics } from "../../lib/metrics.ts";
 import { isAllowedMetric, keepEverything, type FilterRules } from "./filter.ts";
 import type { Measurement, MetricKind, MetricSink } from "./sink.ts";
@@ -49,6 +50,8 @@ export interface RegistryOptions {
 const seriesMax = 8_192;
 
 export class MetricsRegistry implements Metrics {
+  /** Series keys by the identity of the label array, which hot paths reuse. */
+  readonly #labelKeys = new WeakMap<readonly MetricLabel[], Map<string, string>>();
   readonly #clock: Clock;
   readonly #options: RegistryOptions;
   #filter: FilterRules;
@@ -110,7 +113,7 @@ export class MetricsRegistry implements Metrics {
 
   declareCounter(name: string, labels: readonly MetricLabel[]): void {
     const fullName = this.#prefixed("counter", name);
-    const key = keyOf(fullName, labels);
+    const key = this.#keyOf(fullName, labels);
     if (this.#declared.has(key)) return;
     this.#declared.set(key, this.#totals.counters.get(key) ?? emptySample(fullName, labels));
     this.#totals.counters.delete(key);
@@ -120,7 +123,7 @@ export class MetricsRegistry implements Metrics {
     const fullName = this.#fullName("gauge", name);
     if (fullName === undefined) return;
     const nowMs = this.#clock.wallMs();
-    added(this.#at(nowMs).gauges, keyOf(fullName, labels), {
+    added(this.#at(nowMs).gauges, this.#keyOf(fullName, labels), {
       name: fullName,
       labels,
       value,
@@ -191,7 +194,7 @@ export class MetricsRegistry implements Metrics {
   #counter(name: string, labels: readonly MetricLabel[]): LastSeries<Sample> | undefined {
     const fullName = this.#fullName("counter", name);
     if (fullName === undefined) return undefined;
-    const key = keyOf(fullName, labels);
+    const key = this.#keyOf(fullName, labels);
     const { counters } = this.#current;
     const totals = this.#totals.counters;
     const running = counters.get(key) ?? this.#added(counters, key, emptySample(fullName, labels));
@@ -209,7 +212,7 @@ export class MetricsRegistry implements Metrics {
   #sample(name: string, labels: readonly MetricLabel[]): LastSeries<Summary> | undefined {
     const fullName = this.#fullName("sample", name);
     if (fullName === undefined) return undefined;
-    const key = keyOf(fullName, labels);
+    const key = this.#keyOf(fullName, labels);
     const { samples } = this.#current;
     const totals = this.#totals.samples;
     const running = samples.get(key) ?? this.#added(samples, key, emptySample(fullName, labels));
@@ -280,25 +283,20 @@ export class MetricsRegistry implements Metrics {
     };
     return this.#current;
   }
+
+  #keyOf(name: string, labels: readonly MetricLabel[]): string {
+    if (labels.length === 0) return name;
+    const keys = getOrCreate(this.#labelKeys, labels, () => new Map());
+    return getOrCreate(
+      keys,
+      name,
+      () => `${name};${labels.map((one) => `${one.name}=${one.value}`).join(";")}`,
+    );
+  }
 }
 
 function emptyInterval(startMs: number): Interval {
   return { startMs, gauges: new Map(), counters: new Map(), samples: new Map() };
-}
-
-/** Caches keys by label array identity, since hot paths reuse the same array. */
-const labelKeys = new WeakMap<readonly MetricLabel[], Map<string, string>>();
-
-function keyOf(name: string, labels: readonly MetricLabel[]): string {
-  if (labels.length === 0) return name;
-  let keys = labelKeys.get(labels);
-  if (keys === undefined) labelKeys.set(labels, (keys = new Map()));
-  let key = keys.get(name);
-  if (key === undefined) {
-    key = `${name};${labels.map((one) => `${one.name}=${one.value}`).join(";")}`;
-    keys.set(name, key);
-  }
-  return key;
 }
 
 function emptySample(name: string, labels: readonly MetricLabel[]): Sample {

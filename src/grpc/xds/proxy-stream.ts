@@ -16,13 +16,14 @@ import { GrpcError } from "../../wire/grpc/grpc-error.ts";
 import { readDelta, readSotw, writeDelta, writeSotw } from "./messages.ts";
 import type { DiscoveryRequest, ProxyNode } from "./messages.ts";
 import { nackReason } from "./nack.ts";
-import { type EncodeMessage, versioned } from "./resources.ts";
+import { type EncodeMessage, versioned, type SharedResources } from "./resources.ts";
 import { type Resources, Session } from "./session.ts";
 import type { Resource } from "./subscription.ts";
 
 export interface StreamDeps {
   readonly call: GrpcCall;
   readonly encode: EncodeMessage;
+  readonly shared: SharedResources;
   /** True for state-of-the-world xDS, false for delta xDS. */
   readonly isSotw: boolean;
   /** Emulated Consul version, checked against the version constraints of Envoy extensions. */
@@ -110,7 +111,7 @@ export class ProxyStream {
 
   /** Returns `undefined` if an extension error blocks the update; the proxy then keeps its configuration. */
   #resources(state: ProxyState): Resources | undefined {
-    const { encode, consulVersion, systemRoots } = this.#deps;
+    const { encode, consulVersion, systemRoots, shared } = this.#deps;
     this.#receiver ??= {
       envoyVersion: this.#node?.version,
       consulVersion,
@@ -118,9 +119,10 @@ export class ProxyStream {
       warn: (text) => this.#logOnce("warn", text),
       findProblem: (type, message) => encodeError(() => encode(type, JSON.stringify(message))),
       memo: new Memo(),
+      assignments: shared.assignments,
     };
     try {
-      return versioned(resourcesOf(state, this.#receiver));
+      return versioned(resourcesOf(state, this.#receiver), shared);
     } catch (error) {
       if (!(error instanceof ExtensionError)) throw error;
       this.#logOnce("error", error.message);
@@ -151,12 +153,12 @@ export class ProxyStream {
   }
 
   #encode(kind: ResourceKind, name: string, resource: Resource): Uint8Array | undefined {
-    let bytes = kind === "endpoint" ? sharedBytes.get(resource) : undefined;
+    let bytes = kind === "endpoint" ? this.#deps.shared.encoded.get(resource) : undefined;
     if (bytes !== undefined) return bytes;
     const encodeFailure = encodeError(() => (bytes = this.#deps.encode(resourceTypes[kind], resource.json)));
     if (encodeFailure !== undefined)
       this.#logOnce("error", `the ${kind} ${JSON.stringify(name)} is ignored: ${encodeFailure}`);
-    if (kind === "endpoint" && bytes !== undefined) sharedBytes.set(resource, bytes);
+    if (kind === "endpoint" && bytes !== undefined) this.#deps.shared.encoded.set(resource, bytes);
     return bytes;
   }
 
@@ -190,9 +192,6 @@ function encodeError(encode: () => Uint8Array): string | undefined {
     return error.message;
   }
 }
-
-/** Cache of encoded endpoint resources, which many proxies receive at the same time. */
-const sharedBytes = new WeakMap<Resource, Uint8Array>();
 
 /** Maximum number of log messages remembered for deduplication. */
 const loggedMax = 100;

@@ -13,9 +13,10 @@ import { GrpcError } from "../../wire/grpc/grpc-error.ts";
 import type { ProxyNode } from "./messages.ts";
 import { ProxyStream } from "./proxy-stream.ts";
 import type { UnservedProxyLog } from "./unserved.ts";
-import type { EncodeMessage } from "./resources.ts";
+import type { EncodeMessage, SharedResources } from "./resources.ts";
 
 export interface ServeDeps extends DiscoveryDeps {
+  readonly shared: SharedResources;
   /** Shared by all streams. */
   readonly unserved: UnservedProxyLog;
 }

@@ -8,13 +8,14 @@ import type { DiscoveryDeps } from "./serve.ts";
 export function discoveryService(deps: DiscoveryDeps): GrpcService {
   const counted = streamCounts(deps.metrics);
   const unserved = new UnservedProxyLog(deps.log);
+  const shared = { assignments: new WeakMap(), versioned: new WeakMap(), encoded: new WeakMap() };
   const method = (isSotw: boolean): GrpcMethod =>
     streaming(async (call) => {
       using counting = counted(tokenOf(call) === "");
       void counting;
       // Loaded lazily: most agents have no proxies and do not need the resource generators.
       const { serve } = await import("./serve.ts");
-      await serve({ ...deps, unserved }, call, isSotw);
+      await serve({ ...deps, unserved, shared }, call, isSotw);
     });
   return {
     name: "envoy.service.discovery.v3.AggregatedDiscoveryService",

@@ -1,4 +1,5 @@
 /** Builds load assignments (EDS): endpoint addresses, health and weights. */
+import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { parseIp } from "../../lib/ip.ts";
 import type { CheckServiceNode } from "../../wire/structs/catalog.ts";
 import { socketAddress, type Message } from "./proto.ts";
@@ -16,27 +17,26 @@ export interface Instances {
 
 export type Health = "HEALTHY" | "UNHEALTHY";
 
-interface Viewer {
-  readonly datacenter: string;
-  readonly warn: Warn;
-}
+/** Load assignments by instance list, so that proxies with the same upstream share one message. */
+export type SharedAssignments = WeakMap<readonly CheckServiceNode[], Map<string, Message>>;
 
-/** Cache by instance list, so that proxies with the same upstream share one message. */
-const made = new WeakMap<readonly CheckServiceNode[], Map<string, Message>>();
+interface Viewer {
+  readonly here: { readonly datacenter: string };
+  readonly warn: Warn;
+  readonly assignments: SharedAssignments;
+}
 
 export function loadAssignment(cluster: string, instances: Instances, from: Viewer): Message {
   const { nodes, onlyPassing, health } = instances;
-  const key = JSON.stringify([cluster, onlyPassing, health, from.datacenter]);
-  const known = made.get(nodes) ?? new Map<string, Message>();
-  const message = known.get(key) ?? assignmentOf(cluster, instances, from);
-  made.set(nodes, known.set(key, message));
-  return message;
+  const key = JSON.stringify([cluster, onlyPassing, health, from.here.datacenter]);
+  const known = getOrCreate(from.assignments, nodes, () => new Map());
+  return getOrCreate(known, key, () => assignmentOf(cluster, instances, from));
 }
 
 function assignmentOf(cluster: string, { nodes, onlyPassing, health }: Instances, from: Viewer): Message {
   const lbEndpoints: Message[] = [];
   for (const node of nodes) {
-    const { address, port } = addressFrom(node, from.datacenter);
+    const { address, port } = addressFrom(node, from.here.datacenter);
     // EDS requires IP addresses: one host name would make Envoy reject the whole assignment.
     if (parseIp(address) === undefined) {
       from.warn(

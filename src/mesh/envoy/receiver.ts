@@ -1,3 +1,4 @@
+import type { SharedAssignments } from "./endpoints.ts";
 import type { Memo } from "./memo.ts";
 import type { Message } from "./proto.ts";
 import type { Warn } from "./settings.ts";
@@ -15,4 +16,6 @@ export interface Receiver {
   readonly findProblem: (type: string, message: Message) => string | undefined;
   /** Private to this receiver. */
   readonly memo: Memo;
+  /** Shared by the receivers of one agent. */
+  readonly assignments: SharedAssignments;
 }

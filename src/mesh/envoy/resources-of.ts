@@ -23,7 +23,7 @@ import {
 } from "./tls.ts";
 import { textOf } from "./escape-hatch.ts";
 
-const nobody: Omit<Receiver, "memo"> = {
+const nobody: Omit<Receiver, "memo" | "assignments"> = {
   envoyVersion: undefined,
   consulVersion: undefined,
   warn: () => {},
@@ -35,7 +35,7 @@ export type ResourceOptions = Partial<Receiver>;
 
 /** Skips invalid settings. Throws `ExtensionError` if a required extension fails. */
 export function resourcesOf(state: ProxyState, known: ResourceOptions = {}): EnvoyResources {
-  const receiver = { ...nobody, memo: new Memo(), ...known };
+  const receiver = { ...nobody, memo: new Memo(), assignments: new WeakMap(), ...known };
   const mesh = receiver.memo.get("mesh", [state.mesh], () => withCurves(state.mesh, receiver));
   const { cluster, endpoint, listener, route } = partsOf({ ...state, mesh }, receiver);
   const routes = mesh?.ValidateClusters === true ? route.map((one) => validated(one, receiver)) : route;

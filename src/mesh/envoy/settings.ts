@@ -65,16 +65,6 @@ export function upstreamSettings(config: JsonObject | null, warn: Warn): Upstrea
   return { ...read, Protocol: read.Protocol.toLowerCase(), PassiveHealthCheck };
 }
 
-/** Cached `upstreamSettings` without warnings, for hot paths. */
-export function knownUpstreamSettings(config: JsonObject | null): UpstreamConfig {
-  const found = known.get(config ?? none) ?? upstreamSettings(config, () => undefined);
-  known.set(config ?? none, found);
-  return found;
-}
-
-const none: JsonObject = {};
-const known = new WeakMap<JsonObject, UpstreamConfig>();
-
 /** Decodes opaque settings, skipping invalid fields with a warning. */
 export function readSettings<T>(codec: Codec<T>, config: JsonObject | null, warn: Warn): T {
   if (config === null) return codec.zero;

@@ -84,8 +84,7 @@ export function upstreamEndpoints(
   }
   const nodes = ends.instances.get("");
   if (nodes === undefined || plan.cluster === undefined) return [];
-  const from = { datacenter: context.here.datacenter, warn: context.warn };
-  return [loadAssignment(plan.cluster, { nodes, onlyPassing: false }, from)];
+  return [loadAssignment(plan.cluster, { nodes, onlyPassing: false }, context)];
 }
 
 /** Builds the cluster of a prepared query, whose instances may belong to several services. */

@@ -7,15 +7,8 @@ import { Intention } from "../../wire/structs/intention.ts";
 export const defaultName = "default";
 export const anyService = "*";
 
-/** Entries are immutable, so results are cached by identity. */
-const known = new WeakMap<ServiceIntentions, readonly Intention[]>();
-
 export function intentionsOf(entry: ServiceIntentions): readonly Intention[] {
-  const before = known.get(entry);
-  if (before !== undefined) return before;
-  const intentions = (entry.Sources ?? []).map((source) => intentionOf(entry, source));
-  known.set(entry, intentions);
-  return intentions;
+  return (entry.Sources ?? []).map((source) => intentionOf(entry, source));
 }
 
 function intentionOf(entry: ServiceIntentions, source: SourceIntention): Intention {

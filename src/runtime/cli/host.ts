@@ -254,12 +254,17 @@ async function resolve(name: string): Promise<readonly string[]> {
   return found.toSorted((a, b) => Number(a.includes(":")) - Number(b.includes(":")));
 }
 
-const lazyMesh: MeshNet = {
-  listen: async (at, accept) => (await import("./mesh-net.ts")).meshNet.listen(at, accept),
-  connect: async (to, options) => (await import("./mesh-net.ts")).meshNet.connect(to, options),
-  accept: async (...request) => (await import("./mesh-net.ts")).meshNet.accept(...request),
-  connectSecurely: async (...request) => (await import("./mesh-net.ts")).meshNet.connectSecurely(...request),
-};
+function lazyMesh(): MeshNet {
+  let opened: Promise<MeshNet> | undefined;
+  const mesh = (): Promise<MeshNet> =>
+    (opened ??= import("./mesh-net.ts").then(({ openMeshNet }) => openMeshNet()));
+  return {
+    listen: async (at, accept) => (await mesh()).listen(at, accept),
+    connect: async (to, options) => (await mesh()).connect(to, options),
+    accept: async (...request) => (await mesh()).accept(...request),
+    connectSecurely: async (...request) => (await mesh()).connectSecurely(...request),
+  };
+}
 
 async function canConnect(to: NetAddress, timeoutMs: number): Promise<boolean> {
   const { systemNet } = await import("../net/system-net.ts");
@@ -309,7 +314,7 @@ export function openCliHost(deps: CliDeps): CliHost {
     become: async (argv) => (await import("./child-process.ts")).become(argv),
     resolve,
     network: systemNetwork,
-    mesh: lazyMesh,
+    mesh: lazyMesh(),
     canConnect,
     servePages: async (at, respond) => (await import("./page-server.ts")).servePages(at, respond),
     agent: deps.agent,

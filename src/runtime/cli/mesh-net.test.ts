@@ -8,7 +8,7 @@ import { issueCertificate, readCertificate } from "../../wire/x509/issue.ts";
 import { encodeSubject } from "../../wire/x509/names.ts";
 import { keyTools } from "../certificates/keys.ts";
 import { createAuthority } from "./certificates.ts";
-import { meshNet } from "./mesh-net.ts";
+import { openMeshNet } from "./mesh-net.ts";
 
 const dayMs = 86_400_000;
 const [authority, other] = await Promise.all(
@@ -56,6 +56,7 @@ const [web, db, outsider] = await Promise.all([
 const call = { timeoutMs: 10_000, announces: "db.default.dc1.internal.1.consul" };
 
 let take: (client: Connection) => void = () => undefined;
+const meshNet = openMeshNet();
 const listener = await meshNet.listen({ host: "127.0.0.1", port: 0 }, (client) => take(client));
 afterAll(() => listener.close());
 

@@ -8,6 +8,7 @@ import {
 } from "node:tls";
 import type { MeshIdentity, MeshNet, MeshPeer } from "../../cli/host.ts";
 import { assert } from "../../lib/assert.ts";
+import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import type { Connection } from "../../lib/net.ts";
 import { TlsHandshakeError } from "../../lib/errors/tls-refusal.ts";
 import { toHex } from "../../wire/x509/der.ts";
@@ -19,54 +20,48 @@ import { HandshakeServer, secureClient, type Secured } from "../tls/handshakes.t
 /** Far longer than any real chain. */
 const chainMax = 10;
 
-/** Cached per identity, which rotates every few days. Parsing certificates costs more than a handshake. */
-const servers = new WeakMap<MeshIdentity, HandshakeServer>();
-const contexts = new WeakMap<MeshIdentity, SecureContext>();
-
-function contextOf(identity: MeshIdentity): SecureContext {
-  const { cert, key, authorities: ca } = identity;
-  const context = contexts.get(identity) ?? createSecureContext({ cert, key, ca: [...ca] });
-  contexts.set(identity, context);
-  return context;
-}
-
 function serverOf(identity: MeshIdentity, handshakeTimeout: number): HandshakeServer {
-  const known = servers.get(identity);
-  if (known !== undefined) return known;
   const { cert, key, authorities, callers } = identity;
   const ca = [...authorities, ...callers.flatMap((cluster) => cluster.authorities)];
   // Disables resumption: a resumed session does not reveal which CA signed the peer's certificate.
   const secureOptions = callers.length === 0 ? 0 : constants.SSL_OP_NO_TICKET;
-  const made = new HandshakeServer({ cert, key, ca, secureOptions, verifies: true, handshakeTimeout });
-  servers.set(identity, made);
-  return made;
+  return new HandshakeServer({ cert, key, ca, secureOptions, verifies: true, handshakeTimeout });
 }
 
-export const meshNet: MeshNet = {
-  listen: (at, accept) => systemNet.listen(at, accept),
-  connect: (to, options) => systemNet.connect(to, options),
-  accept: async (client, identity, timeoutMs) => {
-    const secured = await serverOf(identity, timeoutMs).accept(socketOf(client));
-    const found = withPeer(secured);
-    if (chainsToTrustDomain(found.peer.uri, secured.socket, identity)) return found;
-    found.connection.destroy();
-    const problem = `${found.peer.uri} has a certificate from another cluster's CA`;
-    throw new TlsHandshakeError(problem, { certificate: found.peer.uri });
-  },
-  connectSecurely: async (to, identity, { timeoutMs, announces }) => {
-    const server = await systemNet.connect(to, { timeoutMs });
-    return withPeer(
-      await secureClient(socketOf(server), {
-        context: contextOf(identity),
-        // Mesh identities are SPIFFE URIs, which the caller verifies.
-        serverName: undefined,
-        announces,
-        verifies: true,
-        timeoutMs,
-      }),
-    );
-  },
-};
+export function openMeshNet(): MeshNet {
+  // Cached per identity, which rotates every few days. Parsing certificates costs more than a handshake.
+  const servers = new WeakMap<MeshIdentity, HandshakeServer>();
+  const contexts = new WeakMap<MeshIdentity, SecureContext>();
+  return {
+    listen: (at, accept) => systemNet.listen(at, accept),
+    connect: (to, options) => systemNet.connect(to, options),
+    accept: async (client, identity, timeoutMs) => {
+      const server = getOrCreate(servers, identity, () => serverOf(identity, timeoutMs));
+      const secured = await server.accept(socketOf(client));
+      const found = withPeer(secured);
+      if (chainsToTrustDomain(found.peer.uri, secured.socket, identity)) return found;
+      found.connection.destroy();
+      const problem = `${found.peer.uri} has a certificate from another cluster's CA`;
+      throw new TlsHandshakeError(problem, { certificate: found.peer.uri });
+    },
+    connectSecurely: async (to, identity, { timeoutMs, announces }) => {
+      const { cert, key, authorities } = identity;
+      const server = await systemNet.connect(to, { timeoutMs });
+      return withPeer(
+        await secureClient(socketOf(server), {
+          context: getOrCreate(contexts, identity, () =>
+            createSecureContext({ cert, key, ca: [...authorities] }),
+          ),
+          // Mesh identities are SPIFFE URIs, which the caller verifies.
+          serverName: undefined,
+          announces,
+          verifies: true,
+          timeoutMs,
+        }),
+      );
+    },
+  };
+}
 
 function socketOf(connection: Connection): ReturnType<SocketConnection["release"]> {
   assert(connection instanceof SocketConnection, "connections of the mesh are sockets");

@@ -1,4 +1,5 @@
 /** Reads intentions from the state store. Source: Consul's state/config_entry_intention.go. */
+import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { configEntriesIndex, readConfigEntry, readEntriesOf } from "../../state/mesh/config-entries.ts";
 import { byPrecedence } from "../../mesh/intentions/decide.ts";
 import { anyService, intentionsOf } from "../../mesh/intentions/of-entry.ts";
@@ -9,10 +10,15 @@ import type { Intention, IntentionSide } from "../../wire/structs/intention.ts";
 import { foldName } from "../../state/store/fold-name.ts";
 import type { Scope } from "../../state/store/scope.ts";
 
+/** Returns `intentionsOf`, memoized in the store. */
+function expander(scope: Scope): typeof intentionsOf {
+  return (entry) => getOrCreate(scope.expandedIntentions, entry, () => intentionsOf(entry));
+}
+
 /** Returns all intentions by precedence. */
 export function allIntentions(store: Scope): readonly Intention[] {
   return store.cached("intentions", (scope) =>
-    readEntriesOf(scope, "service-intentions").flatMap(intentionsOf).sort(byPrecedence),
+    readEntriesOf(scope, "service-intentions").flatMap(expander(scope)).sort(byPrecedence),
   );
 }
 
@@ -20,7 +26,7 @@ export function allIntentions(store: Scope): readonly Intention[] {
 function intentionsBySource(store: Scope): ReadonlyMap<string, readonly Intention[]> {
   return store.cached("intentions by source", (scope) => {
     const bySource = new Map<string, Intention[]>();
-    for (const one of readEntriesOf(scope, "service-intentions").flatMap(intentionsOf)) {
+    for (const one of readEntriesOf(scope, "service-intentions").flatMap(expander(scope))) {
       const same = bySource.get(one.SourceName);
       if (same === undefined) bySource.set(one.SourceName, [one]);
       else same.push(one);
@@ -55,7 +61,7 @@ export function matchIntentions(
   if (side === "destination") {
     return [...new Set([name, anyService])]
       .flatMap((one) => readConfigEntry(store, { kind: "service-intentions", name: one }) ?? [])
-      .flatMap(intentionsOf)
+      .flatMap(expander(store))
       .sort(byPrecedence);
   }
   const bySource = intentionsBySource(store);

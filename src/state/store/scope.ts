@@ -106,6 +106,10 @@ export class Scope {
     return this.#storage.changes;
   }
 
+  get expandedIntentions(): Storage["expandedIntentions"] {
+    return this.#storage.expandedIntentions;
+  }
+
   get lockDelays(): LockDelays {
     return this.#storage.lockDelays;
   }

@@ -1,4 +1,5 @@
 /** The data of all scopes, and the bookkeeping of the command that is being applied. */
+import type { Intention } from "../../wire/structs/intention.ts";
 import { PendingChanges, type ChangeLog } from "./change-log.ts";
 import { cacheEntriesMax, ReadCache } from "./read-cache.ts";
 import { cloneSlots, type Cloneable, type Slot, type Slots } from "./slot.ts";
@@ -23,6 +24,8 @@ export class Storage {
     lists: new ReadCache(this.watches),
     chains: new ReadCache(this.watches, cacheEntriesMax.chains),
   };
+  /** By the identity of their config entry, which is immutable. */
+  readonly expandedIntentions = new WeakMap<object, readonly Intention[]>();
   readonly changes: ChangeLog;
   readonly lockDelays: LockDelays;
   /** The cluster's own scope, and all data of the level `cluster`. */

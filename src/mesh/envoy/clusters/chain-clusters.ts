@@ -51,11 +51,10 @@ export function chainEndpoints(
   upstreamState: Pick<UpstreamState, "instances" | "gateways">,
   context: ProxyContext,
 ): readonly Message[] {
-  const from = { datacenter: context.here.datacenter, warn: context.warn };
   return resolversOf(chain).flatMap((node) =>
     stepsOf(chain, node).flatMap(({ cluster, target }) => {
       const instances = instancesOf(target, upstreamState, context);
-      return instances === undefined ? [] : [loadAssignment(cluster, instances, from)];
+      return instances === undefined ? [] : [loadAssignment(cluster, instances, context)];
     }),
   );
 }

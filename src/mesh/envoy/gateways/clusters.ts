@@ -51,5 +51,5 @@ export function gatewayCluster(
       : hostnameClusterFields(name, { ...instances, nodes: named }, { ...from, type })),
     ...more,
   };
-  return { cluster, endpoints: named.length === 0 ? [loadAssignment(name, instances, from)] : [] };
+  return { cluster, endpoints: named.length === 0 ? [loadAssignment(name, instances, context)] : [] };
 }

@@ -13,7 +13,7 @@ import { chainLabel, exportedSni } from "../names.ts";
 import type { Message, Parts } from "../proto.ts";
 import { withLiveSplits } from "../live-splits.ts";
 import { chainHost, routeTable } from "../routes.ts";
-import { knownUpstreamSettings } from "../settings.ts";
+import { upstreamSettings } from "../settings.ts";
 import { callersOf, incomingTls, outgoingTls, type Identity } from "../tls.ts";
 import { onlyCluster } from "../upstream-plan.ts";
 import type { GatewayContext } from "./clusters.ts";
@@ -49,7 +49,7 @@ function partsOf(
   const common = { protocol, label: chainLabel(chain), scope: "mesh_gateway_local_peered.", routeName: name };
   const endpoint = chainEndpoints(chain, { instances, gateways: new Map() }, context);
   const clusters = (tls: ReturnType<typeof outgoingTls>): readonly Message[] =>
-    chainClusters(chain, { context, settings: knownUpstreamSettings(null), protocol, tls });
+    chainClusters(chain, { context, settings: upstreamSettings(null, context.warn), protocol, tls });
   if (!readsRequests || identity === undefined) {
     const cluster = onlyCluster(chain);
     if (cluster === undefined) return nothing;

@@ -41,11 +41,7 @@ export function destinationParts(
   return {
     cluster: targets.map((target) => destinationCluster(target, context, tls)),
     endpoint: targets.map(({ cluster, gateways: nodes }) =>
-      loadAssignment(
-        cluster,
-        { nodes, onlyPassing: false },
-        { datacenter: context.here.datacenter, warn: context.warn },
-      ),
+      loadAssignment(cluster, { nodes, onlyPassing: false }, context),
     ),
     route: tables.map(({ name, some }) => routeTable(name, some.map(destinationHost))),
     chains: [
