@@ -4,9 +4,9 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { until } from "../src/runtime/testing/until.ts";
 import { freePortRun } from "../tools/free-ports.ts";
 import { startAgent } from "./support/agent-process.ts";
-import { until } from "./support/cluster.ts";
 import { program } from "./support/program.ts";
 
 const slowMs = 180_000;

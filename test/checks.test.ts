@@ -7,7 +7,7 @@ import { createServer as createHttps } from "node:https";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { testCertificates } from "../src/runtime/test-certificates.ts";
+import { testCertificates } from "../src/runtime/testing/certificates.ts";
 import { startAgent, type AgentProcess } from "./support/agent-process.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "proconsul-checks-"));

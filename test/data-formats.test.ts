@@ -11,8 +11,8 @@ import { execFileSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { until } from "../src/runtime/testing/until.ts";
 import { startAgent, type AgentProcess } from "./support/agent-process.ts";
-import { until } from "./support/cluster.ts";
 
 const stored = join(import.meta.dirname, "data-formats");
 const folder = mkdtempSync(join(tmpdir(), "formats-"));

@@ -1,6 +1,7 @@
 /** Proconsul's API extensions, in a cluster of one server and one client agent. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { Cluster, until, type ClusterAgent } from "./support/cluster.ts";
+import { until } from "../src/runtime/testing/until.ts";
+import { Cluster, type ClusterAgent } from "./support/cluster.ts";
 import { loopbackNetwork } from "./support/test-network.ts";
 
 let cluster: Cluster;

@@ -8,8 +8,8 @@ import { systemClock } from "../src/runtime/clock.ts";
 import { OneConnection } from "../src/runtime/http/testing/client.ts";
 import { canHandOffSockets } from "../src/runtime/net/socket-handoff.ts";
 import { systemNet } from "../src/runtime/net/system-net.ts";
+import { until } from "../src/runtime/testing/until.ts";
 import { startAgent } from "./support/agent-process.ts";
-import { until } from "./support/cluster.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "http-threads-"));
 const file = join(folder, "agent.hcl");

@@ -2,7 +2,8 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { Cluster, until, type ClusterAgent } from "./support/cluster.ts";
+import { until } from "../src/runtime/testing/until.ts";
+import { Cluster, type ClusterAgent } from "./support/cluster.ts";
 import { loopbackNetwork } from "./support/test-network.ts";
 
 let cluster: Cluster;

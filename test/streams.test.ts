@@ -1,7 +1,8 @@
 /** Change streams and blocking queries across failures, restores and shutdowns. */
 import { expect, test } from "bun:test";
+import { until } from "../src/runtime/testing/until.ts";
 import { startAgent } from "./support/agent-process.ts";
-import { Cluster, until, type ClusterAgent } from "./support/cluster.ts";
+import { Cluster, type ClusterAgent } from "./support/cluster.ts";
 import { fast, startServers, write } from "./support/server-cluster.ts";
 import { loopbackNetwork } from "./support/test-network.ts";
 

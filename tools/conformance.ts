@@ -12,8 +12,8 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { until } from "../src/runtime/testing/until.ts";
 import { startAgent } from "../test/support/agent-process.ts";
-import { until } from "../test/support/cluster.ts";
 import { program } from "../test/support/program.ts";
 import { connectOffText } from "../src/wire/rpc/error-text.ts";
 import { recordedScenarios, type AgentSetUp, type RecordedScenario } from "./conversations/groups.ts";

@@ -38,10 +38,10 @@ export function isTypeScript(path: string): boolean {
 }
 
 /**
- * Reports whether `path` is test-only: a test, a shared contract suite or a file in a `testing` directory.
+ * Reports whether `path` is test-only: a test or a file in a `testing` directory.
  *
  * Such files may import any layer.
  */
 export function isTestFile(path: string): boolean {
-  return /\.(test|contract)\.tsx?$/.test(path) || path.includes("/testing/");
+  return /\.test\.tsx?$/.test(path) || path.includes("/testing/");
 }

@@ -104,3 +104,11 @@ test.each(["let a = 1;", "export const a = new WeakMap<object, number>();", "con
     expect(checkText("src/agent/a.ts", `function f() {\n  ${text.replace("export ", "")}\n}`)).toEqual([]);
   },
 );
+
+test.each(["fake-agent.ts", "test-kit.ts", "pool-kit.ts", "a.fixture.ts", "testing.ts"])(
+  "%s belongs in a testing folder",
+  (name) => {
+    expect(checkText(`src/agent/${name}`, "")).toHaveLength(1);
+    expect(checkText(`src/agent/testing/${name}`, "")).toEqual([]);
+  },
+);

@@ -76,6 +76,7 @@ function checkCode(path: string, text: string): readonly string[] {
   const parsed = parseSync(path, text);
   const problem = parsed.errors[0];
   if (problem !== undefined) throw new SyntaxError(`${path}: ${problem.message}`);
+  if (isMisplacedHelper(path)) problems.push(`${path}:1: a test helper belongs in a testing/ folder`);
   problems.push(...moduleStateProblems(path, text));
   const mayBreak = (line: string): boolean => line.length > columnCountMax || blockingMatcher.test(line);
   const rawLines = text.split("\n");
@@ -107,6 +108,16 @@ function checkNames(path: string, program: ParseResult["program"], text: string)
   };
   new Visitor({ Identifier: check, PrivateIdentifier: check }).visit(program);
   return [...problems];
+}
+
+const helperName =
+  /\/(?:(?:fake|mock|test|testing)[.-][^/]*|(?:[^/]*[.-])?(?:kit|fixtures?|contract)\.tsx?)$/;
+
+/** `src/sdk/testing.ts` is a public entry point. */
+function isMisplacedHelper(path: string): boolean {
+  return (
+    path.startsWith("src/") && !isTestFile(path) && helperName.test(path) && path !== "src/sdk/testing.ts"
+  );
 }
 
 /** The formatter indents all other declarations. */

@@ -8,7 +8,7 @@
  */
 import { must } from "../../src/lib/assert.ts";
 import type { Rng } from "../../src/lib/rng.ts";
-import { checkInvariants } from "../../src/gossip/core/swim/invariants.ts";
+import { checkInvariants } from "../../src/gossip/core/swim/testing/invariants.ts";
 import type { Exchange, StreamPing, SwimEffects, SwimInput } from "../../src/gossip/core/swim/effects.ts";
 import type { SwimOptions } from "../../src/gossip/core/swim/options.ts";
 import type { GossipMessage } from "../../src/wire/gossip/messages.ts";

@@ -15,7 +15,7 @@ import type {
   SendSnapshot,
 } from "../../src/raft/core/effects.ts";
 import type { Entry, ServerId, SnapshotMetadata } from "../../src/raft/core/entry.ts";
-import { checkInvariants } from "../../src/raft/core/invariants.ts";
+import { checkInvariants } from "../../src/raft/core/testing/invariants.ts";
 import type { Rules } from "../../src/raft/core/rules.ts";
 import { EventQueue } from "../event-queue.ts";
 import { Checkers, Violation } from "./checkers.ts";

@@ -4,8 +4,8 @@ import { noMetrics } from "../lib/metrics.ts";
 import type { Rpc } from "../wire/rpc/method.ts";
 import { CatalogReader } from "./catalog-reader.ts";
 import { HealthyInstances } from "./healthy.ts";
-import { instance } from "./testing-catalog.ts";
-import { testSettings } from "./testing.ts";
+import { instance } from "./testing/catalog.ts";
+import { testSettings } from "./testing/kit.ts";
 
 /** A follower that lags by `lastContactMs`, and an up-to-date leader. */
 function world(lastContactMs: number) {

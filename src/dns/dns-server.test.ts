@@ -26,7 +26,7 @@ import { FrameReader, framed } from "./frames.ts";
 import { Recursors } from "./recursor.ts";
 import { DnsResolver } from "./resolver.ts";
 import type { DnsSettings } from "./settings.ts";
-import { testSettings } from "./testing.ts";
+import { testSettings } from "./testing/kit.ts";
 
 function instances(count: number): readonly CheckServiceNode[] {
   return Array.from({ length: count }, (_, index) =>

@@ -9,7 +9,7 @@ import { NodeService } from "../wire/definitions/service.ts";
 import { decodeMessage } from "../wire/dns/decode.ts";
 import { dnsType, rcode } from "../wire/dns/message.ts";
 import { HealthCheck } from "../wire/structs/catalog.ts";
-import { resolverFixture, Catalog, quick, slow, type ResolverFixture } from "./testing-catalog.ts";
+import { resolverFixture, Catalog, quick, slow, type ResolverFixture } from "./testing/catalog.ts";
 
 let dns: ResolverFixture;
 

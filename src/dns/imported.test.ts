@@ -8,7 +8,7 @@ import { testContext } from "../server/testing/kit.ts";
 import { decodeMessage } from "../wire/dns/decode.ts";
 import { dnsType, type DnsMessage } from "../wire/dns/message.ts";
 import { NodeService } from "../wire/definitions/service.ts";
-import { resolverFixture, Catalog, quick, slow, type ResolverFixture } from "./testing-catalog.ts";
+import { resolverFixture, Catalog, quick, slow, type ResolverFixture } from "./testing/catalog.ts";
 
 let dns: ResolverFixture;
 

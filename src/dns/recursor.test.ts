@@ -15,7 +15,7 @@ import {
 } from "../wire/dns/message.ts";
 import { framed } from "./frames.ts";
 import { Recursors } from "./recursor.ts";
-import { testSettings } from "./testing.ts";
+import { testSettings } from "./testing/kit.ts";
 
 test("at most 512 recursor queries are in flight", async () => {
   const timers: (() => void)[] = [];

@@ -2,7 +2,7 @@ import { describe, expect, test } from "bun:test";
 import { dnsType } from "../wire/dns/message.ts";
 import { decodeMessage } from "../wire/dns/decode.ts";
 import { RpcError, type Rpc } from "../wire/rpc/method.ts";
-import { resolverFixture, Catalog, slow } from "./testing-catalog.ts";
+import { resolverFixture, Catalog, slow } from "./testing/catalog.ts";
 
 interface Received {
   readonly ServiceName: string;

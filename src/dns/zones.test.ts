@@ -15,7 +15,7 @@ import { queryNotFoundText } from "../wire/rpc/prepared-query-methods.ts";
 import { Node, type CheckServiceNode, type ServiceSpecificRequest } from "../wire/structs/catalog.ts";
 import { Recursors } from "./recursor.ts";
 import type { DnsSettings } from "./settings.ts";
-import { resolverFixture, Catalog, instance, slow } from "./testing-catalog.ts";
+import { resolverFixture, Catalog, instance, slow } from "./testing/catalog.ts";
 
 const of = (given: Partial<NodeService>, node: object = {}): CheckServiceNode => ({
   ...instance(1, { node }),

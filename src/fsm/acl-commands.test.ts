@@ -8,7 +8,7 @@ import { AclBindingRule, AclLink, AclPolicy, AclRole, AclToken } from "../wire/s
 import * as requests from "../wire/structs/acl-requests.ts";
 import { aclPolicies, aclRoles, aclTokens, tokensByExpiry } from "../state/acl/tables.ts";
 import { encodeCommand } from "./propose.ts";
-import { recordsOf } from "./testing.ts";
+import { recordsOf } from "./testing/kit.ts";
 import { stateMachine } from "./state-machine.ts";
 
 /** Applies commands to a fresh FSM, as a leader's log would. */

@@ -24,7 +24,7 @@ import { stateMachine } from "./state-machine.ts";
 import { aclCommands } from "./acl-commands.ts";
 import { caCommands } from "./ca-commands.ts";
 import { federationCommand } from "./federation-commands.ts";
-import { recordsOf } from "./testing.ts";
+import { recordsOf } from "./testing/kit.ts";
 import { Refusal } from "../state/store/refusal.ts";
 
 interface Vector {

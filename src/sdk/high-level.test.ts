@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { once } from "node:events";
 import { rejection } from "../lib/testing/rejection.ts";
 import { program } from "../../test/support/program.ts";
+import { until } from "../runtime/testing/until.ts";
 import { Consul } from "./consul.ts";
 import { freePortRun } from "./free-ports.ts";
 import type { Discovery } from "./service-types.ts";
@@ -18,10 +19,6 @@ beforeAll(async () => {
 afterAll(async () => agent[Symbol.asyncDispose]());
 
 const withCode = (code: string): Error => expect.objectContaining({ code }) as Error;
-
-async function until(condition: () => boolean | Promise<boolean>): Promise<void> {
-  while (!(await condition())) await new Promise((tick) => setTimeout(tick, 10));
-}
 
 /** Creates a client whose requests get the response of `intercept`, if it returns one. */
 function intercepted(intercept: (url: string, init: RequestInit) => Response | undefined): Consul {
@@ -102,7 +99,7 @@ describe("kv", () => {
     expect((await values.next()).value).toBe(1);
     await consul.kv.put("watched", "{");
     const next = values.next();
-    await until(() => errors.length > 0);
+    await until("the expected state", () => errors.length > 0);
     await consul.kv.delete("watched");
     expect([await next, errors]).toEqual([{ done: false, value: undefined }, ["INVALID_VALUE"]]);
     // The key's index goes backwards.
@@ -143,12 +140,12 @@ describe("register", () => {
     const { id } = await client.register({ name: "ttl", port: 80, ttlMs: 300 }, options);
     expect(id).toBe("ttl-80");
     isDown = true;
-    await until(() => errors.has("SERVER_ERROR"));
+    await until("the expected state", () => errors.has("SERVER_ERROR"));
     await consul.put("/v1/agent/service/deregister/{id}", { id });
     isDown = false;
-    await until(async () => (await count("ttl")) === 1);
+    await until("the expected state", async () => (await count("ttl")) === 1);
     stop.abort();
-    await until(() => process.listenerCount("SIGTERM") === listeners);
+    await until("the expected state", () => process.listenerCount("SIGTERM") === listeners);
     expect(await consul.get("/v1/agent/services")).not.toHaveProperty(id);
   });
 
@@ -157,12 +154,15 @@ describe("register", () => {
     const listeners = process.listenerCount("SIGTERM");
     const service = { name: "leased", port: 80, ttlMs: 1_000, health: () => isHealthy };
     const registration = await consul.register({ ...service, lease: { node: "far" } });
-    await until(async () => (await count("leased")) === 1);
+    await until("the expected state", async () => (await count("leased")) === 1);
     expect(await consul.get("/v1/agent/services")).not.toHaveProperty(registration.id);
     await consul.put("/v1/catalog/deregister", { body: { Node: "far" } });
-    await until(async () => (await consul.instances("leased"))[0]?.url === "http://127.0.0.1:80");
+    await until(
+      "the expected state",
+      async () => (await consul.instances("leased"))[0]?.url === "http://127.0.0.1:80",
+    );
     isHealthy = false;
-    await until(async () => (await count("leased")) === 0);
+    await until("the expected state", async () => (await count("leased")) === 0);
     await registration.deregister();
     expect((await consul.get("/v1/catalog/nodes")).map(({ Node }) => Node)).not.toContain("far");
     expect(process.listenerCount("SIGTERM")).toBe(listeners);
@@ -174,11 +174,11 @@ describe("register", () => {
     const output = async (): Promise<string> =>
       (await consul.get("/v1/agent/checks"))[`service:${registration.id}:heartbeat`]?.Output ?? "";
     expect(await count("probed")).toBe(0);
-    await until(async () => (await output()) === "no database");
+    await until("the expected state", async () => (await output()) === "no database");
     health = () => new Promise(() => {});
-    await until(async () => (await output()) === "health function took over 100 ms");
+    await until("the expected state", async () => (await output()) === "health function took over 100 ms");
     health = () => Promise.resolve();
-    await until(async () => (await count("probed")) === 1);
+    await until("the expected state", async () => (await count("probed")) === 1);
   });
 });
 
@@ -202,11 +202,11 @@ describe("discover", () => {
     });
     expect((await waiting).url).toBe("http://[::1]:80");
     await using b = await consul.register({ name: "web", id: "b", port: 81, ttlMs: 600_000 });
-    await until(() => web.instances.length === 2);
+    await until("the expected state", () => web.instances.length === 2);
     expect(picks(web, 6)).toBe("abaaba");
     expect(await consul.instances("web", { port: "metrics" })).toMatchObject([{ id: "a", port: 90, ports }]);
     await a.deregister();
-    await until(() => web.instances.length === 1);
+    await until("the expected state", () => web.instances.length === 1);
     expect(web.pick()).toMatchObject({ id: b.id, url: "http://127.0.0.1:81" });
   });
 
@@ -223,11 +223,11 @@ describe("discover", () => {
     const client = intercepted(() => ((requests += 1) > 1 ? new Response("no", { status: 403 }) : undefined));
     const errors: string[] = [];
     using api = await client.discover("api", { onError: ({ code }) => void errors.push(code) });
-    await until(() => errors.includes("PERMISSION_DENIED"));
+    await until("the expected state", () => errors.includes("PERMISSION_DENIED"));
     expect(await (await api.fetch("/orders")).text()).toBe("/orders");
     expect(await rejection(api.fetch("@localhost/"))).toThrow("must start with a slash");
     await server.stop(true);
-    await until(() =>
+    await until("the expected state", () =>
       api.fetch("/").then(
         () => false,
         (error: Error) => error.message.startsWith("api: ECONNREFUSED"),

@@ -10,8 +10,9 @@ import { registry } from "../../src/cli/registry.ts";
 import { runCli } from "../../src/cli/run.ts";
 import { configTools } from "../../src/main/config-tools.ts";
 import { openCliHost } from "../../src/runtime/cli/host.ts";
+import { until } from "../../src/runtime/testing/until.ts";
 import { startAgent, type AgentProcess } from "../support/agent-process.ts";
-import { runCommand, until, type CommandResult } from "../support/cluster.ts";
+import { runCommand, type CommandResult } from "../support/cluster.ts";
 import { program } from "../support/program.ts";
 
 const root = "7c1d0a52-0000-4000-8000-000000000001";

@@ -3,8 +3,9 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { existsSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
+import { until } from "../../src/runtime/testing/until.ts";
 import type { QuorumDiagnosis } from "../../src/wire/structs/quorum.ts";
-import { Cluster, until, type ClusterAgent } from "../support/cluster.ts";
+import { Cluster, type ClusterAgent } from "../support/cluster.ts";
 import { fast, get, leaderOf, network, outputs, startServers, write } from "../support/server-cluster.ts";
 
 const slowMs = 300_000;

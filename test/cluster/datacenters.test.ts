@@ -1,7 +1,7 @@
 /** Two WAN-federated datacenters: either one forwards requests to the other. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
+import { until } from "../../src/runtime/testing/until.ts";
 import { startAgent, type AgentProcess } from "../support/agent-process.ts";
-import { until } from "../support/cluster.ts";
 import { program } from "../support/program.ts";
 
 let here: AgentProcess;

@@ -1,6 +1,7 @@
 /** User events and gossip encryption keys through the CLI, with one server and two clients. */
 import { expect, test } from "bun:test";
-import { Cluster, until, type ClusterAgent } from "../support/cluster.ts";
+import { until } from "../../src/runtime/testing/until.ts";
+import { Cluster, type ClusterAgent } from "../support/cluster.ts";
 import { fast } from "../support/server-cluster.ts";
 import { loopbackNetwork } from "../support/test-network.ts";
 

@@ -5,7 +5,8 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { Cluster, until, type ClusterAgent, type HttpResult } from "../support/cluster.ts";
+import { until } from "../../src/runtime/testing/until.ts";
+import { Cluster, type ClusterAgent, type HttpResult } from "../support/cluster.ts";
 import { have } from "../support/needs.ts";
 import {
   partitionsUnavailable,

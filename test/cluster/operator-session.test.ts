@@ -2,7 +2,8 @@
 import { expect, test } from "bun:test";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { Cluster, until, type ClusterAgent } from "../support/cluster.ts";
+import { until } from "../../src/runtime/testing/until.ts";
+import { Cluster, type ClusterAgent } from "../support/cluster.ts";
 import {
   fast,
   get,

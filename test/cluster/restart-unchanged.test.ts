@@ -4,10 +4,10 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { seededRng } from "../../src/lib/rng.ts";
+import { until } from "../../src/runtime/testing/until.ts";
 import type { JsonObject, JsonValue } from "../../src/wire/schema/codec.ts";
 import { bodySchema, isObject, jsonText, Values } from "../../tools/state-differential/values.ts";
 import { startAgent, type AgentProcess } from "../support/agent-process.ts";
-import { until } from "../support/cluster.ts";
 
 const schema = bodySchema("PUT", "/v1/agent/service/register") ?? {};
 const upstream = { DestinationName: "db", LocalBindPort: 9191, Config: { connect_timeout_ms: 1 } };

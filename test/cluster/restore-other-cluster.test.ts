@@ -1,7 +1,8 @@
 /** Disaster recovery: new nodes with the names of the lost ones restore the cluster's snapshot. */
 import { expect, test } from "bun:test";
 import { join } from "node:path";
-import { Cluster, until, type ClusterAgent } from "../support/cluster.ts";
+import { until } from "../../src/runtime/testing/until.ts";
+import { Cluster, type ClusterAgent } from "../support/cluster.ts";
 import { loopbackNetwork } from "../support/test-network.ts";
 
 interface Instance {

@@ -4,8 +4,9 @@ import { generateKeyPairSync, sign } from "node:crypto";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { until } from "../../src/runtime/testing/until.ts";
 import { testAuthority, type IssuedFiles } from "../../src/runtime/tls/testing/authority.ts";
-import { Cluster, until, type ClusterAgent } from "../support/cluster.ts";
+import { Cluster, type ClusterAgent } from "../support/cluster.ts";
 import { get, outputs, put, voters } from "../support/server-cluster.ts";
 import { loopbackNetwork } from "../support/test-network.ts";
 

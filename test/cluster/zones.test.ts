@@ -1,7 +1,8 @@
 /** Two servers of different versions, a read replica and a client agent. Each test continues from the previous one. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
+import { until } from "../../src/runtime/testing/until.ts";
 import type { AutopilotState } from "../../src/wire/structs/operator-state.ts";
-import { Cluster, until, type ClusterAgent } from "../support/cluster.ts";
+import { Cluster, type ClusterAgent } from "../support/cluster.ts";
 import { fast, get, outputs, voters, write } from "../support/server-cluster.ts";
 import { loopbackNetwork } from "../support/test-network.ts";
 

@@ -2,9 +2,10 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { cpSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { testCertificates } from "../../src/runtime/test-certificates.ts";
+import { testCertificates } from "../../src/runtime/testing/certificates.ts";
+import { until } from "../../src/runtime/testing/until.ts";
 import { freePortRun } from "../../tools/free-ports.ts";
-import { Cluster, until, type ClusterAgent } from "../support/cluster.ts";
+import { Cluster, type ClusterAgent } from "../support/cluster.ts";
 import { startEtcd, type EtcdCluster } from "../support/etcd-server.ts";
 import { fast, get, leaderOf, outputs, voters, write } from "../support/server-cluster.ts";
 import { loopbackNetwork } from "../support/test-network.ts";

@@ -1,6 +1,7 @@
 /** A leader that reaches etcd but no other server must not keep the cluster from working. */
 import { expect, test } from "bun:test";
-import { Cluster, until } from "../support/cluster.ts";
+import { until } from "../../src/runtime/testing/until.ts";
+import { Cluster } from "../support/cluster.ts";
 import { startEtcd } from "../support/etcd-server.ts";
 import {
   fast,

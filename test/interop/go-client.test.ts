@@ -4,8 +4,9 @@ import { spawn } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { until } from "../../src/runtime/testing/until.ts";
 import { startAgent } from "../support/agent-process.ts";
-import { Cluster, runCommand, until, type ClusterAgent } from "../support/cluster.ts";
+import { Cluster, runCommand, type ClusterAgent } from "../support/cluster.ts";
 import { haveGoProgram } from "../support/needs.ts";
 import { loopbackNetwork } from "../support/test-network.ts";
 

@@ -1,11 +1,12 @@
 /** Proconsul gossip nodes in one pool with `serf` agents, an independent build of Consul's gossip libraries. */
 import { afterEach, describe, expect, test } from "bun:test";
 import { spawn, type ChildProcess } from "node:child_process";
+import { until } from "../../src/runtime/testing/until.ts";
 import { Keyring } from "../../src/wire/gossip/keyring.ts";
 import { toBase64 } from "../../src/lib/bytes/base64.ts";
 import { freePortRun } from "../../tools/free-ports.ts";
 import { haveProgram } from "../support/needs.ts";
-import { failureOf, seen, startNode, until, untilStatus } from "../support/gossip-nodes.ts";
+import { failureOf, seen, startNode, untilStatus } from "../support/gossip-nodes.ts";
 
 const present = haveProgram("serf", ["version"]);
 

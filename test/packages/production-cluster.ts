@@ -6,7 +6,7 @@
  */
 import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { until } from "../support/cluster.ts";
+import { until } from "../../src/runtime/testing/until.ts";
 import { blocksOf, idPattern, isShown, matchIds, stepsOfBlock, type Step } from "../support/manual/steps.ts";
 import { Terminal, type Outcome } from "../support/manual/terminal.ts";
 import { namespaceNetwork, type TestNetwork } from "../support/test-network.ts";

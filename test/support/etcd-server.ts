@@ -3,8 +3,9 @@ import { spawn, type ChildProcess } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { until } from "../../src/runtime/testing/until.ts";
 import { freePortRun } from "../../tools/free-ports.ts";
-import { runCommand, until } from "./cluster.ts";
+import { runCommand } from "./cluster.ts";
 import type { TestNetwork } from "./test-network.ts";
 
 export const etcdProgram = process.env["PROCONSUL_TEST_ETCD"] ?? "etcd";

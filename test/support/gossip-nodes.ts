@@ -12,6 +12,7 @@ import { consulLanOptions } from "../../src/gossip/core/swim/options.ts";
 import type { SnapshotFile } from "../../src/gossip/node/gossip-files.ts";
 import { GossipNode } from "../../src/gossip/node/gossip-node.ts";
 import type { GossipNodeOptions, GossipNodeDeps } from "../../src/gossip/node/gossip-options.ts";
+import { until } from "../../src/runtime/testing/until.ts";
 
 /** Consul's rules at ten times the speed. */
 export const quickSwim = {
@@ -84,15 +85,6 @@ export function seen(node: GossipNode): readonly string[] {
     .members()
     .map(({ name, status }) => `${name}=${status}`)
     .toSorted();
-}
-
-/** Polls until `condition` holds. Rejects after 20 s. */
-export async function until(what: string, condition: () => boolean): Promise<void> {
-  const deadlineMs = performance.now() + 20_000;
-  while (!condition()) {
-    if (performance.now() > deadlineMs) throw new Error(`never came true: ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, 5));
-  }
 }
 
 /** Resolves when `node` sees `name` with this status. */

@@ -7,10 +7,10 @@
  */
 import { CalendarQueue } from "../../sim/gossip/calendar-queue.ts";
 import { Serf } from "../../src/gossip/core/serf/serf.ts";
-import { checkSerfInvariants } from "../../src/gossip/core/serf/invariants.ts";
+import { checkSerfInvariants } from "../../src/gossip/core/serf/testing/invariants.ts";
 import { serfLanDefaults } from "../../src/gossip/core/serf/options.ts";
 import type { SerfEffect } from "../../src/gossip/core/serf/effects.ts";
-import { checkInvariants } from "../../src/gossip/core/swim/invariants.ts";
+import { checkInvariants } from "../../src/gossip/core/swim/testing/invariants.ts";
 import type { Exchange, StreamPing, SwimEffects, SwimInput } from "../../src/gossip/core/swim/effects.ts";
 import { consulLanOptions } from "../../src/gossip/core/swim/options.ts";
 import { Swim } from "../../src/gossip/core/swim/swim.ts";

@@ -1,7 +1,8 @@
 /** Helpers for multi-server tests: separate hosts, fast timing and common queries. */
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { Cluster, until, type ClusterAgent } from "./cluster.ts";
+import { until } from "../../src/runtime/testing/until.ts";
+import { Cluster, type ClusterAgent } from "./cluster.ts";
 import { loopbackNetwork, namespaceNetwork, namespacesMissing, type TestNetwork } from "./test-network.ts";
 
 /** Reason why network partitions are unavailable, or `undefined`. */

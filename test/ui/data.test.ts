@@ -17,7 +17,7 @@ import { queries } from "../../src/ui/data/sources/queries.ts";
 import { members } from "../../src/ui/data/sources/quorum.ts";
 import { permissionsTo } from "../../src/ui/data/sources/permissions.ts";
 import { sessions } from "../../src/ui/data/sources/sessions.ts";
-import { openTestTab, until } from "../../src/ui/data/testing.ts";
+import { openTestTab, until } from "../../src/ui/data/testing/kit.ts";
 import { startAgent, type AgentProcess } from "../support/agent-process.ts";
 
 let agent: AgentProcess;

@@ -1,7 +1,7 @@
 /** A complete server, alone in a simulation, for fuzzing its listeners. */
 import { Recursors } from "../../src/dns/recursor.ts";
 import { DnsResolver } from "../../src/dns/resolver.ts";
-import { testSettings } from "../../src/dns/testing.ts";
+import { testSettings } from "../../src/dns/testing/kit.ts";
 import { must } from "../../src/lib/assert.ts";
 import type { Clock } from "../../src/lib/clock.ts";
 import { silentLog } from "../../src/lib/log.ts";

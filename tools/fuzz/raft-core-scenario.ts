@@ -6,7 +6,7 @@ import { serverId, type SnapshotEnd, type SnapshotMetadata } from "../../src/raf
 import { indexMax, termMax } from "../../src/raft/core/message-problem.ts";
 import { protocolVersion, type RaftRequest, type RaftResponse } from "../../src/raft/core/messages.ts";
 import type { RaftStatus } from "../../src/raft/core/status.ts";
-import { TestServer, type TestStart } from "../../src/raft/core/test-cluster.ts";
+import { TestServer, type TestStart } from "../../src/raft/core/testing/cluster.ts";
 import { configurationCodec } from "../../src/raft/node/configuration-codec.ts";
 import type { Choices } from "./choices.ts";
 import { ByzantinePeer } from "./byzantine-peer.ts";

@@ -1,7 +1,7 @@
 /** Fuzz scenario for one SWIM node: peer messages, driver callbacks and timers. */
 import { must } from "../../src/lib/assert.ts";
 import type { SwimEffects, SwimInput } from "../../src/gossip/core/swim/effects.ts";
-import { TestNode } from "../../src/gossip/core/swim/test-kit.ts";
+import { TestNode } from "../../src/gossip/core/swim/testing/kit.ts";
 import type { StreamMessage } from "../../src/wire/gossip/messages.ts";
 import type { Choices } from "./choices.ts";
 import { ByzantineGossip, type RecordedGossip } from "./byzantine-gossip.ts";

@@ -3,7 +3,7 @@ import { readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../src/lib/assert.ts";
 import type { Rng } from "../../src/lib/rng.ts";
-import { until } from "../../test/support/cluster.ts";
+import { until } from "../../src/runtime/testing/until.ts";
 import { startEtcd, type EtcdCluster } from "../../test/support/etcd-server.ts";
 import type { TestNetwork } from "../../test/support/test-network.ts";
 import type { Servers } from "./servers.ts";

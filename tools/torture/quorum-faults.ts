@@ -4,7 +4,8 @@ import { join } from "node:path";
 import { toDataReport } from "../../src/cli/recovery/report.ts";
 import { must } from "../../src/lib/assert.ts";
 import type { Rng } from "../../src/lib/rng.ts";
-import { runCommand, until } from "../../test/support/cluster.ts";
+import { until } from "../../src/runtime/testing/until.ts";
+import { runCommand } from "../../test/support/cluster.ts";
 import { program } from "../../test/support/program.ts";
 import type { Servers } from "./servers.ts";
 

@@ -3,7 +3,7 @@ import { expect, test } from "bun:test";
 import fc from "fast-check";
 import { decodeMessage } from "../../wire/dns/decode.ts";
 import { dnsType } from "../../wire/dns/message.ts";
-import { resolverFixture, Catalog, instance, quick, slow } from "../testing-catalog.ts";
+import { resolverFixture, Catalog, instance, quick, slow } from "../testing/catalog.ts";
 
 /** Upper bound: one record of the longest metadata plus a question with the longest name. */
 const singleBytesMax = 1_300;

@@ -16,7 +16,7 @@ import {
   slow,
   type ResolverFixture,
   type TestQuery,
-} from "../testing-catalog.ts";
+} from "../testing/catalog.ts";
 
 const web: TestQuery = { name: "web.service.consul.", type: dnsType.A };
 

@@ -11,7 +11,7 @@ import {
   quick,
   slow,
   type TestQuery,
-} from "../testing-catalog.ts";
+} from "../testing/catalog.ts";
 
 const web = { name: "web.service.consul.", type: dnsType.A };
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
 import { dnsType } from "../../wire/dns/message.ts";
-import { resolverFixture, Catalog, instance, quick, slow, type TestQuery } from "../testing-catalog.ts";
+import { resolverFixture, Catalog, instance, quick, slow, type TestQuery } from "../testing/catalog.ts";
 
 const gone = { name: "gone.service.consul.", type: dnsType.A };
 

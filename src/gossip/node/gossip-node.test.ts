@@ -9,6 +9,7 @@ import { silentLog } from "../../lib/log.ts";
 import type { Net } from "../../lib/net.ts";
 import { systemNet } from "../../runtime/net/system-net.ts";
 import { noMetrics } from "../../lib/metrics.ts";
+import { until } from "../../runtime/testing/until.ts";
 import { Keyring } from "../../wire/gossip/keyring.ts";
 import { toBase64 } from "../../lib/bytes/base64.ts";
 import { lanChecks } from "../core/serf/lan-checks.ts";
@@ -19,7 +20,6 @@ import {
   quickSwim,
   seen,
   startNode,
-  until,
   untilStatus,
 } from "../../../test/support/gossip-nodes.ts";
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { Catalog, quick, resolverFixture, slow } from "../../dns/testing-catalog.ts";
+import { Catalog, quick, resolverFixture, slow } from "../../dns/testing/catalog.ts";
 import { silentLog } from "../../lib/log.ts";
 import { noMetrics } from "../../lib/metrics.ts";
 import { settled } from "../../lib/testing/manual-clock.ts";

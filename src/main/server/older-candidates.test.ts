@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import type { Member } from "../../ports/members.ts";
-import { voteFrom } from "../../raft/core/test-cluster.ts";
+import { voteFrom } from "../../raft/core/testing/cluster.ts";
 import { MemoryNetwork } from "../../raft/node/transport/memory-transport.ts";
 import { InstantConsensus, testPool } from "../../server/testing/kit.ts";
 import { StateStore } from "../../state/store/store.ts";

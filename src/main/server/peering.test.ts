@@ -9,7 +9,6 @@ import { LeafCertificates } from "../../agent/leaf-certificates/leaf-certificate
 import { testLoad } from "../../config/testing/kit.ts";
 import { must } from "../../lib/assert.ts";
 import { peeringState } from "../../domain/peering-state.ts";
-import { messageOf } from "../../lib/errors.ts";
 import { silentLog } from "../../lib/log.ts";
 import { noMetrics } from "../../lib/metrics.ts";
 import { parseHostPort } from "../../lib/net.ts";
@@ -19,6 +18,7 @@ import { systemClock } from "../../runtime/clock.ts";
 import { openGrpcStreamClient } from "../../runtime/net/grpc-client.ts";
 import { systemNet } from "../../runtime/net/system-net.ts";
 import { systemRng, systemUuid } from "../../runtime/random.ts";
+import { until } from "../../runtime/testing/until.ts";
 import { testAuthority } from "../../runtime/tls/testing/authority.ts";
 import * as requests from "../../wire/peering/requests.ts";
 import type { Peering } from "../../wire/peering/structs.ts";
@@ -89,21 +89,6 @@ async function openCluster(datacenter: string, grpcTls: object = {}): Promise<Te
       await core.close();
     },
   };
-}
-
-/** Waits for a value; on a busy machine that may take a while. */
-async function until<T>(what: string, inspect: () => Promise<T | undefined>): Promise<T> {
-  let problem = "";
-  for (const endMs = Date.now() + 60_000; Date.now() < endMs;) {
-    try {
-      const found = await inspect();
-      if (found !== undefined) return found;
-    } catch (error) {
-      problem = messageOf(error);
-    }
-    await new Promise((resolve) => setTimeout(resolve, 20));
-  }
-  throw new Error(`${what}: not within a minute (${problem})`);
 }
 
 async function linkOf({ rpc }: TestCluster, Name: string): Promise<Peering | null> {

@@ -4,7 +4,7 @@ import type { JsonObject } from "../../wire/schema/codec.ts";
 import type { ConfigEntry } from "../../wire/structs/config/entry.ts";
 import { entryFromJson } from "../../wire/structs/config/from-json.ts";
 import type { CompiledDiscoveryChain } from "../../wire/structs/discovery-chain.ts";
-import { followManually, type Ends } from "./testing.ts";
+import { followManually, type Ends } from "./testing/kit.ts";
 import { compileChain } from "./compile.ts";
 import { entriesIn } from "./entries.ts";
 import { ChainError } from "./error.ts";

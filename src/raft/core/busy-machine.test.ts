@@ -2,7 +2,7 @@
 import { expect, test } from "bun:test";
 import { monotonicMs } from "../../lib/clock.ts";
 import { defaultRaftOptions } from "./options.ts";
-import { TestServer } from "./test-cluster.ts";
+import { TestServer } from "./testing/cluster.ts";
 
 test("a paused leader checks its lease only after reading the responses that arrived meanwhile", () => {
   const server = new TestServer({ members: ["n1", "n2", "n3"] });

@@ -1,7 +1,7 @@
 /** A server with a full disk acknowledges nothing that needs a write, and transfers leadership. */
 import { describe, expect, test } from "bun:test";
 import { logIndex } from "../../domain/log-index.ts";
-import { appendFrom, preVoteFrom, TestServer, voteFrom } from "./test-cluster.ts";
+import { appendFrom, preVoteFrom, TestServer, voteFrom } from "./testing/cluster.ts";
 
 const full = { kind: "diskFull", isFull: true } as const;
 const room = { kind: "diskFull", isFull: false } as const;

@@ -4,7 +4,7 @@ import type { ConfigurationChange } from "./effects.ts";
 import type { ServerId } from "./entry.ts";
 import { changedConfiguration, isValidConfiguration, Membership } from "./membership.ts";
 import { defaultRules } from "./rules.ts";
-import { configurationOf } from "./test-cluster.ts";
+import { configurationOf } from "./testing/cluster.ts";
 
 const id = (name: string): ServerId => name as ServerId;
 

@@ -9,7 +9,14 @@ import {
   type InstallSnapshotRequest,
   type RaftRequest,
 } from "./messages.ts";
-import { appendFrom, configurationOf, jsonCodec, preVoteFrom, TestServer, voteFrom } from "./test-cluster.ts";
+import {
+  appendFrom,
+  configurationOf,
+  jsonCodec,
+  preVoteFrom,
+  TestServer,
+  voteFrom,
+} from "./testing/cluster.ts";
 
 /** A follower of "n2" in term 4: a configuration and entries of the terms 1, 2, 3, of which two are committed. */
 function follower(): TestServer {

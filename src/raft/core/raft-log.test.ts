@@ -6,7 +6,7 @@ import type { LogWrite } from "./effects.ts";
 import type { Entry } from "./entry.ts";
 import { defaultRaftOptions } from "./options.ts";
 import { RaftLog } from "./raft-log.ts";
-import { commands, TestLog } from "./test-cluster.ts";
+import { commands, TestLog } from "./testing/cluster.ts";
 
 const nothing = { index: logIndex(0), term: term(0) };
 const entryAt = (index: number, inTerm: number): Entry => ({

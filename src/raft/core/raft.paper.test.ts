@@ -11,7 +11,7 @@ import {
   TestLog,
   TestServer,
   voteFrom,
-} from "./test-cluster.ts";
+} from "./testing/cluster.ts";
 
 const n3 = "n3" as ServerId;
 

@@ -14,7 +14,7 @@ import { assert, must } from "../../lib/assert.ts";
 import type { Input, OutgoingRequest } from "./effects.ts";
 import type { ServerId } from "./entry.ts";
 import { protocolVersion, type RaftRequest, type RaftResponse } from "./messages.ts";
-import { TestServer, type TestStart } from "./test-cluster.ts";
+import { TestServer, type TestStart } from "./testing/cluster.ts";
 
 const file = new URL("testdata/cluster.trace.txt", import.meta.url);
 

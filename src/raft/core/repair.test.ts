@@ -11,7 +11,7 @@ import {
   TestServer,
   voteFrom,
   type TestStart,
-} from "./test-cluster.ts";
+} from "./testing/cluster.ts";
 
 const lostEnd = { index: logIndex(40), term: term(3) };
 const empty = (start: TestStart = {}): TestServer => new TestServer({ members: [], ...start });

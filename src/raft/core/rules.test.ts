@@ -3,7 +3,7 @@ import { monotonicMs } from "../../lib/clock.ts";
 import { logIndex, term } from "../../domain/log-index.ts";
 import type { ServerId } from "./entry.ts";
 import { defaultRules as rules } from "./rules.ts";
-import { commands } from "./test-cluster.ts";
+import { commands } from "./testing/cluster.ts";
 
 const ids = (...names: readonly string[]): ServerId[] => names as ServerId[];
 

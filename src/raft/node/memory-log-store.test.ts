@@ -1,4 +1,4 @@
-import { logStoreContract } from "./log-store.contract.ts";
+import { logStoreContract } from "./testing/log-store-contract.ts";
 import { MemoryLogStore } from "./memory-log-store.ts";
 
 logStoreContract("in memory", () => {

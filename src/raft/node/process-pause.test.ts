@@ -5,7 +5,7 @@ import { silentLog } from "../../lib/log.ts";
 import { noMetrics } from "../../lib/metrics.ts";
 import { seededRng } from "../../lib/rng.ts";
 import { defaultRaftOptions } from "../core/options.ts";
-import { appendFrom } from "../core/test-cluster.ts";
+import { appendFrom } from "../core/testing/cluster.ts";
 import { MemoryLogStore } from "./memory-log-store.ts";
 import { MemorySnapshotStore } from "./memory-snapshot-store.ts";
 import { openRaftNode } from "./raft-node.ts";

@@ -5,7 +5,7 @@ import { connect, type AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { rejection } from "../../lib/testing/rejection.ts";
-import { testCertificates } from "../test-certificates.ts";
+import { testCertificates } from "../testing/certificates.ts";
 import { outsideHost, createOutsideHost } from "./outside-host.ts";
 
 test("a connection error names the origin, without credentials", async () => {

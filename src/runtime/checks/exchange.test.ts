@@ -8,7 +8,7 @@ import type { HttpProbe } from "../../agent/checks/io.ts";
 import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
 import { systemCheckIo } from "./io.ts";
 import type { TlsMaterial } from "./tls.ts";
-import { testCertificates } from "../test-certificates.ts";
+import { testCertificates } from "../testing/certificates.ts";
 
 const never = new AbortController().signal;
 const { authority, leaf } = testCertificates(["localhost", "web.test"]);

@@ -11,7 +11,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { systemCheckIo } from "./io.ts";
-import { testCertificates } from "../test-certificates.ts";
+import { testCertificates } from "../testing/certificates.ts";
 import { testAuthority } from "../tls/testing/authority.ts";
 
 const never = new AbortController().signal;

@@ -3,9 +3,9 @@ import { afterAll, beforeEach, expect, test } from "bun:test";
 import { connect, type Socket } from "node:net";
 import type { App } from "../../http/app.ts";
 import { messageOf } from "../../lib/errors.ts";
+import { until } from "../testing/until.ts";
 import type { HttpRefusal } from "./connection.ts";
 import type { Listener, ListenOptions } from "./listener.ts";
-import { until } from "../../../test/support/gossip-nodes.ts";
 import { listenerFor } from "./testing/listen.ts";
 
 const listenHttp = listenerFor(import.meta.url);

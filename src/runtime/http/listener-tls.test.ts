@@ -9,9 +9,9 @@ import { plainResponse } from "../../http/respond.ts";
 import type { TlsProtocolConfig } from "../../config/config.ts";
 import { must } from "../../lib/assert.ts";
 import { createAuthority, createCertificate } from "../cli/certificates.ts";
+import { until } from "../testing/until.ts";
 import { listenerTls, pairOf, readListenerTlsFiles, type ListenerTls } from "../tls/listener-tls.ts";
 import type { Listener, ListenSettings } from "./listener.ts";
-import { until } from "../../../test/support/gossip-nodes.ts";
 import { listenerFor } from "./testing/listen.ts";
 
 const listenHttp = listenerFor(import.meta.url);

@@ -8,7 +8,7 @@ import { connect as connectTls } from "node:tls";
 import type { App } from "../../http/app.ts";
 import type { Listener } from "./listener.ts";
 import { listenerFor } from "./testing/listen.ts";
-import { testCertificates } from "../test-certificates.ts";
+import { testCertificates } from "../testing/certificates.ts";
 
 const listenHttp = listenerFor(import.meta.url);
 

@@ -9,7 +9,7 @@ import { loopbackOnly } from "../../agent/clouds/testing/kit.ts";
 import { silentLog } from "../../lib/log.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
 import { systemClock } from "../clock.ts";
-import { testCertificates } from "../test-certificates.ts";
+import { testCertificates } from "../testing/certificates.ts";
 import { cloudHost } from "./cloud-host.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "clouds-"));

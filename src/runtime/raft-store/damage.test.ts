@@ -21,7 +21,7 @@ import { rejection } from "../../lib/testing/rejection.ts";
 import { serverId, type Entry } from "../../raft/core/entry.ts";
 import { entryCodec } from "../../raft/node/entry-codec.ts";
 import type { Integrity } from "../../raft/node/integrity.ts";
-import { change } from "../../raft/node/log-store.contract.ts";
+import { change } from "../../raft/node/testing/log-store-contract.ts";
 import type { LogStore } from "../../raft/node/log-store.ts";
 import { snapshotMetaCodec } from "../../raft/node/snapshot-meta.ts";
 import { readSnapshot, type SnapshotStore } from "../../raft/node/snapshot-store.ts";

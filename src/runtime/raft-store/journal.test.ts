@@ -2,7 +2,7 @@ import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
 import { logIndex, term } from "../../domain/log-index.ts";
 import { StorageError } from "../../lib/errors/storage-error.ts";
-import { change, someEntries } from "../../raft/node/log-store.contract.ts";
+import { change, someEntries } from "../../raft/node/testing/log-store-contract.ts";
 import { entryCodec } from "../../raft/node/entry-codec.ts";
 import type { LogCommit } from "../../raft/node/log-store.ts";
 import { openJournal, type OpenedJournal } from "./journal.ts";

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { silentLog } from "../../lib/log.ts";
 import { logIndex, term } from "../../domain/log-index.ts";
 import { StorageError } from "../../lib/errors/storage-error.ts";
-import { change, logStoreContract, someEntries } from "../../raft/node/log-store.contract.ts";
+import { change, logStoreContract, someEntries } from "../../raft/node/testing/log-store-contract.ts";
 import { entryCodec } from "../../raft/node/entry-codec.ts";
 import type { LogCommit, LogStore } from "../../raft/node/log-store.ts";
 import { MemoryLogStore } from "../../raft/node/memory-log-store.ts";

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { silentLog } from "../../lib/log.ts";
 import { logIndex, term } from "../../domain/log-index.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
-import { change, logStoreContract, someEntries } from "../../raft/node/log-store.contract.ts";
+import { change, logStoreContract, someEntries } from "../../raft/node/testing/log-store-contract.ts";
 import { open as openLmdb } from "lmdb";
 import { entryCodec } from "../../raft/node/entry-codec.ts";
 import type { LogStore } from "../../raft/node/log-store.ts";

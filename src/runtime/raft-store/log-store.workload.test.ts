@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { haveProgram } from "../../../test/support/needs.ts";
 import { silentLog } from "../../lib/log.ts";
 import { entryCodec } from "../../raft/node/entry-codec.ts";
-import { change, someEntries } from "../../raft/node/log-store.contract.ts";
+import { change, someEntries } from "../../raft/node/testing/log-store-contract.ts";
 import { openLmdbLogStore } from "./log-store.ts";
 import { runWorkload } from "./testing/workload.ts";
 

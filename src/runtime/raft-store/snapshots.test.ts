@@ -11,7 +11,7 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { silentLog, type Log } from "../../lib/log.ts";
-import { metadata, snapshotStoreContract } from "../../raft/node/snapshot-store.contract.ts";
+import { metadata, snapshotStoreContract } from "../../raft/node/testing/snapshot-store-contract.ts";
 import { snapshotMetaCodec } from "../../raft/node/snapshot-meta.ts";
 import type { SnapshotStore } from "../../raft/node/snapshot-store.ts";
 import { systemClock } from "../clock.ts";

@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { logIndex, term } from "../../domain/log-index.ts";
 import type { Entry } from "../../raft/core/entry.ts";
 import { entryCodec } from "../../raft/node/entry-codec.ts";
-import { change, someEntries } from "../../raft/node/log-store.contract.ts";
+import { change, someEntries } from "../../raft/node/testing/log-store-contract.ts";
 import { toLoggedCommit } from "./journal-record.ts";
 import { LogTail } from "./tail.ts";
 

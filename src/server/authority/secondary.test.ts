@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { spawnSync } from "node:child_process";
 import { CaFixture } from "../../../test/support/ca-fixture.ts";
 import { haveProgram } from "../../../test/support/needs.ts";
+import { until } from "../../runtime/testing/until.ts";
 import type { IssuedCert } from "../../wire/structs/connect-ca.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "authority-"));
@@ -20,10 +21,6 @@ function verify(root: string, { CertPEM }: IssuedCert): string {
   return `${stdout}${stderr}`.trim();
 }
 
-async function until(isSo: () => boolean): Promise<void> {
-  while (!isSo()) await new Promise<void>((resolve) => void setTimeout(resolve, 5));
-}
-
 test.if(hasOpenssl)("leaf certificates of every datacenter and root chain to the trusted roots", async () => {
   const primary = new CaFixture();
   const other = new CaFixture({}, { datacenter: "dc2", primary: primary.link });
@@ -35,7 +32,7 @@ test.if(hasOpenssl)("leaf certificates of every datacenter and root chain to the
   // After a root rotation, clients that trust only the old root still accept new leaf certificates.
   await primary.configure({ PrivateKeyBits: 384 });
   const root = primary.caStore.activeRoot();
-  await until(() => other.caStore.activeRoot()?.ID === root?.ID);
+  await until("the expected state", () => other.caStore.activeRoot()?.ID === root?.ID);
   const after = [await primary.leaf("web"), await other.leaf("web")] as const;
   for (const trusted of [old, root?.RootCert ?? ""])
     expect(after.map((leaf) => verify(trusted, leaf))).toEqual(["leaf.pem: OK", "leaf.pem: OK"]);
@@ -72,7 +69,7 @@ test("an intermediate certificate is renewed at half its lifetime", async () => 
   await other.clock.pass(1.5 * 3_600_000);
   expect(other.caStore.activeRoot()?.SigningKeyID).toBe(first as string);
   await other.clock.pass(3_600_000);
-  await until(() => other.caStore.activeRoot()?.SigningKeyID !== first);
+  await until("the expected state", () => other.caStore.activeRoot()?.SigningKeyID !== first);
   expect(other.caStore.roots().roots.length).toBe(1);
   other.authority.stop();
 });

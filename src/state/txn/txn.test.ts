@@ -7,7 +7,7 @@ import { NodeService } from "../../wire/definitions/service.ts";
 import { Session } from "../../wire/structs/session.ts";
 import { TxnOp, type TxnResponse } from "../../wire/structs/txn.ts";
 import { ensureNode } from "../catalog/nodes.ts";
-import { KvModel, type ModelOp } from "../kv/model.ts";
+import { KvModel, type ModelOp } from "../kv/testing/model.ts";
 import { kvGet, kvList, kvListIndex, kvSet } from "../kv/kv.ts";
 import { sessionCreate } from "../sessions/session.ts";
 import { StateStore } from "../store/store.ts";

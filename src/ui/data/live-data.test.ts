@@ -6,7 +6,7 @@ import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { Hub } from "./hub.ts";
 import { createLiveData } from "./live-data.ts";
 import type { Live, LiveData, Source } from "./live.ts";
-import { openTestTab, type TestTab } from "./testing.ts";
+import { openTestTab, type TestTab } from "./testing/kit.ts";
 
 type Texts = readonly string[];
 

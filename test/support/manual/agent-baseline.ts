@@ -1,5 +1,5 @@
 /** Resets an agent that pages share to its initial state. */
-import { until } from "../cluster.ts";
+import { until } from "../../../src/runtime/testing/until.ts";
 
 export class AgentBaseline {
   readonly #url: string;

@@ -4,7 +4,7 @@ import { mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { Readable } from "node:stream";
-import { until } from "../cluster.ts";
+import { until } from "../../../src/runtime/testing/until.ts";
 
 /** Output of a command, and whether all of its parts succeeded. */
 export interface Outcome {

@@ -1,5 +1,5 @@
 /** Mock Kubernetes API server with TLS. Serves TokenReview and service accounts. */
-import { testCertificates } from "../../../src/runtime/test-certificates.ts";
+import { testCertificates } from "../../../src/runtime/testing/certificates.ts";
 
 export interface MockKubernetes extends Disposable {
   /** Auth method config that points to this server. */

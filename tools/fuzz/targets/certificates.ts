@@ -3,7 +3,7 @@ import { deepEqual } from "node:assert/strict";
 import { builtInSettings } from "../../../src/config/build/ca-settings.ts";
 import { parseSpiffeId, renderSpiffeId } from "../../../src/domain/spiffe.ts";
 import { keyTools } from "../../../src/runtime/certificates/keys.ts";
-import { testCertificates } from "../../../src/runtime/test-certificates.ts";
+import { testCertificates } from "../../../src/runtime/testing/certificates.ts";
 import type { JsonObject } from "../../../src/wire/schema/codec.ts";
 import { parseFirstJson } from "../../../src/wire/schema/parse-json.ts";
 import { certificateBytes } from "../../../src/wire/x509/pem-certificate.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { monotonicMs } from "../../../lib/clock.ts";
 import { serfCodec } from "../../../wire/gossip/serf-codec.ts";
-import { statuses, TestPool } from "./test-pool.ts";
+import { statuses, TestPool } from "./testing/pool.ts";
 
 test("a node that missed its force-leave refutes it on return, also for members that joined since", () => {
   const pool = new TestPool(serfCodec);

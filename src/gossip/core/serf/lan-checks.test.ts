@@ -3,7 +3,7 @@ import type { Member } from "../../../ports/members.ts";
 import { monotonicMs } from "../../../lib/clock.ts";
 import { serfCodec } from "../../../wire/gossip/serf-codec.ts";
 import { lanChecks } from "./lan-checks.ts";
-import { TestPool } from "./test-pool.ts";
+import { TestPool } from "./testing/pool.ts";
 import { wanChecks } from "./wan-checks.ts";
 
 const self = { nodeName: "self", nodeId: "id-self", datacenter: "dc1", segment: "" };

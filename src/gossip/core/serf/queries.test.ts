@@ -4,7 +4,7 @@ import { monotonicMs } from "../../../lib/clock.ts";
 import { serfCodec } from "../../../wire/gossip/serf-codec.ts";
 import { SerfQuery } from "../../../wire/gossip/serf-messages.ts";
 import type { KeyOperationResult, SerfEffect } from "./effects.ts";
-import { take, TestPool, type TestNode } from "./test-pool.ts";
+import { take, TestPool, type TestNode } from "./testing/pool.ts";
 
 const utf8 = new TextEncoder();
 const text = (bytes: Uint8Array): string => new TextDecoder().decode(bytes);

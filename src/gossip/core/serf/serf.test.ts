@@ -5,7 +5,7 @@ import { monotonicMs } from "../../../lib/clock.ts";
 import { serfCodec, type EncodableSerfMessage } from "../../../wire/gossip/serf-codec.ts";
 import { LamportClock, lamportTime, lamportTimeMax } from "./lamport.ts";
 import { checkSerfOptions, serfLanDefaults, serfWanDefaults } from "./options.ts";
-import { events, statuses, take, TestPool, type TestNode } from "./test-pool.ts";
+import { events, statuses, take, TestPool, type TestNode } from "./testing/pool.ts";
 
 const utf8 = new TextEncoder();
 

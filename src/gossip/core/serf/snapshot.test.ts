@@ -4,7 +4,7 @@ import { seededRng } from "../../../lib/rng.ts";
 import { serfCodec } from "../../../wire/gossip/serf-codec.ts";
 import { lamportTime } from "./lamport.ts";
 import { SerfSnapshot } from "./snapshot.ts";
-import { take, TestPool } from "./test-pool.ts";
+import { take, TestPool } from "./testing/pool.ts";
 
 const utf8 = new TextEncoder();
 const open = (text: string, rejoinAfterLeave = false): SerfSnapshot =>

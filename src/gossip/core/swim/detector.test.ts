@@ -2,7 +2,7 @@
 import { describe, expect, test } from "bun:test";
 import type { GossipMessage } from "../../../wire/gossip/messages.ts";
 import type { SwimEffects } from "./effects.ts";
-import { addressOf, aliveOf, sent, TestNode } from "./test-kit.ts";
+import { addressOf, aliveOf, sent, TestNode } from "./testing/kit.ts";
 
 /** Disables gossip rounds, so that only probes send packets. One probe per second. */
 const options = { gossipNodes: 0, retransmitMult: 1 } as const;

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import type { SwimEffects } from "./effects.ts";
-import { addressOf, aliveOf, encodeJson, sent, TestNode } from "./test-kit.ts";
+import { addressOf, aliveOf, encodeJson, sent, TestNode } from "./testing/kit.ts";
 
 const quiet = { probeIntervalMs: 3_600_000 } as const;
 const bytes = (label: string): Uint8Array => new TextEncoder().encode(label);

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import type { NodeState, PushNodeState, PushPullMessage } from "../../../wire/gossip/messages.ts";
-import { addressOf, aliveOf, TestNode } from "./test-kit.ts";
+import { addressOf, aliveOf, TestNode } from "./testing/kit.ts";
 import { consulVersions } from "./options.ts";
 
 const quiet = { probeIntervalMs: 3_600_000, gossipNodes: 0 } as const;

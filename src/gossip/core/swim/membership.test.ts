@@ -1,7 +1,7 @@
 /** Tests protocol reference, gossip-memberlist section 5: node state transitions. */
 import { describe, expect, test } from "bun:test";
 import type { NodeState } from "../../../wire/gossip/messages.ts";
-import { addressOf, aliveOf, sent, TestNode } from "./test-kit.ts";
+import { addressOf, aliveOf, sent, TestNode } from "./testing/kit.ts";
 
 const suspect = (node: string, incarnation = 1, from = "x") =>
   ({ kind: "suspect", node, incarnation, from }) as const;

@@ -8,7 +8,7 @@
 import { describe, expect, test } from "bun:test";
 import type { GossipMessage } from "../../../wire/gossip/messages.ts";
 import { retransmitLimit } from "../scaling.ts";
-import { addressOf, aliveOf, sent, TestNode } from "./test-kit.ts";
+import { addressOf, aliveOf, sent, TestNode } from "./testing/kit.ts";
 
 const quiet = { probeIntervalMs: 3_600_000, gossipNodes: 0 } as const;
 const about = (kind: "alive" | "suspect" | "dead", incarnation: number): GossipMessage =>

@@ -4,7 +4,7 @@ import fc from "fast-check";
 import type { GossipMessage, NodeState } from "../../../wire/gossip/messages.ts";
 import { retransmitLimit } from "../scaling.ts";
 import type { SwimEffects, SwimInput } from "./effects.ts";
-import { addressOf, aliveOf, sent, TestNode } from "./test-kit.ts";
+import { addressOf, aliveOf, sent, TestNode } from "./testing/kit.ts";
 
 const name = fc.constantFrom("a", "b", "c", "d", "e", "f");
 const incarnation = fc.oneof(fc.nat(5), fc.constant(0xffff_ffff));

@@ -1,5 +1,5 @@
 import { MemoryNetwork } from "./memory-transport.ts";
-import { transportContract } from "./transport.contract.ts";
+import { transportContract } from "../testing/transport-contract.ts";
 
 transportContract("memory", () => {
   const network = new MemoryNetwork();

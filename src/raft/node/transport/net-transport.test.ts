@@ -18,7 +18,7 @@ import {
   pieces,
   preVote,
   transportContract,
-} from "./transport.contract.ts";
+} from "../testing/transport-contract.ts";
 import type { Destination, SnapshotTransfer, TransportHandler, TransportReply } from "./transport.ts";
 import { ValueScanner } from "./value-scanner.ts";
 

@@ -1,9 +1,9 @@
 import { afterAll, describe, expect, test } from "bun:test";
-import { until } from "../../../../test/support/gossip-nodes.ts";
 import type { App } from "../../../http/app.ts";
 import { LeaseTable } from "../../../lib/lease-table.ts";
 import { ManualClock } from "../../../lib/testing/manual-clock.ts";
 import { canHandOffSockets } from "../../net/socket-handoff.ts";
+import { until } from "../../testing/until.ts";
 import { listenHttp, type Listener } from "../listener.ts";
 import { OneConnection } from "../testing/client.ts";
 import { listenThreaded } from "../testing/listen.ts";

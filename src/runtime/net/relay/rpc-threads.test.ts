@@ -5,6 +5,7 @@ import { connect, type Socket } from "node:net";
 import { must } from "../../../lib/assert.ts";
 import type { Connection } from "../../../lib/net.ts";
 import { rejection } from "../../../lib/testing/rejection.ts";
+import { until } from "../../testing/until.ts";
 import type { AcceptRules } from "../../tls/rpc-acceptor.ts";
 import { canHandOffSockets } from "../socket-handoff.ts";
 import { systemNet } from "../system-net.ts";
@@ -62,10 +63,6 @@ async function relayed(
   return { client, connection, seen };
 }
 
-async function until(condition: () => boolean): Promise<void> {
-  while (!condition()) await Bun.sleep(2);
-}
-
 async function readAll(socket: Socket): Promise<Buffer> {
   const chunks: Buffer[] = [];
   await once(
@@ -98,13 +95,13 @@ describe.skipIf(!canHandOffSockets())("RPC threads", () => {
     const { client, connection, seen } = await relayed();
     const bytes = Buffer.from(Array.from({ length: 256 }, (_, at) => at));
     client.end(bytes);
-    await until(() => seen.events.length > 0);
+    await until("the expected state", () => seen.events.length > 0);
     expect(Buffer.concat(seen.chunks)).toEqual(bytes);
     expect(connection.remote).toEqual({ host: "127.0.0.1", port: client.localPort ?? 0 });
     connection.write(bytes);
     connection.end();
     expect(await readAll(client)).toEqual(bytes);
-    await until(() => seen.events.length > 1);
+    await until("the expected state", () => seen.events.length > 1);
     expect(seen.events).toEqual(["ended", "closed"]);
   });
 
@@ -117,10 +114,10 @@ describe.skipIf(!canHandOffSockets())("RPC threads", () => {
     // As much passes through the same thread meanwhile.
     const other = await relayed(threads);
     other.client.end(large);
-    await until(() => other.seen.events.length > 0);
+    await until("the expected state", () => other.seen.events.length > 0);
     expect([isSent, seen.chunks.length]).toEqual([false, 0]);
     connection.resume();
-    await until(() => seen.events.length > 0);
+    await until("the expected state", () => seen.events.length > 0);
     expect(Buffer.concat(seen.chunks).equals(large)).toBe(true);
   });
 
@@ -129,7 +126,7 @@ describe.skipIf(!canHandOffSockets())("RPC threads", () => {
     expect(connection.write(large.subarray(0, windowBytes - 1))).toBe(true);
     expect(connection.write(large.subarray(windowBytes - 1))).toBe(false);
     const reading = readAll(client);
-    await until(() => seen.events.includes("drained"));
+    await until("the expected state", () => seen.events.includes("drained"));
     connection.end();
     expect((await reading).equals(large)).toBe(true);
   });
@@ -140,7 +137,7 @@ describe.skipIf(!canHandOffSockets())("RPC threads", () => {
     connection.pause();
     client.write("unread");
     connection.destroy();
-    await until(() => seen.events.length > 0);
+    await until("the expected state", () => seen.events.length > 0);
     expect([seen.events, seen.chunks]).toEqual([["closed"], []]);
     expect([...threads.threads].map(({ socketCount }) => socketCount)).toEqual([0]);
   });
@@ -149,7 +146,7 @@ describe.skipIf(!canHandOffSockets())("RPC threads", () => {
     const threads = open();
     const { client, connection, seen } = await relayed(threads);
     client.write("hello");
-    await until(() => seen.chunks.length > 0);
+    await until("the expected state", () => seen.chunks.length > 0);
     connection.write(Buffer.from("last"));
     connection.destroy();
     const [text] = await Promise.all([readAll(client), threads.close()]);
@@ -161,7 +158,7 @@ describe.skipIf(!canHandOffSockets())("RPC threads", () => {
     const threads = open({ crashed: (reason) => void crashes.push(reason) });
     const { client, seen } = await relayed(threads);
     client.write("hello");
-    await until(() => seen.chunks.length > 0);
+    await until("the expected state", () => seen.chunks.length > 0);
     const securing = rejection(must(threads.secure((await pair()).accepted, handshake), "it must move"));
     const reading = readAll(client);
     for (const { worker } of threads.threads) void worker.terminate();
@@ -170,7 +167,7 @@ describe.skipIf(!canHandOffSockets())("RPC threads", () => {
     expect([seen.events, crashes.length]).toEqual([["the connection's thread has ended"], 1]);
     const next = await relayed(threads);
     next.client.write("again");
-    await until(() => next.seen.chunks.length > 0);
+    await until("the expected state", () => next.seen.chunks.length > 0);
   });
 
   test("on demand, leave the first 16 connections to the main thread", async () => {

@@ -6,7 +6,7 @@ import { propose } from "../../../fsm/propose.ts";
 import { peeringState } from "../../../domain/peering-state.ts";
 import { secondNs } from "../../../lib/duration.ts";
 import { rejection } from "../../../lib/testing/rejection.ts";
-import { testCertificates } from "../../../runtime/test-certificates.ts";
+import { testCertificates } from "../../../runtime/testing/certificates.ts";
 import { getPeeringSecrets } from "../../../state/mesh/peerings.ts";
 import { StateStore } from "../../../state/store/store.ts";
 import { GrpcError } from "../../../wire/grpc/grpc-error.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { silentLog } from "../../../lib/log.ts";
 import { ManualClock, settled } from "../../../lib/testing/manual-clock.ts";
-import { testCertificates } from "../../../runtime/test-certificates.ts";
+import { testCertificates } from "../../../runtime/testing/certificates.ts";
 import {
   ExportedServiceList,
   exportedServiceMessage,

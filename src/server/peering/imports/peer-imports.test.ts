@@ -4,7 +4,7 @@ import { propose } from "../../../fsm/propose.ts";
 import { peeringState } from "../../../domain/peering-state.ts";
 import { ManualClock } from "../../../lib/testing/manual-clock.ts";
 import { rejection } from "../../../lib/testing/rejection.ts";
-import { testCertificates } from "../../../runtime/test-certificates.ts";
+import { testCertificates } from "../../../runtime/testing/certificates.ts";
 import { listInstances, listServices } from "../../../state/catalog/reads.ts";
 import { getPeering, getTrustBundle } from "../../../state/mesh/peerings.ts";
 import { NodeService } from "../../../wire/definitions/service.ts";

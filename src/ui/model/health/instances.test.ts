@@ -4,7 +4,7 @@ import { arrangeInstances, countInstances, groupInstances, hasTrait, versionOf }
 import { exposedPathsOf, upstreamsOf } from "../mesh/proxy.ts";
 import { quorumOf } from "../quorum.ts";
 import { needsAgent, reregistrationOf } from "../removal.ts";
-import { unreachableCheck, check, instance } from "../testing.ts";
+import { unreachableCheck, check, instance } from "../testing/kit.ts";
 
 const passing = check({ Status: "passing", LastTransition: "2026-12-22T03:00:00Z" });
 const failing = check({ CheckID: "b", LastTransition: "2026-12-22T03:12:00Z" });

@@ -3,7 +3,7 @@ import type { Check } from "../../../client/catalog/rows.ts";
 import { verdictOf } from "./health.ts";
 import { countInstances } from "./instances.ts";
 import { healthOfServices } from "./service-health.ts";
-import { check, service, unreachableCheck } from "../testing.ts";
+import { check, service, unreachableCheck } from "../testing/kit.ts";
 
 const second = { Node: "n2", ServiceID: "web-2" };
 const ofNode = { ServiceID: "", ServiceName: "" };

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { healthIssuesOf } from "./health-issues.ts";
-import { check, node, service, unreachableCheck } from "../testing.ts";
+import { check, node, service, unreachableCheck } from "../testing/kit.ts";
 import { summaryOf, totalsOf } from "./totals.ts";
 
 test("a service counts as failing if only its node or its sidecar fails, but a node not through its services", () => {

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { toIntention, type IntentionRow } from "../../../client/mesh/rows.ts";
 import { healthOfServices } from "../health/service-health.ts";
-import { check, service } from "../testing.ts";
+import { check, service } from "../testing/kit.ts";
 import {
   around,
   defaultProbe,

@@ -1,11 +1,11 @@
 /** Tests that the invariant checker detects deliberately corrupted state. */
 import { expect, test } from "bun:test";
-import { monotonicMs } from "../../../lib/clock.ts";
-import type { Suspected } from "./node-state.ts";
-import { OwnNameSlots } from "../name-slots.ts";
-import { Suspicion } from "./suspicion.ts";
+import { monotonicMs } from "../../../../lib/clock.ts";
+import type { Suspected } from "../node-state.ts";
+import { OwnNameSlots } from "../../name-slots.ts";
+import { Suspicion } from "../suspicion.ts";
 import { checkInvariants } from "./invariants.ts";
-import { aliveOf, TestNode } from "./test-kit.ts";
+import { aliveOf, TestNode } from "./kit.ts";
 
 function broken(breakIt: (n: TestNode) => void, slots = new OwnNameSlots()): readonly string[] {
   const n = new TestNode("a", { slots });

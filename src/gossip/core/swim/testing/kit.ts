@@ -1,15 +1,15 @@
 /** Test helpers for SWIM: a recording delegate and a node with a manual clock. */
-import { must } from "../../../lib/assert.ts";
-import { monotonicMs, type MonotonicMs } from "../../../lib/clock.ts";
-import type { NetAddress } from "../../../lib/net.ts";
-import { seededRng } from "../../../lib/rng.ts";
-import type { AliveMessage, GossipMessage } from "../../../wire/gossip/messages.ts";
-import type { SwimDelegate, SwimNode } from "./delegate.ts";
-import type { NameSlots } from "../name-slots.ts";
-import { Swim } from "./swim.ts";
-import type { SwimEffects, SwimInput } from "./effects.ts";
+import { must } from "../../../../lib/assert.ts";
+import { monotonicMs, type MonotonicMs } from "../../../../lib/clock.ts";
+import type { NetAddress } from "../../../../lib/net.ts";
+import { seededRng } from "../../../../lib/rng.ts";
+import type { AliveMessage, GossipMessage } from "../../../../wire/gossip/messages.ts";
+import type { SwimDelegate, SwimNode } from "../delegate.ts";
+import type { NameSlots } from "../../name-slots.ts";
+import { Swim } from "../swim.ts";
+import type { SwimEffects, SwimInput } from "../effects.ts";
 import { checkInvariants } from "./invariants.ts";
-import { consulLanOptions, consulVersions, type SwimOptions } from "./options.ts";
+import { consulLanOptions, consulVersions, type SwimOptions } from "../options.ts";
 
 const text = new TextEncoder();
 const bytesText = new TextDecoder();

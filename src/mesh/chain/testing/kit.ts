@@ -1,6 +1,6 @@
 /** Test oracle for discovery chains: follows each request to its target without building a graph. */
-import type { ConfigEntry } from "../../wire/structs/config/entry.ts";
-import { entriesIn, protocolOf, type FindEntry } from "./entries.ts";
+import type { ConfigEntry } from "../../../wire/structs/config/entry.ts";
+import { entriesIn, protocolOf, type FindEntry } from "../entries.ts";
 
 /** Percentage of requests per target, and each target's failover targets. */
 export interface Ends {

@@ -1,9 +1,9 @@
 /** Contract tests for snapshot stores. */
-import { rejection } from "../../lib/testing/rejection.ts";
+import { rejection } from "../../../lib/testing/rejection.ts";
 import { describe, expect, test } from "bun:test";
-import { logIndex, term } from "../../domain/log-index.ts";
-import { serverId, type SnapshotMetadata } from "../core/entry.ts";
-import { readSnapshot, type SnapshotStore } from "./snapshot-store.ts";
+import { logIndex, term } from "../../../domain/log-index.ts";
+import { serverId, type SnapshotMetadata } from "../../core/entry.ts";
+import { readSnapshot, type SnapshotStore } from "../snapshot-store.ts";
 
 export interface SnapshotStoreFixture extends AsyncDisposable {
   open(): Promise<SnapshotStore>;

@@ -1,14 +1,14 @@
 /** Test harness: several serf cores over a fake, lossless SWIM that delivers on demand. */
-import { monotonicMs } from "../../../lib/clock.ts";
-import type { Member } from "../../../ports/members.ts";
-import { hostPort } from "../../../lib/net.ts";
-import { seededRng } from "../../../lib/rng.ts";
-import type { SerfCodec } from "../../../wire/gossip/serf-codec.ts";
-import type { SwimNode } from "../swim/delegate.ts";
-import type { SerfEffect } from "./effects.ts";
+import { monotonicMs } from "../../../../lib/clock.ts";
+import type { Member } from "../../../../ports/members.ts";
+import { hostPort } from "../../../../lib/net.ts";
+import { seededRng } from "../../../../lib/rng.ts";
+import type { SerfCodec } from "../../../../wire/gossip/serf-codec.ts";
+import type { SwimNode } from "../../swim/delegate.ts";
+import type { SerfEffect } from "../effects.ts";
 import { checkSerfInvariants } from "./invariants.ts";
-import { serfLanDefaults } from "./options.ts";
-import { Serf, type SerfStart } from "./serf.ts";
+import { serfLanDefaults } from "../options.ts";
+import { Serf, type SerfStart } from "../serf.ts";
 
 type Kind = SerfEffect["kind"];
 type Of<K extends Kind> = Extract<SerfEffect, { kind: K }>;

@@ -14,7 +14,7 @@ import type {
   Transport,
   TransportHandler,
   TransportReply,
-} from "./transport.ts";
+} from "../transport/transport.ts";
 
 /** Two servers that can reach each other. */
 export interface TransportPair extends AsyncDisposable {

@@ -1,6 +1,6 @@
 /** Test fixtures. Omitted fields have their zero value, as in agent responses. */
-import { toCheck, toInstance, toNodeSummary, toServiceSummary } from "../../client/catalog/rows.ts";
-import type { Check, Instance, NodeSummary, ServiceSummary } from "../../client/catalog/rows.ts";
+import { toCheck, toInstance, toNodeSummary, toServiceSummary } from "../../../client/catalog/rows.ts";
+import type { Check, Instance, NodeSummary, ServiceSummary } from "../../../client/catalog/rows.ts";
 
 /** Builds a check; by default a critical one for `web-1` on `n1`. */
 export function check(members: Readonly<Record<string, unknown>> = {}): Check {

@@ -1,5 +1,5 @@
 /** Invariants of the serf core that hold between calls, numbered as in docs/internals/serf.md. */
-import type { Serf } from "./serf.ts";
+import type { Serf } from "../serf.ts";
 
 const metaBytesMax = 512;
 

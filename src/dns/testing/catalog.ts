@@ -1,23 +1,23 @@
 /** Test helpers: a fake catalog, and a resolver that can be queried through its fast and slow paths. */
-import { monotonicMs, wallMs, type Clock } from "../lib/clock.ts";
-import { silentLog } from "../lib/log.ts";
-import { noMetrics } from "../lib/metrics.ts";
-import type { Net } from "../lib/net.ts";
-import { NetworkError } from "../lib/errors/network-error.ts";
-import { encodeMessage } from "../wire/dns/encode.ts";
-import { blankQuery, classInternet, type DnsMessage } from "../wire/dns/message.ts";
-import type { Rpc } from "../wire/rpc/method.ts";
+import { monotonicMs, wallMs, type Clock } from "../../lib/clock.ts";
+import { silentLog } from "../../lib/log.ts";
+import { noMetrics } from "../../lib/metrics.ts";
+import type { Net } from "../../lib/net.ts";
+import { NetworkError } from "../../lib/errors/network-error.ts";
+import { encodeMessage } from "../../wire/dns/encode.ts";
+import { blankQuery, classInternet, type DnsMessage } from "../../wire/dns/message.ts";
+import type { Rpc } from "../../wire/rpc/method.ts";
 import {
   CheckServiceNode,
   IndexedCheckServiceNodes,
   IndexedNodeServices,
   Node,
-} from "../wire/structs/catalog.ts";
-import { NodeService } from "../wire/definitions/service.ts";
-import { Recursors } from "./recursor.ts";
-import { DnsResolver } from "./resolver.ts";
-import type { DnsSettings } from "./settings.ts";
-import { testSettings } from "./testing.ts";
+} from "../../wire/structs/catalog.ts";
+import { NodeService } from "../../wire/definitions/service.ts";
+import { Recursors } from "../recursor.ts";
+import { DnsResolver } from "../resolver.ts";
+import type { DnsSettings } from "../settings.ts";
+import { testSettings } from "./kit.ts";
 
 const unreachable = (): Promise<never> =>
   Promise.reject(new NetworkError("no network", { errno: "", address: undefined, cause: undefined }));

@@ -1,11 +1,11 @@
 /** Fake browser tab for tests. */
 import { effect, signal, type ReadonlySignal, type Signal } from "@preact/signals-core";
-import type { HttpClient } from "../../client/http/http-client.ts";
-import { openWebClient, type WebClientOptions } from "../../client/http/web-client.ts";
-import type { Clock } from "../../lib/clock.ts";
-import { Hub } from "./hub.ts";
-import { webClock } from "./web-clock.ts";
-import type { Environment } from "./environment.ts";
+import type { HttpClient } from "../../../client/http/http-client.ts";
+import { openWebClient, type WebClientOptions } from "../../../client/http/web-client.ts";
+import type { Clock } from "../../../lib/clock.ts";
+import { Hub } from "../hub.ts";
+import { webClock } from "../web-clock.ts";
+import type { Environment } from "../environment.ts";
 
 export interface TestTab extends Environment {
   readonly presence: Signal<"seen" | "hidden" | "gone">;

@@ -1,9 +1,9 @@
 /** Reads the state through its snapshot, for tests. */
-import type { Scope } from "../state/store/scope.ts";
-import { StateStore } from "../state/store/store.ts";
-import { MsgpackReader } from "../wire/msgpack/reader.ts";
-import { commandType } from "./command.ts";
-import { stateMachine } from "./state-machine.ts";
+import type { Scope } from "../../state/store/scope.ts";
+import { StateStore } from "../../state/store/store.ts";
+import { MsgpackReader } from "../../wire/msgpack/reader.ts";
+import { commandType } from "../command.ts";
+import { stateMachine } from "../state-machine.ts";
 
 /** Returns the snapshot's records, without the last indexes and the closing record. */
 export function recordsOf(scope: Scope): readonly { readonly type: number; readonly body: Uint8Array }[] {

@@ -1,7 +1,7 @@
 /** Invariants of one SWIM node that hold between steps, numbered as in docs/internals/gossip.md. */
-import type { Swim } from "./swim.ts";
-import { isDeadOrLeft } from "./node-state.ts";
-import { retransmitLimit } from "../scaling.ts";
+import type { Swim } from "../swim.ts";
+import { isDeadOrLeft } from "../node-state.ts";
+import { retransmitLimit } from "../../scaling.ts";
 
 /** Returns a message for each violated invariant. O(n); for tests and simulation. */
 export function checkInvariants(swim: Swim): readonly string[] {

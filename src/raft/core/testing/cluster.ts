@@ -1,9 +1,9 @@
 /** Test harness for Raft cores. The test triggers every message delivery and disk sync. */
-import { must } from "../../lib/assert.ts";
-import { monotonicMs } from "../../lib/clock.ts";
-import { logIndex, term, type LogIndex, type Term } from "../../domain/log-index.ts";
-import { seededRng } from "../../lib/rng.ts";
-import { RaftCore } from "./core.ts";
+import { must } from "../../../lib/assert.ts";
+import { monotonicMs } from "../../../lib/clock.ts";
+import { logIndex, term, type LogIndex, type Term } from "../../../domain/log-index.ts";
+import { seededRng } from "../../../lib/rng.ts";
+import { RaftCore } from "../core.ts";
 import type {
   Effects,
   Input,
@@ -12,7 +12,7 @@ import type {
   Outgoing,
   OutgoingRequest,
   SendSnapshot,
-} from "./effects.ts";
+} from "../effects.ts";
 import {
   entryType,
   type Configuration,
@@ -24,10 +24,10 @@ import {
   type ServerId,
   type SnapshotMetadata,
   type Suffrage,
-} from "./entry.ts";
+} from "../entry.ts";
 import { checkInvariants } from "./invariants.ts";
-import { protocolVersion, type RaftRequest, type RaftResponse } from "./messages.ts";
-import { defaultRaftOptions, type RaftOptions } from "./options.ts";
+import { protocolVersion, type RaftRequest, type RaftResponse } from "../messages.ts";
+import { defaultRaftOptions, type RaftOptions } from "../options.ts";
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();

@@ -1,5 +1,5 @@
 /** Invariants of one Raft core that hold between steps, numbered as in docs/internals/raft.md. */
-import type { RaftCore } from "./core.ts";
+import type { RaftCore } from "../core.ts";
 
 /** Returns a message for each violated invariant. Expensive; for tests and simulation. */
 export function checkInvariants(core: RaftCore): readonly string[] {

@@ -1,9 +1,9 @@
 /** Contract tests that run against every log store, including the in-memory one. */
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
-import { logIndex, term, type LogIndex } from "../../domain/log-index.ts";
-import { entryType, type Entry } from "../core/entry.ts";
-import type { LogChange, LogCommit, LogStore } from "./log-store.ts";
+import { logIndex, term, type LogIndex } from "../../../domain/log-index.ts";
+import { entryType, type Entry } from "../../core/entry.ts";
+import type { LogChange, LogCommit, LogStore } from "../log-store.ts";
 
 /** A storage location that outlives the stores opened on it. */
 export interface LogStoreFixture extends AsyncDisposable {

@@ -1,5 +1,5 @@
 /** Fully populated DNS settings for tests. */
-import type { DnsSettings } from "./settings.ts";
+import type { DnsSettings } from "../settings.ts";
 
 export const testSettings: DnsSettings = {
   domain: "consul.",
