@@ -102,7 +102,7 @@ export class Pool {
         const some = messages.slice(at, at + seedingStep);
         this.#step(node, [{ kind: "datagram", from: node.address, messages: some }]);
         // Skip the dissemination, which would take about an hour.
-        node.swim.inside().dissemination.queue.prune(0);
+        node.swim.internals().dissemination.queue.prune(0);
       }
     }
   }

@@ -34,7 +34,7 @@ export class Progress {
   /** Latest ReadIndex round that the follower has acknowledged. */
   ackedRound = 0;
   heartbeatsInflight = 0;
-  /** ID of the latest request that the follower has answered in this term. */
+  /** ID of the latest request that the follower has responded to in this term. */
   ackedRequestId = 0;
   /** The repair that the follower last reported, or 0. */
   repairId = 0;

@@ -31,7 +31,6 @@ export interface TakeLimits {
   readonly transmitsMax: number;
 }
 
-/** Optional attributes of a broadcast. */
 export interface BroadcastOptions {
   /** Invalidates the queued message with the same name. */
   readonly name?: string;
@@ -61,7 +60,6 @@ export class BroadcastQueue {
     this.#slots = slots;
   }
 
-  /** Number of queued messages. */
   get size(): number {
     return this.#size;
   }

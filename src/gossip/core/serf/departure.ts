@@ -57,7 +57,6 @@ export class Departure {
     return this.#token;
   }
 
-  /** Handles the completion of an intent's broadcast. */
   broadcastFinished(token: number): void {
     const waiting = this.#waiting.get(token);
     this.#waiting.delete(token);

@@ -14,12 +14,11 @@ import type { BroadcastQueues } from "./broadcast-queues.ts";
 
 export interface IntentDeps {
   readonly members: MemberTable;
-  readonly lanes: BroadcastQueues;
+  readonly queues: BroadcastQueues;
   readonly departure: Departure;
 }
 
 export class Intents {
-  /** Member Lamport clock. */
   readonly clock = new LamportClock();
   readonly #context: SerfContext;
   readonly #deps: IntentDeps;
@@ -71,7 +70,7 @@ export class Intents {
   announceJoin(): void {
     const body = { LTime: this.clock.time, Node: this.#context.nodeName };
     this.handleJoinIntent(body.Node, body.LTime);
-    this.#deps.lanes.add("intent", this.#context.encode({ kind: "join", body }));
+    this.#deps.queues.add("intent", this.#context.encode({ kind: "join", body }));
   }
 
   /** Starts a graceful leave. Returns serf's error message on failure. */
@@ -88,13 +87,13 @@ export class Intents {
   }
 
   #broadcastLeave(intent: Pick<LeaveIntent, "Node" | "Prune">, requestId: number | undefined): void {
-    const { members, lanes, departure } = this.#deps;
+    const { members, queues, departure } = this.#deps;
     // Check before applying the intent: the target may be the only other alive member, and only it can refute.
     const hasAliveOthers = members.hasAliveOthers();
     const body = { ...intent, LTime: this.clock.time };
     this.handleLeaveIntent(body);
     if (!hasAliveOthers) return departure.finish(requestId, undefined);
-    lanes.add("intent", this.#context.encode({ kind: "leave", body }), departure.expect(requestId));
+    queues.add("intent", this.#context.encode({ kind: "leave", body }), departure.expect(requestId));
   }
 }
 

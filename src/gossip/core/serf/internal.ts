@@ -8,7 +8,6 @@ import type { ReceivedQuery, KeyOperationResult, KeyringRequest } from "./effect
 import { KeyCollector, KeyResponder } from "./keys.ts";
 import type { QueryTracker, QueryListener, QuerySpec } from "./query-tracker.ts";
 
-/** Name prefix of internal queries. */
 export const internalPrefix = "_serf_";
 const pingName = "_serf_ping";
 const conflictName = "_serf_conflict";
@@ -56,17 +55,16 @@ export class InternalQueries {
 
   /** Starts a key operation on every node. Returns an error message on failure. */
   keyring(request: KeyringRequest): string | undefined {
-    const { members, queries, startQuery: send } = this.#deps;
+    const { members, queries, startQuery } = this.#deps;
     const { operation, key, relayFactor = 0 } = request;
     const collector = new KeyCollector(this.#context, request, {
       nodeCount: members.presentCount,
       finished: (listener) => queries.stop(listener),
     });
     const payload = this.#context.encode({ kind: "keyRequest", body: { Key: key } });
-    return send({ name: keyNames[operation], payload, relayFactor }, collector);
+    return startQuery({ name: keyNames[operation], payload, relayFactor }, collector);
   }
 
-  /** Reports the result of a `keyOperation` effect. */
   keyOperationDone(operationId: number, result: KeyOperationResult): void {
     this.#keys.done(operationId, result);
   }

@@ -20,7 +20,6 @@ import type { QueryTracker, QueryListener } from "./query-tracker.ts";
 const keyTextBytesMin = 25;
 /** Maximum number of operations waiting on the local keyring. Beyond it the oldest is dropped without a response. */
 const pendingMax = 256;
-/** Message type byte of a key response. */
 const keyResponseType = 8;
 
 /** Handles key queries on this node. */

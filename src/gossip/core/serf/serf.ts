@@ -60,7 +60,6 @@ export interface SerfStart extends SerfContextStart {
   readonly isEncrypted: boolean;
   /** Starts a vote if another node claims this node's name. Enabled on Consul clients, disabled on servers. */
   readonly resolveNameConflicts: boolean;
-  /** Enables network coordinates. */
   readonly coordinates: boolean;
   /** Replayed snapshot. If absent, nothing persists across restarts. */
   readonly snapshot?: SerfSnapshot;
@@ -107,7 +106,7 @@ export class Serf implements SwimDelegate {
     this.#departure = new Departure(this.#context);
     this.#intents = new Intents(this.#context, {
       members: this.#members,
-      lanes: this.#queues,
+      queues: this.#queues,
       departure: this.#departure,
     });
     this.#internal = new InternalQueries(this.#context, {
@@ -216,7 +215,6 @@ export class Serf implements SwimDelegate {
     return this.#internal.keyring(request);
   }
 
-  /** Reports the result of a `keyOperation` effect. */
   keyOperationDone(operationId: number, result: KeyOperationResult): void {
     this.#internal.keyOperationDone(operationId, result);
   }
@@ -370,7 +368,7 @@ export class Serf implements SwimDelegate {
   }
 
   /** Exposes internals for `checkSerfInvariants` only. */
-  inside(): { readonly members: MemberTable; readonly meta: Uint8Array } {
+  internals(): { readonly members: MemberTable; readonly meta: Uint8Array } {
     return { members: this.#members, meta: this.#meta };
   }
 
@@ -416,11 +414,11 @@ export class Serf implements SwimDelegate {
 
   /** Returns true if the query should be rebroadcast. */
   #handleQuery(query: SerfQuery): boolean {
-    const { shouldRebroadcast, delivered: received } = this.#queries.receive(query);
-    if (received !== undefined) {
-      this.#start.snapshot?.query(received.lamportTime);
-      if (received.name.startsWith(internalPrefix)) this.#internal.receive(received);
-      else this.#context.push({ kind: "query", query: received });
+    const { shouldRebroadcast, delivered } = this.#queries.receive(query);
+    if (delivered !== undefined) {
+      this.#start.snapshot?.query(delivered.lamportTime);
+      if (delivered.name.startsWith(internalPrefix)) this.#internal.receive(delivered);
+      else this.#context.push({ kind: "query", query: delivered });
     }
     return shouldRebroadcast;
   }
@@ -458,6 +456,7 @@ export class Serf implements SwimDelegate {
     if (address !== undefined) this.#context.push({ kind: "reconnect", address });
   }
 
+  /** Restores the Lamport clocks from the snapshot, so that old events and queries are not delivered again (S6). */
   #resume(): void {
     const { snapshot } = this.#start;
     if (snapshot === undefined) return;

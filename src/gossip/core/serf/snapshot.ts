@@ -54,7 +54,6 @@ export class SerfSnapshot {
   #clockDueMs: MonotonicMs | undefined;
   #hasLeft = false;
 
-  /** Replays a file. */
   constructor({ text, rejoinAfterLeave }: SerfSnapshotStart) {
     this.#rejoinAfterLeave = rejoinAfterLeave;
     this.#bytes = utf8.encode(text).length;
@@ -85,7 +84,6 @@ export class SerfSnapshot {
     return nodes.map(([name, address]) => (name === "" ? address : `${name}/${address}`));
   }
 
-  /** Records a member event. */
   member({ kind, member }: MemberEvent): void {
     if (this.#hasLeft || member.name.includes("\n")) return;
     switch (kind) {

@@ -25,7 +25,7 @@ const kinds = (effects: readonly SwimEffects[]): string[] =>
 /** Advances to the next ping and returns its sequence number and target. */
 function nextPing(n: TestNode): { seqNo: number; to: string; node: string } {
   for (let ms = 0; ms < 20_000; ms += 1) {
-    const { wakeAtMs } = n.swim.inside();
+    const { wakeAtMs } = n.swim.internals();
     const found = probes(n.pass(Math.max(wakeAtMs - n.nowMs, 0)));
     for (const { to, message } of found)
       if (message.kind === "ping") return { seqNo: message.seqNo, to, node: message.node };
@@ -244,7 +244,7 @@ describe("a probe", () => {
     n.receive({ kind: "ack", seqNo, payload: null });
     n.nowMs = (n.nowMs + 10_300) as typeof n.nowMs;
     expect(kinds([n.step()])).toEqual(["ping"]);
-    expect(n.swim.inside().wakeAtMs - n.nowMs).toBeGreaterThan(0);
+    expect(n.swim.internals().wakeAtMs - n.nowMs).toBeGreaterThan(0);
   });
 });
 

@@ -50,7 +50,6 @@ export interface DetectorDeps {
   readonly membership: Membership;
 }
 
-/** Owned by one `Swim`. */
 export class Detector {
   readonly #state: SwimState;
   readonly #dissemination: Dissemination;

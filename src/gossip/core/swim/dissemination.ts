@@ -37,14 +37,12 @@ const crcBytes = 5;
 /** Lowest protocol version that supports checksums. */
 const crcVersion = 5;
 
-/** Destination of a packet. */
 export interface Receiver {
   readonly address: NetAddress;
   /** Node name; "" if unknown. */
   readonly node: string;
 }
 
-/** Owned by one `Swim`. */
 export class Dissemination {
   readonly #state: SwimState;
   readonly #queue: BroadcastQueue;

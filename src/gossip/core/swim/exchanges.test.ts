@@ -162,7 +162,7 @@ describe("merging", () => {
     n.receive(aliveOf("b"));
     n.step({ kind: "pushPullRequest", inboundId: 1, from, message: full([listed("b", "dead")]) });
     const [item] = n.swim
-      .inside()
+      .internals()
       .dissemination.queue.view()
       .filter(({ name }) => name === "b");
     expect(new TextDecoder().decode(item?.bytes)).toContain('"from":"a"');

@@ -37,7 +37,6 @@ interface Open {
   readonly startedMs: MonotonicMs;
 }
 
-/** Owned by one `Swim`. */
 export class Exchanges {
   readonly #state: SwimState;
   readonly #membership: Membership;
@@ -60,7 +59,6 @@ export class Exchanges {
     return this.#nextMs;
   }
 
-  /** Joins through a node. */
   join(o: { readonly joinId: number; readonly to: NetAddress; readonly node: string | undefined }): void {
     this.#begin({ join: true, startedMs: this.#state.nowMs, ...o });
   }
@@ -92,7 +90,6 @@ export class Exchanges {
     this.#state.outbox.log("error", `Failed push/pull merge: ${problem} from=${formatAddress(from)}`);
   }
 
-  /** Handles the response to an outbound push/pull. */
   handleResponse(exchangeId: number, message: StreamMessage): void {
     const open = this.#open.get(exchangeId);
     if (open === undefined) return;
@@ -100,7 +97,6 @@ export class Exchanges {
     this.#finish(open, this.#mergeResponse(open, message));
   }
 
-  /** Handles the failure of an outbound push/pull. */
   failed(exchangeId: number, reason: string): void {
     const open = this.#open.get(exchangeId);
     if (open === undefined) return;
@@ -180,10 +176,7 @@ export class Exchanges {
     return this.#state.table.records().map(toPushState);
   }
 
-  /**
-   * Merges remote state after the version and delegate checks. Returns an error if nothing was merged. `local` is the
-   * local state.
-   */
+  /** Merges remote state after the version and delegate checks. Returns an error if nothing was merged. */
   #merge(
     { nodes: received, join, userState }: PushPullMessage,
     local: readonly PushNodeState[],

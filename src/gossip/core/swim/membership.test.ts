@@ -14,7 +14,7 @@ const node = (options = {}): TestNode => new TestNode("a", { options: { ...quiet
 /** Returns the sorted node names of the queued broadcasts. */
 const queuedBroadcasts = (n: TestNode): string[] =>
   n.swim
-    .inside()
+    .internals()
     .dissemination.queue.view()
     .map(({ name }) => name ?? "?")
     .toSorted();
@@ -328,10 +328,10 @@ describe("suspicions", () => {
     const n = knowing("alive", { probeIntervalMs: 10_000 });
     for (const other of ["c", "d", "e"]) n.receive(aliveOf(other));
     const spread = ["x", "x", "y", "z", "w"].map((from) => {
-      const before = n.swim.inside().dissemination.queue.view().length;
+      const before = n.swim.internals().dissemination.queue.view().length;
       n.receive(suspect("b", 5, from));
       const [first] = n.swim
-        .inside()
+        .internals()
         .dissemination.queue.view()
         .filter(({ name }) => name === "b");
       return before > 0 && first !== undefined && new TextDecoder().decode(first.bytes).includes(`"${from}"`);

@@ -41,7 +41,6 @@ import { formatAddress, type SwimState } from "./state.ts";
 export const metaBytesMax = 512;
 const incarnationMax = 0xffff_ffff;
 
-/** Owned by one `Swim`. */
 export class Membership {
   readonly moves: PendingMoves;
   readonly #state: SwimState;

@@ -14,7 +14,7 @@ const holdIntervals = 20;
 interface Held {
   claim: AliveMessage;
   sinceMs: MonotonicMs;
-  /** The known address has answered since the claim. */
+  /** The known address has acked a probe since the claim. */
   isClone: boolean;
 }
 
@@ -50,7 +50,7 @@ export class PendingMoves {
     return this.#heldAt(claim)?.isClone === true;
   }
 
-  /** Records that the known address has answered a probe that was sent at `sentMs`. */
+  /** Records that the known address has acked a probe that was sent at `sentMs`. */
   recordAck(name: string, sentMs: MonotonicMs): void {
     const held = this.#held.get(name);
     if (held !== undefined && sentMs >= held.sinceMs) held.isClone = true;

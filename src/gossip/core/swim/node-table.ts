@@ -15,7 +15,6 @@ import type { NodeRecord } from "./node-state.ts";
 import { OwnNameSlots, type NameSlots } from "../name-slots.ts";
 import { ProbeRing } from "./probe-ring.ts";
 
-/** Owned by one `Swim`. */
 export class NodeTable {
   readonly #slots: NameSlots;
   readonly #records: (NodeRecord | undefined)[] = [];

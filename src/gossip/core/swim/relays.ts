@@ -24,7 +24,6 @@ interface Relay {
   readonly untilMs: MonotonicMs;
 }
 
-/** Owned by one `Swim`. */
 export class Relays {
   readonly #state: SwimState;
   readonly #dissemination: Dissemination;

@@ -36,7 +36,6 @@ export interface SwimSetup {
   readonly intern?: (claim: AliveMessage) => AliveMessage;
 }
 
-/** Owned by one `Swim`. */
 export class SwimState {
   readonly name: string;
   readonly address: NetAddress;

@@ -69,7 +69,7 @@ describe("SWIM 4.1: infection-style dissemination", () => {
     const names = sent(n.receive({ kind: "ping", seqNo: 3, node: "a" })).map(({ message }) => message);
     expect(first?.message).toMatchObject({ kind: "alive" });
     const transmits = n.swim
-      .inside()
+      .internals()
       .dissemination.queue.view()
       .map((item) => item.transmits);
     expect(Math.max(...transmits) - Math.min(...transmits)).toBeLessThanOrEqual(1);
@@ -123,7 +123,7 @@ describe("Lifeguard: LHA-Probe", () => {
     const begun: number[] = [];
     const untilMs = 60_000;
     while (n.nowMs < untilMs) {
-      for (const effects of n.pass(Math.max(1, n.swim.inside().wakeAtMs - n.nowMs)))
+      for (const effects of n.pass(Math.max(1, n.swim.internals().wakeAtMs - n.nowMs)))
         for (const { message } of sent(effects)) if (message.kind === "ping") begun.push(n.nowMs);
     }
     const gaps = begun.slice(1).map((at, i) => Math.round(((at - (begun[i] ?? 0)) / 1_000) * 10) / 10);
@@ -146,7 +146,7 @@ describe("Lifeguard: LHA-Suspicion", () => {
     const spread = ["b", "c", "c", "d", "e", "f"].map((from) => {
       n.receive({ kind: "suspect", node: "m", from, incarnation: 1 });
       const [item] = n.swim
-        .inside()
+        .internals()
         .dissemination.queue.view()
         .filter(({ name }) => name === "m");
       return new TextDecoder().decode(item?.bytes).includes(`"from":"${from}"`);

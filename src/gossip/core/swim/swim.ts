@@ -23,7 +23,6 @@ import { Membership } from "./membership.ts";
 import { Relays } from "./relays.ts";
 import { formatAddress, SwimState, type SwimSetup } from "./state.ts";
 
-/** Point-in-time status of the core. */
 export interface SwimStatus {
   readonly name: string;
   readonly incarnation: number;
@@ -56,7 +55,7 @@ interface Running {
 /** Same interval as in Consul. */
 const measureIntervalMs = 30_000;
 
-/** One node of a pool. Not re-entrant; owned by one driver. */
+/** One node of a pool. Not re-entrant; owned by one driver, and the only owner of its components. */
 export class Swim {
   readonly #state: SwimState;
   readonly #dissemination: Dissemination;
@@ -112,7 +111,7 @@ export class Swim {
   }
 
   /** Exposes internals for `checkInvariants`. Callers must not modify them. */
-  inside(): SwimInternals {
+  internals(): SwimInternals {
     const wakeAtMs = this.#wakeAtMs();
     return { state: this.#state, dissemination: this.#dissemination, membership: this.#membership, wakeAtMs };
   }
@@ -203,9 +202,9 @@ export class Swim {
   }
 
   #streamPing(inboundId: number, node: string, seqNo: number): void {
-    const isSelected = node === "" || node === this.#state.name;
-    if (!isSelected) this.#state.outbox.log("warn", `Got ping for unexpected node ${node}`);
-    const message = isSelected ? ({ kind: "ack", seqNo, payload: null } as const) : undefined;
+    const isForThisNode = node === "" || node === this.#state.name;
+    if (!isForThisNode) this.#state.outbox.log("warn", `Got ping for unexpected node ${node}`);
+    const message = isForThisNode ? ({ kind: "ack", seqNo, payload: null } as const) : undefined;
     this.#state.outbox.streamReply({ inboundId, message });
   }
 
@@ -232,6 +231,7 @@ export class Swim {
       this.#state.outbox.sample("queue.broadcasts", this.#dissemination.queue.size);
     }
     if (nowMs < running.gossipAtMs) return;
+    // Skip missed rounds, so that a paused process does not send a burst.
     const late = Math.floor((nowMs - running.gossipAtMs) / options.gossipIntervalMs);
     running.gossipAtMs = (running.gossipAtMs + (late + 1) * options.gossipIntervalMs) as MonotonicMs;
     this.#dissemination.gossip();
@@ -239,8 +239,8 @@ export class Swim {
 
   #wakeAtMs(): MonotonicMs {
     const { detector, exchanges, gossipAtMs } = this.#started();
-    const verdictMs = this.#membership.nextSuspicionTimeoutMs() ?? Infinity;
+    const suspicionMs = this.#membership.nextSuspicionTimeoutMs() ?? Infinity;
     const relayMs = this.#relays.nextMs() ?? Infinity;
-    return Math.min(detector.nextMs, exchanges.nextMs, gossipAtMs, verdictMs, relayMs) as MonotonicMs;
+    return Math.min(detector.nextMs, exchanges.nextMs, gossipAtMs, suspicionMs, relayMs) as MonotonicMs;
   }
 }

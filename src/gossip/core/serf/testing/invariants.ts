@@ -5,7 +5,7 @@ const metaBytesMax = 512;
 
 /** Returns a message for each violated invariant. O(n); for tests and simulation. */
 export function checkSerfInvariants(serf: Serf): readonly string[] {
-  const { members, meta } = serf.inside();
+  const { members, meta } = serf.internals();
   const found = members.problems().map((problem) => `S1: ${problem}`);
   const { memberTime } = serf.stats();
   for (const [name, time] of Object.entries(members.statusTimes()))

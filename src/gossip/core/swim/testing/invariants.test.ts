@@ -20,7 +20,7 @@ function doubt(n: TestNode, startedMs: number): Suspicion {
   const params = { wanted: 0, minMs: 1_000, maxMs: 1_000 };
   const suspicion = new Suspicion("x", params, monotonicMs(startedMs));
   const suspected: Suspected = { kind: "suspect", node: "b", claim: aliveOf("b"), incarnation: 5, suspicion };
-  n.swim.inside().state.table.set(suspected);
+  n.swim.internals().state.table.set(suspected);
   return suspicion;
 }
 
@@ -36,7 +36,7 @@ test("an overdue suspicion timeout", () => {
 
 test("the local node marked dead without leaving, at an incarnation that it did not choose", () => {
   const found = broken((n) => {
-    const { table } = n.swim.inside().state;
+    const { table } = n.swim.internals().state;
     const claim = aliveOf("a");
     table.set({ kind: "dead", node: "a", claim, incarnation: 9, sinceMs: n.nowMs });
   });
@@ -48,7 +48,7 @@ test("the local node marked dead without leaving, at an incarnation that it did 
 });
 
 test("a queued broadcast without a node name", () => {
-  const found = broken((n) => n.swim.inside().dissemination.queue.add(Uint8Array.of(1)));
+  const found = broken((n) => n.swim.internals().dissemination.queue.add(Uint8Array.of(1)));
   expect(found).toEqual(["G6: at most one broadcast about a node is queued"]);
 });
 

@@ -5,7 +5,7 @@ import { retransmitLimit } from "../../scaling.ts";
 
 /** Returns a message for each violated invariant. O(n); for tests and simulation. */
 export function checkInvariants(swim: Swim): readonly string[] {
-  const { state, dissemination, membership, wakeAtMs } = swim.inside();
+  const { state, dissemination, membership, wakeAtMs } = swim.internals();
   const { table, options } = state;
   const found: string[] = [];
   // Runs after every step, so messages are formatted lazily.

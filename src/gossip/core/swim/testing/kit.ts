@@ -142,7 +142,7 @@ export class TestNode {
     const all: SwimEffects[] = [];
     const untilMs = this.nowMs + ms;
     for (;;) {
-      const { wakeAtMs } = this.swim.inside();
+      const { wakeAtMs } = this.swim.internals();
       if (wakeAtMs > untilMs) break;
       this.nowMs = wakeAtMs;
       all.push(this.step());
@@ -158,7 +158,7 @@ export class TestNode {
 
   /** Returns a suspect's suspicion deadline. */
   verdictMs(name: string): MonotonicMs | undefined {
-    const record = this.swim.inside().state.table.get(name);
+    const record = this.swim.internals().state.table.get(name);
     return record?.kind === "suspect" ? record.suspicion.deadlineMs : undefined;
   }
 
