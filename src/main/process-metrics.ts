@@ -1,5 +1,6 @@
 /** Periodic process and host metrics. */
 import type { Config } from "../config/config.ts";
+import { every } from "../lib/async/pause.ts";
 import type { Clock } from "../lib/clock.ts";
 import type { Metrics } from "../lib/metrics.ts";
 import { hostUsage, processUsage } from "../runtime/host/system-facts.ts";
@@ -17,13 +18,8 @@ export interface ReportedDeps {
 
 /** Reports immediately, and then periodically until disposed. */
 export function reportProcess(deps: ReportedDeps): Disposable {
-  let timer: Disposable;
-  const again = (): void => {
-    report(deps);
-    timer = deps.clock.after(reportMs, again);
-  };
-  again();
-  return { [Symbol.dispose]: () => timer[Symbol.dispose]() };
+  report(deps);
+  return every(deps.clock, reportMs, () => report(deps));
 }
 
 function report({ config, metrics, version }: ReportedDeps): void {

@@ -6,6 +6,7 @@
  * Consul 1.16's agent/cache.
  */
 import type { Access } from "../../acl/access.ts";
+import { pauseOrChange } from "../../lib/async/pause.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import { CacheEntry, type EntryDeps } from "./entry.ts";
 import type { CacheableRequest, CacheType } from "../../wire/rpc/cache-types.ts";
@@ -224,19 +225,8 @@ export class AgentCache {
 
   /** Resolves when a fetch ends, or the caller times out or aborts. */
   #fetched(entry: AnyEntry, leftMs: number, signal: AbortSignal | undefined): Promise<void> {
-    const { clock } = this.#deps;
-    return new Promise((resolve) => {
-      const done = (): void => {
-        waiting[Symbol.dispose]();
-        timer?.[Symbol.dispose]();
-        signal?.removeEventListener("abort", done);
-        resolve();
-      };
-      const limited = entry.value !== undefined && Number.isFinite(leftMs);
-      const timer = limited ? clock.after(leftMs, done) : undefined;
-      signal?.addEventListener("abort", done);
-      const waiting = entry.fetched(done);
-    });
+    const delayMs = entry.value !== undefined && Number.isFinite(leftMs) ? leftMs : undefined;
+    return pauseOrChange((done) => entry.fetched(done), { clock: this.#deps.clock, delayMs, signal });
   }
 
   #evict(): void {

@@ -6,6 +6,7 @@
  * set, the error is newer. Source: Consul 1.16's agent/cache.
  */
 import { addedJitter, backoffMs } from "../../lib/async/backoff.ts";
+import { pauseOrChange } from "../../lib/async/pause.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import type { Metrics } from "../../lib/metrics.ts";
@@ -230,18 +231,12 @@ export class CacheEntry<Q extends CacheableRequest, R> {
 
   /** `fetchNow` cuts the delay short unless `mayEnd` is false. */
   #pause(delayMs: number, { mayEnd = true }: { readonly mayEnd?: boolean } = {}): Promise<void> {
-    if (delayMs <= 0 || this.#ended.signal.aborted) return Promise.resolve();
-    return new Promise((resolve) => {
-      const done = (): void => {
-        timer[Symbol.dispose]();
-        this.#ended.signal.removeEventListener("abort", done);
-        this.#endPause = undefined;
-        resolve();
-      };
-      const timer = this.#deps.clock.after(delayMs, done);
-      this.#ended.signal.addEventListener("abort", done);
+    if (delayMs <= 0) return Promise.resolve();
+    const watch = (done: () => void): Disposable => {
       if (mayEnd) this.#endPause = done;
-    });
+      return { [Symbol.dispose]: () => (this.#endPause = undefined) };
+    };
+    return pauseOrChange(watch, { clock: this.#deps.clock, delayMs, signal: this.#ended.signal });
   }
 
   #wake(): void {

@@ -8,7 +8,7 @@
 import { Backoff } from "../../lib/async/backoff.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { ConsensusStatus } from "../../ports/consensus.ts";
-import { pause } from "../../lib/async/pause.ts";
+import { pause, waitForWake } from "../../lib/async/pause.ts";
 
 export interface RediscoveryOptions {
   /** As configured. Names are resolved on each attempt. */
@@ -50,7 +50,7 @@ export async function rediscoverServers(
   // The initial join may not have found a server either.
   while (!signal.aborted) {
     await findServers(clock, options, signal);
-    if (!signal.aborted) await serverLost(options, signal);
+    await waitForWake(options.onServerLost, signal);
   }
 }
 
@@ -68,16 +68,4 @@ async function findServers(clock: Clock, options: RediscoveryOptions, signal: Ab
 function spread(pauseMs: number, { poolSize, random }: RediscoveryOptions): number {
   const share = Math.max(1, poolSize() / requestersMax);
   return share * (pauseMs / 2 + random(pauseMs));
-}
-
-function serverLost({ onServerLost }: RediscoveryOptions, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const done = (): void => {
-      watching[Symbol.dispose]();
-      signal.removeEventListener("abort", done);
-      resolve();
-    };
-    const watching = onServerLost(done);
-    signal.addEventListener("abort", done);
-  });
 }

@@ -2,33 +2,52 @@ import type { Clock } from "../clock.ts";
 
 /** Resolves after `delayMs`, or immediately when `signal` aborts. Never rejects: callers check the signal. */
 export function pause(clock: Clock, delayMs: number, signal?: AbortSignal): Promise<void> {
-  return pauseOrChange(unchanging, { clock, delayMs, signal });
+  return waitForWake((wake) => clock.after(delayMs, wake), signal);
 }
+
+type Watch = (wake: () => void) => Disposable;
 
 interface PauseOptions {
   readonly clock: Clock;
-  readonly delayMs: number;
+  /** `undefined` sets no timer. */
+  readonly delayMs: number | undefined;
   readonly signal: AbortSignal | undefined;
 }
 
 /** Like `pause`, but also resolves when `watch` calls `wake`. */
-export function pauseOrChange(
-  watch: (wake: () => void) => Disposable,
-  { clock, delayMs, signal }: PauseOptions,
-): Promise<void> {
+export function pauseOrChange(watch: Watch, { clock, delayMs, signal }: PauseOptions): Promise<void> {
+  return waitForWake((wake) => {
+    const watching = watch(wake);
+    const timer = delayMs === undefined ? undefined : clock.after(delayMs, wake);
+    return {
+      [Symbol.dispose]: () => {
+        watching[Symbol.dispose]();
+        timer?.[Symbol.dispose]();
+      },
+    };
+  }, signal);
+}
+
+/** Resolves when `watch` calls `wake` or `signal` aborts, and disposes of the watch. */
+export function waitForWake(watch: Watch, signal: AbortSignal | undefined): Promise<void> {
   if (signal?.aborted === true) return Promise.resolve();
   return new Promise((resolve) => {
     const done = (): void => {
       watching[Symbol.dispose]();
-      timer[Symbol.dispose]();
       signal?.removeEventListener("abort", done);
       resolve();
     };
     const watching = watch(done);
-    const timer = clock.after(delayMs, done);
     signal?.addEventListener("abort", done);
   });
 }
 
-const nothing: Disposable = { [Symbol.dispose]: () => {} };
-const unchanging = (): Disposable => nothing;
+/** Calls `fn` after each interval until disposed. */
+export function every(clock: Clock, intervalMs: number, fn: () => void): Disposable {
+  const tick = (): void => {
+    timer = clock.after(intervalMs, tick);
+    fn();
+  };
+  let timer = clock.after(intervalMs, tick);
+  return { [Symbol.dispose]: () => timer[Symbol.dispose]() };
+}

@@ -7,7 +7,7 @@ import type { Router } from "../../agent/servers/router.ts";
 import { addedJitter, Backoff } from "../../lib/async/backoff.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { hostPort, type Net } from "../../lib/net.ts";
-import { pause } from "../../lib/async/pause.ts";
+import { pause, waitForWake } from "../../lib/async/pause.ts";
 import { callOnce } from "../../rpc/single-call.ts";
 import type { AgentTls } from "../../runtime/tls/agent-tls.ts";
 import { autoEncryptSign, type SignedResponse } from "../../wire/rpc/auto-encrypt-methods.ts";
@@ -109,13 +109,7 @@ async function firstServer(
   for (;;) {
     const known = servers.findServer();
     if (known !== undefined) return known;
-    await new Promise<void>((resolve) => {
-      const waiting = servers.onServer(resolve);
-      signal.addEventListener("abort", () => {
-        waiting[Symbol.dispose]();
-        resolve();
-      });
-    });
+    await waitForWake((wake) => servers.onServer(wake), signal);
     signal.throwIfAborted();
   }
 }

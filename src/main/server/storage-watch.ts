@@ -1,4 +1,5 @@
 /** Follows a server's Raft state: records the other voters, and reports a repair of its log. */
+import { every } from "../../lib/async/pause.ts";
 import type { Consensus } from "../../ports/consensus.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { readKnownVoters, writeKnownVoters } from "../../runtime/raft-store/known-voters.ts";
@@ -39,11 +40,7 @@ export function watchStorage(
     const voters = servers.filter(({ id, voter }) => voter && id !== nodeId).map(({ address }) => address);
     if (servers.length > 0 && voters.join() !== recorded) writing ??= record(voters);
   };
-  const tick = (): void => {
-    check();
-    timer = clock.after(intervalMs, tick);
-  };
-  let timer = clock.after(intervalMs, tick);
+  const timer = every(clock, intervalMs, check);
   const watching = consensus.onLeadership(check);
   return {
     [Symbol.asyncDispose]: async () => {

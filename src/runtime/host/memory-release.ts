@@ -12,6 +12,7 @@
  * A large heap is not shrunk: that pauses for about 1.5 ms per MiB, and leader leases are short.
  */
 import { unreachable } from "../../lib/assert.ts";
+import { every } from "../../lib/async/pause.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { releaseProgramPages } from "./program-pages.ts";
 import { memoryUsage } from "./system-facts.ts";
@@ -79,13 +80,10 @@ export class MemoryReleaseSchedule {
 export function releaseMemoryWhenIdle(clock: Clock): Disposable {
   if (typeof Bun === "undefined") return { [Symbol.dispose]: () => undefined };
   const times = new MemoryReleaseSchedule(clock.monotonicMs(), usage());
-  const sample = (): void => {
+  return every(clock, checkIntervalMs, () => {
     const step = times.sample(clock.monotonicMs(), usage());
     if (step !== undefined) runStep(step);
-    timer = clock.after(checkIntervalMs, sample);
-  };
-  let timer = clock.after(checkIntervalMs, sample);
-  return { [Symbol.dispose]: () => timer[Symbol.dispose]() };
+  });
 }
 
 function runStep(step: MemoryReleaseStep): void {

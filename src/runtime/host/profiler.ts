@@ -1,6 +1,7 @@
 /** CPU, heap and task profiles and execution traces of this process. */
 import { getHeapSpaceStatistics } from "node:v8";
 import { gzipSync } from "node:zlib";
+import { pause } from "../../lib/async/pause.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { encodeTrace } from "../../wire/pprof/execution-trace.ts";
@@ -44,14 +45,14 @@ export function createProfiler(clock: Clock): Profiler {
       isBusy = true;
       try {
         const startNs = BigInt(Math.floor(clock.wallMs())) * millisecondNs;
-        const measured = await sampler.measure(profileIntervalUs, () => passed(clock, durationMs, signal));
+        const measured = await sampler.measure(profileIntervalUs, () => pause(clock, durationMs, signal));
         return pack({ ...cpuProfile(measured), timeNs: startNs });
       } finally {
         isBusy = false;
       }
     },
     trace: async (durationMs, signal) =>
-      encodeTrace(runsOf(await sampler.measure(traceIntervalUs, () => passed(clock, durationMs, signal)))),
+      encodeTrace(runsOf(await sampler.measure(traceIntervalUs, () => pause(clock, durationMs, signal)))),
     heap: async () =>
       pack({ ...(await heapProfile()), timeNs: BigInt(Math.floor(clock.wallMs())) * millisecondNs }),
     tasks: async () => pack({ ...taskProfile(), timeNs: BigInt(Math.floor(clock.wallMs())) * millisecondNs }),
@@ -60,19 +61,6 @@ export function createProfiler(clock: Clock): Profiler {
 
 function pack(profile: Profile): Uint8Array {
   return gzipSync(encodeProfile(profile));
-}
-
-/** Resolves after the duration, or when `signal` aborts. */
-function passed(clock: Clock, durationMs: number, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const timer = clock.after(durationMs, resolve);
-    const stop = (): void => {
-      timer[Symbol.dispose]();
-      resolve();
-    };
-    if (signal.aborted) stop();
-    else signal.addEventListener("abort", stop, { once: true });
-  });
 }
 
 function row(name: string, values: readonly number[]): ProfileSample {

@@ -1,4 +1,5 @@
 /** Notifies systemd of the agent's state. Source: sd_notify(3). */
+import { every } from "../../lib/async/pause.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { openUnixDatagrams, systemMonotonicUs } from "../net/unix-datagram.ts";
 
@@ -19,12 +20,9 @@ export function startWatchdog(clock: Clock, env: Readonly<NodeJS.ProcessEnv> = p
   const watchdogMs = Number(env["WATCHDOG_USEC"] ?? "") / 1000;
   const isSelected = (env["WATCHDOG_PID"] ?? String(process.pid)) === String(process.pid);
   if (!isSelected || !(watchdogMs > 0)) return { [Symbol.dispose]: () => undefined };
-  const ping = (): Disposable => {
-    void notifyService("alive", env["NOTIFY_SOCKET"]);
-    return clock.after(watchdogMs / 2, () => (next = ping()));
-  };
-  let next = ping();
-  return { [Symbol.dispose]: () => next[Symbol.dispose]() };
+  const ping = (): void => void notifyService("alive", env["NOTIFY_SOCKET"]);
+  ping();
+  return every(clock, watchdogMs / 2, ping);
 }
 
 async function messageOf(state: ServiceState): Promise<string> {

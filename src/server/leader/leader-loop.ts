@@ -6,6 +6,7 @@
  * establish leadership transfers it. Source: Consul's leader loop.
  */
 import { backoffMs } from "../../lib/async/backoff.ts";
+import { every } from "../../lib/async/pause.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { Consensus } from "../../ports/consensus.ts";
 import { messageOf } from "../../lib/errors.ts";
@@ -57,16 +58,13 @@ export function runLeaderLoop(deps: LeaderLoopDeps): Disposable {
     leadership?.end();
     leadership = leading ? new LeaderTerm(deps, term) : undefined;
   });
-  let reporting: Disposable | undefined;
-  const report = (): void => {
-    deps.metrics.gauge("server.isLeader", leadership === undefined ? 0 : 1);
-    reporting = deps.clock.after(reportIntervalMs, report);
-  };
+  const report = (): void => deps.metrics.gauge("server.isLeader", leadership === undefined ? 0 : 1);
   report();
+  const reporting = every(deps.clock, reportIntervalMs, report);
   return {
     [Symbol.dispose]: () => {
       listening[Symbol.dispose]();
-      reporting?.[Symbol.dispose]();
+      reporting[Symbol.dispose]();
       leadership?.end();
     },
   };

@@ -1,4 +1,5 @@
 /** Periodic server gauges: state sizes, members, Raft indexes and session TTLs. */
+import { every } from "../../lib/async/pause.ts";
 import type { ServerContext } from "../context.ts";
 import { serverMembers } from "../known-servers.ts";
 import { newestBackup } from "../endpoints/backup.ts";
@@ -11,13 +12,7 @@ const reportMs = 10_000;
 
 /** Reports until disposed. `leases` counts the leader's active session TTL timers. */
 export function reportUsage(context: ServerContext, leases: () => number): Disposable {
-  let timer: Disposable;
-  const again = (): void => {
-    report(context, leases());
-    timer = context.clock.after(reportMs, again);
-  };
-  timer = context.clock.after(reportMs, again);
-  return { [Symbol.dispose]: () => timer[Symbol.dispose]() };
+  return every(context.clock, reportMs, () => report(context, leases()));
 }
 
 function report({ metrics, settings, store, pool, consensus, clock }: ServerContext, leases: number): void {

@@ -5,7 +5,7 @@
  * is not reading.
  */
 import type { Clock } from "../../../lib/clock.ts";
-import { pause } from "../../../lib/async/pause.ts";
+import { pause, waitForWake } from "../../../lib/async/pause.ts";
 import { sameBytes } from "../../../lib/bytes/same-bytes.ts";
 import { WatchSet } from "../../../state/store/watch.ts";
 import { sameValue } from "../../../state/catalog/same-rows.ts";
@@ -91,15 +91,10 @@ class ResourceWatcher implements Disposable {
 
   /** Resolves when something may be due, or on abort. */
   change(signal: AbortSignal): Promise<void> {
-    return new Promise((resolve) => {
-      const done = (): void => {
-        this.#wake = () => undefined;
-        signal.removeEventListener("abort", done);
-        resolve();
-      };
-      this.#wake = done;
-      signal.addEventListener("abort", done);
-    });
+    return waitForWake((wake) => {
+      this.#wake = wake;
+      return { [Symbol.dispose]: () => (this.#wake = () => undefined) };
+    }, signal);
   }
 
   nextDue(): string | undefined {
