@@ -42,8 +42,3 @@ export function recordAddress(text: string): RecordAddress | undefined {
   if (ip === undefined) return undefined;
   return isIpv4(ip) ? { kind: "A", bytes: ip.subarray(12) } : { kind: "AAAA", bytes: ip };
 }
-
-/** Lower-case hexadecimal, as in `0a000001.addr.consul.`. */
-export function toHex(bytes: Uint8Array): string {
-  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
-}

@@ -30,3 +30,19 @@ export class BodyTooLargeError extends ProconsulError {
 export function messageOf(thrown: unknown): string {
   return thrown instanceof Error ? thrown.message : String(thrown);
 }
+
+/** Returns the code of a system error, such as "ENOENT", or "". */
+export function errnoOf(error: unknown): string {
+  return typeof error === "object" && error !== null && "code" in error ? String(error.code) : "";
+}
+
+/** Returns the message of the `DecodeError` that `read` throws, if it does. Rethrows other errors. */
+export function decodeProblem(read: () => unknown): string | undefined {
+  try {
+    read();
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    return error.message;
+  }
+}

@@ -3,8 +3,8 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { RunProgram } from "../agent/remote-exec/remote-exec.ts";
+import { errnoOf } from "../lib/errors.ts";
 import { ChildError } from "../lib/errors/child-error.ts";
-import { errnoOf } from "./process/start-error.ts";
 import { startProcess } from "./process/start-process.ts";
 
 const scriptMode = 0o700;

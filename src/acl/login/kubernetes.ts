@@ -3,7 +3,8 @@
  *
  * Source: Consul's kubeauth package; Kubernetes API, TokenReview and ServiceAccount.
  */
-import type { JsonObject, JsonValue } from "../../wire/schema/codec.ts";
+import { stringMember } from "../../lib/text/json-path.ts";
+import { type JsonObject, isJsonObject } from "../../wire/schema/codec.ts";
 import { JwtError, parseJwt } from "../jwt/jwt.ts";
 import { readConfig, type ConfigFields, type ConfigValues } from "./config-fields.ts";
 import { IdentityFields, ServiceAccountFields, type Identity } from "./identity.ts";
@@ -78,14 +79,14 @@ export function reviewedAccount(review: JsonObject): ServiceAccount {
   const fail = (reason: string): never => {
     throw new LoginError(`lookup failed: ${reason}`);
   };
-  const error = textAt(status, "error");
+  const error = stringMember(status, "error");
   if (error !== "") fail(error);
   if (status["authenticated"] !== true) fail("service account jwt not valid");
   const user = objectAt(status, "user");
-  const [system, kind, namespace, name, more] = textAt(user, "username").split(":");
+  const [system, kind, namespace, name, more] = stringMember(user, "username").split(":");
   if (namespace === undefined || name === undefined || more !== undefined) fail("unexpected username format");
   if (system !== "system" || kind !== "serviceaccount") fail("username returned is not a service account");
-  return { namespace: namespace ?? "", name: name ?? "", uid: textAt(user, "uid") };
+  return { namespace: namespace ?? "", name: name ?? "", uid: stringMember(user, "uid") };
 }
 
 /** Builds binding rule identities for service accounts. */
@@ -116,14 +117,5 @@ export class ServiceAccountIdentities {
 
 function objectAt(within: JsonObject, name: string): JsonObject {
   const value = within[name] ?? null;
-  return isObject(value) ? value : {};
-}
-
-function isObject(value: JsonValue): value is JsonObject {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
-}
-
-function textAt(within: JsonObject, name: string): string {
-  const value = within[name];
-  return typeof value === "string" ? value : "";
+  return isJsonObject(value) ? value : {};
 }

@@ -5,6 +5,7 @@
  * another. Source: Consul's acl/policy_merger.go.
  */
 import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
+import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import type { Resource } from "../../wire/acl/permission.ts";
 import type { Level, PolicyRules, Rule } from "./rule-set.ts";
 
@@ -52,8 +53,7 @@ class Merger {
   readonly #byResource = new Map<Resource, Map<string, MergedRule>>();
 
   add(resource: Resource, rule: MergedRule): void {
-    const rules = this.#byResource.get(resource) ?? new Map<string, MergedRule>();
-    this.#byResource.set(resource, rules);
+    const rules = getOrCreate(this.#byResource, resource, () => new Map<string, MergedRule>());
     const known = rules.get(identity(rule));
     if (known === undefined || precedence[rule.level] > precedence[known.level]) {
       rules.set(identity(rule), rule);

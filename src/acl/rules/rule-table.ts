@@ -8,6 +8,7 @@
  *
  * A lookup allocates nothing and takes O(log rules + depth).
  */
+import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import type { MergedRule } from "./merge.ts";
 import type { Level } from "./rule-set.ts";
 
@@ -118,9 +119,7 @@ function prefixRule(start: Entry | undefined, name: string): MergedRule | undefi
 function entriesOf(rules: readonly MergedRule[]): readonly Entry[] {
   const byName = new Map<string, MergedRule[]>();
   for (const rule of rules) {
-    const known = byName.get(rule.name);
-    if (known === undefined) byName.set(rule.name, [rule]);
-    else known.push(rule);
+    getOrCreate(byName, rule.name, () => []).push(rule);
   }
   const entries: Entry[] = [];
   for (const name of [...byName.keys()].sort()) {

@@ -1,4 +1,5 @@
 /** The running checks, by kind and id. Starting a check replaces the runner of the same kind. */
+import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { renderDuration, millisecondNs } from "../../lib/duration.ts";
 import type { CheckType } from "../../wire/definitions/check.ts";
 import { checkKind, type CheckKind } from "../../wire/definitions/check-kinds.ts";
@@ -79,8 +80,7 @@ export class RunnerTable {
 
   start(wanted: StartCheck): void {
     const kind = checkKind(wanted.type);
-    const runners = this.#byKind.get(kind) ?? new Map<string, CheckRunner>();
-    this.#byKind.set(kind, runners);
+    const runners = getOrCreate(this.#byKind, kind, () => new Map<string, CheckRunner>());
     const before = runners.get(wanted.checkId);
     before?.stop();
     this.damped.configure(wanted.checkId, wanted.type.Damping);

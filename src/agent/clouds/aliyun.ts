@@ -6,6 +6,7 @@
  */
 import { toBase64 } from "../../lib/bytes/base64.ts";
 import { at, listAt, textAt } from "../../lib/text/json-path.ts";
+import { percentEncode } from "../../lib/text/percent-encode.ts";
 import { allPages, getJson, requiredSetting, type Discover } from "./host.ts";
 import { hmac } from "./hmac.ts";
 
@@ -56,16 +57,8 @@ export async function signedQuery(
 ): Promise<string> {
   const query = Object.entries(parameters)
     .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([name, value]) => `${encoded(name)}=${encoded(value)}`)
+    .map(([name, value]) => `${percentEncode(name)}=${percentEncode(value)}`)
     .join("&");
-  const signature = await hmac("SHA-1", `${secret}&`, `GET&%2F&${encoded(query)}`);
-  return `${query}&Signature=${encoded(toBase64(signature))}`;
-}
-
-/** Percent-encodes all but the unreserved characters. Source: RFC 3986, section 2.1. */
-function encoded(text: string): string {
-  return encodeURIComponent(text).replaceAll(
-    /[!'()*]/gu,
-    (character) => `%${character.charCodeAt(0).toString(16).toUpperCase()}`,
-  );
+  const signature = await hmac("SHA-1", `${secret}&`, `GET&%2F&${percentEncode(query)}`);
+  return `${query}&Signature=${percentEncode(toBase64(signature))}`;
 }

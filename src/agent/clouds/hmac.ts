@@ -1,4 +1,5 @@
 /** HMAC and hash helpers for request signing. */
+import { toHex } from "../../lib/bytes/hex-text.ts";
 
 const utf8 = new TextEncoder();
 
@@ -13,9 +14,5 @@ export async function hmac(
 }
 
 export async function sha256Hex(text: string): Promise<string> {
-  return hex(new Uint8Array(await crypto.subtle.digest("SHA-256", utf8.encode(text))));
-}
-
-export function hex(bytes: Uint8Array): string {
-  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
+  return toHex(new Uint8Array(await crypto.subtle.digest("SHA-256", utf8.encode(text))));
 }

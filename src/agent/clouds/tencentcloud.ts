@@ -4,9 +4,10 @@
  * Sources: the CVM API reference (DescribeInstances; "Signature v3"); Consul's cloud auto-join documentation. Requests
  * match Consul's.
  */
+import { toHex } from "../../lib/bytes/hex-text.ts";
 import { ownValue } from "../../lib/own-value.ts";
 import { at, listAt, textAt } from "../../lib/text/json-path.ts";
-import { hex, hmac, sha256Hex } from "./hmac.ts";
+import { hmac, sha256Hex } from "./hmac.ts";
 import { allPages, requestJson, DiscoveryError, nonEmpty, requiredSetting, type Discover } from "./host.ts";
 
 const pageSize = 100;
@@ -82,6 +83,6 @@ export async function authorization(
   const text = [algorithm, seconds, scope, await sha256Hex(request)].join("\n");
   let key = await hmac("SHA-256", `TC3${secret}`, date);
   for (const part of ["cvm", "tc3_request"]) key = await hmac("SHA-256", key, part);
-  const signature = hex(await hmac("SHA-256", key, text));
+  const signature = toHex(await hmac("SHA-256", key, text));
   return `${algorithm} Credential=${id}/${scope}, SignedHeaders=${signedHeaders}, Signature=${signature}`;
 }

@@ -6,6 +6,7 @@
  * Consul's agent/local.
  */
 import type { Clock } from "../../lib/clock.ts";
+import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import type { HealthCheck } from "../../wire/structs/catalog.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
 import { sameService } from "../same.ts";
@@ -251,8 +252,7 @@ export class LocalState {
 
   /** Calls `fn` on each change of a service or of the status of its checks. */
   watchService(id: string, fn: () => void): Disposable {
-    const set = this.#watchers.get(id) ?? new Set();
-    this.#watchers.set(id, set);
+    const set = getOrCreate(this.#watchers, id, () => new Set());
     set.add(fn);
     return {
       [Symbol.dispose]: () => {

@@ -1,6 +1,7 @@
 /** Parses remote exec events and job specifications. */
 import { fromBase64 } from "../../lib/bytes/base64.ts";
 import { DecodeError } from "../../lib/errors.ts";
+import { stringMember } from "../../lib/text/json-path.ts";
 import { parseFirstJson } from "../../wire/schema/parse-json.ts";
 
 /** A shell command line, an executable with arguments, or a script. */
@@ -39,16 +40,11 @@ function members(bytes: Uint8Array): Members | undefined {
   }
 }
 
-function textIn(found: Members, name: string): string {
-  const value = found[name];
-  return typeof value === "string" ? value : "";
-}
-
 /** Parses an event payload. Returns `undefined` if it names no job. */
 export function parseJobLocation(payload: Uint8Array | null): RemoteJobLocation | undefined {
   const found = members(payload ?? new Uint8Array(0));
   if (found === undefined) return undefined;
-  const order = { prefix: textIn(found, "Prefix"), session: textIn(found, "Session") };
+  const order = { prefix: stringMember(found, "Prefix"), session: stringMember(found, "Session") };
   return order.session === "" ? undefined : order;
 }
 
@@ -63,7 +59,7 @@ export function readJob(value: Uint8Array): RemoteJob | undefined {
 }
 
 function parseProgram(found: Members): RemoteProgram | undefined {
-  const script = textIn(found, "Script");
+  const script = stringMember(found, "Script");
   try {
     if (script !== "") return { kind: "script", bytes: fromBase64(script) };
   } catch (error) {
@@ -72,6 +68,6 @@ function parseProgram(found: Members): RemoteProgram | undefined {
   }
   const args: unknown = found["Args"];
   if (Array.isArray(args) && args.length > 0) return { kind: "program", argv: args.map(String) };
-  const line = textIn(found, "Command");
+  const line = stringMember(found, "Command");
   return line === "" ? undefined : { kind: "shell", line };
 }

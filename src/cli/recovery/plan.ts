@@ -12,6 +12,7 @@
 import { listOf, number, objectOf, text, type Read } from "../../client/json/reader.ts";
 import { must } from "../../lib/assert.ts";
 import { Crc64 } from "../../lib/bytes/crc64.ts";
+import { toHex } from "../../lib/bytes/hex-text.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { parseHostPort } from "../../lib/net.ts";
 import { toDataReport, type DataReport, type NamedReport } from "./report.ts";
@@ -180,7 +181,7 @@ function withId({ Survivors, Lost, Index, Term }: Omit<RecoveryPlan, "ID">): Rec
   const content = { Survivors: Survivors.map((one) => toDataReport(one)), Lost, Index, Term };
   const sum = new Crc64();
   sum.update(new TextEncoder().encode(JSON.stringify(content)));
-  return { ID: Array.from(sum.digest(), (byte) => byte.toString(16).padStart(2, "0")).join(""), ...content };
+  return { ID: toHex(sum.digest()), ...content };
 }
 
 function compareLogs(a: DataReport, b: DataReport): number {

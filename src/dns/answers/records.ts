@@ -1,8 +1,9 @@
 /** Builds DNS records for nodes and service instances. Source: Consul's DNS interface. */
+import { toHex } from "../../lib/bytes/hex-text.ts";
 import type { CheckServiceNode, Node } from "../../wire/structs/catalog.ts";
 import { dnsType, type DnsRecord } from "../../wire/dns/message.ts";
 import { fullName, isEncodable } from "../../wire/dns/name.ts";
-import { chooseAddress, familyOf, recordAddress, toHex, type RecordAddress } from "../address.ts";
+import { chooseAddress, familyOf, recordAddress, type RecordAddress } from "../address.ts";
 import { domainOf, type DnsSettings } from "../settings.ts";
 
 /** Parameters shared by all records of one response. */

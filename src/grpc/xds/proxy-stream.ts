@@ -1,6 +1,6 @@
 /** One proxy's xDS stream: turns requests and proxy state updates into responses. */
 import type { Clock } from "../../lib/clock.ts";
-import { DecodeError, messageOf } from "../../lib/errors.ts";
+import { messageOf, decodeProblem } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Metrics } from "../../lib/metrics.ts";
 import { providersNamedIn } from "../../mesh/envoy-rules/jwt-provider.ts";
@@ -117,7 +117,7 @@ export class ProxyStream {
       consulVersion,
       systemRoots,
       warn: (text) => this.#logOnce("warn", text),
-      findProblem: (type, message) => encodeError(() => encode(type, JSON.stringify(message))),
+      findProblem: (type, message) => decodeProblem(() => encode(type, JSON.stringify(message))),
       memo: new Memo(),
       assignments: shared.assignments,
     };
@@ -155,7 +155,9 @@ export class ProxyStream {
   #encode(kind: ResourceKind, name: string, resource: Resource): Uint8Array | undefined {
     let bytes = kind === "endpoint" ? this.#deps.shared.encoded.get(resource) : undefined;
     if (bytes !== undefined) return bytes;
-    const encodeFailure = encodeError(() => (bytes = this.#deps.encode(resourceTypes[kind], resource.json)));
+    const encodeFailure = decodeProblem(
+      () => (bytes = this.#deps.encode(resourceTypes[kind], resource.json)),
+    );
     if (encodeFailure !== undefined)
       this.#logOnce("error", `the ${kind} ${JSON.stringify(name)} is ignored: ${encodeFailure}`);
     if (kind === "endpoint" && bytes !== undefined) this.#deps.shared.encoded.set(resource, bytes);
@@ -180,16 +182,6 @@ export class ProxyStream {
     } finally {
       this.#isSending = false;
     }
-  }
-}
-
-function encodeError(encode: () => Uint8Array): string | undefined {
-  try {
-    encode();
-    return undefined;
-  } catch (error) {
-    if (!(error instanceof DecodeError)) throw error;
-    return error.message;
   }
 }
 

@@ -30,3 +30,9 @@ export function listAt(value: unknown, ...path: readonly string[]): readonly unk
   const found = at(value, ...path);
   return Array.isArray(found) ? (found as readonly unknown[]) : [];
 }
+
+/** Returns a string member, or "" if there is none. */
+export function stringMember(object: Readonly<Record<string, unknown>>, name: string): string {
+  const value = object[name];
+  return typeof value === "string" ? value : "";
+}

@@ -5,6 +5,7 @@
  * hostname, if its backend services use that protocol too. Everything is recomputed from all entries, so the result
  * does not depend on their order or on earlier results. Source: Consul's gateways/controller_gateways.go.
  */
+import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import {
   BoundAPIGateway,
@@ -106,8 +107,7 @@ class Binding {
     const routeRef = { Kind: route.Kind, Name: route.Name, SectionName: "" };
     for (const { Name } of fitting) addTo(this.#routes.get(Name) ?? [], routeRef);
     for (const service of servicesOfRoute(route)) {
-      const rows = this.#services.get(service) ?? [];
-      this.#services.set(service, rows);
+      const rows = getOrCreate(this.#services, service, () => []);
       addTo(rows, routeRef);
     }
     return undefined;

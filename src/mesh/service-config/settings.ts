@@ -1,12 +1,7 @@
 /** Merging of opaque proxy config. */
-import type { JsonObject, JsonValue } from "../../wire/schema/codec.ts";
-import { isJsonArray } from "../../wire/schema/collections.ts";
+import { type JsonObject, type JsonValue, isJsonObject } from "../../wire/schema/codec.ts";
 
 export type Settings = JsonObject | null;
-
-function isObject(value: JsonValue | undefined): value is JsonObject {
-  return typeof value === "object" && value !== null && !isJsonArray(value);
-}
 
 /** Consul treats `false`, 0 and "" as unset. */
 function isUnset(value: JsonValue | undefined): boolean {
@@ -22,7 +17,7 @@ export function withDefaults(explicit: Settings, defaults: Settings): Settings {
   for (const [name, fallback] of Object.entries(defaults)) {
     const value = merged[name];
     if (isUnset(value)) merged[name] = fallback;
-    else if (isObject(value) && isObject(fallback)) merged[name] = withDefaults(value, fallback);
+    else if (isJsonObject(value) && isJsonObject(fallback)) merged[name] = withDefaults(value, fallback);
   }
   return merged;
 }

@@ -1,10 +1,9 @@
 /** Runs programs that print credentials: AWS's `credential_process`, exec plugins of Kubernetes and Google. */
-import { messageOf } from "../../lib/errors.ts";
+import { messageOf, errnoOf } from "../../lib/errors.ts";
 import { FileError } from "../../lib/errors/file-error.ts";
 import type { ProgramCall } from "../../ports/vendor-host.ts";
 import { Deadline } from "../checks/deadline.ts";
 import { readOutput } from "../process/read-output.ts";
-import { errnoOf } from "../process/start-error.ts";
 
 const defaultTimeoutMs = 30_000;
 const outputBytesMax = 1024 * 1024;

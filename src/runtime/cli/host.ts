@@ -24,6 +24,7 @@ import type {
   RunningChild,
   WriteOptions,
 } from "../../cli/host.ts";
+import { errnoOf } from "../../lib/errors.ts";
 import { FileError } from "../../lib/errors/file-error.ts";
 import type { NetAddress } from "../../lib/net.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";
@@ -94,7 +95,7 @@ async function writeStream(
 
 /** A drop folder may be writable but not readable, and some network file systems cannot sync a directory. */
 function unlessUnsyncable(error: unknown): void {
-  if (!["EACCES", "EINVAL", "ENOTSUP"].includes((error as NodeJS.ErrnoException).code ?? "")) throw error;
+  if (!["EACCES", "EINVAL", "ENOTSUP"].includes(errnoOf(error))) throw error;
 }
 
 const files: CliFiles = {

@@ -8,10 +8,10 @@ import {
 } from "node:tls";
 import type { MeshIdentity, MeshNet, MeshPeer } from "../../cli/host.ts";
 import { assert } from "../../lib/assert.ts";
+import { toHex } from "../../lib/bytes/hex-text.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import type { Connection } from "../../lib/net.ts";
 import { TlsHandshakeError } from "../../lib/errors/tls-refusal.ts";
-import { toHex } from "../../wire/x509/der.ts";
 import { readLeaf } from "../../wire/x509/read-leaf.ts";
 import { SocketConnection } from "../net/socket-connection.ts";
 import { systemNet } from "../net/system-net.ts";

@@ -14,6 +14,7 @@ import { readdir, readFile, rename, stat, unlink, writeFile } from "node:fs/prom
 import { dirname, join, posix } from "node:path";
 import type { AgentFileKind, AgentFiles, PersistedFile } from "../../agent/files.ts";
 import { forEachConcurrent } from "../../lib/async/for-each-concurrent.ts";
+import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { once } from "../../lib/once.ts";
 import { inRegistrationOrder } from "../../domain/registration-order.ts";
@@ -151,9 +152,7 @@ class DataDirFiles implements JournaledAgentFiles {
       try {
         if (text === undefined) await folder.remove(path);
         else await folder.replace(path, text);
-        const names = changed.get(folder) ?? [];
-        names.push(name);
-        changed.set(folder, names);
+        getOrCreate(changed, folder, () => []).push(name);
       } catch (error) {
         failures.set(name, error);
       }
@@ -173,11 +172,7 @@ class DataDirFiles implements JournaledAgentFiles {
 
   #folderOf(path: string): DurableDirectory {
     const name = dirname(path);
-    const known = this.#folders.get(name);
-    if (known !== undefined) return known;
-    const made = new DurableDirectory(name);
-    this.#folders.set(name, made);
-    return made;
+    return getOrCreate(this.#folders, name, () => new DurableDirectory(name));
   }
 }
 

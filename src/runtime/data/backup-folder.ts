@@ -1,6 +1,7 @@
 /** Implements `BackupStore` on a local directory. */
 import { open, readdir, readFile, rename, rm, stat } from "node:fs/promises";
 import { join, resolve } from "node:path";
+import { errnoOf } from "../../lib/errors.ts";
 import { isBackupName, UnavailableBackup, type BackupStore } from "../../ports/backup-store.ts";
 import { FileError } from "../../lib/errors/file-error.ts";
 import { systemClock } from "../clock.ts";
@@ -21,8 +22,7 @@ export function backupFolder(given: string): BackupStore {
       return await work(path);
     } catch (cause) {
       const message = goFileErrorMessage(verb, path, cause);
-      const isAbsent =
-        verb === "read" && cause instanceof Error && "code" in cause && cause.code === "ENOENT";
+      const isAbsent = verb === "read" && errnoOf(cause) === "ENOENT";
       throw isAbsent ? new UnavailableBackup("absent", message) : new FileError(message, { cause });
     }
   };

@@ -16,7 +16,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { dirname, join } from "node:path";
-import { ProconsulError, messageOf } from "../../lib/errors.ts";
+import { ProconsulError, messageOf, errnoOf } from "../../lib/errors.ts";
 import { isDiskFull } from "./disk-full.ts";
 import { isSpecialFile } from "./special-file.ts";
 import { liveOwnerPid, ownerText } from "./lock-owner.ts";
@@ -46,7 +46,7 @@ export function claimDataDir(path: string): Disposable {
     } catch (cause) {
       // The agent must start even with a full disk. A server's Raft log has its own lock.
       if (isDiskFull(cause)) return claim;
-      if ((cause as NodeJS.ErrnoException).code !== "EEXIST") {
+      if (errnoOf(cause) !== "EEXIST") {
         throw new DataDirError(`the data directory ${path} cannot be written: ${reason(cause)}`, { cause });
       }
       const owner = readOwner(lock);
@@ -116,7 +116,7 @@ function readIfExists(file: string): string | undefined {
   try {
     return readFileSync(file, "utf8");
   } catch (cause) {
-    if ((cause as NodeJS.ErrnoException).code === "ENOENT") return undefined;
+    if (errnoOf(cause) === "ENOENT") return undefined;
     throw unreadable(file, cause);
   }
 }
@@ -136,7 +136,7 @@ export function writeSmallFile(file: string, text: string, canWait: boolean): vo
 }
 
 function reason(error: unknown): string {
-  switch ((error as NodeJS.ErrnoException).code) {
+  switch (errnoOf(error)) {
     case "ENOENT":
       return "no such file or directory";
     case "EACCES":

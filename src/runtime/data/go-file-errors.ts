@@ -1,4 +1,4 @@
-import { messageOf } from "../../lib/errors.ts";
+import { messageOf, errnoOf } from "../../lib/errors.ts";
 /** Formats file errors as Go does: "open FILE: no such file or directory". */
 
 const texts: Readonly<Record<string, string>> = {
@@ -15,18 +15,14 @@ const texts: Readonly<Record<string, string>> = {
   ENAMETOOLONG: "file name too long",
 };
 
-function codeOf(error: unknown): string {
-  return error instanceof Error && "code" in error ? String(error.code) : "";
-}
-
 /** Returns the reason without operation and path. An unknown error keeps its own message. */
 export function goReason(error: unknown): string {
-  return texts[codeOf(error)] ?? messageOf(error);
+  return texts[errnoOf(error)] ?? messageOf(error);
 }
 
 /** `operation` is Go's name for it, such as "open". */
 export function goFileErrorMessage(operation: string, path: string, error: unknown): string {
   // In Go, opening a directory succeeds and reading it fails.
-  const failed = codeOf(error) === "EISDIR" && operation === "open" ? "read" : operation;
+  const failed = errnoOf(error) === "EISDIR" && operation === "open" ? "read" : operation;
   return `${failed} ${path}: ${goReason(error)}`;
 }

@@ -6,7 +6,7 @@
  */
 import { appendFile, mkdir, open, readFile, rename } from "node:fs/promises";
 import { dirname } from "node:path";
-import { messageOf } from "../../lib/errors.ts";
+import { messageOf, errnoOf } from "../../lib/errors.ts";
 import { FileError } from "../../lib/errors/file-error.ts";
 import type { KeyringFile, SnapshotFile } from "../../gossip/node/gossip-files.ts";
 import { decodeTextFile } from "../../lib/text/text-file.ts";
@@ -51,7 +51,7 @@ export async function readTextIfExists(path: string): Promise<string | undefined
   try {
     return decodeTextFile(await readFile(path));
   } catch (cause) {
-    if (cause instanceof Error && "code" in cause && cause.code === "ENOENT") return undefined;
+    if (errnoOf(cause) === "ENOENT") return undefined;
     throw failureOf("", cause);
   }
 }

@@ -3,6 +3,7 @@
  * not lock the agent out.
  */
 import { readFileSync, statSync } from "node:fs";
+import { errnoOf } from "../../lib/errors.ts";
 
 /** Linux's USER_HZ. */
 const ticksPerSecond = 100;
@@ -28,7 +29,7 @@ function isRunning(pid: number): boolean {
     process.kill(pid, 0);
     return true;
   } catch (error) {
-    return (error as NodeJS.ErrnoException).code === "EPERM";
+    return errnoOf(error) === "EPERM";
   }
 }
 

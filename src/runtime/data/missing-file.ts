@@ -1,5 +1,7 @@
+import { errnoOf } from "../../lib/errors.ts";
+
 export function isMissing(error: unknown): boolean {
-  return error instanceof Error && "code" in error && error.code === "ENOENT";
+  return errnoOf(error) === "ENOENT";
 }
 
 /** Maps ENOENT to `undefined` and rethrows other errors. */

@@ -4,6 +4,7 @@
  * One batch runs at a time. Later changes wait for the next batch, where the last write to a file wins. This keeps
  * per-file order and shares one sync among many writes. A hung disk blocks only the callers that await a write.
  */
+import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 
 /** Desired content by path. `undefined` removes the file. */
 export type PendingWrites = ReadonlyMap<string, string | undefined>;
@@ -28,8 +29,7 @@ export class WriteBatcher {
   /** Resolves when this write, or a later one to the same file, has been applied. */
   want(path: string, text: string | undefined): Promise<void> {
     this.#wanted.set(path, text);
-    const waiting = this.#waiting.get(path) ?? newWaiting();
-    this.#waiting.set(path, waiting);
+    const waiting = getOrCreate(this.#waiting, path, () => newWaiting());
     if (!this.#isRunning) void this.#run();
     return waiting.settled;
   }

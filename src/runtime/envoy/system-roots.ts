@@ -1,7 +1,7 @@
 /** The CA certificates with which proxies verify public servers. */
-import { readFileSync } from "node:fs";
 import { rootCertificates } from "node:tls";
 import { systemCaPaths } from "../../lib/tls/system-ca.ts";
+import { readTextOrEmpty } from "../host/read-text.ts";
 
 /** Returns a function that reads the host's bundle on first use. The fallback is the runtime's Mozilla roots. */
 export function openSystemRoots(): () => string {
@@ -11,17 +11,10 @@ export function openSystemRoots(): () => string {
 
 function readBundle(): string | undefined {
   for (const path of systemCaPaths(process.env)) {
-    const certificates = textOf(path).match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/gu);
+    const certificates = readTextOrEmpty(path).match(
+      /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/gu,
+    );
     if (certificates !== null) return certificates.join("\n");
   }
   return undefined;
-}
-
-/** Returns "" if the file cannot be read. */
-function textOf(path: string): string {
-  try {
-    return readFileSync(path, "utf8");
-  } catch {
-    return "";
-  }
 }

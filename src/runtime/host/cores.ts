@@ -1,18 +1,10 @@
 /** Counts the cores that this process can keep busy. */
-import { readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
+import { readTextOrEmpty } from "./read-text.ts";
 
 /** Returns the lesser of the CPU affinity and the cgroup CPU quotas, at least 1. */
 export function usableCores(): number {
-  return Math.max(1, Math.min(availableParallelism(), Math.floor(quotaCores(readOrEmpty))));
-}
-
-function readOrEmpty(path: string): string {
-  try {
-    return readFileSync(path, "utf8");
-  } catch {
-    return ""; // Missing, or denied by a sandbox.
-  }
+  return Math.max(1, Math.min(availableParallelism(), Math.floor(quotaCores(readTextOrEmpty))));
 }
 
 /** Returns the lowest quota of the process's cgroup and its ancestors. `read` returns "" for a missing file. */

@@ -5,7 +5,7 @@
  * Source: Consul hashes gopsutil's host ID (agent/nodeid.go).
  */
 import { createHash } from "node:crypto";
-import { readFileSync } from "node:fs";
+import { readTextOrEmpty } from "./read-text.ts";
 
 /** Sources of the host ID, in order of preference. */
 export interface HostIdFiles {
@@ -48,9 +48,5 @@ function asUuid(hex: string): string {
 }
 
 function firstLine(path: string): string {
-  try {
-    return readFileSync(path, "utf8").split("\n", 1)[0] ?? "";
-  } catch {
-    return "";
-  }
+  return readTextOrEmpty(path).split("\n", 1)[0] ?? "";
 }

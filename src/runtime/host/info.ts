@@ -1,8 +1,9 @@
 /** Builds the `/v1/agent/host` response. Platforms other than Linux report a subset. */
-import { readdirSync, readFileSync, statfsSync } from "node:fs";
+import { readdirSync, statfsSync } from "node:fs";
 import { cpus, freemem, hostname, machine, platform, release, totalmem, uptime } from "node:os";
 import type { JsonObject } from "../../wire/schema/codec.ts";
 import { distribution, memoryInfo, processors } from "./proc-files.ts";
+import { readTextOrEmpty } from "./read-text.ts";
 
 /** As in Consul, only the root file system is reported. */
 const diskPath = "/";
@@ -30,24 +31,15 @@ export function hostInfo(): JsonObject {
   };
 }
 
-/** Returns "" if the file cannot be read. */
-function textOf(path: string): string {
-  try {
-    return readFileSync(path, "utf8");
-  } catch {
-    return "";
-  }
-}
-
 function memory(): JsonObject {
-  const text = textOf("/proc/meminfo");
+  const text = readTextOrEmpty("/proc/meminfo");
   if (text !== "") return memoryInfo(text);
   const [total, free] = [totalmem(), freemem()];
   return { total, available: free, used: total - free, usedPercent: (100 * (total - free)) / total, free };
 }
 
 function cpuList(): readonly JsonObject[] {
-  const found = processors(textOf("/proc/cpuinfo"));
+  const found = processors(readTextOrEmpty("/proc/cpuinfo"));
   if (found.length > 0) return found;
   return cpus().map(({ model, speed }, cpu) => ({ cpu, modelName: model, mhz: speed, cores: 1 }));
 }
@@ -55,11 +47,11 @@ function cpuList(): readonly JsonObject[] {
 function system(): JsonObject {
   const os = platform();
   const seconds = Math.floor(uptime());
-  const known = distribution(textOf("/etc/os-release"));
-  const exact = textOf("/etc/debian_version").trim();
+  const known = distribution(readTextOrEmpty("/etc/os-release"));
+  const exact = readTextOrEmpty("/etc/debian_version").trim();
   const platformVersion = known.platform === "debian" && exact !== "" ? exact : known.platformVersion;
-  const booted = /^btime (\d+)$/m.exec(textOf("/proc/stat"))?.[1];
-  const isGuest = /^flags\s*:.*\bhypervisor\b/m.test(textOf("/proc/cpuinfo"));
+  const booted = /^btime (\d+)$/m.exec(readTextOrEmpty("/proc/stat"))?.[1];
+  const isGuest = /^flags\s*:.*\bhypervisor\b/m.test(readTextOrEmpty("/proc/cpuinfo"));
   return {
     hostname: hostname(),
     uptime: seconds,
@@ -87,10 +79,10 @@ function processCount(): number {
 
 /** Returns the DMI product UUID, else the machine ID, else the boot ID. */
 function machineId(): string {
-  const product = textOf("/sys/class/dmi/id/product_uuid").trim().toLowerCase();
+  const product = readTextOrEmpty("/sys/class/dmi/id/product_uuid").trim().toLowerCase();
   if (product !== "") return product;
-  const id = textOf("/etc/machine-id").trim();
-  if (!/^[0-9a-f]{32}$/.test(id)) return textOf("/proc/sys/kernel/random/boot_id").trim();
+  const id = readTextOrEmpty("/etc/machine-id").trim();
+  if (!/^[0-9a-f]{32}$/.test(id)) return readTextOrEmpty("/proc/sys/kernel/random/boot_id").trim();
   return id.replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
 }
 

@@ -1,6 +1,7 @@
 /** Response compression. A body shared by many responses is compressed once. */
 import { pipeline, Readable } from "node:stream";
 import { constants, createGzip, gzipSync } from "node:zlib";
+import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 
 /** Minimum size worth compressing, as in Consul. */
 const gzipBytesMin = 1400;
@@ -16,11 +17,7 @@ export class GzipCache {
 
   compress(body: string | Uint8Array): Uint8Array {
     if (typeof body === "string") return gzipSync(body, { level: 1 });
-    const known = this.#cache.get(body);
-    if (known !== undefined) return known;
-    const made = gzipSync(body, { level: 1 });
-    this.#cache.set(body, made);
-    return made;
+    return getOrCreate(this.#cache, body, () => gzipSync(body, { level: 1 }));
   }
 }
 

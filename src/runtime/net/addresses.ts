@@ -7,6 +7,7 @@
 import { lookup, Resolver } from "node:dns/promises";
 import { readFile } from "node:fs/promises";
 import { isIP } from "node:net";
+import { errnoOf } from "../../lib/errors.ts";
 import { addressesInHosts, searchNames } from "./host-files.ts";
 
 /** Errors after which another system source, such as mDNS or LDAP, may still know the host. */
@@ -44,7 +45,7 @@ export async function hostAddresses(
     failure ??= result.failure;
   }
   if (failure === undefined && !signal.aborted) return systemLookup(host, signal);
-  const reason = codeOf(failure) === "ETIMEOUT" || signal.aborted ? "i/o timeout" : "server misbehaving";
+  const reason = errnoOf(failure) === "ETIMEOUT" || signal.aborted ? "i/o timeout" : "server misbehaving";
   throw new Error(`lookup ${host}: ${reason}`, { cause: failure });
 }
 
@@ -73,7 +74,7 @@ async function send(
     addresses: results.flatMap((one) => (one.status === "fulfilled" ? one.value : [])),
     failure: results
       .map((one): unknown => (one.status === "rejected" ? one.reason : undefined))
-      .find((reason) => reason !== undefined && !notFoundCodes.has(codeOf(reason))),
+      .find((reason) => reason !== undefined && !notFoundCodes.has(errnoOf(reason))),
   };
 }
 
@@ -97,8 +98,4 @@ async function textOf(path: string): Promise<string> {
   } catch {
     return "";
   }
-}
-
-function codeOf(error: unknown): unknown {
-  return typeof error === "object" && error !== null ? Reflect.get(error, "code") : undefined;
 }

@@ -2,7 +2,7 @@
 import { accessSync, closeSync, constants, existsSync, openSync, readSync, statSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { ChildError } from "../../lib/errors/child-error.ts";
-import { messageOf } from "../../lib/errors.ts";
+import { messageOf, errnoOf } from "../../lib/errors.ts";
 
 /** Linux reads this much of a file to find its format. */
 const headBytes = 256;
@@ -52,11 +52,6 @@ export function startError(path: string, cause: unknown): ChildError {
   const hint = diagnose(path, code);
   const reason = errnoTexts[code] ?? messageOf(cause);
   return new ChildError(`fork/exec ${path}: ${reason}${hint === undefined ? "" : ` (${hint})`}`, { cause });
-}
-
-/** Returns a code such as "ENOENT", or "". */
-export function errnoOf(error: unknown): string {
-  return typeof error === "object" && error !== null && "code" in error ? String(error.code) : "";
 }
 
 /** Detects an executable text file that the kernel rejects for lack of `#!`. */

@@ -8,6 +8,7 @@
 import { closeSync, constants, openSync, readFileSync, write, writeSync } from "node:fs";
 import { join } from "node:path";
 import { logIndex, term } from "../../domain/log-index.ts";
+import { errnoOf } from "../../lib/errors.ts";
 import type { LogEnd } from "../../raft/core/entry.ts";
 import { isMissing } from "../data/missing-file.ts";
 import { syncData } from "../data/sync.ts";
@@ -46,7 +47,7 @@ export function readEndMarker(folder: string): EndMarker | undefined {
   try {
     payload = withoutChecksum(readFileSync(join(folder, endMarkerName)));
   } catch (error) {
-    if (!isMissing(error) && (error as NodeJS.ErrnoException).code !== "EIO") throw error;
+    if (!isMissing(error) && errnoOf(error) !== "EIO") throw error;
   }
   if (payload?.length !== 8 * fieldCount) return undefined;
   const view = new DataView(payload.buffer, payload.byteOffset);

@@ -1,6 +1,6 @@
 /** Maps disk and LMDB errors to `StorageError`. */
 import { existsSync, statfsSync } from "node:fs";
-import { DecodeError, messageOf } from "../../lib/errors.ts";
+import { DecodeError, messageOf, errnoOf } from "../../lib/errors.ts";
 import { StorageError } from "../../lib/errors/storage-error.ts";
 
 /** With less free space than this, an I/O error is treated as a full disk. */
@@ -33,7 +33,7 @@ export function diskFullError(path: string, options?: ErrorOptions): StorageErro
 
 /** Turns a failure to read or decode `file` into `StorageError` "corrupt". Returns any other error unchanged. */
 export function toDamage(error: unknown, file: string): unknown {
-  const code = error instanceof Error && "code" in error ? String(error.code) : "";
+  const code = errnoOf(error);
   const problem = error instanceof DecodeError ? error.message : unreadable[code];
   return problem === undefined
     ? error

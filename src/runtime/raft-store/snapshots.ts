@@ -9,7 +9,7 @@ import { join } from "node:path";
 import type { Clock } from "../../lib/clock.ts";
 import { sameBytes } from "../../lib/bytes/same-bytes.ts";
 import { Crc64 } from "../../lib/bytes/crc64.ts";
-import { DecodeError } from "../../lib/errors.ts";
+import { DecodeError, errnoOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import { isDamage, StorageError, type StorageFailure } from "../../lib/errors/storage-error.ts";
 import type { SnapshotMetadata } from "../../raft/core/entry.ts";
@@ -308,6 +308,6 @@ const reasons: Readonly<Record<string, StorageFailure>> = {
 };
 
 function toStorageError(error: unknown, what: string): StorageError {
-  const code = error instanceof Error && "code" in error ? String(error.code) : "";
+  const code = errnoOf(error);
   return new StorageError(reasons[code] ?? "failed", `${what}: ${String(error)}`, { cause: error });
 }

@@ -2,6 +2,7 @@
 import { constants, existsSync, readFileSync } from "node:fs";
 import { chown, copyFile, mkdir, readdir, rename, rm, stat, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import { errnoOf } from "../../lib/errors.ts";
 import { DataDirError } from "../data/data-dir.ts";
 import { checkDataFormat } from "../data/data-format.ts";
 import { liveOwnerPid } from "../data/lock-owner.ts";
@@ -49,7 +50,7 @@ async function lockLog(folder: string): Promise<DirLock> {
 
 /** No server runs on a read-only mount, such as a rescued volume. */
 function unlessReadOnly(error: unknown): undefined {
-  if ((error as NodeJS.ErrnoException).code !== "EROFS") throw error;
+  if (errnoOf(error) !== "EROFS") throw error;
   return undefined;
 }
 

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
 import type { ContentEncoding, UiContent, UiFile, UiFiles } from "../../http/ui/files.ts";
-import { messageOf } from "../../lib/errors.ts";
+import { messageOf, errnoOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import { decodeTextFile } from "../../lib/text/text-file.ts";
 
@@ -33,7 +33,7 @@ export function folderFiles(folder: string, log: Log): UiFiles {
         const version = `${found.mtimeMs.toString(36)}-${found.size.toString(36)}`;
         return new FolderFile({ path, version, size: found.size }, packed);
       } catch (error) {
-        const code = error instanceof Error && "code" in error ? String(error.code) : "";
+        const code = errnoOf(error);
         if (!["ENOENT", "ENOTDIR", "ENAMETOOLONG"].includes(code)) {
           log.warn("cannot read a file of ui_config.dir", { path, error: messageOf(error) });
         }

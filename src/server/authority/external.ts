@@ -50,12 +50,6 @@ export interface ExternalProviderDeps {
   uuid(): string;
 }
 
-/** Returns a string field, or "" if there is none. */
-export function textIn(fields: Readonly<Record<string, unknown>>, name: string): string {
-  const value = fields[name];
-  return typeof value === "string" ? value : "";
-}
-
 /** Parses a JSON response. Throws `CaError` without quoting the body, which may contain a secret. */
 export function parseReply(body: string, where: string): unknown {
   try {

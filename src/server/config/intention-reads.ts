@@ -27,9 +27,7 @@ function intentionsBySource(store: Scope): ReadonlyMap<string, readonly Intentio
   return store.cached("intentions by source", (scope) => {
     const bySource = new Map<string, Intention[]>();
     for (const one of readEntriesOf(scope, "service-intentions").flatMap(expander(scope))) {
-      const same = bySource.get(one.SourceName);
-      if (same === undefined) bySource.set(one.SourceName, [one]);
-      else same.push(one);
+      getOrCreate(bySource, one.SourceName, () => []).push(one);
     }
     return bySource;
   });

@@ -1,4 +1,5 @@
 /** The `Catalog.*` endpoints. Source: Consul's Catalog service; protocol reference, RPC section 8. */
+import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { ServiceNode, toServiceNode } from "../../wire/definitions/service-node.ts";
 import { requirePermission, peerAuthorizer } from "../../acl/authorizer.ts";
 import {
@@ -108,8 +109,7 @@ function visibleInstances(aclFilter: AclFilter, instances: readonly Instance[]):
 function tagsByName(rows: readonly ServiceNode[]): Readonly<Record<string, readonly string[]>> {
   const found = new Map<string, Set<string>>();
   for (const { ServiceName, ServiceTags } of rows) {
-    const tags = found.get(ServiceName) ?? new Set<string>();
-    found.set(ServiceName, tags);
+    const tags = getOrCreate(found, ServiceName, () => new Set<string>());
     for (const tag of ServiceTags ?? []) tags.add(tag);
   }
   const services = Object.create(null) as Record<string, readonly string[]>;

@@ -8,6 +8,7 @@
  * and "ProtoJSON Format".
  */
 import { must } from "../../lib/assert.ts";
+import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { emptyRecord, isJsonArray, jsonMismatch, type JsonValue } from "../schema/codec.ts";
 import { decodeProto, protoText, type FieldBudget, type ProtoField } from "./decode.ts";
@@ -76,9 +77,7 @@ export function protoMessage<const F extends ProtoFields>(
   const decode = (bytes: Uint8Array, budget: FieldBudget = { left: Infinity }): ValueOf<F> => {
     const byNumber = new Map<number, ProtoField[]>();
     for (const field of decodeProto(bytes, budget)) {
-      const same = byNumber.get(field.fieldNumber);
-      if (same === undefined) byNumber.set(field.fieldNumber, [field]);
-      else same.push(field);
+      getOrCreate(byNumber, field.fieldNumber, () => []).push(field);
     }
     return build(({ fieldNumber, type }) => {
       const found = byNumber.get(fieldNumber);

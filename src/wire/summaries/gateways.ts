@@ -1,4 +1,5 @@
 /** Summarizes a gateway's linked services for the web UI. */
+import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import type { GatewayService } from "../structs/operator-state.ts";
 import type { ServiceInfo } from "../structs/mesh.ts";
 import { LinkedServiceSummary } from "../structs/service-summary.ts";
@@ -12,8 +13,7 @@ export function linkedServices(
   const addresses = new Map<string, Set<string>>();
   for (const { GatewayService: link } of rows) {
     if (link === null) continue;
-    const known = addresses.get(link.Service.Name) ?? new Set();
-    addresses.set(link.Service.Name, known);
+    const known = getOrCreate(addresses, link.Service.Name, () => new Set());
     for (const address of addressesOf(link, hostsOf)) known.add(address);
   }
   const states = new Map(serviceStates(rows).map((one) => [one.Name, one]));

@@ -1,5 +1,6 @@
 /** Extracts the host names that a TLS server certificate is valid for. */
-import { DerReader, contextTag, tag, toHex } from "./der.ts";
+import { toHex } from "../../lib/bytes/hex-text.ts";
+import { DerReader, contextTag, tag } from "./der.ts";
 import { extensionIds } from "./extensions.ts";
 import { readExtensions, readNames } from "./read-leaf.ts";
 import { certificateBytes } from "./pem-certificate.ts";

@@ -104,10 +104,3 @@ export function fromHex(text: string): Uint8Array {
     bytes[at] = Number.parseInt(text.slice(2 * at, 2 * at + 2), 16);
   return bytes;
 }
-
-/** The inverse of `fromHex`. */
-export function toHex(bytes: Uint8Array): string {
-  let text = "";
-  for (const byte of bytes) text += byte.toString(16).padStart(2, "0");
-  return text;
-}

@@ -1,6 +1,7 @@
 /** Fast parser for the few fields that are read from every issued leaf certificate. */
+import { toHex } from "../../lib/bytes/hex-text.ts";
 import { DecodeError } from "../../lib/errors.ts";
-import { DerReader, contextTag, tag, toHex } from "./der.ts";
+import { DerReader, contextTag, tag } from "./der.ts";
 import { extensionIds } from "./extensions.ts";
 import { certificateBytes } from "./pem-certificate.ts";
 

@@ -1,7 +1,8 @@
 /** Certificate signing requests (CSRs). Source: RFC 2986. */
+import { toHex } from "../../lib/bytes/hex-text.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { parseIp, type IpBytes } from "../../lib/ip.ts";
-import { der, DerReader, contextTag, tag, toHex } from "./der.ts";
+import { der, DerReader, contextTag, tag } from "./der.ts";
 import { constraintsExtension, extensionIds, namesExtension, type AlternativeNames } from "./extensions.ts";
 import type { SignedBytes, SigningKey } from "./keys.ts";
 import { readExtensions, readNames } from "./read-leaf.ts";

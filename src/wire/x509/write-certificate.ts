@@ -1,7 +1,8 @@
 /** Encodes the TBSCertificate and the signed certificate. Source: RFC 5280 section 4.1. */
 import { assert } from "../../lib/assert.ts";
+import { toHex } from "../../lib/bytes/hex-text.ts";
 import { DecodeError } from "../../lib/errors.ts";
-import { der, fromHex, contextTag, tag, toHex } from "./der.ts";
+import { der, fromHex, contextTag, tag } from "./der.ts";
 import { encodeExtensions, type ExtensionSpec } from "./extensions.ts";
 
 /** Signature algorithm: key type and hash. */

@@ -3,7 +3,7 @@
  */
 import type { Clock } from "../../../src/lib/clock.ts";
 import { ManualClock } from "../../../src/lib/testing/manual-clock.ts";
-import { textIn } from "../../../src/server/authority/external.ts";
+import { stringMember } from "../../../src/lib/text/json-path.ts";
 import { writeRequest } from "../../../src/wire/x509/requests.ts";
 import { MockCa, MockHttpServer, type MockHandler, type MockReply, type MockRequest } from "./mock-ca.ts";
 import { TokenStore, type TokenRole } from "./mock-vault-tokens.ts";
@@ -121,7 +121,7 @@ export class MockVault implements Disposable {
 
   async #pki(mount: Mount, path: string, { method, body }: MockRequest): Promise<MockReply> {
     const defaultIssuer = mount.issuers.get(mount.default);
-    const text = (name: string): string => textIn(body, name);
+    const text = (name: string): string => stringMember(body, name);
     switch (path) {
       case "ca/pem":
       case "ca_chain":

@@ -4,6 +4,7 @@ import { AwsCredentialsError, type AwsCredentials } from "../../../aws/keys.ts";
 import { isAwsRegion, serviceUrl } from "../../../aws/partitions.ts";
 import { environmentWithProfile, findAwsRegion } from "../../../aws/profiles.ts";
 import { assumeRole, assumeRoleWithWebIdentity } from "../../../aws/sts.ts";
+import { percentEncode } from "../../../lib/text/percent-encode.ts";
 import { BackupError, type S3Destination } from "../../../ports/backup-store.ts";
 import { parseIp } from "../../../lib/ip.ts";
 import { withCallOptions, type CloudHost } from "../host.ts";
@@ -38,14 +39,6 @@ export async function loadS3Access(settings: S3Destination, plain: CloudHost): P
   };
 }
 
-/** Escapes everything but the unreserved characters of RFC 3986, as the signature does. */
-export function escapeSegment(segment: string): string {
-  return encodeURIComponent(segment).replaceAll(
-    /[!'()*]/gu,
-    (one) => `%${one.charCodeAt(0).toString(16).toUpperCase()}`,
-  );
-}
-
 /** Puts the bucket into the host name, unless that would give an invalid name or break the wildcard certificate. */
 export function bucketUrl(
   { s3_bucket, s3_endpoint, s3_force_path_style }: S3Destination,
@@ -58,7 +51,7 @@ export function bucketUrl(
   const { hostname } = new URL(base);
   const isAddress = hostname === "localhost" || parseIp(hostname.replaceAll(/[[\]]/gu, "")) !== undefined;
   const isLabel = /^[a-z\d][a-z\d-]{1,61}[a-z\d]$/u.test(s3_bucket);
-  if (s3_force_path_style || isAddress || !isLabel) return `${base}/${escapeSegment(s3_bucket)}`;
+  if (s3_force_path_style || isAddress || !isLabel) return `${base}/${percentEncode(s3_bucket)}`;
   return base.replace("://", `://${s3_bucket}.`);
 }
 

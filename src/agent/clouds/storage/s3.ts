@@ -7,11 +7,12 @@ import { createHash } from "node:crypto";
 import { SigningClock } from "../../../aws/clock-skew.ts";
 import { awsProblem, xmlText } from "../../../aws/replies.ts";
 import { signAwsRequest } from "../../../aws/signature.ts";
+import { percentEncode } from "../../../lib/text/percent-encode.ts";
 import type { BackupStore, S3Destination } from "../../../ports/backup-store.ts";
 import type { HttpReply, RetryPolicy } from "../../../lib/http-retry.ts";
 import { allPages, bestEffort } from "../host.ts";
 import { below, escapeXml, textBelow } from "../xml.ts";
-import { bucketUrl, escapeSegment, loadS3Access, type S3Access } from "./s3-access.ts";
+import { bucketUrl, loadS3Access, type S3Access } from "./s3-access.ts";
 import {
   cachedCredentials,
   contentMd5,
@@ -140,7 +141,7 @@ export class S3Store implements BackupStore {
   }
 
   #objectPath(name: string): string {
-    return `/${(this.#folder + name).split("/").map(escapeSegment).join("/")}`;
+    return `/${(this.#folder + name).split("/").map(percentEncode).join("/")}`;
   }
 
   async #call(request: S3Request): Promise<StorageReply> {

@@ -1,6 +1,7 @@
 /** Text helpers for printing tokens, policies, roles and auth methods. */
 import type { AclLink, NodeIdentity, ServiceIdentity, TemplatedPolicy } from "../../../client/acl/rows.ts";
 import { fromBase64 } from "../../../lib/bytes/base64.ts";
+import { toHex } from "../../../lib/bytes/hex-text.ts";
 
 /** Label column width and line indent. */
 export interface Layout {
@@ -42,7 +43,7 @@ export function metaFields(row: {
   readonly CreateIndex: number;
   readonly ModifyIndex: number;
 }): readonly (readonly [string, string])[] {
-  const hash = [...fromBase64(row.Hash ?? "")].map((byte) => byte.toString(16).padStart(2, "0")).join("");
+  const hash = toHex(fromBase64(row.Hash ?? ""));
   return [
     ...("Hash" in row ? [["Hash", hash] as const] : []),
     ["Create Index", String(row.CreateIndex)],

@@ -3,6 +3,7 @@ import type { AclToken } from "../../../client/acl/rows.ts";
 import { beginBrowserLogin, endBrowserLogin } from "../../../client/acl/login.ts";
 import { ClientUseError } from "../../../client/http/errors.ts";
 import type { HttpClient } from "../../../client/http/http-client.ts";
+import { toHex } from "../../../lib/bytes/hex-text.ts";
 import { ChildError } from "../../../lib/errors/child-error.ts";
 import { ProconsulError } from "../../../lib/errors.ts";
 import { renderHostPort } from "../../../lib/ip.ts";
@@ -56,7 +57,7 @@ export async function browserLogin(
   { method, meta, listenAt }: BrowserPlan,
 ): Promise<AclToken | undefined> {
   const at = parseListenAddress(listenAt);
-  const login = { AuthMethod: method, ClientNonce: hexText(host.randomBytes(nonceBytes)) };
+  const login = { AuthMethod: method, ClientNonce: toHex(host.randomBytes(nonceBytes)) };
   const visits = new CallbackHandler((code, State) =>
     endBrowserLogin(client, { ...login, State, Code: code }),
   );
@@ -125,8 +126,4 @@ class CallbackHandler {
     if (refusal.length > 0) throw new ClientUseError(refusal.join(": "));
     return this.#finish(parameter("code"), parameter("state"));
   }
-}
-
-function hexText(bytes: Uint8Array): string {
-  return [...bytes].map((byte) => byte.toString(16).padStart(2, "0")).join("");
 }

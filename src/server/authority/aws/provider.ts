@@ -12,13 +12,14 @@ import { partitionOf } from "../../../aws/partitions.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import { pause } from "../../../lib/async/pause.ts";
 import { renderSpiffeId, trustDomainOf } from "../../../domain/spiffe.ts";
+import { stringMember } from "../../../lib/text/json-path.ts";
 import { signRateText } from "../../../wire/rpc/error-text.ts";
 import type { JsonObject } from "../../../wire/schema/codec.ts";
 import type { ParsedCsr } from "../../../wire/x509/requests.ts";
 import { checkIntermediateRequest } from "../intermediate-rules.ts";
 import { CaError } from "../ca-store.ts";
 import { caCommonName } from "../names.ts";
-import { textIn, type ExternalProviderDeps } from "../external.ts";
+import type { ExternalProviderDeps } from "../external.ts";
 import type { CaProvider, ProviderConfig, ProviderState } from "../provider.ts";
 import { withLineEnd } from "../roots.ts";
 import { AwsClient, AwsError } from "./client.ts";
@@ -107,7 +108,7 @@ export class AwsProvider implements CaProvider {
         { Key: "consul_datacenter", Value: datacenter },
       ],
     });
-    this.#arn = textIn(made, "CertificateAuthorityArn");
+    this.#arn = stringMember(made, "CertificateAuthorityArn");
     await this.#poll("Private CA", async () => ((await this.#status()) === "CREATING" ? undefined : true));
     return this.#arn;
   }
@@ -126,13 +127,13 @@ export class AwsProvider implements CaProvider {
   }
 
   async #ownRequest(): Promise<string> {
-    return textIn(await this.#call("GetCertificateAuthorityCsr"), "Csr");
+    return stringMember(await this.#call("GetCertificateAuthorityCsr"), "Csr");
   }
 
   async #certificates(): Promise<{ readonly certificate: string; readonly chain: string }> {
     try {
       const found = await this.#call("GetCertificateAuthorityCertificate");
-      const text = (name: string): string => withLineEnd(textIn(found, name));
+      const text = (name: string): string => withLineEnd(stringMember(found, name));
       return { certificate: text("Certificate"), chain: text("CertificateChain") };
     } catch (error) {
       // A CA that is not signed yet has no certificate.

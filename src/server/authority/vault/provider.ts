@@ -4,6 +4,7 @@
  */
 import { renderGoDurationMs } from "../../../lib/go/duration.ts";
 import { renderSpiffeId, trustDomainOf } from "../../../domain/spiffe.ts";
+import { stringMember } from "../../../lib/text/json-path.ts";
 import { signRateText } from "../../../wire/rpc/error-text.ts";
 import { readCertificate } from "../../../wire/x509/issue.ts";
 import type { KeyTools } from "../../../wire/x509/keys.ts";
@@ -11,7 +12,7 @@ import type { ParsedCsr } from "../../../wire/x509/requests.ts";
 import { checkIntermediateRequest } from "../intermediate-rules.ts";
 import { CaError } from "../ca-store.ts";
 import { caCommonName } from "../names.ts";
-import { textIn, type ExternalProviderDeps } from "../external.ts";
+import type { ExternalProviderDeps } from "../external.ts";
 import type { CaProvider, ProviderConfig } from "../provider.ts";
 import { withLineEnd } from "../roots.ts";
 import { VaultClient } from "./client.ts";
@@ -145,7 +146,7 @@ export class VaultProvider implements CaProvider {
       "intermediate/generate/internal",
       this.#newAuthority(),
     );
-    return { request: textOf(made, "csr"), opaque: textIn(made, "key_id") };
+    return { request: textOf(made, "csr"), opaque: stringMember(made, "key_id") };
   }
 
   /** Imports the signed intermediate. Vault 1.11+ has multiple issuers per mount, so this also makes it the default. */
@@ -156,7 +157,7 @@ export class VaultProvider implements CaProvider {
     const [issuer] = Object.entries(mapping).find(([, key]) => key === keyId) ?? [];
     if (issuer === undefined) throw new CaError("Vault does not know the key of its new certificate");
     const issuers = await this.#client.read(intermediate, "config/issuers");
-    const former = textIn(issuers, "default");
+    const former = stringMember(issuers, "default");
     if (former === issuer) return;
     const followsLatest = issuers["default_follows_latest_issuer"] === true;
     await this.#client.write(intermediate, "config/issuers", {

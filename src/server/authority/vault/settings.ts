@@ -5,8 +5,9 @@ import {
   commonSettings,
   type CommonCaSettings,
 } from "../../../config/build/ca-settings.ts";
+import { stringMember } from "../../../lib/text/json-path.ts";
 import type { JsonObject } from "../../../wire/schema/codec.ts";
-import { textIn, type OutsideConnection } from "../external.ts";
+import type { OutsideConnection } from "../external.ts";
 import { canonicalPath } from "./paths.ts";
 
 export interface VaultSettings extends CommonCaSettings {
@@ -80,8 +81,8 @@ export function vaultSettings(given: JsonObject): VaultSettings {
 /** Also accepts snake case, as used in configuration files. */
 function loginOf(given: JsonObject | undefined): VaultLogin | undefined {
   if (given === undefined) return undefined;
-  const type = textIn(given, "Type") || textIn(given, "type");
-  const mountPath = textIn(given, "MountPath") || textIn(given, "mount_path") || type;
+  const type = stringMember(given, "Type") || stringMember(given, "type");
+  const mountPath = stringMember(given, "MountPath") || stringMember(given, "mount_path") || type;
   const params = given["Params"] ?? given["params"] ?? {};
   if (typeof params !== "object" || params === null || Array.isArray(params))
     throw new CaSettingsError("error decoding config: the Params of AuthMethod must be an object");

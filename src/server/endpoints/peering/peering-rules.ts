@@ -1,6 +1,6 @@
 /** Validates peering names, metadata and tokens. Source: Consul's agent/rpc/peering/validate.go. */
 import { addressesToDial, isDialer } from "../../../domain/peering-state.ts";
-import { DecodeError } from "../../../lib/errors.ts";
+import { DecodeError, decodeProblem } from "../../../lib/errors.ts";
 import { quoteGo } from "../../../lib/go/quote.ts";
 import { parseHostPort } from "../../../lib/net.ts";
 import { metaProblem } from "../../../domain/metadata-rules.ts";
@@ -42,7 +42,7 @@ export async function readToken(text: string): Promise<PeeringToken> {
   // Imported lazily, because the ASN.1 library takes milliseconds to load.
   const { readCertificate } = await import("../../../wire/x509/issue.ts");
   for (const pem of token.CA ?? []) {
-    const problem = problemOf(() => readCertificate(pem));
+    const problem = decodeProblem(() => readCertificate(pem));
     if (problem !== undefined) throw new RpcError(`peering token invalid CA: ${problem}`);
   }
   const { ServerAddresses, ManualServerAddresses, ServerName, CA, PeerID } = token;
@@ -64,15 +64,5 @@ function parsed(text: string): PeeringToken {
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
     throw new RpcError(`failed to decode token: ${error.message}`, { cause: error });
-  }
-}
-
-function problemOf(read: () => unknown): string | undefined {
-  try {
-    read();
-    return undefined;
-  } catch (error) {
-    if (!(error instanceof DecodeError)) throw error;
-    return error.message;
   }
 }

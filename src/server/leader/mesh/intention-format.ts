@@ -2,6 +2,7 @@
  * Migrates pre-1.9 intentions to config entries and sets the `intention-format` marker. Consul servers do not read or
  * write intentions until it is set. Source: Consul's leader_intentions.go.
  */
+import { getOrCreate } from "../../../lib/collections/get-or-create.ts";
 import { readConfigEntry, legacyIntentions } from "../../../state/mesh/config-entries.ts";
 import { proposeEncoded } from "../../../fsm/propose.ts";
 import type { Log } from "../../../lib/log.ts";
@@ -30,8 +31,7 @@ function sourceOf(one: Intention): SourceIntention {
 function entriesOf(intentions: readonly Intention[]): readonly ServiceIntentions[] {
   const byName = new Map<string, SourceIntention[]>();
   for (const one of intentions) {
-    const sources = byName.get(one.DestinationName) ?? [];
-    byName.set(one.DestinationName, sources);
+    const sources = getOrCreate(byName, one.DestinationName, () => []);
     sources.push(sourceOf(one));
   }
   return [...byName].map(([Name, Sources]) =>

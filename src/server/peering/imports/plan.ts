@@ -4,6 +4,7 @@
  * The plan is a diff against the stored rows, so unchanged rows are not written.
  */
 import { withoutVirtualIps } from "../../../domain/virtual-ip-tag.ts";
+import { getOrCreate } from "../../../lib/collections/get-or-create.ts";
 import {
   checksOfService,
   getCheck,
@@ -127,9 +128,7 @@ function* goneInstances(
   for (const name of names)
     for (const { node, row } of instancesOf(rows, name)) {
       if (retained.services.has(keyOf(node, row.ID))) continue;
-      const known = gone.get(node);
-      if (known === undefined) gone.set(node, [row]);
-      else known.push(row);
+      getOrCreate(gone, node, () => []).push(row);
     }
   for (const [name, services] of gone) {
     const node = getNode(rows, name);
