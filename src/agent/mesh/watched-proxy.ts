@@ -56,11 +56,6 @@ export class WatchedProxy implements Disposable {
     return this.#refusal;
   }
 
-  /** Number of watched sources. */
-  get dependencyCount(): number {
-    return this.#dependencies.size;
-  }
-
   /** Calls `fn` whenever the state or the error changes. */
   watch(fn: () => void): Disposable {
     this.#readers.add(fn);

@@ -1,37 +1,20 @@
 import { expect, test } from "bun:test";
 import {
   checkSwimOptions,
-  consulDevLanOptions,
-  consulDevWanOptions,
   consulLanOptions,
   consulWanOptions,
   fitSwimTuning,
-  lanOptions,
-  localOptions,
-  wanOptions,
   type SwimOptions,
 } from "./options.ts";
 
 test("every preset is valid", () => {
-  const sets = [
-    consulLanOptions,
-    consulWanOptions,
-    consulDevLanOptions,
-    consulDevWanOptions,
-    lanOptions,
-    wanOptions,
-    localOptions,
-  ];
+  const sets = [consulLanOptions, consulWanOptions];
   expect(sets.map(checkSwimOptions)).toEqual(sets.map(() => []));
 });
 
 test.each<[string, SwimOptions, readonly (number | undefined)[]]>([
-  ["LAN", lanOptions, [10_000, 3, 4, 4, 30_000, 500, 1_000, 3, 200, 30_000, undefined]],
-  ["WAN", wanOptions, [30_000, 3, 4, 6, 60_000, 3_000, 5_000, 4, 500, 60_000, undefined]],
-  ["local", localOptions, [1_000, 1, 2, 3, 15_000, 200, 1_000, 3, 100, 15_000, undefined]],
   ["Consul LAN", consulLanOptions, [10_000, 3, 4, 4, 30_000, 500, 1_000, 3, 200, 30_000, 30_000]],
   ["Consul WAN", consulWanOptions, [30_000, 3, 4, 6, 60_000, 3_000, 5_000, 3, 500, 60_000, 30_000]],
-  ["Consul -dev", consulDevLanOptions, [10_000, 3, 4, 3, 30_000, 100, 100, 3, 100, 30_000, 30_000]],
 ])("%s has Consul's values", (_name, o, expected) => {
   expect([
     o.streamTimeoutMs,

@@ -161,39 +161,6 @@ export const consulWanOptions: SwimOptions = Object.freeze({
   gossipToTheDeadMs: 60_000,
 });
 
-const devTimes = {
-  suspicionMult: 3,
-  probeTimeoutMs: 100,
-  probeIntervalMs: 100,
-  gossipIntervalMs: 100,
-} as const;
-
-/** LAN pool in `-dev` mode: short timeouts for a single host. */
-export const consulDevLanOptions: SwimOptions = Object.freeze({ ...consulLanOptions, ...devTimes });
-/** WAN pool in `-dev` mode. */
-export const consulDevWanOptions: SwimOptions = Object.freeze({ ...consulWanOptions, ...devTimes });
-
-/** memberlist's DefaultLANConfig, for peers other than Consul. */
-export const lanOptions: SwimOptions = Object.freeze({ ...consulLanOptions, deadNodeReclaimMs: undefined });
-/** memberlist's DefaultWANConfig. */
-export const wanOptions: SwimOptions = Object.freeze({
-  ...consulWanOptions,
-  gossipNodes: 4,
-  deadNodeReclaimMs: undefined,
-});
-/** memberlist's DefaultLocalConfig, for loopback. */
-export const localOptions: SwimOptions = Object.freeze({
-  ...lanOptions,
-  streamTimeoutMs: 1_000,
-  indirectChecks: 1,
-  retransmitMult: 2,
-  suspicionMult: 3,
-  pushPullIntervalMs: 15_000,
-  probeTimeoutMs: 200,
-  gossipIntervalMs: 100,
-  gossipToTheDeadMs: 15_000,
-});
-
 /** Options that an operator can set. */
 export type SwimTuning = Pick<
   SwimOptions,
