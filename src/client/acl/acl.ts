@@ -1,4 +1,5 @@
 /** Permission checks for the client's token. */
+import { call } from "../http/api.ts";
 import type { HttpClient, ReadOptions } from "../http/http-client.ts";
 import { readRequest } from "../http/http-client.ts";
 import { problemOf } from "../http/problem.ts";
@@ -54,8 +55,6 @@ const toOwnToken = objectOf({ AccessorID: text, Name: text, Description: text, A
 export type OwnToken = Read<typeof toOwnToken>;
 
 /** Reads the client's own token. Rejects with status 403 if it is unknown. */
-export async function tokenSelf(client: HttpClient, options: ReadOptions = {}): Promise<OwnToken> {
-  return toOwnToken(
-    await client.json({ method: "GET", path: "/v1/acl/token/self", ...readRequest(options) }),
-  );
+export function tokenSelf(client: HttpClient, options: ReadOptions = {}): Promise<OwnToken> {
+  return call(client, "GET /v1/acl/token/self", { ...options, to: toOwnToken });
 }

@@ -1,5 +1,6 @@
 /** Explains why a token is allowed or denied an operation. Proconsul extension. */
-import { readQuery, type HttpClient, type ReadOptions } from "../http/http-client.ts";
+import { call } from "../http/api.ts";
+import type { HttpClient, ReadOptions } from "../http/http-client.ts";
 import { listOf, maybe, objectOf, text, type Read } from "../json/reader.ts";
 
 /** ACL resource types, such as `key`. */
@@ -36,7 +37,7 @@ const toExplanation = objectOf({
 });
 export type AclExplanation = Read<typeof toExplanation>;
 
-export async function explainAcl(
+export function explainAcl(
   client: HttpClient,
   request: AclExplainQuery,
   options: ReadOptions = {},
@@ -44,7 +45,7 @@ export async function explainAcl(
   const requested =
     request.kind === "request"
       ? { method: request.method, path: request.path, name: request.name }
-      : { right: request.right, name: request.name, prefix: request.isPrefix ? "" : undefined };
-  const query = { ...requested, accessor: request.accessor, ...readQuery(options) };
-  return toExplanation(await client.json({ method: "GET", path: "/v1/acl/explain", query }));
+      : { right: request.right, name: request.name, prefix: request.isPrefix };
+  const query = { ...requested, accessor: request.accessor };
+  return call(client, "GET /v1/acl/explain", { ...options, query, to: toExplanation });
 }

@@ -1,4 +1,5 @@
 /** Login and logout through auth methods. */
+import { call, send } from "../http/api.ts";
 import { toAclToken, type AclToken } from "./rows.ts";
 import type { HttpClient } from "../http/http-client.ts";
 import { listOf, objectOf, text, type Read } from "../json/reader.ts";
@@ -12,13 +13,13 @@ export interface AclLogin {
 }
 
 /** Exchanges a bearer token for an ACL token. */
-export async function logIn(client: HttpClient, login: AclLogin): Promise<AclToken> {
-  return toAclToken(await client.json({ method: "POST", path: "/v1/acl/login", json: login }));
+export function logIn(client: HttpClient, login: AclLogin): Promise<AclToken> {
+  return call(client, "POST /v1/acl/login", { json: login, to: toAclToken });
 }
 
 /** Destroys the client's token. Rejects with status 403 if it did not come from a login. */
-export async function logOut(client: HttpClient): Promise<void> {
-  await client.send({ method: "POST", path: "/v1/acl/logout" });
+export function logOut(client: HttpClient): Promise<void> {
+  return send(client, "POST /v1/acl/logout", {});
 }
 
 /** Fields common to both steps of an OIDC login. */
@@ -33,9 +34,8 @@ const toBrowserMethod = objectOf({ Name: text, DisplayName: text, Kind: text });
 export type BrowserMethod = Read<typeof toBrowserMethod>;
 
 /** Lists OIDC auth methods. Needs no token. */
-export async function browserMethods(client: HttpClient): Promise<readonly BrowserMethod[]> {
-  const path = "/v1/internal/ui/oidc-auth-methods";
-  return listOf(toBrowserMethod)(await client.json({ method: "GET", path }));
+export function browserMethods(client: HttpClient): Promise<readonly BrowserMethod[]> {
+  return call(client, "GET /v1/internal/ui/oidc-auth-methods", { to: listOf(toBrowserMethod) });
 }
 
 const toAuthUrl = objectOf({ AuthURL: text });
@@ -45,13 +45,13 @@ export async function beginBrowserLogin(
   client: HttpClient,
   login: BrowserLogin & { readonly RedirectURI: string; readonly Meta: AclLogin["Meta"] },
 ): Promise<string> {
-  return toAuthUrl(await client.json({ method: "POST", path: "/v1/acl/oidc/auth-url", json: login })).AuthURL;
+  return (await call(client, "POST /v1/acl/oidc/auth-url", { json: login, to: toAuthUrl })).AuthURL;
 }
 
 /** Exchanges the callback's state and code for an ACL token. */
-export async function endBrowserLogin(
+export function endBrowserLogin(
   client: HttpClient,
   login: BrowserLogin & { readonly State: string; readonly Code: string },
 ): Promise<AclToken> {
-  return toAclToken(await client.json({ method: "POST", path: "/v1/acl/oidc/callback", json: login }));
+  return call(client, "POST /v1/acl/oidc/callback", { json: login, to: toAclToken });
 }

@@ -1,4 +1,5 @@
 /** Records the permissions that a token uses. Proconsul extension. */
+import { call, send } from "../http/api.ts";
 import type { HttpClient } from "../http/http-client.ts";
 import { flag, listOf, number, objectOf, text, type Read } from "../json/reader.ts";
 
@@ -15,27 +16,23 @@ const toRecording = objectOf({
 export type AclRecording = Read<typeof toRecording>;
 
 /** `duration` is a Go duration string; the agent's default if absent. */
-export async function startRecording(
+export function startRecording(
   client: HttpClient,
   accessor: string,
   duration: string | undefined,
 ): Promise<void> {
-  await client.send({ method: "PUT", path: pathOf(accessor), query: { for: duration } });
+  return send(client, "PUT /v1/acl/record/{accessor}", { accessor, query: { for: duration } });
 }
 
 /** `join`: number of related names that collapse into one rule. */
-export async function readRecording(
+export function readRecording(
   client: HttpClient,
   accessor: string,
   join: string | undefined,
 ): Promise<AclRecording> {
-  return toRecording(await client.json({ method: "GET", path: pathOf(accessor), query: { join } }));
+  return call(client, "GET /v1/acl/record/{accessor}", { accessor, query: { join }, to: toRecording });
 }
 
-export async function stopRecording(client: HttpClient, accessor: string): Promise<void> {
-  await client.send({ method: "DELETE", path: pathOf(accessor) });
-}
-
-function pathOf(accessor: string): `/v1/acl/record/${string}` {
-  return `/v1/acl/record/${accessor}`;
+export function stopRecording(client: HttpClient, accessor: string): Promise<void> {
+  return send(client, "DELETE /v1/acl/record/{accessor}", { accessor });
 }

@@ -1,5 +1,7 @@
 /** Generic CRUD for tokens, policies, roles, auth methods and binding rules. */
 import type { ApiPath } from "../../wire/api/table.ts";
+import { call } from "../http/api.ts";
+import { read } from "../http/indexed-read.ts";
 import {
   toAclAuthMethod,
   toAclAuthMethodEntry,
@@ -13,7 +15,7 @@ import {
   type AclToken,
   type ExpandedAclToken,
 } from "./rows.ts";
-import { readJson, readQuery, readRequest, type HttpClient, type ReadOptions } from "../http/http-client.ts";
+import { readJson, readQuery, type HttpClient, type ReadOptions } from "../http/http-client.ts";
 import { listOf, type Reader } from "../json/reader.ts";
 
 /** Paths and decoders of an ACL resource kind. List entries may have fewer fields. */
@@ -75,23 +77,17 @@ export async function aclList<Row, Entry>(
   kind: AclKind<Row, Entry>,
   options: ReadOptions = {},
 ): Promise<readonly Entry[]> {
-  const request = {
-    method: "GET",
-    path: kind.all,
-    query: readQuery(options),
-    ...readRequest(options),
-  } as const;
-  return listOf(kind.toEntry)(await client.json(request));
+  return (await read(client, { path: kind.all }, { ...options, to: listOf(kind.toEntry) })).value;
 }
 
 /** Binding rules of one auth method. */
-export async function aclRulesOf(
+export function aclRulesOf(
   client: HttpClient,
   authMethod: string,
   options: ReadOptions = {},
 ): Promise<readonly ReturnType<typeof toAclBindingRule>[]> {
-  const query = { authmethod: authMethod, ...readQuery(options) };
-  return listOf(toAclBindingRule)(await client.json({ method: "GET", path: aclBindingRules.all, query }));
+  const query = { authmethod: authMethod };
+  return call(client, "GET /v1/acl/binding-rules", { ...options, query, to: listOf(toAclBindingRule) });
 }
 
 /** One row. Rejects with status 404, tokens with 403, if there is none. */
@@ -185,23 +181,19 @@ export type AclRequest<Row> = {
 } & { readonly ExpirationTTL?: string };
 
 /** Tokens that have this policy or role. */
-export async function aclTokensWith(
+export function aclTokensWith(
   client: HttpClient,
   link: { readonly policy: string } | { readonly role: string },
   options: ReadOptions = {},
 ): Promise<readonly AclToken[]> {
-  const query = { ...link, ...readQuery(options) };
-  const request = { method: "GET", path: aclTokens.all, query, ...readRequest(options) } as const;
-  return listOf(toAclToken)(await client.json(request));
+  return call(client, "GET /v1/acl/tokens", { ...options, query: link, to: listOf(toAclToken) });
 }
 
 /** Roles that have this policy. */
-export async function aclRolesWith(
+export function aclRolesWith(
   client: HttpClient,
   policy: string,
   options: ReadOptions = {},
 ): Promise<readonly AclRole[]> {
-  const query = { policy, ...readQuery(options) };
-  const request = { method: "GET", path: aclRoles.all, query, ...readRequest(options) } as const;
-  return listOf(toAclRole)(await client.json(request));
+  return call(client, "GET /v1/acl/roles", { ...options, query: { policy }, to: listOf(toAclRole) });
 }

@@ -1,4 +1,5 @@
 /** Templated policies: the built-in templates, and the policies that they yield. */
+import { call } from "../http/api.ts";
 import type { HttpClient } from "../http/http-client.ts";
 import { mapOf } from "../json/reader.ts";
 import {
@@ -12,23 +13,19 @@ import {
 type TemplateUse = Pick<TemplatedPolicy, "TemplateName" | "TemplateVariables">;
 
 /** Returns all templates by name. */
-export async function listTemplates(
-  client: HttpClient,
-): Promise<Readonly<Record<string, AclPolicyTemplate>>> {
-  return mapOf(toAclPolicyTemplate)(await client.json({ method: "GET", path: "/v1/acl/templated-policies" }));
+export function listTemplates(client: HttpClient): Promise<Readonly<Record<string, AclPolicyTemplate>>> {
+  return call(client, "GET /v1/acl/templated-policies", { to: mapOf(toAclPolicyTemplate) });
 }
 
 /** Rejects with status 404 for an unknown name. */
-export async function readTemplate(client: HttpClient, name: string): Promise<AclPolicyTemplate> {
-  return toAclPolicyTemplate(
-    await client.json({ method: "GET", path: `/v1/acl/templated-policy/name/${name}` }),
-  );
+export function readTemplate(client: HttpClient, name: string): Promise<AclPolicyTemplate> {
+  return call(client, "GET /v1/acl/templated-policy/name/{name}", { name, to: toAclPolicyTemplate });
 }
 
 /** Renders a template without storing anything. Rejects with status 400 for wrong variables. */
-export async function previewTemplate(client: HttpClient, use: TemplateUse): Promise<AclPolicy> {
-  const path = `/v1/acl/templated-policy/preview/${use.TemplateName}` as const;
-  return toAclPolicy(await client.json({ method: "POST", path, json: use.TemplateVariables ?? {} }));
+export function previewTemplate(client: HttpClient, use: TemplateUse): Promise<AclPolicy> {
+  const given = { name: use.TemplateName, json: use.TemplateVariables ?? {}, to: toAclPolicy };
+  return call(client, "POST /v1/acl/templated-policy/preview/{name}", given);
 }
 
 /** Returns true if the template requires the variable `Name`. */

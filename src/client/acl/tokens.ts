@@ -1,29 +1,23 @@
 /** Token-specific operations: read self, clone, bootstrap and set agent tokens. */
+import { call } from "../http/api.ts";
 import { toAclToken, type AclToken } from "./rows.ts";
-import { aclTokens } from "./store.ts";
-import { readQuery, type HttpClient, type ReadOptions } from "../http/http-client.ts";
+import type { HttpClient, ReadOptions } from "../http/http-client.ts";
 
 /** Reads the client's own token. Rejects with status 403 if it is unknown. */
-export async function readOwnToken(client: HttpClient, options: ReadOptions = {}): Promise<AclToken> {
-  return toAclToken(
-    await client.json({ method: "GET", path: "/v1/acl/token/self", query: readQuery(options) }),
-  );
+export function readOwnToken(client: HttpClient, options: ReadOptions = {}): Promise<AclToken> {
+  return call(client, "GET /v1/acl/token/self", { ...options, to: toAclToken });
 }
 
 /** Clones a token. The agent supplies a description if `description` is "". */
-export async function cloneToken(
-  client: HttpClient,
-  accessor: string,
-  description: string,
-): Promise<AclToken> {
+export function cloneToken(client: HttpClient, accessor: string, description: string): Promise<AclToken> {
   const json = { Description: description };
-  return toAclToken(await client.json({ method: "PUT", path: `${aclTokens.one(accessor)}/clone`, json }));
+  return call(client, "PUT /v1/acl/token/{accessor}/clone", { accessor, json, to: toAclToken });
 }
 
 /** Creates the initial management token with `secret`, or a random secret for "". */
-export async function bootstrapAcl(client: HttpClient, secret: string): Promise<AclToken> {
-  const json = secret === "" ? {} : { json: { BootstrapSecret: secret } };
-  return toAclToken(await client.json({ method: "PUT", path: "/v1/acl/bootstrap", ...json }));
+export function bootstrapAcl(client: HttpClient, secret: string): Promise<AclToken> {
+  const json = secret === "" ? undefined : { BootstrapSecret: secret };
+  return call(client, "PUT /v1/acl/bootstrap", { json, to: toAclToken });
 }
 
 /** Maps agent token types to their API names. */

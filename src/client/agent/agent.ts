@@ -1,17 +1,26 @@
 /** Agent endpoints: identity, members, local services and checks. */
 import type { Infer } from "../../wire/schema/codec.ts";
 import type { Member } from "../../wire/structs/gossip.ts";
-import type { ApiPath } from "../../wire/api/table.ts";
-import { readRequest, type HttpClient } from "../http/http-client.ts";
+import { call, send } from "../http/api.ts";
+import type { HttpClient } from "../http/http-client.ts";
 import { linesOf } from "../http/lines.ts";
 import type { Check } from "../catalog/rows.ts";
-import { numberField, textField, textMapField, toList, toRecord, type JsonRecord } from "../json/shape.ts";
-import type { Row } from "../wire-row.ts";
+import { listOf, mapOf, number, text } from "../json/reader.ts";
+import { textField, toRecord, type JsonRecord } from "../json/shape.ts";
+import { rowOf, type Row } from "../wire-row.ts";
 
 /** A member of the gossip pool. `Status` is Serf's number: 0 none, 1 alive, 2 leaving, 3 left, 4 failed. */
 export type AgentMember = Row<Pick<Infer<typeof Member>, "Name" | "Addr" | "Port" | "Tags" | "Status">>;
+const toMember = rowOf<AgentMember>({
+  Name: text,
+  Addr: text,
+  Port: number,
+  Tags: mapOf(text),
+  Status: number,
+});
 
 export type AgentCheck = Pick<Check, "CheckID" | "ServiceID" | "Notes" | "Status">;
+const toCheck = rowOf<AgentCheck>({ CheckID: text, ServiceID: text, Notes: text, Status: text });
 
 /** Configuration, statistics and metadata of the agent, as it reports them. */
 export async function agentSelf(client: HttpClient): Promise<JsonRecord> {
@@ -27,7 +36,7 @@ export async function agentIdentity(
 }
 
 /** Lists the gossip members, unordered. */
-export async function agentMembers(
+export function agentMembers(
   client: HttpClient,
   options: {
     readonly wan?: boolean;
@@ -36,108 +45,63 @@ export async function agentMembers(
     readonly signal?: AbortSignal;
   } = {},
 ): Promise<readonly AgentMember[]> {
-  const list = await client.json({
-    method: "GET",
-    path: "/v1/agent/members",
-    query: {
-      wan: options.wan === true ? "1" : undefined,
-      segment: options.segment,
-      filter: options.filter === "" ? undefined : options.filter,
-    },
-    ...readRequest(options),
-  });
-  return toList(list).map((value) => {
-    const record = toRecord(value, "a member");
-    return {
-      Name: textField(record, "Name"),
-      Addr: textField(record, "Addr"),
-      Port: numberField(record, "Port"),
-      Tags: textMapField(record, "Tags"),
-      Status: numberField(record, "Status"),
-    };
-  });
+  const { wan, segment, filter } = options;
+  const query = { wan: wan && "1", segment, filter: filter || undefined };
+  return call(client, "GET /v1/agent/members", { ...options, query, to: listOf(toMember) });
 }
 
 export async function agentChecks(client: HttpClient): Promise<readonly AgentCheck[]> {
-  const checks = toRecord(await client.json({ method: "GET", path: "/v1/agent/checks" }));
-  return Object.values(checks).map((value) => {
-    const record = toRecord(value, "a check");
-    return {
-      CheckID: textField(record, "CheckID"),
-      ServiceID: textField(record, "ServiceID"),
-      Notes: textField(record, "Notes"),
-      Status: textField(record, "Status"),
-    };
-  });
+  return Object.values(await call(client, "GET /v1/agent/checks", { to: mapOf(toCheck) }));
 }
 
 /** Registers a service; `definition` is the API's JSON form. */
-export async function agentRegisterService(client: HttpClient, definition: JsonRecord): Promise<void> {
-  await client.send({ method: "PUT", path: "/v1/agent/service/register", json: definition });
+export function agentRegisterService(client: HttpClient, definition: JsonRecord): Promise<void> {
+  return send(client, "PUT /v1/agent/service/register", { json: definition });
 }
 
-export async function agentDeregisterService(client: HttpClient, serviceId: string): Promise<void> {
-  await client.send({ method: "PUT", path: `/v1/agent/service/deregister/${serviceId}` });
+export function agentDeregisterService(client: HttpClient, serviceId: string): Promise<void> {
+  return send(client, "PUT /v1/agent/service/deregister/{id}", { id: serviceId });
 }
 
 /** Turns maintenance mode on or off, for the node or for one of its services. */
-export async function agentMaintenance(
+export function agentMaintenance(
   client: HttpClient,
   options: { readonly enable: boolean; readonly reason?: string; readonly serviceId?: string },
 ): Promise<void> {
-  const path: ApiPath =
-    options.serviceId === undefined
-      ? "/v1/agent/maintenance"
-      : `/v1/agent/service/maintenance/${options.serviceId}`;
-  await client.send({
-    method: "PUT",
-    path,
-    query: { enable: String(options.enable), reason: options.enable ? (options.reason ?? "") : undefined },
-  });
+  const { enable, reason = "", serviceId: id } = options;
+  const query = { enable: String(enable), reason: enable && reason };
+  if (id === undefined) return send(client, "PUT /v1/agent/maintenance", { query });
+  return send(client, "PUT /v1/agent/service/maintenance/{id}", { id, query });
 }
 
 /** Reloads the agent's configuration. */
-export async function agentReload(client: HttpClient): Promise<void> {
-  await client.send({ method: "PUT", path: "/v1/agent/reload" });
+export function agentReload(client: HttpClient): Promise<void> {
+  return send(client, "PUT /v1/agent/reload", {});
 }
 
 /** Makes the agent leave gracefully and stop. With `force`, a server leaves even if that costs the quorum. */
-export async function agentLeave(
-  client: HttpClient,
-  options: { readonly force?: boolean } = {},
-): Promise<void> {
-  await client.send({
-    method: "PUT",
-    path: "/v1/agent/leave",
-    query: { force: options.force === true ? "1" : undefined },
-  });
+export function agentLeave(client: HttpClient, options: { readonly force?: boolean } = {}): Promise<void> {
+  return send(client, "PUT /v1/agent/leave", { query: { force: options.force && "1" } });
 }
 
 /** Makes the agent join one address. */
-export async function agentJoin(
+export function agentJoin(
   client: HttpClient,
   address: string,
   options: { readonly wan: boolean; readonly signal?: AbortSignal },
 ): Promise<void> {
-  await client.send({
-    method: "PUT",
-    path: `/v1/agent/join/${address}`,
-    query: { wan: options.wan ? "1" : undefined },
-    ...readRequest(options),
-  });
+  const query = { wan: options.wan && "1" };
+  return send(client, "PUT /v1/agent/join/{address}", { ...options, address, query });
 }
 
 /** Forces a failed member into the left state; `prune` removes it immediately. */
-export async function agentForceLeave(
+export function agentForceLeave(
   client: HttpClient,
   node: string,
   options: { readonly prune: boolean; readonly wan: boolean } = { prune: false, wan: false },
 ): Promise<void> {
-  await client.send({
-    method: "PUT",
-    path: `/v1/agent/force-leave/${node}`,
-    query: { prune: options.prune ? "1" : undefined, wan: options.wan ? "1" : undefined },
-  });
+  const query = { prune: options.prune && "1", wan: options.wan && "1" };
+  return send(client, "PUT /v1/agent/force-leave/{node}", { node, query });
 }
 
 /** Streams the agent's log lines, without newlines, until either side closes. */

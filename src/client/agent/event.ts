@@ -1,7 +1,7 @@
 /** User events. */
+import { callIndexed } from "../http/api.ts";
 import type { HttpClient, Reading, ReadOptions } from "../http/http-client.ts";
 import { listOf, number, objectOf, text, type Read } from "../json/reader.ts";
-import { read } from "../http/indexed-read.ts";
 import { textField, toRecord } from "../json/shape.ts";
 
 /** An event to fire. Filters are regular expressions; "" matches everything. */
@@ -26,15 +26,11 @@ export const toEvent = objectOf({
 export type ReceivedEvent = Read<typeof toEvent>;
 
 /** Lists the agent's recent events, oldest first. */
-export async function eventList(
+export function eventList(
   client: HttpClient,
   options: ReadOptions = {},
 ): Promise<Reading<readonly ReceivedEvent[]>> {
-  return read(client, { path: "/v1/event/list" }, { ...options, to: listOf(toEvent) });
-}
-
-function unlessEmpty(text: string): string | undefined {
-  return text === "" ? undefined : text;
+  return callIndexed(client, "GET /v1/event/list", { ...options, to: listOf(toEvent) });
 }
 
 /** Fires an event and returns its ID. */
@@ -43,9 +39,9 @@ export async function eventFire(client: HttpClient, event: UserEvent): Promise<s
     method: "PUT",
     path: `/v1/event/fire/${event.name}`,
     query: {
-      node: unlessEmpty(event.nodeFilter),
-      service: unlessEmpty(event.serviceFilter),
-      tag: unlessEmpty(event.tagFilter),
+      node: event.nodeFilter || undefined,
+      service: event.serviceFilter || undefined,
+      tag: event.tagFilter || undefined,
     },
     ...(event.payload === undefined ? {} : { body: event.payload }),
   });

@@ -1,30 +1,23 @@
 /** An item of the agent's security checklist. */
+import { call } from "../http/api.ts";
 import type { HttpClient } from "../http/http-client.ts";
-import { boolField, textField, toList, toRecord } from "../json/shape.ts";
+import { flag, listOf, objectOf, text, type Read } from "../json/reader.ts";
 
-export interface SecurityPoint {
+const toPoint = objectOf({
   /** Stable ID. */
-  readonly Name: string;
+  Name: text,
   /** Name for display; the ID, if the agent sends none. */
-  readonly Title: string;
-  readonly Open: boolean;
+  Title: text,
+  Open: flag,
   /** Description of the current state. */
-  readonly Fact: string;
+  Fact: text,
   /** Setting or action that fixes it. */
-  readonly Remedy: string;
-}
+  Remedy: text,
+});
+export type SecurityPoint = Read<typeof toPoint>;
 
 /** The agent's checklist, in its order. */
 export async function agentSecurity(client: HttpClient): Promise<readonly SecurityPoint[]> {
-  const points = toList(await client.json({ method: "GET", path: "/v1/agent/security" }));
-  return points.map((point) => {
-    const record = toRecord(point);
-    return {
-      Name: textField(record, "Name"),
-      Title: textField(record, "Title") || textField(record, "Name"),
-      Open: boolField(record, "Open"),
-      Fact: textField(record, "Fact"),
-      Remedy: textField(record, "Remedy"),
-    };
-  });
+  const points = await call(client, "GET /v1/agent/security", { to: listOf(toPoint) });
+  return points.map((point) => ({ ...point, Title: point.Title || point.Name }));
 }

@@ -1,8 +1,9 @@
 /** The catalog: datacenters, nodes, services. */
+import { call } from "../http/api.ts";
 import type { HttpClient, ReadOptions } from "../http/http-client.ts";
-import { readQuery, readRequest } from "../http/http-client.ts";
+import { anyValue, listOf, mapOf, maybe, objectOf, text } from "../json/reader.ts";
 import { toNode, type Node } from "./rows.ts";
-import { textField, textListField, toList, toRecord } from "../json/shape.ts";
+import { toRecord } from "../json/shape.ts";
 import type { QueryParameters } from "../http/url.ts";
 
 /** A node, from either a node list or a service's instance list. */
@@ -18,14 +19,11 @@ export interface CatalogOptions extends ReadOptions {
   readonly filter?: string;
 }
 
-function query(options: CatalogOptions): QueryParameters {
-  const meta = Object.entries(options.nodeMeta ?? {}).map(([key, value]) => `${key}:${value}`);
-  return {
-    near: options.near === "" ? undefined : options.near,
-    filter: options.filter === "" ? undefined : options.filter,
-    "node-meta": meta.length === 0 ? undefined : meta,
-    ...readQuery(options),
-  };
+/** Returns the options with their query parameters. */
+function withQuery(options: CatalogOptions): ReadOptions & { readonly query: QueryParameters } {
+  const { near, filter, nodeMeta = {} } = options;
+  const meta = Object.entries(nodeMeta).map(([key, value]) => `${key}:${value}`);
+  return { ...options, query: { near: near || undefined, filter: filter || undefined, "node-meta": meta } };
 }
 
 /** Reads the node of a `ServiceNode`, whose metadata is named `NodeMeta`. */
@@ -35,18 +33,15 @@ function toNodeOfService(value: unknown): CatalogNode {
 }
 
 /** Known datacenters, nearest first. */
-export async function catalogDatacenters(client: HttpClient): Promise<readonly string[]> {
-  const list = await client.json({ method: "GET", path: "/v1/catalog/datacenters" });
-  return textListField({ datacenters: list }, "datacenters");
+export function catalogDatacenters(client: HttpClient): Promise<readonly string[]> {
+  return call(client, "GET /v1/catalog/datacenters", { to: listOf(text) });
 }
 
-export async function catalogNodes(
+export function catalogNodes(
   client: HttpClient,
   options: CatalogOptions = {},
 ): Promise<readonly CatalogNode[]> {
-  const path = "/v1/catalog/nodes";
-  const list = await client.json({ method: "GET", path, query: query(options), ...readRequest(options) });
-  return toList(list).map((node) => toNode(node, "a node"));
+  return call(client, "GET /v1/catalog/nodes", { ...withQuery(options), to: listOf(toNode) });
 }
 
 /** Nodes that offer `service`, one for each instance. */
@@ -55,19 +50,19 @@ export async function catalogServiceNodes(
   service: string,
   options: CatalogOptions = {},
 ): Promise<readonly CatalogNode[]> {
-  const path = `/v1/catalog/service/${service}` as const;
-  const list = await client.json({ method: "GET", path, query: query(options), ...readRequest(options) });
-  return toList(list).map(toNodeOfService);
+  const given = { ...withQuery(options), service, to: listOf(anyValue) };
+  return (await call(client, "GET /v1/catalog/service/{service}", given)).map(toNodeOfService);
 }
 
 /** Names of the nodes with a healthy instance of `service`, one for each instance. */
 export async function healthServiceNodes(client: HttpClient, service: string): Promise<readonly string[]> {
-  const list = await client.json({
-    method: "GET",
-    path: `/v1/health/service/${service}`,
+  const to = listOf(objectOf({ Node: objectOf({ Node: text }) }));
+  const rows = await call(client, "GET /v1/health/service/{service}", {
+    service,
     query: { passing: "1" },
+    to,
   });
-  return toList(list).map((entry) => textField(toRecord(toRecord(entry)["Node"], "Node"), "Node"));
+  return rows.map(({ Node }) => Node.Node);
 }
 
 /** Service names of a datacenter with all their tags. */
@@ -75,11 +70,8 @@ export async function catalogServices(
   client: HttpClient,
   options: CatalogOptions = {},
 ): Promise<ReadonlyMap<string, readonly string[]>> {
-  const path = "/v1/catalog/services";
-  const reply = toRecord(
-    await client.json({ method: "GET", path, query: query(options), ...readRequest(options) }),
-  );
-  return new Map(Object.keys(reply).map((name) => [name, textListField(reply, name)]));
+  const given = { ...withQuery(options), to: mapOf(listOf(text)) };
+  return new Map(Object.entries(await call(client, "GET /v1/catalog/services", given)));
 }
 
 /** Service names of one node with the tags of all its instances; `undefined` if there is no such node. */
@@ -88,14 +80,11 @@ export async function catalogNodeServices(
   node: string,
   options: CatalogOptions = {},
 ): Promise<ReadonlyMap<string, readonly string[]> | undefined> {
-  const path = `/v1/catalog/node/${node}` as const;
-  const reply = await client.json({ method: "GET", path, query: query(options), ...readRequest(options) });
-  if (reply === null) return undefined;
+  const to = maybe(objectOf({ Services: mapOf(objectOf({ Service: text, Tags: listOf(text) })) }));
+  const found = await call(client, "GET /v1/catalog/node/{node}", { ...withQuery(options), node, to });
+  if (found === undefined) return undefined;
   const tagsByName = new Map<string, readonly string[]>();
-  for (const value of Object.values(toRecord(toRecord(reply)["Services"], "Services"))) {
-    const record = toRecord(value, "a service");
-    const name = textField(record, "Service");
-    tagsByName.set(name, [...(tagsByName.get(name) ?? []), ...textListField(record, "Tags")]);
-  }
+  for (const { Service, Tags } of Object.values(found.Services))
+    tagsByName.set(Service, [...(tagsByName.get(Service) ?? []), ...Tags]);
   return tagsByName;
 }

@@ -1,6 +1,7 @@
 /** The health history and the minimum healthy share. Requires Proconsul agents and servers. */
+import { callIndexed, send } from "../http/api.ts";
 import type { HttpClient, Reading, ReadOptions } from "../http/http-client.ts";
-import { read, readWithHeaders } from "../http/indexed-read.ts";
+import { readWithHeaders } from "../http/indexed-read.ts";
 import { instant, listOf, number, objectOf, text, type Read } from "../json/reader.ts";
 
 const toTransition = objectOf({
@@ -75,25 +76,21 @@ const toFloor = objectOf({
 export type HealthFloor = Read<typeof toFloor>;
 
 /** Lists the minimum healthy shares; with a service, only its own. */
-export async function healthFloors(
+export function healthFloors(
   client: HttpClient,
   service: string,
   options: ReadOptions = {},
 ): Promise<Reading<readonly HealthFloor[]>> {
-  const request = { path: "/v1/health/floors", query: { service: service || undefined } } as const;
-  return read(client, request, { ...options, to: listOf(toFloor) });
+  const query = { service: service || undefined };
+  return callIndexed(client, "GET /v1/health/floors", { ...options, query, to: listOf(toFloor) });
 }
 
 /** Sets a service's minimum healthy share; 0 removes it. */
-export async function setHealthFloor(
+export function setHealthFloor(
   client: HttpClient,
   service: string,
   MinHealthyPercent: number,
 ): Promise<void> {
-  const path = `/v1/health/floor/${service}` as const;
-  await client.send(
-    MinHealthyPercent === 0
-      ? { method: "DELETE", path }
-      : { method: "PUT", path, json: { MinHealthyPercent } },
-  );
+  if (MinHealthyPercent === 0) return send(client, "DELETE /v1/health/floor/{service}", { service });
+  return send(client, "PUT /v1/health/floor/{service}", { service, json: { MinHealthyPercent } });
 }

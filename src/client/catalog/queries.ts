@@ -1,9 +1,10 @@
 /** Prepared queries. */
+import { call, callIndexed, send } from "../http/api.ts";
 import type { HttpClient, Reading, ReadOptions } from "../http/http-client.ts";
 import { flag, listOf, mapOf, number, objectOf, text, type Read } from "../json/reader.ts";
 import { read } from "../http/indexed-read.ts";
 import { toInstance } from "./rows.ts";
-import { textField, toList, toRecord } from "../json/shape.ts";
+import { toList } from "../json/shape.ts";
 
 const texts = listOf(text);
 
@@ -52,11 +53,11 @@ const toResult = objectOf({
 export type QueryResult = Read<typeof toResult>;
 
 /** All queries that the token may see. */
-export async function queryList(
+export function queryList(
   client: HttpClient,
   options: ReadOptions = {},
 ): Promise<Reading<readonly PreparedQuery[]>> {
-  return read(client, { path: "/v1/query" }, { ...options, to: listOf(toQuery) });
+  return callIndexed(client, "GET /v1/query", { ...options, to: listOf(toQuery) });
 }
 
 /** One query. Rejects with `StatusError` 404 if there is none of that id. */
@@ -70,12 +71,12 @@ export async function queryRead(
 }
 
 /** Runs a query by its id or name. */
-export async function queryExecute(
+export function queryExecute(
   client: HttpClient,
   idOrName: string,
   options: ReadOptions = {},
 ): Promise<QueryResult> {
-  return (await read(client, { path: `/v1/query/${idOrName}/execute` }, { ...options, to: toResult })).value;
+  return call(client, "GET /v1/query/{id}/execute", { ...options, id: idOrName, to: toResult });
 }
 
 /** User-settable fields of a query. */
@@ -83,21 +84,14 @@ export type QueryDefinition = Partial<Omit<PreparedQuery, "ID" | "CreateIndex" |
 
 /** Creates a query and returns its ID. */
 export async function queryCreate(client: HttpClient, definition: QueryDefinition): Promise<string> {
-  return textField(
-    toRecord(await client.json({ method: "POST", path: "/v1/query", json: definition })),
-    "ID",
-  );
+  return (await call(client, "POST /v1/query", { json: definition, to: objectOf({ ID: text }) })).ID;
 }
 
 /** Replaces a query. */
-export async function queryUpdate(
-  client: HttpClient,
-  id: string,
-  definition: QueryDefinition,
-): Promise<void> {
-  await client.send({ method: "PUT", path: `/v1/query/${id}`, json: definition });
+export function queryUpdate(client: HttpClient, id: string, definition: QueryDefinition): Promise<void> {
+  return send(client, "PUT /v1/query/{id}", { id, json: definition });
 }
 
-export async function queryDelete(client: HttpClient, id: string): Promise<void> {
-  await client.send({ method: "DELETE", path: `/v1/query/${id}` });
+export function queryDelete(client: HttpClient, id: string): Promise<void> {
+  return send(client, "DELETE /v1/query/{id}", { id });
 }

@@ -1,6 +1,6 @@
 /** Permanent deregistration of services from the catalog. */
+import { call, send } from "../http/api.ts";
 import type { HttpClient, ReadOptions } from "../http/http-client.ts";
-import { readQuery, readRequest } from "../http/http-client.ts";
 import { flag, objectOf, text, type Read } from "../json/reader.ts";
 
 const toExplanation = objectOf({
@@ -21,19 +21,17 @@ const toExplanation = objectOf({
 export type Explanation = Read<typeof toExplanation>;
 
 /** Explains why a service is registered. Proconsul extension; other agents return 404. */
-export async function explainService(
+export function explainService(
   client: HttpClient,
   { node, serviceId }: { readonly node: string; readonly serviceId: string },
   options: ReadOptions = {},
 ): Promise<Explanation> {
-  const path = `/v1/explain/service/${node}/${serviceId}` as const;
-  return toExplanation(
-    await client.json({ method: "GET", path, query: readQuery(options), ...readRequest(options) }),
-  );
+  const given = { ...options, node, id: serviceId, to: toExplanation };
+  return call(client, "GET /v1/explain/service/{node}/{id}", given);
 }
 
 /** Removes a service from the catalog; with `isSticky` its agent drops it too. */
-export async function removeService(
+export function removeService(
   client: HttpClient,
   {
     node,
@@ -41,15 +39,11 @@ export async function removeService(
     isSticky,
   }: { readonly node: string; readonly serviceId: string; readonly isSticky: boolean },
 ): Promise<void> {
-  await client.send({
-    method: "PUT",
-    path: "/v1/catalog/deregister",
-    query: { sticky: isSticky ? "" : undefined },
-    json: { Node: node, ServiceID: serviceId },
-  });
+  const json = { Node: node, ServiceID: serviceId };
+  return send(client, "PUT /v1/catalog/deregister", { query: { sticky: isSticky }, json });
 }
 
 /** Removes a node with its services and checks from the catalog. A running agent registers its node again. */
-export async function removeNode(client: HttpClient, node: string): Promise<void> {
-  await client.send({ method: "PUT", path: "/v1/catalog/deregister", json: { Node: node } });
+export function removeNode(client: HttpClient, node: string): Promise<void> {
+  return send(client, "PUT /v1/catalog/deregister", { json: { Node: node } });
 }

@@ -1,9 +1,10 @@
 /** Key history: versions, deleted keys, revert and purge. Requires Proconsul agents and servers. */
 import { fromBase64 } from "../../lib/bytes/base64.ts";
+import { call, send } from "../http/api.ts";
 import { UnsupportedError } from "../http/errors.ts";
 import { readText, type HttpClient, type ReadOptions } from "../http/http-client.ts";
 import { parseExactJson } from "../json/exact-json.ts";
-import { instant } from "../json/reader.ts";
+import { flag, instant } from "../json/reader.ts";
 import { numberField, textField, toList, toRecord } from "../json/shape.ts";
 import { flagsOf, requestKey, type KeyReadOptions, type KvReading } from "./kv.ts";
 
@@ -136,7 +137,7 @@ export async function kvAllDeletedKeys(
 }
 
 /** Restores a version. Returns false if the key's `ModifyIndex` is not `cas`, which is 0 for a deleted key. */
-export async function kvRevert(
+export function kvRevert(
   client: HttpClient,
   {
     key,
@@ -144,15 +145,13 @@ export async function kvRevert(
     cas,
   }: { readonly key: string; readonly version: number; readonly cas?: number | undefined },
 ): Promise<boolean> {
-  const query = { key, version: String(version), cas: cas?.toString() };
-  return (await client.send({ method: "PUT", path: "/v1/kv-history/revert", query })).trim() === "true";
+  return call(client, "PUT /v1/kv-history/revert", { query: { key, version, cas }, to: flag });
 }
 
 /** Removes the history of a key, or of all keys with a prefix. Current values stay. */
-export async function kvPurge(
+export function kvPurge(
   client: HttpClient,
   { key, recurse = false }: { readonly key: string; readonly recurse?: boolean },
 ): Promise<void> {
-  const query = { key, recurse: recurse ? "" : undefined };
-  await client.send({ method: "PUT", path: "/v1/kv-history/purge", query });
+  return send(client, "PUT /v1/kv-history/purge", { query: { key, recurse } });
 }

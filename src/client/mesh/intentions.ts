@@ -1,15 +1,9 @@
 /** Intentions: which services may connect to which. */
+import { call, send } from "../http/api.ts";
 import { StatusError } from "../http/errors.ts";
 import type { HttpClient } from "../http/http-client.ts";
-import {
-  boolField,
-  numberField,
-  textField,
-  textMapField,
-  toList,
-  toRecord,
-  type JsonRecord,
-} from "../json/shape.ts";
+import { anyValue, flag, listOf, mapOf, number, objectOf, text, type Read } from "../json/reader.ts";
+import type { JsonRecord } from "../json/shape.ts";
 
 /** The names on both sides of a connection; `*` stands for all services. */
 export interface Connection {
@@ -31,30 +25,34 @@ export interface ShownIntention extends Connection {
   readonly createdAt: string;
 }
 
-const optionalText = (row: JsonRecord, name: string): string => (name in row ? textField(row, name) : "");
+const toRow = objectOf({
+  ID: text,
+  SourcePeer: text,
+  SourceName: text,
+  DestinationName: text,
+  Action: text,
+  Permissions: listOf(anyValue),
+  Description: text,
+  Meta: mapOf(text),
+  Precedence: number,
+  CreatedAt: text,
+});
 
-function toIntention(value: unknown): ShownIntention {
-  const row = toRecord(value);
-  const peer = optionalText(row, "SourcePeer");
+function shown(row: Read<typeof toRow>): ShownIntention {
   return {
-    id: optionalText(row, "ID"),
-    source: `${peer === "" ? "" : `peer:${peer}/`}${textField(row, "SourceName")}`,
-    destination: textField(row, "DestinationName"),
-    action: optionalText(row, "Action"),
-    permissions: toList(row["Permissions"] ?? []),
-    description: optionalText(row, "Description"),
-    meta: row["Meta"] === undefined ? {} : textMapField(row, "Meta"),
-    precedence: numberField(row, "Precedence"),
-    createdAt: optionalText(row, "CreatedAt"),
+    id: row.ID,
+    source: row.SourcePeer === "" ? row.SourceName : `peer:${row.SourcePeer}/${row.SourceName}`,
+    destination: row.DestinationName,
+    action: row.Action,
+    permissions: row.Permissions,
+    description: row.Description,
+    meta: row.Meta,
+    precedence: row.Precedence,
+    createdAt: row.CreatedAt,
   };
 }
 
-const exactPath = "/v1/connect/intentions/exact";
-const pathOf = (id: string): `/v1/connect/intentions/${string}` => `/v1/connect/intentions/${id}`;
-const queryOf = ({ source, destination }: Connection): Readonly<Record<string, string>> => ({
-  source,
-  destination,
-});
+const queryOf = ({ source, destination }: Connection): Connection => ({ source, destination });
 
 /** An id, or the names on both sides. */
 export type IntentionRef = string | Connection;
@@ -64,12 +62,12 @@ export async function readIntention(
   client: HttpClient,
   intentionRef: IntentionRef,
 ): Promise<ShownIntention | undefined> {
-  const request =
-    typeof intentionRef === "string"
-      ? { path: pathOf(intentionRef) }
-      : ({ path: exactPath, query: queryOf(intentionRef) } as const);
   try {
-    return toIntention(await client.json({ method: "GET", ...request }));
+    return shown(
+      typeof intentionRef === "string"
+        ? await call(client, "GET /v1/connect/intentions/{id}", { id: intentionRef, to: toRow })
+        : await call(client, "GET /v1/connect/intentions/exact", { query: queryOf(intentionRef), to: toRow }),
+    );
   } catch (error) {
     if (error instanceof StatusError && error.status === 404) return undefined;
     throw error;
@@ -77,7 +75,7 @@ export async function readIntention(
 }
 
 export async function listIntentions(client: HttpClient): Promise<readonly ShownIntention[]> {
-  return toList(await client.json({ method: "GET", path: "/v1/connect/intentions" })).map(toIntention);
+  return (await call(client, "GET /v1/connect/intentions", { to: listOf(toRow) })).map(shown);
 }
 
 /** Lists the intentions that match a service on one side, highest precedence first. */
@@ -86,34 +84,34 @@ export async function matchIntentions(
   by: keyof Connection,
   name: string,
 ): Promise<readonly ShownIntention[]> {
-  const path = "/v1/connect/intentions/match";
-  const found = toRecord(await client.json({ method: "GET", path, query: { by, name } }));
-  return toList(found[name] ?? []).map(toIntention);
+  const given = { query: { by, name }, to: mapOf(listOf(toRow)) };
+  return ((await call(client, "GET /v1/connect/intentions/match", given))[name] ?? []).map(shown);
 }
 
 /** Reports whether a connection would be allowed. */
 export async function checkConnection(client: HttpClient, names: Connection): Promise<boolean> {
-  const path = "/v1/connect/intentions/check";
-  return boolField(toRecord(await client.json({ method: "GET", path, query: queryOf(names) })), "Allowed");
+  const given = { query: queryOf(names), to: objectOf({ Allowed: flag }) };
+  return (await call(client, "GET /v1/connect/intentions/check", given)).Allowed;
 }
 
 /** Creates an intention with an id. Rejects if there is one between the same names. */
-export async function createIntention(client: HttpClient, intention: JsonRecord): Promise<void> {
-  await client.json({ method: "POST", path: "/v1/connect/intentions", json: intention });
+export function createIntention(client: HttpClient, intention: JsonRecord): Promise<void> {
+  return send(client, "POST /v1/connect/intentions", { json: intention });
 }
 
 /** Upserts an intention. An existing ID is kept. */
-export async function replaceIntention(
+export function replaceIntention(
   client: HttpClient,
   intentionRef: IntentionRef,
   intention: JsonRecord,
 ): Promise<void> {
-  if (typeof intentionRef === "string")
-    await client.json({ method: "PUT", path: pathOf(intentionRef), json: intention });
-  else await client.json({ method: "PUT", path: exactPath, query: queryOf(intentionRef), json: intention });
+  return typeof intentionRef === "string"
+    ? send(client, "PUT /v1/connect/intentions/{id}", { id: intentionRef, json: intention })
+    : send(client, "PUT /v1/connect/intentions/exact", { query: queryOf(intentionRef), json: intention });
 }
 
-export async function deleteIntention(client: HttpClient, intentionRef: IntentionRef): Promise<void> {
-  if (typeof intentionRef === "string") await client.json({ method: "DELETE", path: pathOf(intentionRef) });
-  else await client.json({ method: "DELETE", path: exactPath, query: queryOf(intentionRef) });
+export function deleteIntention(client: HttpClient, intentionRef: IntentionRef): Promise<void> {
+  return typeof intentionRef === "string"
+    ? send(client, "DELETE /v1/connect/intentions/{id}", { id: intentionRef })
+    : send(client, "DELETE /v1/connect/intentions/exact", { query: queryOf(intentionRef) });
 }

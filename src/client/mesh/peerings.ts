@@ -1,7 +1,7 @@
 /** Cluster peering endpoints. */
+import { call, callIndexed, send } from "../http/api.ts";
 import type { HttpClient, Reading, ReadOptions } from "../http/http-client.ts";
 import { instant, listOf, mapOf, number, objectOf, text, type Read } from "../json/reader.ts";
-import { read } from "../http/indexed-read.ts";
 
 const texts = listOf(text);
 
@@ -37,23 +37,20 @@ export const toPeering = objectOf({
 });
 export type PeeringRow = Read<typeof toPeering>;
 
-export const peeringsPath = "/v1/peerings";
-export const peeringPath = (name: string): `/v1/peering/${string}` => `/v1/peering/${name}`;
-
-export async function peeringList(
+export function peeringList(
   client: HttpClient,
   options: ReadOptions = {},
 ): Promise<Reading<readonly PeeringRow[]>> {
-  return read(client, { path: peeringsPath }, { ...options, to: listOf(toPeering) });
+  return callIndexed(client, "GET /v1/peerings", { ...options, to: listOf(toPeering) });
 }
 
 /** Reads a peering. Rejects with status 404 if absent. */
-export async function readPeering(
+export function readPeering(
   client: HttpClient,
   name: string,
   options: ReadOptions = {},
 ): Promise<Reading<PeeringRow>> {
-  return read(client, { path: peeringPath(name) }, { ...options, to: toPeering });
+  return callIndexed(client, "GET /v1/peering/{name}", { ...options, name, to: toPeering });
 }
 
 const toToken = objectOf({ PeeringToken: text });
@@ -69,31 +66,28 @@ export async function generatePeeringToken(
   client: HttpClient,
   { name, meta = {}, addresses = [] }: NewPeering & { readonly addresses?: readonly string[] },
 ): Promise<string> {
-  const reply = await client.json({
-    method: "POST",
-    path: "/v1/peering/token",
-    json: {
-      PeerName: name,
-      ...(Object.keys(meta).length === 0 ? {} : { Meta: meta }),
-      ...(addresses.length === 0 ? {} : { ServerExternalAddresses: addresses }),
-    },
-  });
-  return toToken(reply).PeeringToken;
+  const json = {
+    PeerName: name,
+    Meta: Object.keys(meta).length === 0 ? undefined : meta,
+    ServerExternalAddresses: addresses.length === 0 ? undefined : addresses,
+  };
+  return (await call(client, "POST /v1/peering/token", { json, to: toToken })).PeeringToken;
 }
 
 /** Establishes a peering from a token. Resolves once the accepting cluster has agreed. */
-export async function establishPeering(
+export function establishPeering(
   client: HttpClient,
   { name, meta = {}, token }: NewPeering & { readonly token: string },
 ): Promise<void> {
-  await client.request({
-    method: "POST",
-    path: "/v1/peering/establish",
-    json: { PeerName: name, PeeringToken: token, ...(Object.keys(meta).length === 0 ? {} : { Meta: meta }) },
-  });
+  const json = {
+    PeerName: name,
+    PeeringToken: token,
+    Meta: Object.keys(meta).length === 0 ? undefined : meta,
+  };
+  return send(client, "POST /v1/peering/establish", { json });
 }
 
 /** Deletes a peering on both sides. Imported data is removed asynchronously. */
-export async function deletePeering(client: HttpClient, name: string): Promise<void> {
-  await client.request({ method: "DELETE", path: peeringPath(name) });
+export function deletePeering(client: HttpClient, name: string): Promise<void> {
+  return send(client, "DELETE /v1/peering/{name}", { name });
 }

@@ -1,6 +1,6 @@
 /** Lists the services that a cluster exports to its peers and imports from them. */
+import { callIndexed } from "../http/api.ts";
 import type { HttpClient, Reading, ReadOptions } from "../http/http-client.ts";
-import { read } from "../http/indexed-read.ts";
 import { listOf, objectOf, text, type Read } from "../json/reader.ts";
 
 const toExported = listOf(objectOf({ Service: text, Consumers: objectOf({ Peers: listOf(text) }) }));
@@ -14,12 +14,12 @@ export function exportedServices(
   client: HttpClient,
   { filter, ...options }: ListOptions,
 ): Promise<Reading<Read<typeof toExported>>> {
-  return read(client, { path: "/v1/exported-services", query: { filter } }, { ...options, to: toExported });
+  return callIndexed(client, "GET /v1/exported-services", { ...options, query: { filter }, to: toExported });
 }
 
 export function importedServices(
   client: HttpClient,
   { filter, ...options }: ListOptions,
 ): Promise<Reading<Read<typeof toImported>>> {
-  return read(client, { path: "/v1/imported-services", query: { filter } }, { ...options, to: toImported });
+  return callIndexed(client, "GET /v1/imported-services", { ...options, query: { filter }, to: toImported });
 }

@@ -1,24 +1,18 @@
 /** The assignment of external checks to agents. */
+import { call } from "../http/api.ts";
 import type { HttpClient } from "../http/http-client.ts";
-import { textField, toList, toRecord } from "../json/shape.ts";
+import { listOf, objectOf, text, type Read } from "../json/reader.ts";
+
+const toMonitor = objectOf({ Node: text, Problem: text });
+const toCheck = objectOf({ Node: text, CheckID: text, Status: text, Monitor: text, Reason: text });
 
 export interface ExternalChecksReport {
-  readonly monitors: readonly Readonly<Record<"Node" | "Problem", string>>[];
-  readonly checks: readonly Readonly<Record<"Node" | "CheckID" | "Status" | "Monitor" | "Reason", string>>[];
+  readonly monitors: readonly Read<typeof toMonitor>[];
+  readonly checks: readonly Read<typeof toCheck>[];
 }
 
 export async function externalChecks(client: HttpClient): Promise<ExternalChecksReport> {
-  const body = toRecord(await client.json({ method: "GET", path: "/v1/operator/external-checks" }));
-  const rows = <Name extends string>(list: string, names: readonly Name[]): Record<Name, string>[] =>
-    toList(body[list] ?? []).map(
-      (row) =>
-        Object.fromEntries(names.map((name) => [name, textField(toRecord(row), name)])) as Record<
-          Name,
-          string
-        >,
-    );
-  return {
-    monitors: rows("Monitors", ["Node", "Problem"]),
-    checks: rows("Checks", ["Node", "CheckID", "Status", "Monitor", "Reason"]),
-  };
+  const to = objectOf({ Monitors: listOf(toMonitor), Checks: listOf(toCheck) });
+  const { Monitors, Checks } = await call(client, "GET /v1/operator/external-checks", { to });
+  return { monitors: Monitors, checks: Checks };
 }

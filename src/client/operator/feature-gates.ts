@@ -1,6 +1,6 @@
 /** Feature gate endpoints. */
+import { call } from "../http/api.ts";
 import type { HttpClient, ReadOptions } from "../http/http-client.ts";
-import { read } from "../http/indexed-read.ts";
 import { flag, listOf, number, objectOf, text, type Read } from "../json/reader.ts";
 
 const toGate = objectOf({
@@ -23,31 +23,27 @@ export type FeatureGateRow = Read<typeof toGate>;
 
 const toSetResponse = objectOf({ Applied: flag, Feature: toGate });
 
-const gatePath = (name: string): `/v1/operator/feature/${string}` => `/v1/operator/feature/${name}`;
-
-export async function listFeatureGates(
+export function listFeatureGates(
   client: HttpClient,
   options: ReadOptions,
 ): Promise<readonly FeatureGateRow[]> {
-  return (await read(client, { path: "/v1/operator/features" }, { ...options, to: listOf(toGate) })).value;
+  return call(client, "GET /v1/operator/features", { ...options, to: listOf(toGate) });
 }
 
-export async function readFeatureGate(
+export function readFeatureGate(
   client: HttpClient,
   name: string,
   options: ReadOptions,
 ): Promise<FeatureGateRow> {
-  return (await read(client, { path: gatePath(name) }, { ...options, to: toGate })).value;
+  return call(client, "GET /v1/operator/feature/{name}", { ...options, name, to: toGate });
 }
 
 /** `cas` is the expected policy index; 0 writes unconditionally. */
-export async function setFeatureGate(
+export function setFeatureGate(
   client: HttpClient,
   name: string,
   { isEnabled, cas }: { readonly isEnabled: boolean; readonly cas: number },
 ): Promise<Read<typeof toSetResponse>> {
-  const query = cas === 0 ? {} : { cas: String(cas) };
-  return toSetResponse(
-    await client.json({ method: "PUT", path: gatePath(name), query, json: { Enabled: isEnabled } }),
-  );
+  const given = { name, query: { cas: cas || undefined }, json: { Enabled: isEnabled }, to: toSetResponse };
+  return call(client, "PUT /v1/operator/feature/{name}", given);
 }

@@ -1,8 +1,10 @@
 /** Operator endpoints: Raft peers, autopilot and usage. */
 import type { Infer } from "../../wire/schema/codec.ts";
 import type * as wire from "../../wire/structs/operator.ts";
+import { call, send } from "../http/api.ts";
 import type { HttpClient, ReadOptions } from "../http/http-client.ts";
-import { readJson, readQuery, readRequest } from "../http/http-client.ts";
+import { readJson, readQuery } from "../http/http-client.ts";
+import { anyValue, flag, listOf, mapOf, number, objectOf, text, type Read } from "../json/reader.ts";
 import {
   bigintField,
   boolField,
@@ -12,10 +14,19 @@ import {
   toRecord,
   type JsonRecord,
 } from "../json/shape.ts";
-import type { Row } from "../wire-row.ts";
+import { rowOf, type Row } from "../wire-row.ts";
 
 /** A server as Raft's configuration lists it. `LastIndex` is 0 from agents that do not report it. */
 export type RaftServer = Row<Infer<typeof wire.RaftServer>>;
+const toRaftServer = rowOf<RaftServer>({
+  ID: text,
+  Node: text,
+  Address: text,
+  Leader: flag,
+  Voter: flag,
+  ProtocolVersion: text,
+  LastIndex: number,
+});
 
 /** Autopilot configuration. Durations are Go duration strings. */
 export type AutopilotConfiguration = Row<
@@ -33,25 +44,9 @@ export async function raftConfiguration(
   client: HttpClient,
   options: ReadOptions = {},
 ): Promise<{ readonly servers: readonly RaftServer[]; readonly externalLog: string }> {
-  const reply = await client.json({
-    method: "GET",
-    path: "/v1/operator/raft/configuration",
-    query: readQuery(options),
-    ...readRequest(options),
-  });
-  const servers = toList(toRecord(reply)["Servers"], "Servers").map((value) => {
-    const record = toRecord(value, "a server");
-    return {
-      ID: textField(record, "ID"),
-      Node: textField(record, "Node"),
-      Address: textField(record, "Address"),
-      Leader: boolField(record, "Leader"),
-      Voter: boolField(record, "Voter"),
-      ProtocolVersion: textField(record, "ProtocolVersion"),
-      LastIndex: numberField(record, "LastIndex"),
-    };
-  });
-  return { servers, externalLog: textField(toRecord(reply), "ExternalLog") };
+  const to = objectOf({ Servers: listOf(toRaftServer), ExternalLog: text });
+  const reply = await call(client, "GET /v1/operator/raft/configuration", { ...options, to });
+  return { servers: reply.Servers, externalLog: reply.ExternalLog };
 }
 
 /** Selects a server by address or ID. */
@@ -60,9 +55,9 @@ export type RaftPeer =
   | { readonly kind: "id"; readonly id: string };
 
 /** Removes a server from Raft's configuration. */
-export async function raftRemovePeer(client: HttpClient, peer: RaftPeer): Promise<void> {
+export function raftRemovePeer(client: HttpClient, peer: RaftPeer): Promise<void> {
   const query = peer.kind === "address" ? { address: peer.address } : { id: peer.id };
-  await client.send({ method: "DELETE", path: "/v1/operator/raft/peer", query });
+  return send(client, "DELETE /v1/operator/raft/peer", { query });
 }
 
 /** Moves leadership, to the server `id` if given; false if the leader could not. */
@@ -70,12 +65,8 @@ export async function raftTransferLeader(
   client: HttpClient,
   options: ReadOptions & { readonly id?: string } = {},
 ): Promise<boolean> {
-  const reply = await client.json({
-    method: "POST",
-    path: "/v1/operator/raft/transfer-leader",
-    query: { id: options.id === "" ? undefined : options.id, ...readQuery(options) },
-  });
-  return boolField(toRecord(reply), "Success");
+  const given = { ...options, query: { id: options.id || undefined }, to: objectOf({ Success: flag }) };
+  return (await call(client, "POST /v1/operator/raft/transfer-leader", given)).Success;
 }
 
 /** Autopilot's settings. */
@@ -99,55 +90,33 @@ export async function autopilotConfiguration(
 }
 
 /** Writes the autopilot configuration with check-and-set on `ModifyIndex`; false on conflict. */
-export async function autopilotCas(
-  client: HttpClient,
-  configuration: AutopilotConfiguration,
-): Promise<boolean> {
-  const reply = await client.send({
-    method: "PUT",
-    path: "/v1/operator/autopilot/configuration",
-    query: { cas: String(configuration.ModifyIndex) },
-    json: configuration,
-  });
-  return reply.includes("true");
+export function autopilotCas(client: HttpClient, configuration: AutopilotConfiguration): Promise<boolean> {
+  const given = { query: { cas: configuration.ModifyIndex }, json: configuration, to: flag };
+  return call(client, "PUT /v1/operator/autopilot/configuration", given);
 }
 
 /** Autopilot's view of the servers, as the agent reports it. */
 export async function autopilotState(client: HttpClient, options: ReadOptions = {}): Promise<JsonRecord> {
-  const path = "/v1/operator/autopilot/state";
-  return toRecord(await client.json({ method: "GET", path, query: readQuery(options) }));
+  return toRecord(await call(client, "GET /v1/operator/autopilot/state", { ...options, to: anyValue }));
 }
 
-/** Counts of one datacenter's catalog. */
-export interface ServiceUsage {
-  readonly Nodes: number;
-  readonly Services: number;
-  readonly BillableServiceInstances: number;
+const toUsage = objectOf({
+  Nodes: number,
+  Services: number,
+  BillableServiceInstances: number,
   /** Mesh instance counts by kind. */
-  readonly ConnectServiceInstances: ReadonlyMap<string, number>;
-}
+  ConnectServiceInstances: (value) => new Map(Object.entries(mapOf(number)(value))),
+});
+/** Counts of one datacenter's catalog. */
+export type ServiceUsage = Read<typeof toUsage>;
 
 /** Counts by datacenter: of the agent's alone, or of all. */
 export async function serviceUsage(
   client: HttpClient,
   options: ReadOptions & { readonly global: boolean },
 ): Promise<ReadonlyMap<string, ServiceUsage>> {
-  const query = { ...readQuery(options), ...(options.global ? { global: "" } : {}) };
-  const reply = toRecord(
-    await client.json({ method: "GET", path: "/v1/operator/usage", query, ...readRequest(options) }),
-  );
-  const usage = toRecord(reply["Usage"], "Usage");
-  return new Map(Object.keys(usage).map((datacenter) => [datacenter, toUsage(toRecord(usage[datacenter]))]));
-}
-
-function toUsage(record: JsonRecord): ServiceUsage {
-  const connect = toRecord(record["ConnectServiceInstances"], "ConnectServiceInstances");
-  return {
-    Nodes: numberField(record, "Nodes"),
-    Services: numberField(record, "Services"),
-    BillableServiceInstances: numberField(record, "BillableServiceInstances"),
-    ConnectServiceInstances: new Map(Object.keys(connect).map((kind) => [kind, numberField(connect, kind)])),
-  };
+  const given = { ...options, query: { global: options.global }, to: objectOf({ Usage: mapOf(toUsage) }) };
+  return new Map(Object.entries((await call(client, "GET /v1/operator/usage", given)).Usage));
 }
 
 /** Returns the leader's version, or `undefined` without a leader. */

@@ -1,8 +1,8 @@
 /** Diagnoses a leaderless cluster: its Raft servers and the time since the last leader. */
+import { callIndexed } from "../http/api.ts";
 import type { HttpClient, Reading, ReadOptions } from "../http/http-client.ts";
 import { readAll, readRequest } from "../http/http-client.ts";
 import { flag, listOf, objectOf, text, type Read } from "../json/reader.ts";
-import { read } from "../http/indexed-read.ts";
 
 const toRaftServer = objectOf({ ID: text, Node: text, Address: text, Leader: flag, Voter: flag });
 export type StaleRaftServer = Read<typeof toRaftServer>;
@@ -12,12 +12,12 @@ const toRaftConfiguration = objectOf({ Servers: listOf(toRaftServer), ExternalLo
 export type StaleRaftConfiguration = Read<typeof toRaftConfiguration>;
 
 /** Lists voters and non-voters with a stale read, which works without a leader. */
-export async function staleRaftServers(
+export function staleRaftServers(
   client: HttpClient,
   options: ReadOptions = {},
 ): Promise<Reading<StaleRaftConfiguration>> {
-  const request = { path: "/v1/operator/raft/configuration" } as const;
-  return read(client, request, { ...options, stale: true, to: toRaftConfiguration });
+  const given = { ...options, stale: true, to: toRaftConfiguration };
+  return callIndexed(client, "GET /v1/operator/raft/configuration", given);
 }
 
 /** Returns the time since the server's last leader contact; `undefined` if there is a leader. */

@@ -1,7 +1,7 @@
 /** Autopilot's view of the servers. */
+import { callIndexed } from "../http/api.ts";
 import type { HttpClient, Reading, ReadOptions } from "../http/http-client.ts";
 import { flag, instant, listOf, mapOf, number, objectOf, text, type Read } from "../json/reader.ts";
-import { read } from "../http/indexed-read.ts";
 
 export const toServerState = objectOf({
   ID: text,
@@ -36,9 +36,6 @@ export const toClusterState = objectOf({
 export type ClusterState = Read<typeof toClusterState>;
 
 /** Reads the autopilot state. Does not support blocking queries. */
-export async function clusterState(
-  client: HttpClient,
-  options: ReadOptions = {},
-): Promise<Reading<ClusterState>> {
-  return read(client, { path: "/v1/operator/autopilot/state" }, { ...options, to: toClusterState });
+export function clusterState(client: HttpClient, options: ReadOptions = {}): Promise<Reading<ClusterState>> {
+  return callIndexed(client, "GET /v1/operator/autopilot/state", { ...options, to: toClusterState });
 }

@@ -106,12 +106,15 @@ export interface RpcOperation<T, Query extends Parameters, Parsed> extends Opera
   readonly rpc: RpcBinding & { readonly parsed?: Parsed };
 }
 
+/** Blocks inference from the table, like `NoInfer`, but resolves to the type itself, so that `keyof` works. */
+type Settled<T> = [T][T extends unknown ? 0 : never];
+
 type NoParameters = Readonly<Record<never, Parameter>>;
 
 export function rpc<Q, R, T = unknown, Query extends Parameters = NoParameters, Body = never>(
   method: RpcMethod<Q, R>,
   declaration: Declaration<Q, R, T, Query, Body> & NoInfer<Inputs<Q, Query, Body>>,
-): RpcOperation<T, NoInfer<Query>, never> {
+): RpcOperation<T, Settled<Query>, never> {
   return bind(method, declaration, false);
 }
 
@@ -119,7 +122,7 @@ export function rpc<Q, R, T = unknown, Query extends Parameters = NoParameters, 
 export function parsedRpc<Q, R, T = unknown, Query extends Parameters = NoParameters, Body = never>(
   method: RpcMethod<Q, R>,
   declaration: Declaration<Q, R, T, Query, Body>,
-): RpcOperation<T, NoInfer<Query>, Partial<Q>> {
+): RpcOperation<T, Settled<Query>, Partial<Q>> {
   return bind(method, declaration, true);
 }
 

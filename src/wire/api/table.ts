@@ -97,6 +97,26 @@ export type ApiPath = Filled<TablePath>;
 /** Any path template of the table. */
 export type TablePath = KeyOf<(typeof table)[number]["paths"]>;
 
+/** A method and a path template, such as `GET /v1/kv/{key}`. */
+export type RouteName = keyof OperationsByName;
+
+export type OperationOf<Name extends RouteName> = OperationsByName[Name] extends {
+  readonly query?: unknown;
+  readonly response: unknown;
+}
+  ? OperationsByName[Name]
+  : never;
+
+type OperationsByName = { [One in Named<(typeof table)[number]["paths"]> as One["name"]]: One["operation"] };
+
+type Named<P> = P extends unknown
+  ? {
+      [Path in keyof P & string]: {
+        [M in keyof P[Path] & string]: { name: `${M} ${Path}`; operation: P[Path][M] };
+      }[keyof P[Path] & string];
+    }[keyof P & string]
+  : never;
+
 /** Any prefix of a path template that ends in a slash, such as `/v1/kv/`, or a whole template. */
 export type PathStart = StartOf<TablePath>;
 

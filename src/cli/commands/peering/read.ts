@@ -1,7 +1,9 @@
 /** `peering read`, `peering exported-services` and `peering list`. */
+import { call } from "../../../client/http/api.ts";
 import { StatusError } from "../../../client/http/errors.ts";
 import type { HttpClient } from "../../../client/http/http-client.ts";
-import { peeringPath, peeringsPath, toPeering, type PeeringRow } from "../../../client/mesh/peerings.ts";
+import { anyValue } from "../../../client/json/reader.ts";
+import { toPeering, type PeeringRow } from "../../../client/mesh/peerings.ts";
 import { textField, toList, toRecord, type JsonRecord } from "../../../client/json/shape.ts";
 import { clientFlags, connect, partitionFlag } from "../../client-flags.ts";
 import { CommandFailure, defineCommand, orFail } from "../../command.ts";
@@ -50,7 +52,7 @@ async function requirePeering(client: HttpClient, name: string): Promise<JsonRec
 
 async function find(client: HttpClient, name: string): Promise<JsonRecord | undefined> {
   try {
-    return toRecord(await client.json({ method: "GET", path: peeringPath(name) }));
+    return toRecord(await call(client, "GET /v1/peering/{name}", { name, to: anyValue }));
   } catch (error) {
     if (error instanceof StatusError && error.status === 404) return undefined;
     throw error;
@@ -105,7 +107,7 @@ export const peeringListCommand = defineCommand({
     const isJson = isJsonWanted(context.flags, invalidFormat);
     const client = await connect(context);
     const found = await orFail(
-      client.json({ method: "GET", path: peeringsPath }),
+      call(client, "GET /v1/peerings", { to: anyValue }),
       (reason) => `Error listing peerings: ${reason}`,
     );
     const records = toList(found)

@@ -1,0 +1,101 @@
+/**
+ * Calls a route of the API table. Only types are imported from it, so the UI's bundles do not grow.
+ *
+ *     await call(client, "GET /v1/operator/feature/{name}", { name, stale: true, to: toGate });
+ *
+ * An unknown route or query parameter, a missing path variable, or a reader of a field that the response lacks does
+ * not compile. All functions reject like `HttpClient.request`, or with `DecodeError`.
+ */
+import type { OperationOf, RouteName } from "../../wire/api/table.ts";
+import type { Codec } from "../../wire/schema/codec.ts";
+import type { Reader } from "../json/reader.ts";
+import {
+  readJson,
+  readQuery,
+  readRequest,
+  type ApiRequest,
+  type HttpClient,
+  type Reading,
+  type ReadOptions,
+} from "./http-client.ts";
+import { aboutReading } from "./indexed-read.ts";
+
+/** `true` sends a flag; `false` and `undefined` omit the parameter. */
+type QueryValue = string | number | boolean | readonly string[] | undefined;
+
+type Variables<Name> = Name extends `${string}{${infer Variable}}${infer Rest}`
+  ? Readonly<Record<Variable, string>> & Variables<Rest>
+  : unknown;
+
+type Arguments<Name extends RouteName> = ReadOptions &
+  Variables<Name> & {
+    readonly query?: Readonly<Partial<Record<keyof NonNullable<OperationOf<Name>["query"]>, QueryValue>>>;
+    readonly json?: unknown;
+  };
+
+type ResponseOf<Name extends RouteName> = OperationOf<Name>["response"] extends infer Content
+  ? Content extends Codec<infer Value>
+    ? Value
+    : never
+  : never;
+
+/** Only Consul Enterprise sends these. */
+type EnterpriseField = "Namespace" | "Partition" | "AuthMethodNamespace";
+
+/** Fields of `Row`, or of its items, that `Wire` lacks. */
+type UnknownFields<Row, Wire> = Row extends readonly (infer Item)[]
+  ? Wire extends readonly (infer WireItem)[]
+    ? UnknownFields<Item, NonNullable<WireItem>>
+    : "the response is not a list"
+  : Row extends object
+    ? Exclude<keyof Row, keyof Wire | EnterpriseField>
+    : never;
+
+/** Decodes the response. The CLI also talks to other agents, so it cannot trust the declared type. */
+interface Decoding<Name extends RouteName, Row> {
+  readonly to: Reader<Row> & NoInfer<Checked<UnknownFields<Row, NonNullable<ResponseOf<Name>>>>>;
+}
+
+type Checked<Unknown> = [Unknown] extends [never] ? unknown : { readonly unknownFields: Unknown };
+
+/** Sends a request and discards the response. */
+export async function send<Name extends RouteName>(
+  client: HttpClient,
+  route: Name,
+  given: Arguments<Name>,
+): Promise<void> {
+  await client.send(requestOf(route, given));
+}
+
+/** Returns the decoded response. */
+export async function call<Name extends RouteName, Row>(
+  client: HttpClient,
+  route: Name,
+  given: Arguments<Name> & Decoding<Name, Row>,
+): Promise<Row> {
+  return given.to(await client.json(requestOf(route, given)));
+}
+
+/** Like `call`, and also returns the index for the next blocking query. */
+export async function callIndexed<Name extends RouteName, Row>(
+  client: HttpClient,
+  route: Name,
+  given: Arguments<Name> & Decoding<Name, Row>,
+): Promise<Reading<Row>> {
+  const reply = await client.request(requestOf(route, given));
+  return { value: given.to(await readJson(reply.body)), ...aboutReading(client, reply) };
+}
+
+function requestOf(
+  route: string,
+  given: ReadOptions & { readonly query?: object; readonly json?: unknown },
+): ApiRequest {
+  const [method, template = ""] = route.split(" ");
+  const path = template.replaceAll(/\{(\w+)\}/gu, (_, name: string) => String(Reflect.get(given, name)));
+  const parameters = Object.entries(given.query ?? {}).flatMap(([name, value]: [string, QueryValue]) => {
+    if (value === undefined || value === false) return [];
+    return [[name, value === true ? "" : typeof value === "number" ? String(value) : value]];
+  });
+  const query = { ...readQuery(given), ...Object.fromEntries(parameters) };
+  return { method, path, query, json: given.json, ...readRequest(given) } as ApiRequest;
+}
