@@ -4,7 +4,7 @@ import { displayText } from "../lib/bytes/byte-string.ts";
 import { parseDuration } from "../lib/duration.ts";
 import { DecodeError } from "../lib/errors.ts";
 import type { Parameter } from "../wire/api/operation.ts";
-import type { Fields, PathVariables, RpcBinding } from "../wire/api/rpc-operation.ts";
+import type { Fields, PathVariables, RpcBinding } from "../wire/api/rpc-binding.ts";
 import type { Entry } from "../wire/api/table.ts";
 import type { Codec, JsonValue } from "../wire/schema/codec.ts";
 import { fromJsonValue } from "../wire/schema/struct.ts";

@@ -1,7 +1,7 @@
 /** Serves the operations that are declared as one RPC (`src/wire/api/rpc-operation.ts`). */
 import { messageOf } from "../lib/errors.ts";
 import { isOpaqueContent, type Operation } from "../wire/api/operation.ts";
-import type { Fields, RpcBinding } from "../wire/api/rpc-operation.ts";
+import type { Fields, RpcBinding } from "../wire/api/rpc-binding.ts";
 import type { Entry } from "../wire/api/table.ts";
 import type { CacheableRequest } from "../wire/rpc/cache-types.ts";
 import { isUnknownMethod } from "../wire/rpc/error-text.ts";

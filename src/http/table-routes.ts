@@ -2,7 +2,7 @@
 import { must } from "../lib/assert.ts";
 import type { Permission } from "../wire/acl/permission.ts";
 import type { Area, Method, Paths } from "../wire/api/operation.ts";
-import type { Fields } from "../wire/api/rpc-operation.ts";
+import type { Fields } from "../wire/api/rpc-binding.ts";
 import { areas, entriesOf, type Entry } from "../wire/api/table.ts";
 import { pathSuffix } from "./request-fields.ts";
 import { jsonResponse } from "./respond.ts";

@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
+import { rejection } from "../../lib/testing/rejection.ts";
 import { listOf, objectOf, text } from "../json/reader.ts";
 import { FakeAgent } from "../testing/fake-agent.ts";
 import { call, callIndexed, send } from "./api.ts";
@@ -26,11 +27,11 @@ test("fills the path and the query, and decodes the response", async () => {
   const found = await callIndexed(client, "GET /v1/catalog/service/{service}", {
     service: "a b$&",
     query,
-    index: "3",
+    stale: true,
     to,
   });
   expect(found).toMatchObject({ value: [{ Node: "a" }], index: "7" });
-  expect(requests).toEqual(["GET /v1/catalog/service/a%20b$&?cached=&index=3&limit=0&tag=x&tag=y"]);
+  expect(requests).toEqual(["GET /v1/catalog/service/a%20b$&?cached=&limit=0&stale=&tag=x&tag=y"]);
 });
 
 test("a call that disagrees with the table does not compile", async () => {
@@ -40,7 +41,7 @@ test("a call that disagrees with the table does not compile", async () => {
   // @ts-expect-error Sessions have no such field.
   await call(client, "GET /v1/session/list", { to: listOf(objectOf({ Nod: text })) });
   // @ts-expect-error The route has no such parameter.
-  await expect(send(client, "GET /v1/session/list", { query: { tag: "x" } })).rejects.toThrow();
+  expect(await rejection(send(client, "GET /v1/session/list", { query: { tag: "x" } }))).toThrow(TypeError);
   // @ts-expect-error The path has no such method.
-  await expect(send(client, "DELETE /v1/session/list", {})).rejects.toThrow();
+  expect(await rejection(send(client, "DELETE /v1/session/list", {}))).toThrow(TypeError);
 });

@@ -10,7 +10,6 @@ import type { OperationOf, RouteName } from "../../wire/api/table.ts";
 import type { Codec } from "../../wire/schema/codec.ts";
 import type { Reader } from "../json/reader.ts";
 import {
-  readJson,
   readQuery,
   readRequest,
   type ApiRequest,
@@ -18,7 +17,7 @@ import {
   type Reading,
   type ReadOptions,
 } from "./http-client.ts";
-import { aboutReading } from "./indexed-read.ts";
+import { read } from "./indexed-read.ts";
 
 /** `true` sends a flag; `false` and `undefined` omit the parameter. */
 type QueryValue = string | number | boolean | readonly string[] | undefined;
@@ -77,13 +76,12 @@ export async function call<Name extends RouteName, Row>(
 }
 
 /** Like `call`, and also returns the index for the next blocking query. */
-export async function callIndexed<Name extends RouteName, Row>(
+export function callIndexed<Name extends RouteName & `GET ${string}`, Row>(
   client: HttpClient,
   route: Name,
   given: Arguments<Name> & Decoding<Name, Row>,
 ): Promise<Reading<Row>> {
-  const reply = await client.request(requestOf(route, given));
-  return { value: given.to(await readJson(reply.body)), ...aboutReading(client, reply) };
+  return read<Row>(client, requestOf(route, given), given);
 }
 
 function requestOf(

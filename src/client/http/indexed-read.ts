@@ -72,10 +72,7 @@ function get(client: HttpClient, { path, query }: ReadTarget, options: ReadOptio
 }
 
 /** Extracts the index and the ACL filter flag from response headers. */
-export function aboutReading(
-  client: HttpClient,
-  reply: ApiReply,
-): Pick<Reading<unknown>, "index" | "isFiltered"> {
+function aboutReading(client: HttpClient, reply: ApiReply): Pick<Reading<unknown>, "index" | "isFiltered"> {
   // Index 0 would make the next blocking query return immediately, in a busy loop. Source: Consul's documentation.
   const index = reply.indexText === "0" ? "1" : (reply.indexText ?? "0");
   return { index, isFiltered: mayBeFiltered(client, reply) };

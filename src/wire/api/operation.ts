@@ -10,7 +10,7 @@
  */
 import type { Permission } from "../acl/permission.ts";
 import type { Codec } from "../schema/codec.ts";
-import type { RpcBinding } from "./rpc-operation.ts";
+import type { RpcBinding } from "./rpc-binding.ts";
 
 export type Method = "GET" | "PUT" | "POST" | "DELETE";
 

@@ -14,13 +14,10 @@
  * gets the consistency, blocking and filter parameters. A reply with query metadata yields the query headers.
  */
 import type { Permission } from "../acl/permission.ts";
-import type { CacheableRequest, CacheType } from "../rpc/cache-types.ts";
 import type { FieldOf, RpcMethod } from "../rpc/method.ts";
 import type { Codec } from "../schema/codec.ts";
 import type { OpaqueContent, Operation, Parameter, Parameters } from "./operation.ts";
-
-/** Decoded path variables by name. */
-export type PathVariables = Readonly<Record<string, string>>;
+import type { Outputs, PathVariables, RpcBinding } from "./rpc-binding.ts";
 
 /** Source of a request field: a query parameter of its type, a path variable, the body, or a function of the path. */
 type Input<Value, Query, Body> =
@@ -38,28 +35,6 @@ type ValueOf<P> = P extends { readonly isRepeated: true }
     : P extends Parameter<"flag" | "choice">
       ? boolean
       : number;
-
-/** Maps the outcome of an RPC to the HTTP response. */
-interface Outputs<Q, R> {
-  /** Text of the 404 for a null response. `mayBeAbsent` gives a 404 without text. */
-  readonly absent?: string | ((request: Q) => string);
-  /** The 404 of `absent` has the query headers. */
-  readonly absentHasHeaders?: true;
-  /** Adds `X-Consul-Effective-Consistency` to the query headers. */
-  readonly reportsConsistency?: true;
-  /** Response headers, from fields of the reply. */
-  readonly headers?: Readonly<Record<string, FieldOf<R, string | number> | ((reply: R) => string)>>;
-  /** Statuses of the server's errors, by the start of their message. */
-  readonly errors?: Readonly<Record<string, number>>;
-  /** Errors that contain `text` become a 404, with `message` in place of their own. */
-  readonly notFound?: { readonly text: string; readonly message?: string };
-  /** Text of the 501 if the server lacks the method. */
-  readonly unsupported?: string;
-  /** Skips the retry for `max_stale`, and sends no query headers with errors. */
-  readonly isDirect?: true;
-  /** Serves `?cached` from the agent cache. */
-  readonly cache?: CacheType<Q & CacheableRequest, R>;
-}
 
 /** The reply's field that is the response, or a function that builds it. A null list or map is sent empty. */
 type Reply<Q, R, T> = FieldOf<R, T | null> | ((reply: R, request: Q) => T | null);
@@ -84,20 +59,6 @@ interface Inputs<Q, Query, Body> {
   /** Text of the 400 for an empty path variable. */
   readonly missing?: string;
 }
-
-/** A declaration with its types erased, as the handler reads it. */
-export interface RpcBinding extends Omit<Outputs<Fields, Fields>, "headers"> {
-  readonly method: RpcMethod<Fields, Fields>;
-  /** True if `src/http` supplies a parser for the request. */
-  readonly hasParser: boolean;
-  readonly request?: Readonly<Record<string, string | ((path: PathVariables) => unknown)>>;
-  readonly missing?: string;
-  readonly reply?: string | ((reply: Fields, request: Fields) => unknown);
-  readonly headers?: Readonly<Record<string, string | ((reply: Fields) => string)>>;
-}
-
-/** A struct of any type. */
-export type Fields = Readonly<Record<string, unknown>>;
 
 /** An operation that is one RPC. `Parsed` is the result of its parser, or `never` if it has none. */
 export interface RpcOperation<T, Query extends Parameters, Parsed> extends Operation {

@@ -135,7 +135,11 @@ export type ApiParameter = QueryOf<OperationIn<OperationsIn<(typeof table)[numbe
 
 type OperationsIn<P> = P extends unknown ? P[keyof P] : never;
 type OperationIn<M> = M extends unknown ? M[keyof M] : never;
-type QueryOf<O> = O extends { readonly query?: infer Q extends object } ? keyof Q & string : never;
+type QueryOf<O> = O extends { readonly query?: infer Q extends object }
+  ? string extends keyof Q
+    ? never
+    : keyof Q & string
+  : never;
 
 /** One method of one path. */
 export interface Entry {
