@@ -1,5 +1,5 @@
 /** Cluster peering endpoints. */
-import { call, callIndexed, send } from "../http/api.ts";
+import { callIndexed } from "../http/api.ts";
 import type { HttpClient, Reading, ReadOptions } from "../http/http-client.ts";
 import { instant, listOf, mapOf, number, objectOf, text, type Read } from "../json/reader.ts";
 
@@ -51,43 +51,4 @@ export function readPeering(
   options: ReadOptions = {},
 ): Promise<Reading<PeeringRow>> {
   return callIndexed(client, "GET /v1/peering/{name}", { ...options, name, to: toPeering });
-}
-
-const toToken = objectOf({ PeeringToken: text });
-
-/** Fields that both sides set on a new peering. */
-export interface NewPeering {
-  readonly name: string;
-  readonly meta?: Readonly<Record<string, string>>;
-}
-
-/** Generates a peering token, invalidating earlier ones for this peering. */
-export async function generatePeeringToken(
-  client: HttpClient,
-  { name, meta = {}, addresses = [] }: NewPeering & { readonly addresses?: readonly string[] },
-): Promise<string> {
-  const json = {
-    PeerName: name,
-    Meta: Object.keys(meta).length === 0 ? undefined : meta,
-    ServerExternalAddresses: addresses.length === 0 ? undefined : addresses,
-  };
-  return (await call(client, "POST /v1/peering/token", { json, to: toToken })).PeeringToken;
-}
-
-/** Establishes a peering from a token. Resolves once the accepting cluster has agreed. */
-export function establishPeering(
-  client: HttpClient,
-  { name, meta = {}, token }: NewPeering & { readonly token: string },
-): Promise<void> {
-  const json = {
-    PeerName: name,
-    PeeringToken: token,
-    Meta: Object.keys(meta).length === 0 ? undefined : meta,
-  };
-  return send(client, "POST /v1/peering/establish", { json });
-}
-
-/** Deletes a peering on both sides. Imported data is removed asynchronously. */
-export function deletePeering(client: HttpClient, name: string): Promise<void> {
-  return send(client, "DELETE /v1/peering/{name}", { name });
 }

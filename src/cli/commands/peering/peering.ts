@@ -1,5 +1,9 @@
 /** `peering generate-token`, `establish` and `delete`. */
-import { deletePeering, generatePeeringToken, establishPeering } from "../../../client/mesh/peerings.ts";
+import {
+  deletePeering,
+  generatePeeringToken,
+  establishPeering,
+} from "../../../client/mesh/peering-writes.ts";
 import { mapFlag, stringFlag } from "../../../lib/go/flag-table.ts";
 import { clientFlags, connect, partitionFlag } from "../../client-flags.ts";
 import { defineCommand, orFail } from "../../command.ts";

@@ -1,7 +1,7 @@
 /** Forms for both steps of peering: generating a token, and establishing the peering with it. */
 import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
-import { generatePeeringToken, establishPeering } from "../../../client/mesh/peerings.ts";
+import { generatePeeringToken, establishPeering } from "../../../client/mesh/peering-writes.ts";
 import { cliCommand } from "../../model/commands.ts";
 import { CommandLine } from "../../parts/command-line.tsx";
 import { CopyButton } from "../../parts/copy.tsx";

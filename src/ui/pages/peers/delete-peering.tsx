@@ -1,6 +1,7 @@
 /** Delete button of a peering. The confirmation counts the affected services. */
 import type { JSX } from "preact";
-import { deletePeering, type PeeringRow } from "../../../client/mesh/peerings.ts";
+import { deletePeering } from "../../../client/mesh/peering-writes.ts";
+import type { PeeringRow } from "../../../client/mesh/peerings.ts";
 import { DeleteButton } from "../../parts/rows/delete-button.tsx";
 import { useText, useUi } from "../../parts/ui.ts";
 import { renderCount } from "../../text/language.ts";
