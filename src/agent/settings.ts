@@ -1,10 +1,10 @@
 /** The agent's settings, and its interface to the host process. */
+import type { BucketOptions } from "../lib/async/token-bucket.ts";
 import type { StopVerdict } from "../wire/structs/quorum.ts";
 import type { IntentionSettings } from "../acl/access.ts";
 import type { NamedMember } from "../ports/members.ts";
 import type { CheckDefinition, ServiceDefinition } from "../config/definitions.ts";
 import type { JsonObject } from "../wire/schema/codec.ts";
-import type { Rate } from "./cache/rate-limit.ts";
 
 /** Health check settings. Times are in milliseconds. */
 export interface CheckSettings {
@@ -65,7 +65,7 @@ export interface AgentSettings extends IntentionSettings {
   /** Merges config entry defaults into proxies. */
   readonly centralServiceConfig: boolean;
   /** Fetch rate limit per cache entry. */
-  readonly cacheRate: Rate;
+  readonly cacheRate: BucketOptions;
 }
 
 /** A member of a gossip pool as the HTTP API shows it. Status: 1 alive, 2 leaving, 3 left, 4 failed. */

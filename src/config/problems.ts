@@ -1,4 +1,5 @@
 import { ProconsulError } from "../lib/errors.ts";
+import { renderMultiError } from "../lib/go/multi-error.ts";
 import { withoutUrlSecrets } from "../lib/text/secret-text.ts";
 
 /** An invalid configuration. The message lists all errors, worded as in Consul. */
@@ -8,12 +9,6 @@ export class ConfigError extends ProconsulError {
   constructor(message: string, options?: ErrorOptions) {
     super(withoutUrlSecrets(message), options);
   }
-}
-
-/** Formats errors as go-multierror does, including the two trailing newlines. */
-export function renderProblemList(problems: readonly string[]): string {
-  const head = problems.length === 1 ? "1 error occurred:" : `${problems.length} errors occurred:`;
-  return `${head}\n\t${problems.map((problem) => `* ${problem}`).join("\n\t")}\n\n`;
 }
 
 /**
@@ -56,6 +51,6 @@ export class Problems {
     const [first, ...others] = this.#problems;
     if (first === undefined) return;
     const alone = others.length === 0 && !this.#listed;
-    throw new ConfigError(alone ? first : renderProblemList([first, ...others]));
+    throw new ConfigError(alone ? first : renderMultiError([first, ...others]));
   }
 }

@@ -4,6 +4,7 @@
  * All disk access goes through an injected `ConfigReader`.
  */
 import { unreachable } from "../lib/assert.ts";
+import { renderMultiError } from "../lib/go/multi-error.ts";
 import { escapeInline } from "../lib/text/characters.ts";
 import { DecodeError, messageOf } from "../lib/errors.ts";
 import { isLeftoverFile } from "../lib/leftover-file.ts";
@@ -14,7 +15,7 @@ import { moveDeprecated } from "./keys/deprecated.ts";
 import { enterpriseWarnings } from "./keys/enterprise.ts";
 import { goKind, isTree } from "./go-text.ts";
 import { foldSingleDefinitions } from "./merge.ts";
-import { ConfigError, renderProblemList } from "./problems.ts";
+import { ConfigError } from "./problems.ts";
 import { fileSchema } from "./schema.ts";
 import type { SettingTree, SettingValue } from "./settings.ts";
 
@@ -182,7 +183,7 @@ export function parseSource(source: ConfigSource): ParsedSource {
     const unknown = decoded.unknownKeys.filter((key) => knownOldKey(key) === undefined);
     if (unknown.length > 0) {
       throw new ConfigError(
-        renderProblemList(unknown.map((key) => `invalid config key ${escapeInline(key)}`)),
+        renderMultiError(unknown.map((key) => `invalid config key ${escapeInline(key)}`)),
       );
     }
     const oldKeys = decoded.unknownKeys.map((key) => knownOldKey(key) ?? "");

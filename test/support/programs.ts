@@ -3,6 +3,7 @@ import { spawn, type ChildProcess } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { until } from "../../src/runtime/testing/until.ts";
 
 /** Runs a command and returns its stdout. Rejects with all its output on a nonzero exit code. */
 export function run(program: string, argv: readonly string[], input = ""): Promise<string> {
@@ -44,7 +45,6 @@ export class Daemon implements AsyncDisposable {
   }
 }
 
-const pollMs = 50;
 const untilMs = 60_000;
 
 /** Polls until the result satisfies `predicate` and returns it. Rejects with the last result after `forMs`. */
@@ -53,18 +53,11 @@ export async function eventually<T>(
   predicate: (response: T) => boolean,
   forMs: number = untilMs,
 ): Promise<T> {
-  const deadlineMs = performance.now() + forMs;
   let last: unknown;
-  while (performance.now() < deadlineMs) {
-    try {
-      const response = await send();
-      if (predicate(response)) return response;
-      last = response;
-    } catch (error) {
-      // Usually not listening yet.
-      last = error;
-    }
-    await new Promise((tick) => setTimeout(tick, pollMs));
-  }
-  throw new Error(`it never came true; the last answer was ${String(last)}`);
+  const condition = async (): Promise<{ readonly response: T } | false> => {
+    const response = (last = await send());
+    return predicate(response) && { response };
+  };
+  const explain = (): string => `the last response was ${String(last)}`;
+  return (await until("the expected response", condition, { timeoutMs: forMs, explain })).response;
 }

@@ -1,3 +1,4 @@
+import type { BucketOptions } from "../../lib/async/token-bucket.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
 import { describe, expect, test } from "bun:test";
 import { unknownToken, type Access } from "../../acl/access.ts";
@@ -10,7 +11,6 @@ import { ServiceSpecificRequest } from "../../wire/structs/catalog.ts";
 import type { IndexedCheckServiceNodes } from "../../wire/structs/catalog.ts";
 import { AgentCache, defaultCacheRate, type CachedReply } from "./cache.ts";
 import { datacentersCache, healthServicesCache } from "../../wire/rpc/cache-types.ts";
-import type { Rate } from "./rate-limit.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
 
 interface Call {
@@ -25,7 +25,7 @@ class World {
   readonly calls: Call[] = [];
   readonly cache: AgentCache;
 
-  constructor(rate: Rate = defaultCacheRate, access?: Access) {
+  constructor(rate: BucketOptions = defaultCacheRate, access?: Access) {
     const rpc = {
       call: (_: unknown, request: Call["request"], signal: AbortSignal) =>
         new Promise((resolve, reject) => {
@@ -196,7 +196,7 @@ describe("a background-refreshed entry", () => {
   });
 
   test("is refetched within the rate limit", async () => {
-    const world = new World({ burst: 2, perSecond: 1 });
+    const world = new World({ burst: 2, rate: 1 });
     void world.health();
     await world.answer(nodes(1));
     await world.answer(nodes(2));

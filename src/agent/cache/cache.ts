@@ -7,11 +7,11 @@
  */
 import type { Access } from "../../acl/access.ts";
 import { pauseOrChange } from "../../lib/async/pause.ts";
+import type { BucketOptions } from "../../lib/async/token-bucket.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import { CacheEntry, type EntryDeps } from "./entry.ts";
 import type { CacheableRequest, CacheType } from "../../wire/rpc/cache-types.ts";
 import type { RetainedReply } from "../../wire/rpc/method.ts";
-import type { Rate } from "./rate-limit.ts";
 import { TokenRevisions, type Revision } from "./token-revisions.ts";
 
 /**
@@ -24,10 +24,10 @@ const sweepMs = 60_000;
 const entriesMax = 10_000;
 
 /** As in Consul: a burst of two and no rate limit. */
-export const defaultCacheRate: Rate = { burst: 2, perSecond: undefined };
+export const defaultCacheRate: BucketOptions = { burst: 2, rate: undefined };
 
 export interface CacheDeps extends Omit<EntryDeps, "rate"> {
-  readonly rate: Rate;
+  readonly rate: BucketOptions;
   /** Absent if ACLs are disabled. */
   readonly access?: Access | undefined;
 }
@@ -58,7 +58,7 @@ interface CacheSlot {
 export class AgentCache {
   readonly #deps: EntryDeps;
   readonly #revisions: TokenRevisions | undefined;
-  #rate: Rate;
+  #rate: BucketOptions;
   readonly #entries = new Map<string, CacheSlot>();
   /** Watched entries, which are never evicted. */
   readonly #followed = new Map<string, CacheSlot>();
@@ -76,7 +76,7 @@ export class AgentCache {
   }
 
   /** Applies a new rate limit, also to existing entries. */
-  reload(rate: Rate): void {
+  reload(rate: BucketOptions): void {
     this.#rate = rate;
   }
 

@@ -7,12 +7,12 @@
  */
 import { addedJitter, backoffMs } from "../../lib/async/backoff.ts";
 import { pauseOrChange } from "../../lib/async/pause.ts";
+import { TokenBucket, type BucketOptions } from "../../lib/async/token-bucket.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import type { Metrics } from "../../lib/metrics.ts";
 import { PermissionDeniedError, type Rpc } from "../../wire/rpc/method.ts";
 import type { CacheableRequest, CacheType } from "../../wire/rpc/cache-types.ts";
-import { RateLimit, type Rate } from "./rate-limit.ts";
 import type { Revision } from "./token-revisions.ts";
 
 /** Wait time of the refresh query. */
@@ -30,14 +30,14 @@ export interface EntryDeps {
   readonly metrics: Metrics;
   /** Uniform integer below `limit`. */
   random(limit: number): number;
-  rate(): Rate;
+  rate(): BucketOptions;
 }
 
 export class CacheEntry<Q extends CacheableRequest, R> {
   readonly #deps: EntryDeps;
   readonly #type: CacheType<Q, R>;
   readonly #request: Q;
-  readonly #limit: RateLimit;
+  readonly #limit: TokenBucket;
   readonly #ended = new AbortController();
   #value: R | undefined;
   /** The token may have lost access, so only watchers get the value until a fetch succeeds. */
@@ -63,7 +63,7 @@ export class CacheEntry<Q extends CacheableRequest, R> {
     this.#deps = deps;
     this.#type = type;
     this.#request = request;
-    this.#limit = new RateLimit(deps.clock, deps.rate());
+    this.#limit = new TokenBucket(deps.rate());
   }
 
   /** The value, unless it is withheld. */
@@ -166,7 +166,8 @@ export class CacheEntry<Q extends CacheableRequest, R> {
   async #fetch(): Promise<"done" | "superseded"> {
     const { rpc, clock, metrics } = this.#deps;
     const { method, name, isRefreshed } = this.#type;
-    const waitMs = this.#limit.take(this.#deps.rate());
+    this.#limit.configure(this.#deps.rate());
+    const waitMs = this.#limit.reserve(clock.monotonicMs());
     if (waitMs > 0) await this.#pause(waitMs, { mayEnd: false });
     if (this.#ended.signal.aborted) return "done";
     const { signal } = (this.#fetching = new AbortController());

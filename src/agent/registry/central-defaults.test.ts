@@ -29,7 +29,7 @@ function newState(): LocalState {
 }
 
 function newDefaults(): CentralDefaults {
-  const rate = { burst: 2, perSecond: undefined };
+  const rate = { burst: 2, rate: undefined };
   const cache = new AgentCache({ rpc: servers, clock, random: () => 0, metrics: noMetrics, rate });
   return new CentralDefaults({
     state,

@@ -148,7 +148,7 @@ export const testSettings: AgentSettings = {
   aclEnabled: false,
   prometheus: false,
   centralServiceConfig: false,
-  cacheRate: { burst: 2, perSecond: undefined },
+  cacheRate: { burst: 2, rate: undefined },
 };
 
 export interface TestAgent {

@@ -1,7 +1,7 @@
 /** Builds the Raft, autopilot, gossip and join configuration. */
+import { renderMultiError } from "../../lib/go/multi-error.ts";
 import type { AutopilotConfig, GossipConfig, GossipPoolConfig, JoinConfig, RaftConfig } from "../config.ts";
 import { durationMs, durationMsAtLeast, expandAddress, limit, type BuildContext } from "../readers.ts";
-import { renderProblemList } from "../problems.ts";
 import { isCloudQuery } from "../join-query.ts";
 import { fromBase64 } from "../../lib/bytes/base64.ts";
 import { messageOf } from "../../lib/errors.ts";
@@ -75,7 +75,7 @@ function allowedCidrs({ settings, problems }: BuildContext, pool: "lan" | "wan")
     bad.push(`invalid cidr: ${text}`);
     return [];
   });
-  if (bad.length > 0) problems.stop(`serf_${pool}_allowed_cidrs: ${renderProblemList(bad)}`);
+  if (bad.length > 0) problems.stop(`serf_${pool}_allowed_cidrs: ${renderMultiError(bad)}`);
   return good;
 }
 

@@ -8,6 +8,7 @@
  * It runs from `start` until `shutdown`. Call `leave` first for a graceful departure.
  */
 import { must } from "../../lib/assert.ts";
+import { renderMultiError } from "../../lib/go/multi-error.ts";
 import type { KeyringResult } from "../../ports/keyring-pool.ts";
 import type { Member, MemberEvent, MemberPool } from "../../ports/members.ts";
 import type { NetAddress } from "../../lib/net.ts";
@@ -17,7 +18,6 @@ import { SerfSnapshot } from "../core/serf/snapshot.ts";
 import { assembleGossip, type GossipDeps } from "./assemble.ts";
 import { GossipError } from "./gossip-error.ts";
 import type { GossipNodeOptions, GossipNodeDeps } from "./gossip-options.ts";
-import { joinFailures } from "./join-address.ts";
 import type { IncomingQuery, QueryResult } from "./serf-effect-runner.ts";
 
 const stopped = "the node was shut down";
@@ -106,7 +106,7 @@ export class GossipNode implements MemberPool {
       if (problem !== undefined) throw new GossipError(problem);
       const { joinedCount, problems } = await joiner.joinAll(addresses);
       cores.serf((serf) => serf.endJoin(ignoreOld, joinedCount));
-      if (joinedCount === 0 && problems.length > 0) throw new GossipError(joinFailures(problems));
+      if (joinedCount === 0 && problems.length > 0) throw new GossipError(renderMultiError(problems));
       return joinedCount;
     };
     const joining = before.then(work);

@@ -1,8 +1,9 @@
 import { describe, expect, test } from "bun:test";
 import { NetworkError } from "../../lib/errors/network-error.ts";
+import { renderMultiError } from "../../lib/go/multi-error.ts";
 import { MemoryNet } from "../../lib/testing/memory-net.ts";
 import { failureOf } from "../../../test/support/gossip-nodes.ts";
-import { joinFailures, parseJoinAddress, resolveJoinAddress } from "./join-address.ts";
+import { parseJoinAddress, resolveJoinAddress } from "./join-address.ts";
 
 describe("join addresses", () => {
   test.each([
@@ -54,6 +55,6 @@ describe("join addresses", () => {
 });
 
 test("failures are listed in Consul's format", () => {
-  expect(joinFailures(["a"])).toBe("1 error occurred:\n\t* a\n\n");
-  expect(joinFailures(["a", "b"])).toBe("2 errors occurred:\n\t* a\n\t* b\n\n");
+  expect(renderMultiError(["a"])).toBe("1 error occurred:\n\t* a\n\n");
+  expect(renderMultiError(["a", "b"])).toBe("2 errors occurred:\n\t* a\n\t* b\n\n");
 });

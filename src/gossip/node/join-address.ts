@@ -60,9 +60,3 @@ function hasPort(text: string): boolean {
   if (text.startsWith("[")) return text.lastIndexOf(":") > text.lastIndexOf("]");
   return text.split(":").length === 2;
 }
-
-/** Formats errors as go-multierror does. */
-export function joinFailures(problems: readonly string[]): string {
-  const title = problems.length === 1 ? "1 error occurred:" : `${problems.length} errors occurred:`;
-  return `${title}\n\t${problems.map((problem) => `* ${problem}`).join("\n\t")}\n\n`;
-}

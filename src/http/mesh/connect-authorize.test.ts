@@ -31,7 +31,7 @@ const agent = {
     clock: new ManualClock(),
     random: () => 0,
     metrics: noMetrics,
-    rate: { burst: 2, perSecond: undefined },
+    rate: { burst: 2, rate: undefined },
   }),
 } as unknown as Agent;
 

@@ -23,7 +23,7 @@ test("peer trust bundles can be read by peer name or by exported service", async
     if (ServiceName !== "db") throw new GrpcError("failedPrecondition", "off");
     return { Bundles: [PeeringTrustBundle.make({ PeerName: "south" })] };
   });
-  const rate = { burst: 2, perSecond: undefined };
+  const rate = { burst: 2, rate: undefined };
   const cache = new AgentCache({
     rpc: servers,
     clock: new ManualClock(),

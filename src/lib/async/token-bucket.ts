@@ -29,13 +29,25 @@ export class TokenBucket {
 
   /** Takes a token and returns false if none is left. `nowMs` is monotonic. */
   take(nowMs: number): boolean {
-    const { rate, burst } = this.#options;
-    if (rate === undefined) return true;
-    const gathered = ((nowMs - (this.#atMs ?? nowMs)) / 1000) * rate;
-    this.#atMs = nowMs;
-    this.#tokens = Math.min(burst, this.#tokens + Math.max(0, gathered));
+    if (this.#options.rate === undefined) return true;
+    this.#refill(nowMs, this.#options.rate);
     if (this.#tokens < 1) return false;
     this.#tokens -= 1;
     return true;
+  }
+
+  /** Takes a token even if none is left, and returns the milliseconds to wait for it. */
+  reserve(nowMs: number): number {
+    const { rate } = this.#options;
+    if (rate === undefined) return 0;
+    this.#refill(nowMs, rate);
+    this.#tokens -= 1;
+    return this.#tokens >= 0 ? 0 : (-this.#tokens / rate) * 1000;
+  }
+
+  #refill(nowMs: number, rate: number): void {
+    const gathered = ((nowMs - (this.#atMs ?? nowMs)) / 1000) * rate;
+    this.#atMs = nowMs;
+    this.#tokens = Math.min(this.#options.burst, this.#tokens + Math.max(0, gathered));
   }
 }

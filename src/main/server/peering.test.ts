@@ -62,7 +62,7 @@ async function openCluster(datacenter: string, grpcTls: object = {}): Promise<Te
   });
   const { rpc, readyServers, peerStreams, ownSecret: secret } = core;
   const random = (limit: number): number => rng.below(limit);
-  const cache = new AgentCache({ ...deps, rpc, random, rate: { burst: 100, perSecond: undefined } });
+  const cache = new AgentCache({ ...deps, rpc, random, rate: { burst: 100, rate: undefined } });
   const leaves = new LeafCertificates({
     ...deps,
     datacenter,

@@ -1,20 +1,9 @@
 import { expect, test } from "bun:test";
-import { checkOptions, defaultRaftOptions, raftOptionTable, scaledRaftOptions } from "./options.ts";
+import { checkOptions, defaultRaftOptions, raftOptionTable } from "./options.ts";
 
 test("the defaults are complete and valid", () => {
   expect(Object.keys(defaultRaftOptions)).toEqual(Object.keys(raftOptionTable));
   expect(checkOptions(defaultRaftOptions)).toEqual([]);
-});
-
-test("a multiplier scales the timeouts and nothing else", () => {
-  const scaled = scaledRaftOptions(5);
-  expect(scaled).toEqual({
-    ...defaultRaftOptions,
-    heartbeatTimeoutMs: 5_000,
-    electionTimeoutMs: 5_000,
-    leaderLeaseTimeoutMs: 2_500,
-  });
-  expect(checkOptions(scaledRaftOptions(10))).toEqual([]);
 });
 
 test("validation reports all errors together", () => {

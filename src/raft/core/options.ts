@@ -164,17 +164,6 @@ export const defaultRaftOptions: RaftOptions = Object.freeze(
   Object.fromEntries(Object.entries(raftOptionTable).map(([key, row]) => [key, row.value])),
 ) as unknown as RaftOptions;
 
-/** Returns the defaults with the heartbeat, election and leader lease timeouts scaled by `raft_multiplier` (1…10). */
-export function scaledRaftOptions(multiplier: number): RaftOptions {
-  const d = defaultRaftOptions;
-  return Object.freeze({
-    ...d,
-    heartbeatTimeoutMs: d.heartbeatTimeoutMs * multiplier,
-    electionTimeoutMs: d.electionTimeoutMs * multiplier,
-    leaderLeaseTimeoutMs: d.leaderLeaseTimeoutMs * multiplier,
-  });
-}
-
 /**
  * Returns the RPC timeout for a response expected within `timeoutMs`.
  *

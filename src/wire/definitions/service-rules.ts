@@ -3,6 +3,7 @@
  *
  * The agent and the catalog share these rules, so anti-entropy never syncs a service that the catalog rejects.
  */
+import { renderMultiError } from "../../lib/go/multi-error.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { defaultPort, namedPortsProblem, portNameProblem } from "./named-ports.ts";
 import type { ConnectProxyConfig, Upstream } from "./proxy.ts";
@@ -49,9 +50,7 @@ export function weightsProblem(weights: Weights | null): string | undefined {
 
 /** Formats errors as a Go multierror. */
 export function formatMultiError(problems: readonly string[]): string | undefined {
-  if (problems.length === 0) return undefined;
-  const count = problems.length === 1 ? "1 error occurred:" : `${problems.length} errors occurred:`;
-  return `${count}\n${problems.map((problem) => `\t* ${problem}\n`).join("")}\n`;
+  return problems.length === 0 ? undefined : renderMultiError(problems);
 }
 
 function localProblems(service: NodeService): string[] {

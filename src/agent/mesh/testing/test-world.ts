@@ -47,7 +47,7 @@ export class MeshWorld {
     clock: this.clock,
     random: () => 0,
     metrics: noMetrics,
-    rate: { burst: 2, perSecond: undefined },
+    rate: { burst: 2, rate: undefined },
   });
   readonly state = new LocalState({
     clock: this.clock,

@@ -1,4 +1,5 @@
 /** Helpers for reporting config entry validation errors. */
+import { renderMultiError } from "../../../../lib/go/multi-error.ts";
 import { quoteGo } from "../../../../lib/go/quote.ts";
 
 /** Validation errors in Consul's order, evaluated lazily. */
@@ -26,8 +27,7 @@ export function* metaProblems(meta: Readonly<Record<string, string>> | null): Pr
 export function* asMultiError(problems: Problems): Problems {
   const all: string[] = [];
   for (const problem of problems) if (all.push(problem) === listedMax) break;
-  const title = all.length === 1 ? "1 error occurred:" : `${all.length} errors occurred:`;
-  if (all.length > 0) yield `${title}\n${all.map((one) => `\t* ${one}\n`).join("")}\n`;
+  if (all.length > 0) yield renderMultiError(all);
 }
 
 /** Yields only the first error, with a prefix. */
