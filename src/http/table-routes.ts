@@ -1,7 +1,7 @@
 /** Builds routes from the API tables in `src/wire/api`. An operation has an RPC or a handler. */
 import { must } from "../lib/assert.ts";
 import type { Permission } from "../wire/acl/permission.ts";
-import type { Area, Method, Paths } from "../wire/api/operation.ts";
+import type { Area, Paths } from "../wire/api/operation.ts";
 import type { Fields } from "../wire/api/rpc-binding.ts";
 import { areas, entriesOf, type Entry } from "../wire/api/table.ts";
 import { pathSuffix } from "./request-fields.ts";

@@ -91,12 +91,8 @@ export async function readPage<T>(
   request: ReadTarget,
   { to, limit, after, ...options }: PageOptions & { readonly to: Reader<readonly T[]> },
 ): Promise<Page<T>> {
-  const reply = await client.request({
-    method: "GET",
-    path: request.path,
-    query: { ...request.query, ...readQuery(options), limit: limit?.toString(), after },
-    ...readRequest(options),
-  });
+  const query = { ...request.query, limit: limit?.toString(), after };
+  const reply = await get(client, { path: request.path, query }, options);
   const total = reply.header("x-proconsul-total-count");
   const next = reply.header("x-proconsul-next");
   return {

@@ -12,7 +12,6 @@ import { parseStoredRules } from "../../acl/rules/parse.ts";
 import type { PolicyRules } from "../../acl/rules/rule-set.ts";
 import type { Agent } from "../../agent/agent.ts";
 import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
-import { DecodeError } from "../../lib/errors.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { suggestWord } from "../../lib/text/near-word.ts";
 import type { Permission } from "../../wire/acl/permission.ts";
@@ -84,12 +83,7 @@ function accessOf({ access }: RouteAgent): Access {
 }
 
 function parseRequests(body: Uint8Array): readonly ExplainRequest[] {
-  try {
-    return requestsJson.fromJson(parseJson(body), "") ?? [];
-  } catch (error) {
-    if (error instanceof DecodeError) throw new HttpError(400, `Request decode failed: ${error.message}`);
-    throw error;
-  }
+  return requestsJson.fromJson(parseJson(body), "") ?? [];
 }
 
 /** Returns the permission checks that a request to explain needs. Throws `HttpError` 400. */

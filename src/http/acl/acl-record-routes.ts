@@ -9,13 +9,14 @@ import type { RecordedPermission } from "../../acl/recorder.ts";
 import { leastPrivilegeRules } from "../../acl/rules/least-policy.ts";
 import { renderRules } from "../../acl/rules/render.ts";
 import type { Agent } from "../../agent/agent.ts";
-import { displayText, utf8ByteString } from "../../lib/bytes/byte-string.ts";
+import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { millisecondNs, parseDuration } from "../../lib/duration.ts";
 import type { Permission } from "../../wire/acl/permission.ts";
 import { aclRecordApi } from "../../wire/api/acl-explain.ts";
 import { aclTokenRead } from "../../wire/rpc/acl-methods.ts";
 import { aclRecord } from "../../wire/rpc/acl-record-method.ts";
+import { isUnknownMethod } from "../../wire/rpc/error-text.ts";
 import { AclTokenGetRequest } from "../../wire/structs/acl-requests.ts";
 import {
   AclRecording,
@@ -23,10 +24,11 @@ import {
   type AclRecordRequest,
   type AclRecordResponse,
 } from "../../wire/structs/acl-recording.ts";
+import { requiredPathName } from "../catalog/discovery.ts";
 import { datacenterOf, tokenOf } from "../read-params.ts";
 import { jsonResponse, plainResponse, renderJson } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
-import { decodePath, HttpError, type HttpContext, type Route, type RoutedRequest } from "../types.ts";
+import { HttpError, type HttpContext, type Route, type RoutedRequest } from "../types.ts";
 
 const hourMs = 3_600_000;
 const durationMaxMs = 7 * 24 * hourMs;
@@ -96,10 +98,8 @@ export function createAclRecordRoutes(agent: RouteAgent): readonly Route[] {
 
 type Order = Pick<AclRecordRequest, "AccessorID" | "Order" | "DurationMs">;
 
-function parseCommand({ rest }: RoutedRequest, order: Omit<Order, "AccessorID">): Order {
-  const AccessorID = displayText(decodePath(rest));
-  if (AccessorID === "") throw new HttpError(400, "Missing accessor ID of a token");
-  return { AccessorID, ...order };
+function parseCommand(request: RoutedRequest, order: Omit<Order, "AccessorID">): Order {
+  return { AccessorID: requiredPathName(request, "Missing accessor ID of a token"), ...order };
 }
 
 function accessOf({ access }: RouteAgent): Access {
@@ -116,7 +116,7 @@ async function sendCommand(
   const { recorder } = accessOf(agent);
   const toServers = { Datacenter: context.datacenter, Token: tokenOf(request), IsRelayed: false };
   const reply = await context.rpc.call(aclRecord, { ...order, ...toServers }).catch((error: unknown) => {
-    throw messageOf(error).includes("can't find method") ? new HttpError(501, foreignText) : error;
+    throw isUnknownMethod(messageOf(error)) ? new HttpError(501, foreignText) : error;
   });
   const { nodeName } = agent.settings;
   // A server shares its agent's recorder, so it has already run the command.

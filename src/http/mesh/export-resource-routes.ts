@@ -125,17 +125,12 @@ async function write(request: RoutedRequest, context: HttpContext): Promise<Http
 }
 
 async function parseData(request: RoutedRequest): Promise<ExportData> {
-  try {
-    const given = asObject(parseJson(await request.body()), "", "resource");
-    assertKnownFields(given["data"] ?? {}, { names: ExportData.fieldNames });
-    const { data } = fromJsonValue(ExportResourceWrite, given);
-    const names = [data.services ?? [], (data.consumers ?? []).map(({ peer }) => peer)];
-    if (names.every((some) => some.length > 0 && !some.includes(""))) return data;
-    throw new DecodeError("data needs services, and consumers that each name a peer");
-  } catch (error) {
-    if (error instanceof DecodeError) throw new HttpError(400, `Request decode failed: ${error.message}`);
-    throw error;
-  }
+  const given = asObject(parseJson(await request.body()), "", "resource");
+  assertKnownFields(given["data"] ?? {}, { names: ExportData.fieldNames });
+  const { data } = fromJsonValue(ExportResourceWrite, given);
+  const names = [data.services ?? [], (data.consumers ?? []).map(({ peer }) => peer)];
+  if (names.every((some) => some.length > 0 && !some.includes(""))) return data;
+  throw new DecodeError("data needs services, and consumers that each name a peer");
 }
 
 async function remove(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
