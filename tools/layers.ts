@@ -116,7 +116,8 @@ export const mayImport: Readonly<Record<Area, Row>> = {
   dns: { ...base, wire: "value", acl: "value", config: "value", agent: "type" },
   grpc: { ...base, wire: "value", acl: "value", mesh: "value", agent: "type", rpc: "type" },
   cli: { ...base, aws: "value", config: "value", client: "value", mesh: "value" },
-  ui: { ...base, client: "value" },
+  // The policy editor runs the servers' rule parser.
+  ui: { ...base, client: "value", acl: "value" },
   // The public client. Its types come from the API tables.
   sdk: { ...base, client: "value", wire: "type" },
   // Implements the ports that other layers declare, so it needs only their types.

@@ -35,7 +35,7 @@ describeInBrowser("access control", () => {
   const logIn = async (page: Page, token: string): Promise<void> => {
     if (await page.getByText("Logged in", { exact: true }).isVisible()) return;
     await page.getByText("Log in", { exact: true }).first().click();
-    await page.getByLabel("Token").fill(token);
+    await page.getByLabel("Token", { exact: true }).fill(token);
     await page.getByRole("button", { name: "Log in", exact: true }).click();
     await page.getByText("Logged in", { exact: true }).waitFor();
   };
@@ -55,16 +55,24 @@ describeInBrowser("access control", () => {
   });
 
   test(
-    "creates a policy, marks its syntax error, and links it to a token",
+    "checks and tests a policy before it is saved, and reviews a change while a token uses it",
     async () => {
       const { page, problems } = await showPage(`${agent.httpUrl}/ui/dc1/acls/policies/create`);
       await logIn(page, secret);
       await page.getByLabel("Name").fill("app-reader");
       const rules = page.getByLabel("Rules");
       await rules.fill('key_prefix "app/" {\n  policy = read\n}');
-      await page.getByRole("button", { name: "Create" }).click();
       await page.getByText("Failed to parse ACL rules: At 2:").waitFor();
-      expect(await page.evaluate("document.activeElement.selectionStart")).toBe(20);
+      expect(await page.locator(".rule-text .is-error").innerText()).toBe("2");
+      await rules.fill('key "app/*" { policy = "reed" }');
+      await page.getByText('Invalid key policy: Prefix "app/*", Policy "reed"', { exact: true }).waitFor();
+      await rules.fill('key "app/*" { policy = "read" }');
+      await page.getByText("“*” is no wildcard").waitFor();
+      await page.getByLabel("Key, service or node").fill("app/x");
+      await page.getByText("Not granted:").waitFor();
+      await page.getByLabel("Insert a template…").selectOption("Read keys under a prefix");
+      await page.getByText('Allowed by key_prefix "app/" { policy = "read" }').waitFor();
+      expect(await accessibilityViolations(page)).toEqual([]);
       await rules.fill('key_prefix "app/" { policy = "read" }');
       await page.getByRole("button", { name: "Create" }).click();
       await page.getByRole("heading", { name: "app-reader" }).waitFor();
@@ -84,6 +92,18 @@ describeInBrowser("access control", () => {
       expect(await facts.count()).toBe(1);
       await page.getByRole("button", { name: "Show" }).click();
       await facts.nth(1).waitFor();
+
+      await page.keyboard.press("Control+k");
+      await page.getByRole("combobox", { name: "Search" }).fill("app-read");
+      await page.getByRole("option", { name: "app-reader policy" }).click();
+      await page.getByRole("link", { name: markup }).waitFor();
+      await rules.fill('key_prefix "app/" { policy = "deny" }');
+      await page.getByRole("button", { name: "Save" }).click();
+      const review = page.getByRole("dialog");
+      await review.getByText('+ key_prefix "app/" { policy = "deny" }').waitFor();
+      await review.getByRole("link", { name: markup }).waitFor();
+      await review.getByRole("button", { name: "Apply" }).click();
+      await page.getByText("Saved").first().waitFor();
       expect(problems).toEqual([]);
     },
     timeoutMs,
@@ -207,6 +227,30 @@ describeInBrowser("access control", () => {
   );
 
   test(
+    "warns before the token expires, and stops showing its data as current once it is gone",
+    async () => {
+      const token = await put<{ readonly AccessorID: string; readonly SecretID: string }>("token", {
+        Policies: [{ Name: "global-management" }],
+        ExpirationTTL: "4m59s",
+      });
+      const { page, problems } = await openPage(`${agent.httpUrl}/ui/dc1/overview`);
+      await logIn(page, token.SecretID);
+      await page.getByText("Your token is about to expire.").waitFor();
+      await page.getByRole("list", { name: "Totals" }).waitFor();
+      const headers = { "X-Consul-Token": secret };
+      await fetch(`${agent.httpUrl}/v1/acl/token/${token.AccessorID}`, { method: "DELETE", headers });
+      await page.getByText("Your token has expired or was deleted.").waitFor();
+      await page.getByRole("heading", { name: /^Last known: /u }).waitFor();
+      expect(await page.locator(".connection").innerText()).toBe("Token not valid");
+      expect(await accessibilityViolations(page)).toEqual([]);
+      await logIn(page, secret);
+      await page.getByText("Connected", { exact: true }).waitFor();
+      expect(problems).toEqual([]);
+    },
+    timeoutMs,
+  );
+
+  test(
     "shows the missing rule when permission is denied",
     async () => {
       const { page, problems } = await openPage(`${agent.httpUrl}/ui/dc1/kv/app/x/edit`);
@@ -228,7 +272,7 @@ describeInBrowser("access control", () => {
         await field.press("Enter");
         await refusal.waitFor();
         expect(await accessibilityViolations(page)).toEqual([]);
-        await page.getByRole("button", { name: "Close the login form" }).click();
+        await page.getByRole("button", { name: "Continue without a token" }).click();
         await page.getByRole("link", { name: "Log in" }).click();
         await page.locator("#login input:focus").waitFor();
       }

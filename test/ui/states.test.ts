@@ -1,4 +1,4 @@
-/** Browser tests for degraded states: no agent, leader, permission, streaming API or script chunks. */
+/** Browser tests for degraded states: no agent, permission, streaming API or script chunks. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { startAgent, type AgentProcess } from "../support/agent-process.ts";
 import {
@@ -7,11 +7,9 @@ import {
   openPage,
   openPageInNewContext,
 } from "../support/browser.ts";
-import { Cluster, type ClusterAgent } from "../support/cluster.ts";
 import { haveProgram } from "../support/needs.ts";
 import { run } from "../support/programs.ts";
 import { startTestProxy, type TestProxy } from "../support/test-proxy.ts";
-import { network, startServers, write } from "../support/server-cluster.ts";
 
 const timeoutMs = 240_000;
 
@@ -99,9 +97,10 @@ describeInBrowser("a page", () => {
         if (pathname.startsWith("/ui/") && !pathname.includes(".")) hasNewPage = true;
         return !hasNewPage && pathname.endsWith(".js") ? new Response("gone", { status: 404 }) : undefined;
       };
-      await page.getByRole("link", { name: "Nodes", exact: true }).click();
-      await page.waitForEvent("load");
-      await page.getByRole("heading", { name: "Nodes" }).waitFor();
+      const reloaded = page.waitForEvent("load");
+      await page.getByRole("link", { name: "Intentions", exact: true }).click();
+      await reloaded;
+      await page.getByRole("heading", { name: "Intentions" }).waitFor();
       expect(loadCount).toBe(1);
     },
     timeoutMs,
@@ -144,23 +143,17 @@ describeInBrowser("a page", () => {
   );
 
   test(
-    "without a leader still reads, and explains why writes are disabled",
+    "keeps the frame after a click while the agent is down, and loads the page when it returns",
     async () => {
-      await using cluster = new Cluster(network(2));
-      const [one, other] = (await startServers(cluster, 2, ["-ui"])) as [ClusterAgent, ClusterAgent];
-      await write(one, "color", "blue");
-      const { page, problems } = await openPage(`${one.url}/ui/dc1/overview`);
-      await page.getByRole("heading", { level: 1 }).waitFor();
-      await other.end("SIGKILL");
-      await page.getByRole("heading", { name: "No cluster leader" }).waitFor();
-      await page.getByText("Unreachable: s2.").waitFor();
-      await page.getByText("proconsul operator diagnose").waitFor();
-      await page.goto(`${one.url}/ui/dc1/kv/color/edit`);
-      await page.locator(".output").getByText("blue").waitFor();
-      const reason = "No cluster leader: writes are unavailable.";
-      await page.getByTitle(reason).or(page.getByText(reason)).first().waitFor();
-      expect(await page.getByRole("button", { name: "Edit", exact: true }).isDisabled()).toBe(true);
-      expect(problems).toEqual([]);
+      const { page } = await openPageInNewContext(`${gate.url}/ui/dc1/services`);
+      await page.getByText("Connected", { exact: true }).waitFor();
+      await gate.shut();
+      const probe = page.waitForEvent("requestfailed", (request) => request.url().endsWith("/dc1/events"));
+      await page.getByRole("link", { name: "Events" }).click();
+      await probe;
+      await page.getByText("This page loads as soon as the agent responds.").waitFor();
+      gate.open();
+      await page.getByRole("heading", { name: "Events" }).waitFor();
     },
     timeoutMs,
   );

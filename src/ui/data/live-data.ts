@@ -51,7 +51,12 @@ class Sources implements LiveData {
     this.#address = address;
     const subscriptions = new Subscriptions(address, environment);
     this.#parts = { subscriptions, environment, slots: { free: slotsMax } };
-    this.connection = computed(() => connectionOf(subscriptions.status.value, subscriptions.mode.value));
+    this.connection = computed(() => {
+      const connection = connectionOf(subscriptions.status.value, subscriptions.mode.value);
+      const rejection = subscriptions.tokenRejection.value;
+      if (rejection === undefined) return connection;
+      return { ...connection, isLive: false, problem: rejection.problem, asOfMs: rejection.atMs };
+    });
   }
 
   get agent(): AgentApi {

@@ -10,6 +10,7 @@ import type { HttpClient } from "../../client/http/http-client.ts";
 import type { WebClientOptions } from "../../client/http/web-client.ts";
 import type { FeedStatus, HubMessage } from "./messages.ts";
 import type { HubConnection, Environment } from "./environment.ts";
+import type { Problem } from "../../client/http/problem.ts";
 
 /** Receives the changes for one source's topics. */
 export interface Subscriber {
@@ -19,6 +20,12 @@ export interface Subscriber {
   changes(changes: readonly Change[]): void;
   /** Called when the agent is reachable again. */
   reconnected(): void;
+}
+
+export interface TokenRejection {
+  readonly problem: Problem;
+  /** Browser time of the first rejected read. */
+  readonly atMs: number;
 }
 
 /** Sync strategy: change stream, blocking queries, or paused. */
@@ -33,6 +40,8 @@ export class Subscriptions {
   readonly mode: ReadonlySignal<SyncMode>;
   /** Client for the current agent and token. */
   readonly client: ReadonlySignal<HttpClient>;
+  /** Set by a read that the agent refused because of the token itself, and cleared by the next that succeeds. */
+  readonly tokenRejection = signal<TokenRejection | undefined>(undefined);
   readonly #client: Signal<HttpClient>;
   readonly #status = signal(initialStatus);
   readonly #isAwake = signal(true);
@@ -77,6 +86,7 @@ export class Subscriptions {
     this.#hub = this.#join();
     batch(() => {
       this.#status.value = initialStatus;
+      this.tokenRejection.value = undefined;
       this.#client.value = this.#environment.openClient(agent);
     });
     this.#sendSoon();

@@ -4,9 +4,15 @@
  * The token never appears in a URL, a title or a copied command.
  */
 import { signal, type ReadonlySignal } from "@preact/signals-core";
+import type { Problem } from "../../client/http/problem.ts";
 
 /** Subset of the Web Storage API. */
 export type TextStore = Pick<Storage, "getItem" | "setItem" | "removeItem">;
+
+/** Reports if the agent rejected the token itself, whatever was requested: it has expired or was deleted. */
+export function isTokenRejection(problem: Problem | undefined): boolean {
+  return problem?.kind === "denied" && /(?:^|making call: )ACL not found$/u.test(problem.text.trim());
+}
 
 const name = "proconsul-token";
 

@@ -5,6 +5,7 @@ import type { Problem } from "../../client/http/problem.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { Freshness } from "./live.ts";
 import type { Subscriptions } from "./subscriptions.ts";
+import { isTokenRejection } from "./token.ts";
 
 /** Cached value from an earlier subscription. */
 export interface CachedValue<T> {
@@ -51,6 +52,7 @@ export class ValueStore<T> {
 
   /** Stores the result of a read. */
   put({ value, isFiltered = false }: Reading<T>, { isStale }: { readonly isStale: boolean }): void {
+    this.#subscriptions.tokenRejection.value = undefined;
     this.#value.value = value;
     this.#state.value = { ...unknown, isCurrent: true, asOfMs: this.#clock.wallMs(), isStale, isFiltered };
   }
@@ -82,6 +84,9 @@ export class ValueStore<T> {
   /** Records a failed read. `retryMs` is undefined if the error is not retryable. */
   fail(problem: Problem, retryMs: number | undefined): void {
     this.markStale();
+    const { tokenRejection } = this.#subscriptions;
+    if (isTokenRejection(problem) && tokenRejection.peek() === undefined)
+      tokenRejection.value = { problem, atMs: this.#clock.wallMs() };
     const retryAtMs = retryMs === undefined ? undefined : this.#clock.wallMs() + retryMs;
     this.#state.value = { ...this.#state.peek(), problem, retryAtMs };
   }

@@ -1,48 +1,67 @@
 /** Login state in the header, shown only if ACLs are enabled. */
 import type { JSX } from "preact";
-import { useEffect, useState } from "preact/hooks";
-import { tokenSelf, type OwnToken } from "../../client/acl/acl.ts";
+import { useEffect } from "preact/hooks";
 import { logOut } from "../../client/acl/login.ts";
 import { catalogServices } from "../../client/catalog/catalog.ts";
+import { login } from "../data/sources/login.ts";
+import { isTokenRejection } from "../data/token.ts";
+import { useLive } from "../parts/hooks/use-live.ts";
 import { Icon } from "../parts/icon.tsx";
 import { useText, useUi } from "../parts/ui.ts";
+import { renderSpan } from "../text/age.ts";
 import { text } from "./access-text.ts";
-import { isUnknownToken } from "./login-form.tsx";
-
-export { LoginForm } from "./login-form.tsx";
+import { LoginForm } from "./login-form.tsx";
+import { itemOf } from "./navigation-items.ts";
 
 export function AccessMenu(): JSX.Element {
   const token = useUi().access.token.value;
+  return token === "" ? <LoggedOut /> : <LoggedIn key={token} />;
+}
+
+/** Shows the login form while it is open, and otherwise the warning before the token expires. */
+export function AccessNotice(): JSX.Element | null {
+  const { access, isLoginShown } = useUi();
+  if (isLoginShown.value) return <LoginForm />;
+  return access.token.value === "" ? null : <ExpiryWarning />;
+}
+
+const expiryWarningMs = 300_000;
+
+function ExpiryWarning(): JSX.Element | null {
+  const { nowMs, language, isLoginShown } = useUi();
   const words = useText(text);
-  if (token === "") return <LoggedOut />;
+  const endMs = useLive(login).value.value?.ExpirationTime;
+  const leftMs = endMs === undefined ? Infinity : endMs - nowMs.value;
+  if (leftMs > expiryWarningMs || leftMs < 0) return null;
   return (
-    <details key={token} class="menu">
-      <summary>
-        <Icon name="user" />
-        {words.loggedIn}
-      </summary>
-      <LoggedIn />
-    </details>
+    <p class="page-alert">
+      <Icon name="alert" /> <strong role="alert">{words.expiring}</strong>{" "}
+      {words.timeLeft(renderSpan(leftMs, language.value))}{" "}
+      <button type="button" onClick={() => void (isLoginShown.value = true)}>
+        {words.logInAgain}
+      </button>
+    </p>
   );
 }
 
 /** Opens the login form on request, and at once if the anonymous token can see no service. */
 function LoggedOut(): JSX.Element {
-  const { access, live, isLoginShown } = useUi();
+  const { access, live, router, isLoginShown } = useUi();
   const words = useText(text);
   useEffect(() => {
+    // Keys may be readable without any service.
+    if (itemOf(router.address.peek().route) === "keys") return;
     // The catalog is never empty: it contains the servers' own service.
     const check = (names: ReadonlyMap<string, unknown>): void => {
       if (access.token.peek() === "" && names.size === 0) isLoginShown.value = true;
     };
     // The page reports an unreachable agent itself.
-    catalogServices(live.agent).then(check, () => undefined);
+    catalogServices(live.agent, { stale: true }).then(check, () => undefined);
   }, []);
-  const open = (event: Event & { readonly currentTarget: HTMLElement }): void => {
+  const open = (event: Event): void => {
     event.preventDefault();
     isLoginShown.value = true;
-    // A form that is not yet rendered takes the focus from this link.
-    (document.querySelector<HTMLElement>("#login input") ?? event.currentTarget).focus();
+    document.querySelector<HTMLElement>("#login input")?.focus();
   };
   return (
     <a class="button main" href="#login" onClick={open}>
@@ -54,31 +73,35 @@ function LoggedOut(): JSX.Element {
 function LoggedIn(): JSX.Element {
   const { access, live, router, isLoginShown } = useUi();
   const words = useText(text);
-  const [self, setSelf] = useState<OwnToken>();
+  const self = useLive(login).value.value ?? undefined;
+  const isRejected = isTokenRejection(live.connection.value.problem);
   useEffect(() => {
-    // A stored token may have expired. Other errors are ignored, since the token's name is optional.
-    tokenSelf(live.agent).then(setSelf, (error: unknown) => {
-      if (isUnknownToken(error)) isLoginShown.value = true;
-    });
-  }, []);
+    if (isRejected) isLoginShown.value = true;
+  }, [isRejected]);
   const leave = (): void => {
     // Only tokens from an auth method are destroyed on logout. Others may be in use elsewhere.
     if (self !== undefined && self.AuthMethod !== "") logOut(live.agent).catch(() => undefined);
     access.logOut();
   };
   return (
-    <div class="menu-body account">
-      {self === undefined ? null : (
-        <p>
-          {words.who}{" "}
-          <a href={router.href({ page: "accessItem", tab: "tokens", id: self.AccessorID })}>
-            {self.Name || self.Description || self.AccessorID}
-          </a>
-        </p>
-      )}
-      <button type="button" onClick={leave}>
-        {words.logOut}
-      </button>
-    </div>
+    <details class="menu">
+      <summary>
+        <Icon name="user" />
+        {isRejected ? words.account : words.loggedIn}
+      </summary>
+      <div class="menu-body account">
+        {self === undefined ? null : (
+          <p>
+            {words.who}{" "}
+            <a href={router.href({ page: "accessItem", tab: "tokens", id: self.AccessorID })}>
+              {self.Name || self.Description || self.AccessorID}
+            </a>
+          </p>
+        )}
+        <button type="button" onClick={leave}>
+          {words.logOut}
+        </button>
+      </div>
+    </details>
   );
 }

@@ -15,6 +15,11 @@ export const text = messages({
     stayWhy: "Anyone who uses this browser will have this token's permissions.",
     logInBy: (method: string) => `Log in with ${method}`,
     who: "Logged in as",
+    account: "Account",
+    anonymous: "Continue without a token",
+    expiring: "Your token is about to expire.",
+    timeLeft: (span: string) => `Time left: ${span}.`,
+    logInAgain: "Log in again",
   },
   zh: {
     logIn: "登录",
@@ -29,5 +34,10 @@ export const text = messages({
     stayWhy: "此后，使用此浏览器的任何人都拥有该令牌的权限。",
     logInBy: (method: string) => `通过 ${method} 登录`,
     who: "当前身份：",
+    account: "账户",
+    anonymous: "不使用令牌继续",
+    expiring: "您的令牌即将过期。",
+    timeLeft: (span: string) => `剩余 ${span}。`,
+    logInAgain: "重新登录",
   },
 });

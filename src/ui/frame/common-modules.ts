@@ -9,6 +9,7 @@ import "../../lib/go/duration.ts";
 import "../data/sources/health.ts";
 import "../data/sources/peers.ts";
 import "../model/commands.ts";
+import "../model/count-values.ts";
 import "../model/health/health.ts";
 import "../model/names.ts";
 import "../model/web-links.ts";

@@ -2,7 +2,6 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { catalogDatacenters } from "../../client/catalog/catalog.ts";
-import type { Route } from "../model/address.ts";
 import { NoticeList } from "../parts/confirm.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { lazy } from "../parts/lazy.ts";
@@ -10,6 +9,8 @@ import { usePageStyle } from "../parts/page-style.ts";
 import { useText, useUi } from "../parts/ui.ts";
 import style from "../style/main.css" with { type: "text" };
 import { ConnectionState, DisconnectedBanner } from "./connection.tsx";
+import { itemOf, items } from "./navigation-items.ts";
+import { Navigation } from "./navigation.tsx";
 import { Overlays } from "./overlays.tsx";
 import { PageOutlet } from "./page-outlet.tsx";
 import { SettingsMenu } from "./settings-menu.tsx";
@@ -17,79 +18,15 @@ import { text } from "./text.ts";
 
 /** Loaded lazily, since many agents run without ACLs. */
 const AccessMenu = lazy(async () => (await import("./access-menu.tsx")).AccessMenu);
-const LoginForm = lazy(async () => (await import("./access-menu.tsx")).LoginForm);
-
-/** Navigation item, with its target and the pages that highlight it. */
-interface Item {
-  readonly name:
-    | "overview"
-    | "services"
-    | "map"
-    | "nodes"
-    | "keys"
-    | "sessions"
-    | "intentions"
-    | "access"
-    | "more";
-  readonly route: Route;
-  readonly pages: readonly Route["page"][];
-  readonly keys: string;
-}
-
-const items: readonly Item[] = [
-  { name: "overview", keys: "g o", route: { page: "overview" }, pages: ["overview", "servers"] },
-  {
-    name: "services",
-    keys: "g s",
-    route: { page: "services" },
-    pages: ["services", "service", "serviceTab", "instance", "instanceTab"],
-  },
-  { name: "nodes", keys: "g n", route: { page: "nodes" }, pages: ["nodes", "node", "nodeTab"] },
-  { name: "keys", keys: "g k", route: { page: "folder", prefix: "" }, pages: ["folder", "key", "newKey"] },
-  { name: "sessions", keys: "g l", route: { page: "sessions" }, pages: ["sessions"] },
-  { name: "map", keys: "g t", route: { page: "map" }, pages: ["map"] },
-  {
-    name: "intentions",
-    keys: "g i",
-    route: { page: "intentions" },
-    pages: ["intentions", "newIntention", "intention"],
-  },
-  {
-    name: "access",
-    keys: "g a",
-    route: { page: "access" },
-    pages: ["access", "accessTab", "accessItem"],
-  },
-  {
-    name: "more",
-    keys: "g m",
-    route: { page: "more" },
-    pages: [
-      "more",
-      "queries",
-      "query",
-      "events",
-      "logs",
-      "metrics",
-      "watch",
-      "config",
-      "newConfigEntry",
-      "configEntry",
-      "peers",
-      "peer",
-      "peerTab",
-    ],
-  },
-];
+const AccessNotice = lazy(async () => (await import("./access-menu.tsx")).AccessNotice);
+const ClusterBanner = lazy(async () => (await import("./cluster-banner.tsx")).ClusterBanner);
 
 /** Root component. */
 export function Frame(): JSX.Element {
   usePageStyle(style);
-  const { router, config, isLoginShown } = useUi();
+  const { router, config, live } = useUi();
   const words = useText(text);
   const { route } = router.address.value;
-  // Hides access control if ACLs are disabled. "More" still links to the setup instructions.
-  const shown = items.filter(({ name }) => name !== "access" || config.aclsEnabled);
   return (
     <div class="frame">
       <a class="skip" href="#page">
@@ -107,24 +44,11 @@ export function Frame(): JSX.Element {
         {config.aclsEnabled ? <AccessMenu /> : null}
         <SettingsMenu />
       </header>
-      <nav class="bar" aria-label={words.pages}>
-        {shown.map(({ name, keys, route: target, pages }) => (
-          <a
-            key={name}
-            href={router.href(target)}
-            class={`bar-${name}`}
-            data-keys={keys}
-            aria-current={pages.includes(route.page) ? "page" : undefined}
-          >
-            <Icon name={name} />
-            {words[name]}
-          </a>
-        ))}
-        <span class="version">v{config.version}</span>
-      </nav>
-      <main id="page">
+      <Navigation route={route} />
+      <main id="page" class={live.connection.value.isStale ? "is-leaderless" : undefined}>
         <DisconnectedBanner />
-        {config.aclsEnabled && isLoginShown.value ? <LoginForm /> : null}
+        <ClusterBanner />
+        {config.aclsEnabled ? <AccessNotice /> : null}
         <PageOutlet />
       </main>
       <NoticeList />
@@ -144,7 +68,7 @@ function DatacenterMenu(): JSX.Element {
   const words = useText(text);
   const { datacenter, route } = router.address.value;
   // Stays in the section, but leaves a page of one item, which the other datacenter may not have.
-  const section = items.find(({ pages }) => pages.includes(route.page))?.route ?? { page: "overview" };
+  const section = items[itemOf(route) ?? "overview"].route;
   const [known, setKnown] = useState<readonly string[]>([datacenter]);
   const load = (): void => {
     catalogDatacenters(live.agent).then(setKnown, () => setKnown([datacenter]));

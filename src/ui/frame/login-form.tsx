@@ -1,11 +1,11 @@
-/** Login form at the top of the page. */
-import type { JSX, RefObject } from "preact";
+/** Login form: a page of its own at the requested URL, or a card above the page when a token is replaced. */
+import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { tokenSelf } from "../../client/acl/acl.ts";
 import { browserMethods, type BrowserMethod } from "../../client/acl/login.ts";
-import { catalogServices } from "../../client/catalog/catalog.ts";
 import { problemOf } from "../../client/http/problem.ts";
 import { openWebClient } from "../../client/http/web-client.ts";
+import { readLogin } from "../data/sources/login.ts";
+import { isTokenRejection } from "../data/token.ts";
 import { startOidcLogin } from "../parts/browser-login.ts";
 import { ErrorMessage } from "../parts/error-message.tsx";
 import { Icon } from "../parts/icon.tsx";
@@ -14,24 +14,6 @@ import { useText, useUi } from "../parts/ui.ts";
 import { text } from "./access-text.ts";
 import { usePageStyle } from "../parts/page-style.ts";
 import style from "../style/login.css" with { type: "text" };
-
-/** Reports if the agent does not know the token of a request. */
-export function isUnknownToken(error: unknown): boolean {
-  const problem = problemOf(error);
-  return (
-    problem?.kind === "missing" || (problem?.kind === "denied" && problem.text.includes("ACL not found"))
-  );
-}
-
-/** Rejects if the agent does not accept the token. */
-async function verifyToken(token: string, datacenter: string): Promise<void> {
-  const client = openWebClient({ address: location.origin, token, datacenter });
-  await tokenSelf(client).catch(async (error: unknown) => {
-    // Some agents lack the token self endpoint. Any read rejects an unknown token.
-    if (problemOf(error)?.kind !== "absent") throw error;
-    await catalogServices(client);
-  });
-}
 
 /** Validates the token before storing it, so that typos are reported immediately. */
 export function LoginForm(): JSX.Element {
@@ -42,16 +24,16 @@ export function LoginForm(): JSX.Element {
   const [token, setToken] = useState("");
   const [isPersistent, setPersistent] = useState(false);
   const [fault, setFault] = useState("");
-  const field = useFocusFromLink();
+  const isPage = access.token.value === "";
   const { datacenter } = router.address.value;
   const close = (): void => void (isLoginShown.value = false);
   const logIn = async (secret: string): Promise<void> => {
     // An HTTP header cannot carry other characters, and no header at all would select the anonymous token.
     if (!/^[ -~]+$/u.test(secret)) return setFault(words.wrongToken);
     try {
-      await verifyToken(secret, datacenter);
+      await readLogin(openWebClient({ address: location.origin, token: secret, datacenter }));
     } catch (error) {
-      return setFault(isUnknownToken(error) ? words.wrongToken : problemText(error));
+      return setFault(isTokenRejection(problemOf(error)) ? words.wrongToken : problemText(error));
     }
     access.logIn(secret, { isPersistent });
     close();
@@ -66,23 +48,9 @@ export function LoginForm(): JSX.Element {
     void logIn(token.trim());
   };
   return (
-    <form id="login" class="card login" onSubmit={submit}>
-      <h2>{words.title}</h2>
-      <button type="button" class="quiet-button" aria-label={words.close} onClick={close}>
-        <Icon name="close" />
-      </button>
-      <p class="quiet">{words.why}</p>
-      <label class="field">
-        {words.token}
-        <input
-          ref={field}
-          type="password"
-          autocomplete="current-password"
-          required
-          value={token}
-          onInput={(event) => setToken(event.currentTarget.value)}
-        />
-      </label>
+    <form id="login" class={isPage ? "card login is-page" : "card login"} onSubmit={submit}>
+      <Heading isPage={isPage} onClose={close} />
+      <TokenField value={token} takesFocus={isPage} onChange={setToken} />
       <ErrorMessage text={fault} />
       <label class="choice">
         <input
@@ -99,17 +67,63 @@ export function LoginForm(): JSX.Element {
         </button>
         <ProviderButtons onChoose={logInBy} />
       </div>
+      {isPage ? (
+        <button type="button" class="quiet-button" onClick={close}>
+          {words.anonymous}
+        </button>
+      ) : null}
     </form>
   );
 }
 
-/** Focuses the field if the header's link opened the form. A form that opens by itself leaves the focus alone. */
-function useFocusFromLink(): RefObject<HTMLInputElement | null> {
+function Heading({
+  isPage,
+  onClose,
+}: {
+  readonly isPage: boolean;
+  readonly onClose: () => void;
+}): JSX.Element {
+  const words = useText(text);
+  return (
+    <>
+      {isPage ? <h1>{words.title}</h1> : <h2>{words.title}</h2>}
+      {isPage ? null : (
+        <button type="button" class="quiet-button login-close" aria-label={words.close} onClick={onClose}>
+          <Icon name="close" />
+        </button>
+      )}
+      <p class="quiet">{words.why}</p>
+    </>
+  );
+}
+
+/** A card that opens by itself must not take the focus from an editor. */
+function TokenField({
+  value,
+  takesFocus,
+  onChange,
+}: {
+  readonly value: string;
+  readonly takesFocus: boolean;
+  readonly onChange: (value: string) => void;
+}): JSX.Element {
   const field = useRef<HTMLInputElement>(null);
   useEffect(() => {
-    if (document.activeElement?.matches('[href="#login"]') === true) field.current?.focus();
-  }, []);
-  return field;
+    if (takesFocus) field.current?.focus();
+  }, [takesFocus]);
+  return (
+    <label class="field">
+      {useText(text).token}
+      <input
+        ref={field}
+        type="password"
+        autocomplete="current-password"
+        required
+        value={value}
+        onInput={(event) => onChange(event.currentTarget.value)}
+      />
+    </label>
+  );
 }
 
 /** Offers the auth methods for browser login. Ignores errors from agents that lack the endpoint. */

@@ -4,6 +4,7 @@ import { useEffect, useState } from "preact/hooks";
 import { Icon } from "../parts/icon.tsx";
 import { useText } from "../parts/ui.ts";
 import { text } from "./text.ts";
+import { reloadWhenServed } from "../parts/lazy.ts";
 
 const restMs = 1_500;
 
@@ -18,9 +19,13 @@ export function Overlays(): JSX.Element {
     return () => clearTimeout(timer);
   }, []);
   const [Shown, setShown] = useState<{ readonly draw: Overlay }>();
-  const find = (): void => void import("./palette.tsx").then(({ Palette }) => setShown({ draw: Palette }));
+  const find = (): void =>
+    void import("./palette.tsx").then(({ Palette }) => setShown({ draw: Palette }), reloadWhenServed);
   const help = (): void =>
-    void import("./help-dialog.tsx").then(({ HelpDialog }) => setShown({ draw: HelpDialog }));
+    void import("./help-dialog.tsx").then(
+      ({ HelpDialog }) => setShown({ draw: HelpDialog }),
+      reloadWhenServed,
+    );
   return (
     <>
       <button type="button" class="find" data-keys="ctrl+k" onClick={find}>

@@ -1,10 +1,15 @@
 /** Loads and renders the page for the current route. */
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { useUi } from "../parts/ui.ts";
+import { PageTitle } from "../parts/page-title.tsx";
+import { useText, useUi } from "../parts/ui.ts";
 import type { HistoryEntry } from "../parts/router.ts";
-import { scheduleReload } from "../parts/lazy.ts";
-import { pageEntries, type PageComponent, type PageEntry } from "./pages.ts";
+import { reloadWhenServed } from "../parts/lazy.ts";
+import { pageEntries, prefetchPages, type PageComponent, type PageEntry } from "./pages.ts";
+import { text } from "./text.ts";
+
+/** Lets the first page load its data before other pages are prefetched. */
+const prefetchDelayMs = 3_000;
 
 /** Renders the current route's page once its module has loaded. */
 export function PageOutlet(): JSX.Element | null {
@@ -12,8 +17,23 @@ export function PageOutlet(): JSX.Element | null {
   const { datacenter, route } = router.address.value;
   const Page = usePage(pageEntries[route.page]);
   useFocusOnTitle(`${datacenter} ${JSON.stringify(route)}`, Page !== undefined);
+  useEffect(() => {
+    const timer = setTimeout(() => void prefetchPages().catch(() => undefined), prefetchDelayMs);
+    return () => clearTimeout(timer);
+  }, []);
   useRestoredScroll(router.entry.value, Page !== undefined);
   return Page === undefined ? null : <Page key={datacenter} route={route} />;
+}
+
+/** Stands in for a page whose script failed to load. */
+function Unavailable(): JSX.Element {
+  const words = useText(text);
+  return (
+    <>
+      <PageTitle title={words.unavailable} />
+      <p class="panel">{words.unavailableWhy}</p>
+    </>
+  );
 }
 
 /** Returns the page component of `entry`, or `undefined` while it loads. */
@@ -25,7 +45,10 @@ function usePage(entry: PageEntry): PageComponent | undefined {
       ({ Page }) => {
         if (isWanted) setLoaded({ entry, Page });
       },
-      () => scheduleReload(),
+      () => {
+        if (isWanted) setLoaded({ entry, Page: Unavailable });
+        reloadWhenServed();
+      },
     );
     return () => void (isWanted = false);
   }, [entry]);

@@ -10,6 +10,7 @@ export interface PageEntry {
 }
 
 const overview: PageEntry = { load: () => import("../pages/overview/overview.tsx") };
+const cluster: PageEntry = { load: () => import("../pages/cluster/cluster.tsx") };
 const services: PageEntry = { load: () => import("../pages/services/services.tsx") };
 const service: PageEntry = { load: () => import("../pages/service/service.tsx") };
 const instance: PageEntry = { load: () => import("../pages/instance/instance.tsx") };
@@ -34,7 +35,8 @@ const query: PageEntry = { load: () => import("../pages/queries/query.tsx") };
 
 export const pageEntries: Readonly<Record<Route["page"], PageEntry>> = {
   overview,
-  servers: overview,
+  servers: cluster,
+  cluster,
   services,
   service,
   serviceTab: service,
@@ -70,3 +72,8 @@ export const pageEntries: Readonly<Record<Route["page"], PageEntry>> = {
   peerTab: peers,
   unknown,
 };
+
+/** Loads the pages that an outage needs, so that they open even after the agent has stopped. */
+export async function prefetchPages(): Promise<void> {
+  for (const entry of [overview, services, service, instance, nodes, node, cluster]) await entry.load();
+}

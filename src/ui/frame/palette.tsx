@@ -1,27 +1,29 @@
-/** Command palette: searches pages, services, nodes and keys by name. Loaded lazily. */
+/** Command palette: searches pages, services, nodes, addresses, keys and ACL objects. Loaded lazily. */
 import type { JSX } from "preact";
 import { useEffect, useId, useRef, useState } from "preact/hooks";
 import { nodes, services } from "../data/sources/health.ts";
 import { importedServices } from "../data/sources/peers.ts";
 import type { Route } from "../model/address.ts";
-import { bestMatches } from "../model/palette.ts";
+import { bestMatches, isAddress } from "../model/palette.ts";
 import type { Query } from "../parts/router.ts";
 import { useLive } from "../parts/hooks/use-live.ts";
 import { useText, useUi } from "../parts/ui.ts";
-import { useKeyNames } from "./key-names.ts";
+import { itemNames, items } from "./navigation-items.ts";
+import { aclNames, useKeyNames, useServicesAt } from "./palette-sources.ts";
 import { overlayText } from "./overlay-text.ts";
 import { text } from "./text.ts";
 import { usePageStyle } from "../parts/page-style.ts";
 import style from "../style/overlays.css" with { type: "text" };
 
 interface Target {
-  readonly kind: "page" | "service" | "node" | "key";
+  readonly kind: "page" | "service" | "node" | "key" | keyof typeof aclTabs;
   readonly name: string;
   readonly route: Route;
   readonly query?: Query;
 }
 
 const shownMax = 12;
+const aclTabs = { policy: "policies", role: "roles", token: "tokens" } as const;
 
 /** Follows the ARIA combobox pattern: focus stays in the input, and arrow keys select a result. */
 export function Palette({ onClose }: { readonly onClose: () => void }): JSX.Element {
@@ -69,7 +71,7 @@ export function Palette({ onClose }: { readonly onClose: () => void }): JSX.Elem
       <ul id={listId} role="listbox" aria-label={words.find}>
         {targets.map((target, at) => (
           <li
-            key={`${target.kind} ${target.name}`}
+            key={at}
             id={`${listId}-${at}`}
             role="option"
             aria-selected={at === index}
@@ -92,23 +94,13 @@ function useTargets(typed: string): readonly Target[] {
   const imported = useLive(importedServices("")).value.value ?? [];
   const nodeRows = useLive(nodes).value.value ?? [];
   const keyNames = useKeyNames(typed);
-  const pages: readonly (readonly [string, Route])[] = [
-    [words.overview, { page: "overview" }],
-    [words.services, { page: "services" }],
-    [words.nodes, { page: "nodes" }],
-    [words.keys, { page: "folder", prefix: "" }],
-    [words.newKey, { page: "newKey", prefix: "" }],
-    [words.sessions, { page: "sessions" }],
-    [words.map, { page: "map" }],
-    [words.intentions, { page: "intentions" }],
-    [words.config, { page: "config" }],
-    [words.peers, { page: "peers" }],
-    [words.access, { page: "access" }],
-    [words.queries, { page: "queries" }],
-    [words.events, { page: "events" }],
-    [words.logs, { page: "logs" }],
-    [words.metrics, { page: "metrics" }],
-    [words.watch, { page: "watch" }],
+  const isOn = useUi().config.aclsEnabled;
+  const aclObjects = useLive(aclNames(isOn)).value.value ?? [];
+  const atAddress = useServicesAt(typed.trim());
+  const host = typed.trim().replace(/:\d*$/u, "");
+  const pages = [
+    ...itemNames.map((name) => [words[name], items[name].route] as const),
+    [words.newKey, { page: "newKey", prefix: "" }] as const,
   ];
   const all: readonly Target[] = [
     ...pages.map(([name, route]) => ({ kind: "page", name, route }) as const),
@@ -118,9 +110,24 @@ function useTargets(typed: string): readonly Target[] {
       query: { peer },
     })),
     ...nodeRows.map(({ Node }) => toTarget("node", Node, { page: "node", node: Node })),
+    ...aclObjects.map(({ kind, name, id }) =>
+      toTarget(kind, name, { page: "accessItem", tab: aclTabs[kind], id }),
+    ),
     ...keyNames.map((key) => toTarget("key", key, keyRoute(key))),
   ];
-  return bestMatches(typed, all, { nameOf: ({ name }) => name, countMax: shownMax });
+  const byAddress: readonly Target[] = [
+    ...atAddress.map((service) => ({
+      ...toTarget("service", service, { page: "service", service }),
+      query: { q: `address:${typed.trim()}` },
+    })),
+    ...nodeRows
+      .filter(({ Address }) => isAddress(typed.trim()) && Address.startsWith(host))
+      .map(({ Node, Address }) => toTarget("node", `${Node} (${Address})`, { page: "node", node: Node })),
+  ];
+  return [...byAddress, ...bestMatches(typed, all, { nameOf: ({ name }) => name, countMax: shownMax })].slice(
+    0,
+    shownMax,
+  );
 }
 
 function toTarget(kind: Target["kind"], name: string, route: Route): Target {

@@ -44,11 +44,17 @@ export function openShortcuts(page: Document): void {
     const sequence = event.timeStamp - beforeMs < followMs ? `${before} ${key}` : key;
     [before, beforeMs] = [key, event.timeStamp];
     const target = pressable(page, sequence) ?? pressable(page, key);
-    if (target === undefined) return;
+    if (target === undefined) return key === "j" || key === "k" ? focusList(page) : undefined;
     event.preventDefault();
     before = "";
     press(target, performance.now() + timeoutMs);
   });
+}
+
+/** Moves the focus into the page's list, whose rows then handle `J` and `K` themselves. */
+function focusList(page: Document): void {
+  if (page.querySelector("dialog[open]") !== null) return;
+  page.querySelector<HTMLElement>('main .row-link:not([tabindex="-1"]), main .tree [tabindex="0"]')?.focus();
 }
 
 /**

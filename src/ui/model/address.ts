@@ -9,6 +9,7 @@
 const patterns = {
   overview: "overview",
   servers: "overview/server-status",
+  cluster: "cluster",
   services: "services",
   service: "services/{service}",
   serviceTab: "services/{service}/{tab}",

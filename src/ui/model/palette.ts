@@ -32,3 +32,17 @@ export function bestMatches<Item>(
     .slice(0, countMax)
     .map(({ item }) => item);
 }
+
+/** Reports if the input is an IPv4 address or its start, with an optional port. */
+export function isAddress(typed: string): boolean {
+  return /^\d+\.[\d.]*(?::\d*)?$/u.test(typed);
+}
+
+/** Builds the catalog filter for instances at an address. An instance without an address has that of its node. */
+export function addressFilter(typed: string): string {
+  const [host = "", port] = typed.split(":");
+  const isComplete = port !== undefined;
+  const test = isComplete ? `== "${host}"` : `matches "^${host.replaceAll(".", "[.]")}"`;
+  const atHost = `(ServiceAddress ${test} or (ServiceAddress == "" and Address ${test}))`;
+  return port === undefined || port === "" ? atHost : `${atHost} and ServicePort == ${port}`;
+}

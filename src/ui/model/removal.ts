@@ -1,5 +1,6 @@
 /** Predicts if an instance reappears after it is deregistered from the catalog. */
 import type { Explanation } from "../../client/catalog/removal.ts";
+import type { Instance } from "../../client/catalog/rows.ts";
 
 /** Cause of re-registration; `unknowable` if the agent cannot be queried. */
 export type Reregistration =
@@ -31,4 +32,14 @@ export function reregistrationOf(explanation: Explanation | undefined): Reregist
 /** Reports if the instance must also be deregistered from its agent. */
 export function needsAgent(back: Reregistration): boolean {
   return back === "unreachable" || back === "configuration" || back === "agent";
+}
+
+/** Returns the sidecar proxies of an instance, among the mesh endpoints of its service. */
+export function sidecarsOf({ Node, Service }: Instance, endpoints: readonly Instance[]): readonly Instance[] {
+  return endpoints.filter(
+    (proxy) =>
+      proxy.Node.Node === Node.Node &&
+      proxy.Service.Kind === "connect-proxy" &&
+      proxy.Service.Proxy["DestinationServiceID"] === Service.ID,
+  );
 }

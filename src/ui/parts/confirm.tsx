@@ -7,6 +7,7 @@ import { ErrorMessage } from "./error-message.tsx";
 import { useProblemText } from "./loaded.tsx";
 import { MissingRule } from "./missing-rule.tsx";
 import { useText, useUi } from "./ui.ts";
+import { cleanServerMessage } from "../text/server-message.ts";
 
 const text = messages({
   en: { cancel: "Cancel", working: "Working…" },
@@ -92,7 +93,7 @@ export function NoticeList(): JSX.Element {
         {notices.shown.value.map(({ id, text: message, isError, act }) => (
           <div key={id} class={isError ? "notice is-error" : "notice"}>
             <div>
-              <span>{message}</span>
+              <span>{isError ? cleanServerMessage(message) : message}</span>
               {isError ? <MissingRule text={message} /> : null}
             </div>
             {act === undefined ? null : (

@@ -1,6 +1,7 @@
 /** Error message, with the missing ACL rule if permission was denied. */
 import type { JSX } from "preact";
 import { MissingRule } from "./missing-rule.tsx";
+import { cleanServerMessage } from "../text/server-message.ts";
 
 /** Renders nothing for "". */
 export function ErrorMessage({
@@ -13,7 +14,7 @@ export function ErrorMessage({
   if (text === "") return null;
   return (
     <div class="error" role="alert">
-      <p id={id}>{text}</p>
+      <p id={id}>{cleanServerMessage(text)}</p>
       <MissingRule text={text} />
     </div>
   );

@@ -21,7 +21,7 @@ export function useLazyModule<T>(load: () => Promise<T>): T | undefined {
     let isWanted = true;
     load().then((loaded) => {
       if (isWanted) setPart({ loaded });
-    }, reloadOnce);
+    }, reloadWhenServed);
     return () => void (isWanted = false);
   }, []);
   return part?.loaded;
@@ -29,17 +29,19 @@ export function useLazyModule<T>(load: () => Promise<T>): T | undefined {
 
 const reloadedKey = "proconsul-reloaded";
 const reloadEveryMs = 10_000;
+const probeEveryMs = 2_000;
 
-/** Schedules a rate-limited reload, for pages that cannot render without their chunks. */
-export function scheduleReload(): void {
-  const lastMs = Number(sessionStorage.getItem(reloadedKey) ?? 0);
-  setTimeout(reloadOnce, Math.max(0, lastMs + reloadEveryMs - Date.now()));
-}
-
-/** Reloads at most once per interval. Upgrading the agent removes the chunks that an open tab refers to. */
-export function reloadOnce(): void {
-  const lastMs = Number(sessionStorage.getItem(reloadedKey) ?? 0);
-  if (Date.now() - lastMs < reloadEveryMs) return;
-  sessionStorage.setItem(reloadedKey, String(Date.now()));
-  location.reload();
+/**
+ * Reloads the page after a chunk failed to load: an upgrade has removed it, or the agent was down, and browsers do not
+ * retry an import. Waits until the agent serves the page, since the browser would otherwise show its own error page.
+ */
+export function reloadWhenServed(): void {
+  const retry = (): void => void setTimeout(reloadWhenServed, probeEveryMs);
+  if (Date.now() - Number(sessionStorage.getItem(reloadedKey) ?? 0) < reloadEveryMs) return retry();
+  const reload = ({ ok }: Response): void => {
+    if (!ok) return retry();
+    sessionStorage.setItem(reloadedKey, String(Date.now()));
+    location.reload();
+  };
+  fetch(location.href, { cache: "no-store" }).then(reload, retry);
 }

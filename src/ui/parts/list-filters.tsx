@@ -4,7 +4,7 @@ import { useMemo } from "preact/hooks";
 import { countValues } from "../model/count-values.ts";
 import { compareNames } from "../model/names.ts";
 import { withExactTerm } from "../model/search-words.ts";
-import { statusFilters, type StatusFilter } from "../model/health/status-filter.ts";
+import { badgeOf, isSplit, statusFilters, type StatusFilter } from "../model/health/status-filter.ts";
 import style from "../style/lists.css" with { type: "text" };
 import { messages, renderCount } from "../text/language.ts";
 import { usePageStyle } from "./page-style.ts";
@@ -17,6 +17,7 @@ const text = messages({
     filters: "Filters",
     all: "All",
     down: "Down",
+    degraded: "Degraded",
     critical: "Failing",
     warning: "Warning",
     passing: "Passing",
@@ -28,7 +29,8 @@ const text = messages({
   zh: {
     filters: "筛选",
     all: "全部",
-    down: "完全不可用",
+    down: "不可用",
+    degraded: "降级",
     critical: "异常",
     warning: "警告",
     passing: "正常",
@@ -89,7 +91,7 @@ export function StatusChips<Row>({
       {status === undefined || status === "imported" ? (
         words[status ?? "all"]
       ) : (
-        <StatusBadge state={status === "down" ? "critical" : status} label={words[status]} />
+        <StatusBadge state={badgeOf(status)} label={words[status]} />
       )}{" "}
       <strong>{renderCount(count, language.value)}</strong>
     </button>
@@ -98,7 +100,11 @@ export function StatusChips<Row>({
     <div class="filters" role="group" aria-label={words.filters}>
       {chip(undefined, total)}
       {statusFilters
-        .filter((status) => counts.has(status) || permanent.has(status) || status === chosen)
+        .filter(
+          (status) =>
+            status === chosen ||
+            ((counts.has(status) || permanent.has(status)) && !isSplit(status, (one) => counts.has(one))),
+        )
         .map((status) => chip(status, counts.get(status) ?? 0))}
       {children}
     </div>

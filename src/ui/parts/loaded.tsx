@@ -6,6 +6,9 @@ import type { Live } from "../data/live.ts";
 import { messages, type Language } from "../text/language.ts";
 import { MissingRule } from "./missing-rule.tsx";
 import { useText, useUi } from "./ui.ts";
+import { isTokenRejection } from "../data/token.ts";
+import { cleanServerMessage } from "../text/server-message.ts";
+import { Age } from "./age.tsx";
 
 const text = messages({
   en: {
@@ -22,6 +25,9 @@ const text = messages({
     missing: "Not found.",
     filtered: "Some results are hidden by ACLs.",
     refused: (status: number) => `The request failed (HTTP ${status}).`,
+    stopped: "This data is out of date.",
+    lastUpdate: "Last update:",
+    logIn: "Log in with a token",
   },
   zh: {
     loading: "加载中",
@@ -37,6 +43,9 @@ const text = messages({
     missing: "未找到。",
     filtered: "部分结果因 ACL 被隐藏。",
     refused: (status: number) => `请求失败（HTTP ${status}）。`,
+    stopped: "此数据已过时。",
+    lastUpdate: "上次更新：",
+    logIn: "使用令牌登录",
   },
 });
 
@@ -55,10 +64,14 @@ export function Loaded<T>({
   readonly children: (value: T) => ComponentChildren;
 }): JSX.Element {
   const value = live.value.value;
-  const { problem, isLive, isFiltered } = live.freshness.value;
+  const { problem, isLive, isFiltered, asOfMs } = live.freshness.value;
+  const shared = useUi().live.connection.value.problem;
   if (value !== undefined) {
+    // The frame reports the problems of the connection, and pages report a deleted resource.
+    const hasStopped = problem !== undefined && problem.kind !== "missing" && shared === undefined;
     return (
-      <div class={isLive ? "" : "is-old"}>
+      <div class={hasStopped ? "is-old is-stopped" : isLive ? "" : "is-old"}>
+        {hasStopped ? <Stopped problem={problem} asOfMs={asOfMs} /> : null}
         {isFiltered ? <Filtered /> : null}
         {children(value)}
       </div>
@@ -67,6 +80,23 @@ export function Loaded<T>({
   if (problem === undefined) return <Waiting />;
   if (problem.kind === "missing" && missing !== undefined) return <div class="panel">{missing}</div>;
   return <ProblemPanel problem={problem} />;
+}
+
+/** Explains why the value below is not updated. */
+function Stopped({
+  problem,
+  asOfMs,
+}: {
+  readonly problem: Problem;
+  readonly asOfMs: number | undefined;
+}): JSX.Element {
+  const words = useText(text);
+  return (
+    <p class="page-alert">
+      <strong role="alert">{words.stopped}</strong> {sentences(problem, words)[0]} {words.lastUpdate}{" "}
+      <Age at={asOfMs} />
+    </p>
+  );
 }
 
 /** Warns that ACLs filtered the results, so that a short list is not taken as complete. */
@@ -112,16 +142,18 @@ export function ProblemPanel({ problem }: { readonly problem: Problem }): JSX.El
   const words = useText(text);
   const { access, isLoginShown } = useUi();
   const [title, why] = sentences(problem, words);
-  useEffect(() => {
-    const needsLogin =
-      title === words.unknownToken || (problem.kind === "denied" && access.token.peek() === "");
-    if (needsLogin) isLoginShown.value = true;
-  }, [title]);
   return (
     <div class="panel" role="alert">
       <p class="panel-title">{title}</p>
-      {why === "" ? null : <p>{why}</p>}
+      {why === "" ? null : <p>{cleanServerMessage(why)}</p>}
       <MissingRule text={why} />
+      {problem.kind === "denied" && access.token.value === "" ? (
+        <p>
+          <button type="button" onClick={() => void (isLoginShown.value = true)}>
+            {words.logIn}
+          </button>
+        </p>
+      ) : null}
     </div>
   );
 }
@@ -133,8 +165,7 @@ function sentences(problem: Problem, words: (typeof text)[Language]): readonly [
     case "leaderless":
       return [words.leaderless, words.leaderlessWhy];
     case "denied":
-      // "ACL not found" refers to the token itself, whatever was requested.
-      return problem.text.trim() === "ACL not found"
+      return isTokenRejection(problem)
         ? [words.unknownToken, words.unknownTokenWhy]
         : [words.denied, problem.text];
     case "absent":

@@ -6,9 +6,12 @@ import { useUi } from "./ui.ts";
 /** Sets the document title. The heading receives focus after navigation. */
 export function PageTitle({
   title,
+  heading = title,
   children,
 }: {
   readonly title: string;
+  /** The title with markup. */
+  readonly heading?: ComponentChildren;
   /** Content next to the heading. */
   readonly children?: ComponentChildren;
 }): JSX.Element {
@@ -19,7 +22,7 @@ export function PageTitle({
   }, [title, datacenter]);
   return (
     <header class="page-title">
-      <h1 tabIndex={-1}>{title}</h1>
+      <h1 tabIndex={-1}>{heading}</h1>
       {children}
     </header>
   );

@@ -8,7 +8,7 @@ const text = messages({
   en: {
     passing: "passing",
     warning: "warning",
-    critical: "critical",
+    critical: "failing",
     unreachable: "unreachable",
     maintenance: "in maintenance",
     unknown: "no checks",
@@ -16,7 +16,7 @@ const text = messages({
   zh: {
     passing: "正常",
     warning: "警告",
-    critical: "严重",
+    critical: "异常",
     unreachable: "不可达",
     maintenance: "维护中",
     unknown: "无检查",
@@ -30,7 +30,7 @@ export function StatusBadge({
 }: {
   readonly state: HealthStatus;
   /** Replaces the default label, such as "3/40 failing". */
-  readonly label?: string;
+  readonly label?: string | undefined;
 }): JSX.Element {
   const words = useText(text);
   return <span class={`state state-${state}`}>{label ?? words[state]}</span>;

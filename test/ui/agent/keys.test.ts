@@ -323,7 +323,7 @@ describeInBrowser("keys", () => {
     await page.getByRole("heading", { name: "down" }).waitFor();
   });
 
-  test("versions are compared, restored with one click, and purged", async () => {
+  test("versions are compared, restored after a review, and purged", async () => {
     for (const value of ["red", "green", "blue"]) await put("past/color", value);
     const { page, problems } = await show("past/color/edit");
     await realClick(page.getByRole("link", { name: "History" }));
@@ -334,6 +334,10 @@ describeInBrowser("keys", () => {
     await page.locator("ins").getByText("green").waitFor();
     expect(await accessibilityViolations(page)).toEqual([]);
     await realClick(page.getByLabel("Restore version").last());
+    await page.getByRole("dialog").locator("del", { hasText: "blue" }).waitFor();
+    await page.getByRole("dialog").locator("ins", { hasText: "red" }).waitFor();
+    expect((await stored("past/color")).Value).toBe("blue");
+    await realClick(button(page.getByRole("dialog"), "Restore"));
     await page.getByRole("cell", { name: "Restored" }).waitFor();
     expect((await stored("past/color")).Value).toBe("red");
     await button(page, "Purge history…").click();
@@ -341,6 +345,36 @@ describeInBrowser("keys", () => {
     await realClick(button(page, "Purge"));
     await page.getByText("No earlier version").waitFor();
     expect(await (await call("GET", "kv/past/color?versions")).json()).toHaveLength(1);
+    expect(problems).toEqual([]);
+  });
+
+  test("folders are filtered, reversed and compared, hits show their line, and secrets stay masked", async () => {
+    const values = {
+      "env/a/db.yaml": "host: one\npool: zebra",
+      "env/b/db.yaml": "host: two\npool: zebra",
+      "env/a/password": "hunter2",
+      "env/a/same": "1",
+      "env/b/same": "1",
+    };
+    for (const [key, value] of Object.entries(values)) await put(key, value);
+    const { page, problems } = await show("env/a/");
+    await field(page, "same").waitFor();
+    await button(page, "Key").click();
+    await page.locator("tbody tr:first-child", { hasText: "same" }).waitFor();
+    await page.getByLabel("Filter this folder").fill("PASS");
+    await field(page, "same").waitFor({ state: "detached" });
+    expect(await page.content()).not.toContain("hunter2");
+    await page.getByLabel("Show the hidden value of env/a/password").click();
+    await page.locator(".fixed-value", { hasText: "hunter2" }).waitFor();
+    await page.getByRole("link", { name: "Compare" }).click();
+    await page.getByLabel("Other folder").fill("env/b");
+    await page.keyboard.press("Enter");
+    await page.getByText("2 keys differ, 1 equal.").waitFor();
+    await page.locator("ins", { hasText: "two" }).waitFor();
+    expect(await page.content()).not.toContain("hunter2");
+    expect(await accessibilityViolations(page)).toEqual([]);
+    await followLink(page, `${agent.httpUrl}/ui/dc1/kv?q=zebra&values=1`);
+    await page.locator(".key-hits li", { hasText: "env/b/db.yaml" }).getByText("2 pool: zebra").waitFor();
     expect(problems).toEqual([]);
   });
 
@@ -357,6 +391,7 @@ describeInBrowser("keys", () => {
     await page.getByLabel("Restore gone/color").waitFor();
     expect(await accessibilityViolations(page)).toEqual([]);
     await realClick(page.getByLabel("Restore gone/color"));
+    await button(page.getByRole("dialog"), "Restore").click();
     await page.getByText("No recently deleted keys").waitFor();
     expect((await stored("gone/color")).Value).toBe("blue");
     expect(problems).toEqual([]);
@@ -373,6 +408,7 @@ describeInBrowser("keys", () => {
       route.fulfill({ status: 501, body: "requires Proconsul servers" }),
     );
     await realClick(page.locator(".crumbs").getByRole("link", { name: "vault" }));
+    await page.getByLabel("Show the hidden value of vault/secret").click();
     expect(await field(page, "secret").inputValue()).toBe("s");
     await realClick(page.getByRole("link", { name: "Recently deleted" }));
     await page.getByText("Key history needs Proconsul agents and servers").waitFor();

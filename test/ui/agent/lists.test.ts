@@ -81,7 +81,11 @@ describeInBrowser("lists", () => {
 
   test("a click on a status or a tag filters, and a bar finds either of two names", async () => {
     const page = await open("services?q=ls-");
-    await realClick(page.getByRole("button", { name: "Failing 2" }));
+    await realClick(page.getByRole("button", { name: "Down 1" }));
+    await expectRows(page, ["ls-out"]);
+    await realClick(page.getByRole("button", { name: "Degraded 1" }));
+    await expectRows(page, ["ls-half"]);
+    await page.goto(page.url().replace("degraded", "critical"));
     await expectRows(page, ["ls-out", "ls-half"]);
     await realClick(page.getByRole("button", { name: "v1", exact: true }));
     await expectRows(page, ["ls-half"]);

@@ -31,17 +31,17 @@ describeInBrowser("a failing node with 40 services", () => {
     await issue.getByText("No healthy instances left for hosted-38, hosted-39").waitFor();
     expect(await issue.allInnerTexts()).toEqual([expect.stringMatching(/^full.*no space left.*26 others/su)]);
     const headline = await page.getByRole("heading", { level: 1 }).innerText();
-    const count = Number(/^(\d+) services are failing, 1 node is failing$/u.exec(headline)?.[1]);
-    expect(count).toBeGreaterThanOrEqual(40);
+    const count = Number(/^\d+ services down, (\d+) degraded, 1 node failing$/u.exec(headline)?.[1]);
+    expect(count).toBeGreaterThanOrEqual(38);
     expect(await page.locator(".tile", { hasText: "Nodes" }).locator(".state").allInnerTexts()).toEqual([
       "1 failing",
     ]);
     expect(await accessibilityViolations(page)).toEqual([]);
     await page
       .locator(".tile", { hasText: "Services" })
-      .getByRole("link", { name: `${count} failing` })
+      .getByRole("link", { name: `${count} degraded` })
       .click();
-    await page.getByRole("button", { name: `Failing ${count}`, pressed: true }).waitFor();
+    await page.getByRole("button", { name: `Degraded ${count}`, pressed: true }).waitFor();
     expect(problems).toEqual([]);
   });
 

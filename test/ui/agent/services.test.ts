@@ -52,9 +52,9 @@ describeInBrowser("service pages", () => {
 
   test("the overview links from a health issue to the full check output", async () => {
     const page = await open("overview");
-    await page.getByRole("heading", { name: "1 service is failing", exact: true }).waitFor();
+    await page.getByRole("heading", { name: "1 service down", exact: true }).waitFor();
     await page.getByText("Nothing is listening on this address").waitFor();
-    await page.getByText("Failure tolerance: 0 (single server)").waitFor();
+    await page.getByText("Failure tolerance: 0").waitFor();
     expect(await accessibilityViolations(page)).toEqual([]);
     await page.getByRole("link", { name: hostile }).first().click();
     await page.getByText("1/1 failing").waitFor();
@@ -66,13 +66,13 @@ describeInBrowser("service pages", () => {
 
   test("the overview updates live", async () => {
     const page = await open("overview");
-    await page.getByRole("heading", { name: "1 service is failing", exact: true }).waitFor();
+    await page.getByRole("heading", { name: "1 service down", exact: true }).waitFor();
     await register(agent, "shop");
     await report(agent, "shop", { Status: "critical", Output: "out of stock" });
-    await page.getByRole("heading", { name: "2 services are failing", exact: true }).waitFor();
+    await page.getByRole("heading", { name: "2 services down", exact: true }).waitFor();
     await page.getByText("out of stock").waitFor();
     await report(agent, "shop", { Status: "passing" });
-    await page.getByRole("heading", { name: "1 service is failing", exact: true }).waitFor();
+    await page.getByRole("heading", { name: "1 service down", exact: true }).waitFor();
   });
 
   test("the service list sorts failing services first, escapes markup and updates live", async () => {

@@ -230,6 +230,7 @@ describeInBrowser("service mesh pages", () => {
     await realClick(page.getByRole("slider", { name: "Share of new" }), 0.5);
     await realClick(page.getByRole("button", { name: "Apply…" }));
     await page.getByRole("dialog").getByText("new: 10 % → 50 %").waitFor();
+    await page.getByRole("dialog").getByText("no healthy instance").first().waitFor();
     await put(agent, "/v1/config", { ...splitter, Meta: { owner: "other" } });
     await realClick(page.getByRole("button", { name: "Apply", exact: true }));
     await page.getByRole("alert").getByText("Someone else changed this split").waitFor();
@@ -310,6 +311,34 @@ describeInBrowser("service mesh pages", () => {
     expect(await accessibilityViolations(page)).toEqual([]);
   });
 
+  test("a large map starts on its problems, and folds the rest into groups that open", async () => {
+    const node = { Node: "wide", Address: "10.0.0.8" };
+    await put(agent, "/v1/catalog/register", node);
+    const sidecars = Array.from({ length: 64 }, (_, at) => {
+      const name = `${at < 32 ? "billing" : "search"}-${at}`;
+      const Proxy = {
+        DestinationServiceName: name,
+        Upstreams: [{ DestinationName: "api", LocalBindPort: 1 }],
+      };
+      return {
+        Service: {
+          Verb: "set",
+          Node: "wide",
+          Service: { Kind: "connect-proxy", ID: name, Service: `${name}-sidecar-proxy`, Port: 1, Proxy },
+        },
+      };
+    });
+    await put(agent, "/v1/txn", sidecars);
+    const { page, problems } = await openPage(`${agent.httpUrl}/ui/dc1/map`);
+    await page.getByRole("button", { name: "Problems", pressed: true }).waitFor();
+    await page.getByRole("button", { name: "All", exact: true }).click();
+    await page.getByRole("link", { name: /^billing-\*: group of 32 services/u }).click();
+    await page.getByRole("link", { name: /^billing-7:/u }).waitFor();
+    await page.getByRole("link", { name: /^search-\*: group of 32 services/u }).waitFor();
+    await put(agent, "/v1/catalog/deregister", node);
+    expect(problems).toEqual([]);
+  });
+
   test("a gateway shows its linked services", async () => {
     const page = await open("services/front/upstreams");
     await page.getByText("8443 http").waitFor();
@@ -326,7 +355,7 @@ describeInBrowser("service mesh pages", () => {
 
   test("config entries are searchable by name and kind", async () => {
     const page = await open("config?q=kind:splitter");
-    await page.getByRole("link", { name: "api" }).click();
+    await page.getByRole("link", { name: "api", exact: true }).click();
     await page.getByText("ServiceSubset").waitFor();
     const one = await open(
       `intentions/${encodeURIComponent(`:default:${encodeURIComponent(hostile)}::default:api`)}`,

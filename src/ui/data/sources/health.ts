@@ -75,13 +75,21 @@ export function instancesOf(service: string, peer: string): Source<readonly Inst
   };
 }
 
-/** Reads a node with its services and checks. Imported nodes have no topic. */
+/** The topic `nodes` would miss a check's output and a service's tags. Imported nodes have no topic. */
+function changesOfNode(name: string, peer: string): Pick<Source<unknown>, "topics" | "concerns"> {
+  const wanted = name.toLowerCase();
+  return {
+    topics: peer === "" ? ["catalog", "checks:any"] : [],
+    concerns: ({ node, key }) => (node || key).toLowerCase() === wanted,
+  };
+}
+
+/** Reads a node with its services and checks. */
 export function nodeOf(name: string, peer = ""): Source<NodeInfo> {
   return {
     key: `node:${JSON.stringify([name, peer])}`,
-    topics: peer === "" ? ["nodes"] : [],
+    ...changesOfNode(name, peer),
     read: (agent, options) => nodeInfo(agent, name, { ...options, peer }),
-    concerns: ({ key }) => key === name,
   };
 }
 
@@ -89,8 +97,7 @@ export function nodeOf(name: string, peer = ""): Source<NodeInfo> {
 export function checksOf(name: string, peer = ""): Source<readonly Check[]> {
   return {
     key: `checks of ${JSON.stringify([name, peer])}`,
-    topics: peer === "" ? ["nodes"] : [],
+    ...changesOfNode(name, peer),
     read: (agent, options) => nodeChecks(agent, name, { ...options, peer }),
-    concerns: ({ key }) => key === name,
   };
 }

@@ -12,11 +12,11 @@ export interface KeyValues {
   readonly skipped: ReadonlyMap<string, number | undefined>;
 }
 
-/** Consecutive children of a folder. */
+/** Some children of a folder. */
 export interface FolderPage {
   readonly prefix: string;
-  /** The child before the first; `undefined` at the start. */
-  readonly after: string | undefined;
+  /** Consecutive children that include `paths`. `after` is the child before them; `undefined` at the start. */
+  readonly span: { readonly after: string | undefined; readonly count: number };
   readonly paths: readonly string[];
   /** Larger values are skipped. */
   readonly valueBytesMax: number;
@@ -28,16 +28,21 @@ const blindBytesMax = 4 * 1024 * 1024;
 
 /** Reads the values on a page of a folder. Changing `turn` forces a read. */
 export function valuesOn(page: FolderPage, turn: number): Source<KeyValues> {
-  const { prefix, after, paths, valueBytesMax } = page;
+  const { prefix, span, paths, valueBytesMax } = page;
   const keys = paths.filter((path) => path === prefix || !path.endsWith("/"));
   return followed(keys, { prefix, id: `page ${turn}` }, async (agent, options) => {
     if (keys.length === 0) return { pairs: new Map(), skipped: new Map() };
-    const sizes = await kvSizes(agent, prefix, { ...options, after, limit: paths.length });
+    const sizes = await kvSizes(agent, prefix, { ...options, after: span.after, limit: span.count });
     if (sizes.size === 0) return readBlindly(agent, keys, options);
     const skipped = new Map([...sizes].filter(([, size]) => size > valueBytesMax));
     const wanted = keys.filter((key) => !skipped.has(key));
     return { pairs: await kvGetMany(agent, wanted, options), skipped };
   });
+}
+
+/** Reads scattered keys, such as search hits, up to a total size. */
+export function valuesAt(keys: readonly string[]): Source<KeyValues> {
+  return followed(keys, { prefix: "", id: "hits" }, (agent, options) => readBlindly(agent, keys, options));
 }
 
 /** Reads some keys of a folder, whatever their size. */

@@ -1,5 +1,4 @@
 /** Sources that work while the cluster has no leader. */
-import { agentMembers, type AgentMember } from "../../../client/agent/agent.ts";
 import {
   leaderlessForMs,
   staleRaftServers,
@@ -24,11 +23,4 @@ export const leaderlessSince: Source<number | undefined> = {
     const { value, index } = await leaderlessForMs(agent, options);
     return { value: value === undefined ? undefined : Date.now() - value, index };
   },
-};
-
-/** Gossip members known to the agent. */
-export const members: Source<readonly AgentMember[]> = {
-  key: "members",
-  topics: [],
-  read: async (agent, options) => ({ value: await agentMembers(agent, options), index: "0" }),
 };

@@ -45,7 +45,8 @@ describe("health issues", () => {
     const facts = { services: [service("web", ["n1"])], nodes, checks: [maintenance, check()] };
     expect(healthIssuesOf(facts)).toMatchObject([{ health: "maintenance", faults: [{ gist: "new disks" }] }]);
     expect(summaryOf(healthIssuesOf(facts), totalsOf(facts), false)).toMatchObject({
-      failingCount: 0,
+      downCount: 0,
+      degradedCount: 0,
       maintenanceCount: 1,
     });
   });

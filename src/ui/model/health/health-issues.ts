@@ -47,7 +47,9 @@ export function healthIssuesOf(facts: Facts): readonly HealthIssue[] {
 }
 
 function compareIssues(one: HealthIssue, other: HealthIssue): number {
+  const isLostServer = ({ isServer, health }: HealthIssue): boolean => isServer && health === "unreachable";
   return (
+    Number(isLostServer(other)) - Number(isLostServer(one)) ||
     Number(isDown(other)) - Number(isDown(one)) ||
     compareStatuses(one.health, other.health) ||
     (other.sinceMs ?? 0) - (one.sinceMs ?? 0) ||

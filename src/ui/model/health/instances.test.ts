@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { statusTerms, verdictOf } from "./health.ts";
 import { arrangeInstances, countInstances, groupInstances, hasTrait, versionOf } from "./instances.ts";
 import { exposedPathsOf, upstreamsOf } from "../mesh/proxy.ts";
-import { quorumOf } from "../quorum.ts";
+import { quorumOf } from "../cluster/quorum.ts";
 import { needsAgent, reregistrationOf } from "../removal.ts";
 import { unreachableCheck, check, instance } from "../testing/kit.ts";
 

@@ -18,13 +18,14 @@ test("a service counts as failing if only its node or its sidecar fails, but a n
   };
   const totals = totalsOf(facts);
   expect(totals).toEqual({
-    services: { total: 4, critical: 3, down: 1, passing: 1 },
+    services: { total: 4, critical: 3, down: 1, degraded: 2, passing: 1 },
     instances: { total: 5, critical: 2, passing: 3 },
     nodes: { total: 2, critical: 1, passing: 1 },
   });
   expect(summaryOf(healthIssuesOf(facts), totals, false)).toMatchObject({
     serviceCount: 4,
-    failingCount: 3,
+    downCount: 1,
+    degradedCount: 2,
     unreachableNodeCount: 1,
   });
 });

@@ -31,9 +31,7 @@ export function totalsOf({ services, checks, nodes }: Facts): Totals {
 }
 
 /** Sums groups of items, each with the filters that select it. */
-export function tallyOf(
-  groups: readonly (readonly [filters: readonly StatusFilter[], size: number])[],
-): Tally {
+function tallyOf(groups: readonly (readonly [filters: readonly StatusFilter[], size: number])[]): Tally {
   const tally: { total: number } & Partial<Record<StatusFilter, number>> = { total: 0 };
   for (const [filters, size] of groups) {
     tally.total += size;
@@ -45,8 +43,10 @@ export function tallyOf(
 /** Counts for the overview headline. */
 export interface Summary {
   readonly serviceCount: number;
-  /** Services with a failing instance, also if only its node or its sidecar fails. */
-  readonly failingCount: number;
+  /** Services without an instance that can serve requests. */
+  readonly downCount: number;
+  /** Other services with a failing instance, also if only its node or its sidecar fails. */
+  readonly degradedCount: number;
   readonly warnedCount: number;
   readonly unreachableServerCount: number;
   readonly unreachableNodeCount: number;
@@ -60,7 +60,8 @@ export function summaryOf(issues: readonly HealthIssue[], { services }: Totals, 
   const count = (fits: (issue: HealthIssue) => boolean): number => issues.filter(fits).length;
   return {
     serviceCount: services.total,
-    failingCount: services.critical ?? 0,
+    downCount: services.down ?? 0,
+    degradedCount: services.degraded ?? 0,
     warnedCount: count(({ health }) => health === "warning"),
     unreachableServerCount: count(({ health, isServer }) => health === "unreachable" && isServer),
     unreachableNodeCount: count(({ health, isServer }) => health === "unreachable" && !isServer),

@@ -25,6 +25,8 @@ export interface MapService extends ServiceTarget {
   readonly row: ServiceHealth | undefined;
   /** Requests and connections per second that its proxies reject. */
   readonly rejectedRate: number;
+  /** Set if this is the box of a group. The other fields then describe its worst member. */
+  readonly members?: readonly MapService[];
 }
 
 export interface Call {
@@ -48,6 +50,9 @@ export interface Graph {
   readonly services: ReadonlyMap<string, MapService>;
   readonly calls: readonly Call[];
 }
+
+/** Maps with more services start on their problems, and are grouped. */
+export const largeMapServices = 60;
 
 export interface MeshFacts {
   readonly datacenter: string;

@@ -24,6 +24,7 @@ export const text = messages({
     token: "token",
     role: "role",
     missing: "Not found. It may have been deleted.",
+    appliesAtOnce: "These permissions change at once:",
   },
   zh: {
     name: "名称",
@@ -48,5 +49,6 @@ export const text = messages({
     token: "令牌",
     role: "角色",
     missing: "未找到，可能已被删除。",
+    appliesAtOnce: "以下权限会立即变更：",
   },
 });

@@ -1,6 +1,5 @@
-/** Page for one policy: rule editor, server validation errors, and the tokens and roles that use it. */
+/** Page for one policy: its rules, and the tokens and roles that use it. */
 import type { JSX } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
 import type { AclPolicy } from "../../../client/acl/rows.ts";
 import { aclPolicies } from "../../../client/acl/store.ts";
 import { policyOf, rolesWith, tokensWith } from "../../data/sources/access.ts";
@@ -13,13 +12,13 @@ import { TextField } from "../../parts/rows/text-field.tsx";
 import { AclDeleteButton, AclForm } from "./acl-form.tsx";
 import { RowPage } from "../../parts/rows/row-page.tsx";
 import { useDraft } from "../../parts/rows/use-draft.ts";
-import { UsedBy } from "./used-by.tsx";
+import { reviewOf } from "./review.tsx";
+import { RuleEditor } from "./rule-editor.tsx";
+import { UsedBy, type Users } from "./used-by.tsx";
 
 const text = messages({
   en: {
     create: "New policy",
-    rules: "Rules",
-    rulesHint: 'key_prefix "app/" { policy = "read" }',
     datacenters: "Datacenters",
     datacentersWhy: "Leave empty to apply in all datacenters.",
     deleteWhy: "Tokens and roles lose this policy's permissions immediately.",
@@ -27,8 +26,6 @@ const text = messages({
   },
   zh: {
     create: "新建策略",
-    rules: "规则",
-    rulesHint: 'key_prefix "app/" { policy = "read" }',
     datacenters: "数据中心",
     datacentersWhy: "留空表示在所有数据中心生效。",
     deleteWhy: "令牌和角色会立即失去此策略的权限。",
@@ -78,6 +75,7 @@ function KnownPolicy({ id }: { readonly id: string }): JSX.Element {
           isBuiltIn ? null : (
             <AclDeleteButton kind={aclPolicies} id={id} name={name} tab="policies">
               {words.deleteWhy}
+              <UsedBy tokens={tokens} roles={roles} />
             </AclDeleteButton>
           )
         }
@@ -91,7 +89,7 @@ function KnownPolicy({ id }: { readonly id: string }): JSX.Element {
               </pre>
             </>
           ) : (
-            <PolicyForm id={id} row={row} />
+            <PolicyForm id={id} row={row} users={{ tokens, roles }} />
           )
         }
       </RowPage>
@@ -100,11 +98,18 @@ function KnownPolicy({ id }: { readonly id: string }): JSX.Element {
   );
 }
 
-function PolicyForm({ id, row }: { readonly id: string | undefined; readonly row: AclPolicy }): JSX.Element {
+function PolicyForm({
+  id,
+  row,
+  users,
+}: {
+  readonly id: string | undefined;
+  readonly row: AclPolicy;
+  readonly users?: Users;
+}): JSX.Element {
   const words = useText(text);
   const common = useText(editorText);
   const { router } = useUi();
-  const [fault, setFault] = useState("");
   const draft = useDraft(row, ({ Name, Description, Rules, Datacenters }) => ({
     Name,
     Description,
@@ -124,8 +129,15 @@ function PolicyForm({ id, row }: { readonly id: string | undefined; readonly row
         Rules: value.Rules,
         Datacenters: value.datacenters.split(/[\s,]+/u).filter((name) => name !== ""),
       })}
+      review={
+        users &&
+        reviewOf({
+          before: renderPolicy(row.Rules, row.Datacenters?.join(" ") ?? ""),
+          after: renderPolicy(Rules, datacenters),
+          users,
+        })
+      }
       onCreated={({ ID }) => router.go({ page: "accessItem", tab: "policies", id: ID })}
-      onRefused={setFault}
     >
       <TextField
         label={common.name}
@@ -138,13 +150,7 @@ function PolicyForm({ id, row }: { readonly id: string | undefined; readonly row
         value={Description}
         onChange={(value) => draft.change({ Description: value })}
       />
-      <RulesField
-        label={words.rules}
-        hint={words.rulesHint}
-        value={Rules}
-        fault={fault}
-        onChange={(value) => draft.change({ Rules: value })}
-      />
+      <RuleEditor value={Rules} onChange={(value) => draft.change({ Rules: value })} />
       <TextField
         label={words.datacenters}
         why={words.datacentersWhy}
@@ -155,43 +161,6 @@ function PolicyForm({ id, row }: { readonly id: string | undefined; readonly row
   );
 }
 
-/** Rule editor. Selects the offending line if a server error names one. */
-function RulesField({
-  label,
-  hint,
-  value,
-  fault,
-  onChange,
-}: {
-  readonly label: string;
-  readonly hint: string;
-  readonly value: string;
-  readonly fault: string;
-  readonly onChange: (value: string) => void;
-}): JSX.Element {
-  const area = useRef<HTMLTextAreaElement>(null);
-  useEffect(() => {
-    const line = Number(/\bAt (?<line>\d+):\d+/u.exec(fault)?.groups?.["line"] ?? 0);
-    if (line === 0 || area.current === null) return;
-    const lines = value.split("\n");
-    const start = lines.slice(0, line - 1).join("\n").length + (line > 1 ? 1 : 0);
-    area.current.focus();
-    area.current.setSelectionRange(start, start + (lines[line - 1]?.length ?? 0));
-  }, [fault]);
-  return (
-    <label class="field">
-      {label}
-      <textarea
-        ref={area}
-        class="code mono"
-        value={value}
-        placeholder={hint}
-        spellcheck={false}
-        rows={Math.min(24, Math.max(8, value.split("\n").length + 1))}
-        aria-invalid={fault !== ""}
-        aria-describedby={fault === "" ? undefined : "row-fault"}
-        onInput={({ currentTarget }) => onChange(currentTarget.value)}
-      />
-    </label>
-  );
+function renderPolicy(rules: string, datacenters: string): string {
+  return datacenters.trim() === "" ? rules : `# datacenters: ${datacenters.trim()}\n${rules}`;
 }

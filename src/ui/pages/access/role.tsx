@@ -13,7 +13,8 @@ import { TextField } from "../../parts/rows/text-field.tsx";
 import { AclDeleteButton, AclForm } from "./acl-form.tsx";
 import { RowPage } from "../../parts/rows/row-page.tsx";
 import { useDraft } from "../../parts/rows/use-draft.ts";
-import { UsedBy } from "./used-by.tsx";
+import { renderGrants, reviewOf } from "./review.tsx";
+import { UsedBy, type Users } from "./used-by.tsx";
 
 const text = messages({
   en: { create: "New role", deleteWhy: "Tokens lose this role's permissions immediately." },
@@ -51,6 +52,7 @@ function KnownRole({ id }: { readonly id: string }): JSX.Element {
   const { missing } = useText(editorText);
   const live = useLive(roleOf(id));
   const tokens = useLive(tokensWith({ role: id })).value.value;
+  const users = { tokens, roles: [] };
   const name = live.value.value?.Name ?? id;
   return (
     <>
@@ -61,17 +63,26 @@ function KnownRole({ id }: { readonly id: string }): JSX.Element {
         tools={
           <AclDeleteButton kind={aclRoles} id={id} name={name} tab="roles">
             {words.deleteWhy}
+            <UsedBy {...users} />
           </AclDeleteButton>
         }
       >
-        {(row) => <RoleForm id={id} row={row} />}
+        {(row) => <RoleForm id={id} row={row} users={users} />}
       </RowPage>
-      <UsedBy tokens={tokens} />
+      <UsedBy {...users} />
     </>
   );
 }
 
-function RoleForm({ id, row }: { readonly id: string | undefined; readonly row: AclRole }): JSX.Element {
+function RoleForm({
+  id,
+  row,
+  users,
+}: {
+  readonly id: string | undefined;
+  readonly row: AclRole;
+  readonly users?: Users;
+}): JSX.Element {
   const common = useText(editorText);
   const { router } = useUi();
   const { datacenter } = router.address.value;
@@ -83,6 +94,10 @@ function RoleForm({ id, row }: { readonly id: string | undefined; readonly row: 
       row={row}
       draft={draft}
       toRequest={(value) => ({ Name: value.Name, ...grantsOfDraft(value, datacenter) })}
+      review={
+        users &&
+        reviewOf({ before: renderGrants(grantDraftOf(row)), after: renderGrants(draft.value), users })
+      }
       onCreated={({ ID }) => router.go({ page: "accessItem", tab: "roles", id: ID })}
     >
       <TextField

@@ -9,6 +9,7 @@ import { AclForm } from "./acl-form.tsx";
 import { useOpenNewToken } from "./new-secret.tsx";
 import { text } from "./token-text.ts";
 import { useDraft } from "../../parts/rows/use-draft.ts";
+import { renderGrants, reviewOf } from "./review.tsx";
 
 interface TokenDraft extends GrantDraft {
   readonly Name: string;
@@ -67,8 +68,18 @@ export function TokenForm({
       ? { ExpirationTTL: value.lifetime.trim() }
       : { AccessorID: id, AuthMethod: row.AuthMethod, ExpirationTime: row.ExpirationTime }),
   });
+  const before = renderGrants({ ...grantDraftOf(row), Roles: row.Roles });
+  const review = id === undefined ? undefined : reviewOf({ before, after: renderGrants(draft.value) });
   return (
-    <AclForm kind={aclTokens} id={id} row={row} draft={draft} toRequest={toRequest} onCreated={openNewToken}>
+    <AclForm
+      review={review}
+      kind={aclTokens}
+      id={id}
+      row={row}
+      draft={draft}
+      toRequest={toRequest}
+      onCreated={openNewToken}
+    >
       <TextField label={words.name} value={draft.value.Name} onChange={(Name) => draft.change({ Name })} />
       <GrantFields value={draft.value} onChange={draft.change} />
       <RolePicker links={draft.value.Roles} onChange={(Roles) => draft.change({ Roles })} />

@@ -4,14 +4,14 @@ import type { AclRole, AclToken } from "../../../client/acl/rows.ts";
 import { useText, useUi } from "../../parts/ui.ts";
 import { text } from "./editor-text.ts";
 
-/** Renders nothing while `tokens` is undefined, that is, loading or not readable. */
-export function UsedBy({
-  tokens,
-  roles = [],
-}: {
+/** A list is undefined while it loads, or if it is not readable. */
+export interface Users {
   readonly tokens: readonly AclToken[] | undefined;
-  readonly roles?: readonly AclRole[] | undefined;
-}): JSX.Element | null {
+  readonly roles: readonly AclRole[] | undefined;
+}
+
+/** Renders nothing until the tokens are known. */
+export function UsedBy({ tokens, roles = [] }: Users): JSX.Element | null {
   const words = useText(text);
   const { router } = useUi();
   if (tokens === undefined) return null;

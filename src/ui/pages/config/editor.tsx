@@ -5,13 +5,15 @@ import { ClientUseError } from "../../../client/http/errors.ts";
 import { numberField, type JsonRecord } from "../../../client/json/shape.ts";
 import { entryKeyOf, writeEntry, type EntryKey } from "../../../client/mesh/config-entries.ts";
 import { parseEntry } from "../../../client/mesh/entry-parser.ts";
+import { ProconsulError } from "../../../lib/errors.ts";
 import { renderEntry, withSecretsOf } from "../../model/mesh/entry-text.ts";
-import { diffLines } from "../../model/keys/line-diff.ts";
 import { ErrorMessage } from "../../parts/error-message.tsx";
 import { useServerErrorText } from "../../parts/rows/use-disabled-reason.ts";
 import { useText, useUi } from "../../parts/ui.ts";
 import { messages } from "../../text/language.ts";
 import { examples } from "./examples.ts";
+import { LineDifference } from "../../parts/line-difference.tsx";
+import { EntryTargets } from "../service/mesh/target-health.tsx";
 
 const text = messages({
   en: {
@@ -54,6 +56,16 @@ function parseStrictly(source: string): JsonRecord {
   return parseEntry(source, (warning) => {
     throw new ClientUseError(warning);
   });
+}
+
+/** Returns undefined for text that is still being typed. Saving reports the error. */
+function parsedOrNothing(source: string): JsonRecord | undefined {
+  try {
+    return parseStrictly(source);
+  } catch (error) {
+    if (error instanceof ProconsulError) return undefined;
+    throw error;
+  }
 }
 
 export function NewEntry(): JSX.Element {
@@ -114,7 +126,7 @@ export function EntryEditor({ stored }: { readonly stored: JsonRecord }): JSX.El
     >
       {isOutdated ? (
         <div class="banner" role="status">
-          <Difference title={words.theirs} before={before} after={theirs} />
+          <LineDifference title={words.theirs} before={before} after={theirs} />
           <div class="toolbar">
             <button type="button" onClick={() => setDraft(undefined)}>
               {words.discard}
@@ -125,7 +137,7 @@ export function EntryEditor({ stored }: { readonly stored: JsonRecord }): JSX.El
           </div>
         </div>
       ) : null}
-      {source === before ? null : <Difference title={words.changes} before={before} after={source} />}
+      {source === before ? null : <LineDifference title={words.changes} before={before} after={source} />}
     </Form>
   );
 }
@@ -186,45 +198,10 @@ function Form({
           </a>
         </div>
       </div>
-      <div>{children}</div>
-    </form>
-  );
-}
-
-const contextLineCount = 2;
-
-/** Shows the changed lines with some context. */
-function Difference({
-  title,
-  before,
-  after,
-}: {
-  readonly title: string;
-  readonly before: string;
-  readonly after: string;
-}): JSX.Element {
-  const lines = diffLines(before.split("\n"), after.split("\n")).flatMap(({ added, removed, value }) => {
-    if (added || removed)
-      return value.map((line) => ({
-        kind: added ? "added" : "removed",
-        line: `${added ? "+" : "−"} ${line}`,
-      }));
-    const isLong = value.length > 2 * contextLineCount + 1;
-    const shown = isLong
-      ? [...value.slice(0, contextLineCount), "…", ...value.slice(-contextLineCount)]
-      : value;
-    return shown.map((line) => ({ kind: "same", line: `  ${line}` }));
-  });
-  return (
-    <section class="entry-difference" aria-label={title}>
-      <p>{title}</p>
-      <div class="mono">
-        {lines.map(({ kind, line }, at) => (
-          <div key={at} class={`line line-${kind}`}>
-            {line}
-          </div>
-        ))}
+      <div>
+        {children}
+        <EntryTargets entry={parsedOrNothing(source)} />
       </div>
-    </section>
+    </form>
   );
 }

@@ -232,7 +232,7 @@ function Remove({ row, service }: RemoveProps): JSX.Element {
 
 const loadRemoval = async (): Promise<typeof import("./removal.tsx")> => import("./removal.tsx");
 
-function LazyRemoval(props: RemoveProps & { readonly onClose: () => void }): JSX.Element | null {
+function LazyRemoval({ row, ...props }: RemoveProps & { readonly onClose: () => void }): JSX.Element | null {
   const part = useLazyModule(loadRemoval);
-  return part === undefined ? null : <part.Removal {...props} />;
+  return part === undefined ? null : <part.Removal rows={[row]} {...props} />;
 }

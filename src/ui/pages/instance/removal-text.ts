@@ -4,7 +4,7 @@ export const text = messages({
   en: {
     removeTitle: (id: string) => `Deregister ${id}?`,
     removeNow: "Deregister",
-    polling: "Checking how this instance is registered…",
+    checking: "Checking how this instance is registered…",
     removed: (id: string) => `Deregistered ${id}.`,
     server:
       "This instance is a cluster server. The leader keeps it registered while it is a member. Run “proconsul leave” on its node instead.",
@@ -20,11 +20,17 @@ export const text = messages({
       "The instance will also be deregistered from its agent, which would otherwise register it again within a minute.",
     unknowable:
       "The source of this registration is unknown. If an agent manages the instance, it returns within a minute.",
+    instances: (count: number) => `${count} instances`,
+    each: (count: number) => `For ${count} of them:`,
+    sidecars: (names: string) => `Also deregister the sidecar proxy ${names}`,
+    sidecarsStay: "A sidecar that stays registered keeps receiving traffic from the mesh.",
+    last: (service: string) => `${service} loses its last instance, and disappears from the catalog and DNS.`,
+    lastHealthy: (service: string) => `${service} loses its last healthy instance.`,
   },
   zh: {
     removeTitle: (id: string) => `注销 ${id}？`,
     removeNow: "注销",
-    polling: "正在检查此实例的注册来源…",
+    checking: "正在检查此实例的注册来源…",
     removed: (id: string) => `已注销 ${id}。`,
     server:
       "此实例是集群的服务器。只要它还是成员，Leader 就会保留其注册。请改为在该节点上运行“proconsul leave”。",
@@ -35,5 +41,11 @@ export const text = messages({
       "此实例定义在其 Agent 的配置中。注销立即生效，但若不从配置中删除，重启或重新加载后会再次出现。",
     agent: "也会从其 Agent 上注销此实例，否则它会在一分钟内被重新注册。",
     unknowable: "无法确定注册来源。如果此实例由某个 Agent 管理，它会在一分钟内重新出现。",
+    instances: (count: number) => `${count} 个实例`,
+    each: (count: number) => `其中 ${count} 个：`,
+    sidecars: (names: string) => `同时注销 sidecar 代理 ${names}`,
+    sidecarsStay: "未注销的 sidecar 会继续接收来自网格的流量。",
+    last: (service: string) => `${service} 将失去最后一个实例，并从目录和 DNS 中消失。`,
+    lastHealthy: (service: string) => `${service} 将失去最后一个健康实例。`,
   },
 });

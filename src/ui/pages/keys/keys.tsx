@@ -19,6 +19,7 @@ const FolderPane = lazy(async () => (await import("./folder/folder-pane.tsx")).F
 const KeyPane = lazy(async () => (await import("./key/key-pane.tsx")).KeyPane);
 const SelectionPane = lazy(async () => (await import("./folder/folder-pane.tsx")).SelectionPane);
 const NewKeyPane = lazy(async () => (await import("./edit/new-key-pane.tsx")).NewKeyPane);
+const SearchPane = lazy(async () => (await import("./folder/search-results.tsx")).SearchPane);
 const SearchResults = lazy(async () => (await import("./folder/search-results.tsx")).SearchResults);
 
 /** Handles the folder, key and new-key routes, so that the tree stays mounted between them. */
@@ -63,16 +64,20 @@ export function Page({ route }: { readonly route: Route }): JSX.Element {
           )}
         </div>
         <section class="keys-pane">
-          {selection.paths.value.size > 0 ? <SelectionPane selection={selection} /> : <Pane route={route} />}
+          {selection.paths.value.size > 0 ? (
+            <SelectionPane selection={selection} />
+          ) : (
+            <Pane route={route} isSearching={isSearching} />
+          )}
         </section>
       </div>
     </>
   );
 }
 
-function Pane({ route }: { readonly route: Route }): JSX.Element {
+function Pane({ route, isSearching }: { readonly route: Route; readonly isSearching: boolean }): JSX.Element {
   if (route.page === "key") return <KeyPane key={route.key} name={route.key} />;
   const prefix = pathOf(route);
   if (route.page === "newKey") return <NewKeyPane key={prefix} prefix={prefix} />;
-  return <FolderPane key={prefix} prefix={prefix} />;
+  return isSearching ? <SearchPane /> : <FolderPane key={prefix} prefix={prefix} />;
 }

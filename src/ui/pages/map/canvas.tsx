@@ -8,6 +8,7 @@ import { useText, useUi } from "../../parts/ui.ts";
 import { useDescriber } from "./describe.ts";
 import { text } from "./text.ts";
 import { useViewport, type Point, type Viewport } from "./use-viewport.ts";
+import { foldGroups } from "../../model/map/groups.ts";
 
 /** Geometry in pixels at scale 1. */
 const box = { width: 156, height: 28 } as const;
@@ -32,7 +33,21 @@ interface CanvasProps {
   readonly hasRates: boolean;
 }
 
-export function Canvas({ graph, isMarked, hasRates }: CanvasProps): JSX.Element {
+/** Keeps the open groups in the URL, as `open`. */
+export function Canvas({
+  graph,
+  isGrouped,
+  ...rest
+}: CanvasProps & { readonly isGrouped: boolean }): JSX.Element {
+  const open = useUi().router.query.value.get("open") ?? "";
+  const shown = useMemo(
+    () => (isGrouped ? foldGroups(graph, new Set(open.split(","))) : graph),
+    [graph, isGrouped, open],
+  );
+  return <Drawing graph={shown} {...rest} />;
+}
+
+function Drawing({ graph, isMarked, hasRates }: CanvasProps): JSX.Element {
   const words = useText(text);
   const ids = [...graph.services.keys()].toSorted();
   // Health and rates change often, and must not move anything.
@@ -137,7 +152,7 @@ function Boxes({
   readonly onPoint: (id: string | undefined) => void;
 }): JSX.Element {
   const words = useText(text);
-  const { state, focusHref } = useDescriber();
+  const { state, boxHref } = useDescriber();
   const [visited, setVisited] = useState("");
   const tabStop = layout.cells.has(visited) ? visited : layout.cells.keys().next().value;
   const [outgoing, incoming] = [Map.groupBy(calls, ({ from }) => from), Map.groupBy(calls, ({ to }) => to)];
@@ -147,6 +162,7 @@ function Boxes({
     const own = [...called, ...callers];
     const label = `${id}: ${state(service)}; ${words.neighbours(callers.length, called.length, own.filter(isDenied).length)}`;
     const flags = {
+      "is-group": service.members !== undefined,
       "is-marked": isMarked(service),
       "is-absent": (service.row?.total ?? 0) === 0,
       "is-down": service.row?.isDown === true,
@@ -162,7 +178,7 @@ function Boxes({
           ...Object.entries(flags).flatMap(([name, isSet]) => (isSet ? name : [])),
         ].join(" ")}
         style={{ left: `${x}px`, top: `${y}px`, width: `${box.width}px`, height: `${box.height}px` }}
-        href={focusHref(id)}
+        href={boxHref(service)}
         data-id={id}
         title={label}
         aria-label={label}
@@ -177,6 +193,7 @@ function Boxes({
       >
         <span class={`state state-${healthOf(service)}`} />
         <span class="map-name">{id}</span>
+        {service.members === undefined ? null : <span class="map-count">{service.members.length}</span>}
         {rejectedRate > 0 ? <span class="map-rejects" /> : null}
       </a>
     );

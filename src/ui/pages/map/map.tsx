@@ -1,7 +1,14 @@
 /** Live map of the service mesh. */
 import type { JSX } from "preact";
-import { useMemo } from "preact/hooks";
-import { around, healthOf, problemsOf, type Graph, type MapService } from "../../model/map/graph.ts";
+import { useMemo, useState } from "preact/hooks";
+import {
+  around,
+  healthOf,
+  largeMapServices,
+  problemsOf,
+  type Graph,
+  type MapService,
+} from "../../model/map/graph.ts";
 import type { SearchFields } from "../../model/search-words.ts";
 import { EmptyHint } from "../../parts/empty-hint.tsx";
 import { lazy } from "../../parts/lazy.ts";
@@ -12,10 +19,10 @@ import { NothingFound, SearchField, useSearch, type Search } from "../../parts/s
 import { useText, useUi } from "../../parts/ui.ts";
 import { usePageStyle } from "../../parts/page-style.ts";
 import style from "../../style/map.css" with { type: "text" };
-import { Canvas } from "./canvas.tsx";
 import { text } from "./text.ts";
 import { useGraph } from "./use-graph.ts";
 
+const Canvas = lazy(async () => (await import("./canvas.tsx")).Canvas);
 const CallTable = lazy(async () => (await import("./calls.tsx")).CallTable);
 const FocusPanel = lazy(async () => (await import("./calls.tsx")).FocusPanel);
 
@@ -73,8 +80,12 @@ function Views({
   const { router } = useUi();
   const query = router.query.value;
   const focus = graph.services.get(query.get("focus") ?? "");
-  const [wantsProblems, isTable] = [query.get("show") === "problems", query.get("view") === "table"];
   const problems = useMemo(() => problemsOf(graph), [graph]);
+  const isLarge = graph.services.size > largeMapServices;
+  // Decided once, so that a failure does not replace the map under the pointer.
+  const [startsOnProblems] = useState(isLarge && problems.services.size > 0);
+  const show = query.get("show") ?? (startsOnProblems && search.typed === "" ? "problems" : "all");
+  const [wantsProblems, isTable] = [show === "problems", query.get("view") === "table"];
   const shown = useMemo(() => {
     if (focus !== undefined) return around(graph, (service) => service === focus);
     const base = wantsProblems ? problems : graph;
@@ -94,8 +105,12 @@ function Views({
           <SearchField search={search} hint={words.hint} />
         </div>
         <div class="filters" role="group" aria-label={words.views}>
-          {chip(words.all, !wantsProblems && focus === undefined, { show: undefined, focus: undefined })}
+          {chip(words.all, !wantsProblems && focus === undefined, {
+            show: isLarge ? "all" : undefined,
+            focus: undefined,
+          })}
           {chip(words.problems, wantsProblems && focus === undefined, { show: "problems", focus: undefined })}
+          {query.has("open") ? chip(words.closeGroups, false, { open: undefined }) : null}
           {chip(words.table, isTable, { view: isTable ? undefined : "table" })}
         </div>
       </div>
@@ -115,7 +130,12 @@ function Views({
           {isTable ? (
             <CallTable graph={shown} />
           ) : (
-            <Canvas graph={shown} isMarked={isMarked} hasRates={hasRates} />
+            <Canvas
+              graph={shown}
+              isMarked={isMarked}
+              hasRates={hasRates}
+              isGrouped={shown.services.size > largeMapServices && focus === undefined && search.typed === ""}
+            />
           )}
           {focus === undefined ? null : <FocusPanel graph={shown} service={focus} />}
         </div>

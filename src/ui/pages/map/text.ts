@@ -51,6 +51,8 @@ export const text = messages({
     upstream: "declared upstream",
     intention: "intention",
     measured: "measured traffic",
+    group: (count: number, failing: number) => `group of ${count} services, ${failing} failing`,
+    closeGroups: "Close groups",
   },
   zh: {
     map: "网格地图",
@@ -71,7 +73,7 @@ export const text = messages({
     neighbours: (callers: number, called: number, denied: number) =>
       `${callers} 个下游，${called} 个上游${denied === 0 ? "" : `，${denied} 条被拒绝`}`,
     failing: "异常",
-    down: "完全不可用",
+    down: "不可用",
     sidecar: "sidecar 异常",
     absent: "没有可见的实例",
     remote: "远程",
@@ -101,5 +103,7 @@ export const text = messages({
     upstream: "声明的上游",
     intention: "意图",
     measured: "实测流量",
+    group: (count: number, failing: number) => `${count} 个服务的分组，${failing} 个异常`,
+    closeGroups: "收起分组",
   },
 });

@@ -158,7 +158,7 @@ function useColumns(): readonly Column<NodeRow>[] {
       width: "64px",
       cell: (node) => (node.health === "passing" ? null : <Age at={node.LastTransition} isSpan />),
     },
-    { name: "address", title: words.address, width: "minmax(100px, 1.5fr)", cell: ({ Address }) => Address },
+    { name: "address", title: words.address, width: "minmax(116px, 1.5fr)", cell: ({ Address }) => Address },
     {
       name: "services",
       title: words.services,

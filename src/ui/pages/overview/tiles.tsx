@@ -1,22 +1,20 @@
 /** Totals of services, instances, nodes and servers, each with a bar of its statuses. */
 import type { ComponentChildren, JSX } from "preact";
-import type { ClusterState } from "../../../client/operator/servers.ts";
 import type { Route } from "../../model/address.ts";
-import { serverRows } from "../../model/servers.ts";
-import { statusFiltersOf } from "../../model/health/status-filter.ts";
-import { tallyOf, type Tally, type Totals } from "../../model/health/totals.ts";
+import type { Tally, Totals } from "../../model/health/totals.ts";
 import { Icon, type IconName } from "../../parts/icon.tsx";
 import { useText, useUi } from "../../parts/ui.ts";
 import { renderCount } from "../../text/language.ts";
 import { text } from "./text.ts";
+import { badgeOf, isSplit, type StatusFilter } from "../../model/health/status-filter.ts";
 
-/** `cluster` is undefined while it loads, or if the token may not read it. */
+/** `children` are further tiles. */
 export function Tiles({
   totals,
-  cluster,
+  children,
 }: {
   readonly totals: Totals;
-  readonly cluster: ClusterState | undefined;
+  readonly children: ComponentChildren;
 }): JSX.Element | null {
   const words = useText(text);
   // A cluster always has a server, so zeros would only mean that ACLs hide everything.
@@ -26,19 +24,13 @@ export function Tiles({
       <Tile title={words.servicesTitle} icon="services" tally={totals.services} list={{ page: "services" }} />
       <Tile title={words.instancesTitle} icon="overview" tally={totals.instances} />
       <Tile title={words.nodesTitle} icon="nodes" tally={totals.nodes} list={{ page: "nodes" }} />
-      {cluster === undefined ? null : (
-        <Tile
-          title={words.servers}
-          icon="datacenter"
-          tally={tallyOf(serverRows(cluster).map(({ health }) => [statusFiltersOf({ health, peer: "" }), 1]))}
-        />
-      )}
+      {children}
     </ul>
   );
 }
 
-const problems = ["critical", "down", "warning", "maintenance"] as const;
-const segments = ["critical", "warning", "maintenance", "passing", "unknown"] as const;
+const problems = ["down", "degraded", "critical", "warning", "maintenance"] as const;
+const segments = ["down", "degraded", "critical", "warning", "maintenance", "passing", "unknown"] as const;
 
 function Tile({
   title,
@@ -54,7 +46,9 @@ function Tile({
 }): JSX.Element {
   const words = useText(text);
   const { router, language } = useUi();
-  const found = problems.filter((status) => tally[status] !== undefined);
+  const present = (status: StatusFilter): boolean =>
+    tally[status] !== undefined && !isSplit(status, (one) => one in tally);
+  const found = problems.filter(present);
   const hrefOf = (status?: string): string | undefined => list && router.href(list, { status });
   return (
     <li class="card tile">
@@ -66,11 +60,7 @@ function Tile({
       </MaybeLink>
       <p>
         {found.map((status) => (
-          <MaybeLink
-            key={status}
-            class={`state state-${status === "down" ? "critical" : status}`}
-            href={hrefOf(status)}
-          >
+          <MaybeLink key={status} class={`state state-${badgeOf(status)}`} href={hrefOf(status)}>
             {renderCount(tally[status] ?? 0, language.value)} {words[status]}
           </MaybeLink>
         ))}
@@ -79,11 +69,9 @@ function Tile({
         ) : null}
       </p>
       <div class="tile-bar" aria-hidden="true">
-        {segments.map((status) =>
-          tally[status] === undefined ? null : (
-            <i key={status} class={`is-${status}`} style={{ flexGrow: tally[status] }} />
-          ),
-        )}
+        {segments.filter(present).map((status) => (
+          <i key={status} class={`is-${badgeOf(status)}`} style={{ flexGrow: tally[status] }} />
+        ))}
       </div>
     </li>
   );

@@ -23,10 +23,14 @@ import { NothingFound, SearchField, useSearch } from "../../parts/search-field.t
 import { StatusBadge } from "../../parts/status-badge.tsx";
 import { usePeer, useText, useUi } from "../../parts/ui.ts";
 import { renderCount, type Language } from "../../text/language.ts";
-import { GroupList } from "./group-list.tsx";
 import { text } from "./text.ts";
 
+const GroupList = lazy(async () => (await import("./group-list.tsx")).GroupList);
 const Removal = lazy(async () => (await import("../instance/removal.tsx")).Removal);
+
+const FailingInstances = lazy(async () => (await import("./failing-instances.tsx")).FailingInstances);
+
+const idOf = ({ node, id }: InstanceRow): string => `${node}\u0000${id}`;
 
 const groupings = ["node", "version"] as const;
 
@@ -41,9 +45,14 @@ export function InstanceList({
   const { router } = useUi();
   const search = useSearch(instanceFields);
   const peer = usePeer();
-  const [removed, setRemoved] = useState<InstanceRow>();
+  const [removed, setRemoved] = useState<readonly InstanceRow[]>();
+  const [selected, setSelected] = useState<ReadonlySet<string>>(new Set());
   const mayRemove = peer === "" && rows.some(isDead);
-  const columns = [...useColumns(), ...(mayRemove ? [removalColumn(words, setRemoved)] : [])];
+  const actions = [
+    removalColumn(words, (row) => setRemoved([row])),
+    selectionColumn(words, selected, setSelected),
+  ];
+  const columns = [...useColumns(), ...(mayRemove ? actions.slice(0, rows.length > 1 ? 2 : 1) : [])];
   const query = router.query.value;
   const grouping = groupings.find((one) => one === query.get("group"));
   const chosen = traits.flatMap((trait) => {
@@ -62,12 +71,21 @@ export function InstanceList({
         ))}
         <GroupingMenu chosen={grouping ?? ""} />
       </div>
+      {mayRemove && rows.length > 1 && grouping === undefined ? (
+        <FailingInstances
+          rows={rows}
+          selected={shown.filter((row) => selected.has(idOf(row)))}
+          failing={shown.filter(isDead)}
+          onSelect={(some) => setSelected(new Set(some.map(idOf)))}
+          onRemove={setRemoved}
+        />
+      ) : null}
       {grouping === undefined ? (
         <DataTable
           label={words.instances}
           rows={shown}
           columns={columns}
-          idOf={({ node, id }) => `${node}\u0000${id}`}
+          idOf={idOf}
           hrefOf={({ node, id }) => router.href({ page: "instance", service, node, id }, { peer })}
           empty={
             <NothingFound
@@ -80,7 +98,7 @@ export function InstanceList({
         <GroupList service={service} groups={groupInstances(shown, grouping)} by={grouping} />
       )}
       {removed === undefined ? null : (
-        <Removal row={removed} service={service} onClose={() => setRemoved(undefined)} />
+        <Removal rows={removed} service={service} onClose={() => setRemoved(undefined)} />
       )}
     </>
   );
@@ -126,6 +144,31 @@ function removalColumn(
           {words.deregister}
         </button>
       ) : null,
+  };
+}
+
+function selectionColumn(
+  words: (typeof text)[Language],
+  selected: ReadonlySet<string>,
+  onChange: (selected: ReadonlySet<string>) => void,
+): Column<InstanceRow> {
+  const toggle = (id: string): void => {
+    const next = new Set(selected);
+    if (!next.delete(id)) next.add(id);
+    onChange(next);
+  };
+  return {
+    name: "select",
+    title: words.select,
+    width: "44px",
+    cell: (row) => (
+      <input
+        type="checkbox"
+        aria-label={`${words.select} ${row.id}`}
+        checked={selected.has(idOf(row))}
+        onChange={() => toggle(idOf(row))}
+      />
+    ),
   };
 }
 
@@ -190,10 +233,12 @@ function useColumns(): readonly Column<InstanceRow>[] {
     {
       name: "address",
       title: words.address,
-      width: "minmax(120px, 2.4fr)",
+      width: "minmax(168px, 2.4fr)",
       cell: ({ address, instance }) => (
         <span class="mono">
-          {address}
+          <span class="address" title={address}>
+            {address}
+          </span>
           <span class="quiet">{otherPortsText(instance.Service)}</span>
         </span>
       ),

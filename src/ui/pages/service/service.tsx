@@ -28,11 +28,11 @@ import { useLive } from "../../parts/hooks/use-live.ts";
 import { useDns, useTarget } from "../../parts/hooks/use-target.ts";
 import { renderShare } from "../../text/counts.ts";
 import { renderCount } from "../../text/language.ts";
-import { DashboardLink } from "./dashboard-link.tsx";
-import { TagList } from "./group-list.tsx";
 import { InstanceList } from "./instance-list.tsx";
 import { text } from "./text.ts";
 
+const DashboardLink = lazy(async () => (await import("./dashboard-link.tsx")).DashboardLink);
+const TagList = lazy(async () => (await import("./group-list.tsx")).TagList);
 const HealthHistory = lazy(async () => (await import("../../parts/health-history.tsx")).HealthHistory);
 const FloorBanner = lazy(async () => (await import("../../parts/floor-banner.tsx")).FloorBanner);
 const Intentions = lazy(async () => (await import("../intentions/intentions.tsx")).ServiceIntentions);
@@ -43,7 +43,7 @@ const LinkedServices = lazy(async () => (await import("./mesh/linked-services.ts
 
 /** Handles the service route and its tab routes. */
 export function Page({ route }: { readonly route: Route }): JSX.Element {
-  const { router } = useUi();
+  const { router, config } = useUi();
   const words = useText(text);
   const service = "service" in route ? route.service : "";
   const tab = route.page === "serviceTab" ? route.tab : "instances";
@@ -61,7 +61,9 @@ export function Page({ route }: { readonly route: Route }): JSX.Element {
         {peer === "" ? null : <a href={router.href({ page: "peer", peer })}>{words.from(peer)}</a>}
         {rows === undefined ? null : <State rows={rows} />}
         <span class="gap" />
-        {peer === "" ? <DashboardLink service={service} rows={rows ?? []} /> : null}
+        {peer === "" && "service" in config.dashboardUrlTemplates ? (
+          <DashboardLink service={service} rows={rows ?? []} />
+        ) : null}
         <CopyCommands commands={useCommands(service)} />
       </PageTitle>
       <Loaded live={live}>

@@ -41,6 +41,7 @@ export const text = messages({
     missingWhy: "Check the name, or register an instance:",
     absent: (view: string) => `No data for “${view}”.`,
     all: "All services",
+    select: "Select",
   },
   zh: {
     services: "服务",
@@ -81,5 +82,6 @@ export const text = messages({
     missingWhy: "请检查名称，或注册一个实例：",
     absent: (view: string) => `“${view}”没有数据。`,
     all: "全部服务",
+    select: "选择",
   },
 });

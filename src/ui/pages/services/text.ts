@@ -34,7 +34,7 @@ export const text = messages({
     tag: "标签",
     kind: "类型",
     ports: "端口",
-    down: "完全不可用",
+    down: "不可用",
     sidecar: "sidecar",
     from: (peer: string) => `来自 ${peer}`,
     ofAll: (shown: string, all: string) => `${all} 个中的 ${shown} 个`,

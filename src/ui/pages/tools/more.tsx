@@ -1,4 +1,4 @@
-/** Index of the less frequently used pages. */
+/** Index of the pages that do not fit in a phone's navigation bar. */
 import type { JSX } from "preact";
 import { PageTitle } from "../../parts/page-title.tsx";
 import { useText, useUi } from "../../parts/ui.ts";
@@ -31,6 +31,8 @@ const text = messages({
     watchWhat: "Watch any GET endpoint and see each change as a diff.",
     api: "HTTP API",
     apiWhat: "OpenAPI specification of this agent.",
+    cluster: "Cluster",
+    clusterWhat: "Servers, failure tolerance, backups, certificates and security.",
   },
   zh: {
     more: "更多",
@@ -58,10 +60,13 @@ const text = messages({
     watchWhat: "监视任意 GET 接口，以差异形式显示每次变化。",
     api: "HTTP API",
     apiWhat: "此 Agent 的接口说明（OpenAPI）。",
+    cluster: "集群",
+    clusterWhat: "服务器、容错数、备份、证书和安全。",
   },
 });
 
 const pageNames = [
+  "cluster",
   "sessions",
   "map",
   "intentions",

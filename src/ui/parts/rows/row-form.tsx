@@ -8,6 +8,7 @@ import { useText, useUi } from "../ui.ts";
 import { text } from "./text.ts";
 import { permissionName, useDisabledReason, useServerErrorText } from "./use-disabled-reason.ts";
 import type { RowDraft } from "./use-draft.ts";
+import { ConfirmDialog } from "../confirm.tsx";
 
 /** API operations for the edited resource. */
 export interface RowStore<Row, Request> {
@@ -28,8 +29,8 @@ export interface RowFormProps<Row, Draft, Request> {
   /** Builds the request. Thrown errors are shown in the form. */
   readonly toRequest: (draft: Draft) => Request;
   readonly onCreated: (row: Row) => void;
-  /** Called with each error, and with "" when a save starts, so that a field can mark the location. */
-  readonly onRefused?: (why: string) => void;
+  /** Consequences of the save, to confirm first. Undefined saves at once. */
+  readonly review?: JSX.Element | undefined;
   readonly children: ComponentChildren;
 }
 
@@ -40,7 +41,6 @@ function useSaving<Row extends { readonly ModifyIndex: number }, Draft extends o
   draft,
   toRequest,
   onCreated,
-  onRefused,
 }: RowFormProps<Row, Draft, Request>): {
   readonly fault: string;
   readonly isBusy: boolean;
@@ -69,10 +69,8 @@ function useSaving<Row extends { readonly ModifyIndex: number }, Draft extends o
   };
   const run = async (): Promise<void> => {
     setBusy(true);
-    onRefused?.("");
     const why = await save().catch(serverErrorText);
     setFault(why);
-    if (why !== "") onRefused?.(why);
     setBusy(false);
   };
   return { fault, isBusy, run };
@@ -81,16 +79,18 @@ function useSaving<Row extends { readonly ModifyIndex: number }, Draft extends o
 export function RowForm<Row extends { readonly ModifyIndex: number }, Draft extends object, Request>(
   props: RowFormProps<Row, Draft, Request>,
 ): JSX.Element {
-  const { permission, isNew, row, draft, children } = props;
+  const { permission, isNew, row, draft, review, children } = props;
   const words = useText(text);
   const disabledReason = useDisabledReason(permission);
   const { fault, isBusy, run } = useSaving(props);
+  const [isReviewing, setReviewing] = useState(false);
   return (
     <form
       class="row-form"
       onSubmit={(event) => {
         event.preventDefault();
-        void run();
+        if (review === undefined) void run();
+        else setReviewing(true);
       }}
     >
       {draft.isOutdated ? (
@@ -118,6 +118,16 @@ export function RowForm<Row extends { readonly ModifyIndex: number }, Draft exte
       {disabledReason === undefined ? null : (
         <MissingPermission right={permissionName(permission)} name={permission.Segment ?? ""} />
       )}
+      {isReviewing ? (
+        <ConfirmDialog
+          title={words.reviewTitle}
+          act={words.reviewAct}
+          onAct={run}
+          onClose={() => setReviewing(false)}
+        >
+          {review}
+        </ConfirmDialog>
+      ) : null}
     </form>
   );
 }

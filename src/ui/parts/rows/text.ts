@@ -13,6 +13,8 @@ export const text = messages({
     deleteAct: "Delete",
     deleted: (name: string) => `Deleted ${name}.`,
     deleteTitle: (name: string) => `Delete ${name}?`,
+    reviewTitle: "Apply these changes?",
+    reviewAct: "Apply",
   },
   zh: {
     save: "保存",
@@ -26,5 +28,7 @@ export const text = messages({
     deleteAct: "删除",
     deleted: (name: string) => `${name} 已删除。`,
     deleteTitle: (name: string) => `删除 ${name}？`,
+    reviewTitle: "应用这些修改？",
+    reviewAct: "应用",
   },
 });

@@ -1,7 +1,7 @@
 /** Form draft of a resource that others may change concurrently. */
 import { useState } from "preact/hooks";
 
-interface Cached<Draft> {
+interface DraftState<Draft> {
   readonly value: Draft;
   /** ModifyIndex that the draft is based on. */
   readonly index: number;
@@ -25,18 +25,18 @@ export function useDraft<Row extends { readonly ModifyIndex: number }, Draft ext
   row: Row,
   toDraft: (row: Row) => Draft,
 ): RowDraft<Row, Draft> {
-  const first = (from: Row): Cached<Draft> => ({
+  const first = (from: Row): DraftState<Draft> => ({
     value: toDraft(from),
     index: from.ModifyIndex,
     isTouched: false,
   });
-  const [cached, setPersistent] = useState(() => first(row));
-  const isNewer = row.ModifyIndex > cached.index;
-  const shown = isNewer && !cached.isTouched ? first(row) : cached;
+  const [state, setState] = useState(() => first(row));
+  const isNewer = row.ModifyIndex > state.index;
+  const shown = isNewer && !state.isTouched ? first(row) : state;
   return {
     ...shown,
-    isOutdated: isNewer && cached.isTouched,
-    change: (changes) => setPersistent({ ...shown, value: { ...shown.value, ...changes }, isTouched: true }),
-    begin: (from) => setPersistent(first(from)),
+    isOutdated: isNewer && state.isTouched,
+    change: (changes) => setState({ ...shown, value: { ...shown.value, ...changes }, isTouched: true }),
+    begin: (from) => setState(first(from)),
   };
 }

@@ -3,6 +3,7 @@ import type { AgentApi } from "../../../data/live.ts";
 import { renderJsonFile, renderYamlFile } from "../../../model/keys/key-file.ts";
 import { nameOf } from "../../../model/keys/paths.ts";
 import { gather } from "./gather.tsx";
+import { saveFile } from "../../../parts/save-file.ts";
 
 /** Reads all keys at and under `paths`, and starts the download. */
 export async function exportKeys(
@@ -13,14 +14,5 @@ export async function exportKeys(
   const entries = found.map(({ pair }) => ({ key: pair.Key, value: pair.Value, flags: pair.Flags }));
   const content = format === "json" ? renderJsonFile(entries) : await renderYamlFile(entries);
   const name = paths.length === 1 ? nameOf(paths[0] ?? "").replace("/", "") : "";
-  saveFile(`${name === "" ? "keys" : name}.${format}`, content);
-}
-
-function saveFile(name: string, content: string): void {
-  const url = URL.createObjectURL(new Blob([content], { type: "application/octet-stream" }));
-  const link = document.createElement("a");
-  link.href = url;
-  link.download = name;
-  link.click();
-  URL.revokeObjectURL(url);
+  saveFile(`${name === "" ? "keys" : name}.${format}`, [content]);
 }

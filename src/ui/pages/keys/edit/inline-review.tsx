@@ -16,7 +16,7 @@ import { bytesOfText } from "../../../model/keys/text-bytes.ts";
 import { findSyntaxProblem, type SyntaxProblem } from "../../../model/keys/validate.ts";
 import { syntaxOfEdit } from "../../../model/keys/value.ts";
 import { ErrorMessage } from "../../../parts/error-message.tsx";
-import { reloadOnce } from "../../../parts/lazy.ts";
+import { reloadWhenServed } from "../../../parts/lazy.ts";
 import { ProblemPanel, useProblemText } from "../../../parts/loaded.tsx";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { useLive } from "../../../parts/hooks/use-live.ts";
@@ -104,7 +104,7 @@ function useSyntaxProblems(edits: InlineEdits): Problems | undefined {
     const checks = [...edits].map(
       async ([key, edit]) => [key, await findSyntaxProblem(edit.text, syntaxOfEdit(edit, key))] as const,
     );
-    Promise.all(checks).then((found) => setProblems(new Map(found)), reloadOnce);
+    Promise.all(checks).then((found) => setProblems(new Map(found)), reloadWhenServed);
   }, [edits]);
   return problems;
 }

@@ -3,7 +3,7 @@ import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { findSyntaxProblem, type SyntaxProblem } from "../../../model/keys/validate.ts";
 import type { Syntax } from "../../../model/keys/value.ts";
-import { reloadOnce } from "../../../parts/lazy.ts";
+import { reloadWhenServed } from "../../../parts/lazy.ts";
 import { useProblemText } from "../../../parts/loaded.tsx";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { renderMoment } from "../../../text/age.ts";
@@ -53,7 +53,7 @@ export function SaveTools({ syntax, ...props }: SaveProps & { readonly syntax: S
         data-keys="ctrl+s"
         title="Ctrl S"
         disabled={isBusy || !isReady}
-        onClick={() => void check().catch(reloadOnce)}
+        onClick={() => void check().catch(reloadWhenServed)}
       >
         {words.save}
       </button>

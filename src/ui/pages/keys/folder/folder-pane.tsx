@@ -21,6 +21,7 @@ import { useReadOnlyReason } from "../use-read-only-reason.ts";
 import { FolderTable } from "./folder-table.tsx";
 import { text } from "./text.ts";
 
+const FolderComparison = lazy(async () => (await import("./folder-comparison.tsx")).FolderComparison);
 const DeletedKeys = lazy(async () => (await import("../history/deleted-keys.tsx")).DeletedKeys);
 
 export function FolderPane({ prefix }: { readonly prefix: string }): JSX.Element {
@@ -29,7 +30,7 @@ export function FolderPane({ prefix }: { readonly prefix: string }): JSX.Element
   const { router, language } = useUi();
   const count = useLive(countBelow(prefix));
   const actions = usePathActions();
-  const showsDeleted = router.query.value.get("view") === "deleted";
+  const view = (["deleted", "compare"] as const).find((name) => name === router.query.value.get("view"));
   const disabledReason = useReadOnlyReason(prefix);
   const own = { paths: [prefix], actions, disabledReason };
   const route = { page: "folder", prefix } as const;
@@ -58,13 +59,26 @@ export function FolderPane({ prefix }: { readonly prefix: string }): JSX.Element
       <Tabs
         label={words.views}
         tabs={[
-          { title: words.keysTab, href: router.href(route), isOpen: !showsDeleted },
-          { title: words.deletedTab, href: router.href(route, { view: "deleted" }), isOpen: showsDeleted },
+          { title: words.keysTab, href: router.href(route), isOpen: view === undefined },
+          {
+            title: words.deletedTab,
+            href: router.href(route, { view: "deleted" }),
+            isOpen: view === "deleted",
+          },
+          ...(prefix === ""
+            ? []
+            : [
+                {
+                  title: words.compareTab,
+                  href: router.href(route, { view: "compare" }),
+                  isOpen: view === "compare",
+                },
+              ]),
         ]}
       />
-      {showsDeleted ? (
-        <DeletedKeys prefix={prefix} />
-      ) : (
+      {view === "deleted" ? <DeletedKeys prefix={prefix} /> : null}
+      {view === "compare" ? <FolderComparison prefix={prefix} /> : null}
+      {view !== undefined ? null : (
         <>
           <Loaded live={count}>
             {(keys) =>

@@ -3,7 +3,7 @@ import type { JSX } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { valuesOn } from "../../../data/sources/key-values.ts";
 import { childrenOf } from "../../../data/sources/keys.ts";
-import type { LivePages } from "../../../data/live.ts";
+import { arrangeChildren } from "../../../model/keys/folders.ts";
 import { inlineBytesMax } from "../../../model/keys/value.ts";
 import { lazy } from "../../../parts/lazy.ts";
 import { ProblemPanel } from "../../../parts/loaded.tsx";
@@ -36,12 +36,11 @@ export function FolderTable({
 }): JSX.Element {
   usePageStyle(style);
   const words = useText(text);
-  const { children, from, paths } = useFolderPage(prefix);
+  const { total, from, paths, span } = useFolderPage(prefix);
   const editing = useInlineEdits(prefix);
   const [turn, setTurn] = useState(0);
   const [isReviewing, setReviewing] = useState(false);
-  const after = children.rows.value?.[from - 1];
-  const live = useLive(valuesOn({ prefix, after, paths, valueBytesMax: inlineBytesMax }, turn));
+  const live = useLive(valuesOn({ prefix, span, paths, valueBytesMax: inlineBytesMax }, turn));
   // Keeps the fields mounted while a new or deleted key reloads the page.
   const { value: values } = useLastKnown(prefix, live.value.value);
   const { problem } = live.freshness.value;
@@ -53,19 +52,10 @@ export function FolderTable({
       {reasons.length > 0 && !reasons.includes(undefined) ? (
         <p class="banner">{disabledReason ?? reasons[0]}</p>
       ) : null}
+      <FolderFilter isEmpty={paths.length === 0} total={total} />
       {paths.length === 0 ? null : (
         <table class="kv-table folder-table" aria-label={words.table}>
-          <thead>
-            <tr>
-              <th scope="col">{words.key}</th>
-              <th scope="col">{words.value}</th>
-              <th scope="col">{words.type}</th>
-              <th scope="col">{words.size}</th>
-              <th scope="col">
-                <span class="sr-only">{words.actions}</span>
-              </th>
-            </tr>
-          </thead>
+          <Head />
           <tbody>
             {paths.map((path, at) => {
               const row = { path, actions, disabledReason: reasons[at] };
@@ -75,7 +65,7 @@ export function FolderTable({
           </tbody>
         </table>
       )}
-      <Pager list={children} from={from} />
+      <Pager total={total} from={from} />
       <SaveBar editing={editing} onReview={review} />
       {isReviewing ? (
         <InlineReview
@@ -90,38 +80,94 @@ export function FolderTable({
 }
 
 interface ShownPage {
-  readonly children: LivePages<string>;
-  /** Position of the first row in the folder. */
+  /** Position of the first row among the matching ones. */
   readonly from: number;
+  readonly total: number;
   readonly paths: readonly string[];
+  /** Consecutive children that include `paths`, and the child before them. */
+  readonly span: { readonly after: string | undefined; readonly count: number };
 }
 
-/** Loads the folder's names up to the page in the URL. A page beyond the end shows the last one. */
+/**
+ * Loads the folder's names up to the page in the URL, or all names for a filter or the reverse order. A page beyond the
+ * end shows the last one.
+ */
 function useFolderPage(prefix: string): ShownPage {
   const { live, router } = useUi();
   const children = useMemo(() => live.openPages(childrenOf(prefix)), [live, prefix]);
   useEffect(() => () => children.close(), [children]);
   const all = children.rows.value ?? [];
-  const requested = Math.max(1, Math.trunc(Number(router.query.value.get("page"))) || 1);
-  const total = children.total.value ?? all.length;
+  const query = router.query.value;
+  const [filter, isDescending] = [query.get("filter") ?? "", query.get("sort") === "-key"];
+  const needsAll = filter !== "" || isDescending;
+  const matching = needsAll ? arrangeChildren(all, { prefix, filter, isDescending }) : all;
+  const requested = Math.max(1, Math.trunc(Number(query.get("page"))) || 1);
+  const total = needsAll ? matching.length : (children.total.value ?? all.length);
   const from = (Math.max(1, Math.min(requested, Math.ceil(total / pageRows))) - 1) * pageRows;
-  const isShort = all.length < from + pageRows && children.hasMore.value;
+  const isShort = (needsAll || all.length < from + pageRows) && children.hasMore.value;
   useEffect(() => {
     if (isShort) children.more();
   }, [children, isShort, all.length]);
-  return { children, from, paths: all.slice(from, from + pageRows) };
+  const paths = matching.slice(from, from + pageRows);
+  const positions = paths.map((path) => all.indexOf(path));
+  const first = Math.min(...positions);
+  return { from, total, paths, span: { after: all[first - 1], count: Math.max(...positions) - first + 1 } };
 }
 
-function Pager({
-  list,
-  from,
+function FolderFilter({
+  isEmpty,
+  total,
 }: {
-  readonly list: LivePages<string>;
-  readonly from: number;
+  readonly isEmpty: boolean;
+  readonly total: number;
 }): JSX.Element | null {
   const words = useText(text);
+  const { router } = useUi();
+  const filter = router.query.value.get("filter") ?? "";
+  if (filter === "" && total < 2) return null;
+  return (
+    <div class="toolbar">
+      <input
+        type="search"
+        aria-label={words.filter}
+        placeholder={words.filter}
+        value={filter}
+        autocomplete="off"
+        spellcheck={false}
+        onInput={({ currentTarget }) => router.setQuery({ filter: currentTarget.value, page: undefined })}
+      />
+      {isEmpty ? <span role="status">{words.nothingFound(filter)}</span> : null}
+    </div>
+  );
+}
+
+function Head(): JSX.Element {
+  const words = useText(text);
+  const { router } = useUi();
+  const isDescending = router.query.value.get("sort") === "-key";
+  const reverse = (): void => router.setQuery({ sort: isDescending ? undefined : "-key", page: undefined });
+  return (
+    <thead>
+      <tr>
+        <th scope="col" aria-sort={isDescending ? "descending" : "ascending"}>
+          <button type="button" class="sort" title={words.sortByKey} onClick={reverse}>
+            {words.key} <span aria-hidden="true">{isDescending ? "↓" : "↑"}</span>
+          </button>
+        </th>
+        <th scope="col">{words.value}</th>
+        <th scope="col">{words.type}</th>
+        <th scope="col">{words.size}</th>
+        <th scope="col">
+          <span class="sr-only">{words.actions}</span>
+        </th>
+      </tr>
+    </thead>
+  );
+}
+
+function Pager({ total, from }: { readonly total: number; readonly from: number }): JSX.Element | null {
+  const words = useText(text);
   const { router, language } = useUi();
-  const total = list.total.value ?? 0;
   if (total <= pageRows) return null;
   const number = (count: number): string => renderCount(count, language.value);
   const page = from / pageRows + 1;

@@ -8,6 +8,7 @@ import { formOf, syntaxOf } from "../../../model/keys/value.ts";
 import { Icon } from "../../../parts/icon.tsx";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { renderSize } from "../../../text/size.ts";
+import { Masked } from "../masked.tsx";
 import { ActionButtons, ActionMenu, type PathActions } from "../path-actions.tsx";
 import { text } from "./text.ts";
 import type { InlineEditing } from "./use-inline-edits.ts";
@@ -94,20 +95,22 @@ export function KeyRow({
         </a>
       </th>
       <td>
-        {isEditable || edit !== undefined ? (
-          <ValueField
-            label={words.valueLabel(name)}
-            value={edit?.text ?? stored ?? ""}
-            onChange={(typed) => editing.set(path, { base: edit?.base ?? stored ?? "", text: typed })}
-            onRevert={() => editing.set(path, undefined)}
-            onReview={onReview}
-          />
-        ) : (
-          <div class="fixed-value" title={obstacle === undefined ? disabledReason : words.openKey}>
-            {obstacle === undefined ? null : <span class="tag">{words[obstacle]}</span>}
-            {previewOf(stored ?? "")}
-          </div>
-        )}
+        <Masked name={path}>
+          {isEditable || edit !== undefined ? (
+            <ValueField
+              label={words.valueLabel(name)}
+              value={edit?.text ?? stored ?? ""}
+              onChange={(typed) => editing.set(path, { base: edit?.base ?? stored ?? "", text: typed })}
+              onRevert={() => editing.set(path, undefined)}
+              onReview={onReview}
+            />
+          ) : (
+            <div class="fixed-value" title={obstacle === undefined ? disabledReason : words.openKey}>
+              {obstacle === undefined ? null : <span class="tag">{words[obstacle]}</span>}
+              {previewOf(stored ?? "")}
+            </div>
+          )}
+        </Masked>
         {hasConflict ? (
           <p class="row-conflict" role="alert">
             <Icon name="alert" /> {words.conflict}

@@ -3,7 +3,7 @@ import { computed, signal, type ReadonlySignal } from "@preact/signals";
 import type { JSX } from "preact";
 import { useEffect, useMemo } from "preact/hooks";
 import { kvSearch, type KvSearchResult } from "../../../../client/kv/search.ts";
-import { searchWords } from "../../../model/keys/marks.ts";
+import { markHits, searchWords } from "../../../model/keys/marks.ts";
 import type { TreeRow } from "../../../model/keys/tree.ts";
 import type { AgentApi } from "../../../data/live.ts";
 import { ErrorMessage } from "../../../parts/error-message.tsx";
@@ -13,6 +13,13 @@ import { renderCount } from "../../../text/language.ts";
 import type { Selection } from "../selection.ts";
 import { text } from "./text.ts";
 import { Tree, type TreeSource } from "../tree.tsx";
+import type { KvPair } from "../../../../client/kv/kv.ts";
+import { valuesAt } from "../../../data/sources/key-values.ts";
+import { matchingLine } from "../../../model/keys/folders.ts";
+import { formOf } from "../../../model/keys/value.ts";
+import { useLive } from "../../../parts/hooks/use-live.ts";
+import { PageTitle } from "../../../parts/page-title.tsx";
+import { Masked } from "../masked.tsx";
 
 /** State of a paginated search. */
 interface KeySearch extends TreeSource {
@@ -35,6 +42,81 @@ export function SearchResults({
   readonly selection: Selection;
   readonly current: string;
 }): JSX.Element {
+  const search = useKeySearch();
+  return (
+    <>
+      <SearchStatus search={search} />
+      <Tree folders={search} selection={selection} current={current} marked={search.words} />
+    </>
+  );
+}
+
+const hitsMax = 50;
+
+/** Shows the first results with their full path and the matching line, in the wide pane. */
+export function SearchPane(): JSX.Element {
+  const words = useText(text);
+  const { router } = useUi();
+  const search = useKeySearch();
+  const keys = search.response.value?.keys ?? [];
+  const values = useLive(valuesAt(keys.slice(0, hitsMax))).value.value;
+  const query = Object.fromEntries(router.query.value);
+  return (
+    <>
+      <PageTitle title={words.results} />
+      <ul class="key-hits">
+        {keys.slice(0, hitsMax).map((key) => (
+          <li key={key}>
+            <a class="mono" href={router.href({ page: "key", key }, query)}>
+              <Highlighted value={key} words={search.words} />
+            </a>
+            <Excerpt pair={values?.pairs.get(key)} words={search.words} />
+          </li>
+        ))}
+      </ul>
+      {keys.length > hitsMax ? <p class="quiet">{words.onlyFirst(hitsMax)}</p> : null}
+    </>
+  );
+}
+
+/** Shows the matching line of a text value, or else its first. */
+function Excerpt({
+  pair,
+  words,
+}: {
+  readonly pair: KvPair | undefined;
+  readonly words: readonly string[];
+}): JSX.Element | null {
+  const form = pair && formOf(pair.Value);
+  if (pair === undefined || form?.kind !== "text") return null;
+  const line = matchingLine(form.text, words) ?? matchingLine(form.text, [""]);
+  return (
+    <p class="mono excerpt">
+      <Masked name={pair.Key}>
+        <span class="quiet">{line?.number}</span> <Highlighted value={line?.text ?? ""} words={words} />
+      </Masked>
+    </p>
+  );
+}
+
+function Highlighted({
+  value,
+  words,
+}: {
+  readonly value: string;
+  readonly words: readonly string[];
+}): JSX.Element {
+  return (
+    <>
+      {markHits(value, words).map(({ text: part, isHit }, at) =>
+        isHit ? <mark key={at}>{part}</mark> : part,
+      )}
+    </>
+  );
+}
+
+/** Runs the search in the URL. */
+function useKeySearch(): KeySearch {
   const { live, router } = useUi();
   const typed = router.query.value.get("q") ?? "";
   const inValues = router.query.value.has("values");
@@ -49,12 +131,7 @@ export function SearchResults({
       stop();
     };
   }, [search]);
-  return (
-    <>
-      <SearchStatus search={search} />
-      <Tree folders={search} selection={selection} current={current} marked={search.words} />
-    </>
-  );
+  return search;
 }
 
 function openSearch(

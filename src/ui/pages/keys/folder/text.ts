@@ -49,6 +49,11 @@ export const text = messages({
     undo: "Undo",
     unsaved: (count: number) => plural(count, "unsaved change", "unsaved changes"),
     notPersisted: "(too large to survive a reload)",
+    compareTab: "Compare",
+    filter: "Filter this folder",
+    sortByKey: "Reverse the order",
+    results: "Search results",
+    onlyFirst: (count: number) => `The first ${count} are shown here, and all in the list.`,
   },
   zh: {
     keys: "键值",
@@ -98,5 +103,10 @@ export const text = messages({
     undo: "撤销",
     unsaved: (count: number) => `${count} 处未保存的更改`,
     notPersisted: "（内容太大，重新加载页面会丢失）",
+    compareTab: "比较",
+    filter: "筛选此文件夹",
+    sortByKey: "反转顺序",
+    results: "搜索结果",
+    onlyFirst: (count: number) => `此处显示前 ${count} 个，全部结果见列表。`,
   },
 });

@@ -9,7 +9,8 @@ import { useText, useUi } from "../../../parts/ui.ts";
 import { useLive } from "../../../parts/hooks/use-live.ts";
 import style from "../../../style/keys-table.css" with { type: "text" };
 import { useReadOnlyReason, useReadOnlyReasons } from "../use-read-only-reason.ts";
-import { NoHistory, Operation, PurgeButton, RestoreButton, WhenAndWho } from "./parts.tsx";
+import { NoHistory, Operation, PurgeButton, WhenAndWho } from "./parts.tsx";
+import { RestoreButton } from "./restore.tsx";
 import { text } from "./text.ts";
 
 export function DeletedKeys({ prefix }: { readonly prefix: string }): JSX.Element {
@@ -94,7 +95,7 @@ function DeletedTable({
             <WhenAndWho change={row} />
             <td>
               <RestoreButton
-                target={{ key: row.Key, version: row.LastVersion, cas: 0 }}
+                target={{ key: row.Key, version: row.LastVersion }}
                 label={words.restoreKey(row.Key)}
                 disabledReason={reasons[at]}
               />

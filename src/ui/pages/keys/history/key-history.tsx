@@ -11,7 +11,9 @@ import { useLive } from "../../../parts/hooks/use-live.ts";
 import style from "../../../style/keys-table.css" with { type: "text" };
 import { renderSize } from "../../../text/size.ts";
 import { ValueComparison } from "../edit/comparison.tsx";
-import { NoHistory, Operation, PurgeButton, RestoreButton, WhenAndWho } from "./parts.tsx";
+import { Masked } from "../masked.tsx";
+import { NoHistory, Operation, PurgeButton, WhenAndWho } from "./parts.tsx";
+import { RestoreButton } from "./restore.tsx";
 import { text } from "./text.ts";
 
 interface HistoryProps {
@@ -46,7 +48,9 @@ export function KeyHistory(props: HistoryProps): JSX.Element {
           <>
             {pair?.ExpiresAt === undefined ? null : <p class="banner">{words.losesTtl}</p>}
             <VersionTable {...props} versions={found} compared={compared} />
-            <Difference {...compared} />
+            <Masked name={name}>
+              <Difference {...compared} />
+            </Masked>
             {found.length < 2 ? null : (
               <PurgeButton
                 target={{ key: name, recurse: false }}
@@ -139,7 +143,7 @@ function VersionRow({
         {at === 0 ? <span class="tag">{words.current}</span> : null}
         {at === 0 || Deleted ? null : (
           <RestoreButton
-            target={{ key: key.name, version: Version, cas: key.pair?.ModifyIndex ?? 0 }}
+            target={{ key: key.name, version: Version }}
             label={words.restoreVersion(Version)}
             disabledReason={key.disabledReason}
           />

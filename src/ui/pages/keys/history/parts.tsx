@@ -1,12 +1,11 @@
 /** Parts shared by a key's history and a folder's deleted keys. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { kvPurge, kvRevert, type KvChange } from "../../../../client/kv/history.ts";
+import { kvPurge, type KvChange } from "../../../../client/kv/history.ts";
 import { descriptionOf } from "../../../data/sources/key-history.ts";
 import { Age } from "../../../parts/age.tsx";
 import { ConfirmDialog } from "../../../parts/confirm.tsx";
 import { Icon } from "../../../parts/icon.tsx";
-import { useProblemText } from "../../../parts/loaded.tsx";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { useLive } from "../../../parts/hooks/use-live.ts";
 import { text } from "./text.ts";
@@ -62,43 +61,6 @@ function Author({ accessor }: { readonly accessor: string }): JSX.Element {
     <a href={router.href({ page: "accessItem", tab: "tokens", id: accessor })} title={accessor}>
       {description === "" ? accessor.slice(0, 8) : description}
     </a>
-  );
-}
-
-/** Restores a version at once. Check-and-set protects a change that the page does not show yet. */
-export function RestoreButton({
-  target,
-  label,
-  disabledReason,
-}: {
-  readonly target: { readonly key: string; readonly version: number; readonly cas: number };
-  readonly label: string;
-  readonly disabledReason: string | undefined;
-}): JSX.Element {
-  const words = useText(text);
-  const { live, notices } = useUi();
-  const problemText = useProblemText();
-  const [isBusy, setBusy] = useState(false);
-  const restore = async (): Promise<void> => {
-    setBusy(true);
-    try {
-      if (await kvRevert(live.agent, target)) notices.notify(words.restored(target.key));
-      else notices.fail(words.notRestored(target.key));
-    } catch (error) {
-      notices.fail(problemText(error));
-    }
-    setBusy(false);
-  };
-  return (
-    <button
-      type="button"
-      aria-label={label}
-      disabled={isBusy || disabledReason !== undefined}
-      title={disabledReason}
-      onClick={() => void restore()}
-    >
-      {words.restore}
-    </button>
   );
 }
 

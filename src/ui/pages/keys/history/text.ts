@@ -54,6 +54,9 @@ export const text = messages({
     purgeWhy:
       "Current values stay. Existing snapshots still contain the old values, so rotate a leaked secret.",
     purged: "History purged.",
+    restoreTitle: (key: string) => `Restore ${key}?`,
+    currentValue: "Current value",
+    restoreWhy: "Everything that watches this key receives the restored value at once.",
   },
   zh: {
     versions: "版本",
@@ -105,5 +108,8 @@ export const text = messages({
     purgeFolder: "将永久删除此路径下所有已删除的键，以及现有键的全部历史版本：",
     purgeWhy: "当前值不受影响。已有的快照仍包含旧值，已泄露的密钥请及时轮换。",
     purged: "历史记录已清除。",
+    restoreTitle: (key: string) => `恢复 ${key}？`,
+    currentValue: "当前值",
+    restoreWhy: "所有监视此键的程序会立即收到恢复后的值。",
   },
 });

@@ -8,6 +8,7 @@ import { formOf, syntaxOf } from "../../../model/keys/value.ts";
 import { CopyButton } from "../../../parts/copy.tsx";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { renderCount } from "../../../text/language.ts";
+import { Masked } from "../masked.tsx";
 import { text } from "./text.ts";
 
 /** Display mode. The first available one is the default, so text is copied as stored. */
@@ -69,9 +70,11 @@ export function ValueView({
       {value.length === 0 ? (
         <p class="panel quiet">{words.emptyValue}</p>
       ) : (
-        <pre class={`output is-${view}`} tabIndex={0} aria-label={words.value}>
-          {isCut ? shown.slice(0, shownMax) : shown}
-        </pre>
+        <Masked name={name}>
+          <pre class={`output is-${view}`} tabIndex={0} aria-label={words.value}>
+            {isCut ? shown.slice(0, shownMax) : shown}
+          </pre>
+        </Masked>
       )}
       {isCut ? (
         <button type="button" onClick={() => setExpanded(true)}>

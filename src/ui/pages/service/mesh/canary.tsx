@@ -12,6 +12,7 @@ import { useDisabledReason } from "../../../parts/rows/use-disabled-reason.ts";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { useLive } from "../../../parts/hooks/use-live.ts";
 import { messages } from "../../../text/language.ts";
+import { TargetHealth } from "./target-health.tsx";
 
 const text = messages({
   en: {
@@ -209,10 +210,11 @@ function Confirmation({
   };
   return (
     <ConfirmDialog title={words.confirmTitle(service)} act={words.act} onAct={save} onClose={onClose}>
-      <ul>
-        {splits.map(({ Weight }, at) => (
+      <ul class="targets">
+        {splits.map(({ Weight, Service, ServiceSubset }, at) => (
           <li key={at}>
-            {names[at]}: {Weight} % → <strong>{weights[at]} %</strong>
+            {names[at]}: {Weight} % → <strong>{weights[at]} %</strong>{" "}
+            {weights[at] === 0 ? null : <TargetHealth service={Service || service} subset={ServiceSubset} />}
           </li>
         ))}
       </ul>

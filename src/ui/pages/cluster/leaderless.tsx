@@ -1,20 +1,24 @@
 /** Panel shown while there is no leader: unreachable servers, duration and recovery steps. */
 import type { JSX } from "preact";
-import { allServers, leaderlessSince, members } from "../../data/sources/quorum.ts";
-import { quorumOf } from "../../model/quorum.ts";
+import { allServers, leaderlessSince } from "../../data/sources/quorum.ts";
+import { quorumOf, renderRecoveryPeers } from "../../model/cluster/quorum.ts";
 import { Since } from "../../parts/age.tsx";
 import { useLive } from "../../parts/hooks/use-live.ts";
 import { useText } from "../../parts/ui.ts";
 import { text } from "./leaderless-text.ts";
+import { serverMembers } from "../../data/sources/cluster.ts";
+import { CommandLine } from "../../parts/command-line.tsx";
+import { usePageStyle } from "../../parts/page-style.ts";
+import style from "../../style/cluster.css" with { type: "text" };
 
 /** Omits details that the agent does not provide to this token. */
 export function Leaderless(): JSX.Element {
+  usePageStyle(style);
   const words = useText(text);
   const { Servers: known, ExternalLog: externalLog = "" } = useLive(allServers).value.value ?? {};
-  const there = useLive(members).value.value;
+  const there = useLive(serverMembers).value.value;
   const sinceMs = useLive(leaderlessSince).value.value;
   const quorum = known === undefined || there === undefined ? undefined : quorumOf(known, there);
-  const left = (known ?? []).filter(({ Node }) => quorum?.missing.includes(Node) === false);
   return (
     <div class="panel leaderless" role="alert">
       <p>
@@ -39,13 +43,17 @@ export function Leaderless(): JSX.Element {
           <details>
             <summary>{words.recoverTitle}</summary>
             <p>{words.recoverCommand}</p>
+            <CommandLine command="proconsul operator recover" />
+            <p>{words.recoverByHand}</p>
             <ol class="steps">
               {words.recover.split("\n").map((step) => (
                 <li key={step}>{step}</li>
               ))}
             </ol>
             <p>{words.recoverExample}</p>
-            <pre class="output">{JSON.stringify(left.map(({ Address }) => Address))}</pre>
+            <pre class="output" tabIndex={0}>
+              {renderRecoveryPeers(known ?? [], there ?? [])}
+            </pre>
           </details>
         </>
       )}

@@ -12,14 +12,14 @@ export const text = messages({
       `The log is in ${store}. Any one server can lead while that is available: check it, and the servers' logs.`,
     start: "Start the unreachable servers. A leader is elected as soon as quorum is restored.",
     recoverTitle: "Recover from permanent server loss",
-    recoverCommand:
-      "The command “proconsul operator recover” keeps the newest log and keeps lost servers out. To recover by hand instead:",
     recover: [
       "Stop the remaining servers.",
-      "In each server's data directory, create raft/peers.json listing only the remaining servers' addresses.",
+      "In each server's data directory, create raft/peers.json listing only the remaining servers.",
       "Start them. Each server reads the file once and deletes it.",
     ].join("\n"),
     recoverExample: "Example:",
+    recoverCommand: "This command keeps the newest log and keeps the lost servers out:",
+    recoverByHand: "To recover by hand instead:",
   },
   zh: {
     leaderlessWhat: "无法写入。列表显示此服务器最后已知的数据。",
@@ -31,13 +31,13 @@ export const text = messages({
       `日志保存在 ${store}。只要它可用，任意一台服务器都能成为 Leader：请检查它，并查看服务器的日志。`,
     start: "请启动不可达的服务器。恢复法定人数后会立即选出 Leader。",
     recoverTitle: "服务器永久丢失时的恢复步骤",
-    recoverCommand:
-      "命令“proconsul operator recover”会保留最新的日志，并阻止已丢失的服务器重新加入。如需手动恢复：",
     recover: [
       "停止剩下的服务器。",
-      "在每台的数据目录中写入 raft/peers.json，只包含这些服务器的地址。",
+      "在每台的数据目录中写入 raft/peers.json，只包含这些服务器。",
       "启动它们。每台会使用该文件一次，然后将其删除。",
     ].join("\n"),
     recoverExample: "例如：",
+    recoverCommand: "此命令会保留最新的日志，并阻止已丢失的服务器重新加入：",
+    recoverByHand: "如需手动恢复：",
   },
 });

@@ -1,0 +1,41 @@
+/** Source for the token that the user is logged in with. */
+import { catalogServices } from "../../../client/catalog/catalog.ts";
+import type { Reading, ReadOptions } from "../../../client/http/http-client.ts";
+import { read } from "../../../client/http/indexed-read.ts";
+import { problemOf } from "../../../client/http/problem.ts";
+import { instant, objectOf, text, type Read } from "../../../client/json/reader.ts";
+import type { AgentApi, Source } from "../live.ts";
+
+const toLogin = objectOf({
+  AccessorID: text,
+  Name: text,
+  Description: text,
+  /** Empty unless the token came from an auth method. */
+  AuthMethod: text,
+  ExpirationTime: instant,
+});
+export type Login = Read<typeof toLogin>;
+
+/**
+ * Reads the client's token from any server, so that it works without a leader. Returns null if the agent accepts the
+ * token but cannot describe it, as with its recovery token.
+ */
+export async function readLogin(agent: AgentApi, options: ReadOptions = {}): Promise<Reading<Login | null>> {
+  try {
+    return await read(agent, { path: "/v1/acl/token/self" }, { ...options, stale: true, to: toLogin });
+  } catch (error) {
+    const kind = problemOf(error)?.kind;
+    if (kind !== "missing" && kind !== "absent") throw error;
+    // Any other read rejects an unknown token.
+    await catalogServices(agent, { ...options, stale: true });
+    return { value: null, index: "0" };
+  }
+}
+
+/** Polled, so that a page without reads of its own also notices that the token is gone. */
+export const login: Source<Login | null> = {
+  key: "login",
+  topics: [],
+  pollIntervalMs: 10_000,
+  read: readLogin,
+};

@@ -1,0 +1,38 @@
+/** Sources for backups, certificates and the security checklist. They work without a leader. */
+import { toMetrics } from "../../../client/agent/metrics.ts";
+import { agentSecurity, type SecurityPoint } from "../../../client/agent/security.ts";
+import { read } from "../../../client/http/indexed-read.ts";
+import { flag, instant, listOf, objectOf, text, type Read } from "../../../client/json/reader.ts";
+import type { Gauges } from "../../model/cluster/safeguards.ts";
+import type { Source } from "../live.ts";
+
+const pollIntervalMs = 30_000;
+
+export const securityChecklist: Source<readonly SecurityPoint[]> = {
+  key: "security",
+  topics: [],
+  pollIntervalMs,
+  read: async (agent) => ({ value: await agentSecurity(agent), index: "0" }),
+};
+
+/** Gauges of the agent's last metrics interval. */
+export const gauges: Source<Gauges> = {
+  key: "gauges",
+  topics: [],
+  pollIntervalMs: 10_000,
+  read: async (agent, options) => {
+    const { value } = await read(agent, { path: "/v1/agent/metrics" }, { ...options, to: toMetrics });
+    return { value: { atMs: Date.now(), all: value.Gauges }, index: "0" };
+  },
+};
+
+const toRoots = objectOf({ Roots: listOf(objectOf({ Name: text, Active: flag, NotAfter: instant })) });
+
+/** Root certificates of the service mesh. */
+export const meshRoots: Source<Read<typeof toRoots>> = {
+  key: "mesh-roots",
+  topics: [],
+  pollIntervalMs,
+  read: (agent, options) =>
+    read(agent, { path: "/v1/connect/ca/roots" }, { ...options, stale: true, to: toRoots }),
+};

@@ -1,0 +1,88 @@
+import { expect, test } from "bun:test";
+import { renderRecoveryPeers } from "./quorum.ts";
+import { backupOf, certificatesOf, type Gauges } from "./safeguards.ts";
+import { healthOfCluster, viewOfDiagnosis } from "./servers.ts";
+
+const member = (Name: string, Status: number, Tags = {}) => ({ Name, Addr: "10.0.0.1", Status, Tags });
+
+test("the recovery file keeps a read replica out of the quorum, and omits lost servers", () => {
+  const servers = ["kept", "lost", "replica"].map((Node) => ({
+    ID: `id-${Node}`,
+    Node,
+    Address: `${Node}:8300`,
+    Leader: false,
+    Voter: Node !== "replica",
+  }));
+  const members = [member("kept", 1), member("lost", 4), member("replica", 1)];
+  expect(JSON.parse(renderRecoveryPeers(servers, members))).toEqual([
+    { id: "id-kept", address: "kept:8300", non_voter: false },
+    { id: "id-replica", address: "replica:8300", non_voter: true },
+  ]);
+});
+
+test("a lost voter comes first, and no other voter may restart", () => {
+  const server = (Name: string, LastIndex?: number) => ({
+    Name,
+    Address: `${Name}:8300`,
+    ReadReplica: Name === "replica",
+    Report: LastIndex === undefined ? undefined : { LastIndex, LastContact: "20ms" },
+  });
+  const diagnosis = {
+    Leader: "b",
+    Voters: ["a", "b", "c"],
+    Critical: ["a", "b"],
+    FailureTolerance: 0,
+    Findings: [],
+    Servers: [server("a", 7), server("b", 9), server("c"), server("replica", 9)],
+  };
+  const members = [
+    member("a", 1, { build: "1.16.4:abcdef" }),
+    member("b", 1, { build: "1.16.4:", ft_proconsul: "5", proconsul: "0.2.0" }),
+  ];
+  const view = viewOfDiagnosis(diagnosis, members, undefined);
+  expect(
+    view.rows.map(({ name, role, restart, behindCount, version }) => [
+      name,
+      role,
+      restart,
+      behindCount,
+      version,
+    ]),
+  ).toEqual([
+    ["c", "voter", "down", undefined, ""],
+    ["b", "leader", "losesQuorum", 0, "Proconsul 0.2.0"],
+    ["a", "voter", "losesQuorum", 2, "Consul 1.16.4"],
+    ["replica", "replica", "safe", 0, ""],
+  ]);
+  expect(healthOfCluster(view)).toBe("critical");
+});
+
+const gauges = (values: Readonly<Record<string, number>>): Gauges => ({
+  atMs: 1_000_000,
+  all: Object.entries(values).map(([name, Value]) => ({ Name: `consul.${name}`, Value, Labels: {} })),
+});
+
+test("a backup is overdue after its maximum age, and only a server can say that there is none", () => {
+  expect(backupOf(gauges({ "backup.age": 60, "backup.max_age": 90 }))).toEqual({
+    kind: "verified",
+    atMs: 940_000,
+    maxAgeMs: 90_000,
+  });
+  expect(backupOf(gauges({ "backup.age": 91, "backup.max_age": 90 })).kind).toBe("overdue");
+  expect(backupOf(gauges({ "state.nodes": 3 })).kind).toBe("never");
+  expect(backupOf(gauges({})).kind).toBe("unknown");
+});
+
+test("certificates are rated by the time left, and a renewed leaf is not listed", () => {
+  const day = 86_400;
+  const found = gauges({
+    "agent.tls.cert.expiry": 3 * day,
+    "mesh.active-signing-ca.expiry": 20 * day,
+    "leaf-certs.cert_expiry": day,
+  });
+  expect(certificatesOf(found, 400 * day * 1_000).map(({ kind, health }) => [kind, health])).toEqual([
+    ["agent", "critical"],
+    ["signer", "warning"],
+    ["root", "passing"],
+  ]);
+});

@@ -1,0 +1,80 @@
+/** Bar above the instances of a failing service: what the failing ones share, and actions on several. */
+import type { JSX } from "preact";
+import { commonTraits } from "../../model/health/common-traits.ts";
+import { isFailing } from "../../model/health/health.ts";
+import type { InstanceRow } from "../../model/health/instances.ts";
+import { useText } from "../../parts/ui.ts";
+import { messages } from "../../text/language.ts";
+
+const text = messages({
+  en: {
+    all: (count: number) => (count === 2 ? "Both failing instances" : `All ${count} failing instances`),
+    version: "have the version",
+    node: "run on the node",
+    tag: "have the tag",
+    meta: "have the metadata",
+    others: (count: number, total: number) => `(${count} of the other ${total})`,
+    selectFailing: (count: number) => `Select ${count} failing`,
+    clear: "Clear selection",
+    remove: (count: number) => `Deregister ${count} selected…`,
+  },
+  zh: {
+    all: (count: number) => `全部 ${count} 个异常实例`,
+    version: "的版本都是",
+    node: "都位于节点",
+    tag: "都有标签",
+    meta: "都有元数据",
+    others: (count: number, total: number) => `（其余 ${total} 个中有 ${count} 个）`,
+    selectFailing: (count: number) => `选择 ${count} 个异常实例`,
+    clear: "取消选择",
+    remove: (count: number) => `注销所选的 ${count} 个…`,
+  },
+});
+
+const traitsMax = 2;
+
+export function FailingInstances({
+  rows,
+  failing,
+  selected,
+  onSelect,
+  onRemove,
+}: {
+  readonly rows: readonly InstanceRow[];
+  /** Failing and selected instances that match the filters. Hidden ones are never removed. */
+  readonly failing: readonly InstanceRow[];
+  readonly selected: readonly InstanceRow[];
+  readonly onSelect: (rows: readonly InstanceRow[]) => void;
+  readonly onRemove: (rows: readonly InstanceRow[]) => void;
+}): JSX.Element | null {
+  const words = useText(text);
+  const failingCount = rows.filter(({ health }) => isFailing(health)).length;
+  if (failingCount < 2 && selected.length === 0) return null;
+  return (
+    <div class="toolbar failing-instances">
+      <p>
+        {commonTraits(rows)
+          .slice(0, traitsMax)
+          .map(({ kind, value, otherCount }) => (
+            <span key={`${kind} ${value}`}>
+              {words.all(failingCount)} {words[kind]} <strong>{value}</strong>{" "}
+              <span class="quiet">{words.others(otherCount, rows.length - failingCount)}</span>
+              <br />
+            </span>
+          ))}
+      </p>
+      <button
+        type="button"
+        disabled={selected.length + failing.length === 0}
+        onClick={() => onSelect(selected.length === 0 ? failing : [])}
+      >
+        {selected.length === 0 ? words.selectFailing(failing.length) : words.clear}
+      </button>
+      {selected.length === 0 ? null : (
+        <button type="button" class="danger" onClick={() => onRemove(selected)}>
+          {words.remove(selected.length)}
+        </button>
+      )}
+    </div>
+  );
+}
