@@ -13,6 +13,8 @@ export interface UiPageConfig {
   readonly aclsEnabled: boolean;
   /** Proconsul's version. */
   readonly version: string;
+  /** Name of the environment, with CSS colors. */
+  readonly label?: { readonly text: string; readonly background: string; readonly color: string };
   readonly metrics: {
     /** `prometheus` or the name of a custom provider. Absent disables charts. */
     readonly provider?: string;

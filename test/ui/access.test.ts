@@ -45,7 +45,10 @@ describeInBrowser("access control", () => {
       default_policy: "deny",
       tokens: { initial_management: secret, agent: secret },
     };
-    writeFileSync(join(folder, "acl.json"), JSON.stringify({ acl }));
+    writeFileSync(
+      join(folder, "acl.json"),
+      JSON.stringify({ acl, ui_config: { label: { text: "staging", color: "yellow" } } }),
+    );
     const extra = [`-config-file=${join(folder, "acl.json")}`];
     agent = await startAgent(undefined, { extra });
   }, timeoutMs);
@@ -102,6 +105,9 @@ describeInBrowser("access control", () => {
       const review = page.getByRole("dialog");
       await review.getByText('+ key_prefix "app/" { policy = "deny" }').waitFor();
       await review.getByRole("link", { name: markup }).waitFor();
+      await review.getByText("staging").waitFor();
+      await page.getByRole("banner").getByText("staging").waitFor();
+      expect(await page.title()).toStartWith("[staging] app-reader");
       await review.getByRole("button", { name: "Apply" }).click();
       await page.getByText("Saved").first().waitFor();
       expect(problems).toEqual([]);
@@ -294,14 +300,21 @@ describeInBrowser("access control", () => {
       const headers = { "X-Consul-Token": secret };
       for (const key of ["mine", "theirs"])
         await fetch(`${agent.httpUrl}/v1/kv/mixed/${key}`, { method: "PUT", headers, body: key });
-      const self = await fetch(`${agent.httpUrl}/v1/acl/token/self`, { headers });
-      const { AccessorID } = (await self.json()) as { readonly AccessorID: string };
+      const versions = await fetch(`${agent.httpUrl}/v1/kv/mixed/theirs?versions`, {
+        headers: { "X-Consul-Token": token.SecretID },
+      });
+      const body = await versions.text();
+      expect(JSON.parse(body)).toMatchObject([{ Author: "Initial Management Token" }]);
+      expect(body).not.toContain(secret);
       const { page, problems } = await openPage(`${agent.httpUrl}/ui/dc1/kv/mixed/`);
       await logIn(page, token.SecretID);
       await page.locator("td > .fixed-value[title*='lacks key:write']").getByText("theirs").waitFor();
       expect(await page.getByLabel("Value of mine").inputValue()).toBe("mine");
+      await page.getByRole("row", { name: /^theirs .* by Initial Management Token/u }).waitFor();
+      await page.getByRole("table").getByRole("link", { name: "theirs" }).click();
+      await page.getByText(/changed .* by Initial Management Token/u).waitFor();
       await followLink(page, `${agent.httpUrl}/ui/dc1/kv/mixed/theirs/edit?view=history`);
-      await page.getByRole("link", { name: AccessorID.slice(0, 8) }).waitFor();
+      await page.getByRole("link", { name: "Initial Management Token" }).waitFor();
       expect(problems).toEqual([]);
     },
     timeoutMs,

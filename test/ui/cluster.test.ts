@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import type { Page } from "playwright-core";
+import { until } from "../../src/runtime/testing/until.ts";
 import {
   accessibilityViolations,
   describeInBrowser,
@@ -9,7 +10,7 @@ import {
   openPage,
   showPage,
 } from "../support/browser.ts";
-import { Cluster, until, type ClusterAgent } from "../support/cluster.ts";
+import { Cluster, type ClusterAgent } from "../support/cluster.ts";
 import { fast, network } from "../support/server-cluster.ts";
 
 const secret = "f0f0f0f0-1111-4222-8333-444444444444";

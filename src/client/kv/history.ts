@@ -18,6 +18,8 @@ export interface KvChange {
   readonly Time: number | undefined;
   /** "" without ACLs, and for changes that the servers made. */
   readonly AccessorID: string;
+  /** Name or description of that token; "" if it has neither, or was deleted. */
+  readonly Author: string;
   /** Value size in bytes. */
   readonly Size: number;
 }
@@ -73,6 +75,7 @@ function toChange(record: Fields): KvChange {
     Operation: textField(record, "Operation"),
     Time: instant(record["Time"], "Time"),
     AccessorID: textField(record, "AccessorID"),
+    Author: textField(record, "Author"),
     Size: numberField(record, "Size"),
   };
 }

@@ -222,6 +222,8 @@ export function buildUi({ settings, problems }: BuildContext): UiConfig {
   const proxyPaths = settings.strings("ui_config.metrics_proxy.path_allowlist");
   const provider = nonEmpty(settings.text("ui_config.metrics_provider"));
   const baseUrl = nonEmpty(settings.text("ui_config.metrics_proxy.base_url"));
+  const labelText = nonEmpty(settings.text("ui_config.label.text"));
+  const labelColor = nonEmpty(settings.text("ui_config.label.color")) ?? "gray";
   const prometheusPaths = ["/api/v1/query", "/api/v1/query_range"].map((path) => pathOf(baseUrl) + path);
   return {
     enabled: settings.bool("ui_config.enabled") ?? settings.bool("ui") ?? false,
@@ -240,6 +242,7 @@ export function buildUi({ settings, problems }: BuildContext): UiConfig {
     metricsProxyPathAllowlist:
       provider === "prometheus" && proxyPaths.length === 0 ? prometheusPaths : proxyPaths,
     dashboardUrlTemplates: settings.map("ui_config.dashboard_url_templates"),
+    label: labelText === undefined ? undefined : { text: labelText, color: labelColor },
   };
 }
 

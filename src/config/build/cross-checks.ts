@@ -11,6 +11,7 @@ import { metaProblem } from "../../domain/metadata-rules.ts";
 import { nodeIdProblem } from "../node-id.ts";
 import { allKeys, type KeyPath } from "../keys/keys.ts";
 import { durationMs, type BuildContext } from "../readers.ts";
+import { labelProblem } from "../../domain/ui-label.ts";
 
 function basicNameProblem(field: string, value: string): string | undefined {
   if (/^[a-z0-9_-]+$/u.test(value)) return undefined;
@@ -102,6 +103,8 @@ function checkUi({ problems }: BuildContext, config: Config): void {
     );
   }
   checkUiMetrics(problems, ui);
+  const invalidLabel = ui.label && labelProblem(ui.label);
+  if (invalidLabel !== undefined) problems.stop(`ui_config.label.${invalidLabel}`);
 }
 
 function isJsonObject(text: string): boolean {

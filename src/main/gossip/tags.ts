@@ -1,6 +1,7 @@
 /** This agent's gossip tags. Source: protocol reference, gossip-serf section 9. */
 import type { Config } from "../../config/config.ts";
 import { externalLogTag } from "../../ports/members.ts";
+import { buildInfo } from "../../runtime/build-info.ts";
 import { ownFeatureLevel, proconsulFeatureTag } from "../../wire/gossip/agent-tags.ts";
 
 export interface TagFacts {
@@ -55,6 +56,8 @@ function serverTags({ config }: TagFacts): Readonly<Record<string, string>> {
   const { caFile, caPath } = config.tls.internalRpc;
   return {
     role: "consul",
+    // The `build` tag has the compatible Consul version, on which other agents gate features.
+    proconsul: buildInfo().version,
     acls: config.acl.enabled ? "1" : "0",
     ft_fs: "1",
     ft_si: "1",

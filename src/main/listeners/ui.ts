@@ -8,6 +8,7 @@ import type { PageData } from "../../http/ui/page-template.ts";
 import type { Guard } from "../../http/table-routes.ts";
 import type { Route } from "../../http/types.ts";
 import type { Log } from "../../lib/log.ts";
+import { labelStyle } from "../../domain/ui-label.ts";
 import type { UiPageConfig } from "../../domain/ui-page-config.ts";
 import type { BuildInfo } from "../../runtime/build-info.ts";
 import { builtInFiles } from "../../runtime/ui/built-in.ts";
@@ -61,6 +62,7 @@ function pageConfig(config: Config, build: BuildInfo): UiPageConfig {
     primaryDatacenter,
     aclsEnabled: config.acl.enabled,
     version: build.version,
+    ...(ui.label === undefined ? {} : { label: { text: ui.label.text, ...labelStyle(ui.label.color) } }),
     metrics: {
       ...(provider === undefined ? {} : { provider }),
       hasProxy: ui.metricsProxyBaseUrl !== undefined,

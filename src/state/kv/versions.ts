@@ -79,10 +79,10 @@ function deletedKeyOf(changes: readonly KeyChange[]): DeletedKey | undefined {
   const last = versions.find(({ Deleted }) => !Deleted);
   const entry = lastEntryOf(changes);
   if (deletion === undefined || last === undefined || entry === undefined) return undefined;
-  const { Key, Version, Operation, Time, AccessorID } = deletion;
+  const { Key, Version, Operation, Time, AccessorID, Author } = deletion;
   const { Session, ExpiresAt } = entry;
   const { Version: LastVersion, Size } = last;
-  return { Key, Version, Operation, Time, AccessorID, LastVersion, Size, Session, ExpiresAt };
+  return { Key, Version, Operation, Time, AccessorID, Author, LastVersion, Size, Session, ExpiresAt };
 }
 
 /** Returns the retained changes of the matching keys, oldest first. */
@@ -129,6 +129,7 @@ function versionOf({ Key, Index, Stamp }: Omit<KeyChange, "Before">, entry: DirE
     Operation: Stamp.Cause === "" ? (entry === null ? "delete" : "set") : Stamp.Cause,
     Time: Stamp.Time,
     AccessorID: Stamp.AccessorID,
+    Author: "",
     Deleted: entry === null,
     Flags: entry?.Flags ?? 0n,
     Size: entry?.Value?.length ?? 0,

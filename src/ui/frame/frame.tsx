@@ -3,6 +3,7 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { catalogDatacenters } from "../../client/catalog/catalog.ts";
 import { NoticeList } from "../parts/confirm.tsx";
+import { EnvironmentLabel } from "../parts/environment-label.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { lazy } from "../parts/lazy.ts";
 import { usePageStyle } from "../parts/page-style.ts";
@@ -38,6 +39,7 @@ export function Frame(): JSX.Element {
           Proconsul
         </a>
         <DatacenterMenu />
+        <EnvironmentLabel />
         <span class="gap" />
         <Overlays />
         <ConnectionState />

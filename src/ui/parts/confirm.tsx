@@ -8,6 +8,7 @@ import { useProblemText } from "./loaded.tsx";
 import { MissingRule } from "./missing-rule.tsx";
 import { useText, useUi } from "./ui.ts";
 import { cleanServerMessage } from "../text/server-message.ts";
+import { EnvironmentLabel } from "./environment-label.tsx";
 
 const text = messages({
   en: { cancel: "Cancel", working: "Working…" },
@@ -64,6 +65,7 @@ export function ConfirmDialog({
   };
   return (
     <dialog ref={dialog} onClose={closed} aria-labelledby="dialog-title">
+      <EnvironmentLabel />
       <h2 id="dialog-title">{title}</h2>
       <div class="dialog-body">{children}</div>
       <ErrorMessage text={state.error} />

@@ -15,10 +15,11 @@ export function PageTitle({
   /** Content next to the heading. */
   readonly children?: ComponentChildren;
 }): JSX.Element {
-  const { router } = useUi();
+  const { router, config } = useUi();
   const { datacenter } = router.address.value;
   useEffect(() => {
-    document.title = `${title} · ${datacenter} · Proconsul`;
+    const label = config.label === undefined ? "" : `[${config.label.text}] `;
+    document.title = `${label}${title} · ${datacenter} · Proconsul`;
   }, [title, datacenter]);
   return (
     <header class="page-title">

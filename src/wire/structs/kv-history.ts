@@ -18,6 +18,8 @@ const change = {
   /** Absent for a value that is older than the history. */
   Time: field(instantMs, emptyJson),
   AccessorID: field(str, emptyJson),
+  /** Name of that token, or else its description. Resolved on each read, and never stored. */
+  Author: field(str, emptyJson),
 } as const;
 
 /** A key's state after one change. */

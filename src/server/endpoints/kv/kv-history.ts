@@ -6,6 +6,7 @@ import { propose } from "../../../fsm/propose.ts";
 import { systemMetadataCommand } from "../../../fsm/system-commands.ts";
 import type { ByteString } from "../../../lib/bytes/byte-string.ts";
 import { quoteGoBytes } from "../../../lib/go/quote.ts";
+import { aclTokens } from "../../../state/acl/tables.ts";
 import { historyLimitsKey, historyLimitsProblem } from "../../../state/kv/history-limits.ts";
 import { kvHistoryTable, readKeyHistory } from "../../../state/kv/history.ts";
 import { kvDeletedKeys, kvVersions } from "../../../state/kv/versions.ts";
@@ -40,6 +41,15 @@ function recordingOf(server: ServerContext, key: string): string {
   return kvHistoryLog.read(server.store).limits.ruleOf(key).MaxVersions === 0 ? "off" : "on";
 }
 
+/** Names the token that made a change. A reader of the key learns nothing else about that token. */
+function withAuthor<Change extends { readonly AccessorID: string }>(
+  { store }: ServerContext,
+  change: Change,
+): Change {
+  const token = change.AccessorID === "" ? undefined : aclTokens.get(store, change.AccessorID);
+  return token === undefined ? change : { ...change, Author: token.Name || token.Description };
+}
+
 async function versions(
   server: ServerContext,
   request: KeyVersionsRequest,
@@ -52,7 +62,7 @@ async function versions(
   });
   const Versions = value
     .filter((one) => Version === 0 || one.Version === Version)
-    .map((one) => (WithValues ? one : { ...one, Value: null }));
+    .map((one) => withAuthor(server, WithValues ? one : { ...one, Value: null }));
   return { Versions, Recording: recordingOf(server, Key), ...meta };
 }
 
@@ -78,7 +88,8 @@ async function deleted(
     };
     return kvDeletedKeys(scope, { prefix, after, limit, isVisible });
   });
-  const { keys: Keys, total: Total, hasMore } = value;
+  const { keys, total: Total, hasMore } = value;
+  const Keys = keys.map((one) => withAuthor(server, one));
   const Next = (hasMore ? Keys.at(-1)?.Key : undefined) ?? ("" as ByteString);
   return { Keys, Total, Next, Recording: recordingOf(server, prefix), ...aclFilter.markFiltered(meta) };
 }

@@ -1,6 +1,4 @@
 /** Sources for key history. Purging emits no change, so callers force a read by changing `turn`. */
-import { aclRead, aclTokens } from "../../../client/acl/store.ts";
-import { authorize } from "../../../client/acl/acl.ts";
 import { ClientUseError, StatusError } from "../../../client/http/errors.ts";
 import type { Reading } from "../../../client/http/http-client.ts";
 import { problemOf } from "../../../client/http/problem.ts";
@@ -12,6 +10,7 @@ import {
   type KvHistoryReading,
   type KvVersion,
 } from "../../../client/kv/history.ts";
+import type { KvPair } from "../../../client/kv/kv.ts";
 import type { Source } from "../live.ts";
 
 /** `recording` is also `unsupported`, with a Consul agent or server. */
@@ -75,23 +74,18 @@ export function deletedBelow(
   };
 }
 
-/** Reads a token's description; "" without `acl:read`, or if the token no longer exists. */
-export function descriptionOf(accessor: string): Source<string> {
+/** Reads the newest change of a key; null without a history. A new `ModifyIndex` makes it another source. */
+export function lastChangeOf({
+  Key,
+  ModifyIndex,
+}: Pick<KvPair, "Key" | "ModifyIndex">): Source<KvVersion | null> {
   return {
-    key: `description:${accessor}`,
+    key: `last-change:${ModifyIndex}:${Key}`,
     topics: [],
     pollIntervalMs: rarelyMs,
     read: async (agent, options) => {
-      const [mayRead] = await authorize(agent, [{ Resource: "acl", Access: "read" }], options);
-      try {
-        const token =
-          mayRead === true ? await aclRead(agent, aclTokens, { ...options, key: accessor }) : undefined;
-        return { value: token?.Description ?? "", index: "0" };
-      } catch (error) {
-        const kind = problemOf(error)?.kind;
-        if (kind !== "missing" && kind !== "denied") throw error;
-        return { value: "", index: "0" };
-      }
+      const { value } = await orUnsupported(kvVersions(agent, Key, options));
+      return { value: value.recording === "on" ? (value.found[0] ?? null) : null, index: "0" };
     },
   };
 }

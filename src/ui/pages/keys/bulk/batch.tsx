@@ -7,6 +7,7 @@ import { useProblemText } from "../../../parts/loaded.tsx";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { renderCount } from "../../../text/language.ts";
 import { text } from "./text.ts";
+import { EnvironmentLabel } from "../../../parts/environment-label.tsx";
 
 export interface BatchProps {
   readonly title: string;
@@ -61,6 +62,7 @@ export function Batch(props: BatchProps): JSX.Element {
       }}
     >
       <form onSubmit={submit}>
+        <EnvironmentLabel />
         <h2 id="batch-title">{title}</h2>
         <div class="dialog-body">
           {run === undefined ? children : <Report run={run} count={steps?.length ?? 0} />}

@@ -5,6 +5,7 @@ import { useText, useUi } from "../../../parts/ui.ts";
 import { ValueComparison } from "./comparison.tsx";
 import type { Editing } from "./editing.ts";
 import { text } from "./text.ts";
+import { LastChange } from "../last-change.tsx";
 
 const empty = new Uint8Array();
 
@@ -32,6 +33,7 @@ export function Conflict({
   return (
     <section class="conflict" aria-label={words.conflict}>
       <p role="alert">{theirs === undefined ? words.deletedMeanwhile : words.savedMeanwhile}</p>
+      {theirs === undefined ? null : <LastChange pair={theirs} />}
       {theirs === undefined ? null : (
         <ValueComparison titles={[words.theirs, words.mine]} left={theirs.Value} right={mine?.value} />
       )}

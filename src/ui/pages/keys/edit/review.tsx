@@ -5,6 +5,7 @@ import type { SyntaxProblem } from "../../../model/keys/validate.ts";
 import { Icon } from "../../../parts/icon.tsx";
 import { useText } from "../../../parts/ui.ts";
 import { text } from "./text.ts";
+import { EnvironmentLabel } from "../../../parts/environment-label.tsx";
 
 /** Focuses Save if the values are valid. Invalid ones are never saved by Enter or Ctrl S alone. */
 export function ReviewDialog({
@@ -36,6 +37,7 @@ export function ReviewDialog({
   };
   return (
     <dialog ref={dialog} class="review" aria-labelledby="review-title" onClose={onClose}>
+      <EnvironmentLabel />
       <h2 id="review-title">{title}</h2>
       <div class="dialog-body" tabIndex={0} role="group" aria-label={words.changes}>
         {children}

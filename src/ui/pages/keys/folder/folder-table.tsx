@@ -157,6 +157,9 @@ function Head(): JSX.Element {
         <th scope="col">{words.value}</th>
         <th scope="col">{words.type}</th>
         <th scope="col">{words.size}</th>
+        <th scope="col" class="changed">
+          {words.changed}
+        </th>
         <th scope="col">
           <span class="sr-only">{words.actions}</span>
         </th>

@@ -8,6 +8,7 @@ import { formOf, syntaxOf } from "../../../model/keys/value.ts";
 import { Icon } from "../../../parts/icon.tsx";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { renderSize } from "../../../text/size.ts";
+import { LastChange } from "../last-change.tsx";
 import { Masked } from "../masked.tsx";
 import { ActionButtons, ActionMenu, type PathActions } from "../path-actions.tsx";
 import { text } from "./text.ts";
@@ -33,6 +34,7 @@ export function FolderRow(props: RowProps): JSX.Element {
       <td />
       <td>{words.folder}</td>
       <td />
+      <td class="changed" />
       <td>
         <RowMenu {...props} />
       </td>
@@ -119,6 +121,7 @@ export function KeyRow({
       </td>
       <td>{stored === undefined ? "" : words[`syntax_${syntaxOf(stored, path)}`]}</td>
       <td>{size === undefined ? "" : renderSize(size, language.value)}</td>
+      <td class="changed">{pair === undefined ? null : <LastChange pair={pair} isBrief />}</td>
       {/* The actions would treat a key that ends in a slash as its whole folder. */}
       <td>{isFolder(path) ? null : <RowMenu {...row} />}</td>
     </tr>

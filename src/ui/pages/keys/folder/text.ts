@@ -54,6 +54,7 @@ export const text = messages({
     sortByKey: "Reverse the order",
     results: "Search results",
     onlyFirst: (count: number) => `The first ${count} are shown here, and all in the list.`,
+    changed: "Changed",
   },
   zh: {
     keys: "键值",
@@ -108,5 +109,6 @@ export const text = messages({
     sortByKey: "反转顺序",
     results: "搜索结果",
     onlyFirst: (count: number) => `此处显示前 ${count} 个，全部结果见列表。`,
+    changed: "修改",
   },
 });

@@ -2,12 +2,11 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { kvPurge, type KvChange } from "../../../../client/kv/history.ts";
-import { descriptionOf } from "../../../data/sources/key-history.ts";
 import { Age } from "../../../parts/age.tsx";
 import { ConfirmDialog } from "../../../parts/confirm.tsx";
 import { Icon } from "../../../parts/icon.tsx";
 import { useText, useUi } from "../../../parts/ui.ts";
-import { useLive } from "../../../parts/hooks/use-live.ts";
+import { authorOf } from "../last-change.tsx";
 import { text } from "./text.ts";
 
 /** Explains why there is no history: `empty` if it is being recorded. */
@@ -43,24 +42,22 @@ export function Operation({ name }: { readonly name: string }): JSX.Element {
 /** Table cells with the time and the author of a change. */
 export function WhenAndWho({ change }: { readonly change: KvChange }): JSX.Element {
   const words = useText(text);
+  const { router } = useUi();
   const { Time, AccessorID, Operation: operation } = change;
   const nobody = operation === "expire" || operation === "session" ? words.byServers : words.noToken;
   return (
     <>
       <td>{Time === undefined ? words.beforeHistory : <Age at={Time} />}</td>
-      <td>{AccessorID === "" ? Time !== undefined && nobody : <Author accessor={AccessorID} />}</td>
+      <td>
+        {AccessorID === "" ? (
+          Time !== undefined && nobody
+        ) : (
+          <a href={router.href({ page: "accessItem", tab: "tokens", id: AccessorID })} title={AccessorID}>
+            {authorOf(change)}
+          </a>
+        )}
+      </td>
     </>
-  );
-}
-
-/** Shows the token's description if it is readable, and otherwise the start of its accessor ID. */
-function Author({ accessor }: { readonly accessor: string }): JSX.Element {
-  const { router } = useUi();
-  const description = useLive(descriptionOf(accessor)).value.value ?? "";
-  return (
-    <a href={router.href({ page: "accessItem", tab: "tokens", id: accessor })} title={accessor}>
-      {description === "" ? accessor.slice(0, 8) : description}
-    </a>
   );
 }
 

@@ -28,6 +28,7 @@ import { useReadOnlyReason } from "../use-read-only-reason.ts";
 import { DeleteKey } from "./delete-key.tsx";
 import { text } from "./text.ts";
 import { ValueView } from "./value-view.tsx";
+import { LastChange } from "../last-change.tsx";
 
 export function KeyPane({ name }: { readonly name: string }): JSX.Element {
   const target = useTarget();
@@ -226,6 +227,7 @@ function Summary({ pair }: { readonly pair: KvPair }): JSX.Element {
       {remarks.map((remark, index) => (
         <span key={index}> · {remark}</span>
       ))}
+      <LastChange pair={pair} />
       {pair.ExpiresAt === undefined ? null : <Countdown atMs={pair.ExpiresAt} />}
       {pair.Session === "" ? null : <LockHolder session={pair.Session} />}
     </p>
