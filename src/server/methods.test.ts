@@ -55,6 +55,7 @@ const ownMethods = new Set([
   "KVS.SetHistoryLimits",
   "Internal.ResolvedExports",
   "Internal.ResolvedImports",
+  "Operator.ReadBackup",
   "Operator.ReadGates",
   "Operator.ReportBackup",
   "Operator.WriteGate",

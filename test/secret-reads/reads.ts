@@ -73,6 +73,7 @@ export const withoutSecret = words(`
   GET /v1/internal/ui/metrics-proxy/{path}, GET /v1/internal/ui/oidc-auth-methods,
   GET /v1/kv-history/limits, GET /v1/openapi.json, GET /v1/operator/autopilot/configuration,
   GET /v1/operator/autopilot/health, GET /v1/operator/autopilot/state,
+  GET /v1/operator/backup,
   GET /v1/operator/external-checks, GET /v1/operator/feature/{name}, GET /v1/operator/features,
   GET /v1/operator/keyring, GET /v1/operator/raft/configuration, GET /v1/operator/usage,
   GET /v1/status/leader, GET /v1/status/peers, POST /v1/acl/explain,

@@ -269,6 +269,7 @@ export const accessCases: Readonly<Record<string, AccessCase>> = {
   "GET /v1/operator/autopilot/health": {},
   "GET /v1/operator/autopilot/state": {},
   "GET /v1/operator/usage": {},
+  "GET /v1/operator/backup": {},
   "PUT /v1/operator/backup": { body: () => ({ MaxAge: "2h" }) },
   "GET /v1/operator/features": {},
   "GET /v1/operator/feature/{name}": { ...names("consul-ai") },

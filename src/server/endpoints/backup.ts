@@ -8,11 +8,12 @@ import { systemMetadataCommand } from "../../fsm/system-commands.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import { backupRecordKey } from "../../domain/well-known-names.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
-import { operatorReportBackup } from "../../wire/rpc/operator-methods.ts";
+import { operatorReadBackup, operatorReportBackup } from "../../wire/rpc/operator-methods.ts";
 import { SystemMetadataEntry, SystemMetadataRequest } from "../../wire/structs/operator.ts";
+import { blockingRead } from "../blocking.ts";
 import { endpoint, type AnyEndpoint } from "../context.ts";
 import type { Scope } from "../../state/store/scope.ts";
-import { getSystemMetadata } from "../../state/cluster/system-metadata.ts";
+import { getSystemMetadata, systemMetadata } from "../../state/cluster/system-metadata.ts";
 
 /** Returns `undefined` until a backup is reported. `atMs` is the leader's wall time. */
 export function newestBackup(store: Scope): { readonly atMs: number; readonly maxAgeMs: number } | undefined {
@@ -33,4 +34,16 @@ const report = endpoint({
   },
 });
 
-export const backupEndpoints: readonly AnyEndpoint[] = [report];
+const read = endpoint({
+  method: operatorReadBackup,
+  handle: async (server, request, caller) => {
+    const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
+      index: systemMetadata.get(scope, backupRecordKey)?.ModifyIndex ?? 1,
+      value: newestBackup(scope),
+    }));
+    const { atMs = 0, maxAgeMs = 0 } = value ?? {};
+    return { Backup: { VerifiedAt: atMs, MaxAge: maxAgeMs * millisecondNs }, ...meta };
+  },
+});
+
+export const backupEndpoints: readonly AnyEndpoint[] = [read, report];

@@ -84,7 +84,7 @@ function LoggedIn(): JSX.Element {
     access.logOut();
   };
   return (
-    <details class="menu">
+    <details class="menu account-menu">
       <summary>
         <Icon name="user" />
         {isRejected ? words.account : words.loggedIn}

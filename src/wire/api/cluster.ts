@@ -10,13 +10,14 @@ import {
   coordinateDatacenters,
   coordinateUpdate,
   operatorFeatureGates,
+  operatorReadBackup,
   operatorReportBackup,
   operatorSetFeatureGate,
   operatorTransferLeader,
 } from "../rpc/operator-methods.ts";
 import { list, ptr } from "../schema/collections.ts";
 import { bool, str } from "../schema/scalars.ts";
-import { BackupReport } from "../structs/backup.ts";
+import { BackupReport, BackupStatus } from "../structs/backup.ts";
 import { FeatureGate, FeatureGateSetResponse, FeatureGateSetting } from "../structs/feature-gate.ts";
 import { KeyringBody, KeyringResponse } from "../structs/gossip.ts";
 import {
@@ -132,6 +133,13 @@ export const operatorApi = area(
       },
     },
     "/v1/operator/backup": {
+      GET: rpc(operatorReadBackup, {
+        summary:
+          "Reads when a backup was last verified, and the age at which it is overdue. A Proconsul extension.",
+        query: { ...datacenter, ...consistency },
+        response: BackupStatus,
+        reply: "Backup",
+      }),
       PUT: parsedRpc(operatorReportBackup, {
         summary: "Records that a backup was verified just now. The servers export its age as a metric.",
         query: datacenter,

@@ -2,7 +2,7 @@
 import { list } from "../schema/collections.ts";
 import { bool } from "../schema/scalars.ts";
 import { struct } from "../schema/struct.ts";
-import { BackupReportRequest } from "../structs/backup.ts";
+import { BackupReportRequest, IndexedBackupStatus } from "../structs/backup.ts";
 import { DCSpecificRequest } from "../structs/common.ts";
 import { ServiceSpecificRequest } from "../structs/catalog.ts";
 import { FeatureGateSetResponse, FeatureGateWrite, IndexedFeatureGates } from "../structs/feature-gate.ts";
@@ -50,6 +50,10 @@ export const operatorTransferLeader = {
 } as const;
 
 /** Only Proconsul servers have this. It needs the permission that a snapshot needs. */
+export const operatorReadBackup = requiring(
+  "operator:read",
+  unlimited(read("Operator.ReadBackup", DCSpecificRequest, IndexedBackupStatus)),
+);
 export const operatorReportBackup = requiring(
   "acl:write",
   unlimited(write("Operator.ReportBackup", BackupReportRequest, bool)),

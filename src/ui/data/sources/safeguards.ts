@@ -3,7 +3,7 @@ import { toMetrics } from "../../../client/agent/metrics.ts";
 import { agentSecurity, type SecurityPoint } from "../../../client/agent/security.ts";
 import { read } from "../../../client/http/indexed-read.ts";
 import { flag, instant, listOf, objectOf, text, type Read } from "../../../client/json/reader.ts";
-import type { Gauges } from "../../model/cluster/safeguards.ts";
+import type { Gauges } from "../../model/cluster/certificates.ts";
 import type { Source } from "../live.ts";
 
 const pollIntervalMs = 30_000;
@@ -19,11 +19,21 @@ export const securityChecklist: Source<readonly SecurityPoint[]> = {
 export const gauges: Source<Gauges> = {
   key: "gauges",
   topics: [],
-  pollIntervalMs: 10_000,
+  pollIntervalMs,
   read: async (agent, options) => {
     const { value } = await read(agent, { path: "/v1/agent/metrics" }, { ...options, to: toMetrics });
     return { value: { atMs: Date.now(), all: value.Gauges }, index: "0" };
   },
+};
+
+const toBackup = objectOf({ VerifiedAt: instant, MaxAge: text });
+
+export const lastBackup: Source<Read<typeof toBackup>> = {
+  key: "last-backup",
+  topics: [],
+  pollIntervalMs,
+  read: (agent, options) =>
+    read(agent, { path: "/v1/operator/backup" }, { ...options, stale: true, to: toBackup }),
 };
 
 const toRoots = objectOf({ Roots: listOf(objectOf({ Name: text, Active: flag, NotAfter: instant })) });

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { renderRecoveryPeers } from "./quorum.ts";
-import { backupOf, certificatesOf, type Gauges } from "./safeguards.ts";
+import { certificatesOf, type Gauges } from "./certificates.ts";
 import { healthOfCluster, viewOfDiagnosis } from "./servers.ts";
 
 const member = (Name: string, Status: number, Tags = {}) => ({ Name, Addr: "10.0.0.1", Status, Tags });
@@ -62,21 +62,11 @@ const gauges = (values: Readonly<Record<string, number>>): Gauges => ({
   all: Object.entries(values).map(([name, Value]) => ({ Name: `consul.${name}`, Value, Labels: {} })),
 });
 
-test("a backup is overdue after its maximum age, and only a server can say that there is none", () => {
-  expect(backupOf(gauges({ "backup.age": 60, "backup.max_age": 90 }))).toEqual({
-    kind: "verified",
-    atMs: 940_000,
-    maxAgeMs: 90_000,
-  });
-  expect(backupOf(gauges({ "backup.age": 91, "backup.max_age": 90 })).kind).toBe("overdue");
-  expect(backupOf(gauges({ "state.nodes": 3 })).kind).toBe("never");
-  expect(backupOf(gauges({})).kind).toBe("unknown");
-});
-
 test("certificates are rated by the time left, and a renewed leaf is not listed", () => {
   const day = 86_400;
   const found = gauges({
     "agent.tls.cert.expiry": 3 * day,
+    "host.agent.tls.cert.expiry": 3 * day,
     "mesh.active-signing-ca.expiry": 20 * day,
     "leaf-certs.cert_expiry": day,
   });

@@ -1,12 +1,12 @@
 /** Folds the services of a large mesh into one box per group. */
 import { compareStatuses } from "../health/health.ts";
-import { healthOf, isDenied, type Call, type Graph, type MapService } from "./graph.ts";
+import { healthOf, isDenied, largeMapServices, type Call, type Graph, type MapService } from "./graph.ts";
 
 const groupSizeMin = 3;
 
 /**
- * Returns the group of each service: the first word of its name, if enough services share it, and otherwise its
- * initial. Remote services are grouped by their peer or datacenter.
+ * Groups services by the first word of their name, or by their peer or datacenter. If too many remain, they are grouped
+ * by their initial.
  */
 function groupsOf(services: readonly MapService[]): ReadonlyMap<string, readonly MapService[]> {
   const byWord = Map.groupBy(services, ({ name, peer, datacenter }) => {
@@ -18,11 +18,14 @@ function groupsOf(services: readonly MapService[]): ReadonlyMap<string, readonly
   const isLarge = ([, members]: readonly [string, readonly MapService[]]): boolean =>
     members.length >= groupSizeMin;
   const rest = [...byWord].filter((group) => !isLarge(group)).flatMap(([, members]) => members);
-  const byInitial = Map.groupBy(rest, ({ name }) => `${name.slice(0, 1)}…`);
+  const byInitial = Map.groupBy(
+    rest.length > largeMapServices ? rest : [],
+    ({ name }) => `${name.slice(0, 1)}…`,
+  );
   return new Map([...byWord, ...byInitial].filter(isLarge));
 }
 
-/** Replaces each group that is not open by one box with its worst member's health, and merges the calls between boxes. */
+/** Replaces each closed group by one box with its worst member's health, and merges the calls between boxes. */
 export function foldGroups({ services, calls }: Graph, open: ReadonlySet<string>): Graph {
   const folded = new Map(services);
   const groupOf = new Map<string, string>();

@@ -2,8 +2,8 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { snapshotSave } from "../../../client/operator/snapshot.ts";
-import { gauges } from "../../data/sources/safeguards.ts";
-import { backupOf } from "../../model/cluster/safeguards.ts";
+import { millisecondNs, parseDuration } from "../../../lib/duration.ts";
+import { lastBackup } from "../../data/sources/safeguards.ts";
 import { Age } from "../../parts/age.tsx";
 import { ConfirmDialog } from "../../parts/confirm.tsx";
 import { useLive } from "../../parts/hooks/use-live.ts";
@@ -15,11 +15,11 @@ import { text } from "./text.ts";
 
 export function BackupCard(): JSX.Element {
   const words = useText(text);
-  const language = useUi().language.value;
-  const live = useLive(gauges);
+  const { language, nowMs } = useUi();
+  const live = useLive(lastBackup);
   const [isOpen, setOpen] = useState(false);
-  const isDenied = live.freshness.value.problem?.kind === "denied";
-  const backup = live.value.value === undefined || isDenied ? undefined : backupOf(live.value.value);
+  const problem = live.freshness.value.problem?.kind;
+  const backup = problem === "denied" ? undefined : live.value.value;
   const action = (
     <>
       <button type="button" onClick={() => setOpen(true)}>
@@ -29,28 +29,32 @@ export function BackupCard(): JSX.Element {
     </>
   );
   const card = { title: words.backup, action };
-  if (backup === undefined || backup.kind === "unknown") {
+  if (backup === undefined) {
     return (
       <Stat {...card} value="–" health="unknown">
-        {isDenied ? words.needsAgentRead : backup === undefined ? words.loading : words.backupUnknown}
+        {problem === "denied"
+          ? words.needsOperatorRead
+          : problem === undefined
+            ? words.loading
+            : words.backupUnknown}
       </Stat>
     );
   }
-  if (backup.kind === "never") {
+  const { VerifiedAt: atMs, MaxAge } = backup;
+  if (atMs === undefined) {
     return (
       <Stat {...card} value={words.none} health="warning">
         {words.neverBackedUp}
       </Stat>
     );
   }
-  const moment = renderMoment(backup.atMs, { nowMs: Date.now(), language });
+  const maxAgeMs = (parseDuration(MaxAge) ?? 0) / millisecondNs;
+  const isOverdue = nowMs.value - atMs > maxAgeMs;
   return (
-    <Stat
-      {...card}
-      value={<Age at={backup.atMs} />}
-      health={backup.kind === "overdue" ? "critical" : "passing"}
-    >
-      {words[backup.kind](moment, renderSpan(backup.maxAgeMs, language))}
+    <Stat {...card} value={<Age at={atMs} />} health={isOverdue ? "critical" : "passing"}>
+      {isOverdue
+        ? words.overdue(renderSpan(maxAgeMs, language.value))
+        : words.verified(renderMoment(atMs, { nowMs: nowMs.value, language: language.value }))}
     </Stat>
   );
 }

@@ -38,9 +38,9 @@ export function Page(): JSX.Element {
       </PageTitle>
       <div class="stats">
         {view === undefined ? null : <QuorumCards view={view} />}
-        {isLocal ? <BackupCard /> : null}
+        <BackupCard />
       </div>
-      {isLeaderless && isLocal ? <Leaderless /> : null}
+      {isLeaderless && isLocal ? <Leaderless unresponsive={view?.lost} /> : null}
       <section>
         <h2>{words.servers}</h2>
         <Loaded live={source}>{() => view && <ServerTable rows={view.rows} />}</Loaded>
@@ -57,7 +57,7 @@ export function Page(): JSX.Element {
             none={words.noFindings}
             findings={findings.map(({ Severity, Fact, Remedy }) => ({
               health: Severity === "critical" || Severity === "warning" ? Severity : "unknown",
-              label: Severity === "info" ? words.info : undefined,
+              label: Severity === "info" ? words.info : Severity === "critical" ? words.critical : undefined,
               fact: Fact,
               remedy: Remedy,
             }))}
@@ -76,7 +76,7 @@ export function Page(): JSX.Element {
   );
 }
 
-/** Prefers the diagnosis, and falls back to autopilot for a Consul agent, another datacenter or a lack of `agent:read`. */
+/** Prefers the diagnosis, and falls back to autopilot for Consul, another datacenter or without `agent:read`. */
 function useView(): {
   readonly view: ClusterView | undefined;
   readonly findings: Diagnosis["Findings"] | undefined;

@@ -11,12 +11,16 @@ import { CommandLine } from "../../parts/command-line.tsx";
 import { usePageStyle } from "../../parts/page-style.ts";
 import style from "../../style/cluster.css" with { type: "text" };
 
-/** Omits details that the agent does not provide to this token. */
-export function Leaderless(): JSX.Element {
+/** Omits details that this token may not read. Gossip may still list `unresponsive` servers as alive. */
+export function Leaderless({
+  unresponsive = [],
+}: {
+  readonly unresponsive?: readonly string[] | undefined;
+}): JSX.Element {
   usePageStyle(style);
   const words = useText(text);
   const { Servers: known, ExternalLog: externalLog = "" } = useLive(allServers).value.value ?? {};
-  const there = useLive(serverMembers).value.value;
+  const there = useLive(serverMembers).value.value?.filter(({ Name }) => !unresponsive.includes(Name));
   const sinceMs = useLive(leaderlessSince).value.value;
   const quorum = known === undefined || there === undefined ? undefined : quorumOf(known, there);
   return (

@@ -168,15 +168,12 @@ function Boxes({
       "is-down": service.row?.isDown === true,
       "is-lit": id === lit || own.some(({ from, to }) => from === lit || to === lit),
     };
+    const set = Object.entries(flags).flatMap(([name, isSet]) => (isSet ? name : []));
     const { x, y } = cornerOf(cell, pitch);
     return (
       <a
         key={id}
-        class={[
-          "map-node",
-          `is-${healthOf(service)}`,
-          ...Object.entries(flags).flatMap(([name, isSet]) => (isSet ? name : [])),
-        ].join(" ")}
+        class={`map-node is-${healthOf(service)} ${set.join(" ")}`}
         style={{ left: `${x}px`, top: `${y}px`, width: `${box.width}px`, height: `${box.height}px` }}
         href={boxHref(service)}
         data-id={id}

@@ -91,11 +91,6 @@ function Views({
     const base = wantsProblems ? problems : graph;
     return search.typed === "" ? base : around(base, search.fits);
   }, [graph, focus, wantsProblems, search]);
-  const chip = (title: string, isOn: boolean, changes: Query): JSX.Element => (
-    <button type="button" class="chip" aria-pressed={isOn} onClick={() => router.setQuery(changes)}>
-      {title}
-    </button>
-  );
   const isMarked = (service: MapService): boolean =>
     focus === undefined ? search.typed !== "" && search.fits(service) : service === focus;
   return (
@@ -104,15 +99,7 @@ function Views({
         <div class="map-search" onInput={() => router.setQuery({ focus: undefined })}>
           <SearchField search={search} hint={words.hint} />
         </div>
-        <div class="filters" role="group" aria-label={words.views}>
-          {chip(words.all, !wantsProblems && focus === undefined, {
-            show: isLarge ? "all" : undefined,
-            focus: undefined,
-          })}
-          {chip(words.problems, wantsProblems && focus === undefined, { show: "problems", focus: undefined })}
-          {query.has("open") ? chip(words.closeGroups, false, { open: undefined }) : null}
-          {chip(words.table, isTable, { view: isTable ? undefined : "table" })}
-        </div>
+        <Chips shown={focus === undefined ? show : ""} isLarge={isLarge} isTable={isTable} />
       </div>
       <p class="sr-only" role="status">
         {words.size(shown.services.size, shown.calls.length)}
@@ -122,7 +109,7 @@ function Views({
           {search.typed === "" ? (
             words.noProblems
           ) : (
-            <NothingFound typed={search.typed} others={{ show: undefined }} />
+            <NothingFound typed={search.typed} others={{ show: isLarge ? "all" : undefined }} />
           )}
         </div>
       ) : (
@@ -141,5 +128,31 @@ function Views({
         </div>
       )}
     </>
+  );
+}
+
+function Chips({
+  shown,
+  isLarge,
+  isTable,
+}: {
+  readonly shown: string;
+  readonly isLarge: boolean;
+  readonly isTable: boolean;
+}): JSX.Element {
+  const words = useText(text);
+  const { router } = useUi();
+  const chip = (title: string, isOn: boolean, changes: Query): JSX.Element => (
+    <button type="button" class="chip" aria-pressed={isOn} onClick={() => router.setQuery(changes)}>
+      {title}
+    </button>
+  );
+  return (
+    <div class="filters" role="group" aria-label={words.views}>
+      {chip(words.all, shown === "all", { show: isLarge ? "all" : undefined, focus: undefined })}
+      {chip(words.problems, shown === "problems", { show: "problems", focus: undefined })}
+      {router.query.value.has("open") ? chip(words.closeGroups, false, { open: undefined }) : null}
+      {chip(words.table, isTable, { view: isTable ? undefined : "table" })}
+    </div>
   );
 }

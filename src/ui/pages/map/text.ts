@@ -20,7 +20,7 @@ export const text = messages({
     canvas: "Services and their calls. Arrow keys move, Enter shows a service's neighbours, + and - zoom.",
     neighbours: (callers: number, called: number, denied: number) =>
       `${plural(callers, "downstream", "downstreams")}, ${plural(called, "upstream", "upstreams")}${denied === 0 ? "" : `, ${denied} denied`}`,
-    failing: "failing",
+    failing: "degraded",
     down: "down",
     sidecar: "sidecar unhealthy",
     absent: "no visible instances",
@@ -72,7 +72,7 @@ export const text = messages({
     canvas: "服务及其调用。方向键移动，Enter 显示服务的上下游，+ 和 - 缩放。",
     neighbours: (callers: number, called: number, denied: number) =>
       `${callers} 个下游，${called} 个上游${denied === 0 ? "" : `，${denied} 条被拒绝`}`,
-    failing: "异常",
+    failing: "降级",
     down: "不可用",
     sidecar: "sidecar 异常",
     absent: "没有可见的实例",

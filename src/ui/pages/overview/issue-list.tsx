@@ -108,9 +108,12 @@ function Row({ issue }: { readonly issue: HealthIssue }): JSX.Element {
   const { router, language } = useUi();
   const { kind, name, health, count, total, faults, sinceMs, lost, affected, isServer } = issue;
   const isNode = kind === "node";
+  const isDegraded = !isNode && health === "critical";
+  const stripe =
+    isDown(issue) || (isServer && health === "unreachable") ? "critical" : isDegraded ? "warning" : health;
   const kindName = isServer ? words.server : words.node;
   return (
-    <li class={`issue issue-${isDown(issue) ? "critical" : health}`}>
+    <li class={`issue issue-${stripe}`}>
       <div class="issue-subject">
         <a
           class="row-link"

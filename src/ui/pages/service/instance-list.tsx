@@ -195,14 +195,14 @@ function useColumns(): readonly Column<InstanceRow>[] {
     {
       name: "instance",
       title: words.instance,
-      width: "minmax(120px, 3fr)",
+      width: "minmax(96px, 3fr)",
       cell: ({ id }) => id,
       compare: (one, other) => compareNames(one.id, other.id),
     },
     {
       name: "state",
       title: words.state,
-      width: "minmax(112px, 1.4fr)",
+      width: "minmax(108px, 1.4fr)",
       cell: ({ health }) => (
         <Changing value={health}>
           <StatusBadge state={health} />
@@ -220,13 +220,13 @@ function useColumns(): readonly Column<InstanceRow>[] {
     {
       name: "why",
       title: words.why,
-      width: "minmax(160px, 5fr)",
+      width: "minmax(120px, 7fr)",
       cell: (row) => <Reason row={row} />,
     },
     {
       name: "node",
       title: words.node,
-      width: "minmax(96px, 2fr)",
+      width: "minmax(72px, 2fr)",
       cell: ({ node }) => node,
       compare: (one, other) => compareNames(one.node, other.node),
     },
@@ -246,7 +246,7 @@ function useColumns(): readonly Column<InstanceRow>[] {
     {
       name: "tags",
       title: words.tags,
-      width: "minmax(72px, 3fr)",
+      width: "minmax(48px, 3fr)",
       cell: ({ tags }) => (
         <div class="tag-line">
           <FilterTags field="tag" values={tags} room={22} />

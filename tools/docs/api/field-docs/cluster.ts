@@ -135,7 +135,8 @@ Status: Step of the migration: 'idle' (one version), 'await-new-voters' (too few
 [AutopilotState]
 Leader: ID of the leader.
 
-[BackupReport]
+[BackupReport BackupStatus]
+VerifiedAt: Time of the last verified backup; absent if none was reported.
 MaxAge: Age at which the backup counts as too old.
 
 [FeatureGate FeatureGateSetRequest FeatureGateSetResponse]

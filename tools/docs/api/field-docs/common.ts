@@ -49,6 +49,7 @@ LastVersion: Version before the deletion. Reverting to it restores the key.
 Operation: 'set', 'revert', 'delete', 'expire' (by TTL) or 'session' (deleted with its session).
 Time: Time of the change.
 AccessorID: Accessor ID of the writer's token.
+Author: Name of the writer's token, or else its description.
 Deleted: True if the change deleted the key.
 Verb: Operation, such as 'set', 'cas', 'get', 'lock', 'delete' or 'check-index'.
 Index: Expected 'ModifyIndex', for the verbs that compare it.

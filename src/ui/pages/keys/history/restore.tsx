@@ -1,5 +1,5 @@
 /** Restores an earlier version of a key, after showing how the value changes. */
-import type { JSX } from "preact";
+import { createPortal, type JSX } from "preact";
 import { useState } from "preact/hooks";
 import { kvRevert } from "../../../../client/kv/history.ts";
 import { versionValues } from "../../../data/sources/key-history.ts";
@@ -39,7 +39,10 @@ export function RestoreButton({
       >
         {words.restore}
       </button>
-      {isOpen ? <RestoreDialog target={target} onClose={() => setOpen(false)} /> : null}
+      {/* Outside the table, whose styles the dialog would inherit. */}
+      {isOpen
+        ? createPortal(<RestoreDialog target={target} onClose={() => setOpen(false)} />, document.body)
+        : null}
     </>
   );
 }

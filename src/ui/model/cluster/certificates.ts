@@ -1,4 +1,4 @@
-/** Derives the state of backups and certificates from an agent's gauges. */
+/** Derives the expiry of certificates from an agent's gauges. */
 
 export interface Gauges {
   /** Browser time of the reading. The gauges count seconds from it. */
@@ -12,25 +12,9 @@ export interface Gauges {
 
 /** Matches by suffix, since the agent's configuration chooses the prefix. */
 function named({ all }: Gauges, name: string): Gauges["all"] {
-  return all.filter(({ Name }) => Name === name || Name.endsWith(`.${name}`));
-}
-
-export type Backup =
-  | { readonly kind: "verified" | "overdue"; readonly atMs: number; readonly maxAgeMs: number }
-  | { readonly kind: "never" }
-  /** The agent is no server, or has not reported its gauges yet. */
-  | { readonly kind: "unknown" };
-
-export function backupOf(gauges: Gauges): Backup {
-  const [age] = named(gauges, "backup.age");
-  const [maxAge] = named(gauges, "backup.max_age");
-  if (age === undefined || maxAge === undefined)
-    return { kind: named(gauges, "state.nodes").length > 0 ? "never" : "unknown" };
-  return {
-    kind: age.Value > maxAge.Value ? "overdue" : "verified",
-    atMs: gauges.atMs - age.Value * 1_000,
-    maxAgeMs: maxAge.Value * 1_000,
-  };
+  const found = all.filter(({ Name }) => Name === name || Name.endsWith(`.${name}`));
+  // An agent lists each gauge with and without its hostname.
+  return found.filter(({ Name }) => Name === found[0]?.Name);
 }
 
 export interface Certificate {
