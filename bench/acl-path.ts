@@ -15,7 +15,7 @@ const requestsPerRound = 200_000;
 const warmRounds = 3;
 
 function appOf(server: Server): App {
-  const context: HttpContext = {
+  const context: Omit<HttpContext, "renderings"> = {
     rpc: server,
     datacenter: "dc1",
     nodeName: "n1",

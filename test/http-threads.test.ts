@@ -1,13 +1,9 @@
 /** A server with HTTP threads: every change reaches every connection before it is acknowledged. */
 import { afterAll, expect, test } from "bun:test";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { clientPoolOptions, RpcPool } from "../src/rpc/rpc-pool.ts";
-import { systemClock } from "../src/runtime/clock.ts";
 import { OneConnection } from "../src/runtime/http/testing/client.ts";
-import { canHandOffSockets } from "../src/runtime/net/socket-handoff.ts";
-import { systemNet } from "../src/runtime/net/system-net.ts";
 import { until } from "../src/runtime/testing/until.ts";
 import { startAgent } from "./support/agent-process.ts";
 
@@ -66,32 +62,6 @@ async function reader(
   expect(await seen(`/kv/${name}?raw`, SecretID)).toEqual(["v"]);
   return { policy: ID, secret: SecretID, id: AccessorID };
 }
-
-test.skipIf(!canHandOffSockets())(
-  "the first RPC connection starts an RPC thread, and is served through it",
-  async () => {
-    const tasks = `/proc/${agent.pid}/task`;
-    // A thread may end while the directory is read.
-    const threadNames = (): Promise<readonly string[]> =>
-      Promise.all(
-        readdirSync(tasks).map((id) =>
-          Bun.file(`${tasks}/${id}/comm`)
-            .text()
-            .catch(() => ""),
-        ),
-      );
-    expect(await threadNames()).not.toContain("rpc\n");
-    const leader = (await (await send("GET", "/status/leader")).json()) as string;
-    const rpc = { host: "127.0.0.1", port: Number(leader.split(":")[1]) };
-    const pool = new RpcPool({ net: systemNet, clock: systemClock }, clientPoolOptions);
-    try {
-      expect(await pool.ping({ name: "server", rpc })).toBe(true);
-      expect(await threadNames()).toContain("rpc\n");
-    } finally {
-      pool.close();
-    }
-  },
-);
 
 test("a read after an acknowledged write sees it on every connection", async () => {
   for (let value = 0; value < 10; value += 1) {

@@ -125,7 +125,6 @@ export class SimHost {
     const rng = this.#rng.fork(`life ${this.#incarnation}`);
     const rate = 1_000 - plan.skew + rng.below(2 * plan.skew + 1);
     const clock = scheduler.clockOf(process, { rate, offsetMs: rng.below(1_000_000) });
-    process.reads = new RepeatedReads(clock);
     const deps = {
       config: simConfig(this, plan),
       nodeId: this.id,
@@ -143,7 +142,10 @@ export class SimHost {
       ? startServerCore({ ...deps, failed, host: this.#serverHost(process, rng.fork("ids")) })
       : startClientCore(deps);
     starting.then(
-      (core) => this.#started(process, core),
+      (core) => {
+        process.reads = new RepeatedReads(clock, core.rpc);
+        this.#started(process, core);
+      },
       (error: unknown) => failed(error),
     );
   }

@@ -115,7 +115,7 @@ export class KvClients {
       const isDirty = this.#deps.servesReadsLocally(host);
       const send = (through: Rpc): Promise<Result> =>
         sendRequest(through, { key, action, isDirty, secret: this.#deps.secret });
-      const response = name === undefined || reads === undefined ? send(rpc) : reads.read(name, rpc, send);
+      const response = name === undefined || reads === undefined ? send(rpc) : reads.read(name, send);
       // The response leaves the host immediately and survives a later crash.
       const onResponse = (result: Result): void => scheduler.after(1, undefined, () => done(result));
       response.then(onResponse, (error: unknown) => onResponse(toFailure(error)));
@@ -166,7 +166,7 @@ async function sendRequest(
       AllowStale: action.mode === "stale" || (action.mode === "default" && isDirty),
       RequireConsistent: action.mode === "consistent",
     });
-    return toRead(rpc.callNow?.(kvsGet, request) ?? (await rpc.call(kvsGet, request)));
+    return toRead(await rpc.call(kvsGet, request));
   }
   const Value = "value" in action ? new TextEncoder().encode(action.value) : null;
   const ModifyIndex = "index" in action ? action.index : 0;

@@ -1,33 +1,45 @@
-/** Sends a simulated server's reads through the leases and the cache that repeat HTTP responses. */
-import { ResponseLease } from "../../src/http/response-lease.ts";
+/** Serves a simulated agent's recurring reads as its HTTP listener does: from retained and repeated responses. */
+import { Renderings } from "../../src/http/rendering.ts";
+import { RetainedResponses } from "../../src/http/retained-responses.ts";
+import type { HttpContext, HttpRequest, RepeatRequest } from "../../src/http/types.ts";
 import type { Clock } from "../../src/lib/clock.ts";
-import { LeaseTable } from "../../src/lib/lease-table.ts";
 import { noMetrics } from "../../src/lib/metrics.ts";
-import { RepeatCache } from "../../src/lib/repeat-cache.ts";
+import { RepeatCache } from "../../src/lib/retention/repeat-cache.ts";
+import { RepeatPermits } from "../../src/lib/retention/repeat-permits.ts";
+import { Retention } from "../../src/lib/retention/retention.ts";
 import type { Rpc } from "../../src/wire/rpc/method.ts";
 import type { Result } from "../histories/history.ts";
 
 export class RepeatedReads {
   readonly #clock: Clock;
-  readonly #leases: LeaseTable;
-  readonly #cache = new RepeatCache<Result>(() => this.#leases.words);
+  readonly #cache: RepeatCache<Result>;
+  readonly #responses: RetainedResponses;
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, rpc: Rpc) {
+    const retention = new Retention();
+    const permits = new RepeatPermits(clock);
+    const context = { rpc, metrics: noMetrics, renderings: new Renderings(retention) } as HttpContext;
     this.#clock = clock;
-    this.#leases = new LeaseTable(clock);
+    this.#cache = new RepeatCache(retention, () => permits.words);
+    this.#responses = new RetainedResponses({ context, permits });
   }
 
   find(request: string): Result | undefined {
     return this.#cache.find(request, this.#clock.monotonicMs());
   }
 
-  async read(request: string, rpc: Rpc, send: (rpc: Rpc) => Promise<Result>): Promise<Result> {
-    if (!this.#cache.wantsLease(request)) return send(rpc);
+  async read(request: string, send: (rpc: Rpc) => Promise<Result>): Promise<Result> {
+    const repeat: RepeatRequest = { isWanted: this.#cache.wantsPermit(request) };
     const sentMs = this.#clock.monotonicMs();
-    const lease = new ResponseLease(this.#leases, { rpc, metrics: noMetrics });
-    const value = await send(lease.context.rpc);
-    const ticket = lease.finish({ status: value.kind === "read" && value.seen !== undefined ? 200 : 404 });
-    if (ticket !== undefined) this.#cache.store(request, { value, bytes: 1, ticket, askedMs: sentMs });
+    const head = { method: "GET", path: `/v1/kv/${request}`, search: "", header: () => undefined, repeat };
+    const { body } = await this.#responses.respond(head as unknown as HttpRequest, async (_, { rpc }) => {
+      const result = await send(rpc);
+      const status = result.kind === "read" && result.seen !== undefined ? 200 : 404;
+      return { status, headers: {}, body: JSON.stringify(result) };
+    });
+    const value = JSON.parse(body as string) as Result;
+    if (repeat.permit !== undefined)
+      this.#cache.store(request, { value, bytes: 1, permit: repeat.permit, sentMs });
     return value;
   }
 }

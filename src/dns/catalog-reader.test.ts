@@ -3,7 +3,6 @@ import { silentLog } from "../lib/log.ts";
 import { noMetrics } from "../lib/metrics.ts";
 import type { Rpc } from "../wire/rpc/method.ts";
 import { CatalogReader } from "./catalog-reader.ts";
-import { HealthyInstances } from "./healthy.ts";
 import { instance } from "./testing/catalog.ts";
 import { testSettings } from "./testing/kit.ts";
 
@@ -20,7 +19,7 @@ function world(lastContactMs: number) {
     },
   };
   const metrics = { ...noMetrics, count: (name: string) => void counted.push(name) };
-  const reader = new CatalogReader({ rpc, log: silentLog, metrics, token: () => "" }, new HealthyInstances());
+  const reader = new CatalogReader({ rpc, log: silentLog, metrics, token: () => "" });
   return { asked, counted, reader };
 }
 

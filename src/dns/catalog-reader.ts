@@ -1,4 +1,4 @@
-/** Reads the catalog for DNS lookups: synchronously from an in-process server, otherwise by RPC. */
+/** Reads the catalog for DNS lookups. */
 import type { Log } from "../lib/log.ts";
 import type { Metrics } from "../lib/metrics.ts";
 import {
@@ -12,11 +12,11 @@ import { catalogGatewayServices } from "../wire/rpc/operator-methods.ts";
 import type { Rpc, RpcMethod } from "../wire/rpc/method.ts";
 import { ServiceSpecificRequest, type CheckServiceNode, type Node } from "../wire/structs/catalog.ts";
 import { DCSpecificRequest } from "../wire/structs/common.ts";
-import type { HealthyInstances } from "./healthy.ts";
+import { healthyInstances } from "./healthy.ts";
 import { atPort, isImplicitTag, selectByTag } from "./implicit-tags.ts";
 import { nodeRequest, serviceRequest, type NodeLookup, type ServiceLookup } from "./requests.ts";
 import { countStale, isTooStale, type DnsSettings } from "./settings.ts";
-import type { AnswerDependencies } from "./plans/sources.ts";
+import type { AnswerDependencies } from "./plans/answer-dependencies.ts";
 
 export interface ReaderDeps {
   readonly rpc: Rpc;
@@ -36,11 +36,9 @@ export interface ReadContext {
 /** All reads reject with the server's error. */
 export class CatalogReader {
   readonly #deps: ReaderDeps;
-  readonly #healthy: HealthyInstances;
 
-  constructor(deps: ReaderDeps, healthy: HealthyInstances) {
+  constructor(deps: ReaderDeps) {
     this.#deps = deps;
-    this.#healthy = healthy;
   }
 
   /** Returns the healthy instances of a service. */
@@ -53,7 +51,7 @@ export class CatalogReader {
       isImplicit ? { ...wanted, tag: "" } : wanted,
     );
     const method = wanted.variant === "api-gateway" ? internalServiceGateways : healthServiceNodes;
-    const healthy = this.#healthy.of(await this.#read(reading, method, request), settings.onlyPassing);
+    const healthy = healthyInstances(await this.#read(reading, method, request), settings.onlyPassing);
     return isImplicit ? selectByTag(healthy, wanted.tag) : healthy;
   }
 
@@ -121,7 +119,7 @@ export class CatalogReader {
     request: Q,
   ): Promise<R> {
     const { rpc, log, metrics } = this.#deps;
-    const reply = await this.#first(sources, method, request);
+    const reply = await (sources ?? rpc).call(method, request);
     if (!isTooStale(settings, reply.LastContact)) {
       countStale(metrics, settings, reply.LastContact);
       return reply;
@@ -129,24 +127,5 @@ export class CatalogReader {
     sources?.invalidate();
     log.warn("Query results too stale, re-requesting");
     return rpc.call(method, { ...request, AllowStale: false });
-  }
-
-  #first<Q, R>(sources: AnswerDependencies | undefined, method: RpcMethod<Q, R>, request: Q): R | Promise<R> {
-    const { rpc } = this.#deps;
-    const cached = sources?.read(method, request);
-    if (cached !== undefined) return cached;
-    const reply = rpc.callNow?.(method, request);
-    if (reply === undefined) return this.#later(sources, method, request);
-    sources?.invalidate();
-    return reply;
-  }
-
-  async #later<Q, R>(
-    sources: AnswerDependencies | undefined,
-    method: RpcMethod<Q, R>,
-    request: Q,
-  ): Promise<R> {
-    const reply = await this.#deps.rpc.call(method, request);
-    return sources?.adopt(method, request) ?? reply;
   }
 }

@@ -4,6 +4,7 @@ import { KeyedBuckets } from "../lib/async/keyed-buckets.ts";
 import { silentLog } from "../lib/log.ts";
 import { MemoryNet } from "../lib/testing/memory-net.ts";
 import { noMetrics, type Metrics } from "../lib/metrics.ts";
+import { Retention } from "../lib/retention/retention.ts";
 import type { Net } from "../lib/net.ts";
 import { seededRng } from "../lib/rng.ts";
 import { systemClock } from "../runtime/clock.ts";
@@ -77,7 +78,8 @@ async function startServer(
     log: silentLog,
     metrics: noMetrics,
     timerLabels: [],
-    planAfter: 2,
+    retention: new Retention(),
+    hasLocalCatalog: false,
     token: () => "",
     random,
   });

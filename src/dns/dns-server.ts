@@ -66,17 +66,14 @@ export class DnsServer {
         if (cut !== undefined) socket.send(from, cut);
         return;
       }
-      const known = this.#deps.resolver.answerNow(bytes, "udp");
-      if (known !== undefined) {
-        socket.send(from, known);
-        return;
-      }
       if (this.#pending >= pendingMax) {
         this.#deps.metrics.count("dns.dropped");
         return;
       }
+      const response = this.#respond(bytes, { network: "udp", address: from.host });
+      if (response instanceof Uint8Array) return socket.send(from, response);
       this.#pending += 1;
-      void this.#answer(bytes, { network: "udp", address: from.host }).then((answer) => {
+      void response.then((answer) => {
         this.#pending -= 1;
         if (answer !== undefined) socket.send(from, answer);
       });
@@ -89,7 +86,7 @@ export class DnsServer {
    * Answers a query received by another transport, such as gRPC. Returns `undefined` for non-queries. Never rejects.
    */
   async ask(bytes: Uint8Array, client: DnsClient): Promise<Uint8Array | undefined> {
-    return this.#deps.resolver.answerNow(bytes, client.network) ?? this.#answer(bytes, client);
+    return this.#respond(bytes, client);
   }
 
   async close(): Promise<void> {
@@ -114,9 +111,17 @@ export class DnsServer {
     const client: DnsClient = { network: "tcp", address: connection.remote.host };
     serveStream(connection, {
       clock: this.#deps.clock,
-      answer: (bytes) => this.#deps.resolver.answerNow(bytes, "tcp") ?? this.#answer(bytes, client),
+      answer: (bytes) => this.#respond(bytes, client),
       closed: () => void this.#connections.delete(connection),
     });
+  }
+
+  #respond(bytes: Uint8Array, client: DnsClient): Uint8Array | Promise<Uint8Array | undefined> {
+    const shortcut = this.#deps.resolver.shortcut(bytes, client.network);
+    if (!(shortcut instanceof Promise)) return shortcut ?? this.#answer(bytes, client);
+    const resolve = (): Promise<Uint8Array | undefined> => this.#answer(bytes, client);
+    // The resolver hits the same failure, and reports it.
+    return shortcut.then((answer) => answer ?? resolve(), resolve);
   }
 
   /** Returns the encoded response, if any. Never rejects. */

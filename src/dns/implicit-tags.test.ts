@@ -92,7 +92,7 @@ test.each([
   const question = { name: `${name}.consul.`, type: dnsType[type] };
   // Repeats the query, so that it is also answered from the cache.
   for (let round = 0; round < 5; round += 1)
-    expect(summaryOf(quick(dns, question) ?? (await slow(dns, question)))).toBe(expected);
+    expect(summaryOf((await quick(dns, question)) ?? (await slow(dns, question)))).toBe(expected);
 });
 
 test("a role is still answered beyond the rate limit of searches", async () => {

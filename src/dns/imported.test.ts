@@ -38,7 +38,7 @@ beforeEach(async () => {
 async function ask(name: string, type: number = dnsType.A): Promise<DnsMessage> {
   const first = await slow(dns, { name, type });
   for (let round = 0; round < 4; round += 1) await slow(dns, { name, type });
-  const planned = quick(dns, { name, type });
+  const planned = await quick(dns, { name, type });
   expect(planned).toBeDefined();
   const sorted = ({ answers, additional }: DnsMessage): readonly string[] =>
     [...answers, ...additional].map((record) => JSON.stringify(record)).toSorted();

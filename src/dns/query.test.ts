@@ -1,6 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { silentLog } from "../lib/log.ts";
 import { noMetrics } from "../lib/metrics.ts";
+import { Retention } from "../lib/retention/retention.ts";
 import { systemClock } from "../runtime/clock.ts";
 import { systemNet } from "../runtime/net/system-net.ts";
 import {
@@ -82,7 +83,8 @@ function resolverOf(answers: readonly Answer[], changed: Partial<DnsSettings> = 
     log: silentLog,
     metrics: noMetrics,
     timerLabels: [],
-    planAfter: 2,
+    retention: new Retention(),
+    hasLocalCatalog: false,
     token: () => "secret",
     random,
   });

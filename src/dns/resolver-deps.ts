@@ -2,6 +2,7 @@
 import type { Clock } from "../lib/clock.ts";
 import type { Log } from "../lib/log.ts";
 import type { MetricLabel, Metrics } from "../lib/metrics.ts";
+import type { Retention } from "../lib/retention/retention.ts";
 import type { DnsMessage } from "../wire/dns/message.ts";
 import type { Rpc } from "../wire/rpc/method.ts";
 import type { Recursors } from "./recursor.ts";
@@ -20,8 +21,10 @@ export interface ResolverDeps {
   readonly timerLabels: readonly MetricLabel[];
   /** ACL token for catalog reads. */
   readonly token: () => string;
-  /** Queries per second after which a question is cached; at least 2. */
-  readonly planAfter: number;
+  /** Holds the answers to recurring questions. Without it, none is retained. */
+  readonly retention: Retention | undefined;
+  /** Stale reads need no other agent, so a second read of a name is cheap. */
+  readonly hasLocalCatalog: boolean;
   /** Uniform integer below `limit`, for random order. */
   random(limit: number): number;
 }

@@ -20,12 +20,11 @@ import {
 import { fullName } from "../wire/dns/name.ts";
 import { recordAddress } from "./address.ts";
 import { parseSimpleQuery } from "./simple-query.ts";
-import { AnswerPlans } from "./plans/answer-plans.ts";
+import { AnswerPlans, type Shortcut } from "./plans/answer-plans.ts";
 import { AiRoles, serviceNameRecords } from "./ai-roles.ts";
 import { answerAddrLookup } from "./addr-lookup.ts";
 import { found, noData, noSuchName, reply, subnetAddress, type LookupResult } from "./answers/answers.ts";
 import { CatalogReader } from "./catalog-reader.ts";
-import { HealthyInstances } from "./healthy.ts";
 import { buildInstanceAnswer } from "./answers/instance-answers.ts";
 import { NonTerminals } from "./answers/non-terminals.ts";
 import { NodesByAddress } from "./nodes-by-address.ts";
@@ -38,7 +37,7 @@ import type { DnsClient, DnsReply, ResolverDeps } from "./resolver-deps.ts";
 import { domainOf, isInDomain, normalizeName, seconds, serviceTtl, type DnsSettings } from "./settings.ts";
 import { soaRecord, zoneOf } from "./answers/soa.ts";
 import { shuffled } from "./answers/shuffled.ts";
-import type { AnswerDependencies } from "./plans/sources.ts";
+import type { AnswerDependencies } from "./plans/answer-dependencies.ts";
 import { maxAnswers, trim, type DnsNetwork } from "./answers/trim.ts";
 import { withKeptAsPassing } from "../wire/summaries/healthy.ts";
 
@@ -58,8 +57,6 @@ interface QueryContext {
 
 /** Server errors that map to NXDOMAIN. */
 const missingTexts = [noPathToDatacenter, queryNotFoundText];
-/** The NXDOMAIN fast path is cheap, so only very frequent missing names are worth caching. */
-const missingPlanAfter = 32;
 const aliasDepthMax = 3;
 const nameserversMax = 3;
 /** Maximum number of resolved CNAME target records for a client without EDNS. */
@@ -78,22 +75,26 @@ export class DnsResolver {
   constructor(deps: ResolverDeps) {
     this.#deps = deps;
     this.#plans = new AnswerPlans(deps);
-    const healthy = new HealthyInstances();
-    this.#catalog = new CatalogReader(deps, healthy);
+    this.#catalog = new CatalogReader(deps);
     this.#nonTerminals = new NonTerminals(deps, this.#catalog);
     this.#roles = new AiRoles(this.#catalog, deps.clock);
-    this.#missing = new NxdomainFastPath(deps, healthy);
+    this.#missing = new NxdomainFastPath(deps);
   }
 
-  /** Answers synchronously from the cache or the NXDOMAIN fast path. On `undefined`, call `answer`. */
-  answerNow(bytes: Uint8Array, network: DnsNetwork): Uint8Array | undefined {
-    const asked = parseSimpleQuery(bytes, network);
-    if (asked === undefined) return undefined;
-    const planned = this.#plans.answer(bytes, asked);
-    if (planned !== undefined || this.#plans.shouldCache(bytes, asked, missingPlanAfter)) return planned;
-    const missing = this.#missing.answer(bytes, asked);
-    if (missing !== undefined) this.#plans.countQuery(bytes, asked);
-    return missing;
+  /**
+   * Answers without decoding the query: from a retained answer or the NXDOMAIN fast path. On `undefined`, call
+   * `answer`. Never rejects because of the query's content.
+   */
+  shortcut(bytes: Uint8Array, network: DnsNetwork): Shortcut | Promise<Shortcut> {
+    const query = parseSimpleQuery(bytes, network);
+    if (query === undefined) return undefined;
+    const planned = this.#plans.answer(bytes, query);
+    if (planned !== undefined || !this.#deps.hasLocalCatalog || this.#plans.hasSeen(bytes, query))
+      return planned;
+    return this.#missing.answer(bytes, query).then((missing) => {
+      if (missing !== undefined) this.#plans.admits(bytes, query);
+      return missing;
+    });
   }
 
   /** `bytes` is the encoded `request`. Never rejects because of the query's content. */
@@ -102,8 +103,6 @@ export class DnsResolver {
     const settings = this.#deps.settings();
     const [question] = request.questions;
     if (question === undefined) return message(reply(request, rcode.formatError));
-    const planned = await this.#refreshed(bytes, network);
-    if (planned !== undefined) return { kind: "bytes", bytes: planned };
     const startMs = this.#deps.clock.monotonicMs();
     const name = question.name.toLowerCase();
     if (isInDomain(settings, name)) {
@@ -132,17 +131,6 @@ export class DnsResolver {
     return this.#recurse(request, bytes, network);
   }
 
-  /** Returns the cached response if the servers confirm that it is still valid. */
-  async #refreshed(bytes: Uint8Array, network: DnsNetwork): Promise<Uint8Array | undefined> {
-    try {
-      return await this.#plans.refreshed(bytes, network);
-    } catch (error) {
-      if (!(error instanceof ProconsulError)) throw error;
-      // Fall through to a full lookup, which reports the failure.
-      return undefined;
-    }
-  }
-
   async #recurse(request: DnsMessage, bytes: Uint8Array, network: DnsNetwork): Promise<DnsReply> {
     const { recursors, log } = this.#deps;
     try {
@@ -161,6 +149,7 @@ export class DnsResolver {
   ): Promise<DnsMessage> {
     const settings = this.#deps.settings();
     const trimming = { network, udpAnswerLimit: settings.udpAnswerLimit, compress: settings.compression };
+    const token = this.#deps.token();
     const sources = this.#plans.sourcesFor(bytes, network);
     const found = await this.#find({
       settings,
@@ -182,7 +171,7 @@ export class DnsResolver {
         : found.authority,
       additional: found.additional,
     };
-    if (sources !== undefined) this.#plans.remember(bytes, full, sources);
+    if (sources !== undefined) this.#plans.retain(bytes, { message: full, settings, token }, sources);
     const { message: fitted, trimmed } = trim(request, full, trimming);
     return trimmed && settings.enableTruncate ? { ...fitted, truncated: true } : fitted;
   }

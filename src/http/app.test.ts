@@ -2,6 +2,8 @@ import { describe, expect, test } from "bun:test";
 import { assert } from "../lib/assert.ts";
 import { silentLog } from "../lib/log.ts";
 import { NoLeaderError } from "../ports/consensus.ts";
+import { Retention } from "../lib/retention/retention.ts";
+import { Renderings } from "./rendering.ts";
 import { noMetrics } from "../lib/metrics.ts";
 import { RpcError } from "../wire/rpc/method.ts";
 import { createApp } from "./app.ts";
@@ -10,6 +12,7 @@ import { indentJson, jsonResponse, parseJson, plainResponse } from "./respond.ts
 import { decodePath, QueryParams, type HttpContext, type HttpRequest, type Route } from "./types.ts";
 
 const context: HttpContext = {
+  renderings: new Renderings(new Retention()),
   rpc: { call: () => Promise.reject(new NoLeaderError()) },
   datacenter: "dc1",
   nodeName: "n1",

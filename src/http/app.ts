@@ -15,11 +15,12 @@ import {
 } from "../wire/rpc/error-text.ts";
 import { PermissionDeniedError } from "../wire/rpc/method.ts";
 import type { Clock } from "../lib/clock.ts";
-import type { LeaseTable } from "../lib/lease-table.ts";
 import { measuredRoutes } from "./agent/measured-routes.ts";
 import { RequestLog } from "./request-log.ts";
 import { canonicalName, plainResponse, redirectTo } from "./respond.ts";
-import { ResponseLease, wantsLease } from "./response-lease.ts";
+import { Retention } from "../lib/retention/retention.ts";
+import { Renderings } from "./rendering.ts";
+import { forbidRepeat, RetainedResponses, type RetainedResponsesDeps } from "./retained-responses.ts";
 import { scopedRoutes } from "./scope-params.ts";
 import {
   decodePath,
@@ -45,9 +46,11 @@ const namingPrefixes = [kvPrefix, "/v1/event/fire/"];
 /** Input that Go's query parser rejects. */
 const malformedQuery = /;|%(?![0-9a-fA-F]{2})/;
 
-export interface AppOptions {
+export interface AppOptions extends Omit<RetainedResponsesDeps, "context"> {
+  readonly context: Omit<HttpContext, "renderings">;
+  /** The budget of renderings and retained responses. Default: one of the app's own. */
+  readonly retention?: Retention;
   readonly routes: readonly Route[];
-  readonly context: HttpContext;
   /** Path prefixes that return 403. */
   readonly blockedEndpoints: readonly string[];
   /** Body size limit for routes without their own. Defaults to 512 KiB. */
@@ -65,8 +68,6 @@ export interface AppOptions {
   readonly alwaysPretty?: boolean;
   /** The web UI; absent if disabled. */
   readonly ui?: UiHandler;
-  /** Lets listeners repeat responses. */
-  readonly leases?: LeaseTable | undefined;
 }
 
 /** A request handler that never throws or rejects: every error becomes a response. */
@@ -85,6 +86,8 @@ export function createApp(options: AppOptions): App {
   };
   const log = new RequestLog(options.context.log, clock);
   const setUp: SetUp = { options, table, checkWrite, log };
+  const renderings = new Renderings(options.retention ?? new Retention());
+  const retained = new RetainedResponses({ ...options, context: { ...options.context, renderings } });
   return (request) => {
     if (ui?.covers(request.path) === true) {
       const failed = (error: unknown): HttpResponse => headersOf.all(failure(error, request, log));
@@ -93,12 +96,9 @@ export function createApp(options: AppOptions): App {
     const resolved = resolveRoute(request, setUp);
     if (!("route" in resolved)) return headersOf.all(resolved);
     const onResponse = log.begin(request);
-    const { leases } = options;
-    const isLeased = leases !== undefined && wantsLease(request) && !log.wants(request);
-    const lease = isLeased ? new ResponseLease(leases, options.context) : undefined;
+    if (request.repeat !== undefined && log.wants(request)) forbidRepeat(request);
     const complete = (response: HttpResponse): HttpResponse => {
       onResponse?.();
-      if (request.repeat !== undefined) request.repeat.ticket = lease?.finish(response);
       return headersOf.all(headersOf.api(response));
     };
     const failed = (error: unknown): HttpResponse => {
@@ -106,10 +106,9 @@ export function createApp(options: AppOptions): App {
       if (response.status === 413) options.context.metrics.count("http.refused", 1, tooLarge);
       return complete(response);
     };
-    return settled(
-      () => dispatch(request, { route: resolved.route, context: lease?.context ?? options.context }, setUp),
-      { complete, failed },
-    );
+    const handle = (seen: HttpRequest, context: HttpContext): Promise<HttpResponse> | HttpResponse =>
+      dispatch(seen, { route: resolved.route, context }, setUp);
+    return settled(() => retained.respond(request, handle), { complete, failed });
   };
 }
 

@@ -5,7 +5,7 @@ import type { App } from "./app.ts";
 import { remoteOf, redactedQuery, withoutSecrets } from "./request-log.ts";
 import { requestToken } from "./request-token.ts";
 import { plainResponse } from "./respond.ts";
-import { forbidRepeat } from "./response-lease.ts";
+import { forbidRepeat } from "./retained-responses.ts";
 import type { HttpRequest, HttpResponse } from "./types.ts";
 
 /** A token ID in a path may be a secret by mistake. Keep only enough characters to identify it. */

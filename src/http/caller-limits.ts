@@ -11,7 +11,7 @@ import { isApiPath } from "./api-path.ts";
 import type { App } from "./app.ts";
 import { plainResponse } from "./respond.ts";
 import { requestToken } from "./request-token.ts";
-import { forbidRepeat } from "./response-lease.ts";
+import { forbidRepeat } from "./retained-responses.ts";
 import type { HttpRequest } from "./types.ts";
 
 /** Requests per second; `undefined`: no limit. */

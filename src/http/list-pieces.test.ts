@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import fc from "fast-check";
+import { Retention } from "../lib/retention/retention.ts";
 import { ListPieces } from "./list-pieces.ts";
 
 type Row = { readonly n: number };
@@ -7,17 +8,17 @@ type Row = { readonly n: number };
 const rowsOf = (length: number): Row[] => Array.from({ length }, (_, n) => ({ n }));
 
 /** Returns a function that checks a list's JSON, and counts the rows that were rendered for it. */
-function renderer(bytesMax: number): (rows: readonly Row[]) => Promise<number> {
+function renderer(listBytesMax: number): (rows: readonly Row[]) => Promise<number> {
   let count = 0;
   const json = (row: Row): string => {
     count += 1;
     return JSON.stringify(row);
   };
-  const pieces = new ListPieces(json, { rowsMax: 8, rowsMin: 2, bytesMax });
+  const pieces = new ListPieces(new Retention(), { rowsMax: 8, rowsMin: 2, listBytesMax });
   return async (rows) => {
     count = 0;
     let text = "";
-    for await (const part of pieces.render(rows)) text += Buffer.from(part).toString();
+    for await (const part of pieces.render(rows, json)) text += Buffer.from(part).toString();
     expect(text).toBe(JSON.stringify(rows));
     return count;
   };
@@ -34,8 +35,8 @@ test("a change renders only the piece that it falls into", async () => {
 });
 
 test("a list beyond the memory limit reuses its beginning", async () => {
-  // A row takes 10 bytes, so half of the limit holds five pieces.
-  const render = renderer(800);
+  // A row takes 10 bytes, so the limit holds five pieces.
+  const render = renderer(400);
   const rows = rowsOf(200).slice(100);
   expect([await render(rows), await render(rows), await render(rows)]).toEqual([100, 60, 60]);
 });

@@ -1,18 +1,20 @@
-/** Cache of rendered shared replies. Each rendering lives as long as its value. */
-const renderings = new WeakMap<object, Map<string, Uint8Array>>();
+/** Renders each shared result once, under the agent's retention budget. */
+import type { Retention } from "../lib/retention/retention.ts";
+import { ListPieces } from "./list-pieces.ts";
+
 const utf8 = new TextEncoder();
 
-/** Returns the bytes of `render()`, memoized per `shared` value and `variant`. `isNew` is true on a cache miss. */
-export function renderShared(
-  shared: object,
-  variant: string,
-  render: () => string,
-): { readonly bytes: Uint8Array; readonly isNew: boolean } {
-  let texts = renderings.get(shared);
-  if (texts === undefined) renderings.set(shared, (texts = new Map()));
-  const known = texts.get(variant);
-  if (known !== undefined) return { bytes: known, isNew: false };
-  const bytes = utf8.encode(render());
-  texts.set(variant, bytes);
-  return { bytes, isNew: true };
+export class Renderings {
+  readonly retention: Retention;
+  readonly pieces: ListPieces;
+
+  constructor(retention: Retention) {
+    this.retention = retention;
+    this.pieces = new ListPieces(retention);
+  }
+
+  /** Returns the bytes of `render()`, once for each `shared` value and `variant`. */
+  bytesOf(shared: object, variant: string, render: () => string): Uint8Array {
+    return this.retention.derive(shared, variant, () => utf8.encode(render()));
+  }
 }

@@ -3,6 +3,8 @@ import { allowAll } from "../acl/authorizer.ts";
 import { testAccess } from "../acl/testing/kit.ts";
 import { testAgent } from "../agent/testing/kit.ts";
 import { silentLog } from "../lib/log.ts";
+import { Retention } from "../lib/retention/retention.ts";
+import { Renderings } from "./rendering.ts";
 import { noMetrics } from "../lib/metrics.ts";
 import type { Operation, Parameter } from "../wire/api/operation.ts";
 import { blocking, cached, consistency, datacenter, filter } from "../wire/api/parameters.ts";
@@ -62,6 +64,7 @@ const replies: Readonly<Record<string, object>> = {
 };
 
 const context: HttpContext = {
+  renderings: new Renderings(new Retention()),
   rpc: {
     call: <Q, R>({ name, reply }: RpcMethod<Q, R>) => Promise.resolve((replies[name] ?? reply.zero) as R),
   },

@@ -6,11 +6,12 @@
 import type { Agent } from "../agent/agent.ts";
 import type { AgentCache } from "../agent/cache/cache.ts";
 import { byteString, type ByteString } from "../lib/bytes/byte-string.ts";
-import type { LeaseTicket } from "../lib/lease-table.ts";
+import type { RepeatPermit } from "../lib/retention/repeat-permits.ts";
 import type { Log } from "../lib/log.ts";
 import type { Metrics } from "../lib/metrics.ts";
 import { detachLatin1, detachString } from "../lib/text/detach-string.ts";
 import type { Rpc } from "../wire/rpc/method.ts";
+import type { Renderings } from "./rendering.ts";
 import { readFlag } from "./flag-params.ts";
 
 export interface HttpRequest {
@@ -35,7 +36,7 @@ export interface HttpRequest {
 export interface RepeatRequest {
   isWanted: boolean;
   /** Set by the app before it responds. */
-  ticket?: LeaseTicket | undefined;
+  permit?: RepeatPermit | undefined;
 }
 
 export type HttpBody = string | Uint8Array | AsyncIterable<Uint8Array | string>;
@@ -60,6 +61,7 @@ export class HttpError extends Error {
 /** Dependencies of the handlers. */
 export interface HttpContext {
   readonly rpc: Rpc;
+  readonly renderings: Renderings;
   readonly datacenter: string;
   readonly nodeName: string;
   readonly log: Log;

@@ -8,16 +8,18 @@ import type { Config } from "../config/config.ts";
 import { exposureOf } from "../config/exposure.ts";
 import type { AgentWatches } from "../agent/watches/agent-watches.ts";
 import { allRoutes } from "../http/all-routes.ts";
-import { createApp, type App } from "../http/app.ts";
+import { createApp, type App, type AppOptions } from "../http/app.ts";
 import { agentGuard, allResourcesGuard } from "../http/agent/agent-acl.ts";
 import { createExternalCheckRoutes } from "../http/catalog/external-check-routes.ts";
 import { heldApp } from "../http/held-app.ts";
 import { createProfileRoutes } from "../http/agent/profile-routes.ts";
 import { createQuorumRoutes } from "../http/operator/quorum-routes.ts";
 import { createSecurityRoutes } from "../http/acl/security-routes.ts";
-import type { HttpContext } from "../http/types.ts";
 import { millisecondNs } from "../lib/duration.ts";
-import { LeaseTable } from "../lib/lease-table.ts";
+import { retainedBytesDefault, Retention } from "../lib/retention/retention.ts";
+import { Gzip } from "../runtime/http/gzip.ts";
+import { memoryLimitBytes } from "../runtime/host/system-facts.ts";
+import { RepeatPermits } from "../lib/retention/repeat-permits.ts";
 import type { Log } from "../lib/log.ts";
 import type { Rng } from "../lib/rng.ts";
 import { findNonProconsulServer, parseServer } from "../wire/gossip/agent-tags.ts";
@@ -115,11 +117,12 @@ async function startCore(
   const files = dataDir === undefined ? undefined : openAgentFiles({ dataDir, clock: systemClock, log });
   // Before the core opens the Raft journal, whose padding may hold registrations of data format 6.
   await files?.replayJournal();
-  const core = await openCore(deps, { log, registry, rng, tls, tokens });
+  const retention = new Retention(Math.min(retainedBytesDefault, memoryLimitBytes() / 8));
+  const core = await openCore(deps, { log, registry, rng, tls, tokens, retention });
   try {
     const { consensus, access } = core;
-    const leases = config.server ? new LeaseTable(systemClock) : undefined;
-    tokens.onChange(() => leases?.revokeAll());
+    const permits = config.server ? new RepeatPermits(systemClock) : undefined;
+    tokens.onChange(() => permits?.revokeAll());
     const certificates = new CheckCertificates(config);
     const agent = createAgent({
       settings: agentSettings(config, deps.nodeId, deps.build),
@@ -152,14 +155,14 @@ async function startCore(
       logs: {
         subscribe: ({ level, json }, fn) => {
           // A monitor may ask for the request log, which a repeated response would bypass.
-          leases?.revokeAll();
+          permits?.revokeAll();
           return logs.subscribe(levelOf(level), (record) =>
             fn(`${json ? renderJsonLine(record) : renderText(record)}\n`),
           );
         },
       },
     });
-    return await assemble({ deps, log, core, agent, certificates, telemetry, rng, tls, leases });
+    return await assemble({ deps, log, core, agent, certificates, telemetry, rng, tls, permits, retention });
   } catch (error) {
     await core.close();
     throw error;
@@ -169,7 +172,7 @@ async function startCore(
 /** Starts the server or client core. */
 async function openCore(
   { config, configured, nodeId, build, failed, ended }: AgentProcessDeps,
-  base: Pick<Assembly, "log" | "rng" | "tls"> & {
+  base: Pick<Assembly, "log" | "rng" | "tls" | "retention"> & {
     readonly registry: Telemetry["registry"];
     readonly tokens: AgentTokens;
   },
@@ -214,8 +217,9 @@ interface Assembly {
   readonly telemetry: Telemetry;
   readonly rng: Rng;
   readonly tls: AgentTls;
-  /** Leases on repeated HTTP responses. Servers only. */
-  readonly leases: LeaseTable | undefined;
+  /** Permits on repeated HTTP responses. Servers only. */
+  readonly permits: RepeatPermits | undefined;
+  readonly retention: Retention;
 }
 
 async function assemble(assembly: Assembly): Promise<AgentProcess> {
@@ -234,10 +238,11 @@ async function assemble(assembly: Assembly): Promise<AgentProcess> {
   });
   const reporting = startReporting(assembly);
   const external = new ExternalChecks({ core, agent, log, rng, metrics: telemetry.registry });
+  const sweeping = assembly.retention.sweepWith(systemClock);
   let clientListeners: ClientListeners | undefined;
   const closeListeners = async (): Promise<void> => {
     ending.abort();
-    for (const part of [watches, watching, reporting, external]) part[Symbol.dispose]();
+    for (const part of [watches, watching, reporting, external, sweeping]) part[Symbol.dispose]();
     await clientListeners?.close();
     await agent.stop();
   };
@@ -245,13 +250,9 @@ async function assemble(assembly: Assembly): Promise<AgentProcess> {
     // Restore persisted registrations before the listeners open.
     await agent.start();
     clientListeners = await openClientListeners({
+      ...assembly,
       app,
       config,
-      core,
-      agent,
-      tls: assembly.tls,
-      leases: assembly.leases,
-      log,
       metrics: telemetry.registry,
       random: (limit) => rng.below(limit),
     });
@@ -309,7 +310,7 @@ interface Reloadable {
   readonly telemetry: Telemetry;
   readonly profiles: ProcessProfiles;
   readonly core: AgentCore;
-  readonly leases: LeaseTable | undefined;
+  readonly permits: RepeatPermits | undefined;
 }
 
 /** Reads and validates the whole configuration before it applies any of it. */
@@ -328,7 +329,7 @@ async function applyReload(next: Config, running: Reloadable, applied: () => voi
   // The callback runs only if the definitions are valid. It runs in the agent's reload queue, so the later of two
   // overlapping reloads wins for all components.
   await agent.reload({ services, checks, nodeMeta, discardOutput: checksConfig.discardOutput }, () => {
-    running.leases?.revokeAll();
+    running.permits?.revokeAll();
     applied();
     for (const apply of prepared) apply();
     running.telemetry.reload(next);
@@ -375,7 +376,9 @@ function openApp(assembly: Assembly, profiles: ProcessProfiles, current: { reado
       "X-Consul-Default-Acl-Policy": config.acl.defaultPolicy,
       ...(config.translateWanAddrs ? { "X-Consul-Translate-Addresses": "true" } : {}),
     },
-    leases: assembly.leases,
+    permits: assembly.permits,
+    retention: assembly.retention,
+    gzip: new Gzip(assembly.retention),
     alwaysPretty: config.devMode,
     ...(ui === undefined ? {} : { ui }),
   });
@@ -418,7 +421,7 @@ function startReporting({ deps, log, core, agent, telemetry, tls, rng }: Assembl
   };
 }
 
-function httpContext({ deps, log, core, telemetry }: Assembly): HttpContext {
+function httpContext({ deps, log, core, telemetry }: Assembly): AppOptions["context"] {
   const { config } = deps;
   return {
     rpc: core.rpc,

@@ -4,8 +4,8 @@ import { isIpv4, parseIp } from "../lib/ip.ts";
 import type { Net } from "../lib/net.ts";
 
 /**
- * Wraps `net` so that connections originate from `bind_addr`, as in Consul. Firewalls, `rpc_max_conns_per_client` and
- * RPC threads identify an agent by that address. The OS chooses for a wildcard, and for a target of another IP family.
+ * Wraps `net` so that connections originate from `bind_addr`, as in Consul. Firewalls and `rpc_max_conns_per_client`
+ * identify an agent by that address. The OS chooses for a wildcard, and for a target of another IP family.
  */
 export function fromBindAddress(net: Net, { addresses }: Config): Net {
   const localHost = addresses.rpcBind.host;

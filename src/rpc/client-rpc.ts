@@ -20,6 +20,8 @@ import {
   wasInFlight,
 } from "../wire/rpc/error-text.ts";
 import type { Rpc, RpcMethod } from "../wire/rpc/method.ts";
+import type { Dependency, RetainedReply } from "../wire/rpc/dependency.ts";
+import { onlyWhile } from "../wire/rpc/retained.ts";
 import { callTimeoutMs, type CallTimeouts } from "./call-timeout.ts";
 import { withConsistency } from "./consistency.ts";
 import { callServer, isServerFailure, type ServerCaller } from "./call-server.ts";
@@ -54,6 +56,10 @@ export interface ClientRpcDeps extends ServerCaller {
 /** The first backoff is at most 1/16 of the hold timeout; the bound doubles with each attempt. */
 const firstPauseFraction = 16;
 
+interface ClientCall<Q, R> extends Pick<PoolCall<Q, R>, "method" | "request" | "signal"> {
+  readonly onDependency?: (dependency: Dependency, server: RpcServer) => void;
+}
+
 export class ClientRpc implements Rpc {
   readonly #deps: ClientRpcDeps;
 
@@ -72,8 +78,26 @@ export class ClientRpc implements Rpc {
     return readStale(deps, { method, request, signal, sendToVoters });
   }
 
+  /** A reply stays current only while its server is the one to ask. Reads from replicas are not retained. */
+  async retain<Q, R>(method: RpcMethod<Q, R>, request: Q, signal?: AbortSignal): Promise<RetainedReply<R>> {
+    const { servers, replicas, metrics, limit, clock } = this.#deps;
+    const usesReplicas = (): boolean => suitsReplicas(replicas, method, request);
+    if (usesReplicas()) return { reply: await this.call(method, request, signal), dependency: undefined };
+    metrics.count("client.rpc");
+    let dependency: Dependency | undefined;
+    const onDependency = (issued: Dependency, { name }: RpcServer): void => {
+      // Each use counts against the rate limit. Above it, the full read reports the refusal.
+      const holds = (): boolean =>
+        servers.findServer()?.name === name && !usesReplicas() && limit.take(clock.monotonicMs());
+      dependency = onlyWhile(issued, holds);
+    };
+    const reply = await this.#send({ method, request, signal, onDependency }, "any");
+    return { reply, dependency };
+  }
+
   /** With `voters`, asks a read replica only after all voters have failed; the first attempt is already admitted. */
-  async #send<Q, R>({ method, request, signal }: PoolCall<Q, R>, to: "any" | "voters"): Promise<R> {
+  async #send<Q, R>(call: ClientCall<Q, R>, to: "any" | "voters"): Promise<R> {
+    const { method, request, signal } = call;
     const { servers, clock, log, metrics, timeouts } = this.#deps;
     const timeoutMs = callTimeoutMs(request, timeouts);
     let sinceMs = clock.monotonicMs();
@@ -87,7 +111,15 @@ export class ClientRpc implements Rpc {
       const startMs = clock.monotonicMs();
       if (to === "any" || attempt > 1) admit(this.#deps, startMs);
       try {
-        const reply = await callServer(this.#deps, server, { method, request, signal, timeoutMs });
+        const onDependency =
+          call.onDependency && ((issued: Dependency) => call.onDependency?.(issued, server));
+        const reply = await callServer(this.#deps, server, {
+          method,
+          request,
+          signal,
+          timeoutMs,
+          onDependency,
+        });
         return withConsistency(reply, request);
       } catch (error) {
         if (signal?.aborted === true) throw error;

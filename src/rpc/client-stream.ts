@@ -21,6 +21,8 @@ export interface ClientCall<Q, R> {
   readonly seq: number;
   readonly timeoutMs: number;
   readonly signal: AbortSignal | undefined;
+  /** Asks for a ticket, and is called before the RPC resolves if the server issues one. */
+  readonly onTicket?: ((ticket: number) => void) | undefined;
 }
 
 /** Shared by all streams of a pool. */
@@ -44,6 +46,7 @@ export interface CallTransport {
 interface Pending {
   readonly method: RpcMethod<unknown, unknown>;
   readonly seq: number;
+  readonly onTicket: ((ticket: number) => void) | undefined;
   readonly resolve: (reply: unknown) => void;
   readonly reject: (error: unknown) => void;
   readonly timer: Disposable;
@@ -83,7 +86,7 @@ export class ClientStream implements YamuxStreamHandler {
       let bytes: Uint8Array;
       try {
         writer.raw(frameHeadroom);
-        writeRequest(writer, call);
+        writeRequest(writer, call.onTicket === undefined ? call : { ...call, retains: true });
       } finally {
         // Drain the writer even if encoding throws, so that no partial output precedes the next message.
         bytes = writer.take();
@@ -94,6 +97,7 @@ export class ClientStream implements YamuxStreamHandler {
       this.#pending = {
         method: call.method as RpcMethod<unknown, unknown>,
         seq: call.seq,
+        onTicket: call.onTicket,
         resolve,
         reject,
         timer: clock.after(call.timeoutMs, () => this.#abort(timeout())),
@@ -140,7 +144,7 @@ export class ClientStream implements YamuxStreamHandler {
   }
 
   #handleResponse(pair: Uint8Array): void {
-    const { method, seq } = this.#pending ?? {};
+    const { method, seq, onTicket } = this.#pending ?? {};
     const reader = new MsgpackReader(pair);
     const header = readResponseHeader(reader);
     if (method === undefined || header.Seq !== seq) {
@@ -153,6 +157,7 @@ export class ClientStream implements YamuxStreamHandler {
       return;
     }
     const reply = method.reply.decode(reader);
+    if (header.Ticket !== 0) onTicket?.(header.Ticket);
     this.#finish(this.#reader.heldBytes === 0)?.resolve(reply);
   }
 

@@ -3,6 +3,7 @@ import type { Clock } from "../lib/clock.ts";
 import type { Log } from "../lib/log.ts";
 import type { Metrics } from "../lib/metrics.ts";
 import { hostPort, type Connection } from "../lib/net.ts";
+import type { Retention } from "../lib/retention/retention.ts";
 import { MsgpackWriter } from "../wire/msgpack/writer.ts";
 import { frameHeaderBytes } from "../wire/yamux/frame.ts";
 import type { YamuxOptions } from "../wire/yamux/options.ts";
@@ -10,6 +11,7 @@ import { HealthFilter, type HealthFilterField } from "./health-filter.ts";
 import { ConnectionBudget, RequestStream, type RequestStreamDeps } from "./request-stream.ts";
 import type { RpcService, SnapshotService } from "./service.ts";
 import { serveSnapshot } from "./snapshot-server.ts";
+import { IssuedTickets } from "./tickets.ts";
 import { UnknownFieldReporter } from "./unknown-fields.ts";
 import { YamuxConnection } from "./yamux-connection.ts";
 
@@ -28,6 +30,8 @@ export interface ServingDeps {
   readonly clock: Clock;
   readonly log: Log;
   readonly metrics: Metrics;
+  /** Holds the tickets of retained reads. Without it, none is issued. */
+  readonly retention?: Retention | undefined;
   readonly healthFilterField?: HealthFilterField | undefined;
 }
 
@@ -47,8 +51,9 @@ export class ConnectionServers {
 
   /** Serves requests on as many streams as the peer opens. */
   serveMultiplex(service: RpcService, connection: Connection, rest: Uint8Array): void {
-    const { clock, log } = this.#deps;
-    const shared = this.#streamDeps(service);
+    const { clock, log, retention } = this.#deps;
+    const tickets = retention && new IssuedTickets(retention);
+    const shared = this.#streamDeps(service, tickets);
     const from = hostPort(connection.remote);
     new YamuxConnection(
       {
@@ -63,6 +68,7 @@ export class ConnectionServers {
             close: () => stream.end(),
           }),
         closed: (problem) => {
+          tickets?.close();
           if (problem !== undefined) log.debug("multiplex connection ended", { from, problem });
         },
       },
@@ -109,10 +115,11 @@ export class ConnectionServers {
     serveSnapshot({ connection, rest, snapshots, clock, log, archiveBytesMax });
   }
 
-  #streamDeps(service: RpcService): RequestStreamDeps {
+  #streamDeps(service: RpcService, tickets?: IssuedTickets): RequestStreamDeps {
     const { log, metrics } = this.#deps;
     return {
       service,
+      tickets,
       log,
       metrics,
       unknownFields: this.#unknownFields,

@@ -1,10 +1,10 @@
 /** Forwards RPCs to the leader over the connection pool. */
 import { parseHostPort } from "../lib/net.ts";
 import { RpcConnectionError, gettingClientPrefix } from "../wire/rpc/error-text.ts";
-import type { RpcMethod } from "../wire/rpc/method.ts";
 import { callTimeoutMs, type CallTimeouts } from "./call-timeout.ts";
 import { withConsistency } from "./consistency.ts";
 import { callServer, type ServerCaller } from "./call-server.ts";
+import type { PoolCall } from "./rpc-pool.ts";
 import type { RpcServer, SavedSnapshot, SnapshotTarget } from "./service.ts";
 import type { SnapshotClient } from "./snapshot-client.ts";
 
@@ -33,11 +33,18 @@ export class LeaderForwarder {
 
   async forward<Q, R>(
     leader: ServerAddress,
-    { method, request }: { readonly method: RpcMethod<Q, R>; readonly request: Q },
+    call: Pick<PoolCall<Q, R>, "method" | "request" | "onDependency">,
     signal: AbortSignal | undefined,
   ): Promise<R> {
+    const { method, request, onDependency } = call;
     const timeoutMs = callTimeoutMs(request, this.#deps.timeouts);
-    const reply = await callServer(this.#deps, serverAt(leader), { method, request, signal, timeoutMs });
+    const reply = await callServer(this.#deps, serverAt(leader), {
+      method,
+      request,
+      signal,
+      timeoutMs,
+      onDependency,
+    });
     return withConsistency(reply, request);
   }
 }

@@ -2,6 +2,8 @@
 import type { Clock } from "../lib/clock.ts";
 import type { Connection } from "../lib/net.ts";
 import type { YamuxOptions } from "../wire/yamux/options.ts";
+import type { Dependency } from "../wire/rpc/dependency.ts";
+import { confirmTickets, HeldTickets } from "./tickets.ts";
 import { ClientStream, type ClientStreamDeps } from "./client-stream.ts";
 import { YamuxConnection } from "./yamux-connection.ts";
 
@@ -23,11 +25,15 @@ export interface PoolConnectionDeps extends ClientStreamDeps {
 const trimIntervalMs = 1_000;
 /** Hard limit on idle streams, even between trims. */
 const idleStreamsLimit = 4_096;
+/** A full read follows a late confirmation, with its own timeout and retries. */
+const confirmTimeoutMs = 1_000;
 
 export class PoolConnection {
   readonly #deps: PoolConnectionDeps;
   readonly #yamux: YamuxConnection;
   readonly #idle: ClientStream[] = [];
+  /** Separate, so that stale reads never wait for a follower's leader. */
+  readonly #tickets = { stale: this.#heldTickets(), leader: this.#heldTickets() };
   #busyCount = 0;
   #usedMs: number;
   #idleTimer: Disposable | undefined;
@@ -70,8 +76,22 @@ export class PoolConnection {
     return made;
   }
 
+  /** Returns the dependency for a ticket that was issued on this connection. */
+  dependencyOf(ticket: number, request: unknown): Dependency {
+    const isStale = (request as { readonly AllowStale?: boolean }).AllowStale === true;
+    return this.#tickets[isStale ? "stale" : "leader"].dependencyOf(ticket);
+  }
+
   close(): void {
     this.#yamux.close();
+  }
+
+  #heldTickets(): HeldTickets {
+    const call = { method: confirmTickets, seq: 1, signal: undefined, timeoutMs: confirmTimeoutMs };
+    return new HeldTickets({
+      send: async (request) => (await this.take()?.call({ ...call, request })) ?? null,
+      defer: (run) => (this.#deps.defer ?? queueMicrotask)(run),
+    });
   }
 
   #release(stream: ClientStream, isReusable: boolean): void {

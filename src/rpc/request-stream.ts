@@ -15,10 +15,12 @@ import { tryOtherServerText } from "../wire/rpc/error-text.ts";
 import { PairReader, readRequestHeader, writeErrorReply, writeReply } from "../wire/rpc/framing.ts";
 import type { RequestHeader } from "../wire/rpc/framing.ts";
 import type { RpcMethod } from "../wire/rpc/method.ts";
+import { retainOrCall } from "../wire/rpc/retained.ts";
 import { frameHeaderBytes } from "../wire/yamux/frame.ts";
 import type { HealthFilter } from "./health-filter.ts";
 import { callForOlderAgent } from "./older-agents.ts";
 import type { RpcService } from "./service.ts";
+import { confirmTickets, type IssuedTickets } from "./tickets.ts";
 import type { UnknownFieldReporter } from "./unknown-fields.ts";
 
 /** Headroom for the frame header at the start of every message. */
@@ -45,6 +47,8 @@ export interface RequestStreamDeps {
   readonly healthFilter: HealthFilter;
   readonly requestBytesMax: number;
   readonly budget: ConnectionBudget;
+  /** Absent if the connection issues none. */
+  readonly tickets: IssuedTickets | undefined;
   /** Shared scratch buffer; never held across ticks. */
   readonly writer: MsgpackWriter;
 }
@@ -83,6 +87,12 @@ export class ConnectionBudget {
   hold(byteCount: number): void {
     this.#heldBytes += byteCount;
   }
+}
+
+interface Reply {
+  readonly method: RpcMethod<unknown, unknown>;
+  readonly reply: unknown;
+  readonly ticket: number | undefined;
 }
 
 export class RequestStream {
@@ -154,11 +164,11 @@ export class RequestStream {
   }
 
   #serve(pair: Uint8Array): void {
-    const { service, metrics, budget } = this.#deps;
+    const { service, metrics, budget, tickets } = this.#deps;
     const reader = new MsgpackReader(pair);
     const header = readRequestHeader(reader);
     metrics.count("rpc.request");
-    const method = service.methodNamed(header.ServiceMethod);
+    const method = this.#methodNamed(header.ServiceMethod);
     if (method === undefined) return this.#refuse(header, missingText(service, header.ServiceMethod));
     let request: unknown;
     let filter: ((reply: unknown) => unknown) | undefined;
@@ -172,15 +182,32 @@ export class RequestStream {
     if (budget.isBusy) return this.#fail(header, tryOtherServerText);
     this.#isBusy = true;
     budget.begin();
-    const isOlder = method.carriesRestrictions === true && header.FeatureLevel < featureLevels.addedFields;
+    const send = (reply: unknown, ticket?: number): void =>
+      this.#reply(header, { method, reply: filter === undefined ? reply : filter(reply), ticket });
+    const fail = (error: unknown): void => this.#failed(header, error);
+    const retains = header.Retain && method.isRetainable === true;
+    if (!retains || tickets === undefined) return void this.#call(header, method, request).then(send, fail);
+    retainOrCall(service, { method, request }, this.#gone.signal).then(
+      ({ reply, dependency }) => send(reply, tickets.issue(dependency)),
+      fail,
+    );
+  }
+
+  #methodNamed(name: string): RpcMethod<unknown, unknown> | undefined {
+    const { service, tickets } = this.#deps;
+    if (tickets === undefined || name !== confirmTickets.name) return service.methodNamed(name);
+    return confirmTickets as RpcMethod<unknown, unknown>;
+  }
+
+  #call(header: RequestHeader, method: RpcMethod<unknown, unknown>, request: unknown): Promise<unknown> {
+    const { service, tickets } = this.#deps;
     const { signal } = this.#gone;
-    const response = isOlder
+    if (tickets !== undefined && method === confirmTickets)
+      return tickets.confirm((request as number[] | null) ?? []);
+    const isOlder = method.carriesRestrictions === true && header.FeatureLevel < featureLevels.addedFields;
+    return isOlder
       ? callForOlderAgent(service, { method, request }, signal)
       : service.call(method, request, signal);
-    response.then(
-      (reply) => this.#reply(header, method, filter === undefined ? reply : filter(reply)),
-      (error: unknown) => this.#failed(header, error),
-    );
   }
 
   /** Returns the response filter that one of the fields asks for, and reports the others. Throws `DecodeError`. */
@@ -196,12 +223,12 @@ export class RequestStream {
     return field && healthFilter.filterOf(field, pair);
   }
 
-  #reply(header: RequestHeader, method: RpcMethod<unknown, unknown>, reply: unknown): void {
+  #reply(header: RequestHeader, { method, reply, ticket = 0 }: Reply): void {
     const { writer } = this.#deps;
     if (!this.#isClosed) {
       try {
         writer.raw(frameHeadroom);
-        writeReply(writer, { seq: header.Seq, method, reply });
+        writeReply(writer, { seq: header.Seq, method, reply, ticket });
         this.#send(writer.take());
       } catch (error) {
         // An unencodable response is our bug, but must not break the other streams.

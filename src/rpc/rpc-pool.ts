@@ -9,6 +9,7 @@ import { hostPort, type Connection, type Net, type NetAddress } from "../lib/net
 import { MsgpackWriter } from "../wire/msgpack/writer.ts";
 import { dialError, gettingClientPrefix, RpcConnectionError } from "../wire/rpc/error-text.ts";
 import type { RpcMethod } from "../wire/rpc/method.ts";
+import type { Dependency } from "../wire/rpc/dependency.ts";
 import { statusPing } from "../wire/rpc/status-methods.ts";
 import { defaultYamuxOptions, type YamuxOptions } from "../wire/yamux/options.ts";
 import type { ClientStream } from "./client-stream.ts";
@@ -71,6 +72,8 @@ export interface PoolCall<Q, R> {
   readonly signal?: AbortSignal | undefined;
   /** Default: the pool's `callTimeoutMs`. */
   readonly timeoutMs?: number | undefined;
+  /** Makes it a retained read. Called before the RPC resolves, if the server supports that. */
+  readonly onDependency?: ((dependency: Dependency) => void) | undefined;
 }
 
 interface PendingDial {
@@ -107,14 +110,23 @@ export class RpcPool {
    * `RpcTimeoutError`. Each message is prefixed with the step that failed on this hop.
    */
   async call<Q, R>(server: RpcServer, call: PoolCall<Q, R>): Promise<R> {
-    const stream = this.#connections.get(keyOf(server))?.take() ?? (await this.#stream(server));
+    const { request, onDependency } = call;
+    const connection = this.#connections.get(keyOf(server));
+    const ready = connection?.take();
+    const stream = ready ?? (await this.#stream(server));
     this.#seq += 1;
     return stream.call({
       method: call.method,
-      request: call.request,
+      request,
       seq: this.#seq,
       signal: call.signal,
       timeoutMs: call.timeoutMs ?? this.#options.callTimeoutMs,
+      // A read that has to dial first is not retained.
+      onTicket:
+        ready &&
+        connection &&
+        onDependency &&
+        ((ticket) => onDependency(connection.dependencyOf(ticket, request))),
     });
   }
 

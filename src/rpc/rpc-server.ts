@@ -41,8 +41,6 @@ export interface RpcListenerDeps extends ServingDeps {
   readonly tls?: RpcTls;
   /** The only service reachable by agents that have no certificate yet. */
   readonly insecureService?: RpcService;
-  /** Moves a plaintext connection's socket to another thread. Returns its replacement, or `undefined` if it stays. */
-  readonly relay?: (connection: Connection) => Connection | undefined;
 }
 
 /** Takes ownership of a connection. `rest` holds bytes already read. */
@@ -165,9 +163,6 @@ export class RpcListener {
         return connection.destroy();
       }
     }
-    const isRelayable = secure === undefined && first === rpcType.multiplex;
-    const relayed = isRelayable ? this.#deps.relay?.(connection.underlying) : undefined;
-    if (relayed !== undefined) connection.replace(relayed);
     this.#take(caller, first, rest);
   }
 

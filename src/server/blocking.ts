@@ -51,7 +51,23 @@ export async function blockingRead<T>(
   read: Read<T>,
 ): Promise<{ readonly value: T; readonly meta: ReadMeta }> {
   if (options.RequireConsistent) await server.consensus.verifyLeader();
-  let deadlineMs = options.MinQueryIndex > 0 ? deadlineOf(server, options) : 0;
+  if (options.MinQueryIndex > 0) return waitAndRead({ server, caller }, options, read);
+  for (;;) {
+    const { epoch } = caller.scope.changes;
+    const found = read(caller.scope);
+    const { index, value } = found instanceof Promise ? await found : found;
+    // A read in progress during a restore may have seen the old state.
+    if (caller.scope.changes.epoch === epoch)
+      return { value, meta: readMeta(server, options, Math.max(1, index)) };
+  }
+}
+
+async function waitAndRead<T>(
+  { server, caller }: { readonly server: ServerContext; readonly caller: Caller },
+  options: ReadOptions,
+  read: Read<T>,
+): Promise<{ readonly value: T; readonly meta: ReadMeta }> {
+  let deadlineMs = deadlineOf(server, options);
   const { epoch } = server.store.changes;
   let seenIndex = 0;
   for (;;) {
@@ -134,29 +150,6 @@ export async function waitForChange(
 }
 
 /**
- * Runs a read synchronously on a ready leader. Returns `undefined` for blocking,
- * consistent or asynchronous reads.
- */
-export function readNow<T>(
-  options: ReadOptions,
-  read: Read<T>,
-  scope: Scope,
-): { readonly value: T; readonly meta: ReadMeta } | undefined {
-  if (options.MinQueryIndex > 0 || options.RequireConsistent) return undefined;
-  const found = read(scope);
-  if (found instanceof Promise) return undefined;
-  const { index, value } = found;
-  const meta = {
-    Index: Math.max(1, index),
-    KnownLeader: true,
-    LastContact: 0,
-    ResultsFilteredByACLs: false,
-    ConsistencyLevel: options.AllowStale ? "stale" : "leader",
-  };
-  return { value, meta };
-}
-
-/**
  * Computes the deadline, shortened just after a restore. A client that was between two requests sends an index of the
  * old state, which the new state may share.
  */
@@ -185,13 +178,22 @@ function waitMs(server: ServerContext, options: ReadOptions): number {
   return wait + server.random(Math.max(1, Math.floor(wait / jitterFraction)));
 }
 
+/** Returns the server's contact with the leader. */
+export function contactMeta({ consensus }: ServerContext): Pick<ReadMeta, "KnownLeader" | "LastContact"> {
+  const { role, leaderId, leaderAddress, lastContactMs = 0 } = consensus.status();
+  return {
+    KnownLeader: leaderId !== undefined || leaderAddress !== undefined,
+    LastContact: role === "leader" ? 0 : lastContactMs * millisecondNs,
+  };
+}
+
 /** Builds the QueryMeta for an index. */
 export function readMeta(server: ServerContext, options: ReadOptions, index: number): ReadMeta {
-  const status = server.consensus.status();
+  const { KnownLeader, LastContact } = contactMeta(server);
   return {
     Index: index,
-    KnownLeader: status.leaderId !== undefined || status.leaderAddress !== undefined,
-    LastContact: status.role === "leader" ? 0 : (status.lastContactMs ?? 0) * millisecondNs,
+    KnownLeader,
+    LastContact,
     ResultsFilteredByACLs: false,
     ConsistencyLevel: options.RequireConsistent ? "consistent" : options.AllowStale ? "stale" : "leader",
   };

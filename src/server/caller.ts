@@ -67,6 +67,11 @@ export class TokenCaller implements Caller {
     throw new PermissionsChangedError(first);
   }
 
+  /** The accessor ID of the last resolution; "" without one. */
+  get knownAccessor(): string {
+    return this.#lastAuthorizer?.accessor ?? "";
+  }
+
   /** True if the token resolves without a remote call. */
   get isKnown(): boolean {
     return this.currentAclRevision() !== undefined;

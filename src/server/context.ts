@@ -1,7 +1,6 @@
 /** The context available to server endpoints, and the endpoint declaration types. */
 import type { Access, IntentionSettings } from "../acl/access.ts";
 import { requirePermission, type Authorizer } from "../acl/authorizer.ts";
-import { assert } from "../lib/assert.ts";
 import type { Clock } from "../lib/clock.ts";
 import type { Consensus } from "../ports/consensus.ts";
 import type { Log } from "../lib/log.ts";
@@ -169,11 +168,6 @@ export interface Endpoint<Q, R> {
   /** Returns `true` if the request needs no permissions, so that it does not wait for token resolution. */
   ignoresToken?(request: Q): boolean;
   handle(server: ServerContext, request: Q, caller: Caller): Promise<R>;
-  /**
-   * Synchronous fast path; returns `undefined` if the request must wait. Called on a ready leader, and for stale reads
-   * on a follower, which then fills in its own staleness metadata.
-   */
-  now?(server: ServerContext, request: Q, caller: Caller): R | undefined;
 }
 
 /** An endpoint of any method, for registries. */
@@ -183,7 +177,6 @@ export type AnyEndpoint = Endpoint<never, unknown>;
 export function endpoint<Q, R>(declared: Endpoint<Q, R>): AnyEndpoint {
   const { requires } = declared.method;
   if (requires === undefined) return declared as unknown as AnyEndpoint;
-  assert(declared.now === undefined, "a fast path checks its permission itself");
   const handle: typeof declared.handle = async (server, request, caller) => {
     const name = requires.on === undefined ? "" : (request as Record<string, string>)[requires.on];
     requirePermission(caller.authorizer, requires.permission, name);

@@ -1,6 +1,7 @@
 /** Types for forwarding requests from a follower to the leader. */
 import type { Clock } from "../lib/clock.ts";
 import type { RpcMethod } from "../wire/rpc/method.ts";
+import type { Dependency } from "../wire/rpc/dependency.ts";
 
 /** A server's Raft ID and address. */
 export interface LeaderAddress {
@@ -14,6 +15,8 @@ export interface LeaderAddress {
 export interface ForwardedCall<Q, R> {
   readonly method: RpcMethod<Q, R>;
   readonly request: Q;
+  /** Makes it a retained read. */
+  readonly onDependency?: ((dependency: Dependency) => void) | undefined;
 }
 
 /** Forwards requests to other servers. */

@@ -4,8 +4,7 @@ import { foldName } from "../state/store/fold-name.ts";
 import { floorIndex, floorPercent, proxiesMaintenance } from "../state/catalog/health-floors.ts";
 import { checkServiceNodes } from "../state/catalog/health.ts";
 import type { CheckServiceNode } from "../wire/structs/catalog.ts";
-import type { HealthFloor } from "../wire/structs/health-floor.ts";
-import { applyFloor, instanceId, type FloorRule } from "../wire/summaries/healthy.ts";
+import { instanceId, type FloorRule } from "../wire/summaries/healthy.ts";
 import type { Scope } from "../state/store/scope.ts";
 
 type Instances = readonly CheckServiceNode[];
@@ -30,17 +29,6 @@ export function floorRuleIndex(store: Scope, service: string): number {
   return index === 0
     ? 0
     : Math.max(index, store.maxIndex(serviceIndexName(service)) || store.maxIndex(extinctionIndex));
-}
-
-const applied = new WeakMap<Instances, { readonly rule: FloorRule; readonly floor: HealthFloor }>();
-
-/** As `applyFloor`, but once for each cached list. */
-export function sharedFloor(instances: Instances, rule: FloorRule): HealthFloor {
-  const known = applied.get(instances);
-  if (known?.rule === rule) return known.floor;
-  const floor = applyFloor(instances, rule);
-  applied.set(instances, { rule, floor });
-  return floor;
 }
 
 /** Returns all instances of a service with its rule; `undefined` if it has no share. */

@@ -63,7 +63,6 @@ test.each(["", "large/"])("folders under '%s' cover all keys", async (prefix) =>
 test("a listing is a point-in-time view, and its index does not cover concurrent writes", async () => {
   const { server, store, clock, keys } = serverOf();
   const args = KeyRequest.make({});
-  expect(server.callNow(kvsList, args)).toBeUndefined();
   const listing = server.call(kvsList, args);
   await new Promise((resolve) => setImmediate(resolve));
   set(store, keyCount + 1, "zz-late");

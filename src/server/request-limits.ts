@@ -12,6 +12,7 @@ import type { Metrics } from "../lib/metrics.ts";
 import type { RpcService } from "../rpc/service.ts";
 import { TokenBucket } from "../lib/async/token-bucket.ts";
 import { tryOtherServerText, tryLaterText } from "../wire/rpc/error-text.ts";
+import { onlyWhile, retainOrCall } from "../wire/rpc/retained.ts";
 import type { RpcMethod } from "../wire/rpc/method.ts";
 
 /** A request exceeded a rate limit. Another server may serve it, unless it needs the leader. */
@@ -85,6 +86,7 @@ export class RequestLimiter {
 
 /** Wraps a service with rate limiting. While limits are on, the fast paths decline, so that `call` counts all. */
 export function limitedService(service: RpcService, limiter: RequestLimiter): RpcService {
+  const isUnlimited = (): boolean => !limiter.isOn;
   const admitted: RpcService["call"] = async (method, request, signal) => {
     limiter.admit(method);
     return service.call(method, request, signal);
@@ -95,9 +97,12 @@ export function limitedService(service: RpcService, limiter: RequestLimiter): Rp
     hasService: (name) => service.hasService(name),
     call: (method, request, signal) =>
       limiter.isOn ? admitted(method, request, signal) : service.call(method, request, signal),
-    callNow: (method, request) => (limiter.isOn ? undefined : service.callNow?.(method, request)),
-    keep: (method, request) => (limiter.isOn ? undefined : service.keep?.(method, request)),
-    lease: (method, request, revoke) => (limiter.isOn ? undefined : service.lease?.(method, request, revoke)),
+    // A limit must count each read.
+    retain: async (method, request, signal) => {
+      if (limiter.isOn) return { reply: await admitted(method, request, signal), dependency: undefined };
+      const { reply, dependency } = await retainOrCall(service, { method, request }, signal);
+      return { reply, dependency: onlyWhile(dependency, isUnlimited) };
+    },
   };
 }
 

@@ -80,7 +80,7 @@ class FollowingConsensus extends InstantConsensus {
 
 const readNode = NodeSpecificRequest.make({ Datacenter: "dc1", Node: "n1", AllowStale: true });
 
-test("a follower caches stale replies until they change, and reports their staleness", () => {
+test("a follower confirms a stale reply until it changes, and reports its staleness", async () => {
   const store = new StateStore();
   const consensus = new FollowingConsensus(stateMachine(store));
   const server = serverOn(consensus, store, false);
@@ -89,28 +89,28 @@ test("a follower caches stale replies until they change, and reports their stale
     store.commit();
   };
   change(1);
-  const retained = server.keep(catalogNodeServices, readNode);
-  expect(retained?.reply).toMatchObject({ LastContact: 40e6, KnownLeader: true, ConsistencyLevel: "stale" });
-  expect(retained?.lastContactMs).toBe(40);
-  expect(server.callNow(catalogNodeServices, readNode)?.NodeServices?.Node?.Address).toBe("10.0.0.1");
-  expect(retained?.isCurrent()).toBe(true);
+  const { reply, dependency } = await server.retain(catalogNodeServices, readNode);
+  expect(reply).toMatchObject({ LastContact: 40e6, KnownLeader: true, ConsistencyLevel: "stale" });
+  consensus.contactMs = 70;
+  expect([dependency?.confirm(), dependency?.guarantee?.(() => undefined)]).toEqual([70, undefined]);
   change(2);
-  expect(retained?.isCurrent()).toBe(false);
+  expect(dependency?.confirm()).toBeUndefined();
 });
 
-test("a follower has no fast path for leader reads, or before its first leader contact", () => {
+test.each([
+  { contactMs: 50, confirmation: 50 },
+  { contactMs: 51, confirmation: undefined },
+  { contactMs: undefined, confirmation: undefined },
+])("a follower applies max_stale to a retained reply: %j", async ({ contactMs, confirmation }) => {
   const store = new StateStore();
   const consensus = new FollowingConsensus(stateMachine(store));
   const server = serverOn(consensus, store, false);
-  expect(server.callNow(catalogNodeServices, { ...readNode, AllowStale: false })).toBeUndefined();
-  expect(server.callNow(catalogNodeServices, { ...readNode, Datacenter: "dc2" })).toBeUndefined();
-  expect(server.keep(catalogNodeServices, readNode)).toBeDefined();
-  consensus.contactMs = undefined;
-  expect(server.callNow(catalogNodeServices, readNode)).toBeUndefined();
-  expect(server.keep(catalogNodeServices, readNode)).toBeUndefined();
+  const { dependency } = await server.retain(catalogNodeServices, { ...readNode, MaxStaleDuration: 50e6 });
+  consensus.contactMs = contactMs;
+  expect(dependency?.confirm()).toBe(confirmation);
 });
 
-test("a restarted server serves no stale reads until it has caught up", () => {
+test("a restarted server serves no stale reads until it has caught up", async () => {
   const store = new StateStore();
   class Restarted extends FollowingConsensus {
     applied = 3;
@@ -120,14 +120,18 @@ test("a restarted server serves no stale reads until it has caught up", () => {
     }
   }
   const consensus = new Restarted(stateMachine(store));
-  const server = serverOn(consensus, store, false);
-  const hasResponse = (): boolean => server.callNow(catalogNodeServices, readNode) !== undefined;
-  expect(hasResponse()).toBe(false);
+  const server = serverOn(consensus, store, true);
+  const hasResponse = (): Promise<boolean> =>
+    server.call(catalogNodeServices, readNode).then(
+      () => true,
+      () => false,
+    );
+  expect(await hasResponse()).toBe(false);
   consensus.applied = 8;
-  expect(hasResponse()).toBe(false);
+  expect(await hasResponse()).toBe(false);
   // A new leader has truncated the uncommitted entries.
   consensus.last = 8;
-  expect(hasResponse()).toBe(true);
+  expect(await hasResponse()).toBe(true);
   consensus.last = 20;
-  expect(hasResponse()).toBe(true);
+  expect(await hasResponse()).toBe(true);
 });

@@ -16,14 +16,17 @@ import { millisecondNs } from "../lib/duration.ts";
 import { messageOf, ProconsulError } from "../lib/errors.ts";
 import { pauseOrChange } from "../lib/async/pause.ts";
 import { mayRetry, noPathToDatacenter, wasInFlight } from "../wire/rpc/error-text.ts";
-import { RpcError, type ReplyLease, type RetainedReply, type RpcMethod } from "../wire/rpc/method.ts";
+import { RpcError, type RpcMethod } from "../wire/rpc/method.ts";
+import type { Confirmation, Dependency, RetainedReply } from "../wire/rpc/dependency.ts";
+import { onlyWhile } from "../wire/rpc/retained.ts";
 import type { RpcService } from "../rpc/service.ts";
 import { WatchSet } from "../state/store/watch.ts";
 import type { AnyEndpoint, Caller, Endpoint, ServerContext } from "./context.ts";
+import { contactMeta } from "./blocking.ts";
 import { TokenCaller } from "./caller.ts";
 import { trackCatchUp } from "./catching-up.ts";
 import { handleAuthorized } from "./reauthorize.ts";
-import { ReplyLeases } from "./reply-leases.ts";
+import { RetainedReplies } from "./retained-replies.ts";
 import { HoldTime, type ForwardedCall, type Forwarder, type LeaderAddress } from "./forward.ts";
 import { wakeGateOf } from "./wake-gate.ts";
 import { refuseDroppedWrite } from "../wire/rpc/additions.ts";
@@ -39,17 +42,15 @@ interface CommonRequest {
   readonly TargetDatacenter?: string;
   readonly AllowStale?: boolean;
   readonly PeerName?: string;
+  readonly MinQueryIndex?: number;
+  readonly RequireConsistent?: boolean;
+  /** Nanoseconds; 0 for no limit. */
+  readonly MaxStaleDuration?: number;
 }
 
 function datacenterOf(request: unknown): string | undefined {
   const { Datacenter, TargetDatacenter = Datacenter } = request as CommonRequest;
   return TargetDatacenter;
-}
-
-interface CommonReply {
-  readonly KnownLeader: boolean;
-  /** Nanoseconds. */
-  readonly LastContact: number;
 }
 
 export class Server implements RpcService {
@@ -60,7 +61,7 @@ export class Server implements RpcService {
   readonly #services = new Set<string>();
   readonly #leading: Disposable;
   readonly #waiting = new Set<() => void>();
-  readonly #leases: ReplyLeases;
+  readonly #replies: RetainedReplies;
   readonly #hasCaughtUp: () => boolean;
   /** This server is the leader and has applied all previously acknowledged writes. */
   #isReady = false;
@@ -75,7 +76,7 @@ export class Server implements RpcService {
   constructor(context: ServerContext, endpoints: readonly AnyEndpoint[], forwarder?: Forwarder) {
     this.#context = context;
     this.#forwarder = forwarder;
-    this.#leases = new ReplyLeases(context);
+    this.#replies = new RetainedReplies(context);
     this.#hasCaughtUp = trackCatchUp(context.consensus);
     for (const one of endpoints) {
       const known = one as unknown as Endpoint<unknown, unknown>;
@@ -87,7 +88,7 @@ export class Server implements RpcService {
     let isLeading = false;
     const begin = (): void => {
       this.#isReady = false;
-      this.#leases.revokeAll();
+      this.#replies.outdateAll();
       this.#leadership += 1;
       if (isLeading) void this.#becomeReady(this.#leadership);
     };
@@ -159,10 +160,75 @@ export class Server implements RpcService {
       return remoteDatacenter(datacenter).call(method, request, signal);
     }
     const caller = this.#callerOf(method, request, { signal });
+    return (await this.#serve(endpoint, { method: endpoint.method, request }, caller)) as R;
+  }
+
+  /** Neither blocking nor consistent reads are retained, nor those of another datacenter. */
+  async retain<Q, R>(method: RpcMethod<Q, R>, request: Q, signal?: AbortSignal): Promise<RetainedReply<R>> {
+    const endpoint = this.#endpoints.get(method.name);
+    const { MinQueryIndex = 0, RequireConsistent = false } = request as CommonRequest;
+    const isPlain =
+      MinQueryIndex === 0 &&
+      !RequireConsistent &&
+      datacenterOf(request) === this.#context.settings.datacenter;
+    if (endpoint?.method.isRetainable !== true || !isPlain)
+      return { reply: await this.call(method, request, signal), dependency: undefined };
+    const watch = new WatchSet("content and indexes");
+    const caller = this.#callerOf(method, request, { signal, watch });
+    const { version } = this.#replies;
+    const aclRevision = caller.currentAclRevision();
+    const leader = this.#otherLeader()?.id;
+    let forwarded: Dependency | undefined;
+    const onDependency = (dependency: Dependency): void => void (forwarded = dependency);
+    const reply = (await this.#serve(
+      endpoint,
+      { method: endpoint.method, request, onDependency },
+      caller,
+    )) as R;
+    if (forwarded !== undefined) return { reply, dependency: this.#whileFollowing(leader, forwarded) };
+    if (version !== this.#replies.version) return { reply, dependency: undefined };
+    const freshness = this.#freshnessOf(
+      endpoint,
+      request,
+      (reply as { readonly KnownLeader: boolean }).KnownLeader,
+    );
+    const isLeading = this.#isReady;
+    return {
+      reply,
+      dependency: this.#replies.dependencyOf({ watch, caller, aclRevision, isLeading, freshness }),
+    };
+  }
+
+  #whileFollowing(leader: string | undefined, dependency: Dependency): Dependency | undefined {
+    return onlyWhile(dependency, () => !this.#isLeaving && this.#otherLeader()?.id === leader);
+  }
+
+  #freshnessOf(
+    endpoint: Endpoint<unknown, unknown>,
+    request: unknown,
+    knewLeader: boolean,
+  ): () => Confirmation {
+    const { MaxStaleDuration: maxStaleNs = 0 } = request as CommonRequest;
+    return () => {
+      if (this.#isLeaving) return undefined;
+      if (this.#isReady) return 0;
+      if (!this.#canServeLocally(endpoint, request)) return undefined;
+      const { KnownLeader, LastContact } = contactMeta(this.#context);
+      const isTooStale = maxStaleNs > 0 && LastContact > maxStaleNs;
+      return KnownLeader === knewLeader && !isTooStale ? LastContact / millisecondNs : undefined;
+    };
+  }
+
+  async #serve(
+    endpoint: Endpoint<unknown, unknown>,
+    call: ForwardedCall<unknown, unknown>,
+    caller: TokenCaller,
+  ): Promise<unknown> {
+    const { request } = call;
     if (!caller.isKnown && endpoint.ignoresToken?.(request) !== true) await caller.learn();
     if (this.#isReady || this.#canServeLocally(endpoint, request)) {
       try {
-        return (await handleAuthorized(this.#context, { endpoint, request, caller })) as R;
+        return await handleAuthorized(this.#context, { endpoint, request, caller });
       } catch (error) {
         // The request had no effect, so it can be retried at the next leader.
         const isEarly = error instanceof NotLeaderError || error instanceof NoLeaderError;
@@ -170,11 +236,7 @@ export class Server implements RpcService {
         this.#isReady &&= this.#context.consensus.status().role === "leader";
       }
     }
-    return (await this.#callLeader(endpoint, { method: endpoint.method, request }, caller)) as R;
-  }
-
-  callNow<Q, R>(method: RpcMethod<Q, R>, request: Q): R | undefined {
-    return this.#now(method, request, this.#callerOf(method, request, {}));
+    return this.#callLeader(endpoint, call, caller);
   }
 
   #callerOf(
@@ -192,48 +254,6 @@ export class Server implements RpcService {
     });
   }
 
-  keep<Q, R>(method: RpcMethod<Q, R>, request: Q): RetainedReply<R> | undefined {
-    const watch = new WatchSet();
-    const caller = this.#callerOf(method, request, { watch });
-    const revision = caller.currentAclRevision();
-    const reply = this.#now(method, request, caller);
-    if (reply === undefined || watch.isEmpty) return undefined;
-    let isUnchanged = true;
-    const watching = this.#context.store.watches.watch(watch, () => (isUnchanged = false));
-    const wasReady = this.#isReady;
-    return {
-      reply,
-      // A follower's reply stays valid within its staleness bound, even if it becomes leader.
-      isCurrent: () =>
-        isUnchanged && (this.#isReady || !wasReady) && caller.currentAclRevision() === revision,
-      ...(wasReady ? {} : { lastContactMs: (reply as CommonReply).LastContact / millisecondNs }),
-      [Symbol.dispose]: () => watching[Symbol.dispose](),
-    };
-  }
-
-  lease<Q, R>(method: RpcMethod<Q, R>, request: Q, revoke: () => void): ReplyLease<R> | undefined {
-    return this.#isReady && !this.#isLeaving ? this.#leases.grant(method.name, request, revoke) : undefined;
-  }
-
-  #now<Q, R>(method: RpcMethod<Q, R>, request: Q, caller: TokenCaller): R | undefined {
-    const endpoint = this.#endpoints.get(method.name);
-    if (endpoint?.now === undefined || !caller.isKnown) return undefined;
-    if (datacenterOf(request) !== this.#context.settings.datacenter) return undefined;
-    if (this.#isReady) return endpoint.now(this.#context, request, caller) as R | undefined;
-    if (!this.#canServeLocally(endpoint, request)) return undefined;
-    const reply = endpoint.now(this.#context, request, caller) as R | undefined;
-    return reply === undefined ? undefined : { ...reply, ...this.#followersMeta() };
-  }
-
-  /** Returns a follower's QueryMeta fields for a stale read. */
-  #followersMeta(): CommonReply {
-    const { leaderId, leaderAddress, lastContactMs = 0 } = this.#context.consensus.status();
-    return {
-      KnownLeader: leaderId !== undefined || leaderAddress !== undefined,
-      LastContact: lastContactMs * millisecondNs,
-    };
-  }
-
   /** Holds requests past their hold timeout until this server is ready or leaving, or `limit` resolves. */
   async holdUntilReady(limit: Promise<void>): Promise<void> {
     if (this.#isReady || this.#isLeaving) return;
@@ -247,7 +267,7 @@ export class Server implements RpcService {
   /** Stops forwarding and holding requests, because the server is shutting down. */
   leave(): void {
     this.#isLeaving = true;
-    this.#leases.revokeAll();
+    this.#replies.outdateAll();
     this.#wakeAll();
   }
 

@@ -4,6 +4,7 @@
  *     first slice (synchronous) ─▶ other events ─▶ next slice ─▶ … ─▶ result
  */
 import type { Clock } from "../lib/clock.ts";
+import type { PendingResult } from "../state/store/read-cache.ts";
 
 const sliceMs = 2;
 
@@ -11,12 +12,13 @@ const sliceMs = 2;
 export type SlicedWork<T> = Generator<undefined, T, undefined>;
 
 /** The result of a time-sliced computation, complete or pending. */
-export class SlicedResult<T> {
+export class SlicedResult<T> implements PendingResult {
   /** Set once the work is done. */
   now: { readonly value: T } | undefined;
   readonly #clock: Clock;
   readonly #work: SlicedWork<T>;
   #done: Promise<T> | undefined;
+  readonly #listeners: ((value: T) => void)[] = [];
 
   /** Runs the first slice synchronously. */
   constructor(clock: Clock, work: SlicedWork<T>) {
@@ -31,6 +33,11 @@ export class SlicedResult<T> {
     return this.#done;
   }
 
+  whenComplete(use: (value: T) => void): void {
+    if (this.now === undefined) this.#listeners.push(use);
+    else use(this.now.value);
+  }
+
   /** Maps the result, synchronously if it is available. */
   with<U>(use: (value: T) => U): U | Promise<U> {
     return this.now === undefined ? this.done().then(use) : use(this.now.value);
@@ -41,6 +48,7 @@ export class SlicedResult<T> {
       await new Promise<void>((resolve) => void this.#clock.after(0, resolve));
       this.now = turn(this.#clock, this.#work);
     }
+    for (const use of this.#listeners.splice(0)) use(this.now.value);
     return this.now.value;
   }
 }

@@ -21,6 +21,38 @@ export interface Follower {
   check(copy: Copy): Promise<string | undefined>;
 }
 
+/** Repeats one request, so that its response is retained. */
+export class RetainedFollower implements Follower {
+  readonly name: string;
+  readonly covers: string;
+  readonly changeCount = 0;
+  readonly #world: World;
+  readonly #probe: Probe;
+
+  constructor(world: World, probe: Probe) {
+    this.name = `retained ${probe.path}`;
+    this.covers = probe.route;
+    this.#world = world;
+    this.#probe = probe;
+  }
+
+  static readonly covers = ({ path }: Probe): boolean =>
+    /^\/v1\/(?:kv|health|catalog)\//u.test(path) && !path.includes("cached");
+
+  resume(): void {
+    void this.#world.send(this.#probe);
+  }
+
+  async check(): Promise<string | undefined> {
+    const held = await this.#world.send(this.#probe);
+    // A request with an index is not retained.
+    const fresh = await this.#world.send({ ...this.#probe, path: `${this.#probe.path}&index=0` });
+    if (held.status === fresh.status && held.text === fresh.text && held.index === fresh.index)
+      return undefined;
+    return `returns ${held.text} at ${held.index}, and not ${fresh.text} at ${fresh.index}`;
+  }
+}
+
 export class RouteFollower implements Follower {
   readonly name: string;
   readonly covers: string;

@@ -1,6 +1,7 @@
 /**
  * No change is missed: after any write, each blocking route and stream topic whose result changed is woken. A route's
- * index rises with each change, also between two polls, and never decreases.
+ * index rises with each change, also between two polls, and never decreases. A retained response is
+ * the one that a full read returns.
  *
  * `WAKE_UP_SEEDS=50 npx bun test test/wake-ups` tries more seeds.
  */
@@ -8,7 +9,7 @@ import { expect, test } from "bun:test";
 import { seededRng } from "../../src/lib/rng.ts";
 import { Values } from "../../tools/state-differential/values.ts";
 import { Writes } from "../../tools/state-differential/writes.ts";
-import { RouteFollower, StreamFollower, type Follower } from "./followers.ts";
+import { RetainedFollower, RouteFollower, StreamFollower, type Follower } from "./followers.ts";
 import { blockingRoutes, probesOf, routeOf, streamTopics, unprobed } from "./probes.ts";
 import { World } from "./world.ts";
 import { AimedWrites, prepare, type Step } from "./writes.ts";
@@ -41,6 +42,9 @@ async function run(seed: number): Promise<{ problems: string[]; changed: Readonl
   const random = anyWrite(world, new Writes(rng.fork("writes")));
   const all: readonly Follower[] = [
     ...probesOf(ids).map((probe) => new RouteFollower(world, probe)),
+    ...probesOf(ids)
+      .filter(RetainedFollower.covers)
+      .map((probe) => new RetainedFollower(world, probe)),
     ...Object.values(streamTopics).map((topic) => new StreamFollower(world.server, topic)),
   ];
   const followers = new Set(all);

@@ -6,6 +6,7 @@ import { must } from "../../src/lib/assert.ts";
 import type { Clock } from "../../src/lib/clock.ts";
 import { silentLog } from "../../src/lib/log.ts";
 import { noMetrics } from "../../src/lib/metrics.ts";
+import { Retention } from "../../src/lib/retention/retention.ts";
 import type { Connection, Net, UdpSocket } from "../../src/lib/net.ts";
 import { seededRng } from "../../src/lib/rng.ts";
 import { SimHost } from "../../sim/cluster/host.ts";
@@ -107,7 +108,8 @@ export class FuzzServer {
       recursors: new Recursors({ ...common, net: this.net }),
       metrics: noMetrics,
       timerLabels: [],
-      planAfter: 2,
+      retention: new Retention(),
+      hasLocalCatalog: true,
       token: () => "",
     });
   }

@@ -5,8 +5,8 @@ import { seededRng, type Rng } from "../../src/lib/rng.ts";
 import type { HttpRequest, HttpResponse } from "../../src/http/types.ts";
 import { HttpConnection } from "../../src/runtime/http/connection.ts";
 import { HttpDate } from "../../src/runtime/http/date.ts";
-import { GzipCache } from "../../src/runtime/http/gzip.ts";
-import { ResponseBufferCache } from "../../src/runtime/http/response-buffer-cache.ts";
+import { Retention } from "../../src/lib/retention/retention.ts";
+import { Gzip } from "../../src/runtime/http/gzip.ts";
 import { FakeSocket } from "./fake-socket.ts";
 import { SyncEventLoop } from "./sync-event-loop.ts";
 
@@ -20,8 +20,7 @@ const shared = {
   headBytesMax,
   unreadMs: 300_000,
   date: new HttpDate(),
-  gzip: new GzipCache(),
-  joined: new ResponseBufferCache(),
+  gzip: new Gzip(new Retention()),
 };
 
 /** Throws if the responses are malformed or depend on how the input was split. */

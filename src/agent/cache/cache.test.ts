@@ -79,40 +79,28 @@ async function settled(): Promise<void> {
 
 const nodes = (Index: number): Partial<IndexedCheckServiceNodes> => ({ Nodes: [], Index });
 
-describe("peek", () => {
-  test("returns nothing before the first response, and sends no RPC", () => {
-    const world = new World();
-    const request = ServiceSpecificRequest.make({ ServiceName: "web", Datacenter: "dc1" });
-    expect(world.cache.peek(healthServicesCache, request)).toBeUndefined();
-    expect(world.calls.length).toBe(0);
-  });
-
-  test("returns the response, which stays current until the next one", async () => {
+describe("the dependency of a response", () => {
+  test("is current until the next response", async () => {
     const world = new World();
     const request = ServiceSpecificRequest.make({ ServiceName: "web", Datacenter: "dc1" });
     const first = world.health();
     await world.answer(nodes(7));
-    await first;
-    const cached = world.cache.peek(healthServicesCache, request);
-    expect(cached?.reply.Index).toBe(7);
-    expect(cached?.isCurrent()).toBe(true);
+    const dependency = world.cache.dependencyOf(healthServicesCache, request, (await first).reply);
+    expect(dependency.confirm()).toBe(0);
     await world.answer(nodes(9));
-    expect(cached?.isCurrent()).toBe(false);
-    expect(world.cache.peek(healthServicesCache, request)?.reply.Index).toBe(9);
+    expect(dependency.confirm()).toBeUndefined();
   });
 
-  test("returns nothing older than MaxAge", async () => {
+  test("is current until MaxAge", async () => {
     const world = new World();
     const request = { ...catalogDatacenters.request.zero, MaxAge: 5e9 };
     const first = world.datacenters();
     await world.answer(["dc1"]);
-    await first;
-    const cached = world.cache.peek(datacentersCache, request);
+    const dependency = world.cache.dependencyOf(datacentersCache, request, (await first).reply);
     world.clock.advance(5_000);
-    expect(cached?.isCurrent()).toBe(true);
+    expect(dependency.confirm()).toBe(0);
     world.clock.advance(1);
-    expect(cached?.isCurrent()).toBe(false);
-    expect(world.cache.peek(datacentersCache, request)).toBeUndefined();
+    expect(dependency.confirm()).toBeUndefined();
   });
 });
 
@@ -282,9 +270,10 @@ describe("a cached response and its token", () => {
 
   test("is not served after the servers reject the token, even as stale", async () => {
     const world = await filled();
+    const dependency = world.cache.dependencyOf(healthServicesCache, request, (await world.health()).reply);
     world.calls.at(-1)?.reject(unknownToken());
     await settled();
-    expect(world.cache.peek(healthServicesCache, request)).toBeUndefined();
+    expect(dependency.confirm()).toBeUndefined();
     const refused = rejection(world.health({ StaleIfError: 1e15 }));
     expect(world.calls.at(-1)?.request.MinQueryIndex).toBe(0);
     world.calls.at(-1)?.reject(unknownToken());
@@ -299,10 +288,10 @@ describe("a cached response and its token", () => {
         return { ...allowAll, revision: state };
       }),
     );
-    const cached = world.cache.peek(healthServicesCache, request);
-    expect(cached?.isCurrent()).toBe(true);
+    const dependency = world.cache.dependencyOf(healthServicesCache, request, (await world.health()).reply);
+    expect(dependency.confirm()).toBe(0);
     state = what;
-    expect(cached?.isCurrent()).toBe(false);
+    expect(dependency.confirm()).toBeUndefined();
     const next = world.health();
     await settled();
     expect(world.calls.map((call) => call.request.MinQueryIndex)).toEqual([0, 5, 0]);

@@ -11,7 +11,7 @@ import type { BucketOptions } from "../../lib/async/token-bucket.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import { CacheEntry, type EntryDeps } from "./entry.ts";
 import type { CacheableRequest, CacheType } from "../../wire/rpc/cache-types.ts";
-import type { RetainedReply } from "../../wire/rpc/method.ts";
+import type { Dependency } from "../../wire/rpc/dependency.ts";
 import { TokenRevisions, type Revision } from "./token-revisions.ts";
 
 /**
@@ -116,24 +116,17 @@ export class AgentCache {
     }
   }
 
-  /**
-   * Returns the cached response if it satisfies `request` without waiting, else `undefined`. It stays current while the
-   * cache would return it again.
-   */
-  peek<Q extends CacheableRequest, R>(type: CacheType<Q, R>, request: Q): RetainedReply<R> | undefined {
-    const entry = this.#entryFor(type, request);
-    const isValid = (): boolean => {
+  /** Returns the dependency of a reply from `get`. It is current while the cache would return that reply again. */
+  dependencyOf<Q extends CacheableRequest, R>(type: CacheType<Q, R>, request: Q, reply: R): Dependency {
+    const confirm = (): number | undefined => {
+      const entry = this.#entryFor(type, request);
       this.#checkTokenRevision(entry, request.Token);
-      return satisfiesRequest(type, entry, { request, isFirst: true });
+      if (entry.value !== reply || !satisfiesRequest(type, entry, { request, isFirst: true }))
+        return undefined;
+      this.#count(type, "hit");
+      return ((reply as { readonly LastContact?: number }).LastContact ?? 0) / millisecondNs;
     };
-    const reply = isValid() ? entry.value : undefined;
-    if (reply === undefined) return undefined;
-    this.#count(type, "hit");
-    return {
-      reply,
-      isCurrent: () => isValid() && entry.value === reply,
-      [Symbol.dispose]: () => undefined,
-    };
+    return { confirm, [Symbol.dispose]: () => undefined };
   }
 
   /**

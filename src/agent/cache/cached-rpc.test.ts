@@ -10,12 +10,10 @@ function world(useCache: boolean): { readonly requests: string[]; readonly rpc: 
   const requests: string[] = [];
   const direct = {
     call: ({ name }: { name: string }) => Promise.resolve(void requests.push(`server ${name}`)),
-    callNow: ({ name }: { name: string }) => void requests.push(`now ${name}`),
-    keep: ({ name }: { name: string }) => void requests.push(`keep ${name}`),
+    retain: ({ name }: { name: string }) => Promise.resolve(void requests.push(`retain ${name}`)),
   } as unknown as Rpc;
   const cache = {
-    peek: ({ name }: { name: string }, { MaxAge }: { MaxAge: number }) =>
-      void requests.push(`peek ${name} ${MaxAge}`),
+    dependencyOf: ({ name }: { name: string }) => void requests.push(`dependency ${name}`),
     get: ({ name }: { name: string }, { MaxAge }: { MaxAge: number }) => {
       requests.push(`cache ${name} ${MaxAge}`);
       return Promise.resolve({ reply: undefined, isHit: true, ageMs: 0 });
@@ -26,15 +24,14 @@ function world(useCache: boolean): { readonly requests: string[]; readonly rpc: 
 
 test("serves cacheable RPCs from the cache if the caller allows stale reads", async () => {
   const { requests, rpc } = world(true);
-  rpc.callNow(healthServiceNodes, stale);
-  rpc.keep(healthServiceNodes, stale);
+  await rpc.retain(healthServiceNodes, stale);
   await rpc.call(healthServiceNodes, stale);
   await rpc.call(healthServiceNodes, { ...stale, AllowStale: false });
   await rpc.call(catalogNodeServices, { ...catalogNodeServices.request.zero, AllowStale: true });
   await rpc.call(catalogNodes, { ...catalogNodes.request.zero, AllowStale: true });
   expect(requests).toEqual([
-    "peek health-services 5000000",
-    "peek health-services 5000000",
+    "cache health-services 5000000",
+    "dependency health-services",
     "cache health-services 5000000",
     "server Health.ServiceNodes",
     "cache node-services 5000000",
@@ -44,12 +41,7 @@ test("serves cacheable RPCs from the cache if the caller allows stale reads", as
 
 test("sends everything to the servers when disabled", async () => {
   const { requests, rpc } = world(false);
-  rpc.callNow(healthServiceNodes, stale);
-  rpc.keep(healthServiceNodes, stale);
+  await rpc.retain(healthServiceNodes, stale);
   await rpc.call(healthServiceNodes, stale);
-  expect(requests).toEqual([
-    "now Health.ServiceNodes",
-    "keep Health.ServiceNodes",
-    "server Health.ServiceNodes",
-  ]);
+  expect(requests).toEqual(["retain Health.ServiceNodes", "server Health.ServiceNodes"]);
 });

@@ -7,7 +7,9 @@ import {
   type CacheableRequest,
   type CacheType,
 } from "../../wire/rpc/cache-types.ts";
-import type { RetainedReply, Rpc, RpcMethod } from "../../wire/rpc/method.ts";
+import type { Rpc, RpcMethod } from "../../wire/rpc/method.ts";
+import type { RetainedReply } from "../../wire/rpc/dependency.ts";
+import { retainOrCall } from "../../wire/rpc/retained.ts";
 import type { AgentCache } from "./cache.ts";
 
 /** Current cache settings. */
@@ -29,10 +31,10 @@ const types: ReadonlyMap<string, AnyType> = new Map(
 /** Caches service health, node services and prepared query results, if the request allows stale reads. */
 export class CachedRpc implements Rpc {
   readonly #rpc: Rpc;
-  readonly #cache: Pick<AgentCache, "get" | "peek">;
+  readonly #cache: Pick<AgentCache, "get" | "dependencyOf">;
   readonly #use: () => CacheUse;
 
-  constructor(rpc: Rpc, cache: Pick<AgentCache, "get" | "peek">, use: () => CacheUse) {
+  constructor(rpc: Rpc, cache: Pick<AgentCache, "get" | "dependencyOf">, use: () => CacheUse) {
     this.#rpc = rpc;
     this.#cache = cache;
     this.#use = use;
@@ -45,20 +47,12 @@ export class CachedRpc implements Rpc {
     return reply as R;
   }
 
-  callNow<Q, R>(method: RpcMethod<Q, R>, request: Q): R | undefined {
+  async retain<Q, R>(method: RpcMethod<Q, R>, request: Q, signal?: AbortSignal): Promise<RetainedReply<R>> {
     const type = this.#typeFor(method, request);
-    if (type === undefined) return this.#rpc.callNow?.(method, request);
-    return this.#peek<R>(type, request)?.reply;
-  }
-
-  keep<Q, R>(method: RpcMethod<Q, R>, request: Q): RetainedReply<R> | undefined {
-    const type = this.#typeFor(method, request);
-    if (type === undefined) return this.#rpc.keep?.(method, request);
-    return this.#peek<R>(type, request);
-  }
-
-  #peek<R>(type: AnyType, request: unknown): RetainedReply<R> | undefined {
-    return this.#cache.peek(type, this.#toCacheable(request)) as RetainedReply<R> | undefined;
+    if (type === undefined) return retainOrCall(this.#rpc, { method, request }, signal);
+    const cacheable = this.#toCacheable(request);
+    const { reply } = await this.#cache.get(type, cacheable, signal);
+    return { reply: reply as R, dependency: this.#cache.dependencyOf(type, cacheable, reply) };
   }
 
   #toCacheable(request: unknown): CacheableRequest {

@@ -129,7 +129,7 @@ export const networkKeys = [
   ["http_config.max_header_bytes", "int", 0, "restart", "HTTPMaxHeaderBytes",
     "Maximum size of request headers in bytes; 0 means 1 MiB."],
   ["http_config.threads", "int", -1, "restart", "",
-    "Number of threads that serve HTTP connections; 0 means none. A server adds half as many for RPC. With -1, a server starts them under load, depending on its cores: see [Threads](../operate/sizing.md#threads). A positive number puts every connection on a thread, on any agent."],
+    "Number of threads that serve HTTP connections; 0 means none. With -1, a server starts them under load, depending on its cores: see [Threads](../operate/sizing.md#threads). A positive number puts every connection on a thread, on any agent."],
   ["http_config.max_body_bytes", "int", 524288, "restart", "",
     "Maximum size of a request body in bytes. KV values, transactions and snapshots have their own limits."],
   ["http_config.reject_kv_path_traversal", "bool", false, "restart", "",

@@ -34,7 +34,11 @@ test("UDP responses fit the client's limit or hold a single record", async () =>
         const nodes = parts.map(({ index, node }, at) => instance(at === 0 ? 1 : index, { node }));
         const local = resolverFixture(new Catalog(nodes, true), { compression });
         const limit = Math.max(512, hints.ednsBytes ?? 0);
-        for (const answer of [await slow(local, hints), await slow(local, hints), quick(local, hints)]) {
+        for (const answer of [
+          await slow(local, hints),
+          await slow(local, hints),
+          await quick(local, hints),
+        ]) {
           if (answer === undefined || answer.length <= limit) continue;
           const { answers, authority, additional } = decodeMessage(answer);
           expect(answers.length + authority.length).toBe(1);

@@ -10,7 +10,7 @@ import { InstanceParts, type Part } from "./instance-parts.ts";
 import { NameTable, type PreparedName } from "./prepared-names.ts";
 import { prepareRecord, type PreparedRecord } from "./prepared-records.ts";
 import type { DnsSettings } from "../settings.ts";
-import type { Choice } from "./sources.ts";
+import type { Choice } from "./answer-dependencies.ts";
 import { maxAnswers, maxResponseBytes, answerLimit, isPlainUdp } from "../answers/trim.ts";
 
 export interface PlanContent {

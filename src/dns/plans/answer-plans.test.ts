@@ -1,5 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
+import { Retention } from "../../lib/retention/retention.ts";
 import { encodeMessage } from "../../wire/dns/encode.ts";
 import { dnsType } from "../../wire/dns/message.ts";
 import { parseSimpleQuery } from "../simple-query.ts";
@@ -53,7 +54,7 @@ describe("cached answers", () => {
         const local = resolverFixture(new Catalog(nodes), changed);
         const expected = await slow(local, hints);
         expect(await slow(local, hints)).toEqual(expected);
-        const answer = quick(local, hints);
+        const answer = await quick(local, hints);
         if (answer === undefined) return;
         planned += 1;
         expect(Buffer.from(answer).toString("hex")).toBe(Buffer.from(expected).toString("hex"));
@@ -77,77 +78,53 @@ describe("cached answers", () => {
       { ...web, ednsBytes: 65_535 },
       { ...web, network: "tcp" as const },
     ])
-      expect(quick(local, hints)).toEqual(await slow(local, hints));
+      expect(await quick(local, hints)).toEqual(await slow(local, hints));
   });
 
-  test("are created on the second query and invalidated by changes, reloads and age", async () => {
+  test.each([false, true])(
+    "are retained on the second query, until a change or a reload; remote: %s",
+    async (isRemote) => {
+      const catalog = Object.assign(new Catalog([instance(1)]), { isRemote });
+      const local = resolverFixture(catalog);
+      await slow(local, web);
+      expect(await quick(local, web)).toBeUndefined();
+      const first = await slow(local, web);
+      const reads = catalog.readCount;
+      expect([await quick(local, web), await quick(local, web), catalog.readCount]).toEqual([
+        first,
+        first,
+        reads,
+      ]);
+
+      catalog.change([instance(2)]);
+      expect([await quick(local, web), catalog.retainedCount]).toEqual([undefined, 0]);
+      const changed = await slow(local, web);
+      expect(await quick(local, web)).toEqual(changed);
+
+      local.settings = { ...local.settings, serviceTtlMs: { web: 77_000 } };
+      expect([await quick(local, web), catalog.retainedCount]).toEqual([undefined, 0]);
+    },
+  );
+
+  test("are dropped when the server exceeds max_stale", async () => {
     const catalog = new Catalog([instance(1)]);
-    const local = resolverFixture(catalog);
-    await slow(local, web);
-    expect(quick(local, web)).toBeUndefined();
-    await slow(local, web);
-    const reads = catalog.readCount;
-    expect(quick(local, web)).toEqual(quick(local, web));
-    expect(catalog.readCount).toBe(reads);
-
-    catalog.change([instance(2)]);
-    for (let round = 0; round < 3; round += 1) expect(quick(local, web)).toBeUndefined();
-    expect(catalog.retainedCount).toBe(0);
-    const changed = await slow(local, web);
-    expect(quick(local, web)).toEqual(changed);
-
-    local.settings = { ...local.settings, serviceTtlMs: { web: 77_000 } };
-    expect(quick(local, web)).toBeUndefined();
-    await slow(local, web);
-    local.clock.nowMs += 999;
-    expect(quick(local, web)).toBeDefined();
-    local.clock.nowMs += 1;
-    expect(quick(local, web)).toBeUndefined();
-  });
-
-  test("are created after planAfter queries in one second", async () => {
-    const catalog = new Catalog([instance(1)]);
-    const local = resolverFixture(catalog, {}, { planAfter: 4 });
-    for (let round = 0; round < 3; round += 1) await slow(local, web);
-    expect(quick(local, web)).toBeUndefined();
-    local.clock.nowMs += 1_000;
-    for (let round = 0; round < 3; round += 1) await slow(local, web);
-    expect(quick(local, web)).toBeUndefined();
-    await slow(local, web);
-    expect(quick(local, web)).toBeDefined();
-  });
-
-  test.each([
-    { uses: 1, isPlannedAgain: false },
-    { uses: 2, isPlannedAgain: true },
-  ])("that were used $uses times before expiry are recreated: $isPlannedAgain", async (row) => {
-    const catalog = new Catalog([instance(1)]);
-    const local = resolverFixture(catalog);
+    const local = resolverFixture(catalog, { maxStaleMs: 5 });
     for (let round = 0; round < 2; round += 1) await slow(local, web);
-    for (let use = 0; use < row.uses; use += 1) expect(quick(local, web)).toBeDefined();
-    local.clock.nowMs += 1_000;
-    expect(quick(local, web)).toBeUndefined();
-    await slow(local, web);
-    expect(quick(local, web) !== undefined).toBe(row.isPlannedAgain);
-    expect(catalog.retainedCount).toBe(row.isPlannedAgain ? 1 : 0);
+    catalog.lastContactMs = 5;
+    expect(await quick(local, web)).toBeDefined();
+    catalog.lastContactMs = 6;
+    expect(await quick(local, web)).toBeUndefined();
   });
 
-  test("are limited in number, and further questions are not cached", async () => {
+  test("release their dependencies when the budget evicts them", async () => {
     const catalog = new Catalog([instance(1)]);
-    const local = resolverFixture(catalog);
-    const hints = (index: number): TestQuery => ({
-      ...web,
-      name: `_web._${"t".repeat(index % 50)}${index}.service.consul.`,
-    });
-    for (let round = 0; round < 2; round += 1)
-      for (let index = 0; index < 2_500; index += 1) await slow(local, hints(index));
-    const { retainedCount } = catalog;
-    expect(retainedCount).toBeLessThanOrEqual(2_048);
-    // Hash collisions in the frequency table lose some questions.
-    expect(retainedCount).toBeGreaterThan(1_500);
-    for (let index = 2_000; index < 2_500; index += 1) await slow(local, hints(index));
-    expect(catalog.retainedCount).toBe(retainedCount);
-    expect(quick(local, hints(0)) ?? quick(local, hints(1))).toBeDefined();
+    const retention = new Retention(100_000);
+    const local = resolverFixture(catalog, {}, { retention });
+    const wish = (index: number): TestQuery => ({ ...web, name: `_web._t${index}.service.consul.` });
+    for (let index = 0; index < 400; index += 1) await slow(local, wish(index >> 1));
+    expect(retention.bytes).toBeLessThanOrEqual(100_000);
+    expect(catalog.retainedCount).toBeWithin(10, 50);
+    expect(await quick(local, wish(199))).toBeDefined();
   });
 
   test("pick instances uniformly", async () => {
@@ -162,7 +139,7 @@ describe("cached answers", () => {
     await slow(local, web);
     const counts = new Map<number, number>();
     for (let round = 0; round < 3_000; round += 1) {
-      const last = quick(local, web)?.[12 + 20 + 4 + 15] ?? 0;
+      const last = (await quick(local, web))?.[12 + 20 + 4 + 15] ?? 0;
       counts.set(last, (counts.get(last) ?? 0) + 1);
     }
     expect(counts.size).toBe(9);
@@ -174,7 +151,7 @@ describe("cached answers", () => {
     const local = resolverFixture(catalog);
     for (const name of ["web.service.consul.", "q.query.consul."]) {
       for (let round = 0; round < 3; round += 1) await slow(local, { name, type: dnsType.A });
-      expect(quick(local, { name, type: dnsType.A })).toBeUndefined();
+      expect(await quick(local, { name, type: dnsType.A })).toBeUndefined();
     }
     expect(catalog.retainedCount).toBe(0);
   });

@@ -8,7 +8,7 @@ import { dnsType } from "../../wire/dns/message.ts";
 import type { NameTable } from "./prepared-names.ts";
 import { prepareRecord, type PreparedRecord } from "./prepared-records.ts";
 import { instanceRecords, nodeMetaRecords, portOf, targetOf } from "../answers/records.ts";
-import type { Choice } from "./sources.ts";
+import type { Choice } from "./answer-dependencies.ts";
 
 /** The records that one instance contributes. */
 export interface Part {

@@ -74,7 +74,7 @@ describe("the NXDOMAIN fast path", () => {
     await fc.assert(
       fc.asyncProperty(options, settings, async (hints, changed) => {
         const local = resolverFixture(new Catalog([instance(1)], true), changed);
-        const answer = quick(local, hints);
+        const answer = await quick(local, hints);
         if (answer === undefined) return;
         answered += 1;
         const expected = await slow(local, hints);
@@ -102,37 +102,34 @@ describe("the NXDOMAIN fast path", () => {
     },
     { what: "the zone", wish: { name: "consul.", type: dnsType.SOA }, isAnswered: false },
     { what: "name servers of it", wish: { ...gone, type: dnsType.NS }, isAnswered: false },
-  ])("handles $what: $isAnswered", ({ wish: hints, isAnswered }) => {
-    expect(quick(resolverFixture(new Catalog([instance(1)], true)), hints) !== undefined).toBe(isAnswered);
+  ])("handles $what: $isAnswered", async ({ wish: hints, isAnswered }) => {
+    expect((await quick(resolverFixture(new Catalog([instance(1)], true)), hints)) !== undefined).toBe(
+      isAnswered,
+    );
   });
 
-  test("reads the catalog on each query until the name is frequent enough to cache", async () => {
+  test("leaves a recurring name to the resolver, which retains the answer", async () => {
     const catalog = new Catalog([], true);
     const local = resolverFixture(catalog);
-    for (let round = 1; round < 32; round += 1) {
-      expect(quick(local, gone)).toBeDefined();
-      expect(catalog.readCount).toBe(round);
-    }
-    // Now the resolver caches the answer.
-    expect(quick(local, gone)).toBeUndefined();
+    expect(await quick(local, gone)).toBeDefined();
+    expect(await quick(local, gone)).toBeUndefined();
     const answer = await slow(local, gone);
     const reads = catalog.readCount;
-    expect(quick(local, gone)).toEqual(answer);
+    expect(await quick(local, gone)).toEqual(answer);
     expect(catalog.readCount).toBe(reads);
   });
 
-  test("falls back to the resolver if the read is stale or asynchronous", () => {
+  test("falls back to the resolver if the read is stale or needs another agent", async () => {
     const catalog = new Catalog([]);
-    expect(quick(resolverFixture(catalog), gone)).toBeUndefined();
-    expect(quick(resolverFixture(new Catalog([], true), { maxStaleMs: -1 }), gone)).toBeUndefined();
+    expect(await quick(resolverFixture(catalog), gone)).toBeUndefined();
+    expect(await quick(resolverFixture(new Catalog([], true), { maxStaleMs: -1 }), gone)).toBeUndefined();
   });
 
-  test("does not cache many rotating names", () => {
+  test("retains nothing of distinct names", async () => {
     const catalog = new Catalog([], true);
     const local = resolverFixture(catalog);
-    for (let round = 0; round < 20; round += 1)
-      for (let index = 0; index < 100; index += 1)
-        expect(quick(local, { name: `gone-${index}.service.consul.`, type: dnsType.A })).toBeDefined();
+    for (let index = 0; index < 100; index += 1)
+      expect(await quick(local, { name: `gone-${index}.service.consul.`, type: dnsType.A })).toBeDefined();
     expect(catalog.retainedCount).toBe(0);
   });
 });

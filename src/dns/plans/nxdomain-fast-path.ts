@@ -1,8 +1,8 @@
 /**
- * Synchronous NXDOMAIN fast path for agents with an in-process catalog.
+ * NXDOMAIN fast path for agents with an in-process catalog.
  *
  * A stream of distinct missing names never hits the cache (`answer-plans.ts`), so this path must be cheap. It reads the
- * name from the query bytes, looks it up without a promise, and fills the question and time into a pre-encoded
+ * name from the query bytes, looks it up, and fills the question and time into a pre-encoded
  * response. Anything unusual falls back to the resolver, which gives the same answer.
  */
 import { ProconsulError } from "../../lib/errors.ts";
@@ -11,8 +11,8 @@ import { dnsType, rcode, type DnsRecord } from "../../wire/dns/message.ts";
 import { splitName, pointerFlag } from "../../wire/dns/name.ts";
 import { healthServiceNodes } from "../../wire/rpc/methods.ts";
 import type { SimpleQuery } from "../simple-query.ts";
-import type { HealthyInstances } from "../healthy.ts";
-import { branchLocality, parseLookup, zoneLabels, type Locality, type Lookup } from "../lookup.ts";
+import { healthyInstances } from "../healthy.ts";
+import { branchLocality, parseLookup, zoneLabels } from "../lookup.ts";
 import { serviceRequest } from "../requests.ts";
 import type { ResolverDeps } from "../resolver-deps.ts";
 import { isTooStale, type DnsSettings } from "../settings.ts";
@@ -53,20 +53,18 @@ const zoneTypes: readonly number[] = [dnsType.SOA, dnsType.NS, dnsType.AXFR];
 
 export class NxdomainFastPath {
   readonly #deps: MissingDeps;
-  readonly #healthy: HealthyInstances;
   #settings: DnsSettings | undefined;
   /** Derived from `#settings`. */
   #zones: readonly Zone[] = [];
 
-  constructor(deps: MissingDeps, healthy: HealthyInstances) {
+  constructor(deps: MissingDeps) {
     this.#deps = deps;
-    this.#healthy = healthy;
   }
 
   /** Returns the NXDOMAIN response if the name is simple and known to be missing. */
-  answer(bytes: Uint8Array, asked: SimpleQuery): Uint8Array | undefined {
-    const { clock, rpc, timerLabels } = this.#deps;
-    if (rpc.callNow === undefined || zoneTypes.includes(asked.questionType)) return undefined;
+  async answer(bytes: Uint8Array, asked: SimpleQuery): Promise<Uint8Array | undefined> {
+    const { clock, timerLabels } = this.#deps;
+    if (zoneTypes.includes(asked.questionType)) return undefined;
     const settings = this.#deps.settings();
     if (settings !== this.#settings) {
       this.#settings = settings;
@@ -85,7 +83,7 @@ export class NxdomainFastPath {
       );
       // The SOA owner must be lowercase, and here it is a pointer into the question.
       if (bytes.subarray(zoneAt, domainAt).some(isUpperCase)) return undefined;
-      if (!this.#isMissing(settings, asked.questionType, name)) return undefined;
+      if (!(await this.#isMissing(settings, asked.questionType, name))) return undefined;
       const timeSeconds = Math.floor(clock.wallMs() / 1_000);
       const answer = write(bytes, asked, { zone, zoneAt, domainAt, timeSeconds, settings });
       this.#deps.metrics.timer("dns.domain_query", clock.monotonicMs() - startMs, timerLabels);
@@ -94,45 +92,29 @@ export class NxdomainFastPath {
     return undefined;
   }
 
-  #isMissing(settings: DnsSettings, questionType: number, name: string): boolean {
+  async #isMissing(settings: DnsSettings, questionType: number, name: string): Promise<boolean> {
+    const { rpc, token } = this.#deps;
     const lookup = parseLookup(name, questionType);
+    // A missing tag or node may be an empty non-terminal, which the resolver finds out.
+    if (lookup.kind !== "service" || lookup.variant !== "plain" || lookup.tag !== "") return false;
+    // Services imported from peers are in the local catalog too.
+    const { peer = "", datacenter } = lookup.locality;
+    if (datacenter !== undefined || !settings.allowStale) return false;
     try {
-      return this.#isMissingHere(settings, lookup);
+      const request = serviceRequest(settings, token(), { ...lookup, datacenter: settings.datacenter, peer });
+      const reply = await rpc.call(healthServiceNodes, request);
+      return (
+        !isTooStale(settings, reply.LastContact) && healthyInstances(reply, settings.onlyPassing).length === 0
+      );
     } catch (error) {
       if (!(error instanceof ProconsulError)) throw error;
       // The resolver will hit the same error and report it.
       return false;
     }
   }
-
-  #isMissingHere(settings: DnsSettings, lookup: Lookup): boolean {
-    const { rpc, token } = this.#deps;
-    const { datacenter } = settings;
-    // A missing tag or node may be an empty non-terminal, which the resolver finds out.
-    if (
-      lookup.kind === "service" &&
-      lookup.variant === "plain" &&
-      lookup.tag === "" &&
-      isHere(lookup.locality)
-    ) {
-      const { peer = "" } = lookup.locality;
-      const reply = rpc.callNow?.(
-        healthServiceNodes,
-        serviceRequest(settings, token(), { ...lookup, datacenter, peer }),
-      );
-      if (reply === undefined || isTooStale(settings, reply.LastContact)) return false;
-      return this.#healthy.of(reply, settings.onlyPassing).length === 0;
-    }
-    return false;
-  }
 }
 
 const isUpperCase = (byte: number): boolean => byte >= 0x41 && byte <= 0x5a;
-
-/** Services imported from peers are in the local catalog too. */
-function isHere({ datacenter }: Locality): boolean {
-  return datacenter === undefined;
-}
 
 /**
  * Returns the lowercase labels before `domain`, each followed by a dot; `undefined` if the name is outside it or has

@@ -2,6 +2,7 @@
 import { monotonicMs, wallMs, type Clock } from "../../lib/clock.ts";
 import { silentLog } from "../../lib/log.ts";
 import { noMetrics } from "../../lib/metrics.ts";
+import { Retention } from "../../lib/retention/retention.ts";
 import type { Net } from "../../lib/net.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";
 import { encodeMessage } from "../../wire/dns/encode.ts";
@@ -28,13 +29,16 @@ export class Catalog {
   nodes: readonly CheckServiceNode[];
   readCount = 0;
   retainedCount = 0;
-  readonly #hasNow: boolean;
+  /** Read as an in-process server is. */
+  readonly isLocal: boolean;
+  /** Makes confirmations asynchronous, as those of a client agent are. */
+  isRemote = false;
+  lastContactMs = 0;
   #version = 0;
 
-  /** `hasNow` enables synchronous reads, as with an in-process server. */
-  constructor(nodes: readonly CheckServiceNode[], hasNow = false) {
+  constructor(nodes: readonly CheckServiceNode[], isLocal = false) {
     this.nodes = nodes;
-    this.#hasNow = hasNow;
+    this.isLocal = isLocal;
   }
 
   change(nodes: readonly CheckServiceNode[]): void {
@@ -56,15 +60,16 @@ export class Catalog {
     };
     return {
       call: ({ name }, request) => Promise.resolve(replyTo(name, request) as never),
-      ...(this.#hasNow ? { callNow: ({ name }, request) => replyTo(name, request) as never } : {}),
-      keep: ({ name }, request) => {
+      retain: ({ name }, request) => {
         const version = this.#version;
         this.retainedCount += 1;
-        return {
-          reply: replyTo(name, request) as never,
-          isCurrent: () => version === this.#version,
+        const confirm = (): number | undefined =>
+          version === this.#version ? this.lastContactMs : undefined;
+        const dependency = {
+          confirm: () => (this.isRemote ? Promise.resolve(confirm()) : confirm()),
           [Symbol.dispose]: () => void (this.retainedCount -= 1),
         };
+        return Promise.resolve({ reply: replyTo(name, request) as never, dependency });
       },
     };
   }
@@ -84,12 +89,12 @@ export function resolverFixture(
   {
     random = () => 0,
     rpc = () => catalog.rpc,
-    planAfter = 2,
+    retention = new Retention(),
     recursors,
   }: {
     readonly random?: (limit: number) => number;
     readonly rpc?: (clock: Clock) => Rpc;
-    readonly planAfter?: number;
+    readonly retention?: Retention;
     readonly recursors?: Recursors;
   } = {},
 ): ResolverFixture {
@@ -112,7 +117,8 @@ export function resolverFixture(
     log: silentLog,
     metrics: noMetrics,
     timerLabels: [],
-    planAfter,
+    retention,
+    hasLocalCatalog: catalog.isLocal,
     token: () => "",
     random,
   });
@@ -148,9 +154,12 @@ export async function slow({ resolver, settings }: ResolverFixture, hints: TestQ
   return encodeMessage(reply.message, { compress: settings.compression });
 }
 
-/** Queries through the synchronous fast path. */
-export function quick({ resolver }: ResolverFixture, hints: TestQuery): Uint8Array | undefined {
-  return resolver.answerNow(encodeMessage(question(hints), { compress: false }), hints.network ?? "udp");
+/** Queries through the shortcut. */
+export async function quick(
+  { resolver }: ResolverFixture,
+  query: TestQuery,
+): Promise<Uint8Array | undefined> {
+  return resolver.shortcut(encodeMessage(question(query), { compress: false }), query.network ?? "udp");
 }
 
 /** An instance of `web`. */

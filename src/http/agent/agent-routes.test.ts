@@ -21,7 +21,7 @@ function setup(options?: TestAgentOptions): Fixture {
     metrics: noMetrics,
     kvValueBytesMax: 1024,
     txnBytesMax: 1024,
-  } as HttpContext;
+  } as Omit<HttpContext, "renderings">;
   const app: App = createApp({
     routes: [
       ...createAgentRoutes(parts.agent, {

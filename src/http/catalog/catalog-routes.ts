@@ -15,13 +15,13 @@ import {
   requiredPathName,
   peerOf,
   serviceArgs,
-  sharedResponse,
   sourceOf,
 } from "./discovery.ts";
 import { parseDeregistration, parseRegistration } from "../agent/registration-fields.ts";
-import { pageOf, pageResponse, cursorOf } from "../paging.ts";
+import { cursorOf } from "../paging.ts";
 import { readParams, tokenOf } from "../read-params.ts";
 import { jsonResponse, metaHeaders, renderJson } from "../respond.ts";
+import { listResponse } from "../list-response.ts";
 import { routesOf } from "../table-routes.ts";
 import type { HttpContext, HttpResponse, Route, RoutedRequest } from "../types.ts";
 
@@ -76,17 +76,12 @@ async function nodes(request: RoutedRequest, context: HttpContext): Promise<Http
     Source: sourceOf(request, context),
   };
   const reply = await callServer(request, context, { method: methods.catalogNodes, args });
-  const shared = reply.Nodes ?? [];
-  const page = pageOf(
-    request,
-    () => shared,
-    ({ Node: name }) => cursorOf(name),
-  );
-  if (page !== undefined) return pageResponse(request, page, { json: Nodes.json, more: metaHeaders(reply) });
-  return sharedResponse(request, reply, {
-    shared,
+  return listResponse<Node>(request, context, {
+    shared: reply.Nodes ?? [],
     variant: "nodes",
-    render: () => renderJson(Nodes, shared),
+    headers: metaHeaders(reply),
+    json: (rows) => renderJson(Nodes, rows),
+    cursorOf: ({ Node: name }) => cursorOf(name),
   });
 }
 
@@ -99,21 +94,13 @@ async function services(request: RoutedRequest, context: HttpContext): Promise<H
   };
   const { reply, cacheHeaders } = await callCached(request, context, { type: catalogListCache, args });
   const shared = reply.Services ?? {};
-  const page = pageOf(
-    request,
-    () => Object.entries(shared),
-    ([name]) => cursorOf(name, name),
-  );
-  if (page !== undefined) {
-    const json = (rows: readonly (readonly [string, readonly string[] | null])[]): string =>
-      Services.json(Object.fromEntries(rows));
-    return pageResponse(request, page, { json, more: { ...metaHeaders(reply), ...cacheHeaders } });
-  }
-  return sharedResponse(request, reply, {
+  return listResponse(request, context, {
     shared,
     variant: "services",
-    cacheHeaders,
-    render: () => renderJson(Services, shared),
+    headers: { ...metaHeaders(reply), ...cacheHeaders },
+    rows: () => Object.entries(shared),
+    json: (rows) => renderJson(Services, Object.fromEntries(rows)),
+    cursorOf: ([name]) => cursorOf(name, name),
   });
 }
 
@@ -125,20 +112,12 @@ async function instances(
   const args = { ...serviceArgs(request, context), Connect: connect };
   const { reply, cacheHeaders } = await callCached(request, context, { type: catalogServiceCache, args });
   const shared = reply.ServiceNodes ?? [];
-  const page = pageOf(
-    request,
-    () => shared,
-    (row) => cursorOf(row.Node, row.ServiceName, row.ServiceID),
-  );
-  if (page !== undefined) {
-    const json = (rows: readonly ServiceNode[]): string => renderJson(ServiceNodes, rows.map(withLists));
-    return pageResponse(request, page, { json, more: { ...metaHeaders(reply), ...cacheHeaders } });
-  }
-  return sharedResponse(request, reply, {
+  return listResponse<ServiceNode>(request, context, {
     shared,
     variant: "instances",
-    cacheHeaders,
-    render: () => renderJson(ServiceNodes, shared.map(withLists)),
+    headers: { ...metaHeaders(reply), ...cacheHeaders },
+    json: (rows) => renderJson(ServiceNodes, rows.map(withLists)),
+    cursorOf: (row) => cursorOf(row.Node, row.ServiceName, row.ServiceID),
   });
 }
 

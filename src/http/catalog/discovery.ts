@@ -1,4 +1,4 @@
-/** Helpers shared by the catalog and health handlers: parameters, error headers and cached renderings. */
+/** Helpers shared by the catalog and health handlers: parameters and error headers. */
 import type { CacheableRequest, CacheType } from "../../wire/rpc/cache-types.ts";
 import { displayText } from "../../lib/bytes/byte-string.ts";
 import { NoLeaderError } from "../../ports/consensus.ts";
@@ -7,10 +7,8 @@ import { PermissionDeniedError, RpcError, type RpcMethod } from "../../wire/rpc/
 import { ServiceSpecificRequest } from "../../wire/structs/catalog.ts";
 import { cacheHeaders } from "../cache-headers.ts";
 import { readHeaders } from "../read-headers.ts";
-import { renderShared } from "../rendering.ts";
 import { datacenterOf, readParams } from "../read-params.ts";
-import { indentJson, metaHeaders } from "../respond.ts";
-import { decodePath, HttpError, type HttpContext, type HttpResponse, type RoutedRequest } from "../types.ts";
+import { decodePath, HttpError, type HttpContext, type RoutedRequest } from "../types.ts";
 
 const noReply = { Index: 0, KnownLeader: false, LastContact: 0 };
 
@@ -77,40 +75,21 @@ interface ReadArgs {
 }
 
 /**
- * Sends a read RPC, returning synchronously if the reply is available. A reply staler than `MaxStaleDuration` is read
- * again from the leader. Errors carry the same headers as in Consul.
+ * Sends a read RPC. A reply staler than `MaxStaleDuration` is read again from the leader. Errors carry the same headers
+ * as in Consul.
  */
-export function callServer<Q extends ReadArgs, R>(
-  request: RoutedRequest,
-  context: HttpContext,
+export async function callServer<Q extends ReadArgs, R>(
+  { signal }: RoutedRequest,
+  { rpc }: HttpContext,
   { method, args }: { readonly method: RpcMethod<Q, R>; readonly args: NoInfer<Q> },
-): Promise<R> | R {
+): Promise<R> {
   try {
-    const found = send(request, context, { method, args });
-    // A synchronous reply comes from the leader, so it is never stale.
-    if (!(found instanceof Promise)) return found;
-    return found
-      .then((reply) =>
-        isTooStale(args, reply) ? send(request, context, { method, args: fromLeader(args) }) : reply,
-      )
-      .catch((error: unknown) => {
-        throw withHeaders(error);
-      });
+    const reply = await rpc.call(method, args, signal);
+    if (!isTooStale(args, reply)) return reply;
+    return await rpc.call(method, { ...args, AllowStale: false, MaxStaleDuration: 0 }, signal);
   } catch (error) {
     throw withHeaders(error);
   }
-}
-
-function send<Q, R>(
-  request: RoutedRequest,
-  { rpc }: HttpContext,
-  { method, args }: { readonly method: RpcMethod<Q, R>; readonly args: NoInfer<Q> },
-): Promise<R> | R {
-  return rpc.callNow?.(method, args) ?? rpc.call(method, args, request.signal);
-}
-
-function fromLeader<Q extends ReadArgs>(args: Q): Q {
-  return { ...args, AllowStale: false, MaxStaleDuration: 0 };
 }
 
 function isTooStale({ AllowStale = false, MaxStaleDuration: mostNs = 0 }: ReadArgs, reply: unknown): boolean {
@@ -150,34 +129,4 @@ export function withHeaders(error: unknown): unknown {
   if (error instanceof PermissionDeniedError) return new HttpError(403, error.message, readHeaders(noReply));
   if (!(error instanceof RpcError || error instanceof NoLeaderError)) return error;
   return new HttpError(500, error.message, readHeaders(noReply));
-}
-
-/**
- * Builds a read response. `shared` is the part of the reply that the server reuses for identical requests. Its JSON is
- * rendered once per `variant`.
- */
-export function sharedResponse(
-  request: RoutedRequest,
-  meta: Parameters<typeof metaHeaders>[0],
-  {
-    shared,
-    variant,
-    render,
-    cacheHeaders = {},
-  }: {
-    readonly shared: object;
-    readonly variant: string;
-    readonly render: () => string;
-    /** Headers from the agent cache. */
-    readonly cacheHeaders?: Readonly<Record<string, string>>;
-  },
-): HttpResponse {
-  const pretty = request.isPretty;
-  const key = pretty ? `${variant} pretty` : variant;
-  const { bytes: body } = renderShared(shared, key, () => (pretty ? indentJson(render()) : render()));
-  return {
-    status: 200,
-    headers: { "Content-Type": "application/json", ...metaHeaders(meta), ...cacheHeaders },
-    body,
-  };
 }

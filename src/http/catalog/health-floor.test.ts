@@ -149,11 +149,11 @@ test("DNS and its prepared answers follow the share", async () => {
   const counts = async (): Promise<readonly number[]> => {
     const seen = new Set<number>();
     for (let turn = 0; turn < 6; turn += 1)
-      seen.add(decodeMessage(quick(dns, web) ?? (await slow(dns, web))).answers.length);
+      seen.add(decodeMessage((await quick(dns, web)) ?? (await slow(dns, web))).answers.length);
     return [...seen];
   };
   expect(await counts()).toEqual([1]);
-  expect(quick(dns, web)).toBeDefined();
+  expect(await quick(dns, web)).toBeDefined();
   await world.floor(75);
   expect(await counts()).toEqual([3]);
   await world.set("a", { Status: down });

@@ -11,7 +11,6 @@ import {
   ServiceSpecificRequest,
   TimedCheckServiceNode,
   TimedHealthCheck,
-  type IndexedCheckServiceNodes,
   type IndexedHealthChecks,
 } from "../../wire/structs/catalog.ts";
 import { NodeSpecificRequest } from "../../wire/structs/common.ts";
@@ -22,14 +21,13 @@ import {
   requiredPathName,
   peerOf,
   serviceArgs,
-  sharedResponse,
   sourceOf,
-  type MaybeCached,
 } from "./discovery.ts";
 import { withLists, withTags } from "../../wire/summaries/lists.ts";
 import { usableInstances } from "../../wire/summaries/healthy.ts";
 import { floorHeader } from "./floor-header.ts";
-import { pageOf, pageResponse, cursorOf } from "../paging.ts";
+import { cursorOf } from "../paging.ts";
+import { listResponse } from "../list-response.ts";
 import { readParams } from "../read-params.ts";
 import { metaHeaders, renderJson } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
@@ -55,6 +53,7 @@ async function state(request: RoutedRequest, context: HttpContext): Promise<Http
   });
   return checksResponse(
     request,
+    context,
     await callServer(request, context, { method: methods.healthChecksInState, args }),
   );
 }
@@ -65,6 +64,7 @@ async function node(request: RoutedRequest, context: HttpContext): Promise<HttpR
   const args = NodeSpecificRequest.make({ ...params, ...peerOf(request), Node });
   return checksResponse(
     request,
+    context,
     await callServer(request, context, { method: methods.healthNodeChecks, args }),
   );
 }
@@ -80,6 +80,7 @@ async function checks(request: RoutedRequest, context: HttpContext): Promise<Htt
   });
   return checksResponse(
     request,
+    context,
     await callServer(request, context, { method: methods.healthServiceChecks, args }),
   );
 }
@@ -100,21 +101,17 @@ function instancesJson({ query }: RoutedRequest, rows: readonly CheckServiceNode
   );
 }
 
-function checksResponse(request: RoutedRequest, reply: IndexedHealthChecks): HttpResponse {
-  const shared = reply.HealthChecks ?? [];
-  const page = pageOf(
-    request,
-    () => shared,
-    (check) => cursorOf(check.Node, check.CheckID),
-  );
-  if (page !== undefined) {
-    const json = (rows: readonly HealthCheck[]): string => checksJson(request, rows);
-    return pageResponse(request, page, { json, more: metaHeaders(reply) });
-  }
-  return sharedResponse(request, reply, {
-    shared,
+function checksResponse(
+  request: RoutedRequest,
+  context: HttpContext,
+  reply: IndexedHealthChecks,
+): HttpResponse {
+  return listResponse<HealthCheck>(request, context, {
+    shared: reply.HealthChecks ?? [],
     variant: `checks${timedVariant(request)}`,
-    render: () => checksJson(request, shared),
+    headers: metaHeaders(reply),
+    json: (rows) => checksJson(request, rows),
+    cursorOf: (check) => cursorOf(check.Node, check.CheckID),
   });
 }
 
@@ -128,24 +125,20 @@ async function instances(
     Connect: kind === "connect",
     Ingress: kind === "ingress",
   };
-  const { reply, cacheHeaders } = await withoutHeaders(() => hotOrCached(request, context, args));
+  const { reply, cacheHeaders } = await callCached(request, context, {
+    type: healthServicesCache,
+    args,
+  }).catch(withoutHeaders);
   const passing = passingOnly(request, reply);
   const shared = reply.Nodes ?? [];
-  const shown = (): readonly CheckServiceNode[] => (passing ? usableInstances(reply, true) : shared);
-  const headers =
-    passing && reply.HealthFloor !== null
-      ? { ...cacheHeaders, ...floorHeader(reply.HealthFloor) }
-      : cacheHeaders;
-  const page = pageOf(request, shown, instanceCursor);
-  if (page !== undefined) {
-    const json = (rows: readonly CheckServiceNode[]): string => instancesJson(request, rows);
-    return pageResponse(request, page, { json, more: { ...metaHeaders(reply), ...headers } });
-  }
-  return sharedResponse(request, reply, {
+  const floor = passing && reply.HealthFloor !== null ? floorHeader(reply.HealthFloor) : {};
+  return listResponse(request, context, {
     shared,
     variant: (passing ? "passing" : "all") + timedVariant(request),
-    cacheHeaders: headers,
-    render: () => instancesJson(request, shown()),
+    headers: { ...metaHeaders(reply), ...cacheHeaders, ...floor },
+    rows: () => (passing ? usableInstances(reply, true) : shared),
+    json: (rows) => instancesJson(request, rows),
+    cursorOf: instanceCursor,
   });
 }
 
@@ -154,31 +147,8 @@ function instanceCursor({ Node: owner, Service: service }: CheckServiceNode): By
 }
 
 /** Unlike other reads, these return errors without query headers. */
-function withoutHeaders<R>(read: () => Promise<R> | R): Promise<R> | R {
-  const plain = (error: unknown): never => {
-    throw error instanceof HttpError ? new HttpError(error.status, error.message) : error;
-  };
-  try {
-    const found = read();
-    return found instanceof Promise ? found.catch(plain) : found;
-  } catch (error) {
-    return plain(error);
-  }
-}
-
-/** An uncached reply is usually available synchronously, so avoid an event loop tick for it. */
-function hotOrCached(
-  request: RoutedRequest,
-  context: HttpContext,
-  args: ServiceSpecificRequest,
-): Promise<MaybeCached<IndexedCheckServiceNodes>> | MaybeCached<IndexedCheckServiceNodes> {
-  if (args.UseCache) return callCached(request, context, { type: healthServicesCache, args });
-  const reply = callServer(request, context, { method: methods.healthServiceNodes, args });
-  const uncached = (one: IndexedCheckServiceNodes): MaybeCached<IndexedCheckServiceNodes> => ({
-    reply: one,
-    cacheHeaders: {},
-  });
-  return reply instanceof Promise ? reply.then(uncached) : uncached(reply);
+function withoutHeaders(error: unknown): never {
+  throw error instanceof HttpError ? new HttpError(error.status, error.message) : error;
 }
 
 /** Parses `?passing`. Consul parses it after the read, so the error carries the read's headers. */

@@ -1,5 +1,7 @@
 import { expect, test } from "bun:test";
 import { DirEntry } from "../../wire/structs/kv.ts";
+import { Retention } from "../../lib/retention/retention.ts";
+import { Renderings } from "../rendering.ts";
 import { kvRoutes } from "./kv-routes.ts";
 import type { HttpContext, HttpResponse, RoutedRequest } from "../types.ts";
 
@@ -19,7 +21,11 @@ test.each(["recurse", "keys"])("a long list is streamed in chunks and is complet
     header: () => undefined,
     agentToken: "",
   };
-  const context = { rpc: { callNow: () => reply }, datacenter: "dc1" };
+  const context = {
+    renderings: new Renderings(new Retention()),
+    rpc: { call: async () => reply },
+    datacenter: "dc1",
+  };
   const response = (await kvRoutes[0]!.handle(
     request as unknown as RoutedRequest,
     context as unknown as HttpContext,

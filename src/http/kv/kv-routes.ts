@@ -5,7 +5,7 @@ import { list } from "../../wire/schema/collections.ts";
 import { quoteJsonList } from "../../wire/schema/json-text.ts";
 import { byteStr } from "../../wire/schema/scalars.ts";
 import { kvsApply, kvsGet, kvsList, kvsListKeys } from "../../wire/rpc/methods.ts";
-import { DirEntry, type IndexedDirEntries, type IndexedKeyList, type KvOp } from "../../wire/structs/kv.ts";
+import { DirEntry, type IndexedDirEntries, type KvOp } from "../../wire/structs/kv.ts";
 import { findKeys, isSearch } from "./kv-find.ts";
 import { isHistoryRead, readHistory } from "./kv-history-routes.ts";
 import { rawValueResponse } from "./kv-raw.ts";
@@ -18,12 +18,10 @@ import {
   parseUint64,
   refuseConflicts,
 } from "./kv-params.ts";
-import { ListPieces } from "../list-pieces.ts";
-import { pageOf, pageResponse } from "../paging.ts";
+import { listResponse } from "../list-response.ts";
 import { readHeaders } from "../read-headers.ts";
-import { renderShared } from "../rendering.ts";
 import { datacenterOf, readParams, tokenOf } from "../read-params.ts";
-import { indentJson, jsonResponse, plainResponse } from "../respond.ts";
+import { jsonResponse, plainResponse } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
 import { decodePath, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
 
@@ -40,103 +38,56 @@ function get(request: RoutedRequest, context: HttpContext): Promise<HttpResponse
   const recurse = request.query.has("recurse");
   if (!recurse && key === "") throw missingKey();
   const method = recurse ? kvsList : kvsGet;
-  const args = { ...params, Key: key };
-  const found = context.rpc.callNow?.(method, args);
-  if (found !== undefined) return entriesResponse(request, found);
-  return context.rpc.call(method, args, request.signal).then((reply) => entriesResponse(request, reply));
+  return context.rpc
+    .call(method, { ...params, Key: key }, request.signal)
+    .then((reply) => entriesResponse(request, context, reply));
 }
 
-function entriesResponse(request: RoutedRequest, reply: IndexedDirEntries): HttpResponse {
-  const recurse = request.query.has("recurse");
+function entriesResponse(
+  request: RoutedRequest,
+  context: HttpContext,
+  reply: IndexedDirEntries,
+): HttpResponse {
   const headers = readHeaders(reply);
-  const first = reply.Entries?.[0];
+  const entries = reply.Entries ?? [];
+  const [first] = entries;
   if (first === undefined) return plainResponse(404, "", headers);
-  if (!recurse && request.query.has("raw")) return rawValueResponse(first.Value, headers);
-  const { Entries: entries } = reply;
-  const page = recurse
-    ? pageOf(
-        request,
-        () => entries ?? [],
-        ({ Key }) => Key,
-      )
-    : undefined;
-  if (page !== undefined) return pageResponse(request, page, { json: entriesJson.json, more: headers });
-  if (!recurse || entries === null) return jsonResponse(request, entriesJson.json(entries), headers);
-  return listResponse(request, entries, { format: entriesFormat, headers });
+  if (!request.query.has("recurse")) {
+    if (request.query.has("raw")) return rawValueResponse(first.Value, headers);
+    return jsonResponse(request, entriesJson.json(entries), headers);
+  }
+  return listResponse<DirEntry>(request, context, {
+    shared: entries,
+    variant: "entries",
+    headers,
+    json: entriesJson.json,
+    stream: (rows) => context.renderings.pieces.render(rows, DirEntry.json),
+    cursorOf: ({ Key }) => Key,
+  });
 }
 
-/** Lists of at least this length are streamed: rendering a million entries takes seconds and a lot of memory. */
-const streamedRowsMin = 20_000;
 /** Keys per chunk. */
 const pieceKeys = 2_000;
 
-interface ListFormat<T> {
-  readonly json: (rows: readonly T[]) => string;
-  readonly stream: (rows: readonly T[]) => AsyncIterable<Uint8Array | string>;
+const renderKeys = (keys: readonly ByteString[]): string => quoteJsonList(keys) ?? keysJson.json(keys);
+
+async function* streamKeys(keys: readonly ByteString[]): AsyncGenerator<string> {
+  for (let at = 0; at < keys.length; at += pieceKeys)
+    yield (at === 0 ? "[" : ",") + renderKeys(keys.slice(at, at + pieceKeys)).slice(1, -1);
+  yield "]";
 }
 
-const entryPieces = new ListPieces(DirEntry.json);
-const entriesFormat: ListFormat<DirEntry> = {
-  json: entriesJson.json,
-  stream: (rows) => entryPieces.render(rows),
-};
-const keysFormat: ListFormat<ByteString> = {
-  json: (keys) => quoteJsonList(keys) ?? keysJson.json(keys),
-  stream: async function* stream(keys) {
-    for (let at = 0; at < keys.length; at += pieceKeys)
-      yield (at === 0 ? "[" : ",") + keysFormat.json(keys.slice(at, at + pieceKeys)).slice(1, -1);
-    yield "]";
-  },
-};
-
-/** The server returns the same list object while a prefix is unchanged, so it is rendered once. */
-function listResponse<T>(
-  { isPretty }: RoutedRequest,
-  shared: readonly T[],
-  {
-    format: { json, stream },
-    headers,
-  }: {
-    readonly format: ListFormat<T>;
-    readonly headers: Readonly<Record<string, string>>;
-  },
-): HttpResponse {
-  const allHeaders = { "Content-Type": "application/json", ...headers };
-  if (shared.length >= streamedRowsMin && !isPretty)
-    return { status: 200, headers: allHeaders, body: stream(shared) };
-  const { bytes } = renderShared(shared, isPretty ? "pretty" : "", () =>
-    isPretty ? indentJson(json(shared)) : json(shared),
-  );
-  return { status: 200, headers: allHeaders, body: bytes };
-}
-
-function getKeys(
-  request: RoutedRequest,
-  context: HttpContext,
-  key: ByteString,
-): Promise<HttpResponse> | HttpResponse {
+async function getKeys(request: RoutedRequest, context: HttpContext, key: ByteString): Promise<HttpResponse> {
   const { query } = request;
   // Clients still send the legacy misspelling "seperator".
   const separator = query.get(query.has("separator") ? "separator" : "seperator");
   const args = { ...readParams(request, context), Prefix: key, Seperator: utf8ByteString(separator) };
-  const found = context.rpc.callNow?.(kvsListKeys, args);
-  if (found !== undefined) return keysResponse(request, found, key);
-  return context.rpc
-    .call(kvsListKeys, args, request.signal)
-    .then((reply) => keysResponse(request, reply, key));
-}
-
-function keysResponse(request: RoutedRequest, reply: IndexedKeyList, key: ByteString): HttpResponse {
+  const reply = await context.rpc.call(kvsListKeys, args, request.signal);
   const headers = readHeaders(reply);
-  const keys = reply.Keys ?? [];
-  if (keys.length === 0 && key !== "") return plainResponse(404, "", headers);
-  const page = pageOf(
-    request,
-    () => keys,
-    (one) => one,
-  );
-  if (page !== undefined) return pageResponse(request, page, { json: keysJson.json, more: headers });
-  return listResponse(request, keys, { format: keysFormat, headers });
+  const shared = reply.Keys ?? [];
+  if (shared.length === 0 && key !== "") return plainResponse(404, "", headers);
+  const list = { shared, variant: "keys", headers, json: renderKeys, stream: streamKeys };
+  return listResponse(request, context, { ...list, cursorOf: (one) => one });
 }
 
 async function put(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {

@@ -7,7 +7,7 @@ import { messageOf } from "../../lib/errors.ts";
 import { quoteJson } from "../../wire/schema/json-text.ts";
 import type { StreamEvent, StreamReply, StreamRequest } from "../../wire/structs/stream.ts";
 import { userEventJson } from "../agent/event-routes.ts";
-import { renderShared } from "../rendering.ts";
+import type { Renderings } from "../rendering.ts";
 import { renderEvent, renderHeartbeat } from "./sse.ts";
 import { renderPositionSuffix, type StreamPosition } from "./stream-position.ts";
 
@@ -33,6 +33,7 @@ export interface UserEventTopics {
 }
 
 export interface SubscriberDeps {
+  readonly renderings: Renderings;
   readonly clock: Clock;
   /** Reads changes from a server; `undefined` if only user events are subscribed. */
   readonly read: ((options: Partial<StreamRequest>) => Promise<StreamReply>) | undefined;
@@ -211,7 +212,7 @@ export class StreamSubscriber {
     this.#index = events.at(-1)?.Index ?? this.#index;
     const suffix = this.#suffix();
     // Subscribers at the same position share the rendered bytes.
-    yield renderShared(events, suffix, () => renderChanges(events, suffix)).bytes;
+    yield this.#deps.renderings.bytesOf(events, suffix, () => renderChanges(events, suffix));
     this.#index = Math.max(this.#index, reply.Index);
   }
 

@@ -3,7 +3,6 @@
  *
  * `?summary`, a Proconsul extension, returns rows in the format of the `nodes` and `services` topics of `/v1/stream`.
  */
-import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { noLeaderText } from "../../ports/consensus.ts";
 import { uiApi } from "../../wire/api/catalog.ts";
@@ -20,7 +19,7 @@ import {
 } from "../../wire/rpc/mesh-methods.ts";
 import type { RpcMethod } from "../../wire/rpc/method.ts";
 import { list } from "../../wire/schema/collections.ts";
-import { type CheckServiceNode, ServiceSpecificRequest } from "../../wire/structs/catalog.ts";
+import { ServiceSpecificRequest } from "../../wire/structs/catalog.ts";
 import { DCSpecificRequest, NodeSpecificRequest } from "../../wire/structs/common.ts";
 import { CatalogSummary, NodeInfo, ServiceDumpRequest } from "../../wire/structs/dump.ts";
 import { NodeState } from "../../wire/structs/node-state.ts";
@@ -34,11 +33,11 @@ import {
   ServiceTopologySummary,
 } from "../../wire/structs/service-summary.ts";
 import { callServer, requiredPathName, peerOf } from "../catalog/discovery.ts";
-import { pageOf, pageResponse, cursorOf } from "../paging.ts";
+import { cursorOf } from "../paging.ts";
 import { readParams } from "../read-params.ts";
-import { indentJson, jsonResponse, plainResponse, renderJson } from "../respond.ts";
-import { renderShared } from "../rendering.ts";
-import { readHeaders, type ReadMeta } from "../read-headers.ts";
+import { jsonResponse, plainResponse, renderJson } from "../respond.ts";
+import { listResponse } from "../list-response.ts";
+import { readHeaders } from "../read-headers.ts";
 import type { GatewayService } from "../../wire/structs/operator-state.ts";
 import { linkedServices } from "../../wire/summaries/gateways.ts";
 import { nodeState } from "../../wire/summaries/nodes.ts";
@@ -70,12 +69,14 @@ async function read<Q extends { readonly AllowStale: boolean }, R>(
 async function nodes(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
   const args = DCSpecificRequest.make({ ...readParams(request, context), ...peerOf(request) });
   const reply = await read(request, context, { method: internalNodeDump, args });
-  const shared = joined(reply.Dump ?? [], reply.ImportedDump ?? []);
+  const shared = joined(context, reply.Dump ?? [], reply.ImportedDump ?? []);
   const json = request.query.has("summary")
     ? (some: readonly NodeInfo[]): string => renderJson(NodeStates, some.map(nodeState))
     : (some: readonly NodeInfo[]): string => renderJson(NodeInfos, some.map(withLists));
-  return listResponse(request, reply, {
+  return listResponse(request, context, {
     shared,
+    variant: request.query.has("summary") ? "summary" : "whole",
+    headers: readHeaders(reply),
     rows: () => shared,
     json,
     cursorOf: ({ Node, PeerName }) => cursorOf(Node, ...peerSortKey(PeerName)),
@@ -86,41 +87,10 @@ async function nodes(request: RoutedRequest, context: HttpContext): Promise<Http
 const peerSortKey = (peer: string): readonly string[] => (peer === "" ? [] : [peer]);
 
 /** Concatenates local and imported rows. Memoized, so the same inputs return the same array. */
-function joined<T>(local: readonly T[], imported: readonly T[]): readonly T[] {
-  if (imported.length === 0) return local;
-  const known = knownJoined.get(imported);
-  if (known?.local === local) return known.all as readonly T[];
-  const all = [...local, ...imported];
-  knownJoined.set(imported, { local, all });
-  return all;
-}
-
-const knownJoined = new WeakMap<object, { readonly local: unknown; readonly all: readonly unknown[] }>();
-
-/** Responds with a list or one page of it. `shared` is the reply object that identical requests share. */
-function listResponse<T>(
-  request: RoutedRequest,
-  meta: ReadMeta,
-  {
-    shared,
-    rows,
-    json,
-    cursorOf: cursor,
-  }: {
-    readonly shared: object;
-    rows(): readonly T[];
-    json(rows: readonly T[]): string;
-    cursorOf(row: T): ByteString;
-  },
-): HttpResponse {
-  const headers = readHeaders(meta);
-  const page = pageOf(request, rows, cursor);
-  if (page !== undefined) return pageResponse(request, page, { json, more: headers });
-  const isPretty = request.isPretty;
-  const variant = `${request.query.has("summary") ? "summary" : "whole"}${isPretty ? " pretty" : ""}`;
-  const render = (): string => (isPretty ? indentJson(json(rows())) : json(rows()));
-  const { bytes: body } = renderShared(shared, variant, render);
-  return { status: 200, headers: { "Content-Type": "application/json", ...headers }, body };
+function joined<T>({ renderings }: HttpContext, local: readonly T[], imported: readonly T[]): readonly T[] {
+  return imported.length === 0
+    ? local
+    : renderings.retention.derive(local, imported, () => [...local, ...imported]);
 }
 
 async function node(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
@@ -138,25 +108,6 @@ function withLists(info: NodeInfo): NodeInfo {
   return { ...info, Services: info.Services ?? [], Checks: info.Checks ?? [] };
 }
 
-interface KnownStates {
-  readonly links: readonly GatewayService[];
-  readonly states: readonly ServiceState[];
-}
-
-/** Service summaries, memoized per list of instances and gateway services. */
-const knownStates = new WeakMap<object, KnownStates>();
-
-function statesOf(
-  instances: readonly CheckServiceNode[],
-  links: readonly GatewayService[],
-): readonly ServiceState[] {
-  const known = knownStates.get(instances);
-  if (known?.links === links) return known.states;
-  const states = serviceStates(instances, links);
-  knownStates.set(instances, { links, states });
-  return states;
-}
-
 const noLinks: readonly GatewayService[] = [];
 
 async function services(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
@@ -165,10 +116,13 @@ async function services(request: RoutedRequest, context: HttpContext): Promise<H
   const isShort = request.query.has("summary");
   const codec = isShort ? ServiceStates : ServiceSummaries;
   // Stream rows have no gateway data, so summary rows omit it too.
-  const instances = joined(reply.Nodes ?? [], reply.ImportedNodes ?? []);
-  const shared = statesOf(instances, isShort ? noLinks : (reply.Gateways ?? noLinks));
-  return listResponse(request, reply, {
+  const instances = joined(context, reply.Nodes ?? [], reply.ImportedNodes ?? []);
+  const links = isShort ? noLinks : (reply.Gateways ?? noLinks);
+  const shared = context.renderings.retention.derive(instances, links, () => serviceStates(instances, links));
+  return listResponse(request, context, {
     shared,
+    variant: request.query.has("summary") ? "summary" : "whole",
+    headers: readHeaders(reply),
     rows: () => shared,
     json: (some) => renderJson(codec, some),
     cursorOf: ({ Name, PeerName }) => cursorOf(Name, Name, ...peerSortKey(PeerName)),

@@ -2,7 +2,6 @@
 import type { AgentCache } from "../../agent/cache/cache.ts";
 import { CachedRpc } from "../../agent/cache/cached-rpc.ts";
 import type { Config } from "../../config/config.ts";
-import { SharedRpc } from "../../agent/cache/shared-rpc.ts";
 import { CallerDns } from "../../dns/caller-dns.ts";
 import { DnsServer } from "../../dns/dns-server.ts";
 import { Recursors } from "../../dns/recursor.ts";
@@ -13,8 +12,8 @@ import type { Clock } from "../../lib/clock.ts";
 import { KeyedBuckets } from "../../lib/async/keyed-buckets.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Metrics } from "../../lib/metrics.ts";
+import type { Retention } from "../../lib/retention/retention.ts";
 import { hostPort, type Net } from "../../lib/net.ts";
-import { afterIo } from "../../runtime/clock.ts";
 import { fullName } from "../../wire/dns/name.ts";
 import type { Rpc } from "../../wire/rpc/method.ts";
 
@@ -23,6 +22,7 @@ export interface DnsDeps {
   readonly rpc: Rpc;
   /** Serves lookups if `dns_config.use_cache` is set. */
   readonly cache: AgentCache;
+  readonly retention: Retention;
   readonly net: Net;
   readonly clock: Clock;
   readonly log: Log;
@@ -40,18 +40,15 @@ export interface DnsService {
   close(): Promise<void>;
 }
 
-/** Clients query a server anyway, so a cached answer plan saves them less than it saves a server. */
-const planAfterOnClients = 8;
-
 /** Listens on all addresses or none. Rejects with `NetworkError`. */
 export async function openDns(deps: DnsDeps): Promise<DnsService> {
   const log = deps.log.named("dns");
   const common = { net: deps.net, clock: deps.clock, log };
   let settings = dnsSettings(deps.config);
-  const rpc = new CachedRpc(shared(deps), deps.cache, () => settings);
+  const rpc = new CachedRpc(deps.rpc, deps.cache, () => settings);
   const recursors = new Recursors({ ...common, random: (limit) => deps.random(limit) });
   const sources = new KeyedBuckets(deps.config.limits.dnsRatePerClient);
-  const serverFor = (token: () => string, planAfter: number): DnsServer => {
+  const serverFor = (token: () => string, retention: Retention | undefined): DnsServer => {
     const resolver = new DnsResolver({
       settings: () => settings,
       rpc,
@@ -60,7 +57,8 @@ export async function openDns(deps: DnsDeps): Promise<DnsService> {
       log,
       metrics: deps.metrics,
       timerLabels: [{ name: "node", value: deps.config.nodeName }],
-      planAfter,
+      retention,
+      hasLocalCatalog: deps.config.server,
       token,
       random: (limit) => deps.random(limit),
     });
@@ -72,9 +70,8 @@ export async function openDns(deps: DnsDeps): Promise<DnsService> {
       compression: () => settings.compression,
     });
   };
-  const planAfter = deps.rpc.keep === undefined && !settings.useCache ? planAfterOnClients : 2;
-  const server = serverFor(() => deps.token(), planAfter);
-  const callers = new CallerDns(server, (token) => serverFor(() => token, Infinity));
+  const server = serverFor(() => deps.token(), deps.retention);
+  const callers = new CallerDns(server, (token) => serverFor(() => token, undefined));
   try {
     for (const address of deps.config.addresses.dns) {
       const bound = await server.listen(address);
@@ -94,11 +91,6 @@ export async function openDns(deps: DnsDeps): Promise<DnsService> {
     ask: (question, client, token) => callers.ask(question, client, deps.config.acl.enabled ? token : ""),
     close: () => server.close(),
   };
-}
-
-/** Servers read their own catalog. Clients coalesce identical concurrent RPCs. */
-function shared({ rpc, clock }: DnsDeps): Rpc {
-  return rpc.keep === undefined ? new SharedRpc({ rpc, clock, defer: afterIo }) : rpc;
 }
 
 function dnsSettings(config: Config): DnsSettings {

@@ -1,7 +1,8 @@
 /** Opens the configured HTTP listeners. */
 import type { Config, ListenAddress } from "../../config/config.ts";
 import type { App } from "../../http/app.ts";
-import type { LeaseTable } from "../../lib/lease-table.ts";
+import type { RepeatPermits } from "../../lib/retention/repeat-permits.ts";
+import type { Retention } from "../../lib/retention/retention.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Metrics } from "../../lib/metrics.ts";
 import { CallerLimits, type CallerRates } from "../../http/caller-limits.ts";
@@ -40,10 +41,11 @@ export async function openListeners(
   deps: ListenerCertificateDeps & {
     readonly log: Log;
     readonly metrics: Metrics;
-    readonly leases: LeaseTable | undefined;
+    readonly permits: RepeatPermits | undefined;
+    readonly retention: Retention;
   },
 ): Promise<HttpListeners> {
-  const { config, log, metrics, leases } = deps;
+  const { config, log, metrics, permits } = deps;
   const certificate = new ListenerCertificate(deps, httpsRules);
   const listeners: Listener[] = [];
   const callers = new CallerLimits({ clock: systemClock, metrics }, callerRates(config));
@@ -57,10 +59,17 @@ export async function openListeners(
     refused: (from: string, reason: string): void =>
       log.named("http").warn("refused a TLS connection", { from, reason }),
   };
-  const threads = openHttpThreads(deps, { app: guarded, limits, leases, refused, refusedTls: tls.refused });
-  const options = { ...listenSettings(config), ...limits, refused, leases, threads };
+  const threads = openHttpThreads(deps, { app: guarded, limits, permits, refused, refusedTls: tls.refused });
+  const options = {
+    ...listenSettings(config),
+    ...limits,
+    refused,
+    permits,
+    threads,
+    retention: deps.retention,
+  };
   const close = async (): Promise<void> => {
-    leases?.revokeAll();
+    permits?.revokeAll();
     await Promise.all([...listeners.map((listener) => listener.close()), threads?.close()]);
   };
   try {

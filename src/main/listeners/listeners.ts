@@ -7,7 +7,8 @@ import { auditedApp } from "../../http/audited-app.ts";
 import { heldApp } from "../../http/held-app.ts";
 import { releasingApp } from "../../http/releasing-app.ts";
 import type { AuditLog } from "../../ports/audit.ts";
-import type { LeaseTable } from "../../lib/lease-table.ts";
+import type { Retention } from "../../lib/retention/retention.ts";
+import type { RepeatPermits } from "../../lib/retention/repeat-permits.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Metrics } from "../../lib/metrics.ts";
 import type { ProxyStates } from "../../mesh/proxy-state.ts";
@@ -29,7 +30,8 @@ export interface ClientListenerDeps {
   readonly tls: Pick<AgentTls, "given">;
   readonly log: Log;
   readonly metrics: Metrics;
-  readonly leases: LeaseTable | undefined;
+  readonly permits: RepeatPermits | undefined;
+  readonly retention: Retention;
   random(limit: number): number;
 }
 
@@ -54,6 +56,7 @@ export async function openClientListeners(deps: ClientListenerDeps): Promise<Cli
       config,
       rpc: core.rpc,
       cache: agent.cache,
+      retention: deps.retention,
       net: systemNet,
       clock: systemClock,
       log,
@@ -72,7 +75,8 @@ export async function openClientListeners(deps: ClientListenerDeps): Promise<Cli
       ...certificateDeps(deps),
       log,
       metrics: deps.metrics,
-      leases: deps.leases,
+      permits: deps.permits,
+      retention: deps.retention,
     });
     opened.push(http, { close: () => releasing.release() });
     return { http, dns, grpc, close };

@@ -9,8 +9,7 @@ import { serveGrpcCall } from "../../rpc/grpc-service.ts";
 import { defaultRpcListenerOptions, RpcListener } from "../../rpc/rpc-server.ts";
 import { rpcType } from "../../wire/rpc/rpc-type.ts";
 import { openGrpcAcceptor } from "../../runtime/net/grpc-acceptor.ts";
-import type { Consensus } from "../../ports/consensus.ts";
-import { openRpcThreads } from "./rpc-threads.ts";
+import type { Retention } from "../../lib/retention/retention.ts";
 import type { RpcService } from "../../rpc/service.ts";
 import type { AgentTls } from "../../runtime/tls/agent-tls.ts";
 import { limitedService, RequestLimiter } from "../../server/request-limits.ts";
@@ -28,20 +27,14 @@ export interface RpcPortDeps {
   readonly lan: GossipNode;
   readonly secret: () => string;
   readonly access: Access | undefined;
-}
-
-export interface RpcPort {
-  readonly rpcListener: RpcListener;
-  /** Closes the connections and stops their threads. */
-  readonly close: () => Promise<void>;
+  readonly retention: Retention;
 }
 
 /** Builds the RPC port's handler: RPCs, Raft, snapshots and streaming subscriptions of Consul clients. */
 export function openRpcPort(
   { config, clock, log, metrics, tls }: Pick<PoolDeps, "config" | "clock" | "log" | "metrics" | "tls">,
-  { service, limiter, snapshots, transport, lan, secret, access }: RpcPortDeps,
-  consensus: Pick<Consensus, "status">,
-): RpcPort {
+  { service, limiter, snapshots, transport, lan, secret, access, retention }: RpcPortDeps,
+): RpcListener {
   const introduce = (agentTls: AgentTls): AutoConfigHandler =>
     autoConfigHandler({
       config,
@@ -52,8 +45,6 @@ export function openRpcPort(
       clock,
       log: log.named("server.auto_config"),
     });
-  const threads = openRpcThreads({ config, log }, consensus, (): number => rpcListener.connectionCount);
-  if (threads !== undefined) tls?.acceptOn(threads);
   const limited = limitedService(service, limiter);
   const rpcListener = new RpcListener(
     {
@@ -62,7 +53,7 @@ export function openRpcPort(
       clock,
       log: log.named("server.rpc"),
       metrics,
-      relay: (connection) => threads?.relay(connection),
+      retention,
       healthFilterField: {
         name: config.settings.text("rpc.health_filter.field") ?? "",
         passingValues: config.settings.strings("rpc.health_filter.passing_values"),
@@ -93,9 +84,5 @@ export function openRpcPort(
     rpcType.grpc,
     openGrpcAcceptor((call) => serveGrpcCall(grpcDeps, call), grpcLog),
   );
-  const close = async (): Promise<void> => {
-    rpcListener.close();
-    await threads?.close();
-  };
-  return { rpcListener, close };
+  return rpcListener;
 }

@@ -60,7 +60,7 @@ import { watchStorage } from "./storage-watch.ts";
 import { openRpcPort } from "./rpc-port.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
 
-export interface ServerCoreDeps extends PoolDeps, Pick<ServerDeps, "defersElection"> {
+export interface ServerCoreDeps extends PoolDeps, Pick<ServerDeps, "defersElection" | "retention"> {
   /** See `ServerDeps`. */
   readonly host?: ServerHost;
   /** Called on a fatal Raft error: a disk failure or a bug. */
@@ -154,14 +154,13 @@ async function assemble(
   const firstElection = deferredElection(deps, running);
   watchRaftData(deps, running, opened);
   const { service, limiter } = meter(deps, running);
-  const { access } = running.context;
-  const secret = (): string => serverSecret(running.context.store);
+  const { access, store } = running.context;
+  const secret = (): string => serverSecret(store);
   const snapshots = usersSnapshots(deps, running, { pool, wan });
   const handlers = { service, limiter, snapshots, transport, lan, secret, access };
-  const { rpcListener, close: closeRpcPort } = openRpcPort(deps, handlers, running.consensus);
-  opened.add(closeRpcPort);
-  if (federation !== undefined)
-    opened.adopt(federateByGateways(federation, rpcListener, running.context.store));
+  const rpcListener = openRpcPort(deps, { ...handlers, retention: store.retention });
+  opened.add(() => rpcListener.close());
+  if (federation !== undefined) opened.adopt(federateByGateways(federation, rpcListener, store));
   opens(rpcListener);
   for (const task of startTasks(deps, running, { lan, wan, pool })) opened.adopt(task);
   return {

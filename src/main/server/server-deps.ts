@@ -5,6 +5,7 @@ import type { Clock } from "../../lib/clock.ts";
 import type { Log } from "../../lib/log.ts";
 import type { MemberPool } from "../../ports/members.ts";
 import type { Metrics } from "../../lib/metrics.ts";
+import type { Retention } from "../../lib/retention/retention.ts";
 import type { Rng } from "../../lib/rng.ts";
 import type { Consensus, ConsensusServer, PeerPosition, StateMachine } from "../../ports/consensus.ts";
 import type { RaftOptions } from "../../raft/core/options.ts";
@@ -32,6 +33,8 @@ export interface ServerDeps {
   readonly rng: Rng;
   readonly log: Log;
   readonly metrics: Metrics;
+  /** The agent's budget for retained reads. Default: one of the server's own. */
+  readonly retention?: Retention;
   /** The agent's tokens; absent in tests. */
   readonly tokens?: AgentTokens;
   /** Access to the gossip pools and other servers. Absent for a standalone server. */

@@ -66,7 +66,7 @@ const gapText =
 export async function startServer(deps: ServerDeps): Promise<RunningServer> {
   const { config, clock, log } = deps;
   const lockDelays = createLockDelays(clock);
-  const store = new StateStore(lockDelays);
+  const store = new StateStore(lockDelays, undefined, deps.retention);
   const consensus = await openConsensus(deps, { machine: drivenMachine(deps, store), store }, stateMachine);
   const pool = deps.cluster?.pool ?? soloPool(ownMember(deps));
   const autopilot = openAutopilot(deps, { consensus, store, pool }, () => quorum.isRestartWaiting());

@@ -5,6 +5,8 @@ import { MemoryNet } from "../../lib/testing/memory-net.ts";
 import { noMetrics, type Metrics } from "../../lib/metrics.ts";
 import type { Net } from "../../lib/net.ts";
 import { RpcError, type RpcMethod } from "../../wire/rpc/method.ts";
+import type { Retention } from "../../lib/retention/retention.ts";
+import type { Dependency } from "../../wire/rpc/dependency.ts";
 import { grpcStatus } from "../../wire/grpc/framing.ts";
 import type { GrpcCall } from "../grpc-call.ts";
 import { defaultRpcListenerOptions, RpcListener, type RpcListenerOptions } from "../rpc-server.ts";
@@ -58,6 +60,9 @@ export interface TestRpcServerOptions {
   readonly pool?: Partial<RpcPoolOptions>;
   readonly metrics?: Metrics;
   readonly log?: Log;
+  readonly retention?: Retention | undefined;
+  /** Returns the dependency of each retained read. */
+  readonly dependencyOf?: () => Dependency;
   readonly healthFilterField?: HealthFilterField | undefined;
 }
 
@@ -74,10 +79,17 @@ export interface TestRpcServer {
 export async function startTestRpcServer(options: TestRpcServerOptions): Promise<TestRpcServer> {
   const network = new MemoryNet();
   const clock = new ManualClock();
-  const service = testService(options.methods);
-  const { snapshots = noSnapshots, metrics = noMetrics, log = silentLog } = options;
+  const plain = testService(options.methods);
+  const service: RpcService = {
+    ...plain,
+    retain: async (method, request) => ({
+      reply: await plain.call(method, request),
+      dependency: options.dependencyOf?.(),
+    }),
+  };
+  const { snapshots = noSnapshots, metrics = noMetrics, log = silentLog, retention } = options;
   const listener = new RpcListener(
-    { service, snapshots, clock, log, metrics, healthFilterField: options.healthFilterField },
+    { service, snapshots, clock, log, metrics, retention, healthFilterField: options.healthFilterField },
     { ...defaultRpcListenerOptions, ...options.rpcListener },
   );
   const { address } = await listener.listen(network.host("10.0.0.1"), { host: "10.0.0.1", port: 8300 });

@@ -41,8 +41,8 @@ export class ConnectionRequest extends HeadRequest implements HttpRequest {
   /** The unparsed head. */
   readonly text: string;
   readonly content: RequestBody;
-  /** `askedMs` is the start of the lease. */
-  repeat: (RepeatRequest & { readonly askedMs: number }) | undefined;
+  /** `sentMs` is the start of the lease. */
+  repeat: (RepeatRequest & { readonly sentMs: number }) | undefined;
   #awaitsContinue: boolean;
 
   constructor(connection: RequestConnection, head: RequestHead, text: string) {

@@ -13,7 +13,7 @@
  */
 import type { Socket } from "node:net";
 import type { HttpBody, HttpResponse } from "../../http/types.ts";
-import type { RepeatCache } from "../../lib/repeat-cache.ts";
+import type { RepeatCache } from "../../lib/retention/repeat-cache.ts";
 import { RequestHeadParser } from "../../wire/http/request-head.ts";
 import { fieldLines, hasBody, errorBody, statusLine } from "../../wire/http/response-head.ts";
 import { HttpSyntaxError } from "../../wire/http/syntax-error.ts";
@@ -21,10 +21,9 @@ import type { RequestBody } from "./body.ts";
 import { ConnectionRequest } from "./connection-request.ts";
 import { SlowClientDetector, type SweepRules } from "./slow-clients.ts";
 import type { HttpDate } from "./date.ts";
-import { acceptsGzip, gzipParts, type GzipCache } from "./gzip.ts";
+import { acceptsGzip, gzipParts, type Gzip } from "./gzip.ts";
 import { HttpInput } from "./input.ts";
 import { RepeatedResponse } from "./repeated-response.ts";
-import type { ResponseBufferCache } from "./response-buffer-cache.ts";
 
 /** Pipelined bytes buffered during a request before the socket pauses. */
 const pipelinedBytesMax = 64 * 1024;
@@ -58,8 +57,7 @@ export interface ConnectionOptions {
   /** Write timeout: a client that reads nothing for this long is dropped. */
   readonly unreadMs: number;
   readonly date: HttpDate;
-  readonly gzip: GzipCache;
-  readonly joined: ResponseBufferCache;
+  readonly gzip: Gzip;
   readonly repeats: RepeatCache<RepeatedResponse> | undefined;
 }
 
@@ -204,7 +202,7 @@ export class HttpConnection {
     );
   }
 
-  /** Sends a leased response to the same request again. Returns false if there is none. */
+  /** Sends a permitted response to the same request again. Returns false if there is none. */
   #repeat(text: string): boolean {
     const { repeats, date } = this.#options;
     if (repeats === undefined || this.#isLast || this.#hasEnded || !text.startsWith("GET ")) return false;
@@ -218,8 +216,8 @@ export class HttpConnection {
   #begin(text: string): void {
     const request = new ConnectionRequest(this, this.#heads.parse(text), text);
     const isPlainRead = request.method === "GET" && request.content.isComplete && request.keepsAlive;
-    if (isPlainRead && this.#options.repeats?.wantsLease(text) === true)
-      request.repeat = { isWanted: true, askedMs: performance.now() };
+    if (isPlainRead && this.#options.repeats?.wantsPermit(text) === true)
+      request.repeat = { isWanted: true, sentMs: performance.now() };
     this.#current = request;
     this.#requestCount += 1;
     if (!request.content.isComplete && this.#input.length > 0)
@@ -305,11 +303,11 @@ export class HttpConnection {
     const size = typeof body === "string" ? Buffer.byteLength(body) : body.length;
     const head = `${lines}Content-Length: ${size}\r\n\r\n`;
     const { repeat, text } = request;
-    if (repeat?.ticket !== undefined && keeps && size <= pieceBytes) {
+    if (repeat?.permit !== undefined && keeps && size <= pieceBytes) {
       const value = new RepeatedResponse(head, body);
       this.#options.repeats?.store(text, {
         ...repeat,
-        ticket: repeat.ticket,
+        permit: repeat.permit,
         value,
         bytes: head.length + size,
       });
@@ -322,7 +320,7 @@ export class HttpConnection {
     else if (size > joinedBytesMax) {
       this.#write(head);
       this.#write(body);
-    } else this.#write(this.#options.joined.bytes(head, body));
+    } else this.#write(Buffer.concat([Buffer.from(head), body]));
     return undefined;
   }
 

@@ -1,12 +1,12 @@
 /** The HTTP connections that one thread serves, with their shared caches and timeouts. */
 import type { Socket } from "node:net";
-import { RepeatCache } from "../../lib/repeat-cache.ts";
+import { RepeatCache } from "../../lib/retention/repeat-cache.ts";
+import type { Retention } from "../../lib/retention/retention.ts";
 import { ListenerHandshakes, type ListenerHandshakeOptions } from "../tls/listener-handshakes.ts";
 import { HttpConnection, type ConnectionHooks, type ConnectionOptions } from "./connection.ts";
 import { HttpDate } from "./date.ts";
-import { GzipCache } from "./gzip.ts";
+import { Gzip } from "./gzip.ts";
 import { httpsRequiredResponse, refuse } from "./refusals.ts";
-import { ResponseBufferCache } from "./response-buffer-cache.ts";
 import { sweepIntervalMs, sweepRules, type ReadTimeouts } from "./slow-clients.ts";
 
 /** Grace period for responses in progress when the listener closes. */
@@ -28,8 +28,9 @@ export type HttpsOptions = Pick<ListenerHandshakeOptions, "tls" | "refused">;
 
 interface ConnectionsDeps {
   readonly refused: ConnectionOptions["refused"];
-  /** Returns `LeaseTable.words`. Without it, no response is repeated. */
-  readonly leaseWords: (() => Int32Array) | undefined;
+  readonly retention: Retention;
+  /** Returns `RepeatPermits.words`. Without it, no response is repeated. */
+  readonly permitWords: (() => Int32Array) | undefined;
 }
 
 export class HttpConnections {
@@ -39,15 +40,14 @@ export class HttpConnections {
   #handshakes: ListenerHandshakes | undefined;
   #closing: ReturnType<typeof Promise.withResolvers<void>> | undefined;
 
-  constructor(limits: ConnectionLimits, { refused, leaseWords }: ConnectionsDeps) {
+  constructor(limits: ConnectionLimits, { refused, permitWords, retention }: ConnectionsDeps) {
     this.#shared = {
       refused,
       headBytesMax: limits.headerBytesMax ?? headBytesMaxDefault,
       unreadMs: limits.unreadMs ?? unreadMsDefault,
       date: new HttpDate(),
-      gzip: new GzipCache(),
-      joined: new ResponseBufferCache(),
-      repeats: leaseWords && new RepeatCache(leaseWords),
+      gzip: new Gzip(retention),
+      repeats: permitWords && new RepeatCache(retention, permitWords),
     };
     const sweep = sweepRules(limits.readTimeouts ?? {}, limits.sweepMs ?? sweepIntervalMs);
     this.#sweepTimer = setInterval(() => {

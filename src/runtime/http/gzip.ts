@@ -1,14 +1,18 @@
 /** Response compression. A body shared by many responses is compressed once. */
 import { pipeline, Readable } from "node:stream";
+import type { Compressor } from "../../http/retained-responses.ts";
+import type { Retention } from "../../lib/retention/retention.ts";
 import { constants, createGzip, gzipSync } from "node:zlib";
-import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 
 /** Minimum size worth compressing, as in Consul. */
 const gzipBytesMin = 1400;
 
-export class GzipCache {
-  /** Compressed bodies, each cached for the lifetime of its original. */
-  readonly #cache = new WeakMap<Uint8Array, Uint8Array>();
+export class Gzip implements Compressor {
+  readonly #retention: Retention;
+
+  constructor(retention: Retention) {
+    this.#retention = retention;
+  }
 
   /** Reports whether the body is large enough and `accepts`, the `Accept-Encoding` header, allows gzip. */
   shouldCompress(body: string | Uint8Array, accepts: string | undefined): boolean {
@@ -16,8 +20,8 @@ export class GzipCache {
   }
 
   compress(body: string | Uint8Array): Uint8Array {
-    if (typeof body === "string") return gzipSync(body, { level: 1 });
-    return getOrCreate(this.#cache, body, () => gzipSync(body, { level: 1 }));
+    const compress = (): Uint8Array => gzipSync(body, { level: 1 });
+    return typeof body === "string" ? compress() : this.#retention.derive(body, "gzip", compress);
   }
 }
 

@@ -8,7 +8,8 @@ import { closeSync } from "node:fs";
 import { createServer, type Server as NetServer, type Socket } from "node:net";
 import type { App } from "../../http/app.ts";
 import { messageOf } from "../../lib/errors.ts";
-import type { LeaseTable } from "../../lib/lease-table.ts";
+import { Retention } from "../../lib/retention/retention.ts";
+import type { RepeatPermits } from "../../lib/retention/repeat-permits.ts";
 import { ClientCounts } from "../net/client-counts.ts";
 import { bindServer, type ListenTarget } from "../net/listen-target.ts";
 import { attachSocket, detachSocket } from "../net/socket-handoff.ts";
@@ -35,8 +36,10 @@ export interface ListenOptions extends ListenSettings, ConnectionLimits {
   readonly refused?: (reason: HttpRefusal) => void;
   /** Absent for plaintext. */
   readonly tls?: HttpsOptions;
-  /** The app's lease table. Without it, no response is repeated. */
-  readonly leases?: Pick<LeaseTable, "words"> | undefined;
+  /** The app's permit table. Without it, no response is repeated. */
+  readonly permits?: Pick<RepeatPermits, "words"> | undefined;
+  /** The budget of repeated and compressed responses. Default: one of its own. */
+  readonly retention?: Retention;
   /** Threads with the same app and limits. The caller closes them. */
   readonly threads?: HttpThreads | undefined;
 }
@@ -72,11 +75,15 @@ class HttpListener implements Listener {
   #port = 0;
 
   constructor(app: App, target: ListenTarget, options: ListenOptions) {
-    const { refused = () => undefined, leases, tls } = options;
+    const { refused = () => undefined, permits, tls, retention = new Retention() } = options;
     this.#app = app;
     this.#target = target;
     this.#options = options;
-    this.#connections = new HttpConnections(options, { refused, leaseWords: leases && (() => leases.words) });
+    this.#connections = new HttpConnections(options, {
+      refused,
+      retention,
+      permitWords: permits && (() => permits.words),
+    });
     this.#clients = new ClientCounts(options.connectionsPerClientMax);
     this.#handshake =
       tls && this.#connections.handshakes(tls, (socket) => this.#connections.serve(socket, { app }));

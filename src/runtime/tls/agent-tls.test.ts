@@ -21,7 +21,6 @@ import { statusLeader } from "../../wire/rpc/methods.ts";
 import { rpcType } from "../../wire/rpc/rpc-type.ts";
 import { DCSpecificRequest } from "../../wire/structs/common.ts";
 import { systemClock } from "../clock.ts";
-import { RpcThreads } from "../net/relay/rpc-threads.ts";
 import { systemNet } from "../net/system-net.ts";
 import { AgentTls } from "./agent-tls.ts";
 import { testAuthority, tlsConfig, type IssuedFiles } from "./testing/authority.ts";
@@ -38,21 +37,9 @@ const trusting = { ca_file: ours.caFile };
 const guarded = { ...trusting, ...server, verify_incoming: true, verify_outgoing: true };
 const strict = { ...guarded, verify_server_hostname: true };
 
-/** Set when `net/relay/tls.test.ts` runs these tests again. */
-const threads = import.meta.url.endsWith("?threads")
-  ? new RpcThreads({
-      threadsMax: 1,
-      isOnDemand: false,
-      openCount: () => 0,
-      isServer: () => false,
-      crashed: (reason) => expect.unreachable(reason),
-    })
-  : undefined;
-
 const closers: (() => Promise<void>)[] = [];
 afterAll(async () => {
   for (const close of closers) await close();
-  await threads?.close();
   rmSync(folder, { recursive: true });
 });
 
@@ -94,7 +81,6 @@ async function serve(keys: Keys, firstByteTimeoutMs = 2_000): Promise<TestServer
   const lines = new Lines();
   const { log } = lines;
   const tls = new AgentTls(tlsConfig(keys), log);
-  if (threads !== undefined) tls.acceptOn(threads);
   const rpcListener = new RpcListener(
     {
       service: testService([testMethod(statusLeader, () => Promise.resolve("10.0.0.1:8300"))]),
@@ -103,7 +89,6 @@ async function serve(keys: Keys, firstByteTimeoutMs = 2_000): Promise<TestServer
       log,
       metrics: noMetrics,
       tls,
-      relay: (connection) => threads?.relay(connection),
     },
     { ...defaultRpcListenerOptions, firstByteTimeoutMs, connectionsPerClientMax: 1_000 },
   );
@@ -452,7 +437,6 @@ describe("misbehaving clients", () => {
     const all = await Promise.all(pools.map((pool) => send(pool, server1)));
     expect(new Set(all)).toEqual(new Set([response]));
     expect(server1.inbound.connectionCount).toBe(100);
-    if (threads !== undefined) expect([...threads.threads][0]?.socketCount).toBeGreaterThanOrEqual(100);
     for (const pool of pools) pool.close();
     while (server1.inbound.connectionCount > 0) await new Promise((tick) => setTimeout(tick, 5));
   });

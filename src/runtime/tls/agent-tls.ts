@@ -12,7 +12,6 @@ import { TlsHandshakeError } from "../../lib/errors/tls-refusal.ts";
 import type { RpcTls, SecureConnection, SecureRequest, RpcTlsMode } from "../../rpc/rpc-tls.ts";
 import { rpcProtocols, rpcType } from "../../wire/rpc/rpc-type.ts";
 import type { TlsMaterial } from "../checks/tls.ts";
-import type { RpcThreads } from "../net/relay/rpc-threads.ts";
 import { SocketConnection } from "../net/socket-connection.ts";
 import { secureClient } from "./handshakes.ts";
 import { readTlsFiles, tlsOptions, TlsSetupError } from "./options.ts";
@@ -69,7 +68,6 @@ export class AgentTls implements RpcTls {
   #config: Config;
   #given: DynamicTls = { issued: undefined, clientAuthorities: [] };
   #current: Current;
-  #threads: Pick<RpcThreads, "secure"> | undefined;
   /** Last logged handshake error by server address. */
   readonly #loggedErrors = new Map<string, string>();
 
@@ -136,13 +134,7 @@ export class AgentTls implements RpcTls {
       throw new TlsHandshakeError("tls: this server has no certificate (tls.internal_rpc.cert_file)", {});
     }
     const acceptor = current.acceptors.get(mode) ?? this.#open(current, mode, timeoutMs);
-    const relayed = this.#threads?.secure(connection, { mode, rules: acceptor.rules, rest });
-    return relayed ?? acceptor.accept(released(connection, rest));
-  }
-
-  /** Offers the incoming connections to `threads`. */
-  acceptOn(threads: Pick<RpcThreads, "secure">): void {
-    this.#threads = threads;
+    return acceptor.accept(released(connection, rest));
   }
 
   /** Wraps `net` so that connections to servers use TLS if configured. */

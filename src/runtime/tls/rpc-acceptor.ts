@@ -1,4 +1,4 @@
-/** Accepts TLS connections to the RPC port, and authenticates their peers. Runs on the main thread or an RPC thread. */
+/** Accepts TLS connections to the RPC port, and authenticates their peers. */
 import { X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
 import { once } from "../../lib/once.ts";
@@ -8,7 +8,6 @@ import { HandshakeServer } from "./handshakes.ts";
 import type { TlsOptions } from "./options.ts";
 import { agentProblem, certificateName, nameProblem } from "./peer-certificate.ts";
 
-/** Plain data, so that it can be sent to a thread. */
 export interface AcceptRules {
   readonly server: TlsOptions & {
     readonly handshakeTimeout: number;
@@ -25,19 +24,19 @@ export interface AcceptRules {
 }
 
 export class RpcAcceptor {
-  readonly rules: AcceptRules;
+  readonly #rules: AcceptRules;
   readonly #server: () => HandshakeServer;
   readonly #authorities: () => readonly Uint8Array[];
 
   constructor(rules: AcceptRules) {
-    this.rules = rules;
+    this.#rules = rules;
     this.#server = once(() => new HandshakeServer(rules.server));
     this.#authorities = once(() => derOf(rules.authorities));
   }
 
   /** Rejects with `TlsHandshakeError` and closes the socket. */
   async accept(plain: Socket): Promise<SecureConnection> {
-    const { trustsMesh, serverName } = this.rules;
+    const { trustsMesh, serverName } = this.#rules;
     const { connection, socket } = await this.#server().accept(plain);
     const problem = trustsMesh ? agentProblem(socket, this.#authorities()) : undefined;
     if (problem !== undefined) {

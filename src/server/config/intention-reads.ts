@@ -10,9 +10,9 @@ import type { Intention, IntentionSide } from "../../wire/structs/intention.ts";
 import { foldName } from "../../state/store/fold-name.ts";
 import type { Scope } from "../../state/store/scope.ts";
 
-/** Returns `intentionsOf`, memoized in the store. */
+/** Returns `intentionsOf`, computed once for each stored entry. */
 function expander(scope: Scope): typeof intentionsOf {
-  return (entry) => getOrCreate(scope.expandedIntentions, entry, () => intentionsOf(entry));
+  return (entry) => scope.retention.derive(entry, "intentions", () => intentionsOf(entry));
 }
 
 /** Returns all intentions by precedence. */

@@ -11,7 +11,8 @@ import { SystemMetadataEntry, SystemMetadataRequest } from "../../wire/structs/o
 import { AclFilter } from "../acl-filter.ts";
 import { blockingRead } from "../blocking.ts";
 import { endpoint, type AnyEndpoint } from "../context.ts";
-import { flooredService, sharedFloor } from "../health-floor.ts";
+import { applyFloor } from "../../wire/summaries/healthy.ts";
+import { flooredService } from "../health-floor.ts";
 import { requireProconsulServers } from "../mixed-cluster.ts";
 import { mayReadInstance } from "./visible-rows.ts";
 
@@ -33,7 +34,7 @@ const list = endpoint({
       authorizer.may("service:read", instances[0]?.Service?.Service ?? rule.Service),
     );
     const Floors = readable.map(({ instances, rule }) =>
-      sharedFloor(aclFilter.rows(instances, mayReadInstance), rule),
+      applyFloor(aclFilter.rows(instances, mayReadInstance), rule),
     );
     return { Floors, ...aclFilter.markFiltered(meta) };
   },

@@ -6,13 +6,11 @@ import * as methods from "../../wire/rpc/methods.ts";
 import {
   CheckServiceNode,
   HealthCheck,
-  type IndexedCheckServiceNodes,
   type IndexedHealthChecks,
   type ServiceSpecificRequest,
 } from "../../wire/structs/catalog.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
-import { anyChangeTopic } from "../../state/store/watch.ts";
-import { blockingRead, readNow, type ReadMeta, type ReadOptions, type ReadResult } from "../blocking.ts";
+import { blockingRead, type ReadOptions, type ReadResult } from "../blocking.ts";
 import { instanceQuery, metaKey, queryKey, withoutSelectors } from "./catalog.ts";
 import { withCentralConfig } from "../mesh/central-config.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
@@ -20,11 +18,10 @@ import { rowFilter } from "./filter.ts";
 import { gatewaysOfService } from "../mesh/gateway-services.ts";
 import { sortByDistance, sourceOf, type NearSource } from "./near.ts";
 import { peerAuthorizer } from "../../acl/authorizer.ts";
-import type { RowFilter } from "../../acl/visible.ts";
 import { AclFilter } from "../acl-filter.ts";
 import { mayReadCheck, mayReadInstance } from "./visible-rows.ts";
-import type { FloorRule } from "../../wire/summaries/healthy.ts";
-import { floorRuleIndex, floorRuleOf, sharedFloor } from "../health-floor.ts";
+import { applyFloor, type FloorRule } from "../../wire/summaries/healthy.ts";
+import { floorRuleIndex, floorRuleOf } from "../health-floor.ts";
 import { healthFloorEndpoints } from "./health-floors.ts";
 import { healthHistoryEndpoint } from "./health-history.ts";
 import { hasInstances, nodeChecks } from "../../state/catalog/tables.ts";
@@ -86,38 +83,29 @@ const serviceNodes = endpoint({
   handle: async (server, request, caller) => {
     const read = instancesRead(request, caller);
     const filter = rowFilter(server, request, CheckServiceNode);
-    return instancesReply(
-      server,
-      { request, caller, filter },
-      await blockingRead({ server, caller }, request, read),
-    );
-  },
-  now: (server, request, caller) => {
-    const found = readNow(request, instancesRead(request, caller), caller.scope);
-    if (found === undefined) return undefined;
-    return instancesReply(
-      server,
-      { request, caller, filter: rowFilter(server, request, CheckServiceNode) },
-      found,
-    );
+    const { value, meta } = await blockingRead({ server, caller }, request, read);
+    const aclFilter = new AclFilter(caller, peerOfInstances(request));
+    const widest = request.Ingress ? undefined : withoutSelectors(request);
+    const unselected = widest && (() => healthOfService(caller.scope, widest).value.nodes);
+    const visible = aclFilter.rows(value.nodes, mayReadInstance, { filter, unselected });
+    const order = { source: sourceOf(request), datacenter: server.settings.datacenter };
+    const nodeOf = ({ Node: node }: CheckServiceNode): string => node?.Node ?? "";
+    const { rule } = value;
+    return {
+      Nodes: sortByDistance(caller.scope.cluster, visible, { ...order, nodeOf }),
+      HealthFloor:
+        rule === undefined || visible.length === 0
+          ? null
+          : caller.scope.retention.derive(visible, rule, () => applyFloor(visible, rule)),
+      ...aclFilter.markFiltered(meta),
+    };
   },
 });
-
-interface HealthQuery {
-  readonly request: ServiceSpecificRequest;
-  readonly caller: Caller;
-  readonly filter: RowFilter<CheckServiceNode>;
-}
 
 /** The instances that a request selects, and the minimum healthy share of their service. */
 interface Selection {
   readonly nodes: readonly CheckServiceNode[];
   readonly rule?: FloorRule | undefined;
-}
-
-interface Found {
-  readonly value: Selection;
-  readonly meta: ReadMeta;
 }
 
 function instancesRead(
@@ -140,33 +128,6 @@ function instancesRead(
     nodes: nodes.map((node) => ({ ...node, Service: node.Service && merge(node.Service) })),
     rule,
   }));
-}
-
-/** Returns the instances visible to the caller, in the requested order. */
-function instancesReply(
-  server: ServerContext,
-  { request, caller, filter }: HealthQuery,
-  { value, meta }: Found,
-): IndexedCheckServiceNodes {
-  const aclFilter = new AclFilter(caller, peerOfInstances(request));
-  const unfiltered = request.Ingress ? undefined : withoutSelectors(request);
-  const unselected = unfiltered && (() => healthOfService(caller.scope, unfiltered).value.nodes);
-  const visible = aclFilter.rows(value.nodes, mayReadInstance, { filter, unselected });
-  const order = { source: sourceOf(request), datacenter: server.settings.datacenter };
-  const nodeOf = ({ Node: node }: CheckServiceNode): string => node?.Node ?? "";
-  return {
-    Nodes: sortByDistance(caller.scope.cluster, visible, { ...order, nodeOf }),
-    HealthFloor: value.rule === undefined || visible.length === 0 ? null : sharedFloor(visible, value.rule),
-    ...aclFilter.markFiltered(meta),
-  };
-}
-
-/** Adds the dependencies of the whole reply, including its index and order. Exact for a plain service only. */
-export function watchInstances(scope: Scope, request: ServiceSpecificRequest): void {
-  const { Connect, Ingress, MergeCentralConfig, PeerName, Source, ServiceName } = request;
-  const isPlain = !Connect && !Ingress && !MergeCentralConfig && PeerName === "" && Source.Node === "";
-  if (!isPlain || !hasInstances(scope, ServiceName)) return scope.dependOn(anyChangeTopic);
-  for (const one of [request, withoutSelectors(request)]) if (one !== undefined) healthOfService(scope, one);
 }
 
 /** Ingress gateways are always local, as in Consul. */

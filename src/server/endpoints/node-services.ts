@@ -9,7 +9,7 @@ import * as methods from "../../wire/rpc/methods.ts";
 import type { NodeServices } from "../../wire/structs/catalog.ts";
 import { NodeService } from "../../wire/definitions/service.ts";
 import { AclFilter } from "../acl-filter.ts";
-import { blockingRead, type ReadMeta, readNow, type ReadResult } from "../blocking.ts";
+import { blockingRead, type ReadMeta, type ReadResult } from "../blocking.ts";
 import { withCentralConfig } from "../mesh/central-config.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
 import { rowFilter } from "./filter.ts";
@@ -20,16 +20,6 @@ const servicesOfNode = endpoint({
   readsPeers: true,
   handle: async (server, request, caller) => {
     const { value, meta } = await readNode(server, request, caller);
-    return { NodeServices: value, ...meta };
-  },
-  now: (server, request, caller) => {
-    const found = readNow(request, nodeRead(request), caller.scope);
-    if (found === undefined) return undefined;
-    const { value, meta } = visibleServices(
-      caller,
-      { PeerName: request.PeerName, filter: rowFilter(server, request, NodeService) },
-      found,
-    );
     return { NodeServices: value, ...meta };
   },
 });

@@ -6,7 +6,8 @@ import { servicesWithFloor } from "../../state/catalog/health-floors.ts";
 import type { HealthFloor } from "../../wire/structs/health-floor.ts";
 import { isActive } from "../../wire/summaries/healthy.ts";
 import type { ServerContext } from "../context.ts";
-import { flooredService, sharedFloor } from "../health-floor.ts";
+import { applyFloor } from "../../wire/summaries/healthy.ts";
+import { flooredService } from "../health-floor.ts";
 import { leaderController } from "./controller.ts";
 import type { LeaderRoutine } from "./leader-routine.ts";
 import type { Scope } from "../../state/store/scope.ts";
@@ -51,7 +52,7 @@ export class FloorMonitor {
     const floors = new Map<string, HealthFloor>();
     for (const service of servicesWithFloor(scope)) {
       const found = flooredService(scope, service);
-      if (found !== undefined) floors.set(service, sharedFloor(found.instances, found.rule));
+      if (found !== undefined) floors.set(service, applyFloor(found.instances, found.rule));
     }
     for (const service of new Set([...this.#last.keys(), ...floors.keys()])) {
       const floor = floors.get(service) ?? null;

@@ -36,18 +36,14 @@ export function discoveryChain(
   const { service, datacenter, overrides } = request;
   try {
     const key = JSON.stringify([service, datacenter, overrides]);
-    return store.cached(
-      key,
-      (scope) => {
-        const trustDomain = trustDomainIn(scope);
-        const compiled = compileChain(entriesOf(scope), { ...request, trustDomain });
-        const chain = withPeerLocalities(compiled, scope);
-        const addresses = virtualIpsOf(scope, service);
-        if (addresses === undefined) return chain;
-        return { ...chain, AutoVirtualIPs: [addresses.assigned], ManualVirtualIPs: addresses.manualIps };
-      },
-      "chains",
-    );
+    return store.cached(key, (scope) => {
+      const trustDomain = trustDomainIn(scope);
+      const compiled = compileChain(entriesOf(scope), { ...request, trustDomain });
+      const chain = withPeerLocalities(compiled, scope);
+      const addresses = virtualIpsOf(scope, service);
+      if (addresses === undefined) return chain;
+      return { ...chain, AutoVirtualIPs: [addresses.assigned], ManualVirtualIPs: addresses.manualIps };
+    });
   } catch (error) {
     if (!(error instanceof ChainError)) throw error;
     throw new RpcError(`failed to compile discovery chain: ${error.message}`, { cause: error });

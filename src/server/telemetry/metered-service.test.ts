@@ -30,14 +30,20 @@ test("reads, blocking queries and writes are counted", async () => {
     methodAt: () => undefined,
     hasService: () => true,
     call: <_Q, R>(method: { readonly name: string }) => Promise.resolve(replies[method.name] as R),
-    callNow: <_Q, R>(method: { readonly name: string }) => replies[method.name] as R,
+    retain: <_Q, R>(method: { readonly name: string }) =>
+      Promise.resolve({
+        reply: replies[method.name] as R,
+        dependency: { confirm: () => 0, [Symbol.dispose]: () => undefined },
+      }),
   };
   const service = new MeteredService(inner, { clock: new ManualClock(), metrics });
   const taken = (): readonly string[] => seen.splice(0);
 
   await service.call(kvsGet, KeyRequest.zero);
   expect(taken()).toEqual(["rpc.query"]);
-  service.callNow(kvsGet, KeyRequest.zero);
+  const { dependency } = await service.retain(kvsGet, KeyRequest.zero);
+  expect(taken()).toEqual(["rpc.query"]);
+  await dependency?.confirm();
   expect(taken()).toEqual(["rpc.query"]);
   await service.call(kvsGet, { ...KeyRequest.zero, MinQueryIndex: 4, RequireConsistent: true });
   expect(taken()).toEqual([

@@ -2,7 +2,9 @@
 import type { Clock } from "../../lib/clock.ts";
 import type { MetricLabel, Metrics } from "../../lib/metrics.ts";
 import type { RpcService } from "../../rpc/service.ts";
-import type { ReplyLease, RetainedReply, RpcMethod } from "../../wire/rpc/method.ts";
+import type { RpcMethod } from "../../wire/rpc/method.ts";
+import type { Confirmation, Dependency, RetainedReply } from "../../wire/rpc/dependency.ts";
+import { retainOrCall } from "../../wire/rpc/retained.ts";
 
 export interface MeterDeps {
   readonly clock: Clock;
@@ -15,6 +17,12 @@ interface SeenRequest {
   readonly RequireConsistent?: boolean;
   readonly ServiceName?: string;
   readonly ServiceTags?: readonly string[] | null;
+}
+
+interface RetainedQuery {
+  readonly name: string;
+  readonly seen: SeenRequest;
+  readonly isMissing: boolean;
 }
 
 /** Timer names by write method. */
@@ -82,7 +90,7 @@ export class MeteredService implements RpcService {
     try {
       const reply = await this.#inner.call(method, request, signal);
       if (seen.RequireConsistent === true) metrics.timer("rpc.consistentRead", clock.monotonicMs() - startMs);
-      this.#countServiceQuery(method.name, seen, reply);
+      this.#countServiceQuery(method.name, seen, isEmpty(reply));
       return reply;
     } finally {
       if (isBlocking) this.#blocking(-1);
@@ -92,27 +100,38 @@ export class MeteredService implements RpcService {
     }
   }
 
-  callNow<Q, R>(method: RpcMethod<Q, R>, request: Q): R | undefined {
-    if (this.#inner.callNow === undefined) return undefined;
-    const reply = this.#inner.callNow(method, request);
-    // The request falls back to `call` and is counted there.
-    if (reply === undefined) return undefined;
+  async retain<Q, R>(method: RpcMethod<Q, R>, request: Q, signal?: AbortSignal): Promise<RetainedReply<R>> {
+    const seen = request as SeenRequest;
+    if (seen.MinQueryIndex !== 0 || seen.RequireConsistent === true)
+      return { reply: await this.call(method, request, signal), dependency: undefined };
     this.#deps.metrics.count("rpc.query");
-    this.#countServiceQuery(method.name, request as SeenRequest, reply);
-    return reply;
+    const { reply, dependency } = await retainOrCall(this.#inner, { method, request }, signal);
+    const query = { name: method.name, seen, isMissing: isEmpty(reply) };
+    this.#countServiceQuery(query.name, seen, query.isMissing);
+    return { reply, dependency: dependency && this.#metered(dependency, query) };
   }
 
-  keep<Q, R>(method: RpcMethod<Q, R>, request: Q): RetainedReply<R> | undefined {
-    return this.#inner.keep?.(method, request);
-  }
-
-  lease<Q, R>(method: RpcMethod<Q, R>, request: Q, revoke: () => void): ReplyLease<R> | undefined {
-    const lease = this.#inner.lease?.(method, request, revoke);
-    const measureRepeat = (reply: R): void => {
+  /** Counts each use of a retained reply as a query. */
+  #metered(dependency: Dependency, { name, seen, isMissing }: RetainedQuery): Dependency {
+    const measureUse = (): void => {
       this.#deps.metrics.count("rpc.query");
-      this.#countServiceQuery(method.name, request as SeenRequest, reply);
+      this.#countServiceQuery(name, seen, isMissing);
     };
-    return lease && { ...lease, measureRepeat };
+    const measured = (confirmation: Confirmation): Confirmation => {
+      if (confirmation !== undefined) measureUse();
+      return confirmation;
+    };
+    return {
+      confirm: () => {
+        const confirmation = dependency.confirm();
+        return confirmation instanceof Promise ? confirmation.then(measured) : measured(confirmation);
+      },
+      guarantee: (revoke) => {
+        const guarantee = dependency.guarantee?.(revoke);
+        return guarantee && { ...guarantee, measureUse };
+      },
+      [Symbol.dispose]: () => dependency[Symbol.dispose](),
+    };
   }
 
   #blocking(by: number): void {
@@ -121,7 +140,11 @@ export class MeteredService implements RpcService {
   }
 
   /** Counts a service query, its tags, and an empty result. */
-  #countServiceQuery(method: string, { ServiceName = "", ServiceTags }: SeenRequest, reply: unknown): void {
+  #countServiceQuery(
+    method: string,
+    { ServiceName = "", ServiceTags }: SeenRequest,
+    isMissing: boolean,
+  ): void {
     const prefix = serviceReads.get(method);
     if (prefix === undefined || ServiceName === "") return;
     const { metrics } = this.#deps;
@@ -133,7 +156,7 @@ export class MeteredService implements RpcService {
       const sorted = [...labelled].sort().map((value) => ({ name: "tag", value }));
       metrics.count(`${prefix}.query-tags`, 1, [...labels, ...sorted]);
     }
-    if (isEmpty(reply)) metrics.count(`${prefix}.not-found`, 1, labels);
+    if (isMissing) metrics.count(`${prefix}.not-found`, 1, labels);
   }
 
   #labelsOf(service: string): readonly MetricLabel[] {
@@ -152,7 +175,7 @@ export class MeteredService implements RpcService {
 }
 
 function isEmpty(reply: unknown): boolean {
-  const { ServiceNodes, Nodes } = reply as {
+  const { ServiceNodes, Nodes } = (reply ?? {}) as {
     readonly ServiceNodes?: readonly unknown[] | null;
     readonly Nodes?: readonly unknown[] | null;
   };

@@ -129,14 +129,13 @@ function withNodes(scope: Scope, rows: Iterable<ServiceRow>): Instance[] {
 
 /** Returns the query index of an instance lookup. O(1), except that Connect lookups visit every result. */
 export function instancesIndex(
-  recording: Scope,
+  scope: Scope,
   found: readonly { readonly row: NodeService }[],
   query: { readonly service: string; readonly connect: boolean; readonly health: boolean },
 ): number {
-  // The lookup itself has recorded the dependencies.
-  const scope = recording.coveredBy();
   const tables = query.health ? ["nodes", "services", "checks"] : ["nodes", "services"];
-  if (!query.connect && hasInstances(scope, query.service))
+  // The lookup itself has recorded the rows that it depends on.
+  if (!query.connect && hasInstances(scope.coveredBy(), query.service))
     return scope.maxIndex(serviceIndexName(query.service)) || scope.maxIndex(...tables);
   const names = query.connect ? connectIndexNames(scope, found, query.service) : [extinctionIndex];
   return scope.maxIndex(...names) || scope.maxIndex(...tables);
@@ -149,7 +148,7 @@ function connectIndexNames(
   service: string,
 ): ReadonlySet<string> {
   const names = new Set(found.map(({ row }) => serviceIndexName(row.Service)));
-  const hasProxy = isInMesh(scope, service);
+  const hasProxy = isInMesh(scope.coveredBy(), service);
   names.add(hasProxy ? meshDepartureIndexName(service) : meshExtinctionIndex);
   const isBehindGateways = scope.maxIndex(gatewayLinksIndex) > 0;
   if (isBehindGateways || !hasProxy) names.add(extinctionIndex);

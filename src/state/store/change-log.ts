@@ -73,6 +73,8 @@ const slotBytes = 8;
 /** The topics and rows that the current command has changed. A row's first `before` and last `after` count. */
 export class PendingChanges {
   readonly topics = new Set<string>();
+  /** Names of the last indexes that have moved. */
+  readonly indexes: string[] = [];
   /** Changes of KV entries, by key. */
   readonly keys = new Map<string, RowChange>();
   #rows: Map<string, RowChange> | undefined;

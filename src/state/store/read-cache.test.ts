@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { Retention } from "../../lib/retention/retention.ts";
 import { WatchRegistry, WatchSet } from "./watch.ts";
 import { ReadCache } from "./read-cache.ts";
 
@@ -17,7 +18,7 @@ function reader(cache: ReadCache): { read(key: string): object; runs(): number }
 
 test("equal queries share one result until a dependency changes", () => {
   const watches = new WatchRegistry();
-  const { read, runs } = reader(new ReadCache(watches));
+  const { read, runs } = reader(new ReadCache(watches, new Retention()));
   const first = read("a");
   expect(read("a")).toBe(first);
   watches.fire(new Set(["b"]), new Set());
@@ -28,7 +29,7 @@ test("equal queries share one result until a dependency changes", () => {
 });
 
 test("a cache hit still adds its dependencies to the watch set", () => {
-  const cache = new ReadCache(new WatchRegistry());
+  const cache = new ReadCache(new WatchRegistry(), new Retention());
   const compute = (watch: WatchSet): number => {
     watch.topic("x");
     watch.kvPrefix("y");
@@ -40,14 +41,23 @@ test("a cache hit still adds its dependencies to the watch set", () => {
   expect([...second.topics, ...second.kvPrefixes]).toEqual(["x", "y"]);
 });
 
-test("the least recently used entry is evicted and its watch released", () => {
+test("an evicted result releases its watch", () => {
   const watches = new WatchRegistry();
-  const cache = new ReadCache(watches, 2);
-  const { read, runs } = reader(cache);
-  for (const key of ["a", "b", "a", "c"]) read(key);
-  expect([cache.size, watches.size]).toEqual([2, 2]);
-  read("a");
-  expect(runs()).toBe(3);
-  read("b");
-  expect(runs()).toBe(4);
+  const { read } = reader(new ReadCache(watches, new Retention(3_000)));
+  for (const key of ["a", "b", "c", "d"]) read(key);
+  expect(watches.size).toBe(2);
+});
+
+test("a result pays for what is derived from its lists", () => {
+  const watches = new WatchRegistry();
+  const retention = new Retention();
+  const { rows } = new ReadCache(watches, retention).read("k", undefined, (watch) => {
+    watch.topic("x");
+    return { rows: [1, 2, 3] };
+  });
+  const before = retention.bytes;
+  retention.derive(rows, "json", () => new Uint8Array(5_000));
+  expect(retention.bytes - before).toBe(5_000);
+  watches.fire(new Set(["x"]), new Set());
+  expect(retention.bytes).toBe(0);
 });

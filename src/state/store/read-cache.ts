@@ -1,20 +1,21 @@
 /**
- * Caches read results until a dependency changes.
+ * Retains read results until a dependency changes.
  *
  * A hot query costs one lookup, and all callers get the same object, which lets handlers render it once. The index is
- * not cached, since it can advance without a change in content.
+ * not retained, since it can advance without a change in content.
  */
 import { assert } from "../../lib/assert.ts";
+import type { RetainedMap, Retention } from "../../lib/retention/retention.ts";
 import { WatchSet, type WatchRegistry } from "./watch.ts";
 
-/**
- * LRU sizes. A list can hold a whole table. A discovery chain takes about 6 KB, and if proxies cycle through more
- * chains than fit, every lookup misses.
- */
-export const cacheEntriesMax = { lists: 256, chains: 16_384 } as const;
-export type CacheName = keyof typeof cacheEntriesMax;
-/** Callers choose the keys, so longer ones are not retained. */
-const keyLengthMax = 16 * 1024;
+/** A registration in the watch registry. */
+const dependencyBytes = 256;
+
+/** A result that is still being computed. */
+export interface PendingResult {
+  /** Calls `use` with the result, at once or when it is complete. */
+  whenComplete(use: (result: unknown) => void): void;
+}
 
 interface Entry {
   readonly value: unknown;
@@ -24,44 +25,35 @@ interface Entry {
 
 export class ReadCache {
   readonly #watches: WatchRegistry;
-  readonly #entriesMax: number;
-  readonly #entries = new Map<string, Entry>();
+  readonly #entries: RetainedMap<string, Entry>;
 
-  constructor(watches: WatchRegistry, entriesMax: number = cacheEntriesMax.lists) {
+  constructor(watches: WatchRegistry, retention: Retention) {
     this.#watches = watches;
-    this.#entriesMax = entriesMax;
+    this.#entries = retention.map(({ watching }) => watching[Symbol.dispose]());
   }
 
-  /** Number of cached queries. */
-  get size(): number {
-    return this.#entries.size;
-  }
-
-  /** Returns the cached value or computes it. Its dependencies are added to `watch` on both hit and miss. */
+  /** Returns the retained value or computes it. Its dependencies are added to `watch` on both hit and miss. */
   read<T>(key: string, watch: WatchSet | undefined, compute: (dependencies: WatchSet) => T): T {
-    const known = this.#entries.get(key);
-    if (known !== undefined) {
-      this.#entries.delete(key);
-      this.#entries.set(key, known);
-      watch?.include(known.dependencies);
-      return known.value as T;
-    }
+    const { value, dependencies } = this.#entries.get(key) ?? this.#compute(key, compute);
+    watch?.include(dependencies);
+    return value as T;
+  }
+
+  #compute(key: string, compute: (dependencies: WatchSet) => unknown): Entry {
     const dependencies = new WatchSet();
     const value = compute(dependencies);
     assert(!dependencies.isEmpty, "a cached result must have a dependency");
-    watch?.include(dependencies);
-    if (key.length > keyLengthMax) return value;
     const watching = this.#watches.watch(dependencies, () => this.#entries.delete(key));
-    this.#entries.set(key, { value, dependencies, watching });
-    this.#evict();
-    return value;
+    const entry = { value, dependencies, watching };
+    // The key has the caller's arguments, which the dependencies repeat.
+    this.#entries.set(key, entry, 2 * key.length + dependencies.size * dependencyBytes);
+    const adopt = (result: unknown): void => this.#entries.adopt(key, entry, result);
+    if (isPending(value)) value.whenComplete(adopt);
+    else adopt(value);
+    return entry;
   }
+}
 
-  #evict(): void {
-    for (const [key, entry] of this.#entries) {
-      if (this.#entries.size <= this.#entriesMax) return;
-      entry.watching[Symbol.dispose]();
-      this.#entries.delete(key);
-    }
-  }
+function isPending(value: unknown): value is PendingResult {
+  return typeof (value as Partial<PendingResult> | null | undefined)?.whenComplete === "function";
 }

@@ -9,8 +9,8 @@
  */
 import { assert } from "../../lib/assert.ts";
 import { OrderedMap } from "../../lib/collections/ordered-map.ts";
+import type { Retention } from "../../lib/retention/retention.ts";
 import type { ChangeLog, RowChange } from "./change-log.ts";
-import type { CacheName } from "./read-cache.ts";
 import { slot, type Cloneable, type Level, type Slot } from "./slot.ts";
 import type { LockDelays, Storage } from "./storage.ts";
 import { anyChangeTopic, type WatchRegistry, type WatchSet, type WatchTopic } from "./watch.ts";
@@ -90,11 +90,15 @@ export class Scope {
    * Returns the retained result of a read, or computes it. `key` must cover all arguments of `read`. The read's
    * dependencies are recorded on a hit too.
    */
-  cached<T>(key: string, read: (scope: Scope) => T, cache: CacheName = "lists"): T {
+  cached<T>(key: string, read: (scope: Scope) => T): T {
     // Unknown peer names are unbounded in number, so they must not evict entries.
     if (this.peerName !== "" && !this.#storage.peers.has(this.peerName)) return read(this);
     const scoped = this.peerName === "" ? key : `\0${JSON.stringify(this.peerName)}${key}`;
-    return this.#storage.caches[cache].read(scoped, this.#watch, (watch) => read(this.recording(watch)));
+    return this.#storage.cache.read(scoped, this.#watch, (watch) => read(this.recording(watch)));
+  }
+
+  get retention(): Retention {
+    return this.#storage.retention;
   }
 
   get watches(): WatchRegistry {
@@ -106,19 +110,18 @@ export class Scope {
     return this.#storage.changes;
   }
 
-  get expandedIntentions(): Storage["expandedIntentions"] {
-    return this.#storage.expandedIntentions;
-  }
-
   get lockDelays(): LockDelays {
     return this.#storage.lockDelays;
   }
 
-  /** Returns the highest of the named last indexes; 0 if none was written. An index alone is no dependency. */
+  /** Returns the highest of the named last indexes; 0 if none was written. An index wakes no blocking query. */
   maxIndex(...names: readonly string[]): number {
     const indexes = this.#storage.read("", lastIndexes);
     let max = 0;
-    for (const name of names) max = Math.max(max, indexes.get(this.#prefix + name) ?? 0);
+    for (const name of names) {
+      this.#watch?.index(this.#prefix + name);
+      max = Math.max(max, indexes.get(this.#prefix + name) ?? 0);
+    }
     return max;
   }
 
@@ -129,6 +132,7 @@ export class Scope {
 
   setIndex(name: string, index: number): void {
     this.#storage.write("", lastIndexes).set(this.#prefix + name, index);
+    this.#storage.pending?.indexes.push(this.#prefix + name);
     if (index > this.#storage.index) this.#storage.index = index;
   }
 
@@ -143,6 +147,7 @@ export class Scope {
 
   deleteIndex(name: string): void {
     this.#storage.write("", lastIndexes).delete(this.#prefix + name);
+    this.#storage.pending?.indexes.push(this.#prefix + name);
   }
 
   /** Returns a slot's data without recording. Only `Table` and `Cell` call it, on the owning scope. */

@@ -1,7 +1,7 @@
 /** The data of all scopes, and the bookkeeping of the command that is being applied. */
-import type { Intention } from "../../wire/structs/intention.ts";
+import type { Retention } from "../../lib/retention/retention.ts";
 import { PendingChanges, type ChangeLog } from "./change-log.ts";
-import { cacheEntriesMax, ReadCache } from "./read-cache.ts";
+import { ReadCache } from "./read-cache.ts";
 import { cloneSlots, type Cloneable, type Slot, type Slots } from "./slot.ts";
 import { WatchRegistry } from "./watch.ts";
 
@@ -20,12 +20,8 @@ interface Saved {
 
 export class Storage {
   readonly watches = new WatchRegistry();
-  readonly caches = {
-    lists: new ReadCache(this.watches),
-    chains: new ReadCache(this.watches, cacheEntriesMax.chains),
-  };
-  /** By the identity of their config entry, which is immutable. */
-  readonly expandedIntentions = new WeakMap<object, readonly Intention[]>();
+  readonly retention: Retention;
+  readonly cache: ReadCache;
   readonly changes: ChangeLog;
   readonly lockDelays: LockDelays;
   /** The cluster's own scope, and all data of the level `cluster`. */
@@ -39,7 +35,9 @@ export class Storage {
   /** Maps the data written since the savepoint to its earlier state; `undefined` without a savepoint. */
   #saved: Map<Cloneable, Saved> | undefined;
 
-  constructor(lockDelays: LockDelays, changes: ChangeLog) {
+  constructor(lockDelays: LockDelays, changes: ChangeLog, retention: Retention) {
+    this.retention = retention;
+    this.cache = new ReadCache(this.watches, retention);
     this.lockDelays = lockDelays;
     this.changes = changes;
   }

@@ -5,6 +5,7 @@
  * command. A mutation takes a scope and the command's log index, sets `ModifyIndex` on each row that it changes, and
  * either changes nothing when it refuses, or runs within `atomically`.
  */
+import { Retention } from "../../lib/retention/retention.ts";
 import { ChangeLog, PendingChanges } from "./change-log.ts";
 import { Scope } from "./scope.ts";
 import { Storage, type LockDelays } from "./storage.ts";
@@ -12,8 +13,12 @@ import { Storage, type LockDelays } from "./storage.ts";
 export class StateStore extends Scope {
   readonly #storage: Storage;
 
-  constructor(lockDelays: LockDelays = { start: () => undefined }, changes = new ChangeLog()) {
-    const storage = new Storage(lockDelays, changes);
+  constructor(
+    lockDelays: LockDelays = { start: () => undefined },
+    changes = new ChangeLog(),
+    retention = new Retention(),
+  ) {
+    const storage = new Storage(lockDelays, changes, retention);
     super(storage);
     this.#storage = storage;
   }
@@ -49,7 +54,7 @@ export class StateStore extends Scope {
     const { pending = new PendingChanges() } = storage;
     storage.pending = new PendingChanges();
     storage.changes.append(storage.index, pending.list());
-    storage.watches.fire(pending.topics, pending.keys);
+    storage.watches.fire(pending.topics, pending.keys, pending.indexes);
   }
 
   /**

@@ -21,6 +21,23 @@ export class WatchSet {
   #topics: Set<string> | undefined;
   #kvKeys: Set<string> | undefined;
   #kvPrefixes: Set<string> | undefined;
+  readonly #indexes: Set<string> | undefined;
+
+  /**
+   * A blocking query waits for a change of content. A retained reply also depends on the last indexes that it reports,
+   * which can move without one.
+   */
+  constructor(extent: "content" | "content and indexes" = "content") {
+    this.#indexes = extent === "content" ? undefined : new Set();
+  }
+
+  get indexes(): ReadonlySet<string> {
+    return this.#indexes ?? nothing;
+  }
+
+  get size(): number {
+    return this.topics.size + this.kvKeys.size + this.kvPrefixes.size;
+  }
 
   get topics(): ReadonlySet<string> {
     return this.#topics ?? nothing;
@@ -53,11 +70,17 @@ export class WatchSet {
     (this.#kvPrefixes ??= new Set()).add(prefix);
   }
 
+  /** The read used this last index. */
+  index(name: string): void {
+    this.#indexes?.add(name);
+  }
+
   /** The read depended on everything in `other`. */
   include(other: WatchSet): void {
     for (const name of other.topics) this.topic(name);
     for (const key of other.kvKeys) this.kvKey(key);
     for (const prefix of other.kvPrefixes) this.kvPrefix(prefix);
+    for (const name of other.indexes) this.index(name);
   }
 }
 
@@ -73,6 +96,7 @@ export class WatchRegistry {
   readonly #topics = new Map<string, Set<Fire>>();
   readonly #keys = new Map<string, Set<Fire>>();
   readonly #prefixes = new Map<string, Set<Fire>>();
+  readonly #indexes = new Map<string, Set<Fire>>();
   /** Count of watched prefixes per length, so that a change checks only the lengths in use. */
   readonly #prefixLengths = new Map<number, number>();
 
@@ -80,6 +104,12 @@ export class WatchRegistry {
   #first: WatchRegistry | undefined;
 
   readonly #onReplaced = new Set<Fire>();
+  #commitCount = 0;
+
+  /** Counts commits and restores. */
+  get commitCount(): number {
+    return this.#commitCount;
+  }
 
   /** Calls `listener` whenever a snapshot has replaced the whole state, until disposed. */
   onReplaced(listener: Fire): Disposable {
@@ -102,6 +132,7 @@ export class WatchRegistry {
     const handle = {
       [Symbol.dispose]: (): void => {
         for (const name of set.topics) remove(this.#topics, name, once);
+        for (const name of set.indexes) remove(this.#indexes, name, once);
         for (const key of set.kvKeys) remove(this.#keys, key, once);
         for (const prefix of set.kvPrefixes) {
           if (remove(this.#prefixes, prefix, once)) this.#countLength(prefix.length, -1);
@@ -109,6 +140,7 @@ export class WatchRegistry {
       },
     };
     for (const name of set.topics) add(this.#topics, name, once);
+    for (const name of set.indexes) add(this.#indexes, name, once);
     for (const key of set.kvKeys) add(this.#keys, key, once);
     for (const prefix of set.kvPrefixes) {
       if (add(this.#prefixes, prefix, once)) this.#countLength(prefix.length, 1);
@@ -116,10 +148,12 @@ export class WatchRegistry {
     return handle;
   }
 
-  /** Fires everything that depends on the topics or keys. */
-  fire(topics: ReadonlySet<string>, kvKeys: ChangedKeys): void {
-    if (this.#first !== undefined && this.#first.size > 0) this.#first.fire(topics, kvKeys);
+  /** Fires everything that depends on the topics, keys or last indexes. */
+  fire(topics: ReadonlySet<string>, kvKeys: ChangedKeys, indexes: readonly string[] = []): void {
+    this.#commitCount += 1;
+    if (this.#first !== undefined && this.#first.size > 0) this.#first.fire(topics, kvKeys, indexes);
     let due = collect(this.#topics.get(anyChangeTopic), undefined);
+    if (this.#indexes.size > 0) for (const name of indexes) due = collect(this.#indexes.get(name), due);
     if (topics.size > 0) for (const name of topics) due = collect(this.#topics.get(name), due);
     if (this.#keys.size + this.#prefixes.size > 0) {
       for (const key of kvKeys.keys()) {
@@ -134,6 +168,7 @@ export class WatchRegistry {
 
   /** Fires everything: the whole state was replaced. */
   fireAll(): void {
+    this.#commitCount += 1;
     this.#first?.fireAll();
     const due = new Set<Fire>(this.#onReplaced);
     for (const map of [this.#topics, this.#keys, this.#prefixes])

@@ -5,6 +5,7 @@ import { MsgpackWriter, type AddedField } from "../msgpack/writer.ts";
 import type { Codec } from "../schema/codec.ts";
 import { olderServerText } from "./error-text.ts";
 import { RpcError, type Rpc, type RpcMethod } from "./method.ts";
+import { retainOrCall } from "./retained.ts";
 
 /** Names an addition in a message, without an article: `field Ports`. */
 export function additionText({ noun = "field", name }: AddedField): string {
@@ -54,5 +55,6 @@ export function withWriteGate(rpc: Rpc, receivers: Receivers): Rpc {
       refuseDroppedWrite(receivers, { method, request });
       return rpc.call(method, request, signal);
     },
+    retain: (method, request, signal) => retainOrCall(rpc, { method, request }, signal),
   };
 }

@@ -61,7 +61,7 @@ describe("encoding", () => {
     const header = { Error: "no", Seq: 3, ServiceMethod: "A.B" };
     const failed = written((writer) => writeErrorReply(writer, header));
     expect(hex(failed)).toBe("83a54572726f72a26e6fa353657103ad536572766963654d6574686f64a3412e4280");
-    expect(readResponseHeader(new MsgpackReader(failed))).toEqual(header);
+    expect(readResponseHeader(new MsgpackReader(failed))).toEqual({ ...header, Ticket: 0 });
   });
 });
 
@@ -225,6 +225,7 @@ describe("traffic captured from Consul", () => {
 
     const argument = new MsgpackReader(request);
     expect(readRequestHeader(argument)).toEqual({
+      Retain: false,
       Seq: vector.request_header.Seq,
       ServiceMethod: vector.method,
       FeatureLevel: 0,

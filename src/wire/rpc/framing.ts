@@ -11,7 +11,7 @@ import { ownFeatureLevel } from "../gossip/agent-tags.ts";
 import type { MsgpackReader } from "../msgpack/reader.ts";
 import { MsgpackWriter } from "../msgpack/writer.ts";
 import type { Infer } from "../schema/codec.ts";
-import { str, counter } from "../schema/scalars.ts";
+import { bool, counter, str } from "../schema/scalars.ts";
 import { field, struct } from "../schema/struct.ts";
 import type { RpcMethod } from "./method.ts";
 
@@ -20,11 +20,19 @@ export const RequestHeader = struct("RequestHeader", {
   ServiceMethod: str,
   /** Proconsul's addition, which Consul ignores. 0 from Consul and from earlier releases. */
   FeatureLevel: field(counter, { omitEmptyWire: true }),
+  /** Proconsul's addition: asks for a ticket for the reply. */
+  Retain: field(bool, { omitEmptyWire: true }),
 });
 export type RequestHeader = Infer<typeof RequestHeader>;
 
 /** If `Error` is set, the body is an empty placeholder. */
-export const ResponseHeader = struct("ResponseHeader", { Error: str, Seq: counter, ServiceMethod: str });
+export const ResponseHeader = struct("ResponseHeader", {
+  Error: str,
+  Seq: counter,
+  ServiceMethod: str,
+  /** Proconsul's addition, sent only on request: names the reply's dependency on this connection. */
+  Ticket: field(counter, { omitEmptyWire: true }),
+});
 export type ResponseHeader = Infer<typeof ResponseHeader>;
 
 /** Body of an error response: an empty map. */
@@ -38,15 +46,31 @@ const errorKey = wireText("Error");
 const seqKey = wireText("Seq");
 const serviceMethodKey = wireText("ServiceMethod");
 const featureLevelKey = wireText("FeatureLevel");
+const retainKey = wireText("Retain");
+const ticketKey = wireText("Ticket");
+
+interface Exchange<Q, R> {
+  readonly seq: number;
+  readonly method: RpcMethod<Q, R>;
+}
 
 export function writeRequest<Q, R>(
   writer: MsgpackWriter,
-  { seq, method, request }: { readonly seq: number; readonly method: RpcMethod<Q, R>; readonly request: Q },
+  {
+    seq,
+    method,
+    request,
+    retains = false,
+  }: Exchange<Q, R> & { readonly request: Q; readonly retains?: boolean },
 ): void {
-  writer.mapHeader(method.carriesRestrictions ? 3 : 2);
+  writer.mapHeader(2 + Number(retains) + Number(method.carriesRestrictions === true));
   if (method.carriesRestrictions) {
     writer.raw(featureLevelKey);
     writer.int(ownFeatureLevel);
+  }
+  if (retains) {
+    writer.raw(retainKey);
+    bool.encode(writer, true);
   }
   writer.raw(seqKey);
   writer.int(seq);
@@ -58,26 +82,29 @@ export function writeRequest<Q, R>(
 /** Writes a success response. */
 export function writeReply<Q, R>(
   writer: MsgpackWriter,
-  { seq, method, reply }: { readonly seq: number; readonly method: RpcMethod<Q, R>; readonly reply: R },
+  { seq, method, reply, ticket = 0 }: Exchange<Q, R> & { readonly reply: R; readonly ticket?: number },
 ): void {
-  writeResponseHeader(writer, { Error: "", Seq: seq, ServiceMethod: method.name });
+  writeResponseHeader(writer, { Error: "", Seq: seq, ServiceMethod: method.name, Ticket: ticket });
   method.reply.encode(writer, reply);
 }
 
 /** Writes an error response. `header.Error` must not be empty. */
-export function writeErrorReply(writer: MsgpackWriter, header: ResponseHeader): void {
-  writeResponseHeader(writer, header);
+export function writeErrorReply(writer: MsgpackWriter, header: Omit<ResponseHeader, "Ticket">): void {
+  writeResponseHeader(writer, { ...header, Ticket: 0 });
   writer.raw(noReply);
 }
 
 function writeResponseHeader(writer: MsgpackWriter, header: ResponseHeader): void {
-  writer.mapHeader(3);
+  writer.mapHeader(header.Ticket === 0 ? 3 : 4);
   writer.raw(errorKey);
   writer.text(header.Error);
   writer.raw(seqKey);
   writer.int(header.Seq);
   writer.raw(serviceMethodKey);
   writer.text(header.ServiceMethod);
+  if (header.Ticket === 0) return;
+  writer.raw(ticketKey);
+  writer.int(header.Ticket);
 }
 
 /** Reads a request's header; the argument is next. Throws `DecodeError`. */

@@ -1,6 +1,7 @@
 /** An RPC method: its wire name, kind, rate class, permission and codecs. */
 import { ProconsulError } from "../../lib/errors.ts";
 import type { Permission } from "../acl/permission.ts";
+import type { RetainedReply } from "./dependency.ts";
 import type { Codec } from "../schema/codec.ts";
 
 /**
@@ -25,6 +26,8 @@ export interface RpcMethod<Q, R> {
   readonly grpc?: string;
   /** Set if agents enforce access by the reply. The request's header then has the caller's feature level. */
   readonly carriesRestrictions?: true;
+  /** See `retainable`. */
+  readonly isRetainable?: true;
 }
 
 function declare(kind: MethodKind) {
@@ -69,6 +72,14 @@ export function withRestrictions<Q, R>(plain: RpcMethod<Q, R>): RpcMethod<Q, R> 
   return { ...plain, carriesRestrictions: true };
 }
 
+/**
+ * Declares a read whose reply depends on nothing but the request without `Source.Ip`, the token, and what the endpoint
+ * reads through its caller's scope. `Rpc.retain` then returns a dependency for it.
+ */
+export function retainable<Q, R>(method: RpcMethod<Q, R>): RpcMethod<Q, R> {
+  return { ...method, isRetainable: true };
+}
+
 /** RPC client for local or remote servers. */
 export interface Rpc {
   /**
@@ -76,40 +87,12 @@ export interface Rpc {
    * `ProconsulError`.
    */
   call<Q, R>(method: RpcMethod<Q, R>, request: NoInfer<Q>, signal?: AbortSignal): Promise<R>;
-  /**
-   * Serves a read synchronously if possible. Otherwise returns `undefined`, and the caller uses `call`. Saves hot reads
-   * the promise overhead, which exceeds the lookup. Throws the same errors as `call`.
-   */
-  callNow?<Q, R>(method: RpcMethod<Q, R>, request: NoInfer<Q>): R | undefined;
-  /**
-   * Like `callNow`, but returns a reusable reply that reports whether it is still current. Throws the same errors as
-   * `call`.
-   */
-  keep?<Q, R>(method: RpcMethod<Q, R>, request: NoInfer<Q>): RetainedReply<R> | undefined;
-  /**
-   * Promises that this read, if sent now, has the same reply until `revoke` is called or the lease expires. Returns
-   * `undefined` if it cannot. `revoke` runs before the change is visible to any client.
-   */
-  lease?<Q, R>(method: RpcMethod<Q, R>, request: NoInfer<Q>, revoke: () => void): ReplyLease<R> | undefined;
-}
-
-/** Dispose of it when it is revoked or no longer needed. */
-export interface ReplyLease<R> extends Disposable {
-  /** Time left of the leader lease and the token's lifetime. */
-  readonly validForMs: number;
-  /** Records the metrics of one more such call. */
-  measureRepeat?(reply: R): void;
-}
-
-/** A cached reply that tracks its validity. Dispose of it when no longer needed. */
-export interface RetainedReply<R> extends Disposable {
-  readonly reply: R;
-  /** The server's time since leader contact, as of its last reply. Absent on the leader, which is never stale. */
-  readonly lastContactMs?: number;
-  /** After `false`, repeat the request. If `refresh` exists, the result is reliable only right after calling it. */
-  isCurrent(): boolean;
-  /** Revalidates the reply; absent if its validity is always known. Rejects as `call` does. */
-  refresh?(): Promise<void>;
+  /** Like `call`, and also returns what the reply depends on. */
+  retain?<Q, R>(
+    method: RpcMethod<Q, R>,
+    request: NoInfer<Q>,
+    signal?: AbortSignal,
+  ): Promise<RetainedReply<R>>;
 }
 
 /** An error returned by an endpoint. Clients see the message. */

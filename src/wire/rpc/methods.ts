@@ -8,15 +8,15 @@ import * as kv from "../structs/kv.ts";
 import * as operator from "../structs/operator.ts";
 import * as session from "../structs/session.ts";
 import * as txn from "../structs/txn.ts";
-import { local, read, requiring, unlimited, write } from "./method.ts";
+import { local, read, requiring, unlimited, write, retainable } from "./method.ts";
 
 const Empty = struct("Empty", {});
 const DatacentersRequest = struct("DatacentersRequest", { ...queryOptions });
 
 export const kvsApply = write("KVS.Apply", kv.KVSRequest, bool);
-export const kvsGet = read("KVS.Get", kv.KeyRequest, kv.IndexedDirEntries);
-export const kvsList = read("KVS.List", kv.KeyRequest, kv.IndexedDirEntries);
-export const kvsListKeys = read("KVS.ListKeys", kv.KeyListRequest, kv.IndexedKeyList);
+export const kvsGet = retainable(read("KVS.Get", kv.KeyRequest, kv.IndexedDirEntries));
+export const kvsList = retainable(read("KVS.List", kv.KeyRequest, kv.IndexedDirEntries));
+export const kvsListKeys = retainable(read("KVS.ListKeys", kv.KeyListRequest, kv.IndexedKeyList));
 export const txnApply = write("Txn.Apply", txn.TxnRequest, txn.TxnResponse);
 export const txnRead = read("Txn.Read", txn.TxnReadRequest, txn.TxnReadResponse);
 export const sessionApply = write("Session.Apply", session.SessionRequest, str);
@@ -28,40 +28,32 @@ export const sessionRenew = write("Session.Renew", session.SessionSpecificReques
 export const catalogRegister = write("Catalog.Register", catalog.RegisterRequest, Empty);
 export const catalogDeregister = write("Catalog.Deregister", catalog.DeregisterRequest, Empty);
 export const catalogDatacenters = local("Catalog.ListDatacenters", DatacentersRequest, list(str));
-export const catalogNodes = read("Catalog.ListNodes", DCSpecificRequest, catalog.IndexedNodes);
-export const catalogServices = read("Catalog.ListServices", DCSpecificRequest, catalog.IndexedServices);
-export const catalogServiceNodes = read(
-  "Catalog.ServiceNodes",
-  catalog.ServiceSpecificRequest,
-  catalog.IndexedServiceNodes,
+export const catalogNodes = retainable(read("Catalog.ListNodes", DCSpecificRequest, catalog.IndexedNodes));
+export const catalogServices = retainable(
+  read("Catalog.ListServices", DCSpecificRequest, catalog.IndexedServices),
 );
-export const catalogNodeServices = read(
-  "Catalog.NodeServices",
-  NodeSpecificRequest,
-  catalog.IndexedNodeServices,
+export const catalogServiceNodes = retainable(
+  read("Catalog.ServiceNodes", catalog.ServiceSpecificRequest, catalog.IndexedServiceNodes),
+);
+export const catalogNodeServices = retainable(
+  read("Catalog.NodeServices", NodeSpecificRequest, catalog.IndexedNodeServices),
 );
 /** Returns the virtual IP of a mesh service, or "" if it has none. */
 export const catalogVirtualIp = read("Catalog.VirtualIPForService", catalog.ServiceSpecificRequest, str);
-export const catalogNodeServiceList = read(
-  "Catalog.NodeServiceList",
-  NodeSpecificRequest,
-  catalog.IndexedNodeServiceList,
+export const catalogNodeServiceList = retainable(
+  read("Catalog.NodeServiceList", NodeSpecificRequest, catalog.IndexedNodeServiceList),
 );
-export const healthChecksInState = read(
-  "Health.ChecksInState",
-  catalog.ChecksInStateRequest,
-  catalog.IndexedHealthChecks,
+export const healthChecksInState = retainable(
+  read("Health.ChecksInState", catalog.ChecksInStateRequest, catalog.IndexedHealthChecks),
 );
-export const healthNodeChecks = read("Health.NodeChecks", NodeSpecificRequest, catalog.IndexedHealthChecks);
-export const healthServiceChecks = read(
-  "Health.ServiceChecks",
-  catalog.ServiceSpecificRequest,
-  catalog.IndexedHealthChecks,
+export const healthNodeChecks = retainable(
+  read("Health.NodeChecks", NodeSpecificRequest, catalog.IndexedHealthChecks),
 );
-export const healthServiceNodes = read(
-  "Health.ServiceNodes",
-  catalog.ServiceSpecificRequest,
-  catalog.IndexedCheckServiceNodes,
+export const healthServiceChecks = retainable(
+  read("Health.ServiceChecks", catalog.ServiceSpecificRequest, catalog.IndexedHealthChecks),
+);
+export const healthServiceNodes = retainable(
+  read("Health.ServiceNodes", catalog.ServiceSpecificRequest, catalog.IndexedCheckServiceNodes),
 );
 
 export const coordinateNodes = read("Coordinate.ListNodes", DCSpecificRequest, operator.IndexedCoordinates);

@@ -223,7 +223,7 @@ function dnsQuestion(server: FuzzServer, input: Uint8Array): void {
   const resolver = server.resolver();
   let failure: Error | undefined;
   for (const client of [clientOf.udp, clientOf.tcp]) {
-    resolver.answerNow(input, client.network);
+    void resolver.shortcut(input, client.network);
     const question = refusable(() => decodeMessage(input));
     if (question === undefined) continue;
     const onResponse = (reply: DnsReply): void => {

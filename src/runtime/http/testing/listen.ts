@@ -10,13 +10,13 @@ export async function listenThreaded(
   target: ListenTarget,
   options: ListenOptions & { readonly pool?: Partial<PoolOptions> } = {},
 ): Promise<Listener & { readonly pool: HttpThreads }> {
-  const { headerBytesMax, unreadMs, readTimeouts, sweepMs, leases } = options;
+  const { headerBytesMax, unreadMs, readTimeouts, sweepMs, permits } = options;
   const pool = new HttpThreads({
     app,
     threadsMax: 1,
     isOnDemand: false,
     limits: { headerBytesMax, unreadMs, readTimeouts, sweepMs },
-    leases,
+    permits,
     refused: (reason) => options.refused?.(reason),
     refusedTls: (from, reason) => options.tls?.refused(from, reason),
     crashed: (reason) => {

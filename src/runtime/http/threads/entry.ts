@@ -1,6 +1,7 @@
 /** Program of an HTTP thread: serves the sockets that the main thread hands over. */
 import type { Socket } from "node:net";
 import { parentPort, workerData } from "node:worker_threads";
+import { Retention } from "../../../lib/retention/retention.ts";
 import { must } from "../../../lib/assert.ts";
 import { attachSocket, detachSocket } from "../../net/socket-handoff.ts";
 import { BatchPort } from "../../threads/batch-port.ts";
@@ -13,8 +14,10 @@ import type { ThreadData, ToMain, ToThread } from "./messages.ts";
 
 /** Lets the event loop see the sockets that clients have closed. */
 const syncMs = 2;
+/** A thread has its own heap, and retains only repeated responses. */
+const retainedBytesMax = 16 * 1024 * 1024;
 
-const { limits, leaseWords, loadWords, adopted } = workerData as ThreadData;
+const { limits, permitWords, loadWords, adopted } = workerData as ThreadData;
 const port = new BatchPort<ToMain, ToThread>(must(parentPort ?? undefined, "this must be a thread"), receive);
 const send = (message: ToMain): void => port.send(message);
 const load = new LoadMeter(loadWords);
@@ -24,7 +27,8 @@ let certificate: ListenerTls | undefined;
 
 const connections = new HttpConnections(limits, {
   refused: (reason) => send(["refused", reason]),
-  leaseWords: leaseWords && (() => leaseWords),
+  retention: new Retention(retainedBytesMax),
+  permitWords: permitWords && (() => permitWords),
 });
 const handshake = connections.handshakes(
   {

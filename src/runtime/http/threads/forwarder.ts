@@ -37,8 +37,8 @@ export class Forwarder {
     switch (message[0]) {
       case "read":
         return void this.#read(request, message[2]);
-      case "ticket":
-        must(request.repeat, "a ticket must be wanted").ticket = message[2];
+      case "permit":
+        must(request.repeat, "a permit must be wanted").permit = message[2];
         return;
       case "response": {
         const [, , status, headers, body = this.#parts()] = message;

@@ -4,7 +4,7 @@
  * The main thread numbers the sockets that it hands over, and the HTTP thread numbers its HTTP connections.
  * A connection has one request at a time, so its number also identifies the request.
  */
-import type { LeaseTicket } from "../../../lib/lease-table.ts";
+import type { RepeatPermit } from "../../../lib/retention/repeat-permits.ts";
 import type { SocketThreadData } from "../../threads/socket-thread.ts";
 import type { ListenerTls } from "../../tls/listener-tls.ts";
 import type { HttpRefusal } from "../connection.ts";
@@ -12,8 +12,8 @@ import type { ConnectionLimits } from "../connections.ts";
 
 export interface ThreadData extends SocketThreadData {
   readonly limits: ConnectionLimits;
-  /** `LeaseTable.words`; absent on a client agent. */
-  readonly leaseWords: Int32Array | undefined;
+  /** `RepeatPermits.words`; absent on a client agent. */
+  readonly permitWords: Int32Array | undefined;
   /** See `LoadMeter`. */
   readonly loadWords: Int32Array;
 }
@@ -30,7 +30,7 @@ export type ToThread =
 
 export type ToConnection =
   | readonly [kind: "read", connection: number, bytesMax: number]
-  | readonly [kind: "ticket", connection: number, ticket: LeaseTicket]
+  | readonly [kind: "permit", connection: number, permit: RepeatPermit]
   /** `headers` is JSON. Without `body`, the thread pulls it in parts. */
   | readonly [kind: "response", connection: number, status: number, headers: string, body: Chunk | undefined]
   /** `undefined` ends the body. */
@@ -54,7 +54,7 @@ export type FromConnection =
       kind: "request",
       connection: number,
       head: string,
-      wantsLease: boolean,
+      wantsPermit: boolean,
       body: string | undefined,
     ]
   | readonly [kind: "body", connection: number, bytes: Uint8Array]

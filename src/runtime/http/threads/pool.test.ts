@@ -1,6 +1,6 @@
 import { afterAll, describe, expect, test } from "bun:test";
 import type { App } from "../../../http/app.ts";
-import { LeaseTable } from "../../../lib/lease-table.ts";
+import { RepeatPermits } from "../../../lib/retention/repeat-permits.ts";
 import { ManualClock } from "../../../lib/testing/manual-clock.ts";
 import { canHandOffSockets } from "../../net/socket-handoff.ts";
 import { until } from "../../testing/until.ts";
@@ -10,7 +10,7 @@ import { listenThreaded } from "../testing/listen.ts";
 import { LoadMeter } from "./load-meter.ts";
 
 const local = { kind: "tcp", host: "127.0.0.1", port: 0 } as const;
-const leases = new LeaseTable(new ManualClock());
+const permits = new RepeatPermits(new ManualClock());
 let callCount = 0;
 let blocked: AbortSignal | undefined;
 
@@ -20,12 +20,12 @@ const app: App = (request) => {
     return new Promise(() => undefined);
   }
   callCount += 1;
-  if (request.path === "/leased" && request.repeat !== undefined) {
-    const { slot, generation } = leases.open(() => undefined);
-    request.repeat.ticket = { slot, generation, validForMs: 600_000 };
+  if (request.path === "/permitted" && request.repeat !== undefined) {
+    const { slot, generation } = permits.open(() => undefined);
+    request.repeat.permit = { slot, generation, validForMs: 600_000 };
   }
   const body =
-    request.path === "/leased" ? String(callCount) : `${request.constructor.name} ${request.remotePort}`;
+    request.path === "/permitted" ? String(callCount) : `${request.constructor.name} ${request.remotePort}`;
   return { status: 200, headers: {}, body };
 };
 
@@ -39,16 +39,16 @@ async function listening(options: Parameters<typeof listenThreaded>[2] = {}) {
 }
 
 describe.skipIf(!canHandOffSockets())("HTTP threads", () => {
-  test("repeat a leased response without the app, for the same headers only, until it is revoked", async () => {
-    using client = (await listening({ leases })).connect();
-    await client.get("/leased");
-    const { text } = await client.get("/leased");
-    const again = await client.get("/leased");
+  test("repeat a permitted response without the app, for the same headers only, until it is revoked", async () => {
+    using client = (await listening({ permits })).connect();
+    await client.get("/permitted");
+    const { text } = await client.get("/permitted");
+    const again = await client.get("/permitted");
     expect([again.text, String(callCount)]).toEqual([text, text]);
     expect(Date.parse(String(again.headers["date"]))).toBeGreaterThan(0);
-    expect((await client.get("/leased", { "X-Consul-Token": "other" })).text).not.toBe(text);
-    leases.revokeAll();
-    expect((await client.get("/leased")).text).not.toBe(text);
+    expect((await client.get("/permitted", { "X-Consul-Token": "other" })).text).not.toBe(text);
+    permits.revokeAll();
+    expect((await client.get("/permitted")).text).not.toBe(text);
   });
 
   test("share the limit of connections per client, and leave the port exclusive", async () => {

@@ -3,7 +3,7 @@
  * end never affects a port. See docs/internals/threads.md.
  */
 import { closeSync } from "node:fs";
-import type { LeaseTable } from "../../../lib/lease-table.ts";
+import type { RepeatPermits } from "../../../lib/retention/repeat-permits.ts";
 import { canHandOffSockets } from "../../net/socket-handoff.ts";
 import { ThreadGroup, type ThreadGroupOptions } from "../../threads/thread-group.ts";
 import type { ConnectionLimits } from "../connections.ts";
@@ -12,7 +12,7 @@ import { LoadMeter, loadWindowMs } from "./load-meter.ts";
 
 export interface PoolOptions extends ThreadEvents, ThreadGroupOptions {
   readonly limits: ConnectionLimits;
-  readonly leases: Pick<LeaseTable, "words"> | undefined;
+  readonly permits: Pick<RepeatPermits, "words"> | undefined;
   readonly load?: LoadMeter;
 }
 
@@ -33,7 +33,11 @@ export class HttpThreads {
     this.#load = options.load ?? new LoadMeter();
     if (!options.isOnDemand) this.#load.setBusy();
     this.#group = new ThreadGroup(options, (crashed) => {
-      const data = { limits: options.limits, leaseWords: options.leases?.words, loadWords: this.#load.words };
+      const data = {
+        limits: options.limits,
+        permitWords: options.permits?.words,
+        loadWords: this.#load.words,
+      };
       return new HttpThread(data, { ...options, crashed });
     });
   }

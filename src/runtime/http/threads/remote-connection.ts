@@ -116,7 +116,7 @@ export class RemoteConnection {
     const isBuffered = typeof body === "string" || body instanceof Uint8Array;
     this.#stream = isBuffered ? undefined : body;
     this.#streaming = undefined;
-    if (repeat?.ticket !== undefined) send(["ticket", this.peer.id, repeat.ticket]);
+    if (repeat?.permit !== undefined) send(["permit", this.peer.id, repeat.permit]);
     send(["response", this.peer.id, status, headersJson(headers), isBuffered ? body : undefined]);
   }
 

@@ -11,15 +11,8 @@ import { kvWalk } from "../../../state/kv/walk.ts";
 import { findNonProconsulServer, foreignServerText } from "../../../wire/gossip/agent-tags.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
 import { kvsApply, kvsGet, kvsList, kvsListKeys } from "../../../wire/rpc/methods.ts";
-import {
-  KVSRequest,
-  type DirEntry,
-  type IndexedDirEntries,
-  type IndexedKeyList,
-  type KeyListRequest,
-  type KeyRequest,
-} from "../../../wire/structs/kv.ts";
-import { blockingRead, readNow, type Read, type ReadMeta } from "../../blocking.ts";
+import { KVSRequest, type DirEntry, type KeyListRequest } from "../../../wire/structs/kv.ts";
+import { blockingRead, type Read } from "../../blocking.ts";
 import { changeStamp } from "../../change-stamp.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../../context.ts";
 import { kvPreApply } from "./kv-pre-apply.ts";
@@ -27,7 +20,6 @@ import { SlicedResult, type SlicedWork } from "../../time-slicing.ts";
 import { unlessRefused } from "../../refused.ts";
 import { AclFilter } from "../../acl-filter.ts";
 import type { Scope } from "../../../state/store/scope.ts";
-import { kvs } from "../../../state/kv/tables.ts";
 
 /** Returns false for a failed check-and-set, or a lock that is held or delayed. */
 async function apply(server: ServerContext, request: KVSRequest, caller: Caller): Promise<boolean> {
@@ -58,16 +50,6 @@ function neverExpires(request: KVSRequest): KVSRequest {
   return DirEnt.ExpiresAt === 0 ? request : { ...request, DirEnt: { ...DirEnt, ExpiresAt: 0 } };
 }
 
-type EntriesRead = Read<readonly DirEntry[] | null>;
-
-function keyRead(_: ServerContext, { Key }: KeyRequest, { authorizer }: Caller): EntriesRead {
-  requirePermission(authorizer, "key:read", Key);
-  return (scope) => {
-    const { index, entry } = kvGet(scope, Key);
-    return { index, value: entry === undefined ? null : [entry] };
-  };
-}
-
 /** The result of a prefix read. `index` is `undefined` if the table index applies. */
 interface PrefixResult<T> {
   readonly index: number | undefined;
@@ -80,27 +62,15 @@ function belowRead<T>(
   find: (scope: Scope) => SlicedResult<PrefixResult<T>>,
 ): Read<readonly T[]> {
   return (scope) => {
-    const tablesIndex = kvMaxIndex(scope);
+    const tablesIndex = kvMaxIndex(scope.coveredBy());
     const floor = scope.maxIndex(deletionFloor);
     // The walk may begin after this function has returned.
     scope.dependOnPrefix(prefix);
-    return find(scope).with(({ index, rows }) => ({
-      index: Math.max(index ?? tablesIndex, floor),
-      value: rows,
-    }));
+    return find(scope).with(({ index, rows }) => {
+      // Reading the table's index again records it, for the results that report it.
+      return { index: Math.max(index ?? Math.min(tablesIndex, kvMaxIndex(scope)), floor), value: rows };
+    });
   };
-}
-
-function prefixRead(server: ServerContext, { Key }: KeyRequest, { authorizer }: Caller): EntriesRead {
-  requirePermission(authorizer, "key:list", Key);
-  const { clock } = server;
-  // Cached until something under the prefix changes.
-  return belowRead(Key, (scope) =>
-    scope.cached(`KVS.List\0${Key}`, (scope) => {
-      scope.dependOnPrefix(Key);
-      return new SlicedResult(clock, entriesBelow(scope, Key));
-    }),
-  );
 }
 
 function* entriesBelow(store: Scope, prefix: ByteString): SlicedWork<PrefixResult<DirEntry>> {
@@ -109,92 +79,60 @@ function* entriesBelow(store: Scope, prefix: ByteString): SlicedWork<PrefixResul
   return { index, rows };
 }
 
-interface Found<T> {
-  readonly value: readonly T[] | null;
-  readonly meta: ReadMeta;
-}
+const getKey = endpoint({
+  method: kvsGet,
+  handle: async (server, request, caller) => {
+    const { Key } = request;
+    requirePermission(caller.authorizer, "key:read", Key);
+    const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
+      const { index, entry } = kvGet(scope, Key);
+      return { index, value: entry === undefined ? null : [entry] };
+    });
+    return { ...meta, Entries: value };
+  },
+});
 
-function keyReply(_: Caller, { value, meta }: Found<DirEntry>): IndexedDirEntries {
-  return { ...meta, Entries: value };
-}
-
-function prefixReply(caller: Caller, { value, meta }: Found<DirEntry>): IndexedDirEntries {
-  const aclFilter = new AclFilter(caller);
-  const allowed = aclFilter.rows(value ?? [], mayReadEntry);
-  return { Entries: allowed.length === 0 ? null : allowed, ...aclFilter.markFiltered(meta) };
-}
+const listEntries = endpoint({
+  method: kvsList,
+  handle: async (server, request, caller) => {
+    const { Key } = request;
+    requirePermission(caller.authorizer, "key:list", Key);
+    const read = belowRead(Key, (scope) =>
+      scope.cached(`KVS.List\0${Key}`, (scope) => {
+        scope.dependOnPrefix(Key);
+        return new SlicedResult(server.clock, entriesBelow(scope, Key));
+      }),
+    );
+    const { value, meta } = await blockingRead({ server, caller }, request, read);
+    const aclFilter = new AclFilter(caller);
+    const allowed = aclFilter.rows(value, mayReadEntry);
+    return { Entries: allowed.length === 0 ? null : allowed, ...aclFilter.markFiltered(meta) };
+  },
+});
 
 function mayReadEntry(authorizer: Authorizer, { Key }: DirEntry): boolean {
   return authorizer.may("key:read", Key);
 }
 
-/** Records nothing, so that no reply is retained: its index can change without its keys. */
-function unretained({ scope }: Caller): Scope {
-  return scope.coveredBy();
-}
-
-/** Declares an endpoint that returns entries, with a synchronous fast path. */
-function entriesEndpoint(
-  method: typeof kvsGet,
-  readOf: typeof keyRead,
-  replyOf: typeof keyReply,
-): AnyEndpoint {
-  return endpoint<KeyRequest, IndexedDirEntries>({
-    method,
-    handle: async (server, request, caller) =>
-      replyOf(caller, await blockingRead({ server, caller }, request, readOf(server, request, caller))),
-    now: (server, request, caller) => {
-      const found = readNow(request, readOf(server, request, caller), unretained(caller));
-      return found && replyOf(caller, found);
-    },
-  });
-}
-
-/** Holds the ACL filter of a read's latest run, so that a blocking query uses current permissions. */
-interface FilterContext {
-  aclFilter: AclFilter;
-}
-
-/** Above this table size, an uncached per-caller listing skips the synchronous fast path. */
-const keysAtOnceMax = 2_500;
-
-/** Lists key names. Unlimited callers share a list that is cached until something under the prefix changes. */
-function keysRead(
-  server: ServerContext,
-  request: KeyListRequest,
-  { caller, filterContext }: { readonly caller: Caller; readonly filterContext: FilterContext },
-): Read<readonly ByteString[]> {
-  const { clock } = server;
-  const { Prefix: prefix, Seperator: separator } = request;
-  requirePermission(caller.authorizer, "key:list", prefix);
-  const key = `KVS.ListKeys\0${separator.length}\0${separator}${prefix}`;
-  return belowRead(prefix, (scope) =>
-    caller.authorizer.isUnlimited
-      ? scope.cached(key, (scope) => {
-          scope.dependOnPrefix(prefix);
-          return new SlicedResult(clock, keysBelow(scope, request, undefined));
-        })
-      : new SlicedResult(clock, keysBelow(scope, request, (filterContext.aclFilter = new AclFilter(caller)))),
-  );
-}
-
-function keysReply({ aclFilter }: FilterContext, { value, meta }: Found<ByteString>): IndexedKeyList {
-  return { Keys: value === null || value.length === 0 ? null : value, ...aclFilter.markFiltered(meta) };
-}
-
-const listKeys = endpoint<KeyListRequest, IndexedKeyList>({
+/** Lists key names. Unlimited callers share one list. */
+const listKeys = endpoint({
   method: kvsListKeys,
   handle: async (server, request, caller) => {
-    const filterContext = { aclFilter: new AclFilter(caller) };
-    const read = keysRead(server, request, { caller, filterContext });
-    return keysReply(filterContext, await blockingRead({ server, caller }, request, read));
-  },
-  now: (server, request, caller) => {
-    if (!caller.authorizer.isUnlimited && kvs.scan(caller.scope.coveredBy()).size > keysAtOnceMax)
-      return undefined;
-    const filterContext = { aclFilter: new AclFilter(caller) };
-    const found = readNow(request, keysRead(server, request, { caller, filterContext }), unretained(caller));
-    return found && keysReply(filterContext, found);
+    const { clock } = server;
+    const { Prefix: prefix, Seperator: separator } = request;
+    requirePermission(caller.authorizer, "key:list", prefix);
+    // Each run has its own filter, so that a blocking query uses the current permissions.
+    let aclFilter = new AclFilter(caller);
+    const read = belowRead(prefix, (scope) =>
+      caller.authorizer.isUnlimited
+        ? scope.cached(`KVS.ListKeys\0${separator.length}\0${separator}${prefix}`, (scope) => {
+            scope.dependOnPrefix(prefix);
+            return new SlicedResult(clock, keysBelow(scope, request, undefined));
+          })
+        : new SlicedResult(clock, keysBelow(scope, request, (aclFilter = new AclFilter(caller)))),
+    );
+    const { value, meta } = await blockingRead({ server, caller }, request, read);
+    return { Keys: value.length === 0 ? null : value, ...aclFilter.markFiltered(meta) };
   },
 });
 
@@ -230,7 +168,7 @@ function* keysBelow(
 
 export const kvEndpoints: readonly AnyEndpoint[] = [
   endpoint({ method: kvsApply, handle: apply }),
-  entriesEndpoint(kvsGet, keyRead, keyReply),
-  entriesEndpoint(kvsList, prefixRead, prefixReply),
+  getKey,
+  listEntries,
   listKeys,
 ];

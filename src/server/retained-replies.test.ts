@@ -7,8 +7,11 @@ import { kvsGet } from "../wire/rpc/methods.ts";
 import { KeyRequest } from "../wire/structs/kv.ts";
 import { AclWorld, rootSecret } from "./acl/testing/kit.ts";
 import type { ServerContext } from "./context.ts";
+import { serverEndpoints } from "./server-endpoints.ts";
 import { Server } from "./server.ts";
 import { must } from "../lib/assert.ts";
+
+const management = { Policies: [{ ID: "", Name: "global-management" }] };
 
 async function leader(leaseMs: number) {
   const world = await AclWorld.open();
@@ -24,31 +27,33 @@ async function leader(leaseMs: number) {
     },
   };
   const access = Object.assign(must(context.access, "ACLs are on"), { recorder });
-  const server = new Server({ ...context, consensus, access }, []);
+  const server = new Server({ ...context, consensus, access }, serverEndpoints);
   await settled();
   const events: string[] = [];
-  const lease = (given: Partial<KeyRequest> = {}): number | undefined => {
+  const guarantee = async (given: Partial<KeyRequest> = {}): Promise<number | undefined> => {
     const request = KeyRequest.make({
       Datacenter: "dc1",
       Key: utf8ByteString("a"),
       Token: rootSecret,
       ...given,
     });
-    return server.lease(kvsGet, request, () => events.push("revoked"))?.validForMs;
+    // A blocking read returns at once, and a refused one has no dependency.
+    const retained = await server.retain(kvsGet, request, AbortSignal.abort()).catch(() => undefined);
+    return retained?.dependency?.guarantee?.(() => events.push("revoked"))?.validForMs;
   };
   const write = (key: string): void => store.watches.fire(new Set(), new Set([key]));
-  return { world, server, recorder, events, lease, write, stepDown: () => lead(false, 3) };
+  return { world, server, recorder, events, guarantee, write, stepDown: () => lead(false, 3) };
 }
 
-test("a lease lasts no longer than the leader lease or the token", async () => {
-  expect((await leader(300)).lease()).toBe(300);
-  expect((await leader(0)).lease()).toBeUndefined();
-  const { world, lease } = await leader(Infinity);
-  const { SecretID: Token } = await world.token({ ExpirationTTL: 120e9 }, { isNew: true });
+test("a guarantee lasts no longer than the leader lease or the token", async () => {
+  expect(await (await leader(300)).guarantee()).toBe(300);
+  expect(await (await leader(0)).guarantee()).toBeUndefined();
+  const { world, guarantee } = await leader(Infinity);
+  const { SecretID: Token } = await world.token({ ExpirationTTL: 120e9, ...management }, { isNew: true });
   world.clock.advance(119_900);
-  expect(lease({ Token })).toBe(100);
+  expect(await guarantee({ Token })).toBe(100);
   world.clock.advance(100);
-  expect(lease({ Token })).toBeUndefined();
+  expect(await guarantee({ Token })).toBeUndefined();
 });
 
 test.each<Partial<KeyRequest>>([
@@ -56,16 +61,16 @@ test.each<Partial<KeyRequest>>([
   { MinQueryIndex: 1 },
   { Datacenter: "dc2" },
   { Token: "unknown" },
-])("no lease for %j", async (request) => {
-  expect((await leader(300)).lease(request)).toBeUndefined();
+])("no guarantee for %j", async (request) => {
+  expect(await (await leader(300)).guarantee(request)).toBeUndefined();
 });
 
-test("a write revokes its key's lease before other watchers see it", async () => {
-  const { world, events, lease, write } = await leader(300);
+test("a write revokes its key's guarantee before other watchers see it", async () => {
+  const { world, events, guarantee, write } = await leader(300);
   const watch = new WatchSet();
   watch.kvKey("a");
   world.store.watches.watch(watch, () => events.push("woken"));
-  lease();
+  await guarantee();
   write("b");
   expect(events).toEqual([]);
   write("a");
@@ -73,14 +78,14 @@ test("a write revokes its key's lease before other watchers see it", async () =>
 });
 
 test.each(["stepping down", "leaving", "recording"])(
-  "%s revokes leases and grants no more",
+  "%s revokes guarantees and gives no more",
   async (cause) => {
-    const { world, server, recorder, events, lease, stepDown } = await leader(300);
-    const { SecretID: Token, AccessorID } = await world.token({}, { isNew: true });
-    lease({ Token });
+    const { world, server, recorder, events, guarantee, stepDown } = await leader(300);
+    const { SecretID: Token, AccessorID } = await world.token(management, { isNew: true });
+    await guarantee({ Token });
     if (cause === "stepping down") stepDown();
     else if (cause === "leaving") server.leave();
     else recorder.start(AccessorID, 1_000);
-    expect([events, lease({ Token })]).toEqual([["revoked"], undefined]);
+    expect([events, await guarantee({ Token })]).toEqual([["revoked"], undefined]);
   },
 );

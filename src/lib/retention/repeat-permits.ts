@@ -1,37 +1,37 @@
 /**
- * Leases on responses, in memory that threads share. The main thread opens and revokes them; any thread may use one.
+ * Permits to repeat a response, in memory that threads share. The main thread opens and revokes them.
  *
- * Each lease has one 32-bit word: `[ generation | uses ]`. Revoking raises the generation. One compare-and-swap both
+ * Each permit has one 32-bit word: `[ generation | uses ]`. Revoking raises the generation. One compare-and-swap both
  * validates and counts a use, so no use follows the revocation and none goes uncounted.
  */
-import type { Clock } from "./clock.ts";
+import type { Clock } from "../clock.ts";
 
 const slotCount = 4_096;
 /** One cache line per slot. */
 const wordsPerSlot = 16;
 const useBits = 20;
 const usesMax = 2 ** useBits - 1;
-/** Slots are reused in turn, so a generation recurs after 8 million leases: far more than fit in `leaseMsMax`. */
+/** Slots are reused in turn, so a generation recurs after 8 million permits: far more than fit in `permitMsMax`. */
 const generationCount = 2 ** 11;
 
-/** Longest lease. Also bounds the delay of the metrics of its uses. */
-export const leaseMsMax = 1_000;
+/** Longest permit. Also bounds the delay of the metrics of its uses. */
+export const permitMsMax = 1_000;
 
 /** Permission to repeat one response. */
-export interface LeaseTicket {
+export interface RepeatPermit {
   readonly slot: number;
   readonly generation: number;
   /** Counts from the moment at which the holder sent its request, so the threads need no common clock. */
   readonly validForMs: number;
 }
 
-export interface OpenLease extends Omit<LeaseTicket, "validForMs"> {
+export interface OpenPermit extends Omit<RepeatPermit, "validForMs"> {
   /** Idempotent. */
   revoke(): void;
 }
 
-/** Counts one use. Returns false if the lease is revoked. The caller checks `validForMs`. */
-export function useLease(words: Int32Array, { slot, generation }: LeaseTicket): boolean {
+/** Counts one use. Returns false if the permit is revoked. The caller checks `validForMs`. */
+export function usePermit(words: Int32Array, { slot, generation }: RepeatPermit): boolean {
   const at = slot * wordsPerSlot;
   for (;;) {
     const word = Atomics.load(words, at);
@@ -40,10 +40,10 @@ export function useLease(words: Int32Array, { slot, generation }: LeaseTicket): 
   }
 }
 
-export class LeaseTable {
+export class RepeatPermits {
   readonly #clock: Clock;
   /** Oldest first. */
-  readonly #open = new Map<number, OpenLease & { readonly openedMs: number }>();
+  readonly #open = new Map<number, OpenPermit & { readonly openedMs: number }>();
   #words: Int32Array | undefined;
   #nextSlot = 0;
   #expiring: Disposable | undefined;
@@ -52,32 +52,32 @@ export class LeaseTable {
     this.#clock = clock;
   }
 
-  /** The argument of `useLease`. */
+  /** The argument of `usePermit`. */
   get words(): Int32Array {
     return (this.#words ??= new Int32Array(new SharedArrayBuffer(4 * slotCount * wordsPerSlot)));
   }
 
-  /** Opens a lease, revoking the oldest if the table is full. Calls `ended` once, after the last possible use. */
-  open(ended: (useCount: number) => void): OpenLease {
+  /** Opens a permit, revoking the oldest if the table is full. Calls `ended` once, after the last possible use. */
+  open(ended: (useCount: number) => void): OpenPermit {
     const { words } = this;
     const slot = this.#nextSlot;
     this.#nextSlot = (slot + 1) % slotCount;
     this.#open.get(slot)?.revoke();
     const generation = Atomics.load(words, slot * wordsPerSlot) >>> useBits;
     const revoke = (): void => {
-      if (this.#open.get(slot) !== lease) return;
+      if (this.#open.get(slot) !== permit) return;
       this.#open.delete(slot);
       const next = ((generation + 1) % generationCount) << useBits;
       ended(Atomics.exchange(words, slot * wordsPerSlot, next) & usesMax);
     };
-    const lease = { slot, generation, revoke, openedMs: this.#clock.monotonicMs() };
-    this.#open.set(slot, lease);
-    this.#expiring ??= this.#clock.after(leaseMsMax, () => this.#expire());
-    return lease;
+    const permit = { slot, generation, revoke, openedMs: this.#clock.monotonicMs() };
+    this.#open.set(slot, permit);
+    this.#expiring ??= this.#clock.after(permitMsMax, () => this.#expire());
+    return permit;
   }
 
   revokeAll(): void {
-    for (const lease of this.#open.values()) lease.revoke();
+    for (const permit of this.#open.values()) permit.revoke();
     this.#expiring?.[Symbol.dispose]();
     this.#expiring = undefined;
   }
@@ -85,9 +85,9 @@ export class LeaseTable {
   #expire(): void {
     this.#expiring = undefined;
     const nowMs = this.#clock.monotonicMs();
-    for (const lease of this.#open.values()) {
-      const leftMs = lease.openedMs + leaseMsMax - nowMs;
-      if (leftMs <= 0) lease.revoke();
+    for (const permit of this.#open.values()) {
+      const leftMs = permit.openedMs + permitMsMax - nowMs;
+      if (leftMs <= 0) permit.revoke();
       else {
         this.#expiring = this.#clock.after(Math.ceil(leftMs), () => this.#expire());
         return;

@@ -1,0 +1,194 @@
+/**
+ * Serves a recurring read from its retained response, for as long as the servers confirm its dependencies.
+ *
+ * The ordinary handler runs once, with a context that records its RPCs, the request headers that it reads, and its
+ * metrics. On a leader the response also gets a permit, with which a listener repeats it without calling the app.
+ */
+import type { Metrics } from "../lib/metrics.ts";
+import { hashText, Recurrence } from "../lib/retention/recurrence.ts";
+import { permitMsMax, type RepeatPermit, type RepeatPermits } from "../lib/retention/repeat-permits.ts";
+import type { RetainedMap } from "../lib/retention/retention.ts";
+import type { Confirmation } from "../wire/rpc/dependency.ts";
+import { RecordedReads } from "../wire/rpc/retained.ts";
+import type { HttpContext, HttpRequest, HttpResponse } from "./types.ts";
+
+/** Routes whose responses are functions of the request and the RPC replies. */
+const retainablePath = /^\/v1\/(?:kv|health|catalog)\//u;
+const keyLengthMax = 2_048;
+/** Larger responses are still rendered once for each result, and are not worth a second copy. */
+const bodyBytesMax = 1024 * 1024;
+const lastContactHeader = "X-Consul-Lastcontact";
+
+/** Excludes a request from repetition, for middleware that must see every request. */
+export function forbidRepeat({ repeat }: HttpRequest): void {
+  if (repeat !== undefined) repeat.isWanted = false;
+}
+
+/** Content encoding. Responses are retained as they are sent. */
+export interface Compressor {
+  /** `accepts` is the `Accept-Encoding` header. */
+  shouldCompress(body: string | Uint8Array, accepts: string | undefined): boolean;
+  compress(body: string | Uint8Array): Uint8Array;
+}
+
+export interface RetainedResponsesDeps {
+  readonly context: HttpContext;
+  /** Lets listeners repeat responses. */
+  readonly permits?: RepeatPermits | undefined;
+  readonly gzip?: Compressor | undefined;
+}
+
+type Responding = Promise<HttpResponse> | HttpResponse;
+type Handle = (request: HttpRequest, context: HttpContext) => Responding;
+
+interface Entry {
+  readonly hash: number;
+  readonly response: HttpResponse;
+  readonly reads: RecordedReads;
+  /** The request headers that the handler has read. */
+  readonly vary: ReadonlyMap<string, string | undefined>;
+  /** Replay the handler's metrics. A use runs no handler, so timers record 0. */
+  readonly measurements: readonly (() => void)[];
+}
+
+export class RetainedResponses {
+  readonly #deps: RetainedResponsesDeps;
+  readonly #entries: RetainedMap<string, Entry>;
+  readonly #recurrence = new Recurrence();
+
+  constructor(deps: RetainedResponsesDeps) {
+    this.#deps = deps;
+    this.#entries = deps.context.renderings.retention.map(({ reads }) => reads[Symbol.dispose]());
+  }
+
+  /** Throws or rejects as the handler does. */
+  respond(request: HttpRequest, handle: Handle): Responding {
+    const key = this.#keyOf(request);
+    if (key === undefined) return handle(request, this.#deps.context);
+    const entry = this.#entries.get(key);
+    if (entry === undefined || !isSameVariant(entry, request)) return this.#miss(request, key, handle);
+    const finish = (lastContactMs: Confirmation): Responding => {
+      if (lastContactMs !== undefined) return this.#use(request, entry, lastContactMs);
+      this.#entries.delete(key, entry);
+      return this.#miss(request, key, handle);
+    };
+    const confirmation = entry.reads.confirm();
+    return confirmation instanceof Promise ? confirmation.then(finish) : finish(confirmation);
+  }
+
+  #keyOf(request: HttpRequest): string | undefined {
+    const { method, path, search } = request;
+    // Each blocking query has another index, and must not displace the requests that recur.
+    if (method !== "GET" || !retainablePath.test(path) || search.includes("index=")) return undefined;
+    const tokens = `${request.header("x-consul-token")}\n${request.header("authorization")}`;
+    const key = `${path}?${search}\n${tokens}\n${request.header("accept-encoding")}\n${this.#deps.context.agentToken?.()}`;
+    return key.length > keyLengthMax ? undefined : key;
+  }
+
+  #miss(request: HttpRequest, key: string, handle: Handle): Responding {
+    const isWanted = this.#recurrence.admits(hashText(key)) || request.repeat?.isWanted === true;
+    return isWanted ? this.#record(request, key, handle) : handle(request, this.#deps.context);
+  }
+
+  #use(request: HttpRequest, entry: Entry, lastContactMs: number): HttpResponse {
+    const { response } = entry;
+    this.#recurrence.used(entry.hash);
+    for (const replay of entry.measurements) replay();
+    this.#offerPermit(request, entry);
+    const lastContact = String(Math.floor(lastContactMs));
+    if ((response.headers[lastContactHeader] ?? lastContact) === lastContact) return response;
+    return { ...response, headers: { ...response.headers, [lastContactHeader]: lastContact } };
+  }
+
+  async #record(request: HttpRequest, key: string, handle: Handle): Promise<HttpResponse> {
+    const { context } = this.#deps;
+    const reads = new RecordedReads(context.rpc);
+    const vary = new Map<string, string | undefined>();
+    const measurements: (() => void)[] = [];
+    let isRetained = false;
+    try {
+      const metrics = recordingMetrics(context.metrics, measurements);
+      const plain = await handle(recordingHeaders(request, vary), { ...context, rpc: reads, metrics });
+      const { status, body } = plain;
+      const isWhole = typeof body === "string" || body instanceof Uint8Array;
+      if (status !== 200 || !isWhole || body.length > bodyBytesMax || reads.count === 0) return plain;
+      const response = this.#encoded(request, { ...plain, body });
+      const entry = { hash: hashText(key), response, reads, vary, measurements };
+      this.#entries.set(key, entry, key.length + response.body.length);
+      isRetained = true;
+      this.#offerPermit(request, entry);
+      return response;
+    } finally {
+      if (!isRetained) reads[Symbol.dispose]();
+    }
+  }
+
+  #encoded<Whole extends HttpResponse & { readonly body: string | Uint8Array }>(
+    request: HttpRequest,
+    response: Whole,
+  ): Whole {
+    const { gzip } = this.#deps;
+    if (gzip?.shouldCompress(response.body, request.header("accept-encoding")) !== true) return response;
+    const headers = { ...response.headers, "Content-Encoding": "gzip" };
+    return { ...response, headers, body: gzip.compress(response.body) };
+  }
+
+  #offerPermit({ repeat }: HttpRequest, entry: Entry): void {
+    if (repeat?.isWanted === true) repeat.permit = this.#openPermit(entry);
+  }
+
+  #openPermit({ reads, measurements }: Entry): RepeatPermit | undefined {
+    const { permits, context } = this.#deps;
+    if (permits === undefined) return undefined;
+    const guarantee = reads.guarantee(() => permit.revoke());
+    if (guarantee === undefined) return undefined;
+    const measureUse = (): void => {
+      guarantee.measureUse?.();
+      for (const replay of measurements) replay();
+    };
+    const permit = permits.open((useCount) => {
+      guarantee[Symbol.dispose]();
+      if (useCount > 0) context.metrics.weighted?.(useCount, measureUse);
+    });
+    const { slot, generation } = permit;
+    return { slot, generation, validForMs: Math.min(permitMsMax, guarantee.validForMs) };
+  }
+}
+
+function isSameVariant({ vary }: Entry, request: HttpRequest): boolean {
+  for (const [name, value] of vary) if (request.header(name) !== value) return false;
+  return true;
+}
+
+/** The client's address is not recorded, so no retainable reply may depend on it. */
+function recordingHeaders(request: HttpRequest, vary: Map<string, string | undefined>): HttpRequest {
+  const { method, path, search, signal, remoteAddress, remotePort } = request;
+  const header = (name: string): string | undefined => {
+    vary.set(name, request.header(name));
+    return vary.get(name);
+  };
+  return {
+    method,
+    path,
+    search,
+    signal,
+    remoteAddress,
+    remotePort,
+    header,
+    body: (max) => request.body(max),
+  };
+}
+
+function recordingMetrics(metrics: Metrics, measurements: (() => void)[]): Metrics {
+  return {
+    count: (name, by, labels) => {
+      metrics.count(name, by, labels);
+      measurements.push(() => metrics.count(name, by, labels));
+    },
+    gauge: (name, value, labels) => metrics.gauge(name, value, labels),
+    timer: (name, ms, labels) => {
+      metrics.timer(name, ms, labels);
+      measurements.push(() => metrics.timer(name, 0, labels));
+    },
+  };
+}

@@ -1,0 +1,190 @@
+/**
+ * One memory budget for everything that an agent retains of its reads: results, their rendered and compressed bytes,
+ * responses, DNS answers, and the dependencies of other agents' copies.
+ *
+ * Each user has a `RetainedMap` of its own and removes its outdated entries. The budget evicts from all maps alike: the
+ * least recently used of a few random entries. Unlike strict LRU, that still hits when clients cycle through more
+ * entries than fit. Sizes are estimates of what an entry keeps alive.
+ */
+import type { Clock } from "../clock.ts";
+
+export const retainedBytesDefault = 128 * 1024 * 1024;
+/** An entry, its key, its watch and their closures. */
+const entryBytes = 1024;
+/** An element of a list, whose rows belong to the state store. */
+const elementBytes = 64;
+const evictionSampleCount = 3;
+const sweepIntervalMs = 10_000;
+/** An entry ends at its third sweep without a use, so that an idle agent can release its memory. */
+const idleSweepsMax = 2;
+/** `adopt` looks for the parts of a value to this depth, and among this many members of an object. */
+const adoptedDepthMax = 3;
+const adoptedMembersMax = 16;
+
+interface Entry {
+  /** Cleared at removal, since a source may outlive its owner. */
+  value: unknown;
+  readonly remove: () => void;
+  bytes: number;
+  usedAt: number;
+  /** Position in `#entries`; -1 once removed. */
+  at: number;
+}
+
+/** An object that something is derived from. */
+interface Source {
+  owner: Entry | undefined;
+  derived: Map<unknown, unknown> | undefined;
+}
+
+export interface RetainedMap<K, V> {
+  readonly size: number;
+  /** Counts as a use. */
+  get(key: K): V | undefined;
+  /** Replaces the key's entry. `bytes` is what the value holds beyond a typical entry. May evict any other entry. */
+  set(key: K, value: V, bytes?: number): void;
+  /** Charges `part`, its lists, and all that is derived from them, to the entry that holds `value` under `key`. */
+  adopt(key: K, value: V, part: unknown): void;
+  /** With `value`, deletes the entry only if it still holds that value. */
+  delete(key: K, value?: V): void;
+  clear(): void;
+}
+
+export class Retention {
+  readonly #bytesMax: number;
+  readonly #entries: Entry[] = [];
+  readonly #sources = new WeakMap<object, Source>();
+  /** Values of `#useCount` at the last sweeps, oldest first. */
+  readonly #sweptAt: number[] = [];
+  #bytes = 0;
+  #useCount = 0;
+  #seed = 1;
+
+  constructor(bytesMax: number = retainedBytesDefault) {
+    this.#bytesMax = bytesMax;
+  }
+
+  /** Exceeds the budget only while a single entry does. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** Returns a new map under this budget. Calls `released` for each value that leaves it, for whatever reason. */
+  map<K, V>(released?: (value: V) => void): RetainedMap<K, V> {
+    const entries = new Map<K, Entry>();
+    const remove = (key: K, value?: V): void => {
+      const entry = entries.get(key);
+      if (entry === undefined || (value !== undefined && entry.value !== value)) return;
+      const removed = entry.value as V;
+      entries.delete(key);
+      this.#unlink(entry);
+      released?.(removed);
+    };
+    return {
+      get size() {
+        return entries.size;
+      },
+      get: (key) => {
+        const entry = entries.get(key);
+        if (entry !== undefined) entry.usedAt = this.#useCount += 1;
+        return entry?.value as V | undefined;
+      },
+      set: (key, value, bytes = 0) => {
+        remove(key);
+        const usedAt = (this.#useCount += 1);
+        const entry = {
+          value,
+          remove: remove.bind(undefined, key),
+          bytes: 0,
+          usedAt,
+          at: this.#entries.length,
+        };
+        entries.set(key, entry);
+        this.#entries.push(entry);
+        this.#charge(entry, entryBytes + bytes);
+      },
+      adopt: (key, value, part) => {
+        const entry = entries.get(key);
+        if (entry !== undefined && entry.value === value) this.#charge(entry, this.#adopt(entry, part, 0));
+      },
+      delete: remove,
+      clear: () => {
+        for (const key of entries.keys()) remove(key);
+      },
+    };
+  }
+
+  /**
+   * Computes a value once for each immutable `source` and `variant`. It lives as long as the source, and counts
+   * against the entry that has adopted the source. Without one, only requests in progress hold the source.
+   */
+  derive<T>(source: object, variant: unknown, compute: () => T): T {
+    const known = this.#sourceOf(source);
+    const derived = (known.derived ??= new Map<unknown, unknown>());
+    if (derived.has(variant)) return derived.get(variant) as T;
+    const value = compute();
+    derived.set(variant, value);
+    const { owner } = known;
+    if (owner !== undefined && owner.at >= 0) this.#charge(owner, this.#adopt(owner, value, 0));
+    return value;
+  }
+
+  /** Drops idle entries periodically, until disposed. */
+  sweepWith(clock: Clock): Disposable {
+    const sweep = (): void => {
+      this.#sweptAt.push(this.#useCount);
+      const idleThrough = this.#sweptAt.length > idleSweepsMax ? (this.#sweptAt.shift() ?? 0) : 0;
+      for (const entry of this.#entries.filter(({ usedAt }) => usedAt <= idleThrough)) entry.remove();
+      timer = clock.after(sweepIntervalMs, sweep);
+    };
+    let timer = clock.after(sweepIntervalMs, sweep);
+    return { [Symbol.dispose]: () => timer[Symbol.dispose]() };
+  }
+
+  #sourceOf(object: object): Source {
+    let source = this.#sources.get(object);
+    if (source === undefined) this.#sources.set(object, (source = { owner: undefined, derived: undefined }));
+    return source;
+  }
+
+  /** Returns the estimated size of the parts that have no other owner. */
+  #adopt(owner: Entry, part: unknown, depth: number): number {
+    if (typeof part === "string") return part.length;
+    if (typeof part !== "object" || part === null) return 0;
+    const source = this.#sourceOf(part);
+    if (source.owner !== undefined && source.owner.at >= 0) return 0;
+    source.owner = owner;
+    if (part instanceof Uint8Array) return part.length;
+    if (Array.isArray(part)) return part.length * elementBytes;
+    if (part instanceof Map || part instanceof Set) return part.size * elementBytes;
+    const members = Object.values(part);
+    let bytes = members.length * elementBytes;
+    if (depth < adoptedDepthMax && members.length <= adoptedMembersMax)
+      for (const member of members) bytes += this.#adopt(owner, member, depth + 1);
+    return bytes;
+  }
+
+  /** Never evicts `entry` itself, which its readers are about to share. */
+  #charge(entry: Entry, bytes: number): void {
+    entry.bytes += bytes;
+    this.#bytes += bytes;
+    while (this.#bytes > this.#bytesMax && this.#entries.length > 1) {
+      let oldest: Entry | undefined;
+      for (let count = 0; count < evictionSampleCount; count += 1) {
+        // Park and Miller's generator: eviction must repeat in the simulator.
+        this.#seed = (this.#seed * 48_271) % 0x7fff_ffff;
+        const other = this.#entries[this.#seed % this.#entries.length] as Entry;
+        if (other !== entry && other.usedAt < (oldest?.usedAt ?? Infinity)) oldest = other;
+      }
+      oldest?.remove();
+    }
+  }
+
+  #unlink(entry: Entry): void {
+    const last = this.#entries.pop() as Entry;
+    if (last !== entry) this.#entries[(last.at = entry.at)] = last;
+    entry.at = -1;
+    entry.value = undefined;
+    this.#bytes -= entry.bytes;
+  }
+}

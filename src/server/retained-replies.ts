@@ -1,0 +1,97 @@
+/**
+ * Turns what a read has recorded into the dependency of its reply.
+ *
+ * A reply is current while no commit touches its rows or indexes, its token resolves to the same permissions, and this
+ * server would still serve the request itself. A change of leadership outdates all replies.
+ */
+import { normalizeSecret } from "../acl/access.ts";
+import { tokenExpirationMs } from "../acl/token-expiration.ts";
+import { aclTokens } from "../state/acl/tables.ts";
+import { WatchSet } from "../state/store/watch.ts";
+import type { Confirmation, Dependency, Guarantee } from "../wire/rpc/dependency.ts";
+import type { TokenCaller } from "./caller.ts";
+import type { ServerContext } from "./context.ts";
+
+/** A read that this server has just served. */
+export interface ServedRead {
+  readonly watch: WatchSet;
+  readonly caller: TokenCaller;
+  /** The caller's `currentAclRevision` before the read. */
+  readonly aclRevision: unknown;
+  /** Served by a ready leader. */
+  readonly isLeading: boolean;
+  /** Applies the request's consistency mode to the server's present state. */
+  readonly freshness: () => Confirmation;
+}
+
+export class RetainedReplies {
+  readonly #server: ServerContext;
+  readonly #revokers = new Set<() => void>();
+  #generation = 0;
+
+  constructor(server: ServerContext) {
+    this.#server = server;
+    server.access?.recorder?.onStart(() => this.outdateAll());
+  }
+
+  /** Changes with each commit and each `outdateAll`. A read that spans a change cannot be retained. */
+  get version(): number {
+    return this.#generation + this.#server.store.watches.commitCount;
+  }
+
+  /** Returns `undefined` while the checks of the caller's token are being recorded. */
+  dependencyOf(read: ServedRead): Dependency | undefined {
+    const { watch, caller, aclRevision, freshness } = read;
+    const { access, store } = this.#server;
+    if (aclRevision === undefined || watch.isEmpty) return undefined;
+    if (access?.recorder?.isRecording(caller.knownAccessor) === true) return undefined;
+    const generation = this.#generation;
+    let isUnchanged = true;
+    const watching = store.watches.watchFirst(watch, () => (isUnchanged = false));
+    const confirm = (): Confirmation =>
+      isUnchanged && generation === this.#generation && caller.currentAclRevision() === aclRevision
+        ? freshness()
+        : undefined;
+    return {
+      confirm,
+      guarantee: (revoke) => (read.isLeading && confirm() === 0 ? this.#guarantee(read, revoke) : undefined),
+      [Symbol.dispose]: () => {
+        isUnchanged = false;
+        watching[Symbol.dispose]();
+      },
+    };
+  }
+
+  outdateAll(): void {
+    this.#generation += 1;
+    for (const revoke of this.#revokers) revoke();
+  }
+
+  /** Watches the token too, because nobody resolves it meanwhile. */
+  #guarantee({ watch, caller }: ServedRead, revoke: () => void): Guarantee | undefined {
+    const { consensus, store } = this.#server;
+    const validForMs = Math.min(consensus.status().leaseMs ?? 0, this.#tokenLifetimeMs(caller.secret));
+    if (validForMs <= 0) return undefined;
+    const withToken = new WatchSet();
+    withToken.include(watch);
+    caller.watchToken(store.recording(withToken));
+    const watching = store.watches.watchFirst(withToken, revoke);
+    const own = (): void => revoke();
+    this.#revokers.add(own);
+    return {
+      validForMs,
+      [Symbol.dispose]: () => {
+        watching[Symbol.dispose]();
+        this.#revokers.delete(own);
+      },
+    };
+  }
+
+  /** Returns 0 for a token that another datacenter resolves. */
+  #tokenLifetimeMs(secret: string): number {
+    const { access, clock, store } = this.#server;
+    if (access === undefined) return Infinity;
+    const token = aclTokens.byAlias(store, secret === "" ? normalizeSecret(secret) : secret);
+    return token === undefined ? 0 : (tokenExpirationMs(token) ?? Infinity) - clock.wallMs();
+  }
+}
