@@ -6,7 +6,14 @@ import type { NetAddress } from "../../lib/net.ts";
 export const proconsulFeatureTag = "ft_proconsul";
 
 /** Values of `proconsulFeatureTag`: the lowest level at which a server applies each feature. */
-export const featureLevels = { keyTtl: 1, virtualIps: 2, addedFields: 3, operations: 4, format7: 5 } as const;
+export const featureLevels = {
+  keyTtl: 1,
+  virtualIps: 2,
+  addedFields: 3,
+  operations: 4,
+  format7: 5,
+  coordination: 6,
+} as const;
 /** The level that this release advertises. */
 export const ownFeatureLevel: number = Math.max(...Object.values(featureLevels));
 
