@@ -70,6 +70,25 @@ describeInBrowser("a page", () => {
   );
 
   test(
+    "says that its data is out of date once a refetch is denied",
+    async () => {
+      gate.answer = () => undefined;
+      const { page, problems } = await openPage(`${gate.url}/ui/dc1/nodes/rack/service-instances`);
+      await page.getByRole("link", { name: "web", exact: true }).first().waitFor();
+      gate.answer = ({ pathname }) =>
+        pathname.startsWith("/v1/internal/ui/node/")
+          ? new Response("Permission denied", { status: 403 })
+          : undefined;
+      const Service = { Service: "web", Tags: ["changed"] };
+      const body = JSON.stringify({ Node: "rack", Address: "10.0.0.9", Service });
+      await fetch(`${agent.httpUrl}/v1/catalog/register`, { method: "PUT", body });
+      await page.getByText("This data is out of date.").waitFor();
+      expect(problems).toEqual([]);
+    },
+    timeoutMs,
+  );
+
+  test(
     "updates live on an agent without streaming",
     async () => {
       gate.answer = ({ pathname }) =>

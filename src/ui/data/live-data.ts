@@ -53,7 +53,7 @@ class Sources implements LiveData {
     this.#parts = { subscriptions, environment, slots: { free: slotsMax } };
     this.connection = computed(() => {
       const connection = connectionOf(subscriptions.status.value, subscriptions.mode.value);
-      const rejection = subscriptions.tokenRejection.value;
+      const [rejection] = subscriptions.tokenRejections.value;
       if (rejection === undefined) return connection;
       return { ...connection, isLive: false, problem: rejection.problem, asOfMs: rejection.atMs };
     });
@@ -112,6 +112,7 @@ class Sources implements LiveData {
     if (entry.userCount > 0) return;
     entry.leaving = this.#parts.environment.clock.after(lingerMs, () => {
       entry.live.stop();
+      entry.live.store.withdrawRejection();
       this.#open.delete(key);
       this.#remember(entry.memory, entry.live.store.seen());
     });

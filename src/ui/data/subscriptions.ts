@@ -24,7 +24,7 @@ export interface Subscriber {
 
 export interface TokenRejection {
   readonly problem: Problem;
-  /** Browser time of the first rejected read. */
+  /** Browser time of the rejected read. */
   readonly atMs: number;
 }
 
@@ -40,8 +40,8 @@ export class Subscriptions {
   readonly mode: ReadonlySignal<SyncMode>;
   /** Client for the current agent and token. */
   readonly client: ReadonlySignal<HttpClient>;
-  /** Set by a read that the agent refused because of the token itself, and cleared by the next that succeeds. */
-  readonly tokenRejection = signal<TokenRejection | undefined>(undefined);
+  /** Open sources whose last read the agent refused because of the token itself, oldest first. */
+  readonly tokenRejections = signal<readonly TokenRejection[]>([]);
   readonly #client: Signal<HttpClient>;
   readonly #status = signal(initialStatus);
   readonly #isAwake = signal(true);
@@ -86,7 +86,7 @@ export class Subscriptions {
     this.#hub = this.#join();
     batch(() => {
       this.#status.value = initialStatus;
-      this.tokenRejection.value = undefined;
+      this.tokenRejections.value = [];
       this.#client.value = this.#environment.openClient(agent);
     });
     this.#sendSoon();

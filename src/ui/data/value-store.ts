@@ -4,7 +4,7 @@ import type { Reading } from "../../client/http/http-client.ts";
 import type { Problem } from "../../client/http/problem.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { Freshness } from "./live.ts";
-import type { Subscriptions } from "./subscriptions.ts";
+import type { Subscriptions, TokenRejection } from "./subscriptions.ts";
 import { isTokenRejection } from "./token.ts";
 
 /** Cached value from an earlier subscription. */
@@ -38,6 +38,7 @@ export class ValueStore<T> {
   readonly freshness: ReadonlySignal<Freshness>;
   readonly #value;
   readonly #state = signal(unknown);
+  #rejection: TokenRejection | undefined;
   readonly #clock: Clock;
   readonly #subscriptions: Subscriptions;
 
@@ -52,7 +53,7 @@ export class ValueStore<T> {
 
   /** Stores the result of a read. */
   put({ value, isFiltered = false }: Reading<T>, { isStale }: { readonly isStale: boolean }): void {
-    this.#subscriptions.tokenRejection.value = undefined;
+    this.withdrawRejection();
     this.#value.value = value;
     this.#state.value = { ...unknown, isCurrent: true, asOfMs: this.#clock.wallMs(), isStale, isFiltered };
   }
@@ -77,6 +78,7 @@ export class ValueStore<T> {
   }
 
   clear(): void {
+    this.withdrawRejection();
     this.#value.value = undefined;
     this.#state.value = unknown;
   }
@@ -84,11 +86,21 @@ export class ValueStore<T> {
   /** Records a failed read. `retryMs` is undefined if the error is not retryable. */
   fail(problem: Problem, retryMs: number | undefined): void {
     this.markStale();
-    const { tokenRejection } = this.#subscriptions;
-    if (isTokenRejection(problem) && tokenRejection.peek() === undefined)
-      tokenRejection.value = { problem, atMs: this.#clock.wallMs() };
+    if (isTokenRejection(problem) && this.#rejection === undefined) {
+      const { tokenRejections } = this.#subscriptions;
+      this.#rejection = { problem, atMs: this.#clock.wallMs() };
+      tokenRejections.value = [...tokenRejections.peek(), this.#rejection];
+    }
     const retryAtMs = retryMs === undefined ? undefined : this.#clock.wallMs() + retryMs;
     this.#state.value = { ...this.#state.peek(), problem, retryAtMs };
+  }
+
+  /** Stops reporting that the token was rejected. Another source may still do so. */
+  withdrawRejection(): void {
+    if (this.#rejection === undefined) return;
+    const { tokenRejections } = this.#subscriptions;
+    tokenRejections.value = tokenRejections.peek().filter((one) => one !== this.#rejection);
+    this.#rejection = undefined;
   }
 
   get hasFailed(): boolean {

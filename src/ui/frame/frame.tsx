@@ -25,11 +25,12 @@ const ClusterBanner = lazy(async () => (await import("./cluster-banner.tsx")).Cl
 /** Root component. */
 export function Frame(): JSX.Element {
   usePageStyle(style);
-  const { router, config, live } = useUi();
+  const { router, config, live, access, isLoginShown } = useUi();
   const words = useText(text);
   const { route } = router.address.value;
+  const isLoginPage = config.aclsEnabled && isLoginShown.value && access.token.value === "";
   return (
-    <div class="frame">
+    <div class={isLoginPage ? "frame shows-login" : "frame"}>
       <a class="skip" href="#page">
         {words.skip}
       </a>

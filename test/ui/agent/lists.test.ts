@@ -128,6 +128,7 @@ describeInBrowser("lists", () => {
     await realClick(page.getByRole("link", { name: "ls-b" }));
     await realClick(page.getByRole("button", { name: "Deregister…" }));
     await page.getByText("its 21 service instances and 21 checks").waitFor();
+    await page.getByText(/^These services lose their last instance: .*ls-z0/u).waitFor();
     await realClick(page.getByRole("button", { name: "Deregister", exact: true }));
     await page.getByText("Deregistered ls-b.").waitFor();
     expect(await (await fetch(`${agent.httpUrl}/v1/catalog/nodes`)).text()).not.toContain("ls-b");

@@ -120,6 +120,7 @@ describeInBrowser("service mesh pages", () => {
     expect(await accessibilityViolations(page)).toEqual([]);
 
     await writer.getByRole("radio", { name: "HTTP rules (L7)" }).check();
+    await writer.getByText("Saving applies these rules to every request at once: web → api").waitFor();
     await writer.getByLabel("Path starts with").fill("/v1/");
     await writer.getByRole("textbox", { name: "Methods" }).fill("get");
     await writer.getByRole("button", { name: "Add header" }).click();

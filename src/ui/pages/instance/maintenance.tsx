@@ -10,6 +10,10 @@ import { ConfirmDialog } from "../../parts/confirm.tsx";
 import { useIsOwnNode } from "../../parts/hooks/use-target.ts";
 import { useText, useUi } from "../../parts/ui.ts";
 import { text } from "./text.ts";
+import { lazy } from "../../parts/lazy.ts";
+import { useProblemText } from "../../parts/loaded.tsx";
+
+const LastInstanceWarning = lazy(async () => (await import("./last-instance.tsx")).LastInstanceWarning);
 
 /** Renders nothing for instances that have no agent. */
 export function Maintenance({ row }: { readonly row: InstanceRow }): JSX.Element | null {
@@ -22,11 +26,12 @@ export function Maintenance({ row }: { readonly row: InstanceRow }): JSX.Element
   const isOn = instance.Checks.some(
     (check) => check.ServiceID !== "" && healthOfCheck(check) === "maintenance",
   );
-  if (!isOwn) return <Elsewhere row={row} isOn={isOn} />;
+  const problemText = useProblemText();
+  if (!isOwn) return <RemoteCommand row={row} isOn={isOn} />;
   const resume = (): void => {
     agentMaintenance(live.agent, { enable: false, serviceId: id }).then(
       () => notices.notify(words.resumed(id)),
-      (error: unknown) => notices.fail(String(error)),
+      (error: unknown) => notices.fail(problemText(error)),
     );
   };
   return (
@@ -34,20 +39,21 @@ export function Maintenance({ row }: { readonly row: InstanceRow }): JSX.Element
       <button type="button" data-keys="m" onClick={isOn ? resume : () => setOpen(true)}>
         {isOn ? words.resume : words.maintain}
       </button>
-      {isOpen ? <MaintenanceDialog id={id} onClose={() => setOpen(false)} /> : null}
+      {isOpen ? <MaintenanceDialog row={row} onClose={() => setOpen(false)} /> : null}
     </>
   );
 }
 
 function MaintenanceDialog({
-  id,
+  row,
   onClose,
 }: {
-  readonly id: string;
+  readonly row: InstanceRow;
   readonly onClose: () => void;
 }): JSX.Element {
   const words = useText(text);
   const { live, notices } = useUi();
+  const { id } = row;
   const [reason, setReason] = useState("");
   const start = async (): Promise<void> => {
     await agentMaintenance(live.agent, { enable: true, reason, serviceId: id });
@@ -56,6 +62,7 @@ function MaintenanceDialog({
   return (
     <ConfirmDialog title={words.maintainTitle(id)} act={words.maintainNow} onAct={start} onClose={onClose}>
       <p>{words.maintainWhat}</p>
+      <LastInstanceWarning service={row.instance.Service.Service} leaving={[row]} staysRegistered />
       <label class="field">
         {words.reason}
         <input value={reason} onInput={(event) => setReason(event.currentTarget.value)} />
@@ -65,7 +72,7 @@ function MaintenanceDialog({
 }
 
 /** Shows the CLI command to run on the instance's node. */
-function Elsewhere({ row, isOn }: { readonly row: InstanceRow; readonly isOn: boolean }): JSX.Element {
+function RemoteCommand({ row, isOn }: { readonly row: InstanceRow; readonly isOn: boolean }): JSX.Element {
   const words = useText(text);
   const command = cliCommand({ origin: "http://127.0.0.1:8500", datacenter: "", hasTokens: false }, "maint", [
     isOn ? "-disable" : "-enable",

@@ -24,8 +24,6 @@ export const text = messages({
     each: (count: number) => `For ${count} of them:`,
     sidecars: (names: string) => `Also deregister the sidecar proxy ${names}`,
     sidecarsStay: "A sidecar that stays registered keeps receiving traffic from the mesh.",
-    last: (service: string) => `${service} loses its last instance, and disappears from the catalog and DNS.`,
-    lastHealthy: (service: string) => `${service} loses its last healthy instance.`,
   },
   zh: {
     removeTitle: (id: string) => `注销 ${id}？`,
@@ -45,7 +43,5 @@ export const text = messages({
     each: (count: number) => `其中 ${count} 个：`,
     sidecars: (names: string) => `同时注销 sidecar 代理 ${names}`,
     sidecarsStay: "未注销的 sidecar 会继续接收来自网格的流量。",
-    last: (service: string) => `${service} 将失去最后一个实例，并从目录和 DNS 中消失。`,
-    lastHealthy: (service: string) => `${service} 将失去最后一个健康实例。`,
   },
 });

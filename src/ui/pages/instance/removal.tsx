@@ -9,14 +9,13 @@ import { problemOf } from "../../../client/http/problem.ts";
 import { listOf } from "../../../client/json/reader.ts";
 import type { AgentApi } from "../../data/live.ts";
 import { thisAgent } from "../../data/sources/agent.ts";
-import { instancesOf } from "../../data/sources/health.ts";
 import { countValues } from "../../model/count-values.ts";
-import { isFailing } from "../../model/health/health.ts";
-import { toInstanceRow, type InstanceRow } from "../../model/health/instances.ts";
+import type { InstanceRow } from "../../model/health/instances.ts";
 import { needsAgent, reregistrationOf, sidecarsOf, type Reregistration } from "../../model/removal.ts";
 import { ConfirmDialog } from "../../parts/confirm.tsx";
 import { useLive } from "../../parts/hooks/use-live.ts";
 import { useText, useUi } from "../../parts/ui.ts";
+import { LastInstanceWarning } from "./last-instance.tsx";
 import { text } from "./removal-text.ts";
 
 /** One registration to remove. */
@@ -82,7 +81,7 @@ export function Removal({
         </label>
       )}
       {withSidecars ? null : <p class="page-alert">{words.sidecarsStay}</p>}
-      <Remainder service={service} removed={rows} />
+      <LastInstanceWarning service={service} leaving={rows} />
     </ConfirmDialog>
   );
 }
@@ -91,25 +90,6 @@ const namesMax = 8;
 
 function namesOf(names: readonly string[]): string {
   return names.slice(0, namesMax).join(", ") + (names.length > namesMax ? ", …" : "");
-}
-
-/** Warns if the service loses its last instance, or its last healthy one. */
-function Remainder({
-  service,
-  removed,
-}: {
-  readonly service: string;
-  readonly removed: readonly InstanceRow[];
-}): JSX.Element | null {
-  const words = useText(text);
-  const all = useLive(instancesOf(service, "")).value.value?.map(toInstanceRow);
-  if (all === undefined) return null;
-  const rest = all.filter((row) => !removed.some(({ node, id }) => node === row.node && id === row.id));
-  const serves = ({ health }: InstanceRow): boolean => !isFailing(health) && health !== "maintenance";
-  if (rest.length === 0) return <p class="page-alert is-critical">{words.last(service)}</p>;
-  return removed.some(serves) && !rest.some(serves) ? (
-    <p class="page-alert is-critical">{words.lastHealthy(service)}</p>
-  ) : null;
 }
 
 async function deregister(agent: AgentApi, { node, serviceId, back }: Step, isOwn: boolean): Promise<void> {

@@ -166,6 +166,11 @@ function IntentionForm({
         value={description}
         onChange={(value) => draft.change({ description: value })}
       />
+      {ends === undefined || outcome === intentionDraftOf(row).outcome ? null : (
+        <p class="page-alert" role="status">
+          {words[`saving_${outcome}`](renderEndpoints(ends))}
+        </p>
+      )}
     </RowForm>
   );
 }

@@ -52,6 +52,9 @@ export const text = messages({
     earlier: "Move up",
     noPermission: "Add at least one permission, or choose Allow or Deny.",
     hasTokens: "Also requires a JWT. Edit this requirement in the config entry; saving here preserves it.",
+    saving_allow: (ends: string) => `Saving allows every new connection at once: ${ends}`,
+    saving_deny: (ends: string) => `Saving denies every new connection at once: ${ends}`,
+    saving_requests: (ends: string) => `Saving applies these rules to every request at once: ${ends}`,
   },
   zh: {
     intentions: "意图",
@@ -103,5 +106,8 @@ export const text = messages({
     earlier: "上移",
     noPermission: "请至少添加一个权限，或选择“允许”或“拒绝”。",
     hasTokens: "还需要 JWT。请在配置条目中编辑此要求；在此保存不会改变它。",
+    saving_allow: (ends: string) => `保存后将立即允许所有新连接：${ends}`,
+    saving_deny: (ends: string) => `保存后将立即拒绝所有新连接：${ends}`,
+    saving_requests: (ends: string) => `保存后这些规则将立即应用于所有请求：${ends}`,
   },
 });

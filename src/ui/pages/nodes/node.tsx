@@ -244,7 +244,7 @@ function Removal({
 }): JSX.Element | null {
   const words = useText(text);
   const { live, notices, router } = useUi();
-  const [isAsked, setAsked] = useState(false);
+  const [isConfirming, setConfirming] = useState(false);
   const { Node: node, Services: services } = found;
   const gossip = checks.find(isGossipCheck);
   if (gossip !== undefined && gossip.Status !== "critical") return null;
@@ -256,25 +256,28 @@ function Removal({
   };
   return (
     <>
-      <button type="button" class="danger" onClick={() => setAsked(true)}>
+      <button type="button" class="danger" onClick={() => setConfirming(true)}>
         {words[way]}
       </button>
-      {isAsked ? (
+      {isConfirming ? (
         <ConfirmDialog
           title={words[`${way}Title`](node)}
           act={words[`${way}Act`]}
           isDangerous
-          onClose={() => setAsked(false)}
+          onClose={() => setConfirming(false)}
           onAct={remove}
         >
           <p>
             {way === "deregister" ? words.deregisterWhy(services.length, checks.length) : words.forceLeaveWhy}
           </p>
+          <OnlyOnNodeWarning node={node} />
         </ConfirmDialog>
       ) : null}
     </>
   );
 }
+
+const OnlyOnNodeWarning = lazy(async () => (await import("../instance/last-instance.tsx")).OnlyOnNodeWarning);
 
 const loadSessionTable = async (): Promise<typeof import("../sessions/session-table.tsx")> =>
   import("../sessions/session-table.tsx");

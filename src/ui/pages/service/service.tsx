@@ -37,7 +37,7 @@ const HealthHistory = lazy(async () => (await import("../../parts/health-history
 const FloorBanner = lazy(async () => (await import("../../parts/floor-banner.tsx")).FloorBanner);
 const Intentions = lazy(async () => (await import("../intentions/intentions.tsx")).ServiceIntentions);
 const Topology = lazy(async () => (await import("./mesh/topology.tsx")).Topology);
-const RoutedElsewhere = lazy(async () => (await import("./mesh/routing.tsx")).RoutedElsewhere);
+const RedirectChain = lazy(async () => (await import("./mesh/routing.tsx")).RedirectChain);
 const Routing = lazy(async () => (await import("./mesh/routing.tsx")).Routing);
 const LinkedServices = lazy(async () => (await import("./mesh/linked-services.tsx")).LinkedServices);
 
@@ -71,7 +71,7 @@ export function Page({ route }: { readonly route: Route }): JSX.Element {
           rows === undefined ? (
             <>
               <Missing service={service} isHidden={live.freshness.value.isFiltered} />
-              <RoutedElsewhere service={service} />
+              <RedirectChain service={service} />
             </>
           ) : (
             <>

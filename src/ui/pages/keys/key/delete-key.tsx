@@ -17,7 +17,7 @@ export function DeleteKey({
 }): JSX.Element {
   const words = useText(text);
   const { live, notices } = useUi();
-  const [requested, setAsked] = useState<KvPair>();
+  const [requested, setConfirming] = useState<KvPair>();
   const remove = async ({ Key: key, ModifyIndex }: KvPair): Promise<void> => {
     const isGone = await kvDelete(live.agent, { kind: "cas", key, modifyIndex: BigInt(ModifyIndex) });
     if (isGone) notices.notify(words.deleted(key));
@@ -30,7 +30,7 @@ export function DeleteKey({
         class="danger"
         disabled={disabledReason !== undefined}
         title={disabledReason}
-        onClick={() => setAsked(pair)}
+        onClick={() => setConfirming(pair)}
       >
         {words.delete}…
       </button>
@@ -40,7 +40,7 @@ export function DeleteKey({
           act={words.delete}
           isDangerous
           onAct={() => remove(requested)}
-          onClose={() => setAsked(undefined)}
+          onClose={() => setConfirming(undefined)}
         >
           <p class="mono">{requested.Key}</p>
           <p class="quiet">{words.deleteWhy}</p>

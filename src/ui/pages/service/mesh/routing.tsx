@@ -62,7 +62,7 @@ export function Routing({ service }: { readonly service: string }): JSX.Element 
 }
 
 /** Shows the chain of a service without instances, unless it is the default chain. */
-export function RoutedElsewhere({ service }: { readonly service: string }): JSX.Element | null {
+export function RedirectChain({ service }: { readonly service: string }): JSX.Element | null {
   const words = useText(text);
   const chain = useLive(chainOf(service)).value.value;
   if (chain === undefined || chain.Default) return null;

@@ -1,0 +1,54 @@
+/** Warnings for actions that leave a service without instances. */
+import type { JSX } from "preact";
+import { instancesOf, services } from "../../data/sources/health.ts";
+import { isFailing } from "../../model/health/health.ts";
+import { toInstanceRow, type InstanceRow } from "../../model/health/instances.ts";
+import { useLive } from "../../parts/hooks/use-live.ts";
+import { useText } from "../../parts/ui.ts";
+import { messages } from "../../text/language.ts";
+
+const text = messages({
+  en: {
+    last: (service: string) => `${service} loses its last instance, and disappears from the catalog and DNS.`,
+    lastHealthy: (service: string) => `${service} loses its last healthy instance.`,
+    onlyHere: (names: string) => `These services lose their last instance: ${names}`,
+  },
+  zh: {
+    last: (service: string) => `${service} 将失去最后一个实例，并从目录和 DNS 中消失。`,
+    lastHealthy: (service: string) => `${service} 将失去最后一个健康实例。`,
+    onlyHere: (names: string) => `以下服务将失去最后一个实例：${names}`,
+  },
+});
+
+const serves = ({ health }: InstanceRow): boolean => !isFailing(health) && health !== "maintenance";
+
+/** Warns if the service loses its last instance, or its last healthy one. */
+export function LastInstanceWarning({
+  service,
+  leaving,
+  staysRegistered = false,
+}: {
+  readonly service: string;
+  readonly leaving: readonly InstanceRow[];
+  /** True for maintenance. */
+  readonly staysRegistered?: boolean;
+}): JSX.Element | null {
+  const words = useText(text);
+  const all = useLive(instancesOf(service, "")).value.value?.map(toInstanceRow);
+  if (all === undefined) return null;
+  const rest = all.filter((row) => !leaving.some(({ node, id }) => node === row.node && id === row.id));
+  if (rest.length === 0 && !staysRegistered)
+    return <p class="page-alert is-critical">{words.last(service)}</p>;
+  return leaving.some(serves) && !rest.some(serves) ? (
+    <p class="page-alert is-critical">{words.lastHealthy(service)}</p>
+  ) : null;
+}
+
+/** Names the services that run on no other node. */
+export function OnlyOnNodeWarning({ node }: { readonly node: string }): JSX.Element | null {
+  const words = useText(text);
+  const names = (useLive(services).value.value ?? [])
+    .filter(({ Nodes }) => Nodes.length > 0 && Nodes.every((name) => name === node))
+    .map(({ Name }) => Name);
+  return names.length === 0 ? null : <p class="page-alert is-critical">{words.onlyHere(names.join(", "))}</p>;
+}
