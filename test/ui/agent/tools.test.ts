@@ -20,13 +20,19 @@ describeInBrowser("node, session and tool pages", () => {
   const pause = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 50));
 
   test("a node shows its checks live", async () => {
-    await put("agent/check/register", { Name: "disk", CheckID: "disk", TTL: "1h", Status: "passing" });
-    const { page, problems } = await showPage(`${agent.httpUrl}/ui/dc1/nodes/n1`);
+    // A check of the agent's own node would be in the history of every service that other test files register.
+    const report = (Status: string, Output: string): Promise<unknown> =>
+      put("catalog/register", {
+        Node: "probed",
+        Address: "10.0.0.5",
+        Check: { Name: "disk", CheckID: "disk", Status, Output },
+      });
+    await report("passing", "");
+    const { page, problems } = await showPage(`${agent.httpUrl}/ui/dc1/nodes/probed`);
     await page.getByText("disk", { exact: true }).waitFor();
-    await put("agent/check/fail/disk?note=" + encodeURIComponent("<b>full</b> 100 %"), "");
+    await report("critical", "<b>full</b> 100 %");
     await page.getByText("<b>full</b> 100 %").waitFor();
-    // A failing node check would mark every service on this node as failing.
-    await put("agent/check/deregister/disk", "");
+    await put("catalog/deregister", { Node: "probed" });
     await followLink(page, `${agent.httpUrl}/ui/dc1/nodes/nobody`);
     await page.getByText("Node “nobody” not found").waitFor();
     expect(problems).toEqual([]);
