@@ -32,7 +32,7 @@ class TestServer {
   readonly store = new StateStore();
   readonly fsm = stateMachine(this.store);
   readonly consensus = new InstantConsensus(this.fsm);
-  readonly rpc = new Server(testContext(this.store, this.consensus), serverEndpoints);
+  readonly rpc = new Server(testContext(this.store, this.consensus), serverEndpoints());
   readonly #app = createApp({
     routes: [...serverRoutes, ...configEntryRoutes, ...federationStateRoutes],
     context: {

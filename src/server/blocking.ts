@@ -7,8 +7,7 @@
 import { millisecondNs } from "../lib/duration.ts";
 import { pauseOrChange } from "../lib/async/pause.ts";
 import { WatchSet } from "../state/store/watch.ts";
-import type { Caller, ServerContext } from "./context.ts";
-import { wakeGateOf } from "./wake-gate.ts";
+import type { Caller, ServerContext, ScopedContext } from "./context.ts";
 import type { Scope } from "../state/store/scope.ts";
 
 /** Jitter is at most the wait divided by this. */
@@ -67,21 +66,21 @@ async function waitAndRead<T>(
   options: ReadOptions,
   read: Read<T>,
 ): Promise<{ readonly value: T; readonly meta: ReadMeta }> {
-  let deadlineMs = deadlineOf(server, options);
-  const { epoch } = server.store.changes;
+  let deadlineMs = deadlineOf({ server, scope: caller.scope }, options);
+  const { epoch } = caller.scope.changes;
   let seenIndex = 0;
   for (;;) {
     const watch = new WatchSet();
     const found = read(caller.scope.recording(watch));
     let isOvertaken = false;
     const overtake = (): void => void (isOvertaken = true);
-    const earlyWatch = found instanceof Promise ? server.store.watches.watch(watch, overtake) : undefined;
+    const earlyWatch = found instanceof Promise ? caller.scope.watches.watch(watch, overtake) : undefined;
     // Never await a synchronous result: a change during that gap would be missed.
     const result = found instanceof Promise ? await found : found;
     earlyWatch?.[Symbol.dispose]();
     const index = Math.max(1, result.index);
     const leftMs = deadlineMs - server.clock.monotonicMs();
-    const isRestored = server.store.changes.epoch !== epoch;
+    const isRestored = caller.scope.changes.epoch !== epoch;
     // A read in progress during the restore may have seen the old state.
     if (isRestored && isOvertaken) continue;
     const changed = index > options.MinQueryIndex || result.index < seenIndex || isRestored;
@@ -116,17 +115,17 @@ export async function waitForChange(
   watch: WatchSet,
   { leftMs, interrupt }: Wait,
 ): Promise<Woken> {
-  const { store, clock } = server;
-  const gate = wakeGateOf(store, clock);
+  const { clock, wakeGate: gate } = server;
+  const { scope } = caller;
   const woken = { isReleased: false, unchangedThrough: 0 };
-  caller.watchToken?.(store.recording(watch));
+  caller.watchToken?.(scope.cluster.recording(watch));
   const subscribe = (wake: () => void): Disposable => {
     let hasFired = false;
     const release = (): void => {
       woken.isReleased = true;
       wake();
     };
-    const watching = store.watches.watch(watch, () => {
+    const watching = scope.watches.watch(watch, () => {
       hasFired = true;
       wake();
     });
@@ -134,7 +133,7 @@ export async function waitForChange(
     const interrupting = interrupt?.(release);
     return {
       [Symbol.dispose]: () => {
-        woken.unchangedThrough = store.changes.lastIndex - (hasFired ? 1 : 0);
+        woken.unchangedThrough = scope.changes.lastIndex - (hasFired ? 1 : 0);
         watching[Symbol.dispose]();
         releasing[Symbol.dispose]();
         interrupting?.[Symbol.dispose]();
@@ -142,7 +141,7 @@ export async function waitForChange(
     };
   };
   await pauseOrChange(subscribe, { clock, delayMs: leftMs, signal: caller.signal });
-  const turn = gate.enter();
+  const turn = gate.enter(clock);
   if (turn !== undefined) await turn;
   const refreshing = caller.refresh?.();
   if (refreshing !== undefined) await refreshing;
@@ -153,22 +152,10 @@ export async function waitForChange(
  * Computes the deadline, shortened just after a restore. A client that was between two requests sends an index of the
  * old state, which the new state may share.
  */
-function deadlineOf(server: ServerContext, options: ReadOptions): number {
+function deadlineOf({ server, scope }: ScopedContext, options: ReadOptions): number {
   const nowMs = server.clock.monotonicMs();
-  const settledMs = lastRestoreMs(server) + afterRestoreMs;
+  const settledMs = server.restores.lastMs(scope, server.clock) + afterRestoreMs;
   return Math.min(nowMs + waitMs(server, options), settledMs > nowMs ? settledMs : Infinity);
-}
-
-const lastRestores = new WeakMap<Scope, { lastMs: number }>();
-
-/** Returns the monotonic time of the last restore since the store's first blocking read; `-Infinity` without one. */
-function lastRestoreMs({ store, clock }: ServerContext): number {
-  const known = lastRestores.get(store);
-  if (known !== undefined) return known.lastMs;
-  const made = { lastMs: -Infinity };
-  store.watches.onReplaced(() => (made.lastMs = clock.monotonicMs()));
-  lastRestores.set(store, made);
-  return made.lastMs;
 }
 
 function waitMs(server: ServerContext, options: ReadOptions): number {

@@ -33,8 +33,8 @@ export class CatalogAuthorizer {
   /** Folded names of the nodes that earlier steps removed. */
   readonly #removedNodes = new Set<string>();
 
-  constructor(store: Scope, authorizer: Authorizer) {
-    this.#store = store;
+  constructor(scope: Scope, authorizer: Authorizer) {
+    this.#store = scope;
     this.#authorizer = authorizer;
   }
 
@@ -103,24 +103,24 @@ export class CatalogAuthorizer {
 }
 
 /** A stored check keeps its `ServiceName` when its instance is renamed, so the instance decides. */
-function ownerOfCheck(store: Scope, { Node: node, ServiceID, ServiceName }: HealthCheck): Owner {
-  if (ServiceID === "") return { kind: "node", name: storedNodeName(store, node) };
-  return { kind: "service", name: getService(store, node, ServiceID)?.Service ?? ServiceName };
+function ownerOfCheck(scope: Scope, { Node: node, ServiceID, ServiceName }: HealthCheck): Owner {
+  if (ServiceID === "") return { kind: "node", name: storedNodeName(scope, node) };
+  return { kind: "service", name: getService(scope, node, ServiceID)?.Service ?? ServiceName };
 }
 
 /** Returns the stored spelling of a node name, which ACL rules apply to; `name` if the node is unknown. */
-export function storedNodeName(store: Scope, name: string): string {
-  return getNode(store, name)?.Node ?? name;
+export function storedNodeName(scope: Scope, name: string): string {
+  return getNode(scope, name)?.Node ?? name;
 }
 
 /**
  * Throws `PermissionDeniedError` unless the caller may write all that a completed registration changes. A service's
  * writer may send the node along unchanged.
  */
-export function authorizeRegistration(store: Scope, authorizer: Authorizer, request: RegisterRequest): void {
-  const catalogAuthorizer = new CatalogAuthorizer(store, authorizer);
+export function authorizeRegistration(scope: Scope, authorizer: Authorizer, request: RegisterRequest): void {
+  const catalogAuthorizer = new CatalogAuthorizer(scope, authorizer);
   if (request.Service !== null) catalogAuthorizer.writeService(request.Node, request.Service);
-  if (changesNode(getNode(store, request.Node), request)) catalogAuthorizer.setNode(request);
+  if (changesNode(getNode(scope, request.Node), request)) catalogAuthorizer.setNode(request);
   for (const check of request.Checks ?? []) if (check !== null) catalogAuthorizer.writeCheck(check);
 }
 
@@ -143,20 +143,20 @@ function changesNode(known: Node | undefined, request: RegisterRequest): boolean
  * `PermissionDeniedError`, or `RpcError` for an unknown ID.
  */
 export function authorizeDeregistration(
-  store: Scope,
+  scope: Scope,
   authorizer: Authorizer,
   request: Pick<DeregisterRequest, "Node" | "ServiceID" | "CheckID">,
 ): void {
-  const node = storedNodeName(store, request.Node);
+  const node = storedNodeName(scope, request.Node);
   if (authorizer.may("node:write", node)) return;
   if (request.ServiceID !== "") {
-    const service = getService(store, node, request.ServiceID);
+    const service = getService(scope, node, request.ServiceID);
     if (service === undefined) throw new RpcError(`Unknown service ID '${request.ServiceID}'`);
     return requirePermission(authorizer, "service:write", service.Service);
   }
   if (request.CheckID === "") throw permissionDenied(authorizer, "node:write", node);
-  const check = getCheck(store, node, request.CheckID);
+  const check = getCheck(scope, node, request.CheckID);
   if (check === undefined) throw new RpcError(`Unknown check ID '${request.CheckID}'`);
-  const { kind, name } = ownerOfCheck(store, check);
+  const { kind, name } = ownerOfCheck(scope, check);
   requirePermission(authorizer, `${kind}:write`, name);
 }

@@ -5,15 +5,12 @@ import type { ChangeStamp } from "../wire/structs/kv.ts";
 import type { Caller, ServerContext } from "./context.ts";
 import { findOlderServer } from "./mixed-cluster.ts";
 import { kvHistoryLog } from "../state/kv/tables.ts";
+import type { Scope } from "../state/store/scope.ts";
 
-type Cluster = Pick<ServerContext, "clock" | "consensus" | "pool" | "settings">;
+type Cluster = Pick<ServerContext, "consensus" | "pool" | "settings">;
 
 /** Listing the members costs too much for each write. */
 const recheckMs = 1000;
-const lastChecks = new WeakMap<
-  Cluster["consensus"],
-  { readonly atMs: number; readonly older: string | undefined }
->();
 
 /** Names a server below a feature level. Only Raft peers count: a stray gossip member must not discard a history. */
 export function findOlderPeer({ consensus, pool, settings }: Cluster, level: number): string | undefined {
@@ -22,23 +19,23 @@ export function findOlderPeer({ consensus, pool, settings }: Cluster, level: num
   return findOlderServer({ pool: { members }, settings }, level);
 }
 
-function olderPeer(cluster: Cluster): string | undefined {
+function olderPeer(cluster: ServerContext): string | undefined {
   const atMs = cluster.clock.monotonicMs();
-  const last = lastChecks.get(cluster.consensus);
-  if (last !== undefined && atMs - last.atMs < recheckMs) return last.older;
-  const older = findOlderPeer(cluster, featureLevels.addedFields);
-  lastChecks.set(cluster.consensus, { atMs, older });
-  return older;
+  const last = cluster.olderPeerCheck;
+  if (atMs - last.atMs < recheckMs) return last.older;
+  last.older = findOlderPeer(cluster, featureLevels.addedFields);
+  last.atMs = atMs;
+  return last.older;
 }
 
 /** A peer that gossip does not know yet is assumed to keep the history, so that a restart loses nothing. */
-export function allServersKeepHistory(server: Cluster): boolean {
+export function allServersKeepHistory(server: ServerContext): boolean {
   return olderPeer(server) === undefined;
 }
 
 /** Reports whether the history must be discarded, and logs that it will be. */
-export function announceDiscard(server: Cluster & Pick<ServerContext, "log" | "store">): boolean {
-  const { timeMs, bytes } = kvHistoryLog.read(server.store);
+export function announceDiscard(server: ServerContext, scope: Scope): boolean {
+  const { timeMs, bytes } = kvHistoryLog.read(scope);
   const older = olderPeer(server);
   if (older === undefined || timeMs === 0) return false;
   server.log.warn("discarding the key history, because a Raft peer does not keep it", {
@@ -48,16 +45,16 @@ export function announceDiscard(server: Cluster & Pick<ServerContext, "log" | "s
   return true;
 }
 
-/** Returns `null` while a server keeps no history. Without a caller, the leader itself is the author. */
+/** Returns `null` while a server keeps no history. Without an authorizer, the leader itself is the author. */
 export function changeStamp(
   server: ServerContext,
-  caller: Caller | undefined,
+  caller: Pick<Caller, "scope"> & Partial<Pick<Caller, "authorizer">>,
   Cause = "",
 ): ChangeStamp | null {
   if (!allServersKeepHistory(server)) {
-    announceDiscard(server);
+    announceDiscard(server, caller.scope);
     return null;
   }
-  const accessor = caller?.authorizer.accessor ?? "";
+  const accessor = caller.authorizer?.accessor ?? "";
   return { Time: server.clock.wallMs(), AccessorID: accessor === serverTokenKey ? "" : accessor, Cause };
 }

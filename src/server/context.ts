@@ -19,6 +19,7 @@ import type { AclReplicationTracker } from "./leader/acl-replication/status.ts";
 import type { ClusterView } from "./leader/autopilot/autopilot-core.ts";
 import type { PeeringDeps } from "./peering/deps.ts";
 import type { WriteThrough } from "./federation/write-through.ts";
+import type { RequestState } from "./request-state.ts";
 import type { Scope } from "../state/store/scope.ts";
 
 /** Settings that endpoints depend on. */
@@ -38,11 +39,10 @@ export interface ServerSettings extends IntentionSettings {
   readonly locality?: Locality;
 }
 
-export interface ServerContext {
+/** The services of a server. It has no store: an endpoint reads through `Caller.scope`. */
+export interface ServerContext extends RequestState {
   readonly settings: ServerSettings;
   readonly consensus: Consensus;
-  /** The cluster's scope, which cannot commit, restore or roll back. */
-  readonly store: Scope;
   readonly clock: Clock;
   readonly log: Log;
   readonly metrics: Metrics;
@@ -85,6 +85,18 @@ export interface ServerContext {
   readonly peering?: PeeringDeps;
   /** Failover targets of prepared queries; absent without a WAN pool. */
   readonly otherDatacenters?: QueryDatacenters;
+}
+
+/** The context of code that serves no request, such as the leader's routines and peering streams. */
+export interface RootContext extends ServerContext {
+  /** The cluster's scope, which cannot commit, restore or roll back. */
+  readonly store: Scope;
+}
+
+/** The arguments of an endpoint's helper that reads the state, but checks no permission. */
+export interface ScopedContext {
+  readonly server: ServerContext;
+  readonly scope: Scope;
 }
 
 /** The file with which an operator allows another ACL bootstrap. */

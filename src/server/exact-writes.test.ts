@@ -26,11 +26,14 @@ async function leader() {
     };
     const request = RegisterRequest.fromJson(json, "", "input");
     await propose(server.consensus, registerCommand, request);
-    await storeUncompared(server, request);
+    await storeUncompared({ server, scope: server.store }, request);
   };
   await register("/old", "1s");
   const txn = (...ops: JsonValue[]) =>
-    proposeTxn(server, TxnRequest.make({ Ops: txnOps(ops, { datacenter: "dc1", kvValueBytesMax: 9 }) }));
+    proposeTxn(
+      { server, scope: server.store },
+      TxnRequest.make({ Ops: txnOps(ops, { datacenter: "dc1", kvValueBytesMax: 9 }) }),
+    );
   return { server, store, register, txn };
 }
 
@@ -72,7 +75,10 @@ test("a service is deregistered even if a check spells its ID differently", asyn
   const { server, store, txn } = await leader();
   await txn({ Check: { Verb: "set", Check: { Node: "n", CheckID: "d", ServiceID: "S" } } });
   expect(
-    await proposeDeregistration(server, DeregisterRequest.make({ Node: "n", ServiceID: "S" })),
+    await proposeDeregistration(
+      { server, scope: server.store },
+      DeregisterRequest.make({ Node: "n", ServiceID: "S" }),
+    ),
   ).toBeUndefined();
   expect([getService(store, "n", "s"), getCheck(store, "n", "d")]).toEqual([undefined, undefined]);
 });

@@ -18,13 +18,19 @@ import type { ServerContext } from "./context.ts";
 import type { Scope } from "../state/store/scope.ts";
 import { Refusal } from "../state/store/refusal.ts";
 
-type Leader = Pick<ServerContext, "store" | "consensus">;
+interface Leader {
+  readonly server: Pick<ServerContext, "consensus">;
+  readonly scope: Scope;
+}
 
 /** Proposes a transaction and maps results and errors back to the given operations. Rejects if the proposal fails. */
-export async function proposeTxn({ store, consensus }: Leader, request: TxnRequest): Promise<TxnResponse> {
+export async function proposeTxn(
+  { scope, server: { consensus } }: Leader,
+  request: TxnRequest,
+): Promise<TxnResponse> {
   const given = request.Ops ?? [];
   if (given.every(({ KV }) => KV !== null)) return propose(consensus, txnCommand, request);
-  const steps = given.map((op) => stepsOf(store, op));
+  const steps = given.map((op) => stepsOf(scope, op));
   const origins = steps.flatMap((ops, at) => ops.map(() => at));
   const { Results, Errors } = await propose(consensus, txnCommand, { ...request, Ops: steps.flat() });
   if (Errors === null) return { Results: Results && resultsOfLastSteps(Results, steps), Errors };
@@ -57,10 +63,10 @@ function hasRowResult({ KV, Node, Service, Check }: TxnOp): boolean {
 
 /** Proposes a deregistration, after removing the checks that would block it. Rejects if a proposal fails. */
 export async function proposeDeregistration(
-  { store, consensus }: Leader,
+  { scope, server: { consensus } }: Leader,
   request: DeregisterRequest,
 ): Promise<Refusal | undefined> {
-  const blocking = request.ServiceID === "" ? [] : misspelledChecks(store, request.Node, request.ServiceID);
+  const blocking = request.ServiceID === "" ? [] : misspelledChecks(scope, request.Node, request.ServiceID);
   for (const { CheckID } of blocking)
     await propose(consensus, deregisterCommand, { ...request, ServiceID: "", CheckID });
   return propose(consensus, deregisterCommand, request);
@@ -70,11 +76,11 @@ export async function proposeDeregistration(
 export async function storeUncompared(leader: Leader, request: RegisterRequest): Promise<void> {
   const { Node, Service: service } = request;
   const Ops: TxnOp[] = [];
-  const stored = service === null ? undefined : getService(leader.store, Node, service.ID);
+  const stored = service === null ? undefined : getService(leader.scope, Node, service.ID);
   const Service = service && amended(stored, service, uncompared.service);
   if (Service) Ops.push(TxnOp.make({ Service: { Verb: "cas", Node, Service } }));
   for (const check of request.Checks ?? []) {
-    const Check = check && amended(getCheck(leader.store, Node, check.CheckID), check, uncompared.check);
+    const Check = check && amended(getCheck(leader.scope, Node, check.CheckID), check, uncompared.check);
     if (Check) Ops.push(TxnOp.make({ Check: { Verb: "cas", Check } }));
   }
   // A stale index means that a later write has replaced the row.
@@ -89,7 +95,7 @@ function amended<T extends object>(stored: T | undefined, given: T, members: Par
 }
 
 /** Returns the operations to log for a given one. The last one gives its result. */
-function stepsOf(store: Scope, op: TxnOp): readonly TxnOp[] {
+function stepsOf(scope: Scope, op: TxnOp): readonly TxnOp[] {
   const { KV, Node: node, Service: service, Check: check } = op;
   const verb = KV === null ? (node ?? service ?? check)?.Verb : undefined;
   if (verb !== "set" && verb !== "cas") return [op];
@@ -98,7 +104,7 @@ function stepsOf(store: Scope, op: TxnOp): readonly TxnOp[] {
   if (service !== null) {
     const row = service.Service;
     if (
-      amended(getService(store.peer(row.PeerName), service.Node, row.ID), row, uncompared.service) ===
+      amended(getService(scope.peer(row.PeerName), service.Node, row.ID), row, uncompared.service) ===
       undefined
     )
       return [op];
@@ -111,7 +117,7 @@ function stepsOf(store: Scope, op: TxnOp): readonly TxnOp[] {
   if (check === null) return [op];
   const row = check.Check;
   const set = { ...op, Check: { ...check, Verb: "set" } };
-  if (amended(getCheck(store.peer(row.PeerName), row.Node, row.CheckID), row, uncompared.check) === undefined)
+  if (amended(getCheck(scope.peer(row.PeerName), row.Node, row.CheckID), row, uncompared.check) === undefined)
     return verb === "cas" ? [op, set] : [op];
   return [{ ...op, Check: { ...check, Check: { ...row, Notes: `${row.Notes}.` } } }, set];
 }

@@ -11,35 +11,35 @@ type Instances = readonly CheckServiceNode[];
 
 /** Returns the rule for local instances of `service`, or for its proxies; `undefined` if it has no share. */
 export function floorRuleOf(
-  store: Scope,
+  scope: Scope,
   { service, instances }: { readonly service: string; readonly instances: Instances },
 ): FloorRule | undefined {
-  const MinHealthyPercent = floorPercent(store, service);
+  const MinHealthyPercent = floorPercent(scope, service);
   if (MinHealthyPercent === 0) return undefined;
   const Service = foldName(service);
   // A proxy depends on the maintenance of the instance behind it.
-  const covered = store.coveredBy(catalogTopics.healthOf(service));
+  const covered = scope.coveredBy(catalogTopics.healthOf(service));
   const drained = instances.filter((one) => proxiesMaintenance(covered, one)).map(instanceId);
   return { Service, MinHealthyPercent, drained };
 }
 
 /** Returns the index of the inputs of `floorRuleOf`. */
-export function floorRuleIndex(store: Scope, service: string): number {
-  const index = floorIndex(store, service);
+export function floorRuleIndex(scope: Scope, service: string): number {
+  const index = floorIndex(scope, service);
   return index === 0
     ? 0
-    : Math.max(index, store.maxIndex(serviceIndexName(service)) || store.maxIndex(extinctionIndex));
+    : Math.max(index, scope.maxIndex(serviceIndexName(service)) || scope.maxIndex(extinctionIndex));
 }
 
 /** Returns all instances of a service with its rule; `undefined` if it has no share. */
 export function flooredService(
-  store: Scope,
+  scope: Scope,
   service: string,
 ): { readonly instances: Instances; readonly rule: FloorRule } | undefined {
-  if (floorPercent(store, service) === 0) return undefined;
-  return store.cached(`floor ${foldName(service)}`, (scope) => {
-    const instances = checkServiceNodes(scope, { service, connect: false, tags: undefined });
-    const rule = floorRuleOf(scope, { service, instances });
+  if (floorPercent(scope, service) === 0) return undefined;
+  return scope.cached(`floor ${foldName(service)}`, (recording) => {
+    const instances = checkServiceNodes(recording, { service, connect: false, tags: undefined });
+    const rule = floorRuleOf(recording, { service, instances });
     return rule && { instances, rule };
   });
 }

@@ -28,14 +28,14 @@ export function serverMembers(pool: Pick<MemberPool, "members">): ServerMember[]
 }
 
 /** Converts a server member for autopilot. */
-export function toKnownServer(store: Scope, { member, info, address }: ServerMember): KnownServer {
+export function toKnownServer(scope: Scope, { member, info, address }: ServerMember): KnownServer {
   return {
     id: info.id,
     name: member.name,
     address,
     nodeStatus: nodeStatusOf(member.status),
     version: info.build,
-    meta: (info.id === "" ? undefined : getNodeById(store, info.id))?.Meta ?? null,
+    meta: (info.id === "" ? undefined : getNodeById(scope, info.id))?.Meta ?? null,
     raftVersion: info.raftVersion,
     isReadReplica: info.nonVoter,
     keepsRoles: findNonProconsulServer([member], info.datacenter, featureLevels.operations) === undefined,

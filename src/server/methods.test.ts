@@ -66,7 +66,7 @@ const ownMethods = new Set([
 ]);
 
 const all = [
-  ...serverEndpoints,
+  ...serverEndpoints(),
   ...loginEndpoints({} as LoginHttp),
   ...gossipEndpoints({} as GossipDependencies),
 ];

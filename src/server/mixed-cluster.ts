@@ -14,12 +14,12 @@ import {
 import { additionText, requiredLevel } from "../wire/rpc/additions.ts";
 import { olderServerText } from "../wire/rpc/error-text.ts";
 import { RpcError } from "../wire/rpc/method.ts";
-import type { ServerContext } from "./context.ts";
+import type { ServerContext, RootContext } from "./context.ts";
 import { storedAdditions } from "./stored-additions.ts";
 import type { Scope } from "../state/store/scope.ts";
 
 type Cluster = Pick<ServerContext, "settings"> & { readonly pool: Pick<ServerContext["pool"], "members"> };
-type StoringCluster = Cluster & Pick<ServerContext, "store">;
+type StoringCluster = Cluster & Pick<RootContext, "store">;
 
 /** Returns the name of a server below a feature level, if any. The default is `featureLevels.addedFields`. */
 export function findOlderServer(
@@ -41,9 +41,9 @@ export function requireProconsulServers(cluster: Cluster, subject: string, level
 const shownMax = 5;
 
 /** Lists the first few stored additions that a server of `serverLevel` would drop; "" if there are none. */
-function listAdditions(store: Scope, serverLevel: number): string {
+function listAdditions(scope: Scope, serverLevel: number): string {
   const shown: string[] = [];
-  for (const { clause, level } of storedAdditions(store)) {
+  for (const { clause, level } of storedAdditions(scope)) {
     if (level <= serverLevel) continue;
     if (shown.length === shownMax) return `${shown.join(", ")}, and more`;
     shown.push(clause);
@@ -51,10 +51,10 @@ function listAdditions(store: Scope, serverLevel: number): string {
   return shown.join(", ");
 }
 
-/** Explains why `member` cannot be a Raft peer, if it is an older server that cannot hold the state of `store`. */
-export function olderPeerProblem(store: Scope, member: Member, datacenter: string): string | undefined {
+/** Explains why `member` cannot be a Raft peer, if it is an older server that cannot hold the state of `scope`. */
+export function olderPeerProblem(scope: Scope, member: Member, datacenter: string): string | undefined {
   if (findNonProconsulServer([member], datacenter, ownFeatureLevel) === undefined) return undefined;
-  const additions = listAdditions(store, featureLevelOf(member));
+  const additions = listAdditions(scope, featureLevelOf(member));
   if (additions === "") return undefined;
   return `${member.name} is not added as a Raft peer, because it does not run a current Proconsul and would lose stored data: ${additions}. Remove these to let it join`;
 }

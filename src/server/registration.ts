@@ -85,7 +85,7 @@ function completeCheck(check: HealthCheck, node: string): HealthCheck {
  * Throws `RpcError` for a check of another node, or of a service that is neither stored nor in the request. The request
  * must be normalized.
  */
-export function checkServicesOfChecks(store: Scope, request: RegisterRequest): void {
+export function checkServicesOfChecks(scope: Scope, request: RegisterRequest): void {
   for (const check of request.Checks ?? []) {
     if (check === null) continue;
     const { Node: node, CheckID: id, ServiceID: service } = check;
@@ -95,7 +95,7 @@ export function checkServicesOfChecks(store: Scope, request: RegisterRequest): v
       );
     }
     if (service === "" || service === request.Service?.ID) continue;
-    if (getService(store, request.Node, service) === undefined)
+    if (getService(scope, request.Node, service) === undefined)
       throw new RpcError(`Unknown service ID '${service}' for check ID '${id}'`);
   }
 }

@@ -6,7 +6,7 @@ import { WatchSet } from "../state/store/watch.ts";
 import { kvsGet } from "../wire/rpc/methods.ts";
 import { KeyRequest } from "../wire/structs/kv.ts";
 import { AclWorld, rootSecret } from "./acl/testing/kit.ts";
-import type { ServerContext } from "./context.ts";
+import type { RootContext } from "./context.ts";
 import { serverEndpoints } from "./server-endpoints.ts";
 import { Server } from "./server.ts";
 import { must } from "../lib/assert.ts";
@@ -18,7 +18,7 @@ async function leader(leaseMs: number) {
   const { context, store, clock } = world;
   const recorder = new AclRecorder(clock);
   let lead: (isLeading: boolean, term: number) => void = () => undefined;
-  const consensus: ServerContext["consensus"] = {
+  const consensus: RootContext["consensus"] = {
     ...context.consensus,
     status: () => ({ ...context.consensus.status(), leaseMs }),
     onLeadership: (listener) => {
@@ -27,7 +27,7 @@ async function leader(leaseMs: number) {
     },
   };
   const access = Object.assign(must(context.access, "ACLs are on"), { recorder });
-  const server = new Server({ ...context, consensus, access }, serverEndpoints);
+  const server = new Server({ ...context, consensus, access }, serverEndpoints());
   await settled();
   const events: string[] = [];
   const guarantee = async (given: Partial<KeyRequest> = {}): Promise<number | undefined> => {

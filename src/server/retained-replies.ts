@@ -10,7 +10,7 @@ import { aclTokens } from "../state/acl/tables.ts";
 import { WatchSet } from "../state/store/watch.ts";
 import type { Confirmation, Dependency, Guarantee } from "../wire/rpc/dependency.ts";
 import type { TokenCaller } from "./caller.ts";
-import type { ServerContext } from "./context.ts";
+import type { RootContext } from "./context.ts";
 
 /** A read that this server has just served. */
 export interface ServedRead {
@@ -25,11 +25,11 @@ export interface ServedRead {
 }
 
 export class RetainedReplies {
-  readonly #server: ServerContext;
+  readonly #server: RootContext;
   readonly #revokers = new Set<() => void>();
   #generation = 0;
 
-  constructor(server: ServerContext) {
+  constructor(server: RootContext) {
     this.#server = server;
     server.access?.recorder?.onStart(() => this.outdateAll());
   }

@@ -7,7 +7,7 @@ import { catalogNodes, catalogNodeServices, statusLeader } from "../wire/rpc/met
 import { Node } from "../wire/structs/catalog.ts";
 import { DCSpecificRequest, NodeSpecificRequest } from "../wire/structs/common.ts";
 import { catalogEndpoints } from "./endpoints/catalog.ts";
-import type { ServerContext } from "./context.ts";
+import type { RootContext } from "./context.ts";
 import { Server } from "./server.ts";
 import { statusEndpoints } from "./endpoints/status.ts";
 import { InstantConsensus, testContext } from "./testing/kit.ts";
@@ -36,7 +36,7 @@ function serverOn(consensus: Consensus, store: StateStore, hurried: boolean): Se
     return { [Symbol.dispose]: () => undefined };
   };
   const clock: Clock = { ...base.clock, monotonicMs: () => monotonicMs(nowMs), after };
-  const context: ServerContext = hurried ? { ...base, clock } : base;
+  const context: RootContext = hurried ? { ...base, clock } : base;
   return new Server(context, [...catalogEndpoints, ...statusEndpoints]);
 }
 

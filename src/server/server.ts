@@ -21,14 +21,13 @@ import type { Confirmation, Dependency, RetainedReply } from "../wire/rpc/depend
 import { onlyWhile } from "../wire/rpc/retained.ts";
 import type { RpcService } from "../rpc/service.ts";
 import { WatchSet } from "../state/store/watch.ts";
-import type { AnyEndpoint, Caller, Endpoint, ServerContext } from "./context.ts";
+import type { AnyEndpoint, Caller, Endpoint, RootContext } from "./context.ts";
 import { contactMeta } from "./blocking.ts";
 import { TokenCaller } from "./caller.ts";
 import { trackCatchUp } from "./catching-up.ts";
 import { handleAuthorized } from "./reauthorize.ts";
 import { RetainedReplies } from "./retained-replies.ts";
 import { HoldTime, type ForwardedCall, type Forwarder, type LeaderAddress } from "./forward.ts";
-import { wakeGateOf } from "./wake-gate.ts";
 import { refuseDroppedWrite } from "../wire/rpc/additions.ts";
 
 /** Retry jitter is at most the hold timeout divided by this. */
@@ -54,7 +53,7 @@ function datacenterOf(request: unknown): string | undefined {
 }
 
 export class Server implements RpcService {
-  readonly #context: ServerContext;
+  readonly #context: RootContext;
   readonly #forwarder: Forwarder | undefined;
   readonly #endpoints = new Map<string, Endpoint<unknown, unknown>>();
   readonly #paths = new Map<string, RpcMethod<unknown, unknown>>();
@@ -73,7 +72,7 @@ export class Server implements RpcService {
   #leadership = 0;
 
   /** Without a forwarder, requests that need another server fail with no leader. */
-  constructor(context: ServerContext, endpoints: readonly AnyEndpoint[], forwarder?: Forwarder) {
+  constructor(context: RootContext, endpoints: readonly AnyEndpoint[], forwarder?: Forwarder) {
     this.#context = context;
     this.#forwarder = forwarder;
     this.#replies = new RetainedReplies(context);
@@ -133,7 +132,7 @@ export class Server implements RpcService {
     this.#wakeAll();
   }
 
-  get context(): ServerContext {
+  get context(): RootContext {
     return this.#context;
   }
 
@@ -273,7 +272,7 @@ export class Server implements RpcService {
 
   /** Ends the waiting blocking queries with their current results. Returns their number. */
   releaseQueries(): number {
-    return wakeGateOf(this.#context.store, this.#context.clock).releaseAll();
+    return this.#context.wakeGate.releaseAll();
   }
 
   close(): void {

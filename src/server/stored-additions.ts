@@ -33,22 +33,22 @@ function* additionsIn<T>(
 }
 
 /** Yields at most one addition per row. */
-export function* storedAdditions(store: Scope): Iterable<StoredAddition> {
-  const entries = readConfigEntries(store, "");
+export function* storedAdditions(scope: Scope): Iterable<StoredAddition> {
+  const entries = readConfigEntries(scope, "");
   yield* additionsIn(entries, AnyConfigEntry, (entry) => `${entry.Kind} ${quoteGo(nameOfEntry(entry))}`);
-  for (const { ID, BindType } of aclBindingRules.all(store))
+  for (const { ID, BindType } of aclBindingRules.all(scope))
     if (addedBindTypes.has(BindType))
       yield {
         clause: `binding rule ${ID} has the BindType ${quoteGo(BindType)}`,
         level: featureLevels.addedFields,
       };
-  yield* additionsIn(aclAuthMethods.all(store), AclAuthMethod, ({ Name }) => `auth method ${quoteGo(Name)}`);
-  yield* additionsIn(aclRoles.all(store), AclRole, ({ Name }) => `role ${quoteGo(Name)}`);
+  yield* additionsIn(aclAuthMethods.all(scope), AclAuthMethod, ({ Name }) => `auth method ${quoteGo(Name)}`);
+  yield* additionsIn(aclRoles.all(scope), AclRole, ({ Name }) => `role ${quoteGo(Name)}`);
   yield* additionsIn(
-    services.all(store).map(({ row }) => row),
+    services.all(scope).map(({ row }) => row),
     NodeService,
     ({ ID }) => `service ${quoteGo(ID)}`,
   );
-  yield* additionsIn(checks.all(store), HealthCheck, ({ CheckID }) => `check ${quoteGo(CheckID)}`);
-  yield* additionsIn(aclTokens.all(store), AclToken, ({ AccessorID }) => `token ${AccessorID}`);
+  yield* additionsIn(checks.all(scope), HealthCheck, ({ CheckID }) => `check ${quoteGo(CheckID)}`);
+  yield* additionsIn(aclTokens.all(scope), AclToken, ({ AccessorID }) => `token ${AccessorID}`);
 }

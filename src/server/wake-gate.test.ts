@@ -4,11 +4,11 @@ import { WakeGate } from "./wake-gate.ts";
 
 test("a few waiters pass immediately, and many pass in ordered groups", async () => {
   const clock = new ManualClock();
-  const gate = new WakeGate(clock);
+  const gate = new WakeGate();
   const gone: number[] = [];
   const enter = (from: number, through: number): void => {
     for (let one = from; one < through; one += 1) {
-      const turn = gate.enter();
+      const turn = gate.enter(clock);
       if (turn === undefined) gone.push(one);
       else void turn.then(() => gone.push(one));
     }
@@ -27,6 +27,6 @@ test("a few waiters pass immediately, and many pass in ordered groups", async ()
   expect(Math.max(...counts.map((count, at) => count - (counts[at - 1] ?? 60)))).toBeLessThan(100);
   expect(gone).toEqual(Array.from({ length: 410 }, (_, at) => at));
   await clock.pass(10);
-  expect(gate.enter()).toBeUndefined();
+  expect(gate.enter(clock)).toBeUndefined();
   expect(clock.timerCount).toBe(0);
 });

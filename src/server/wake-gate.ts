@@ -5,7 +5,6 @@
  * the server its leadership.
  */
 import type { Clock } from "../lib/clock.ts";
-import type { Scope } from "../state/store/scope.ts";
 
 /** A few milliseconds of work. */
 const groupMax = 64;
@@ -13,19 +12,14 @@ const groupMax = 64;
 const groupMs = 5;
 
 export class WakeGate {
-  readonly #clock: Clock;
   #groupEndMs = 0;
   #count = 0;
   #waiting: (() => void)[] = [];
   readonly #sleeping = new Set<() => void>();
 
-  constructor(clock: Clock) {
-    this.#clock = clock;
-  }
-
   /** Returns `undefined` to proceed immediately, or a promise to wait for. */
-  enter(): Promise<void> | undefined {
-    const nowMs = this.#clock.monotonicMs();
+  enter(clock: Clock): Promise<void> | undefined {
+    const nowMs = clock.monotonicMs();
     if (this.#waiting.length === 0) {
       if (nowMs >= this.#groupEndMs) {
         this.#groupEndMs = nowMs + groupMs;
@@ -33,7 +27,7 @@ export class WakeGate {
       }
       this.#count += 1;
       if (this.#count <= groupMax) return undefined;
-      this.#clock.after(1, () => this.#releaseGroup());
+      clock.after(1, () => this.#releaseGroup(clock));
     }
     return new Promise((resolve) => this.#waiting.push(resolve));
   }
@@ -51,21 +45,10 @@ export class WakeGate {
     return sleeping.length;
   }
 
-  #releaseGroup(): void {
+  #releaseGroup(clock: Clock): void {
     const waiting = this.#waiting;
     this.#waiting = waiting.slice(groupMax);
-    if (this.#waiting.length > 0) this.#clock.after(1, () => this.#releaseGroup());
+    if (this.#waiting.length > 0) clock.after(1, () => this.#releaseGroup(clock));
     for (const goOn of waiting.slice(0, groupMax)) goOn();
   }
-}
-
-/** One gate per store, whose readers share an event loop. */
-const gates = new WeakMap<Scope, WakeGate>();
-
-export function wakeGateOf(store: Scope, clock: Clock): WakeGate {
-  const known = gates.get(store);
-  if (known !== undefined) return known;
-  const made = new WakeGate(clock);
-  gates.set(store, made);
-  return made;
 }

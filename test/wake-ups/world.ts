@@ -16,7 +16,7 @@ import { soloGossip } from "../../src/main/server/server.ts";
 import { LocalAccess } from "../../src/server/acl/local-access.ts";
 import { loginEndpoints } from "../../src/server/acl/login.ts";
 import { rootSecret } from "../../src/server/acl/testing/kit.ts";
-import type { ServerContext } from "../../src/server/context.ts";
+import type { RootContext } from "../../src/server/context.ts";
 import { gossipEndpoints } from "../../src/server/endpoints/gossip.ts";
 import { AclMaintenance } from "../../src/server/leader/acl-maintenance.ts";
 import { gatewayBinding } from "../../src/server/leader/mesh/gateway-binding.ts";
@@ -62,17 +62,17 @@ const clock: Clock = {
   },
 };
 
-function accessOf(store: Scope): LocalAccess {
-  return new LocalAccess({ store, clock, settings: testAccess(() => allowAll).settings });
+function accessOf(scope: Scope): LocalAccess {
+  return new LocalAccess({ store: scope, clock, settings: testAccess(() => allowAll).settings });
 }
 
-function serverOf(context: ServerContext): Server {
+function serverOf(context: RootContext): Server {
   const extra = [...loginEndpoints(refuse), ...gossipEndpoints(soloGossip("n1"))];
-  return new Server(context, [...serverEndpoints, ...extra, ...leaseEndpoints(new LeaseStore(context))]);
+  return new Server(context, [...serverEndpoints(), ...extra, ...leaseEndpoints(new LeaseStore(context))]);
 }
 
 export class World {
-  readonly context: ServerContext;
+  readonly context: RootContext;
   readonly server: Server;
   /** Sends a request with the management token. */
   readonly send: (request: TestRequest) => Promise<Answer>;

@@ -39,9 +39,9 @@ class World {
     ...dumpEndpoints,
     ...healthEndpoints,
     ...kvEndpoints,
-    ...kvFindEndpoints,
+    ...kvFindEndpoints(),
     ...sessionEndpoints,
-    ...streamEndpoints,
+    ...streamEndpoints(),
   ]);
   readonly #app = createApp({
     routes: [...catalogRoutes, ...healthRoutes, ...kvRoutes, ...sessionRoutes, ...uiRoutes],

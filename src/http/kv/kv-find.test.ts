@@ -60,7 +60,7 @@ async function send(
 beforeEach(async () => {
   const store = new StateStore();
   const consensus = new InstantConsensus(stateMachine(store));
-  server = new Server(testContext(store, consensus), [...kvEndpoints, ...kvFindEndpoints]);
+  server = new Server(testContext(store, consensus), [...kvEndpoints, ...kvFindEndpoints()]);
   await consensus.barrier();
   for (const [key, value] of [
     ["app/db/host", "pg"],

@@ -4,7 +4,7 @@ import type { Consensus } from "../../ports/consensus.ts";
 import { silentLog } from "../../lib/log.ts";
 import { noMetrics } from "../../lib/metrics.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
-import type { ServerContext } from "../../server/context.ts";
+import type { RootContext } from "../../server/context.ts";
 import { kvEndpoints } from "../../server/endpoints/kv/kv.ts";
 import { createLockDelays } from "../../server/leader/lock-delays.ts";
 import { importedWriteText } from "../../server/registration.ts";
@@ -24,6 +24,7 @@ import { txnRoutes } from "./txn-routes.ts";
 import type { HttpResponse } from "../types.ts";
 import { ensureCheck } from "../../state/catalog/checks.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
+import { newRequestState } from "../../server/request-state.ts";
 
 type Send = (method: string, url: string, body?: string) => Promise<HttpResponse & { readonly text: string }>;
 
@@ -56,7 +57,8 @@ function world(): { readonly send: Send; readonly clock: ManualClock; readonly s
     },
   } as unknown as Consensus;
   let uuids = 0;
-  const context: ServerContext = {
+  const context: RootContext = {
+    ...newRequestState(),
     settings: {
       datacenter: "dc1",
       primaryDatacenter: "dc1",
@@ -78,7 +80,7 @@ function world(): { readonly send: Send; readonly clock: ManualClock; readonly s
     lockDelays,
     pool: testPool,
     // Unused by these tests.
-    ...({} as Pick<ServerContext, "autopilot" | "coordinates" | "initialAutopilot">),
+    ...({} as Pick<RootContext, "autopilot" | "coordinates" | "initialAutopilot">),
     sessionTimers: createSessionTimers({
       clock,
       log: silentLog,

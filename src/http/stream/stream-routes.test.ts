@@ -34,7 +34,7 @@ class TestApp {
 
   constructor(rpc?: Rpc, clock = stoppedClock) {
     const consensus = new InstantConsensus(stateMachine(this.store));
-    const server = new Server(testContext(this.store, consensus), [...kvEndpoints, ...streamEndpoints]);
+    const server = new Server(testContext(this.store, consensus), [...kvEndpoints, ...streamEndpoints()]);
     const agent = { clock, events: this.events } as unknown as Agent;
     this.#app = createApp({
       routes: [...kvRoutes, ...createStreamRoutes(agent)],

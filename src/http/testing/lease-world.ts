@@ -2,7 +2,7 @@
 import { testAccess } from "../../acl/testing/kit.ts";
 import type { Member } from "../../ports/members.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
-import type { ServerContext } from "../../server/context.ts";
+import type { RootContext } from "../../server/context.ts";
 import type { LeaderRoutine } from "../../server/leader/leader-routine.ts";
 import { leaseEndpoints } from "../../server/leases/endpoints.ts";
 import { leaseExpiry } from "../../server/leases/expiry.ts";
@@ -20,7 +20,7 @@ export class LeaseWorld {
   readonly store = new StateStore();
   readonly clock = new ManualClock();
   readonly members: Member[] = [testPool.localMember()];
-  readonly context: ServerContext;
+  readonly context: RootContext;
   readonly rpc: Server;
   readonly leases: LeaseStore;
   readonly expiry: LeaderRoutine;
@@ -35,7 +35,10 @@ export class LeaseWorld {
     const base = testContext(store, new InstantConsensus(stateMachine(store)));
     this.context = { ...base, clock, pool, uuid, access: testAccess(authorizerOf) };
     const leases = new LeaseStore(this.context);
-    const rpc = new Server(this.context, [...serverEndpoints, ...(hasLeases ? leaseEndpoints(leases) : [])]);
+    const rpc = new Server(this.context, [
+      ...serverEndpoints(),
+      ...(hasLeases ? leaseEndpoints(leases) : []),
+    ]);
     this.rpc = rpc;
     this.leases = leases;
     this.expiry = leaseExpiry(this.context, leases);

@@ -3,7 +3,7 @@ import { testAccess } from "../../acl/testing/kit.ts";
 import { silentLog } from "../../lib/log.ts";
 import type { Member } from "../../ports/members.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
-import type { ServerContext } from "../../server/context.ts";
+import type { RootContext } from "../../server/context.ts";
 import { serverEndpoints } from "../../server/server-endpoints.ts";
 import { Server } from "../../server/server.ts";
 import { InstantConsensus, testContext, testPool } from "../../server/testing/kit.ts";
@@ -16,7 +16,7 @@ export class HttpWorld {
   readonly clock = new ManualClock();
   readonly members: Member[] = [testPool.localMember()];
   readonly warnings: string[] = [];
-  readonly context: ServerContext;
+  readonly context: RootContext;
   readonly rpc: Server;
   readonly send: Send;
 
@@ -30,7 +30,7 @@ export class HttpWorld {
     const base = testContext(store, new InstantConsensus(stateMachine(store)));
     const log = { ...silentLog, warn: (text: string) => void this.warnings.push(text) };
     this.context = { ...base, log, clock, pool, access: testAccess(authorizerOf) };
-    const rpc = new Server(this.context, serverEndpoints);
+    const rpc = new Server(this.context, serverEndpoints());
     this.rpc = rpc;
     this.send = clientOf(rpc);
   }

@@ -89,15 +89,15 @@ const defaultGatewayPort = 443;
 export function federateByGateways(
   { net, locator, findGateways: find }: GatewayFederation,
   rpcListener: Pick<RpcListener, "register">,
-  store: Scope,
+  scope: Scope,
 ): Disposable {
   rpcListener.register(rpcType.gossipPackets, (connection) => net.takePackets(connection));
   rpcListener.register(rpcType.gossipStream, (connection) => net.takeStream(connection));
   let watching: Disposable | undefined;
   const check = (): void => {
     const watch = new WatchSet();
-    locator.update(readFederationStates(store.recording(watch)).value);
-    watching = store.watches.watch(watch, check);
+    locator.update(readFederationStates(scope.recording(watch)).value);
+    watching = scope.watches.watch(watch, check);
   };
   check();
   const finding = find();

@@ -9,7 +9,7 @@ import { AclMaintenance } from "../../server/leader/acl-maintenance.ts";
 import { AclReplicator } from "../../server/leader/acl-replication/replicator.ts";
 import { Autopilot } from "../../server/leader/autopilot/autopilot.ts";
 import { initializeAutopilot } from "../../server/leader/autopilot/autopilot-config.ts";
-import type { ServerContext } from "../../server/context.ts";
+import type { RootContext } from "../../server/context.ts";
 import { publishOrigin } from "../../server/endpoints/coordinate.ts";
 import {
   CoordinateUpdates,
@@ -43,7 +43,7 @@ import { sessions } from "../../state/sessions/table.ts";
 
 /** Components that start and stop with leadership. */
 export interface LeaderDeps {
-  readonly context: ServerContext;
+  readonly context: RootContext;
   readonly autopilot: Autopilot;
   readonly timers: LeaderSessionTimers;
   readonly gc: TombstoneGc;
@@ -96,9 +96,9 @@ export function runLeader(
     establish: async () => {
       timers.startAll(sessions.scan(store).values());
       await maintenance.start();
-      await initializeAutopilot({ consensus, store }, context.initialAutopilot);
+      await initializeAutopilot({ consensus, scope: store }, context.initialAutopilot);
       autopilot.enableReconciliation();
-      await publishOrigin(context);
+      await publishOrigin({ server: context, scope: store });
       await writeBootstrapEntries(context, configEntries, log);
       for (const work of background) work.start();
       authority?.start();
@@ -153,7 +153,7 @@ function replicationRoutines(deps: ServerDeps, context: LeaderDeps["context"]): 
 /** Builds the peering stream manager. Returns `undefined` if peering is disabled. */
 function openPeerStreams(
   { log: all }: ServerDeps,
-  context: ServerContext,
+  context: RootContext,
   peering: OpenedPeering | undefined,
 ): PeeringWork | undefined {
   if (peering === undefined) return undefined;
@@ -166,7 +166,7 @@ function openPeerStreams(
 
 /** Replicates config entries from the primary datacenter. Does nothing in the primary. */
 function entryRoutines(
-  context: ServerContext,
+  context: RootContext,
   rest: Pick<EntryReplicationDeps, "log" | "token">,
 ): readonly LeaderRoutine[] {
   const { primary } = context;
@@ -176,7 +176,7 @@ function entryRoutines(
 /** Builds the leader's ACL tasks, including replication in secondary datacenters. */
 export function openAclMaintenance(
   { config, tokens, log: all }: ServerDeps,
-  context: ServerContext,
+  context: RootContext,
 ): AclMaintenance {
   const log = all.named("leader.acl");
   const { initialManagement } = config.acl.tokens;
@@ -198,7 +198,7 @@ export function openAclMaintenance(
 /** Starts autopilot. It only monitors until reconciliation is enabled. */
 export function openAutopilot(
   deps: ServerDeps,
-  { consensus, store, pool }: Pick<ServerContext, "consensus" | "store" | "pool">,
+  { consensus, store, pool }: Pick<RootContext, "consensus" | "store" | "pool">,
   isRestartWaiting: () => Promise<boolean>,
 ): Autopilot {
   const { clock, log, metrics, nodeId, cluster, config } = deps;

@@ -1,13 +1,13 @@
 import type { ConsensusServer, PeerPosition } from "../../ports/consensus.ts";
 import { parseGoDurationMs } from "../../lib/go/duration.ts";
-import type { ServerContext } from "../../server/context.ts";
+import type { RootContext } from "../../server/context.ts";
 import { ServerQuorum } from "../../server/quorum/server-quorum.ts";
 import { peerPositions } from "../../server/quorum/survey.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { ServerDeps } from "./server-deps.ts";
 
 /** Builds a server's quorum diagnosis and restart interlock. */
-export function openQuorum({ config, cluster, nodeId }: ServerDeps, context: ServerContext): ServerQuorum {
+export function openQuorum({ config, cluster, nodeId }: ServerDeps, context: RootContext): ServerQuorum {
   return new ServerQuorum({
     ...context,
     ownId: nodeId,

@@ -10,7 +10,7 @@ import { recoverFromPeersFile, type PlannedRecovery, type RecoveryDeps } from ".
 import { RaftDataError } from "../../raft/node/refusal.ts";
 import type { Transport } from "../../raft/node/transport/transport.ts";
 import { openPeersFile } from "../../runtime/raft-store/peers-file.ts";
-import type { ServerContext } from "../../server/context.ts";
+import type { RootContext } from "../../server/context.ts";
 import { serverMembers } from "../../server/known-servers.ts";
 import type { Autopilot } from "../../server/leader/autopilot/autopilot.ts";
 import {
@@ -93,7 +93,7 @@ export function withRecoveryFence(
 /** Refuses to add a lost server that still has its old log. Replication would overwrite writes that only it has. */
 export function withoutLostServers(
   autopilot: Autopilot,
-  { store, pool, consensus, clock }: ServerContext,
+  { store, pool, consensus, clock }: RootContext,
   cluster: ServerDeps["cluster"],
 ): Pick<Autopilot, "addServer" | "removeServer"> {
   const lastIndexOf = async (id: string): Promise<number> => {

@@ -4,7 +4,7 @@ import type { Consensus } from "../../ports/consensus.ts";
 import { openBootstrapReset } from "../../runtime/data/bootstrap-reset.ts";
 import { LocalAccess } from "../../server/acl/local-access.ts";
 import { trackCatchUp } from "../../server/catching-up.ts";
-import type { ServerContext } from "../../server/context.ts";
+import type { RootContext } from "../../server/context.ts";
 import { AclReplicationTracker } from "../../server/leader/acl-replication/status.ts";
 import { WriteThrough } from "../../server/federation/write-through.ts";
 import type { StateStore } from "../../state/store/store.ts";
@@ -21,7 +21,7 @@ export interface AccessSources {
 export function serverAccess(
   { config, clock, log }: AccessDeps,
   { store, consensus, primary }: AccessSources,
-): Pick<ServerContext, "access" | "primary" | "roundRequests" | "bootstrapReset" | "aclReplication"> {
+): Pick<RootContext, "access" | "primary" | "roundRequests" | "bootstrapReset" | "aclReplication"> {
   const settings = accessSettings(config);
   const remote =
     settings &&

@@ -9,7 +9,7 @@ import { SoloEventPool } from "../../ports/user-events.ts";
 import { systemUuid } from "../../runtime/random.ts";
 import type { Autopilot } from "../../server/leader/autopilot/autopilot.ts";
 import { aclRecordEndpoints } from "../../server/acl/record.ts";
-import type { AnyEndpoint, ServerContext, ServerSettings } from "../../server/context.ts";
+import type { AnyEndpoint, RootContext, ServerSettings } from "../../server/context.ts";
 import { serverEndpoints } from "../../server/server-endpoints.ts";
 import { datacenterMaps } from "../../server/federation/datacenter-maps.ts";
 import { gossipEndpoints, type GossipDependencies } from "../../server/endpoints/gossip.ts";
@@ -44,10 +44,11 @@ import type { ServerQuorum } from "../../server/quorum/server-quorum.ts";
 import { ownMember } from "../gossip/own-member.ts";
 import { withWriteGate } from "../../wire/rpc/additions.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
+import { newRequestState } from "../../server/request-state.ts";
 
 export interface RunningServer {
   readonly server: Server;
-  readonly context: ServerContext;
+  readonly context: RootContext;
   readonly consensus: Engine;
   readonly autopilot: Autopilot;
   readonly quorum: ServerQuorum;
@@ -84,7 +85,8 @@ export async function startServer(deps: ServerDeps): Promise<RunningServer> {
   const peering = openPeering(deps, store);
   const accessible = withRecorder(serverAccess(deps, { store, consensus, primary }), clock);
   const settings = serverSettings(deps);
-  const context: ServerContext = {
+  const context: RootContext = {
+    ...newRequestState(),
     settings,
     consensus: withFieldGate(consensus, { pool, settings, store }),
     store,
@@ -134,7 +136,7 @@ export async function startServer(deps: ServerDeps): Promise<RunningServer> {
 /** Returns the endpoints of every server, and those that need its host's network. */
 function hostedEndpoints({ cluster, config }: ServerDeps, quorum: ServerQuorum): readonly AnyEndpoint[] {
   const gossip = gossipEndpoints(cluster?.gossip ?? soloGossip(config.nodeName));
-  return [...serverEndpoints, ...loginEndpoints(loginHttp), ...gossip, quorum.endpoint];
+  return [...serverEndpoints(), ...loginEndpoints(loginHttp), ...gossip, quorum.endpoint];
 }
 
 /** Builds the instrumented state machine that the log drives. */
@@ -194,7 +196,7 @@ function wanContext({
   config,
   cluster,
   rng,
-}: ServerDeps): Pick<ServerContext, "otherDatacenters" | "wideAreaCoordinates" | "wideAreaMembers"> {
+}: ServerDeps): Pick<RootContext, "otherDatacenters" | "wideAreaCoordinates" | "wideAreaMembers"> {
   const { wan, remoteQuery: call } = cluster ?? {};
   if (wan === undefined) return {};
   const wideAreaCoordinates = (): ReturnType<typeof datacenterMaps> => datacenterMaps(wan);

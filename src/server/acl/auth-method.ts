@@ -12,11 +12,12 @@ import * as methods from "../../wire/rpc/acl-methods.ts";
 import { PermissionDeniedError, RpcError } from "../../wire/rpc/method.ts";
 import type { AclAuthMethod, AclAuthMethodListStub } from "../../wire/structs/acl.ts";
 import { blockingRead } from "../blocking.ts";
-import { endpoint, type AnyEndpoint, type ServerContext } from "../context.ts";
+import { endpoint, type AnyEndpoint, type ServerContext, type ScopedContext } from "../context.ts";
 import { unlessRefused } from "../refused.ts";
 import { aclNotFound, isPrimary, timed } from "./common.ts";
 import { requireLogins } from "./login-access.ts";
 import type { ValidatorCache } from "./login-methods.ts";
+import type { Scope } from "../../state/store/scope.ts";
 
 /** Minimum `MaxTokenTTL`. */
 const ttlNsMin = 60 * secondNs;
@@ -28,7 +29,7 @@ const read = endpoint({
     requirePermission(caller.authorizer, "acl:read");
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
       value: aclAuthMethods.get(scope, request.AuthMethodName) ?? null,
-      index: aclAuthMethods.index(server.store),
+      index: aclAuthMethods.index(scope),
     }));
     return { AuthMethod: value, ...meta };
   },
@@ -41,7 +42,7 @@ const list = endpoint({
     requirePermission(caller.authorizer, "acl:read");
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
       value: aclAuthMethods.all(scope).map(stubOf),
-      index: aclAuthMethods.index(server.store),
+      index: aclAuthMethods.index(scope),
     }));
     return { AuthMethods: value, ...meta };
   },
@@ -55,14 +56,14 @@ function stubOf(method: AclAuthMethod): AclAuthMethodListStub {
 }
 
 async function set(
-  server: ServerContext,
+  { server, scope }: ScopedContext,
   known: ValidatorCache,
   given: AclAuthMethod,
 ): Promise<AclAuthMethod> {
   if (given.Name === "") throw refused("no Name is set");
   if (!isAuthMethodName(given.Name))
     throw refused("invalid Name. Only alphanumeric characters, '-' and '_' are allowed");
-  const existing = aclAuthMethods.get(server.store, given.Name);
+  const existing = aclAuthMethods.get(scope, given.Name);
   const method = { ...given, Type: given.Type === "" ? (existing?.Type ?? "") : given.Type };
   if (existing !== undefined && existing.Type !== method.Type)
     throw new RpcError("the Type field of an Auth Method is immutable");
@@ -84,7 +85,7 @@ async function set(
   }
   const refusal = await proposeAcl(server.consensus, aclWrites.setAuthMethods, { AuthMethods: [method] });
   unlessRefused(refusal, "Failed to apply auth method upsert request: ");
-  return aclAuthMethods.get(server.store, method.Name) ?? method;
+  return aclAuthMethods.get(scope, method.Name) ?? method;
 }
 
 function checkLocality(server: ServerContext, { TokenLocality: locality }: AclAuthMethod): void {
@@ -99,8 +100,8 @@ function refused(reason: string): RpcError {
 }
 
 /** Returns the named auth method. Throws "ACL not found" if it does not exist. */
-export function methodNamed({ store }: ServerContext, name: string): AclAuthMethod {
-  const method = aclAuthMethods.get(store, name);
+export function methodNamed(scope: Scope, name: string): AclAuthMethod {
+  const method = aclAuthMethods.get(scope, name);
   if (method !== undefined) return method;
   throw PermissionDeniedError.relayed(`ACL not found: auth method ${quoteGo(name)} not found`);
 }
@@ -114,7 +115,9 @@ export function authMethodEndpoints(known: ValidatorCache): readonly AnyEndpoint
       handle: (server, { AuthMethod }, caller) => {
         requireLogins(server);
         requirePermission(caller.authorizer, "acl:write");
-        return timed(server, "authmethod.upsert", () => set(server, known, AuthMethod));
+        return timed(server, "authmethod.upsert", () =>
+          set({ server, scope: caller.scope }, known, AuthMethod),
+        );
       },
     }),
     endpoint({
@@ -122,7 +125,7 @@ export function authMethodEndpoints(known: ValidatorCache): readonly AnyEndpoint
       handle: async (server, { AuthMethodName: name }, caller) => {
         requireLogins(server);
         requirePermission(caller.authorizer, "acl:write");
-        if (aclAuthMethods.get(server.store, name) === undefined)
+        if (aclAuthMethods.get(caller.scope, name) === undefined)
           throw aclNotFound("auth method does not exist");
         await timed(server, "authmethod.delete", async () => {
           const body = { AuthMethodNames: [name] };

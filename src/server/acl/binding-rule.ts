@@ -8,7 +8,7 @@ import * as methods from "../../wire/rpc/acl-methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { AclBindingRule } from "../../wire/structs/acl.ts";
 import { blockingRead } from "../blocking.ts";
-import { endpoint, type AnyEndpoint, type ServerContext } from "../context.ts";
+import { endpoint, type AnyEndpoint, type ScopedContext } from "../context.ts";
 import { requireProconsulServers } from "../mixed-cluster.ts";
 import { unlessRefused } from "../refused.ts";
 import { aclNotFound, freshId, isUuid, timed } from "./common.ts";
@@ -38,7 +38,7 @@ const read = endpoint({
     requirePermission(caller.authorizer, "acl:read");
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
       value: ruleById(scope, request.BindingRuleID) ?? null,
-      index: aclBindingRules.index(server.store),
+      index: aclBindingRules.index(scope),
     }));
     return { BindingRule: value, ...meta };
   },
@@ -51,7 +51,7 @@ const list = endpoint({
     requirePermission(caller.authorizer, "acl:read");
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
       value: rulesOf(scope, request.AuthMethod),
-      index: aclBindingRules.index(server.store),
+      index: aclBindingRules.index(scope),
     }));
     return { BindingRules: value, ...meta };
   },
@@ -62,7 +62,7 @@ const remove = endpoint({
   handle: async (server, { BindingRuleID: id }, caller) => {
     requireLogins(server);
     requirePermission(caller.authorizer, "acl:write");
-    if (ruleById(server.store, id) === undefined) throw aclNotFound("binding rule does not exist");
+    if (ruleById(caller.scope, id) === undefined) throw aclNotFound("binding rule does not exist");
     await timed(server, "bindingrule.delete", async () => {
       const body = { BindingRuleIDs: [id] };
       const refusal = await proposeAcl(server.consensus, aclWrites.deleteBindingRules, body);
@@ -73,13 +73,13 @@ const remove = endpoint({
 });
 
 /** Generates an ID for a new rule, or fills in the auth method of an existing one. */
-function completed(server: ServerContext, given: AclBindingRule): AclBindingRule {
+function completed({ server, scope }: ScopedContext, given: AclBindingRule): AclBindingRule {
   if (given.ID === "") {
-    const isTaken = (id: string): boolean => aclBindingRules.get(server.store, id) !== undefined;
+    const isTaken = (id: string): boolean => aclBindingRules.get(scope, id) !== undefined;
     return { ...given, ID: freshId(server, isTaken) };
   }
   if (!isUuid(given.ID)) throw new RpcError("Binding Rule ID invalid UUID");
-  const existing = aclBindingRules.get(server.store, given.ID);
+  const existing = aclBindingRules.get(scope, given.ID);
   if (existing === undefined) throw new RpcError(`cannot find binding rule ${given.ID}`);
   if (given.AuthMethod !== "" && given.AuthMethod !== existing.AuthMethod)
     throw new RpcError("the AuthMethod field of an Binding Rule is immutable");
@@ -87,14 +87,17 @@ function completed(server: ServerContext, given: AclBindingRule): AclBindingRule
 }
 
 async function setRule(
-  server: ServerContext,
+  { server, scope }: ScopedContext,
   known: ValidatorCache,
   given: AclBindingRule,
 ): Promise<AclBindingRule> {
   // Some clients send empty variables with every bind type.
-  const rule = completed(server, given.BindVars?.Name === "" ? { ...given, BindVars: null } : given);
+  const rule = completed(
+    { server, scope },
+    given.BindVars?.Name === "" ? { ...given, BindVars: null } : given,
+  );
   if (rule.AuthMethod === "") throw new RpcError("Invalid Binding Rule: no AuthMethod is set");
-  const method = aclAuthMethods.get(server.store, rule.AuthMethod);
+  const method = aclAuthMethods.get(scope, rule.AuthMethod);
   if (method === undefined)
     throw new RpcError(`cannot find auth method with name ${quoteGo(rule.AuthMethod)}`);
   checkBindingRule(rule, known.of(server, method).bindingSchema);
@@ -102,7 +105,7 @@ async function setRule(
     requireProconsulServers(server, `The BindType ${quoteGo(rule.BindType)}`);
   const refusal = await proposeAcl(server.consensus, aclWrites.setBindingRules, { BindingRules: [rule] });
   unlessRefused(refusal, "Failed to apply binding rule upsert request: ");
-  return aclBindingRules.get(server.store, rule.ID) ?? rule;
+  return aclBindingRules.get(scope, rule.ID) ?? rule;
 }
 
 export function bindingRuleEndpoints(known: ValidatorCache): readonly AnyEndpoint[] {
@@ -111,7 +114,9 @@ export function bindingRuleEndpoints(known: ValidatorCache): readonly AnyEndpoin
     handle: (server, { BindingRule: given }, caller) => {
       requireLogins(server);
       requirePermission(caller.authorizer, "acl:write");
-      return timed(server, "bindingrule.upsert", () => setRule(server, known, given));
+      return timed(server, "bindingrule.upsert", () =>
+        setRule({ server, scope: caller.scope }, known, given),
+      );
     },
   });
   return [read, list, remove, set];

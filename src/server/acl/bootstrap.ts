@@ -12,11 +12,12 @@ import { aclBootstrap } from "../../wire/rpc/acl-methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { exactOfMs } from "../../wire/schema/time.ts";
 import { AclToken } from "../../wire/structs/acl.ts";
-import { endpoint, type AnyEndpoint, type ServerContext } from "../context.ts";
+import { endpoint, type AnyEndpoint, type ServerContext, type ScopedContext } from "../context.ts";
 import { unlessRefused } from "../refused.ts";
 import { requireAcls, freshId, isPrimary, isUuid } from "./common.ts";
 import { withTokenLinkNames } from "./links.ts";
 import { isInUse } from "./token-writer.ts";
+import type { Scope } from "../../state/store/scope.ts";
 
 /** Builds a token with the global-management policy. */
 export function managementToken(
@@ -30,15 +31,15 @@ export function managementToken(
 
 const bootstrap = endpoint({
   method: aclBootstrap,
-  handle: async (server, { BootstrapSecret }) => {
+  handle: async (server, { BootstrapSecret }, { scope }) => {
     requireAcls(server);
     if (!isPrimary(server))
       throw new RpcError("ACL support disabled: only the primary datacenter can be bootstrapped");
-    const { store, consensus, log } = server;
-    const ResetIndex = await resetIndex(server);
-    const isTaken = (id: string): boolean => isInUse(store, id);
+    const { consensus, log } = server;
+    const ResetIndex = await resetIndex({ server, scope });
+    const isTaken = (id: string): boolean => isInUse(scope, id);
     const SecretID =
-      BootstrapSecret === "" ? freshId(server, isTaken) : checkedSecret(server, BootstrapSecret);
+      BootstrapSecret === "" ? freshId(server, isTaken) : checkedSecret(scope, BootstrapSecret);
     // Removed regardless of the outcome: it must not allow another bootstrap after an old snapshot is restored.
     await server.bootstrapReset?.remove();
     const Token = managementToken(server, {
@@ -48,13 +49,14 @@ const bootstrap = endpoint({
     });
     unlessRefused(await proposeAcl(consensus, aclWrites.bootstrap, { Token, ResetIndex }));
     log.info("ACL bootstrap completed");
-    return withTokenLinkNames(store, aclTokens.get(store, Token.AccessorID) ?? Token);
+    return withTokenLinkNames(scope, aclTokens.get(scope, Token.AccessorID) ?? Token);
   },
 });
 
 /** Returns the reset index, or 0 for the first bootstrap. Throws `RpcError` if bootstrap is no longer allowed. */
-async function resetIndex({ store, bootstrapReset, log }: ServerContext): Promise<number> {
-  const done = store.maxIndex(bootstrapIndex);
+async function resetIndex({ server, scope }: ScopedContext): Promise<number> {
+  const { bootstrapReset, log } = server;
+  const done = scope.maxIndex(bootstrapIndex);
   if (done === 0) return 0;
   const text = await bootstrapReset?.read();
   const given = Number(/^\s*\+?(\d+)/u.exec(text ?? "")?.[1] ?? 0);
@@ -65,10 +67,10 @@ async function resetIndex({ store, bootstrapReset, log }: ServerContext): Promis
   throw new RpcError(`ACL bootstrap no longer allowed (reset index: ${done})`);
 }
 
-function checkedSecret({ store }: ServerContext, secret: string): string {
+function checkedSecret(scope: Scope, secret: string): string {
   if (secret.length !== 36) throw new RpcError("uuid string is wrong length");
   if (!isUuid(secret)) throw new RpcError("uuid is improperly formatted");
-  if (isInUse(store, secret))
+  if (isInUse(scope, secret))
     throw new RpcError("Provided token cannot be used because a token with that secret already exists.");
   return secret;
 }

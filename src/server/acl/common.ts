@@ -3,7 +3,7 @@ import type { Access } from "../../acl/access.ts";
 import { reservedIdPrefix } from "../../domain/well-known-names.ts";
 import { aclTokens } from "../../state/acl/tables.ts";
 import { PermissionDeniedError, RpcError, type RpcMethod } from "../../wire/rpc/method.ts";
-import type { Caller, ServerContext } from "../context.ts";
+import type { Caller, ServerContext, ScopedContext } from "../context.ts";
 
 /** Placeholder for redacted secrets. */
 export const hiddenSecret = "<hidden>";
@@ -25,8 +25,8 @@ export function hasLocalTokens(server: ServerContext): boolean {
 }
 
 /** Returns `false` while only the primary datacenter knows the secrets: before or without token replication. */
-export function resolvesTokens(server: ServerContext): boolean {
-  return isPrimary(server) || (hasLocalTokens(server) && aclTokens.index(server.store) > 0);
+export function resolvesTokens({ server, scope }: ScopedContext): boolean {
+  return isPrimary(server) || (hasLocalTokens(server) && aclTokens.index(scope) > 0);
 }
 
 /** Sends an RPC to the primary datacenter, which owns global ACL data. */

@@ -12,33 +12,33 @@ import type { Scope } from "../../state/store/scope.ts";
 
 type Named = Pick<AclTable<{ readonly ID: string; readonly Name: string }>, "get" | "named">;
 
-function withNames(store: Scope, table: Named, links: readonly AclLink[] | null): readonly AclLink[] | null {
+function withNames(scope: Scope, table: Named, links: readonly AclLink[] | null): readonly AclLink[] | null {
   return (
     links?.flatMap(({ ID }) => {
-      const linked = table.get(store, ID);
+      const linked = table.get(scope, ID);
       return linked === undefined ? [] : { ID, Name: linked.Name };
     }) ?? null
   );
 }
 
 /** Returns the token with current names in its links. */
-export function withTokenLinkNames(store: Scope, token: AclToken): AclToken {
-  const Policies = withNames(store, aclPolicies, token.Policies);
-  return { ...token, Policies, Roles: withNames(store, aclRoles, token.Roles) };
+export function withTokenLinkNames(scope: Scope, token: AclToken): AclToken {
+  const Policies = withNames(scope, aclPolicies, token.Policies);
+  return { ...token, Policies, Roles: withNames(scope, aclRoles, token.Roles) };
 }
 
 /** Returns the role with current names in its links. */
-export function withRoleLinkNames(store: Scope, role: AclRole): AclRole {
-  return { ...role, Policies: withNames(store, aclPolicies, role.Policies) };
+export function withRoleLinkNames(scope: Scope, role: AclRole): AclRole {
+  return { ...role, Policies: withNames(scope, aclPolicies, role.Policies) };
 }
 
 /** Returns the query index of tokens or roles with their link names, and watches the tables that those come from. */
-export function indexWithLinks(store: Scope, of: "tokens" | "roles"): number {
-  store.dependOn(aclPolicies.table.topic);
-  const index = Math.max(aclPolicies.index(store), aclRoles.index(store));
+export function indexWithLinks(scope: Scope, of: "tokens" | "roles"): number {
+  scope.dependOn(aclPolicies.table.topic);
+  const index = Math.max(aclPolicies.index(scope), aclRoles.index(scope));
   if (of === "roles") return index;
-  store.dependOn(aclRoles.table.topic);
-  return Math.max(index, aclTokens.index(store));
+  scope.dependOn(aclRoles.table.topic);
+  return Math.max(index, aclTokens.index(scope));
 }
 
 /** Options for resolving links. */
@@ -51,13 +51,13 @@ export interface LinkRules {
 
 /** Resolves links to unique IDs for storage. Throws `RpcError` for a dangling link. */
 export function resolveLinks(
-  store: Scope,
+  scope: Scope,
   links: readonly AclLink[] | null,
   { table, what, trustsIds = false }: LinkRules,
 ): readonly AclLink[] | null {
   const ids = (links ?? []).map(({ ID, Name }) => {
     if (ID === "") {
-      const named = table.named(store, Name);
+      const named = table.named(scope, Name);
       if (named === undefined) throw new RpcError(`No such ACL ${what} with name ${quoteGo(Name)}`);
       return named.ID;
     }
@@ -68,7 +68,7 @@ export function resolveLinks(
         `Error looking up ${what} for ID: ${quoteGo(ID)}: failed acl ${what} lookup: ${problem}`,
       );
     }
-    if (table.get(store, ID) === undefined) throw new RpcError(`No such ACL ${what} with ID ${quoteGo(ID)}`);
+    if (table.get(scope, ID) === undefined) throw new RpcError(`No such ACL ${what} with ID ${quoteGo(ID)}`);
     return ID;
   });
   return ids.length === 0 ? null : [...new Set(ids)].map((ID) => ({ ID, Name: "" }));

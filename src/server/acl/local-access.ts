@@ -37,8 +37,8 @@ export interface LocalAccessDeps {
 export const serverTokenKey = "server-management-token";
 
 /** Returns the server management token; "" until the first leader has created it. */
-export function serverSecret(store: Scope): string {
-  return getSystemMetadata(store, serverTokenKey) ?? "";
+export function serverSecret(scope: Scope): string {
+  return getSystemMetadata(scope, serverTokenKey) ?? "";
 }
 
 /** Size of the authorizer cache (FIFO eviction). */

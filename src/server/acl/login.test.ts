@@ -14,7 +14,7 @@ import { AclOidcAuthUrlRequest } from "../../wire/structs/acl-login.ts";
 import type { Infer } from "../../wire/schema/codec.ts";
 import type { AclLoginParams } from "../../wire/structs/acl-requests.ts";
 import { aclWrites, proposeAcl } from "../../fsm/acl-writes.ts";
-import type { ServerContext } from "../context.ts";
+import type { RootContext } from "../context.ts";
 import { Server } from "../server.ts";
 import { InstantConsensus, testContext } from "../testing/kit.ts";
 import { ValidatorCache } from "./login-methods.ts";
@@ -43,7 +43,7 @@ interface Received {
   call<Q, R>(method: RpcMethod<Q, R>, given: Partial<Q>): Promise<R>;
 }
 
-function serverWith(settings: Partial<AccessSettings> = {}, parts: Partial<ServerContext> = {}): Received {
+function serverWith(settings: Partial<AccessSettings> = {}, parts: Partial<RootContext> = {}): Received {
   const store = new StateStore();
   const consensus = new InstantConsensus(stateMachine(store));
   const access = {

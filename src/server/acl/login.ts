@@ -20,7 +20,7 @@ import { map } from "../../wire/schema/collections.ts";
 import { str } from "../../wire/schema/scalars.ts";
 import { AclToken, type AclAuthMethod } from "../../wire/structs/acl.ts";
 import { blockingRead } from "../blocking.ts";
-import { endpoint, type AnyEndpoint, type ServerContext } from "../context.ts";
+import { endpoint, type AnyEndpoint, type ServerContext, type ScopedContext } from "../context.ts";
 import { findOlderServer } from "../mixed-cluster.ts";
 import { authMethodEndpoints, methodNamed } from "./auth-method.ts";
 import { bindingRuleEndpoints, rulesOf } from "./binding-rule.ts";
@@ -51,30 +51,30 @@ export function loginEndpoints(http: LoginHttp): readonly AnyEndpoint[] {
 const login = (known: ValidatorCache): AnyEndpoint =>
   endpoint({
     method: aclLogin,
-    handle: async (server, { Auth: auth, Token }) => {
+    handle: async (server, { Auth: auth, Token }, { scope }) => {
       requireLogins(server);
       if (auth === null) throw new RpcError("Invalid Login request: Missing auth parameters");
       if (Token !== "") throw new RpcError("do not provide a token when logging in");
-      const method = methodNamed(server, auth.AuthMethod);
+      const method = methodNamed(scope, auth.AuthMethod);
       return timed(server, "login", async () => {
         const identity = await known.of(server, method).identify(auth.BearerToken);
-        return tokenFor(server, { method, identity, meta: auth.Meta });
+        return tokenFor({ server, scope }, { method, identity, meta: auth.Meta });
       });
     },
   });
 
 async function tokenFor(
-  server: ServerContext,
+  { server, scope }: ScopedContext,
   {
     method,
     identity,
     meta,
   }: { readonly method: AclAuthMethod; readonly identity: Identity; readonly meta: Meta },
 ): Promise<AclToken> {
-  const bindings = evaluateBindingRules(rulesOf(server.store, method.Name), identity, {
+  const bindings = evaluateBindingRules(rulesOf(scope, method.Name), identity, {
     datacenter: server.settings.datacenter,
-    roleId: (name) => aclRoles.byAlias(server.store, name.toLowerCase())?.ID,
-    policyId: (name) => aclPolicies.byAlias(server.store, name.toLowerCase())?.ID,
+    roleId: (name) => aclRoles.byAlias(scope, name.toLowerCase())?.ID,
+    policyId: (name) => aclPolicies.byAlias(scope, name.toLowerCase())?.ID,
   });
   if (Object.values({ ...bindings }).every((bound) => bound.length === 0)) {
     // The response gives no details, so log the identity for the operator.
@@ -92,7 +92,7 @@ async function tokenFor(
     AuthMethod: method.Name,
     ExpirationTTL: method.MaxTokenTTL,
   });
-  return createToken(server, token, { isLogin: true });
+  return createToken({ server, scope }, token, { isLogin: true });
 }
 
 /** Returns "" rather than failing the login if the name cannot be computed or stored. */
@@ -114,7 +114,7 @@ const logout = endpoint({
     requireLogins(server);
     const { Token: secret } = request;
     if (secret === "") throw aclNotFound("no valid token ID provided");
-    const token = aclTokens.byAlias(server.store, secret);
+    const token = aclTokens.byAlias(caller.scope, secret);
     if (token === undefined) throw unknownToken();
     if (token.AuthMethod === "") throw new PermissionDeniedError("token wasn't created via login");
     // The primary datacenter owns global tokens.
@@ -138,7 +138,7 @@ const browserMethods = endpoint({
         .all(scope)
         .filter(({ Type }) => Type === "oidc")
         .map(({ Name, DisplayName, Config }) => ({ Name, DisplayName, Kind: providerKind(Config) })),
-      index: aclAuthMethods.index(server.store),
+      index: aclAuthMethods.index(scope),
     }));
     return { Methods: value, ...meta };
   },
@@ -146,12 +146,12 @@ const browserMethods = endpoint({
 
 /** Returns the named auth method and its validator. Throws unless its type is `oidc`. */
 function browserMethod(
-  server: ServerContext,
+  { server, scope }: ScopedContext,
   known: ValidatorCache,
   name: string,
 ): { readonly method: AclAuthMethod; readonly validator: OidcValidator } {
   requireLogins(server);
-  const method = methodNamed(server, name);
+  const method = methodNamed(scope, name);
   const validator = known.of(server, method);
   if (validator instanceof OidcValidator) return { method, validator };
   throw new LoginError(`auth method ${JSON.stringify(name)} is not of type "oidc"`);
@@ -160,8 +160,8 @@ function browserMethod(
 const authUrl = (known: ValidatorCache): AnyEndpoint =>
   endpoint({
     method: aclOidcAuthUrl,
-    handle: async (server, { AuthMethod, RedirectURI, ClientNonce, Meta }) => {
-      const { validator } = browserMethod(server, known, AuthMethod);
+    handle: async (server, { AuthMethod, RedirectURI, ClientNonce, Meta }, { scope }) => {
+      const { validator } = browserMethod({ server, scope }, known, AuthMethod);
       const beginning = { redirectUri: RedirectURI, clientNonce: ClientNonce, meta: Meta };
       return { AuthURL: await validator.begin(beginning) };
     },
@@ -170,10 +170,10 @@ const authUrl = (known: ValidatorCache): AnyEndpoint =>
 const callback = (known: ValidatorCache): AnyEndpoint =>
   endpoint({
     method: aclOidcCallback,
-    handle: async (server, { AuthMethod, State, Code, ClientNonce }) => {
-      const { method, validator } = browserMethod(server, known, AuthMethod);
+    handle: async (server, { AuthMethod, State, Code, ClientNonce }, { scope }) => {
+      const { method, validator } = browserMethod({ server, scope }, known, AuthMethod);
       const end = { state: State, code: Code, clientNonce: ClientNonce };
       const { identity, meta } = await validator.finish(end);
-      return tokenFor(server, { method, identity, meta });
+      return tokenFor({ server, scope }, { method, identity, meta });
     },
   });

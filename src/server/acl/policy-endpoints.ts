@@ -12,7 +12,7 @@ import * as methods from "../../wire/rpc/acl-methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { AclPolicyListStub, type AclPolicy } from "../../wire/structs/acl.ts";
 import { blockingRead } from "../blocking.ts";
-import { endpoint, type AnyEndpoint, type ServerContext } from "../context.ts";
+import { endpoint, type AnyEndpoint, type ScopedContext } from "../context.ts";
 import { unlessRefused } from "../refused.ts";
 import { requireAcls, aclNotFound, callPrimary, freshId, isPrimary, isUuid, timed } from "./common.ts";
 import type { Scope } from "../../state/store/scope.ts";
@@ -34,9 +34,8 @@ const read = endpoint({
     requireAcls(server);
     const { PolicyID, PolicyName } = request;
     const { value: Policy, meta } = await blockingRead({ server, caller }, request, (scope) => {
-      const { store } = server;
       const value = PolicyID === "" ? aclPolicies.named(scope, PolicyName) : byId(scope, PolicyID);
-      return { index: aclPolicies.index(store), value: value ?? null };
+      return { index: aclPolicies.index(scope), value: value ?? null };
     });
     return { Policy, ...meta };
   },
@@ -47,7 +46,7 @@ const list = endpoint({
   handle: async (server, request, caller) => {
     requireAcls(server);
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
-      index: aclPolicies.index(server.store),
+      index: aclPolicies.index(scope),
       value: aclPolicies.all(scope),
     }));
     return { Policies: value.map((policy) => AclPolicyListStub.make(policy)), ...meta };
@@ -61,7 +60,7 @@ const batchRead = endpoint({
     const { value: Policies, meta } = await blockingRead({ server, caller }, request, (scope) => {
       const found = (request.PolicyIDs ?? []).flatMap((id) => byId(scope, id) ?? []);
       const value = caller.authorizer.may("acl:read") ? found : [];
-      return { index: aclPolicies.index(server.store), value };
+      return { index: aclPolicies.index(scope), value };
     });
     return { Policies, ...meta };
   },
@@ -73,40 +72,39 @@ const set = endpoint({
     requireAcls(server);
     if (!isPrimary(server)) return callPrimary({ server, caller }, methods.aclPolicySet, request);
     requirePermission(caller.authorizer, "acl:write");
-    const policy = checked(server, request.Policy);
+    const policy = checked({ server, scope: caller.scope }, request.Policy);
     const hashed = { ...policy, Hash: policyHash(policy) };
     return timed(server, "policy.upsert", async () => {
       const refusal = await proposeAcl(server.consensus, aclWrites.setPolicies, { Policies: [hashed] });
       unlessRefused(refusal, "Failed to apply policy upsert request: ");
-      return aclPolicies.get(server.store, policy.ID) ?? hashed;
+      return aclPolicies.get(caller.scope, policy.ID) ?? hashed;
     });
   },
 });
 
 /** Validates a policy and assigns its ID. Throws `RpcError`, or `RulesError` for invalid rules. */
-function checked(server: ServerContext, given: AclPolicy): AclPolicy {
-  const { store } = server;
+function checked({ server, scope }: ScopedContext, given: AclPolicy): AclPolicy {
   const { Name, Rules } = given;
   if (Name === "") throw new RpcError("Invalid Policy: no Name is set");
   const problem = policyNameProblem(Name);
   if (problem !== undefined) throw new RpcError(problem);
-  const sameName = aclPolicies.named(store, Name);
-  if (given.ID !== "") checkChange(server, given, sameName);
+  const sameName = aclPolicies.named(scope, Name);
+  if (given.ID !== "") checkChange(scope, given, sameName);
   else if (sameName !== undefined) {
     throw new RpcError(`Invalid Policy: A Policy with Name ${quoteGo(Name)} already exists`);
   }
   // Unchanged rules are not revalidated, so a policy with legacy rules can still be renamed or edited.
-  const before = aclPolicies.get(store, given.ID);
+  const before = aclPolicies.get(scope, given.ID);
   if (Rules !== before?.Rules) parseRules(Rules);
   // The state machine compares ids as text.
   if (before !== undefined) return { ...given, ID: before.ID };
-  return { ...given, ID: freshId(server, (id) => aclPolicies.get(store, id) !== undefined) };
+  return { ...given, ID: freshId(server, (id) => aclPolicies.get(scope, id) !== undefined) };
 }
 
-function checkChange({ store }: ServerContext, given: AclPolicy, sameName: AclPolicy | undefined): void {
+function checkChange(scope: Scope, given: AclPolicy, sameName: AclPolicy | undefined): void {
   const { ID, Name, Rules, Datacenters } = given;
   if (!isUuid(ID)) throw new RpcError("Policy ID invalid UUID");
-  const before = aclPolicies.get(store, ID);
+  const before = aclPolicies.get(scope, ID);
   if (before === undefined) throw new RpcError(`cannot find policy ${ID}`);
   if (before.Name !== Name && sameName !== undefined && sameName.ID !== before.ID)
     throw new RpcError(`Invalid Policy: A policy with name ${quoteGo(Name)} already exists`);
@@ -124,7 +122,7 @@ const remove = endpoint({
     requireAcls(server);
     if (!isPrimary(server)) return callPrimary({ server, caller }, methods.aclPolicyDelete, request);
     requirePermission(caller.authorizer, "acl:write");
-    const policy = byId(server.store, request.PolicyID);
+    const policy = byId(caller.scope, request.PolicyID);
     if (policy === undefined) throw aclNotFound("policy does not exist");
     const builtIn = builtInOf(policy.ID);
     if (builtIn !== undefined)

@@ -7,7 +7,7 @@ import type { Member } from "../../ports/members.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
 import { aclRecord } from "../../wire/rpc/acl-record-method.ts";
 import { AclRecordRequest, type AclRecordResponse } from "../../wire/structs/acl-recording.ts";
-import type { Caller, Endpoint, ServerContext } from "../context.ts";
+import type { Caller, Endpoint, RootContext } from "../context.ts";
 import { aclRecordEndpoints, type RecordDeps } from "./record.ts";
 import { StateStore } from "../../state/store/store.ts";
 
@@ -27,7 +27,7 @@ const members = [member("s1"), member("s2"), member("old"), member("dead", "fail
 const server = {
   settings: { nodeName: "s1", datacenter: "dc1" },
   pool: { members: () => members },
-} as unknown as ServerContext;
+} as unknown as RootContext;
 
 function endpointOf(deps: RecordDeps): Handler {
   const [only] = aclRecordEndpoints(deps);

@@ -10,7 +10,7 @@ import * as methods from "../../wire/rpc/acl-methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { AclRole } from "../../wire/structs/acl.ts";
 import { blockingRead } from "../blocking.ts";
-import { endpoint, type AnyEndpoint, type ServerContext } from "../context.ts";
+import { endpoint, type AnyEndpoint, type ScopedContext } from "../context.ts";
 import { unlessRefused } from "../refused.ts";
 import { requireAcls, aclNotFound, callPrimary, freshId, isPrimary, isUuid, timed } from "./common.ts";
 import { normalizeNodeIdentities, normalizeServiceIdentities } from "./identities.ts";
@@ -37,9 +37,9 @@ const read = endpoint({
     requireAcls(server);
     const { RoleID, RoleName } = request;
     const { value: Role, meta } = await blockingRead({ server, caller }, request, (scope) => {
-      const { store } = server;
       const named = RoleID === "" ? aclRoles.named(scope, RoleName) : undefined;
-      const value = RoleID === "" ? named && withRoleLinkNames(store, named) : byId(scope, RoleID);
+      const value =
+        RoleID === "" ? named && withRoleLinkNames(scope.coveredBy(), named) : byId(scope, RoleID);
       return { index: indexWithLinks(scope, "roles"), value: value ?? null };
     });
     return { Role, ...meta };
@@ -52,12 +52,11 @@ const list = endpoint({
     requireAcls(server);
     const { Policy } = request;
     const { value: Roles, meta } = await blockingRead({ server, caller }, request, (scope) => {
-      const { store } = server;
       if (Policy !== "") checkIndexed(Policy);
       const wanted = aclRoles.all(scope).filter(({ Policies }) => Policy === "" || hasLink(Policies, Policy));
       return {
         index: indexWithLinks(scope, "roles"),
-        value: wanted.map((role) => withRoleLinkNames(store, role)),
+        value: wanted.map((role) => withRoleLinkNames(scope.coveredBy(), role)),
       };
     });
     return { Roles, ...meta };
@@ -83,49 +82,47 @@ const set = endpoint({
     requireAcls(server);
     if (!isPrimary(server)) return callPrimary({ server, caller }, methods.aclRoleSet, request);
     requirePermission(caller.authorizer, "acl:write");
-    const role = checked(server, request.Role);
+    const role = checked({ server, scope: caller.scope }, request.Role);
     const hashed = { ...role, Hash: roleHash(role) };
     return timed(server, "role.upsert", async () => {
       const refusal = await proposeAcl(server.consensus, aclWrites.setRoles, { Roles: [hashed] });
       unlessRefused(refusal, "Failed to apply role upsert request: ");
-      return byId(server.store, role.ID) ?? hashed;
+      return byId(caller.scope, role.ID) ?? hashed;
     });
   },
 });
 
 /** Validates and normalizes a role for storage. Throws `RpcError`. */
-function checked(server: ServerContext, given: AclRole): AclRole {
-  const { store } = server;
+function checked({ server, scope }: ScopedContext, given: AclRole): AclRole {
   const { Name } = given;
   if (Name === "") throw new RpcError("Invalid Role: no Name is set");
   if (!isRoleName(Name)) {
     const allowed = "Only alphanumeric characters, '-' and '_' are allowed";
     throw new RpcError(`Invalid Role: invalid Name. ${allowed}`);
   }
-  const ID = given.ID === "" ? newId(server, Name) : presentId(server, given);
+  const ID = given.ID === "" ? newId({ server, scope }, Name) : presentId(scope, given);
   const holder = { what: "role" } as const;
   return {
     ...given,
     ID,
-    Policies: resolveLinks(store, given.Policies, { table: aclPolicies, what: "policy", trustsIds: true }),
+    Policies: resolveLinks(scope, given.Policies, { table: aclPolicies, what: "policy", trustsIds: true }),
     ServiceIdentities: normalizeServiceIdentities(given.ServiceIdentities, holder),
     NodeIdentities: normalizeNodeIdentities(given.NodeIdentities, holder),
-    TemplatedPolicies: normalizeTemplatedPolicies(given, aclRoles.get(store, ID)),
+    TemplatedPolicies: normalizeTemplatedPolicies(given, aclRoles.get(scope, ID)),
   };
 }
 
-function newId(server: ServerContext, name: string): string {
-  const { store } = server;
-  if (aclRoles.named(store, name) !== undefined)
+function newId({ server, scope }: ScopedContext, name: string): string {
+  if (aclRoles.named(scope, name) !== undefined)
     throw new RpcError(`Invalid Role: A Role with Name ${quoteGo(name)} already exists`);
-  return freshId(server, (id) => aclRoles.get(store, id) !== undefined);
+  return freshId(server, (id) => aclRoles.get(scope, id) !== undefined);
 }
 
-function presentId({ store }: ServerContext, { ID, Name }: AclRole): string {
+function presentId(scope: Scope, { ID, Name }: AclRole): string {
   if (!isUuid(ID)) throw new RpcError("Role ID invalid UUID");
-  const before = aclRoles.get(store, ID);
+  const before = aclRoles.get(scope, ID);
   if (before === undefined) throw new RpcError(`cannot find role ${ID}`);
-  const sameName = before.Name === Name ? undefined : aclRoles.named(store, Name);
+  const sameName = before.Name === Name ? undefined : aclRoles.named(scope, Name);
   if (sameName !== undefined && sameName.ID !== before.ID)
     throw new RpcError(`Invalid Role: A role with name ${quoteGo(Name)} already exists`);
   // The state machine compares ids as text.
@@ -138,7 +135,7 @@ const remove = endpoint({
     requireAcls(server);
     if (!isPrimary(server)) return callPrimary({ server, caller }, methods.aclRoleDelete, request);
     requirePermission(caller.authorizer, "acl:write");
-    const role = byId(server.store, request.RoleID);
+    const role = byId(caller.scope, request.RoleID);
     if (role === undefined) throw aclNotFound("role does not exist");
     return timed(server, "role.delete", async () => {
       const refusal = await proposeAcl(server.consensus, aclWrites.deleteRoles, { RoleIDs: [role.ID] });

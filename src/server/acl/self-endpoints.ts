@@ -19,7 +19,7 @@ type OwnInfo = ExpandedTokenInfo & { readonly Token: AclToken | null };
 /** Returns the caller's token, roles and policies. Rejects for an unknown token. */
 async function ownInfo(server: ServerContext, caller: Caller): Promise<OwnInfo> {
   const { secret = "", authorizer } = caller;
-  if (!resolvesTokens(server) && authorizer.accessor !== serverTokenKey) {
+  if (!resolvesTokens({ server, scope: caller.scope }) && authorizer.accessor !== serverTokenKey) {
     const selfRequest = {
       Token: secret,
       TokenID: normalizeSecret(secret),
@@ -28,12 +28,11 @@ async function ownInfo(server: ServerContext, caller: Caller): Promise<OwnInfo> 
     };
     return callPrimary({ server, caller }, methods.aclTokenRead, AclTokenGetRequest.make(selfRequest));
   }
-  const { store } = server;
-  const token = aclTokens.byAlias(store, normalizeSecret(secret));
+  const token = aclTokens.byAlias(caller.scope, normalizeSecret(secret));
   // The server management token, and the anonymous token before it is stored, have no policies.
   if (token === undefined || authorizer.accessor !== token.AccessorID)
     return { ...ExpandedTokenInfo.zero, Token: null };
-  return { ...expandedInfo(server, withTokenLinkNames(store, token), store), Token: token };
+  return { ...expandedInfo(server, withTokenLinkNames(caller.scope, token), caller.scope), Token: token };
 }
 
 /** Selects rows by ID. Throws if one does not belong to the caller. */

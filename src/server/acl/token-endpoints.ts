@@ -49,19 +49,19 @@ const read = endpoint({
   handle: async (server, request, caller) => {
     requireAcls(server);
     const isByAccessor = request.TokenIDType === "accessor";
-    if (!(isByAccessor ? hasLocalTokens(server) : resolvesTokens(server)))
+    if (!(isByAccessor ? hasLocalTokens(server) : resolvesTokens({ server, scope: caller.scope })))
       return callPrimary({ server, caller }, methods.aclTokenRead, request);
     if (isByAccessor) requirePermission(caller.authorizer, "acl:read");
     const find = (scope: Scope): ReadResult<TokenFacts> => {
-      const { store, clock } = server;
+      const { clock } = server;
       // Knowing the secret is enough to read the token.
       const found = isByAccessor
         ? byAccessor(scope, request.TokenID)
-        : aclTokens.byAlias(store, request.TokenID);
+        : aclTokens.byAlias(scope.coveredBy(), request.TokenID);
       if (found === undefined) throw aclNotFound("token does not exist");
       if (isExpired(found, clock.wallMs())) throw aclNotFound("token has expired");
       if (!isByAccessor) aclTokens.get(scope, found.AccessorID);
-      const shown = withTokenLinkNames(store, found);
+      const shown = withTokenLinkNames(scope.coveredBy(), found);
       // Consul's agents resolve a token by its secret, and without expanding it.
       const result = isByAccessor || request.Expanded ? shown : withStandInLinks(shown);
       const Token = isByAccessor ? redacted(shown, caller.authorizer) : result;
@@ -103,7 +103,7 @@ const batchRead = endpoint({
       const found = (request.AccessorIDs ?? []).flatMap((id) => byAccessor(scope, id) ?? []);
       const isReader = authorizer.may("acl:read");
       const Tokens = isReader
-        ? found.map((one) => redacted(withTokenLinkNames(server.store, one), authorizer))
+        ? found.map((one) => redacted(withTokenLinkNames(scope.coveredBy(), one), authorizer))
         : [];
       const Redacted = Tokens.some(({ SecretID }) => SecretID === hiddenSecret);
       const Removed = !isReader && found.length > 0;
@@ -126,7 +126,9 @@ const set = endpoint({
     requirePermission(caller.authorizer, "acl:write");
     const isNew = token.AccessorID === "" || Create;
     return timed(server, "token.upsert", () =>
-      isNew ? createToken(server, token) : updateToken(server, token),
+      isNew
+        ? createToken({ server, scope: caller.scope }, token)
+        : updateToken({ server, scope: caller.scope }, token),
     );
   },
 });
@@ -138,13 +140,13 @@ const clone = endpoint({
     if (!hasLocalTokens(server)) return callPrimary({ server, caller }, methods.aclTokenClone, request);
     requirePermission(caller.authorizer, "acl:write");
     const { AccessorID, Name, Description } = request.ACLToken;
-    const model = byAccessor(server.store, AccessorID);
+    const model = byAccessor(caller.scope, AccessorID);
     if (model === undefined) throw aclNotFound("token does not exist");
     if (isExpired(model, server.clock.wallMs())) throw aclNotFound("token is expired");
     if (!isPrimary(server) && !model.Local)
       return callPrimary({ server, caller }, methods.aclTokenClone, request);
     if (model.AuthMethod !== "") throw new RpcError("Cannot clone a token created from an auth method");
-    const { Policies, Roles } = withTokenLinkNames(server.store, model);
+    const { Policies, Roles } = withTokenLinkNames(caller.scope, model);
     const { ServiceIdentities, NodeIdentities, TemplatedPolicies, Local, ExpirationTime } = model;
     const grants = { Policies, Roles, ServiceIdentities, NodeIdentities, TemplatedPolicies };
     const copy = AclToken.make({
@@ -154,7 +156,9 @@ const clone = endpoint({
       Name: Name === "" ? model.Name : Name,
       Description: Description === "" ? model.Description : Description,
     });
-    return timed(server, "token.clone", () => createToken(server, copy, { original: model }));
+    return timed(server, "token.clone", () =>
+      createToken({ server, scope: caller.scope }, copy, { original: model }),
+    );
   },
 });
 
@@ -167,7 +171,7 @@ const remove = endpoint({
     const { TokenID } = request;
     if (!isUuid(TokenID)) throw new RpcError("Accessor ID is missing or an invalid UUID");
     if (TokenID === anonymousId) throw new RpcError("Delete operation not permitted on the anonymous token");
-    const token = aclTokens.get(server.store, TokenID);
+    const token = aclTokens.get(caller.scope, TokenID);
     if (token !== undefined && token.SecretID === request.Token)
       throw new RpcError("Deletion of the request's authorization token is not permitted");
     if (!isPrimary(server) && token?.Local !== true)

@@ -14,7 +14,7 @@ import { quoteGo } from "../../lib/go/quote.ts";
 import { PermissionDeniedError, RpcError } from "../../wire/rpc/method.ts";
 import { exactOfMs } from "../../wire/schema/time.ts";
 import type { AclToken } from "../../wire/structs/acl.ts";
-import type { ServerContext } from "../context.ts";
+import type { ServerContext, ScopedContext } from "../context.ts";
 import { unlessRefused } from "../refused.ts";
 import { freshId, hasLocalTokens, isPrimary, isUuid } from "./common.ts";
 import { normalizeNodeIdentities, normalizeServiceIdentities } from "./identities.ts";
@@ -36,16 +36,15 @@ export interface TokenOrigin {
 
 /** Creates a token, generating missing IDs. Rejects with Consul's error messages. */
 export async function createToken(
-  server: ServerContext,
+  { server, scope }: ScopedContext,
   given: AclToken,
   origin: TokenOrigin = {},
 ): Promise<AclToken> {
   const { isLogin = false } = origin;
   checkLocality(server, given);
-  const isTaken = (id: string): boolean => isInUse(server.store, id);
-  const AccessorID =
-    given.AccessorID === "" ? freshId(server, isTaken) : newId(server.store, given, "AccessorID");
-  const SecretID = given.SecretID === "" ? freshId(server, isTaken) : newId(server.store, given, "SecretID");
+  const isTaken = (id: string): boolean => isInUse(scope, id);
+  const AccessorID = given.AccessorID === "" ? freshId(server, isTaken) : newId(scope, given, "AccessorID");
+  const SecretID = given.SecretID === "" ? freshId(server, isTaken) : newId(scope, given, "SecretID");
   const nowMs = server.clock.wallMs();
   const CreateTime = exactOfMs(nowMs);
   const ExpirationTime = expirationTimeOf(given, nowMs);
@@ -53,19 +52,19 @@ export async function createToken(
   if (!isLogin && given.AuthMethod !== "")
     throw new RpcError("AuthMethod field is disallowed outside of login");
   return write(
-    server,
+    { server, scope },
     { ...given, AccessorID, SecretID, CreateTime, ExpirationTime, ExpirationTTL: 0 },
     origin,
   );
 }
 
 /** Replaces a token. Omitted fields are cleared, except the secret and other immutable ones. */
-export async function updateToken(server: ServerContext, given: AclToken): Promise<AclToken> {
+export async function updateToken({ server, scope }: ScopedContext, given: AclToken): Promise<AclToken> {
   checkLocality(server, given);
   const { AccessorID } = given;
   if (!isUuid(AccessorID)) throw new RpcError("AccessorID is not a valid UUID");
   if (rootNames.includes(given.SecretID)) throw new PermissionDeniedError("Cannot modify root ACL");
-  const before = aclTokens.get(server.store, AccessorID);
+  const before = aclTokens.get(scope, AccessorID);
   if (before === undefined || isExpired(before, server.clock.wallMs()))
     throw new RpcError(`Cannot find token ${quoteGo(AccessorID)}`);
   const isOther = (now: string, then: string): boolean => now !== "" && now !== then;
@@ -79,7 +78,7 @@ export async function updateToken(server: ServerContext, given: AclToken): Promi
     throw new RpcError(`Cannot change expiration time of ${AccessorID}`);
   const { SecretID, AuthMethod, ExpirationTime, CreateTime } = before;
   const immutableFields = { AccessorID: before.AccessorID, SecretID, AuthMethod, ExpirationTime, CreateTime };
-  return write(server, { ...given, ...immutableFields }, {});
+  return write({ server, scope }, { ...given, ...immutableFields }, {});
 }
 
 /** Throws `RpcError` if this datacenter cannot write a token of this locality. */
@@ -88,20 +87,20 @@ function checkLocality(server: ServerContext, { Local }: AclToken): void {
   if (!isPrimary(server) && !Local) throw new RpcError("Cannot upsert global tokens within this datacenter");
 }
 
-function newId(store: Scope, token: AclToken, field: "AccessorID" | "SecretID"): string {
+function newId(scope: Scope, token: AclToken, field: "AccessorID" | "SecretID"): string {
   const id = token[field];
   if (id.startsWith(reservedIdPrefix)) {
     const problem = `UUIDs with the prefix ${quoteGo(reservedIdPrefix)} are reserved`;
     throw new RpcError(`Invalid Token: ${field} - ${problem}`);
   }
   if (!isUuid(id)) throw new RpcError(`Invalid Token: ${field} - not a valid UUID`);
-  if (isInUse(store, id)) throw new RpcError(`Invalid Token: ${field} is already in use`);
+  if (isInUse(scope, id)) throw new RpcError(`Invalid Token: ${field} is already in use`);
   return id;
 }
 
 /** Returns true if any token has this accessor or secret. */
-export function isInUse(store: Scope, id: string): boolean {
-  return aclTokens.get(store, id) !== undefined || aclTokens.byAlias(store, id) !== undefined;
+export function isInUse(scope: Scope, id: string): boolean {
+  return aclTokens.get(scope, id) !== undefined || aclTokens.byAlias(scope, id) !== undefined;
 }
 
 /** Computes and validates a new token's expiration time; `null` if it never expires. */
@@ -123,20 +122,19 @@ function expirationTimeOf(token: AclToken, nowMs: number): bigint | null {
 }
 
 async function write(
-  server: ServerContext,
+  { server, scope }: ScopedContext,
   given: AclToken,
   { isLogin = false, original }: TokenOrigin,
 ): Promise<AclToken> {
-  const { store } = server;
   const holder = { what: "token", isLocal: given.Local } as const;
-  const stored = aclTokens.get(store, given.AccessorID) ?? original;
+  const stored = aclTokens.get(scope, given.AccessorID) ?? original;
   if (given.Name.length > tokenNameLengthMax && given.Name !== stored?.Name)
     throw new RpcError(`Invalid Token: Name must not be longer than ${tokenNameLengthMax} characters`);
-  const Roles = resolveLinks(store, given.Roles, { table: aclRoles, what: "role" });
+  const Roles = resolveLinks(scope, given.Roles, { table: aclRoles, what: "role" });
   const token = {
     ...given,
     Roles,
-    Policies: resolveLinks(store, given.Policies, { table: aclPolicies, what: "policy" }),
+    Policies: resolveLinks(scope, given.Policies, { table: aclPolicies, what: "policy" }),
     ServiceIdentities: normalizeServiceIdentities(given.ServiceIdentities, holder),
     NodeIdentities: normalizeNodeIdentities(given.NodeIdentities, holder),
     TemplatedPolicies: normalizeTemplatedPolicies(given, stored),
@@ -145,7 +143,7 @@ async function write(
   const body = { Tokens: [hashed], AllowMissingLinks: isLogin, ProhibitUnprivileged: isLogin };
   const refusal = await proposeAcl(server.consensus, aclWrites.setTokens, body);
   unlessRefused(refusal, "Failed to apply token write request: ");
-  const immutableFields = aclTokens.get(store, token.AccessorID);
+  const immutableFields = aclTokens.get(scope, token.AccessorID);
   if (immutableFields === undefined) throw new RpcError("Failed to retrieve token after insertion");
-  return withTokenLinkNames(store, immutableFields);
+  return withTokenLinkNames(scope, immutableFields);
 }

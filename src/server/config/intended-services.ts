@@ -25,36 +25,36 @@ export interface IntendedOptions {
  * allowed.
  */
 export function intendedServices(
-  store: Scope,
+  scope: Scope,
   { isAllowedByDefault, ...service }: IntentionSubject & IntendedOptions,
 ): readonly IntendedService[] {
-  const about = matchIntentions(store, service);
+  const about = matchIntentions(scope, service);
   const otherSide = service.side === "source" ? "destination" : "source";
   const decide = decider(about, otherSide, { isAllowedByDefault, mayHavePermissions: true });
-  return candidates(store, service)
+  return candidates(scope, service)
     .filter((name) => foldName(name) !== foldName(service.name))
     .map((name) => ({ name, decision: decide(name) }))
     .filter(({ decision }) => decision.isAllowed);
 }
 
 /** Returns all candidates for the other side. Cached, since the list is shared by all services. */
-function candidates(store: Scope, { side, toDestinations }: IntentionSubject): readonly string[] {
+function candidates(scope: Scope, { side, toDestinations }: IntentionSubject): readonly string[] {
   if (side === "destination")
-    return store.cached("callers", (scope) =>
+    return scope.cached("callers", (recording) =>
       // An ingress gateway can be a downstream but never an upstream.
-      distinct(namesOfKinds(scope, ["", "ingress-gateway"])),
+      distinct(namesOfKinds(recording, ["", "ingress-gateway"])),
     );
   if (toDestinations === true)
-    return store.cached("destinations", (scope) =>
+    return scope.cached("destinations", (recording) =>
       distinct(
-        readEntriesOf(scope, "service-defaults").flatMap(({ Destination, Name }) =>
+        readEntriesOf(recording, "service-defaults").flatMap(({ Destination, Name }) =>
           Destination === null ? [] : [Name],
         ),
       ),
     );
-  return store.cached("called", (scope) =>
+  return scope.cached("called", (recording) =>
     // Virtual services have no instances but may route to services that do.
-    distinct([...namesOfKinds(scope, [""]), ...namesWithVirtualIp(scope)]),
+    distinct([...namesOfKinds(recording, [""]), ...namesWithVirtualIp(recording)]),
   );
 }
 

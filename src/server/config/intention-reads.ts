@@ -16,17 +16,17 @@ function expander(scope: Scope): typeof intentionsOf {
 }
 
 /** Returns all intentions by precedence. */
-export function allIntentions(store: Scope): readonly Intention[] {
-  return store.cached("intentions", (scope) =>
-    readEntriesOf(scope, "service-intentions").flatMap(expander(scope)).sort(byPrecedence),
+export function allIntentions(scope: Scope): readonly Intention[] {
+  return scope.cached("intentions", (recording) =>
+    readEntriesOf(recording, "service-intentions").flatMap(expander(recording)).sort(byPrecedence),
   );
 }
 
 /** Indexes all intentions by source name. */
-function intentionsBySource(store: Scope): ReadonlyMap<string, readonly Intention[]> {
-  return store.cached("intentions by source", (scope) => {
+function intentionsBySource(scope: Scope): ReadonlyMap<string, readonly Intention[]> {
+  return scope.cached("intentions by source", (recording) => {
     const bySource = new Map<string, Intention[]>();
-    for (const one of readEntriesOf(scope, "service-intentions").flatMap(expander(scope))) {
+    for (const one of readEntriesOf(recording, "service-intentions").flatMap(expander(recording))) {
       getOrCreate(bySource, one.SourceName, () => []).push(one);
     }
     return bySource;
@@ -34,10 +34,10 @@ function intentionsBySource(store: Scope): ReadonlyMap<string, readonly Intentio
 }
 
 /** Looks up a legacy intention by ID. Throws `RpcError` for a malformed ID. */
-export function intentionById(store: Scope, id: string): Intention | undefined {
+export function intentionById(scope: Scope, id: string): Intention | undefined {
   const problem = uuidProblem(id);
   if (problem !== undefined) throw new RpcError(`failed config entry lookup: ${problem}`);
-  return allIntentions(store).find(({ ID }) => ID.toLowerCase() === id.toLowerCase());
+  return allIntentions(scope).find(({ ID }) => ID.toLowerCase() === id.toLowerCase());
 }
 
 /** A service as the source or destination of intentions. */
@@ -53,23 +53,23 @@ export interface IntentionSubject {
  * it depends on its own intentions; for a source, on all.
  */
 export function matchIntentions(
-  store: Scope,
+  scope: Scope,
   { side, name, toDestinations = false }: IntentionSubject,
 ): readonly Intention[] {
   if (side === "destination") {
     return [...new Set([name, anyService])]
-      .flatMap((one) => readConfigEntry(store, { kind: "service-intentions", name: one }) ?? [])
-      .flatMap(expander(store))
+      .flatMap((one) => readConfigEntry(scope, { kind: "service-intentions", name: one }) ?? [])
+      .flatMap(expander(scope))
       .sort(byPrecedence);
   }
-  const bySource = intentionsBySource(store);
-  const destinations = externalDestinations(store);
+  const bySource = intentionsBySource(scope);
+  const destinations = externalDestinations(scope);
   // A destination with an instance counts as a service, and its index is part of `matchIndex`.
-  for (const name of destinations) store.dependOn(services.indexTopic("byName", foldName(name)));
+  for (const name of destinations) scope.dependOn(services.indexTopic("byName", foldName(name)));
   const isSelected = (one: Intention): boolean =>
     one.SourcePeer === "" &&
     ((toDestinations && one.DestinationName === anyService) ||
-      isOutside(store, destinations, one.DestinationName) === toDestinations);
+      isOutside(scope, destinations, one.DestinationName) === toDestinations);
   return [...new Set([name, anyService])]
     .flatMap((source) => bySource.get(source) ?? [])
     .filter(isSelected)
@@ -77,22 +77,22 @@ export function matchIntentions(
 }
 
 /** Returns the query index of `matchIntentions`. */
-export function matchIndex(store: Scope, side: IntentionSide): number {
-  const destinations = side === "source" ? [...externalDestinations(store)] : [];
-  const ofInstances = destinations.map((name) => store.maxIndex(serviceIndexName(name), extinctionIndex));
-  return ofInstances.reduce((a, b) => Math.max(a, b), configEntriesIndex(store));
+export function matchIndex(scope: Scope, side: IntentionSide): number {
+  const destinations = side === "source" ? [...externalDestinations(scope)] : [];
+  const ofInstances = destinations.map((name) => scope.maxIndex(serviceIndexName(name), extinctionIndex));
+  return ofInstances.reduce((a, b) => Math.max(a, b), configEntriesIndex(scope));
 }
 
 /** Returns the lowercase names of external destinations. */
-function externalDestinations(store: Scope): ReadonlySet<string> {
-  return store.cached("places outside", (scope) => {
-    const defaults = readEntriesOf(scope, "service-defaults");
+function externalDestinations(scope: Scope): ReadonlySet<string> {
+  return scope.cached("places outside", (recording) => {
+    const defaults = readEntriesOf(recording, "service-defaults");
     const destinations = defaults.filter(({ Destination }) => Destination !== null);
     return new Set(destinations.map(({ Name }) => Name.toLowerCase()));
   });
 }
 
 /** Returns true for an external destination that has no service instances. */
-function isOutside(store: Scope, destinations: ReadonlySet<string>, name: string): boolean {
-  return destinations.has(name.toLowerCase()) && !hasInstances(store, name);
+function isOutside(scope: Scope, destinations: ReadonlySet<string>, name: string): boolean {
+  return destinations.has(name.toLowerCase()) && !hasInstances(scope, name);
 }

@@ -6,7 +6,7 @@ import { findNonProconsulServer, findOlderAgent } from "../../wire/gossip/agent-
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { ConfigEntry } from "../../wire/structs/config/entry.ts";
 import { restrictionOf } from "../../wire/structs/config/restrictions.ts";
-import type { ServerContext } from "../context.ts";
+import type { ServerContext, ScopedContext } from "../context.ts";
 import { findOlderServer } from "../mixed-cluster.ts";
 
 /**
@@ -30,11 +30,14 @@ export function refuseUnenforceable(
 }
 
 /** Throws `RpcError` if a Consul server would panic when it applies the normalized entry. */
-export function refuseIfConsulPanics({ store, pool, settings }: ServerContext, entry: ConfigEntry): void {
+export function refuseIfConsulPanics(
+  { server: { pool, settings }, scope }: ScopedContext,
+  entry: ConfigEntry,
+): void {
   if (entry.Kind !== "service-splitter") return;
   const server = findNonProconsulServer(pool.members(), settings.datacenter);
   if (server === undefined) return;
-  const stored = findNilHeaderMerge(readEntriesOf(store, entry.Kind), entry);
+  const stored = findNilHeaderMerge(readEntriesOf(scope, entry.Kind), entry);
   if (stored === undefined) return;
   throw new RpcError(
     `This write would crash the Consul server ${server}, which cannot merge the header modifiers of nested splitters as they are stored. Write service-splitter ${quoteGo(stored)} again, unchanged, and then retry`,

@@ -16,8 +16,8 @@ import type { Scope } from "../../state/store/scope.ts";
 import { getSystemMetadata, systemMetadata } from "../../state/cluster/system-metadata.ts";
 
 /** Returns `undefined` until a backup is reported. `atMs` is the leader's wall time. */
-export function newestBackup(store: Scope): { readonly atMs: number; readonly maxAgeMs: number } | undefined {
-  const text = getSystemMetadata(store, backupRecordKey);
+export function newestBackup(scope: Scope): { readonly atMs: number; readonly maxAgeMs: number } | undefined {
+  const text = getSystemMetadata(scope, backupRecordKey);
   if (text === undefined) return undefined;
   const fields = new URLSearchParams(text);
   return { atMs: Number(fields.get("at_ms")), maxAgeMs: Number(fields.get("max_age_ms")) };

@@ -11,29 +11,29 @@ import { checkServicesOfChecks, completeRegistration, stamped } from "../registr
 
 const register = endpoint({
   method: methods.catalogRegister,
-  handle: async (server, request, { authorizer }) => {
+  handle: async (server, request, { authorizer, scope }) => {
     const body = stamped(completeRegistration(request, server.settings.datacenter), server.clock.wallMs());
-    checkServicesOfChecks(server.store, body);
-    if (!authorizer.isUnlimited) authorizeRegistration(server.store, authorizer, body);
-    for (const check of body.Checks ?? []) if (check !== null) refusePlainLease(server.store, check);
+    checkServicesOfChecks(scope, body);
+    if (!authorizer.isUnlimited) authorizeRegistration(scope, authorizer, body);
+    for (const check of body.Checks ?? []) if (check !== null) refusePlainLease(scope, check);
     const refusal = await propose(server.consensus, registerCommand, body);
     if (refusal !== undefined) throw new RpcError(refusal.text);
-    await storeUncompared(server, body);
+    await storeUncompared({ server, scope }, body);
     return {};
   },
 });
 
 const deregister = endpoint({
   method: methods.catalogDeregister,
-  handle: async (server, request, { authorizer }) => {
+  handle: async (server, request, { authorizer, scope }) => {
     if (request.Node === "") throw new RpcError("Must provide node");
     if (request.PeerName !== "") throw new RpcError(importedRemovalText);
-    authorizeDeregistration(server.store, authorizer, request);
+    authorizeDeregistration(scope, authorizer, request);
     const body = {
       ...request,
       Datacenter: request.Datacenter === "" ? server.settings.datacenter : request.Datacenter,
     };
-    const refusal = await proposeDeregistration(server, body);
+    const refusal = await proposeDeregistration({ server, scope }, body);
     if (refusal !== undefined) throw new RpcError(refusal.text);
     return {};
   },

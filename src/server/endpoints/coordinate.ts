@@ -14,7 +14,7 @@ import { blockingRead } from "../blocking.ts";
 import { AclFilter } from "../acl-filter.ts";
 import { proposeCoordinates } from "./coordinate-batch.ts";
 import { storedNodeName } from "../catalog-authorization.ts";
-import { endpoint, type AnyEndpoint, type ServerContext } from "../context.ts";
+import { endpoint, type AnyEndpoint, type ServerContext, type ScopedContext } from "../context.ts";
 import { serverMembers } from "../known-servers.ts";
 
 /** The initial coordinate of a node. Source: Serf's defaults. */
@@ -25,7 +25,7 @@ const nodes = endpoint({
   method: methods.coordinateNodes,
   handle: async (server, request, caller) => {
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
-      index: server.store.maxIndex("coordinates"),
+      index: scope.maxIndex("coordinates"),
       value: coordinates.all(scope),
     }));
     const aclFilter = new AclFilter(caller);
@@ -38,31 +38,32 @@ const node = endpoint({
   method: methods.coordinateNode,
   handle: async (server, request, caller) => {
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
-      index: server.store.maxIndex("coordinates"),
+      index: scope.maxIndex("coordinates"),
       value: nodeCoordinates(scope, request.Node),
     }));
     // The stored name may be in another letter case.
     if (value.length > 0)
-      requirePermission(caller.authorizer, "node:read", storedNodeName(server.store, request.Node));
+      requirePermission(caller.authorizer, "node:read", storedNodeName(caller.scope, request.Node));
     return { Coordinates: value, ...meta };
   },
 });
 
 const update = endpoint({
   method: coordinateUpdate,
-  handle: async (server, request, { authorizer }) => {
+  handle: async (server, request, { authorizer, scope }) => {
     const row: Coordinate = { Node: request.Node, Segment: request.Segment, Coord: request.Coord };
     if (!isValidCoordinate(row)) throw new RpcError("invalid coordinate");
     if (row.Coord?.Vec?.length !== coordinateDimensions) throw new RpcError("incompatible coordinate");
-    requirePermission(authorizer, "node:write", storedNodeName(server.store, request.Node));
+    requirePermission(authorizer, "node:write", storedNodeName(scope, request.Node));
     server.coordinates.add(row);
     return {};
   },
 });
 
 /** Stores the origin as this server's coordinate if it is the only member and has none yet. Leader only. */
-export async function publishOrigin({ consensus, pool, settings, store }: ServerContext): Promise<void> {
-  if (pool.members().length > 1 || nodeCoordinates(store, settings.nodeName).length > 0) return;
+export async function publishOrigin({ server, scope }: ScopedContext): Promise<void> {
+  const { consensus, pool, settings } = server;
+  if (pool.members().length > 1 || nodeCoordinates(scope, settings.nodeName).length > 0) return;
   await proposeCoordinates(consensus, [atOrigin(settings.nodeName)]);
 }
 

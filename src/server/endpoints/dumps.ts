@@ -84,22 +84,22 @@ interface FoundServices {
 }
 
 function servicesRead(
-  store: Scope,
+  scope: Scope,
   { PeerName: peer, UseServiceKind, ServiceKind }: ServiceDumpRequest,
 ): ReadResult<FoundServices> {
   const kind = UseServiceKind ? ServiceKind : undefined;
   const key = `service-dump ${JSON.stringify(kind)}`;
-  const imported = importedRows(store, {
+  const imported = importedRows(scope, {
     peer,
     key,
-    read: (scope) => serviceDump(scope, { kind }),
+    read: (recording) => serviceDump(recording, { kind }),
   });
   if (peer !== "")
     return { index: imported.index, value: { instances: [], imported: imported.value, gateways: [] } };
-  const { index, value: gateways } = allGatewayServices(store);
-  const instances = store.cached(key, (scope) => serviceDump(scope, { kind }));
+  const { index, value: gateways } = allGatewayServices(scope);
+  const instances = scope.cached(key, (recording) => serviceDump(recording, { kind }));
   return {
-    index: Math.max(store.maxIndex(...tables), index, imported.index),
+    index: Math.max(scope.maxIndex(...tables), index, imported.index),
     value: { instances, imported: imported.value, gateways },
   };
 }
@@ -113,16 +113,16 @@ interface ImportedRead<T> {
 }
 
 /** Concatenates the rows imported from peers. Returns the same array while they are unchanged. */
-function importedRows<T>(store: Scope, { peer, key, read }: ImportedRead<T>): ReadResult<readonly T[]> {
+function importedRows<T>(scope: Scope, { peer, key, read }: ImportedRead<T>): ReadResult<readonly T[]> {
   if (peer !== "") {
-    const imported = store.peer(peer);
+    const imported = scope.peer(peer);
     return { index: imported.maxIndex(...tables), value: imported.cached(key, read) };
   }
-  const peerings = listPeerings(store);
-  const value = store.cached(`imported ${key}`, (scope) =>
-    listPeerings(scope).value.flatMap(({ Name }) => read(scope.peer(Name))),
+  const peerings = listPeerings(scope);
+  const value = scope.cached(`imported ${key}`, (recording) =>
+    listPeerings(recording).value.flatMap(({ Name }) => read(recording.peer(Name))),
   );
-  const indexes = peerings.value.map(({ Name }) => store.peer(Name).maxIndex(...tables));
+  const indexes = peerings.value.map(({ Name }) => scope.peer(Name).maxIndex(...tables));
   return { index: Math.max(peerings.index, ...indexes), value };
 }
 

@@ -38,17 +38,17 @@ const gates = [
 /** The entry's value is a query string, such as `consul-ai=true&localized-dns=false`. */
 const policyKey = "proconsul-feature-gates";
 
-function settingsOf(store: Scope): URLSearchParams {
-  return new URLSearchParams(getSystemMetadata(store, policyKey) ?? "");
+function settingsOf(scope: Scope): URLSearchParams {
+  return new URLSearchParams(getSystemMetadata(scope, policyKey) ?? "");
 }
 
 /** Never 0, which would turn a check-and-set into an unconditional write. */
-function policyIndex(store: Scope): number {
-  return systemMetadata.get(store, policyKey)?.ModifyIndex ?? 1;
+function policyIndex(scope: Scope): number {
+  return systemMetadata.get(scope, policyKey)?.ModifyIndex ?? 1;
 }
 
-function listGates(store: Scope): readonly FeatureGate[] {
-  const settings = settingsOf(store);
+function listGates(scope: Scope): readonly FeatureGate[] {
+  const settings = settingsOf(scope);
   return gates.map(({ name, isAvailable, description }) => {
     const isSet = settings.has(name);
     const isDesired = isSet ? settings.get(name) === "true" : isAvailable;
@@ -67,8 +67,8 @@ function listGates(store: Scope): readonly FeatureGate[] {
       Eligible: isAvailable,
       Source: isSet ? "operator" : "registry-default",
       Reason: isDesired === isAvailable ? asDesired : overruled,
-      PolicyIndex: policyIndex(store),
-      StatusIndex: policyIndex(store),
+      PolicyIndex: policyIndex(scope),
+      StatusIndex: policyIndex(scope),
     };
   });
 }
@@ -84,28 +84,35 @@ const list = endpoint({
   },
 });
 
-/** Each server's last write. Writes run one at a time, because the log command has no check-and-set. */
-const lastWrites = new WeakMap<Scope, Promise<unknown>>();
+/** Writes run one at a time, because the log command has no check-and-set. */
+function setEndpoint(): AnyEndpoint {
+  let lastWrite: Promise<unknown> = Promise.resolve();
+  return endpoint({
+    method: operatorSetFeatureGate,
+    handle: async ({ consensus }, { Name, Enabled, ExpectedPolicyIndex }, { scope }) => {
+      if (!gates.some(({ name }) => name === Name)) throw new RpcError(unknownGateText(Name));
+      const write = async (): Promise<{ readonly Applied: boolean; readonly Feature: FeatureGate }> => {
+        const Applied = ExpectedPolicyIndex === 0 || ExpectedPolicyIndex === policyIndex(scope);
+        const settings = settingsOf(scope);
+        if (Applied && settings.get(Name) !== String(Enabled)) {
+          settings.set(Name, String(Enabled));
+          const Entry = SystemMetadataEntry.make({ Key: policyKey, Value: settings.toString() });
+          await propose(
+            consensus,
+            systemMetadataCommand,
+            SystemMetadataRequest.make({ Op: "upsert", Entry }),
+          );
+        }
+        const gate = listGates(scope).find((one) => one.Name === Name);
+        return { Applied, Feature: must(gate, "the gate is known") };
+      };
+      const written = lastWrite.then(write, write);
+      lastWrite = written;
+      return written;
+    },
+  });
+}
 
-const set = endpoint({
-  method: operatorSetFeatureGate,
-  handle: async ({ store, consensus }, { Name, Enabled, ExpectedPolicyIndex }) => {
-    if (!gates.some(({ name }) => name === Name)) throw new RpcError(unknownGateText(Name));
-    const write = async (): Promise<{ readonly Applied: boolean; readonly Feature: FeatureGate }> => {
-      const Applied = ExpectedPolicyIndex === 0 || ExpectedPolicyIndex === policyIndex(store);
-      const settings = settingsOf(store);
-      if (Applied && settings.get(Name) !== String(Enabled)) {
-        settings.set(Name, String(Enabled));
-        const Entry = SystemMetadataEntry.make({ Key: policyKey, Value: settings.toString() });
-        await propose(consensus, systemMetadataCommand, SystemMetadataRequest.make({ Op: "upsert", Entry }));
-      }
-      const gate = listGates(store).find((one) => one.Name === Name);
-      return { Applied, Feature: must(gate, "the gate is known") };
-    };
-    const written = (lastWrites.get(store) ?? Promise.resolve()).then(write, write);
-    lastWrites.set(store, written);
-    return written;
-  },
-});
-
-export const featureGateEndpoints: readonly AnyEndpoint[] = [list, set];
+export function featureGateEndpoints(): readonly AnyEndpoint[] {
+  return [list, setEndpoint()];
+}

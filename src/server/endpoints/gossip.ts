@@ -48,9 +48,9 @@ const nothing = new Uint8Array();
 export function gossipEndpoints({ events, keyrings }: GossipDependencies): readonly AnyEndpoint[] {
   const eventFire = endpoint({
     method: internalEventFire,
-    handle: async (server, { Name: name, Payload }, { authorizer }) => {
+    handle: async (server, { Name: name, Payload }, { authorizer, scope }) => {
       try {
-        authorizeEvent(server.store, authorizer, { name, payload: Payload ?? nothing });
+        authorizeEvent(scope, authorizer, { name, payload: Payload ?? nothing });
       } catch (error) {
         server.log.warn("user event blocked by ACLs", { event: name });
         throw error;
@@ -144,7 +144,7 @@ async function sendToOthers(
  * Agents act on the encoded event, so its name is checked as well as the request's.
  */
 function authorizeEvent(
-  store: Scope,
+  scope: Scope,
   authorizer: Authorizer,
   { name, payload }: { readonly name: string; readonly payload: Uint8Array },
 ): void {
@@ -158,7 +158,7 @@ function authorizeEvent(
   const removal = event && unlessMalformed(() => decodeRemoval(event.Payload));
   if (Node === undefined || removal === undefined)
     throw permissionDenied(authorizer, "node:write", "all nodes");
-  authorizeDeregistration(store, authorizer, { ...removal, Node });
+  authorizeDeregistration(scope, authorizer, { ...removal, Node });
 }
 
 function unlessMalformed<T>(decode: () => T): T | undefined {

@@ -42,11 +42,11 @@ const list = endpoint({
 
 const set = endpoint({
   method: methods.healthSetFloor,
-  handle: async (server, { Service, MinHealthyPercent }, { authorizer }) => {
-    const { store, consensus } = server;
+  handle: async (server, { Service, MinHealthyPercent }, { authorizer, scope }) => {
+    const { consensus } = server;
     requirePermission(authorizer, "service:write", Service);
     // The share covers every spelling of the name.
-    for (const { row } of instancesOf(store, Service))
+    for (const { row } of instancesOf(scope, Service))
       requirePermission(authorizer, "service:write", row.Service);
     if (Service === "" || Service.length > nameLengthMax)
       throw new RpcError(
@@ -56,7 +56,7 @@ const set = endpoint({
       throw new RpcError(`${methods.invalidFloorText}: MinHealthyPercent must be from 0 to 100`);
     if (MinHealthyPercent > 0)
       requireProconsulServers(server, "A minimum healthy share", featureLevels.operations);
-    else if (floorPercent(store, Service) === 0) return true;
+    else if (floorPercent(scope, Service) === 0) return true;
     const Entry = SystemMetadataEntry.make({ Key: floorKey(Service), Value: String(MinHealthyPercent) });
     await propose(consensus, systemMetadataCommand, SystemMetadataRequest.make({ Op: "upsert", Entry }));
     return true;

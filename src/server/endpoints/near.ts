@@ -28,7 +28,7 @@ const noSource: NearSource = { Datacenter: "", Node: "" };
  * unknown.
  */
 export function sortByDistance<T>(
-  store: Scope,
+  scope: Scope,
   rows: readonly T[],
   {
     source,
@@ -41,11 +41,11 @@ export function sortByDistance<T>(
   },
 ): readonly T[] {
   if (source.Node === "" || (source.Datacenter !== "" && source.Datacenter !== datacenter)) return rows;
-  const from = nodeCoordinates(store, source.Node);
+  const from = nodeCoordinates(scope, source.Node);
   if (from.length === 0) return rows;
   const measured = rows.map((row) => ({
     row,
-    distance: distanceBetween(from, nodeCoordinates(store, nodeOf(row))),
+    distance: distanceBetween(from, nodeCoordinates(scope, nodeOf(row))),
   }));
   return measured
     .sort((a, b) => (a.distance === b.distance ? 0 : a.distance - b.distance))

@@ -95,12 +95,12 @@ const transferLeader = endpoint({
 
 const getConfiguration = endpoint({
   method: methods.autopilotGetConfiguration,
-  handle: async (server) => {
+  handle: async (server, _request, { scope }) => {
     // Return the defaults even if the first leader has not stored them yet.
     if (server.consensus.status().role === "leader") {
-      await initializeAutopilot(server, server.initialAutopilot);
+      await initializeAutopilot({ consensus: server.consensus, scope }, server.initialAutopilot);
     }
-    return getAutopilotConfig(server.store) ?? server.initialAutopilot;
+    return getAutopilotConfig(scope) ?? server.initialAutopilot;
   },
 });
 
@@ -134,13 +134,13 @@ const usage = endpoint({
 const meshKinds = ["connect-proxy", "mesh-gateway", "terminating-gateway", "ingress-gateway", "api-gateway"];
 
 /** Counts services, instances and nodes. O(instances). */
-export function countUsage(store: Scope): ServiceUsage {
+export function countUsage(scope: Scope): ServiceUsage {
   const names = new Set<string>();
   const mesh: Record<string, number> = { "connect-native": 0 };
   for (const kind of meshKinds) mesh[kind] = 0;
   let instances = 0;
   let billable = 0;
-  for (const { row: service } of services.scan(store).values()) {
+  for (const { row: service } of services.scan(scope).values()) {
     instances += 1;
     names.add(service.Service);
     if (service.Connect.Native) mesh["connect-native"] = (mesh["connect-native"] ?? 0) + 1;
@@ -152,7 +152,7 @@ export function countUsage(store: Scope): ServiceUsage {
     ServiceInstances: instances,
     ConnectServiceInstances: mesh,
     BillableServiceInstances: billable,
-    Nodes: nodes.scan(store).size,
+    Nodes: nodes.scan(scope).size,
   };
 }
 

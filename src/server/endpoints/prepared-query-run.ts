@@ -8,7 +8,7 @@ import type {
   PreparedQueryExecuteResponse,
   ServiceQuery,
 } from "../../wire/structs/prepared-query.ts";
-import type { ServerContext } from "../context.ts";
+import type { ServerContext, ScopedContext } from "../context.ts";
 import type { AclFilter } from "../acl-filter.ts";
 import { mayReadInstance } from "./visible-rows.ts";
 import { sortByDistance, sourceOf, type NearSource } from "./near.ts";
@@ -22,8 +22,7 @@ export type QueryResult = Pick<
   "Service" | "Nodes" | "DNS" | "Datacenter" | "PeerName" | "HealthFloor"
 >;
 
-interface QueryContext {
-  readonly server: ServerContext;
+interface QueryContext extends ScopedContext {
   /** Uses the query's own token if it has one, otherwise the caller's. */
   readonly aclFilter: AclFilter;
 }
@@ -54,15 +53,15 @@ export function runNearest(
   query: PreparedQuery,
   request: PreparedQueryExecuteRequest,
 ): QueryResult {
-  const { server } = context;
+  const { server, scope } = context;
   const { datacenter } = server.settings;
   const source = sourceOf({
     PeerName: query.Service.Peer,
-    Source: nearSource(server, query, request),
+    Source: nearSource({ server, scope }, query, request),
   });
   const { Nodes, HealthFloor } = instances(context, query, request);
   const random = shuffled(server, Nodes);
-  const sorted = sortByDistance(server.store, random, { source, datacenter, nodeOf: nodeNameOf });
+  const sorted = sortByDistance(scope, random, { source, datacenter, nodeOf: nodeNameOf });
   const ordered = source.Datacenter === datacenter ? ownFirst(sorted, source.Node) : sorted;
   return resultOf(context, query, { Nodes: limited(ordered, request), HealthFloor });
 }
@@ -78,20 +77,20 @@ function resultOf(
 }
 
 function instances(
-  { server, aclFilter }: QueryContext,
+  { scope, aclFilter }: QueryContext,
   { Service: wanted }: PreparedQuery,
   { Connect }: ExecuteOptions,
 ): Found {
-  const rows = server.store.peer(wanted.Peer);
+  const rows = scope.peer(wanted.Peer);
   const connect = wanted.Connect || Connect;
   const key = `query ${connect} ${wanted.Service.toLowerCase()}`;
-  const all = rows.cached(key, (scope) =>
-    checkServiceNodes(scope, { service: wanted.Service, connect, tags: undefined }).map(withoutEmpty),
+  const all = rows.cached(key, (recording) =>
+    checkServiceNodes(recording, { service: wanted.Service, connect, tags: undefined }).map(withoutEmpty),
   );
   const selected = aclFilter.rows(all, mayReadInstance, { filter: filterOf(wanted) });
   const ignored = new Set(wanted.IgnoreCheckIDs ?? []);
   const isFloored = wanted.Peer === "" && selected.length > 0;
-  const rule = isFloored && floorRuleOf(server.store, { service: wanted.Service, instances: selected });
+  const rule = isFloored && floorRuleOf(scope, { service: wanted.Service, instances: selected });
   const HealthFloor = rule ? applyFloor(selected, { ...rule, ignored }) : null;
   const isKept = keptBy(HealthFloor);
   const counted = ({ Checks }: CheckServiceNode): CheckServiceNode["Checks"] =>
@@ -125,7 +124,7 @@ function filterOf(wanted: ServiceQuery): (instance: CheckServiceNode) => boolean
 
 /** Returns the sort source. The request overrides the query's `Near`. */
 function nearSource(
-  server: ServerContext,
+  { server, scope }: ScopedContext,
   query: PreparedQuery,
   { Source, Agent }: PreparedQueryExecuteRequest,
 ): NearSource {
@@ -137,7 +136,7 @@ function nearSource(
     server.log.warn("a query that sorts by distance from the source IP was run without a source IP");
     return { Datacenter, Node: "" };
   }
-  const near = listNodes(server.store, null).find(({ Address }) => Address === Source.Ip);
+  const near = listNodes(scope, null).find(({ Address }) => Address === Source.Ip);
   return { Datacenter, Node: near?.Node ?? "" };
 }
 

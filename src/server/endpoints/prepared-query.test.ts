@@ -18,7 +18,7 @@ import {
   ServiceQuery,
 } from "../../wire/structs/prepared-query.ts";
 import { NodeService, ServiceConnect } from "../../wire/definitions/service.ts";
-import type { Endpoint, QueryDatacenters, ServerContext } from "../context.ts";
+import type { Endpoint, QueryDatacenters, RootContext } from "../context.ts";
 import { preparedQueryEndpoints } from "./prepared-query.ts";
 import { redactedToken } from "./prepared-query-access.ts";
 import { Server } from "../server.ts";
@@ -30,7 +30,7 @@ import { stateMachine } from "../../fsm/state-machine.ts";
 interface World {
   readonly store: StateStore;
   readonly server: Server;
-  readonly context: ServerContext;
+  readonly context: RootContext;
   create(query: Partial<PreparedQuery>): Promise<string>;
   execute(name: string, given?: Partial<PreparedQueryExecuteRequest>): Promise<PreparedQueryExecuteResponse>;
   /** Returns the nodes that a query for `web` finds. */
@@ -64,7 +64,7 @@ function world(others?: QueryDatacenters): World {
   const fsm = stateMachine(store);
   const rng = seededRng(3);
   let uuids = 0;
-  const context: ServerContext = {
+  const context: RootContext = {
     ...testContext(store, new InstantConsensus(fsm)),
     random: (limit) => rng.below(limit),
     uuid: () => `00000000-0000-4000-8000-${String((uuids += 1)).padStart(12, "0")}`,

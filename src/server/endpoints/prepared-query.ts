@@ -26,11 +26,18 @@ import {
 import { AclFilter } from "../acl-filter.ts";
 import { blockingRead, readMeta, type ReadOptions } from "../blocking.ts";
 import { TokenCaller } from "../caller.ts";
-import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
+import {
+  endpoint,
+  type AnyEndpoint,
+  type Caller,
+  type ServerContext,
+  type ScopedContext,
+} from "../context.ts";
 import { unlessRefused } from "../refused.ts";
 import { queryAccess, redactedToken } from "./prepared-query-access.ts";
 import { runQuery, runNearest } from "./prepared-query-run.ts";
 import { failOver } from "./query-failover.ts";
+import type { Scope } from "../../state/store/scope.ts";
 
 /** The index of replies that do not support blocking. */
 const noIndex = 1;
@@ -53,11 +60,11 @@ function checkedQuery(server: ServerContext, request: PreparedQueryRequest, call
   const given = request.Query ?? PreparedQuery.zero;
   const isNew = request.Op === "create";
   if (isNew && given.ID !== "") throw new RpcError("ID must be empty when creating a new prepared query");
-  const query = isNew ? { ...given, ID: freshId(server) } : given;
+  const query = isNew ? { ...given, ID: freshId({ server, scope: caller.scope }) } : given;
   const access = queryAccess(caller.authorizer);
   access.demandWrite(query);
   if (!isNew) {
-    const existing = preparedQueryGet(server.store, query.ID);
+    const existing = preparedQueryGet(caller.scope, query.ID);
     if (existing instanceof Refusal) throw new RpcError(`Prepared Query lookup failed: ${existing.text}`);
     if (existing === undefined)
       throw new RpcError(`Cannot modify non-existent prepared query: '${query.ID}'`);
@@ -77,10 +84,10 @@ function checkedQuery(server: ServerContext, request: PreparedQueryRequest, call
   }
 }
 
-function freshId(server: ServerContext): string {
+function freshId({ server, scope }: ScopedContext): string {
   for (;;) {
     const id = server.uuid();
-    if (preparedQueryGet(server.store, id) === undefined) return id;
+    if (preparedQueryGet(scope, id) === undefined) return id;
   }
 }
 
@@ -94,7 +101,7 @@ const get = endpoint({
       // Knowing the ID is enough to read an unnamed query.
       const isSecret = query.Name !== "" || query.Template.Type !== "";
       if (isSecret && !access.mayRead(query)) throw new PermissionDeniedError();
-      return { index: preparedQueryMaxIndex(server.store), value: [access.redacted(query)] };
+      return { index: preparedQueryMaxIndex(scope), value: [access.redacted(query)] };
     });
     return { Queries: value, ...meta };
   },
@@ -104,7 +111,7 @@ const list = endpoint({
   method: methods.preparedQueryList,
   handle: async (server, request, caller) => {
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
-      index: preparedQueryMaxIndex(server.store),
+      index: preparedQueryMaxIndex(scope),
       value: preparedQueryList(scope),
     }));
     const access = queryAccess(caller.authorizer);
@@ -120,11 +127,14 @@ const explain = endpoint({
   handle: async (server, request, caller) => {
     const startMs = server.clock.monotonicMs();
     await verified(server, request);
-    const query = resolved(server, request);
+    const query = resolved(caller.scope, request);
     const access = queryAccess(caller.authorizer);
     if (!access.mayRead(query)) throw new PermissionDeniedError();
     const aclFilter = new AclFilter(caller, query.Service.Peer);
-    const { HealthFloor } = runQuery({ server, aclFilter }, query, { Connect: false, Limit: 0 });
+    const { HealthFloor } = runQuery({ server, scope: caller.scope, aclFilter }, query, {
+      Connect: false,
+      Limit: 0,
+    });
     server.metrics.timer("prepared-query.explain", server.clock.monotonicMs() - startMs);
     return PreparedQueryExplainResponse.make({
       Query: access.redacted(query),
@@ -139,9 +149,9 @@ const execute = endpoint({
   handle: async (server, request, caller) => {
     const startMs = server.clock.monotonicMs();
     await verified(server, request);
-    const query = resolved(server, request);
+    const query = resolved(caller.scope, request);
     const aclFilter = new AclFilter(await callerOf(server, query, caller), query.Service.Peer);
-    const here = runNearest({ server, aclFilter }, query, request);
+    const here = runNearest({ server, scope: caller.scope, aclFilter }, query, request);
     const meta = aclFilter.markFiltered(readMeta(server, request, noIndex));
     const reply = PreparedQueryExecuteResponse.make({ ...here, ...meta });
     const isFound = (reply.Nodes ?? []).length > 0;
@@ -176,7 +186,7 @@ async function executeRemote(
   await verified(server, request);
   const { Query } = request;
   const aclFilter = new AclFilter(await callerOf(server, Query, caller), Query.Service.Peer);
-  const found = runQuery({ server, aclFilter }, Query, request);
+  const found = runQuery({ server, scope: caller.scope, aclFilter }, Query, request);
   server.metrics.timer("prepared-query.execute_remote", server.clock.monotonicMs() - startMs);
   const meta = aclFilter.markFiltered(readMeta(server, request, noIndex));
   return PreparedQueryExecuteResponse.make({ ...found, ...meta });
@@ -198,8 +208,8 @@ async function verified(server: ServerContext, { RequireConsistent }: ReadOption
   if (RequireConsistent) await server.consensus.verifyLeader();
 }
 
-function resolved({ store }: ServerContext, request: PreparedQueryExecuteRequest): PreparedQuery {
-  const query = unlessRefused(preparedQueryResolve(store, request.QueryIDOrName, request.Agent.Segment));
+function resolved(scope: Scope, request: PreparedQueryExecuteRequest): PreparedQuery {
+  const query = unlessRefused(preparedQueryResolve(scope, request.QueryIDOrName, request.Agent.Segment));
   if (query === undefined) throw new RpcError(methods.queryNotFoundText);
   return query;
 }

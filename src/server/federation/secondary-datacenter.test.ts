@@ -17,7 +17,7 @@ import { emptyEntry } from "../../wire/structs/config/entry.ts";
 import { Intention } from "../../wire/structs/intention.ts";
 import { LocalAccess } from "../acl/local-access.ts";
 import { AclWorld, rootSecret } from "../acl/testing/kit.ts";
-import type { CaService, ServerContext } from "../context.ts";
+import type { CaService, RootContext } from "../context.ts";
 import { AclReplicator } from "../leader/acl-replication/replicator.ts";
 import { AclReplicationTracker } from "../leader/acl-replication/status.ts";
 import { configEntryReplication } from "../leader/mesh/entry-replication.ts";
@@ -32,7 +32,7 @@ class Datacenters {
   readonly main = new AclWorld({ authority });
   readonly branch = new AclWorld();
   readonly clock = this.branch.clock;
-  readonly context: ServerContext;
+  readonly context: RootContext;
   readonly server: Server;
   /** A client agent of the secondary datacenter. */
   readonly client: RemoteAccess;
@@ -42,7 +42,7 @@ class Datacenters {
 
   constructor(given: Partial<AccessSettings>) {
     const { clock, store } = this.branch;
-    const mainServer = new Server(this.main.context, serverEndpoints);
+    const mainServer = new Server(this.main.context, serverEndpoints());
     const wan: Rpc = {
       call: (method, request, signal) => {
         if (this.link === "down") return Promise.reject(new RpcError(noPathToDatacenter));
@@ -62,7 +62,7 @@ class Datacenters {
       roundRequests: primary.requests,
       authority,
     });
-    this.server = new Server(context, serverEndpoints);
+    this.server = new Server(context, serverEndpoints());
     this.client = new RemoteAccess({ ...shared, rpc: this.server, role: "client" });
     const copying = { context, log: silentLog, primary, token: () => rootSecret };
     const report = new AclReplicationTracker(clock);

@@ -18,13 +18,13 @@ import { managementToken } from "../acl/bootstrap.ts";
 import { freshId, hasLocalTokens, isPrimary, isUuid } from "../acl/common.ts";
 import { serverTokenKey } from "../acl/local-access.ts";
 import { isInUse } from "../acl/token-writer.ts";
-import type { ServerContext } from "../context.ts";
+import type { RootContext } from "../context.ts";
 import { unlessRefused } from "../refused.ts";
 import type { AclReplicator } from "./acl-replication/replicator.ts";
 import { TokenReaper } from "./token-reaper.ts";
 
 export interface AclMaintenanceDeps {
-  readonly context: ServerContext;
+  readonly context: RootContext;
   readonly log: Log;
   /** The secret of the configured initial management token. */
   readonly initialManagement: string | undefined;

@@ -177,7 +177,7 @@ class Cluster {
       reconciler: new Reconciler({ ...shared, autopilot, datacenter: "dc1", nodeName: name, rememberMs }),
       announce: () => this.announced.push(name),
       establish: async () => {
-        await initializeAutopilot({ consensus, store }, defaultAutopilotConfig);
+        await initializeAutopilot({ consensus, scope: store }, defaultAutopilotConfig);
         autopilot.enableReconciliation();
       },
       onReplaced: (listener) => store.watches.onReplaced(listener),

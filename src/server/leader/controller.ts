@@ -1,6 +1,6 @@
 import { pauseOrChange } from "../../lib/async/pause.ts";
 import { WatchSet } from "../../state/store/watch.ts";
-import type { ServerContext } from "../context.ts";
+import type { RootContext } from "../context.ts";
 import { LeaderRoutine } from "./leader-routine.ts";
 import type { Scope } from "../../state/store/scope.ts";
 
@@ -19,7 +19,7 @@ export interface Controller {
 
 /** Leader controller loop: runs `settle` immediately and after each change to what it read. */
 export function leaderController(
-  { store, clock }: Pick<ServerContext, "clock" | "store">,
+  { store, clock }: Pick<RootContext, "clock" | "store">,
   { settle, failed, intervalMs = idleMs }: Controller,
 ): LeaderRoutine {
   return new LeaderRoutine(async (signal) => {

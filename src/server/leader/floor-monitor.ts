@@ -5,7 +5,7 @@ import type { Log } from "../../lib/log.ts";
 import { servicesWithFloor } from "../../state/catalog/health-floors.ts";
 import type { HealthFloor } from "../../wire/structs/health-floor.ts";
 import { isActive } from "../../wire/summaries/healthy.ts";
-import type { ServerContext } from "../context.ts";
+import type { RootContext } from "../context.ts";
 import { applyFloor } from "../../wire/summaries/healthy.ts";
 import { flooredService } from "../health-floor.ts";
 import { leaderController } from "./controller.ts";
@@ -18,12 +18,12 @@ const refreshMs = 10_000;
 const roundGapMs = 250;
 
 export class FloorMonitor {
-  readonly #context: ServerContext;
+  readonly #context: RootContext;
   readonly #log: Log;
   readonly #routine: LeaderRoutine;
   #last = new Map<string, HealthFloor>();
 
-  constructor(context: ServerContext, log: Log) {
+  constructor(context: RootContext, log: Log) {
     this.#context = context;
     this.#log = log;
     this.#routine = leaderController(context, {

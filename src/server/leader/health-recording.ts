@@ -7,12 +7,12 @@ import { healthHistoryKey, isRecordingHealth } from "../../state/catalog/health-
 import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import { SystemMetadataEntry, SystemMetadataRequest } from "../../wire/structs/operator.ts";
 import { findOlderPeer } from "../change-stamp.ts";
-import type { ServerContext } from "../context.ts";
+import type { RootContext } from "../context.ts";
 import { leaderController } from "./controller.ts";
 import type { LeaderRoutine } from "./leader-routine.ts";
 import { services, catalogTopics } from "../../state/catalog/tables.ts";
 
-export function healthRecording(context: ServerContext, log: Log): LeaderRoutine {
+export function healthRecording(context: RootContext, log: Log): LeaderRoutine {
   const { store, consensus } = context;
   return leaderController(context, {
     intervalMs: 10_000,

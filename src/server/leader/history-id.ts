@@ -3,18 +3,18 @@ import { propose } from "../../fsm/propose.ts";
 import { systemMetadataCommand } from "../../fsm/system-commands.ts";
 import { historyIdKey } from "../../domain/well-known-names.ts";
 import { SystemMetadataEntry, SystemMetadataRequest } from "../../wire/structs/operator.ts";
-import type { ServerContext } from "../context.ts";
+import type { RootContext } from "../context.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { getSystemMetadata } from "../../state/cluster/system-metadata.ts";
 
 /** Returns "" until a leader has stored an ID. */
-export function historyIdOf(store: Scope): string {
-  return getSystemMetadata(store, historyIdKey) ?? "";
+export function historyIdOf(scope: Scope): string {
+  return getSystemMetadata(scope, historyIdKey) ?? "";
 }
 
 /** Stores an ID if there is none. A restore gets a new one: the snapshot's cluster may have continued differently. */
 export async function ensureHistoryId(
-  server: ServerContext,
+  server: RootContext,
   { isRestored }: { readonly isRestored: boolean },
 ): Promise<void> {
   if (historyIdOf(server.store) !== "" && !isRestored) return;

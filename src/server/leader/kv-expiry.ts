@@ -15,7 +15,7 @@ import { kvMaxIndex, kvScanExpiries } from "../../state/kv/kv.ts";
 import { WatchSet } from "../../state/store/watch.ts";
 import { DirEntry, KVSRequest } from "../../wire/structs/kv.ts";
 import { changeStamp } from "../change-stamp.ts";
-import type { ServerContext } from "../context.ts";
+import type { RootContext } from "../context.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { kvs, kvHistoryLog } from "../../state/kv/tables.ts";
 
@@ -40,9 +40,9 @@ export interface KvExpiryOptions {
 }
 
 /** Deletes an expired entry with check-and-set. Rejects if the Raft proposal fails. */
-export async function removeExpired(server: ServerContext, { Key, ModifyIndex }: DirEntry): Promise<void> {
+export async function removeExpired(server: RootContext, { Key, ModifyIndex }: DirEntry): Promise<void> {
   const DirEnt = DirEntry.make({ Key, ModifyIndex });
-  const Stamp = changeStamp(server, undefined, "expire");
+  const Stamp = changeStamp(server, { scope: server.store }, "expire");
   const request = KVSRequest.make({
     Datacenter: server.settings.datacenter,
     Op: "delete-cas",

@@ -9,12 +9,12 @@ import type { Log } from "../../lib/log.ts";
 import { needsTrim, undatedChangesTopic } from "../../state/kv/history.ts";
 import { KeyHistoryCommand } from "../../wire/structs/kv-history.ts";
 import { announceDiscard } from "../change-stamp.ts";
-import type { ServerContext } from "../context.ts";
+import type { RootContext } from "../context.ts";
 import { leaderController } from "./controller.ts";
 import type { LeaderRoutine } from "./leader-routine.ts";
 import { kvHistoryLog } from "../../state/kv/tables.ts";
 
-export function kvHistoryTrim(context: ServerContext, log: Log): LeaderRoutine {
+export function kvHistoryTrim(context: RootContext, log: Log): LeaderRoutine {
   const { clock, store, consensus } = context;
   return leaderController(context, {
     intervalMs: 60_000,
@@ -22,7 +22,7 @@ export function kvHistoryTrim(context: ServerContext, log: Log): LeaderRoutine {
       scope.dependOn(undatedChangesTopic);
       const Time = clock.wallMs();
       // Without a KV write, an older peer that is upgraded would otherwise be the only one without the history.
-      if (announceDiscard(context))
+      if (announceDiscard(context, store))
         await propose(consensus, kvHistoryCommand, KeyHistoryCommand.make({ Op: "discard" }));
       else if (needsTrim(kvHistoryLog.read(store), Time))
         await propose(consensus, kvHistoryCommand, KeyHistoryCommand.make({ Op: "trim", Time }));

@@ -9,7 +9,7 @@ import { tombstoneAddedTopic } from "../../state/kv/tombstones.ts";
 import { hasLegacyRules } from "../../state/cluster/legacy-rules.ts";
 import { WatchSet } from "../../state/store/watch.ts";
 import { RegisterRequest } from "../../wire/structs/catalog.ts";
-import type { ServerContext } from "../context.ts";
+import type { RootContext } from "../context.ts";
 import { FloorMonitor } from "./floor-monitor.ts";
 import { gatewayBinding } from "./mesh/gateway-binding.ts";
 import { healthRecording } from "./health-recording.ts";
@@ -23,13 +23,13 @@ import type { LeaderRoutine } from "./leader-routine.ts";
 import { nodes } from "../../state/catalog/tables.ts";
 
 export interface StateMaintenanceDeps {
-  readonly context: ServerContext;
+  readonly context: RootContext;
   readonly gc: TombstoneGc;
   readonly log: Log;
 }
 
 /** Switches the FSM from legacy to current rules with a no-op registration. */
-async function endLegacyRules({ store, consensus }: ServerContext): Promise<void> {
+async function endLegacyRules({ store, consensus }: RootContext): Promise<void> {
   const [node] = nodes.scan(store).values();
   if (node === undefined || !hasLegacyRules(store)) return;
   const request = RegisterRequest.make({ ...node, NodeMeta: node.Meta, SkipNodeUpdate: true });

@@ -10,7 +10,7 @@ import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import { WatchSet } from "../../state/store/watch.ts";
 import type { AclToken } from "../../wire/structs/acl.ts";
-import type { ServerContext } from "../context.ts";
+import type { RootContext } from "../context.ts";
 
 /** Maximum timer delay, since the wall clock may be adjusted. */
 const recheckMs = 60_000;
@@ -20,7 +20,7 @@ const pauseMs = 1000;
 const batchMax = 4096;
 
 export interface TokenReaperOptions {
-  readonly context: Pick<ServerContext, "clock" | "consensus" | "store">;
+  readonly context: Pick<RootContext, "clock" | "consensus" | "store">;
   readonly log: Log;
   /** The `Local` values that this datacenter reaps: local tokens only, or all. */
   readonly localities: readonly boolean[];

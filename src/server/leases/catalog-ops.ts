@@ -31,17 +31,17 @@ import { foldName } from "../../state/store/fold-name.ts";
 import { sessions } from "../../state/sessions/table.ts";
 
 /** Returns the check that stores a service's lease. */
-export function findLease(store: Scope, node: string, serviceId: string): HealthCheck | undefined {
-  const check = getCheck(store, node, leaseCheckId(serviceId));
+export function findLease(scope: Scope, node: string, serviceId: string): HealthCheck | undefined {
+  const check = getCheck(scope, node, leaseCheckId(serviceId));
   return check !== undefined && isLeaseCheck(check) ? check : undefined;
 }
 
 /** Returns `sibling` if it is registered already, or if a process on another port has the default ID. */
-export function chooseRows(store: Scope, rows: LeaseRows, sibling: LeaseRows | undefined): LeaseRows {
+export function chooseRows(scope: Scope, rows: LeaseRows, sibling: LeaseRows | undefined): LeaseRows {
   if (sibling === undefined) return rows;
   const portOf = ({ node, service }: LeaseRows): number | undefined => {
-    const stored = getService(store, node.Node, service.ID);
-    const isLeased = findLease(store, node.Node, service.ID) !== undefined;
+    const stored = getService(scope, node.Node, service.ID);
+    const isLeased = findLease(scope, node.Node, service.ID) !== undefined;
     return isLeased && stored?.Service === service.Service ? stored.Port : undefined;
   };
   const { Port } = rows.service;
@@ -49,19 +49,19 @@ export function chooseRows(store: Scope, rows: LeaseRows, sibling: LeaseRows | u
 }
 
 /** Throws `PermissionDeniedError`, or `RpcError` if the registration would replace rows that are not its own. */
-export function registrationOps(store: Scope, authorizer: Authorizer, rows: LeaseRows): readonly TxnOp[] {
+export function registrationOps(scope: Scope, authorizer: Authorizer, rows: LeaseRows): readonly TxnOp[] {
   const { node, service, lease, probes } = rows;
-  const callerAuthorizer = new CatalogAuthorizer(store, authorizer);
+  const callerAuthorizer = new CatalogAuthorizer(scope, authorizer);
   callerAuthorizer.writeService(node.Node, service);
-  const nodeOps = nodeOpsOf(store, rows);
+  const nodeOps = nodeOpsOf(scope, rows);
   if (nodeOps.length > 0) callerAuthorizer.setNode(node);
-  const conflict = findConflict(store, rows);
+  const conflict = findConflict(scope, rows);
   if (conflict !== undefined) throw leaseConflict(conflict);
-  const ModifyIndex = getService(store, node.Node, service.ID)?.ModifyIndex ?? 0;
+  const ModifyIndex = getService(scope, node.Node, service.ID)?.ModifyIndex ?? 0;
   const checks = [lease, ...probes].map((check) =>
-    replacing(check, getCheck(store, node.Node, check.CheckID)),
+    replacing(check, getCheck(scope, node.Node, check.CheckID)),
   );
-  const obsolete = checksOfService(store, node.Node, service.ID).filter(
+  const obsolete = checksOfService(scope, node.Node, service.ID).filter(
     ({ CheckID }) =>
       CheckID.startsWith(`${lease.CheckID}:`) && !probes.some((one) => one.CheckID === CheckID),
   );
@@ -86,27 +86,27 @@ export function checkOp(Check: HealthCheck): TxnOp {
 }
 
 /** Removes the service of a lease. */
-export function removalOps(store: Scope, { Node: node, ServiceID }: HealthCheck): readonly TxnOp[] {
-  const Service = getService(store, node, ServiceID);
+export function removalOps(scope: Scope, { Node: node, ServiceID }: HealthCheck): readonly TxnOp[] {
+  const Service = getService(scope, node, ServiceID);
   return Service === undefined ? [] : [TxnOp.make({ Service: { Verb: "delete-cas", Node: node, Service } })];
 }
 
 /** Removes a node that a lease created, unless it has a service, a session, or a check other than its ping. */
-export function emptyNodeOps(store: Scope, name: string): readonly TxnOp[] {
-  const node = getNode(store, name);
+export function emptyNodeOps(scope: Scope, name: string): readonly TxnOp[] {
+  const node = getNode(scope, name);
   if (node === undefined || !hasMeta(node, leasedNodeMeta)) return [];
   const isUsed =
-    servicesOfNode(store, name).length > 0 ||
-    sessions.first(store, ["byNode", foldName(name)]) !== undefined ||
-    checksOfService(store, name, "").some(({ CheckID }) => CheckID !== pingCheckId);
+    servicesOfNode(scope, name).length > 0 ||
+    sessions.first(scope, ["byNode", foldName(name)]) !== undefined ||
+    checksOfService(scope, name, "").some(({ CheckID }) => CheckID !== pingCheckId);
   return isUsed ? [] : [TxnOp.make({ Node: { Verb: "delete-cas", Node: node } })];
 }
 
 /** Creates the node. Updates it only if a lease created it, and no other service is on it. */
-function nodeOpsOf(store: Scope, { node, service }: LeaseRows): readonly TxnOp[] {
-  const stored = getNode(store, node.Node);
+function nodeOpsOf(scope: Scope, { node, service }: LeaseRows): readonly TxnOp[] {
+  const stored = getNode(scope, node.Node);
   if (stored !== undefined && !isOutdated(stored, node)) return [];
-  if (servicesOfNode(store, node.Node).some(({ ID }) => ID !== service.ID)) return [];
+  if (servicesOfNode(scope, node.Node).some(({ ID }) => ID !== service.ID)) return [];
   return [TxnOp.make({ Node: { Verb: "cas", Node: { ...node, ModifyIndex: stored?.ModifyIndex ?? 0 } } })];
 }
 
@@ -118,18 +118,18 @@ function isOutdated(stored: Node, wanted: Node): boolean {
 }
 
 function findConflict(
-  store: Scope,
+  scope: Scope,
   { node: { Node: node }, service, lease, probes }: LeaseRows,
 ): string | undefined {
-  if (getCheck(store, node, gossipCheckId) !== undefined) return agentNodeText(node);
-  const stored = getService(store, node, service.ID);
+  if (getCheck(scope, node, gossipCheckId) !== undefined) return agentNodeText(node);
+  const stored = getService(scope, node, service.ID);
   const subject = `service ID ${quoteGo(service.ID)} on node ${quoteGo(node)}`;
-  if (stored !== undefined && findLease(store, node, service.ID) === undefined)
+  if (stored !== undefined && findLease(scope, node, service.ID) === undefined)
     return `${subject} is registered without a lease; deregister it first`;
   if (stored !== undefined && (stored.Service !== service.Service || stored.ID !== service.ID))
     return `${subject} belongs to another service`;
   const taken = [lease, ...probes].find(
-    ({ CheckID }) => (getCheck(store, node, CheckID)?.ServiceID ?? service.ID) !== service.ID,
+    ({ CheckID }) => (getCheck(scope, node, CheckID)?.ServiceID ?? service.ID) !== service.ID,
   );
   return taken && `check ID ${quoteGo(taken.CheckID)} on node ${quoteGo(node)} is in use`;
 }

@@ -8,7 +8,7 @@ import { pause } from "../../lib/async/pause.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { isLeaseCheck } from "../../wire/external/marks.ts";
 import { featureLevels, findNonProconsulServer } from "../../wire/gossip/agent-tags.ts";
-import type { ServerContext } from "../context.ts";
+import type { RootContext } from "../context.ts";
 import { LeaderRoutine } from "../leader/leader-routine.ts";
 import { emptyNodeOps, findLease } from "./catalog-ops.ts";
 import type { LeaseStore } from "./lease-store.ts";
@@ -24,7 +24,7 @@ const graceMs = 10_000;
 const scanMs = 60_000;
 const batchMax = 512;
 
-export function leaseExpiry(server: ServerContext, leases: LeaseStore): LeaderRoutine {
+export function leaseExpiry(server: RootContext, leases: LeaseStore): LeaderRoutine {
   return new LeaderRoutine(async (signal) => {
     const { clock, log } = server;
     const renewals = new Renewals();
@@ -55,12 +55,12 @@ export function leaseExpiry(server: ServerContext, leases: LeaseStore): LeaderRo
   });
 }
 
-function hasOlderServer({ pool, settings }: ServerContext): boolean {
+function hasOlderServer({ pool, settings }: RootContext): boolean {
   const alive = pool.members().filter(({ status }) => status === "alive");
   return findNonProconsulServer(alive, settings.datacenter, featureLevels.operations) !== undefined;
 }
 
-async function scan({ store, clock }: ServerContext, leases: LeaseStore): Promise<void> {
+async function scan({ store, clock }: RootContext, leases: LeaseStore): Promise<void> {
   const { renewals } = leases;
   // A lease that was deregistered from the catalog would count against the limit until its TTL ends.
   renewals.forgetAll(({ Node, ServiceID }) => findLease(store, Node, ServiceID) === undefined);
@@ -71,7 +71,7 @@ async function scan({ store, clock }: ServerContext, leases: LeaseStore): Promis
 }
 
 async function expireDue(
-  { clock, consensus }: ServerContext,
+  { clock, consensus }: RootContext,
   leases: LeaseStore,
   signal: AbortSignal,
 ): Promise<void> {

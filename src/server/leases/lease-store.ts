@@ -14,7 +14,7 @@ import type { HealthCheck } from "../../wire/structs/catalog.ts";
 import type { LeaseHealth } from "../../wire/structs/lease.ts";
 import { TxnRequest, type TxnOp } from "../../wire/structs/txn.ts";
 import { CatalogAuthorizer } from "../catalog-authorization.ts";
-import type { ServerContext } from "../context.ts";
+import type { RootContext } from "../context.ts";
 import { proposeTxn } from "../exact-writes.ts";
 import {
   agentNodeText,
@@ -37,12 +37,12 @@ export type LeaseName = Pick<HealthCheck, "Node" | "ServiceID">;
 
 /** All methods reject if a proposal fails, or with `PermissionDeniedError`. */
 export class LeaseStore {
-  readonly #server: ServerContext;
+  readonly #server: RootContext;
   /** The last queued operation of each node. */
   readonly #queues = new Map<string, Promise<unknown>>();
   renewals = new Renewals();
 
-  constructor(server: ServerContext) {
+  constructor(server: RootContext) {
     this.#server = server;
   }
 
@@ -150,7 +150,7 @@ export class LeaseStore {
       const Ops = plan().map((op) => stamped(op, clock.wallMs()));
       if (Ops.length === 0) return;
       const { Errors } = await proposeTxn(
-        this.#server,
+        { server: this.#server, scope: this.#server.store },
         TxnRequest.make({ Datacenter: settings.datacenter, Ops }),
       );
       const [error] = Errors ?? [];

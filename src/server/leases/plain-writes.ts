@@ -6,9 +6,9 @@ import type { HealthCheck } from "../../wire/structs/catalog.ts";
 import type { Scope } from "../../state/store/scope.ts";
 
 /** Throws `RpcError` if the check would be a new lease, or change the durations of one. Its health may change. */
-export function refusePlainLease(store: Scope, check: HealthCheck): void {
+export function refusePlainLease(scope: Scope, check: HealthCheck): void {
   if (!isLeaseCheck(check)) return;
-  const stored = getCheck(store, check.Node, check.CheckID);
+  const stored = getCheck(scope, check.Node, check.CheckID);
   const isKnown =
     stored !== undefined &&
     isLeaseCheck(stored) &&

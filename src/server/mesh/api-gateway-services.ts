@@ -12,38 +12,38 @@ import { foldName } from "../../state/store/fold-name.ts";
 import type { Scope } from "../../state/store/scope.ts";
 
 /** Returns the listeners that the gateway's proxies open. */
-function routedListeners(store: Scope, gateway: APIGateway): readonly RoutedListener[] {
-  const bound = readConfigEntry(store, { kind: "bound-api-gateway", name: gateway.Name });
+function routedListeners(scope: Scope, gateway: APIGateway): readonly RoutedListener[] {
+  const bound = readConfigEntry(scope, { kind: "bound-api-gateway", name: gateway.Name });
   return (gateway.Listeners ?? [])
     .filter(({ Name }) => !isInConflict(gateway, Name))
     .map((listener) => ({
       listener,
       routes: (bound?.Listeners?.find(({ Name }) => Name === listener.Name)?.Routes ?? []).flatMap(
         ({ Kind, Name: name }) =>
-          readConfigEntry(store, { kind: Kind === "tcp-route" ? "tcp-route" : "http-route", name }) ?? [],
+          readConfigEntry(scope, { kind: Kind === "tcp-route" ? "tcp-route" : "http-route", name }) ?? [],
       ),
     }));
 }
 
 /** Returns the hostnames of a gateway's listeners and bound routes; `undefined` if there is no such gateway. */
-export function apiGatewayHosts(store: Scope, name: string): readonly string[] | undefined {
-  const gateway = readConfigEntry(store, { kind: "api-gateway", name });
-  return gateway && leafHosts(routedListeners(store, gateway));
+export function apiGatewayHosts(scope: Scope, name: string): readonly string[] | undefined {
+  const gateway = readConfigEntry(scope, { kind: "api-gateway", name });
+  return gateway && leafHosts(routedListeners(scope, gateway));
 }
 
 /** Returns one row per gateway, service and port, unsorted. */
-export function apiGatewayServices(store: Scope): readonly GatewayService[] {
-  return store.cached("api-gateway-services", (scope) =>
+export function apiGatewayServices(scope: Scope): readonly GatewayService[] {
+  return scope.cached("api-gateway-services", (recording) =>
     // A listing watches all config entries.
-    readEntriesOf(scope, "api-gateway").flatMap((gateway) => rowsOf(scope.coveredBy(), gateway)),
+    readEntriesOf(recording, "api-gateway").flatMap((gateway) => rowsOf(recording.coveredBy(), gateway)),
   );
 }
 
-function rowsOf(store: Scope, gateway: APIGateway): readonly GatewayService[] {
+function rowsOf(scope: Scope, gateway: APIGateway): readonly GatewayService[] {
   const { Name, Kind: GatewayKind, CreateIndex, ModifyIndex } = gateway;
   const shared = { Gateway: { Name }, GatewayKind, CreateIndex, ModifyIndex } as const;
   const rows = new Map<string, GatewayService>();
-  for (const { listener, routes } of routedListeners(store, gateway)) {
+  for (const { listener, routes } of routedListeners(scope, gateway)) {
     const { Port, Protocol } = listener;
     for (const route of routes) {
       for (const service of servicesOfRoute(route)) {

@@ -10,19 +10,19 @@ import type { CompiledDiscoveryChain } from "../../wire/structs/discovery-chain.
 import { readCaConfig } from "../../state/mesh/ca.ts";
 import type { Scope } from "../../state/store/scope.ts";
 
-function trustDomainIn(store: Scope): string {
-  const ca = readCaConfig(store);
+function trustDomainIn(scope: Scope): string {
+  const ca = readCaConfig(scope);
   if (ca === undefined) throw new RpcError("no cluster ca config setup");
   return trustDomainOf(ca.ClusterID);
 }
 
 /** Adds the locality of peer targets. */
-function withPeerLocalities(chain: CompiledDiscoveryChain, store: Scope): CompiledDiscoveryChain {
+function withPeerLocalities(chain: CompiledDiscoveryChain, scope: Scope): CompiledDiscoveryChain {
   const targets = Object.entries(chain.Targets ?? {});
   if (targets.every(([, target]) => (target?.Peer ?? "") === "")) return chain;
   const withLocality = targets.map(([id, target]) => {
     if (target === null || target.Peer === "") return [id, target] as const;
-    const peering = getPeering(store, target.Peer).value;
+    const peering = getPeering(scope, target.Peer).value;
     return [id, { ...target, Locality: peering?.Remote?.Locality ?? null }] as const;
   });
   return { ...chain, Targets: Object.fromEntries(withLocality) };
@@ -30,17 +30,17 @@ function withPeerLocalities(chain: CompiledDiscoveryChain, store: Scope): Compil
 
 /** Returns a service's discovery chain with its virtual IPs. Throws `RpcError`. */
 export function discoveryChain(
-  store: Scope,
+  scope: Scope,
   request: Omit<ChainRequest, "trustDomain">,
 ): CompiledDiscoveryChain {
   const { service, datacenter, overrides } = request;
   try {
     const key = JSON.stringify([service, datacenter, overrides]);
-    return store.cached(key, (scope) => {
-      const trustDomain = trustDomainIn(scope);
-      const compiled = compileChain(entriesOf(scope), { ...request, trustDomain });
-      const chain = withPeerLocalities(compiled, scope);
-      const addresses = virtualIpsOf(scope, service);
+    return scope.cached(key, (recording) => {
+      const trustDomain = trustDomainIn(recording);
+      const compiled = compileChain(entriesOf(recording), { ...request, trustDomain });
+      const chain = withPeerLocalities(compiled, recording);
+      const addresses = virtualIpsOf(recording, service);
       if (addresses === undefined) return chain;
       return { ...chain, AutoVirtualIPs: [addresses.assigned], ManualVirtualIPs: addresses.manualIps };
     });

@@ -37,9 +37,9 @@ function namedServices(entry: IngressGateway | TerminatingGateway): readonly Gat
 }
 
 /** Checks wildcard eligibility: mesh services for ingress gateways, non-mesh services for terminating ones. */
-function isReached(store: Scope, { kind, service }: Wanted): boolean {
-  if (kind === "ingress-gateway") return isInMesh(store, service);
-  return hasInstances(store, service, ({ row }) => row.Kind === "" && !row.Connect.Native);
+function isReached(scope: Scope, { kind, service }: Wanted): boolean {
+  if (kind === "ingress-gateway") return isInMesh(scope, service);
+  return hasInstances(scope, service, ({ row }) => row.Kind === "" && !row.Connect.Native);
 }
 
 const isAny = ({ Service }: GatewayService): boolean => Service.Name === anyService;
@@ -51,18 +51,18 @@ const rowKey = (service: string, { Port }: GatewayService): string => `${Port}/$
  * Returns all mappings, sorted by gateway and service. The index is that of the computation, so a blocking query with
  * it waits despite unrelated changes.
  */
-export function allGatewayServices(store: Scope): ReadResult<readonly GatewayService[]> {
-  return store.cached("gateway-services", (scope) => {
+export function allGatewayServices(scope: Scope): ReadResult<readonly GatewayService[]> {
+  return scope.cached("gateway-services", (recording) => {
     const gateways = [
-      ...readEntriesOf(scope, "ingress-gateway"),
-      ...readEntriesOf(scope, "terminating-gateway"),
+      ...readEntriesOf(recording, "ingress-gateway"),
+      ...readEntriesOf(recording, "terminating-gateway"),
     ];
-    const destinations = destinationNames(scope);
-    const value = gateways.flatMap((entry) => servicesBehind(scope, { entry, destinations }));
+    const destinations = destinationNames(recording);
+    const value = gateways.flatMap((entry) => servicesBehind(recording, { entry, destinations }));
     const isByCatalog = gateways.some(
       (entry) => entry.Kind === "terminating-gateway" || namedServices(entry).some(isAny),
     );
-    const index = Math.max(configEntriesIndex(store), isByCatalog ? store.maxIndex("services") : 0);
+    const index = Math.max(configEntriesIndex(scope), isByCatalog ? scope.maxIndex("services") : 0);
     return { index, value: value.toSorted(byGatewayAndService) };
   });
 }
@@ -82,23 +82,23 @@ interface Gateway {
  * Returns a gateway's services. `*` expands to all eligible services that are not listed; an ingress listener matches
  * only services with its protocol.
  */
-function servicesBehind(store: Scope, { entry, destinations }: Gateway): readonly GatewayService[] {
+function servicesBehind(scope: Scope, { entry, destinations }: Gateway): readonly GatewayService[] {
   const named = namedServices(entry);
   const kind = entry.Kind;
   const explicit = named.filter((row) => !isAny(row));
   const known = new Set(explicit.map((row) => rowKey(row.Service.Name, row)));
   // A terminating gateway's target gets the kind "service" once it has an instance.
   const kinds =
-    kind === "terminating-gateway" ? store.coveredBy(catalogTopics.serviceNames) : store.coveredBy();
+    kind === "terminating-gateway" ? scope.coveredBy(catalogTopics.serviceNames) : scope.coveredBy();
   const found = explicit.map((row) => ({ ...row, ServiceKind: kindOfService(kinds, row, destinations) }));
   if (!named.some(isAny)) return found;
   const isIngress = kind === "ingress-gateway";
-  const listed = isIngress ? meshServices(store) : Object.keys(listServices(store, null));
+  const listed = isIngress ? meshServices(scope) : Object.keys(listServices(scope, null));
   const names = listed.filter((name) => name !== "consul");
-  const find = entriesOf(store);
+  const find = entriesOf(scope);
   const isSelected = (row: GatewayService, service: string): boolean =>
     !known.has(rowKey(service, row)) &&
-    (isIngress ? protocolOf(find, service) === row.Protocol : isReached(store, { kind, service }));
+    (isIngress ? protocolOf(find, service) === row.Protocol : isReached(scope, { kind, service }));
   const others = named.filter(isAny).flatMap((row) => {
     const meant = names
       .filter((service) => isSelected(row, service))
@@ -113,22 +113,22 @@ function servicesBehind(store: Scope, { entry, destinations }: Gateway): readonl
 }
 
 /** Returns the names of external destinations, which are defined by address and not in the catalog. */
-function destinationNames(store: Scope): readonly string[] {
-  return readEntriesOf(store, "service-defaults").flatMap(({ Destination, Name }) =>
+function destinationNames(scope: Scope): readonly string[] {
+  return readEntriesOf(scope, "service-defaults").flatMap(({ Destination, Name }) =>
     Destination === null ? [] : [Name],
   );
 }
 
-function kindOfService(store: Scope, row: GatewayService, destinations: readonly string[]): string {
+function kindOfService(scope: Scope, row: GatewayService, destinations: readonly string[]): string {
   if (row.GatewayKind !== "terminating-gateway") return "";
   const name = foldName(row.Service.Name);
-  if (hasInstances(store, name)) return "service";
+  if (hasInstances(scope, name)) return "service";
   return destinations.some((destination) => foldName(destination) === name) ? "destination" : "";
 }
 
 /** Returns the services of one gateway, sorted by name. */
-export function servicesOfGateway(store: Scope, gateway: string): ReadResult<readonly GatewayService[]> {
-  const { index, value } = allGatewayServices(store);
+export function servicesOfGateway(scope: Scope, gateway: string): ReadResult<readonly GatewayService[]> {
+  const { index, value } = allGatewayServices(scope);
   return { index, value: value.filter(({ Gateway }) => foldName(Gateway.Name) === foldName(gateway)) };
 }
 
@@ -136,15 +136,15 @@ export function servicesOfGateway(store: Scope, gateway: string): ReadResult<rea
  * Like `servicesOfGateway`, but falls back to the API gateway of that name. Proxies of the other kinds configure
  * themselves from these rows, so the kinds are never mixed.
  */
-export function servicesOfAnyGateway(store: Scope, gateway: string): ReadResult<readonly GatewayService[]> {
-  const linked = servicesOfGateway(store, gateway);
+export function servicesOfAnyGateway(scope: Scope, gateway: string): ReadResult<readonly GatewayService[]> {
+  const linked = servicesOfGateway(scope, gateway);
   const otherKinds = ["ingress-gateway", "terminating-gateway"] as const;
-  if (otherKinds.some((kind) => readConfigEntry(store, { kind, name: gateway }) !== undefined)) return linked;
-  const rows = apiGatewayServices(store).filter(
+  if (otherKinds.some((kind) => readConfigEntry(scope, { kind, name: gateway }) !== undefined)) return linked;
+  const rows = apiGatewayServices(scope).filter(
     ({ Gateway }) => foldName(Gateway.Name) === foldName(gateway),
   );
   return {
-    index: Math.max(linked.index, configEntriesIndex(store)),
+    index: Math.max(linked.index, configEntriesIndex(scope)),
     value: rows.toSorted(byGatewayAndService),
   };
 }
@@ -156,35 +156,35 @@ interface Wanted {
 }
 
 /** Returns the matching gateway instances with their checks. The index works as in `allGatewayServices`. */
-export function gatewaysOfService(store: Scope, wanted: Wanted): ReadResult<readonly CheckServiceNode[]> {
+export function gatewaysOfService(scope: Scope, wanted: Wanted): ReadResult<readonly CheckServiceNode[]> {
   const key = `gateways ${JSON.stringify([wanted.kind, foldName(wanted.service)])}`;
-  return store.cached(key, (scope) => {
-    const value = gatewayNamesOf(scope, wanted)
-      .flatMap((service) => checkServiceNodes(scope, { service, connect: false, tags: undefined }))
+  return scope.cached(key, (recording) => {
+    const value = gatewayNamesOf(recording, wanted)
+      .flatMap((service) => checkServiceNodes(recording, { service, connect: false, tags: undefined }))
       .filter(({ Service }) => Service?.Kind === wanted.kind);
     return {
-      index: Math.max(configEntriesIndex(store), store.maxIndex("nodes", "services", "checks")),
+      index: Math.max(configEntriesIndex(scope), scope.maxIndex("nodes", "services", "checks")),
       value,
     };
   });
 }
 
 /** Unlike `servicesBehind`, this ignores the protocol when it expands `*`. */
-function gatewayNamesOf(store: Scope, wanted: Wanted): readonly string[] {
+function gatewayNamesOf(scope: Scope, wanted: Wanted): readonly string[] {
   const { kind, service } = wanted;
   const name = foldName(service);
   if (kind === "api-gateway") {
-    const rows = apiGatewayServices(store).filter(({ Service }) => foldName(Service.Name) === name);
+    const rows = apiGatewayServices(scope).filter(({ Service }) => foldName(Service.Name) === name);
     return [...new Set(rows.map(({ Gateway }) => Gateway.Name))];
   }
   // The caller caches the result, which needs a dependency even for an unknown kind.
-  store.dependOn(configEntries.topic);
+  scope.dependOn(configEntries.topic);
   if (kind !== "ingress-gateway" && kind !== "terminating-gateway") return [];
   const isDestination = (): boolean =>
-    destinationNames(store).some((destination) => foldName(destination) === name);
+    destinationNames(scope).some((destination) => foldName(destination) === name);
   const isSelectedByAll = (): boolean =>
-    isReached(store, wanted) || (kind === "terminating-gateway" && isDestination());
-  return readEntriesOf(store, kind)
+    isReached(scope, wanted) || (kind === "terminating-gateway" && isDestination());
+  return readEntriesOf(scope, kind)
     .filter((entry) => {
       const names = new Set(namedServices(entry).map(({ Service }) => foldName(Service.Name)));
       return names.has(name) || (names.has(anyService) && isSelectedByAll());

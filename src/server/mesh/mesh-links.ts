@@ -10,30 +10,30 @@ import type { Scope } from "../../state/store/scope.ts";
 
 /** Returns the upstreams of a service, ingress gateway or API gateway. */
 export function declaredUpstreams(
-  store: Scope,
+  scope: Scope,
   { service, kind }: { readonly service: string; readonly kind: string },
 ): readonly string[] {
   if (kind === "ingress-gateway") {
-    return distinct(servicesOfGateway(store, service).value.map(({ Service }) => Service.Name));
+    return distinct(servicesOfGateway(scope, service).value.map(({ Service }) => Service.Name));
   }
   if (kind === "api-gateway") {
-    const bound = readConfigEntry(store, { kind: "bound-api-gateway", name: service });
+    const bound = readConfigEntry(scope, { kind: "bound-api-gateway", name: service });
     return distinct(Object.keys(bound?.Services ?? {}));
   }
-  return distinct(connectRows(store, service).flatMap(({ row }) => upstreamsOf(row)));
+  return distinct(connectRows(scope, service).flatMap(({ row }) => upstreamsOf(row)));
 }
 
 /** Returns the services and gateways with an upstream that is, or routes to, this service. */
 export function declaredDownstreams(
-  store: Scope,
+  scope: Scope,
   { service, datacenter }: { readonly service: string; readonly datacenter: string },
 ): readonly string[] {
-  const links = linksIn(store);
-  const bound = readEntriesOf(store, "bound-api-gateway").filter(({ Services }) =>
+  const links = linksIn(scope);
+  const bound = readEntriesOf(scope, "bound-api-gateway").filter(({ Services }) =>
     Object.keys(Services ?? {}).some((name) => isSame(name, service)),
   );
   return distinct([
-    ...leadingTo(store, { service, datacenter }).flatMap((name) => [...(links.get(foldName(name)) ?? [])]),
+    ...leadingTo(scope, { service, datacenter }).flatMap((name) => [...(links.get(foldName(name)) ?? [])]),
     ...bound.map(({ Name }) => Name),
   ]);
 }
@@ -52,18 +52,18 @@ function upstreamsOf({ Proxy }: NodeService): readonly string[] {
 }
 
 /** Maps lowercase upstream names to their downstream services and ingress gateways. */
-function linksIn(store: Scope): ReadonlyMap<string, ReadonlySet<string>> {
-  return store.cached("mesh links", (scope) => {
+function linksIn(scope: Scope): ReadonlyMap<string, ReadonlySet<string>> {
+  return scope.cached("mesh links", (recording) => {
     const links = new Map<string, Set<string>>();
     const add = (upstream: string, user: string): void => {
       const known = links.get(foldName(upstream)) ?? new Set();
       links.set(foldName(upstream), known.add(user));
     };
-    for (const { row } of services.scan(scope).values()) {
+    for (const { row } of services.scan(recording).values()) {
       if (row.Kind !== "connect-proxy") continue;
       for (const upstream of upstreamsOf(row)) add(upstream, row.Proxy.DestinationServiceName);
     }
-    for (const { GatewayKind, Gateway, Service } of allGatewayServices(scope).value)
+    for (const { GatewayKind, Gateway, Service } of allGatewayServices(recording).value)
       if (GatewayKind === "ingress-gateway") add(Service.Name, Gateway.Name);
     return links;
   });
@@ -71,19 +71,19 @@ function linksIn(store: Scope): ReadonlyMap<string, ReadonlySet<string>> {
 
 /** Returns the services whose discovery chain targets this one, possibly including itself. */
 export function leadingTo(
-  store: Scope,
+  scope: Scope,
   { service, datacenter }: { readonly service: string; readonly datacenter: string },
 ): readonly string[] {
   const names = new Map([[foldName(service), service]]);
   // The iteration also visits names added during it.
   for (const name of names.keys()) {
-    for (const leading of servicesRoutingTo(store, name))
+    for (const leading of servicesRoutingTo(scope, name))
       if (!names.has(foldName(leading))) names.set(foldName(leading), leading);
   }
-  const isPlain = routingKinds.every((kind) => readConfigEntry(store, { kind, name: service }) === undefined);
+  const isPlain = routingKinds.every((kind) => readConfigEntry(scope, { kind, name: service }) === undefined);
   if (names.size === 1 && isPlain) return [service];
   return [...names.values()].filter((name) => {
-    const chain = discoveryChain(store, { service: name, datacenter, overrides: noOverrides });
+    const chain = discoveryChain(scope, { service: name, datacenter, overrides: noOverrides });
     return Object.values(chain.Targets ?? {}).some((target) => isSame(target?.Service ?? "", service));
   });
 }

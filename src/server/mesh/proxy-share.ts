@@ -8,7 +8,7 @@ import type { Clock } from "../../lib/clock.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Metrics } from "../../lib/metrics.ts";
 import { FullServerError, type XdsStreamSlot, type XdsStreamLimiter } from "../../mesh/xds-stream-limiter.ts";
-import type { ServerContext } from "../context.ts";
+import type { RootContext } from "../context.ts";
 import { countUsage } from "../endpoints/operator.ts";
 import type { Scope } from "../../state/store/scope.ts";
 
@@ -93,7 +93,7 @@ export class ProxyShare implements XdsStreamLimiter, Disposable {
 }
 
 /** Creates the limiter for a server. `servers` counts the servers that its clients see. */
-export function shareOf({ store, ...context }: ServerContext, servers: () => number): ProxyShare {
+export function shareOf({ store, ...context }: RootContext, servers: () => number): ProxyShare {
   let counted = { index: -1, epoch: 0, proxies: 0 };
   const proxies = (): number => {
     const index = store.maxIndex("services");
@@ -105,8 +105,8 @@ export function shareOf({ store, ...context }: ServerContext, servers: () => num
   return new ProxyShare({ ...context, proxies, servers });
 }
 
-function countProxies(store: Scope): number {
-  const { "connect-native": _, ...kinds } = countUsage(store).ConnectServiceInstances ?? {};
+function countProxies(scope: Scope): number {
+  const { "connect-native": _, ...kinds } = countUsage(scope).ConnectServiceInstances ?? {};
   return Object.values(kinds).reduce((sum, count) => sum + count, 0);
 }
 

@@ -24,34 +24,34 @@ export interface TopologyQuery {
   readonly isAllowedByDefault: boolean;
 }
 
-export function serviceTopology(store: Scope, request: TopologyQuery): ServiceTopology {
+export function serviceTopology(scope: Scope, request: TopologyQuery): ServiceTopology {
   const { service, kind, isAllowedByDefault } = request;
-  const proxies = kind === "" ? checkServiceNodes(store, inMesh(service)) : [];
+  const proxies = kind === "" ? checkServiceNodes(scope, inMesh(service)) : [];
   const isOpen = proxies.some(catchesAll);
-  const upstreams = neighbours(store, {
+  const upstreams = neighbours(scope, {
     side: "source",
     service,
     isAllowedByDefault,
-    declared: declaredUpstreams(store, request),
+    declared: declaredUpstreams(scope, request),
     // Other proxies have only their declared upstreams.
     withIntended: isOpen,
   });
-  const downstreams = neighbours(store, {
+  const downstreams = neighbours(scope, {
     side: "destination",
     service,
     isAllowedByDefault,
-    declared: declaredDownstreams(store, request),
+    declared: declaredDownstreams(scope, request),
     withIntended: true,
   });
   const callers = onlyOpen(downstreams);
   return ServiceTopology.make({
     Upstreams: upstreams.instances,
     UpstreamDecisions: upstreams.decisions,
-    UpstreamSources: { ...upstreams.sources, ...routedUpstreams(store, upstreams) },
+    UpstreamSources: { ...upstreams.sources, ...routedUpstreams(scope, upstreams) },
     Downstreams: callers.instances,
     DownstreamDecisions: callers.decisions,
     DownstreamSources: callers.sources,
-    MetricsProtocol: protocolOf(store, request),
+    MetricsProtocol: protocolOf(scope, request),
     TransparentProxy: proxies.length > 0 && proxies.every(isTransparent),
   });
 }
@@ -84,22 +84,22 @@ interface Side {
 }
 
 function neighbours(
-  store: Scope,
+  scope: Scope,
   { side, service, isAllowedByDefault, declared, withIntended }: Side,
 ): Neighbours {
   const about = { side, name: service } as const;
   const sources: Record<string, TopologySource> = Object.create(null) as Record<string, TopologySource>;
   for (const name of declared) sources[name] = "proxy-registration";
-  const intended = withIntended ? intendedServices(store, { ...about, isAllowedByDefault }) : [];
+  const intended = withIntended ? intendedServices(scope, { ...about, isAllowedByDefault }) : [];
   for (const { name, decision } of intended) sources[name] ??= sourceOf(decision, isAllowedByDefault);
   const otherSide = side === "source" ? "destination" : "source";
   const options = { isAllowedByDefault, mayHavePermissions: false } as const;
-  const decide = decider(matchIntentions(store, about), otherSide, options);
+  const decide = decider(matchIntentions(scope, about), otherSide, options);
   const names = Object.keys(sources);
   const instances = new Map<string, CheckServiceNode>();
   for (const name of names) {
     for (const connect of [false, true]) {
-      for (const one of checkServiceNodes(store, { service: name, connect, tags: undefined }))
+      for (const one of checkServiceNodes(scope, { service: name, connect, tags: undefined }))
         instances.set(`${one.Node?.Node ?? ""}/${one.Service?.ID ?? ""}`, one);
     }
   }
@@ -143,20 +143,20 @@ function onlyOpen({ instances, decisions, sources }: Neighbours): Neighbours {
 
 /** Returns the upstreams that have routing config entries but no instances. */
 function routedUpstreams(
-  store: Scope,
+  scope: Scope,
   { instances, sources }: Neighbours,
 ): Readonly<Record<string, TopologySource>> {
   const known = new Set(instances.map(({ Service }) => Service?.Service));
   const leads = (name: string): boolean =>
-    routingKinds.some((kind) => readConfigEntry(store, { kind, name }) !== undefined);
+    routingKinds.some((kind) => readConfigEntry(scope, { kind, name }) !== undefined);
   const names = Object.keys(sources).filter((name) => !known.has(name) && leads(name));
   return Object.fromEntries(names.map((name) => [name, "routing-config"]));
 }
 
 /** Returns the service's protocol. A gateway counts as HTTP if all its listeners are. */
-function protocolOf(store: Scope, { service: name, kind }: Pick<TopologyQuery, "service" | "kind">): string {
-  if (kind === "") return protocolOfService(entriesOf(store), name);
-  const entry = readConfigEntry(store, {
+function protocolOf(scope: Scope, { service: name, kind }: Pick<TopologyQuery, "service" | "kind">): string {
+  if (kind === "") return protocolOfService(entriesOf(scope), name);
+  const entry = readConfigEntry(scope, {
     kind: kind === "ingress-gateway" ? "ingress-gateway" : "api-gateway",
     name,
   });

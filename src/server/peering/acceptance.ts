@@ -6,7 +6,7 @@ import type { GrpcStream } from "../../rpc/grpc-stream.ts";
 import { GrpcError } from "../../wire/grpc/grpc-error.ts";
 import { ReplicationMessage } from "../../wire/peering/stream.ts";
 import { PeeringWriteRequest, SecretsWriteRequest, type Peering } from "../../wire/peering/structs.ts";
-import type { ServerContext } from "../context.ts";
+import type { RootContext } from "../context.ts";
 import { admit } from "./admission.ts";
 import type { PeeringStreams } from "./peer-streams.ts";
 import { notLeader } from "./not-leader.ts";
@@ -20,10 +20,10 @@ const openingMs = 10_000;
 const notHereText = "cannot establish a peering stream on a follower node";
 
 export class StreamAcceptor {
-  readonly #context: Pick<ServerContext, "clock" | "consensus" | "store">;
+  readonly #context: Pick<RootContext, "clock" | "consensus" | "store">;
   readonly #streams: PeeringStreams;
 
-  constructor(context: Pick<ServerContext, "clock" | "consensus" | "store">, streams: PeeringStreams) {
+  constructor(context: Pick<RootContext, "clock" | "consensus" | "store">, streams: PeeringStreams) {
     this.#context = context;
     this.#streams = streams;
   }

@@ -25,19 +25,19 @@ export type Admission =
     };
 
 /** Validates the first message of a stream. */
-export function admit(store: Scope, open: Open | null): Admission {
+export function admit(scope: Scope, open: Open | null): Admission {
   if (open === null)
     return refused("invalidArgument", "first message when initiating a peering must be: Open");
   const { PeerID: id, StreamSecretID: shown } = open;
   if (id === "") return refused("invalidArgument", "initial subscription request must specify a PeerID");
-  const peering = getPeeringById(store, id).value;
+  const peering = getPeeringById(scope, id).value;
   if (peering === undefined)
     return refused("invalidArgument", `initial subscription for unknown PeerID: ${id}`);
   if (!isPeeringLive(peering)) {
     const shouldNotifyPeer = peering.State !== peeringState.terminated;
     return refused("aborted", `peering is marked as deleted: ${id}`, shouldNotifyPeer);
   }
-  const secrets = getPeeringSecrets(store, id);
+  const secrets = getPeeringSecrets(scope, id);
   if (secrets === undefined)
     return refused("internal", "unable to authorize connection, peering must be re-established");
   const { ActiveSecretID: active = "", PendingSecretID: pending = "" } = secrets.Stream ?? {};

@@ -8,11 +8,11 @@ import type { Scope } from "../../state/store/scope.ts";
  * Returns the local mesh gateways if peering goes through them, otherwise none. They route to the peer's servers by
  * SNI.
  */
-export function gatewaysToDial(store: Scope): readonly string[] {
-  return peersThroughGateways(store) ? gatewayAddresses(store, true) : [];
+export function gatewaysToDial(scope: Scope): readonly string[] {
+  return peersThroughGateways(scope) ? gatewayAddresses(scope, true) : [];
 }
 
 /** Returns all addresses in dial order: mesh gateways first, then the peer's servers. */
-export function dialAddresses(store: Scope, peering: Peering): readonly string[] {
-  return [...gatewaysToDial(store), ...addressesToDial(peering)];
+export function dialAddresses(scope: Scope, peering: Peering): readonly string[] {
+  return [...gatewaysToDial(scope), ...addressesToDial(peering)];
 }

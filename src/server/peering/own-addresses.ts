@@ -8,14 +8,14 @@ import { RpcError } from "../../wire/rpc/method.ts";
 import type { Scope } from "../../state/store/scope.ts";
 
 /** Returns true if peering control traffic goes through mesh gateways. */
-export function peersThroughGateways(store: Scope): boolean {
-  const mesh = readConfigEntry(store, { kind: "mesh", name: "mesh" });
+export function peersThroughGateways(scope: Scope): boolean {
+  const mesh = readConfigEntry(scope, { kind: "mesh", name: "mesh" });
   return mesh?.Peering?.PeerThroughMeshGateways === true;
 }
 
 /** Returns the mesh gateways' host:port: LAN addresses if `isLocal`, otherwise WAN addresses. */
-export function gatewayAddresses(store: Scope, isLocal: boolean): readonly string[] {
-  return serviceDump(store, { kind: "mesh-gateway" }).map((gateway) => {
+export function gatewayAddresses(scope: Scope, isLocal: boolean): readonly string[] {
+  return serviceDump(scope, { kind: "mesh-gateway" }).map((gateway) => {
     const { address, port } = bestAddress(gateway, !isLocal);
     return hostPort({ host: address, port });
   });
@@ -24,16 +24,16 @@ export function gatewayAddresses(store: Scope, isLocal: boolean): readonly strin
 /**
  * Returns the host:port of all servers, or of the mesh gateways in front of them. Throws `RpcError` if there are none.
  */
-export function ownAddresses(store: Scope): readonly string[] {
-  if (peersThroughGateways(store)) {
-    const gateways = gatewayAddresses(store, false);
+export function ownAddresses(scope: Scope): readonly string[] {
+  if (peersThroughGateways(scope)) {
+    const gateways = gatewayAddresses(scope, false);
     if (gateways.length > 0) return gateways;
     throw new RpcError(
       "servers are configured to PeerThroughMeshGateways, but no mesh gateway instances are registered",
     );
   }
   const servers = { service: "consul", connect: false, tags: undefined, health: false } as const;
-  const found = findInstances(store, servers).flatMap(addressOfServer);
+  const found = findInstances(scope, servers).flatMap(addressOfServer);
   if (found.length > 0) return found;
   throw new RpcError("a grpc bind port must be specified in the configuration for all servers");
 }

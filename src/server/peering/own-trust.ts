@@ -13,9 +13,9 @@ export interface OwnTrust {
 }
 
 /** Throws `RpcError` until the CA is initialized. */
-export function ownTrust(store: Scope, datacenter: string): OwnTrust {
-  const clusterId = readCaConfig(store)?.ClusterID ?? "";
-  const { roots } = readCaRoots(store);
+export function ownTrust(scope: Scope, datacenter: string): OwnTrust {
+  const clusterId = readCaConfig(scope)?.ClusterID ?? "";
+  const { roots } = readCaRoots(scope);
   if (clusterId === "" || roots.length === 0) throw new RpcError("CA has not finished initializing");
   const trustDomain = trustDomainOf(clusterId);
   return {

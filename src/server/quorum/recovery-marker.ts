@@ -16,8 +16,8 @@ export function parseRecoveryMarker(text: string): RecoveryMarker {
   return marker;
 }
 
-export function readRecoveryMarker(store: Scope): RecoveryMarker | undefined {
-  const text = getSystemMetadata(store, key);
+export function readRecoveryMarker(scope: Scope): RecoveryMarker | undefined {
+  const text = getSystemMetadata(scope, key);
   try {
     return text === undefined ? undefined : parseRecoveryMarker(text);
   } catch (error) {
@@ -27,8 +27,8 @@ export function readRecoveryMarker(store: Scope): RecoveryMarker | undefined {
   }
 }
 
-export function writeRecoveryMarker(store: Scope, index: number, marker: RecoveryMarker): void {
-  setSystemMetadata(store, index, { Key: key, Value: JSON.stringify(marker) });
+export function writeRecoveryMarker(scope: Scope, index: number, marker: RecoveryMarker): void {
+  setSystemMetadata(scope, index, { Key: key, Value: JSON.stringify(marker) });
 }
 
 /** Reports whether a server was declared lost and still has the log from before the recovery. */

@@ -1,6 +1,6 @@
 /** Periodic server gauges: state sizes, members, Raft indexes and session TTLs. */
 import { every } from "../../lib/async/pause.ts";
-import type { ServerContext } from "../context.ts";
+import type { RootContext } from "../context.ts";
 import { serverMembers } from "../known-servers.ts";
 import { newestBackup } from "../endpoints/backup.ts";
 import { countUsage } from "../endpoints/operator.ts";
@@ -11,11 +11,11 @@ import { peerings } from "../../state/mesh/peerings.ts";
 const reportMs = 10_000;
 
 /** Reports until disposed. `leases` counts the leader's active session TTL timers. */
-export function reportUsage(context: ServerContext, leases: () => number): Disposable {
+export function reportUsage(context: RootContext, leases: () => number): Disposable {
   return every(context.clock, reportMs, () => report(context, leases()));
 }
 
-function report({ metrics, settings, store, pool, consensus, clock }: ServerContext, leases: number): void {
+function report({ metrics, settings, store, pool, consensus, clock }: RootContext, leases: number): void {
   const labels = [{ name: "datacenter", value: settings.datacenter }];
   const usage = countUsage(store);
   metrics.gauge("state.nodes", usage.Nodes, labels);

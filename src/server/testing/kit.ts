@@ -8,9 +8,10 @@ import { soloPool } from "../../ports/solo-pool.ts";
 import { defaultAutopilotConfig } from "../../state/cluster/autopilot.ts";
 import { ownFeatureLevel } from "../../wire/gossip/agent-tags.ts";
 import { Autopilot } from "../leader/autopilot/autopilot.ts";
-import type { ServerContext } from "../context.ts";
+import type { RootContext } from "../context.ts";
 import { proposeCoordinates } from "../endpoints/coordinate-batch.ts";
 import type { StateStore } from "../../state/store/store.ts";
+import { newRequestState } from "../request-state.ts";
 
 /** The one server of a `testContext`. */
 export const testServer: ConsensusServer = {
@@ -164,9 +165,10 @@ export const stoppedClock: Clock = {
 };
 
 /** Builds a server context around a store and its consensus, with no-op stubs for the rest. */
-export function testContext(store: StateStore, consensus: Consensus): ServerContext {
+export function testContext(store: StateStore, consensus: Consensus): RootContext {
   const nothing = (): void => undefined;
   return {
+    ...newRequestState(),
     settings: {
       datacenter: "dc1",
       primaryDatacenter: "dc1",

@@ -32,7 +32,7 @@ export class RulesWorld {
       keyrings: { lan: soloKeyringPool("server-1") },
     });
     this.server = new Server({ ...context, access: testAccess(authorizerOf) }, [
-      ...serverEndpoints,
+      ...serverEndpoints(),
       ...gossip,
     ]);
   }

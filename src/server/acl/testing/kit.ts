@@ -8,7 +8,7 @@ import { StateStore } from "../../../state/store/store.ts";
 import * as methods from "../../../wire/rpc/acl-methods.ts";
 import { AclPolicy, AclTemplatedPolicy, AclToken } from "../../../wire/structs/acl.ts";
 import * as requests from "../../../wire/structs/acl-requests.ts";
-import type { ServerContext } from "../../context.ts";
+import type { RootContext } from "../../context.ts";
 import { AclMaintenance } from "../../leader/acl-maintenance.ts";
 import { withFieldGate } from "../../mixed-cluster.ts";
 import { Server } from "../../server.ts";
@@ -20,7 +20,7 @@ import { stateMachine } from "../../../fsm/state-machine.ts";
 export const rootSecret = "aaaaaaaa-0000-4000-8000-000000000000";
 
 /** The members of a datacenter in which a Consul server runs beside this one. */
-export const besideConsulServer: ServerContext["pool"] = {
+export const besideConsulServer: RootContext["pool"] = {
   ...testPool,
   members: () =>
     testPool.members().flatMap((member) => {
@@ -42,12 +42,12 @@ export function templated(
 export class AclWorld {
   readonly clock = new ManualClock();
   readonly store = new StateStore();
-  readonly context: ServerContext;
+  readonly context: RootContext;
   readonly server: Server;
   readonly maintenance: AclMaintenance;
   #ids = 0;
 
-  constructor(more: Partial<ServerContext> = {}, settings: Partial<AccessSettings> = {}) {
+  constructor(more: Partial<RootContext> = {}, settings: Partial<AccessSettings> = {}) {
     const consensus = new InstantConsensus(stateMachine(this.store));
     const access = new LocalAccess({
       store: this.store,

@@ -59,16 +59,16 @@ export class KeySearch {
   #isCutOff = false;
 
   constructor(
-    store: Scope,
+    scope: Scope,
     request: KeyFindRequest,
     { authorizer, limits }: { readonly authorizer: Authorizer; readonly limits: SearchLimits },
   ) {
-    this.#store = store;
+    this.#store = scope;
     this.#request = request;
     this.#authorizer = authorizer;
     this.#limits = limits;
     this.#words = (request.Words ?? []).map((word) => word.toLowerCase());
-    this.#locked = request.Locked ? lockedKeys(store) : undefined;
+    this.#locked = request.Locked ? lockedKeys(scope) : undefined;
     this.#isCounting = this.#words.length === 0 && request.After === "";
     this.#cursor = startOf(request);
   }

@@ -5,7 +5,6 @@
  * continue from the returned cursor.
  */
 import { requirePermission } from "../../../acl/authorizer.ts";
-import type { Clock } from "../../../lib/clock.ts";
 import { TimeSlicer } from "../../../lib/async/time-slicer.ts";
 import { kvMaxIndex } from "../../../state/kv/kv.ts";
 import { kvsFind } from "../../../wire/rpc/find-methods.ts";
@@ -14,27 +13,21 @@ import { readMeta } from "../../blocking.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../../context.ts";
 import { defaultSearchLimits, KeySearch } from "./key-search.ts";
 
-/** One round-robin scheduler per server for its searches. */
-const turnsByClock = new WeakMap<Clock, TimeSlicer>();
+export function kvFindEndpoints(): readonly AnyEndpoint[] {
+  // All searches take turns, so that together they block the event loop no longer than one does.
+  let turns: TimeSlicer | undefined;
+  async function find(server: ServerContext, request: KeyFindRequest, caller: Caller): Promise<FoundKeys> {
+    const { clock, consensus } = server;
+    requirePermission(caller.authorizer, "key:list", request.Prefix);
+    if (request.RequireConsistent) await consensus.verifyLeader();
+    // Take the index first, so that a watcher sees changes made during the scan.
+    const meta = readMeta(server, request, Math.max(1, kvMaxIndex(caller.scope)));
+    const { authorizer } = caller;
+    const search = new KeySearch(caller.scope, request, { authorizer, limits: defaultSearchLimits });
+    turns ??= new TimeSlicer({ clock, defer: (run) => void clock.after(0, run), roundMs: 0 });
+    while (!search.step() && caller.signal?.aborted !== true) await turns.next();
+    return { ...search.found(), ...meta };
+  }
 
-function turnsOf(clock: Clock): TimeSlicer {
-  const known = turnsByClock.get(clock);
-  if (known !== undefined) return known;
-  const made = new TimeSlicer({ clock, defer: (run) => void clock.after(0, run), roundMs: 0 });
-  turnsByClock.set(clock, made);
-  return made;
+  return [endpoint({ method: kvsFind, handle: find })];
 }
-
-async function find(server: ServerContext, request: KeyFindRequest, caller: Caller): Promise<FoundKeys> {
-  const { clock, store, consensus } = server;
-  requirePermission(caller.authorizer, "key:list", request.Prefix);
-  if (request.RequireConsistent) await consensus.verifyLeader();
-  // Take the index first, so that a watcher sees changes made during the scan.
-  const meta = readMeta(server, request, Math.max(1, kvMaxIndex(store)));
-  const { authorizer } = caller;
-  const search = new KeySearch(store, request, { authorizer, limits: defaultSearchLimits });
-  while (!search.step() && caller.signal?.aborted !== true) await turnsOf(clock).next();
-  return { ...search.found(), ...meta };
-}
-
-export const kvFindEndpoints: readonly AnyEndpoint[] = [endpoint({ method: kvsFind, handle: find })];

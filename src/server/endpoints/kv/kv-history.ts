@@ -30,23 +30,27 @@ import { SystemMetadataEntry, SystemMetadataRequest } from "../../../wire/struct
 import { AclFilter } from "../../acl-filter.ts";
 import { blockingRead } from "../../blocking.ts";
 import { allServersKeepHistory, changeStamp } from "../../change-stamp.ts";
-import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../../context.ts";
+import {
+  endpoint,
+  type AnyEndpoint,
+  type Caller,
+  type ServerContext,
+  type ScopedContext,
+} from "../../context.ts";
 import { findOlderServer } from "../../mixed-cluster.ts";
 import { unlessRefused } from "../../refused.ts";
 import { kvPreApply } from "./kv-pre-apply.ts";
 import { kvs, kvHistoryLog } from "../../../state/kv/tables.ts";
+import type { Scope } from "../../../state/store/scope.ts";
 
-function recordingOf(server: ServerContext, key: string): string {
+function recordingOf({ server, scope }: ScopedContext, key: string): string {
   if (!allServersKeepHistory(server)) return "mixed-cluster";
-  return kvHistoryLog.read(server.store).limits.ruleOf(key).MaxVersions === 0 ? "off" : "on";
+  return kvHistoryLog.read(scope).limits.ruleOf(key).MaxVersions === 0 ? "off" : "on";
 }
 
 /** Names the token that made a change. A reader of the key learns nothing else about that token. */
-function withAuthor<Change extends { readonly AccessorID: string }>(
-  { store }: ServerContext,
-  change: Change,
-): Change {
-  const token = change.AccessorID === "" ? undefined : aclTokens.get(store, change.AccessorID);
+function withAuthor<Change extends { readonly AccessorID: string }>(scope: Scope, change: Change): Change {
+  const token = change.AccessorID === "" ? undefined : aclTokens.get(scope, change.AccessorID);
   return token === undefined ? change : { ...change, Author: token.Name || token.Description };
 }
 
@@ -62,8 +66,8 @@ async function versions(
   });
   const Versions = value
     .filter((one) => Version === 0 || one.Version === Version)
-    .map((one) => withAuthor(server, WithValues ? one : { ...one, Value: null }));
-  return { Versions, Recording: recordingOf(server, Key), ...meta };
+    .map((one) => withAuthor(caller.scope, WithValues ? one : { ...one, Value: null }));
+  return { Versions, Recording: recordingOf({ server, scope: caller.scope }, Key), ...meta };
 }
 
 async function deleted(
@@ -83,27 +87,33 @@ async function deleted(
     const isVisible = (key: string): boolean => {
       if (mayReadAll || (mayReadSome && authorizer.may("key:read", key))) return true;
       // Reports the first deleted key that is hidden, and looks up no others.
-      isFiltered ||= !kvs.has(server.store, key) && aclFilter.row(key, () => false) === undefined;
+      isFiltered ||= !kvs.has(scope.coveredBy(), key) && aclFilter.row(key, () => false) === undefined;
       return false;
     };
     return kvDeletedKeys(scope, { prefix, after, limit, isVisible });
   });
   const { keys, total: Total, hasMore } = value;
-  const Keys = keys.map((one) => withAuthor(server, one));
+  const Keys = keys.map((one) => withAuthor(caller.scope, one));
   const Next = (hasMore ? Keys.at(-1)?.Key : undefined) ?? ("" as ByteString);
-  return { Keys, Total, Next, Recording: recordingOf(server, prefix), ...aclFilter.markFiltered(meta) };
+  return {
+    Keys,
+    Total,
+    Next,
+    Recording: recordingOf({ server, scope: caller.scope }, prefix),
+    ...aclFilter.markFiltered(meta),
+  };
 }
 
 /** Writes a version's value and flags as a new version, or repeats its deletion. A lock on the key stays. */
 async function revert(server: ServerContext, request: KeyRevertRequest, caller: Caller): Promise<boolean> {
   const { Key, Version, CAS, ModifyIndex } = request;
   kvPreApply(server, caller, { verb: "set", entry: DirEntry.make({ Key }) });
-  const wanted = kvVersions(server.store, Key).value.find((one) => one.Version === Version);
+  const wanted = kvVersions(caller.scope, Key).value.find((one) => one.Version === Version);
   if (wanted === undefined)
     throw new RpcError(`${methods.unknownVersionText}: key ${quoteGoBytes(Key)} has no version ${Version}`);
   const { Deleted, Value, Flags } = wanted;
   const Op: KvOp = Deleted ? (CAS ? "delete-cas" : "delete") : CAS ? "cas" : "set";
-  const LockIndex = kvGet(server.store, Key).entry?.LockIndex ?? 0;
+  const LockIndex = kvGet(caller.scope, Key).entry?.LockIndex ?? 0;
   const DirEnt = DirEntry.make({ Key, Value, Flags, LockIndex, ModifyIndex });
   const logged = KVSRequest.make({ Op, DirEnt, Stamp: changeStamp(server, caller, "revert") });
   return unlessRefused(await propose(server.consensus, kvsCommand, logged), "raft apply failed: ");

@@ -73,9 +73,9 @@ function belowRead<T>(
   };
 }
 
-function* entriesBelow(store: Scope, prefix: ByteString): SlicedWork<PrefixResult<DirEntry>> {
+function* entriesBelow(scope: Scope, prefix: ByteString): SlicedWork<PrefixResult<DirEntry>> {
   const rows: DirEntry[] = [];
-  const index = yield* kvWalk(store, prefix, (entry) => void rows.push(entry));
+  const index = yield* kvWalk(scope, prefix, (entry) => void rows.push(entry));
   return { index, rows };
 }
 
@@ -141,7 +141,7 @@ const folderKeysMax = 8;
 
 /** Truncates keys after the first separator following the prefix. Duplicates are adjacent and listed once. */
 function* keysBelow(
-  store: Scope,
+  scope: Scope,
   { Prefix: prefix, Seperator: separator }: Pick<KeyListRequest, "Prefix" | "Seperator">,
   aclFilter: AclFilter | undefined,
 ): SlicedWork<PrefixResult<ByteString>> {
@@ -150,7 +150,7 @@ function* keysBelow(
   let folderKeys = 0;
   // Only the root listing uses the table index; other prefixes need every entry's index.
   const maySkip = prefix === "" && aclFilter === undefined;
-  const index = yield* kvWalk(store, prefix, (entry) => {
+  const index = yield* kvWalk(scope, prefix, (entry) => {
     if (aclFilter !== undefined && aclFilter.row(entry, mayReadEntry) === undefined) return undefined;
     const { Key: key } = entry;
     if (folder !== undefined && key.startsWith(folder)) {

@@ -30,7 +30,13 @@ import {
 import { blockingRead, type ReadMeta, type ReadResult } from "../../blocking.ts";
 import { storedNodeName } from "../../catalog-authorization.ts";
 import { changeStamp } from "../../change-stamp.ts";
-import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../../context.ts";
+import {
+  endpoint,
+  type AnyEndpoint,
+  type Caller,
+  type ServerContext,
+  type ScopedContext,
+} from "../../context.ts";
 import { AclFilter } from "../../acl-filter.ts";
 import { unlessRefused } from "../../refused.ts";
 
@@ -44,7 +50,7 @@ async function apply(server: ServerContext, request: SessionRequest, caller: Cal
   const Session = {
     ...request.Session,
     Behavior: checkedBehavior(request.Session.Behavior),
-    ID: request.Op === "create" ? freshId(server) : request.Session.ID,
+    ID: request.Op === "create" ? freshId({ server, scope: caller.scope }) : request.Session.ID,
   };
   const Stamp = request.Op === "destroy" ? changeStamp(server, caller) : null;
   const logged: SessionRequest = { ...request, Session, Token: "", Stamp };
@@ -60,19 +66,19 @@ async function apply(server: ServerContext, request: SessionRequest, caller: Cal
 function checkedOperation(
   server: ServerContext,
   { Op, Session }: SessionRequest,
-  { authorizer }: Caller,
+  { authorizer, scope }: Caller,
 ): boolean {
   switch (Op) {
     case "destroy": {
       if (Session.ID === "") throw new RpcError("Must provide ID");
-      const existing = sessionGet(server.store, Session.ID);
+      const existing = sessionGet(scope, Session.ID);
       if (existing !== undefined) requirePermission(authorizer, "session:write", existing.Node);
       return existing !== undefined;
     }
     case "create":
       if (Session.Node === "") throw new RpcError("Must provide Node");
       requirePermission(authorizer, "session:write", Session.Node);
-      requirePermission(authorizer, "session:write", storedNodeName(server.store, Session.Node));
+      requirePermission(authorizer, "session:write", storedNodeName(scope, Session.Node));
       return true;
     default:
       throw new RpcError(`Invalid session operation ${quoteGo(Op)}`);
@@ -108,10 +114,10 @@ function ttlNs(ttl: string): bigint {
   }
 }
 
-function freshId(server: ServerContext): string {
+function freshId({ server, scope }: ScopedContext): string {
   for (;;) {
     const id = server.uuid();
-    if (sessionGet(server.store, id) === undefined) return id;
+    if (sessionGet(scope, id) === undefined) return id;
   }
 }
 
@@ -124,7 +130,7 @@ async function get(
     caller,
     await blockingRead({ server, caller }, request, (scope) => {
       const session = sessionGet(scope, idOf(request));
-      return { index: sessionMaxIndex(server.store), value: session === undefined ? [] : [session] };
+      return { index: sessionMaxIndex(scope), value: session === undefined ? [] : [session] };
     }),
   );
 }
@@ -158,7 +164,7 @@ async function renew(
   caller: Caller,
 ): Promise<IndexedSessions> {
   const startMs = server.clock.monotonicMs();
-  const session = sessionGet(server.store, idOf(request));
+  const session = sessionGet(caller.scope, idOf(request));
   if (session !== undefined) {
     requirePermission(caller.authorizer, "session:write", session.Node);
     const ttlMs = session.TTL === "" ? 0 : Number(ttlNs(session.TTL)) / 1e6;
@@ -167,7 +173,7 @@ async function renew(
   server.metrics.timer("session.renew", server.clock.monotonicMs() - startMs);
   return {
     Sessions: session === undefined ? null : [session],
-    Index: sessionMaxIndex(server.store),
+    Index: sessionMaxIndex(caller.scope),
     KnownLeader: false,
     LastContact: 0,
     ConsistencyLevel: "",

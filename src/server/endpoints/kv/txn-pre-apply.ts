@@ -26,7 +26,7 @@ export function txnPreApply(server: ServerContext, caller: Caller, ops: readonly
   const checking = {
     server,
     caller,
-    catalogAuthorizer: new CatalogAuthorizer(server.store, caller.authorizer),
+    catalogAuthorizer: new CatalogAuthorizer(caller.scope, caller.authorizer),
   };
   const checked: TxnOp[] = [];
   const errors: TxnError[] = [];
@@ -38,7 +38,7 @@ export function txnPreApply(server: ServerContext, caller: Caller, ops: readonly
       errors.push({ OpIndex, What: error.message });
     }
   }
-  const overlap = errors.length === 0 ? overlappingTreesError(server.store, ops) : undefined;
+  const overlap = errors.length === 0 ? overlappingTreesError(caller.scope, ops) : undefined;
   return { ops: checked, errors: overlap === undefined ? errors : [overlap] };
 }
 
@@ -74,11 +74,11 @@ function checkedOp(checking: Checking, op: TxnOp): TxnOp {
   }
   if (op.Check !== null) {
     const Check = checkedCheck(checking, op.Check.Check);
-    if (op.Check.Verb === "set" || op.Check.Verb === "cas") refusePlainLease(server.store, Check);
+    if (op.Check.Verb === "set" || op.Check.Verb === "cas") refusePlainLease(caller.scope, Check);
     return { ...op, Check: { ...op.Check, Check } };
   }
   if (op.Session !== null) {
-    const { Node } = sessionGet(server.store, op.Session.Session.ID) ?? op.Session.Session;
+    const { Node } = sessionGet(caller.scope, op.Session.Session.ID) ?? op.Session.Session;
     requirePermission(caller.authorizer, "session:write", Node);
   }
   return op;

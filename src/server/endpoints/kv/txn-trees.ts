@@ -8,7 +8,7 @@ const repeatedBytesMax = 16 * 1024 * 1024;
 const rowBytes = 320;
 
 /** Returns an error for the operation at which the entries that are read more than once exceed the limit. */
-export function overlappingTreesError(store: Scope, ops: readonly TxnOp[]): TxnError | undefined {
+export function overlappingTreesError(scope: Scope, ops: readonly TxnOp[]): TxnError | undefined {
   const trees = ops.flatMap(({ KV }, OpIndex) =>
     KV?.Verb === "get-tree" ? { prefix: KV.DirEnt.Key, OpIndex } : [],
   );
@@ -20,7 +20,7 @@ export function overlappingTreesError(store: Scope, ops: readonly TxnOp[]): TxnE
       outer = prefix;
       continue;
     }
-    kvs.scan(store).scanPrefix(prefix, prefix, ({ Key, Value }) => {
+    kvs.scan(scope).scanPrefix(prefix, prefix, ({ Key, Value }) => {
       bytes += rowBytes + Key.length + (Value?.length ?? 0);
       return bytes <= repeatedBytesMax;
     });

@@ -21,7 +21,7 @@ async function apply(server: ServerContext, request: TxnRequest, caller: Caller)
   const { ops, errors } = txnPreApply(server, caller, request.Ops ?? []);
   if (errors.length > 0) return { Results: null, Errors: errors };
   const logged: TxnRequest = { ...request, Ops: ops, Token: "", Stamp: changeStamp(server, caller) };
-  const result = await proposeTxn(server, logged);
+  const result = await proposeTxn({ server, scope: caller.scope }, logged);
   server.metrics.timer("txn.apply", server.clock.monotonicMs() - startMs);
   return readable(result, new AclFilter(caller));
 }
@@ -32,12 +32,16 @@ async function read(
   caller: Caller,
 ): Promise<TxnReadResponse> {
   const startMs = server.clock.monotonicMs();
-  const { value, meta } = await blockingRead({ server, caller }, { ...request, MinQueryIndex: 0 }, () => {
-    const { ops, errors } = txnPreApply(server, caller, request.Ops ?? []);
-    const refused = errors.length > 0;
-    const result = refused ? { Results: null, Errors: errors } : txnRead(server.store, ops);
-    return { index: 1, value: { result, refused } };
-  });
+  const { value, meta } = await blockingRead(
+    { server, caller },
+    { ...request, MinQueryIndex: 0 },
+    (scope) => {
+      const { ops, errors } = txnPreApply(server, caller, request.Ops ?? []);
+      const refused = errors.length > 0;
+      const result = refused ? { Results: null, Errors: errors } : txnRead(scope, ops);
+      return { index: 1, value: { result, refused } };
+    },
+  );
   server.metrics.timer("txn.read", server.clock.monotonicMs() - startMs);
   // Consul fills in the metadata only if the read has run.
   const known = value.refused ? { ...meta, Index: 0, KnownLeader: false, LastContact: 0 } : meta;

@@ -19,7 +19,7 @@ import { CaConfiguration, CaRequest } from "../../../wire/structs/connect-ca.ts"
 import { DiscoveryChainRequest } from "../../../wire/structs/discovery-chain.ts";
 import { ServiceConfigRequest } from "../../../wire/structs/service-config.ts";
 import { StreamRequest, type StreamReply } from "../../../wire/structs/stream.ts";
-import type { CaService, ServerContext } from "../../context.ts";
+import type { CaService, RootContext } from "../../context.ts";
 import { withFieldGate } from "../../mixed-cluster.ts";
 import { Server } from "../../server.ts";
 import { InstantConsensus, testContext, testPool } from "../../testing/kit.ts";
@@ -29,16 +29,16 @@ import { serviceConfigEndpoints } from "./service-config.ts";
 import { streamEndpoints } from "../stream/stream.ts";
 import { stateMachine } from "../../../fsm/state-machine.ts";
 
-function newContext(): ServerContext {
+function newContext(): RootContext {
   const store = new StateStore();
   return testContext(store, new InstantConsensus(stateMachine(store)));
 }
 
-function open(more: Partial<ServerContext> = {}): Server {
+function open(more: Partial<RootContext> = {}): Server {
   const context = { ...newContext(), ...more };
   return new Server({ ...context, consensus: withFieldGate(context.consensus, context) }, [
     ...configEntryEndpoints,
-    ...streamEndpoints,
+    ...streamEndpoints(),
     ...discoveryChainEndpoints,
     ...serviceConfigEndpoints,
   ]);
@@ -279,7 +279,7 @@ describe("a read under a name in another letter case", () => {
       secret === "" ? allowAll : mayOnly((_right, name) => secret.split(",").includes(name)),
     );
     // The endpoint only checks that the mesh has a CA.
-    const authority = {} as NonNullable<ServerContext["authority"]>;
+    const authority = {} as NonNullable<RootContext["authority"]>;
     const server = open({ ...context, access, authority });
     await write(server, allHttp);
     await write(server, entry);
@@ -309,7 +309,7 @@ describe("a read under a name in another letter case", () => {
   });
 });
 
-const withConsul: ServerContext["pool"] = {
+const withConsul: RootContext["pool"] = {
   ...testPool,
   members: () =>
     testPool.members().map(({ tags: { ft_proconsul: _mark, ...tags }, ...member }) => ({ ...member, tags })),

@@ -92,10 +92,10 @@ const apply = endpoint({
       for (const reason of certificateProblems(Entry)) refuseIf(reason);
     if (Entry.Kind === "exported-services") refuseIf(ineffectiveExportProblem(Entry));
     refuseIf(envoyProblem(Entry));
-    const before = readConfigEntry(server.store, { kind: Entry.Kind, name: nameOfEntry(Entry) });
+    const before = readConfigEntry(caller.scope, { kind: Entry.Kind, name: nameOfEntry(Entry) });
     demandReplace(caller.authorizer, before);
     if (before !== undefined && isSameEntry(before, Entry)) return true;
-    refuseIfConsulPanics(server, Entry);
+    refuseIfConsulPanics({ server, scope: caller.scope }, Entry);
     refuseUnenforceable(server, Entry, before);
     const Op = request.Op === "upsert-cas" ? request.Op : "upsert";
     const done = await proposeConfigEntry(server.consensus, { ...request, Entry, Op, Token: "" });
@@ -113,7 +113,7 @@ const remove = endpoint({
     const startMs = server.clock.monotonicMs();
     const Entry = normal(server, request.Entry);
     requireEntryWrite(caller.authorizer, Entry);
-    const before = readConfigEntry(server.store, { kind: Entry.Kind, name: nameOfEntry(Entry) });
+    const before = readConfigEntry(caller.scope, { kind: Entry.Kind, name: nameOfEntry(Entry) });
     demandReplace(caller.authorizer, before);
     if (before === undefined) return { Deleted: true };
     const isCas = request.Op === "delete-cas";
@@ -131,7 +131,7 @@ const get = endpoint({
     requireEntryRead(caller.authorizer, emptyEntry(kind, request.Name));
     const { value: Entry, meta } = await blockingRead({ server, caller }, request, (scope) => ({
       value: readConfigEntry(scope, { kind, name: request.Name }) ?? null,
-      index: configEntriesIndex(server.store),
+      index: configEntriesIndex(scope),
     }));
     // The stored name may be in another letter case.
     if (Entry !== null) requireEntryRead(caller.authorizer, Entry);
@@ -155,7 +155,6 @@ interface Wanted {
  * Returns a read of the matching entries visible to the caller. Changes to other entries do not end a blocking query.
  */
 function visibleEntries(
-  { store }: ServerContext,
   caller: Caller,
   { kind, isOfKind = () => true, filter }: Wanted,
 ): (scope: Scope) => ReadResult<Found> {
@@ -164,7 +163,7 @@ function visibleEntries(
     const Entries = aclFilter.rows(readConfigEntries(scope, kind).filter(isOfKind), mayRead, {
       filter,
     });
-    return { index: configEntriesIndex(store), value: { Entries, aclFilter } };
+    return { index: configEntriesIndex(scope), value: { Entries, aclFilter } };
   };
   return withStableIndex(read, ({ Entries }) =>
     JSON.stringify(Entries.map((entry) => [entry.Kind, nameOfEntry(entry), entry.ModifyIndex])),
@@ -180,7 +179,7 @@ const list = endpoint({
       throw new RpcError(`filtering not supported for config entry kind=${Kind}`);
     const passes = rowFilter(server, request, ServiceDefaults);
     const filter = passes && ((entry: ConfigEntry): boolean => passes(entry as ServiceDefaults));
-    const read = visibleEntries(server, caller, { kind: Kind, filter });
+    const read = visibleEntries(caller, { kind: Kind, filter });
     const { value, meta } = await blockingRead({ server, caller }, request, read);
     return { Kind, Entries: value.Entries, ...value.aclFilter.markFiltered(meta) };
   },
@@ -202,7 +201,7 @@ const listAll = endpoint({
   handle: async (server, request, caller) => {
     const given = request.Kinds ?? [];
     const kinds = new Set<string>(given.length === 0 ? oldKinds : given);
-    const read = visibleEntries(server, caller, { kind: "", isOfKind: ({ Kind }) => kinds.has(Kind) });
+    const read = visibleEntries(caller, { kind: "", isOfKind: ({ Kind }) => kinds.has(Kind) });
     const { value, meta } = await blockingRead({ server, caller }, request, read);
     return { Entries: value.Entries, ...value.aclFilter.markFiltered(meta) };
   },

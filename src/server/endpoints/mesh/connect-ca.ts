@@ -62,7 +62,7 @@ const configurationGet = endpoint({
   handle: async (server, _request, caller) => {
     authorityOf(server);
     requireOperator(caller);
-    const config = readCaConfig(server.store);
+    const config = readCaConfig(caller.scope);
     if (config === undefined) throw new RpcError("CA has not finished initializing");
     return config;
   },

@@ -33,10 +33,10 @@ const get = endpoint({
       },
     };
     const read = (scope: Scope): ReadResult<CompiledDiscoveryChain> => {
-      requireStoredRead(caller.authorizer, entriesOf(server.store), { service, kinds });
+      requireStoredRead(caller.authorizer, entriesOf(scope.coveredBy()), { service, kinds });
       return {
         value: discoveryChain(scope, wanted),
-        index: Math.max(configEntriesIndex(server.store), virtualIpsIndex(server.store, service)),
+        index: Math.max(configEntriesIndex(scope), virtualIpsIndex(scope.coveredBy(), service)),
       };
     };
     const steady = withStableIndex(read, (chain) => CompiledDiscoveryChain.json(chain));

@@ -51,16 +51,16 @@ const gatewayServiceDump = endpoint({
 });
 
 /** A service without instances has a row too. */
-function instancesBehind(store: Scope, gateway: string): ReadResult<readonly ServiceInfo[]> {
-  return store.cached(`behind gateway ${foldName(gateway)}`, (scope) => {
-    const { index, value: rows } = servicesOfGateway(scope, gateway);
+function instancesBehind(scope: Scope, gateway: string): ReadResult<readonly ServiceInfo[]> {
+  return scope.cached(`behind gateway ${foldName(gateway)}`, (recording) => {
+    const { index, value: rows } = servicesOfGateway(recording, gateway);
     const value = rows.flatMap((GatewayService): readonly ServiceInfo[] => {
       const query = { service: GatewayService.Service.Name, connect: false, tags: undefined };
-      const found = checkServiceNodes(scope, query);
+      const found = checkServiceNodes(recording, query);
       if (found.length === 0) return [{ Node: null, Service: null, Checks: null, GatewayService }];
       return found.map((instance) => ({ ...instance, GatewayService }));
     });
-    return { index: Math.max(index, store.maxIndex("nodes", "services", "checks")), value };
+    return { index: Math.max(index, scope.maxIndex("nodes", "services", "checks")), value };
   });
 }
 

@@ -12,7 +12,7 @@ import {
 import type { JsonObject } from "../../../wire/schema/codec.ts";
 import { Node, ServiceSpecificRequest } from "../../../wire/structs/catalog.ts";
 import { entryFromJson } from "../../../wire/structs/config/from-json.ts";
-import type { ServerContext } from "../../context.ts";
+import type { RootContext } from "../../context.ts";
 import { Server } from "../../server.ts";
 import { InstantConsensus, testContext } from "../../testing/kit.ts";
 import { configEntryEndpoints } from "./config-entry.ts";
@@ -35,7 +35,7 @@ interface World {
   ): Promise<{ readonly names: readonly string[]; readonly index: number }>;
 }
 
-function open(more: Partial<ServerContext> = {}): World {
+function open(more: Partial<RootContext> = {}): World {
   const store = new StateStore();
   const context = testContext(store, new InstantConsensus(stateMachine(store)));
   const endpoints = [...configEntryEndpoints, ...intendedUpstreamsEndpoints];

@@ -26,7 +26,7 @@ async function upstreams(
   { server, caller, toDestinations }: UpstreamQuery,
   request: ServiceSpecificRequest,
 ): Promise<IndexedServiceList> {
-  const { store, access, authority } = server;
+  const { access, authority } = server;
   const { ServiceName: name } = request;
   if (authority === undefined) throw new RpcError(connectOffText);
   if (name === "") throw new RpcError("Must provide a service name");
@@ -36,9 +36,13 @@ async function upstreams(
   const read = (scope: Scope): ReadResult<readonly string[]> =>
     scope.cached(key, (scope) => {
       const requested = { side: "source", name, toDestinations, isAllowedByDefault } as const;
+      const unrecorded = scope.coveredBy();
       return {
         value: intendedServices(scope, requested).map((one) => one.name),
-        index: Math.max(configEntriesIndex(store), store.maxIndex("services", "service-virtual-ips")),
+        index: Math.max(
+          configEntriesIndex(unrecorded),
+          unrecorded.maxIndex("services", "service-virtual-ips"),
+        ),
       };
     });
   const steady = withStableIndex(read, (names) => names.join("\n"));

@@ -12,8 +12,9 @@ import { legacyProblems } from "../../../wire/structs/config/rules/legacy-intent
 import { Intention, type IntentionMutation } from "../../../wire/structs/intention.ts";
 import { demandReplace } from "../../config/entry-authorization.ts";
 import { intentionById } from "../../config/intention-reads.ts";
-import { endpoint, type ServerContext } from "../../context.ts";
+import { endpoint, type ServerContext, type ScopedContext } from "../../context.ts";
 import { proposeConfigEntry } from "../../../fsm/config-commands.ts";
+import type { Scope } from "../../../state/store/scope.ts";
 
 /** Maximum check-and-set attempts under contention. */
 const triesMax = 50;
@@ -31,7 +32,7 @@ function demandWrite(authorizer: Authorizer, { DestinationName: name }: Intentio
 
 export const intentionApply = endpoint({
   method: methods.intentionApply,
-  handle: async (server, request, { authorizer, signal }) => {
+  handle: async (server, request, { authorizer, scope, signal }) => {
     const { authority, primary, settings } = server;
     if (authority === undefined) throw new RpcError(connectOffText);
     const given = request.Intention ?? Intention.zero;
@@ -47,8 +48,8 @@ export const intentionApply = endpoint({
     if (request.Mutation !== null)
       throw new RpcError("Mutation field is internal only and must not be set via RPC");
     const startMs = server.clock.monotonicMs();
-    const change = changeOf(server, authorizer, { op: request.Op, given });
-    await write(server, authorizer, change);
+    const change = changeOf({ server, scope }, authorizer, { op: request.Op, given });
+    await write({ server, scope }, authorizer, change);
     server.metrics.timer("intention.apply", server.clock.monotonicMs() - startMs);
     // Only legacy intentions have an ID.
     return change.mutation.Value?.LegacyID || change.mutation.ID;
@@ -61,17 +62,17 @@ interface Wanted {
 }
 
 /** Authorizes and validates the request, and converts it to a mutation. */
-function changeOf(server: ServerContext, authorizer: Authorizer, wanted: Wanted): Change {
+function changeOf({ server, scope }: ScopedContext, authorizer: Authorizer, wanted: Wanted): Change {
   const { op, given } = wanted;
   switch (op) {
     case "create":
       return creation(server, authorizer, given);
     case "update":
-      return update(server, authorizer, given);
+      return update({ server, scope }, authorizer, given);
     case "upsert":
-      return upsert(server, authorizer, given);
+      return upsert(scope, authorizer, given);
     case "delete":
-      return removal(server, authorizer, given);
+      return removal(scope, authorizer, given);
     default:
       throw new RpcError(`Invalid Intention operation: ${op}`);
   }
@@ -111,32 +112,32 @@ function creation(server: ServerContext, authorizer: Authorizer, given: Intentio
 
 /** Returns the intention with this ID. Throws if it is missing or not writable by the caller. */
 function present(
-  server: ServerContext,
+  scope: Scope,
   authorizer: Authorizer,
   operation: { readonly id: string; readonly verb: string },
 ): Intention {
-  const found = intentionById(server.store, operation.id);
+  const found = intentionById(scope, operation.id);
   if (found === undefined)
     throw new RpcError(`Cannot ${operation.verb} non-existent intention: '${operation.id}'`);
   demandWrite(authorizer, found);
   return found;
 }
 
-function update(server: ServerContext, authorizer: Authorizer, given: Intention): Change {
-  const found = present(server, authorizer, { id: given.ID, verb: "modify" });
+function update({ server, scope }: ScopedContext, authorizer: Authorizer, given: Intention): Change {
+  const found = present(scope, authorizer, { id: given.ID, verb: "modify" });
   if (found.DestinationName !== given.DestinationName)
     throw new RpcError("Cannot modify Destination partition/namespace/name for an intention once it exists.");
   const Value = legacySource(server, withNamespaces(given), found.ID);
   return { op: "update", mutation: mutationOf(given, { ID: found.ID, Value }) };
 }
 
-function upsert({ store }: ServerContext, authorizer: Authorizer, given: Intention): Change {
+function upsert(scope: Scope, authorizer: Authorizer, given: Intention): Change {
   if (given.ID !== "") throw new RpcError("ID must not be specified");
   demandWrite(authorizer, given);
   const meta = Object.entries(given.Meta ?? {});
   if (meta.length > 0) {
     // Meta belongs to the config entry; a client may only send it back unchanged.
-    const entry = readConfigEntry(store, { kind: "service-intentions", name: given.DestinationName });
+    const entry = readConfigEntry(scope, { kind: "service-intentions", name: given.DestinationName });
     if (entry === undefined) throw new RpcError("Meta must not be specified");
     const entryMeta = entry.Meta ?? {};
     const isSame =
@@ -147,12 +148,12 @@ function upsert({ store }: ServerContext, authorizer: Authorizer, given: Intenti
   return { op: "upsert", mutation: mutationOf(given, { Value }) };
 }
 
-function removal(server: ServerContext, authorizer: Authorizer, given: Intention): Change {
+function removal(scope: Scope, authorizer: Authorizer, given: Intention): Change {
   if (given.ID === "") {
     demandWrite(authorizer, given);
     return { op: "delete", mutation: mutationOf(given, {}) };
   }
-  const found = present(server, authorizer, { id: given.ID, verb: "delete" });
+  const found = present(scope, authorizer, { id: given.ID, verb: "delete" });
   return { op: "delete", mutation: mutationOf(found, { ID: found.ID }) };
 }
 
@@ -165,11 +166,15 @@ function withNamespaces(given: Intention): Intention {
 }
 
 /** Applies the mutation with check-and-set, retrying on conflict. */
-async function write(server: ServerContext, authorizer: Authorizer, { op, mutation }: Change): Promise<void> {
-  const { store, consensus, settings } = server;
+async function write(
+  { server, scope }: ScopedContext,
+  authorizer: Authorizer,
+  { op, mutation }: Change,
+): Promise<void> {
+  const { consensus, settings } = server;
   const name = mutation.Destination.Name;
   for (let left = triesMax; left > 0; left -= 1) {
-    const before = readConfigEntry(store, { kind: "service-intentions", name });
+    const before = readConfigEntry(scope, { kind: "service-intentions", name });
     demandReplace(authorizer, before);
     const changed = changedIntentions(before, op, mutation);
     if (changed.kind === "refused") throw new RpcError(changed.why);

@@ -18,7 +18,7 @@ import {
   IntentionQueryRequest,
   IntentionRequest,
 } from "../../../wire/structs/intention.ts";
-import type { ServerContext } from "../../context.ts";
+import type { RootContext } from "../../context.ts";
 import { Server } from "../../server.ts";
 import { InstantConsensus, testContext } from "../../testing/kit.ts";
 import { configEntryEndpoints } from "./config-entry.ts";
@@ -30,7 +30,7 @@ const noAuthority = (): never => {
 };
 const authority = { sign: noAuthority, signIntermediate: noAuthority, configure: noAuthority };
 
-function open(more: Partial<ServerContext> = {}): Server {
+function open(more: Partial<RootContext> = {}): Server {
   const store = new StateStore();
   const context = testContext(store, new InstantConsensus(stateMachine(store)));
   return new Server({ ...context, authority, ...more }, [...configEntryEndpoints, ...intentionEndpoints]);
@@ -193,7 +193,7 @@ test("default_intention_policy decides a check that no intention matches", async
   const { settings } = testContext(store, new InstantConsensus(stateMachine(store)));
   const Check = { SourceName: "web", DestinationName: "db", SourceType: "consul" };
   const request = IntentionQueryRequest.fromJson({ Check }, "");
-  const check = (more: Partial<ServerContext>): Promise<unknown> =>
+  const check = (more: Partial<RootContext>): Promise<unknown> =>
     open(more).call(methods.intentionCheck, request);
   const access = testAccess(() => mayOnly(() => true));
   expect(await check({ settings: { ...settings, intentionPolicy: "deny" } })).toEqual({ Allowed: false });

@@ -62,7 +62,7 @@ const get = endpoint({
       const found = find(request, scope);
       if (found === undefined) throw new RpcError("Intention not found");
       if (!mayRead(caller.authorizer, found)) throw new PermissionDeniedError();
-      return { index: configEntriesIndex(server.store), value: found };
+      return { index: configEntriesIndex(scope), value: found };
     });
     return { Intentions: [value], DataOrigin: "", ...meta };
   },
@@ -74,7 +74,7 @@ const list = endpoint({
     requireMesh(server);
     const filter = rowFilter(server, request, Intention);
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
-      index: configEntriesIndex(server.store),
+      index: configEntriesIndex(scope),
       // All legacy intentions have been migrated to config entries.
       value: request.Legacy ? [] : allIntentions(scope),
     }));
@@ -103,7 +103,7 @@ const match = endpoint({
     for (const name of names) if (name !== "") requirePermission(caller.authorizer, "intention:read", name);
     const read = withStableIndex(
       (scope) => ({
-        index: matchIndex(server.store, side),
+        index: matchIndex(scope.coveredBy(), side),
         value: names.map((name) => matchIntentions(scope, { side, name })),
       }),
       stateOf,
@@ -120,7 +120,6 @@ const match = endpoint({
 const aboutGateway = endpoint({
   method: methods.internalGatewayIntentions,
   handle: async (server, request, caller) => {
-    const { store } = server;
     const [gateway, ...more] = request.Match?.Entries ?? [];
     if (gateway === undefined || more.length > 0)
       throw new RpcError(`Expected 1 gateway name, got ${gateway === undefined ? 0 : more.length + 1}`);
@@ -133,7 +132,7 @@ const aboutGateway = endpoint({
       const byNames = new Map(
         about.map((one) => [JSON.stringify([one.SourcePeer, one.SourceName, one.DestinationName]), one]),
       );
-      return { value: [...byNames.values()], index: Math.max(index, configEntriesIndex(store)) };
+      return { value: [...byNames.values()], index: Math.max(index, configEntriesIndex(scope)) };
     });
     const aclFilter = new AclFilter(caller);
     return { Intentions: aclFilter.rows(value, mayRead), DataOrigin: "", ...aclFilter.markFiltered(meta) };
@@ -148,7 +147,7 @@ const check = endpoint({
     const { SourceName, DestinationName, SourceType } = Check;
     if (SourceType !== "consul") throw new RpcError(`unsupported SourceType: ${quoteGo(SourceType)}`);
     if (DestinationName !== "") requirePermission(caller.authorizer, "service:read", DestinationName);
-    const about = matchIntentions(server.store, { side: "source", name: SourceName });
+    const about = matchIntentions(caller.scope, { side: "source", name: SourceName });
     const to = { side: "destination", party: { name: DestinationName } } as const;
     const isAllowedByDefault = allowsUnmatched(server.settings, server.access);
     const { isAllowed } = decide(about, to, { isAllowedByDefault, mayHavePermissions: false });

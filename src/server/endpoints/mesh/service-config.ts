@@ -16,7 +16,7 @@ const resolve = endpoint({
     const read = (scope: Scope): ReadResult<ServiceConfigResponse> => {
       const find = entriesOf(scope);
       requireStoredRead(caller.authorizer, find, { service: request.Name, kinds: ["service-defaults"] });
-      return { value: resolveServiceConfig(find, request), index: configEntriesIndex(server.store) };
+      return { value: resolveServiceConfig(find, request), index: configEntriesIndex(scope) };
     };
     const steady = withStableIndex(read, stateFingerprint);
     const { value, meta } = await blockingRead({ server, caller }, request, steady);

@@ -10,7 +10,7 @@ import type { JsonObject } from "../../../wire/schema/codec.ts";
 import { Node, ServiceSpecificRequest } from "../../../wire/structs/catalog.ts";
 import { entryFromJson } from "../../../wire/structs/config/from-json.ts";
 import type { ServiceTopology } from "../../../wire/structs/mesh.ts";
-import type { ServerContext } from "../../context.ts";
+import type { RootContext } from "../../context.ts";
 import { Server } from "../../server.ts";
 import { InstantConsensus, testContext } from "../../testing/kit.ts";
 import { configEntryEndpoints } from "./config-entry.ts";
@@ -30,7 +30,7 @@ interface World {
   send(service: string, kind?: string): Promise<ServiceTopology>;
 }
 
-function open(more: Partial<ServerContext> = {}): World {
+function open(more: Partial<RootContext> = {}): World {
   const store = new StateStore();
   const context = testContext(store, new InstantConsensus(stateMachine(store)));
   const server = new Server({ ...context, authority, ...more }, [

@@ -16,7 +16,7 @@ const topology = endpoint({
   method: internalServiceTopology,
   handle: async (server, request, caller) => {
     const { ServiceName: service, ServiceKind: kind } = request;
-    const { store, access, settings } = server;
+    const { access, settings } = server;
     if (service === "") throw new RpcError("Must provide a service name");
     requirePermission(caller.authorizer, "service:read", service);
     if (!kinds.includes(kind)) throw new RpcError(`unsupported kind "${kind}"`);
@@ -24,7 +24,7 @@ const topology = endpoint({
     const query = { service, kind, datacenter: settings.datacenter, isAllowedByDefault };
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
       value: serviceTopology(scope, query),
-      index: Math.max(configEntriesIndex(store), store.maxIndex("nodes", "services", "checks")),
+      index: Math.max(configEntriesIndex(scope), scope.maxIndex("nodes", "services", "checks")),
     }));
     const aclFilter = new AclFilter(caller);
     const Upstreams = aclFilter.rows(value.Upstreams ?? [], mayReadInstance);

@@ -36,11 +36,11 @@ function listEndpoint<Row>(
 }
 
 /** A service that the peer defines only by routing entries arrives as a proxy without instances of its own. */
-function importedServices(store: Scope): ReadResult<readonly ImportedService[]> {
-  const peerings = listPeerings(store);
+function importedServices(scope: Scope): ReadResult<readonly ImportedService[]> {
+  const peerings = listPeerings(scope);
   let { index } = peerings;
   const services = peerings.value.filter(isPeeringLive).flatMap(({ Name: SourcePeer }) => {
-    const rows = store.peer(SourcePeer);
+    const rows = scope.peer(SourcePeer);
     index = Math.max(index, rows.maxIndex("services"));
     const names = new Set([...namesOfKinds(rows, [""]), ...meshServices(rows)]);
     return [...names].map((Service) => ({ Service, SourcePeer }));

@@ -7,7 +7,7 @@ import { configEntryApply } from "../../../wire/rpc/config-entry-methods.ts";
 import { internalManualVirtualIps } from "../../../wire/rpc/virtual-ip-methods.ts";
 import { entryFromJson } from "../../../wire/structs/config/from-json.ts";
 import { ManualVirtualIpsRequest } from "../../../wire/structs/virtual-ip.ts";
-import type { ServerContext } from "../../context.ts";
+import type { RootContext } from "../../context.ts";
 import { Server } from "../../server.ts";
 import { InstantConsensus, testContext } from "../../testing/kit.ts";
 import { configEntryEndpoints } from "./config-entry.ts";
@@ -16,7 +16,7 @@ import { stateMachine } from "../../../fsm/state-machine.ts";
 import { setSystemMetadata } from "../../../state/cluster/system-metadata.ts";
 
 /** Opens a server with config entries for the services `one` and `two`. */
-async function open(more: Partial<ServerContext> = {}): Promise<Server> {
+async function open(more: Partial<RootContext> = {}): Promise<Server> {
   const store = new StateStore();
   setSystemMetadata(store, 0, { Key: virtualIpsKey, Value: "true" });
   const fsm = stateMachine(store);

@@ -14,13 +14,13 @@ import { endpoint, type AnyEndpoint } from "../../context.ts";
 
 const exchange = endpoint({
   method: peeringExchangeSecret,
-  handle: async ({ clock, consensus, metrics, store, uuid }, { PeerID, EstablishmentSecret }) => {
+  handle: async ({ clock, consensus, metrics, uuid }, { PeerID, EstablishmentSecret }, { scope }) => {
     const startMs = clock.monotonicMs();
-    const known = getPeeringSecrets(store, PeerID)?.Establishment?.SecretID ?? "";
+    const known = getPeeringSecrets(scope, PeerID)?.Establishment?.SecretID ?? "";
     if (known === "" || !isSameSecret(known, EstablishmentSecret))
       throw PermissionDeniedError.relayed("invalid peering establishment secret");
     let StreamSecret = uuid();
-    while (!isSecretFree(store, StreamSecret)) StreamSecret = uuid();
+    while (!isSecretFree(scope, StreamSecret)) StreamSecret = uuid();
     // The FSM checks the secret again, since a concurrent caller may have used it.
     const ExchangeSecret = { EstablishmentSecret, PendingStreamSecret: StreamSecret };
     const refusal = await propose(

@@ -22,7 +22,7 @@ import type { Peering } from "../../../wire/peering/structs.ts";
 import { parsePeeringToken, renderPeeringToken, type PeeringToken } from "../../../wire/peering/token.ts";
 import * as methods from "../../../wire/rpc/peering-methods.ts";
 import { CaRoot } from "../../../wire/structs/connect-ca.ts";
-import type { ServerContext } from "../../context.ts";
+import type { RootContext } from "../../context.ts";
 import type { PeeringDeps, PeerStreamState } from "../../peering/deps.ts";
 import { TestCluster } from "../../peering/testing/kit.ts";
 import { Server } from "../../server.ts";
@@ -51,7 +51,7 @@ interface World {
 }
 
 /** Opens a cluster with this ID and one server with a known address. */
-async function open(clusterId: string, more: Partial<ServerContext> = {}): Promise<World> {
+async function open(clusterId: string, more: Partial<RootContext> = {}): Promise<World> {
   const cluster = await TestCluster.open(clusterId);
   const { store, consensus } = cluster;
   await proposeCa(consensus, {

@@ -9,7 +9,7 @@ import { Peering, PeeringWriteRequest, SecretsWriteRequest } from "../../../wire
 import { PeeringToken, renderPeeringToken } from "../../../wire/peering/token.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
 import * as methods from "../../../wire/rpc/peering-methods.ts";
-import type { AnyEndpoint, ServerContext } from "../../context.ts";
+import type { AnyEndpoint, ServerContext, ScopedContext } from "../../context.ts";
 import { ownAddresses } from "../../peering/own-addresses.ts";
 import { ownTrust } from "../../peering/own-trust.ts";
 import { peeringEndpoint, type PeeringCall } from "./peering-endpoint.ts";
@@ -26,10 +26,10 @@ const generateToken = peeringEndpoint({
     requirePermission(caller.authorizer, "peering:write");
     if (deps.grpcTlsPort <= 0)
       throw new RpcError("TLS for gRPC must be enabled when generating peering tokens");
-    const { settings, store } = server;
-    const { serverName, rootPems } = ownTrust(store, settings.datacenter);
-    const ServerAddresses = ownAddresses(store);
-    const { id, secret } = await writeAccepting(server, request);
+    const { settings } = server;
+    const { serverName, rootPems } = ownTrust(caller.scope, settings.datacenter);
+    const ServerAddresses = ownAddresses(caller.scope);
+    const { id, secret } = await writeAccepting({ server, scope: caller.scope }, request);
     const token = PeeringToken.make({
       CA: rootPems,
       ManualServerAddresses: request.ServerExternalAddresses,
@@ -45,20 +45,19 @@ const generateToken = peeringEndpoint({
 
 /** Stores a new establishment secret for a new or existing peering, invalidating earlier tokens. */
 async function writeAccepting(
-  server: ServerContext,
+  { server, scope }: ScopedContext,
   { PeerName, Meta }: GenerateTokenRequest,
 ): Promise<{ readonly id: string; readonly secret: string }> {
-  const { store } = server;
   for (let isRetry = false; ; isRetry = true) {
-    const existing = getPeering(store, PeerName).value;
+    const existing = getPeering(scope, PeerName).value;
     checkDirection(existing, false);
     const isOver = existing?.State === peeringState.terminated;
     const peering = Peering.make({
-      ...(existing ?? { ID: freshPeeringId(server), Name: PeerName, Meta }),
+      ...(existing ?? { ID: freshPeeringId({ server, scope }), Name: PeerName, Meta }),
       // Reset the state: the FSM ignores writes to a terminated peering, so the token would be rejected.
       ...(isOver ? { State: peeringState.pending } : {}),
     });
-    const secret = freshId(server, (id) => isSecretFree(store, id));
+    const secret = freshId(server, (id) => isSecretFree(scope, id));
     const problem = await propose(
       server.consensus,
       peeringWrite,
@@ -84,12 +83,12 @@ const establish = peeringEndpoint({
     checkNewPeer(request);
     const token = await readToken(request.PeeringToken);
     requirePermission(caller.authorizer, "peering:write");
-    const { serverName } = ownTrust(server.store, server.settings.datacenter);
+    const { serverName } = ownTrust(caller.scope, server.settings.datacenter);
     if (serverName === token.ServerName) {
       const text = `cannot create a peering within the same cluster "${serverName}"`;
       throw new RpcError(`${text}: use the token in another cluster`);
     }
-    const existing = getPeering(server.store, request.PeerName).value;
+    const existing = getPeering(caller.scope, request.PeerName).value;
     checkDirection(existing, true);
     const peering = dialingPeering(call, { request, token, existing });
     // Write the peering first, because mesh gateways need it to route to the peer. Keep it on failure: it may be a
@@ -105,7 +104,7 @@ const establish = peeringEndpoint({
 });
 
 function dialingPeering(
-  { server, deps }: PeeringCall,
+  { server, caller, deps }: PeeringCall,
   given: {
     readonly request: EstablishRequest;
     readonly token: PeeringToken;
@@ -116,7 +115,7 @@ function dialingPeering(
   // Addresses received over the stream are newer than the token's.
   const isConnected = existing !== undefined && deps.streams.stateOf(existing.ID)?.isConnected === true;
   return Peering.make({
-    ID: existing?.ID ?? freshPeeringId(server),
+    ID: existing?.ID ?? freshPeeringId({ server, scope: caller.scope }),
     Name: request.PeerName,
     Meta: request.Meta,
     PeerID: token.PeerID,
@@ -133,7 +132,7 @@ const remove = peeringEndpoint({
   timer: "delete",
   handle: async ({ server, caller }, request) => {
     requirePermission(caller.authorizer, "peering:write");
-    const existing = getPeering(server.store, request.Name).value;
+    const existing = getPeering(caller.scope, request.Name).value;
     if (existing === undefined || existing.State === peeringState.deleting) return {};
     const { ID, Name, ManualServerAddresses, PeerServerAddresses } = existing;
     // The leader deletes the peering after removing all its imported data.
@@ -151,8 +150,8 @@ async function writePeering(server: ServerContext, write: Partial<PeeringWriteRe
   if (problem !== undefined) throw new RpcError(`failed to write peering: ${problem.text}`);
 }
 
-function freshPeeringId(server: ServerContext): string {
-  return freshId(server, (id) => getPeeringById(server.store, id).value === undefined);
+function freshPeeringId({ server, scope }: ScopedContext): string {
+  return freshId(server, (id) => getPeeringById(scope, id).value === undefined);
 }
 
 function freshId(server: ServerContext, isFree: (id: string) => boolean): string {

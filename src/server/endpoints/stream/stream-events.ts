@@ -10,7 +10,7 @@ import {
   type TopicRow,
 } from "../../../state/events/change-events.ts";
 import type { StreamEvent } from "../../../wire/structs/stream.ts";
-import type { ServerContext } from "../../context.ts";
+import type { ScopedContext } from "../../context.ts";
 import { SharedEvent } from "./stream-rows.ts";
 import type { NamedTopic } from "./stream-topics.ts";
 import type { Scope } from "../../../state/store/scope.ts";
@@ -89,15 +89,16 @@ class SharedResults {
   }
 }
 
-const caches = new WeakMap<Scope, SharedResults>();
+/** Holds the shared results of the state's current version. */
+export class EventCache {
+  #results: SharedResults | undefined;
 
-/** Returns the cache for the store's current state. */
-function sharedResultsOf(store: Scope): SharedResults {
-  const { epoch, lastIndex, erasures } = store.changes;
-  const version = `${epoch} ${lastIndex} ${erasures}`;
-  let cache = caches.get(store);
-  if (cache?.version !== version) caches.set(store, (cache = new SharedResults(version)));
-  return cache;
+  current(scope: Scope): SharedResults {
+    const { epoch, lastIndex, erasures } = scope.changes;
+    const version = `${epoch} ${lastIndex} ${erasures}`;
+    if (this.#results?.version !== version) this.#results = new SharedResults(version);
+    return this.#results;
+  }
 }
 
 function keyOf(topics: readonly NamedTopic[]): string {
@@ -107,22 +108,23 @@ function keyOf(topics: readonly NamedTopic[]): string {
 export interface Subscription {
   readonly topics: readonly NamedTopic[];
   readonly authorizer: Authorizer;
+  readonly cache: EventCache;
 }
 
 /** Returns the readable rows. Captures them synchronously and renders them asynchronously. */
 export async function snapshotEvents(
-  { store, clock }: ServerContext,
-  { topics, authorizer }: Subscription,
+  { scope, server: { clock } }: ScopedContext,
+  { topics, authorizer, cache }: Subscription,
 ): Promise<readonly StreamEvent[]> {
   const key = `all ${keyOf(topics)}`;
-  const shared = sharedResultsOf(store);
+  const shared = cache.current(scope);
   const { all } =
     shared.get(key) ??
     shared.add(
       key,
       topics.flatMap(({ text, topic }) => {
         const about = { text, isSnapshot: true };
-        return topicRows(store, topic).map(
+        return topicRows(scope, topic).map(
           (changed) => new SharedEvent({ index: indexOf(changed), changed }, about),
         );
       }),
@@ -164,20 +166,20 @@ export interface Resumption extends Subscription {
  * Returns the readable changes in log order, and in topic order within a commit. Returns `undefined` if some were
  * evicted or may not be replayed. Callers who may read all changes get the same array, so that handlers render it once.
  */
-export function changeEvents(store: Scope, resumption: Resumption): readonly StreamEvent[] | undefined {
-  const { topics, authorizer, from } = resumption;
-  if (from >= store.changes.lastIndex) return [];
-  const commits = store.changes.since(from);
-  if (commits === undefined || hasWithheldValue(store, commits, resumption)) return undefined;
+export function changeEvents(scope: Scope, resumption: Resumption): readonly StreamEvent[] | undefined {
+  const { topics, authorizer, from, cache } = resumption;
+  if (from >= scope.changes.lastIndex) return [];
+  const commits = scope.changes.since(from);
+  if (commits === undefined || hasWithheldValue(scope, commits, resumption)) return undefined;
   const isByNode = topics.some(({ topic }) => topicsByNode.has(topic.kind));
-  if (isByNode && respelledNodes(store, commits).some((node) => authorizer.may("node:read", node)))
+  if (isByNode && respelledNodes(scope, commits).some((node) => authorizer.may("node:read", node)))
     return undefined;
-  const result = changesResult(store, commits, resumption);
+  const result = changesResult(scope, commits, resumption);
   if (result === undefined) return undefined;
   if (authorizer.isUnlimited && result.snapshotEvents !== undefined) return result.snapshotEvents;
   const events = result.all.flatMap((one) => one.seenBy(authorizer) ?? []);
   const units = events.reduce((sum, { Data }) => sum + Data.length, 0);
-  sharedResultsOf(store).recordRendered(`${from} ${keyOf(topics)}`, units);
+  cache.current(scope).recordRendered(`${from} ${keyOf(topics)}`, units);
   return result.all.every((one, at) => one.isSnapshotEvent(events[at]))
     ? (result.snapshotEvents ??= events)
     : events;
@@ -185,18 +187,18 @@ export function changeEvents(store: Scope, resumption: Resumption): readonly Str
 
 /** Caches each topic's events too, for subscribers with other topic combinations. */
 function changesResult(
-  store: Scope,
+  scope: Scope,
   commits: readonly Commit[],
-  { topics, from }: Resumption,
+  { topics, from, cache }: Resumption,
 ): SharedResult | undefined {
-  const shared = sharedResultsOf(store);
+  const shared = cache.current(scope);
   const keyFrom = (some: readonly NamedTopic[]): string => `${from} ${keyOf(some)}`;
   const known = shared.get(keyFrom(topics));
   if (known !== undefined) return known;
   const results = new Map(topics.map((named) => [named, shared.get(keyFrom([named]))]));
   const missing = topics.filter((named) => results.get(named) === undefined);
   const found = eventsOfTopics(
-    store,
+    scope,
     commits,
     missing.map(({ topic }) => topic),
   );
@@ -217,11 +219,11 @@ function byIndex(a: SharedEvent, b: SharedEvent): number {
 
 /** Finds a subscribed value that was purged, or that was replaced without a history while the subscriber was away. */
 function hasWithheldValue(
-  store: Scope,
+  scope: Scope,
   commits: readonly Commit[],
   { topics, authorizer, from, isConnected }: Resumption,
 ): boolean {
-  if (isConnected && from >= store.changes.erasedThrough) return false;
+  if (isConnected && from >= scope.changes.erasedThrough) return false;
   const isSubscribed = (key: string): boolean =>
     topics.some(({ topic }) =>
       topic.kind === "kv" ? key.startsWith(topic.prefix) : topic.kind === "key" && key === topic.key,
@@ -229,8 +231,8 @@ function hasWithheldValue(
   return commits.some(({ changes }) =>
     changes.some(({ table, key, after, isErased }) => {
       if (table !== "kvs" || after === undefined) return false;
-      const isUnrecorded = !isConnected && kvHistoryLog.read(store).limits.ruleOf(key).MaxVersions === 0;
-      const isWithheld = isErased === true || (isUnrecorded && kvs.get(store, key) !== after);
+      const isUnrecorded = !isConnected && kvHistoryLog.read(scope).limits.ruleOf(key).MaxVersions === 0;
+      const isWithheld = isErased === true || (isUnrecorded && kvs.get(scope, key) !== after);
       return isWithheld && authorizer.may("key:read", key) && isSubscribed(key);
     }),
   );

@@ -27,7 +27,10 @@ class World {
   readonly store = new StateStore(undefined, new ChangeLog({ changesMax, bytesMax: 100_000 }));
   readonly fsm = stateMachine(this.store);
   readonly consensus = new InstantConsensus(this.fsm);
-  readonly server = new Server(testContext(this.store, this.consensus), [...kvEndpoints, ...streamEndpoints]);
+  readonly server = new Server(testContext(this.store, this.consensus), [
+    ...kvEndpoints,
+    ...streamEndpoints(),
+  ]);
 
   async put(key: string, value: string): Promise<void> {
     const DirEnt = DirEntry.make({ Key: utf8ByteString(key), Value: new TextEncoder().encode(value) });
@@ -177,7 +180,7 @@ describe("a stream", () => {
     }
     world.store.commit();
     const read = async (from: number, authorizer: Authorizer): Promise<unknown> => {
-      const [streamed] = streamEndpoints;
+      const [streamed] = streamEndpoints();
       const request = StreamRequest.make({
         Topics: [utf8ByteString("services")],
         Resume: from > 0,
@@ -212,7 +215,7 @@ describe("a stream", () => {
   test("of unreadable rows is empty", async () => {
     const world = await opened();
     await world.put("secret", "1");
-    const [read] = streamEndpoints;
+    const [read] = streamEndpoints();
     const request = StreamRequest.make({ Topics: [utf8ByteString("kv:")] });
     const authorizer = mayOnly((right) => right !== "key:read");
     const context = testContext(world.store, world.consensus);

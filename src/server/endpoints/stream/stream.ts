@@ -13,43 +13,60 @@ import { WatchSet } from "../../../state/store/watch.ts";
 import { streamRead } from "../../../wire/rpc/stream-methods.ts";
 import { isOutdated, type StreamReply, type StreamRequest } from "../../../wire/structs/stream.ts";
 import { readMeta, waitForChange } from "../../blocking.ts";
-import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../../context.ts";
+import {
+  endpoint,
+  type AnyEndpoint,
+  type Caller,
+  type ScopedContext,
+  type ServerContext,
+} from "../../context.ts";
 import { historyIdOf } from "../../leader/history-id.ts";
-import { changeEvents, snapshotEvents, type Subscription } from "./stream-events.ts";
+import { changeEvents, EventCache, snapshotEvents, type Subscription } from "./stream-events.ts";
 import { authorizeTopics, parseTopics } from "./stream-topics.ts";
-import type { Scope } from "../../../state/store/scope.ts";
 
 /** Interval at which waiting streams check their server's contact with the leader. */
 const contactCheckMs = 1000;
 
-async function read(server: ServerContext, request: StreamRequest, caller: Caller): Promise<StreamReply> {
-  const { store, clock } = server;
+/** The state that all streams of a server share. */
+interface Streams {
+  readonly epochs: WeakMap<Authorizer, { readonly historyId: string; readonly epoch: string }>;
+  readonly contact: ContactWatch;
+  readonly events: EventCache;
+}
+
+interface StreamContext extends ScopedContext {
+  readonly streams: Streams;
+}
+
+async function read(context: StreamContext, request: StreamRequest, caller: Caller): Promise<StreamReply> {
+  const { server, scope, streams } = context;
+  const { clock } = server;
   const topics = parseTopics(request.Topics ?? []);
   if (request.RequireConsistent) await server.consensus.verifyLeader();
-  const restores = store.changes.epoch;
+  const restores = scope.changes.epoch;
   let deadlineMs = clock.monotonicMs() + waitMs(server, request);
   // The caller has seen everything up to this index.
   let from = request.MinQueryIndex;
   let knownEpoch = request.Epoch;
   for (;;) {
     const { authorizer } = caller;
-    const subscription = { topics: authorizeTopics(authorizer, topics), authorizer };
-    const Epoch = epochOf(store, authorizer);
+    const subscription = { topics: authorizeTopics(authorizer, topics), authorizer, cache: streams.events };
+    const Epoch = epochOf(context, authorizer);
     knownEpoch ||= Epoch;
-    if (!request.Resume || Epoch !== knownEpoch) return snapshot(server, request, subscription);
-    const Events = changeEvents(store, { ...subscription, from, isConnected: request.IsConnected });
-    if (Events === undefined || store.changes.epoch !== restores)
-      return { ...(await snapshot(server, request, subscription)), IsLate: true };
+    if (!request.Resume || Epoch !== knownEpoch) return snapshot(context, request, subscription);
+    const Events = changeEvents(scope, { ...subscription, from, isConnected: request.IsConnected });
+    if (Events === undefined || scope.changes.epoch !== restores)
+      return { ...(await snapshot(context, request, subscription)), IsLate: true };
     const leftMs = deadlineMs - clock.monotonicMs();
     if (Events.length > 0 || leftMs <= 0 || caller.signal?.aborted === true) {
       // A caller whose index is ahead receives this server's index.
-      const meta = readMeta(server, request, Math.max(1, store.changes.lastIndex));
+      const meta = readMeta(server, request, Math.max(1, scope.changes.lastIndex));
       return { Events, Snapshot: false, IsLate: false, Epoch, ...meta };
     }
-    from = Math.max(from, store.changes.lastIndex);
+    from = Math.max(from, scope.changes.lastIndex);
     const watch = new WatchSet();
     for (const { topic } of subscription.topics) watchTopic(caller.scope.recording(watch), topic);
-    const interrupt = (end: () => void): Disposable => onOutdated(server, request, end);
+    const interrupt = (end: () => void): Disposable => onOutdated(context, request, end);
     const { isReleased, unchangedThrough } = await waitForChange({ server, caller }, watch, {
       leftMs,
       interrupt,
@@ -60,10 +77,8 @@ async function read(server: ServerContext, request: StreamRequest, caller: Calle
   }
 }
 
-const epochs = new WeakMap<Authorizer, { readonly historyId: string; readonly epoch: string }>();
-
-function epochOf(store: Scope, authorizer: Authorizer): string {
-  const historyId = historyIdOf(store);
+function epochOf({ scope, streams: { epochs } }: StreamContext, authorizer: Authorizer): string {
+  const historyId = historyIdOf(scope);
   const known = epochs.get(authorizer);
   if (known?.historyId === historyId) return known.epoch;
   const epoch = hexOf64(fnv64(new TextEncoder().encode(`${historyId} ${authorizer.revision ?? ""}`)));
@@ -78,13 +93,14 @@ function waitMs({ settings }: ServerContext, { MaxQueryTime }: StreamRequest): n
 }
 
 async function snapshot(
-  server: ServerContext,
+  context: StreamContext,
   request: StreamRequest,
   subscription: Subscription,
 ): Promise<StreamReply> {
-  const index = Math.max(1, server.store.changes.lastIndex);
-  const Epoch = epochOf(server.store, subscription.authorizer);
-  const Events = request.ChangesOnly ? [] : await snapshotEvents(server, subscription);
+  const { server, scope } = context;
+  const index = Math.max(1, scope.changes.lastIndex);
+  const Epoch = epochOf(context, subscription.authorizer);
+  const Events = request.ChangesOnly ? [] : await snapshotEvents(context, subscription);
   return { Events, Snapshot: true, IsLate: false, Epoch, ...readMeta(server, request, index) };
 }
 
@@ -94,12 +110,9 @@ interface ContactWatch {
   timer: Disposable | undefined;
 }
 
-const contactWatches = new WeakMap<Scope, ContactWatch>();
-
 /** Calls `end` when a reply to the request would be outdated, until disposed. */
-function onOutdated(server: ServerContext, request: StreamRequest, end: () => void): Disposable {
-  const shared: ContactWatch = contactWatches.get(server.store) ?? { waiting: new Map(), timer: undefined };
-  contactWatches.set(server.store, shared);
+function onOutdated({ server, streams }: StreamContext, request: StreamRequest, end: () => void): Disposable {
+  const shared = streams.contact;
   const check = (): void => {
     const meta = readMeta(server, request, 0);
     for (const [release, one] of shared.waiting) if (isOutdated(meta, one)) release();
@@ -110,4 +123,13 @@ function onOutdated(server: ServerContext, request: StreamRequest, end: () => vo
   return { [Symbol.dispose]: () => void shared.waiting.delete(end) };
 }
 
-export const streamEndpoints: readonly AnyEndpoint[] = [endpoint({ method: streamRead, handle: read })];
+export function streamEndpoints(): readonly AnyEndpoint[] {
+  const contact: ContactWatch = { waiting: new Map(), timer: undefined };
+  const streams: Streams = { epochs: new WeakMap(), contact, events: new EventCache() };
+  return [
+    endpoint({
+      method: streamRead,
+      handle: (server, request, caller) => read({ server, scope: caller.scope, streams }, request, caller),
+    }),
+  ];
+}

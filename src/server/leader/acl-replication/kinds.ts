@@ -31,7 +31,7 @@ export interface ReplicatedKind {
   readonly kind: AclReplicationKind;
   /** Lists the primary's rows, blocking until the index exceeds `seenIndex`. */
   list(primary: Rpc, query: PrimaryQuery, waiting: Waiting): Promise<RemoteRows>;
-  local(store: Scope): readonly RowDigest[];
+  local(scope: Scope): readonly RowDigest[];
   /** Fetches rows from the primary and returns size-limited writes that store them locally. */
   fetch(primary: Rpc, query: PrimaryQuery, ids: readonly string[]): Promise<readonly Write[]>;
   remove(consensus: Consensus, ids: readonly string[]): Promise<Refusal | undefined>;
@@ -89,12 +89,12 @@ function tokenDigest({ AccessorID, SecretID, Hash, Name, TemplatedPolicies }: Ac
  * swapped them. A renamed row loses its hash, so that it is replicated again if this round does not get to it.
  */
 function withNamesFreed<T extends AclPolicy | AclRole>(
-  store: Scope,
+  scope: Scope,
   table: AclTable<T>,
   batch: readonly T[],
 ): readonly T[] {
   const renamed = batch.flatMap(({ ID, Name }) => {
-    const holder = table.named(store, Name);
+    const holder = table.named(scope, Name);
     return holder === undefined || holder.ID === ID ? [] : [{ ...holder, Name: holder.ID, Hash: null }];
   });
   return [...renamed, ...batch];

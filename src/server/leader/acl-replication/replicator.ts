@@ -8,7 +8,7 @@
 import { messageOf } from "../../../lib/errors.ts";
 import type { Log } from "../../../lib/log.ts";
 import { pause } from "../../../lib/async/pause.ts";
-import type { ServerContext } from "../../context.ts";
+import type { RootContext } from "../../context.ts";
 import { findOlderServer } from "../../mixed-cluster.ts";
 import { unlessRefused } from "../../refused.ts";
 import type { Rpc } from "../../../wire/rpc/method.ts";
@@ -29,7 +29,7 @@ const writeMs = 10;
 
 export interface AclReplicatorDeps {
   readonly context: Pick<
-    ServerContext,
+    RootContext,
     "clock" | "consensus" | "metrics" | "pool" | "roundRequests" | "settings" | "store"
   >;
   readonly log: Log;

@@ -24,10 +24,10 @@ export function toAutopilotSettings(config: AutopilotConfig): AutopilotSettings 
 
 /** Stores `initial` unless a configuration exists. Leader only; rejects as `propose` does. */
 export async function initializeAutopilot(
-  { consensus, store }: { readonly consensus: Consensus; readonly store: Scope },
+  { consensus, scope }: { readonly consensus: Consensus; readonly scope: Scope },
   initial: AutopilotConfig,
 ): Promise<void> {
-  if (getAutopilotConfig(store) !== undefined) return;
+  if (getAutopilotConfig(scope) !== undefined) return;
   const body = AutopilotSetConfigRequest.make({ Config: initial });
   await propose(consensus, autopilotCommand, body);
 }

@@ -4,12 +4,12 @@ import type { Log } from "../../../lib/log.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
 import { nameOfEntry, type ConfigEntry } from "../../../wire/structs/config/entry.ts";
 import { refuseIfConsulPanics } from "../../config/mixed-cluster.ts";
-import type { ServerContext } from "../../context.ts";
+import type { RootContext } from "../../context.ts";
 import { proposeConfigEntry } from "../../../fsm/config-commands.ts";
 
 /** `entries` must be normalized. No-op outside the primary datacenter. Rejects if a Raft proposal fails. */
 export async function writeBootstrapEntries(
-  server: ServerContext,
+  server: RootContext,
   entries: readonly ConfigEntry[],
   log: Log,
 ): Promise<void> {
@@ -23,7 +23,7 @@ export async function writeBootstrapEntries(
     try {
       if (entry.Kind === "service-intentions" && authority === undefined)
         throw new RpcError("intentions require the service mesh to be enabled");
-      refuseIfConsulPanics(server, entry);
+      refuseIfConsulPanics({ server, scope: store }, entry);
       if (await proposeConfigEntry(consensus, request))
         log.info("wrote config entry", { kind: entry.Kind, name });
     } catch (error) {

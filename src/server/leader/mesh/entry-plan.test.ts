@@ -10,7 +10,7 @@ import { RpcError } from "../../../wire/rpc/method.ts";
 import type { JsonObject } from "../../../wire/schema/codec.ts";
 import { entryFromJson } from "../../../wire/structs/config/from-json.ts";
 import { normalizeEntry } from "../../../wire/structs/config/rules/entry-rules.ts";
-import type { ServerContext } from "../../context.ts";
+import type { RootContext } from "../../context.ts";
 import { configEntryEndpoints } from "../../endpoints/mesh/config-entry.ts";
 import { Server } from "../../server.ts";
 import { InstantConsensus, stoppedClock, testContext } from "../../testing/kit.ts";
@@ -27,14 +27,14 @@ const clock: Clock = {
   },
 };
 
-function datacenter(): ServerContext {
+function datacenter(): RootContext {
   const store = new StateStore();
   return { ...testContext(store, new InstantConsensus(stateMachine(store))), clock };
 }
 
 type Write = JsonObject & { readonly isGone?: true };
 
-async function write({ consensus }: ServerContext, { isGone, ...json }: Write): Promise<void> {
+async function write({ consensus }: RootContext, { isGone, ...json }: Write): Promise<void> {
   const Entry = normalizeEntry(entryFromJson(json));
   await proposeConfigEntry(consensus, {
     Datacenter: "dc1",
@@ -44,10 +44,10 @@ async function write({ consensus }: ServerContext, { isGone, ...json }: Write): 
   });
 }
 
-const entriesOf = ({ store }: ServerContext): ReturnType<typeof byKey> => byKey(readConfigEntries(store, ""));
+const entriesOf = ({ store }: RootContext): ReturnType<typeof byKey> => byKey(readConfigEntries(store, ""));
 
 /** Runs one round, and expects equal entries after it. */
-async function replicate(main: ServerContext, branch: ServerContext): Promise<void> {
+async function replicate(main: RootContext, branch: RootContext): Promise<void> {
   const primary = new Server(main, configEntryEndpoints);
   const copy = configEntryReplication({ context: branch, log: silentLog, primary, token: () => "" });
   await settled();

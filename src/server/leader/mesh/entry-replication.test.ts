@@ -11,16 +11,16 @@ import type { Rpc } from "../../../wire/rpc/method.ts";
 import type { JsonObject } from "../../../wire/schema/codec.ts";
 import { emptyEntry, nameOfEntry } from "../../../wire/structs/config/entry.ts";
 import { entryFromJson } from "../../../wire/structs/config/from-json.ts";
-import type { ServerContext } from "../../context.ts";
+import type { RootContext } from "../../context.ts";
 import { configEntryEndpoints } from "../../endpoints/mesh/config-entry.ts";
 import { Server } from "../../server.ts";
 import { InstantConsensus, testContext } from "../../testing/kit.ts";
 import { configEntryReplication } from "./entry-replication.ts";
 import { stateMachine } from "../../../fsm/state-machine.ts";
 
-function open(more: Partial<ServerContext> = {}): {
+function open(more: Partial<RootContext> = {}): {
   readonly server: Server;
-  readonly context: ServerContext;
+  readonly context: RootContext;
 } {
   const store = new StateStore();
   const consensus = new InstantConsensus(stateMachine(store));
@@ -40,7 +40,7 @@ test("a secondary datacenter forwards writes to the primary and replicates all e
       Op: "upsert",
       Token: "",
     });
-  const namesIn = ({ store }: ServerContext): readonly string[] =>
+  const namesIn = ({ store }: RootContext): readonly string[] =>
     readConfigEntries(store, "").map(nameOfEntry);
   await write({ Kind: "service-defaults", Name: "web", Protocol: "http" });
   expect([namesIn(main.context), namesIn(branch.context)]).toEqual([["web"], []]);

@@ -10,7 +10,7 @@ import { configEntryListAll } from "../../../wire/rpc/config-entry-methods.ts";
 import type { Rpc } from "../../../wire/rpc/method.ts";
 import { configKinds, nameOfEntry, rowOfKind } from "../../../wire/structs/config/entry.ts";
 import { ConfigEntryListAllRequest } from "../../../wire/structs/config/requests.ts";
-import type { ServerContext } from "../../context.ts";
+import type { RootContext } from "../../context.ts";
 import { runReplicationLoop, type Round } from "../replication-loop.ts";
 import { byKey, directSteps, planDetours, takeAll, type Entries, type TakeStep } from "./entry-plan.ts";
 import { LeaderRoutine } from "../leader-routine.ts";
@@ -18,7 +18,7 @@ import { proposeConfigEntry } from "../../../fsm/config-commands.ts";
 
 export interface EntryReplicationDeps {
   readonly context: Pick<
-    ServerContext,
+    RootContext,
     "access" | "clock" | "consensus" | "roundRequests" | "settings" | "store"
   >;
   readonly log: Log;

@@ -16,14 +16,14 @@ import { list } from "../../../wire/schema/collections.ts";
 import { CheckServiceNode } from "../../../wire/structs/catalog.ts";
 import { DCSpecificRequest } from "../../../wire/structs/common.ts";
 import { FederationState } from "../../../wire/structs/federation-state.ts";
-import type { ServerContext } from "../../context.ts";
+import type { RootContext } from "../../context.ts";
 import { runReplicationLoop, type Round } from "../replication-loop.ts";
 import { leaderController } from "../controller.ts";
 import { LeaderRoutine } from "../leader-routine.ts";
 import { proposeFederationState } from "../../../fsm/federation-commands.ts";
 
 export interface FederationDeps {
-  readonly context: ServerContext;
+  readonly context: RootContext;
   readonly log: Log;
   /** The agent's token for the primary datacenter. */
   token(): string;

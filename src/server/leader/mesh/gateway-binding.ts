@@ -9,12 +9,12 @@ import { ChainError } from "../../../mesh/chain/error.ts";
 import { exactOfMs } from "../../../wire/schema/time.ts";
 import type { ConfigEntry } from "../../../wire/structs/config/entry.ts";
 import { withHash } from "../../../wire/structs/config/rules/entry-rules.ts";
-import type { ServerContext } from "../../context.ts";
+import type { RootContext } from "../../context.ts";
 import { leaderController } from "../controller.ts";
 import type { LeaderRoutine } from "../leader-routine.ts";
 import { proposeConfigEntry } from "../../../fsm/config-commands.ts";
 
-export function gatewayBinding(context: ServerContext, log: Log): LeaderRoutine {
+export function gatewayBinding(context: RootContext, log: Log): LeaderRoutine {
   return leaderController(context, {
     settle: (scope, signal) => bind(context, readConfigEntries(scope, ""), signal),
     failed: (error) => log.warn("failed to bind routes to API gateways", { error: messageOf(error) }),
@@ -22,7 +22,7 @@ export function gatewayBinding(context: ServerContext, log: Log): LeaderRoutine 
 }
 
 async function bind(
-  { clock, consensus, settings }: ServerContext,
+  { clock, consensus, settings }: RootContext,
   entries: readonly ConfigEntry[],
   signal: AbortSignal,
 ): Promise<void> {

@@ -10,7 +10,7 @@ import { ServiceIntentions, SourceIntention } from "../../../wire/structs/config
 import { withHash } from "../../../wire/structs/config/rules/entry-rules.ts";
 import { normalizeIntentions } from "../../../wire/structs/config/rules/intention-rules.ts";
 import { Intention, IntentionRequest } from "../../../wire/structs/intention.ts";
-import type { ServerContext } from "../../context.ts";
+import type { RootContext } from "../../context.ts";
 import { proposeConfigEntry } from "../../../fsm/config-commands.ts";
 import { getSystemMetadata } from "../../../state/cluster/system-metadata.ts";
 
@@ -41,7 +41,7 @@ function entriesOf(intentions: readonly Intention[]): readonly ServiceIntentions
 
 /** No-op if the marker is set. Rejects if a Raft proposal fails. */
 export async function migrateLegacyIntentions(
-  { store, consensus, primary, settings }: ServerContext,
+  { store, consensus, primary, settings }: RootContext,
   log: Log,
 ): Promise<void> {
   if (getSystemMetadata(store, "intention-format") === "config-entry") return;

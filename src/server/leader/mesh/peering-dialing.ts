@@ -14,7 +14,7 @@ import { WatchSet } from "../../../state/store/watch.ts";
 import { ReplicationMessage, streamResourcesPath } from "../../../wire/peering/stream.ts";
 import type { Peering } from "../../../wire/peering/structs.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
-import type { ServerContext } from "../../context.ts";
+import type { RootContext } from "../../context.ts";
 import { dialAddresses } from "../../peering/dial-addresses.ts";
 import { targetOf } from "../../peering/dialer.ts";
 import type { PeeringStreams } from "../../peering/peer-streams.ts";
@@ -29,7 +29,7 @@ import type { Scope } from "../../../state/store/scope.ts";
 const connectMs = 10_000;
 
 export interface PeeringWorkDeps {
-  readonly context: ServerContext;
+  readonly context: RootContext;
   readonly log: Log;
   readonly lines: GrpcStreamDialer;
   readonly streams: PeeringStreams;

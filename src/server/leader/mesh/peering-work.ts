@@ -5,7 +5,7 @@ import { pause } from "../../../lib/async/pause.ts";
 import type { Log } from "../../../lib/log.ts";
 import type { GrpcStream, GrpcStreamDialer } from "../../../rpc/grpc-stream.ts";
 import { listPeerings } from "../../../state/mesh/peerings.ts";
-import type { ServerContext } from "../../context.ts";
+import type { RootContext } from "../../context.ts";
 import { StreamAcceptor } from "../../peering/acceptance.ts";
 import { openPeerExports } from "../../peering/exports/peer-exports.ts";
 import { openPeerImports } from "../../peering/imports/peer-imports.ts";
@@ -27,7 +27,7 @@ export interface PeeringWork {
 const goneText = "node is not a leader anymore; cannot continue streaming";
 
 export function peeringWork(
-  context: ServerContext,
+  context: RootContext,
   shared: { readonly log: Log; readonly lines: GrpcStreamDialer; readonly tracker: StreamTracker },
 ): PeeringWork {
   const { clock, consensus } = context;

@@ -8,7 +8,7 @@ import type { Log } from "../../../lib/log.ts";
 import { gatewayVirtualIpsKey, isVirtualIpEnabled, virtualIpsKey } from "../../../state/mesh/virtual-ips.ts";
 import { featureLevels, proconsulFeatureTag } from "../../../wire/gossip/agent-tags.ts";
 import { SystemMetadataEntry, SystemMetadataRequest } from "../../../wire/structs/operator.ts";
-import type { ServerContext } from "../../context.ts";
+import type { RootContext } from "../../context.ts";
 import { serverMembers, type ServerMember } from "../../known-servers.ts";
 
 const retryMs = 60_000;
@@ -16,12 +16,12 @@ const retryMs = 60_000;
 const buildMin = [1, 11, 2];
 
 export class VirtualIpFlags {
-  readonly #context: ServerContext;
+  readonly #context: RootContext;
   readonly #log: Log;
   #timer: Disposable | undefined;
   #isRunning = false;
 
-  constructor(context: ServerContext, log: Log) {
+  constructor(context: RootContext, log: Log) {
     this.#context = context;
     this.#log = log;
   }

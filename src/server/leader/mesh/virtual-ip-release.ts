@@ -13,7 +13,7 @@ import { connectRows, getService, nodes } from "../../../state/catalog/tables.ts
 import { unusedVirtualIps, virtualIpOf } from "../../../state/mesh/virtual-ips.ts";
 import { NodeService, ServiceConnect } from "../../../wire/definitions/service.ts";
 import { TxnOp, TxnRequest } from "../../../wire/structs/txn.ts";
-import type { ServerContext } from "../../context.ts";
+import type { RootContext } from "../../context.ts";
 import { leaderController } from "../controller.ts";
 import type { LeaderRoutine } from "../leader-routine.ts";
 import type { Scope } from "../../../state/store/scope.ts";
@@ -23,7 +23,7 @@ const placeholderId = "virtual-ip-release";
 const batchMax = 64;
 
 export function virtualIpRelease(
-  context: Pick<ServerContext, "clock" | "store" | "consensus">,
+  context: Pick<RootContext, "clock" | "store" | "consensus">,
   log: Log,
 ): LeaderRoutine {
   const { store, consensus } = context;
@@ -42,11 +42,11 @@ export function virtualIpRelease(
   });
 }
 
-function releasing(store: Scope, names: readonly string[]): readonly TxnOp[] {
-  const Node = nodes.scan(store).values().next().value?.Node;
+function releasing(scope: Scope, names: readonly string[]): readonly TxnOp[] {
+  const Node = nodes.scan(scope).values().next().value?.Node;
   if (Node === undefined) return [];
   let ID = placeholderId;
-  while (getService(store, Node, ID) !== undefined) ID += "-";
+  while (getService(scope, Node, ID) !== undefined) ID += "-";
   // A wildcard terminating gateway ignores native instances; otherwise it would keep the address.
   const Connect = ServiceConnect.make({ Native: true });
   return names.flatMap((name) => {
@@ -56,10 +56,10 @@ function releasing(store: Scope, names: readonly string[]): readonly TxnOp[] {
 }
 
 /** Gives an address back to proxies whose registration was in the log ahead of the release. */
-function reassigning(store: Scope, name: string): readonly TxnOp[] {
-  if (virtualIpOf(store, name) !== undefined) return [];
-  return connectRows(store, name).map(({ node, row }) => {
-    const Node = nodes.get(store, node)?.Node ?? "";
+function reassigning(scope: Scope, name: string): readonly TxnOp[] {
+  if (virtualIpOf(scope, name) !== undefined) return [];
+  return connectRows(scope, name).map(({ node, row }) => {
+    const Node = nodes.get(scope, node)?.Node ?? "";
     return TxnOp.make({ Service: { Verb: "cas", Node, Service: row } });
   });
 }

@@ -47,8 +47,8 @@ const anyName = "*";
 
 const isSame = (one: string, other: string): boolean => foldName(one) === foldName(other);
 
-function entryIn(store: Scope): NonNullable<ExportedServices["Services"]> {
-  return readConfigEntry(store, { kind: "exported-services", name: "default" })?.Services ?? [];
+function entryIn(scope: Scope): NonNullable<ExportedServices["Services"]> {
+  return readConfigEntry(scope, { kind: "exported-services", name: "default" })?.Services ?? [];
 }
 
 /**
@@ -56,77 +56,77 @@ function entryIn(store: Scope): NonNullable<ExportedServices["Services"]> {
  * routers, splitters and resolvers.
  */
 export function exportedServices(
-  store: Scope,
+  scope: Scope,
   { peer, datacenter }: { readonly peer: string; readonly datacenter: string },
 ): ReadResult<readonly ExportedService[]> {
   const key = `exported services ${JSON.stringify([foldName(peer), datacenter])}`;
-  return store.cached(key, (scope) => {
-    const hasMesh = readCaConfig(scope) !== undefined;
-    const inMesh = hasMesh ? meshNames(scope) : new Set();
+  return scope.cached(key, (recording) => {
+    const hasMesh = readCaConfig(recording) !== undefined;
+    const inMesh = hasMesh ? meshNames(recording) : new Set();
     // `meshNames` depends on all config entries, which covers the chains.
-    const chains = scope.coveredBy();
-    const value = [...exportedNames(scope, peer)]
+    const chains = recording.coveredBy();
+    const value = [...exportedNames(recording, peer)]
       .toSorted((a, b) => (a < b ? -1 : 1))
       .map((name) => {
         const isInMesh = inMesh.has(foldName(name));
         return { name, chain: isInMesh ? chainOf(chains, { name, datacenter }) : undefined };
       });
-    return { index: Math.max(configEntriesIndex(store), store.maxIndex("services")), value };
+    return { index: Math.max(configEntriesIndex(scope), scope.maxIndex("services")), value };
   });
 }
 
 /** Returns each exported service with its consumers, both sorted. A consumer's peering need not exist yet. */
-export function exportsByService(store: Scope): ReadResult<readonly ResolvedExportedService[]> {
-  const named = entryIn(store).flatMap(({ Consumers }) => (Consumers ?? []).map(({ Peer }) => Peer));
+export function exportsByService(scope: Scope): ReadResult<readonly ResolvedExportedService[]> {
+  const named = entryIn(scope).flatMap(({ Consumers }) => (Consumers ?? []).map(({ Peer }) => Peer));
   const peers = new Map(named.filter((peer) => peer !== "").map((peer) => [foldName(peer), peer]));
   const services = new Map<string, { Service: string; Consumers: { Peers: string[] } }>();
   for (const peer of [...peers.values()].sort(byBytes)) {
-    for (const Service of exportedNames(store, peer)) {
+    for (const Service of exportedNames(scope, peer)) {
       const row = services.get(foldName(Service)) ?? { Service, Consumers: { Peers: [] } };
       row.Consumers.Peers.push(peer);
       services.set(foldName(Service), row);
     }
   }
   const value = [...services.values()].sort((a, b) => byBytes(a.Service, b.Service));
-  return { index: Math.max(configEntriesIndex(store), store.maxIndex("services")), value };
+  return { index: Math.max(configEntriesIndex(scope), scope.maxIndex("services")), value };
 }
 
-function exportedNames(store: Scope, peer: string): Iterable<string> {
-  const wanted = entryIn(store)
+function exportedNames(scope: Scope, peer: string): Iterable<string> {
+  const wanted = entryIn(scope)
     .filter(({ Consumers }) => (Consumers ?? []).some(({ Peer }) => isSame(Peer, peer)))
-    .flatMap(({ Name }) => (Name === anyName ? allNames(store) : [Name]));
+    .flatMap(({ Name }) => (Name === anyName ? allNames(scope) : [Name]));
   const names = new Map(wanted.toReversed().map((name) => [foldName(name), name]));
   names.delete(serversName);
   return names.values();
 }
 
-function allNames(store: Scope): readonly string[] {
-  const byEntries = routingKinds.flatMap((kind) => readEntriesOf(store, kind).map(({ Name }) => Name));
-  return [...namesOfKinds(store, [""]), ...byEntries];
+function allNames(scope: Scope): readonly string[] {
+  const byEntries = routingKinds.flatMap((kind) => readEntriesOf(scope, kind).map(({ Name }) => Name));
+  return [...namesOfKinds(scope, [""]), ...byEntries];
 }
 
 /** Returns the lowercase names reachable through the mesh: by proxy, routing entry or terminating gateway. */
-function meshNames(store: Scope): ReadonlySet<string> {
-  return store.cached("mesh names", (scope) => {
-    const byEntries = routingKinds.flatMap((kind) => readEntriesOf(scope, kind).map(({ Name }) => Name));
-    const behindGateways = allGatewayServices(scope)
+function meshNames(scope: Scope): ReadonlySet<string> {
+  return scope.cached("mesh names", (recording) => {
+    const byEntries = routingKinds.flatMap((kind) => readEntriesOf(recording, kind).map(({ Name }) => Name));
+    const behindGateways = allGatewayServices(recording)
       .value.filter(({ GatewayKind }) => GatewayKind === "terminating-gateway")
       .map(({ Service }) => Service.Name);
-    return new Set([...meshServices(scope), ...byEntries, ...behindGateways].map(foldName));
+    return new Set([...meshServices(recording), ...byEntries, ...behindGateways].map(foldName));
   });
 }
 
 /** Returns `undefined` if the chain fails to compile or targets `consul`. The caller must watch all config entries. */
 function chainOf(
-  store: Scope,
+  scope: Scope,
   { name, datacenter }: { readonly name: string; readonly datacenter: string },
 ): ExportedChain | undefined {
   try {
     // Watching each chain separately would add far more topics than needed.
-    const { Targets } = discoveryChain(store, { service: name, datacenter });
+    const { Targets } = discoveryChain(scope, { service: name, datacenter });
     const targets = Object.values(Targets ?? {}).flatMap((target) => target ?? []);
     if (targets.some(({ Service }) => isSame(Service, serversName))) return undefined;
-    const protocol = protocolOf(entriesOf(store), name);
+    const protocol = protocolOf(entriesOf(scope), name);
     const local = targets.filter(({ Peer }) => Peer === "").toSorted((a, b) => (a.ID < b.ID ? -1 : 1));
     return { protocol, tcpTargets: isL7Protocol(protocol) ? [] : local };
   } catch (error) {
@@ -136,28 +136,28 @@ function chainOf(
 }
 
 /** Returns the peerings that a service is exported to. An exact name takes precedence over `*`. */
-export function peersOf(store: Scope, service: string): readonly Peering[] {
-  const services = entryIn(store);
+export function peersOf(scope: Scope, service: string): readonly Peering[] {
+  const services = entryIn(scope);
   const found =
     services.findLast(({ Name }) => isSame(Name, service)) ??
     services.findLast(({ Name }) => Name === anyName);
   const peers = new Set((found?.Consumers ?? []).map(({ Peer }) => foldName(Peer)));
   return [...peers].flatMap((peer) => {
-    const peering = peer === "" ? undefined : getPeering(store, peer).value;
+    const peering = peer === "" ? undefined : getPeering(scope, peer).value;
     return peering !== undefined && isPeeringLive(peering) ? [peering] : [];
   });
 }
 
 /** Returns the trust bundles of the peers that may reach a service, directly or through another service's chain. */
 export function trustBundlesFor(
-  store: Scope,
+  scope: Scope,
   wanted: { readonly service: string; readonly datacenter: string },
 ): ReadResult<readonly PeeringTrustBundle[]> {
   const names = new Set<string>();
   // Without exports, avoid watching all other config entries.
-  const exported = entryIn(store).length === 0 ? [] : leadingTo(store, wanted);
-  for (const name of exported) for (const { Name } of peersOf(store, name)) names.add(foldName(Name));
-  const value = [...names].toSorted().flatMap((name) => getTrustBundle(store, name).value ?? []);
-  const index = Math.max(configEntriesIndex(store), listPeerings(store).index, listTrustBundles(store).index);
+  const exported = entryIn(scope).length === 0 ? [] : leadingTo(scope, wanted);
+  for (const name of exported) for (const { Name } of peersOf(scope, name)) names.add(foldName(Name));
+  const value = [...names].toSorted().flatMap((name) => getTrustBundle(scope, name).value ?? []);
+  const index = Math.max(configEntriesIndex(scope), listPeerings(scope).index, listTrustBundles(scope).index);
   return { index, value };
 }

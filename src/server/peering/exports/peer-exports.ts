@@ -20,7 +20,7 @@ import { PeeringTrustBundle, type Peering } from "../../../wire/peering/structs.
 import { structMessage } from "../../../wire/protobuf/struct-message.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
 import type { CheckServiceNode } from "../../../wire/structs/catalog.ts";
-import type { ServerContext } from "../../context.ts";
+import type { RootContext } from "../../context.ts";
 import { ownAddresses } from "../own-addresses.ts";
 import { ownTrust } from "../own-trust.ts";
 import type { PeerExports, PeerResource } from "../deps.ts";
@@ -30,8 +30,8 @@ import { gatewayProxies, plainInstances } from "./instances.ts";
 import { readCaConfig } from "../../../state/mesh/ca.ts";
 import type { Scope } from "../../../state/store/scope.ts";
 
-export type Exporter = Pick<ServerContext, "store" | "clock" | "log"> & {
-  readonly settings: Pick<ServerContext["settings"], "datacenter">;
+export type Exporter = Pick<RootContext, "store" | "clock" | "log"> & {
+  readonly settings: Pick<RootContext["settings"], "datacenter">;
 };
 
 type Sources = ReadonlyMap<string, Source>;
@@ -169,12 +169,12 @@ function servicesOf({ server, peering }: Export, services: readonly ExportedServ
 }
 
 /** Returns the mesh gateways and trust domain, cached for all services. */
-function meshGateways(store: Scope): {
+function meshGateways(scope: Scope): {
   readonly gateways: readonly CheckServiceNode[];
   readonly trustDomain: string;
 } {
-  return store.cached("exported mesh gateways", (scope) => ({
-    gateways: serviceDump(scope, { kind: "mesh-gateway" }),
-    trustDomain: trustDomainOf(readCaConfig(scope)?.ClusterID ?? ""),
+  return scope.cached("exported mesh gateways", (recording) => ({
+    gateways: serviceDump(recording, { kind: "mesh-gateway" }),
+    trustDomain: trustDomainOf(readCaConfig(recording)?.ClusterID ?? ""),
   }));
 }

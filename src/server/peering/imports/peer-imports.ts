@@ -16,7 +16,7 @@ import { PeeringWriteRequest, type Peering } from "../../../wire/peering/structs
 import { structMessage } from "../../../wire/protobuf/struct-message.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
 import type { TxnOp } from "../../../wire/structs/txn.ts";
-import type { ServerContext } from "../../context.ts";
+import type { RootContext } from "../../context.ts";
 import type { PeerImports, PeerResource } from "../deps.ts";
 import { readServerAddresses } from "./address-update.ts";
 import { Batches, type Work } from "./batches.ts";
@@ -25,7 +25,7 @@ import { planImport, type Wanted } from "./plan.ts";
 import { foldName } from "../../../state/store/fold-name.ts";
 import { Refusal } from "../../../state/store/refusal.ts";
 
-export type Importer = Pick<ServerContext, "store" | "consensus" | "clock">;
+export type Importer = Pick<RootContext, "store" | "consensus" | "clock">;
 
 /** Instances per batch. */
 const instancesMax = 1_000;
@@ -139,7 +139,10 @@ async function write(server: Importer, peering: Peering, changes: readonly Chang
 }
 
 async function apply(server: Importer, Ops: readonly TxnOp[]): Promise<void> {
-  const { Errors } = await proposeTxn(server, { Datacenter: "", Ops, Token: "", Stamp: null });
+  const { Errors } = await proposeTxn(
+    { server, scope: server.store },
+    { Datacenter: "", Ops, Token: "", Stamp: null },
+  );
   const [first] = Errors ?? [];
   if (first !== undefined) throw new RpcError(`the catalog rejected imported data: ${first.What}`);
 }

@@ -21,7 +21,7 @@ const trustDomainForm = /^[a-z0-9._-]+$/iu;
  * Returns the bundle to store, or `undefined` if it is unchanged. Throws `RpcError` or `DecodeError` if it is invalid.
  */
 export function readTrustBundle(
-  store: Scope,
+  scope: Scope,
   { Name, Partition }: Peering,
   message: Uint8Array,
 ): PeeringTrustBundle | undefined {
@@ -31,12 +31,12 @@ export function readTrustBundle(
     throw new RpcError(`the peer has no usable trust domain: ${quoteGo(TrustDomain)}`);
   const RootPEMs = (given.RootPEMs ?? []).map(plainRoots);
   if (RootPEMs.length === 0) throw new RpcError("the peer has no root certificates");
-  const holder = holderOf(store, { ...given, RootPEMs }, Name);
+  const holder = holderOf(scope, { ...given, RootPEMs }, Name);
   if (holder !== undefined)
     throw new RpcError(`the trust domain ${quoteGo(TrustDomain)} belongs to ${holder}, with other roots`);
   const PeerName = Name;
   const bundle = PeeringTrustBundle.make({ TrustDomain, PeerName, Partition, RootPEMs, ExportedPartition });
-  const known = getTrustBundle(store, Name).value;
+  const known = getTrustBundle(scope, Name).value;
   const isKnown = known !== undefined && sameValue({ ...known, CreateIndex: 0, ModifyIndex: 0 }, bundle);
   return isKnown ? undefined : bundle;
 }
@@ -58,14 +58,14 @@ function plainCertificate(pem: string): string {
  * Finds a different cluster with the same trust domain. Proxies identify clusters by it, so a duplicate would allow
  * impersonation.
  */
-function holderOf(store: Scope, bundle: PeeringTrustBundle, peer: string): string | undefined {
+function holderOf(scope: Scope, bundle: PeeringTrustBundle, peer: string): string | undefined {
   const isSame = (domain: string): boolean => domain.toLowerCase() === bundle.TrustDomain.toLowerCase();
   const isOther = (roots: readonly string[]): boolean =>
     !roots.some((root) => (bundle.RootPEMs ?? []).some((one) => one.trim() === root.trim()));
-  const localDomain = trustDomainOf(readCaConfig(store)?.ClusterID ?? "");
-  if (isSame(localDomain) && isOther(readCaRoots(store).roots.map(({ RootCert }) => RootCert)))
+  const localDomain = trustDomainOf(readCaConfig(scope)?.ClusterID ?? "");
+  if (isSame(localDomain) && isOther(readCaRoots(scope).roots.map(({ RootCert }) => RootCert)))
     return "this cluster";
-  const found = listTrustBundles(store).value.find(
+  const found = listTrustBundles(scope).value.find(
     ({ PeerName, TrustDomain, RootPEMs }) =>
       PeerName !== peer && isSame(TrustDomain) && isOther(RootPEMs ?? []),
   );

@@ -1,0 +1,31 @@
+/** The mutable state that all requests to one server share. */
+import type { Clock } from "../lib/clock.ts";
+import type { Scope } from "../state/store/scope.ts";
+import { WakeGate } from "./wake-gate.ts";
+
+export interface RequestState {
+  readonly wakeGate: WakeGate;
+  readonly restores: RestoreTracker;
+  /** The last search for a Raft peer that keeps no key history. */
+  readonly olderPeerCheck: { atMs: number; older: string | undefined };
+}
+
+export function newRequestState(): RequestState {
+  return {
+    wakeGate: new WakeGate(),
+    restores: new RestoreTracker(),
+    olderPeerCheck: { atMs: -Infinity, older: undefined },
+  };
+}
+
+class RestoreTracker {
+  #lastMs = -Infinity;
+  #isWatching = false;
+
+  /** Returns the monotonic time of the last restore since the first call; `-Infinity` without one. */
+  lastMs(scope: Scope, clock: Clock): number {
+    if (!this.#isWatching) scope.watches.onReplaced(() => (this.#lastMs = clock.monotonicMs()));
+    this.#isWatching = true;
+    return this.#lastMs;
+  }
+}
