@@ -102,25 +102,30 @@ async function* connect(
     consistent,
   }: FollowOptions & { readonly withRows?: boolean },
 ): AsyncGenerator<ServerEvent> {
-  using timeout = new RequestTimeout(clock, signal, beginMs);
-  const { body, header } = await client.request({
-    method: "GET",
-    path: "/v1/stream",
-    query: {
-      topic: topics,
-      changes: withRows === true ? undefined : "",
-      stale: stale === true ? "" : undefined,
-      consistent: consistent === true ? "" : undefined,
-      index: after === "" ? undefined : after,
-    },
-    signal: timeout.signal,
-  });
-  // Guards against a catch-all page from something other than an agent.
-  if (header("content-type")?.startsWith("text/event-stream") !== true)
-    throw new DecodeError("the response is not an event stream");
-  for await (const event of serverEvents(body)) {
-    timeout.renew(silenceMs);
-    yield event;
+  // Not `using`, whose polyfill would be part of the bundle for browsers.
+  const timeout = new RequestTimeout(clock, signal, beginMs);
+  try {
+    const { body, header } = await client.request({
+      method: "GET",
+      path: "/v1/stream",
+      query: {
+        topic: topics,
+        changes: withRows === true ? undefined : "",
+        stale: stale === true ? "" : undefined,
+        consistent: consistent === true ? "" : undefined,
+        index: after === "" ? undefined : after,
+      },
+      signal: timeout.signal,
+    });
+    // Guards against a catch-all page from something other than an agent.
+    if (header("content-type")?.startsWith("text/event-stream") !== true)
+      throw new DecodeError("the response is not an event stream");
+    for await (const event of serverEvents(body)) {
+      timeout.renew(silenceMs);
+      yield event;
+    }
+  } finally {
+    timeout.end();
   }
 }
 
