@@ -200,13 +200,13 @@ test("violations are always counted, but logged at most once per second per peer
   violations.add({ ...complaint, from: "10.0.0.3" });
   violations.add({ ...complaint, from: undefined, header: { protocolVersion } });
   expect(lines).toEqual([
-    { from: "10.0.0.2", peer: "n2", message: "appendEntries", problem: "term 0", unsaid: undefined },
-    { from: "10.0.0.3", peer: "n2", message: "appendEntries", problem: "term 0", unsaid: undefined },
-    { from: "unknown", peer: undefined, message: "appendEntries", problem: "term 0", unsaid: undefined },
+    { from: "10.0.0.2", peer: "n2", message: "appendEntries", problem: "term 0", suppressed: undefined },
+    { from: "10.0.0.3", peer: "n2", message: "appendEntries", problem: "term 0", suppressed: undefined },
+    { from: "unknown", peer: undefined, message: "appendEntries", problem: "term 0", suppressed: undefined },
   ]);
   clock.advance(1_000);
   violations.add({ ...complaint, from: "10.0.0.2" });
-  expect(lines.at(-1)).toMatchObject({ from: "10.0.0.2", unsaid: 29 });
+  expect(lines.at(-1)).toMatchObject({ from: "10.0.0.2", suppressed: 29 });
   expect(counts).toEqual(new Map([["raft.peer.refused appendEntries", 33]]));
 });
 

@@ -57,7 +57,7 @@ export class ViolationReporter {
       peer,
       message,
       problem,
-      unsaid: suppressed,
+      suppressed,
     });
   }
 
