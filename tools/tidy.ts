@@ -77,7 +77,7 @@ function checkCode(path: string, text: string): readonly string[] {
   const problem = parsed.errors[0];
   if (problem !== undefined) throw new SyntaxError(`${path}: ${problem.message}`);
   if (isMisplacedHelper(path)) problems.push(`${path}:1: a test helper belongs in a testing/ folder`);
-  problems.push(...moduleStateProblems(path, text));
+  problems.push(...moduleStateProblems(path, text), ...slotAccessProblems(path, text));
   const mayBreak = (line: string): boolean => line.length > columnCountMax || blockingMatcher.test(line);
   const rawLines = text.split("\n");
   // Stripping literals keeps the line count and only shortens lines, so most files can skip it.
@@ -128,8 +128,6 @@ const mayHaveModuleState: readonly RegExp[] = [
   /^src\/ui\//,
   // A build replaces the module with its result.
   /^src\/runtime\/ui\/pack\.ts$/,
-  // Not converted yet.
-  /^src\/(?:server|http|runtime\/http\/threads)\//,
 ];
 
 function moduleStateProblems(path: string, text: string): readonly string[] {
@@ -142,6 +140,12 @@ function moduleStateProblems(path: string, text: string): readonly string[] {
         ? [`${path}:${index + 1}: module-level state: make it a field of its owner`]
         : [],
     );
+}
+
+/** Direct access to a slot would bypass the indexes, topics and recorded dependencies of its table. */
+function slotAccessProblems(path: string, text: string): readonly string[] {
+  if (path.startsWith("src/state/store/") || !/\b(?:read|write)Slot\b/.test(text)) return [];
+  return [`${path}: only src/state/store may access a slot directly: use a Table or a Cell`];
 }
 
 function isLengthExempt(path: string): boolean {

@@ -7,7 +7,7 @@ import { SocketThread, type OwnedSocket } from "../../threads/socket-thread.ts";
 import type { ListenerTls } from "../../tls/listener-tls.ts";
 import type { HttpRefusal } from "../connection.ts";
 import type { ThreadData, ToMain, ToThread } from "./messages.ts";
-import { RemoteConnection, type RemoteDeps } from "./remote-connection.ts";
+import { HeaderRenderer, RemoteConnection, type RemoteDeps } from "./remote-connection.ts";
 
 /** A detached socket. Exactly one of `closed` and `returned` is called. */
 export interface HandedSocket extends OwnedSocket {
@@ -48,7 +48,7 @@ export class HttpThread {
     });
     ({ worker: this.worker, exited: this.exited } = this.#thread);
     this.#port = new BatchPort(this.worker, (message) => this.#receive(message));
-    this.#remote = { app: events.app, send: (message) => this.#port.send(message) };
+    this.#remote = { app: events.app, headers: new HeaderRenderer(), send: (message) => this.#port.send(message) };
   }
 
   get socketCount(): number {

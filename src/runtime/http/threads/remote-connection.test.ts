@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { settled } from "../../../lib/testing/manual-clock.ts";
 import type { ToConnection } from "./messages.ts";
-import { RemoteConnection } from "./remote-connection.ts";
+import { HeaderRenderer, RemoteConnection } from "./remote-connection.ts";
 
 const partLength = 300_000;
 
@@ -12,7 +12,7 @@ test("each streamed body of a connection runs a bounded distance ahead of the so
   const sent: ToConnection[] = [];
   const connection = new RemoteConnection(
     { id: 1, address: "", port: undefined },
-    { app: () => ({ status: 200, headers: {}, body: parts() }), send: (one) => void sent.push(one) },
+    { app: () => ({ status: 200, headers: {}, body: parts() }), headers: new HeaderRenderer(), send: (one) => void sent.push(one) },
   );
   const pull = async (writtenLength: number): Promise<number> => {
     connection.receive(["pull", 1, writtenLength]);

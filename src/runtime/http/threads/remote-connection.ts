@@ -9,6 +9,7 @@ import type { Chunk, FromConnection, ToConnection } from "./messages.ts";
 
 export interface RemoteDeps {
   readonly app: App;
+  readonly headers: HeaderRenderer;
   readonly send: (message: ToConnection) => void;
 }
 
@@ -117,7 +118,7 @@ export class RemoteConnection {
     this.#stream = isBuffered ? undefined : body;
     this.#streaming = undefined;
     if (repeat?.permit !== undefined) send(["permit", this.peer.id, repeat.permit]);
-    send(["response", this.peer.id, status, headersJson(headers), isBuffered ? body : undefined]);
+    send(["response", this.peer.id, status, this.#deps.headers.json(headers), isBuffered ? body : undefined]);
   }
 
   #pull(writtenLength: number): void {
@@ -148,14 +149,16 @@ export class RemoteConnection {
   }
 }
 
-/** Consecutive responses to writes have the same object. */
-let lastHeaders: HttpResponse["headers"] | undefined;
-let lastHeadersJson = "";
+/** Renders response headers, and remembers the last ones: consecutive responses to writes have the same object. */
+export class HeaderRenderer {
+  #last: HttpResponse["headers"] | undefined;
+  #json = "";
 
-function headersJson(headers: HttpResponse["headers"]): string {
-  if (headers !== lastHeaders) lastHeadersJson = JSON.stringify(headers);
-  lastHeaders = headers;
-  return lastHeadersJson;
+  json(headers: HttpResponse["headers"]): string {
+    if (headers !== this.#last) this.#json = JSON.stringify(headers);
+    this.#last = headers;
+    return this.#json;
+  }
 }
 
 class RemoteRequest extends HeadRequest implements HttpRequest {
