@@ -1,7 +1,6 @@
-/** Embeds the programs of the worker threads as text, so that every build can start them without further files. */
+/** Embeds the program of the HTTP threads as text, so that every build can start them without further files. */
 import { join } from "node:path";
 import type { BunPlugin } from "bun";
-import { threadEntries } from "../src/runtime/threads/programs.ts";
 
 async function bundled(entry: string): Promise<string> {
   const { outputs } = await Bun.build({
@@ -16,16 +15,14 @@ async function bundled(entry: string): Promise<string> {
   return output.text();
 }
 
-/** Bundles the programs first: a build inside a plugin's callback never finishes. */
+/** Bundles the program first: a build inside a plugin's callback never finishes. */
 export async function threadPlugin(): Promise<BunPlugin> {
-  const codes: Record<string, string> = {};
-  for (const [name, entry] of Object.entries(threadEntries))
-    codes[name] = await bundled(join(import.meta.dirname, "../src/runtime", entry));
-  const contents = `export const programOf = (name) => ({ code: ${JSON.stringify(codes)}[name] });`;
+  const source = await bundled(join(import.meta.dirname, "../src/runtime/http/threads/entry.ts"));
+  const contents = `export const threadProgram = ${JSON.stringify({ source, isCode: true })};`;
   return {
     name: "threads",
     setup(build) {
-      build.onLoad({ filter: /runtime\/threads\/program-source\.ts$/u }, () => ({ contents, loader: "js" }));
+      build.onLoad({ filter: /runtime\/http\/threads\/program-source\.ts$/u }, () => ({ contents, loader: "js" }));
     },
   };
 }

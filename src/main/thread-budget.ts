@@ -1,7 +1,7 @@
 /** Decides how many threads an agent may use for its connections. */
 import type { Config } from "../config/config.ts";
 import { usableCores } from "../runtime/host/cores.ts";
-import type { ThreadGroupOptions } from "../runtime/threads/thread-group.ts";
+import type { ThreadGroupOptions } from "../runtime/http/threads/thread-group.ts";
 
 /** The main thread cannot feed more. */
 const automaticMax = 8;

@@ -4,7 +4,7 @@ import { parentPort, workerData } from "node:worker_threads";
 import { Retention } from "../../../lib/retention/retention.ts";
 import { must } from "../../../lib/assert.ts";
 import { attachSocket, detachSocket } from "../../net/socket-handoff.ts";
-import { BatchPort } from "../../threads/batch-port.ts";
+import { BatchPort } from "./batch-port.ts";
 import type { ListenerTls } from "../../tls/listener-tls.ts";
 import type { ConnectionHooks } from "../connection.ts";
 import { HttpConnections } from "../connections.ts";

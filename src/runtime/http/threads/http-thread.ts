@@ -1,20 +1,24 @@
 /** The main thread's handle on one HTTP thread. */
-import type { Worker } from "node:worker_threads";
+import { closeSync } from "node:fs";
+import { Worker } from "node:worker_threads";
 import type { App } from "../../../http/app.ts";
 import { unreachable } from "../../../lib/assert.ts";
-import { BatchPort } from "../../threads/batch-port.ts";
-import { SocketThread, type OwnedSocket } from "../../threads/socket-thread.ts";
+import { messageOf } from "../../../lib/errors.ts";
+import { BatchPort } from "./batch-port.ts";
 import type { ListenerTls } from "../../tls/listener-tls.ts";
 import type { HttpRefusal } from "../connection.ts";
 import type { ThreadData, ToMain, ToThread } from "./messages.ts";
+import { threadProgram } from "./program-source.ts";
 import { HeaderRenderer, RemoteConnection, type RemoteDeps } from "./remote-connection.ts";
 
 /** A detached socket. Exactly one of `closed` and `returned` is called. */
-export interface HandedSocket extends OwnedSocket {
+export interface HandedSocket {
+  readonly fd: number;
   /** Input that was already read. */
   readonly received?: Uint8Array | undefined;
   /** Present if the socket awaits a handshake. */
   readonly tls?: ListenerTls;
+  closed(): void;
   /** The thread gives the socket back, under a new descriptor. */
   returned(fd: number, received: Uint8Array): void;
 }
@@ -27,6 +31,9 @@ export interface ThreadEvents {
   crashed(reason: string): void;
 }
 
+/** Limit for a graceful stop, after which the thread is terminated. */
+const stopMs = 2_000;
+
 export class HttpThread {
   /** Exposed for tests. */
   readonly worker: Worker;
@@ -35,29 +42,42 @@ export class HttpThread {
   readonly #events: ThreadEvents;
   readonly #port: BatchPort<ToThread, ToMain>;
   readonly #remote: RemoteDeps;
-  readonly #thread: SocketThread<HandedSocket>;
+  readonly #adopted = new Int32Array(new SharedArrayBuffer(4));
+  readonly #sockets = new Map<number, HandedSocket>();
   readonly #connections = new Map<number, RemoteConnection>();
   readonly #syncing: (() => void)[] = [];
+  #lastNumber = 0;
+  #stopping: ReturnType<typeof setTimeout> | undefined;
   #certificate: ListenerTls | undefined;
 
   constructor(data: Omit<ThreadData, "adopted">, events: ThreadEvents) {
     this.#events = events;
-    this.#thread = new SocketThread("http", data, {
-      ended: () => this.#closeConnections(),
-      crashed: (reason) => events.crashed(reason),
+    const workerData: ThreadData = { ...data, adopted: this.#adopted };
+    this.worker = new Worker(threadProgram.source, { name: "http", workerData, eval: threadProgram.isCode });
+    let failure: string | undefined;
+    this.worker.on("error", (error) => (failure = messageOf(error)));
+    this.exited = new Promise((resolve) => {
+      this.worker.on("exit", (code) => {
+        this.#closeConnections();
+        this.#releaseSockets();
+        if (this.#stopping === undefined) events.crashed(failure ?? `exit code ${code}`);
+        clearTimeout(this.#stopping);
+        resolve();
+      });
     });
-    ({ worker: this.worker, exited: this.exited } = this.#thread);
     this.#port = new BatchPort(this.worker, (message) => this.#receive(message));
     this.#remote = { app: events.app, headers: new HeaderRenderer(), send: (message) => this.#port.send(message) };
   }
 
   get socketCount(): number {
-    return this.#thread.socketCount;
+    return this.#sockets.size;
   }
 
   adopt(socket: HandedSocket): void {
     const { fd, tls, received } = socket;
-    const number = this.#thread.add(() => socket);
+    // Wraps as the shared word does.
+    const number = (this.#lastNumber = (this.#lastNumber + 1) | 0);
+    this.#sockets.set(number, socket);
     if (tls !== undefined && tls !== this.#certificate)
       this.#port.send(["certificate", (this.#certificate = tls)]);
     this.#port.send(["adopt", number, fd, tls !== undefined, received]);
@@ -71,7 +91,7 @@ export class HttpThread {
 
   /** Closes the connections gracefully, and ends the thread. */
   stop(): void {
-    this.#thread.expectStop();
+    this.#stopping ??= setTimeout(() => void this.worker.terminate(), stopMs);
     this.#port.send(["close"]);
   }
 
@@ -90,9 +110,9 @@ export class HttpThread {
       case "closed":
         return take(this.#connections, message[1])?.receive(message);
       case "released":
-        return this.#thread.take(message[1])?.closed();
+        return take(this.#sockets, message[1])?.closed();
       case "returned":
-        return this.#thread.take(message[1])?.returned(message[2], message[3]);
+        return take(this.#sockets, message[1])?.returned(message[2], message[3]);
       case "refused":
         return this.#events.refused(message[1]);
       case "refusedTls":
@@ -106,6 +126,17 @@ export class HttpThread {
         return void this.worker.terminate();
       default:
         unreachable(message);
+    }
+  }
+
+  /** The runtime has closed the sockets that the thread had taken. Those still in transit are closed here. */
+  #releaseSockets(): void {
+    const lastAdopted = Atomics.load(this.#adopted, 0);
+    const sockets = [...this.#sockets];
+    this.#sockets.clear();
+    for (const [number, socket] of sockets) {
+      if (((number - lastAdopted) | 0) > 0) closeSync(socket.fd);
+      socket.closed();
     }
   }
 

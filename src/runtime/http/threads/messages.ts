@@ -5,12 +5,13 @@
  * A connection has one request at a time, so its number also identifies the request.
  */
 import type { RepeatPermit } from "../../../lib/retention/repeat-permits.ts";
-import type { SocketThreadData } from "../../threads/socket-thread.ts";
 import type { ListenerTls } from "../../tls/listener-tls.ts";
 import type { HttpRefusal } from "../connection.ts";
 import type { ConnectionLimits } from "../connections.ts";
 
-export interface ThreadData extends SocketThreadData {
+export interface ThreadData {
+  /** One word: the number of the last socket that the thread has taken. */
+  readonly adopted: Int32Array;
   readonly limits: ConnectionLimits;
   /** `RepeatPermits.words`; absent on a client agent. */
   readonly permitWords: Int32Array | undefined;

@@ -1,11 +1,11 @@
 /**
- * Starts, selects and stops the HTTP threads of an agent. The main thread keeps the listening sockets, so a thread's
- * end never affects a port. See docs/internals/threads.md.
+ * Decides when connections move to HTTP threads. The main thread keeps the listening sockets, so a thread's end never
+ * affects a port. See docs/internals/threads.md.
  */
 import { closeSync } from "node:fs";
 import type { RepeatPermits } from "../../../lib/retention/repeat-permits.ts";
 import { canHandOffSockets } from "../../net/socket-handoff.ts";
-import { ThreadGroup, type ThreadGroupOptions } from "../../threads/thread-group.ts";
+import { ThreadGroup, type ThreadGroupOptions } from "./thread-group.ts";
 import type { ConnectionLimits } from "../connections.ts";
 import { HttpThread, type HandedSocket, type ThreadEvents } from "./http-thread.ts";
 import { LoadMeter, loadWindowMs } from "./load-meter.ts";
@@ -24,7 +24,7 @@ const idleWindows = 30_000 / loadWindowMs;
 export class HttpThreads {
   readonly #options: PoolOptions;
   readonly #load: LoadMeter;
-  readonly #group: ThreadGroup<HttpThread>;
+  readonly #group: ThreadGroup;
   #evaluating: ReturnType<typeof setTimeout> | undefined;
   #quietWindows = 0;
 

@@ -1,12 +1,7 @@
-/** Starts, selects and stops threads that serve sockets. */
-import { messageOf } from "../../lib/errors.ts";
-import { descriptorShare } from "../host/system-facts.ts";
-
-export interface GroupMember {
-  readonly socketCount: number;
-  readonly exited: Promise<void>;
-  stop(): void;
-}
+/** Starts, selects and stops HTTP threads. */
+import { messageOf } from "../../../lib/errors.ts";
+import { descriptorShare } from "../../host/system-facts.ts";
+import type { HttpThread } from "./http-thread.ts";
 
 export interface ThreadGroupOptions {
   readonly threadsMax: number;
@@ -26,29 +21,29 @@ const descriptorShareMax = 0.75;
 /** Delay after a refused start. Counting descriptors is too slow for every request. */
 const startRetryMs = 1_000;
 
-export class ThreadGroup<T extends GroupMember> {
+export class ThreadGroup {
   readonly #options: ThreadGroupOptions;
-  readonly #create: (crashed: (reason: string) => void) => T;
-  readonly #threads = new Set<T>();
+  readonly #create: (crashed: (reason: string) => void) => HttpThread;
+  readonly #threads = new Set<HttpThread>();
   #crashCount = 0;
   #isOff = false;
   #nextStartMs = 0;
 
   /** `create` starts a thread, and may throw. */
-  constructor(options: ThreadGroupOptions, create: (crashed: (reason: string) => void) => T) {
+  constructor(options: ThreadGroupOptions, create: (crashed: (reason: string) => void) => HttpThread) {
     this.#options = options;
     this.#create = create;
   }
 
-  get threads(): ReadonlySet<T> {
+  get threads(): ReadonlySet<HttpThread> {
     return this.#threads;
   }
 
   /** Returns the thread with the fewest sockets, which may be a new one; `undefined` if none runs or can start. */
-  select(): T | undefined {
+  select(): HttpThread | undefined {
     if (this.#isOff) return undefined;
     const { threadsMax, isOnDemand } = this.#options;
-    let least: T | undefined;
+    let least: HttpThread | undefined;
     for (const one of this.#threads) if (one.socketCount < (least?.socketCount ?? Infinity)) least = one;
     const isFull = this.#threads.size >= threadsMax;
     if (least !== undefined && (isFull || least.socketCount < (isOnDemand ? socketsPerThread : 1)))
@@ -56,7 +51,7 @@ export class ThreadGroup<T extends GroupMember> {
     return (this.#mayStart() ? this.#start() : undefined) ?? least;
   }
 
-  stop(thread: T): void {
+  stop(thread: HttpThread): void {
     this.#threads.delete(thread);
     thread.stop();
   }
@@ -68,7 +63,7 @@ export class ThreadGroup<T extends GroupMember> {
     await Promise.all(threads.map(({ exited }) => exited));
   }
 
-  #start(): T | undefined {
+  #start(): HttpThread | undefined {
     try {
       const thread = this.#create((reason) => {
         this.#threads.delete(thread);
