@@ -1,6 +1,7 @@
 /** Computes the events of stream topics. Identical requests at the same index share the work. */
 import type { Authorizer } from "../../../acl/authorizer.ts";
 import { pause } from "../../../lib/async/pause.ts";
+import type { RetainedMap, Retention } from "../../../lib/retention/retention.ts";
 import type { Commit } from "../../../state/store/change-log.ts";
 import {
   eventsOfTopics,
@@ -26,78 +27,68 @@ const cachedUnitsMax = 1024 * 1024;
 /** Topics whose rows are identified by their node's name. */
 const topicsByNode: ReadonlySet<Topic["kind"]> = new Set(["catalog", "nodes", "checks", "health"]);
 
-/** Callers choose topics and positions, so the cache is limited in entries and in characters. */
-const resultsMax = 1024;
-const unitsMax = 32 * 1024 * 1024;
 /** Size of an event that is not rendered. */
-const eventUnits = 200;
+const eventBytes = 200;
 
 /** The unfiltered result shared by identical requests. */
 interface SharedResult {
   readonly all: readonly SharedEvent[];
   /** The rendered list, once a caller could read all of it. */
   snapshotEvents?: readonly StreamEvent[];
-}
-
-interface Entry {
-  readonly result: SharedResult;
   renderedUnits: number;
 }
 
-/** When it is full, it keeps only the latest answer: the subscribers that a commit wakes ask in a row. */
+/** The results of one version of the state. Callers choose topics and positions, so they count against the budget. */
 class SharedResults {
-  readonly version: string;
-  readonly #entries = new Map<string, Entry>();
-  #units = 0;
+  readonly #entries: RetainedMap<string, SharedResult>;
 
-  constructor(version: string) {
-    this.version = version;
+  constructor(retention: Retention) {
+    this.#entries = retention.map();
   }
 
   get(key: string): SharedResult | undefined {
-    return this.#entries.get(key)?.result;
+    return this.#entries.get(key);
   }
 
   add(key: string, all: readonly SharedEvent[]): SharedResult {
-    const entry = { result: { all }, renderedUnits: 0 };
-    if (this.#entries.size >= resultsMax) return entry.result;
-    this.#entries.set(key, entry);
-    this.#grow(key, entry, key.length + all.length * eventUnits);
-    return entry.result;
+    const result = { all, renderedUnits: 0 };
+    this.#retain(key, result);
+    return result;
   }
 
-  /** Records that a caller has rendered this many characters of an answer's events. */
+  /** Records that a caller has rendered this many characters of a result's events. */
   recordRendered(key: string, units: number): void {
-    const entry = this.#entries.get(key);
-    // The events may still belong to the answers of single topics.
-    if (entry === undefined) return this.#grow(key, undefined, units);
-    const added = Math.max(0, units - entry.renderedUnits);
-    entry.renderedUnits += added;
-    this.#grow(key, entry, added);
+    const result = this.#entries.get(key);
+    if (result === undefined || units <= result.renderedUnits) return;
+    result.renderedUnits = units;
+    this.#retain(key, result);
   }
 
   delete(key: string): void {
     this.#entries.delete(key);
   }
 
-  #grow(key: string, entry: Entry | undefined, units: number): void {
-    this.#units += units;
-    if (this.#units <= unitsMax) return;
+  clear(): void {
     this.#entries.clear();
-    if (entry !== undefined) this.#entries.set(key, entry);
-    this.#units = units;
+  }
+
+  #retain(key: string, result: SharedResult): void {
+    this.#entries.set(key, result, key.length + result.all.length * eventBytes + result.renderedUnits);
   }
 }
 
 /** Holds the shared results of the state's current version. */
 export class EventCache {
+  #version = "";
   #results: SharedResults | undefined;
 
   current(scope: Scope): SharedResults {
     const { epoch, lastIndex, erasures } = scope.changes;
     const version = `${epoch} ${lastIndex} ${erasures}`;
-    if (this.#results?.version !== version) this.#results = new SharedResults(version);
-    return this.#results;
+    if (this.#results !== undefined && this.#version === version) return this.#results;
+    this.#results?.clear();
+    this.#version = version;
+    return (this.#results = new SharedResults(scope.retention));
   }
 }
 
