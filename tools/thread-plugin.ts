@@ -22,7 +22,10 @@ export async function threadPlugin(): Promise<BunPlugin> {
   return {
     name: "threads",
     setup(build) {
-      build.onLoad({ filter: /runtime\/http\/threads\/program-source\.ts$/u }, () => ({ contents, loader: "js" }));
+      build.onLoad({ filter: /runtime\/http\/threads\/program-source\.ts$/u }, () => ({
+        contents,
+        loader: "js",
+      }));
     },
   };
 }

@@ -183,6 +183,24 @@ describe("a background-refreshed entry", () => {
     expect(world.cache.size).toBe(0);
   });
 
+  test("is evicted in LRU order beyond the byte limit, unless it is watched or awaited", async () => {
+    const world = new World();
+    const large = { ...nodes(7), Nodes: Array.from({ length: 30 }).fill({ Notes: "x".repeat(1024 * 1024) }) };
+    const request = ServiceSpecificRequest.make({ ServiceName: "watched", Datacenter: "dc1" });
+    using watched = world.cache.follow(healthServicesCache, request, () => undefined);
+    await world.answer(large);
+    for (const ServiceName of ["awaited", "a", "b", "c", "d"]) {
+      const first = world.health({ ServiceName });
+      await world.answer(large);
+      await first;
+      if (ServiceName === "awaited") void world.health({ ServiceName, MinQueryIndex: 7 });
+    }
+    expect(world.cache.size).toBe(5);
+    expect(watched.reply?.Nodes).toHaveLength(30);
+    for (const ServiceName of ["watched", "awaited", "b", "c", "d"])
+      expect((await world.health({ ServiceName })).isHit).toBe(true);
+  });
+
   test("is refetched within the rate limit", async () => {
     const world = new World({ burst: 2, rate: 1 });
     void world.health();

@@ -22,11 +22,13 @@ const idleMs = 600_000;
 /** Interval of the eviction sweep. */
 const sweepMs = 60_000;
 const entriesMax = 10_000;
+/** Limit of the entries that are not watched. They outlive the idle time of `Retention`, so it does not count them. */
+const bytesMax = 128 * 1024 * 1024;
 
 /** As in Consul: a burst of two and no rate limit. */
 export const defaultCacheRate: BucketOptions = { burst: 2, rate: undefined };
 
-export interface CacheDeps extends Omit<EntryDeps, "rate"> {
+export interface CacheDeps extends Omit<EntryDeps, "rate" | "resized"> {
   readonly rate: BucketOptions;
   /** Absent if ACLs are disabled. */
   readonly access?: Access | undefined;
@@ -63,12 +65,19 @@ export class AgentCache {
   /** Watched entries, which are never evicted. */
   readonly #followed = new Map<string, CacheSlot>();
   #sweeping: Disposable | undefined;
+  /** Upper bound on the bytes of `#entries`: their last sum, plus all growth since. */
+  #bytesBound = 0;
   #isClosed = false;
 
   constructor({ rate, access, ...deps }: CacheDeps) {
     this.#revisions = access && new TokenRevisions(access, deps.clock);
     this.#rate = rate;
-    this.#deps = { ...deps, random: (limit) => deps.random(limit), rate: () => this.#rate };
+    this.#deps = {
+      ...deps,
+      random: (limit) => deps.random(limit),
+      rate: () => this.#rate,
+      resized: (deltaBytes) => this.#resized(deltaBytes),
+    };
   }
 
   get size(): number {
@@ -188,6 +197,7 @@ export class AgentCache {
     this.#followed.delete(key);
     if (slot.requestedAtMs > this.#deps.clock.monotonicMs() - idleMs) {
       this.#entries.set(key, slot);
+      this.#resized(slot.entry.bytes);
       this.#sweepLater();
     } else slot.entry.end();
   }
@@ -226,11 +236,33 @@ export class AgentCache {
     const oldestMs = this.#deps.clock.monotonicMs() - idleMs;
     for (const [key, { entry, requestedAtMs }] of this.#entries) {
       if (this.#entries.size <= entriesMax && requestedAtMs > oldestMs) break;
-      this.#entries.delete(key);
-      entry.end();
-      this.#deps.metrics.count("cache.evict_expired");
+      this.#remove(key, entry);
     }
     this.#deps.metrics.gauge("cache.entries_count", this.size);
+  }
+
+  /**
+   * Evicts in LRU order down to 7/8 of the limit, so that sums are rare. Keeps the entries that a request waits for,
+   * since it would fetch them again at once.
+   */
+  #resized(deltaBytes: number): void {
+    this.#bytesBound += Math.max(0, deltaBytes);
+    if (this.#bytesBound <= bytesMax) return;
+    this.#bytesBound = 0;
+    for (const { entry } of this.#entries.values()) this.#bytesBound += entry.bytes;
+    for (const [key, { entry }] of this.#entries) {
+      if (this.#bytesBound <= (bytesMax / 8) * 7) break;
+      if (entry.isAwaited) continue;
+      this.#bytesBound -= entry.bytes;
+      this.#remove(key, entry);
+    }
+    this.#deps.metrics.gauge("cache.entries_count", this.size);
+  }
+
+  #remove(key: string, entry: AnyEntry): void {
+    this.#entries.delete(key);
+    entry.end();
+    this.#deps.metrics.count("cache.evict_expired");
   }
 
   #sweepLater(): void {

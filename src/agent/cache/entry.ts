@@ -13,6 +13,7 @@ import { millisecondNs } from "../../lib/duration.ts";
 import type { Metrics } from "../../lib/metrics.ts";
 import { PermissionDeniedError, type Rpc } from "../../wire/rpc/method.ts";
 import type { CacheableRequest, CacheType } from "../../wire/rpc/cache-types.ts";
+import { estimateBytes } from "./reply-size.ts";
 import type { Revision } from "./token-revisions.ts";
 
 /** Wait time of the refresh query. */
@@ -31,6 +32,8 @@ export interface EntryDeps {
   /** Uniform integer below `limit`. */
   random(limit: number): number;
   rate(): BucketOptions;
+  /** Called after a fetch has changed the `bytes` of an entry by `deltaBytes`, and before its waiters wake. */
+  resized(deltaBytes: number): void;
 }
 
 export class CacheEntry<Q extends CacheableRequest, R> {
@@ -45,6 +48,7 @@ export class CacheEntry<Q extends CacheableRequest, R> {
   #revision: Revision;
   /** Cancels the fetch in flight. */
   #fetching: AbortController | undefined;
+  #bytes = 0;
   #index = 0;
   #epoch = 0;
   #restoredAtMs = Number.NEGATIVE_INFINITY;
@@ -88,6 +92,15 @@ export class CacheEntry<Q extends CacheableRequest, R> {
   #withhold(): void {
     this.#isWithheld = true;
     this.#index = 0;
+  }
+
+  /** Estimated size of the last value. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  get isAwaited(): boolean {
+    return this.#waiting.length > 0;
   }
 
   get index(): number {
@@ -212,6 +225,9 @@ export class CacheEntry<Q extends CacheableRequest, R> {
     }
     this.#value = value;
     this.#index = index;
+    const before = this.#bytes;
+    this.#bytes = estimateBytes(value);
+    this.#deps.resized(this.#bytes - before);
   }
 
   /** Allows stale reads, since cached data may be stale anyway. */

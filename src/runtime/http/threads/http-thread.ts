@@ -66,7 +66,11 @@ export class HttpThread {
       });
     });
     this.#port = new BatchPort(this.worker, (message) => this.#receive(message));
-    this.#remote = { app: events.app, headers: new HeaderRenderer(), send: (message) => this.#port.send(message) };
+    this.#remote = {
+      app: events.app,
+      headers: new HeaderRenderer(),
+      send: (message) => this.#port.send(message),
+    };
   }
 
   get socketCount(): number {

@@ -12,7 +12,11 @@ test("each streamed body of a connection runs a bounded distance ahead of the so
   const sent: ToConnection[] = [];
   const connection = new RemoteConnection(
     { id: 1, address: "", port: undefined },
-    { app: () => ({ status: 200, headers: {}, body: parts() }), headers: new HeaderRenderer(), send: (one) => void sent.push(one) },
+    {
+      app: () => ({ status: 200, headers: {}, body: parts() }),
+      headers: new HeaderRenderer(),
+      send: (one) => void sent.push(one),
+    },
   );
   const pull = async (writtenLength: number): Promise<number> => {
     connection.receive(["pull", 1, writtenLength]);
