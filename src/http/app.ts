@@ -19,7 +19,7 @@ import { measuredRoutes } from "./agent/measured-routes.ts";
 import { RequestLog } from "./request-log.ts";
 import { canonicalName, plainResponse, redirectTo } from "./respond.ts";
 import { Retention } from "../lib/retention/retention.ts";
-import { Renderings } from "./rendering.ts";
+import { Renderings, type RenderingsDeps } from "./rendering.ts";
 import { forbidRepeat, RetainedResponses, type RetainedResponsesDeps } from "./retained-responses.ts";
 import { scopedRoutes } from "./scope-params.ts";
 import {
@@ -46,7 +46,7 @@ const namingPrefixes = [kvPrefix, "/v1/event/fire/"];
 /** Input that Go's query parser rejects. */
 const malformedQuery = /;|%(?![0-9a-fA-F]{2})/;
 
-export interface AppOptions extends Omit<RetainedResponsesDeps, "context"> {
+export interface AppOptions extends Omit<RetainedResponsesDeps, "context">, Pick<RenderingsDeps, "gzip"> {
   readonly context: Omit<HttpContext, "renderings">;
   /** The budget of renderings and retained responses. Default: one of the app's own. */
   readonly retention?: Retention;
@@ -86,7 +86,7 @@ export function createApp(options: AppOptions): App {
   };
   const log = new RequestLog(options.context.log, clock);
   const setUp: SetUp = { options, table, checkWrite, log };
-  const renderings = new Renderings(options.retention ?? new Retention());
+  const renderings = new Renderings(options.retention ?? new Retention(), options);
   const retained = new RetainedResponses({ ...options, context: { ...options.context, renderings } });
   return (request) => {
     if (ui?.covers(request.path) === true) {

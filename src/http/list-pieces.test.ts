@@ -1,55 +1,76 @@
 import { expect, test } from "bun:test";
 import fc from "fast-check";
+import { constants, deflateRawSync, gunzipSync } from "node:zlib";
 import { Retention } from "../lib/retention/retention.ts";
 import { ListPieces } from "./list-pieces.ts";
 
-type Row = { readonly n: number };
+type Row = { readonly n: number; readonly tags?: readonly string[] | undefined };
 
-const rowsOf = (length: number): Row[] => Array.from({ length }, (_, n) => ({ n }));
+/** A row and its comma take 10 characters. */
+const rowsOf = (length: number, first = 100): Row[] => Array.from({ length }, (_, n) => ({ n: first + n }));
+const deflate = (bytes: Uint8Array) => deflateRawSync(bytes, { finishFlush: constants.Z_SYNC_FLUSH });
 
 /** Returns a function that checks a list's JSON, and counts the rows that were rendered for it. */
-function renderer(listBytesMax: number): (rows: readonly Row[]) => Promise<number> {
+function renderer(listBytesMax: number, isGzip = false): (rows: readonly Row[]) => Promise<number> {
   let count = 0;
   const json = (row: Row): string => {
     count += 1;
     return JSON.stringify(row);
   };
-  const pieces = new ListPieces(new Retention(), { rowsMax: 8, rowsMin: 2, listBytesMax });
+  const pieces = new ListPieces(new Retention(), () => undefined, {
+    lengthMax: 80,
+    lengthMin: 20,
+    listBytesMax,
+  });
   return async (rows) => {
     count = 0;
-    let text = "";
-    for await (const part of pieces.render(rows, json)) text += Buffer.from(part).toString();
-    expect(text).toBe(JSON.stringify(rows));
+    const list = {
+      key: "k",
+      rows,
+      json,
+      cursorOf: ({ n }: Row) => String(n),
+      deflate: isGzip ? deflate : undefined,
+    };
+    const parts: Uint8Array[] = [];
+    for await (const part of pieces.render(list)) parts.push(part);
+    const body = Buffer.concat(parts);
+    expect((isGzip ? gunzipSync(body) : body).toString()).toBe(JSON.stringify(rows));
     return count;
   };
 }
 
-test("a change renders only the piece that it falls into", async () => {
-  const render = renderer(1e6);
+test.each([false, true])("a change renders only the piece that it falls into; gzip: %s", async (isGzip) => {
+  const render = renderer(1e6, isGzip);
   const rows = rowsOf(80);
   expect(await render(rows)).toBe(80);
-  expect(await render([...rows])).toBe(0);
-  expect(await render(rows.with(20, { n: -1 }))).toBe(8);
-  expect(await render(rows.toSpliced(20, 0, { n: -1 }))).toBe(9);
-  expect(await render(rows.toSpliced(16, 1))).toBe(7);
+  expect(await render(structuredClone(rows))).toBe(0);
+  const changed = rows.with(20, { n: 999 });
+  expect(await render(changed)).toBe(8);
+  expect(await render(changed.toSpliced(40, 1))).toBe(7);
 });
 
 test("a list beyond the memory limit reuses its beginning", async () => {
-  // A row takes 10 bytes, so the limit holds five pieces.
-  const render = renderer(400);
-  const rows = rowsOf(200).slice(100);
+  const render = renderer(450);
+  const rows = rowsOf(100);
   expect([await render(rows), await render(rows), await render(rows)]).toEqual([100, 60, 60]);
 });
 
 test("the JSON is right after any changes", async () => {
-  const change = fc.record({ at: fc.nat(40), removed: fc.nat(3), added: fc.nat(3) });
-  const property = fc.asyncProperty(fc.nat(40), fc.array(change), async (length, changes) => {
-    const render = renderer(1_000);
-    let rows = rowsOf(length);
-    for (const { at, removed, added } of changes) {
-      rows = rows.toSpliced(at, removed, ...rowsOf(added));
-      await render(rows);
-    }
-  });
-  await fc.assert(property, { numRuns: 50 });
+  const tags = fc.option(fc.array(fc.constantFrom("a", "é")), { nil: undefined });
+  const added = fc.array(fc.record({ n: fc.integer({ min: 100, max: 140 }), tags }), { maxLength: 3 });
+  const change = fc.record({ at: fc.nat(40), removed: fc.nat(3), added });
+  const property = fc.asyncProperty(
+    fc.nat(40),
+    fc.array(change),
+    fc.boolean(),
+    async (length, changes, isGzip) => {
+      const render = renderer(1_000, isGzip);
+      let rows = rowsOf(length);
+      for (const one of changes) {
+        rows = rows.toSpliced(one.at, one.removed, ...one.added);
+        if (rows.length > 0) await render(rows);
+      }
+    },
+  );
+  await fc.assert(property, { numRuns: 100, seed: 1 });
 });

@@ -1,77 +1,146 @@
 /**
- * Renders long lists of immutable rows in pieces, and reuses each piece whose rows are unchanged.
+ * Renders and compresses a long list in pieces, and reuses each piece of its last rendering whose rows are unchanged.
  *
- * A piece is found by its first row, so an insertion or a deletion renders only the piece that it falls into.
+ * A piece is found by the cursor of its first row, so a change costs only the piece that it falls into. Compressed
+ * pieces are independent DEFLATE blocks of one gzip stream. Other requests run between two pieces.
  */
+import { combineCrc32 } from "../lib/bytes/crc32.ts";
+import { crc32 } from "../lib/bytes/native-crc32.ts";
+import { isSameValue } from "../lib/collections/same-value.ts";
 import type { RetainedMap, Retention } from "../lib/retention/retention.ts";
 
 const utf8 = new TextEncoder();
 
 export interface PieceLimits {
-  readonly rowsMax: number;
+  /** Characters after which a piece ends. Compression suffers from shorter ones. */
+  readonly lengthMax: number;
   /** Shorter pieces are not retained, so that changes cannot fragment a list. */
-  readonly rowsMin: number;
-  /** Only this much of a list is retained, or its end would evict its beginning. */
+  readonly lengthMin: number;
+  /** Only this much of a list is retained. */
   readonly listBytesMax: number;
 }
 
-const defaultLimits: PieceLimits = { rowsMax: 1_024, rowsMin: 256, listBytesMax: 32 * 1024 * 1024 };
+const defaultLimits: PieceLimits = {
+  lengthMax: 256 * 1024,
+  lengthMin: 16 * 1024,
+  listBytesMax: 48 * 1024 * 1024,
+};
 
-type Json<T> = (row: T) => string;
+/** RFC 1952 section 2.3: DEFLATE, without name or time, from an unknown system. */
+const gzipHeader = Uint8Array.of(0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff);
+const closing = utf8.encode("]");
+/** RFC 1951 section 3.2.4: a final stored block with `closing`. */
+const closingBlock = Uint8Array.of(1, 1, 0, 0xfe, 0xff, ...closing);
 
-interface Piece {
-  readonly json: Json<never>;
-  readonly rows: readonly object[];
-  /** The JSON of each row, after a comma. */
-  readonly bytes: Uint8Array;
+export interface PiecedList<T> {
+  /** Names the list, its rendering and its encoding, across changes. */
+  readonly key: string;
+  /** Not empty. */
+  readonly rows: readonly T[];
+  readonly json: (row: T) => string;
+  readonly cursorOf: (row: T) => string;
+  /** Returns DEFLATE blocks that end at a byte boundary and are not final. Absent for plain JSON. */
+  readonly deflate: ((bytes: Uint8Array) => Uint8Array) | undefined;
 }
 
+interface Piece {
+  readonly rows: readonly unknown[];
+  readonly opensList: boolean;
+  /** The JSON of each row after its bracket or comma, as it is sent. */
+  readonly bytes: Uint8Array;
+  /** Size and CRC-32 before compression. */
+  readonly plainSize: number;
+  readonly crc: number;
+}
+
+type Pieces = Map<string, Piece>;
+
 export class ListPieces {
-  readonly #byFirstRow: RetainedMap<object, Piece>;
+  readonly #lists: RetainedMap<string, Pieces>;
+  readonly #pause: () => Promise<void> | undefined;
   readonly #limits: PieceLimits;
 
-  constructor(retention: Retention, limits: PieceLimits = defaultLimits) {
-    this.#byFirstRow = retention.map();
+  /** `pause` yields to the event loop if that is due. */
+  constructor(retention: Retention, pause: () => Promise<void> | undefined, limits = defaultLimits) {
+    this.#lists = retention.map();
+    this.#pause = pause;
     this.#limits = limits;
   }
 
-  /** Yields the JSON array of `rows`. Pieces are shared among calls with the same `json`. */
-  async *render<T extends object>(rows: readonly T[], json: Json<T>): AsyncGenerator<Uint8Array | string> {
-    const { rowsMin, listBytesMax } = this.#limits;
-    let sentBytes = 0;
-    yield "[";
-    for (let at = 0; at < rows.length;) {
-      let piece = this.#retainedAt(rows, json, at);
-      if (piece === undefined) {
-        piece = this.#renderPiece(rows, json, at);
-        const { length } = piece.bytes;
-        // The piece may outlive its rows, which take about as much as their JSON.
-        if (sentBytes + length <= listBytesMax && piece.rows.length >= rowsMin)
-          this.#byFirstRow.set(rows[at] as T, piece, 2 * length);
-      }
-      yield at === 0 ? piece.bytes.subarray(1) : piece.bytes;
-      sentBytes += piece.bytes.length;
-      at += piece.rows.length;
+  /** Yields the JSON array of the rows, as a gzip stream with `deflate`. */
+  async *render<T>(list: PiecedList<T>): AsyncGenerator<Uint8Array> {
+    if (list.deflate !== undefined) yield gzipHeader;
+    let crc = 0;
+    let size = 0;
+    for await (const piece of this.#pieces(list)) {
+      if (list.deflate !== undefined) crc = combineCrc32(crc, piece.crc, piece.plainSize);
+      size += piece.plainSize;
+      yield piece.bytes;
     }
-    yield "]";
+    yield list.deflate === undefined ? closing : gzipEnd(crc32(closing, crc), size + closing.length);
+  }
+
+  async *#pieces<T>(list: PiecedList<T>): AsyncGenerator<Piece> {
+    const { key, rows } = list;
+    const { lengthMin, listBytesMax } = this.#limits;
+    // Concurrent renderings share `known`, and so each other's new pieces.
+    const known = this.#lists.get(key) ?? new Map<string, Piece>();
+    if (known.size === 0) this.#lists.set(key, known);
+    const used: Pieces = new Map();
+    let usedBytes = 0;
+    try {
+      for (let at = 0; at < rows.length;) {
+        await this.#pause();
+        const cursor = list.cursorOf(rows[at] as T);
+        const piece = reusable(known.get(cursor), rows, at) ?? this.#renderPiece(list, known, at);
+        if (piece.plainSize >= lengthMin && usedBytes + costOf(piece) <= listBytesMax) {
+          known.set(cursor, piece);
+          used.set(cursor, piece);
+          usedBytes += costOf(piece);
+        }
+        at += piece.rows.length;
+        yield piece;
+      }
+    } finally {
+      this.#lists.set(key, used, usedBytes);
+    }
   }
 
   /** Renders the rows from `start` up to the next reusable piece. */
-  #renderPiece<T extends object>(rows: readonly T[], json: Json<T>, start: number): Piece {
-    const endMax = Math.min(rows.length, start + this.#limits.rowsMax);
+  #renderPiece<T>({ rows, json, cursorOf, deflate }: PiecedList<T>, known: Pieces, start: number): Piece {
     let text = "";
     let end = start;
     do {
-      text += `,${json(rows[end] as T)}`;
+      text += (end === 0 ? "[" : ",") + json(rows[end] as T);
       end += 1;
-    } while (end < endMax && this.#retainedAt(rows, json, end) === undefined);
-    return { json, rows: rows.slice(start, end), bytes: utf8.encode(text) };
+      if (end === rows.length || text.length >= this.#limits.lengthMax) break;
+    } while (known.size === 0 || reusable(known.get(cursorOf(rows[end] as T)), rows, end) === undefined);
+    const plain = utf8.encode(text);
+    return {
+      rows: rows.slice(start, end),
+      opensList: start === 0,
+      bytes: deflate?.(plain) ?? plain,
+      plainSize: plain.length,
+      crc: deflate === undefined ? 0 : crc32(plain),
+    };
   }
+}
 
-  #retainedAt<T extends object>(rows: readonly T[], json: Json<T>, at: number): Piece | undefined {
-    const piece = this.#byFirstRow.get(rows[at] as T);
-    return piece?.json === json && piece.rows.every((row, offset) => row === rows[at + offset])
-      ? piece
-      : undefined;
-  }
+function reusable(piece: Piece | undefined, rows: readonly unknown[], at: number): Piece | undefined {
+  if (piece === undefined || piece.opensList !== (at === 0)) return undefined;
+  return piece.rows.every((row, offset) => isSameValue(row, rows[at + offset])) ? piece : undefined;
+}
+
+/** A piece also holds its rows. A server shares most of them with its tables. */
+function costOf({ bytes, plainSize }: Piece): number {
+  return bytes.length + Math.ceil(plainSize / 8);
+}
+
+function gzipEnd(crc: number, size: number): Uint8Array {
+  const end = new Uint8Array(closingBlock.length + 8);
+  const trailer = new DataView(end.buffer, closingBlock.length);
+  end.set(closingBlock);
+  trailer.setUint32(0, crc, true);
+  trailer.setUint32(4, size % 2 ** 32, true);
+  return end;
 }

@@ -1,11 +1,17 @@
 /** Responds with a list: one page of it, a stream, or the bytes that all readers of the same result share. */
 import type { ByteString } from "../lib/bytes/byte-string.ts";
+import { joinBytes } from "../lib/bytes/join-bytes.ts";
 import { pageOf, pageResponse } from "./paging.ts";
+import { tokenOf } from "./read-params.ts";
 import { indentJson } from "./respond.ts";
 import type { HttpContext, HttpResponse, RoutedRequest } from "./types.ts";
 
-/** Lists of at least this length are streamed: rendering a million rows takes seconds and a lot of memory. */
-const streamedRowsMin = 20_000;
+/** Lists of at least this length are rendered in pieces. */
+const piecedRowsMin = 256;
+/** Lists of at least this length are streamed: a million rows take seconds and a lot of memory. */
+const streamedRowsMin = 5_000;
+/** Parameters that differ between the requests of one watcher. */
+const waitParameters = /(?:^|&)(?:index|wait)=[^&]*/gu;
 
 export interface SharedList<T> {
   /** The part of the reply that the server reuses for identical requests. */
@@ -15,9 +21,10 @@ export interface SharedList<T> {
   readonly headers: Readonly<Record<string, string>>;
   /** Derives the rows from `shared`. Default: `shared` itself. */
   readonly rows?: () => readonly T[];
-  readonly json: (rows: readonly T[]) => string;
-  /** Absent if the list is always rendered at once. */
-  readonly stream?: (rows: readonly T[]) => AsyncIterable<Uint8Array | string>;
+  /** Renders one row. */
+  readonly json: (row: T) => string;
+  /** Renders all rows. Default: the array of their `json`. Required if `shared` is not an array. */
+  readonly listJson?: (rows: readonly T[]) => string;
   readonly cursorOf: (row: T) => ByteString;
 }
 
@@ -25,18 +32,52 @@ export function listResponse<T>(
   request: RoutedRequest,
   { renderings }: Pick<HttpContext, "renderings">,
   list: SharedList<T>,
-): HttpResponse {
-  const { shared, variant, json, stream, rows = () => shared as readonly T[] } = list;
-  const page = pageOf(request, rows, list.cursorOf);
+): HttpResponse | Promise<HttpResponse> {
+  const { shared, variant, cursorOf, rows = () => shared as readonly T[] } = list;
+  const json = list.listJson ?? ((some: readonly T[]): string => arrayJson(some, list.json));
+  const page = pageOf(request, rows, cursorOf);
   if (page !== undefined) return pageResponse(request, page, { json, more: list.headers });
   const headers = { "Content-Type": "application/json", ...list.headers };
-  if (request.isPretty)
-    return {
-      status: 200,
-      headers,
-      body: renderings.bytesOf(shared, `${variant} pretty`, () => indentJson(json(rows()))),
-    };
-  if (stream !== undefined && rows().length >= streamedRowsMin)
-    return { status: 200, headers, body: stream(rows()) };
-  return { status: 200, headers, body: renderings.bytesOf(shared, variant, () => json(rows())) };
+  if (request.isPretty) {
+    const body = renderings.bytesOf(shared, `${variant} pretty`, () => indentJson(json(rows())));
+    return { status: 200, headers, body };
+  }
+  const isLong = Array.isArray(shared) && shared.length >= piecedRowsMin;
+  const shown = isLong ? renderings.retention.derive(shared, `${variant} rows`, rows) : [];
+  if (shown.length < piecedRowsMin)
+    return { status: 200, headers, body: renderings.bytesOf(shared, variant, () => json(rows())) };
+  return piecedResponse(request, { renderings }, { ...list, headers, rows: () => shown });
+}
+
+async function piecedResponse<T>(
+  request: RoutedRequest,
+  { renderings: { gzip, pieces, retention } }: Pick<HttpContext, "renderings">,
+  { shared, variant, json, cursorOf, ...list }: SharedList<T> & { readonly rows: () => readonly T[] },
+): Promise<HttpResponse> {
+  const deflate = gzip?.isAccepted(request.header("accept-encoding")) === true ? gzip.deflate : undefined;
+  const encoding = deflate === undefined ? variant : `${variant} gzip`;
+  const headers = deflate === undefined ? list.headers : { ...list.headers, "Content-Encoding": "gzip" };
+  // Tokens that see different rows would displace each other's pieces.
+  const query = request.search.replace(waitParameters, "").replace(/^&/u, "");
+  const key = `${encoding} ${request.path}?${query} ${tokenOf(request)}`;
+  const rows = list.rows();
+  const render = (): AsyncIterable<Uint8Array> => pieces.render({ key, rows, json, cursorOf, deflate });
+  if (rows.length >= streamedRowsMin) return { status: 200, headers, body: render() };
+  return {
+    status: 200,
+    headers,
+    body: await retention.derive(shared, `${encoding} pieces`, () => collect(render())),
+  };
+}
+
+async function collect(parts: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
+  const all: Uint8Array[] = [];
+  for await (const part of parts) all.push(part);
+  return joinBytes(all);
+}
+
+function arrayJson<T>(rows: readonly T[], json: (row: T) => string): string {
+  let text = "[";
+  for (const [at, row] of rows.entries()) text += at === 0 ? json(row) : `,${json(row)}`;
+  return `${text}]`;
 }

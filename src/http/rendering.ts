@@ -1,20 +1,56 @@
 /** Renders each shared result once, under the agent's retention budget. */
+import { SlicedResult, type SlicedWork, completeWork } from "../lib/async/sliced-work.ts";
+import { TimeSlicer } from "../lib/async/time-slicer.ts";
+import type { Clock } from "../lib/clock.ts";
 import type { Retention } from "../lib/retention/retention.ts";
 import { ListPieces } from "./list-pieces.ts";
 
 const utf8 = new TextEncoder();
+/** All long lists together hold the event loop for about this long. */
+const roundMs = 5;
+
+/** Content encoding. */
+export interface Compressor {
+  /** `accepts` is the `Accept-Encoding` header. */
+  isAccepted(accepts: string | undefined): boolean;
+  shouldCompress(body: string | Uint8Array, accepts: string | undefined): boolean;
+  compress(body: string | Uint8Array): Uint8Array;
+  /** See `PiecedList`. */
+  readonly deflate: (bytes: Uint8Array) => Uint8Array;
+}
+
+export interface RenderingsDeps {
+  /** Without it, long work does not yield to other requests. */
+  readonly clock?: Clock | undefined;
+  /** Without it, the listener compresses each response. */
+  readonly gzip?: Compressor | undefined;
+}
 
 export class Renderings {
   readonly retention: Retention;
   readonly pieces: ListPieces;
+  readonly gzip: Compressor | undefined;
+  readonly #clock: Clock | undefined;
 
-  constructor(retention: Retention) {
+  constructor(retention: Retention, { clock, gzip }: RenderingsDeps = {}) {
+    const slicer = clock && new TimeSlicer({ clock, defer: (run) => void clock.after(0, run), roundMs });
     this.retention = retention;
-    this.pieces = new ListPieces(retention);
+    this.pieces = new ListPieces(retention, () => slicer?.next());
+    this.gzip = gzip;
+    this.#clock = clock;
   }
 
   /** Returns the bytes of `render()`, once for each `shared` value and `variant`. */
   bytesOf(shared: object, variant: string, render: () => string): Uint8Array {
     return this.retention.derive(shared, variant, () => utf8.encode(render()));
+  }
+
+  /** Runs long work in slices, once for each `shared` value and `variant`. */
+  resultOf<T>(shared: object, variant: unknown, work: () => SlicedWork<T>): Promise<T> {
+    return this.retention.derive(shared, variant, () =>
+      this.#clock === undefined
+        ? Promise.resolve(completeWork(work()))
+        : new SlicedResult(this.#clock, work()).done(),
+    );
   }
 }

@@ -24,18 +24,10 @@ export function forbidRepeat({ repeat }: HttpRequest): void {
   if (repeat !== undefined) repeat.isWanted = false;
 }
 
-/** Content encoding. Responses are retained as they are sent. */
-export interface Compressor {
-  /** `accepts` is the `Accept-Encoding` header. */
-  shouldCompress(body: string | Uint8Array, accepts: string | undefined): boolean;
-  compress(body: string | Uint8Array): Uint8Array;
-}
-
 export interface RetainedResponsesDeps {
   readonly context: HttpContext;
   /** Lets listeners repeat responses. */
   readonly permits?: RepeatPermits | undefined;
-  readonly gzip?: Compressor | undefined;
 }
 
 type Responding = Promise<HttpResponse> | HttpResponse;
@@ -123,11 +115,13 @@ export class RetainedResponses {
     }
   }
 
+  /** Responses are retained as they are sent. */
   #encoded<Whole extends HttpResponse & { readonly body: string | Uint8Array }>(
     request: HttpRequest,
     response: Whole,
   ): Whole {
-    const { gzip } = this.#deps;
+    const { gzip } = this.#deps.context.renderings;
+    if (response.headers["Content-Encoding"] !== undefined) return response;
     if (gzip?.shouldCompress(response.body, request.header("accept-encoding")) !== true) return response;
     const headers = { ...response.headers, "Content-Encoding": "gzip" };
     return { ...response, headers, body: gzip.compress(response.body) };

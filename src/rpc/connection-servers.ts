@@ -30,7 +30,7 @@ export interface ServingDeps {
   readonly clock: Clock;
   readonly log: Log;
   readonly metrics: Metrics;
-  /** Holds the tickets of retained reads. Without it, none is issued. */
+  /** Holds the tickets of retained reads, and encoded lists. Without it, no ticket is issued. */
   readonly retention?: Retention | undefined;
   readonly healthFilterField?: HealthFilterField | undefined;
 }
@@ -116,10 +116,11 @@ export class ConnectionServers {
   }
 
   #streamDeps(service: RpcService, tickets?: IssuedTickets): RequestStreamDeps {
-    const { log, metrics } = this.#deps;
+    const { clock, log, metrics, retention } = this.#deps;
     return {
       service,
       tickets,
+      longLists: retention && { clock, retention },
       log,
       metrics,
       unknownFields: this.#unknownFields,

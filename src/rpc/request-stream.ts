@@ -10,7 +10,7 @@ import type { Log } from "../lib/log.ts";
 import type { Metrics } from "../lib/metrics.ts";
 import { featureLevels } from "../wire/gossip/agent-tags.ts";
 import { MsgpackReader } from "../wire/msgpack/reader.ts";
-import { MsgpackWriter } from "../wire/msgpack/writer.ts";
+import type { MsgpackWriter, OmittedList } from "../wire/msgpack/writer.ts";
 import { tryOtherServerText } from "../wire/rpc/error-text.ts";
 import { PairReader, readRequestHeader, writeErrorReply, writeReply } from "../wire/rpc/framing.ts";
 import type { RequestHeader } from "../wire/rpc/framing.ts";
@@ -18,6 +18,7 @@ import type { RpcMethod } from "../wire/rpc/method.ts";
 import { retainOrCall } from "../wire/rpc/retained.ts";
 import { frameHeaderBytes } from "../wire/yamux/frame.ts";
 import type { HealthFilter } from "./health-filter.ts";
+import { insertLists, type LongListDeps } from "./long-lists.ts";
 import { callForOlderAgent } from "./older-agents.ts";
 import type { RpcService } from "./service.ts";
 import { confirmTickets, type IssuedTickets } from "./tickets.ts";
@@ -49,6 +50,8 @@ export interface RequestStreamDeps {
   readonly budget: ConnectionBudget;
   /** Absent if the connection issues none. */
   readonly tickets: IssuedTickets | undefined;
+  /** Absent if replies are encoded at once. */
+  readonly longLists: LongListDeps | undefined;
   /** Shared scratch buffer; never held across ticks. */
   readonly writer: MsgpackWriter;
 }
@@ -224,18 +227,31 @@ export class RequestStream {
   }
 
   #reply(header: RequestHeader, { method, reply, ticket = 0 }: Reply): void {
-    const { writer } = this.#deps;
-    if (!this.#isClosed) {
-      try {
-        writer.raw(frameHeadroom);
-        writeReply(writer, { seq: header.Seq, method, reply, ticket });
-        this.#send(writer.take());
-      } catch (error) {
-        // An unencodable response is our bug, but must not break the other streams.
-        writer.take();
-        return this.#failed(header, error);
-      }
+    const { writer, longLists } = this.#deps;
+    if (this.#isClosed) return this.#done();
+    const lists: OmittedList[] = [];
+    let message: Uint8Array;
+    try {
+      writer.omittedLists = longLists && lists;
+      writer.raw(frameHeadroom);
+      writeReply(writer, { seq: header.Seq, method, reply, ticket });
+      message = writer.take();
+    } catch (error) {
+      // An unencodable response is our bug, but must not break the other streams.
+      writer.take();
+      return this.#failed(header, error);
+    } finally {
+      writer.omittedLists = undefined;
     }
+    if (longLists === undefined || lists.length === 0) return this.#finish(message);
+    insertLists(longLists, message, lists).then(
+      (complete) => this.#finish(complete),
+      (error: unknown) => this.#failed(header, error),
+    );
+  }
+
+  #finish(message: Uint8Array): void {
+    if (!this.#isClosed) this.#send(message);
     this.#done();
   }
 

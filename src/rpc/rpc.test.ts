@@ -7,6 +7,7 @@ import { MsgpackWriter } from "../wire/msgpack/writer.ts";
 import { RpcConnectionError, RpcTimeoutError } from "../wire/rpc/error-text.ts";
 import { PairReader, readResponseHeader, writeRequest } from "../wire/rpc/framing.ts";
 import { noMetrics } from "../lib/metrics.ts";
+import { Retention } from "../lib/retention/retention.ts";
 import { PermissionDeniedError, RpcError } from "../wire/rpc/method.ts";
 import { kvsApply, kvsGet, kvsList, statusLeader } from "../wire/rpc/methods.ts";
 import { DCSpecificRequest } from "../wire/structs/common.ts";
@@ -479,4 +480,15 @@ describe("snapshots", () => {
       expect((await refused) as Error).toMatchObject({ message: "no snapshots here", code: "rpc" });
     }
   });
+});
+
+test("a long list arrives whole, also for callers that share its encoding", async () => {
+  const Entries = Array.from({ length: 3_000 }, (_, at) =>
+    DirEntry.make({ Key: key(`k${at}`).Key, Value: Uint8Array.of(at) }),
+  );
+  const reply = IndexedDirEntries.make({ Entries, Index: 9 });
+  const methods = [testMethod(kvsList, () => Promise.resolve(reply))];
+  const { pool, server } = await startTestRpcServer({ methods, retention: new Retention() });
+  const call = (): Promise<IndexedDirEntries> => pool.call(server, { method: kvsList, request: key("k") });
+  expect(await Promise.all([call(), call()])).toEqual([reply, reply]);
 });

@@ -25,9 +25,7 @@ import { listResponse } from "../list-response.ts";
 import { routesOf } from "../table-routes.ts";
 import type { HttpContext, HttpResponse, Route, RoutedRequest } from "../types.ts";
 
-const Nodes = list(Node);
 const Services = map(list(str));
-const ServiceNodes = list(ServiceNode);
 
 async function register(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
   const body = await parseRegistration(request);
@@ -80,7 +78,7 @@ async function nodes(request: RoutedRequest, context: HttpContext): Promise<Http
     shared: reply.Nodes ?? [],
     variant: "nodes",
     headers: metaHeaders(reply),
-    json: (rows) => renderJson(Nodes, rows),
+    json: Node.json,
     cursorOf: ({ Node: name }) => cursorOf(name),
   });
 }
@@ -99,7 +97,8 @@ async function services(request: RoutedRequest, context: HttpContext): Promise<H
     variant: "services",
     headers: { ...metaHeaders(reply), ...cacheHeaders },
     rows: () => Object.entries(shared),
-    json: (rows) => renderJson(Services, Object.fromEntries(rows)),
+    json: (row) => renderJson(Services, Object.fromEntries([row])),
+    listJson: (rows) => renderJson(Services, Object.fromEntries(rows)),
     cursorOf: ([name]) => cursorOf(name, name),
   });
 }
@@ -116,7 +115,7 @@ async function instances(
     shared,
     variant: "instances",
     headers: { ...metaHeaders(reply), ...cacheHeaders },
-    json: (rows) => renderJson(ServiceNodes, rows.map(withLists)),
+    json: (row) => ServiceNode.json(withLists(row)),
     cursorOf: (row) => cursorOf(row.Node, row.ServiceName, row.ServiceID),
   });
 }

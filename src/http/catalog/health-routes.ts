@@ -2,7 +2,6 @@
 import { healthApi } from "../../wire/api/catalog.ts";
 import { healthServicesCache } from "../../wire/rpc/cache-types.ts";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
-import { list } from "../../wire/schema/collections.ts";
 import * as methods from "../../wire/rpc/methods.ts";
 import {
   CheckServiceNode,
@@ -29,14 +28,10 @@ import { floorHeader } from "./floor-header.ts";
 import { cursorOf } from "../paging.ts";
 import { listResponse } from "../list-response.ts";
 import { readParams } from "../read-params.ts";
-import { metaHeaders, renderJson } from "../respond.ts";
+import { metaHeaders } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
 import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
 
-const HealthChecks = list(HealthCheck);
-const TimedHealthChecks = list(TimedHealthCheck);
-const CheckServiceNodes = list(CheckServiceNode);
-const TimedCheckServiceNodes = list(TimedCheckServiceNode);
 const trueTexts = ["", "1", "t", "T", "true", "TRUE", "True"];
 const falseTexts = ["0", "f", "F", "false", "FALSE", "False"];
 
@@ -90,27 +85,17 @@ function timedVariant({ query }: RoutedRequest): string {
   return query.has("timestamps") ? " timed" : "";
 }
 
-function checksJson({ query }: RoutedRequest, rows: readonly HealthCheck[]): string {
-  return renderJson(query.has("timestamps") ? TimedHealthChecks : HealthChecks, rows.map(withTags));
-}
-
-function instancesJson({ query }: RoutedRequest, rows: readonly CheckServiceNode[]): string {
-  return renderJson(
-    query.has("timestamps") ? TimedCheckServiceNodes : CheckServiceNodes,
-    rows.map(withLists),
-  );
-}
-
 function checksResponse(
   request: RoutedRequest,
   context: HttpContext,
   reply: IndexedHealthChecks,
-): HttpResponse {
+): HttpResponse | Promise<HttpResponse> {
+  const codec = request.query.has("timestamps") ? TimedHealthCheck : HealthCheck;
   return listResponse<HealthCheck>(request, context, {
     shared: reply.HealthChecks ?? [],
     variant: `checks${timedVariant(request)}`,
     headers: metaHeaders(reply),
-    json: (rows) => checksJson(request, rows),
+    json: (row) => codec.json(withTags(row)),
     cursorOf: (check) => cursorOf(check.Node, check.CheckID),
   });
 }
@@ -131,13 +116,14 @@ async function instances(
   }).catch(withoutHeaders);
   const passing = passingOnly(request, reply);
   const shared = reply.Nodes ?? [];
+  const codec = request.query.has("timestamps") ? TimedCheckServiceNode : CheckServiceNode;
   const floor = passing && reply.HealthFloor !== null ? floorHeader(reply.HealthFloor) : {};
   return listResponse(request, context, {
     shared,
     variant: (passing ? "passing" : "all") + timedVariant(request),
     headers: { ...metaHeaders(reply), ...cacheHeaders, ...floor },
     rows: () => (passing ? usableInstances(reply, true) : shared),
-    json: (rows) => instancesJson(request, rows),
+    json: (row) => codec.json(withLists(row)),
     cursorOf: instanceCursor,
   });
 }

@@ -6,7 +6,7 @@ import { kvRoutes } from "./kv-routes.ts";
 import type { HttpContext, HttpResponse, RoutedRequest } from "../types.ts";
 
 const entries: readonly DirEntry[] = Array.from({ length: 20_500 }, (_, at) =>
-  DirEntry.make({ Key: `a/${at}` as never }),
+  DirEntry.make({ Key: `a/${"long-".repeat(12)}${at}` as never }),
 );
 
 test.each(["recurse", "keys"])("a long list is streamed in chunks and is complete: ?%s", async (kind) => {

@@ -47,7 +47,7 @@ function entriesResponse(
   request: RoutedRequest,
   context: HttpContext,
   reply: IndexedDirEntries,
-): HttpResponse {
+): HttpResponse | Promise<HttpResponse> {
   const headers = readHeaders(reply);
   const entries = reply.Entries ?? [];
   const [first] = entries;
@@ -60,22 +60,12 @@ function entriesResponse(
     shared: entries,
     variant: "entries",
     headers,
-    json: entriesJson.json,
-    stream: (rows) => context.renderings.pieces.render(rows, DirEntry.json),
+    json: DirEntry.json,
     cursorOf: ({ Key }) => Key,
   });
 }
 
-/** Keys per chunk. */
-const pieceKeys = 2_000;
-
 const renderKeys = (keys: readonly ByteString[]): string => quoteJsonList(keys) ?? keysJson.json(keys);
-
-async function* streamKeys(keys: readonly ByteString[]): AsyncGenerator<string> {
-  for (let at = 0; at < keys.length; at += pieceKeys)
-    yield (at === 0 ? "[" : ",") + renderKeys(keys.slice(at, at + pieceKeys)).slice(1, -1);
-  yield "]";
-}
 
 async function getKeys(request: RoutedRequest, context: HttpContext, key: ByteString): Promise<HttpResponse> {
   const { query } = request;
@@ -86,7 +76,7 @@ async function getKeys(request: RoutedRequest, context: HttpContext, key: ByteSt
   const headers = readHeaders(reply);
   const shared = reply.Keys ?? [];
   if (shared.length === 0 && key !== "") return plainResponse(404, "", headers);
-  const list = { shared, variant: "keys", headers, json: renderKeys, stream: streamKeys };
+  const list = { shared, variant: "keys", headers, json: byteStr.json, listJson: renderKeys };
   return listResponse(request, context, { ...list, cursorOf: (one) => one });
 }
 

@@ -41,14 +41,11 @@ import { readHeaders } from "../read-headers.ts";
 import type { GatewayService } from "../../wire/structs/operator-state.ts";
 import { linkedServices } from "../../wire/summaries/gateways.ts";
 import { nodeState } from "../../wire/summaries/nodes.ts";
-import { serviceStates } from "../../wire/summaries/services.ts";
+import { serviceStates, summarizeServices } from "../../wire/summaries/services.ts";
 import { routesOf } from "../table-routes.ts";
 import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
 
-const NodeInfos = list(NodeInfo);
-const NodeStates = list(NodeState);
 const ServiceSummaries = list(ServiceSummary);
-const ServiceStates = list(ServiceState);
 const LinkedServiceSummaries = list(LinkedServiceSummary);
 
 /** Falls back to a stale read if there is no leader. */
@@ -71,8 +68,8 @@ async function nodes(request: RoutedRequest, context: HttpContext): Promise<Http
   const reply = await read(request, context, { method: internalNodeDump, args });
   const shared = joined(context, reply.Dump ?? [], reply.ImportedDump ?? []);
   const json = request.query.has("summary")
-    ? (some: readonly NodeInfo[]): string => renderJson(NodeStates, some.map(nodeState))
-    : (some: readonly NodeInfo[]): string => renderJson(NodeInfos, some.map(withLists));
+    ? (row: NodeInfo): string => NodeState.json(nodeState(row))
+    : (row: NodeInfo): string => NodeInfo.json(withLists(row));
   return listResponse(request, context, {
     shared,
     variant: request.query.has("summary") ? "summary" : "whole",
@@ -114,17 +111,19 @@ async function services(request: RoutedRequest, context: HttpContext): Promise<H
   const args = ServiceDumpRequest.make({ ...readParams(request, context), ...peerOf(request) });
   const reply = await read(request, context, { method: internalServiceDump, args });
   const isShort = request.query.has("summary");
-  const codec = isShort ? ServiceStates : ServiceSummaries;
+  const codec = isShort ? ServiceState : ServiceSummary;
   // Stream rows have no gateway data, so summary rows omit it too.
   const instances = joined(context, reply.Nodes ?? [], reply.ImportedNodes ?? []);
   const links = isShort ? noLinks : (reply.Gateways ?? noLinks);
-  const shared = context.renderings.retention.derive(instances, links, () => serviceStates(instances, links));
+  const shared = await context.renderings.resultOf(instances, links, () =>
+    summarizeServices(instances, links),
+  );
   return listResponse(request, context, {
     shared,
     variant: request.query.has("summary") ? "summary" : "whole",
     headers: readHeaders(reply),
     rows: () => shared,
-    json: (some) => renderJson(codec, some),
+    json: (row) => codec.json(row),
     cursorOf: ({ Name, PeerName }) => cursorOf(Name, Name, ...peerSortKey(PeerName)),
   });
 }

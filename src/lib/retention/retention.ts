@@ -6,6 +6,7 @@
  * least recently used of a few random entries. Unlike strict LRU, that still hits when clients cycle through more
  * entries than fit. Sizes are estimates of what an entry keeps alive.
  */
+import { SlicedResult } from "../async/sliced-work.ts";
 import type { Clock } from "../clock.ts";
 
 export const retainedBytesDefault = 128 * 1024 * 1024;
@@ -105,7 +106,7 @@ export class Retention {
       },
       adopt: (key, value, part) => {
         const entry = entries.get(key);
-        if (entry !== undefined && entry.value === value) this.#charge(entry, this.#adopt(entry, part, 0));
+        if (entry !== undefined && entry.value === value) this.#chargeFor(entry, part);
       },
       delete: remove,
       clear: () => {
@@ -124,8 +125,7 @@ export class Retention {
     if (derived.has(variant)) return derived.get(variant) as T;
     const value = compute();
     derived.set(variant, value);
-    const { owner } = known;
-    if (owner !== undefined && owner.at >= 0) this.#charge(owner, this.#adopt(owner, value, 0));
+    if (known.owner !== undefined) this.#chargeFor(known.owner, value);
     return value;
   }
 
@@ -145,6 +145,16 @@ export class Retention {
     let source = this.#sources.get(object);
     if (source === undefined) this.#sources.set(object, (source = { owner: undefined, derived: undefined }));
     return source;
+  }
+
+  /** A pending result is charged when it is complete. Its readers handle its failure. */
+  #chargeFor(owner: Entry, part: unknown): void {
+    const charge = (result: unknown): void => {
+      if (owner.at >= 0) this.#charge(owner, this.#adopt(owner, result, 0));
+    };
+    if (part instanceof Promise) part.then(charge, () => undefined);
+    else if (part instanceof SlicedResult) part.whenComplete(charge);
+    else charge(part);
   }
 
   /** Returns the estimated size of the parts that have no other owner. */

@@ -371,6 +371,7 @@ export class HttpConnection {
     // Event streams and logs stay plain: each would hold a compressor for hours.
     const isGzip =
       response.headers["Content-Type"] === "application/json" &&
+      response.headers["Content-Encoding"] === undefined &&
       acceptsGzip(request.header("accept-encoding"));
     const lines =
       this.#headLines(request, response, keeps && isChunked) + (isGzip ? "Content-Encoding: gzip\r\n" : "");

@@ -1,11 +1,13 @@
 /** Response compression. A body shared by many responses is compressed once. */
 import { pipeline, Readable } from "node:stream";
-import type { Compressor } from "../../http/retained-responses.ts";
+import type { Compressor } from "../../http/rendering.ts";
 import type { Retention } from "../../lib/retention/retention.ts";
-import { constants, createGzip, gzipSync } from "node:zlib";
+import { constants, createGzip, deflateRawSync, gzipSync } from "node:zlib";
 
 /** Minimum size worth compressing, as in Consul. */
 const gzipBytesMin = 1400;
+/** Within a few percent of the size of level 6, which Consul uses. Level 1 is up to a half larger. */
+const level = 5;
 
 export class Gzip implements Compressor {
   readonly #retention: Retention;
@@ -14,14 +16,22 @@ export class Gzip implements Compressor {
     this.#retention = retention;
   }
 
+  readonly deflate = (bytes: Uint8Array): Uint8Array =>
+    // A copy, because the result is a view of a larger buffer.
+    new Uint8Array(deflateRawSync(bytes, { level, finishFlush: constants.Z_SYNC_FLUSH }));
+
+  isAccepted(accepts: string | undefined): boolean {
+    return acceptsGzip(accepts);
+  }
+
   /** Reports whether the body is large enough and `accepts`, the `Accept-Encoding` header, allows gzip. */
   shouldCompress(body: string | Uint8Array, accepts: string | undefined): boolean {
     return body.length >= gzipBytesMin && acceptsGzip(accepts);
   }
 
   compress(body: string | Uint8Array): Uint8Array {
-    const compress = (): Uint8Array => gzipSync(body, { level: 1 });
-    return typeof body === "string" ? compress() : this.#retention.derive(body, "gzip", compress);
+    if (typeof body === "string") return gzipSync(body, { level });
+    return this.#retention.derive(body, "gzip", () => new Uint8Array(gzipSync(body, { level })));
   }
 }
 
@@ -31,7 +41,7 @@ export function acceptsGzip(accepts: string | undefined): boolean {
 
 /** Compresses a streamed body off the event loop. Each part is flushed, so a slow source delays nothing. */
 export function gzipParts(parts: AsyncIterable<Uint8Array | string>): AsyncIterable<Uint8Array> {
-  const gzip = createGzip({ level: 1, flush: constants.Z_SYNC_FLUSH, chunkSize: 64 * 1024 });
+  const gzip = createGzip({ level, flush: constants.Z_SYNC_FLUSH, chunkSize: 64 * 1024 });
   // A failure destroys `gzip`, and so reaches its reader.
   return pipeline(Readable.from(parts, { highWaterMark: 1 }), gzip, () => undefined);
 }

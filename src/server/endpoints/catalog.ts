@@ -8,11 +8,12 @@ import {
   instancesIndex,
   listInstances,
   listNodes,
-  listServices,
+  collectServices,
   type Instance,
   type MetaFilters,
   metaMatcher,
 } from "../../state/catalog/reads.ts";
+import { SlicedResult } from "../../lib/async/sliced-work.ts";
 import { extinctionIndex } from "../../state/catalog/tables.ts";
 import { sortedKeys } from "../../wire/schema/json-text.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
@@ -86,10 +87,15 @@ const services = endpoint({
         ...aclFilter.markFiltered(meta),
       };
     }
-    const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
-      index: index(scope),
-      value: scope.cached(`services ${metaKey(wanted)}`, (scope) => listServices(scope, wanted)),
-    }));
+    const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
+      const at = index(scope);
+      return scope
+        .cached(
+          `services ${metaKey(wanted)}`,
+          (scope) => new SlicedResult(server.clock, collectServices(scope, wanted)),
+        )
+        .with((found) => ({ index: at, value: found }));
+    });
     const Services = aclFilter.map(value, (authorizer, name) => authorizer.may("service:read", name));
     return { Services, ...aclFilter.markFiltered(meta) };
   },

@@ -1,6 +1,8 @@
 /** Catalog dump endpoints for the web UI. Source: Consul's Internal service. */
 import { catalogOverview } from "../../state/catalog/overview.ts";
-import { nodeDump, serviceDump } from "../../state/catalog/dumps.ts";
+import { SlicedResult } from "../../lib/async/sliced-work.ts";
+import type { Clock } from "../../lib/clock.ts";
+import { dumpNodes, dumpServices, nodeDump, serviceDump } from "../../state/catalog/dumps.ts";
 import { listPeerings } from "../../state/mesh/peerings.ts";
 import {
   internalCatalogOverview,
@@ -47,8 +49,10 @@ const allNodes = endpoint({
         read: nodeDump,
       });
       if (request.PeerName !== "") return { index: imported.index, value: { local: [], imported } };
-      const local = scope.cached("node-dump", (scope) => nodeDump(scope));
-      return { index: Math.max(scope.maxIndex(...tables), imported.index), value: { local, imported } };
+      const index = Math.max(scope.maxIndex(...tables), imported.index);
+      return scope
+        .cached("local node-dump", (scope) => new SlicedResult(server.clock, dumpNodes(scope)))
+        .with((local) => ({ index, value: { local, imported } }));
     });
     const local = new AclFilter(caller);
     const others = new AclFilter(caller, anyPeer);
@@ -64,7 +68,7 @@ const allServices = endpoint({
   handle: async (server, request, caller) => {
     const filter = rowFilter(server, request, CheckServiceNode);
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) =>
-      servicesRead(scope, request),
+      servicesRead(scope, request, server.clock),
     );
     const local = new AclFilter(caller);
     const others = new AclFilter(caller, anyPeer);
@@ -86,7 +90,8 @@ interface FoundServices {
 function servicesRead(
   scope: Scope,
   { PeerName: peer, UseServiceKind, ServiceKind }: ServiceDumpRequest,
-): ReadResult<FoundServices> {
+  clock: Clock,
+): ReadResult<FoundServices> | Promise<ReadResult<FoundServices>> {
   const kind = UseServiceKind ? ServiceKind : undefined;
   const key = `service-dump ${JSON.stringify(kind)}`;
   const imported = importedRows(scope, {
@@ -97,11 +102,10 @@ function servicesRead(
   if (peer !== "")
     return { index: imported.index, value: { instances: [], imported: imported.value, gateways: [] } };
   const { index, value: gateways } = allGatewayServices(scope);
-  const instances = scope.cached(key, (recording) => serviceDump(recording, { kind }));
-  return {
-    index: Math.max(scope.maxIndex(...tables), index, imported.index),
-    value: { instances, imported: imported.value, gateways },
-  };
+  const highest = Math.max(scope.maxIndex(...tables), index, imported.index);
+  return scope
+    .cached(`local ${key}`, (recording) => new SlicedResult(clock, dumpServices(recording, { kind })))
+    .with((instances) => ({ index: highest, value: { instances, imported: imported.value, gateways } }));
 }
 
 interface ImportedRead<T> {

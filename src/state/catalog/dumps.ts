@@ -1,62 +1,85 @@
 /** Catalog dumps: nodes with their services and checks, and all service instances. */
-import type { CheckServiceNode, Node } from "../../wire/structs/catalog.ts";
+import { completeWork, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import type { NodeService } from "../../wire/definitions/service.ts";
+import { foldName } from "../store/fold-name.ts";
+import type { CheckServiceNode, HealthCheck, Node } from "../../wire/structs/catalog.ts";
 import type { NodeInfo } from "../../wire/structs/dump.ts";
-import {
-  isCheckOf,
-  nodes,
-  services,
-  checks,
-  servicesOfNode,
-  nodeChecks,
-  catalogTopics,
-  getNode,
-} from "./tables.ts";
+import { nodes, services, checks, servicesOfNode, nodeChecks, catalogTopics, getNode } from "./tables.ts";
 import type { Scope } from "../store/scope.ts";
 
 const allTopics = [nodes.topic, services.topic, checks.topic];
 
+type ServiceKind = { readonly kind: string | undefined };
+
 /** Returns all nodes in name order, or only the named one. O(result size). */
 export function nodeDump(scope: Scope, name?: string): NodeInfo[] {
-  if (name === undefined) {
-    const covered = scope.coveredBy(...allTopics);
-    return nodes.all(covered).map((node) => nodeInfo(covered, node));
-  }
+  if (name === undefined) return completeWork(dumpNodes(scope));
   const node = getNode(scope, name);
-  return node === undefined ? [] : [nodeInfo(scope, node)];
+  if (node === undefined) return [];
+  return [
+    nodeInfo({ node, services: servicesOfNode(scope, node.Node), checks: nodeChecks(scope, node.Node) }),
+  ];
 }
 
-function nodeInfo(
-  scope: Scope,
-  { ID, Node: name, PeerName, Address, TaggedAddresses, Meta }: Node,
-): NodeInfo {
-  return {
-    ID,
-    Node: name,
-    PeerName,
-    Address,
-    TaggedAddresses,
-    Meta,
-    Services: servicesOfNode(scope, name),
-    Checks: nodeChecks(scope, name),
-  };
+/** Like `nodeDump`, in steps. Writes between them do not affect the result. */
+export function dumpNodes(scope: Scope): SlicedWork<NodeInfo[]> {
+  return collectByNode(scope.coveredBy(...allTopics), (rows, found) => found.push(nodeInfo(rows)));
 }
 
 /** Returns every instance with its node and the checks of both, optionally filtered by `kind`. */
-export function serviceDump(
-  scope: Scope,
-  { kind }: { readonly kind: string | undefined },
-): CheckServiceNode[] {
-  const covered = scope.coveredBy(
-    ...(kind === undefined || kind === "" ? allTopics : [catalogTopics.kind(kind)]),
-  );
-  const found: CheckServiceNode[] = [];
-  for (const node of nodes.all(covered)) {
-    const ofNode = nodeChecks(covered, node.Node);
-    for (const service of servicesOfNode(covered, node.Node)) {
-      if (kind !== undefined && service.Kind !== kind) continue;
-      const serviceChecks = ofNode.filter((check) => check.ServiceID === "" || isCheckOf(check, service.ID));
-      found.push({ Node: node, Service: service, Checks: serviceChecks });
+export function serviceDump(scope: Scope, wanted: ServiceKind): CheckServiceNode[] {
+  return completeWork(dumpServices(scope, wanted));
+}
+
+/** Like `serviceDump`, in steps. Writes between them do not affect the result. */
+export function dumpServices(scope: Scope, { kind }: ServiceKind): SlicedWork<CheckServiceNode[]> {
+  const topics = kind === undefined || kind === "" ? allTopics : [catalogTopics.kind(kind)];
+  return collectByNode(scope.coveredBy(...topics), (rows, found) => {
+    const wanted = kind === undefined ? rows.services : rows.services.filter(({ Kind }) => Kind === kind);
+    if (wanted.length === 0) return;
+    const byId = new Map(wanted.map(({ ID }) => [foldName(ID), [] as HealthCheck[]]));
+    for (const check of rows.checks) {
+      if (check.ServiceID !== "") byId.get(foldName(check.ServiceID))?.push(check);
+      else for (const ofService of byId.values()) ofService.push(check);
     }
-  }
-  return found;
+    for (const Service of wanted)
+      found.push({ Node: rows.node, Service, Checks: byId.get(foldName(Service.ID)) ?? [] });
+  });
+}
+
+interface NodeRows {
+  readonly node: Node;
+  readonly services: readonly NodeService[];
+  readonly checks: readonly HealthCheck[];
+}
+
+function nodeInfo({ node, services: Services, checks: Checks }: NodeRows): NodeInfo {
+  const { ID, Node: name, PeerName, Address, TaggedAddresses, Meta } = node;
+  return { ID, Node: name, PeerName, Address, TaggedAddresses, Meta, Services, Checks };
+}
+
+/** Merges the three tables, which are all ordered by folded node name, as they are at the call. */
+function collectByNode<T>(scope: Scope, collect: (rows: NodeRows, found: T[]) => void): SlicedWork<T[]> {
+  const allNodes = nodes.scan(scope).clone();
+  const [serviceRows, checkRows] = [
+    services.scan(scope).clone().values(),
+    checks.scan(scope).clone().values(),
+  ];
+  return (function* merge() {
+    const found: T[] = [];
+    let [service, check] = [serviceRows.next(), checkRows.next()];
+    for (const [name, node] of allNodes.entries()) {
+      const rows = { node, services: [] as NodeService[], checks: [] as HealthCheck[] };
+      for (; service.done !== true && service.value.node <= name; service = serviceRows.next())
+        if (service.value.node === name) rows.services.push(service.value.row);
+      for (; check.done !== true; check = checkRows.next()) {
+        const owner = check.value.Node === node.Node ? name : foldName(check.value.Node);
+        if (owner === name) rows.checks.push(check.value);
+        else if (owner > name) break;
+      }
+      collect(rows, found);
+      yield;
+    }
+    return found;
+  })();
 }

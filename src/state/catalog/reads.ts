@@ -1,4 +1,5 @@
 /** Catalog reads. Query indexes match Consul's. */
+import { completeWork, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import type { Node, NodeServices } from "../../wire/structs/catalog.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
 import {
@@ -26,6 +27,10 @@ import type { Scope } from "../store/scope.ts";
 /** Node metadata filter: every pair must match. `null` matches everything. */
 export type MetaFilters = Readonly<Record<string, string>> | null;
 
+type ServiceTags = Readonly<Record<string, readonly string[]>>;
+
+const stepRows = 512;
+
 /** Minimum length for a node id prefix lookup. */
 const idPrefixMin = 2;
 
@@ -35,10 +40,10 @@ export function metaMatcher(wanted: MetaFilters): (meta: Node["Meta"] | undefine
   return (meta) => pairs.every(([key, value]) => meta?.[key] === value);
 }
 
-/** Like `metaMatcher`, by folded node name. Depends on the nodes only if there is a filter. */
+/** Like `metaMatcher`, by folded node name, for the present nodes. Depends on the nodes only if there is a filter. */
 export function nodeMatcher(scope: Scope, wanted: MetaFilters): (node: string) => boolean {
   if (wanted === null) return () => true;
-  const [all, matches] = [nodes.scan(scope), metaMatcher(wanted)];
+  const [all, matches] = [nodes.scan(scope).clone(), metaMatcher(wanted)];
   return (node) => matches(all.get(node)?.Meta);
 }
 
@@ -49,14 +54,27 @@ export function listNodes(scope: Scope, wanted: MetaFilters): Node[] {
 }
 
 /** Maps every service name to the union of its instances' tags. */
-export function listServices(scope: Scope, wanted: MetaFilters): Readonly<Record<string, readonly string[]>> {
-  const isOnNode = nodeMatcher(scope, wanted);
-  const tagsByName = new Map<string, Set<string>>();
+export function listServices(scope: Scope, wanted: MetaFilters): ServiceTags {
+  return completeWork(collectServices(scope, wanted));
+}
+
+/** Like `listServices`, in steps. Writes between them do not affect the result. */
+export function collectServices(scope: Scope, wanted: MetaFilters): SlicedWork<ServiceTags> {
   const source = wanted === null ? scope.coveredBy(catalogTopics.serviceNames) : scope;
-  for (const { node, row: service } of services.all(source)) {
+  return collectTags(services.scan(source).clone().values(), nodeMatcher(scope, wanted));
+}
+
+function* collectTags(
+  rows: Iterable<ServiceRow>,
+  isOnNode: (node: string) => boolean,
+): SlicedWork<ServiceTags> {
+  const tagsByName = new Map<string, Set<string>>();
+  let count = 0;
+  for (const { node, row: service } of rows) {
+    if ((count += 1) % stepRows === 0) yield;
     if (!isOnNode(node)) continue;
-    const tags = tagsByName.get(service.Service) ?? new Set<string>();
-    tagsByName.set(service.Service, tags);
+    let tags = tagsByName.get(service.Service);
+    if (tags === undefined) tagsByName.set(service.Service, (tags = new Set()));
     for (const tag of service.Tags ?? []) tags.add(tag);
   }
   const listed = Object.create(null) as Record<string, readonly string[]>;

@@ -11,12 +11,6 @@ import { WatchSet, type WatchRegistry } from "./watch.ts";
 /** A registration in the watch registry. */
 const dependencyBytes = 256;
 
-/** A result that is still being computed. */
-export interface PendingResult {
-  /** Calls `use` with the result, at once or when it is complete. */
-  whenComplete(use: (result: unknown) => void): void;
-}
-
 interface Entry {
   readonly value: unknown;
   readonly dependencies: WatchSet;
@@ -47,13 +41,7 @@ export class ReadCache {
     const entry = { value, dependencies, watching };
     // The key has the caller's arguments, which the dependencies repeat.
     this.#entries.set(key, entry, 2 * key.length + dependencies.size * dependencyBytes);
-    const adopt = (result: unknown): void => this.#entries.adopt(key, entry, result);
-    if (isPending(value)) value.whenComplete(adopt);
-    else adopt(value);
+    this.#entries.adopt(key, entry, value);
     return entry;
   }
-}
-
-function isPending(value: unknown): value is PendingResult {
-  return typeof (value as Partial<PendingResult> | null | undefined)?.whenComplete === "function";
 }

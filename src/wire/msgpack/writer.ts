@@ -47,7 +47,16 @@ export interface AddedField {
   readonly level?: number | undefined;
 }
 
+/** A list whose header is written. Its elements belong at the offset `at`. */
+export interface OmittedList {
+  readonly at: number;
+  readonly elements: readonly unknown[];
+  readonly codec: { encode(writer: MsgpackWriter, element: unknown): void };
+}
+
 export class MsgpackWriter {
+  /** If set, long lists are added here instead of being written. */
+  omittedLists: OmittedList[] | undefined;
   /** The first added field of the highest feature level that was written; see `recordAddition`. */
   addedField: AddedField | undefined;
   /** Structs omit their zero fields. Only for readers that decode into a new struct of a known type. */

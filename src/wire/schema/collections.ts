@@ -12,6 +12,8 @@ import { quoteJson, sortedKeys } from "./json-text.ts";
 export { emptyRecord, isJsonArray } from "./codec.ts";
 export { any } from "./free-form.ts";
 
+const longListLength = 256;
+
 /** Go slice. `null` is nil, which peers and clients distinguish from empty. */
 export function list<T>(item: Codec<T>): Codec<readonly T[] | null> {
   return {
@@ -24,7 +26,9 @@ export function list<T>(item: Codec<T>): Codec<readonly T[] | null> {
     encode: (writer, value) => {
       if (value === null) return writer.nil();
       writer.arrayHeader(value.length);
-      for (const one of value) item.encode(writer, one);
+      if (value.length >= longListLength && writer.omittedLists !== undefined)
+        writer.omittedLists.push({ at: writer.length, elements: value, codec: item });
+      else for (const one of value) item.encode(writer, one);
     },
     decode: (reader) => {
       const count = reader.arrayHeader();

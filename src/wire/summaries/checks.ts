@@ -22,7 +22,7 @@ export function countChecks(checks: Iterable<Counted>): CheckCounts {
   const firstMs = [0, 0, 0];
   let lastMs = 0;
   for (const { Status, LastTransition: ms } of checks) {
-    const at = statuses.findIndex((status) => status === Status);
+    const at = (statuses as readonly string[]).indexOf(Status);
     if (at < 0) continue;
     counts[at] = (counts[at] ?? 0) + 1;
     const first = firstMs[at] ?? 0;

@@ -1,4 +1,5 @@
 /** Summarizes services for the web UI: instance counts and check statuses. */
+import { completeWork, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import type { CheckServiceNode, HealthCheck } from "../structs/catalog.ts";
 import type { GatewayService } from "../structs/operator-state.ts";
 import { portsMax, ServiceState, type UpstreamSummary } from "../structs/service-summary.ts";
@@ -6,6 +7,8 @@ import { countChecks, worstStatus } from "./checks.ts";
 
 /** Meta key under which catalog sync tools identify themselves. */
 const sourceKey = "external-source";
+
+const stepInstances = 128;
 
 /** Separates service name and peer name in map keys. */
 const separator = "\u0000";
@@ -30,7 +33,9 @@ class ServiceAccumulator {
   readonly aiRoles = new Set<string>();
   readonly upstreams = new Map<string, UpstreamSummary>();
   readonly sources = new Set<string>();
-  readonly checks = new Map<string, HealthCheck>();
+  /** Node checks, by node and ID. */
+  readonly nodeChecks = new Map<string, HealthCheck>();
+  readonly instanceChecks = new Set<HealthCheck>();
 
   takeOwn(instance: CheckServiceNode): void {
     const { Node: node, Service: service } = instance;
@@ -41,7 +46,8 @@ class ServiceAccumulator {
     this.instanceCount += 1;
     this.isNative ||= service.Connect.Native;
     for (const tag of service.Tags ?? []) this.tags.add(tag);
-    for (const { Port } of [service, ...(service.Ports ?? [])]) if (Port !== 0) this.ports.add(Port);
+    if (service.Port !== 0) this.ports.add(service.Port);
+    for (const { Port } of service.Ports ?? []) if (Port !== 0) this.ports.add(Port);
     if (service.AI !== null) this.aiRoles.add(service.AI.Role);
     const source = service.Meta?.[sourceKey] ?? "";
     if (source !== "") this.sources.add(source);
@@ -66,7 +72,10 @@ class ServiceAccumulator {
   }
 
   #takeChecks({ Node: node, Checks: checks }: CheckServiceNode): void {
-    for (const check of checks ?? []) this.checks.set(`${node?.Node ?? ""}\u0000${check.CheckID}`, check);
+    for (const check of checks ?? []) {
+      if (check.ServiceID === "") this.nodeChecks.set(`${node?.Node ?? ""}\u0000${check.CheckID}`, check);
+      else this.instanceChecks.add(check);
+    }
   }
 
   /** `serviceKey` is the service name, followed by the peer name if imported. */
@@ -91,7 +100,7 @@ class ServiceAccumulator {
       Ports: [...this.ports].toSorted((a, b) => a - b).slice(0, portsMax),
       AIRoles: sortedOrNull(this.aiRoles),
       Upstreams: [...this.upstreams].toSorted(([a], [b]) => (a < b ? -1 : 1)).map(([, one]) => one),
-      ...countChecks(this.checks.values()),
+      ...countChecks([...this.nodeChecks.values(), ...this.instanceChecks]),
     });
   }
 }
@@ -113,6 +122,14 @@ export function serviceStates(
   instances: readonly CheckServiceNode[],
   links: readonly GatewayService[] = [],
 ): readonly ServiceState[] {
+  return completeWork(summarizeServices(instances, links));
+}
+
+/** Like `serviceStates`, in steps. */
+export function* summarizeServices(
+  instances: readonly CheckServiceNode[],
+  links: readonly GatewayService[],
+): SlicedWork<readonly ServiceState[]> {
   const services = new Map<string, ServiceAccumulator>();
   const of = (name: string, peer: string): ServiceAccumulator => {
     const serviceKey = peer === "" ? name : name + separator + peer;
@@ -120,7 +137,9 @@ export function serviceStates(
     if (known === undefined) services.set(serviceKey, (known = new ServiceAccumulator()));
     return known;
   };
+  let count = 0;
   for (const instance of instances) {
+    if ((count += 1) % stepInstances === 0) yield;
     if (instance.Node === null || instance.Service === null) continue;
     const { PeerName: peer } = instance.Node;
     of(instance.Service.Service, peer).takeOwn(instance);
@@ -134,9 +153,12 @@ export function serviceStates(
     const service = services.get(Service.Name);
     if (service !== undefined) service.hasGateway = true;
   }
-  return [...services.entries()]
-    .toSorted(([a], [b]) => (a < b ? -1 : 1))
-    .map(([serviceKey, gathered]) => gathered.summary(serviceKey));
+  const states: ServiceState[] = [];
+  for (const serviceKey of [...services.keys()].sort()) {
+    states.push((services.get(serviceKey) as ServiceAccumulator).summary(serviceKey));
+    yield;
+  }
+  return states;
 }
 
 /** The summary of one service, from its instances and those of its proxies. */

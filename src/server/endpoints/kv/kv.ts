@@ -16,7 +16,7 @@ import { blockingRead, type Read } from "../../blocking.ts";
 import { changeStamp } from "../../change-stamp.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../../context.ts";
 import { kvPreApply } from "./kv-pre-apply.ts";
-import { SlicedResult, type SlicedWork } from "../../time-slicing.ts";
+import { SlicedResult, type SlicedWork } from "../../../lib/async/sliced-work.ts";
 import { unlessRefused } from "../../refused.ts";
 import { AclFilter } from "../../acl-filter.ts";
 import type { Scope } from "../../../state/store/scope.ts";

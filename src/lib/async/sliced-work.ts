@@ -3,16 +3,23 @@
  *
  *     first slice (synchronous) ─▶ other events ─▶ next slice ─▶ … ─▶ result
  */
-import type { Clock } from "../lib/clock.ts";
-import type { PendingResult } from "../state/store/read-cache.ts";
+import type { Clock } from "../clock.ts";
 
 const sliceMs = 2;
 
 /** A computation that yields between small steps and returns its result. Its input must not change meanwhile. */
 export type SlicedWork<T> = Generator<undefined, T, undefined>;
 
+/** Runs the work without a break. */
+export function completeWork<T>(work: SlicedWork<T>): T {
+  for (;;) {
+    const step = work.next();
+    if (step.done === true) return step.value;
+  }
+}
+
 /** The result of a time-sliced computation, complete or pending. */
-export class SlicedResult<T> implements PendingResult {
+export class SlicedResult<T> {
   /** Set once the work is done. */
   now: { readonly value: T } | undefined;
   readonly #clock: Clock;
@@ -33,6 +40,7 @@ export class SlicedResult<T> implements PendingResult {
     return this.#done;
   }
 
+  /** Calls `use` with the result, at once or when it is complete. Starts no slice. */
   whenComplete(use: (value: T) => void): void {
     if (this.now === undefined) this.#listeners.push(use);
     else use(this.now.value);
