@@ -1,6 +1,7 @@
 /** The loop behind every watch: blocking queries with a timeout, backoff and deduplication. */
 import type { ReadOptions } from "../client/http/http-client.ts";
 import { RequestTimeout } from "../client/http/request-timeout.ts";
+import type { RetryPolicy } from "../client/http/retry.ts";
 import { watch } from "../client/watch/watch.ts";
 import { pause } from "../lib/async/pause.ts";
 import { consulErrorOf, toConsulError, type Call } from "./failures.ts";
@@ -24,7 +25,7 @@ const unchangedIntervalMs = 1_000;
 
 /** Yields the current value, then each changed one. Ends when the signal aborts. */
 export async function* watchChanges<T>(
-  call: Call,
+  { call, retry }: { readonly call: Call; readonly retry: RetryPolicy },
   read: (options: ReadOptions & { readonly signal: AbortSignal }) => Promise<Snapshot<T>>,
   options: WatchOptions,
 ): AsyncGenerator<T, void, void> {
@@ -44,7 +45,7 @@ export async function* watchChanges<T>(
   };
   let last: string | undefined;
   try {
-    for await (const event of watch(query, { clock, signal, restMs })) {
+    for await (const event of watch(query, { clock, signal, restMs, retry })) {
       if (event.kind === "failure") errorListenerOf(options)?.(consulErrorOf(event.error, call));
       // Blocking queries also return on unrelated changes, or immediately if the route cannot block.
       if (event.kind !== "value" || event.reading.value === last) continue;

@@ -9,12 +9,15 @@ export type { Kv } from "./kv.ts";
 export type * from "./kv-types.ts";
 export type * from "./service-types.ts";
 export type {
+  BackoffOptions,
   CallOptions,
+  ConnectionEvents,
   ConsulOptions,
   OpenReply,
   Reply,
   StreamEvent,
   StreamOptions,
+  TlsOptions,
   WatchOptions,
 } from "./options.ts";
 export type * from "./routes.schema.ts";

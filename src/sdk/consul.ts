@@ -10,9 +10,10 @@ import type { HeldLock, LeadOptions, LockOptions, SemaphoreSlot } from "./held.t
 import { instancesCall, toInstances } from "./instances.ts";
 import { textCodec } from "./kv-codecs.ts";
 import { Kv } from "./kv.ts";
-import { acquireLock, acquireSlot, lead, runLocked } from "./locks.ts";
+import { acquireLock, acquireSlot, lead, runLocked } from "./locks/locks.ts";
 import type {
   CallOptions,
+  ConnectionEvents,
   ConsulOptions,
   OpenReply,
   Reply,
@@ -33,16 +34,39 @@ import type {
 } from "./service-types.ts";
 import { streamRows } from "./stream.ts";
 
-/** Client for one agent's HTTP API. Sends nothing until the first call. */
+/** Client for a cluster's HTTP API. Sends nothing until the first call. */
 export class Consul {
   readonly #exchange: Exchange;
   /** The KV store, with text values: `await consul.kv.get("color")`. `kv.json()` and `kv.bytes()` have other values. */
   readonly kv: Kv<string>;
 
-  /** Takes options or just the agent's address. Throws `TypeError` for an invalid address. */
-  constructor(options: ConsulOptions | string = {}) {
-    this.#exchange = new Exchange(typeof options === "string" ? { address: options } : options);
+  /** Takes options or just the addresses. Throws `TypeError` for an invalid address. */
+  constructor(options: ConsulOptions | string | readonly string[] = {}) {
+    this.#exchange = new Exchange(isAddress(options) ? { address: options } : options);
     this.kv = new Kv(this.#exchange, textCodec, "");
+  }
+
+  /** Address of the agent that gets the next request. */
+  get address(): string {
+    return this.#exchange.agents.current.address.text;
+  }
+
+  /** Adds a listener for `connect`, `disconnect` or `failover`. */
+  on<Name extends keyof ConnectionEvents>(
+    name: Name,
+    listener: (event: ConnectionEvents[Name]) => void,
+  ): this {
+    this.#exchange.agents.listeners[name].add(listener);
+    return this;
+  }
+
+  /** Removes a listener. */
+  off<Name extends keyof ConnectionEvents>(
+    name: Name,
+    listener: (event: ConnectionEvents[Name]) => void,
+  ): this {
+    this.#exchange.agents.listeners[name].delete(listener);
+    return this;
   }
 
   /**
@@ -149,6 +173,10 @@ export class Consul {
     ): Promise<unknown> => (await this.#exchange.request({ method, path, parameters }, options)).value;
     return call as Call<M, CallOptions>;
   }
+}
+
+function isAddress(options: unknown): options is string | readonly string[] {
+  return typeof options === "string" || Array.isArray(options);
 }
 
 /** Route parameters are always a record, but the compiler cannot prove that generically. */

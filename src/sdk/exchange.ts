@@ -1,24 +1,26 @@
 /** Adds timeouts, retries and typed errors to the HTTP client that the CLI and web UI use. */
-import { parseAddress } from "../client/http/address.ts";
 import { StatusError } from "../client/http/errors.ts";
-import { fetchTransport } from "../client/http/fetch-transport.ts";
 import { HttpClient, readAll, type ApiReply, type ReadOptions } from "../client/http/http-client.ts";
 import { RequestTimeout } from "../client/http/request-timeout.ts";
 import { isTransient, problemOf } from "../client/http/problem.ts";
+import { Retry, type RetryPolicy } from "../client/http/retry.ts";
 import type { HttpTransport } from "../client/http/transport.ts";
 import { escapePath, renderQuery } from "../client/http/url.ts";
 import { backoffMs } from "../lib/async/backoff.ts";
 import { DecodeError, messageOf } from "../lib/errors.ts";
-import { parseGoBool } from "../lib/go/flags.ts";
 import { parseGoDurationMs } from "../lib/go/duration.ts";
 import { pause } from "../lib/async/pause.ts";
 import { watchChanges } from "./changes.ts";
+import { addressesOf } from "./connection/addresses.ts";
+import { AgentLink } from "./connection/agent-link.ts";
+import { AgentPool } from "./connection/agent-pool.ts";
+import { Credentials } from "./connection/credentials.ts";
 import { ConsulError } from "./errors.ts";
 import { toConsulError, type Call } from "./failures.ts";
 import type { CallDefaults, CallOptions, ConsulOptions, OpenReply, Reply, WatchOptions } from "./options.ts";
 import type { PlainRequest } from "./put-sync.ts";
 import { toRequest, type RouteCall } from "./route-call.ts";
-import { callerSignal, clock, timerMsMax, variable } from "./runtime.ts";
+import { backgroundClock, callerSignal, clock, timerMsMax, variable } from "./runtime.ts";
 
 /** A decoded response and its source text. */
 interface Read extends Reply<unknown> {
@@ -36,7 +38,7 @@ interface Plan {
 
 const callMs = 30_000;
 const retryCount = 3;
-const backoff = { firstMs: 100, maxMs: Infinity };
+const backoff = { firstMs: 100, maxMs: 1_500 };
 /** The agent's default wait time for blocking queries. */
 const agentWaitMs = 300_000;
 /** Agents add up to 1/16 of jitter to the wait time. */
@@ -44,25 +46,43 @@ const waitSpread = 17 / 16;
 const decoder = new TextDecoder();
 
 export class Exchange {
+  readonly agents: AgentPool;
   readonly #defaults: ConsulOptions;
-  readonly #transport: HttpTransport;
-  readonly #address: string;
+  readonly #credentials: Credentials;
 
   constructor(options: ConsulOptions) {
-    const address = (options.address ?? variable("CONSUL_HTTP_ADDR") ?? "127.0.0.1:8500").trim();
-    const isSecure = options.address === undefined && parseGoBool(variable("CONSUL_HTTP_SSL") ?? "") === true;
-    this.#address = baseUrlOf(
-      address.includes("://") ? address : `${isSecure ? "https" : "http"}://${address}`,
-    );
-    this.#defaults = options;
-    this.#transport = fetchTransport(new URL(this.#address).origin, options.fetch);
+    this.#defaults = {
+      ...options,
+      namespace: options.namespace ?? variable("CONSUL_NAMESPACE"),
+      partition: options.partition ?? variable("CONSUL_PARTITION"),
+    };
+    this.#credentials = new Credentials(options);
+    const links = addressesOf(options).map((address) => new AgentLink(address, options));
+    this.agents = new AgentPool(links, { clock: backgroundClock, pingTimeoutMs: options.pingTimeoutMs });
   }
 
   /** Names a call for error messages. */
   call(name: string): Call {
-    const { hostname, port, protocol } = new URL(this.#address);
-    const defaultPort = protocol === "https:" ? "443" : "80";
-    return { name, host: `${hostname}:${port === "" ? defaultPort : port}` };
+    return { name, host: this.agents.hosts };
+  }
+
+  /** Returns the delay before a retry; `retry` counts from 0. */
+  retryMs(retry: number): number {
+    const { initialMs: firstMs = backoff.firstMs, maxMs = backoff.maxMs } = this.#defaults.backoff ?? {};
+    return backoffMs({ firstMs, maxMs }, retry, (delayMs) => Math.ceil(delayMs * (1 - Math.random() / 2)));
+  }
+
+  /** Returns the retry state of one watch or stream. */
+  retryPolicy(): RetryPolicy {
+    const classifier = new Retry();
+    let failureCount = 0;
+    return {
+      succeeded: () => void (failureCount = 0),
+      recordFailure: (error) => {
+        failureCount += 1;
+        return { ...classifier.recordFailure(error), retryMs: this.retryMs(failureCount - 1) };
+      },
+    };
   }
 
   timeoutMs(options: CallDefaults): number {
@@ -74,16 +94,11 @@ export class Exchange {
     return { stale: mode === "stale", consistent: mode === "consistent" };
   }
 
-  /** Returns the URL and headers for a path; `undefined` if requests need the caller's `fetch`. */
+  /** Describes a PUT request for `putSync`; `undefined` if requests need the caller's `fetch`. */
   describe(path: string, options: CallDefaults): PlainRequest | undefined {
     const { namespace, partition } = this.#defaults;
-    if (this.#defaults.fetch !== undefined) return undefined;
-    const { pathPrefix } = parseAddress(this.#address, false);
-    const target = `${escapePath(pathPrefix + path)}?${renderQuery({ ns: namespace, partition })}`;
-    return {
-      url: new URL(this.#address).origin + target,
-      headers: { "X-Consul-Token": this.#token(options) },
-    };
+    const target = `${escapePath(path)}?${renderQuery({ ns: namespace, partition })}`;
+    return this.agents.linkFor(target).describe(target, this.#credentials.headers(options.token));
   }
 
   /**
@@ -92,22 +107,30 @@ export class Exchange {
    */
   client(options: CallDefaults, deadline?: AbortSignal): HttpClient {
     const defaults = this.#defaults;
+    const { endpoint, pathPrefix } = this.agents.current.address;
     const transport: HttpTransport = {
-      send: (request) => {
+      send: async (request) => {
         const signal =
           request.signal ?? deadline ?? AbortSignal.timeout(Math.min(timerMsMax, this.timeoutMs(options)));
-        return this.#transport.send({ ...request, signal });
+        // Added per request, since a lock keeps its client while the token file changes.
+        const headers = { ...request.headers, ...this.#credentials.headers(options.token) };
+        // Each agent may have its own prefix.
+        const target = request.target.startsWith(pathPrefix)
+          ? request.target.slice(pathPrefix.length)
+          : request.target;
+        return this.agents.send({ ...request, target, headers, signal });
       },
       close: () => {},
     };
     return new HttpClient(transport, {
-      ...parseAddress(this.#address, false),
-      token: this.#token(options),
+      endpoint,
+      pathPrefix,
+      token: "",
       datacenter: options.datacenter ?? defaults.datacenter,
       namespace: defaults.namespace,
       partition: defaults.partition,
       basicAuth: undefined,
-      // `fetch` handles TLS.
+      // The links handle TLS.
       tls: {
         authorities: undefined,
         certificate: undefined,
@@ -166,11 +189,11 @@ export class Exchange {
       const reply = await this.#read({ ...routeCall, parameters }, options, signal);
       return { ...reply, identity: reply.value === undefined ? "nothing" : `: ${reply.text}` };
     };
-    return watchChanges(this.call(`GET ${routeCall.path}`), read, options);
-  }
-
-  #token({ token }: CallDefaults): string {
-    return token ?? this.#defaults.token ?? variable("CONSUL_HTTP_TOKEN") ?? "";
+    return watchChanges(
+      { call: this.call(`GET ${routeCall.path}`), retry: this.retryPolicy() },
+      read,
+      options,
+    );
   }
 
   /** Makes one attempt. Rejects with the underlying client's errors. */
@@ -215,19 +238,11 @@ export class Exchange {
         const problem = problemOf(error);
         const mayHelp = problem !== undefined && isTransient(problem) && isRead;
         if (!mayHelp || failureCount >= retries) throw toConsulError(error, call);
-        await pause(clock, backoffMs(backoff, failureCount), deadline.signal);
+        await pause(clock, this.retryMs(failureCount), deadline.signal);
         if (deadline.signal.aborted && !signal.aborted) throw timeoutError(call, timeMs, error);
       }
     }
   }
-}
-
-/** Returns the origin and path of an address. Drops credentials and the query, so that no message shows them. */
-function baseUrlOf(address: string): string {
-  const path = /^https?:\/\/[^/?#]+([^?#]*)/iu.exec(address)?.[1];
-  if (path !== undefined && URL.canParse(address)) return new URL(address).origin + path;
-  const shown = address.replace(/:\/\/.*@/su, "://").replace(/\?.*/su, "");
-  throw new TypeError(`the agent's address must be a URL such as http://127.0.0.1:8500, not ${shown}`);
 }
 
 /** Yields a streamed body, with the errors of a call. The signal ends the request until the body is read. */

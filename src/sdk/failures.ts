@@ -8,13 +8,13 @@ import { codeOfKind, ConsulError, type ConsulErrorCode } from "./errors.ts";
 export interface Call {
   /** Such as `kv.get app/color`. */
   readonly name: string;
-  /** The agent's `host:port`. */
+  /** The agent's `host:port`, or a list of them. */
   readonly host: string;
 }
 
 /** Node and Bun report a code; Deno has only the operating system's text. */
 const systemErrors = [
-  ["ECONNREFUSED", /ECONNREFUSED|connection ?refused/iu],
+  ["ECONNREFUSED", /ECONNREFUSED|connection ?refused|connect ENOENT|FailedToOpenSocket/iu],
   ["ECONNRESET", /ECONNRESET|UND_ERR_SOCKET|connection (?:reset|closed)/iu],
   ["ENOTFOUND", /ENOTFOUND|EAI_AGAIN|dns error/iu],
 ] as const;

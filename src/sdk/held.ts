@@ -21,8 +21,12 @@ export interface LockOptions {
   readonly ttlMs?: number | undefined;
   /**
    * Lock delay: time after a holder is lost during which nobody can acquire the lock. Defaults to 15 s; at most 60 s.
+   * A holder outlasts an outage for the shorter of this and `ttlMs`. Below 5 s, only `ttlMs` counts, and the lock stays
+   * taken after its node fails until the TTL ends it.
    */
   readonly lockDelayMs?: number | undefined;
+  /** Called for each transient failure during the wait, which continues. */
+  readonly onError?: ((error: ConsulError) => void) | undefined;
 }
 
 /** Options for `Consul.lead`. */
@@ -38,9 +42,14 @@ export type HeldPlace = SemaphoreSlot;
 
 /** An acquired semaphore slot. Disposing releases it. */
 export interface SemaphoreSlot extends AsyncDisposable {
-  /** Aborts when the lock or slot is released or lost. After a loss, the reason is a `LOCK_LOST` error. */
+  /**
+   * Aborts when the lock or slot is released or lost. After a loss, the reason is a `LOCK_LOST` error. In an outage it
+   * aborts before the servers can grant the lock to another holder: after 10 to 14 s with the default options.
+   */
   readonly signal: AbortSignal;
-  /** Releases the lock or slot. Idempotent. */
+  /** See `HeldLock`. Slots that were granted together share a token. Absent on servers without fair locks. */
+  readonly fencingToken?: number | undefined;
+  /** Releases the lock or slot, with retries for up to 15 s. Idempotent. */
   release(this: void): Promise<void>;
 }
 

@@ -286,9 +286,11 @@ describe("errors", () => {
 
   test("a lock whose fencing token cannot be read is released", async () => {
     const client = intercepted((url) =>
-      url.includes("consistent") ? new Response("", { status: 500 }) : undefined,
+      /consistent|coordination/u.test(url)
+        ? new Response("", { status: url.includes("/kv/") ? 403 : 404 })
+        : undefined,
     );
-    expect(await rejection(client.lock("unfenced"))).toThrow(withCode("SERVER_ERROR"));
+    expect(await rejection(client.lock("unfenced"))).toThrow(withCode("PERMISSION_DENIED"));
     expect(await consul.get("/v1/session/list")).toEqual([]);
   });
 });

@@ -247,7 +247,11 @@ export class Kv<T> {
       const identity = JSON.stringify(found.map(({ Key, Value }) => [Key, toBase64(Value)]));
       return { value: found, index, identity };
     };
-    for await (const pairs of watchChanges(exchange.call(source.name), read, options)) {
+    for await (const pairs of watchChanges(
+      { call: exchange.call(source.name), retry: exchange.retryPolicy() },
+      read,
+      options,
+    )) {
       const decoded = unlessInvalid(() => source.decode(pairs), errorListenerOf(options));
       if (decoded !== undefined) yield decoded.value;
     }

@@ -13,23 +13,77 @@ export interface CallDefaults {
   readonly consistency?: "default" | "stale" | "consistent" | undefined;
   /** Timeout of the whole call, including retries. Defaults to 30 s. The wait time of a blocking query is added. */
   readonly timeoutMs?: number | undefined;
-  /** Maximum retries of a read after transient errors. Defaults to 3. Writes are never retried. */
+  /** Maximum retries of a read after transient errors. Defaults to 3. Writes are not retried. */
   readonly retries?: number | undefined;
 }
 
 /** Options for `new Consul`. */
 export interface ConsulOptions extends CallDefaults {
   /**
-   * Agent address, such as `http://127.0.0.1:8500`. Defaults to `CONSUL_HTTP_ADDR`, then `127.0.0.1:8500`. The token
-   * defaults to `CONSUL_HTTP_TOKEN`.
+   * Agent address, such as `http://127.0.0.1:8500` or `unix:///run/consul.sock`. Defaults to `CONSUL_HTTP_ADDR`, then
+   * `127.0.0.1:8500`.
+   *
+   * Given several agents of one cluster, the client uses one until it fails, and then the next. Requests to
+   * `/v1/agent/` concern one node, and always go to the first.
    */
-  readonly address?: string | undefined;
-  /** Namespace, for Consul Enterprise only. */
+  readonly address?: string | readonly string[] | undefined;
+  /**
+   * File with the ACL token, which may be replaced while the client runs. Takes precedence over `token`. Without
+   * either, the token comes from `CONSUL_HTTP_TOKEN_FILE`, then `CONSUL_HTTP_TOKEN`.
+   */
+  readonly tokenFile?: string | undefined;
+  /** Settings for `https://` addresses. Not available in browsers or together with `fetch`. */
+  readonly tls?: TlsOptions | undefined;
+  /** Delays between retries of reads, watches, streams and locks. */
+  readonly backoff?: BackoffOptions | undefined;
+  /** With several addresses, time in which an agent must answer a ping. Defaults to 2 s. */
+  readonly pingTimeoutMs?: number | undefined;
+  /** Namespace, for Consul Enterprise only. Defaults to `CONSUL_NAMESPACE`. */
   readonly namespace?: string | undefined;
-  /** Admin partition, for Consul Enterprise only. */
+  /** Admin partition, for Consul Enterprise only. Defaults to `CONSUL_PARTITION`. */
   readonly partition?: string | undefined;
-  /** Custom `fetch`, such as one that presents a client certificate. */
+  /** Custom `fetch`, such as one that uses a proxy. */
   readonly fetch?: ((url: string, init: RequestInit) => Promise<Response>) | undefined;
+}
+
+/** TLS settings. Files are read again after a connection fails, so certificates can be rotated. */
+export interface TlsOptions {
+  /** CA certificates in PEM, to trust instead of the system's. */
+  readonly ca?: string | readonly string[] | undefined;
+  /** File with the CA certificates. Defaults to `CONSUL_CACERT`. */
+  readonly caFile?: string | undefined;
+  /** Directory with the CA certificates. Defaults to `CONSUL_CAPATH`. */
+  readonly caPath?: string | undefined;
+  /** Client certificate in PEM. */
+  readonly cert?: string | undefined;
+  /** File with the client certificate. Defaults to `CONSUL_CLIENT_CERT`. */
+  readonly certFile?: string | undefined;
+  /** Key of the client certificate in PEM. */
+  readonly key?: string | undefined;
+  /** File with that key. Defaults to `CONSUL_CLIENT_KEY`. */
+  readonly keyFile?: string | undefined;
+  /** Name to expect in the agent's certificate. Defaults to `CONSUL_TLS_SERVER_NAME`, then the address's host. */
+  readonly serverName?: string | undefined;
+  /** False accepts any certificate of the agent. Defaults to `CONSUL_HTTP_SSL_VERIFY`, then true. */
+  readonly verify?: boolean | undefined;
+}
+
+/** Exponential backoff. Each delay is shortened by a random part of up to a half. */
+export interface BackoffOptions {
+  /** Delay before the first retry. Defaults to 100 ms. */
+  readonly initialMs?: number | undefined;
+  /** Longest delay. Defaults to 1.5 s. */
+  readonly maxMs?: number | undefined;
+}
+
+/** Events of `Consul.on`, by name. The client learns of them from its own requests. */
+export interface ConnectionEvents {
+  /** An agent responded for the first time, or for the first time since its `disconnect`. */
+  readonly connect: { readonly address: string };
+  /** An agent could not be reached, for the first time since its `connect`. */
+  readonly disconnect: { readonly address: string; readonly error: ConsulError };
+  /** Further requests go to another agent. */
+  readonly failover: { readonly from: string; readonly to: string };
 }
 
 /** Options for one call. */

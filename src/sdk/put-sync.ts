@@ -4,6 +4,8 @@ import { hostProcess } from "./runtime.ts";
 export interface PlainRequest {
   readonly url: string;
   readonly headers: Readonly<Record<string, string>>;
+  /** Options of `node:http` or `node:https`, for a request that `fetch` cannot send. */
+  readonly socket: object | undefined;
 }
 
 interface WorkerThreads {
@@ -17,7 +19,13 @@ const states = { pending: 0, sent: 1, failed: 2 };
 
 const script = `
 const { requests, state } = process.getBuiltinModule("node:worker_threads").workerData;
-const send = async ({ url, headers }) => fetch(url, { method: "PUT", headers, redirect: "manual" });
+const send = async ({ url, headers, socket }) =>
+  socket === undefined
+    ? fetch(url, { method: "PUT", headers, redirect: "manual" })
+    : new Promise((resolve, reject) => {
+        const { request } = process.getBuiltinModule("node:" + url.split(":")[0]);
+        request(url, { ...socket, method: "PUT", headers }, resolve).on("error", reject).end();
+      });
 Promise.allSettled(requests.map(send)).then((results) => {
   Atomics.store(state, 0, results.every((one) => one.status === "fulfilled") ? ${states.sent} : ${states.failed});
   Atomics.notify(state, 0);

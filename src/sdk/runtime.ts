@@ -1,4 +1,5 @@
 /** Access to the runtime, through globals that Node, Bun, Deno and browsers have. */
+import { ClientUseError } from "../client/http/errors.ts";
 import { monotonicMs, wallMs, type Clock } from "../lib/clock.ts";
 import { environmentValue, type Environment } from "../lib/environment.ts";
 
@@ -70,6 +71,13 @@ export function callerSignal({ signal }: { readonly signal?: AbortSignal | undef
 /** Calls a user's listener. If it throws, that is an uncaught exception, and the background work continues. */
 export function notify<T>(listener: ((value: T) => void) | undefined, value: T): void {
   if (listener !== undefined) queueMicrotask(() => listener(value));
+}
+
+/** Returns a module of Node without an import, which bundlers for browsers would try to resolve. */
+export function builtinModule(name: string, purpose: string): unknown {
+  const found = hostProcess?.getBuiltinModule?.(name);
+  if (found === undefined) throw new ClientUseError(`${purpose} needs Node 20.16, Bun or Deno`);
+  return found;
 }
 
 /** Reads an environment variable. Returns `undefined` in a browser, or in Deno without env permission. */

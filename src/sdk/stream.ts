@@ -31,6 +31,7 @@ export async function* streamRows(
   const options = {
     topics,
     clock,
+    retry: exchange.retryPolicy(),
     withRows: true,
     ...exchange.consistency(settings),
     signal: callerSignal(settings),

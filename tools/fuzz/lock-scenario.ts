@@ -2,8 +2,8 @@
 import { ProconsulError } from "../../src/lib/errors.ts";
 import { ManualClock } from "../../src/lib/testing/manual-clock.ts";
 import { FakeAgent } from "../../src/client/testing/fake-agent.ts";
-import { KeyLock } from "../../src/client/locks/key-lock.ts";
-import { Semaphore } from "../../src/client/locks/semaphore.ts";
+import { keyLock } from "../../src/client/locks/key-lock.ts";
+import { semaphoreSlot } from "../../src/client/locks/semaphore.ts";
 import type { LockOptions, SharedLock } from "../../src/client/locks/shared-lock.ts";
 import type { Choices } from "./choices.ts";
 import { toError } from "./to-error.ts";
@@ -60,8 +60,8 @@ export class LockScenario {
       monitorRetryCount: choices.below(4),
     };
     const lock = this.#isSemaphore
-      ? new Semaphore({ prefix: "p", limit: this.#limit }, options)
-      : new KeyLock("p/.lock", options);
+      ? semaphoreSlot({ prefix: "p", limit: this.#limit }, options)
+      : keyLock("p/.lock", options);
     return { lock, isBusy: false, stop: undefined, lost: undefined };
   }
 

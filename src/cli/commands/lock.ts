@@ -1,34 +1,36 @@
 /** Runs a child process while holding a lock, and terminates it if the lock is lost. */
 import { agentIdentity } from "../../client/agent/agent.ts";
 import type { HttpClient } from "../../client/http/http-client.ts";
-import { KeyLock } from "../../client/locks/key-lock.ts";
-import { Semaphore } from "../../client/locks/semaphore.ts";
+import { keyLock } from "../../client/locks/key-lock.ts";
+import { semaphoreSlot } from "../../client/locks/semaphore.ts";
 import { joinKey, lockKeyName, type LockOptions, type SharedLock } from "../../client/locks/shared-lock.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { childArgv, exitError, Interrupts, unlessAborted } from "../child.ts";
 import { clientFlags, connect, serverFlags } from "../client-flags.ts";
 import { CommandFailure, defineCommand, orFail, type CommandContext } from "../command.ts";
-import { boolFlag, durationFlag, intFlag, stringFlag } from "../../lib/go/flag-table.ts";
+import { boolFlag, durationFlag, intFlag, optionalIntFlag, stringFlag } from "../../lib/go/flag-table.ts";
 import type { RunningChild } from "../host.ts";
 import { withProgress } from "../output/progress.ts";
 
-/**
- * Grace period between SIGTERM and SIGKILL. Shorter than the lock delay, during which nobody else can acquire the lock.
- */
+/** Grace period between SIGTERM and SIGKILL. In an outage, the lock counts as lost this much earlier. */
 const graceMs = 5_000;
 /** Maximum wait for the child to exit after SIGKILL. */
 const killTimeoutMs = 2_000;
+
+/** Time for which a release is retried. After that, the session expires by itself. */
+const releaseMs = 6_000;
+const retryMs = 500;
 
 const flags = {
   ...clientFlags,
   ...serverFlags,
   "child-exit-code": boolFlag("Exit with 2 if the child process fails; by default its exit code is ignored."),
   n: intFlag("Maximum number of concurrent holders; more than 1 makes the lock a semaphore.", 1),
-  "monitor-retry": intFlag(
+  "monitor-retry": optionalIntFlag(
     "Number of consecutive errors, a second apart, to tolerate while monitoring the lock before it " +
-      "is considered lost.",
-    3,
+      "is considered lost. By default, errors are tolerated for as long as nobody else can acquire it.",
+    "int",
   ),
   name: stringFlag("Name of the lock's session. Defaults to one derived from the child's command line."),
   "pass-stdin": boolFlag("Pass standard input to the child process."),
@@ -47,6 +49,12 @@ interface Request {
   readonly tryMs: number | undefined;
 }
 
+interface Held {
+  readonly words: readonly string[];
+  readonly lost: AbortSignal;
+  readonly token: number | undefined;
+}
+
 function readRequest({ flags: given, args }: Context): Request {
   if (given.n <= 0) throw new CommandFailure("Lock holder limit must be positive");
   const [first, ...words] = args;
@@ -55,7 +63,7 @@ function readRequest({ flags: given, args }: Context): Request {
   }
   const timeoutNs = given.try === 0n ? given.timeout : given.try;
   if (timeoutNs < 0n) throw new CommandFailure("Timeout must be positive");
-  if (given["monitor-retry"] < 0) throw new CommandFailure("Number for 'monitor-retry' must be >= 0");
+  if ((given["monitor-retry"] ?? 0) < 0) throw new CommandFailure("Number for 'monitor-retry' must be >= 0");
   const tryMs = timeoutNs === 0n ? undefined : Number(timeoutNs) / 1e6;
   return { prefix: first.replace(/^\//u, ""), words, limit: given.n, tryMs };
 }
@@ -69,15 +77,22 @@ function makeLock(context: Context, client: HttpClient, request: Request): Share
     sessionName: given.name === "" ? `Consul lock for '${words.join(" ")}' at '${prefix}'` : given.name,
     tryMs,
     monitorRetryCount: given["monitor-retry"],
+    outages: {
+      stopMs: graceMs,
+      releaseMs,
+      hasFailover: false,
+      retryMs: () => retryMs,
+      onRetry: (error) => logVerbose(context, `Retrying: ${error.message}`),
+    },
   };
   if (limit > 1) {
     logVerbose(context, `Setting up semaphore (limit ${limit}) at prefix: ${prefix}`);
-    return new Semaphore({ prefix, limit }, options);
+    return semaphoreSlot({ prefix, limit }, options);
   }
   // Uses the semaphore's key name, so a lock and a semaphore on the same prefix detect the conflict.
   const key = joinKey(prefix, lockKeyName);
   logVerbose(context, `Setting up lock at path: ${key}`);
-  return new KeyLock(key, options);
+  return keyLock(key, options);
 }
 
 function logVerbose(context: Context, text: string): void {
@@ -86,7 +101,7 @@ function logVerbose(context: Context, text: string): void {
 
 async function startChild(
   context: Context,
-  words: readonly string[],
+  { words, token }: Held,
   interrupts: Interrupts,
 ): Promise<RunningChild | undefined> {
   const { host, flags: given } = context;
@@ -96,7 +111,8 @@ async function startChild(
   try {
     const child = await host.spawn({
       argv: childArgv(host, words, given.shell),
-      env: { CONSUL_LOCK_HELD: "true" },
+      // Set even if empty, so that the child does not inherit the token of an outer lock.
+      env: { CONSUL_LOCK_HELD: "true", PROCONSUL_LOCK_TOKEN: token?.toString() ?? "" },
       stdin: { kind: given["pass-stdin"] ? "inherit" : "none" },
     });
     interrupts.attach(child);
@@ -109,12 +125,8 @@ async function startChild(
 }
 
 /** Runs the child until it exits, the lock is lost or a signal arrives. Returns true if the child itself failed. */
-async function holdAndRun(
-  context: Context,
-  held: { readonly words: readonly string[]; readonly lost: AbortSignal },
-  interrupts: Interrupts,
-): Promise<boolean> {
-  const child = await startChild(context, held.words, interrupts);
+async function holdAndRun(context: Context, held: Held, interrupts: Interrupts): Promise<boolean> {
+  const child = await startChild(context, held, interrupts);
   if (child === undefined) return true;
   const ended = child.ended.then((end) => {
     const problem = exitError(end);
@@ -162,8 +174,10 @@ export const lockCommand = defineCommand({
     $ {program} lock -n=3 jobs/backup ./backup.sh
     $ {program} lock -timeout=10s -child-exit-code jobs/migrate ./migrate.sh
 
-If the lock is lost, or on an interrupt, the child receives SIGTERM and, 5 seconds later, SIGKILL. With -n
-the lock is a semaphore with several holders. The token, if any, requires write access to the prefix.`,
+The child finds the lock's fencing token in PROCONSUL_LOCK_TOKEN. If the lock is lost, or on an interrupt, the
+child receives SIGTERM and, 5 seconds later, SIGKILL. If the agent stops responding, both happen before anyone
+else can acquire the lock. With -n the lock is a semaphore with several holders. The ACL token, if any, requires
+write access to the prefix.`,
   exitCodes: {
     0: "success",
     1: "error, or the lock was not acquired",
@@ -189,7 +203,7 @@ the lock is a semaphore with several holders. The token, if any, requires write 
     }
     let hasFailed = false;
     if (interrupts.stop.aborted) context.err("Shutdown triggered during lock acquisition");
-    else hasFailed = await holdAndRun(context, { words: request.words, lost }, interrupts);
+    else hasFailed = await holdAndRun(context, { words: request.words, lost, token: lock.token }, interrupts);
     await releaseLock(context, lock);
     return hasFailed && context.flags["child-exit-code"] ? 2 : 0;
   },

@@ -207,7 +207,11 @@ describe("lock", () => {
       },
     });
     expect(specs).toEqual([
-      { argv: ["/bin/sh", "-c", "a b"], env: { CONSUL_LOCK_HELD: "true" }, stdin: { kind: "none" } },
+      {
+        argv: ["/bin/sh", "-c", "a b"],
+        env: { CONSUL_LOCK_HELD: "true", PROCONSUL_LOCK_TOKEN: "7" },
+        stdin: { kind: "none" },
+      },
     ]);
     expect({ exit: outcome.exit, stdout: outcome.stdout }).toEqual({
       exit: 0,
@@ -281,12 +285,12 @@ Cleanup succeeded
 
   test("fails if the lock cannot be released", async () => {
     const world = lockAgent(({ target }) =>
-      target.includes("release=") ? { status: 500, body: "No cluster leader" } : undefined,
+      target.includes("release=") ? { status: 403, body: "Permission denied" } : undefined,
     );
     expect(await runFake(["lock", "p", "a"], { ...world, child: () => ({ ended: exit(0) }) })).toMatchObject({
       exit: 1,
       stderr:
-        "Lock release failed: failed to release lock: Unexpected response code: 500 (No cluster leader)\n",
+        "Lock release failed: failed to release lock: Unexpected response code: 403 (Permission denied)\n",
     });
   });
 });

@@ -1,6 +1,7 @@
 /** The long-running snapshot agent: elects a leader among its instances, which saves at each interval. */
 import { RequestTimeout } from "../../client/http/request-timeout.ts";
-import { KeyLock } from "../../client/locks/key-lock.ts";
+import { keyLock } from "../../client/locks/key-lock.ts";
+import type { SharedLock } from "../../client/locks/shared-lock.ts";
 
 import { Backoff } from "../../lib/async/backoff.ts";
 import { pause } from "../../lib/async/pause.ts";
@@ -19,7 +20,7 @@ const contendMs = 60_000;
 const pauseMsMax = 3_600_000;
 
 interface HeldLock {
-  readonly lock: KeyLock;
+  readonly lock: SharedLock;
   readonly lost: AbortSignal;
 }
 
@@ -79,7 +80,7 @@ export class Daemon {
   /** Waits for the lock for a limited time. */
   async #contend(): Promise<HeldLock | undefined> {
     const { clock, config, login, stop } = this.#deps;
-    const lock = new KeyLock(config.snapshot.lock_key, {
+    const lock = keyLock(config.snapshot.lock_key, {
       client: login.client,
       clock,
       sessionName: "Consul Snapshot Agent",

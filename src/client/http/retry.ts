@@ -11,6 +11,9 @@ export interface TransientFailure {
   readonly retryMs: number;
 }
 
+/** Decides whether and when a watch or stream retries. */
+export type RetryPolicy = Pick<Retry, "succeeded" | "recordFailure">;
+
 /** Exponential backoff: 1, 2, 4, 8, 15, 15 … seconds. */
 export class Retry {
   readonly #backoff = new Backoff({ firstMs: 1_000, maxMs: 15_000 });

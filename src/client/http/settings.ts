@@ -123,7 +123,8 @@ export async function readCaCertificates(
   return loading("CA Path", Promise.all(paths.map(read)));
 }
 
-async function readTls(options: ClientOptions, sources: SettingsSources): Promise<TlsMaterial> {
+/** Reads the TLS files that the options or the environment name. Rejects with `ClientSettingsError`. */
+export async function readTls(options: ClientOptions, sources: SettingsSources): Promise<TlsMaterial> {
   const { env } = sources;
   const certFile = given(options.certFile, env["CONSUL_CLIENT_CERT"]);
   const keyFile = given(options.keyFile, env["CONSUL_CLIENT_KEY"]);

@@ -5,22 +5,19 @@
  */
 import type { ReadOptions } from "../http/http-client.ts";
 import { kvDelete, kvPut, kvRead, type KvCondition } from "../kv/kv.ts";
-import { LockHold } from "./lock-hold.ts";
-import { RenewedSession } from "./session.ts";
+import { SessionLock } from "./session-lock.ts";
 import {
-  contend,
   wrapLockError,
+  type SharedLock,
   LockError,
-  lockSession,
   type Attempt,
   type LockOptions,
-  type SharedLock,
+  type LockProtocol,
 } from "./shared-lock.ts";
 
 /** Flags of a key that is a lock. */
 export const keyLockFlags = 0x2ddc_cbc0_58a5_0c18n;
 
-const notHeld = "Lock not held";
 const conflict = "Existing key does not match lock use";
 
 /** Explains a loss by the key's current session; `undefined` if there is no key. */
@@ -29,66 +26,45 @@ function lossReason(holder: string | undefined): string {
   return holder === "" ? "its session was invalidated or released it" : `session ${holder} took it`;
 }
 
-export class KeyLock implements SharedLock {
+type Reading = ReadOptions & { readonly signal: AbortSignal };
+
+/** Returns the lock on `key`. It has no queue: all waiters race for each release. */
+export function keyLock(key: string, options: LockOptions): SharedLock {
+  return new SessionLock(new KeyProtocol(key, options), options);
+}
+
+export class KeyProtocol implements LockProtocol {
+  readonly noun = "Lock";
+  readonly hasLockDelay = true;
   readonly #key: string;
   readonly #options: LockOptions;
-  #hold: LockHold | undefined;
 
   constructor(key: string, options: LockOptions) {
     this.#key = key;
     this.#options = options;
   }
 
-  async acquire(stop: AbortSignal): Promise<AbortSignal | undefined> {
-    if (this.#hold !== undefined) throw new LockError("Lock already held");
-    const options = this.#options;
-    const session = await wrapLockError(
-      "failed to create session",
-      RenewedSession.open(options, lockSession(options)),
+  async attempt(session: string, reading: Reading): Promise<Attempt> {
+    const { signal } = reading;
+    const before = await this.#inspect(session, reading);
+    if (before !== undefined) return before;
+    await wrapLockError("failed to acquire lock", this.#put({ kind: "acquire", session }, signal));
+    // Without a holder, either a lock delay is in force or the winner has already released.
+    return (
+      (await this.#inspect(session, { consistent: true, signal })) ?? { kind: "refused", retry: "later" }
     );
-    let isHeld = false;
-    try {
-      isHeld = await contend(options, stop, (reading) => this.#attempt(session.id, reading));
-    } finally {
-      if (!isHeld) await session.end();
-    }
-    if (!isHeld) return undefined;
-    this.#hold = new LockHold(options, session, async (reading) => {
-      const { found, index } = await kvRead(options.client, this.#key, reading);
-      return { holds: found?.Session === session.id, index, reason: lossReason(found?.Session) };
-    });
-    return this.#hold.lost;
   }
 
-  /**
-   * Returns a fencing token that increases with each holder, even across key deletion; `undefined` if the lock is
-   * already lost.
-   */
-  async fence(): Promise<number | undefined> {
-    const { client } = this.#options;
-    const { found } = await wrapLockError(
-      "failed to read lock",
-      kvRead(client, this.#key, { consistent: true }),
-    );
-    // A later holder always has a higher write index.
-    return found !== undefined && found.Session === this.#hold?.session.id ? found.ModifyIndex : undefined;
+  async check(session: string, reading: ReadOptions): ReturnType<LockProtocol["check"]> {
+    const { found, index } = await kvRead(this.#options.client, this.#key, reading);
+    return { holds: found?.Session === session, index, reason: lossReason(found?.Session) };
   }
 
-  async release(): Promise<void> {
-    const hold = this.#hold;
-    if (hold === undefined) throw new LockError(notHeld);
-    this.#hold = undefined;
-    await hold.stopWatching();
-    try {
-      const condition = { kind: "release", session: hold.session.id } as const;
-      await wrapLockError("failed to release lock", this.#put(condition));
-    } finally {
-      await hold.session.end();
-    }
+  async release(session: string, signal: AbortSignal): Promise<void> {
+    await wrapLockError("failed to release lock", this.#put({ kind: "release", session }, signal));
   }
 
   async destroy(): Promise<"removed" | "in-use"> {
-    if (this.#hold !== undefined) throw new LockError("Lock already held");
     const { client } = this.#options;
     const { found } = await wrapLockError("failed to read lock", kvRead(client, this.#key));
     if (found === undefined) return "removed";
@@ -98,23 +74,18 @@ export class KeyLock implements SharedLock {
     return (await wrapLockError("failed to remove lock", kvDelete(client, deletion))) ? "removed" : "in-use";
   }
 
-  async #attempt(session: string, reading: ReadOptions): Promise<Attempt> {
+  /** Returns `undefined` if the key has no holder. */
+  async #inspect(session: string, reading: Reading): Promise<Attempt | undefined> {
     const { client } = this.#options;
     const { found, index } = await wrapLockError("failed to read lock", kvRead(client, this.#key, reading));
     if (found !== undefined && found.Flags !== keyLockFlags) throw new LockError(conflict);
-    if (found?.Session === session) return { kind: "held" };
-    if (found !== undefined && found.Session !== "") return { kind: "taken", index };
-    const isHeld = await wrapLockError("failed to acquire lock", this.#put({ kind: "acquire", session }));
-    if (isHeld) return { kind: "held" };
-    const after = await kvRead(client, this.#key);
-    // Rejected without a holder: a lock delay is in force.
-    return after.found !== undefined && after.found.Session !== ""
-      ? { kind: "taken", index: after.index }
-      : { kind: "refused", retry: "later" };
+    if (found === undefined || found.Session === "") return undefined;
+    // A later holder always has a higher write index, even if the key was deleted in between.
+    return found.Session === session ? { kind: "held", token: found.ModifyIndex } : { kind: "taken", index };
   }
 
-  #put(condition: KvCondition): Promise<boolean> {
+  #put(condition: KvCondition, signal: AbortSignal): Promise<boolean> {
     const value = this.#options.value ?? new Uint8Array(0);
-    return kvPut(this.#options.client, { key: this.#key, value, flags: keyLockFlags, condition });
+    return kvPut(this.#options.client, { key: this.#key, value, flags: keyLockFlags, condition }, { signal });
   }
 }

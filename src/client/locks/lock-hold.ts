@@ -1,21 +1,36 @@
-import { RenewedSession } from "./session.ts";
-import { LockError, untilLost, type HoldCheck, type LockOptions } from "./shared-lock.ts";
+/** Detects the loss of an acquired lock: by the servers' word, or because its safe time passed without a renewal. */
+import { pause } from "../../lib/async/pause.ts";
+import { ProconsulError } from "../../lib/errors.ts";
+import { RequestTimeout } from "../http/request-timeout.ts";
+import { isOutage } from "./outage.ts";
+import type { RenewedSession } from "./session.ts";
+import { LockError, type LockOptions, type LockProtocol } from "./shared-lock.ts";
 
-/** An acquired lock: its session and its loss monitor. */
-export class LockHold {
+export interface Acquisition {
   readonly session: RenewedSession;
-  readonly #lost = new AbortController();
-  readonly #stopMonitor = new AbortController();
-  readonly #watching: Promise<void>;
+  readonly token: number | undefined;
+  readonly safeMs: number;
+}
 
-  constructor(options: LockOptions, session: RenewedSession, holds: HoldCheck) {
-    this.session = session;
-    const expire = (): void => this.#lost.abort(new LockError(`its session ${session.id} expired`));
-    if (session.expired.aborted) expire();
-    session.expired.addEventListener("abort", expire);
-    this.#watching = untilLost(options, this.#stopMonitor.signal, holds).then((cause) =>
-      this.#lost.abort(cause),
-    );
+const monitorRetryMs = 1_000;
+/** Below the five-minute timeout of Node's `fetch`. */
+const monitorWaitMs = 60_000;
+const monitorTimeoutMs = 90_000;
+
+export class LockHold {
+  readonly acquisition: Acquisition;
+  readonly #options: LockOptions;
+  readonly #lost = new AbortController();
+  readonly #monitoring: Promise<void>;
+  #deadline: Disposable | undefined;
+
+  constructor(options: LockOptions, protocol: LockProtocol, acquisition: Acquisition) {
+    this.acquisition = acquisition;
+    this.#options = options;
+    const { session } = acquisition;
+    session.gone.addEventListener("abort", () => this.#lose(`its session ${session.id} expired`));
+    this.#scheduleDeadline();
+    this.#monitoring = this.#monitor(protocol);
   }
 
   /** Aborts when the lock is no longer held. The reason is a `LockError`, unless the lock was released. */
@@ -23,9 +38,57 @@ export class LockHold {
     return this.#lost.signal;
   }
 
-  /** Stops watching; the session stays. */
-  async stopWatching(): Promise<void> {
-    this.#stopMonitor.abort();
-    await this.#watching;
+  checkDeadline(): void {
+    const { session, safeMs } = this.acquisition;
+    if (session.unconfirmedMs >= safeMs)
+      this.#lose(`its session ${session.id} was not renewed for ${Math.round(safeMs)} ms`);
+  }
+
+  /** Aborts `lost` and stops monitoring; the session stays. */
+  async stop(): Promise<void> {
+    this.#deadline?.[Symbol.dispose]();
+    this.#lost.abort();
+    await this.#monitoring;
+  }
+
+  #lose(reason: string, cause?: unknown): void {
+    if (this.lost.aborted) return;
+    this.#deadline?.[Symbol.dispose]();
+    // Renewals would keep others out forever if the former holder never calls `release`.
+    this.acquisition.session.abandon();
+    this.#lost.abort(new LockError(reason, cause === undefined ? {} : { cause }));
+  }
+
+  #scheduleDeadline(): void {
+    this.checkDeadline();
+    if (this.lost.aborted) return;
+    const { session, safeMs } = this.acquisition;
+    this.#deadline = this.#options.clock.after(safeMs - session.unconfirmedMs, () =>
+      this.#scheduleDeadline(),
+    );
+  }
+
+  async #monitor(protocol: LockProtocol): Promise<void> {
+    const { clock, monitorRetryCount = Infinity } = this.#options;
+    const { lost } = this;
+    let index = "0";
+    for (let failureCount = 0; !lost.aborted;) {
+      try {
+        using timeout = new RequestTimeout(clock, lost, monitorTimeoutMs);
+        const reading = { index, waitMs: monitorWaitMs, consistent: true, signal: timeout.signal };
+        const result = await protocol.check(this.acquisition.session.id, reading);
+        if (!result.holds) return this.#lose(result.reason);
+        ({ index } = result);
+        failureCount = 0;
+      } catch (error) {
+        if (!(error instanceof ProconsulError)) throw error;
+        if (failureCount >= monitorRetryCount || !isOutage(error))
+          return this.#lose(`failed to monitor it: ${error.message}`, error);
+        failureCount += 1;
+        // A non-blocking query returns immediately, which resets the count.
+        index = "0";
+        await pause(clock, monitorRetryMs, lost);
+      }
+    }
   }
 }

@@ -1,10 +1,12 @@
 import { describe, expect, test } from "bun:test";
 import * as fc from "fast-check";
 import { ManualClock, settled } from "../../lib/testing/manual-clock.ts";
+import { pause } from "../../lib/async/pause.ts";
+import { monotonicMs, type Clock } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { FakeAgent } from "../testing/fake-agent.ts";
-import { KeyLock, keyLockFlags } from "./key-lock.ts";
-import { Semaphore, semaphoreFlags } from "./semaphore.ts";
+import { keyLock, keyLockFlags } from "./key-lock.ts";
+import { semaphoreSlot, semaphoreFlags } from "./semaphore.ts";
 import { RenewedSession } from "./session.ts";
 import type { LockOptions, SharedLock } from "./shared-lock.ts";
 
@@ -24,11 +26,11 @@ class World {
       ...changes,
     };
   }
-  lock(changes: Partial<LockOptions> = {}): KeyLock {
-    return new KeyLock("p/.lock", this.options(changes));
+  lock(changes: Partial<LockOptions> = {}): SharedLock {
+    return keyLock("p/.lock", this.options(changes));
   }
-  semaphore(limit = 2, changes: Partial<LockOptions> = {}): Semaphore {
-    return new Semaphore({ prefix: "p", limit }, this.options(changes));
+  semaphore(limit = 2, changes: Partial<LockOptions> = {}): SharedLock {
+    return semaphoreSlot({ prefix: "p", limit }, this.options(changes));
   }
   /** The only session. */
   session(): string {
@@ -111,11 +113,10 @@ describe("a lock", () => {
     const world = new World();
     world.agent.lockDelay = true;
     const waiting = world.lock().acquire(never);
+    await world.clock.pass(15_000);
     expect(await stateOf(waiting)).toBe("pending");
     world.agent.lockDelay = false;
-    await world.clock.pass(4_999);
-    expect(await stateOf(waiting)).toBe("pending");
-    await world.clock.pass(1);
+    await world.clock.pass(2_000);
     expect(await waiting).toBeInstanceOf(AbortSignal);
   });
 
@@ -206,7 +207,7 @@ describe("a semaphore", () => {
       "semaphore limit conflict (lock: 2, local: 3)",
     );
     expect(() => world.semaphore(0)).toThrow("semaphore limit must be positive");
-    expect(() => new Semaphore({ prefix: "", limit: 1 }, world.options())).toThrow("missing prefix");
+    expect(() => semaphoreSlot({ prefix: "", limit: 1 }, world.options())).toThrow("missing prefix");
   });
 
   test("never exceeds the limit under any response order", async () => {
@@ -234,8 +235,137 @@ describe("a semaphore", () => {
   });
 });
 
+describe("in an outage", () => {
+  const outages = { stopMs: 0, releaseMs: 15_000, hasFailover: false, retryMs: () => 500 };
+  const patient = { outages, monitorRetryCount: undefined };
+
+  async function outage(world: World, durationMs: number): Promise<void> {
+    world.agent.fault = "refused";
+    world.agent.wake();
+    await world.clock.pass(durationMs);
+    world.agent.fault = "none";
+  }
+
+  test.each([
+    [{}, 15_000, true],
+    [{ ttl: "60s" }, 15_000, true],
+    [{ ttl: "10s", lockDelay: "60s" }, 10_001, true],
+    [{ ttl: "10m", lockDelay: "5m" }, 60_000, true],
+    [{ ttl: "60s", lockDelay: "6s" }, 6_000, true],
+    [{ ttl: "60s", lockDelay: "0s" }, 60_000, false],
+    [{ outages: { ...outages, stopMs: 5_000 } }, 10_000, true],
+    [{ outages: { ...outages, hasFailover: true } }, 15_000, false],
+  ])("a holder with %j gives up within %d ms of a hang", async (options, boundMs, hasChecks) => {
+    const world = new World();
+    const lost = await held(world.lock({ ...patient, ...options }));
+    expect(world.agent.uncheckedSessions.has(world.session())).toBe(!hasChecks);
+    world.agent.fault = "hangs";
+    await world.clock.pass(boundMs / 2);
+    expect(lost.aborted).toBe(false);
+    await world.clock.pass(boundMs / 2 - 1);
+    expect(lost.aborted).toBe(true);
+  });
+
+  test("a semaphore's session has no node checks, since no lock delay protects its slot", async () => {
+    const world = new World();
+    await held(world.semaphore(2, patient));
+    expect([...world.agent.uncheckedSessions]).toEqual([world.session()]);
+  });
+
+  test("the safe time counts from when a renewal was sent", async () => {
+    const world = new World();
+    const lost = await held(world.lock(patient));
+    world.agent.deliver = (reply) => pause(world.clock, 3_000).then(() => reply);
+    // The renewal is sent at 3.5 s.
+    await world.clock.pass(6_500);
+    world.agent.fault = "hangs";
+    await world.clock.pass(10_999);
+    expect(lost.aborted).toBe(false);
+    await world.clock.pass(1);
+    expect(lost.aborted).toBe(true);
+  });
+
+  test("a paused holder notices its loss before any timer runs", async () => {
+    const world = new World();
+    let pausedMs = 0;
+    const { clock } = world;
+    const paused: Clock = {
+      monotonicMs: () => monotonicMs(clock.monotonicMs() + pausedMs),
+      wallMs: () => clock.wallMs(),
+      after: (delayMs, fn) => clock.after(delayMs, fn),
+    };
+    const lock = world.lock({ ...patient, clock: paused });
+    const lost = await held(lock);
+    pausedMs = 14_000;
+    lock.checkDeadline();
+    expect(lost.aborted).toBe(true);
+  });
+
+  test("a holder outlasts 10 s, whenever they begin", async () => {
+    const world = new World();
+    const lost = await held(world.lock(patient));
+    for (const calmMs of [0, 1_000, 3_400, 3_500, 7_000]) {
+      await world.clock.pass(calmMs);
+      await outage(world, 10_000);
+      await world.clock.pass(500);
+    }
+    expect(lost.aborted).toBe(false);
+  });
+
+  test("a lost lock is not renewed", async () => {
+    const world = new World();
+    await held(world.lock(patient));
+    await outage(world, 14_000);
+    world.agent.requests.length = 0;
+    await world.clock.pass(60_000);
+    expect(world.agent.requests).toEqual([]);
+  });
+
+  test.each(["lock", "semaphore"])(
+    "a waiter for a %s keeps waiting, even if its session ends",
+    async (kind) => {
+      const world = new World();
+      const open = (): SharedLock => (kind === "lock" ? world.lock(patient) : world.semaphore(1, patient));
+      const first = open();
+      await held(first);
+      const waiting = open().acquire(never);
+      await settled();
+      world.agent.endSession([...world.agent.sessions.keys()][1] ?? "");
+      await outage(world, 5_000);
+      expect(await stateOf(waiting)).toBe("pending");
+      await first.release();
+      await world.clock.pass(4_000);
+      expect((await waiting)?.aborted).toBe(false);
+    },
+  );
+
+  test("a release is retried", async () => {
+    const world = new World();
+    const lock = world.lock(patient);
+    await held(lock);
+    world.agent.fault = "refused";
+    const releasing = lock.release();
+    await outage(world, 5_000);
+    await world.clock.pass(500);
+    await releasing;
+    expect(world.agent.entries.get("p/.lock")?.Session).toBeUndefined();
+    expect(world.agent.sessions.size).toBe(0);
+  });
+});
+
+test("a lock that the winner of a race has already released is taken at once", async () => {
+  const world = new World();
+  // To the loser, that looks like a lock delay.
+  world.agent.lockDelay = true;
+  const waiting = world.lock().acquire(never);
+  await settled();
+  world.agent.lockDelay = false;
+  await world.clock.pass(25);
+  expect(await stateOf(waiting)).toBeInstanceOf(AbortSignal);
+});
+
 describe("a renewed session", () => {
-  test("is renewed twice in each TTL, every second when that fails, and destroyed at the end", async () => {
+  test("is renewed twice in each TTL, twice a second when that fails, and destroyed at the end", async () => {
     const world = new World();
     const { agent, clock } = world;
     const session = await RenewedSession.open(world.options(), { name: "n", ttl: "10s" });
@@ -245,14 +375,14 @@ describe("a renewed session", () => {
     agent.fault = "refused";
     await clock.pass(5_000);
     await clock.pass(3_000);
-    expect(renewals()).toBe(5);
+    expect(renewals()).toBe(8);
     agent.fault = "none";
-    await clock.pass(1_000);
+    await clock.pass(500);
     await clock.pass(4_999);
-    expect(renewals()).toBe(6);
+    expect(renewals()).toBe(9);
     await session.end();
     expect(agent.sessions.size).toBe(0);
-    expect(session.expired.aborted).toBe(false);
+    expect(session.gone.aborted).toBe(false);
   });
 
   test("detects that the agent ended it", async () => {
@@ -260,7 +390,7 @@ describe("a renewed session", () => {
     const session = await RenewedSession.open(world.options(), { name: "n", ttl: "10s" });
     world.agent.sessions.clear();
     await world.clock.pass(5_000);
-    expect(session.expired.aborted).toBe(true);
+    expect(session.gone.aborted).toBe(true);
     await session.end();
     expect(world.agent.requests.some((line) => line.includes("/destroy/"))).toBe(false);
   });

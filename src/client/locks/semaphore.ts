@@ -9,18 +9,16 @@
 import { ProconsulError } from "../../lib/errors.ts";
 import type { ReadOptions } from "../http/http-client.ts";
 import { kvDelete, kvPut, kvRead, kvReadTree, type KvPair } from "../kv/kv.ts";
-import { LockHold } from "./lock-hold.ts";
-import { RenewedSession } from "./session.ts";
+import { SessionLock } from "./session-lock.ts";
 import { numberField, toRecord } from "../json/shape.ts";
 import {
-  contend,
   wrapLockError,
   joinKey,
   LockError,
   lockKeyName,
-  lockSession,
   type Attempt,
   type LockOptions,
+  type LockProtocol,
   type SharedLock,
 } from "./shared-lock.ts";
 
@@ -34,12 +32,23 @@ interface State {
   readonly modifyIndex: number;
 }
 
-/** One slot of the semaphore at `prefix`. */
-export class Semaphore implements SharedLock {
+/** Returns one slot of the semaphore at `prefix`. Throws `LockError` for an invalid `spec`. */
+export function semaphoreSlot(
+  spec: { readonly prefix: string; readonly limit: number },
+  options: LockOptions,
+): SharedLock {
+  return new SessionLock(new SemaphoreProtocol(spec, options), options);
+}
+
+export class SemaphoreProtocol implements LockProtocol {
+  readonly noun = "Semaphore";
+  readonly behavior = "delete";
+  readonly hasLockDelay = false;
   readonly #prefix: string;
   readonly #limit: number;
   readonly #options: LockOptions;
-  #hold: LockHold | undefined;
+  /** The session that has a contender key. */
+  #entered = "";
 
   constructor(spec: { readonly prefix: string; readonly limit: number }, options: LockOptions) {
     if (spec.prefix === "") throw new LockError("missing prefix");
@@ -49,43 +58,38 @@ export class Semaphore implements SharedLock {
     this.#options = options;
   }
 
-  async acquire(stop: AbortSignal): Promise<AbortSignal | undefined> {
-    if (this.#hold !== undefined) throw new LockError("Semaphore already held");
-    const options = this.#options;
-    const open = RenewedSession.open(options, { ...lockSession(options), behavior: "delete" });
-    const session = await wrapLockError("failed to create session", open);
-    let isHeld = false;
-    try {
-      await this.#enter(session.id);
-      isHeld = await contend(options, stop, (reading) => this.#attempt(session.id, reading));
-    } finally {
-      if (!isHeld) await session.end();
+  async attempt(session: string, reading: ReadOptions & { readonly signal: AbortSignal }): Promise<Attempt> {
+    const { signal } = reading;
+    if (this.#entered !== session) await this.#enter(session, signal);
+    const read = kvReadTree(this.#options.client, this.#prefix, reading);
+    const { found, index } = await wrapLockError("failed to read prefix", read);
+    const state = this.#state(found);
+    if (state.limit !== this.#limit) {
+      throw new LockError(`semaphore limit conflict (lock: ${state.limit}, local: ${this.#limit})`);
     }
-    if (!isHeld) return undefined;
-    this.#hold = new LockHold(options, session, async (reading) => {
-      const { found, index } = await kvReadTree(options.client, this.#prefix, reading);
-      const reason = "its session was invalidated or its keys were deleted";
-      return { holds: this.#state(found).holders.has(session.id), index, reason };
-    });
-    return this.#hold.lost;
+    if (state.holders.has(session)) return { kind: "held", token: undefined };
+    if (!found.some(({ Session }) => Session === session)) {
+      // Others do not count a holder without its contender key.
+      this.#entered = "";
+      return { kind: "refused", retry: "later" };
+    }
+    if (state.holders.size >= state.limit) return { kind: "taken", index };
+    const isSet = await this.#write({ ...state, holders: new Set([...state.holders, session]) }, signal);
+    return isSet ? { kind: "held", token: undefined } : { kind: "refused", retry: "at-once" };
   }
 
-  async release(): Promise<void> {
-    const hold = this.#hold;
-    if (hold === undefined) throw new LockError("Semaphore not held");
-    this.#hold = undefined;
-    await hold.stopWatching();
-    const { id } = hold.session;
-    try {
-      while (!(await this.#withdraw(id)));
-      await kvDelete(this.#options.client, { kind: "key", key: joinKey(this.#prefix, id) });
-    } finally {
-      await hold.session.end();
-    }
+  async check(session: string, reading: ReadOptions): ReturnType<LockProtocol["check"]> {
+    const { found, index } = await kvReadTree(this.#options.client, this.#prefix, reading);
+    const reason = "its session was invalidated or its keys were deleted";
+    return { holds: this.#state(found).holders.has(session), index, reason };
+  }
+
+  /** Leaves the contender key to the end of the session, which deletes it. */
+  async release(session: string, signal: AbortSignal): Promise<void> {
+    while (!(await this.#withdraw(session, signal)));
   }
 
   async destroy(): Promise<"removed" | "in-use"> {
-    if (this.#hold !== undefined) throw new LockError("Semaphore already held");
     const { client } = this.#options;
     const { found } = await wrapLockError("failed to read prefix", kvReadTree(client, this.#prefix));
     const state = this.#state(found);
@@ -101,7 +105,7 @@ export class Semaphore implements SharedLock {
     return joinKey(this.#prefix, lockKeyName);
   }
 
-  async #enter(session: string): Promise<void> {
+  async #enter(session: string, signal: AbortSignal): Promise<void> {
     const entry = {
       key: joinKey(this.#prefix, session),
       value: new Uint8Array(0),
@@ -109,42 +113,38 @@ export class Semaphore implements SharedLock {
       condition: { kind: "acquire", session },
     } as const;
     const what = "failed to make contender entry";
-    const isMade = await wrapLockError(what, kvPut(this.#options.client, entry));
+    const isMade = await wrapLockError(what, kvPut(this.#options.client, entry, { signal }));
     if (!isMade) throw new LockError(`${what}: <nil>`);
-  }
-
-  async #attempt(session: string, reading: ReadOptions): Promise<Attempt> {
-    const read = kvReadTree(this.#options.client, this.#prefix, reading);
-    const { found, index } = await wrapLockError("failed to read prefix", read);
-    const state = this.#state(found);
-    if (state.limit !== this.#limit) {
-      throw new LockError(`semaphore limit conflict (lock: ${state.limit}, local: ${this.#limit})`);
-    }
-    if (state.holders.size >= state.limit) return { kind: "taken", index };
-    const isSet = await this.#write({ ...state, holders: new Set([...state.holders, session]) });
-    return isSet ? { kind: "held" } : { kind: "refused", retry: "at-once" };
+    this.#entered = session;
   }
 
   /** Removes `session` from the holders; false on a check-and-set conflict. */
-  async #withdraw(session: string): Promise<boolean> {
-    const { found } = await kvRead(this.#options.client, this.#key());
+  async #withdraw(session: string, signal: AbortSignal): Promise<boolean> {
+    const { found } = await kvRead(this.#options.client, this.#key(), { signal });
     const state = decode(found, this.#limit);
     if (!state.holders.has(session)) return true;
-    return this.#write({ ...state, holders: new Set([...state.holders].filter((id) => id !== session)) });
+    return this.#write(
+      { ...state, holders: new Set([...state.holders].filter((id) => id !== session)) },
+      signal,
+    );
   }
 
-  #write({ limit, holders, modifyIndex }: State): Promise<boolean> {
+  #write({ limit, holders, modifyIndex }: State, signal: AbortSignal): Promise<boolean> {
     const sorted = [...holders].sort();
     const text = JSON.stringify({
       Limit: limit,
       Holders: Object.fromEntries(sorted.map((id) => [id, true])),
     });
-    const write = kvPut(this.#options.client, {
-      key: this.#key(),
-      value: new TextEncoder().encode(text),
-      flags: semaphoreFlags,
-      condition: { kind: "cas", modifyIndex: BigInt(modifyIndex) },
-    });
+    const write = kvPut(
+      this.#options.client,
+      {
+        key: this.#key(),
+        value: new TextEncoder().encode(text),
+        flags: semaphoreFlags,
+        condition: { kind: "cas", modifyIndex: BigInt(modifyIndex) },
+      },
+      { signal },
+    );
     return wrapLockError("failed to update lock", write);
   }
 

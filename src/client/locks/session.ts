@@ -15,12 +15,18 @@ export interface NewSession {
   readonly behavior?: "release" | "delete";
   /** Node to bind to, without health checks. If absent, the agent's own node with its health check. */
   readonly node?: string;
+  /** False omits the health check of the agent's node, so that the session outlasts the node's failure. */
+  readonly hasNodeChecks?: boolean;
   /** Go duration for which a key cannot be acquired after its holder is lost; the agent's default is 15 s. */
   readonly lockDelay?: string | undefined;
 }
 
 /** Creates a session and returns its ID. */
-export async function sessionCreate(client: HttpClient, session: NewSession): Promise<string> {
+export async function sessionCreate(
+  client: HttpClient,
+  session: NewSession,
+  signal?: AbortSignal,
+): Promise<string> {
   const reply = await client.json({
     method: "PUT",
     path: "/v1/session/create",
@@ -29,8 +35,12 @@ export async function sessionCreate(client: HttpClient, session: NewSession): Pr
       TTL: session.ttl,
       ...(session.behavior === undefined ? {} : { Behavior: session.behavior }),
       ...(session.lockDelay === undefined ? {} : { LockDelay: session.lockDelay }),
-      ...(session.node === undefined ? {} : { Node: session.node, Checks: [], NodeChecks: [] }),
+      ...(session.node === undefined ? {} : { Node: session.node }),
+      ...(session.node === undefined && session.hasNodeChecks !== false
+        ? {}
+        : { Checks: [], NodeChecks: [] }),
     },
+    ...(signal === undefined ? {} : { signal }),
   });
   return textField(toRecord(reply), "ID");
 }
@@ -57,9 +67,11 @@ export async function sessionDestroy(client: HttpClient, id: string, signal?: Ab
   await client.send({ method: "PUT", path, ...(signal === undefined ? {} : { signal }) });
 }
 
-const retryMs = 1_000;
+const retryMs = 500;
 /** Timeout for destroying a session. If it elapses, the TTL ends the session. */
 const destroyMs = 5_000;
+/** Minimum timeout of a renewal, so that a short interval does not cancel every request to busy servers. */
+const renewalTimeoutMsMin = 3_000;
 
 /** Dependencies of `RenewedSession`. */
 export interface SessionDeps {
@@ -67,85 +79,92 @@ export interface SessionDeps {
   readonly clock: Clock;
 }
 
-/**
- * A session renewed every TTL / 2, with retries every second. It counts as expired after a TTL without a response,
- * since the servers may have released its locks.
- */
+interface Renewing {
+  /** Time between renewals. Defaults to half the TTL. */
+  readonly intervalMs?: number | undefined;
+  /** Cancels the creation. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** A session that is renewed, with retries, until it is ended or the servers report it gone. */
 export class RenewedSession {
   readonly id: string;
   readonly #deps: SessionDeps;
+  readonly #intervalMs: number;
   readonly #over = new AbortController();
-  readonly #expired = new AbortController();
+  readonly #gone = new AbortController();
   readonly #renewing: Promise<void>;
-  /** The agent reported that the session does not exist. */
-  #isGone = false;
+  #confirmedMs: number;
 
-  private constructor(deps: SessionDeps, id: string, ttl: string) {
+  private constructor(deps: SessionDeps, id: string, timing: { sentMs: number; intervalMs: number }) {
     this.#deps = deps;
     this.id = id;
-    this.#renewing = this.#renew(parseGoDurationMs(ttl));
+    this.#confirmedMs = timing.sentMs;
+    this.#intervalMs = timing.intervalMs;
+    this.#renewing = this.#keepRenewing();
   }
 
   /** Creates a session and starts renewing it. Rejects like `sessionCreate`. */
-  static async open(deps: SessionDeps, session: NewSession): Promise<RenewedSession> {
-    return new RenewedSession(deps, await sessionCreate(deps.client, session), session.ttl);
+  static async open(deps: SessionDeps, session: NewSession, options: Renewing = {}): Promise<RenewedSession> {
+    const { intervalMs = parseGoDurationMs(session.ttl) / 2, signal } = options;
+    const sentMs = deps.clock.monotonicMs();
+    return new RenewedSession(deps, await sessionCreate(deps.client, session, signal), {
+      sentMs,
+      intervalMs,
+    });
   }
 
-  /** Aborts when the session is invalidated, or no renewal has succeeded for a whole TTL. */
-  get expired(): AbortSignal {
-    return this.#expired.signal;
+  /** Aborts when the servers report that the session does not exist. */
+  get gone(): AbortSignal {
+    return this.#gone.signal;
+  }
+
+  /** Time since the last successful renewal was sent. Its response may have been arbitrarily late. */
+  get unconfirmedMs(): number {
+    return this.#deps.clock.monotonicMs() - this.#confirmedMs;
+  }
+
+  /** Renews once. Rejects like `sessionRenew`. */
+  async renew(): Promise<void> {
+    const { client, clock } = this.#deps;
+    const sentMs = clock.monotonicMs();
+    using timeout = new RequestTimeout(
+      clock,
+      this.#over.signal,
+      Math.max(renewalTimeoutMsMin, this.#intervalMs),
+    );
+    if ((await sessionRenew(client, this.id, timeout.signal)) === undefined) this.#gone.abort();
+    else this.#confirmedMs = Math.max(this.#confirmedMs, sentMs);
+  }
+
+  /** Stops renewing, so that the TTL ends the session. */
+  abandon(): void {
+    this.#over.abort();
   }
 
   /** Stops renewing and destroys the session, best effort. Otherwise its TTL ends it. */
   async end(): Promise<void> {
-    this.#over.abort();
+    this.abandon();
     await this.#renewing;
-    if (this.#isGone) return;
+    if (this.gone.aborted) return;
     const { client, clock } = this.#deps;
-    const late = new AbortController();
-    const timer = clock.after(destroyMs, () => late.abort());
-    await unlessItFails(sessionDestroy(client, this.id, late.signal));
-    timer[Symbol.dispose]();
+    using timeout = new RequestTimeout(clock, new AbortController().signal, destroyMs);
+    await unlessItFails(sessionDestroy(client, this.id, timeout.signal));
   }
 
-  async #renew(initialTtlMs: number): Promise<void> {
-    const { client, clock } = this.#deps;
+  async #keepRenewing(): Promise<void> {
     const { signal } = this.#over;
-    let ttlMs = initialTtlMs;
-    let waitMs = ttlMs / 2;
-    let renewedMs = clock.monotonicMs();
-    const leftMs = (): number => Math.max(0, renewedMs + ttlMs - clock.monotonicMs());
-    while (!signal.aborted) {
-      await pause(clock, waitMs, signal);
+    for (let hasFailed = false; !this.gone.aborted;) {
+      const waitMs = hasFailed ? Math.min(retryMs, this.#intervalMs) : this.#intervalMs - this.unconfirmedMs;
+      await pause(this.#deps.clock, Math.max(1, waitMs), signal);
       if (signal.aborted) return;
-      const sentMs = clock.monotonicMs();
-      using timeout = new RequestTimeout(clock, signal, leftMs());
-      const renewal = sessionRenew(client, this.id, timeout.signal);
-      const outcome = await unlessItFails(renewal.then((ttl) => ({ ttl })));
-      if (signal.aborted) return;
-      if (outcome === undefined) {
-        if (leftMs() <= 0) {
-          this.#expired.abort();
-          return;
-        }
-        waitMs = Math.min(retryMs, ttlMs / 2, leftMs());
-        continue;
-      }
-      renewedMs = sentMs;
-      if (outcome.ttl === undefined) {
-        this.#isGone = true;
-        this.#expired.abort();
-        return;
-      }
-      // The server may have set another TTL.
-      ttlMs = outcome.ttl === "" ? ttlMs : parseGoDurationMs(outcome.ttl);
-      waitMs = ttlMs / 2;
+      hasFailed = (await unlessItFails(this.renew().then(() => true))) === undefined;
     }
   }
 }
 
 /** Awaits `work`; `undefined` on a `ProconsulError`. */
-async function unlessItFails<Value>(work: Promise<Value>): Promise<Value | undefined> {
+export async function unlessItFails<Value>(work: Promise<Value>): Promise<Value | undefined> {
   try {
     return await work;
   } catch (error) {

@@ -1,14 +1,11 @@
 /**
- * Acquisition, monitoring and release logic shared by locks and semaphores.
+ * Interfaces and helpers shared by locks and semaphores.
  *
  * The keys match Consul's Go client, so its locks and ours exclude each other.
  */
 import type { Clock } from "../../lib/clock.ts";
 import { ProconsulError } from "../../lib/errors.ts";
-import { pause } from "../../lib/async/pause.ts";
-import { StatusError, TransportError } from "../http/errors.ts";
 import type { HttpClient, ReadOptions } from "../http/http-client.ts";
-import type { NewSession } from "./session.ts";
 
 /** A lock or one semaphore slot. Every method rejects with a `ProconsulError`. */
 export interface SharedLock {
@@ -16,6 +13,10 @@ export interface SharedLock {
    * Waits for the lock. Returns a signal that aborts when the lock is lost, or `undefined` on cancellation or timeout.
    */
   acquire(stop: AbortSignal): Promise<AbortSignal | undefined>;
+  /** Fencing token of the current acquisition; `undefined` if none is held, or the protocol has no tokens. */
+  readonly token: number | undefined;
+  /** Aborts the holder's signal if its safe time is over. After a pause of the process, the timer for that is late. */
+  checkDeadline(): void;
   release(): Promise<void>;
   /** Deletes the lock's key unless it is in use. */
   destroy(): Promise<"removed" | "in-use">;
@@ -27,14 +28,30 @@ export interface LockOptions {
   readonly sessionName: string;
   /** Acquisition timeout; waits forever if absent. */
   readonly tryMs: number | undefined;
-  /** Consecutive monitoring failures tolerated before the lock counts as lost. */
-  readonly monitorRetryCount: number;
+  /** Consecutive monitoring failures tolerated before the lock counts as lost. If absent, only time limits them. */
+  readonly monitorRetryCount: number | undefined;
+  /** If absent, a failed request fails the acquisition or the release, and the holder relies on the TTL alone. */
+  readonly outages?: OutagePolicy;
   /** Value of the lock's key; empty if absent. */
   readonly value?: Uint8Array;
   /** Session TTL as a Go duration; 15 s if absent. */
   readonly ttl?: string;
   /** See `NewSession`. */
   readonly lockDelay?: string;
+}
+
+/** Makes a lock outlast outages of the agent, and give up before others can acquire it. See `safe-time.ts`. */
+export interface OutagePolicy {
+  /** Time that the holder needs to stop after its signal aborts. */
+  readonly stopMs: number;
+  /** Time for which a release is retried. */
+  readonly releaseMs: number;
+  /** True if the client has other agents, so that the session should outlast its node. */
+  readonly hasFailover: boolean;
+  /** Returns the delay before a retry; `retry` counts from 0. */
+  retryMs(retry: number): number;
+  /** Called for each failure that a waiter retries. */
+  onRetry?(error: ProconsulError): void;
 }
 
 /** A lock operation failed. Messages match Consul's. */
@@ -44,17 +61,6 @@ export class LockError extends ProconsulError {
 
 /** Name of the coordination key under a prefix. */
 export const lockKeyName = ".lock";
-const sessionTtl = "15s";
-/** Wait time of one blocking query during acquisition. */
-const blockingWaitMs = 15_000;
-/** Poll interval during a lock delay, whose end triggers no notification. */
-const lockDelayRetryMs = 5_000;
-const monitorRetryMs = 1_000;
-
-/** Returns the session settings for a lock. */
-export function lockSession(options: LockOptions): NewSession {
-  return { name: options.sessionName, ttl: options.ttl ?? sessionTtl, lockDelay: options.lockDelay };
-}
 
 /** Joins and cleans a key like Go's `path.Join`. Hand-written because browsers have no `node:path`. */
 export function joinKey(prefix: string, name: string): string {
@@ -78,78 +84,30 @@ export async function wrapLockError<Value>(what: string, work: Promise<Value>): 
 
 /** Result of one acquisition attempt. */
 export type Attempt =
-  | { readonly kind: "held" }
+  | { readonly kind: "held"; readonly token: number | undefined }
   /** Held by another session; block on this index. */
   | { readonly kind: "taken"; readonly index: string }
-  /** Not held, but the acquisition failed: a lock delay or a lost race. */
+  /** Not held, but the acquisition failed: a lock delay, a lost race or a timeout in the queue. */
   | { readonly kind: "refused"; readonly retry: "at-once" | "later" };
 
-/** Retries until acquired; false on cancellation or timeout. */
-export async function contend(
-  options: LockOptions,
-  stop: AbortSignal,
-  attempt: (reading: ReadOptions) => Promise<Attempt>,
-): Promise<boolean> {
-  const { clock, tryMs } = options;
-  const startMs = clock.monotonicMs();
-  const leftMs = (): number =>
-    tryMs === undefined ? blockingWaitMs : tryMs - (clock.monotonicMs() - startMs);
-  let index = "0";
-  for (let isFirst = true; !stop.aborted; isFirst = false) {
-    if (!isFirst && tryMs !== undefined && leftMs() <= 0) return false;
-    let outcome: Attempt;
-    try {
-      outcome = await attempt({ index, waitMs: leftMs(), signal: stop });
-    } catch (error) {
-      if (stop.aborted && error instanceof ProconsulError) return false;
-      throw error;
-    }
-    if (outcome.kind === "held") return true;
-    index = outcome.kind === "taken" ? outcome.index : "0";
-    if (outcome.kind === "refused" && outcome.retry === "later") {
-      await pause(clock, Math.min(lockDelayRetryMs, Math.max(1, leftMs())), stop);
-    }
-  }
-  return false;
-}
-
-/** Reads whether the lock is held. `reason` explains why it is not. */
-export type HoldCheck = (
-  reading: ReadOptions,
-) => Promise<{ readonly holds: boolean; readonly index: string; readonly reason: string }>;
-
-/**
- * Resolves with the cause once the lock is no longer held, or the monitoring retries are exhausted. Resolves with
- * `undefined` when `over` aborts.
- */
-export async function untilLost(
-  options: LockOptions,
-  over: AbortSignal,
-  holds: HoldCheck,
-): Promise<LockError | undefined> {
-  let index = "0";
-  let retriesLeft = options.monitorRetryCount;
-  while (!over.aborted) {
-    try {
-      const result = await holds({ index, consistent: true, signal: over });
-      if (!result.holds) return new LockError(result.reason);
-      ({ index } = result);
-      retriesLeft = options.monitorRetryCount;
-    } catch (error) {
-      if (!(error instanceof ProconsulError)) throw error;
-      if (over.aborted) break;
-      if (retriesLeft === 0 || !isTransientError(error))
-        return new LockError(`failed to monitor it: ${error.message}`, { cause: error });
-      retriesLeft -= 1;
-      // A non-blocking query returns immediately, which resets the retry count.
-      index = "0";
-      await pause(options.clock, monitorRetryMs, over);
-    }
-  }
-  return undefined;
-}
-
-/** A server without a leader returns 500; a restarting agent does not respond. */
-function isTransientError(error: ProconsulError): boolean {
-  return error instanceof TransportError || (error instanceof StatusError && error.status === 500);
+/** The requests of one kind of lock. Each may be repeated after a failure whose outcome is unknown. */
+export interface LockProtocol {
+  /** Begins error messages. */
+  readonly noun: "Lock" | "Semaphore";
+  /** Deletes the session's keys when it ends. */
+  readonly behavior?: "delete";
+  /** False if others can acquire as soon as the holder's session ends. */
+  readonly hasLockDelay: boolean;
+  /** Longest blocking time of one attempt; 15 s if absent. */
+  readonly waitMsMax?: number;
+  /** Tries to acquire, blocking for at most `reading.waitMs`. */
+  attempt(session: string, reading: ReadOptions & { readonly signal: AbortSignal }): Promise<Attempt>;
+  /** Reads whether the session holds the lock. `reason` explains why it does not. */
+  check(
+    session: string,
+    reading: ReadOptions,
+  ): Promise<{ readonly holds: boolean; readonly index: string; readonly reason: string }>;
+  /** Releases the lock or leaves its queue. Does nothing if the session neither holds nor waits. */
+  release(session: string, signal: AbortSignal): Promise<void>;
+  destroy(): Promise<"removed" | "in-use">;
 }

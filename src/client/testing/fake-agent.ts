@@ -43,6 +43,8 @@ const settings: ClientSettings = {
 export class FakeAgent implements HttpTransport {
   readonly entries = new Map<string, Entry>();
   readonly sessions = new Map<string, SessionRow>();
+  /** Sessions that were created without node checks. */
+  readonly uncheckedSessions = new Set<string>();
   /** Method and target of every request, in order. */
   readonly requests: string[] = [];
   /** Fault applied to every request. */
@@ -131,6 +133,7 @@ export class FakeAgent implements HttpTransport {
       case "create": {
         const body = JSON.parse(textOf(request)) as Record<string, string>;
         const created = `s${this.#index}`;
+        if ("NodeChecks" in body) this.uncheckedSessions.add(created);
         const deletes = body["Behavior"] === "delete";
         this.sessions.set(created, { name: body["Name"] ?? "", ttl: body["TTL"] ?? "", deletes });
         this.#changed();

@@ -12,7 +12,7 @@ import { TransportError } from "../http/errors.ts";
 import { parseExactJson } from "../json/exact-json.ts";
 import type { HttpClient, ReadOptions } from "../http/http-client.ts";
 import { RequestTimeout } from "../http/request-timeout.ts";
-import { Retry, type TransientFailure } from "../http/retry.ts";
+import { Retry, type RetryPolicy, type TransientFailure } from "../http/retry.ts";
 import { serverEvents, type ServerEvent } from "../http/server-events.ts";
 import { numberField, textField, toRecord, type JsonRecord } from "../json/shape.ts";
 
@@ -46,6 +46,7 @@ export interface FollowOptions extends Pick<ReadOptions, "stale" | "consistent">
   /** Event ID to resume after; "" or absent starts from now. */
   readonly after?: string;
   readonly clock: Clock;
+  readonly retry?: RetryPolicy;
   /** Aborting ends it. */
   readonly signal: AbortSignal;
 }
@@ -69,8 +70,7 @@ export async function* streamWithResume<T>(
   options: FollowOptions & { readonly withRows?: boolean },
   read: (event: ServerEvent) => Iterable<T>,
 ): AsyncGenerator<T | TransientFailure> {
-  const { clock, signal } = options;
-  const retry = new Retry();
+  const { clock, signal, retry = new Retry() } = options;
   let after = options.after ?? "";
   while (!signal.aborted) {
     try {

@@ -9,7 +9,7 @@ import { must } from "../../lib/assert.ts";
 import { blockingQueries, nextIndex } from "../../lib/async/blocking-queries.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { Reading, ReadOptions } from "../http/http-client.ts";
-import { Retry, type TransientFailure } from "../http/retry.ts";
+import { Retry, type RetryPolicy, type TransientFailure } from "../http/retry.ts";
 
 export interface WatchOptions {
   readonly clock: Clock;
@@ -19,6 +19,7 @@ export interface WatchOptions {
   readonly restMs?: number;
   /** Poll interval for endpoints without blocking queries; defaults to 5 s. */
   readonly pollIntervalMs?: number;
+  readonly retry?: RetryPolicy;
 }
 
 export type WatchEvent<T> =
@@ -32,9 +33,8 @@ const pollMs = 5_000;
 /** Reads immediately, then on every change. Rejects with `read`'s error if it is not retryable. */
 export async function* watch<T>(
   read: (options: ReadOptions) => Promise<Reading<T>>,
-  { clock, signal, restMs = 0, pollIntervalMs = pollMs }: WatchOptions,
+  { clock, signal, restMs = 0, pollIntervalMs = pollMs, retry = new Retry() }: WatchOptions,
 ): AsyncGenerator<WatchEvent<T>> {
-  const retry = new Retry();
   let failure: TransientFailure | undefined;
   const outcomes = blockingQueries<{ reading: Reading<T>; isSame: boolean; index: string }>({
     clock,

@@ -1,8 +1,8 @@
-import { kvGet } from "../client/kv/kv.ts";
-import { ConsulError } from "./errors.ts";
-import type { Exchange } from "./exchange.ts";
-import type { LockOptions } from "./held.ts";
-import type { Session } from "./routes.schema.ts";
+import { kvGet } from "../../client/kv/kv.ts";
+import { ConsulError } from "../errors.ts";
+import type { Exchange } from "../exchange.ts";
+import type { LockOptions } from "../held.ts";
+import type { Session } from "../routes.schema.ts";
 
 const lookup = { timeoutMs: 5_000, retries: 0 };
 

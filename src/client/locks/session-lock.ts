@@ -1,0 +1,210 @@
+/**
+ * Acquires, holds and releases a lock of any `LockProtocol` with a session of its own.
+ *
+ * With an `OutagePolicy`, the holder's signal aborts before the servers can grant the lock to another session. Until
+ * then the holder outlasts outages, and a waiter keeps waiting.
+ */
+import { backoffMs } from "../../lib/async/backoff.ts";
+import { pause } from "../../lib/async/pause.ts";
+import { ProconsulError } from "../../lib/errors.ts";
+import { parseGoDurationMs } from "../../lib/go/duration.ts";
+import { RequestTimeout } from "../http/request-timeout.ts";
+import { LockHold, type Acquisition } from "./lock-hold.ts";
+import { isInvalidSession, isOutage } from "./outage.ts";
+import { safeTimeOf, type SafeTime } from "./safe-time.ts";
+import { RenewedSession, unlessItFails } from "./session.ts";
+import {
+  LockError,
+  wrapLockError,
+  type LockOptions,
+  type LockProtocol,
+  type SharedLock,
+} from "./shared-lock.ts";
+
+const defaultTtl = "15s";
+const defaultLockDelay = "15s";
+/** Maximum blocking time of one attempt. */
+const blockingWaitMs = 15_000;
+/** Timeout of a request, in addition to its blocking time. Exceeds the servers' 7 s wait for a leader. */
+const responseMs = 10_000;
+/** Poll intervals during a lock delay, whose end triggers no notification. */
+const lockDelayBackoff = { firstMs: 25, maxMs: 2_000 };
+/** Three quarters of the safe time remain when an outage begins. */
+const renewalsPerSafeTime = 4;
+
+/** State of one call of `acquire`. */
+interface Contention {
+  readonly stop: AbortSignal;
+  session: RenewedSession | undefined;
+  index: string;
+  refusalCount: number;
+}
+
+export class SessionLock implements SharedLock {
+  readonly #protocol: LockProtocol;
+  readonly #options: LockOptions;
+  #hold: LockHold | undefined;
+
+  constructor(protocol: LockProtocol, options: LockOptions) {
+    this.#protocol = protocol;
+    this.#options = options;
+  }
+
+  get token(): number | undefined {
+    return this.#hold?.acquisition.token;
+  }
+
+  checkDeadline(): void {
+    this.#hold?.checkDeadline();
+  }
+
+  async acquire(stop: AbortSignal): Promise<AbortSignal | undefined> {
+    this.#checkFree();
+    // A failure of the first request is not retried: a wrong address must not look like a taken lock.
+    const session = await this.#openSession();
+    const contention: Contention = { stop, session, index: "0", refusalCount: 0 };
+    let acquisition: Acquisition | undefined;
+    try {
+      acquisition = await this.#contend(contention);
+    } finally {
+      if (acquisition === undefined) await this.#withdraw(contention);
+    }
+    if (acquisition === undefined) return undefined;
+    this.#hold = new LockHold(this.#options, this.#protocol, acquisition);
+    return this.#hold.lost;
+  }
+
+  async release(): Promise<void> {
+    const hold = this.#hold;
+    if (hold === undefined) throw new LockError(`${this.#protocol.noun} not held`);
+    this.#hold = undefined;
+    await hold.stop();
+    const { session } = hold.acquisition;
+    try {
+      await this.#release(session, this.#options.outages?.releaseMs ?? 0);
+    } finally {
+      await session.end();
+    }
+  }
+
+  async destroy(): Promise<"removed" | "in-use"> {
+    this.#checkFree();
+    return this.#protocol.destroy();
+  }
+
+  #checkFree(): void {
+    if (this.#hold !== undefined) throw new LockError(`${this.#protocol.noun} already held`);
+  }
+
+  #safeTime(): SafeTime {
+    const { ttl = defaultTtl, lockDelay = defaultLockDelay, outages } = this.#options;
+    const ttlMs = parseGoDurationMs(ttl);
+    if (ttlMs <= 0) throw new LockError("the session's TTL must be positive");
+    if (outages === undefined) return { safeMs: ttlMs, allowsNodeChecks: true };
+    const lockDelayMs = this.#protocol.hasLockDelay ? parseGoDurationMs(lockDelay) : 0;
+    return safeTimeOf({ ttlMs, lockDelayMs, stopMs: outages.stopMs });
+  }
+
+  async #openSession(): Promise<RenewedSession> {
+    const options = this.#options;
+    const { safeMs, allowsNodeChecks } = this.#safeTime();
+    const { behavior } = this.#protocol;
+    const wanted = {
+      name: options.sessionName,
+      ttl: options.ttl ?? defaultTtl,
+      lockDelay: options.lockDelay,
+      hasNodeChecks: allowsNodeChecks && options.outages?.hasFailover !== true,
+      ...(behavior === undefined ? {} : { behavior }),
+    };
+    using timeout = this.#timeout();
+    const renewing = { intervalMs: safeMs / renewalsPerSafeTime, signal: timeout.signal };
+    return await wrapLockError("failed to create session", RenewedSession.open(options, wanted, renewing));
+  }
+
+  /** Repeats attempts until one succeeds; `undefined` on cancellation or timeout. */
+  async #contend(contention: Contention): Promise<Acquisition | undefined> {
+    const { clock, tryMs = Infinity, outages } = this.#options;
+    const { stop } = contention;
+    const endMs = clock.monotonicMs() + tryMs;
+    const leftMs = (): number => endMs - clock.monotonicMs();
+    for (let failureCount = 0; !stop.aborted;) {
+      let delayMs: number;
+      try {
+        const outcome = await this.#attempt(
+          contention,
+          Math.min(this.#protocol.waitMsMax ?? blockingWaitMs, leftMs()),
+        );
+        if (typeof outcome !== "number") return outcome;
+        delayMs = outcome;
+        failureCount = 0;
+      } catch (error) {
+        if (stop.aborted && error instanceof ProconsulError) return undefined;
+        if (outages === undefined || !(error instanceof ProconsulError)) throw error;
+        if (isInvalidSession(error)) await this.#dropSession(contention);
+        else if (!isOutage(error) || leftMs() <= 0) throw error;
+        else if (contention.session?.gone.aborted !== true) outages.onRetry?.(error);
+        contention.index = "0";
+        delayMs = outages.retryMs(failureCount);
+        failureCount += 1;
+      }
+      if (leftMs() <= 0) return undefined;
+      if (delayMs > 0) await pause(clock, Math.min(delayMs, leftMs()), stop);
+    }
+    return undefined;
+  }
+
+  /** Returns the acquisition, or the delay before the next attempt. */
+  async #attempt(contention: Contention, waitMs: number): Promise<Acquisition | number> {
+    if (contention.session?.gone.aborted === true) await this.#dropSession(contention);
+    const session = (contention.session ??= await this.#openSession());
+    using timeout = this.#timeout(contention.stop, Math.max(0, waitMs));
+    const outcome = await this.#protocol.attempt(session.id, {
+      index: contention.index,
+      waitMs,
+      signal: timeout.signal,
+    });
+    contention.index = outcome.kind === "taken" ? outcome.index : "0";
+    if (outcome.kind === "held") {
+      const { safeMs } = this.#safeTime();
+      // After an outage or a pause, the grant may be older than the safe time.
+      if (session.unconfirmedMs > safeMs / 2) await session.renew();
+      const isSafe = !session.gone.aborted && session.unconfirmedMs < safeMs;
+      return isSafe ? { session, token: outcome.token, safeMs } : 0;
+    }
+    const isDelayed = outcome.kind === "refused" && outcome.retry === "later";
+    contention.refusalCount = isDelayed ? contention.refusalCount + 1 : 0;
+    return isDelayed ? backoffMs(lockDelayBackoff, contention.refusalCount - 1) : 0;
+  }
+
+  async #dropSession(contention: Contention): Promise<void> {
+    await contention.session?.end();
+    contention.session = undefined;
+    contention.index = "0";
+  }
+
+  /** Releases first, since destroying a session that was just granted the lock would start a lock delay. */
+  async #withdraw({ session }: Contention): Promise<void> {
+    if (session === undefined) return;
+    await unlessItFails(this.#release(session, 0));
+    await session.end();
+  }
+
+  async #release(session: RenewedSession, retryForMs: number): Promise<void> {
+    const { clock, outages } = this.#options;
+    const endMs = clock.monotonicMs() + retryForMs;
+    for (let retry = 0; !session.gone.aborted; retry += 1) {
+      try {
+        using timeout = this.#timeout();
+        return await this.#protocol.release(session.id, timeout.signal);
+      } catch (error) {
+        const leftMs = endMs - clock.monotonicMs();
+        if (outages === undefined || !isOutage(error) || leftMs <= 0) throw error;
+        await pause(clock, Math.min(outages.retryMs(retry), leftMs));
+      }
+    }
+  }
+
+  #timeout(stop = new AbortController().signal, waitMs = 0): RequestTimeout {
+    return new RequestTimeout(this.#options.clock, stop, waitMs + responseMs);
+  }
+}

@@ -1,0 +1,232 @@
+/**
+ * Chooses the agent for each request, and fails over.
+ *
+ * All requests go to the current agent until it refuses or drops a connection, misses a ping or has no leader. A failed
+ * request is sent to the next agent only if it is repeatable or was certainly not received.
+ */
+import { UnsupportedError } from "../../client/http/errors.ts";
+import { readAll, readText } from "../../client/http/http-client.ts";
+import { RequestTimeout } from "../../client/http/request-timeout.ts";
+import type { HttpReply, HttpRequest } from "../../client/http/transport.ts";
+import { must } from "../../lib/assert.ts";
+import type { Clock } from "../../lib/clock.ts";
+import { NetworkError } from "../../lib/errors/network-error.ts";
+import { ConsulError } from "../errors.ts";
+import { systemErrorOf } from "../failures.ts";
+import type { ConnectionEvents } from "../options.ts";
+import { notify } from "../runtime.ts";
+import type { AgentLink } from "./agent-link.ts";
+import { isNodeBound, isRepeatable, isUnsent, needsCoordination } from "./request-kinds.ts";
+
+interface Agent {
+  readonly link: AgentLink;
+  /** `undefined` before the first request. */
+  isUp: boolean | undefined;
+  /** Requests that await a response. The value cancels one that another agent can take. */
+  readonly pending: Map<HttpRequest, (() => void) | undefined>;
+  /** Set from the scheduling of a ping to its outcome. */
+  isPinging: boolean;
+  /** Time at which the agent last showed that it knows the coordination parameters. */
+  probedMs: number;
+}
+
+type Listeners = { readonly [Name in keyof ConnectionEvents]: Set<(event: ConnectionEvents[Name]) => void> };
+
+const pingTimeoutMsDefault = 2_000;
+/** An agent may be replaced by an older one at the same address. */
+const probeCacheMs = 5_000;
+const errorBytesMax = 1024 * 1024;
+
+export class AgentPool {
+  readonly listeners: Listeners = { connect: new Set(), disconnect: new Set(), failover: new Set() };
+  readonly #agents: readonly Agent[];
+  readonly #clock: Clock;
+  readonly #pingTimeoutMs: number;
+  #current = 0;
+
+  constructor(
+    links: readonly AgentLink[],
+    deps: { readonly clock: Clock; readonly pingTimeoutMs: number | undefined },
+  ) {
+    this.#agents = links.map((link) => ({
+      link,
+      isUp: undefined,
+      pending: new Map(),
+      isPinging: false,
+      probedMs: -Infinity,
+    }));
+    this.#clock = deps.clock;
+    this.#pingTimeoutMs = deps.pingTimeoutMs ?? pingTimeoutMsDefault;
+  }
+
+  get current(): AgentLink {
+    return this.#at(this.#current).link;
+  }
+
+  get hasFailover(): boolean {
+    return this.#agents.length > 1;
+  }
+
+  /** Names the agents for error messages. */
+  get hosts(): string {
+    return this.#agents.map(({ link }) => link.address.host).join(", ");
+  }
+
+  linkFor(target: string): AgentLink {
+    return isNodeBound(target) ? this.#at(0).link : this.current;
+  }
+
+  /** Tries each agent at most once. Rejects like `HttpTransport.send`, or with `UnsupportedError`. */
+  async send(given: HttpRequest): Promise<HttpReply> {
+    const { body, signal } = given;
+    // A stream can be sent only once.
+    const request =
+      body === undefined || body instanceof Uint8Array ? given : { ...given, body: await readAll(body) };
+    const isBound = isNodeBound(request.target);
+    const first = isBound ? 0 : this.#current;
+    for (let tried = 1; ; tried += 1) {
+      const agent = this.#at(first + tried - 1);
+      let isSent = false;
+      try {
+        const refusal = needsCoordination(request) ? await this.#probe(agent, request) : undefined;
+        isSent = true;
+        return refusal ?? (await this.#exchange(agent, request));
+      } catch (error) {
+        if (!(error instanceof NetworkError) || signal?.aborted === true) throw error;
+        const isSafe = !isSent || isUnsent(error) || isRepeatable(request);
+        if (isBound || !isSafe || tried === this.#agents.length) throw error;
+      }
+    }
+  }
+
+  /** Returns the probe's response if it is an error, which then stands for the response to the request. */
+  async #probe(agent: Agent, request: HttpRequest): Promise<HttpReply | undefined> {
+    const nowMs = this.#clock.monotonicMs();
+    if (nowMs - agent.probedMs < probeCacheMs) return undefined;
+    // A current agent refuses by itself what the servers of any datacenter lack.
+    const reply = await this.#exchange(agent, {
+      ...request,
+      method: "GET",
+      target: "/v1/status/coordination",
+      body: undefined,
+    });
+    if (![200, 404, 501].includes(reply.status)) return reply;
+    const text = await readText(reply.body);
+    if (reply.status !== 501 && text.trim() !== "true")
+      throw new UnsupportedError(
+        `the agent at ${agent.link.address.host} lacks this feature: it requires a current Proconsul`,
+      );
+    agent.probedMs = nowMs;
+    return undefined;
+  }
+
+  async #exchange(agent: Agent, request: HttpRequest): Promise<HttpReply> {
+    try {
+      const reply = await (this.hasFailover ? this.#supervised(agent, request) : agent.link.send(request));
+      this.#markUp(agent);
+      return this.hasFailover && reply.status === 500 ? await this.#checkLeader(agent, reply) : reply;
+    } catch (error) {
+      if (error instanceof NetworkError && request.signal?.aborted !== true) this.#markDown(agent, error);
+      throw error;
+    }
+  }
+
+  /** Pings the agent while the response is outstanding. A slow or blocking request alone proves nothing. */
+  async #supervised(agent: Agent, request: HttpRequest): Promise<HttpReply> {
+    const link = new RequestTimeout(this.#clock, request.signal ?? new AbortController().signal);
+    const canMove = isRepeatable(request) && !isNodeBound(request.target);
+    agent.pending.set(request, canMove ? link.end : undefined);
+    this.#schedulePing(agent);
+    try {
+      const reply = await agent.link.send({ ...request, signal: link.signal });
+      return { ...reply, body: endingWith(reply.body, link) };
+    } catch (error) {
+      link.end();
+      throw error;
+    } finally {
+      agent.pending.delete(request);
+    }
+  }
+
+  #schedulePing(agent: Agent): void {
+    if (agent.isPinging || agent.pending.size === 0) return;
+    agent.isPinging = true;
+    this.#clock.after(this.#pingTimeoutMs / 2, () => void this.#ping(agent));
+  }
+
+  async #ping(agent: Agent): Promise<void> {
+    const [sample] = agent.pending.keys();
+    try {
+      if (sample === undefined) return;
+      using timeout = new RequestTimeout(this.#clock, new AbortController().signal, this.#pingTimeoutMs);
+      const { headers } = sample;
+      // Any status will do.
+      const ping = {
+        method: "GET",
+        target: "/v1/agent/version",
+        headers,
+        body: undefined,
+        signal: timeout.signal,
+      };
+      await readAll((await agent.link.send(ping)).body);
+    } catch (cause) {
+      this.#markDown(agent, new Error(`no response to a ping in ${this.#pingTimeoutMs} ms`, { cause }));
+      for (const cancel of agent.pending.values()) cancel?.();
+    } finally {
+      agent.isPinging = false;
+      this.#schedulePing(agent);
+    }
+  }
+
+  /** Leaves an agent that is cut off from the servers. */
+  async #checkLeader(agent: Agent, reply: HttpReply): Promise<HttpReply> {
+    const bytes = await readAll(reply.body, errorBytesMax);
+    if (
+      /No cluster leader|No known Consul servers|rpc error getting client/u.test(
+        new TextDecoder().decode(bytes),
+      )
+    )
+      this.#leave(agent);
+    return { ...reply, body: once(bytes) };
+  }
+
+  #markUp(agent: Agent): void {
+    if (agent.isUp !== true) this.#emit("connect", { address: agent.link.address.text });
+    agent.isUp = true;
+  }
+
+  #markDown(agent: Agent, cause: Error): void {
+    const { text: address, host } = agent.link.address;
+    if (agent.isUp !== false) {
+      const code = systemErrorOf(cause) ?? "NETWORK_ERROR";
+      const error = new ConsulError(`${host}: ${cause.message}`, { code, retryable: true, cause });
+      this.#emit("disconnect", { address, error });
+    }
+    agent.isUp = false;
+    agent.probedMs = -Infinity;
+    this.#leave(agent);
+  }
+
+  #leave(agent: Agent): void {
+    if (!this.hasFailover || agent !== this.#at(this.#current)) return;
+    this.#current = (this.#current + 1) % this.#agents.length;
+    this.#emit("failover", { from: agent.link.address.text, to: this.current.address.text });
+  }
+
+  #emit<Name extends keyof ConnectionEvents>(name: Name, event: ConnectionEvents[Name]): void {
+    for (const listener of this.listeners[name]) notify(listener, event);
+  }
+
+  #at(position: number): Agent {
+    return must(this.#agents[position % this.#agents.length], "a pool has an agent");
+  }
+}
+
+async function* endingWith(body: AsyncIterable<Uint8Array>, link: Disposable): AsyncGenerator<Uint8Array> {
+  using _ending = link;
+  yield* body;
+}
+
+async function* once(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
+  yield bytes;
+}

@@ -1,0 +1,28 @@
+/** Classifies requests and failures for failover. */
+import type { HttpRequest } from "../../client/http/transport.ts";
+import { systemErrorOf } from "../failures.ts";
+
+/** Routes that read or change the state of the agent itself. */
+export function isNodeBound(target: string): boolean {
+  return target.startsWith("/v1/agent/");
+}
+
+/** Reports whether a second delivery has the same effect and the same response as the first. */
+export function isRepeatable({ method, target }: HttpRequest): boolean {
+  return (
+    method === "GET" ||
+    /^\/v1\/(?:session\/(?:renew|destroy)|queue\/claim)\//u.test(target) ||
+    /^\/v1\/(?:kv\/.*[?&]queue|barrier\/.*[?&]round)=/u.test(target)
+  );
+}
+
+/** Reports whether an older agent would ignore a parameter of the request, and write the key instead. */
+export function needsCoordination({ method, target }: HttpRequest): boolean {
+  return method === "PUT" && /^\/v1\/kv\/.*[?&](?:add|sequence|queue|shared|limit)=/u.test(target);
+}
+
+/** Reports whether a failure happened before the agent could have received anything. */
+export function isUnsent(error: unknown): boolean {
+  const code = systemErrorOf(error);
+  return code === "ECONNREFUSED" || code === "ENOTFOUND";
+}

@@ -1,0 +1,136 @@
+/** Waits for a lock of any kind, and gives it the library's signals, errors and timeouts. */
+import { RequestTimeout } from "../../client/http/request-timeout.ts";
+import {
+  LockError,
+  type LockOptions as SharedOptions,
+  type SharedLock,
+} from "../../client/locks/shared-lock.ts";
+import { pause } from "../../lib/async/pause.ts";
+import { renderGoDurationMs } from "../../lib/go/duration.ts";
+import { ConsulError } from "../errors.ts";
+import type { Exchange } from "../exchange.ts";
+import { consulErrorOf, toConsulError, type Call } from "../failures.ts";
+import type { LockOptions, SemaphoreSlot } from "../held.ts";
+import { callerSignal, clock, notify } from "../runtime.ts";
+
+export interface Wanted {
+  /** Begins error messages, such as `the lock jobs/a`. */
+  readonly name: string;
+  open(options: SharedOptions): SharedLock;
+  explainTimeout(): string | Promise<string>;
+}
+
+/** Time beyond `waitMs` for the agent to respond, so that `waitMs: 0` makes one full attempt. */
+const responseGraceMs = 10_000;
+/** Time for a cancelled acquisition to destroy its session before the call rejects. */
+const cleanupGraceMs = 500;
+const releaseMs = 15_000;
+
+/** Rejects with `TIMEOUT` when `waitMs` elapses. */
+export async function acquire(
+  exchange: Exchange,
+  wanted: Wanted,
+  options: LockOptions,
+): Promise<SemaphoreSlot> {
+  const { signal, waitMs = 0 } = options;
+  const call = exchange.call(wanted.name);
+  signal?.throwIfAborted();
+  try {
+    const lock = wanted.open(sharedOptions(exchange, call, options));
+    const lost = await acquireInTime(lock, options);
+    if (lost !== undefined) return slotOf(lock, lost, call);
+  } catch (error) {
+    throw toConsulError(error, call);
+  }
+  signal?.throwIfAborted();
+  const message = `${call.name}: not acquired within ${waitMs} ms: ${await wanted.explainTimeout()}`;
+  throw new ConsulError(message, { code: "TIMEOUT", retryable: true });
+}
+
+/**
+ * Calls `check` before each read of the signal's state. After the process was paused or its event loop was blocked,
+ * the holder's code may run before the overdue timer that aborts the signal.
+ */
+export function checkedOnRead(signal: AbortSignal, check: () => void): AbortSignal {
+  const isAborted = (): boolean => {
+    check();
+    return Reflect.get(Object.getPrototypeOf(signal) as AbortSignal, "aborted", signal);
+  };
+  const throwIfAborted = (): void => {
+    if (isAborted()) throw signal.reason;
+  };
+  return Object.defineProperties(signal, {
+    aborted: { get: isAborted },
+    throwIfAborted: { value: throwIfAborted },
+  });
+}
+
+function slotOf(lock: SharedLock, lost: AbortSignal, call: Call): SemaphoreSlot {
+  const ended = new AbortController();
+  const end = (): void => {
+    const cause: unknown = lost.reason;
+    if (!(cause instanceof LockError)) return ended.abort();
+    const message = `${call.name} was lost: ${cause.message}`;
+    ended.abort(new ConsulError(message, { code: "LOCK_LOST", retryable: true, cause }));
+  };
+  if (lost.aborted) end();
+  lost.addEventListener("abort", end);
+  let released: Promise<void> | undefined;
+  const release = (): Promise<void> => (released ??= releaseLock(lock, lost, call));
+  const signal = checkedOnRead(ended.signal, () => lock.checkDeadline());
+  return { signal, fencingToken: lock.token, release, [Symbol.asyncDispose]: release };
+}
+
+/** Like `lock.acquire`, but also ends if the agent hangs. A lock that is acquired after that is released. */
+async function acquireInTime(
+  lock: SharedLock,
+  { signal, waitMs }: LockOptions,
+): Promise<AbortSignal | undefined> {
+  const limitMs = waitMs === undefined ? undefined : waitMs + responseGraceMs;
+  using stop = new RequestTimeout(clock, callerSignal({ signal }), limitMs);
+  const acquiring = lock.acquire(stop.signal);
+  const settled = new AbortController();
+  const abandoned = new Promise<"abandoned">((resolve) => {
+    const start = (): void =>
+      void pause(clock, cleanupGraceMs, settled.signal).then(() => resolve("abandoned"));
+    stop.signal.addEventListener("abort", start);
+  });
+  const outcome = await Promise.race([acquiring, abandoned]).finally(() => settled.abort());
+  if (outcome !== "abandoned") return outcome;
+  // After a failure, the session expires on its own.
+  acquiring.then((lost) => (lost === undefined ? undefined : lock.release())).catch(() => undefined);
+  return undefined;
+}
+
+/** Releases the lock, ignoring errors if it was already lost. */
+async function releaseLock(lock: SharedLock, lost: AbortSignal, call: Call): Promise<void> {
+  const wasLost = lost.aborted;
+  try {
+    await lock.release();
+  } catch (error) {
+    if (!wasLost) throw toConsulError(error, call);
+  }
+}
+
+function sharedOptions(exchange: Exchange, call: Call, options: LockOptions): SharedOptions {
+  const { name = "proconsul/client", waitMs, value, ttlMs, lockDelayMs, onError } = options;
+  return {
+    client: exchange.client(options),
+    clock,
+    sessionName: name,
+    tryMs: waitMs,
+    monitorRetryCount: undefined,
+    outages: {
+      stopMs: 0,
+      releaseMs,
+      hasFailover: exchange.agents.hasFailover,
+      retryMs: (retry) => exchange.retryMs(retry),
+      onRetry: (error) => notify(onError, consulErrorOf(error, call)),
+    },
+    ...(value === undefined
+      ? {}
+      : { value: typeof value === "string" ? new TextEncoder().encode(value) : value }),
+    ...(ttlMs === undefined ? {} : { ttl: renderGoDurationMs(ttlMs) }),
+    ...(lockDelayMs === undefined ? {} : { lockDelay: renderGoDurationMs(lockDelayMs) }),
+  };
+}

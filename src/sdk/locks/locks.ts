@@ -1,0 +1,98 @@
+/** Locks and semaphores, compatible with the CLI and Consul's Go client, so all exclude each other. */
+import { keyLock } from "../../client/locks/key-lock.ts";
+import { semaphoreSlot } from "../../client/locks/semaphore.ts";
+import { must } from "../../lib/assert.ts";
+import { pause } from "../../lib/async/pause.ts";
+import { ConsulError } from "../errors.ts";
+import type { Exchange } from "../exchange.ts";
+import type { HeldLock, LeadOptions, LockOptions, SemaphoreSlot } from "../held.ts";
+import { toKey } from "../keys.ts";
+import { callerSignal, clock } from "../runtime.ts";
+import { acquire, checkedOnRead } from "./acquire.ts";
+import { describeHolder } from "./lock-holder.ts";
+
+const electionRetryMs = 1_000;
+
+export async function acquireLock(exchange: Exchange, name: string, options: LeadOptions): Promise<HeldLock> {
+  const key = toKey(name);
+  const held = await acquire(
+    exchange,
+    {
+      name: `the lock ${key}`,
+      open: (shared) => keyLock(key, shared),
+      explainTimeout: () => describeHolder(exchange, key, options),
+    },
+    options,
+  );
+  return withToken(held);
+}
+
+export function acquireSlot(
+  exchange: Exchange,
+  { prefix, limit }: { readonly prefix: string; readonly limit: number },
+  options: LockOptions,
+): Promise<SemaphoreSlot> {
+  return acquire(
+    exchange,
+    {
+      name: `the semaphore ${prefix}`,
+      open: (shared) => semaphoreSlot({ prefix: toKey(prefix), limit }, shared),
+      explainTimeout: () => `no free slot of ${limit}`,
+    },
+    options,
+  );
+}
+
+function withToken(held: SemaphoreSlot): HeldLock {
+  const fencingToken = must(held.fencingToken, "a lock has a fencing token");
+  return { ...held, fencingToken, fence: fencingToken };
+}
+
+/** Runs `work` and releases the lock. Rejects if the lock was lost meanwhile, since `work` was then not exclusive. */
+export async function runLocked<T>(lock: HeldLock, work: (lock: HeldLock) => T | Promise<T>): Promise<T> {
+  try {
+    const result = await work(lock);
+    lock.signal.throwIfAborted();
+    return result;
+  } finally {
+    // If the agent is unreachable, the session expires on its own.
+    await lock.release().catch(unlessRetryable);
+  }
+}
+
+/** Yields one lock per term as leader, until the signal aborts. */
+export async function* lead(
+  exchange: Exchange,
+  key: string,
+  options: LeadOptions,
+): AsyncGenerator<HeldLock, void, void> {
+  const { onError } = options;
+  const signal = callerSignal(options);
+  const isAborted = (): boolean => signal.aborted;
+  const report = (error: unknown): void => {
+    const transient = unlessRetryable(error);
+    onError?.(transient);
+  };
+  while (!isAborted()) {
+    let term: HeldLock;
+    try {
+      term = await acquireLock(exchange, key, options);
+    } catch (error) {
+      if (!isAborted()) report(error);
+      await pause(clock, electionRetryMs, signal);
+      continue;
+    }
+    try {
+      const either = checkedOnRead(AbortSignal.any([term.signal, signal]), () => void term.signal.aborted);
+      if (!isAborted()) yield { ...term, signal: either };
+    } finally {
+      await term.release().catch(report);
+    }
+  }
+}
+
+/** Returns a transient error, and throws any other. */
+function unlessRetryable(error: unknown): ConsulError {
+  if (error instanceof ConsulError && error.retryable) return error;
+  throw error;
+}
