@@ -29,6 +29,10 @@ export interface CliFiles {
   read(path: string): Promise<Uint8Array>;
   /** Lists all files under a directory recursively, sorted. */
   listTree(path: string): Promise<readonly string[]>;
+  /** Lists the names in a directory, sorted. */
+  listDirectory(path: string): Promise<readonly string[]>;
+  /** Follows all symbolic links, and returns the absolute path and what is there. */
+  resolve(path: string): Promise<{ readonly path: string; readonly kind: "file" | "directory" | "other" }>;
   /** Opens for reading in chunks; the file is known to exist when this resolves. */
   stream(path: string): Promise<AsyncIterable<Uint8Array>>;
   /** Creates or truncates a file, writes it and fsyncs. The mode is owner-only unless `options` override it. */

@@ -42,4 +42,9 @@ export const kvCommands: readonly RegistryEntry[] = [
     synopsis: "Restores an earlier version of a key",
     load: async () => (await import("./commands/kv/revert.ts")).kvRevertCommand,
   },
+  {
+    name: "kv sync",
+    synopsis: "Makes a prefix equal to a directory",
+    load: async () => (await import("./commands/kv/sync.ts")).kvSyncCommand,
+  },
 ];

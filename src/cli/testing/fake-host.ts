@@ -166,6 +166,11 @@ function fakeFiles({ files, modes, folders }: FakeDisk): CliHost["files"] {
       for (const name of files.keys()) if (name.startsWith(`${path}/`)) files.delete(name);
     },
     listTree: async (path) => [...files.keys()].filter((name) => name.startsWith(`${path}/`)),
+    listDirectory: async (path) => {
+      const below = [...files.keys()].filter((name) => name.startsWith(path));
+      return [...new Set(below.map((name) => name.slice(path.length).split("/")[0] ?? ""))].sort();
+    },
+    resolve: async (path) => ({ path, kind: files.has(path) ? "file" : "directory" }),
     stream: async (path) => once(await read(path)),
     write: async (path, chunks, options) => {
       files.set(path, await collect(chunks));

@@ -6,7 +6,18 @@
  */
 import { randomBytes } from "node:crypto";
 import { createReadStream, existsSync, readFileSync, realpathSync } from "node:fs";
-import { access, appendFile, mkdir, open, readdir, readFile, rename, rm, stat } from "node:fs/promises";
+import {
+  access,
+  appendFile,
+  mkdir,
+  open,
+  readdir,
+  readFile,
+  realpath,
+  rename,
+  rm,
+  stat,
+} from "node:fs/promises";
 import { once } from "node:events";
 import { constants } from "node:os";
 import { dirname, join } from "node:path";
@@ -105,6 +116,12 @@ const files: CliFiles = {
       .filter((entry) => !entry.isDirectory())
       .map((entry) => join(entry.parentPath, entry.name))
       .sort(),
+  listDirectory: async (path) => (await named("open", path, readdir(path))).sort(),
+  resolve: async (path) => {
+    const found = await named("stat", path, stat(path));
+    if (!found.isFile() && !found.isDirectory()) return { path, kind: "other" };
+    return { path: await named("stat", path, realpath(path)), kind: found.isFile() ? "file" : "directory" };
+  },
   stream: openStream,
   write: writeStream,
   rename: async (from, to) => {

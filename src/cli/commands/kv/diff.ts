@@ -36,7 +36,8 @@ export function diffVersions(before: KvVersion | undefined, after: KvVersion): r
   return [...lines, ...diffValues(before?.Value ?? new Uint8Array(), after.Value)];
 }
 
-function diffValues(before: Uint8Array, after: Uint8Array): readonly string[] {
+/** Returns the hunks of a unified diff, or one line for values that are binary or too different. */
+export function diffValues(before: Uint8Array, after: Uint8Array): readonly string[] {
   if (sameBytes(before, after)) return [];
   const sizes = `${before.length} and ${after.length} bytes`;
   const [from, to] = [textOf(before), textOf(after)];

@@ -1,7 +1,7 @@
 /** Hides the value of a key with a name such as `password` until it is clicked. */
 import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
-import { looksSecret } from "../../model/keys/secret-names.ts";
+import { looksSecret } from "../../../domain/secret-names.ts";
 import { useText } from "../../parts/ui.ts";
 import { messages } from "../../text/language.ts";
 

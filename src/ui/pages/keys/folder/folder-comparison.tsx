@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 import { kvList, type KvPair } from "../../../../client/kv/kv.ts";
 import type { Source } from "../../../data/live.ts";
 import { compareFolders, type KeyDifference } from "../../../model/keys/folders.ts";
-import { looksSecret } from "../../../model/keys/secret-names.ts";
+import { looksSecret } from "../../../../domain/secret-names.ts";
 import { useLive } from "../../../parts/hooks/use-live.ts";
 import { Loaded } from "../../../parts/loaded.tsx";
 import { useText, useUi } from "../../../parts/ui.ts";

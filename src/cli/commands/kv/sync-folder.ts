@@ -1,0 +1,55 @@
+/** Reads the files of a folder for `kv sync`. */
+import { FileError } from "../../../lib/errors/file-error.ts";
+import { isLeftoverFile } from "../../../lib/leftover-file.ts";
+import { escapeInline } from "../../../lib/text/characters.ts";
+import type { CliFiles } from "../../host.ts";
+
+/** Far above any limit of the servers. Bounds the memory that a wrong DIR takes. */
+const totalBytesMax = 256 * 1024 * 1024;
+
+/** Reports whether a relative path is skipped: `.git` and editors' leftovers always, other hidden names by default. */
+export function isExcluded(path: string, includesHidden: boolean): boolean {
+  return path
+    .split("/")
+    .some((name) => name === ".git" || isLeftoverFile(name) || (!includesHidden && name.startsWith(".")));
+}
+
+/**
+ * Returns the bytes of each file by its relative path. Follows symbolic links within the folder. A link to the outside
+ * rejects with `FileError`, since a commit could otherwise publish any file of the machine that runs the command.
+ */
+export async function readFolder(
+  files: CliFiles,
+  folder: string,
+  includesHidden: boolean,
+): Promise<ReadonlyMap<string, Uint8Array>> {
+  const root = await files.resolve(folder);
+  if (root.kind !== "directory") throw new FileError(`${escapeInline(folder)} is not a directory`);
+  const inside = root.path.replace(/\/?$/u, "/");
+  const found = new Map<string, Uint8Array>();
+  let totalBytes = 0;
+  const walk = async (prefix: string, ancestors: readonly string[]): Promise<void> => {
+    for (const name of await files.listDirectory(inside + prefix)) {
+      if (isExcluded(name, includesHidden)) continue;
+      const path = prefix + name;
+      const refusal = (reason: string): FileError => new FileError(`${escapeInline(path)} ${reason}`);
+      if (/[\p{Cc}\ufffd]/u.test(name))
+        throw refusal("cannot be a key: its name has a control character or is not UTF-8");
+      const target = await files.resolve(inside + path);
+      if (ancestors.includes(target.path)) throw refusal("is a link to a directory that contains it");
+      if (!target.path.startsWith(inside)) throw refusal("is a link that leaves the directory");
+      if (target.path.slice(inside.length).split("/").includes(".git")) throw refusal("is a link into .git");
+      if (target.kind === "other") throw refusal("is a device, pipe or socket");
+      if (target.kind === "directory") {
+        await walk(`${path}/`, [...ancestors, target.path]);
+        continue;
+      }
+      totalBytes += (await files.size(target.path)) ?? 0;
+      if (totalBytes > totalBytesMax)
+        throw refusal(`takes the directory over ${totalBytesMax / 2 ** 20} MiB`);
+      found.set(path, await files.read(target.path));
+    }
+  };
+  await walk("", [root.path]);
+  return found;
+}
