@@ -202,6 +202,7 @@ export interface LimitsConfig {
   readonly grpcMaxConnsPerClient: number | undefined;
   readonly httpsHandshakeTimeoutMs: number;
   readonly kvMaxValueSize: number;
+  readonly txnMaxOps: number;
   readonly txnMaxReqLen: number;
   readonly rpcClientTimeoutMs: number;
   readonly rpcHandshakeTimeoutMs: number;

@@ -9,6 +9,7 @@
 import { assert } from "../lib/assert.ts";
 import type { StateMachine } from "../ports/consensus.ts";
 import { DecodeError } from "../lib/errors.ts";
+import { markLogResumed, markSnapshotLoaded } from "../state/kv/revisions.ts";
 import { StateStore } from "../state/store/store.ts";
 import { MsgpackReader } from "../wire/msgpack/reader.ts";
 import { MsgpackWriter } from "../wire/msgpack/writer.ts";
@@ -35,6 +36,8 @@ export class Fsm implements StateMachine {
   readonly #gaps = new Map<number, number>();
   #gapListener: (type: number) => void = () => undefined;
   #appliedIndex = 0;
+  /** True from a restore until the next command. */
+  #isRestored = false;
 
   constructor(store: StateStore, commands: readonly AnyCommand[], parts: readonly SnapshotPart[]) {
     this.#store = store;
@@ -55,6 +58,8 @@ export class Fsm implements StateMachine {
   apply(logIndex: number, bytes: Uint8Array, decoded?: unknown): unknown {
     const index = Math.max(logIndex, this.#appliedIndex + 1);
     this.#appliedIndex = index;
+    if (this.#isRestored) markLogResumed(this.#store, index);
+    this.#isRestored = false;
     const type = bytes[0] ?? 0;
     const command = this.#commands.get(type & ~ignoreUnknownTypeFlag);
     if (command === undefined) {
@@ -111,10 +116,12 @@ export class Fsm implements StateMachine {
         if ("put" in record) record.put(fresh, record.codec.decode(reader), LastIndex);
         else record.putAll(fresh, followingRecords(reader, record));
       }
+      markSnapshotLoaded(fresh);
     });
     return () => {
       replace();
       this.#appliedIndex = LastIndex;
+      this.#isRestored = true;
     };
   }
 

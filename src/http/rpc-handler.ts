@@ -66,8 +66,13 @@ function isQuery({ method: { kind, reply } }: RpcBinding): boolean {
   return kind === "read" && Object.hasOwn(reply.zero ?? {}, "KnownLeader");
 }
 
-function httpErrorOf(
-  { errors = {}, notFound, unsupported = unsupportedText }: RpcBinding,
+/** Gives the error of an RPC its declared status. */
+export function httpErrorOf(
+  {
+    errors = {},
+    notFound,
+    unsupported = unsupportedText,
+  }: Pick<RpcBinding, "errors" | "notFound" | "unsupported">,
   error: unknown,
 ): unknown {
   const whole = messageOf(error);

@@ -68,6 +68,8 @@ export interface HttpContext {
   readonly metrics: Metrics;
   readonly kvValueBytesMax: number;
   readonly txnBytesMax: number;
+  /** Default: Consul's limit. */
+  readonly txnOpsMax?: number;
   /** Rejects writes of keys with `..` or `.` segments, which cause path traversal in tools that map keys to files. */
   readonly rejectsKeyTraversal?: boolean;
   /** Rejects writes of keys that begin or end with white space. */

@@ -432,6 +432,7 @@ function httpContext({ deps, log, core, telemetry }: Assembly): AppOptions["cont
     kvValueBytesMax: config.limits.kvMaxValueSize,
     rejectsKeyTraversal: config.http.rejectsKeyTraversal,
     rejectsPaddedKeys: config.http.rejectsPaddedKeys,
+    txnOpsMax: config.limits.txnMaxOps,
     txnBytesMax: config.limits.txnMaxReqLen,
     coordinatesOff: !config.coordinates,
     dnsDomains: dnsDomains(config.dns),

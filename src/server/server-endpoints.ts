@@ -16,6 +16,7 @@ import { intendedUpstreamsEndpoints } from "./endpoints/mesh/intended-upstreams.
 import { intentionEndpoints } from "./endpoints/mesh/intention.ts";
 import { kvFindEndpoints } from "./endpoints/kv/kv-find.ts";
 import { kvHistoryEndpoints } from "./endpoints/kv/kv-history.ts";
+import { kvRangeEndpoints } from "./endpoints/kv/kv-range.ts";
 import { kvEndpoints } from "./endpoints/kv/kv.ts";
 import { meshListEndpoints } from "./endpoints/mesh/mesh-lists.ts";
 import { serviceTopologyEndpoints } from "./endpoints/mesh/service-topology.ts";
@@ -52,6 +53,7 @@ export function serverEndpoints(): readonly AnyEndpoint[] {
     ...kvFindEndpoints(),
     ...kvHistoryEndpoints,
     ...kvEndpoints,
+    ...kvRangeEndpoints,
     ...meshListEndpoints,
     ...serviceTopologyEndpoints,
     ...operatorEndpoints,

@@ -1,4 +1,5 @@
 /** Builds the HTTP, DNS, UI, limits and telemetry configuration. */
+import { defaultTxnOpsMax, txnOpsCeiling } from "../../domain/kv-limits.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { parseIp } from "../../lib/ip.ts";
 import { expandAddressTemplate } from "../address/address-template.ts";
@@ -60,6 +61,9 @@ export function buildLimits(context: BuildContext): LimitsConfig {
   const mode = nonEmpty(settings.text("limits.request_limits.mode")) ?? "disabled";
   const isMode = mode === "disabled" || mode === "permissive" || mode === "enforcing";
   if (!isMode) problems.add(`limits.request_limits.mode: invalid mode: ${JSON.stringify(mode)}`);
+  const txnMaxOps = settings.number("limits.txn_max_ops") ?? defaultTxnOpsMax;
+  if (txnMaxOps < 1 || txnMaxOps > txnOpsCeiling)
+    problems.add(`limits.txn_max_ops must be between 1 and ${txnOpsCeiling}, but is ${txnMaxOps}`);
   return {
     httpMaxConnsPerClient: limit(settings.number("limits.http_max_conns_per_client")),
     httpRatePerClient: rate(settings.number("limits.http_max_rate_per_client")),
@@ -72,6 +76,7 @@ export function buildLimits(context: BuildContext): LimitsConfig {
     grpcMaxConnsPerClient: limit(settings.number("limits.grpc_max_conns_per_client")),
     httpsHandshakeTimeoutMs: durationMs(context, "limits.https_handshake_timeout"),
     kvMaxValueSize: settings.number("limits.kv_max_value_size") ?? 0,
+    txnMaxOps,
     txnMaxReqLen: settings.number("limits.txn_max_req_len") ?? 0,
     rpcClientTimeoutMs: durationMs(context, "limits.rpc_client_timeout"),
     rpcHandshakeTimeoutMs: durationMs(context, "limits.rpc_handshake_timeout"),

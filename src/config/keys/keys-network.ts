@@ -1,4 +1,5 @@
 /** Keys for addresses, ports and listeners. See `KeyRow` for the columns. */
+import { defaultTxnOpsMax, txnOpsCeiling } from "../../domain/kv-limits.ts";
 import { unset, type KeyRow } from "./key-row.ts";
 
 // Hand-formatted table: two lines per key.
@@ -148,6 +149,8 @@ export const networkKeys = [
     "Timeout of the TLS handshake for HTTPS."],
   ["limits.kv_max_value_size", "uint", 524288, "restart", "KVMaxValueSize",
     "Maximum size of a KV value in bytes."],
+  ["limits.txn_max_ops", "uint", defaultTxnOpsMax, "restart", "",
+    `Maximum number of operations in a transaction, or in each part of a conditional one; 1 to ${txnOpsCeiling}.`],
   ["limits.txn_max_req_len", "uint", 524288, "restart", "TxnMaxReqLen",
     "Maximum size of a transaction request in bytes; never below `kv_max_value_size`."],
   ["limits.rpc_client_timeout", "duration", "60s", "reload", "RPCClientTimeout",

@@ -1,4 +1,5 @@
 /** Parses parameters of KV writes. Error messages match Consul's. */
+import { utf8ByteString, type ByteString } from "../../lib/bytes/byte-string.ts";
 import { millisecondNs, parseDuration } from "../../lib/duration.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { parseDecimal, uint64Max } from "../../lib/go/integers.ts";
@@ -19,6 +20,11 @@ export function parseUint64(text: string): bigint {
 export function parseUint(text: string): number {
   const value = parseUint64(text);
   return value > BigInt(Number.MAX_SAFE_INTEGER) ? Number.MAX_SAFE_INTEGER : Number(value);
+}
+
+export function separatorOf(query: QueryParams): ByteString {
+  // Clients still send the legacy misspelling "seperator".
+  return utf8ByteString(query.get(query.has("separator") ? "separator" : "seperator"));
 }
 
 export function missingKey(): HttpError {

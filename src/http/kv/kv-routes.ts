@@ -1,5 +1,5 @@
 /** `/v1/kv/`. Messages, statuses and headers match Consul. */
-import { utf8ByteString, type ByteString } from "../../lib/bytes/byte-string.ts";
+import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { kvApi } from "../../wire/api/keys.ts";
 import { list } from "../../wire/schema/collections.ts";
 import { quoteJsonList } from "../../wire/schema/json-text.ts";
@@ -8,6 +8,7 @@ import { kvsApply, kvsGet, kvsList, kvsListKeys } from "../../wire/rpc/methods.t
 import { DirEntry, type IndexedDirEntries, type KvOp } from "../../wire/structs/kv.ts";
 import { findKeys, isSearch } from "./kv-find.ts";
 import { isHistoryRead, readHistory } from "./kv-history-routes.ts";
+import { isRangeRead, readRange } from "./kv-range.ts";
 import { rawValueResponse } from "./kv-raw.ts";
 import {
   checkBodyLength,
@@ -17,6 +18,7 @@ import {
   parseUint,
   parseUint64,
   refuseConflicts,
+  separatorOf,
 } from "./kv-params.ts";
 import { listResponse } from "../list-response.ts";
 import { readHeaders } from "../read-headers.ts";
@@ -31,6 +33,7 @@ const keysJson = list(byteStr);
 
 function get(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> | HttpResponse {
   const key = decodePath(request.rest);
+  if (isRangeRead(request.query)) return readRange(request, context, key);
   if (isHistoryRead(request.query)) return readHistory(request, context, key);
   if (isSearch(request.query)) return findKeys(request, context, key);
   if (request.query.has("keys")) return getKeys(request, context, key);
@@ -68,10 +71,7 @@ function entriesResponse(
 const renderKeys = (keys: readonly ByteString[]): string => quoteJsonList(keys) ?? keysJson.json(keys);
 
 async function getKeys(request: RoutedRequest, context: HttpContext, key: ByteString): Promise<HttpResponse> {
-  const { query } = request;
-  // Clients still send the legacy misspelling "seperator".
-  const separator = query.get(query.has("separator") ? "separator" : "seperator");
-  const args = { ...readParams(request, context), Prefix: key, Seperator: utf8ByteString(separator) };
+  const args = { ...readParams(request, context), Prefix: key, Seperator: separatorOf(request.query) };
   const reply = await context.rpc.call(kvsListKeys, args, request.signal);
   const headers = readHeaders(reply);
   const shared = reply.Keys ?? [];

@@ -4,6 +4,7 @@
  * Nodes, services and checks are written in full, as in a registration. Unknown fields are rejected. Source: Consul's
  * api/txn.go and txn_endpoint.go.
  */
+import { defaultTxnOpsMax } from "../../domain/kv-limits.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { quoteGoBytes } from "../../lib/go/quote.ts";
 import { inputProblem } from "../../wire/definitions/input-rules.ts";
@@ -21,6 +22,7 @@ import { HttpError } from "../types.ts";
 export interface TxnSettings {
   readonly datacenter: string;
   readonly kvValueBytesMax: number;
+  readonly txnOpsMax?: number;
   readonly rejectsKeyTraversal?: boolean;
   readonly rejectsPaddedKeys?: boolean;
 }
@@ -54,6 +56,7 @@ type Op<Kind extends "Node" | "Service" | "Check"> = NonNullable<TxnOp[Kind]>;
 export function txnOps(body: JsonValue, settings: TxnSettings): readonly TxnOp[] {
   if (body === null) return [];
   if (!isJsonArray(body)) throw jsonMismatch(body, "", "api.TxnOps");
+  checkOpCount(body, settings);
   const ops: TxnOp[] = [];
   for (const item of body) {
     if (item === null) continue;
@@ -63,6 +66,15 @@ export function txnOps(body: JsonValue, settings: TxnSettings): readonly TxnOp[]
     if (op !== undefined) ops.push(op);
   }
   return ops;
+}
+
+/** Throws `HttpError` 413 if a list of a transaction is too long. */
+export function checkOpCount(
+  { length }: readonly unknown[],
+  { txnOpsMax = defaultTxnOpsMax }: TxnSettings,
+): void {
+  if (length > txnOpsMax)
+    throw new HttpError(413, `Transaction contains too many operations (${length} > ${txnOpsMax})`);
 }
 
 /** The first field that is set determines the operation's type. */

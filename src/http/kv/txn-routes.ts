@@ -12,7 +12,6 @@ import { routesOf } from "../table-routes.ts";
 import { txnOps } from "./txn-ops.ts";
 import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
 
-const opsMax = 128;
 const limitHelp = "https://www.consul.io/docs/agent/config/config-files#txn_max_req_len";
 
 async function handle(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
@@ -34,10 +33,6 @@ async function givenOps(request: RoutedRequest, context: HttpContext): Promise<r
   const body = await request.body(bytesMax);
   try {
     const json = parseJson(body);
-    const count = Array.isArray(json) ? json.length : 0;
-    if (count > opsMax) {
-      throw new HttpError(413, `Transaction contains too many operations (${count} > ${opsMax})`);
-    }
     return txnOps(json, context);
   } catch (error) {
     if (error instanceof DecodeError) throw new HttpError(400, `Failed to parse body: ${error.message}`);

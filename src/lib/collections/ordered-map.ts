@@ -85,6 +85,16 @@ export class OrderedMap<V> {
     );
   }
 
+  /** Returns the value of the first key that is not less than `key`. O(log n). */
+  firstFrom(key: string): V | undefined {
+    return this.#tree.getPairOrNextHigher(key)?.[1];
+  }
+
+  /** Returns the value of the last key that is less than `key`. O(log n). */
+  lastBefore(key: string): V | undefined {
+    return this.#tree.nextLowerPair(key)?.[1];
+  }
+
   /** Returns the keys before and after `key`, as far as they exist. O(log n). */
   neighbors(key: string): readonly string[] {
     return [this.#tree.nextLowerKey(key), this.#tree.nextHigherKey(key)].filter((one) => one !== undefined);

@@ -14,6 +14,11 @@ import { defaultHistoryLimits, type HistoryLimits } from "./history-limits.ts";
 /** Memory of a change and its entry, without key and value. */
 const changeOverheadBytes = 320;
 
+/** Counts only the replaced value: the new one is either current, or replaced by a later change. */
+export function changeBytes({ Key, Before }: KeyChange): number {
+  return changeOverheadBytes + Key.length + (Before?.Value?.length ?? 0);
+}
+
 export function isExpired({ Stamp }: KeyChange, { MaxAge }: KeyHistoryRule, nowMs: number): boolean {
   return MaxAge > 0 && Stamp.Time !== 0 && nowMs - Stamp.Time > MaxAge / millisecondNs;
 }
@@ -46,9 +51,8 @@ export class KvHistoryLog extends HistoryLog<KeyChange> {
     return this.limits.totalBytes;
   }
 
-  /** Counts only the replaced value: the new one is either current, or replaced by a later change. */
-  protected bytesOf({ Key, Before }: KeyChange): number {
-    return changeOverheadBytes + Key.length + (Before?.Value?.length ?? 0);
+  protected bytesOf(change: KeyChange): number {
+    return changeBytes(change);
   }
 
   /** Returns the last change's stamp if it is equal, so that a burst of writes retains one object. */

@@ -6,6 +6,7 @@ import type { HistoryLimits } from "./history-limits.ts";
 import { byteLimitedRules, isExpired, type KvHistoryLog } from "./history-log.ts";
 import type { Scope } from "../store/scope.ts";
 import { topic } from "../store/watch.ts";
+import { kvDeletionLog, kvMetadataLog } from "./revision-logs.ts";
 import { kvs, kvHistoryLog } from "./tables.ts";
 
 /** Name of the index of the changes to the history that no KV write accompanies. */
@@ -13,6 +14,9 @@ export const kvHistoryTable = "kv-history";
 export const kvHistoryTopic = topic(kvHistoryTable);
 /** Fires when a change without a time is recorded. */
 export const undatedChangesTopic = topic("kv-history-undated");
+
+/** Size of each revision log, as a share of the history's `MaxTotalBytes`. */
+const revisionLogShare = 1 / 4;
 
 export const noStamp: ChangeStamp = { Time: 0, AccessorID: "", Cause: "" };
 
@@ -26,6 +30,7 @@ export function beginStamp(scope: Scope, index: number, stamp: ChangeStamp | nul
   const history = kvHistoryLog.write(scope);
   if (stamp === null && history.timeMs !== 0) {
     history.replace([]);
+    kvMetadataLog.write(scope).replace([]);
     markChanged(scope, index);
   }
   history.stamp = stamp && history.shared(stamp);
@@ -53,6 +58,21 @@ export function recordChange(scope: Scope, Index: number, Key: ByteString, Befor
   const { stamp: Stamp } = history;
   if (Stamp !== null && history.limits.ruleOf(Key).MaxVersions > 0)
     history.append({ Key, Index, Stamp, Before });
+}
+
+/** Records that only the lock or the TTL of an entry changed. */
+export function recordMetadataChange(scope: Scope, Index: number, Before: DirEntry): void {
+  const { stamp: Stamp, limits } = kvHistoryLog.read(scope);
+  if (Stamp === null || limits.ruleOf(Before.Key).MaxVersions === 0) return;
+  const log = kvMetadataLog.write(scope);
+  log.capacityBytes = limits.totalBytes * revisionLogShare;
+  log.append({ Key: Before.Key, Index, Stamp, Before });
+}
+
+export function recordDeletion(scope: Scope, Index: number, { Key, CreateIndex }: DirEntry): void {
+  const log = kvDeletionLog.write(scope);
+  log.capacityBytes = kvHistoryLog.read(scope).limits.totalBytes * revisionLogShare;
+  log.append({ Key, CreateIndex, Index });
 }
 
 /** Removes all changes of the matching keys. Their current values stay. */
@@ -102,9 +122,16 @@ export function applyHistoryLimits(scope: Scope, index: number, limits: HistoryL
   markChanged(scope, index);
 }
 
-/** Removes the earlier values of the matching keys from the change log, from which streams replay them. */
+/** Removes the earlier values of the matching keys from the metadata log, and from the change log of the streams. */
 function eraseReplaced(scope: Scope, matches: (key: string) => boolean): void {
-  scope.changes.erase((entry) => matches(entry.Key) && kvs.get(scope, entry.Key) !== entry);
+  const log = kvMetadataLog.write(scope);
+  log.replace(log.filter(({ Key }) => !matches(Key)));
+  scope.changes.erase((entry) => matches(entry.Key) && isReplaced(scope, entry));
+}
+
+/** Reports whether a later write has replaced or deleted an entry. The renewal of its TTL does not count. */
+export function isReplaced(scope: Scope, { Key, ModifyIndex }: DirEntry): boolean {
+  return kvs.get(scope, Key)?.ModifyIndex !== ModifyIndex;
 }
 
 /** Returns the history log for a reader that depends on the keys whose changes it reads. */

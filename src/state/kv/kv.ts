@@ -8,7 +8,7 @@ import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { sameBytes } from "../../lib/bytes/same-bytes.ts";
 import type { DirEntry } from "../../wire/structs/kv.ts";
-import { recordChange } from "./history.ts";
+import { recordChange, recordDeletion, recordMetadataChange } from "./history.ts";
 import { addTombstone, deletionFloor, deletionIndex } from "./tombstones.ts";
 import { Refusal } from "../store/refusal.ts";
 import { keySeparator } from "../store/table.ts";
@@ -158,12 +158,14 @@ function write(scope: Scope, index: number, { given, existing, session, lockInde
     ExpiresAt: given.ExpiresAt,
   };
   kvs.replace(scope, { key: entry.Key, index, before: existing, after: entry });
-  if (!hasSameContent) recordChange(scope, index, entry.Key, existing ?? null);
+  if (hasSameContent) recordMetadataChange(scope, index, existing);
+  else recordChange(scope, index, entry.Key, existing ?? null);
   return entry;
 }
 
 function remove(scope: Scope, index: number, entry: DirEntry): void {
   recordChange(scope, index, entry.Key, entry);
+  recordDeletion(scope, index, entry);
   kvs.delete(scope, index, entry.Key);
 }
 

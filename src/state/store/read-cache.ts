@@ -37,7 +37,7 @@ export class ReadCache {
     const dependencies = new WatchSet();
     const value = compute(dependencies);
     assert(!dependencies.isEmpty, "a cached result must have a dependency");
-    const watching = this.#watches.watch(dependencies, () => this.#entries.delete(key));
+    const watching = this.#watches.watchFirst(dependencies, () => this.#entries.delete(key));
     const entry = { value, dependencies, watching };
     // The key has the caller's arguments, which the dependencies repeat.
     this.#entries.set(key, entry, 2 * key.length + dependencies.size * dependencyBytes);

@@ -30,6 +30,13 @@ const searches = {
   summary: flag(`Lists the keys under this prefix without their values; ${searchesPage}.`, found),
 } as const;
 
+const ranges = {
+  start: text("With `recurse` or `keys`: the first key of the range."),
+  end: text("With `recurse` or `keys`: the key before which the range ends."),
+  reverse: flag("With `recurse` or `keys`: lists in descending order."),
+  at: text("Reads the keys as they were at this index, or at the `latest` one."),
+} as const;
+
 const historyPage = "see [Key history](../build/kv.md#history)";
 const versions = list(KeyVersion);
 const history = {
@@ -56,6 +63,7 @@ export const kvApi = area(
             "With `keys` or `summary`: truncates names at the first separator after the prefix and removes duplicates.",
           ),
           ...pages,
+          ...ranges,
           ...searches,
           ...history,
         },
@@ -159,20 +167,24 @@ export const kvHistoryApi = area(
   },
 );
 
-export const txnApi = area("Transactions", "A transaction applies up to 128 operations atomically.", {
-  "/v1/txn": {
-    PUT: {
-      summary:
-        "Runs a transaction on keys, nodes, services and checks. Status 409 means that it was rolled back.",
-      permissions: ["key:read", "key:write", "node:read", "node:write", "service:read", "service:write"],
-      query: { ...datacenter, ...consistency },
-      body: list(ApiTxnOp),
-      response: TxnHttpResponse,
-      example: `curl -X PUT 'http://127.0.0.1:8500/v1/txn' \\
+export const txnApi = area(
+  "Transactions",
+  "A transaction applies up to 128 operations (`limits.txn_max_ops`) atomically.",
+  {
+    "/v1/txn": {
+      PUT: {
+        summary:
+          "Runs a transaction on keys, nodes, services and checks. Status 409 means that it was rolled back.",
+        permissions: ["key:read", "key:write", "node:read", "node:write", "service:read", "service:write"],
+        query: { ...datacenter, ...consistency },
+        body: list(ApiTxnOp),
+        response: TxnHttpResponse,
+        example: `curl -X PUT 'http://127.0.0.1:8500/v1/txn' \\
   -d '[{"KV": {"Verb": "set", "Key": "a", "Value": "MQ=="}}, {"KV": {"Verb": "get", "Key": "a"}}]'`,
+      },
     },
   },
-});
+);
 
 export const sessionApi = area(
   "Sessions",

@@ -135,3 +135,36 @@ export const TombstoneRequest = struct("TombstoneRequest", {
   Token: str,
 });
 export type TombstoneRequest = Infer<typeof TombstoneRequest>;
+
+/** Argument of KVS.Range, a Proconsul extension. An empty bound or cursor does not apply. */
+export const KeyRangeRequest = struct("KeyRangeRequest", {
+  Datacenter: str,
+  /** A prefix, unless `Rows` is `key`. */
+  Key: byteStr,
+  /** `entries` or `names` under the prefix, or the entry of one `key`. */
+  Rows: str,
+  /** Inclusive. */
+  Start: byteStr,
+  /** Exclusive. */
+  End: byteStr,
+  Reverse: bool,
+  /** Truncates names after the first separator past the prefix, and deduplicates them. */
+  Separator: byteStr,
+  /** Pagination cursor: the last row of the previous page. */
+  After: byteStr,
+  Limit: uint,
+  /** Index to read at; 0 for the latest. */
+  At: uint,
+  ...queryOptions,
+});
+export type KeyRangeRequest = Infer<typeof KeyRangeRequest>;
+
+/** Either names or entries, as they were at `Index`. */
+export const KeyRangePage = struct("KeyRangePage", {
+  Keys: list(byteStr),
+  Entries: list(DirEntry),
+  /** Cursor for the next page; "" at the end. */
+  Next: byteStr,
+  ...queryMeta,
+});
+export type KeyRangePage = Infer<typeof KeyRangePage>;

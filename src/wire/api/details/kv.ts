@@ -7,6 +7,23 @@ export const keyReadDetails = `A search with \`match\`, \`summary\` or \`locked\
   Without \`match\`, the first page includes \`X-Proconsul-Total-Count\`.
 * One search scans up to 1,000,000 keys and 64 MiB of values. If it stops there, \`X-Proconsul-Cut-Off\` is \`true\`.
 
+#### Ranges and reads at an index
+
+\`start\`, \`end\`, \`reverse\` or \`at\` makes a read a range read. It never blocks, and an empty range gives \`[]\`.
+
+* \`start\` and \`end\` are whole keys, and keep their meaning with \`reverse\`.
+* A page has up to 10,000 rows, or \`limit\`, and ends early after 4 MiB. If there are more, \`X-Proconsul-Next\` holds a
+  cursor for \`after\`.
+* \`X-Proconsul-At\` is the index that the page shows. Pass it as \`at\` to read the other pages at the same index. An
+  agent that omits this header has ignored the parameters.
+* Entries are as they were at that index. Only \`ExpiresAt\` may be that of a later renewal.
+
+| Status | Cause |
+|---|---|
+| 409 | The server has not applied that index. |
+| 410 | A readable key of the page has changed since, and the history lacks its version. Or the server has since loaded a snapshot, at its start or in a restore. Or the deletions since then exceed an eighth to a quarter of the history's \`MaxTotalBytes\`, at 64 bytes plus the key each. |
+| 501 | A server runs Consul or an earlier release. |
+
 #### Key versions
 
 A key gets a version when it is created or deleted, and when its value or flags change. A transaction makes at most one
