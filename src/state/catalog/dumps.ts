@@ -60,21 +60,18 @@ function nodeInfo({ node, services: Services, checks: Checks }: NodeRows): NodeI
 
 /** Merges the three tables, which are all ordered by folded node name, as they are at the call. */
 function collectByNode<T>(scope: Scope, collect: (rows: NodeRows, found: T[]) => void): SlicedWork<T[]> {
-  const allNodes = nodes.scan(scope).clone();
-  const [serviceRows, checkRows] = [
-    services.scan(scope).clone().values(),
-    checks.scan(scope).clone().values(),
-  ];
+  const [allNodes, allServices, allChecks] = [nodes.all(scope), services.all(scope), checks.all(scope)];
   return (function* merge() {
     const found: T[] = [];
-    let [service, check] = [serviceRows.next(), checkRows.next()];
-    for (const [name, node] of allNodes.entries()) {
+    let [serviceAt, checkAt] = [0, 0];
+    for (const node of allNodes) {
+      const name = foldName(node.Node);
       const rows = { node, services: [] as NodeService[], checks: [] as HealthCheck[] };
-      for (; service.done !== true && service.value.node <= name; service = serviceRows.next())
-        if (service.value.node === name) rows.services.push(service.value.row);
-      for (; check.done !== true; check = checkRows.next()) {
-        const owner = check.value.Node === node.Node ? name : foldName(check.value.Node);
-        if (owner === name) rows.checks.push(check.value);
+      for (let one = allServices[serviceAt]; one !== undefined && one.node <= name; one = allServices[(serviceAt += 1)])
+        if (one.node === name) rows.services.push(one.row);
+      for (let one = allChecks[checkAt]; one !== undefined; one = allChecks[(checkAt += 1)]) {
+        const owner = one.Node === node.Node ? name : foldName(one.Node);
+        if (owner === name) rows.checks.push(one);
         else if (owner > name) break;
       }
       collect(rows, found);

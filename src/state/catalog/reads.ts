@@ -61,7 +61,7 @@ export function listServices(scope: Scope, wanted: MetaFilters): ServiceTags {
 /** Like `listServices`, in steps. Writes between them do not affect the result. */
 export function collectServices(scope: Scope, wanted: MetaFilters): SlicedWork<ServiceTags> {
   const source = wanted === null ? scope.coveredBy(catalogTopics.serviceNames) : scope;
-  return collectTags(services.scan(source).clone().values(), nodeMatcher(scope, wanted));
+  return collectTags(services.all(source), nodeMatcher(scope, wanted));
 }
 
 function* collectTags(
