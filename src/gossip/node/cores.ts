@@ -77,11 +77,10 @@ export class Cores {
     this.#inputs = [];
     const nowMs = clock.monotonicMs();
     serf.clock(nowMs);
-    const effects = swim.step(nowMs, inputs);
-    swimEffects(effects);
+    swimEffects(swim.step(nowMs, inputs));
     for (;;) {
       const { list, wakeAtMs } = serf.takeEffects();
-      if (list.length === 0) return Math.min(effects.wakeAtMs, wakeAtMs) as MonotonicMs;
+      if (list.length === 0) return Math.min(swim.wakeAtMs(), wakeAtMs) as MonotonicMs;
       for (const effect of list) serfEffect(effect);
     }
   }

@@ -30,6 +30,10 @@ export class BroadcastQueues {
   }
 
   /** Returns the queue depth. */
+  get isEmpty(): boolean {
+    return Object.values(this.#queues).every(({ size }) => size === 0);
+  }
+
   size(lane: BroadcastQueueKind): number {
     return this.#queues[lane].size;
   }

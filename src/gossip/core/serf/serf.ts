@@ -281,6 +281,10 @@ export class Serf implements SwimDelegate {
     }
   }
 
+  get hasBroadcasts(): boolean {
+    return !this.#queues.isEmpty;
+  }
+
   broadcasts(limits: { readonly overheadBytes: number; readonly bytesMax: number }): readonly Uint8Array[] {
     return this.#queues.take(limits, this.#members.size);
   }

@@ -30,6 +30,8 @@ export interface SwimDelegate {
    * not exceed `bytesMax`. A call counts as one transmit of each returned message.
    */
   broadcasts(limits: { readonly overheadBytes: number; readonly bytesMax: number }): readonly Uint8Array[];
+  /** False if `broadcasts` would return nothing. If absent, gossip rounds run all the time. */
+  readonly hasBroadcasts?: boolean;
   /** Returns the delegate's state for push/pull. */
   localState(join: boolean): Uint8Array;
   /** Merges the peer's delegate state. Called after the peer's nodes were merged. */

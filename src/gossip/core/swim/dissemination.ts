@@ -59,6 +59,10 @@ export class Dissemination {
     return this.#queue;
   }
 
+  get hasBroadcasts(): boolean {
+    return this.#queue.size > 0 || this.#state.delegate.hasBroadcasts !== false;
+  }
+
   /**
    * Queues a broadcast and invalidates the previous one about the same node. Reports `outcome` when it finishes. A
    * message that fits no packet is dropped, because it would otherwise stay queued forever.

@@ -80,7 +80,7 @@ export class Swim {
     for (const input of inputs) this.#take(input);
     this.#fire(this.#started());
     this.#dissemination.conclude();
-    return this.#state.outbox.drain(this.#wakeAtMs());
+    return this.#state.outbox.drain(this.wakeAtMs());
   }
 
   /** Returns all known nodes, including dead ones, in no particular order. O(n). */
@@ -110,9 +110,21 @@ export class Swim {
     };
   }
 
+  /**
+   * Returns the time of the next step. An idle node is not woken for gossip rounds, so ask again after the delegate has
+   * queued a broadcast.
+   */
+  wakeAtMs(): MonotonicMs {
+    const { detector, exchanges, gossipAtMs } = this.#started();
+    const roundMs = this.#dissemination.hasBroadcasts ? gossipAtMs : Infinity;
+    const suspicionMs = this.#membership.nextSuspicionTimeoutMs() ?? Infinity;
+    const relayMs = this.#relays.nextMs() ?? Infinity;
+    return Math.min(detector.nextMs, exchanges.nextMs, roundMs, suspicionMs, relayMs) as MonotonicMs;
+  }
+
   /** Exposes internals for `checkInvariants`. Callers must not modify them. */
   internals(): SwimInternals {
-    const wakeAtMs = this.#wakeAtMs();
+    const wakeAtMs = this.wakeAtMs();
     return { state: this.#state, dissemination: this.#dissemination, membership: this.#membership, wakeAtMs };
   }
 
@@ -234,13 +246,6 @@ export class Swim {
     // Skip missed rounds, so that a paused process does not send a burst.
     const late = Math.floor((nowMs - running.gossipAtMs) / options.gossipIntervalMs);
     running.gossipAtMs = (running.gossipAtMs + (late + 1) * options.gossipIntervalMs) as MonotonicMs;
-    this.#dissemination.gossip();
-  }
-
-  #wakeAtMs(): MonotonicMs {
-    const { detector, exchanges, gossipAtMs } = this.#started();
-    const suspicionMs = this.#membership.nextSuspicionTimeoutMs() ?? Infinity;
-    const relayMs = this.#relays.nextMs() ?? Infinity;
-    return Math.min(detector.nextMs, exchanges.nextMs, gossipAtMs, suspicionMs, relayMs) as MonotonicMs;
+    if (this.#dissemination.hasBroadcasts) this.#dissemination.gossip();
   }
 }
