@@ -14,7 +14,9 @@ import { BenchCluster } from "./cluster-kit.ts";
 import { printHead, printRow, ratios, renderFigure } from "./support/table.ts";
 
 const text = { type: "string" } as const;
-const { values: options } = parseArgs({ options: { program: text, only: text, seconds: text, rounds: text } });
+const { values: options } = parseArgs({
+  options: { program: text, only: text, seconds: text, rounds: text },
+});
 const rounds = Number(options.rounds ?? 3);
 const run = promisify(execFile);
 
@@ -29,7 +31,9 @@ await using cluster = new BenchCluster(resolve(options.program ?? program), 0, f
 const client = join(etcd.folder, "client");
 await run("go", ["build", "-o", client, "."], { cwd: join(import.meta.dirname, "../interop/beside-etcd") });
 await cluster.start();
-const statuses = JSON.parse(await etcd.ctl("endpoint", "status", "--write-out=json")) as readonly EtcdStatus[];
+const statuses = JSON.parse(
+  await etcd.ctl("endpoint", "status", "--write-out=json"),
+) as readonly EtcdStatus[];
 const targets = [
   ["consul", `${(await cluster.leader()).address}:8500`],
   ["etcd", statuses.find(({ Status }) => Status.leader === Status.header.member_id)?.Endpoint ?? ""],
@@ -40,7 +44,10 @@ const rates = new Map<string, number[][]>();
 for (let round = 0; round < rounds; round += 1) {
   for (const [at, target] of targets.entries()) {
     const { stdout } = await run(client, [...target, options.seconds ?? "3", options.only ?? ""]);
-    for (const [name = "", rate] of stdout.trim().split("\n").map((line) => line.split("\t"))) {
+    for (const [name = "", rate] of stdout
+      .trim()
+      .split("\n")
+      .map((line) => line.split("\t"))) {
       const byTarget = rates.get(name) ?? [[], []];
       byTarget[at]?.push(Number(rate));
       rates.set(name, byTarget);

@@ -67,7 +67,11 @@ function collectByNode<T>(scope: Scope, collect: (rows: NodeRows, found: T[]) =>
     for (const node of allNodes) {
       const name = foldName(node.Node);
       const rows = { node, services: [] as NodeService[], checks: [] as HealthCheck[] };
-      for (let one = allServices[serviceAt]; one !== undefined && one.node <= name; one = allServices[(serviceAt += 1)])
+      for (
+        let one = allServices[serviceAt];
+        one !== undefined && one.node <= name;
+        one = allServices[(serviceAt += 1)]
+      )
         if (one.node === name) rows.services.push(one.row);
       for (let one = allChecks[checkAt]; one !== undefined; one = allChecks[(checkAt += 1)]) {
         const owner = one.Node === node.Node ? name : foldName(one.Node);

@@ -12,7 +12,7 @@ export const featureLevels = {
   addedFields: 3,
   operations: 4,
   format7: 5,
-  coordination: 6,
+  ranges: 6,
 } as const;
 /** The level that this release advertises. */
 export const ownFeatureLevel: number = Math.max(...Object.values(featureLevels));

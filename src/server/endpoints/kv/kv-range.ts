@@ -35,7 +35,7 @@ async function readRange(
 ): Promise<KeyRangePage> {
   const { scope, authorizer } = caller;
   requirePermission(authorizer, request.Rows === "key" ? "key:read" : "key:list", request.Key);
-  requireProconsulServers(server, rangeSubject, featureLevels.coordination);
+  requireProconsulServers(server, rangeSubject, featureLevels.ranges);
   if (request.RequireConsistent) await server.consensus.verifyLeader();
   const index = request.At === 0 ? latestRevision(scope) : request.At;
   checkIndex(server, scope, index);
