@@ -114,7 +114,9 @@ test.skipIf(!haveProgram("fish", ["--version"]))(
         .split("\n")
         .filter(Boolean);
     expect(words("proconsul operator ra")).toEqual(["raft"]);
-    expect(words("proconsul kv ")).toEqual("delete export get history import purge put revert".split(" "));
+    expect(words("proconsul kv ")).toEqual(
+      "delete export get history import purge put revert sync".split(" "),
+    );
     expect(words("proconsul kv get -rec")).toEqual(["-recurse"]);
     expect(words("proconsul nosuch ")).toEqual([]);
   },

@@ -58,15 +58,19 @@ function addresses(): Promise<readonly (string | number)[]> {
   });
 }
 
-test("a recurring read is confirmed instead of sent again", async () => {
+// An RPC wrapper that hid `retain` would fail this.
+test.each([
+  ["HTTP read", () => value("ready")],
+  ["DNS question", addresses],
+])("a recurring %s is confirmed instead of sent again", async (_, read) => {
   const sentCount = async (): Promise<number> => {
     const { text } = await client.send("/v1/agent/metrics?format=prometheus");
     return Number(/^consul_client_rpc (\d+)/mu.exec(text)?.[1]);
   };
-  await value("ready");
+  await read();
   await until("reads without RPCs of their own", async () => {
     const before = await sentCount();
-    await value("ready");
+    await read();
     return (await sentCount()) - before < 5;
   });
 });

@@ -44,6 +44,7 @@ const unreadFields = new Set(["AllowNotModifiedResponse", "Upstreams", "Upstream
 /** Proconsul extensions. */
 const ownMethods = new Set([
   "KVS.Find",
+  "KVS.Range",
   "KVS.Versions",
   "KVS.Deleted",
   "Health.History",

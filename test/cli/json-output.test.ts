@@ -99,7 +99,7 @@ const others = `
   acl set-agent-token, acl token clone, acl token create, acl token delete, acl token update, agent, config delete,
   config write, connect ca set-config, connect envoy, connect envoy pipe-bootstrap, connect expose, connect proxy,
   connect redirect-traffic, debug, event, exec, force-leave, intention create, intention delete, join, keygen,
-  kv delete, kv import, kv purge, kv put, kv revert, leave, lock, login, logout, monitor,
+  kv delete, kv import, kv purge, kv put, kv revert, kv sync, leave, lock, login, logout, monitor,
   operator autopilot set-config, operator feature set, operator raft remove-peer, operator raft transfer-leader,
   operator recover apply, operator recover salvage, peering delete, peering establish, peering generate-token, reload,
   services deregister, services export, services register, snapshot agent, snapshot restore, snapshot save,

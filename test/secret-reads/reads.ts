@@ -233,7 +233,7 @@ export const otherCommands = words(`
   acl token delete, acl token update, agent, config delete, config write, connect ca set-config,
   connect envoy pipe-bootstrap, connect expose, connect proxy, connect redirect-traffic, debug, event,
   exec, force-leave, intention create, intention delete, join, keygen, keyring, kv delete, kv import,
-  kv purge, kv put, kv revert, leave, lock, login, logout, monitor, operator autopilot get-config,
+  kv purge, kv put, kv revert, kv sync, leave, lock, login, logout, monitor, operator autopilot get-config,
   operator autopilot set-config, operator autopilot state, operator diagnose, operator feature get,
   operator feature list, operator feature set, operator may-stop, operator raft list-peers,
   operator raft remove-peer, operator raft transfer-leader, operator recover apply,

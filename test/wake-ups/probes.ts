@@ -43,6 +43,11 @@ const sharedQueries: Readonly<Record<string, readonly string[]>> = {
   summary: ["summary"],
   segment: ["segment="],
   "merge-central-config": ["merge-central-config"],
+  // KV ranges refuse `index`.
+  start: [],
+  end: [],
+  reverse: [],
+  at: [],
 };
 
 interface Sample {

@@ -57,6 +57,7 @@ describeInBrowser("peering two clusters through the UI", () => {
     const acl = 'acl { enabled = true default_policy = "deny" }';
     await using strict = await startAgent(undefined, { extra: [`-hcl=${acl}`] });
     const { page } = await openPage(`${strict.httpUrl}/ui/dc1/peers?add=token`);
+    await page.getByRole("button", { name: "Continue without a token" }).click();
     await page.getByText("This token lacks peering:write.").waitFor();
     expect(await page.getByRole("button", { name: "Generate token" }).isDisabled()).toBe(true);
     await page.getByText('peering = "write"').waitFor();

@@ -68,9 +68,7 @@ the changes exceed the limits of a transaction. An updated key keeps its flags a
 });
 
 /** Reads the folder. `plan` compares it with the current keys. */
-async function prepare(
-  context: Context,
-): Promise<{
+async function prepare(context: Context): Promise<{
   readonly client: HttpClient;
   plan(this: void, failure?: string): Promise<readonly SyncStep[]>;
 }> {
