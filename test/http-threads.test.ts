@@ -39,7 +39,7 @@ async function send(method: string, path: string, body?: string | object): Promi
 
 const roundCount = 4;
 
-/** Reads on every connection, often enough to get a lease. Returns the distinct bodies, or statuses other than 200. */
+/** Reads on every connection, often enough to get a permit. Returns the distinct bodies, or statuses other than 200. */
 async function seen(path: string, token = root): Promise<readonly (string | number)[]> {
   const found = new Set<string | number>();
   for (let round = 0; round < roundCount; round += 1) {

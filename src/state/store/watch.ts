@@ -118,10 +118,7 @@ export class WatchRegistry {
     return { [Symbol.dispose]: () => void this.#onReplaced.delete(wrapper) };
   }
 
-  /**
-   * Like `watch`, for a retained copy: `fire` runs before any other watcher can reveal the commit, and also when a key
-   * is amended.
-   */
+  /** Like `watch`, but `fire` runs before any other watcher can reveal the commit. */
   watchFirst(set: WatchSet, fire: Fire): Disposable {
     return (this.#first ??= new WatchRegistry()).watch(set, fire);
   }
@@ -167,11 +164,6 @@ export class WatchRegistry {
       }
     }
     if (due !== undefined) for (const fire of due) fire();
-  }
-
-  /** Fires only the `watchFirst` watches of these keys. */
-  fireFirst(kvKeys: ChangedKeys): void {
-    this.#first?.fire(nothing, kvKeys);
   }
 
   /** Fires everything: the whole state was replaced. */

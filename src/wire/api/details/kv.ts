@@ -16,13 +16,13 @@ export const keyReadDetails = `A search with \`match\`, \`summary\` or \`locked\
   cursor for \`after\`.
 * \`X-Proconsul-At\` is the index that the page shows. Pass it as \`at\` to read the other pages at the same index. An
   agent that omits this header has ignored the parameters.
-* Entries are as they were at that index. Only \`ExpiresAt\` may be that of a later renewal.
+* Entries are as they were at that index.
 
 | Status | Cause |
 |---|---|
 | 409 | The server has not applied that index. |
 | 410 | A readable key of the page has changed since, and the history lacks its version. Or the server has since loaded a snapshot, at its start or in a restore. Or the deletions since then exceed an eighth to a quarter of the history's \`MaxTotalBytes\`, at 64 bytes plus the key each. |
-| 501 | A server runs Consul or an earlier release. |
+| 501 | A server does not support ranges. |
 
 #### Key versions
 
