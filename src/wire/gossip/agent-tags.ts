@@ -13,6 +13,9 @@ export const featureLevels = {
   operations: 4,
   format7: 5,
   ranges: 6,
+  coordination: 7,
+  namespaces: 7,
+  activity: 7,
 } as const;
 /** The level that this release advertises. */
 export const ownFeatureLevel: number = Math.max(...Object.values(featureLevels));
