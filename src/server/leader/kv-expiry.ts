@@ -10,14 +10,16 @@
 import { kvsCommand } from "../../fsm/kv-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import type { Clock } from "../../lib/clock.ts";
+import type { ReadonlyOrderedMap } from "../../lib/collections/ordered-map.ts";
 import type { Log } from "../../lib/log.ts";
-import { kvMaxIndex, kvScanExpiries } from "../../state/kv/kv.ts";
+import { kvScanExpiries } from "../../state/kv/kv.ts";
+import { keySeparator } from "../../state/store/table.ts";
 import { WatchSet } from "../../state/store/watch.ts";
 import { DirEntry, KVSRequest } from "../../wire/structs/kv.ts";
 import { changeStamp } from "../change-stamp.ts";
 import type { RootContext } from "../context.ts";
 import type { Scope } from "../../state/store/scope.ts";
-import { kvs, kvHistoryLog } from "../../state/kv/tables.ts";
+import { expiryOf, kvs, kvHistoryLog } from "../../state/kv/tables.ts";
 
 /** Maximum timer delay while a key has a TTL, to notice pauses and adjustments of the wall clock. */
 const recheckMs = 1000;
@@ -56,12 +58,13 @@ export async function removeExpired(server: RootContext, { Key, ModifyIndex }: D
 interface Outage {
   readonly fromMs: number;
   readonly untilMs: number;
-  /** Entries up to this index were written before it. */
-  readonly index: number;
+  /** The `byExpiry` index at its end. An entry that was written or renewed later is another object. */
+  readonly entries: ReadonlyOrderedMap<DirEntry> | undefined;
 }
 
-function deadlineOf({ ExpiresAt, ModifyIndex }: DirEntry, { fromMs, untilMs, index }: Outage): number {
-  if (ModifyIndex > index) return ExpiresAt;
+function deadlineOf(entry: DirEntry, { fromMs, untilMs, entries }: Outage): number {
+  const { Key, ExpiresAt } = entry;
+  if (entries?.get(expiryOf(entry) + keySeparator + Key) !== entry) return ExpiresAt;
   const leftMs = Math.min(restoredMsMax, Math.max(0, ExpiresAt - fromMs));
   return Math.max(ExpiresAt, untilMs + graceMs + leftMs);
 }
@@ -75,7 +78,7 @@ export class KvExpiry {
   #watching: Disposable | undefined;
   /** Generation counter; cancels work begun before a stop. */
   #generation = 0;
-  #outage: Outage = { fromMs: 0, untilMs: 0, index: 0 };
+  #outage: Outage = { fromMs: 0, untilMs: 0, entries: undefined };
   /** Entries past their expiry that the outage protects, earliest first. Scans resume after the last. */
   #held: DirEntry[] = [];
 
@@ -97,13 +100,15 @@ export class KvExpiry {
     this.#watching?.[Symbol.dispose]();
     this.#timer = undefined;
     this.#watching = undefined;
+    this.#outage = { ...this.#outage, entries: undefined };
   }
 
   #recordOutage(sinceMs: number): void {
     const { clock, store } = this.#options;
     // Keys that an earlier outage still protects lose nothing.
     const fromMs = this.#held.length > 0 ? Math.min(this.#outage.fromMs, sinceMs) : sinceMs;
-    this.#outage = { fromMs, untilMs: clock.wallMs(), index: kvMaxIndex(store) };
+    const entries = kvs.scanIndex(store, "byExpiry").clone();
+    this.#outage = { fromMs, untilMs: clock.wallMs(), entries };
     this.#held = [];
   }
 
@@ -133,6 +138,9 @@ export class KvExpiry {
     const { clock } = this.#options;
     this.#timer?.[Symbol.dispose]();
     const nextMs = this.#nextMs();
+    // Releases the replaced values once the outage protects no key.
+    if (nextMs === Infinity || clock.wallMs() > this.#outage.untilMs + graceMs + restoredMsMax)
+      this.#outage = { ...this.#outage, entries: undefined };
     if (nextMs === Infinity) {
       this.#dueMs = Infinity;
       this.#timer = idle;

@@ -126,7 +126,12 @@ export function applyHistoryLimits(scope: Scope, index: number, limits: HistoryL
 function eraseReplaced(scope: Scope, matches: (key: string) => boolean): void {
   const log = kvMetadataLog.write(scope);
   log.replace(log.filter(({ Key }) => !matches(Key)));
-  scope.changes.erase((entry) => matches(entry.Key) && kvs.get(scope, entry.Key) !== entry);
+  scope.changes.erase((entry) => matches(entry.Key) && isReplaced(scope, entry));
+}
+
+/** Reports whether a later write has replaced or deleted an entry. The renewal of its TTL does not count. */
+export function isReplaced(scope: Scope, { Key, ModifyIndex }: DirEntry): boolean {
+  return kvs.get(scope, Key)?.ModifyIndex !== ModifyIndex;
 }
 
 /** Returns the history log for a reader that depends on the keys whose changes it reads. */

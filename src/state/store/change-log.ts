@@ -78,6 +78,8 @@ export class PendingChanges {
   /** Changes of KV entries, by key. */
   readonly keys = new Map<string, RowChange>();
   #rows: Map<string, RowChange> | undefined;
+  /** Keys whose entry was amended; see `Table.amend`. */
+  amendedKeys: Set<string> | undefined;
 
   add(change: RowChange): void {
     const isKey = change.table === "kvs";
@@ -95,6 +97,8 @@ export class PendingChanges {
 }
 
 export class ChangeLog {
+  /** Number of commands so far that amended an entry, which adds no commit. */
+  amendments = 0;
   readonly #limits: ChangeLogLimits;
   /** The slots of evicted commits are empty. */
   #commits: (RetainedCommit | undefined)[] = [];

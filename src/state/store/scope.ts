@@ -166,6 +166,12 @@ export class Scope {
     this.#storage.pending?.topics.add(this.#prefix === "" ? topic : this.#prefix + topic);
   }
 
+  /** Outdates the retained reads of a KV key at the commit, and wakes no reader. Only `Table` calls it. */
+  markAmended(key: string): void {
+    const { pending } = this.#storage;
+    if (pending !== undefined) (pending.amendedKeys ??= new Set()).add(this.#prefix + key);
+  }
+
   /** Adds a change to the change log at the commit. A KV change also wakes the readers of its key and prefixes. */
   logChange(change: RowChange): void {
     if (this.peerName === "") this.#storage.pending?.add(change);

@@ -54,6 +54,10 @@ export class StateStore extends Scope {
     const { pending = new PendingChanges() } = storage;
     storage.pending = new PendingChanges();
     storage.changes.append(storage.index, pending.list());
+    if (pending.amendedKeys !== undefined) {
+      storage.changes.amendments += 1;
+      storage.watches.fireFirst(pending.amendedKeys);
+    }
     storage.watches.fire(pending.topics, pending.keys, pending.indexes);
   }
 

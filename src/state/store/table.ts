@@ -15,6 +15,7 @@
  */
 import { assert } from "../../lib/assert.ts";
 import { OrderedMap, type ReadonlyOrderedMap } from "../../lib/collections/ordered-map.ts";
+import { isSameValue } from "../../lib/collections/same-value.ts";
 import type { Codec } from "../../wire/schema/codec.ts";
 import type { RowChange } from "./change-log.ts";
 import type { Scope } from "./scope.ts";
@@ -201,6 +202,28 @@ export class Table<Row, Group extends string = never, Unique extends string = ne
     data.rows.set(change.key, change.after);
     assert(data.rows.size > size === (change.before === undefined), "a write names the row that it replaces");
     this.#changed(owner, data, change);
+  }
+
+  /**
+   * Replaces a row of the table that is watched by prefix, without a last index or an entry in the change log. Retained
+   * reads of the row end. Only the readers of a secondary index in which it moves are woken.
+   */
+  amend(scope: Scope, { before, after }: { readonly before: Row; readonly after: Row }): void {
+    assert(this.spec.isWatchedByPrefix === true, "the table is watched by prefix");
+    const owner = scope.owning(this.spec.level);
+    const data = owner.writeSlot(this.#slot);
+    const key = this.spec.key(after);
+    data.rows.set(key, after);
+    for (const index of this.#secondaryList) {
+      const entries = data.secondary[index.position] as OrderedMap<Row>;
+      const suffix = index.isUnique ? "" : keySeparator + key;
+      const [former, current] = [valuesOf(index, before), valuesOf(index, after)];
+      for (const value of former) entries.delete(value + suffix);
+      for (const value of current) entries.set(value + suffix, after);
+      if (isSameValue(former, current)) continue;
+      for (const value of [undefined, ...former, ...current]) owner.fire(topic(index.topic, value));
+    }
+    owner.markAmended(key);
   }
 
   /** Returns the deleted row. A missing row changes nothing. */

@@ -118,7 +118,10 @@ export class WatchRegistry {
     return { [Symbol.dispose]: () => void this.#onReplaced.delete(wrapper) };
   }
 
-  /** Like `watch`, but `fire` runs before any other watcher can reveal the commit. */
+  /**
+   * Like `watch`, for a retained copy: `fire` runs before any other watcher can reveal the commit, and also when a key
+   * is amended.
+   */
   watchFirst(set: WatchSet, fire: Fire): Disposable {
     return (this.#first ??= new WatchRegistry()).watch(set, fire);
   }
@@ -164,6 +167,11 @@ export class WatchRegistry {
       }
     }
     if (due !== undefined) for (const fire of due) fire();
+  }
+
+  /** Fires only the `watchFirst` watches of these keys. */
+  fireFirst(kvKeys: ChangedKeys): void {
+    this.#first?.fire(nothing, kvKeys);
   }
 
   /** Fires everything: the whole state was replaced. */

@@ -15,7 +15,8 @@ import type { ScopedContext } from "../../context.ts";
 import { SharedEvent } from "./stream-rows.ts";
 import type { NamedTopic } from "./stream-topics.ts";
 import type { Scope } from "../../../state/store/scope.ts";
-import { kvs, kvHistoryLog } from "../../../state/kv/tables.ts";
+import { isReplaced } from "../../../state/kv/history.ts";
+import { kvHistoryLog } from "../../../state/kv/tables.ts";
 
 /** Rows filtered and characters rendered before yielding to the event loop. */
 const rowsInOneGo = 500;
@@ -83,8 +84,8 @@ export class EventCache {
   #results: SharedResults | undefined;
 
   current(scope: Scope): SharedResults {
-    const { epoch, lastIndex, erasures } = scope.changes;
-    const version = `${epoch} ${lastIndex} ${erasures}`;
+    const { epoch, lastIndex, erasures, amendments } = scope.changes;
+    const version = `${epoch} ${lastIndex} ${erasures} ${amendments}`;
     if (this.#results !== undefined && this.#version === version) return this.#results;
     this.#results?.clear();
     this.#version = version;
@@ -223,7 +224,7 @@ function hasWithheldValue(
     changes.some(({ table, key, after, isErased }) => {
       if (table !== "kvs" || after === undefined) return false;
       const isUnrecorded = !isConnected && kvHistoryLog.read(scope).limits.ruleOf(key).MaxVersions === 0;
-      const isWithheld = isErased === true || (isUnrecorded && kvs.get(scope, key) !== after);
+      const isWithheld = isErased === true || (isUnrecorded && isReplaced(scope, after));
       return isWithheld && authorizer.may("key:read", key) && isSubscribed(key);
     }),
   );

@@ -16,7 +16,7 @@ export const keyReadDetails = `A search with \`match\`, \`summary\` or \`locked\
   cursor for \`after\`.
 * \`X-Proconsul-At\` is the index that the page shows. Pass it as \`at\` to read the other pages at the same index. An
   agent that omits this header has ignored the parameters.
-* Entries are as they were at that index.
+* Entries are as they were at that index. Only \`ExpiresAt\` may be that of a later renewal.
 
 | Status | Cause |
 |---|---|
