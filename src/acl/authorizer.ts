@@ -1,7 +1,7 @@
 /** A caller's permissions, as endpoints check them. Everything is allowed while ACLs are disabled. */
 import type { ByteString } from "../lib/bytes/byte-string.ts";
 import { quoteGo, quoteGoBytes } from "../lib/go/quote.ts";
-import type { Permission } from "../wire/acl/permission.ts";
+import { isNamespaced, type Permission } from "../wire/acl/permission.ts";
 import { PermissionDeniedError } from "../wire/rpc/method.ts";
 
 /** The accessor ID of the anonymous token. */
@@ -19,7 +19,11 @@ export interface Authorizer {
   readonly revision?: string | undefined;
   /** IDs of the policies and roles that `revision` depends on. */
   readonly links?: AuthorizerLinks | undefined;
-  /** Everything is allowed, so results need no filtering. */
+  /** The namespace of the caller's token; "" for the default one. */
+  readonly tokenNamespace: string;
+  /** The namespace that the checks apply to; "" for the default one, to which a resolved token is bound. */
+  readonly namespace: string;
+  /** Everything is allowed in every namespace, so results need no filtering. */
   readonly isUnlimited: boolean;
   /** `name` is the key, service, node etc. It is omitted for unnamed resources, such as `operator:read`. */
   may(permission: Permission, name?: string): boolean;
@@ -32,6 +36,17 @@ export interface Authorizer {
    * or nothing: it requires write on some local service, or read on all nodes or services.
    */
   mayReadImported(kind: "node" | "service"): boolean;
+  /** Checks the permission for at least one name in at least one namespace. */
+  mayAnywhere(permission: Permission): boolean;
+  /** Checks the permission for every name in every namespace, including future ones. */
+  mayEverywhere(permission: Permission): boolean;
+  /** Checks access to the definition of the bound namespace. Any permission in it allows reading. */
+  mayNamespace(level: "read" | "write"): boolean;
+  /**
+   * Returns the same caller, bound to a lower-case namespace. That affects keys, services, intentions, sessions, ACLs
+   * and `node:read`; the other permissions are cluster-wide.
+   */
+  in(namespace: string): Authorizer;
 }
 
 const yes = (): boolean => true;
@@ -44,6 +59,14 @@ export const allowAll: Authorizer = {
   mayAll: yes,
   maySome: yes,
   mayReadImported: yes,
+  tokenNamespace: "",
+  namespace: "",
+  mayAnywhere: yes,
+  mayEverywhere: yes,
+  mayNamespace: yes,
+  in() {
+    return this;
+  },
 };
 
 /** Returns the caller's authorizer for data imported from `peer`. An empty `peer` is the local cluster. */
@@ -62,6 +85,12 @@ export function peerAuthorizer(authorizer: Authorizer, peer: string): Authorizer
     mayAll: may,
     maySome: may,
     mayReadImported: (kind) => authorizer.mayReadImported(kind),
+    tokenNamespace: authorizer.tokenNamespace,
+    namespace: authorizer.namespace,
+    mayAnywhere: (permission) => authorizer.mayAnywhere(permission),
+    mayEverywhere: (permission) => authorizer.mayEverywhere(permission),
+    mayNamespace: (level) => authorizer.mayNamespace(level),
+    in: (namespace) => peerAuthorizer(authorizer.in(namespace), peer),
   };
 }
 
@@ -72,12 +101,13 @@ export function requirePermission(authorizer: Authorizer, permission: Permission
 
 /** Builds the error that names the token and the missing permission. Source: Consul's acl/errors.go. */
 export function permissionDenied(
-  { accessor }: Pick<Authorizer, "accessor">,
+  { accessor, namespace = "" }: { readonly accessor: string; readonly namespace?: string },
   permission: Permission,
   name = "",
 ): PermissionDeniedError {
   const onResource = name === "" ? "" : ` on ${quoted(permission, name)}`;
-  const lack = `lacks permission '${permission}'${onResource}`;
+  const where = namespace !== "" && isNamespaced(permission) ? ` in namespace ${quoteGo(namespace)}` : "";
+  const lack = `lacks permission '${permission}'${onResource}${where}`;
   return new PermissionDeniedError(
     accessor === anonymousId
       ? `anonymous token ${lack}. The anonymous token is used implicitly when a request does not specify a token.`

@@ -5,7 +5,7 @@
  * request records every row that it checks.
  */
 import type { Clock } from "../lib/clock.ts";
-import type { Permission } from "../wire/acl/permission.ts";
+import { isNamespaced, type Permission } from "../wire/acl/permission.ts";
 import type { Authorizer } from "./authorizer.ts";
 
 /** One recorded check. `any` means that one matching name was enough. */
@@ -14,6 +14,8 @@ export interface RecordedPermission {
   readonly name: string;
   readonly names: "one" | "all" | "any";
   readonly isAllowed: boolean;
+  /** Absent for the default namespace, and for cluster-wide permissions. */
+  readonly namespace?: string;
 }
 
 /** Limits of recordings. Further notes are counted and dropped. */
@@ -91,7 +93,7 @@ export class AclRecorder {
     if (tape === undefined || !tape.isRunning) return authorizer;
     const known = this.#watched.get(authorizer);
     if (known !== undefined) return known;
-    const watched = recorded(authorizer, tape);
+    const watched = recorded(authorizer, tape, (namespace) => this.watched(authorizer.in(namespace)));
     this.#watched.set(authorizer, watched);
     this.#unwatched.set(watched, authorizer);
     return watched;
@@ -127,7 +129,7 @@ class RecordingBuffer {
 
   add(entry: RecordedPermission): boolean {
     if (!this.isRunning) return entry.isAllowed;
-    const key = `${entry.permission} ${entry.names} ${entry.name}`;
+    const key = `${entry.permission} ${entry.names} ${entry.namespace ?? ""} ${entry.name}`;
     const isKnown = this.#permissions.has(key);
     const isFull =
       this.#permissions.size >= this.#limits.permissionsMax ||
@@ -142,24 +144,35 @@ class RecordingBuffer {
   }
 }
 
-function recorded(authorizer: Authorizer, tape: RecordingBuffer): Authorizer {
+function recorded(authorizer: Authorizer, tape: RecordingBuffer, bind: Authorizer["in"]): Authorizer {
+  const { namespace, tokenNamespace } = authorizer;
+  const add = (entry: RecordedPermission): boolean =>
+    tape.add(namespace !== "" && isNamespaced(entry.permission) ? { ...entry, namespace } : entry);
   return {
+    namespace,
+    tokenNamespace,
+    in: bind,
+    mayNamespace: (level) => authorizer.mayNamespace(level),
+    mayAnywhere: (permission) =>
+      add({ permission, name: "", names: "any", isAllowed: authorizer.mayAnywhere(permission) }),
+    mayEverywhere: (permission) =>
+      add({ permission, name: "", names: "all", isAllowed: authorizer.mayEverywhere(permission) }),
     accessor: authorizer.accessor,
     revision: authorizer.revision,
     links: authorizer.links,
     // Disables the shortcuts for unlimited tokens, so that their checks are recorded too.
     isUnlimited: false,
     may: (permission, name = "") =>
-      tape.add({ permission, name, names: "one", isAllowed: authorizer.may(permission, name) }),
+      add({ permission, name, names: "one", isAllowed: authorizer.may(permission, name) }),
     mayAll: (permission, name) =>
-      tape.add({ permission, name, names: "all", isAllowed: authorizer.mayAll(permission, name) }),
+      add({ permission, name, names: "all", isAllowed: authorizer.mayAll(permission, name) }),
     maySome: (permission) =>
-      tape.add({ permission, name: "", names: "any", isAllowed: authorizer.maySome(permission) }),
+      add({ permission, name: "", names: "any", isAllowed: authorizer.maySome(permission) }),
     mayReadImported: (kind) => {
       const isAllowed = authorizer.mayReadImported(kind);
       // `service:write` already grants this, so it must not produce a rule.
       const isByService = isAllowed && !authorizer.mayAll(`${kind}:read`, "");
-      return tape.add(
+      return add(
         isByService
           ? { permission: "service:write", name: "", names: "any", isAllowed }
           : { permission: `${kind}:read`, name: "", names: "all", isAllowed },

@@ -3,6 +3,7 @@ import type { AclLink, AclPolicy, AclRole, AclToken } from "../wire/structs/acl.
 import type { AccessSettings } from "./access.ts";
 import type { Authorizer } from "./authorizer.ts";
 import { ruleAuthorizer } from "./rules/authorizer.ts";
+import { builtInPolicies } from "./rules/built-in.ts";
 import { parseStoredRules } from "./rules/parse.ts";
 import type { PolicyRules } from "./rules/rule-set.ts";
 import { syntheticPoliciesOf, type GrantHolder } from "./synthetic-policies.ts";
@@ -62,7 +63,12 @@ function policiesOfHolder(
   const written = links(holder.Policies)
     .flatMap(({ ID: id }) => rows.policy(id) ?? [])
     .filter(({ Datacenters }) => isHere(Datacenters))
-    .map(({ ID: id, Name: name, Rules }) => ({ id, name, rules: parseStoredRules(Rules) }));
+    .map(({ ID: id, Name: name, Rules }) => ({
+      id,
+      name,
+      rules: parseStoredRules(Rules),
+      isGlobal: builtInPolicies.some((one) => one.id === id),
+    }));
   const synthetic = syntheticPoliciesOf(holder)
     .filter(({ datacenters }) => isHere(datacenters))
     .map(({ id, name, rules }) => ({ id, name, rules: parseStoredRules(rules) }));

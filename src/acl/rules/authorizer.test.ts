@@ -10,6 +10,7 @@ function by(texts: readonly string[], defaultPolicy: "allow" | "deny" = "deny"):
     id: `${index}`,
     name: `p${index}`,
     rules: parseRules(text),
+    isGlobal: text === globalManagement.rules,
   }));
   return ruleAuthorizer({ accessor: "a", policies, defaultPolicy, keyListPolicy: true });
 }

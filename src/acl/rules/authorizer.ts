@@ -1,7 +1,9 @@
 /** Policy-based authorizer. Source: Consul's acl/policy_authorizer.go. */
-import { resources, type Resource, type Permission } from "../../wire/acl/permission.ts";
+import { getOrCreate } from "../../lib/collections/get-or-create.ts";
+import { namespacedResources, type Permission, type Resource, resources } from "../../wire/acl/permission.ts";
 import type { Authorizer, AuthorizerLinks } from "../authorizer.ts";
 import { mergeRules } from "./merge.ts";
+import { distinctNamespaces, namespaceLevel, policiesIn, representativeOf } from "./namespace-rules.ts";
 import type { Level, PolicyRules } from "./rule-set.ts";
 import { grants, RuleTable } from "./rule-table.ts";
 
@@ -9,6 +11,7 @@ export interface RuleAuthorizerInput {
   readonly accessor: string;
   readonly revision?: string;
   readonly links?: AuthorizerLinks;
+  readonly tokenNamespace?: string;
   readonly policies: readonly PolicyRules[];
   /** Applies when no rule matches. `acl` permissions always require a rule. */
   readonly defaultPolicy: "allow" | "deny";
@@ -50,6 +53,18 @@ function ruleTables(policies: readonly PolicyRules[]): RuleTables {
   >;
 }
 
+/** Bound authorizers that one token retains (FIFO eviction). They share their rule tables. */
+const bindingsMax = 4096;
+
+/** The state that a token's authorizers share across namespaces. */
+interface Bindings {
+  readonly root: RuleAuthorizer;
+  readonly distinct: ReadonlySet<string>;
+  /** By member of `distinct`. */
+  readonly tables: Map<string, RuleTables>;
+  readonly bound: Map<string, RuleAuthorizer>;
+}
+
 /** Exposes the rule tables for explanations. Other callers use `Authorizer`. */
 export class RuleAuthorizer implements Authorizer {
   readonly accessor: string;
@@ -60,14 +75,44 @@ export class RuleAuthorizer implements Authorizer {
   readonly isDefaultAllow: boolean;
   readonly #keyListPolicy: boolean;
 
-  constructor({ accessor, revision, links, policies, defaultPolicy, keyListPolicy }: RuleAuthorizerInput) {
+  readonly tokenNamespace: string;
+  readonly namespace: string;
+  readonly #input: RuleAuthorizerInput;
+  readonly #bindings: Bindings;
+
+  constructor(input: RuleAuthorizerInput, namespace = "", bindings?: Bindings) {
+    const { accessor, revision, links, policies, defaultPolicy, keyListPolicy } = input;
+    this.#input = input;
+    this.#bindings = bindings ?? {
+      root: this,
+      distinct: distinctNamespaces(policies),
+      tables: new Map(),
+      bound: new Map(),
+    };
+    this.tokenNamespace = input.tokenNamespace ?? "";
+    this.namespace = namespace;
     this.accessor = accessor;
     this.revision = revision;
     this.links = links;
-    this.tables = ruleTables(policies);
+    this.tables = this.#tablesIn(representativeOf(this.#bindings.distinct, namespace));
     this.isDefaultAllow = defaultPolicy === "allow";
     this.#keyListPolicy = keyListPolicy;
-    this.isUnlimited = resources.every((resource) => this.tables[resource].all("", "write") === true);
+    this.isUnlimited =
+      bindings?.root.isUnlimited ??
+      !this.#inSome((tables) => resources.some((resource) => tables[resource].all("", "write") !== true));
+  }
+
+  in(namespace: string): RuleAuthorizer {
+    if (namespace === this.namespace) return this;
+    const { root, bound } = this.#bindings;
+    if (namespace === "" || namespace === "default") return root;
+    const known = bound.get(namespace);
+    if (known !== undefined) return known;
+    const [oldest = ""] = bound.keys();
+    if (bound.size >= bindingsMax) bound.delete(oldest);
+    const created = new RuleAuthorizer(this.#input, namespace, this.#bindings);
+    bound.set(namespace, created);
+    return created;
   }
 
   may(permission: Permission, name = ""): boolean {
@@ -77,22 +122,55 @@ export class RuleAuthorizer implements Authorizer {
     if (name === "*" && resource === "intention") {
       return level === "write" ? this.mayAll(permission, "") : this.maySome(permission);
     }
-    const rule = this.tables[resource].ruleFor(name);
+    const rule = this.#table(resource, level).ruleFor(name);
     return rule === undefined ? this.#byDefault(resource) : grants(rule.level, level);
   }
 
   mayAll(permission: Permission, prefix: string): boolean {
     const { resource, level } = needs[permission];
-    return this.tables[resource].all(prefix, level) ?? this.#byDefault(resource);
+    return this.#table(resource, level).all(prefix, level) ?? this.#byDefault(resource);
   }
 
   maySome(permission: Permission, prefix = ""): boolean {
     const { resource, level } = needs[permission];
-    return this.tables[resource].some(prefix, level) ?? this.#byDefault(resource);
+    return this.#table(resource, level).some(prefix, level) ?? this.#byDefault(resource);
   }
 
   mayReadImported(kind: "node" | "service"): boolean {
-    return this.tables.service.some("", "write") === true || this.mayAll(`${kind}:read`, "");
+    return (
+      this.#inSome(({ service }) => service.some("", "write") === true) || this.mayAll(`${kind}:read`, "")
+    );
+  }
+
+  mayAnywhere(permission: Permission): boolean {
+    return [...this.#bindings.distinct].some((namespace) => this.in(namespace).maySome(permission));
+  }
+
+  mayEverywhere(permission: Permission): boolean {
+    return [...this.#bindings.distinct].every((namespace) => this.in(namespace).mayAll(permission, ""));
+  }
+
+  mayNamespace(wanted: "read" | "write"): boolean {
+    const level = namespaceLevel(this.#input.policies, this.namespace);
+    if (level !== undefined) return grants(level, wanted);
+    if (this.may(`operator:${wanted}`)) return true;
+    return wanted === "read" && namespacedResources.some((resource) => this.maySome(`${resource}:read`));
+  }
+
+  /** A namespace's node rules decide only about reads. */
+  #table(resource: Resource, level: Level): RuleTable {
+    return (resource === "node" && level === "write" ? this.#bindings.root : this).tables[resource];
+  }
+
+  #tablesIn(representative: string): RuleTables {
+    return getOrCreate(this.#bindings.tables, representative, () =>
+      ruleTables(policiesIn(this.#input.policies, representative)),
+    );
+  }
+
+  #inSome(holds: (tables: RuleTables) => boolean): boolean {
+    for (const namespace of this.#bindings.distinct) if (holds(this.#tablesIn(namespace))) return true;
+    return false;
   }
 
   #byDefault(resource: Resource): boolean {

@@ -27,6 +27,11 @@ export function decodeRawRules(tree: HclTree): readonly RawRule[] {
   });
 }
 
+/** Decodes the `policy` attribute of a namespace block; "" without one. Throws `HclError`. */
+export function decodeBlockPolicy(tree: HclTree): string {
+  return new Decoder(tree).text(tree.items, "policy", "namespace");
+}
+
 const goTypes = { literal: "*ast.LiteralType", list: "*ast.ListType", object: "*ast.ObjectList" } as const;
 
 class Decoder {

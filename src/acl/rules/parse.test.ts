@@ -71,10 +71,7 @@ describe("a policy that would be decoded only in part", () => {
       '1:1: "kv_prefix" is not a known resource; did you mean "key_prefix"?',
     ],
     ['operater = "read"', '1:1: "operater" is not a known resource; did you mean "operator"?'],
-    [
-      'namespace "n" { key "a" { policy = "deny" } }',
-      '1:1: "namespace" is not a known resource, so its denial',
-    ],
+    ['tenant "n" { key "a" { policy = "deny" } }', '1:1: "tenant" is not a known resource, so its denial'],
     [
       String.raw`{"Name":"x","Rules":"key \"a\" { policy = \"write\" }"}`,
       '1:13: "Rules" is not a known resource: this looks like a whole policy',

@@ -6,9 +6,12 @@ import { nestedMax, parseHclTree, type HclTree } from "../../wire/hcl/syntax.ts"
 import { parseJsonTree } from "../../wire/hcl/json-syntax.ts";
 import { unstorableText } from "../../wire/rpc/error-text.ts";
 import type { NamedBlock } from "./blocks.ts";
-import { decodeRawRules, type RawRule } from "./decode.ts";
-import { lostRules } from "./lost-rules.ts";
-import { levels, type Level, type Rule, type RuleSet } from "./rule-set.ts";
+import { decodeBlockPolicy, decodeRawRules, type RawRule } from "./decode.ts";
+import { type LostRule, lostRules } from "./lost-rules.ts";
+import { fitsNamespace } from "./namespace-rules.ts";
+import { renderRule } from "./render.ts";
+import { type Level, levels, type NamespaceBlock, type Rule, type RuleSet } from "./rule-set.ts";
+import { type Section, sectionsOf } from "./sections.ts";
 
 /** Invalid policy rules. The message matches Consul's. */
 export class RulesError extends ProconsulError {
@@ -16,26 +19,57 @@ export class RulesError extends ProconsulError {
 }
 
 /**
- * Parses the rules of a new policy, and refuses a text of which a part would be lost. Blocks of other editions of
- * Consul (`namespace`, `partition`, `sentinel`) are ignored unless they deny something. Throws `RulesError`.
+ * Parses the rules of a new policy, and refuses a text of which a part would be lost. Unknown blocks, such as
+ * `sentinel`, are ignored unless they deny something. `namespace` is the policy's own. Throws `RulesError`.
  */
-export function parseRules(source: string): RuleSet {
+export function parseRules(source: string, namespace = ""): RuleSet {
   if (isNestedTooDeep(source))
     throw new RulesError(`${unstorableText}: ACL rules are nested deeper than ${nestedMax} levels`);
-  const { rules, tree } = read(source);
+  const { rules, tree, sections } = read(source, true);
   if (tree.problem !== undefined) throw new RulesError(`Failed to parse ACL rules: ${tree.problem}`);
-  const [lost] = lostRules(tree.items);
-  if (lost === undefined) return { rules };
+  const [lost] = lostInSections(sections);
+  if (lost === undefined) {
+    if (namespace !== "") checkConfined(rules, namespace);
+    return rules;
+  }
   const { line, column } = positionAt(tree.text, lost.at);
   throw new RulesError(`Failed to parse ACL rules: At ${line}:${column}: ${lost.reason}`);
 }
 
 /**
  * Parses the rules of a stored policy as leniently as Consul does, so that its tokens keep working: broken JSON counts
- * up to the mistake, unknown words are ignored, and the last of two values wins. Throws `RulesError`.
+ * up to the mistake, unknown words are ignored, and the last of two values wins. Namespace and partition blocks count
+ * only with `honorsBlocks`: a server that ignored them stored the other policies. Throws `RulesError`.
  */
-export function parseStoredRules(source: string): RuleSet {
-  return { rules: read(source).rules };
+export function parseStoredRules(source: string, honorsBlocks = false): RuleSet {
+  return read(source, honorsBlocks).rules;
+}
+
+function* lostInSections(sections: readonly Section[]): Generator<LostRule, void> {
+  for (const { namespace, items } of sections) {
+    const own =
+      namespace === undefined ? [] : items.filter(({ keys }) => keys[0]?.value.toLowerCase() === "policy");
+    if (own[1] !== undefined) yield { at: own[1].value.at, reason: '"policy" is set twice' };
+    yield* lostRules(items.filter((item) => item !== own[0]));
+  }
+}
+
+/** Refuses the rules that would reach beyond a policy's namespace. */
+function checkConfined({ rules, blocks = [] }: RuleSet, namespace: string): void {
+  const where = `a policy of the namespace ${quoteGo(namespace)}`;
+  checkFit(rules, where);
+  if (blocks.some(({ name, isPrefix }) => isPrefix || name !== namespace))
+    throw new RulesError(`Invalid rules: ${where} cannot have rules for other namespaces`);
+  if (blocks.some(({ level }) => level !== undefined))
+    throw new RulesError(`Invalid rules: ${where} cannot set the access to the namespace's definition`);
+}
+
+function checkFit(rules: readonly Rule[], where: string): void {
+  const rule = rules.find((one) => !fitsNamespace(one));
+  if (rule !== undefined)
+    throw new RulesError(
+      `Invalid rules: ${renderRule(rule)} applies to the whole cluster, so it cannot be in ${where}`,
+    );
 }
 
 /** Counts brackets outside of strings and comments. Unlike the parsers' limit, it also holds for malformed text. */
@@ -52,15 +86,49 @@ function isNestedTooDeep(text: string): boolean {
 /** `text` is the one that the offsets in the tree refer to. */
 type RulesTree = HclTree & { readonly text: string; readonly problem?: string | undefined };
 
-function read(source: string): RuleSet & { readonly tree: RulesTree } {
+interface ParsedRules {
+  readonly rules: RuleSet;
+  readonly tree: RulesTree;
+  readonly sections: readonly Section[];
+}
+
+function read(source: string, honorsBlocks: boolean): ParsedRules {
   const text = source.startsWith("\ufeff") ? source.slice(1) : source;
   try {
     const tree = text.trimStart().startsWith("{") ? { ...parseJsonTree(text), text } : parseHclTree(text);
-    return { rules: decodeRawRules(tree).map(checked), tree };
+    const sections = honorsBlocks ? sectionsOf(tree) : [{ items: tree.items }];
+    return { rules: decodeSections(tree, sections), tree, sections };
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
     throw new RulesError(`Failed to parse ACL rules: ${error.message}`, { cause: error });
   }
+}
+
+/** The only partition is `default`, so the rules in a partition block count as if they stood outside. */
+function decodeSections(tree: HclTree, sections: readonly Section[]): RuleSet {
+  const outside: (readonly Rule[])[] = [];
+  const blocks: NamespaceBlock[] = [];
+  for (const { partition, namespace, items } of sections) {
+    if (
+      partition !== undefined &&
+      !(partition.isPrefix ? "default".startsWith(partition.name) : partition.name === "default")
+    )
+      tree.fail(partition.at, 'admin partitions are not supported: the only partition is "default"');
+    const rules = decodeRawRules({ ...tree, items }).map(checked);
+    if (namespace === undefined) {
+      outside.push(rules);
+      continue;
+    }
+    const { name, isPrefix } = namespace;
+    const policy = decodeBlockPolicy({ ...tree, items });
+    const level = levelOf(policy);
+    if (policy !== "" && (level === undefined || level === "list"))
+      throw new RulesError(`Invalid namespace policy: ${quoteGo(policy)}`);
+    if (name === "default" && !isPrefix) outside.push(rules.filter((rule) => !fitsNamespace(rule)));
+    else checkFit(rules, "a namespace block");
+    blocks.push({ name, isPrefix, level, rules: rules.filter(fitsNamespace) });
+  }
+  return { rules: outside.flat(), ...(sections.length > 1 && { blocks }) };
 }
 
 function checked(rule: RawRule): Rule {

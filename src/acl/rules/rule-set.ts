@@ -20,8 +20,21 @@ export interface Rule {
   readonly intentions?: Level;
 }
 
-export interface RuleSet {
+/** `namespace_prefix "team-" { … }` */
+export interface NamespaceBlock {
+  /** Lower case. The default namespace is spelled out. */
+  readonly name: string;
+  readonly isPrefix: boolean;
+  /** Access to the namespace's definition. */
+  readonly level?: Level | undefined;
   readonly rules: readonly Rule[];
+}
+
+export interface RuleSet {
+  /** The rules outside of namespace blocks. */
+  readonly rules: readonly Rule[];
+  /** Present if the text has a namespace or partition block that was not ignored. */
+  readonly blocks?: readonly NamespaceBlock[];
 }
 
 /** The rules of one policy, with the name that explanations give it. */
@@ -29,4 +42,10 @@ export interface PolicyRules {
   readonly id: string;
   readonly name: string;
   readonly rules: RuleSet;
+  /** The policy's own namespace; "" or absent for the default one. */
+  readonly namespace?: string;
+  /** A built-in policy whose rules apply in every namespace. */
+  readonly isGlobal?: boolean;
+  /** A default of the token's namespace. It applies where the token's own policies have no rule. */
+  readonly isDefault?: boolean;
 }

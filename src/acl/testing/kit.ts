@@ -12,6 +12,16 @@ export function mayOnly(may: (permission: Permission, name: string) => boolean):
     mayAll: may,
     maySome: (permission) => may(permission, ""),
     mayReadImported: (kind) => may(`${kind}:read`, ""),
+    tokenNamespace: "",
+    namespace: "",
+    mayAnywhere(permission) {
+      return this.maySome(permission);
+    },
+    mayEverywhere: (permission) => may(permission, ""),
+    mayNamespace: (level) => may(`operator:${level}`, ""),
+    in() {
+      return this;
+    },
   };
 }
 

@@ -95,7 +95,8 @@ function checked({ server, scope }: ScopedContext, given: AclPolicy): AclPolicy 
   }
   // Unchanged rules are not revalidated, so a policy with legacy rules can still be renamed or edited.
   const before = aclPolicies.get(scope, given.ID);
-  if (Rules !== before?.Rules) parseRules(Rules);
+  if (Rules !== before?.Rules && parseRules(Rules).blocks !== undefined)
+    throw new RpcError("Invalid Policy: namespace and partition blocks are not supported");
   // The state machine compares ids as text.
   if (before !== undefined) return { ...given, ID: before.ID };
   return { ...given, ID: freshId(server, (id) => aclPolicies.get(scope, id) !== undefined) };
