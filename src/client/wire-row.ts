@@ -20,7 +20,11 @@ type Decoded<T> = T extends null
         : T;
 
 /** The row of a wire struct. `Own` adds fields, and replaces those whose JSON form differs, such as times. */
-export type Row<Wire, Own = unknown> = Decoded<Omit<Wire, keyof Own>> & Readonly<Own>;
+export type Row<Wire, Own = unknown> = Decoded<Omit<Wire, keyof Own | OptionalNamespace<Wire>>> &
+  Readonly<Own>;
+
+/** The rows of a read are in the namespace that it named, so a row has that field only if `Own` adds it. */
+type OptionalNamespace<Wire> = Wire extends { readonly Namespace: string } ? never : "Namespace";
 
 /** One reader per field of a row. */
 export type Readers<T> = { readonly [K in keyof T]-?: Reader<T[K]> };

@@ -1,6 +1,13 @@
 /** Log commands 0 and 1, and the catalog's snapshot records. */
 import { deleteNode, register, restoreRegistration } from "../state/catalog/nodes.ts";
-import { missingServiceText, nodes, servicesOfNode, nodeChecks } from "../state/catalog/tables.ts";
+import {
+  missingServiceText,
+  nodes,
+  servicesOfNode,
+  nodeChecks,
+  services,
+  checks,
+} from "../state/catalog/tables.ts";
 import { hasLegacyRules, setLegacyRules } from "../state/cluster/legacy-rules.ts";
 import { misspelledChecks } from "../state/catalog/misspelled-checks.ts";
 import { withDefaultPort } from "../wire/definitions/named-ports.ts";
@@ -90,12 +97,21 @@ export const catalogPart: SnapshotPart = {
 };
 
 function* catalogRecords(view: Scope, isLegacy: boolean): Generator<SnapshotRecord> {
+  if (view.namespace !== "") return yield* namespaceRecords(view);
   for (const node of nodes.scan(view).values()) {
     const base = { ...registrationOf(node), ...(isLegacy && { PeerName: null }) };
     yield record(base);
     for (const Service of servicesOfNode(view, node.Node)) yield record({ ...base, Service });
     for (const Check of nodeChecks(view, node.Node)) yield record({ ...base, Check });
   }
+}
+
+/** The default namespace has written the nodes. */
+function* namespaceRecords(view: Scope): Generator<SnapshotRecord> {
+  const base = LoggedRegistration.make({ PeerName: view.peerName });
+  for (const { node, row } of services.scan(view).values())
+    yield record({ ...base, Node: nodes.get(view, node)?.Node ?? node, Service: row });
+  for (const Check of checks.scan(view).values()) yield record({ ...base, Node: Check.Node, Check });
 }
 
 function registrationOf(node: Node): LoggedRegistration {

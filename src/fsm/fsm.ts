@@ -10,6 +10,7 @@ import { assert } from "../lib/assert.ts";
 import type { StateMachine } from "../ports/consensus.ts";
 import { DecodeError } from "../lib/errors.ts";
 import { markLogResumed, markSnapshotLoaded } from "../state/kv/revisions.ts";
+import { namespaceScopes } from "../state/namespaces/table.ts";
 import { StateStore } from "../state/store/store.ts";
 import { MsgpackReader } from "../wire/msgpack/reader.ts";
 import { MsgpackWriter } from "../wire/msgpack/writer.ts";
@@ -58,7 +59,7 @@ export class Fsm implements StateMachine {
   apply(logIndex: number, bytes: Uint8Array, decoded?: unknown): unknown {
     const index = Math.max(logIndex, this.#appliedIndex + 1);
     this.#appliedIndex = index;
-    if (this.#isRestored) markLogResumed(this.#store, index);
+    if (this.#isRestored) for (const scope of namespaceScopes(this.#store)) markLogResumed(scope, index);
     this.#isRestored = false;
     const type = bytes[0] ?? 0;
     const command = this.#commands.get(type & ~ignoreUnknownTypeFlag);
@@ -116,7 +117,7 @@ export class Fsm implements StateMachine {
         if ("put" in record) record.put(fresh, record.codec.decode(reader), LastIndex);
         else record.putAll(fresh, followingRecords(reader, record));
       }
-      markSnapshotLoaded(fresh);
+      for (const scope of namespaceScopes(fresh)) markSnapshotLoaded(scope);
     });
     return () => {
       replace();

@@ -3,6 +3,7 @@ import type { ByteString } from "../lib/bytes/byte-string.ts";
 import { kvDelete, kvDeleteCas, kvDeleteTree, kvLock, kvSet, kvSetCas, kvUnlock } from "../state/kv/kv.ts";
 import { beginStamp, endStamp } from "../state/kv/history.ts";
 import { kvReap, tombstoneRestore, tombstones } from "../state/kv/tombstones.ts";
+import { namespaceScopes } from "../state/namespaces/table.ts";
 import { Refusal } from "../state/store/refusal.ts";
 import type { StateStore } from "../state/store/store.ts";
 import { DirEntry, KVSRequest, TombstoneRequest } from "../wire/structs/kv.ts";
@@ -45,7 +46,7 @@ function done(outcome: DirEntry | Refusal | undefined): boolean | Refusal {
 
 function applyTombstone(store: StateStore, _index: number, request: TombstoneRequest): true | Refusal {
   if (request.Op !== "reap") return new Refusal(`Invalid Tombstone operation '${request.Op}'`);
-  kvReap(store, request.ReapIndex);
+  for (const scope of namespaceScopes(store)) kvReap(scope, request.ReapIndex);
   return true;
 }
 

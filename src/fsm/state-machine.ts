@@ -22,6 +22,8 @@ import { Fsm } from "./fsm.ts";
 import { historyPart } from "./history-records.ts";
 import { kvsCommand, tombstoneCommand, tombstonePart } from "./kv-commands.ts";
 import { kvHistoryCommand } from "./kv-history-commands.ts";
+import { envelopeCommand, namespacesPart } from "./namespaces/envelopes.ts";
+import { namespaceCommand } from "./namespaces/namespace-command.ts";
 import { opaquePart, tolerantPart } from "./opaque-records.ts";
 import { peeringCommands } from "./peering-commands.ts";
 import { preparedQueryCommand } from "./prepared-query-commands.ts";
@@ -83,6 +85,19 @@ const snapshotParts: readonly SnapshotPart[] = [
   tablePart(peeringSecrets),
 ];
 
+/** The parts of the tables and cells that each namespace has. */
+const namespaceParts: readonly SnapshotPart[] = [
+  catalogPart,
+  tablePart(sessions),
+  tablePart(kvs),
+  tombstonePart,
+  historyPart,
+];
+
 export function stateMachine(store: StateStore): Fsm {
-  return new Fsm(store, commands, snapshotParts);
+  return new Fsm(
+    store,
+    [...commands, namespaceCommand, envelopeCommand(commands)],
+    [...snapshotParts, namespacesPart(namespaceParts)],
+  );
 }

@@ -2,6 +2,7 @@
 import { applyHealthRecording, healthHistoryKey } from "../state/catalog/health-history.ts";
 import { historyLimitsKey } from "../state/kv/history-limits.ts";
 import { applyHistoryLimits } from "../state/kv/history.ts";
+import { namespaceScopes } from "../state/namespaces/table.ts";
 import type { Infer } from "../wire/schema/codec.ts";
 import { SystemMetadataEntry, SystemMetadataRequest } from "../wire/structs/operator.ts";
 import { commandType, restoreRecord, type Command, type SnapshotPart, tablePart } from "./command.ts";
@@ -20,8 +21,10 @@ export const systemMetadataCommand: Command<Infer<typeof SystemMetadataRequest>,
     else if (Op === "delete") systemMetadata.delete(store, index, Entry.Key);
     else return new Refusal(`invalid system metadata operation type: ${Op}`);
     if (Entry.Key === historyLimitsKey)
-      applyHistoryLimits(store, index, parseHistoryLimits(getSystemMetadata(store, Entry.Key)));
-    if (Entry.Key === healthHistoryKey) applyHealthRecording(store);
+      for (const scope of namespaceScopes(store))
+        applyHistoryLimits(scope, index, parseHistoryLimits(getSystemMetadata(store, Entry.Key)));
+    if (Entry.Key === healthHistoryKey)
+      for (const scope of namespaceScopes(store)) applyHealthRecording(scope);
     return undefined;
   },
 };

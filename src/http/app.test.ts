@@ -101,15 +101,15 @@ describe("routing", () => {
     { method: "GET", url: "/v1/status/leader?a;b", status: 500, body: "" },
     {
       method: "GET",
-      url: "/v1/kv/x?ns=team",
+      url: "/v1/kv/x?ns=a_b",
       status: 400,
-      body: 'Invalid query parameter: "ns" - Namespaces are a Consul Enterprise feature',
+      body: 'Invalid namespace: the name "a_b" must have 1 to 63 letters, digits and inner hyphens',
     },
     {
       method: "PUT",
       url: "/v1/kv/x?partition=p",
       status: 400,
-      body: 'Invalid query parameter: "partition" - Partitions are a Consul Enterprise feature',
+      body: 'Invalid partition "p": admin partitions are not supported, so only "default" exists',
     },
     { method: "GET", url: "/v1/fails", status: 500, body: "No cluster leader" },
     {

@@ -13,15 +13,15 @@ import {
   tryLaterText,
   unstorableText,
 } from "../wire/rpc/error-text.ts";
-import { PermissionDeniedError } from "../wire/rpc/method.ts";
+import { PermissionDeniedError, RpcError } from "../wire/rpc/method.ts";
 import type { Clock } from "../lib/clock.ts";
 import { measuredRoutes } from "./agent/measured-routes.ts";
+import { withTenancy, namespaceStatus } from "./namespaces/tenancy.ts";
 import { RequestLog } from "./request-log.ts";
 import { canonicalName, plainResponse, redirectTo } from "./respond.ts";
 import { Retention } from "../lib/retention/retention.ts";
 import { Renderings, type RenderingsDeps } from "./rendering.ts";
 import { forbidRepeat, RetainedResponses, type RetainedResponsesDeps } from "./retained-responses.ts";
-import { scopedRoutes } from "./scope-params.ts";
 import {
   decodePath,
   HttpError,
@@ -75,7 +75,7 @@ export type App = (request: HttpRequest) => Promise<HttpResponse> | HttpResponse
 
 export function createApp(options: AppOptions): App {
   const { clock, ui } = options;
-  const routes = scopedRoutes(options.routes);
+  const routes = withTenancy(options.routes);
   const table = routeTable(
     clock === undefined ? routes : measuredRoutes(routes, { ...options.context, clock }),
   );
@@ -235,6 +235,7 @@ class Routed implements RoutedRequest {
   readonly #request: HttpRequest;
   readonly #options: AppOptions;
   readonly rest: string;
+  namespace = "";
   #query: QueryParams | undefined;
 
   constructor(request: HttpRequest, route: Route, options: AppOptions) {
@@ -326,6 +327,9 @@ function errorResponseParts(
   error: unknown,
   text: string,
 ): readonly [status: number, text: string, headers?: Readonly<Record<string, string>>] {
+  const isRelayed = error instanceof HttpError ? error.status === 500 : error instanceof RpcError;
+  const refusal = isRelayed ? namespaceStatus(text) : undefined;
+  if (refusal !== undefined) return refusal;
   if (error instanceof HttpError) return [error.status, text, error.headers];
   if (error instanceof BodyTooLargeError) return [413, text];
   if (error instanceof PermissionDeniedError) return [403, text];

@@ -59,7 +59,7 @@ async function piecedResponse<T>(
   const headers = deflate === undefined ? list.headers : { ...list.headers, "Content-Encoding": "gzip" };
   // Tokens that see different rows would displace each other's pieces.
   const query = request.search.replace(waitParameters, "").replace(/^&/u, "");
-  const key = `${encoding} ${request.path}?${query} ${tokenOf(request)}`;
+  const key = `${encoding} ${request.path}?${query} ${request.namespace} ${tokenOf(request)}`;
   const rows = list.rows();
   const render = (): AsyncIterable<Uint8Array> => pieces.render({ key, rows, json, cursorOf, deflate });
   if (rows.length >= streamedRowsMin) return { status: 200, headers, body: render() };

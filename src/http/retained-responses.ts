@@ -72,7 +72,7 @@ export class RetainedResponses {
     const { method, path, search } = request;
     // Each blocking query has another index, and must not displace the requests that recur.
     if (method !== "GET" || !retainablePath.test(path) || search.includes("index=")) return undefined;
-    const tokens = `${request.header("x-consul-token")}\n${request.header("authorization")}`;
+    const tokens = `${request.header("x-consul-token")}\n${request.header("authorization")}\n${request.header("x-consul-namespace")}`;
     const key = `${path}?${search}\n${tokens}\n${request.header("accept-encoding")}\n${this.#deps.context.agentToken?.()}`;
     return key.length > keyLengthMax ? undefined : key;
   }

@@ -3,6 +3,7 @@ import { catalogRoutes } from "./catalog/catalog-routes.ts";
 import { coordinateRoutes } from "./catalog/coordinate-routes.ts";
 import { healthHistoryRoutes } from "./catalog/health-history-routes.ts";
 import { healthRoutes } from "./catalog/health-routes.ts";
+import { namespaceRoutes } from "./namespaces/namespace-routes.ts";
 import { keyringRoutes } from "./operator/keyring-routes.ts";
 import { kvHistoryRoutes } from "./kv/kv-history-routes.ts";
 import { kvRoutes } from "./kv/kv-routes.ts";
@@ -19,6 +20,7 @@ import type { Route } from "./types.ts";
 export const serverRoutes: readonly Route[] = [
   ...plainRoutes(),
   ...kvRoutes,
+  ...namespaceRoutes,
   ...kvHistoryRoutes,
   ...txnRoutes,
   ...uiRoutes,

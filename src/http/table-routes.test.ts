@@ -140,6 +140,7 @@ async function parametersReadBy({ path, method, operation }: Entry): Promise<Rea
       rest: filled.slice(route.pattern.length),
       query: new WatchedParams(search, requests),
       isPretty: false,
+      namespace: "",
       agentToken: "",
     };
     try {

@@ -201,4 +201,6 @@ export interface RoutedRequest extends HttpRequest {
   readonly isPretty: boolean;
   /** Default token for requests without one. */
   readonly agentToken: string;
+  /** The namespace that the request names, in lower case: "" for none, `default`, `*` or another. See `selectNamespace`. */
+  namespace: string;
 }

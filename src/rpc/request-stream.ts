@@ -15,6 +15,7 @@ import { tryOtherServerText } from "../wire/rpc/error-text.ts";
 import { PairReader, readRequestHeader, writeErrorReply, writeReply } from "../wire/rpc/framing.ts";
 import type { RequestHeader } from "../wire/rpc/framing.ts";
 import type { RpcMethod } from "../wire/rpc/method.ts";
+import { tokenNamespace, parseWireName, inNamespace } from "../wire/rpc/namespaces.ts";
 import { retainOrCall } from "../wire/rpc/retained.ts";
 import { frameHeaderBytes } from "../wire/yamux/frame.ts";
 import type { HealthFilter } from "./health-filter.ts";
@@ -171,7 +172,7 @@ export class RequestStream {
     const reader = new MsgpackReader(pair);
     const header = readRequestHeader(reader);
     metrics.count("rpc.request");
-    const method = this.#methodNamed(header.ServiceMethod);
+    const method = this.#methodOf(header);
     if (method === undefined) return this.#refuse(header, missingText(service, header.ServiceMethod));
     let request: unknown;
     let filter: ((reply: unknown) => unknown) | undefined;
@@ -194,6 +195,12 @@ export class RequestStream {
       ({ reply, dependency }) => send(reply, tickets.issue(dependency)),
       fail,
     );
+  }
+
+  #methodOf({ ServiceMethod, TokenNS }: RequestHeader): RpcMethod<unknown, unknown> | undefined {
+    const { name, namespace } = parseWireName(ServiceMethod);
+    const method = this.#methodNamed(name);
+    return method && inNamespace(method, TokenNS ? tokenNamespace : namespace);
   }
 
   #methodNamed(name: string): RpcMethod<unknown, unknown> | undefined {

@@ -23,6 +23,8 @@ export class TokenCaller implements Caller {
   readonly secret: string;
   readonly signal: AbortSignal | undefined;
   readonly scope: Scope;
+  /** The request counted against a rate, so its reply must not be served again. */
+  isMetered = false;
   readonly #access: Access | undefined;
   /** The last authorizer, used while an expired one is resolved again; `#refusal` is the resolution error. */
   #lastAuthorizer: Authorizer | undefined;
@@ -70,6 +72,12 @@ export class TokenCaller implements Caller {
   /** The accessor ID of the last resolution; "" without one. */
   get knownAccessor(): string {
     return this.#lastAuthorizer?.accessor ?? "";
+  }
+
+  /** The token's own namespace; "" if the token does not resolve, which the endpoint then reports. */
+  get tokenNamespace(): string {
+    this.currentAclRevision();
+    return this.#lastAuthorizer?.tokenNamespace ?? "";
   }
 
   /** True if the token resolves without a remote call. */

@@ -62,7 +62,14 @@ export class CatalogAuthorizer {
    * Authorizes setting or deleting the check with this ID. The catalog ignores `ServiceName` and attaches the check to
    * the instance that `ServiceID` names.
    */
-  writeCheck({ Node: node, CheckID, ServiceID }: HealthCheck): void {
+  writeCheck({ Node: node, CheckID, ServiceID }: Pick<HealthCheck, "Node" | "CheckID" | "ServiceID">): void {
+    // The default namespace stores a node's own check, so that is where it may replace another.
+    if (ServiceID === "" && this.#store.namespace !== "")
+      new CatalogAuthorizer(this.#store.partition, this.#authorizer.in("")).writeCheck({
+        Node: node,
+        CheckID,
+        ServiceID,
+      });
     if (ServiceID === "") this.#requireNodeWrite(node);
     else this.#requireInstanceWrite(node, ServiceID);
     const stored = this.#isRemoved(node) ? undefined : getCheck(this.#store, node, CheckID);

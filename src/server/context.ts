@@ -41,6 +41,8 @@ export interface ServerSettings extends IntentionSettings {
 
 /** The services of a server. It has no store: an endpoint reads through `Caller.scope`. */
 export interface ServerContext extends RequestState {
+  /** The server's own context, if this one is bound to a namespace. */
+  readonly unbound?: ServerContext;
   readonly settings: ServerSettings;
   readonly consensus: Consensus;
   readonly clock: Clock;
@@ -177,6 +179,17 @@ export interface Endpoint<Q, R> {
   readonly method: RpcMethod<Q, R>;
   /** The request's `PeerName` selects the caller's scope. Otherwise that is the cluster's. */
   readonly readsPeers?: true;
+  /**
+   * With `namespace`, the caller and the context are bound to the request's namespace. `cluster` ignores it. Without
+   * either, any namespace but the default one is refused.
+   */
+  readonly tenancy?: "namespace" | "cluster";
+  /** Allows the wildcard namespace for a read: joins its replies from several namespaces, of which there is at least one. */
+  merge?(replies: readonly NoInfer<R>[]): NoInfer<R>;
+  /** Exempt from the namespace's request rate, because a refused renewal would end a session or a lease. */
+  readonly isUnmetered?: true;
+  /** Returns a node whose namespaces are the only ones that a wildcard read must visit. */
+  nodeOf?(request: Q): string;
   /** Returns `true` if the request needs no permissions, so that it does not wait for token resolution. */
   ignoresToken?(request: Q): boolean;
   handle(server: ServerContext, request: Q, caller: Caller): Promise<R>;
@@ -195,4 +208,9 @@ export function endpoint<Q, R>(declared: Endpoint<Q, R>): AnyEndpoint {
     return declared.handle(server, request, caller);
   };
   return { ...declared, handle } as unknown as AnyEndpoint;
+}
+
+/** Declares the tenancy `namespace` for the endpoints that have none. */
+export function inNamespaces(endpoints: readonly AnyEndpoint[]): readonly AnyEndpoint[] {
+  return endpoints.map((one) => ({ tenancy: "namespace", ...one }));
 }

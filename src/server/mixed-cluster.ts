@@ -89,12 +89,20 @@ function requireKnownPeers(
 /** Wraps the consensus so that `propose` rejects commands with a field or value that a server would drop. */
 export function withFieldGate(consensus: Consensus, cluster: StoringCluster): Consensus & Proposer {
   return {
+    ...delegateConsensus(consensus),
     admitField: (field) => {
       const subject = `The ${additionText(field)}`;
       const level = requiredLevel(field);
       requireProconsulServers(cluster, subject, level);
       requireKnownPeers(consensus, cluster, { subject, level });
     },
+  };
+}
+
+/** Returns a plain object with the same methods, of which a wrapper replaces some. */
+export function delegateConsensus(consensus: Consensus & Proposer): Consensus & Proposer {
+  return {
+    admitField: (field) => consensus.admitField?.(field),
     status: () => consensus.status(),
     propose: (command, decoded) => consensus.propose(command, decoded),
     barrier: () => consensus.barrier(),

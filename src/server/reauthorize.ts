@@ -48,7 +48,7 @@ async function handleBlocking(server: ServerContext, call: EndpointCall): Promis
       if (!(error instanceof PermissionsChangedError)) throw error;
       const immediate = { ...request, MinQueryIndex: 0 };
       const former = {
-        authorizer: error.before,
+        authorizer: error.before.in(caller.scope.namespace),
         secret: caller.secret ?? "",
         signal: caller.signal,
         scope: caller.scope,

@@ -43,7 +43,7 @@ export class RetainedReplies {
   dependencyOf(read: ServedRead): Dependency | undefined {
     const { watch, caller, aclRevision, freshness } = read;
     const { access, store } = this.#server;
-    if (aclRevision === undefined || watch.isEmpty) return undefined;
+    if (aclRevision === undefined || watch.isEmpty || caller.isMetered) return undefined;
     if (access?.recorder?.isRecording(caller.knownAccessor) === true) return undefined;
     const generation = this.#generation;
     let isUnchanged = true;

@@ -1,5 +1,5 @@
 /** The endpoints of every server. `startServer` adds those that need host resources. */
-import type { AnyEndpoint } from "./context.ts";
+import { type AnyEndpoint, inNamespaces } from "./context.ts";
 import { aclEndpoints } from "./acl/endpoints.ts";
 import { catalogEndpoints } from "./endpoints/catalog.ts";
 import { configEntryEndpoints } from "./endpoints/mesh/config-entry.ts";
@@ -32,28 +32,30 @@ import { statusEndpoints } from "./endpoints/status.ts";
 import { streamEndpoints } from "./endpoints/stream/stream.ts";
 import { txnEndpoints } from "./endpoints/kv/txn.ts";
 import { virtualIpEndpoints } from "./endpoints/mesh/virtual-ip.ts";
+import { namespaceEndpoints } from "./namespaces/endpoints.ts";
 
 /** Call it once for each server, because some endpoints hold state. */
 export function serverEndpoints(): readonly AnyEndpoint[] {
   return [
     ...aclEndpoints,
     ...catalogEndpoints,
+    ...namespaceEndpoints,
     ...configEntryEndpoints,
     ...connectCaEndpoints,
     ...coordinateEndpoints,
     ...discoveryChainEndpoints,
-    ...dumpEndpoints,
+    ...inNamespaces(dumpEndpoints),
     ...backupEndpoints,
     ...featureGateEndpoints(),
     ...federationStateEndpoints,
     ...gatewayEndpoints,
-    ...healthEndpoints,
+    ...inNamespaces(healthEndpoints),
     ...intendedUpstreamsEndpoints,
     ...intentionEndpoints,
-    ...kvFindEndpoints(),
-    ...kvHistoryEndpoints,
-    ...kvEndpoints,
-    ...kvRangeEndpoints,
+    ...inNamespaces(kvFindEndpoints()),
+    ...inNamespaces(kvHistoryEndpoints),
+    ...inNamespaces(kvEndpoints),
+    ...inNamespaces(kvRangeEndpoints),
     ...meshListEndpoints,
     ...serviceTopologyEndpoints,
     ...operatorEndpoints,
@@ -62,11 +64,11 @@ export function serverEndpoints(): readonly AnyEndpoint[] {
     ...peeringWriteEndpoints,
     ...preparedQueryEndpoints,
     ...serviceConfigEndpoints,
-    ...sessionEndpoints,
+    ...inNamespaces(sessionEndpoints),
     ...sharedServiceEndpoints,
     ...statusEndpoints,
-    ...streamEndpoints(),
-    ...txnEndpoints,
+    ...inNamespaces(streamEndpoints()),
+    ...inNamespaces(txnEndpoints),
     ...virtualIpEndpoints,
   ];
 }

@@ -18,14 +18,15 @@ import { pauseOrChange } from "../lib/async/pause.ts";
 import { mayRetry, noPathToDatacenter, wasInFlight } from "../wire/rpc/error-text.ts";
 import { RpcError, type RpcMethod } from "../wire/rpc/method.ts";
 import type { Confirmation, Dependency, RetainedReply } from "../wire/rpc/dependency.ts";
+import { inNamespace } from "../wire/rpc/namespaces.ts";
 import { onlyWhile } from "../wire/rpc/retained.ts";
 import type { RpcService } from "../rpc/service.ts";
 import { WatchSet } from "../state/store/watch.ts";
-import type { AnyEndpoint, Caller, Endpoint, RootContext } from "./context.ts";
+import type { AnyEndpoint, Endpoint, RootContext } from "./context.ts";
 import { contactMeta } from "./blocking.ts";
 import { TokenCaller } from "./caller.ts";
 import { trackCatchUp } from "./catching-up.ts";
-import { handleAuthorized } from "./reauthorize.ts";
+import { NamespaceDispatcher } from "./namespaces/dispatch.ts";
 import { RetainedReplies } from "./retained-replies.ts";
 import { HoldTime, type ForwardedCall, type Forwarder, type LeaderAddress } from "./forward.ts";
 import { refuseDroppedWrite } from "../wire/rpc/additions.ts";
@@ -61,6 +62,7 @@ export class Server implements RpcService {
   readonly #leading: Disposable;
   readonly #waiting = new Set<() => void>();
   readonly #replies: RetainedReplies;
+  readonly #namespaces: NamespaceDispatcher;
   readonly #hasCaughtUp: () => boolean;
   /** This server is the leader and has applied all previously acknowledged writes. */
   #isReady = false;
@@ -76,6 +78,7 @@ export class Server implements RpcService {
     this.#context = context;
     this.#forwarder = forwarder;
     this.#replies = new RetainedReplies(context);
+    this.#namespaces = new NamespaceDispatcher(context);
     this.#hasCaughtUp = trackCatchUp(context.consensus);
     for (const one of endpoints) {
       const known = one as unknown as Endpoint<unknown, unknown>;
@@ -159,7 +162,11 @@ export class Server implements RpcService {
       return remoteDatacenter(datacenter).call(method, request, signal);
     }
     const caller = this.#callerOf(method, request, { signal });
-    return (await this.#serve(endpoint, { method: endpoint.method, request }, caller)) as R;
+    return (await this.#serve(
+      endpoint,
+      { method: inNamespace(endpoint.method, method.namespace), request },
+      caller,
+    )) as R;
   }
 
   /** Neither blocking nor consistent reads are retained, nor those of another datacenter. */
@@ -181,7 +188,7 @@ export class Server implements RpcService {
     const onDependency = (dependency: Dependency): void => void (forwarded = dependency);
     const reply = (await this.#serve(
       endpoint,
-      { method: endpoint.method, request, onDependency },
+      { method: inNamespace(endpoint.method, method.namespace), request, onDependency },
       caller,
     )) as R;
     if (forwarded !== undefined) return { reply, dependency: this.#whileFollowing(leader, forwarded) };
@@ -227,7 +234,7 @@ export class Server implements RpcService {
     if (!caller.isKnown && endpoint.ignoresToken?.(request) !== true) await caller.learn();
     if (this.#isReady || this.#canServeLocally(endpoint, request)) {
       try {
-        return await handleAuthorized(this.#context, { endpoint, request, caller });
+        return await this.#namespaces.handle({ endpoint, request, caller }, call.method.namespace);
       } catch (error) {
         // The request had no effect, so it can be retried at the next leader.
         const isEarly = error instanceof NotLeaderError || error instanceof NoLeaderError;
@@ -291,7 +298,7 @@ export class Server implements RpcService {
   async #callLeader(
     endpoint: Endpoint<unknown, unknown>,
     call: ForwardedCall<unknown, unknown>,
-    caller: Caller,
+    caller: TokenCaller,
   ): Promise<unknown> {
     const { clock, settings } = this.#context;
     const hold = new HoldTime(clock, settings.rpcHoldTimeoutMs);
@@ -320,10 +327,10 @@ export class Server implements RpcService {
   #attempt(
     endpoint: Endpoint<unknown, unknown>,
     call: ForwardedCall<unknown, unknown>,
-    caller: Caller,
+    caller: TokenCaller,
   ): Promise<unknown> {
     if (this.#isReady || this.#canServeLocally(endpoint, call.request)) {
-      return handleAuthorized(this.#context, { endpoint, request: call.request, caller });
+      return this.#namespaces.handle({ endpoint, request: call.request, caller }, call.method.namespace);
     }
     const leader = this.#otherLeader();
     if (leader === undefined || this.#forwarder === undefined) return Promise.reject(new NoLeaderError());

@@ -3,6 +3,7 @@ import { addedBindTypes } from "../acl/login/bind.ts";
 import { aclAuthMethods, aclBindingRules, aclRoles, aclTokens } from "../state/acl/tables.ts";
 import { readConfigEntries } from "../state/mesh/config-entries.ts";
 import { quoteGo } from "../lib/go/quote.ts";
+import { namespaces } from "../state/namespaces/table.ts";
 import { NodeService } from "../wire/definitions/service.ts";
 import { featureLevels } from "../wire/gossip/agent-tags.ts";
 import { additionText, findAddition, requiredLevel } from "../wire/rpc/additions.ts";
@@ -34,6 +35,8 @@ function* additionsIn<T>(
 
 /** Yields at most one addition per row. */
 export function* storedAdditions(scope: Scope): Iterable<StoredAddition> {
+  for (const { Name } of namespaces.scan(scope).values())
+    yield { clause: `namespace ${quoteGo(Name)} exists`, level: featureLevels.namespaces };
   const entries = readConfigEntries(scope, "");
   yield* additionsIn(entries, AnyConfigEntry, (entry) => `${entry.Kind} ${quoteGo(nameOfEntry(entry))}`);
   for (const { ID, BindType } of aclBindingRules.all(scope))

@@ -282,7 +282,14 @@ export class AgentCache {
 /** Builds the cache key from type, datacenter, peer, token and request. */
 export function keyOf<Q extends CacheableRequest, R>(type: CacheType<Q, R>, request: Q): string {
   const { Datacenter = "", PeerName = "", Token } = request;
-  return JSON.stringify([type.name, Datacenter, PeerName.toLowerCase(), Token, ...type.keyOf(request)]);
+  return JSON.stringify([
+    type.name,
+    type.method.namespace ?? "",
+    Datacenter,
+    PeerName.toLowerCase(),
+    Token,
+    ...type.keyOf(request),
+  ]);
 }
 
 /** Reports whether the entry satisfies the request. `must-revalidate` applies only to the first check. */

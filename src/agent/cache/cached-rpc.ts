@@ -9,6 +9,7 @@ import {
 } from "../../wire/rpc/cache-types.ts";
 import type { Rpc, RpcMethod } from "../../wire/rpc/method.ts";
 import type { RetainedReply } from "../../wire/rpc/dependency.ts";
+import { cacheTypeIn } from "../../wire/rpc/namespaces.ts";
 import { retainOrCall } from "../../wire/rpc/retained.ts";
 import type { AgentCache } from "./cache.ts";
 
@@ -60,8 +61,9 @@ export class CachedRpc implements Rpc {
     return { ...(request as CacheableRequest), MaxAge };
   }
 
-  #typeFor<Q, R>({ name }: RpcMethod<Q, R>, request: Q): AnyType | undefined {
+  #typeFor<Q, R>({ name, namespace }: RpcMethod<Q, R>, request: Q): AnyType | undefined {
     if (!this.#use().useCache) return undefined;
-    return (request as Partial<CacheableRequest>).AllowStale === true ? types.get(name) : undefined;
+    const type = (request as Partial<CacheableRequest>).AllowStale === true ? types.get(name) : undefined;
+    return type && cacheTypeIn(type, namespace);
   }
 }

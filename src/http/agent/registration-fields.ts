@@ -1,7 +1,8 @@
-/** Parses catalog write bodies, rejecting unknown and Enterprise-only fields. */
+/** Parses catalog write bodies, rejecting unknown fields. */
 import { DecodeError } from "../../lib/errors.ts";
 import { snakeCase } from "../../lib/text/snake-case.ts";
 import { inputProblem } from "../../wire/definitions/input-rules.ts";
+import { takeNamespace } from "../namespaces/tenancy.ts";
 import { HttpError, type RoutedRequest } from "../types.ts";
 import type { Codec, Infer, JsonValue } from "../../wire/schema/codec.ts";
 import { str } from "../../wire/schema/scalars.ts";
@@ -30,7 +31,7 @@ const registerFields: KnownFields = {
 
 /** Parses a registration. Throws `DecodeError`, or `HttpError` 500 if it has a `PeerName`. */
 export async function parseRegistration(request: RoutedRequest): Promise<RegisterRequest> {
-  const json = parseJson(await request.body());
+  const json = takeNamespace(request, parseJson(await request.body()));
   const registration = decode(RegisterRequest, json, registerFields);
   if (parsePeerName(json) !== "") throw new HttpError(500, "cannot register requests with PeerName in them");
   const problem = registration.Service === null ? undefined : inputProblem(registration.Service);
@@ -47,7 +48,7 @@ function parsePeerName(json: JsonValue): string {
 /** Parses a deregistration request. Throws `DecodeError`. */
 export async function parseDeregistration(request: RoutedRequest): Promise<DeregisterRequest> {
   const names = [...DeregisterRequest.fieldNames, "PeerName", "Address"];
-  const json = parseJson(await request.body());
+  const json = takeNamespace(request, parseJson(await request.body()));
   return { ...decode(DeregisterRequest, json, { names }), PeerName: parsePeerName(json) };
 }
 
@@ -60,11 +61,6 @@ export async function parseCoordinateUpdate(
 }
 
 function decode<T>(codec: Codec<T>, json: JsonValue, fields: KnownFields): T {
-  try {
-    assertKnownFields(json, fields);
-  } catch (error) {
-    if (!(error instanceof DecodeError) || !error.message.endsWith('"Namespace"')) throw error;
-    throw new DecodeError(`${error.message} - Namespaces are a Consul Enterprise feature`, { cause: error });
-  }
+  assertKnownFields(json, fields);
   return fromJsonValue(codec, json);
 }

@@ -119,9 +119,9 @@ describe("invalid requests", () => {
     [
       "PUT",
       put,
-      { Service: { Namespace: "a" } },
+      { Service: { Namespace: "a/" } },
       400,
-      'Request decode failed: json: unknown field "Namespace" - Namespaces are a Consul Enterprise feature',
+      'Invalid namespace: the name "a/" must have 1 to 63 letters, digits and inner hyphens',
     ],
     ["PUT", put, { Node: "n", PeerName: "p" }, 500, "cannot register requests with PeerName in them"],
     ["PUT", "/v1/catalog/deregister", { X: 1 }, 400, 'Request decode failed: json: unknown field "X"'],

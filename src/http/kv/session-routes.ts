@@ -8,6 +8,7 @@ import type { JsonObject, JsonValue } from "../../wire/schema/codec.ts";
 import { asObject } from "../../wire/schema/collections.ts";
 import { Session, type SessionRequest, type SessionSpecificRequest } from "../../wire/structs/session.ts";
 import { requiredPathName } from "../catalog/discovery.ts";
+import { takeNamespace } from "../namespaces/tenancy.ts";
 import { readParams } from "../read-params.ts";
 import { parseJson } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
@@ -21,11 +22,11 @@ async function parseCreation(
   request: RoutedRequest,
   { nodeName }: HttpContext,
 ): Promise<Partial<SessionRequest>> {
-  return { Op: "create", Session: givenSession(await request.body(), nodeName) };
+  return { Op: "create", Session: givenSession(request, await request.body(), nodeName) };
 }
 
 /** Parses a session and applies defaults. Throws `DecodeError`. */
-function givenSession(body: Uint8Array, nodeName: string): Session {
+function givenSession(request: RoutedRequest, body: Uint8Array, nodeName: string): Session {
   const defaults = Session.make({
     Node: nodeName,
     NodeChecks: [gossipCheckId],
@@ -34,7 +35,7 @@ function givenSession(body: Uint8Array, nodeName: string): Session {
     Behavior: "release",
   });
   if (body.length === 0) return withChecks(defaults);
-  const json = parseJson(body);
+  const json = takeNamespace(request, parseJson(body));
   return withChecks(json === null ? defaults : merged(defaults, asObject(json, "", "structs.Session")));
 }
 

@@ -4,6 +4,7 @@ import { txnApi } from "../../wire/api/keys.ts";
 import { txnApply, txnRead } from "../../wire/rpc/methods.ts";
 import { kvWriteVerbs } from "../../wire/structs/kv.ts";
 import { TxnResponse, type TxnOp, type TxnReadResponse } from "../../wire/structs/txn.ts";
+import { takeNamespace } from "../namespaces/tenancy.ts";
 import { checkBodyLength, refuseTtl } from "./kv-params.ts";
 import { contactHeaders } from "../read-headers.ts";
 import { datacenterOf, readParams, tokenOf } from "../read-params.ts";
@@ -32,7 +33,7 @@ async function givenOps(request: RoutedRequest, context: HttpContext): Promise<r
   checkBodyLength(request, bytesMax, limitHelp);
   const body = await request.body(bytesMax);
   try {
-    const json = parseJson(body);
+    const json = takeNamespace(request, parseJson(body));
     return txnOps(json, context);
   } catch (error) {
     if (error instanceof DecodeError) throw new HttpError(400, `Failed to parse body: ${error.message}`);

@@ -53,6 +53,7 @@ async function send(
     rest,
     query: new QueryParams(search),
     isPretty: false,
+    namespace: "",
     agentToken: "",
     header: (name) => given[name],
     body: () => Promise.resolve(new Uint8Array()),

@@ -33,6 +33,7 @@ import { StateMaintenance } from "../../server/leader/state-maintenance.ts";
 import type { TombstoneGc } from "../../server/leader/tombstone-gc.ts";
 import { reportUsage } from "../../server/telemetry/usage-metrics.ts";
 import { defaultAutopilotConfig } from "../../state/cluster/autopilot.ts";
+import { namespaceScopes } from "../../state/namespaces/table.ts";
 import type { RegisterRequest } from "../../wire/structs/catalog.ts";
 import type { AutopilotConfig } from "../../wire/structs/operator.ts";
 import type { ServerCa } from "../certificates/authority.ts";
@@ -94,7 +95,7 @@ export function runLeader(
     }),
     announce: () => deps.cluster?.announceLeader(),
     establish: async () => {
-      timers.startAll(sessions.scan(store).values());
+      for (const scope of namespaceScopes(store)) timers.startAll(sessions.scan(scope).values());
       await maintenance.start();
       await initializeAutopilot({ consensus, scope: store }, context.initialAutopilot);
       autopilot.enableReconciliation();

@@ -21,10 +21,11 @@ import * as methods from "../../wire/rpc/methods.ts";
 import { catalogGatewayServices } from "../../wire/rpc/operator-methods.ts";
 import { Node, type ServiceSpecificRequest } from "../../wire/structs/catalog.ts";
 import { AclFilter } from "../acl-filter.ts";
+import { concatLists } from "../namespaces/wildcard.ts";
 import { withStableIndex } from "../steady-read.ts";
 import { blockingRead, type ReadResult } from "../blocking.ts";
 import { withCentralConfig } from "../mesh/central-config.ts";
-import { endpoint, type AnyEndpoint } from "../context.ts";
+import { endpoint, type AnyEndpoint, inNamespaces } from "../context.ts";
 import { rowFilter } from "./filter.ts";
 import { sortByDistance, sourceOf } from "./near.ts";
 import { servicesOfAnyGateway } from "../mesh/gateway-services.ts";
@@ -43,11 +44,12 @@ const datacenters = endpoint({
 
 const nodes = endpoint({
   method: methods.catalogNodes,
+  merge: concatLists,
   readsPeers: true,
   handle: async (server, request, caller) => {
     const filter = rowFilter(server, request, Node);
     const read = (scope: Scope, wanted: MetaFilters): readonly Node[] =>
-      scope.cached(`nodes ${metaKey(wanted)}`, (scope) => listNodes(scope, wanted));
+      scope.partition.cached(`nodes ${metaKey(wanted)}`, (scope) => listNodes(scope, wanted));
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
       index: scope.maxIndex("nodes"),
       value: read(scope, request.NodeMetaFilters),
@@ -246,12 +248,8 @@ const virtualIp = endpoint({
 });
 
 export const catalogEndpoints: readonly AnyEndpoint[] = [
-  ...catalogWriteEndpoints,
+  ...inNamespaces([...catalogWriteEndpoints, nodes, services, serviceNodes, ...nodeServiceEndpoints]),
   datacenters,
-  nodes,
-  services,
-  serviceNodes,
-  ...nodeServiceEndpoints,
   gatewayServices,
   virtualIp,
 ];

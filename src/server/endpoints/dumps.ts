@@ -1,4 +1,5 @@
 /** Catalog dump endpoints for the web UI. Source: Consul's Internal service. */
+import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { catalogOverview } from "../../state/catalog/overview.ts";
 import { SlicedResult } from "../../lib/async/sliced-work.ts";
 import type { Clock } from "../../lib/clock.ts";
@@ -17,6 +18,7 @@ import type { GatewayService } from "../../wire/structs/operator-state.ts";
 import { blockingRead, type ReadResult } from "../blocking.ts";
 import { endpoint, type AnyEndpoint } from "../context.ts";
 import { allGatewayServices } from "../mesh/gateway-services.ts";
+import { concatLists } from "../namespaces/wildcard.ts";
 import { rowFilter } from "./filter.ts";
 import { AclFilter } from "../acl-filter.ts";
 import { mayReadInstance, visibleNodes } from "./visible-rows.ts";
@@ -26,6 +28,8 @@ const tables = ["nodes", "services", "checks"] as const;
 
 const infoOfNode = endpoint({
   method: internalNodeInfo,
+  nodeOf: ({ Node }) => Node,
+  merge: mergeDumps,
   readsPeers: true,
   handle: async (server, request, caller) => {
     if (request.Node === "") throw new RpcError("Must provide node");
@@ -40,6 +44,7 @@ const infoOfNode = endpoint({
 
 const allNodes = endpoint({
   method: internalNodeDump,
+  merge: mergeDumps,
   handle: async (server, request, caller) => {
     const filter = rowFilter(server, request, NodeInfo);
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
@@ -61,6 +66,19 @@ const allNodes = endpoint({
     return { ImportedDump, Dump, ...others.markFiltered(local.markFiltered(meta)) };
   },
 });
+
+type NodeDump = typeof internalNodeDump.reply.zero;
+
+/** Lists each node once, with its services and checks from all replies. */
+function mergeDumps(replies: readonly NodeDump[]): NodeDump {
+  const byNode = (rows: NodeDump["Dump"]): NodeDump["Dump"] => {
+    const groups = new Map<string, NodeInfo[]>();
+    for (const row of rows ?? []) getOrCreate(groups, `${row.PeerName}/${row.Node}`, () => []).push(row);
+    return rows && Array.from(groups.values(), concatLists);
+  };
+  const all = concatLists(replies);
+  return { ...all, Dump: byNode(all.Dump), ImportedDump: byNode(all.ImportedDump) };
+}
 
 /** Dumps the local and all imported services, or only those of the given peer. */
 const allServices = endpoint({
@@ -101,7 +119,8 @@ function servicesRead(
   });
   if (peer !== "")
     return { index: imported.index, value: { instances: [], imported: imported.value, gateways: [] } };
-  const { index, value: gateways } = allGatewayServices(scope);
+  const { index, value: gateways } =
+    scope.namespace === "" ? allGatewayServices(scope) : { index: 0, value: [] };
   const highest = Math.max(scope.maxIndex(...tables), index, imported.index);
   return scope
     .cached(`local ${key}`, (recording) => new SlicedResult(clock, dumpServices(recording, { kind })))

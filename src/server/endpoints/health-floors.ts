@@ -4,6 +4,7 @@ import { propose } from "../../fsm/propose.ts";
 import { systemMetadataCommand } from "../../fsm/system-commands.ts";
 import { instancesOf } from "../../state/catalog/tables.ts";
 import { floorKey, floorPercent, servicesWithFloor } from "../../state/catalog/health-floors.ts";
+import { metadataPrefix } from "../../state/namespaces/table.ts";
 import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import * as methods from "../../wire/rpc/health-methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
@@ -57,7 +58,10 @@ const set = endpoint({
     if (MinHealthyPercent > 0)
       requireProconsulServers(server, "A minimum healthy share", featureLevels.operations);
     else if (floorPercent(scope, Service) === 0) return true;
-    const Entry = SystemMetadataEntry.make({ Key: floorKey(Service), Value: String(MinHealthyPercent) });
+    const Entry = SystemMetadataEntry.make({
+      Key: metadataPrefix(scope) + floorKey(Service),
+      Value: String(MinHealthyPercent),
+    });
     await propose(consensus, systemMetadataCommand, SystemMetadataRequest.make({ Op: "upsert", Entry }));
     return true;
   },

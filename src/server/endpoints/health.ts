@@ -1,4 +1,5 @@
 /** The `Health.*` endpoints. Source: Consul's Health service; protocol reference, RPC section 8. */
+import { namespaceRefusedText } from "../../domain/namespaces.ts";
 import { instancesIndex, type MetaFilters, metaMatcher } from "../../state/catalog/reads.ts";
 import { checkServiceNodes, checksInState, serviceChecks } from "../../state/catalog/health.ts";
 import { PermissionDeniedError, RpcError } from "../../wire/rpc/method.ts";
@@ -11,6 +12,7 @@ import {
 } from "../../wire/structs/catalog.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
 import { blockingRead, type ReadOptions, type ReadResult } from "../blocking.ts";
+import { concatLists } from "../namespaces/wildcard.ts";
 import { instanceQuery, metaKey, queryKey, withoutSelectors } from "./catalog.ts";
 import { withCentralConfig } from "../mesh/central-config.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
@@ -29,6 +31,7 @@ import type { Scope } from "../../state/store/scope.ts";
 
 const checksOfState = endpoint({
   method: methods.healthChecksInState,
+  merge: concatLists,
   readsPeers: true,
   handle: async (server, request, caller) => {
     const state = request.State;
@@ -45,6 +48,8 @@ const checksOfState = endpoint({
 
 const checksOfNode = endpoint({
   method: methods.healthNodeChecks,
+  merge: concatLists,
+  nodeOf: ({ Node }) => Node,
   readsPeers: true,
   handle: async (server, request, caller) => {
     const filter = rowFilter(server, request, HealthCheck);
@@ -119,6 +124,7 @@ function instancesRead(
     throw new PermissionDeniedError();
   const read = (scope: Scope): ReadResult<Selection> => {
     if (!request.Ingress) return healthOfService(scope, request);
+    if (scope.namespace !== "") throw new RpcError(namespaceRefusedText);
     const wanted = { kind: "ingress-gateway", service: request.ServiceName };
     const { index, value: nodes } = gatewaysOfService(scope.cluster, wanted);
     return { index, value: { nodes } };

@@ -12,6 +12,7 @@ import { AclFilter } from "../acl-filter.ts";
 import { blockingRead, type ReadMeta, type ReadResult } from "../blocking.ts";
 import { withCentralConfig } from "../mesh/central-config.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
+import { concatLists } from "../namespaces/wildcard.ts";
 import { rowFilter } from "./filter.ts";
 import type { Scope } from "../../state/store/scope.ts";
 
@@ -26,6 +27,12 @@ const servicesOfNode = endpoint({
 
 const serviceListOfNode = endpoint({
   method: methods.catalogNodeServiceList,
+  nodeOf: ({ Node }) => Node,
+  merge: (replies) => {
+    const lists = replies.map((reply) => reply.NodeServices);
+    const Node = lists.find((list) => list.Node !== null)?.Node ?? null;
+    return { ...concatLists(replies), NodeServices: { ...concatLists(lists), Node } };
+  },
   readsPeers: true,
   handle: async (server, request, caller) => {
     const { value, meta } = await readNode(server, request, caller);

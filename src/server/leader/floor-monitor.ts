@@ -52,7 +52,11 @@ export class FloorMonitor {
     const floors = new Map<string, HealthFloor>();
     for (const service of servicesWithFloor(scope)) {
       const found = flooredService(scope, service);
-      if (found !== undefined) floors.set(service, applyFloor(found.instances, found.rule));
+      if (found !== undefined)
+        floors.set(
+          scope.namespace === "" ? service : `${scope.namespace}/${service}`,
+          applyFloor(found.instances, found.rule),
+        );
     }
     for (const service of new Set([...this.#last.keys(), ...floors.keys()])) {
       const floor = floors.get(service) ?? null;

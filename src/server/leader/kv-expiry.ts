@@ -89,7 +89,11 @@ export class KvExpiry {
   start(): void {
     this.stop();
     this.#held = [];
-    this.#recordOutage(kvHistoryLog.read(this.#options.store).timeMs);
+    this.#recordOutage(
+      Math.max(
+        ...[this.#options.store, this.#options.store.cluster].map((scope) => kvHistoryLog.read(scope).timeMs),
+      ),
+    );
     this.#watch(this.#generation);
     this.#arm(this.#generation);
   }
@@ -115,7 +119,7 @@ export class KvExpiry {
   /** Re-arms the timer when a key with an earlier expiration is written. */
   #watch(generation: number): void {
     const set = new WatchSet();
-    set.topic(kvs.indexTopic("byExpiry"));
+    this.#options.store.recording(set).dependOn(kvs.indexTopic("byExpiry"));
     this.#watching = this.#options.store.watches.watch(set, () => {
       if (generation !== this.#generation) return;
       this.#watch(generation);

@@ -5,6 +5,7 @@
  * configuration with gossip: all members at first and every minute, and each one as it changes. A leader that cannot
  * establish leadership transfers it. Source: Consul's leader loop.
  */
+import { splitQualifiedId } from "../../domain/namespaces.ts";
 import { backoffMs } from "../../lib/async/backoff.ts";
 import { every } from "../../lib/async/pause.ts";
 import type { Clock } from "../../lib/clock.ts";
@@ -15,6 +16,7 @@ import type { MemberPool } from "../../ports/members.ts";
 import type { Metrics } from "../../lib/metrics.ts";
 import type { Rpc } from "../../wire/rpc/method.ts";
 import { sessionApply } from "../../wire/rpc/methods.ts";
+import { inNamespace } from "../../wire/rpc/namespaces.ts";
 import { TombstoneRequest } from "../../wire/structs/kv.ts";
 import { Session, SessionRequest } from "../../wire/structs/session.ts";
 import { tombstoneCommand } from "../../fsm/kv-commands.ts";
@@ -226,8 +228,9 @@ export async function expireSession(
   }: { readonly rpc: Rpc; readonly datacenter: string; readonly secret: string },
   sessionId: string,
 ): Promise<void> {
-  const request = { Datacenter, Token, Op: "destroy", Session: Session.make({ ID: sessionId }) };
-  await rpc.call(sessionApply, SessionRequest.make(request));
+  const { namespace, id } = splitQualifiedId(sessionId);
+  const request = { Datacenter, Token, Op: "destroy", Session: Session.make({ ID: id }) };
+  await rpc.call(inNamespace(sessionApply, namespace), SessionRequest.make(request));
 }
 
 /** Reaps tombstones up to and including `index` on all servers. */

@@ -4,6 +4,7 @@
  * A timer runs for twice the TTL, so a session never expires early and clients can tolerate network delays. A new
  * leader restarts every timer in full. Source: Consul's session_ttl.go.
  */
+import { qualifiedId, splitQualifiedId } from "../../domain/namespaces.ts";
 import { backoffMs } from "../../lib/async/backoff.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { millisecondNs, parseDuration } from "../../lib/duration.ts";
@@ -19,14 +20,14 @@ const backoff = { firstMs: 10_000, maxMs: 60_000 };
 export interface SessionTimersOptions {
   readonly clock: Clock;
   readonly log: Log;
-  /** Destroys the session. A rejection is retried while this server is the leader. */
+  /** Destroys the session with this `qualifiedId`. A rejection is retried while this server is the leader. */
   expire(sessionId: string): void | Promise<void>;
 }
 
 /** Session timers that start and stop with leadership. */
 export interface LeaderSessionTimers extends SessionTimers {
   /** Starts timers for all sessions with a TTL. */
-  startAll(sessions: Iterable<Pick<Session, "ID" | "TTL">>): void;
+  startAll(sessions: Iterable<Pick<Session, "ID" | "TTL" | "Namespace">>): void;
   /** Cancels all timers on loss of leadership. */
   stopAll(): void;
   count(): number;
@@ -47,10 +48,13 @@ export function createSessionTimers({ clock, log, expire }: SessionTimersOptions
     const running = timers.get(id);
     try {
       await expire(id);
-      log.debug("Session TTL expired", { session: id });
+      log.debug("Session TTL expired", { session: splitQualifiedId(id).id });
     } catch (error) {
       const text = messageOf(error);
-      log[attempt === 0 ? "error" : "debug"]("Invalidation failed, will retry", { session: id, error: text });
+      log[attempt === 0 ? "error" : "debug"]("Invalidation failed, will retry", {
+        session: splitQualifiedId(id).id,
+        error: text,
+      });
       // Renewed or canceled meanwhile.
       if (timers.get(id) !== running) return;
       // Never give up: with a full disk there may be no leader change, and a lock would be held forever.
@@ -67,9 +71,9 @@ export function createSessionTimers({ clock, log, expire }: SessionTimersOptions
     },
     forget: (sessionId) => forget(sessionId.toLowerCase()),
     startAll(sessions) {
-      for (const { ID, TTL } of sessions) {
+      for (const { ID, TTL, Namespace } of sessions) {
         const ttlMs = TTL === "" ? 0 : (parseDuration(TTL) ?? 0) / millisecondNs;
-        if (ttlMs > 0) this.renew(ID, ttlMs);
+        if (ttlMs > 0) this.renew(qualifiedId(Namespace, ID), ttlMs);
       }
     },
     stopAll() {

@@ -10,6 +10,8 @@ import { hasLegacyRules } from "../../state/cluster/legacy-rules.ts";
 import { WatchSet } from "../../state/store/watch.ts";
 import { RegisterRequest } from "../../wire/structs/catalog.ts";
 import type { RootContext } from "../context.ts";
+import { perNamespace, type Routine } from "../namespaces/per-namespace.ts";
+import { namespaceRemoval } from "../namespaces/removal.ts";
 import { FloorMonitor } from "./floor-monitor.ts";
 import { gatewayBinding } from "./mesh/gateway-binding.ts";
 import { healthRecording } from "./health-recording.ts";
@@ -38,37 +40,31 @@ async function endLegacyRules({ store, consensus }: RootContext): Promise<void> 
 
 export class StateMaintenance {
   readonly #deps: StateMaintenanceDeps;
-  readonly #expiry: KvExpiry;
+  readonly #scoped: Routine;
   readonly #flags: VirtualIpFlags;
   readonly #binding: LeaderRoutine;
   readonly #release: LeaderRoutine;
-  readonly #trim: LeaderRoutine;
+  readonly #removal: LeaderRoutine;
   readonly #recording: LeaderRoutine;
-  readonly #floors: FloorMonitor;
-  #watching: Disposable | undefined;
 
   constructor(deps: StateMaintenanceDeps) {
     this.#deps = deps;
     const { context, log } = deps;
-    const { clock, store } = context;
-    this.#expiry = new KvExpiry({ clock, store, log, remove: (entry) => removeExpired(context, entry) });
+    this.#scoped = perNamespace(context, (bound) => namespaceRoutines({ ...deps, context: bound }));
     this.#flags = new VirtualIpFlags(context, log);
     this.#binding = gatewayBinding(context, log);
     this.#release = virtualIpRelease(context, log);
-    this.#trim = kvHistoryTrim(context, log);
+    this.#removal = namespaceRemoval(context, log);
     this.#recording = healthRecording(context, log);
-    this.#floors = new FloorMonitor(context, log);
   }
 
   /** Starts once this server is leader and has applied all earlier entries. Rejects if a Raft proposal fails. */
   async start(): Promise<void> {
     this.stop();
-    this.#expiry.start();
-    this.#followTombstones();
+    this.#scoped.start();
     this.#release.start();
-    this.#trim.start();
+    this.#removal.start();
     this.#recording.start();
-    this.#floors.start();
     const { context, log } = this.#deps;
     await endLegacyRules(context);
     if (context.authority !== undefined) {
@@ -80,24 +76,36 @@ export class StateMaintenance {
 
   /** Safe to call without `start`. */
   stop(): void {
-    this.#watching?.[Symbol.dispose]();
-    this.#watching = undefined;
-    this.#expiry.stop();
+    this.#scoped.stop();
     this.#binding.stop();
     this.#flags.stop();
     this.#release.stop();
-    this.#trim.stop();
+    this.#removal.stop();
     this.#recording.stop();
-    this.#floors.stop();
     this.#deps.gc.stop();
   }
+}
 
-  /** Reports new tombstones from any command to the GC. Those of earlier leaders get a full TTL again. */
-  #followTombstones(): void {
-    const { context, gc } = this.#deps;
-    gc.hint(context.store.maxIndex("tombstones"));
+/** Creates the routines that each namespace has. */
+function namespaceRoutines(deps: StateMaintenanceDeps): readonly Routine[] {
+  const { context, log } = deps;
+  const { clock, store } = context;
+  return [
+    new KvExpiry({ clock, store, log, remove: (entry) => removeExpired(context, entry) }),
+    tombstoneHints(deps),
+    kvHistoryTrim(context, log),
+    new FloorMonitor(context, log),
+  ];
+}
+
+/** Reports new tombstones from any command to the GC. Those of earlier leaders get a full TTL again. */
+function tombstoneHints({ context: { store }, gc }: StateMaintenanceDeps): Routine {
+  let watching: Disposable | undefined;
+  const start = (): void => {
+    gc.hint(store.maxIndex("tombstones"));
     const set = new WatchSet();
-    set.topic(tombstoneAddedTopic);
-    this.#watching = context.store.watches.watch(set, () => this.#followTombstones());
-  }
+    store.recording(set).dependOn(tombstoneAddedTopic);
+    watching = store.watches.watch(set, start);
+  };
+  return { start, stop: () => watching?.[Symbol.dispose]() };
 }

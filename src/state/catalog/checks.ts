@@ -1,5 +1,6 @@
 /** Health check mutations. Source: Consul's ensureCheckTxn and deleteCheckTxn. */
 import type { HealthCheck } from "../../wire/structs/catalog.ts";
+import { tenantsOf } from "../namespaces/node-tenants.ts";
 import {
   getCheck,
   getNode,
@@ -9,6 +10,8 @@ import {
   missingServiceText,
   checks,
   rowKey,
+  scopeOfCheck,
+  getOwnCheck,
 } from "./tables.ts";
 import { hasLegacyRules } from "../cluster/legacy-rules.ts";
 import { isSameCheck } from "./same-rows.ts";
@@ -21,17 +24,18 @@ import { Refusal } from "../store/refusal.ts";
  * Upserts a check. An identical write is a no-op, except that a critical check always invalidates its sessions. Refuses
  * it if the node or the check's service does not exist.
  */
-export function ensureCheck(scope: Scope, index: number, check: HealthCheck): Refusal | undefined {
+export function ensureCheck(addressed: Scope, index: number, check: HealthCheck): Refusal | undefined {
+  const scope = scopeOfCheck(addressed, check);
   const problem = checkKeyProblem(scope, check);
   if (problem !== undefined) return new Refusal(problem);
   if (getNode(scope, check.Node) === undefined) return new Refusal(missingNodeText);
   const service = check.ServiceID === "" ? undefined : getService(scope, check.Node, check.ServiceID);
   if (check.ServiceID !== "" && service === undefined) return new Refusal(missingServiceText);
 
-  const existing = getCheck(scope, check.Node, check.CheckID);
+  const existing = getOwnCheck(scope, check.Node, check.CheckID);
   const Status = check.Status === "" ? "critical" : check.Status;
   const row: HealthCheck = {
-    ...check,
+    ...scope.own(check),
     Status,
     // The leader timestamps every registration; the time is used only if the status changes.
     LastTransition: existing?.Status === Status ? existing.LastTransition : check.LastTransition,
@@ -40,7 +44,7 @@ export function ensureCheck(scope: Scope, index: number, check: HealthCheck): Re
     CreateIndex: existing?.CreateIndex ?? index,
     ModifyIndex: index,
   };
-  if (row.Status === "critical") invalidateCheckSessions(scope, index, row.Node, row.CheckID);
+  if (row.Status === "critical") invalidateSessions(scope, index, row);
   if (existing !== undefined && isSameCheck(scope, existing, row)) return undefined;
   if (existing !== undefined && existing.CheckID !== row.CheckID)
     checks.delete(scope, index, rowKey(existing.Node, existing.CheckID));
@@ -56,11 +60,19 @@ export function checkKeyProblem(scope: Scope, { Node, CheckID }: HealthCheck): s
 
 /** Removes a check, if present, and invalidates the sessions that depend on it. */
 // oxlint-disable-next-line max-params -- store and index lead every change; node and id together name the row.
-export function deleteCheck(scope: Scope, index: number, node: string, checkId: string): void {
-  const existing = getCheck(scope, node, checkId);
+export function deleteCheck(addressed: Scope, index: number, node: string, checkId: string): void {
+  const existing = getCheck(addressed, node, checkId);
   if (existing === undefined) return;
+  const scope = scopeOfCheck(addressed, existing);
   // Consul also raises the services index when a node-level check is removed.
   if (existing.ServiceID === "") scope.raiseIndex("services", index);
   checks.delete(scope, index, rowKey(existing.Node, existing.CheckID));
-  invalidateCheckSessions(scope, index, existing.Node, checkId);
+  invalidateSessions(scope, index, existing);
+}
+
+/** Sessions of every namespace may depend on a node's own check. */
+function invalidateSessions(scope: Scope, index: number, { Node, CheckID, ServiceID }: HealthCheck): void {
+  invalidateCheckSessions(scope, index, Node, CheckID);
+  if (ServiceID === "")
+    for (const tenant of tenantsOf(scope, Node)) invalidateCheckSessions(tenant, index, Node, CheckID);
 }

@@ -10,7 +10,7 @@ export const coordinateDimensions = 8;
 
 export const coordinates = new Table<Coordinate>({
   name: "coordinates",
-  level: "scope",
+  level: "partition",
   key: ({ Node, Segment }) => ownerKey(Node, Segment),
   hasOwners: true,
 });

@@ -4,10 +4,19 @@ import type { NodeService } from "../../wire/definitions/service.ts";
 import { foldName } from "../store/fold-name.ts";
 import type { CheckServiceNode, HealthCheck, Node } from "../../wire/structs/catalog.ts";
 import type { NodeInfo } from "../../wire/structs/dump.ts";
-import { nodes, services, checks, servicesOfNode, nodeChecks, catalogTopics, getNode } from "./tables.ts";
+import {
+  nodes,
+  services,
+  checks,
+  servicesOfNode,
+  nodeChecks,
+  catalogTopics,
+  getNode,
+  allChecks,
+} from "./tables.ts";
 import type { Scope } from "../store/scope.ts";
 
-const allTopics = [nodes.topic, services.topic, checks.topic];
+const allTopics = [nodes.topic, services.topic, checks.topic, catalogTopics.nodeChecks];
 
 type ServiceKind = { readonly kind: string | undefined };
 
@@ -60,7 +69,7 @@ function nodeInfo({ node, services: Services, checks: Checks }: NodeRows): NodeI
 
 /** Merges the three tables, which are all ordered by folded node name, as they are at the call. */
 function collectByNode<T>(scope: Scope, collect: (rows: NodeRows, found: T[]) => void): SlicedWork<T[]> {
-  const [allNodes, allServices, allChecks] = [nodes.all(scope), services.all(scope), checks.all(scope)];
+  const [allNodes, allServices, checkRows] = [nodes.all(scope), services.all(scope), allChecks(scope)];
   return (function* merge() {
     const found: T[] = [];
     let [serviceAt, checkAt] = [0, 0];
@@ -73,7 +82,7 @@ function collectByNode<T>(scope: Scope, collect: (rows: NodeRows, found: T[]) =>
         one = allServices[(serviceAt += 1)]
       )
         if (one.node === name) rows.services.push(one.row);
-      for (let one = allChecks[checkAt]; one !== undefined; one = allChecks[(checkAt += 1)]) {
+      for (let one = checkRows[checkAt]; one !== undefined; one = checkRows[(checkAt += 1)]) {
         const owner = one.Node === node.Node ? name : foldName(one.Node);
         if (owner === name) rows.checks.push(one);
         else if (owner > name) break;

@@ -5,6 +5,7 @@
  */
 import { serviceMaintenancePrefix } from "../../domain/well-known-names.ts";
 import type { CheckServiceNode } from "../../wire/structs/catalog.ts";
+import { metadataPrefix } from "../namespaces/table.ts";
 import { getCheck } from "./tables.ts";
 import { foldName } from "../store/fold-name.ts";
 import type { Scope } from "../store/scope.ts";
@@ -18,18 +19,19 @@ export function floorKey(service: string): string {
 
 /** Returns a service's share in percent; 0 for none. */
 export function floorPercent(scope: Scope, service: string): number {
-  return Number(getSystemMetadata(scope, floorKey(service))) || 0;
+  return Number(getSystemMetadata(scope, metadataPrefix(scope) + floorKey(service))) || 0;
 }
 
 /** Returns the index at which a service's share was last set or removed. */
 export function floorIndex(scope: Scope, service: string): number {
-  return systemMetadata.get(scope, floorKey(service))?.ModifyIndex ?? 0;
+  return systemMetadata.get(scope, metadataPrefix(scope) + floorKey(service))?.ModifyIndex ?? 0;
 }
 
 /** Lists the lower-case names of the services that have a share. */
 export function servicesWithFloor(scope: Scope): string[] {
-  const entries = systemMetadata.all(scope, keyPrefix).filter(({ Value }) => Number(Value) > 0);
-  return entries.map(({ Key }) => Key.slice(keyPrefix.length));
+  const prefix = metadataPrefix(scope) + keyPrefix;
+  const entries = systemMetadata.all(scope, prefix).filter(({ Value }) => Number(Value) > 0);
+  return entries.map(({ Key }) => Key.slice(prefix.length));
 }
 
 /** Reports whether an instance is the sidecar proxy of an instance in maintenance. */

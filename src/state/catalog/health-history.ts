@@ -1,6 +1,7 @@
 /** Records and reads the status changes of checks. The time comes from the log, in each check's `LastTransition`. */
 import type { HealthCheck } from "../../wire/structs/catalog.ts";
 import type { HealthTransition } from "../../wire/structs/health-history.ts";
+import { tenantsOf } from "../namespaces/node-tenants.ts";
 import { instancesOf, services, checks, rowKey } from "./tables.ts";
 import { foldName } from "../store/fold-name.ts";
 import { healthHistoryLimits, HealthHistoryLog } from "./health-history-log.ts";
@@ -52,6 +53,8 @@ function recordTransition(scope: Scope, Index: number, before: HealthCheck, afte
   // The exporting cluster keeps the history of imported checks.
   if (scope.peerName !== "" || !isRecordingHealth(scope) || !hasSameOwner(before, after)) return;
   const { Node, CheckID, Name, ServiceID, ServiceName } = after;
+  if (ServiceID === "" && scope.namespace === "")
+    for (const tenant of tenantsOf(scope, Node)) recordTransition(tenant, Index, before, after);
   const change = { From: before.Status, To: after.Status, Output: truncated(after.Output) };
   const transition = {
     Node,

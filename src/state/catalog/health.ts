@@ -1,7 +1,7 @@
 /** Health reads: checks, and service instances with their checks. */
 import type { CheckServiceNode, HealthCheck } from "../../wire/structs/catalog.ts";
 import { findInstances, type InstanceQuery, type MetaFilters, nodeMatcher } from "./reads.ts";
-import { checksOfService, checks, catalogTopics } from "./tables.ts";
+import { checksOfService, checks, catalogTopics, allChecks } from "./tables.ts";
 import { foldName } from "../store/fold-name.ts";
 import type { Scope } from "../store/scope.ts";
 
@@ -44,9 +44,10 @@ export function checksInState(
   scope: Scope,
   { state, meta }: { readonly state: string; readonly meta: MetaFilters },
 ): HealthCheck[] {
-  if (state === anyState) return onNodes(scope, meta, checks.all(scope));
+  if (state === anyState) return onNodes(scope, meta, allChecks(scope));
   const wanted = foldName(state);
-  const all = checks.all(scope.coveredBy(catalogTopics.checksIn(state)));
+  if (scope.namespace !== "") scope.dependOn(catalogTopics.nodeChecks);
+  const all = allChecks(scope.coveredBy(catalogTopics.checksIn(state)));
   return onNodes(
     scope,
     meta,

@@ -5,6 +5,7 @@
  */
 import { gossipCheckId } from "../../domain/well-known-names.ts";
 import type { HealthCheck, Node, RegisterRequest } from "../../wire/structs/catalog.ts";
+import { tenantsOf } from "../namespaces/node-tenants.ts";
 import { checkKeyProblem, deleteCheck, ensureCheck } from "./checks.ts";
 import {
   getCheck,
@@ -19,7 +20,14 @@ import {
   servicesOfNode,
   nodeChecks,
 } from "./tables.ts";
-import { deleteService, ensureService, invalidMetaText, isRegistered, storedService } from "./services.ts";
+import {
+  deleteService,
+  ensureService,
+  invalidMetaText,
+  isRegistered,
+  storedService,
+  meshProblem,
+} from "./services.ts";
 import { foldName, isSameName } from "../store/fold-name.ts";
 import { hasLegacyRules } from "../cluster/legacy-rules.ts";
 import { isSameNode } from "./same-rows.ts";
@@ -47,10 +55,14 @@ export function ensureNode(scope: Scope, index: number, node: Node): Refusal | u
   return undefined;
 }
 
-/** Removes a node, if present, with its services, checks, coordinates and sessions. */
-export function deleteNode(scope: Scope, index: number, name: string): void {
+/** Removes a node, if present, with its services, checks, coordinates and sessions in all namespaces. */
+export function deleteNode({ partition: scope }: Scope, index: number, name: string): void {
   const existing = getNode(scope, name);
   if (existing === undefined) return;
+  for (const tenant of tenantsOf(scope, name)) {
+    for (const { ID } of servicesOfNode(tenant, name)) deleteService(tenant, index, name, ID);
+    invalidateNodeSessions(tenant, index, name);
+  }
   for (const { ID } of servicesOfNode(scope, name)) deleteService(scope, index, name, ID);
   for (const { CheckID } of nodeChecks(scope, name)) deleteCheck(scope, index, name, CheckID);
   deleteCoordinates(scope, index, name);
@@ -127,7 +139,7 @@ function nodeProblem(scope: Scope, node: Node): string | undefined {
     return undefined;
   // A node without an id may be given one, but a rename may not take it over.
   if (sameId === undefined && sameName.ID === "") return undefined;
-  const health = getCheck(scope, sameName.Node, gossipCheckId);
+  const health = getCheck(scope.partition, sameName.Node, gossipCheckId);
   if (health === undefined || health.Status === "critical") return undefined;
   const clash = `Node name ${node.Node} is reserved by node ${sameName.ID} with name ${sameName.Node} (${sameName.Address})`;
   const address = sameId === undefined ? "" : ` (${node.Address})`;
@@ -136,7 +148,8 @@ function nodeProblem(scope: Scope, node: Node): string | undefined {
 
 function serviceProblem(scope: Scope, { Node: node, Service: service }: RegisterRequest): string | undefined {
   if (service === null) return undefined;
-  const problem = invalidMetaText(scope, node, service) ?? virtualIpProblem(scope, service);
+  const problem =
+    invalidMetaText(scope, node, service) ?? meshProblem(scope, service) ?? virtualIpProblem(scope, service);
   return prefixed("failed inserting service: ", problem);
 }
 

@@ -1,6 +1,6 @@
 /** Catalog overview: health counts for nodes, for instances by service, and for checks by name. */
 import type { CatalogSummary, HealthSummary } from "../../wire/structs/dump.ts";
-import { nodes, services, checks, ownerKey } from "./tables.ts";
+import { nodes, services, checks, ownerKey, allChecks } from "./tables.ts";
 import type { Scope } from "../store/scope.ts";
 
 /** Ordered from best to worst. The worst status wins. */
@@ -22,7 +22,7 @@ interface Found {
 
 function count(found: Found, scope: Scope): void {
   const worst = new Map<string, Status>();
-  for (const check of checks.all(scope)) {
+  for (const check of allChecks(scope)) {
     found.checks.count(check.Name, check.Status);
     const owner = ownerKey(check.Node, check.ServiceID);
     const status = statuses.find((one) => one === check.Status);

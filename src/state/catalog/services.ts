@@ -1,5 +1,6 @@
 /** Service instance mutations. Source: Consul's ensureServiceTxn and deleteServiceTxn. */
 import { metaProblem, serviceMetaProblem } from "../../domain/metadata-rules.ts";
+import { invalidNamespaceText } from "../../domain/namespaces.ts";
 import { consulService } from "../../domain/well-known-names.ts";
 import type { NodeService, Weights } from "../../wire/definitions/service.ts";
 import { deleteCheck } from "./checks.ts";
@@ -26,14 +27,18 @@ export function ensureService(
   nodeName: string,
   service: NodeService,
 ): Refusal | undefined {
-  const problem = invalidMetaText(scope, nodeName, service);
+  const problem = invalidMetaText(scope, nodeName, service) ?? meshProblem(scope, service);
   if (problem !== undefined) return new Refusal(problem);
   const node = getNode(scope, nodeName);
   if (node === undefined) return new Refusal(missingNodeText);
   const existing = getService(scope, nodeName, service.ID);
   const shortage = virtualIpProblem(scope, service);
   if (shortage !== undefined) return new Refusal(shortage);
-  const row = storedService(withVirtualIps(scope, index, service), existing?.CreateIndex ?? index, index);
+  const row = storedService(
+    withVirtualIps(scope, index, scope.own(service)),
+    existing?.CreateIndex ?? index,
+    index,
+  );
   if (existing !== undefined && isSameService(scope, existing, row)) return undefined;
   if (existing !== undefined && existing.ID !== row.ID)
     services.delete(scope, index, rowKey(nodeName, existing.ID));
@@ -63,6 +68,8 @@ export function deleteService(scope: Scope, index: number, node: string, service
     deleteCheck(scope, index, node, check.CheckID);
   scope.raiseIndex(checks.spec.name, index);
   services.delete(scope, index, rowKey(node, existing.ID));
+  // Virtual IPs belong to the services of the default namespace.
+  if (scope.namespace !== "") return;
   const isOutside = existing.Kind === "" && !existing.Connect.Native && existing.Service !== consulService;
   freeVirtualIp(scope, index, { name: existing.Service, peer: existing.PeerName, isOutside });
 }
@@ -95,6 +102,15 @@ export function isRegistered(scope: Scope, node: string, service: NodeService): 
   return (
     existing !== undefined &&
     (!hasPointers || hasLegacyRules(scope)) &&
-    isEqualIgnoring({}, existing, { ...service, LocallyRegisteredAsSidecar: false })
+    isEqualIgnoring({}, existing, { ...scope.own(service), LocallyRegisteredAsSidecar: false })
   );
+}
+
+export function meshProblem(
+  { namespace }: Pick<Scope, "namespace">,
+  { Kind, Connect }: NodeService,
+): string | undefined {
+  if (namespace === "" || (Kind === "" && !Connect.Native && Connect.SidecarService === null))
+    return undefined;
+  return `${invalidNamespaceText}: proxies, gateways and native mesh services must be in the default namespace`;
 }

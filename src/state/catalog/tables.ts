@@ -9,10 +9,12 @@ import { lowerName } from "../../domain/lower-name.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
 import type { HealthCheck, Node } from "../../wire/structs/catalog.ts";
 import { hasLegacyRules } from "../cluster/legacy-rules.ts";
+import { tenantsOf, trackTenant } from "../namespaces/node-tenants.ts";
 import { foldName } from "../store/fold-name.ts";
 import type { Scope } from "../store/scope.ts";
+import { nodeChecksIndex } from "../store/shared-rows.ts";
 import { keySeparator, Table, type Change } from "../store/table.ts";
-import { topic, type WatchTopic } from "../store/watch.ts";
+import { topic, type WatchTopic, topicAt } from "../store/watch.ts";
 
 /** Error messages that clients match on. */
 export const missingNodeText = "Missing node registration";
@@ -31,6 +33,8 @@ export const meshDepartureIndexName = (service: string): string =>
 
 /** Topics of joins and summaries. */
 export const catalogTopics = {
+  /** The nodes' own checks, which the default namespace stores for all. */
+  nodeChecks: topicAt("partition", nodeChecksIndex),
   /** The list of service names, with their tags and kinds. */
   serviceNames: topic("service-names"),
   /** The list of the services that have a proxy or native instance. */
@@ -55,14 +59,16 @@ export interface ServiceRow {
 
 export const nodes: Table<Node, "byId"> = new Table({
   name: "nodes",
-  level: "scope",
+  level: "partition",
   key: ({ Node }) => foldName(Node),
   groups: { byId: ({ ID }) => (ID === "" ? undefined : foldName(ID)) },
   logged: ({ key, before, after }) => ({ table: "nodes", key, before, after }),
   onChange: (scope, { key, index }) => {
-    for (const { row } of services.ownedBy(scope, key)) {
-      touchService(scope, index, row);
-      scope.fire(catalogTopics.nodesOf(row.Service));
+    for (const tenant of [scope, ...tenantsOf(scope, key)]) {
+      for (const { row } of services.ownedBy(tenant, key)) {
+        touchService(tenant, index, row);
+        tenant.fire(catalogTopics.nodesOf(row.Service));
+      }
     }
   },
 });
@@ -141,8 +147,33 @@ export function getService(scope: Scope, node: string, id: string): NodeService 
   return findRow(scope, services, [node, id])?.row;
 }
 
+/** Finds a check of the namespace's services, or else of the node itself. */
 export function getCheck(scope: Scope, node: string, checkId: string): HealthCheck | undefined {
+  const own = getOwnCheck(scope, node, checkId);
+  if (own !== undefined || scope.namespace === "") return own;
+  return checksOfService(scope, node, "").find(({ CheckID }) => foldName(CheckID) === foldName(checkId));
+}
+
+/** Finds a check that this scope stores. */
+export function getOwnCheck(scope: Scope, node: string, checkId: string): HealthCheck | undefined {
   return findRow(scope, checks, [node, checkId]);
+}
+
+/** Returns the scope that stores a check. */
+export function scopeOfCheck(scope: Scope, { ServiceID }: Pick<HealthCheck, "ServiceID">): Scope {
+  return ServiceID === "" ? scope.partition : scope;
+}
+
+/** Returns the checks of all nodes and of the namespace's services, in node order. */
+export function allChecks(scope: Scope): HealthCheck[] {
+  if (scope.namespace === "") return checks.all(scope);
+  const shared = checks
+    .all(scope.coveredBy(catalogTopics.nodeChecks).partition)
+    .filter(({ ServiceID }) => ServiceID === "");
+  return [...shared, ...checks.all(scope)].sort((a, b) => {
+    const [first, second] = [foldName(a.Node), foldName(b.Node)];
+    return Number(first > second) - Number(first < second);
+  });
 }
 
 export function servicesOfNode(scope: Scope, node: string): NodeService[] {
@@ -151,7 +182,8 @@ export function servicesOfNode(scope: Scope, node: string): NodeService[] {
 
 /** Returns all checks of a node, including those of its services. */
 export function nodeChecks(scope: Scope, node: string): HealthCheck[] {
-  return checks.ownedBy(scope, foldName(node));
+  const own = checks.ownedBy(scope, foldName(node));
+  return scope.namespace === "" ? own : [...checksOfService(scope, node, ""), ...own];
 }
 
 /** Returns a service's instances in node order. */
@@ -193,7 +225,7 @@ export function isCheckOf(check: HealthCheck, serviceId: string): boolean {
 export function checksOfService(scope: Scope, node: string, serviceId: string): HealthCheck[] {
   // Under the legacy rules, a different spelling may name a separate service.
   return checks
-    .list(scope, "byService", ownerKey(node, serviceId))
+    .list(serviceId === "" ? scope.partition : scope, "byService", ownerKey(node, serviceId))
     .filter(({ ServiceID }) => ServiceID === serviceId || !services.has(scope, rowKey(node, ServiceID)));
 }
 
@@ -206,6 +238,11 @@ function touchService(scope: Scope, index: number, { Service, Kind }: NodeServic
 
 /** Marks the instances whose health a check affects. */
 function touchOwners(scope: Scope, index: number, check: HealthCheck): void {
+  if (check.ServiceID === "" && scope.namespace === "") {
+    scope.fire(catalogTopics.nodeChecks);
+    if (scope.hasNamespaces) scope.raiseIndex(nodeChecksIndex, index);
+    for (const tenant of tenantsOf(scope, check.Node)) touchOwners(tenant, index, check);
+  }
   scope.fire(catalogTopics.checksIn(check.Status));
   // A node-level check can have a service name too, and is listed under it.
   scope.fire(catalogTopics.checksOf(check.ServiceName));
@@ -222,6 +259,7 @@ function touchOwners(scope: Scope, index: number, check: HealthCheck): void {
 function onServiceChange(scope: Scope, change: Change<ServiceRow>): void {
   const { index, before, after } = change;
   const isOther = (one: ServiceRow): boolean => one !== after;
+  trackTenant(scope, change, ({ node }) => node);
   if (changesServiceNames(scope, change)) scope.fire(catalogTopics.serviceNames);
   if (before !== undefined && before.row.Kind !== "") scope.fire(catalogTopics.kind(before.row.Kind));
   if (before !== undefined && before.row.Service !== after?.row.Service) {

@@ -8,7 +8,7 @@
 import type { HealthCheck, Node } from "../../wire/structs/catalog.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
 import type { HealthTransition } from "../../wire/structs/health-history.ts";
-import { nodeOfRowKey, nodes, services, checks } from "../catalog/tables.ts";
+import { nodeOfRowKey, nodes, services, allChecks } from "../catalog/tables.ts";
 import type { Commit, RowChange } from "../store/change-log.ts";
 import { notPassing, type Topic, type TopicEvent, type TopicRow } from "./change-topics.ts";
 import { anyState, checkServiceNodes } from "../catalog/health.ts";
@@ -41,8 +41,7 @@ export function topicRows(scope: Scope, topic: Topic): TopicRow[] {
     case "sessions":
       return sessions.all(scope).map((row) => ({ kind: "session", key: row.ID, node: row.Node, row }));
     case "checks":
-      return checks
-        .all(scope)
+      return allChecks(scope)
         .filter((row) => isIn(topic.state, row))
         .map((row) => checkRow(row, row));
     case "transitions":
@@ -59,7 +58,12 @@ export function topicRows(scope: Scope, topic: Topic): TopicRow[] {
     case "nodes":
       return nodeStateRows(scope);
     case "config":
-      return configEntries.all(scope).map((row) => ({ kind: "config-entry", key: row.key, row, named: row }));
+      return (scope.namespace === "" ? configEntries.all(scope) : []).map((row) => ({
+        kind: "config-entry",
+        key: row.key,
+        row,
+        named: row,
+      }));
     case "health":
       return checkServiceNodes(scope, {
         service: topic.service,

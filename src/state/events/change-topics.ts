@@ -128,12 +128,12 @@ function watchTopicsOf(topic: Exclude<Topic, { kind: "kv" | "folder" | "key" }>)
     case "transitions":
       return [healthHistoryLog.topic];
     case "checks":
-      return [checks.topic];
+      return [checks.topic, catalogTopics.nodeChecks];
     case "catalog":
       return [nodes.topic, services.topic];
     case "services":
     case "nodes":
-      return [nodes.topic, services.topic, checks.topic];
+      return [nodes.topic, services.topic, checks.topic, catalogTopics.nodeChecks];
     case "sessions":
       return [sessions.topic];
     case "config":

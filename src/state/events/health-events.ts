@@ -7,6 +7,7 @@
 import type { NodeService } from "../../wire/definitions/service.ts";
 import type { HealthCheck } from "../../wire/structs/catalog.ts";
 import { isCheckOf, nodeOfRowKey, rowKey, nodes, services, checks, ownerKey } from "../catalog/tables.ts";
+import { sharedCheckSuffix } from "../store/shared-rows.ts";
 import type { TopicEvent, TopicRow } from "./change-topics.ts";
 import type { ChangedRows, Commit, RowChange } from "../store/change-log.ts";
 import { nodeNames } from "./past-names.ts";
@@ -87,7 +88,10 @@ const currentRow: { readonly [T in JoinedTable]: (scope: Scope, key: string) => 
   {
     nodes: (scope, key) => nodes.get(scope, key),
     services: (scope, key) => services.get(scope, key)?.row,
-    checks: (scope, key) => checks.get(scope, key),
+    checks: (scope, key) =>
+      key.endsWith(sharedCheckSuffix) && scope.namespace !== ""
+        ? checks.get(scope.partition, key.slice(0, -sharedCheckSuffix.length))
+        : checks.get(scope, key),
   };
 
 function addTo(index: Map<string, Set<string>>, owner: string, key: string): void {
@@ -167,9 +171,10 @@ class PastTables {
     const owner = ownerKey(node, id);
     let keys = this.#checkKeys.get(owner);
     if (keys === undefined) {
-      const current = checks.list(this.#scope, "byService", owner);
+      const isShared = id === "" && this.#scope.namespace !== "";
+      const current = checks.list(isShared ? this.#scope.partition : this.#scope, "byService", owner);
       const all = [
-        ...current.map(({ CheckID }) => rowKey(node, CheckID)),
+        ...current.map(({ CheckID }) => rowKey(node, CheckID) + (isShared ? sharedCheckSuffix : "")),
         ...(this.#formerChecks.get(owner) ?? []),
       ];
       this.#checkKeys.set(owner, (keys = [...new Set(all)].sort()));

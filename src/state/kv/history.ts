@@ -126,7 +126,9 @@ export function applyHistoryLimits(scope: Scope, index: number, limits: HistoryL
 function eraseReplaced(scope: Scope, matches: (key: string) => boolean): void {
   const log = kvMetadataLog.write(scope);
   log.replace(log.filter(({ Key }) => !matches(Key)));
-  scope.changes.erase((entry) => matches(entry.Key) && isReplaced(scope, entry));
+  scope.changes.erase(
+    (entry) => (entry.Namespace ?? "") === scope.namespace && matches(entry.Key) && isReplaced(scope, entry),
+  );
 }
 
 /** Reports whether a later write has replaced or deleted an entry. The renewal of its TTL does not count. */

@@ -147,7 +147,7 @@ function write(scope: Scope, index: number, { given, existing, session, lockInde
     existing.Session === session &&
     existing.ExpiresAt === given.ExpiresAt;
   if (unchanged) return existing;
-  const entry: DirEntry = {
+  const entry = scope.own<DirEntry>({
     LockIndex: lockIndex,
     Key: given.Key,
     Flags: given.Flags,
@@ -156,7 +156,7 @@ function write(scope: Scope, index: number, { given, existing, session, lockInde
     CreateIndex: existing?.CreateIndex ?? index,
     ModifyIndex: index,
     ExpiresAt: given.ExpiresAt,
-  };
+  });
   kvs.replace(scope, { key: entry.Key, index, before: existing, after: entry });
   if (hasSameContent) recordMetadataChange(scope, index, existing);
   else recordChange(scope, index, entry.Key, existing ?? null);

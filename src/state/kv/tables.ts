@@ -24,6 +24,7 @@ export const kvs = new Table<DirEntry, "bySession" | "byExpiry">({
     byExpiry: (entry) => (entry.ExpiresAt === 0 ? undefined : expiryOf(entry)),
   },
   isWatchedByPrefix: true,
+  bytesOf: ({ Key, Value }) => Key.length + (Value?.length ?? 0),
   // The change log must not retain a replaced value, which a purge of the history would have to find.
   logged: ({ key, before, after }) => ({
     table: "kvs",

@@ -8,7 +8,7 @@ import type { Scope } from "../store/scope.ts";
 
 /** Returns the lower-case names of a service's terminating gateways. Imported services have none. */
 export function gatewaysFor(scope: Scope, service: string): readonly string[] {
-  if (scope.peerName !== "") return [];
+  if (scope.peerName !== "" || scope.namespace !== "") return [];
   const links = scope.coveredBy(gatewayLinksTopic);
   if (configLinks.ownedBy(links, gatewayKind).length === 0) return [];
   // A wildcard gateway serves the services that have a non-mesh instance or a Destination.

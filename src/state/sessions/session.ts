@@ -65,7 +65,12 @@ export function sessionCreate(scope: Scope, index: number, given: Session): Sess
     if (check.Status === "critical" && !followsSession(check, given))
       return new Refusal(`Check '${checkId}' is in critical state`);
   }
-  const session: Session = { ...given, Behavior: behavior, CreateIndex: index, ModifyIndex: index };
+  const session: Session = {
+    ...scope.own(given),
+    Behavior: behavior,
+    CreateIndex: index,
+    ModifyIndex: index,
+  };
   sessions.put(scope, index, session);
   for (const check of checksFollowing(scope, session))
     if (check.Status !== "passing") setSessionCheck(scope, index, { ...check, Status: "passing" });

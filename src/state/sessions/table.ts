@@ -1,6 +1,7 @@
 /** The table of sessions. */
 import { Session } from "../../wire/structs/session.ts";
 import { ownerKey } from "../catalog/tables.ts";
+import { trackTenant } from "../namespaces/node-tenants.ts";
 import { foldName } from "../store/fold-name.ts";
 import { Table } from "../store/table.ts";
 
@@ -14,6 +15,7 @@ export const sessions = new Table<Session, "byNode" | "byCheck">({
     byCheck: (session) => checkIds(session).map((id) => ownerKey(session.Node, id)),
   },
   logged: ({ key, before, after }) => ({ table: "sessions", key, before, after }),
+  onChange: (scope, change) => trackTenant(scope, change, ({ Node }) => Node),
   record: { type: 3, codec: Session, indexOf: ({ ModifyIndex }) => ModifyIndex },
 });
 

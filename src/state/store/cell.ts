@@ -1,7 +1,7 @@
 /** State that is not a table of rows, such as a history log. It has one topic. */
 import type { Scope } from "./scope.ts";
 import { slot, type Cloneable, type Level, type Slot } from "./slot.ts";
-import { topic, type WatchTopic } from "./watch.ts";
+import { type WatchTopic, topicAt } from "./watch.ts";
 
 export class Cell<Data extends Cloneable> {
   /** Fires at every `write`. */
@@ -9,7 +9,7 @@ export class Cell<Data extends Cloneable> {
   readonly #slot: Slot<Data>;
 
   constructor(name: string, level: Level, create: () => Data) {
-    this.topic = topic(name);
+    this.topic = topicAt(level, name);
     this.#slot = slot(level, create);
   }
 

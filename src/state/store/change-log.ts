@@ -42,6 +42,8 @@ export type RowChange = {
     readonly after: ChangedRows[T] | undefined;
     /** `after` is a KV entry whose value was removed by `erase`. */
     readonly isErased?: true;
+    /** Absent or "" in the default namespace. */
+    readonly namespace?: string;
   };
 }[ChangedTable];
 
@@ -81,10 +83,13 @@ export class PendingChanges {
   /** Keys whose entry was amended; see `Table.amend`. */
   amendedKeys: Set<string> | undefined;
 
-  add(change: RowChange): void {
+  /** ID of the namespace's scope that the command has removed. */
+  removedScope: string | undefined;
+
+  add(change: RowChange, scopeId = ""): void {
     const isKey = change.table === "kvs";
     const changes = isKey ? this.keys : (this.#rows ??= new Map<string, RowChange>());
-    const id = isKey ? change.key : `${change.table} ${change.key}`;
+    const id = scopeId + (isKey ? change.key : `${change.table} ${change.key}`);
     const first = changes.get(id);
     changes.set(id, first === undefined ? change : ({ ...change, before: first.before } as RowChange));
   }

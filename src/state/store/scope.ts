@@ -1,5 +1,5 @@
 /**
- * A scope is a set of tables with their own indexes and watch topics: the cluster's, or the catalog of one peer.
+ * A scope is a set of tables with their own indexes and watch topics: one namespace, of the cluster or of a peer.
  *
  * All reads and writes go through a scope, so code that holds one cannot name another scope's row by accident. Tables
  * of the level `cluster`, such as ACLs and virtual IPs, look the same from every scope.
@@ -7,55 +7,96 @@
  * A recording scope adds everything that is read through it to a `WatchSet`. A read therefore cannot miss a wake-up,
  * unless it claims with `coveredBy` that other topics cover it.
  */
+import { qualifiedId, withNamespace } from "../../domain/namespaces.ts";
 import { assert } from "../../lib/assert.ts";
 import { OrderedMap } from "../../lib/collections/ordered-map.ts";
 import type { Retention } from "../../lib/retention/retention.ts";
-import type { ChangeLog, RowChange } from "./change-log.ts";
+import type { ChangeLog, RowChange, Commit } from "./change-log.ts";
+import { commitsIn, nodeChecksIndex, namespacesIndex, privateIndex } from "./shared-rows.ts";
 import { slot, type Cloneable, type Level, type Slot } from "./slot.ts";
 import type { LockDelays, Storage } from "./storage.ts";
-import { anyChangeTopic, type WatchRegistry, type WatchSet, type WatchTopic } from "./watch.ts";
+import { type WatchRegistry, type WatchSet, type WatchTopic, levelOfTopic, namespaceMark } from "./watch.ts";
 
 /** Consul's index table: the last log index of each table and service, by name. A peer's names have a prefix. */
-const lastIndexes = slot("cluster", () => new OrderedMap<number>());
+const lastIndexes = slot("scope", () => new OrderedMap<number>());
 
-export class Scope {
-  /** Lower-case name of the peer; "" for the cluster's own scope. */
+interface ScopeName {
+  /** Lower-case name of the peer; "" for the cluster's own data. */
   readonly peerName: string;
+  /** A valid name in lower case; "" for the default namespace. */
+  readonly namespace: string;
+}
+
+export class Scope implements ScopeName {
+  readonly peerName: string;
+  readonly namespace: string;
   readonly #storage: Storage;
-  /** Prefix of index names, as in Consul, and of topics. */
+  /** Prefix of a peer's index names, as in Consul. */
+  readonly #peerPrefix: string;
+  /** ID of the namespace's local scope, which holds the last indexes of its peers too. */
+  readonly #localId: string;
+  /** The scope's ID, and the prefix of its topics. */
   readonly #prefix: string;
   readonly #watch: WatchSet | undefined;
 
-  constructor(storage: Storage, peerName = "", watch?: WatchSet) {
+  constructor(storage: Storage, { peerName, namespace }: ScopeName, watch?: WatchSet) {
     this.#storage = storage;
     this.peerName = peerName;
-    this.#prefix = peerName === "" ? "" : `peer.${peerName}:`;
+    this.namespace = namespace;
+    this.#peerPrefix = peerName === "" ? "" : `peer.${peerName}:`;
+    this.#localId = namespace === "" ? "" : `${namespaceMark}${namespace}/`;
+    this.#prefix = this.#localId + this.#peerPrefix;
     this.#watch = watch;
   }
 
-  /** The cluster's own scope. Like the other derived scopes, it records where this one does. */
+  /** The cluster's default namespace. Like the other derived scopes, it records where this one does. */
   get cluster(): Scope {
-    return this.peer("");
+    return this.#prefix === "" ? this : this.#derive("", "");
   }
 
-  /** Returns a peer's scope, ignoring case, or the cluster's for "". An unknown peer's scope is empty. */
+  /** The default namespace of the same peer, which holds the nodes and their own checks. */
+  get partition(): Scope {
+    return this.in("");
+  }
+
+  /** Returns a namespace of the same peer. An unknown one is empty, and must not be written. */
+  in(namespace: string): Scope {
+    return namespace === this.namespace ? this : this.#derive(this.peerName, namespace);
+  }
+
+  /** Returns the same namespace of a peer, ignoring case, or of the cluster for "". An unknown peer's is empty. */
   peer(name: string): Scope {
-    return name === this.peerName ? this : new Scope(this.#storage, name.toLowerCase(), this.#watch);
+    return name === this.peerName ? this : this.#derive(name.toLowerCase(), this.namespace);
+  }
+
+  #derive(peerName: string, namespace: string): Scope {
+    return new Scope(this.#storage, { peerName, namespace }, this.#watch);
   }
 
   /** Returns the scopes of the peers that have data, sorted by name. */
   peers(): readonly Scope[] {
-    return [...this.#storage.peers.keys()].sort().map((name) => this.peer(name));
+    const names = Array.from(this.#storage.peers.keys(), (id) => id.slice("peer.".length, -1));
+    return names.sort().map((name) => this.peer(name));
+  }
+
+  /** True if there is a namespace besides the default one. Records nothing. */
+  get hasNamespaces(): boolean {
+    return this.#storage.namespaces.size > 0;
   }
 
   /** Returns the scope that owns data of this level. */
   owning(level: Level): Scope {
-    return level === "cluster" ? this.cluster : this;
+    return level === "scope" ? this : level === "cluster" ? this.cluster : this.partition;
+  }
+
+  /** Returns the row with this scope's `Namespace`, whatever it named. */
+  own<Row extends { readonly Namespace?: string }>(row: Row): Row {
+    return withNamespace(row, this.namespace);
   }
 
   /** Returns this scope, with all reads recorded in `watch`. */
   recording(watch: WatchSet): Scope {
-    return new Scope(this.#storage, this.peerName, watch);
+    return new Scope(this.#storage, this, watch);
   }
 
   /**
@@ -66,7 +107,7 @@ export class Scope {
   coveredBy(...topics: readonly WatchTopic[]): Scope {
     if (this.#watch === undefined) return this;
     for (const topic of topics) this.dependOn(topic);
-    return new Scope(this.#storage, this.peerName);
+    return new Scope(this.#storage, this);
   }
 
   get isRecording(): boolean {
@@ -74,7 +115,13 @@ export class Scope {
   }
 
   dependOn(topic: WatchTopic): void {
-    this.#watch?.topic(topic === anyChangeTopic ? topic : this.#prefix + topic);
+    this.#watch?.topic(this.#qualify(topic));
+  }
+
+  #qualify(topic: WatchTopic): string {
+    if (this.#prefix === "") return topic;
+    const level = levelOfTopic(topic);
+    return level === "cluster" ? topic : (level === "scope" ? this.#prefix : this.#peerPrefix) + topic;
   }
 
   /** Records a dependency on a key of the KV store, present or not. */
@@ -91,9 +138,9 @@ export class Scope {
    * dependencies are recorded on a hit too.
    */
   cached<T>(key: string, read: (scope: Scope) => T): T {
-    // Unknown peer names are unbounded in number, so they must not evict entries.
-    if (this.peerName !== "" && !this.#storage.peers.has(this.peerName)) return read(this);
-    const scoped = this.peerName === "" ? key : `\0${JSON.stringify(this.peerName)}${key}`;
+    // Unknown peers and namespaces are unbounded in number, so they must not evict entries.
+    if (this.#storage.slotsOf(this.#prefix) === undefined) return read(this);
+    const scoped = this.#prefix === "" ? key : `\0${JSON.stringify(this.#prefix)}${key}`;
     return this.#storage.cache.read(scoped, this.#watch, (watch) => read(this.recording(watch)));
   }
 
@@ -105,33 +152,50 @@ export class Scope {
     return this.#storage.watches;
   }
 
-  /** Recent row changes of the cluster's own scope. */
+  /** Recent row changes of all namespaces, without those of peers. Read the rows with `commitsSince`. */
   get changes(): ChangeLog {
     return this.#storage.changes;
   }
 
+  /** Like `ChangeLog.since`, with only the changes that this namespace sees. */
+  commitsSince(index: number): readonly Commit[] | undefined {
+    const commits = this.changes.since(index);
+    return commits && commitsIn(this.namespace, commits);
+  }
+
   get lockDelays(): LockDelays {
-    return this.#storage.lockDelays;
+    const { lockDelays } = this.#storage;
+    if (this.namespace === "") return lockDelays;
+    return { start: (key, delayNs) => lockDelays.start(qualifiedId(this.namespace, key), delayNs) };
   }
 
   /** Returns the highest of the named last indexes; 0 if none was written. An index wakes no blocking query. */
   maxIndex(...names: readonly string[]): number {
-    const indexes = this.#storage.read("", lastIndexes);
+    const indexes = this.#storage.read(this.#localId, lastIndexes);
     let max = 0;
     for (const name of names) {
       this.#watch?.index(this.#prefix + name);
-      max = Math.max(max, indexes.get(this.#prefix + name) ?? 0);
+      const own = indexes.get(this.#peerPrefix + name);
+      max = Math.max(max, own ?? 0, this.namespace === "" ? 0 : this.#sharedIndex(name, own));
     }
     return max;
   }
 
-  /** Lists the last indexes of all scopes by name. */
+  /** Returns the index of the shared rows that a namespace's read of `name` includes. */
+  #sharedIndex(name: string, own: number | undefined): number {
+    // Keeps the index from going back when a namespace is removed.
+    const floor = this.#storage.namespaces.has(this.#localId) ? 0 : this.cluster.maxIndex(namespacesIndex);
+    if (name === "checks") return Math.max(floor, this.partition.maxIndex(nodeChecksIndex));
+    return own !== undefined || privateIndex.test(name) ? floor : this.partition.maxIndex(name);
+  }
+
+  /** Lists the last indexes of the namespace, with those of its peers, by name. */
   indexEntries(): Iterable<readonly [string, number]> {
-    return this.#storage.read("", lastIndexes).entries();
+    return this.#storage.read(this.#localId, lastIndexes).entries();
   }
 
   setIndex(name: string, index: number): void {
-    this.#storage.write("", lastIndexes).set(this.#prefix + name, index);
+    this.#storage.write(this.#localId, lastIndexes).set(this.#peerPrefix + name, index);
     this.#storage.pending?.indexes.push(this.#prefix + name);
     if (index > this.#storage.index) this.#storage.index = index;
   }
@@ -141,29 +205,29 @@ export class Scope {
     // The first write of a command needs no lookup.
     const isHigher =
       index > this.#storage.index ||
-      index > (this.#storage.read("", lastIndexes).get(this.#prefix + name) ?? 0);
+      index > (this.#storage.read(this.#localId, lastIndexes).get(this.#peerPrefix + name) ?? 0);
     if (isHigher) this.setIndex(name, index);
   }
 
   deleteIndex(name: string): void {
-    this.#storage.write("", lastIndexes).delete(this.#prefix + name);
+    this.#storage.write(this.#localId, lastIndexes).delete(this.#peerPrefix + name);
     this.#storage.pending?.indexes.push(this.#prefix + name);
   }
 
   /** Returns a slot's data without recording. Only `Table` and `Cell` call it, on the owning scope. */
   readSlot<Data extends Cloneable>(of: Slot<Data>): Data {
-    return this.#storage.read(this.peerName, of);
+    return this.#storage.read(this.#prefix, of);
   }
 
   /** Like `readSlot`, for a mutation. */
   writeSlot<Data extends Cloneable>(of: Slot<Data>): Data {
     assert(this.#watch === undefined, "a read does not write");
-    return this.#storage.write(this.peerName, of);
+    return this.#storage.write(this.#prefix, of);
   }
 
   /** Fires a topic at the commit. */
   fire(topic: WatchTopic): void {
-    this.#storage.pending?.topics.add(this.#prefix === "" ? topic : this.#prefix + topic);
+    this.#storage.pending?.topics.add(this.#qualify(topic));
   }
 
   /** Outdates the retained reads of a KV key at the commit, and wakes no reader. Only `Table` calls it. */
@@ -174,7 +238,9 @@ export class Scope {
 
   /** Adds a change to the change log at the commit. A KV change also wakes the readers of its key and prefixes. */
   logChange(change: RowChange): void {
-    if (this.peerName === "") this.#storage.pending?.add(change);
+    const { peerName, namespace } = this;
+    if (peerName === "")
+      this.#storage.pending?.add(namespace === "" ? change : { ...change, namespace }, this.#prefix);
   }
 
   /** Only `StateStore.copyOf` calls it. */
@@ -184,6 +250,14 @@ export class Scope {
 
   /** Frees an empty peer scope. A rollback does not undo it. */
   discard(): void {
-    this.#storage.peers.delete(this.peerName);
+    this.#storage.discard(this.#prefix);
+  }
+
+  /** Drops all data of this namespace, and wakes its readers at the commit. A rollback does not undo it. */
+  discardNamespace(): void {
+    assert(this.namespace !== "", "the default namespace stays");
+    const { namespaces, pending } = this.#storage;
+    for (const id of namespaces.keys()) if (id.startsWith(this.#localId)) namespaces.delete(id);
+    if (pending !== undefined) pending.removedScope = this.#localId;
   }
 }

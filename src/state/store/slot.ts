@@ -1,7 +1,10 @@
 /** The unit of storage in a scope: a table, a history log or the tombstones. */
 
-/** `cluster` data exists once, and every scope sees it. `scope` data exists separately in each scope. */
-export type Level = "cluster" | "scope";
+/**
+ * `cluster` data exists once, and every scope sees it. `partition` data exists once for the cluster and once for each
+ * peer, and their namespaces share it. `scope` data exists separately in each scope.
+ */
+export type Level = "cluster" | "partition" | "scope";
 
 /** `clone` must be O(1): snapshots and savepoints call it. */
 export interface Cloneable {

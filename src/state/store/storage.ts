@@ -3,7 +3,7 @@ import type { Retention } from "../../lib/retention/retention.ts";
 import { PendingChanges, type ChangeLog } from "./change-log.ts";
 import { ReadCache } from "./read-cache.ts";
 import { cloneSlots, type Cloneable, type Slot, type Slots } from "./slot.ts";
-import { WatchRegistry } from "./watch.ts";
+import { WatchRegistry, namespaceMark } from "./watch.ts";
 
 /** Lock delays: keys that cannot be locked for a while after an invalidation. Per server, never replicated. */
 export interface LockDelays {
@@ -26,14 +26,17 @@ export class Storage {
   readonly lockDelays: LockDelays;
   /** The cluster's own scope, and all data of the level `cluster`. */
   cluster: Slots = new Map();
-  /** By lower-case peer name. */
+  /** The default namespace of each peer, by scope ID. */
   peers = new Map<string, Slots>();
+  /** The other namespaces, of the cluster and of peers, by scope ID. */
+  namespaces = new Map<string, Slots>();
   /** Highest index of any table. */
   index = 0;
   /** Absent while a snapshot is restored, which has no readers to wake. */
   pending: PendingChanges | undefined = new PendingChanges();
   /** Maps the data written since the savepoint to its earlier state; `undefined` without a savepoint. */
   #saved: Map<Cloneable, Saved> | undefined;
+  #savepointDepth = 0;
 
   constructor(lockDelays: LockDelays, changes: ChangeLog, retention: Retention) {
     this.retention = retention;
@@ -42,28 +45,42 @@ export class Storage {
     this.changes = changes;
   }
 
-  /** `peer` is "" for the cluster's own scope. */
-  read<Data extends Cloneable>(peer: string, slot: Slot<Data>): Data {
-    const slots = peer === "" ? this.cluster : this.peers.get(peer);
-    return (slots?.get(slot) as Data | undefined) ?? slot.empty;
+  /** Returns the data of a scope. The cluster's own has the ID "". */
+  slotsOf(id: string): Slots | undefined {
+    return id === "" ? this.cluster : this.#scopesLike(id).get(id);
+  }
+
+  #scopesLike(id: string): Map<string, Slots> {
+    return id[0] === namespaceMark ? this.namespaces : this.peers;
+  }
+
+  discard(id: string): void {
+    this.#scopesLike(id).delete(id);
+  }
+
+  read<Data extends Cloneable>(id: string, slot: Slot<Data>): Data {
+    return (this.slotsOf(id)?.get(slot) as Data | undefined) ?? slot.empty;
   }
 
   /** Saves the data at its first write after a savepoint, so a savepoint costs nothing for data that stays. */
-  write<Data extends Cloneable>(peer: string, slot: Slot<Data>): Data {
-    let slots = peer === "" ? this.cluster : this.peers.get(peer);
-    if (slots === undefined) this.peers.set(peer, (slots = new Map()));
+  write<Data extends Cloneable>(id: string, slot: Slot<Data>): Data {
+    let slots = this.slotsOf(id);
+    if (slots === undefined) this.#scopesLike(id).set(id, (slots = new Map()));
     let data = slots.get(slot) as Data | undefined;
     if (data === undefined) slots.set(slot, (data = slot.create()));
     if (this.#saved?.has(data) === false) this.#saved.set(data, { slots, slot, data: data.clone() });
     return data;
   }
 
+  /** A nested savepoint is the outer one, since both begin with the command. */
   openSavepoint(): void {
-    this.#saved = new Map();
+    this.#savepointDepth += 1;
+    this.#saved ??= new Map();
   }
 
   closeSavepoint(): void {
-    this.#saved = undefined;
+    this.#savepointDepth -= 1;
+    if (this.#savepointDepth === 0) this.#saved = undefined;
   }
 
   /** Restores the data of the savepoint, and drops the command's pending changes. */
@@ -76,6 +93,7 @@ export class Storage {
   copyFrom(other: Storage): void {
     this.cluster = cloneSlots(other.cluster);
     this.peers = new Map(Array.from(other.peers, ([peer, slots]) => [peer, cloneSlots(slots)]));
+    this.namespaces = new Map(Array.from(other.namespaces, ([id, slots]) => [id, cloneSlots(slots)]));
     this.index = other.index;
     this.pending = new PendingChanges();
   }

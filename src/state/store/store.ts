@@ -10,17 +10,29 @@ import { ChangeLog, PendingChanges } from "./change-log.ts";
 import { Scope } from "./scope.ts";
 import { Storage, type LockDelays } from "./storage.ts";
 
+/** A namespace of an existing store. */
+interface Shared {
+  readonly storage: Storage;
+  readonly namespace: string;
+}
+
 export class StateStore extends Scope {
   readonly #storage: Storage;
 
   constructor(
-    lockDelays: LockDelays = { start: () => undefined },
+    source: LockDelays | Shared = { start: () => undefined },
     changes = new ChangeLog(),
     retention = new Retention(),
   ) {
-    const storage = new Storage(lockDelays, changes, retention);
-    super(storage);
+    const isShared = "storage" in source;
+    const storage = isShared ? source.storage : new Storage(source, changes, retention);
+    super(storage, { peerName: "", namespace: isShared ? source.namespace : "" });
     this.#storage = storage;
+  }
+
+  /** Returns the same store as a command or snapshot record of a namespace sees it. */
+  storeOf(namespace: string): StateStore {
+    return new StateStore({ storage: this.#storage, namespace }, this.changes, this.retention);
   }
 
   /** Returns an independent copy of a scope's store, without watches or change log. O(scopes × tables). */
@@ -58,6 +70,7 @@ export class StateStore extends Scope {
       storage.changes.amendments += 1;
       storage.watches.fireFirst(pending.amendedKeys);
     }
+    if (pending.removedScope !== undefined) storage.watches.fireScope(pending.removedScope);
     storage.watches.fire(pending.topics, pending.keys, pending.indexes);
   }
 

@@ -20,7 +20,7 @@ import type { Codec } from "../../wire/schema/codec.ts";
 import type { RowChange } from "./change-log.ts";
 import type { Scope } from "./scope.ts";
 import { slot, type Level, type Slot } from "./slot.ts";
-import { topic, type WatchTopic } from "./watch.ts";
+import { topic, type WatchTopic, topicAt } from "./watch.ts";
 
 /** Separates the parts of a compound key. Folded names never contain it. */
 export const keySeparator = "\u0000";
@@ -48,6 +48,8 @@ export interface TableSpec<Row, Group extends string, Unique extends string> {
   readonly hasNoLastIndex?: true;
   /** Readers depend on keys and key prefixes instead of topics. Only for the table that logs `kvs` changes. */
   readonly isWatchedByPrefix?: true;
+  /** Size of a row, for `Table.bytes`. An amendment must not change it. */
+  readonly bytesOf?: (row: Row) => number;
   /** Converts a write for the change log, from which streams are served. Tables with secrets have none. */
   readonly logged?: (change: Change<Row>) => RowChange;
   /** Updates what derives from the row in other tables, indexes and topics. Runs after the write, also in a restore. */
@@ -68,6 +70,7 @@ interface Secondary<Row> {
 }
 
 class TableData<Row> {
+  bytes = 0;
   readonly rows: OrderedMap<Row>;
   /** A group maps `VALUE NUL KEY` to the row, and a unique index `VALUE`. */
   readonly secondary: readonly OrderedMap<Row>[];
@@ -78,10 +81,12 @@ class TableData<Row> {
   }
 
   clone(): TableData<Row> {
-    return new TableData(
+    const copy = new TableData(
       this.rows.clone(),
       this.secondary.map((entries) => entries.clone()),
     );
+    copy.bytes = this.bytes;
+    return copy;
   }
 }
 
@@ -95,12 +100,17 @@ export class Table<Row, Group extends string = never, Unique extends string = ne
 
   constructor(spec: TableSpec<Row, Group, Unique>) {
     this.spec = spec;
-    this.topic = topic(spec.name);
+    this.topic = topicAt(spec.level, spec.name);
     const declared = Object.entries<Secondary<Row>["valuesOf"]>({ ...spec.groups, ...spec.unique });
     this.#secondary = new Map(
       declared.map(([name, valuesOf], position) => [
         name,
-        { position, valuesOf, topic: topic(`${spec.name}.${name}`), isUnique: name in (spec.unique ?? {}) },
+        {
+          position,
+          valuesOf,
+          topic: topicAt(spec.level, `${spec.name}.${name}`),
+          isUnique: name in (spec.unique ?? {}),
+        },
       ]),
     );
     this.#secondaryList = [...this.#secondary.values()];
@@ -137,6 +147,13 @@ export class Table<Row, Group extends string = never, Unique extends string = ne
     if (this.spec.isWatchedByPrefix === true) owner.dependOnKey(key);
     else if (owner.isRecording) owner.dependOn(this.rowTopic(key));
     return owner.readSlot(this.#slot).rows.get(key);
+  }
+
+  /** Returns the sum of `bytesOf` all rows. O(1). */
+  bytes(scope: Scope): number {
+    // Records the dependency on all rows.
+    this.scan(scope);
+    return scope.owning(this.spec.level).readSlot(this.#slot).bytes;
   }
 
   has(scope: Scope, key: string): boolean {
@@ -306,6 +323,9 @@ export class Table<Row, Group extends string = never, Unique extends string = ne
   }
 
   #reindex(scope: Scope, data: TableData<Row>, { key, before, after }: Change<Row>): void {
+    const { bytesOf } = this.spec;
+    if (bytesOf !== undefined)
+      data.bytes += (after === undefined ? 0 : bytesOf(after)) - (before === undefined ? 0 : bytesOf(before));
     for (const index of this.#secondaryList) {
       const former = valuesOf(index, before);
       const current = valuesOf(index, after);

@@ -6,6 +6,7 @@
  * regardless of the number of idle watches. A watch fires at most once.
  */
 import type { Brand } from "../../lib/brand.ts";
+import type { Level } from "./slot.ts";
 
 /** Names a set of rows. Tables derive theirs from the declaration; a join declares its own beside its table. */
 export type WatchTopic = Brand<string, "WatchTopic">;
@@ -14,6 +15,21 @@ export type WatchTopic = Brand<string, "WatchTopic">;
 export function topic(name: string, member?: string): WatchTopic {
   return (member === undefined ? name : `${name}/${member}`) as WatchTopic;
 }
+
+const levelMarks: Readonly<Record<Level, string>> = { cluster: "!", partition: "^", scope: "" };
+
+/** Returns a topic that means the same rows in all scopes that share data of this level. So do its members. */
+export function topicAt(level: Level, name: string): WatchTopic {
+  return topic(levelMarks[level] + name);
+}
+
+export function levelOfTopic(name: WatchTopic): Level {
+  const mark = name[0];
+  return mark === levelMarks.cluster ? "cluster" : mark === levelMarks.partition ? "partition" : "scope";
+}
+
+/** Begins the topics and keys of a namespace. KV keys are byte strings, so none contains it. */
+export const namespaceMark = "\u0100";
 
 /** Dependencies of one read. */
 export class WatchSet {
@@ -87,7 +103,7 @@ export class WatchSet {
 const nothing: ReadonlySet<string> = new Set();
 
 /** Fires at every commit. */
-export const anyChangeTopic = topic("*");
+export const anyChangeTopic = topicAt("cluster", "*");
 
 type Fire = () => void;
 type ChangedKeys = ReadonlySet<string> | ReadonlyMap<string, unknown>;
@@ -162,7 +178,9 @@ export class WatchRegistry {
       for (const key of kvKeys.keys()) {
         due = collect(this.#keys.get(key), due);
         for (const length of this.#prefixLengths.keys()) {
-          if (length <= key.length) due = collect(this.#prefixes.get(key.slice(0, length)), due);
+          // The empty prefix is that of the default namespace.
+          if (length === 0 ? key[0] !== namespaceMark : length <= key.length)
+            due = collect(this.#prefixes.get(key.slice(0, length)), due);
         }
       }
     }
@@ -172,6 +190,15 @@ export class WatchRegistry {
   /** Fires only the `watchFirst` watches of these keys. */
   fireFirst(kvKeys: ChangedKeys): void {
     this.#first?.fire(nothing, kvKeys);
+  }
+
+  /** Fires everything in the scopes whose ID starts with `id`. O(watches). */
+  fireScope(id: string): void {
+    this.#first?.fireScope(id);
+    const due = new Set<Fire>();
+    for (const map of [this.#topics, this.#keys, this.#prefixes, this.#indexes])
+      for (const [name, set] of map) if (name.startsWith(id)) collect(set, due);
+    for (const fire of due) fire();
   }
 
   /** Fires everything: the whole state was replaced. */

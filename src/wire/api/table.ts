@@ -23,6 +23,7 @@ import { federationStatesApi } from "./federation-states.ts";
 import { healthHistoryApi } from "./health-history.ts";
 import { intentionApi } from "./intentions.ts";
 import { kvApi, kvHistoryApi, sessionApi, txnApi } from "./keys.ts";
+import { namespaceApi } from "./namespaces.ts";
 import { area, json, type Area, type Method, type Operation } from "./operation.ts";
 import { peeringApi } from "./peerings.ts";
 import { queryApi } from "./queries.ts";
@@ -69,6 +70,7 @@ const table = [
   keyringApi,
   snapshotApi,
   coordinateApi,
+  namespaceApi,
   aclTokenApi,
   aclPolicyApi,
   aclTemplateApi,

@@ -1,8 +1,9 @@
 /** A service instance joined with its node. The service's fields are prefixed with `Service`. */
 import type { Infer } from "../schema/codec.ts";
 import { map, ptr } from "../schema/collections.ts";
+import { namespacedStruct } from "../schema/namespaced.ts";
 import { str } from "../schema/scalars.ts";
-import { field, ordered, struct } from "../schema/struct.ts";
+import { field, ordered } from "../schema/struct.ts";
 import { raftIndex, ServiceAddress } from "../structs/common.ts";
 import { emptyJson, newer } from "./presence.ts";
 import { ConnectProxyConfig } from "./proxy.ts";
@@ -21,7 +22,7 @@ function flat<T extends object>(members: T): Flat<T> {
   return Object.fromEntries(Object.entries(members).map(([name, one]) => [`Service${name}`, one])) as Flat<T>;
 }
 
-export const ServiceNode = struct("ServiceNode", {
+export const ServiceNode = namespacedStruct("ServiceNode", {
   ID: str,
   Node: str,
   Address: str,
@@ -89,5 +90,6 @@ export function toServiceNode({
   const loose = made as Record<string, unknown>;
   for (let i = 0; i < serviceKeys.length; i += 1) loose[flatNames[i] as string] = row[serviceKeys[i] as Own];
   made.ServiceMeta ??= noMeta;
+  if (row.Namespace !== undefined) made.Namespace = row.Namespace;
   return made;
 }

@@ -1,6 +1,7 @@
 /** Service definitions and catalog entries. Source: protocol reference, RPC sections 9 and 10. */
 import type { Codec, Infer } from "../schema/codec.ts";
 import { lazy, list, map, ptr } from "../schema/collections.ts";
+import { namespacedStruct } from "../schema/namespaced.ts";
 import { bool, int, str } from "../schema/scalars.ts";
 import { added, field, struct, type StructCodec, type StructValue } from "../schema/struct.ts";
 import { raftIndex, ServiceAddress } from "../structs/common.ts";
@@ -93,7 +94,7 @@ export const ServiceDefinition: StructCodec<ServiceDefinition> = struct(
 );
 
 /** A service instance in the catalog. */
-export const NodeService = struct(
+export const NodeService = namespacedStruct(
   "NodeService",
   {
     Kind: field(str, { ...emptyJson, proto: 1 }),

@@ -226,6 +226,7 @@ describe("traffic captured from Consul", () => {
     const argument = new MsgpackReader(request);
     expect(readRequestHeader(argument)).toEqual({
       Retain: false,
+      TokenNS: false,
       Seq: vector.request_header.Seq,
       ServiceMethod: vector.method,
       FeatureLevel: 0,

@@ -14,6 +14,7 @@ import type { Infer } from "../schema/codec.ts";
 import { bool, counter, str } from "../schema/scalars.ts";
 import { field, struct } from "../schema/struct.ts";
 import type { RpcMethod } from "./method.ts";
+import { tokenNamespace, wireNameOf } from "./namespaces.ts";
 
 export const RequestHeader = struct("RequestHeader", {
   Seq: counter,
@@ -22,6 +23,8 @@ export const RequestHeader = struct("RequestHeader", {
   FeatureLevel: field(counter, { omitEmptyWire: true }),
   /** Proconsul's addition: asks for a ticket for the reply. */
   Retain: field(bool, { omitEmptyWire: true }),
+  /** Proconsul's addition: addresses the namespace of the request's token. */
+  TokenNS: field(bool, { omitEmptyWire: true }),
 });
 export type RequestHeader = Infer<typeof RequestHeader>;
 
@@ -47,6 +50,7 @@ const seqKey = wireText("Seq");
 const serviceMethodKey = wireText("ServiceMethod");
 const featureLevelKey = wireText("FeatureLevel");
 const retainKey = wireText("Retain");
+const tokenNsKey = wireText("TokenNS");
 const ticketKey = wireText("Ticket");
 
 interface Exchange<Q, R> {
@@ -63,7 +67,8 @@ export function writeRequest<Q, R>(
     retains = false,
   }: Exchange<Q, R> & { readonly request: Q; readonly retains?: boolean },
 ): void {
-  writer.mapHeader(2 + Number(retains) + Number(method.carriesRestrictions === true));
+  const followsToken = method.namespace === tokenNamespace;
+  writer.mapHeader(2 + Number(retains) + Number(followsToken) + Number(method.carriesRestrictions === true));
   if (method.carriesRestrictions) {
     writer.raw(featureLevelKey);
     writer.int(ownFeatureLevel);
@@ -75,7 +80,11 @@ export function writeRequest<Q, R>(
   writer.raw(seqKey);
   writer.int(seq);
   writer.raw(serviceMethodKey);
-  writer.text(method.name);
+  writer.text(wireNameOf(method));
+  if (followsToken) {
+    writer.raw(tokenNsKey);
+    bool.encode(writer, true);
+  }
   method.request.encode(writer, request);
 }
 

@@ -28,6 +28,8 @@ export interface RpcMethod<Q, R> {
   readonly carriesRestrictions?: true;
   /** See `retainable`. */
   readonly isRetainable?: true;
+  /** Set by `inNamespace`. Without it, a call addresses the default namespace. */
+  readonly namespace?: string;
 }
 
 function declare(kind: MethodKind) {

@@ -78,7 +78,7 @@ export function field<T>(codec: Codec<T>, options: FieldOptions): Field<T> {
   return { codec, ...options };
 }
 
-type Declared = Readonly<Record<string, Codec<unknown> | Field<unknown>>>;
+export type Declared = Readonly<Record<string, Codec<unknown> | Field<unknown>>>;
 /** The TypeScript type of a struct with these fields. */
 export type StructValue<D> = {
   readonly [K in keyof D]: D[K] extends Codec<infer T> ? T : D[K] extends Field<infer T> ? T : never;
@@ -180,8 +180,10 @@ interface Derived {
 
 function derive(name: string, fields: Declared, options: StructOptions): Derived {
   const entries = Object.entries(fields).map(([key, declared]) => ({ key, spec: asField(declared) }));
+  // A field without a zero value is absent until it is set.
+  const present = entries.filter(({ spec }) => spec.codec.zero !== undefined);
   const zero = once(
-    () => Object.freeze(Object.fromEntries(entries.map(({ key, spec }) => [key, spec.codec.zero]))) as Loose,
+    () => Object.freeze(Object.fromEntries(present.map(({ key, spec }) => [key, spec.codec.zero]))) as Loose,
   );
   const fieldNames = once(() => entries.map(({ key }) => key));
   const copier = once(() => compileCopy(zero()));

@@ -2,6 +2,7 @@
 import { ServiceNode } from "../definitions/service-node.ts";
 import type { Infer } from "../schema/codec.ts";
 import { list, map, ptr } from "../schema/collections.ts";
+import { namespacedStruct } from "../schema/namespaced.ts";
 import { bool, int, str, uint } from "../schema/scalars.ts";
 import { field, struct } from "../schema/struct.ts";
 import { instantMs } from "../schema/time.ts";
@@ -50,14 +51,14 @@ const lastTransition = { omitEmptyJson: true, omitEmptyWire: true, selectable: f
  * A health check. Status: passing, warning or critical (maintenance is critical). `LastTransition` is a Proconsul
  * extension, which Consul ignores and JSON includes only on request.
  */
-export const HealthCheck = struct("HealthCheck", {
+export const HealthCheck = namespacedStruct("HealthCheck", {
   ...healthCheckFields,
   LastTransition: field(instantMs, { ...lastTransition, json: null }),
 });
 export type HealthCheck = Infer<typeof HealthCheck>;
 
 /** A check with the time of its last transition in JSON. */
-export const TimedHealthCheck = struct("HealthCheck", {
+export const TimedHealthCheck = namespacedStruct("HealthCheck", {
   ...healthCheckFields,
   LastTransition: field(instantMs, lastTransition),
 });

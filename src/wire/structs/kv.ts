@@ -1,6 +1,7 @@
 /** Key/value structs. Source: protocol reference, RPC section 9. */
 import type { Infer } from "../schema/codec.ts";
 import { list, ptr } from "../schema/collections.ts";
+import { namespacedStruct } from "../schema/namespaced.ts";
 import { bool, bytes, byteStr, durationNs, str, u64, uint } from "../schema/scalars.ts";
 import { field, struct } from "../schema/struct.ts";
 import { instantMs } from "../schema/time.ts";
@@ -10,7 +11,7 @@ import { queryMeta, queryOptions, raftIndex } from "./common.ts";
  * A KV entry. `ExpiresAt` is a Proconsul extension that Consul ignores: the expiry time in Unix milliseconds, or 0
  * (omitted) for never.
  */
-export const DirEntry = struct("DirEntry", {
+export const DirEntry = namespacedStruct("DirEntry", {
   LockIndex: uint,
   Key: byteStr,
   Flags: u64,

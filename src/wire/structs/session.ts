@@ -1,6 +1,7 @@
 /** Session structs. Source: protocol reference, RPC section 9. */
 import type { Infer } from "../schema/codec.ts";
 import { list } from "../schema/collections.ts";
+import { namespacedStruct } from "../schema/namespaced.ts";
 import { durationNs, str } from "../schema/scalars.ts";
 import { field, struct } from "../schema/struct.ts";
 import { queryMeta, queryOptions, raftIndex } from "./common.ts";
@@ -10,7 +11,7 @@ export const ServiceCheck = struct("ServiceCheck", { ID: str, Namespace: str });
 export type ServiceCheck = Infer<typeof ServiceCheck>;
 
 /** A session. `LockDelay` is in nanoseconds, and `TTL` is a duration string. */
-export const Session = struct("Session", {
+export const Session = namespacedStruct("Session", {
   ID: str,
   Name: str,
   Node: str,

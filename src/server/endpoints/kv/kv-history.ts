@@ -146,6 +146,7 @@ async function setLimits(
 
 const readLimits = endpoint({
   method: methods.kvsHistoryLimits,
+  tenancy: "cluster",
   handle: async (server, request, caller) => {
     const { value: Limits, meta } = await blockingRead({ server, caller }, request, (scope) => {
       requirePermission(caller.authorizer, "operator:read");
@@ -160,6 +161,6 @@ export const kvHistoryEndpoints: readonly AnyEndpoint[] = [
   endpoint({ method: methods.kvsDeleted, handle: deleted }),
   endpoint({ method: methods.kvsRevert, handle: revert }),
   endpoint({ method: methods.kvsPurge, handle: purge }),
-  endpoint({ method: methods.kvsSetHistoryLimits, handle: setLimits }),
+  endpoint({ method: methods.kvsSetHistoryLimits, tenancy: "cluster", handle: setLimits }),
   readLimits,
 ];

@@ -15,6 +15,7 @@ import { KVSRequest, type DirEntry, type KeyListRequest } from "../../../wire/st
 import { blockingRead, type Read } from "../../blocking.ts";
 import { changeStamp } from "../../change-stamp.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../../context.ts";
+import { concatLists } from "../../namespaces/wildcard.ts";
 import { kvPreApply } from "./kv-pre-apply.ts";
 import { SlicedResult, type SlicedWork } from "../../../lib/async/sliced-work.ts";
 import { unlessRefused } from "../../refused.ts";
@@ -94,6 +95,7 @@ const getKey = endpoint({
 
 const listEntries = endpoint({
   method: kvsList,
+  merge: concatLists,
   handle: async (server, request, caller) => {
     const { Key } = request;
     requirePermission(caller.authorizer, "key:list", Key);
@@ -117,6 +119,7 @@ function mayReadEntry(authorizer: Authorizer, { Key }: DirEntry): boolean {
 /** Lists key names. Unlimited callers share one list. */
 const listKeys = endpoint({
   method: kvsListKeys,
+  merge: concatLists,
   handle: async (server, request, caller) => {
     const { clock } = server;
     const { Prefix: prefix, Seperator: separator } = request;

@@ -1,5 +1,6 @@
 /** The `Session.*` endpoints. Source: Consul's session_endpoint.go. */
 import { requirePermission } from "../../../acl/authorizer.ts";
+import { foldNamespace, invalidNamespaceText } from "../../../domain/namespaces.ts";
 import { sessionCommand } from "../../../fsm/session-commands.ts";
 import { propose } from "../../../fsm/propose.ts";
 import { DecodeError } from "../../../lib/errors.ts";
@@ -38,6 +39,7 @@ import {
   type ScopedContext,
 } from "../../context.ts";
 import { AclFilter } from "../../acl-filter.ts";
+import { concatLists } from "../../namespaces/wildcard.ts";
 import { unlessRefused } from "../../refused.ts";
 
 const ttlMsMax = 24 * 3600e3;
@@ -79,6 +81,14 @@ function checkedOperation(
       if (Session.Node === "") throw new RpcError("Must provide Node");
       requirePermission(authorizer, "session:write", Session.Node);
       requirePermission(authorizer, "session:write", storedNodeName(scope, Session.Node));
+      if (
+        Session.ServiceChecks?.some(
+          ({ Namespace }) => Namespace !== "" && foldNamespace(Namespace) !== scope.namespace,
+        )
+      )
+        throw new RpcError(
+          `${invalidNamespaceText}: a session can depend only on the service checks of its own namespace`,
+        );
       return true;
     default:
       throw new RpcError(`Invalid session operation ${quoteGo(Op)}`);
@@ -202,7 +212,7 @@ function readable(
 export const sessionEndpoints: readonly AnyEndpoint[] = [
   endpoint({ method: sessionApply, handle: apply }),
   endpoint({ method: getMethod, handle: get }),
-  endpoint({ method: listMethod, handle: list }),
-  endpoint({ method: sessionNode, handle: ofNode }),
-  endpoint({ method: sessionRenew, handle: renew }),
+  endpoint({ method: listMethod, merge: concatLists, handle: list }),
+  endpoint({ method: sessionNode, merge: concatLists, handle: ofNode }),
+  endpoint({ method: sessionRenew, isUnmetered: true, handle: renew }),
 ];

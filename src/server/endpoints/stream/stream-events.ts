@@ -93,8 +93,8 @@ export class EventCache {
   }
 }
 
-function keyOf(topics: readonly NamedTopic[]): string {
-  return topics.map(({ text }) => `${text.length} ${text}`).join("");
+function keyOf({ namespace }: Scope, topics: readonly NamedTopic[]): string {
+  return `${namespace}/` + topics.map(({ text }) => `${text.length} ${text}`).join("");
 }
 
 export interface Subscription {
@@ -108,7 +108,7 @@ export async function snapshotEvents(
   { scope, server: { clock } }: ScopedContext,
   { topics, authorizer, cache }: Subscription,
 ): Promise<readonly StreamEvent[]> {
-  const key = `all ${keyOf(topics)}`;
+  const key = `all ${keyOf(scope, topics)}`;
   const shared = cache.current(scope);
   const { all } =
     shared.get(key) ??
@@ -161,7 +161,7 @@ export interface Resumption extends Subscription {
 export function changeEvents(scope: Scope, resumption: Resumption): readonly StreamEvent[] | undefined {
   const { topics, authorizer, from, cache } = resumption;
   if (from >= scope.changes.lastIndex) return [];
-  const commits = scope.changes.since(from);
+  const commits = scope.commitsSince(from);
   if (commits === undefined || hasWithheldValue(scope, commits, resumption)) return undefined;
   const isByNode = topics.some(({ topic }) => topicsByNode.has(topic.kind));
   if (isByNode && respelledNodes(scope, commits).some((node) => authorizer.may("node:read", node)))
@@ -171,7 +171,7 @@ export function changeEvents(scope: Scope, resumption: Resumption): readonly Str
   if (authorizer.isUnlimited && result.snapshotEvents !== undefined) return result.snapshotEvents;
   const events = result.all.flatMap((one) => one.seenBy(authorizer) ?? []);
   const units = events.reduce((sum, { Data }) => sum + Data.length, 0);
-  cache.current(scope).recordRendered(`${from} ${keyOf(topics)}`, units);
+  cache.current(scope).recordRendered(`${from} ${keyOf(scope, topics)}`, units);
   return result.all.every((one, at) => one.isSnapshotEvent(events[at]))
     ? (result.snapshotEvents ??= events)
     : events;
@@ -184,7 +184,7 @@ function changesResult(
   { topics, from, cache }: Resumption,
 ): SharedResult | undefined {
   const shared = cache.current(scope);
-  const keyFrom = (some: readonly NamedTopic[]): string => `${from} ${keyOf(some)}`;
+  const keyFrom = (some: readonly NamedTopic[]): string => `${from} ${keyOf(scope, some)}`;
   const known = shared.get(keyFrom(topics));
   if (known !== undefined) return known;
   const results = new Map(topics.map((named) => [named, shared.get(keyFrom([named]))]));

@@ -9,6 +9,7 @@ import type { Authorizer } from "../../../acl/authorizer.ts";
 import { fnv64, hexOf64 } from "../../../lib/bytes/fnv64.ts";
 import { millisecondNs } from "../../../lib/duration.ts";
 import { watchTopic } from "../../../state/events/change-events.ts";
+import { getNamespace } from "../../../state/namespaces/table.ts";
 import { WatchSet } from "../../../state/store/watch.ts";
 import { streamRead } from "../../../wire/rpc/stream-methods.ts";
 import { isOutdated, type StreamReply, type StreamRequest } from "../../../wire/structs/stream.ts";
@@ -78,7 +79,10 @@ async function read(context: StreamContext, request: StreamRequest, caller: Call
 }
 
 function epochOf({ scope, streams: { epochs } }: StreamContext, authorizer: Authorizer): string {
-  const historyId = historyIdOf(scope);
+  // A namespace is removed without events, so its subscribers start over.
+  const { namespace } = scope;
+  const historyId =
+    historyIdOf(scope) + (namespace && ` ${namespace} ${getNamespace(scope, namespace)?.CreateIndex}`);
   const known = epochs.get(authorizer);
   if (known?.historyId === historyId) return known.epoch;
   const epoch = hexOf64(fnv64(new TextEncoder().encode(`${historyId} ${authorizer.revision ?? ""}`)));

@@ -1,0 +1,70 @@
+/** Names of namespaces. Inside the program the default namespace is "", and every other name is in lower case. */
+
+export const defaultNamespace = "default";
+/** Selects all namespaces in a read. */
+export const anyNamespace = "*";
+
+const nameForm = /^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/u;
+
+/** Converts a name as users write it. */
+export function foldNamespace(given: string | undefined): string {
+  const name = given?.toLowerCase() ?? "";
+  return name === defaultNamespace ? "" : name;
+}
+
+/** Returns the name that users see. */
+export function namespaceText(namespace: string | undefined): string {
+  return namespace || defaultNamespace;
+}
+
+/** Requires a lower-case DNS label. */
+export function namespaceNameProblem(name: string): string | undefined {
+  if (nameForm.test(name)) return undefined;
+  return `${invalidNamespaceText}: the name ${JSON.stringify(name.slice(0, 80))} must have 1 to 63 letters, digits and inner hyphens`;
+}
+
+/** Accepts only the default partition. */
+export function partitionProblem(given: string): string | undefined {
+  if (foldNamespace(given) === "") return undefined;
+  return `Invalid partition ${JSON.stringify(given.slice(0, 80))}: admin partitions are not supported, so only "default" exists`;
+}
+
+/** Returns the row with its `Namespace`, which is absent in the default namespace. */
+export function withNamespace<Row extends { readonly Namespace?: string }>(row: Row, namespace: string): Row {
+  if (namespace !== "") return row.Namespace === namespace ? row : { ...row, Namespace: namespace };
+  if (row.Namespace === undefined) return row;
+  const { Namespace: _, ...rest } = row;
+  return rest as Row;
+}
+
+/** A lone surrogate, which no decoded string contains. */
+const qualifier = "\udfff";
+
+/** Makes an ID unique across namespaces, for keys in memory. An ID in the default namespace stays as it is. */
+export function qualifiedId(namespace: string | undefined, id: string): string {
+  return namespace ? qualifier + namespace + qualifier + id : id;
+}
+
+export function splitQualifiedId(qualified: string): { readonly namespace: string; readonly id: string } {
+  if (!qualified.startsWith(qualifier)) return { namespace: "", id: qualified };
+  const end = qualified.indexOf(qualifier, 1);
+  return { namespace: qualified.slice(1, end), id: qualified.slice(end + 1) };
+}
+
+export const invalidNamespaceText = "Invalid namespace";
+export const quotaExceededText = "Namespace quota exceeded";
+export const wildcardRefusedText = "Cannot use a wildcard namespace with this endpoint";
+export const namespaceRefusedText = 'Cannot use a namespace other than "default" with this endpoint';
+
+export function missingNamespaceText(name: string): string {
+  return `Namespace "${name}" does not exist`;
+}
+
+export function deletedNamespaceText(name: string): string {
+  return `Namespace "${name}" is being deleted`;
+}
+
+/** Matches the error of a write to a namespace that is missing or being deleted. */
+export function isNamespaceGone(message: string): boolean {
+  return /Namespace "[a-z0-9-]+" (?:does not exist|is being deleted)$/u.test(message);
+}

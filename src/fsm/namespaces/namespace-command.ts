@@ -1,0 +1,72 @@
+/** Log command 57: creates, updates and deletes namespaces. */
+import { deletedNamespaceText, defaultNamespace } from "../../domain/namespaces.ts";
+import { systemMetadata } from "../../state/cluster/system-metadata.ts";
+import { kvHistoryLog } from "../../state/kv/tables.ts";
+import { forgetTenant } from "../../state/namespaces/node-tenants.ts";
+import { namespaces, getNamespace, metadataPrefix } from "../../state/namespaces/table.ts";
+import { Refusal } from "../../state/store/refusal.ts";
+import type { Scope } from "../../state/store/scope.ts";
+import { namespaceRecordType } from "../../wire/namespaces/envelope.ts";
+import { NamespaceCommand, type Namespace } from "../../wire/namespaces/structs.ts";
+import { type Command, notUnderstood } from "../command.ts";
+
+/** Returns the stored row of an `upsert`. */
+export const namespaceCommand: Command<
+  NamespaceCommand,
+  Namespace | Refusal | undefined | typeof notUnderstood
+> = {
+  type: namespaceRecordType,
+  codec: NamespaceCommand,
+  apply: (store, index, { Op, Namespace: row }) => {
+    if (Op === "upsert") return upsert(store, index, row);
+    if (Op === "mark") return mark(store, index, row);
+    return Op === "remove" ? remove(store, index, row) : notUnderstood;
+  },
+};
+
+function upsert(scope: Scope, index: number, given: Namespace): Namespace | Refusal {
+  const existing = getNamespace(scope, given.Name);
+  if (existing !== undefined && existing.DeletedAt !== 0)
+    return new Refusal(deletedNamespaceText(given.Name));
+  const quota = given.Quota ?? existing?.Quota ?? null;
+  const Quota = quota !== null && Object.values(quota).some((limit) => limit > 0) ? quota : null;
+  const row = {
+    ...given,
+    Quota,
+    Usage: null,
+    DeletedAt: 0,
+    CreateIndex: existing?.CreateIndex ?? index,
+    ModifyIndex: index,
+  };
+  namespaces.put(scope, index, row);
+  if (existing === undefined) {
+    const created = scope.in(row.Name);
+    openNamespace(created);
+    // Query indexes stay above those of an earlier namespace of this name.
+    for (const table of ["kvs", "sessions", "services", "checks"]) created.setIndex(table, index);
+  }
+  return row;
+}
+
+/** Gives a new or restored namespace the cluster's settings. */
+export function openNamespace(scope: Scope): void {
+  kvHistoryLog.write(scope).limits = kvHistoryLog.read(scope.cluster).limits;
+}
+
+function mark(scope: Scope, index: number, { Name, DeletedAt }: Namespace): undefined {
+  const existing = namespaces.get(scope, Name);
+  if (existing?.DeletedAt === 0 && Name !== defaultNamespace)
+    namespaces.put(scope, index, { ...existing, DeletedAt, ModifyIndex: index });
+}
+
+/** Drops the whole scope, so the time does not grow with the number of keys. */
+function remove(scope: Scope, index: number, { Name }: Namespace): undefined {
+  if ((namespaces.get(scope, Name)?.DeletedAt ?? 0) === 0) return;
+  const removed = scope.in(Name);
+  for (const { Key } of systemMetadata.all(scope, metadataPrefix(removed)))
+    systemMetadata.delete(scope, index, Key);
+  for (const catalog of [removed, ...removed.peers()]) forgetTenant(catalog);
+  scope.changes.erase((entry) => entry.Namespace === Name);
+  removed.discardNamespace();
+  namespaces.delete(scope, index, Name);
+}

@@ -1,0 +1,158 @@
+/**
+ * Selects a request's namespace: from its body, its query, its header, or else its token. The handler gets a context
+ * whose RPCs and cached reads address that namespace.
+ */
+import {
+  anyNamespace,
+  defaultNamespace,
+  foldNamespace,
+  namespaceNameProblem,
+  partitionProblem,
+  namespaceRefusedText,
+  wildcardRefusedText,
+  invalidNamespaceText,
+  quotaExceededText,
+  isNamespaceGone,
+} from "../../domain/namespaces.ts";
+import { metricsProxyPath } from "../../wire/api/catalog.ts";
+import { tenancyOf } from "../../wire/api/tenancy.ts";
+import { olderServerText } from "../../wire/rpc/error-text.ts";
+import type { RpcMethod } from "../../wire/rpc/method.ts";
+import { tokenNamespace, inNamespace, cacheTypeIn } from "../../wire/rpc/namespaces.ts";
+import { type JsonValue, isJsonObject, isJsonArray } from "../../wire/schema/codec.ts";
+import { DefaultNamer } from "../../wire/schema/namespaced.ts";
+import { str } from "../../wire/schema/scalars.ts";
+import { tokenOf } from "../read-params.ts";
+import { type Route, type RoutedRequest, type HttpContext, HttpError } from "../types.ts";
+
+export function withTenancy(routes: readonly Route[]): readonly Route[] {
+  const namer = new DefaultNamer();
+  return routes.map((route): Route => {
+    const tenancy = tenancyOf(route.pattern);
+    const hasJsonBodies = route.pattern !== "/v1/kv/";
+    return {
+      ...route,
+      handle: (request, context) => {
+        const { query } = request;
+        // The query of the metrics proxy belongs to the metrics server.
+        if (route.pattern !== metricsProxyPath)
+          requireDefaultPartition(
+            query.get("partition") || query.get("ap") || request.header("x-consul-partition"),
+          );
+        if (tenancy === "cluster") return route.handle(request, context);
+        selectNamespace(
+          request,
+          query.get("ns") || query.get("namespace") || request.header("x-consul-namespace"),
+        );
+        if (tenancy === undefined) return route.handle(request, context);
+        const mayLeaveDefault =
+          request.namespace !== "" || (hasJsonBodies && request.method !== "GET") || tokenOf(request) !== "";
+        return route.handle(request, mayLeaveDefault ? boundContext(request, context, namer) : context);
+      },
+    };
+  });
+}
+
+export function requireDefaultPartition(given: string | undefined): void {
+  const problem = given && partitionProblem(given);
+  if (problem) throw new HttpError(400, problem);
+}
+
+/** Addresses the request's further RPCs to a namespace, unless `given` is empty. Throws `HttpError` 400. */
+export function selectNamespace(request: RoutedRequest, given: string | undefined): void {
+  if (!given) return;
+  const name = given.toLowerCase();
+  const problem = name === anyNamespace ? undefined : namespaceNameProblem(name);
+  if (problem !== undefined) throw new HttpError(400, problem);
+  if (name !== defaultNamespace && tenancyOf(request.path) === undefined)
+    throw new HttpError(400, namespaceRefusedText);
+  // Cursors name a row within one namespace.
+  if (name === anyNamespace && (request.query.has("limit") || request.query.has("after")))
+    throw new HttpError(400, "Cannot use a wildcard namespace with ?limit or ?after");
+  request.namespace = name;
+}
+
+/** Members of registrations and transactions that may name a namespace again. */
+const nestedRows: ReadonlySet<string> = new Set([
+  "kv",
+  "node",
+  "service",
+  "check",
+  "checks",
+  "connect",
+  "sidecarservice",
+  "sidecar_service",
+  "if",
+  "then",
+  "else",
+]);
+const depthMax = 8;
+
+/**
+ * Selects the namespace that a parsed body names, and returns the body after deleting its `Namespace` and `Partition`
+ * members. Throws `HttpError` 400 if they disagree.
+ */
+export function takeNamespace<Body extends JsonValue>(request: RoutedRequest, body: Body): Body {
+  let named = "";
+  const visit = (value: JsonValue | undefined, depth: number): void => {
+    if (value === undefined || depth > depthMax) return;
+    if (isJsonArray(value)) for (const item of value) visit(item, depth + 1);
+    if (!isJsonObject(value)) return;
+    for (const key in value) {
+      const name = key.toLowerCase();
+      if (nestedRows.has(name)) visit(value[key], depth + 1);
+      if (name !== "namespace" && name !== "partition") continue;
+      const given = str.fromJson(value[key] ?? "", key).toLowerCase();
+      Reflect.deleteProperty(value, key);
+      if (name === "partition") requireDefaultPartition(given);
+      else if (given !== "" && given !== (named ||= given))
+        throw new HttpError(
+          400,
+          `${invalidNamespaceText}: all parts of a request must be in the same namespace`,
+        );
+    }
+  };
+  visit(body, 0);
+  selectNamespace(request, named);
+  return body;
+}
+
+/** Reports whether the response spells out `default` as the namespace of its rows. */
+export function namesDefault({ namespace }: RoutedRequest): boolean {
+  return namespace === defaultNamespace || namespace === anyNamespace;
+}
+
+/** Reads the request's namespace at each call, because its body may change it. */
+function boundContext(request: RoutedRequest, context: HttpContext, namer: DefaultNamer): HttpContext {
+  const { rpc, cache } = context;
+  const namespaceOf = ({ namespace }: Pick<RpcMethod<unknown, unknown>, "namespace">): string =>
+    namespace ??
+    (request.namespace === "" && tokenOf(request) !== "" ? tokenNamespace : foldNamespace(request.namespace));
+  const bound: { -readonly [Name in keyof HttpContext]: HttpContext[Name] } = { ...context };
+  bound.rpc = {
+    call: (method, args, signal) => {
+      const calling = rpc.call(inNamespace(method, namespaceOf(method)), args, signal);
+      return namesDefault(request) ? calling.then((reply) => namer.name(method.reply, reply)) : calling;
+    },
+  };
+  if (cache === undefined) return bound;
+  bound.cache = {
+    get: async (type, args, signal) => {
+      const found = await cache.get(cacheTypeIn(type, namespaceOf(type.method)), args, signal);
+      return namesDefault(request) ? { ...found, reply: namer.name(type.method.reply, found.reply) } : found;
+    },
+  };
+  return bound;
+}
+
+/** Returns the response to a server's error that concerns the namespace. */
+export function namespaceStatus(message: string): readonly [status: number, text: string] | undefined {
+  const text = message.replace(/^(?:rpc error making call: )+/u, "");
+  if (/^rpc: can't find method [\w.]+@/u.test(text)) return [501, `A namespace ${olderServerText}`];
+  // Clients retry a 429, which helps only against the rate.
+  if (text.startsWith(quotaExceededText)) return [text.endsWith("per second") ? 429 : 413, text];
+  const isRefused = [invalidNamespaceText, wildcardRefusedText, namespaceRefusedText].some((start) =>
+    text.startsWith(start),
+  );
+  return isRefused || isNamespaceGone(text) ? [400, text] : undefined;
+}

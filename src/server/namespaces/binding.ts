@@ -1,0 +1,77 @@
+/** Binds a server's context and a caller to a namespace, so that code for the default one works there unchanged. */
+import type { Authorizer } from "../../acl/authorizer.ts";
+import { qualifiedId } from "../../domain/namespaces.ts";
+import { NamespaceRefusal, type Envelope } from "../../fsm/namespaces/envelopes.ts";
+import type { Consensus } from "../../ports/consensus.ts";
+import { namespaceProblem } from "../../state/namespaces/table.ts";
+import type { Scope } from "../../state/store/scope.ts";
+import { wrapCommand } from "../../wire/namespaces/envelope.ts";
+import { RpcError } from "../../wire/rpc/method.ts";
+import { namespacedRpc } from "../../wire/rpc/namespaces.ts";
+import type { RootContext, Caller } from "../context.ts";
+import { delegateConsensus } from "../mixed-cluster.ts";
+
+/** Proposals reject with `RpcError` if the namespace is missing or being deleted, or above its quota. */
+export function contextIn(root: RootContext, namespace: string): RootContext {
+  if (namespace === "") return root;
+  const { lockDelays, sessionTimers, primary } = root;
+  return {
+    ...root,
+    unbound: root,
+    store: root.store.in(namespace),
+    consensus: consensusIn(root, namespace),
+    lockDelays: { remainingMs: (key) => lockDelays.remainingMs(qualifiedId(namespace, key)) },
+    sessionTimers: {
+      renew: (id, ttlMs) => sessionTimers.renew(qualifiedId(namespace, id), ttlMs),
+      forget: (id) => sessionTimers.forget(qualifiedId(namespace, id)),
+    },
+    ...(primary && { primary: namespacedRpc(primary, namespace) }),
+  };
+}
+
+function consensusIn({ consensus, store }: RootContext, namespace: string): Consensus {
+  return {
+    ...delegateConsensus(consensus),
+    propose: async (command, body) => {
+      // Also keeps envelopes from older servers: no namespace exists while there is one.
+      const problem = namespaceProblem(store, namespace);
+      if (problem !== undefined) throw new RpcError(problem);
+      const decoded: Envelope | undefined =
+        body === undefined ? undefined : { namespace, type: command[0] ?? 0, body };
+      const result = await consensus.propose(wrapCommand(namespace, command), decoded);
+      if (result instanceof NamespaceRefusal) throw new RpcError(result.text);
+      return result;
+    },
+  };
+}
+
+/** A caller in the namespace of another scope. */
+export class BoundCaller implements Caller {
+  readonly scope: Scope;
+  readonly secret: string;
+  readonly signal: AbortSignal | undefined;
+  readonly #caller: Caller;
+
+  constructor(caller: Caller, scope: Scope) {
+    this.#caller = caller;
+    this.scope = scope;
+    this.secret = caller.secret ?? "";
+    this.signal = caller.signal;
+  }
+
+  get authorizer(): Authorizer {
+    return this.#caller.authorizer.in(this.scope.namespace);
+  }
+
+  watchToken(scope: Scope): void {
+    this.#caller.watchToken?.(scope);
+  }
+
+  assertToken(): void {
+    this.#caller.assertToken?.();
+  }
+
+  refresh(): Promise<void> | undefined {
+    return this.#caller.refresh?.();
+  }
+}

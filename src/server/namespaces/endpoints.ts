@@ -1,0 +1,183 @@
+/** The `Namespace.*` endpoints. Source: Consul's HTTP API documentation of namespaces. */
+import { requirePermission, permissionDenied, type Authorizer } from "../../acl/authorizer.ts";
+import { metaProblem } from "../../domain/metadata-rules.ts";
+import {
+  foldNamespace,
+  namespaceText,
+  namespaceNameProblem,
+  invalidNamespaceText,
+  defaultNamespace,
+} from "../../domain/namespaces.ts";
+import { namespaceCommand } from "../../fsm/namespaces/namespace-command.ts";
+import { propose, type Proposer } from "../../fsm/propose.ts";
+import { isSameValue } from "../../lib/collections/same-value.ts";
+import { listServices } from "../../state/catalog/reads.ts";
+import { getNamespace, listNamespaces, namespaces } from "../../state/namespaces/table.ts";
+import { usageOf } from "../../state/namespaces/usage.ts";
+import type { Scope } from "../../state/store/scope.ts";
+import { featureLevels } from "../../wire/gossip/agent-tags.ts";
+import {
+  namespaceWrite,
+  namespaceDelete,
+  namespaceList,
+  namespaceServices,
+} from "../../wire/namespaces/methods.ts";
+import {
+  Namespace,
+  type NamespaceWriteRequest,
+  type NamespaceQuery,
+  NamespaceQuota,
+} from "../../wire/namespaces/structs.ts";
+import { RpcError } from "../../wire/rpc/method.ts";
+import { AclFilter } from "../acl-filter.ts";
+import { blockingRead, type ReadResult } from "../blocking.ts";
+import { endpoint, type AnyEndpoint, type ServerContext, type Caller } from "../context.ts";
+import { unlessRefused } from "../refused.ts";
+import { withStableIndex } from "../steady-read.ts";
+import { concatLists } from "./wildcard.ts";
+
+const namespacesMax = 10_000;
+const descriptionLengthMax = 1024;
+const reservedNames: ReadonlySet<string> = new Set(["system", "universal", "operator", "root"]);
+
+async function write(
+  server: ServerContext,
+  request: NamespaceWriteRequest,
+  { authorizer, scope }: Caller,
+): Promise<Namespace> {
+  const row = { ...request.Namespace, Name: validName(request.Namespace.Name) };
+  if (!authorizer.in(foldNamespace(row.Name)).mayNamespace("write"))
+    throw permissionDenied(authorizer, "operator:write");
+  const stored = getNamespace(scope, row.Name);
+  const changesQuota = row.Quota !== null && !isSameValue(row.Quota, stored?.Quota ?? NamespaceQuota.zero);
+  if (changesQuota) requirePermission(authorizer, "operator:write");
+  const problem = definitionProblem(row) ?? (stored === undefined ? creationProblem(scope, row) : undefined);
+  if (problem !== undefined) throw new RpcError(`${invalidNamespaceText}: ${problem}`);
+  const proposer: Proposer = server.consensus;
+  proposer.admitField?.({
+    noun: "namespace",
+    name: `"${row.Name}"`,
+    since: "proconsul",
+    level: featureLevels.namespaces,
+  });
+  const logged = { ...row, Quota: changesQuota ? row.Quota : null };
+  return unlessRefused(
+    await propose(proposer, namespaceCommand, { Op: "upsert", Namespace: logged }),
+  ) as Namespace;
+}
+
+function validName(given: string): string {
+  const name = given.toLowerCase();
+  const problem = namespaceNameProblem(name);
+  if (problem !== undefined) throw new RpcError(problem);
+  return name;
+}
+
+function definitionProblem({ Name, Description, Meta, Quota, ACLs }: Namespace): string | undefined {
+  if (Description.length > descriptionLengthMax)
+    return `the description may have at most ${descriptionLengthMax} characters`;
+  if (Name === defaultNamespace && Quota !== null && !NamespaceQuota.isEmpty(Quota))
+    return "the default namespace cannot have a quota";
+  if ((ACLs?.PolicyDefaults?.length ?? 0) + (ACLs?.RoleDefaults?.length ?? 0) > 0)
+    return "default policies and roles are not supported";
+  return metaProblem(Meta, () => true);
+}
+
+function creationProblem(scope: Scope, { Name }: Namespace): string | undefined {
+  if (reservedNames.has(Name)) return `the name "${Name}" is reserved`;
+  return namespaces.scan(scope).size < namespacesMax
+    ? undefined
+    : `a datacenter holds at most ${namespacesMax} namespaces`;
+}
+
+/** Only marks the namespace. `namespaceRemoval` does the rest. */
+const remove = endpoint({
+  method: namespaceDelete,
+  tenancy: "cluster",
+  handle: async ({ consensus, clock }, request, { authorizer, scope }) => {
+    requirePermission(authorizer, "operator:write");
+    const Name = validName(request.Name);
+    if (Name === defaultNamespace)
+      throw new RpcError(`${invalidNamespaceText}: the default namespace cannot be deleted`);
+    if (namespaces.has(scope, Name))
+      await propose(consensus, namespaceCommand, {
+        Op: "mark",
+        Namespace: Namespace.make({ Name, DeletedAt: clock.wallMs() }),
+      });
+    return true;
+  },
+});
+
+function readNamespaces(
+  scope: Scope,
+  authorizer: Authorizer,
+  { Name, WithUsage }: NamespaceQuery,
+): ReadResult<readonly Namespace[]> {
+  const all = Name === "" ? listNamespaces(scope) : [getNamespace(scope, Name.toLowerCase()) ?? []].flat();
+  let index = namespaces.lastIndex(scope);
+  const value = all.flatMap((row) => {
+    const namespace = foldNamespace(row.Name);
+    const bound = authorizer.in(namespace);
+    if (!bound.mayNamespace("read")) return [];
+    if (!WithUsage || !mayCount(bound)) return row;
+    index = Math.max(index, scope.in(namespace).maxIndex("kvs", "sessions", "services", "checks"));
+    return { ...row, Usage: usageOf(scope.in(namespace)) };
+  });
+  return { index, value };
+}
+
+/** Usage counts rows, so it requires access to all of them. */
+function mayCount(authorizer: Authorizer): boolean {
+  return (
+    authorizer.may("operator:read") ||
+    (["key:read", "service:read", "session:read"] as const).every((permission) =>
+      authorizer.mayAll(permission, ""),
+    )
+  );
+}
+
+const list = endpoint({
+  method: namespaceList,
+  tenancy: "cluster",
+  handle: async (server, request, caller) => {
+    if (
+      request.Name !== "" &&
+      !caller.authorizer.in(foldNamespace(validName(request.Name))).mayNamespace("read")
+    )
+      throw permissionDenied(caller.authorizer, "operator:read");
+    const read = withStableIndex(
+      (scope) => readNamespaces(scope, caller.authorizer, request),
+      (rows) => JSON.stringify(rows),
+    );
+    const { value, meta } = await blockingRead({ server, caller }, request, read);
+    return { Namespaces: value, ...meta };
+  },
+});
+
+const services = endpoint({
+  method: namespaceServices,
+  tenancy: "namespace",
+  merge: concatLists,
+  handle: async (server, request, caller) => {
+    const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
+      index: scope.maxIndex("services"),
+      value: scope.cached("namespaced services", (scope) =>
+        Object.entries(listServices(scope, null)).map(([Name, Tags]) => ({
+          Namespace: namespaceText(scope.namespace),
+          Name,
+          Tags,
+        })),
+      ),
+    }));
+    const aclFilter = new AclFilter(caller);
+    const Services = aclFilter.rows(value, (authorizer, { Name }) => authorizer.may("service:read", Name));
+    return { Services, ...aclFilter.markFiltered(meta) };
+  },
+});
+
+export const namespaceEndpoints: readonly AnyEndpoint[] = [
+  endpoint({ method: namespaceWrite, tenancy: "cluster", handle: write }),
+  remove,
+  list,
+  services,
+];

@@ -1,0 +1,44 @@
+/** Measures a namespace against its quota. */
+import { quotaExceededText } from "../../domain/namespaces.ts";
+import type { NamespaceUsage, NamespaceQuota } from "../../wire/namespaces/structs.ts";
+import { services, checks } from "../catalog/tables.ts";
+import { kvs } from "../kv/tables.ts";
+import { sessions } from "../sessions/table.ts";
+import type { Scope } from "../store/scope.ts";
+
+const units: Readonly<Record<keyof NamespaceUsage, string>> = {
+  Keys: "keys",
+  Bytes: "bytes of keys and values",
+  Instances: "service instances",
+  Checks: "checks",
+  Sessions: "sessions",
+};
+
+export const quotaResources = Object.keys(units) as readonly (keyof NamespaceUsage)[];
+
+/** O(1). */
+export function usageOf(scope: Scope): NamespaceUsage {
+  return {
+    Keys: kvs.scan(scope).size,
+    Bytes: kvs.bytes(scope),
+    Instances: services.scan(scope).size,
+    Checks: checks.scan(scope).size,
+    Sessions: sessions.scan(scope).size,
+  };
+}
+
+/** Objects only to growth, so that a namespace above a lowered quota can still be updated and cleaned up. */
+export function quotaProblem(
+  scope: Scope,
+  quota: NamespaceQuota,
+  before: NamespaceUsage,
+): string | undefined {
+  const after = usageOf(scope);
+  const over = quotaResources.find(
+    (name) => quota[name] > 0 && after[name] > Math.max(quota[name], before[name]),
+  );
+  return (
+    over &&
+    `${quotaExceededText}: "${scope.namespace}" may have ${quota[over]} ${units[over]}, and this write needs ${after[over]}`
+  );
+}

@@ -1,0 +1,34 @@
+/** The rows and indexes of the default namespace that every namespace sees: nodes, and their own checks. */
+import type { HealthCheck } from "../../wire/structs/catalog.ts";
+import type { Commit, RowChange } from "./change-log.ts";
+
+/** Last index of the nodes' own checks. Raised only while a second namespace exists. */
+export const nodeChecksIndex = "node-checks";
+export const namespacesIndex = "namespaces";
+
+/** Last indexes that are never read from the default namespace, where they would reveal its activity. */
+export const privateIndex = /^(?:kvs?\b|tombstones$|sessions$|services$|checks$|service[._])/u;
+
+/** Ends the key of a node's check in a namespace's changes, where a service's check may have the same ID. */
+export const sharedCheckSuffix = "\u0000\ud800";
+
+/** Returns the commits with only the changes that a namespace sees. */
+export function commitsIn(namespace: string, commits: readonly Commit[]): readonly Commit[] {
+  const isOwn = (change: RowChange): boolean => (change.namespace ?? "") === namespace;
+  return commits.flatMap((commit) => {
+    if (commit.changes.every(isOwn)) return commit;
+    const changes = commit.changes.flatMap((change) => (isOwn(change) ? change : sharedChange(change)));
+    return changes.length === 0 ? [] : { index: commit.index, changes };
+  });
+}
+
+function sharedChange(change: RowChange): RowChange | [] {
+  if (change.table === "nodes") return change;
+  if (change.table !== "checks") return [];
+  const [before, after] = [ofNode(change.before), ofNode(change.after)];
+  return before === after ? [] : { ...change, key: change.key + sharedCheckSuffix, before, after };
+}
+
+function ofNode(check: HealthCheck | undefined): HealthCheck | undefined {
+  return check?.ServiceID === "" ? check : undefined;
+}

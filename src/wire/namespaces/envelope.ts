@@ -1,0 +1,40 @@
+/**
+ * Wraps a log command or snapshot record of a namespace other than the default one.
+ *
+ *     58  [ namespace, type, body ]
+ *
+ * The inner type and body are those of the default namespace, which has no envelope.
+ */
+import { DecodeError } from "../../lib/errors.ts";
+import type { MsgpackReader } from "../msgpack/reader.ts";
+import { MsgpackWriter } from "../msgpack/writer.ts";
+
+export const namespaceRecordType = 57;
+export const envelopeType = 58;
+
+export interface EnvelopeHead {
+  readonly namespace: string;
+  readonly type: number;
+}
+
+/** The body must follow. */
+export function writeEnvelopeHead(writer: MsgpackWriter, { namespace, type }: EnvelopeHead): void {
+  writer.arrayHeader(3);
+  writer.text(namespace);
+  writer.int(type);
+}
+
+/** Leaves the reader at the body. Throws `DecodeError`. */
+export function readEnvelopeHead(reader: MsgpackReader): EnvelopeHead {
+  if (reader.arrayHeader() !== 3) throw new DecodeError("a namespace envelope must have three items");
+  return { namespace: reader.text(), type: reader.uint() };
+}
+
+/** Wraps an encoded command. */
+export function wrapCommand(namespace: string, command: Uint8Array): Uint8Array {
+  const writer = new MsgpackWriter();
+  writer.byte(envelopeType);
+  writeEnvelopeHead(writer, { namespace, type: command[0] ?? 0 });
+  writer.raw(command.subarray(1));
+  return writer.take();
+}

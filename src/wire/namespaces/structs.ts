@@ -1,0 +1,80 @@
+/** Namespaces and their quotas. Source: Consul's api/namespace.go; quotas are a Proconsul extension. */
+import type { Infer } from "../schema/codec.ts";
+import { list, map, ptr } from "../schema/collections.ts";
+import { str, uint, bool } from "../schema/scalars.ts";
+import { struct, field } from "../schema/struct.ts";
+import { instantMs } from "../schema/time.ts";
+import { AclLink } from "../structs/acl.ts";
+import { raftIndex, queryOptions, queryMeta } from "../structs/common.ts";
+
+const optional = { omitEmptyJson: true, omitEmptyWire: true } as const;
+
+/** Policies and roles of the default namespace that apply to all tokens of a namespace. */
+const NamespaceAcls = struct(
+  "NamespaceACLConfig",
+  { PolicyDefaults: list(AclLink), RoleDefaults: list(AclLink) },
+  { snakeCase: true },
+);
+
+/** `Bytes` counts the names and values of keys. */
+const amounts = { Keys: uint, Bytes: uint, Instances: uint, Checks: uint, Sessions: uint } as const;
+
+export const NamespaceUsage = struct("NamespaceUsage", amounts);
+export type NamespaceUsage = Infer<typeof NamespaceUsage>;
+
+/** 0 is unlimited. */
+export const NamespaceQuota = struct(
+  "NamespaceQuota",
+  { ...amounts, RequestsPerSecond: uint },
+  { snakeCase: true },
+);
+export type NamespaceQuota = Infer<typeof NamespaceQuota>;
+
+export const Namespace = struct("Namespace", {
+  Name: str,
+  Description: field(str, optional),
+  ACLs: field(ptr(NamespaceAcls), optional),
+  Meta: field(map(str), optional),
+  /** A write without it keeps the stored one, since Consul's clients do not know the field. */
+  Quota: field(ptr(NamespaceQuota), optional),
+  /** Only in replies, on request. */
+  Usage: field(ptr(NamespaceUsage), optional),
+  DeletedAt: field(instantMs, optional),
+  ...raftIndex,
+});
+export type Namespace = Infer<typeof Namespace>;
+
+/** Body of log command 57. Op: `upsert`; `mark`, which sets `DeletedAt`; `remove`, which follows it. */
+export const NamespaceCommand = struct("NamespaceCommand", { Op: str, Namespace });
+export type NamespaceCommand = Infer<typeof NamespaceCommand>;
+
+export const NamespaceWriteRequest = struct("NamespaceWriteRequest", {
+  Datacenter: str,
+  Namespace,
+  Token: str,
+});
+export type NamespaceWriteRequest = Infer<typeof NamespaceWriteRequest>;
+
+export const NamespaceDeleteRequest = struct("NamespaceDeleteRequest", {
+  Datacenter: str,
+  Name: str,
+  Token: str,
+});
+
+/** An empty `Name` lists all. */
+export const NamespaceQuery = struct("NamespaceQuery", {
+  Datacenter: str,
+  Name: str,
+  WithUsage: bool,
+  ...queryOptions,
+});
+export type NamespaceQuery = Infer<typeof NamespaceQuery>;
+
+export const IndexedNamespaces = struct("IndexedNamespaces", { Namespaces: list(Namespace), ...queryMeta });
+
+export const NamespacedService = struct("NamespacedService", { Namespace: str, Name: str, Tags: list(str) });
+
+export const IndexedNamespacedServices = struct("IndexedNamespacedServices", {
+  Services: list(NamespacedService),
+  ...queryMeta,
+});

@@ -1,0 +1,48 @@
+/**
+ * Addresses an RPC to a namespace. The method carries it, so no request struct needs a field.
+ *
+ * On the wire it is part of the method's name, as in `KVS.Get@team`. A server without namespaces would skip an unknown
+ * field and use the default namespace, but it refuses an unknown method.
+ */
+import type { CacheType, CacheableRequest } from "./cache-types.ts";
+import type { Rpc, RpcMethod } from "./method.ts";
+import { retainOrCall } from "./retained.ts";
+
+/** Selects the namespace of the request's token. It travels as a header field, which older servers may skip. */
+export const tokenNamespace = "~";
+
+/** `namespace` is a folded name, `anyNamespace` or `tokenNamespace`. */
+export function inNamespace<Q, R>(method: RpcMethod<Q, R>, namespace: string | undefined): RpcMethod<Q, R> {
+  return (namespace ?? "") === (method.namespace ?? "") ? method : { ...method, namespace: namespace ?? "" };
+}
+
+export function cacheTypeIn<Q extends CacheableRequest, R>(
+  type: CacheType<Q, R>,
+  namespace: string | undefined,
+): CacheType<Q, R> {
+  const method = inNamespace(type.method, namespace);
+  return method === type.method ? type : { ...type, method };
+}
+
+/** Addresses all calls to a namespace, except those that name their own. */
+export function namespacedRpc(rpc: Rpc, namespace: string | undefined): Rpc {
+  if (!namespace) return rpc;
+  return {
+    call: (method, request, signal) =>
+      rpc.call(inNamespace(method, method.namespace ?? namespace), request, signal),
+    retain: (method, request, signal) =>
+      retainOrCall(rpc, { method: inNamespace(method, method.namespace ?? namespace), request }, signal),
+  };
+}
+
+export function wireNameOf({
+  name,
+  namespace,
+}: Pick<RpcMethod<unknown, unknown>, "name" | "namespace">): string {
+  return !namespace || namespace === tokenNamespace ? name : `${name}@${namespace}`;
+}
+
+export function parseWireName(text: string): { readonly name: string; readonly namespace?: string } {
+  const at = text.indexOf("@");
+  return at < 0 ? { name: text } : { name: text.slice(0, at), namespace: text.slice(at + 1) };
+}

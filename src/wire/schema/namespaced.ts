@@ -1,0 +1,64 @@
+/** Structs of the rows that belong to a namespace. */
+import { defaultNamespace } from "../../domain/namespaces.ts";
+import type { Codec } from "./codec.ts";
+import { str } from "./scalars.ts";
+import {
+  struct,
+  field,
+  type Declared,
+  type StructCodec,
+  type StructOptions,
+  type StructValue,
+} from "./struct.ts";
+
+/** Absent in the default namespace, where it costs a row neither bytes nor memory. */
+const namespaceName: Codec<string | undefined> = {
+  ...str,
+  zero: undefined,
+  isEmpty: (value) => !value,
+  decode: (reader) => reader.text() || undefined,
+};
+
+export const namespaceField = field(namespaceName, { omitEmptyJson: true, omitEmptyWire: true });
+
+/** Like `struct`, with an optional last field `Namespace`. */
+export function namespacedStruct<const D extends Declared>(
+  name: string,
+  fields: D,
+  options?: StructOptions,
+): StructCodec<StructValue<D> & { readonly Namespace?: string }> {
+  return struct(name, { ...fields, Namespace: namespaceField }, options) as never;
+}
+
+/** Writes `default` into the rows that have no namespace, at any depth of a value. */
+export class DefaultNamer {
+  /** Equal inputs give the same object, so that shared results are still rendered once. */
+  readonly #named = new WeakMap<object, unknown>();
+
+  name<T>({ form }: Pick<Codec<unknown>, "form">, value: T): T {
+    if (typeof value !== "object" || value === null) return value;
+    const known = this.#named.get(value);
+    if (known !== undefined) return known as T;
+    const fields = value as Readonly<Record<string, unknown>>;
+    let copy: Record<string, unknown> | undefined;
+    const set = (key: string, member: unknown): void => {
+      if (member === fields[key]) return;
+      copy ??= Object.assign(
+        Array.isArray(value) ? [] : Object.create(Object.getPrototypeOf(value) as object | null),
+        value,
+      ) as Record<string, unknown>;
+      copy[key] = member;
+    };
+    if (form?.kind === "struct") {
+      for (const { name, codec } of form.members)
+        set(
+          name,
+          codec === namespaceName ? fields[name] || defaultNamespace : this.name(codec, fields[name]),
+        );
+    } else if ((form?.kind === "list" || form?.kind === "map") && form.item.form?.kind !== "text") {
+      for (const key of Object.keys(value)) set(key, this.name(form.item, fields[key]));
+    }
+    if (copy !== undefined) this.#named.set(value, copy);
+    return (copy ?? value) as T;
+  }
+}
