@@ -84,6 +84,7 @@ async function use(rpc: Rpc, { key, secret: Token, action }: AclRequest): Promis
       DirEnt: DirEntry.make({ Key }),
       Token,
       TTL: 0,
+      ReturnsIndex: false,
       Stamp: null,
     });
   } else {

@@ -178,9 +178,10 @@ async function sendRequest(
     DirEnt,
     Token,
     TTL: 0,
+    ReturnsIndex: false,
     Stamp: null,
   });
-  return { kind: "written", succeeded: Op === "set" || Op === "delete" || applied };
+  return { kind: "written", succeeded: Op === "set" || Op === "delete" || applied !== false };
 }
 
 interface Client {

@@ -120,7 +120,15 @@ export class QuorumWorld {
     this.#writeCount += 1;
     const key = `k/${this.#writeCount}`;
     const DirEnt = DirEntry.make({ Key: utf8ByteString(key) });
-    const request = { Datacenter: "dc1", Op: "set", DirEnt, Token: "", TTL: 0, Stamp: null } as const;
+    const request = {
+      Datacenter: "dc1",
+      Op: "set",
+      DirEnt,
+      Token: "",
+      TTL: 0,
+      ReturnsIndex: false,
+      Stamp: null,
+    } as const;
     this.scheduler.after(0, host?.life, () => {
       host?.core?.rpc.call(kvsApply, request).then(
         () => this.acknowledged.push(key),

@@ -37,6 +37,8 @@ export const commandType = {
   kvHistory: 62,
   /** Command 22 for a kind that Consul 1.16 lacks. A server that joins later replays the log, and must skip it. */
   addedKindEntry: 61,
+  extendedTxn: 60,
+  coordination: 63,
 } as const;
 
 /** Result of a command whose type is known but whose content is not supported. It had no effect. */

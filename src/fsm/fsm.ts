@@ -25,6 +25,7 @@ import {
   type SnapshotPart,
 } from "./command.ts";
 import { indexPart } from "./index-records.ts";
+import { handOverLocks } from "../state/coordination/handover.ts";
 
 /** Approximate size of snapshot chunks. */
 const chunkBytes = 64 * 1024;
@@ -69,6 +70,7 @@ export class Fsm implements StateMachine {
     }
     const body = decoded ?? this.decode(bytes);
     const result = command.apply(this.#store, index, body as never);
+    handOverLocks(this.#store, index);
     this.#store.commit();
     if (result === notUnderstood) this.#addGap(type & ~ignoreUnknownTypeFlag);
     return result;

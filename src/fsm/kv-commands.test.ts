@@ -65,8 +65,8 @@ const rows = (store: StateStore): unknown =>
 test("returns the result of each operation", () => {
   const { fsm } = filled();
   expect(fsm.apply(20, kv("cas", { Key: "held", ModifyIndex: 1 }))).toBe(false);
-  expect(fsm.apply(21, kv("delete-cas", { Key: "none", ModifyIndex: 1 }))).toBe(true);
-  expect(fsm.apply(22, kv("unlock", { Key: "held", Session: sessionId }))).toBe(true);
+  expect(fsm.apply(21, kv("delete-cas", { Key: "none", ModifyIndex: 1 }))).toBe(21);
+  expect(fsm.apply(22, kv("unlock", { Key: "held", Session: sessionId }))).toBe(22);
   expect(fsm.apply(23, kv("zap", { Key: "held" }))).toEqual(new Refusal("Invalid KVS operation 'zap'"));
   expect(fsm.apply(24, session("zap", {}))).toEqual(new Refusal("Invalid Session operation 'zap'"));
   expect(fsm.apply(25, session("destroy", { ID: sessionId }))).toBeUndefined();

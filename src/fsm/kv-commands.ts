@@ -8,15 +8,16 @@ import { Refusal } from "../state/store/refusal.ts";
 import type { StateStore } from "../state/store/store.ts";
 import { DirEntry, KVSRequest, TombstoneRequest } from "../wire/structs/kv.ts";
 import { commandType, restoreRecord, snapshotRecord, type Command, type SnapshotPart } from "./command.ts";
+import { kvs } from "../state/kv/tables.ts";
 
-function applyStamped(store: StateStore, index: number, request: KVSRequest): boolean | Refusal {
+function applyStamped(store: StateStore, index: number, request: KVSRequest): number | false | Refusal {
   beginStamp(store, index, request.Stamp);
   const outcome = applyKv(store, index, request);
   endStamp(store);
-  return outcome;
+  return outcome === true ? index : outcome;
 }
 
-function applyKv(store: StateStore, index: number, { Op, DirEnt }: KVSRequest): boolean | Refusal {
+function applyKv(store: StateStore, index: number, { Op, DirEnt, Stamp }: KVSRequest): boolean | Refusal {
   switch (Op) {
     case "set":
       kvSet(store, index, DirEnt);
@@ -28,6 +29,7 @@ function applyKv(store: StateStore, index: number, { Op, DirEnt }: KVSRequest): 
       kvDeleteTree(store, index, DirEnt.Key);
       return true;
     case "delete-cas":
+      if (Stamp?.Cause === "expire" && isRenewed(store, DirEnt)) return false;
       return kvDeleteCas(store, index, DirEnt);
     case "cas":
       return done(kvSetCas(store, index, DirEnt));
@@ -40,6 +42,11 @@ function applyKv(store: StateStore, index: number, { Op, DirEnt }: KVSRequest): 
   }
 }
 
+/** A renewal keeps the `ModifyIndex`, so the deletion of an expired key also names its expiry. */
+function isRenewed(store: StateStore, { Key, ExpiresAt }: DirEntry): boolean {
+  return ExpiresAt !== 0 && kvs.get(store, Key)?.ExpiresAt !== ExpiresAt;
+}
+
 function done(outcome: DirEntry | Refusal | undefined): boolean | Refusal {
   return outcome instanceof Refusal ? outcome : outcome !== undefined;
 }
@@ -50,8 +57,8 @@ function applyTombstone(store: StateStore, _index: number, request: TombstoneReq
   return true;
 }
 
-/** Returns true if the operation was applied, false if its condition failed, or a refusal. */
-export const kvsCommand: Command<KVSRequest, boolean | Refusal> = {
+/** Returns the index if the operation was applied, false if its condition failed, or a refusal. */
+export const kvsCommand: Command<KVSRequest, number | false | Refusal> = {
   type: commandType.kvs,
   codec: KVSRequest,
   isSparse: true,

@@ -7,7 +7,7 @@ import { StateStore } from "../state/store/store.ts";
 import { KeyHistoryCommand } from "../wire/structs/kv-history.ts";
 import { ChangeStamp, DirEntry, KVSRequest } from "../wire/structs/kv.ts";
 import { SystemMetadataEntry, SystemMetadataRequest } from "../wire/structs/operator.ts";
-import { TxnOp, TxnRequest } from "../wire/structs/txn.ts";
+import { TxnKVOp, TxnOp, TxnRequest } from "../wire/structs/txn.ts";
 import { Fsm } from "./fsm.ts";
 import { kvsCommand } from "./kv-commands.ts";
 import { kvHistoryCommand } from "./kv-history-commands.ts";
@@ -59,7 +59,7 @@ const command = fc.oneof(
   {
     weight: 4,
     arbitrary: fc.array(operation, { minLength: 1, maxLength: 4 }).map((ops) => (Time: number) => {
-      const Ops = ops.map((KV) => TxnOp.make({ KV }));
+      const Ops = ops.map((KV) => TxnOp.make({ KV: TxnKVOp.make(KV) }));
       return encodeCommand(txnCommand, TxnRequest.make({ Ops, Stamp: ChangeStamp.make({ Time }) }));
     }),
   },

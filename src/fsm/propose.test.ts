@@ -5,14 +5,14 @@ import { NodeService } from "../wire/definitions/service.ts";
 import { decodeMsgpack, encodeMsgpack } from "../wire/schema/codec.ts";
 import { RegisterRequest } from "../wire/structs/catalog.ts";
 import { DirEntry } from "../wire/structs/kv.ts";
-import { TxnOp, TxnRequest } from "../wire/structs/txn.ts";
+import { TxnKVOp, TxnOp, TxnRequest } from "../wire/structs/txn.ts";
 import { registerCommand } from "./catalog-commands.ts";
 import { encodeCommand } from "./propose.ts";
 import { txnCommand } from "./txn-commands.ts";
 
 test("a transaction's entry omits zero fields, and decodes to the same request", () => {
   const DirEnt = DirEntry.make({ Key: utf8ByteString("a"), Value: new Uint8Array() });
-  const request = TxnRequest.make({ Ops: [TxnOp.make({ KV: { Verb: "set", DirEnt } })] });
+  const request = TxnRequest.make({ Ops: [TxnOp.make({ KV: TxnKVOp.make({ Verb: "set", DirEnt }) })] });
   const body = encodeCommand(txnCommand, request).subarray(1);
   expect(decode(body)).toEqual({ Ops: [{ KV: { Verb: "set", DirEnt: { Key: "a", Value: "" } } }] });
   expect(decodeMsgpack(TxnRequest, body)).toEqual(request);

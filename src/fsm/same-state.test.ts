@@ -9,7 +9,7 @@ import { DeregisterRequest, HealthCheck, Node, RegisterRequest } from "../wire/s
 import { emptyEntry } from "../wire/structs/config/entry.ts";
 import { ConfigEntryRequest } from "../wire/structs/config/requests.ts";
 import { DirEntry } from "../wire/structs/kv.ts";
-import { TxnOp, TxnRequest } from "../wire/structs/txn.ts";
+import { TxnKVOp, TxnOp, TxnRequest } from "../wire/structs/txn.ts";
 import type { ByteString } from "../lib/bytes/byte-string.ts";
 import { deregisterCommand, registerCommand } from "./catalog-commands.ts";
 import { readConfigEntries } from "../state/mesh/config-entries.ts";
@@ -55,7 +55,7 @@ const service = (ID: string, more: Partial<NodeService> = {}): NodeService =>
 const check = (CheckID: string, more: Partial<HealthCheck> = {}): HealthCheck =>
   HealthCheck.make({ Node: "n1", CheckID, Status: "passing", ...more });
 const versioned = service("gw", { Kind: "mesh-gateway", Meta: { "consul-version": "1" } });
-const kvSet = { KV: { Verb: "set", DirEnt: DirEntry.make({ Key: "k" as ByteString }) } };
+const kvSet = { KV: TxnKVOp.make({ Verb: "set", DirEnt: DirEntry.make({ Key: "k" as ByteString }) }) };
 const orphanCas = { Check: { Verb: "cas", Check: check("c", { ServiceID: "missing" }) } };
 
 describe("as in Consul", () => {

@@ -29,8 +29,10 @@ import { peeringCommands } from "./peering-commands.ts";
 import { preparedQueryCommand } from "./prepared-query-commands.ts";
 import { sessionCommand } from "./session-commands.ts";
 import { systemMetadataCommand, systemMetadataPart } from "./system-commands.ts";
-import { txnCommand } from "./txn-commands.ts";
+import { extendedTxnCommand, txnCommand } from "./txn-commands.ts";
 import { manualVirtualIps } from "./virtual-ip-commands.ts";
+import { contenders } from "../state/coordination/contenders.ts";
+import { coordinationCommand } from "./coordination/command.ts";
 
 const commands: readonly AnyCommand[] = [
   registerCommand,
@@ -43,6 +45,8 @@ const commands: readonly AnyCommand[] = [
   sessionCommand,
   preparedQueryCommand,
   txnCommand,
+  extendedTxnCommand,
+  coordinationCommand,
   autopilotCommand,
   systemMetadataCommand,
   federationCommand,
@@ -60,6 +64,7 @@ const snapshotParts: readonly SnapshotPart[] = [
   coordinatePart,
   tablePart(sessions),
   tablePart(kvs),
+  tablePart(contenders),
   tombstonePart,
   historyPart,
   tablePart(preparedQueries),
@@ -90,6 +95,7 @@ const namespaceParts: readonly SnapshotPart[] = [
   catalogPart,
   tablePart(sessions),
   tablePart(kvs),
+  tablePart(contenders),
   tombstonePart,
   historyPart,
 ];

@@ -1,20 +1,33 @@
-/** Log command 8: transactions. */
+/** Log commands 8 and 60: transactions. */
 import { beginStamp, endStamp } from "../state/kv/history.ts";
-import { txnApply } from "../state/txn/txn.ts";
+import { runBranch, txnApply, txnApplyExtended } from "../state/txn/txn.ts";
 import { TxnRequest, type TxnResponse } from "../wire/structs/txn.ts";
 import { commandType, type Command } from "./command.ts";
+import { coordinationLogUse } from "../state/coordination/log-use.ts";
 
 /** The response's errors identify the rejected operations. */
-export const txnCommand: Command<TxnRequest, TxnResponse> = {
-  type: commandType.txn,
-  codec: TxnRequest,
-  isSparse: true,
-  apply: (store, index, { Ops, Stamp }) => {
-    const ops = Ops ?? [];
-    // The leader's own catalog transactions have no stamp.
-    if (Stamp !== null || ops.some(({ KV }) => KV !== null)) beginStamp(store, index, Stamp);
-    const response = txnApply(store, index, ops);
-    endStamp(store);
-    return response;
-  },
-};
+function txnCommandOf(type: number, apply: typeof txnApply): Command<TxnRequest, TxnResponse> {
+  return {
+    type,
+    codec: TxnRequest,
+    isSparse: true,
+    apply: (store, index, request) => {
+      const { Ops, Stamp } = request;
+      // The leader's own catalog transactions have no stamp.
+      if (Stamp !== null || (Ops ?? []).some(({ KV }) => KV !== null)) beginStamp(store, index, Stamp);
+      const { Results, Errors, Succeeded } = runBranch(store, request, (branch) =>
+        apply(store, index, branch),
+      );
+      endStamp(store);
+      return { Results, Errors, Succeeded, Index: Errors === null ? index : 0 };
+    },
+  };
+}
+
+export const txnCommand = txnCommandOf(commandType.txn, txnApply);
+
+/** Has a type of its own, because an older server would apply both branches of command 8. */
+export const extendedTxnCommand = txnCommandOf(commandType.extendedTxn, (store, index, ops) => {
+  coordinationLogUse.write(store).isUsed = true;
+  return txnApplyExtended(store, index, ops);
+});

@@ -87,7 +87,7 @@ export function createApp(options: AppOptions): App {
   const log = new RequestLog(options.context.log, clock);
   const setUp: SetUp = { options, table, checkWrite, log };
   const renderings = new Renderings(options.retention ?? new Retention(), options);
-  const retained = new RetainedResponses({ ...options, context: { ...options.context, renderings } });
+  const retained = new RetainedResponses({ ...options, context: { clock, ...options.context, renderings } });
   return (request) => {
     if (ui?.covers(request.path) === true) {
       const failed = (error: unknown): HttpResponse => headersOf.all(failure(error, request, log));

@@ -15,6 +15,7 @@ import { txnRoutes } from "./kv/txn-routes.ts";
 import { plainRoutes } from "./table-routes.ts";
 import { uiRoutes } from "./ui/ui-routes.ts";
 import type { Route } from "./types.ts";
+import { coordinationRoutes } from "./coordination/routes.ts";
 
 /** Excludes routes that need the agent itself: local services, streams and snapshots. */
 export const serverRoutes: readonly Route[] = [
@@ -23,6 +24,7 @@ export const serverRoutes: readonly Route[] = [
   ...namespaceRoutes,
   ...kvHistoryRoutes,
   ...txnRoutes,
+  ...coordinationRoutes,
   ...uiRoutes,
   ...sessionRoutes,
   ...leaseRoutes,

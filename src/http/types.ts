@@ -13,6 +13,7 @@ import { detachLatin1, detachString } from "../lib/text/detach-string.ts";
 import type { Rpc } from "../wire/rpc/method.ts";
 import type { Renderings } from "./rendering.ts";
 import { readFlag } from "./flag-params.ts";
+import type { Clock } from "../lib/clock.ts";
 
 export interface HttpRequest {
   readonly method: string;
@@ -61,6 +62,8 @@ export class HttpError extends Error {
 /** Dependencies of the handlers. */
 export interface HttpContext {
   readonly rpc: Rpc;
+  /** Times the waits for locks, queue items and barriers, which fail if this is absent. */
+  readonly clock?: Clock | undefined;
   readonly renderings: Renderings;
   readonly datacenter: string;
   readonly nodeName: string;

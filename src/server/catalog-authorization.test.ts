@@ -39,6 +39,7 @@ async function world(): Promise<RulesWorld> {
 
 async function errorsOf(at: RulesWorld, rules: string, Ops: readonly TxnOp[]): Promise<readonly string[]> {
   const { Errors } = await at.server.call(methods.txnApply, {
+    Branches: null,
     Datacenter: "dc1",
     Ops,
     Token: rules,

@@ -8,12 +8,19 @@
  */
 import { deregisterCommand } from "../fsm/catalog-commands.ts";
 import { propose } from "../fsm/propose.ts";
-import { txnCommand } from "../fsm/txn-commands.ts";
+import { extendedTxnCommand, txnCommand } from "../fsm/txn-commands.ts";
 import { getCheck, getService } from "../state/catalog/tables.ts";
 import { misspelledChecks } from "../state/catalog/misspelled-checks.ts";
 import { sameValue, uncompared } from "../state/catalog/same-rows.ts";
 import type { DeregisterRequest, RegisterRequest } from "../wire/structs/catalog.ts";
-import { TxnOp, TxnRequest, type TxnError, type TxnResponse, type TxnResult } from "../wire/structs/txn.ts";
+import {
+  isExtendedTxn,
+  TxnOp,
+  TxnRequest,
+  type TxnError,
+  type TxnResponse,
+  type TxnResult,
+} from "../wire/structs/txn.ts";
 import type { ServerContext } from "./context.ts";
 import type { Scope } from "../state/store/scope.ts";
 import { Refusal } from "../state/store/refusal.ts";
@@ -29,17 +36,22 @@ export async function proposeTxn(
   request: TxnRequest,
 ): Promise<TxnResponse> {
   const given = request.Ops ?? [];
-  if (given.every(({ KV }) => KV !== null)) return propose(consensus, txnCommand, request);
+  const command = isExtendedTxn(request) ? extendedTxnCommand : txnCommand;
+  if (given.every(({ KV }) => KV !== null)) return propose(consensus, command, request);
   const steps = given.map((op) => stepsOf(scope, op));
   const origins = steps.flatMap((ops, at) => ops.map(() => at));
-  const { Results, Errors } = await propose(consensus, txnCommand, { ...request, Ops: steps.flat() });
-  if (Errors === null) return { Results: Results && resultsOfLastSteps(Results, steps), Errors };
+  const { Then = 0, Else = steps.length } = request.Branches ?? {};
+  const Branches = request.Branches && { Then, Else: steps.slice(0, Else).flat().length };
+  const response = await propose(consensus, command, { ...request, Ops: steps.flat(), Branches });
+  const { Results, Errors, Succeeded } = response;
+  const taken = Succeeded === false ? steps.slice(Else) : steps.slice(Then, Else);
+  if (Errors === null) return { ...response, Results: Results && resultsOfLastSteps(Results, taken) };
   const first = new Map<number, TxnError>();
   for (const { OpIndex: at, What } of Errors) {
     const OpIndex = origins[at] ?? at;
     if (!first.has(OpIndex)) first.set(OpIndex, { OpIndex, What });
   }
-  return { Results, Errors: [...first.values()] };
+  return { ...response, Errors: [...first.values()] };
 }
 
 /**

@@ -45,6 +45,12 @@ const unreadFields = new Set(["AllowNotModifiedResponse", "Upstreams", "Upstream
 const ownMethods = new Set([
   "KVS.Find",
   "KVS.Range",
+  "Txn.ApplyExtended",
+  "Txn.ReadExtended",
+  "Coordination.Apply",
+  "Coordination.Locks",
+  "Coordination.Progress",
+  "Coordination.Status",
   "KVS.Versions",
   "KVS.Deleted",
   "Health.History",

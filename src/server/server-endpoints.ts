@@ -33,6 +33,7 @@ import { streamEndpoints } from "./endpoints/stream/stream.ts";
 import { txnEndpoints } from "./endpoints/kv/txn.ts";
 import { virtualIpEndpoints } from "./endpoints/mesh/virtual-ip.ts";
 import { namespaceEndpoints } from "./namespaces/endpoints.ts";
+import { coordinationEndpoints } from "./coordination/endpoints.ts";
 
 /** Call it once for each server, because some endpoints hold state. */
 export function serverEndpoints(): readonly AnyEndpoint[] {
@@ -69,6 +70,7 @@ export function serverEndpoints(): readonly AnyEndpoint[] {
     ...statusEndpoints,
     ...inNamespaces(streamEndpoints()),
     ...inNamespaces(txnEndpoints),
+    ...inNamespaces(coordinationEndpoints),
     ...virtualIpEndpoints,
   ];
 }

@@ -13,6 +13,8 @@ import { HealthCheck } from "../wire/structs/catalog.ts";
 import { AnyConfigEntry, nameOfEntry } from "../wire/structs/config/entry.ts";
 import type { Scope } from "../state/store/scope.ts";
 import { services, checks } from "../state/catalog/tables.ts";
+import { contenders } from "../state/coordination/contenders.ts";
+import { coordinationLogUse } from "../state/coordination/log-use.ts";
 
 /** A stored field or value that servers below a feature level would drop. */
 export interface StoredAddition {
@@ -37,6 +39,13 @@ function* additionsIn<T>(
 export function* storedAdditions(scope: Scope): Iterable<StoredAddition> {
   for (const { Name } of namespaces.scan(scope).values())
     yield { clause: `namespace ${quoteGo(Name)} exists`, level: featureLevels.namespaces };
+  if (coordinationLogUse.read(scope).isUsed)
+    yield {
+      clause: "the log has coordination commands (saving and restoring a snapshot removes them)",
+      level: featureLevels.coordination,
+    };
+  if (contenders.scan(scope).size > 0)
+    yield { clause: "sessions hold or await a queued lock", level: featureLevels.coordination };
   const entries = readConfigEntries(scope, "");
   yield* additionsIn(entries, AnyConfigEntry, (entry) => `${entry.Kind} ${quoteGo(nameOfEntry(entry))}`);
   for (const { ID, BindType } of aclBindingRules.all(scope))

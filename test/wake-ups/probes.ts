@@ -77,6 +77,10 @@ function dataSamples(ids: Ids): Readonly<Record<string, Sample>> {
   const listings = ["recurse", "keys&separator=/", "recurse&limit=1&after=k/a", `keys&${limited}`];
   return {
     "/v1/kv/{key}": { at: ["k/a", "k/", "k/a/", "k/a/x", "k", ""], queries: [...keyQueries, ...listings] },
+    "/v1/locks/{key}": {
+      at: ["k/a", "k/"],
+      queries: ["recurse", `recurse&${limited}`, `session=${ids.session}`],
+    },
     "/v1/session/info/{id}": { at: [ids.session] },
     "/v1/session/node/{node}": { at: ["n1", "N2"] },
     "/v1/catalog/nodes": { filter: "Meta.env == prod" },

@@ -161,7 +161,7 @@ function clientOf(agent: ReturnType<typeof createAgent>, rpc: Rpc): World["send"
   const context = { rpc, datacenter: "dc1", nodeName: "n1", log: silentLog, metrics: noMetrics, ...limits };
   const app = createApp({
     routes: allRoutes(agent),
-    context: { ...context, cache: agent.cache },
+    context: { ...context, clock, cache: agent.cache },
     blockedEndpoints: [],
     responseHeaders: {},
     unprintableCharFilter: true,

@@ -230,7 +230,13 @@ export class AimedWrites {
     const values = this.#values;
     const key = (): string => values.pick(["k/a", "k/a", "k/a/x", "k/a/xy", "k/a/z", "k/b", "l"]);
     const lock = (): string =>
-      values.pick(["", "", `?acquire=${this.#ids.session}`, `?release=${this.#ids.session}`]);
+      values.pick([
+        "",
+        "",
+        `?acquire=${this.#ids.session}`,
+        `?acquire=${this.#ids.session}&queue=0s`,
+        `?release=${this.#ids.session}`,
+      ]);
     return [
       ...[1, 2, 3].map(() => this.#http(() => [`PUT kv/${key()}${lock()}`, values.pick(["a", "b", "c"])])),
       this.#http(() => [`DELETE kv/${key()}`]),

@@ -18,7 +18,7 @@ import { KVSRequest, TombstoneRequest, type DirEntry } from "../../src/wire/stru
 import { PreparedQuery, PreparedQueryRequest } from "../../src/wire/structs/prepared-query.ts";
 import { NodeService, type NodeService as Service } from "../../src/wire/definitions/service.ts";
 import { Session, SessionRequest } from "../../src/wire/structs/session.ts";
-import { TxnOp, TxnRequest, type TxnOp as Operation } from "../../src/wire/structs/txn.ts";
+import { TxnKVOp, TxnOp, TxnRequest, type TxnOp as Operation } from "../../src/wire/structs/txn.ts";
 import type { Choices } from "./choices.ts";
 
 const keys = ["a", "a/b", "a/b/c", "b", "", "\u00ff"];
@@ -190,7 +190,7 @@ export class StateCommands {
           Session: { Verb: "delete", Session: { ...Session.zero, ID: choices.pick(ids) } },
         };
       default:
-        return { ...TxnOp.zero, KV: { Verb: choices.pick(kvVerbs), DirEnt: this.#entry() } };
+        return { ...TxnOp.zero, KV: TxnKVOp.make({ Verb: choices.pick(kvVerbs), DirEnt: this.#entry() }) };
     }
   }
 

@@ -11,7 +11,7 @@ import { sessionApply, sessionRenew, txnApply } from "../../wire/rpc/methods.ts"
 import { ExternalMonitor } from "../../wire/structs/external-checks.ts";
 import { DirEntry } from "../../wire/structs/kv.ts";
 import { Session, SessionRequest, SessionSpecificRequest } from "../../wire/structs/session.ts";
-import { TxnOp, TxnRequest } from "../../wire/structs/txn.ts";
+import { TxnKVOp, TxnOp, TxnRequest } from "../../wire/structs/txn.ts";
 import { requestFields, type MonitorDeps } from "./deps.ts";
 
 /** Servers end a session after twice its TTL. */
@@ -44,7 +44,7 @@ export class Membership {
 
   /** Returns an operation that fails unless this monitor is still a member. */
   fence(): TxnOp {
-    return TxnOp.make({ KV: { Verb: "check-session", DirEnt: this.#entry() } });
+    return TxnOp.make({ KV: TxnKVOp.make({ Verb: "check-session", DirEnt: this.#entry() }) });
   }
 
   /** Keeps the entry until `signal` aborts, then removes it. Never rejects. */
@@ -92,7 +92,7 @@ export class Membership {
   /** Deletes first, because the session of this agent's previous process may still hold the key. */
   async #announce(value: string): Promise<void> {
     const DirEnt = { ...this.#entry(), Value: new TextEncoder().encode(value) };
-    const Ops = ["delete", "lock"].map((Verb) => TxnOp.make({ KV: { Verb, DirEnt } }));
+    const Ops = ["delete", "lock"].map((Verb) => TxnOp.make({ KV: TxnKVOp.make({ Verb, DirEnt }) }));
     const { Errors } = await this.#deps.rpc.call(
       txnApply,
       TxnRequest.make({ ...requestFields(this.#deps), Ops }),

@@ -26,6 +26,8 @@ import { datacenterOf, readParams, tokenOf } from "../read-params.ts";
 import { jsonResponse, plainResponse } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
 import { decodePath, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
+import { coordinationWrite, isCoordinationWrite } from "../coordination/kv-writes.ts";
+import { indexHeader } from "../coordination/requests.ts";
 
 const limitHelp = "https://www.consul.io/docs/agent/config/config-files#kv_max_value_size";
 const entriesJson = list(DirEntry);
@@ -99,24 +101,38 @@ async function put(request: RoutedRequest, context: HttpContext): Promise<HttpRe
   const session = op === "unlock" ? query.get("release") : query.get("acquire");
   checkBodyLength(request, context.kvValueBytesMax, limitHelp);
   const value = await request.body(context.kvValueBytesMax);
+  const DirEnt = {
+    LockIndex: 0,
+    Key: key,
+    Flags: flags,
+    Value: value.length === 0 ? null : value,
+    Session: session,
+    CreateIndex: 0,
+    ModifyIndex: cas,
+    ExpiresAt: 0,
+  };
+  if (request.search !== "" && isCoordinationWrite(query))
+    return coordinationWrite(request, context, { DirEnt, TTL: ttl });
   const applied = await context.rpc.call(kvsApply, {
     Datacenter: datacenterOf(request, context),
     Op: op,
-    DirEnt: {
-      LockIndex: 0,
-      Key: key,
-      Flags: flags,
-      Value: value.length === 0 ? null : value,
-      Session: session,
-      CreateIndex: 0,
-      ModifyIndex: cas,
-      ExpiresAt: 0,
-    },
+    DirEnt,
     Token: tokenOf(request),
     TTL: ttl,
+    ReturnsIndex: true,
     Stamp: null,
   });
-  return jsonResponse(request, op === "set" || applied ? "true" : "false");
+  return writeResponse(request, applied, op !== "set");
+}
+
+/** Consul's servers reply `false` to an unconditional write. */
+function writeResponse(
+  request: RoutedRequest,
+  reply: boolean | number,
+  isConditional: boolean,
+): HttpResponse {
+  if (typeof reply === "number") return jsonResponse(request, "true", indexHeader(reply));
+  return jsonResponse(request, String(reply || !isConditional));
 }
 
 async function remove(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
@@ -133,9 +149,10 @@ async function remove(request: RoutedRequest, context: HttpContext): Promise<Htt
     DirEnt: DirEntry.make({ Key: key, ModifyIndex: cas ?? 0 }),
     Token: tokenOf(request),
     TTL: 0,
+    ReturnsIndex: true,
     Stamp: null,
   });
-  return jsonResponse(request, op !== "delete-cas" || applied ? "true" : "false");
+  return writeResponse(request, applied, op === "delete-cas");
 }
 
 export const kvRoutes: readonly Route[] = routesOf(kvApi, {

@@ -13,10 +13,20 @@ import { asObject, isJsonArray } from "../../wire/schema/collections.ts";
 import { HealthCheckDefinition } from "../../wire/definitions/check.ts";
 import { HealthCheck, Node } from "../../wire/structs/catalog.ts";
 import { NodeService } from "../../wire/definitions/service.ts";
-import { ApiTxnOp, KVTxnOp, TxnCheckOp, TxnNodeOp, TxnOp, TxnServiceOp } from "../../wire/structs/txn.ts";
+import {
+  ApiTxnOp,
+  KVTxnOp,
+  TxnCheckOp,
+  TxnNodeOp,
+  TxnOp,
+  TxnServiceOp,
+  type TxnOperations,
+} from "../../wire/structs/txn.ts";
 import { assertKnownFields, type KnownFields } from "../known-fields.ts";
 import { checkKeyName } from "./kv-params.ts";
 import { HttpError } from "../types.ts";
+import { encodeCounter } from "../../domain/counter-value.ts";
+import { kvStoringVerbs } from "../../wire/structs/kv.ts";
 
 /** Agent settings that the conversion needs. */
 export interface TxnSettings {
@@ -48,11 +58,23 @@ const opFields: KnownFields = {
   },
 };
 
-const writingVerbs: ReadonlySet<string> = new Set(["set", "cas", "lock"]);
+const branchNames = ["If", "Then", "Else"];
 
 type Op<Kind extends "Node" | "Service" | "Check"> = NonNullable<TxnOp[Kind]>;
 
-/** Parses the operations of a body, skipping empty ones. Throws `DecodeError` or `HttpError`. */
+/** Parses a list of operations, or an object with branches. Throws `DecodeError` or `HttpError`. */
+export function parseTxn(body: JsonValue, settings: TxnSettings): TxnOperations {
+  const isObject = typeof body === "object" && body !== null && !isJsonArray(body);
+  const lists = isObject ? branchNames.map((name) => member(body, name)) : [];
+  if (lists.every((ops) => ops === null)) return { Ops: txnOps(body, settings), Branches: null };
+  assertKnownFields(body, { names: branchNames });
+  const [conditions = [], onSuccess = [], onFailure = []] = lists.map((ops) => txnOps(ops, settings));
+  const Ops = [...conditions, ...onSuccess, ...onFailure];
+  checkOpCount(Ops, settings);
+  return { Ops, Branches: { Then: conditions.length, Else: conditions.length + onSuccess.length } };
+}
+
+/** Skips empty operations. */
 export function txnOps(body: JsonValue, settings: TxnSettings): readonly TxnOp[] {
   if (body === null) return [];
   if (!isJsonArray(body)) throw jsonMismatch(body, "", "api.TxnOps");
@@ -91,27 +113,31 @@ function txnOp(given: JsonObject, settings: TxnSettings): TxnOp | undefined {
 }
 
 function kvOp(
-  { Verb, Key, Value, Flags, Index, Session }: Infer<typeof KVTxnOp>,
+  { Verb, Key, Value, Flags, Index, Session, TTL, Delta, Compare }: Infer<typeof KVTxnOp>,
   settings: TxnSettings,
 ): NonNullable<TxnOp["KV"]> {
   const { kvValueBytesMax } = settings;
-  if (writingVerbs.has(Verb)) checkKeyName(Key, settings);
+  if (kvStoringVerbs.has(Verb)) checkKeyName(Key, settings);
   const size = Value?.length ?? 0;
   if (size > kvValueBytesMax) {
     const text = `Value for key ${quoteGoBytes(Key)} is too large (${size} > ${kvValueBytesMax} bytes)`;
     throw new HttpError(413, text);
   }
+  if (Verb === "add" ? !Number.isSafeInteger(Delta) || size > 0 : Delta !== null)
+    throw new DecodeError(
+      'only the verb "add" takes a Delta: an integer of at most 53 bits, in place of a Value',
+    );
   const DirEnt = {
     LockIndex: 0,
     Key,
     Flags,
-    Value,
+    Value: Delta === null ? Value : encodeCounter(BigInt(Delta)),
     Session,
     CreateIndex: 0,
     ModifyIndex: Index,
     ExpiresAt: 0,
   };
-  return { Verb, DirEnt };
+  return { Verb, DirEnt, TTL, Compare };
 }
 
 function nodeOp({ Verb, Node: node }: Op<"Node">, { datacenter }: TxnSettings): Op<"Node"> {

@@ -3,38 +3,57 @@ import { DecodeError } from "../../lib/errors.ts";
 import { txnApi } from "../../wire/api/keys.ts";
 import { txnApply, txnRead } from "../../wire/rpc/methods.ts";
 import { kvWriteVerbs } from "../../wire/structs/kv.ts";
-import { TxnResponse, type TxnOp, type TxnReadResponse } from "../../wire/structs/txn.ts";
 import { takeNamespace } from "../namespaces/tenancy.ts";
+import {
+  isExtendedTxn,
+  TxnResponse,
+  type TxnOp,
+  type TxnOperations,
+  type TxnReadResponse,
+} from "../../wire/structs/txn.ts";
 import { checkBodyLength, refuseTtl } from "./kv-params.ts";
 import { contactHeaders } from "../read-headers.ts";
 import { datacenterOf, readParams, tokenOf } from "../read-params.ts";
 import { jsonResponse, parseJson } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
-import { txnOps } from "./txn-ops.ts";
+import { parseTxn } from "./txn-ops.ts";
 import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
+import { txnApplyExtended, txnReadExtended } from "../../wire/rpc/coordination-methods.ts";
+import { indexHeader, rethrowRefusal } from "../coordination/requests.ts";
 
 const limitHelp = "https://www.consul.io/docs/agent/config/config-files#txn_max_req_len";
 
 async function handle(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
   refuseTtl(request);
-  const Ops = await givenOps(request, context);
-  if (!Ops.some(isWrite)) {
+  const { Ops, Branches } = await givenOps(request, context);
+  const isExtended = isExtendedTxn({ Ops, Branches });
+  if (Ops?.some(isWrite) !== true) {
     const params = readParams(request, context);
-    const reply = await context.rpc.call(txnRead, { ...params, Ops }, request.signal);
+    const reply = await context.rpc
+      .call(isExtended ? txnReadExtended : txnRead, { ...params, Ops, Branches }, request.signal)
+      .catch(rethrowRefusal);
     return respond(request, { reply, json: readJson(reply), headers: contactHeaders(reply) });
   }
   const Datacenter = datacenterOf(request, context);
-  const reply = await context.rpc.call(txnApply, { Datacenter, Ops, Token: tokenOf(request), Stamp: null });
-  return respond(request, { reply, json: TxnResponse.json(reply), headers: {} });
+  const reply = await context.rpc
+    .call(isExtended ? txnApplyExtended : txnApply, {
+      Datacenter,
+      Ops,
+      Branches,
+      Token: tokenOf(request),
+      Stamp: null,
+    })
+    .catch(rethrowRefusal);
+  return respond(request, { reply, json: TxnResponse.json(reply), headers: indexHeader(reply.Index) });
 }
 
-async function givenOps(request: RoutedRequest, context: HttpContext): Promise<readonly TxnOp[]> {
+async function givenOps(request: RoutedRequest, context: HttpContext): Promise<TxnOperations> {
   const bytesMax = Math.max(context.txnBytesMax, context.kvValueBytesMax);
   checkBodyLength(request, bytesMax, limitHelp);
   const body = await request.body(bytesMax);
   try {
     const json = takeNamespace(request, parseJson(body));
-    return txnOps(json, context);
+    return parseTxn(json, context);
   } catch (error) {
     if (error instanceof DecodeError) throw new HttpError(400, `Failed to parse body: ${error.message}`);
     throw error;

@@ -24,12 +24,20 @@ export interface Answer {
 /** `line` is a method and a path below `/v1/`. */
 export type Send = (line: string, body?: unknown, token?: string) => Promise<Answer>;
 
-/** Returns a function that sends requests from 10.1.2.3. */
-export function clientOf(rpc: Server): Send {
+/** Returns a function that sends requests from 10.1.2.3. `signal` disconnects them. */
+export function clientOf(rpc: Server, signal?: AbortSignal): Send {
   const limits = { kvValueBytesMax: 1 << 19, txnBytesMax: 1 << 19 };
   const app = createApp({
     routes: serverRoutes,
-    context: { rpc, datacenter: "dc1", nodeName: "n", log: silentLog, metrics: noMetrics, ...limits },
+    context: {
+      rpc,
+      clock: rpc.context.clock,
+      datacenter: "dc1",
+      nodeName: "n",
+      log: silentLog,
+      metrics: noMetrics,
+      ...limits,
+    },
     blockedEndpoints: [],
     responseHeaders: {},
     unprintableCharFilter: true,
@@ -42,7 +50,7 @@ export function clientOf(rpc: Server): Send {
       search,
       header: (name) => (name.toLowerCase() === "x-consul-token" ? token : undefined),
       body: () => Promise.resolve(Buffer.from(typeof body === "string" ? body : JSON.stringify(body))),
-      signal: new AbortController().signal,
+      signal: signal ?? new AbortController().signal,
       remoteAddress: "10.1.2.3",
     });
     const text = response.body instanceof Uint8Array ? Buffer.from(response.body).toString() : response.body;

@@ -10,10 +10,12 @@ import { InstantConsensus, testContext, testPool } from "../../server/testing/ki
 import { StateStore } from "../../state/store/store.ts";
 import { authorizerOf, clientOf, type Send } from "./in-process.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
+import { createLockDelays } from "../../server/leader/lock-delays.ts";
 
 export class HttpWorld {
-  readonly store = new StateStore();
   readonly clock = new ManualClock();
+  readonly #lockDelays = createLockDelays(this.clock);
+  readonly store = new StateStore(this.#lockDelays);
   readonly members: Member[] = [testPool.localMember()];
   readonly warnings: string[] = [];
   readonly context: RootContext;
@@ -29,7 +31,14 @@ export class HttpWorld {
     };
     const base = testContext(store, new InstantConsensus(stateMachine(store)));
     const log = { ...silentLog, warn: (text: string) => void this.warnings.push(text) };
-    this.context = { ...base, log, clock, pool, access: testAccess(authorizerOf) };
+    this.context = {
+      ...base,
+      log,
+      clock,
+      pool,
+      lockDelays: this.#lockDelays,
+      access: testAccess(authorizerOf),
+    };
     const rpc = new Server(this.context, serverEndpoints());
     this.rpc = rpc;
     this.send = clientOf(rpc);

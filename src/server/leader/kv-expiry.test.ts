@@ -46,7 +46,7 @@ class World {
     this.expiry.start();
   }
 
-  put(key: string, ttlNs: number, { value = "v", op = "set" as KvOp } = {}): Promise<boolean> {
+  put(key: string, ttlNs: number, { value = "v", op = "set" as KvOp } = {}): Promise<unknown> {
     const DirEnt = DirEntry.make({ Key: utf8ByteString(key), Value: new TextEncoder().encode(value) });
     return this.server.call(kvsApply, KVSRequest.make({ Datacenter: "dc1", Op: op, DirEnt, TTL: ttlNs }));
   }

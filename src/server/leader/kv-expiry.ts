@@ -42,8 +42,11 @@ export interface KvExpiryOptions {
 }
 
 /** Deletes an expired entry with check-and-set. Rejects if the Raft proposal fails. */
-export async function removeExpired(server: RootContext, { Key, ModifyIndex }: DirEntry): Promise<void> {
-  const DirEnt = DirEntry.make({ Key, ModifyIndex });
+export async function removeExpired(
+  server: RootContext,
+  { Key, ModifyIndex, ExpiresAt }: DirEntry,
+): Promise<void> {
+  const DirEnt = DirEntry.make({ Key, ModifyIndex, ExpiresAt });
   const Stamp = changeStamp(server, { scope: server.store }, "expire");
   const request = KVSRequest.make({
     Datacenter: server.settings.datacenter,

@@ -23,6 +23,7 @@ import { VirtualIpFlags } from "./mesh/virtual-ip-flags.ts";
 import { virtualIpRelease } from "./mesh/virtual-ip-release.ts";
 import type { LeaderRoutine } from "./leader-routine.ts";
 import { nodes } from "../../state/catalog/tables.ts";
+import { contenderTimeouts } from "../coordination/timeouts.ts";
 
 export interface StateMaintenanceDeps {
   readonly context: RootContext;
@@ -93,6 +94,7 @@ function namespaceRoutines(deps: StateMaintenanceDeps): readonly Routine[] {
   return [
     new KvExpiry({ clock, store, log, remove: (entry) => removeExpired(context, entry) }),
     tombstoneHints(deps),
+    contenderTimeouts(context, log),
     kvHistoryTrim(context, log),
     new FloorMonitor(context, log),
   ];

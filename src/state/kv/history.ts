@@ -43,10 +43,15 @@ export function endStamp(scope: Scope): void {
 
 /** Runs the deletion of a key whose session ended. Catalog commands have no stamp, so a later trim sets the time. */
 export function asSessionEnd(scope: Scope, run: () => void): void {
+  withStamp(scope, { ...(kvHistoryLog.read(scope).stamp ?? noStamp), Cause: "session" }, run);
+}
+
+/** Attributes the changes of `run` to another stamp than the command's, if a history is recorded. */
+export function withStamp(scope: Scope, given: ChangeStamp, run: () => void): void {
   const history = kvHistoryLog.write(scope);
   const { stamp, timeMs } = history;
-  if (timeMs !== 0) history.stamp = { ...(stamp ?? noStamp), Cause: "session" };
-  if (timeMs !== 0 && stamp === null) scope.fire(undatedChangesTopic);
+  if (timeMs !== 0) history.stamp = given;
+  if (timeMs !== 0 && given.Time === 0) scope.fire(undatedChangesTopic);
   run();
   history.stamp = stamp;
 }

@@ -15,6 +15,7 @@ import { keySeparator } from "../store/table.ts";
 import type { Scope } from "../store/scope.ts";
 import { kvs, expiryOf, ownedValue } from "./tables.ts";
 import { sessions } from "../sessions/table.ts";
+import { holdersOf, isHolding, isReserved, removeContender } from "../coordination/contenders.ts";
 
 /** Entries below a prefix. */
 export interface KvListing {
@@ -74,32 +75,54 @@ export function kvSetCas(scope: Scope, index: number, given: DirEntry): DirEntry
   });
 }
 
-/** Sets an entry if its session can hold the lock; `undefined` if another session does. */
+/** Stores an entry with the given holder and lock index. */
+export function kvAssign(scope: Scope, index: number, given: DirEntry): DirEntry {
+  const existing = kvs.get(scope, given.Key);
+  return write(scope, index, { given, existing, session: given.Session, lockIndex: given.LockIndex });
+}
+
+export function refuseUnknownSession(scope: Scope, session: string): Refusal | undefined {
+  if (session === "") return new Refusal("missing session");
+  return sessions.has(scope, session.toLowerCase())
+    ? undefined
+    : new Refusal(`invalid session ${quoteGo(session)}`);
+}
+
+/** Sets an entry if its session can hold the lock; `undefined` if another session holds or awaits it. */
 export function kvLock(scope: Scope, index: number, given: DirEntry): DirEntry | Refusal | undefined {
   const session = given.Session;
-  if (session === "") return new Refusal("missing session");
-  if (!sessions.has(scope, session.toLowerCase())) return new Refusal(`invalid session ${quoteGo(session)}`);
+  const refusal = refuseUnknownSession(scope, session);
+  if (refusal !== undefined) return refusal;
   const existing = kvs.get(scope, given.Key);
   const holder = existing?.Session ?? "";
-  if (holder !== "" && holder !== session) return undefined;
+  if ((holder !== "" && holder !== session) || isReserved(scope, given)) return undefined;
   const lockIndex = (existing?.LockIndex ?? 0) + (holder === session ? 0 : 1);
   return write(scope, index, { given, existing, session, lockIndex });
 }
 
-/** Sets an entry and releases its lock if the given session holds it; `undefined` if it does not. */
+/**
+ * Sets an entry and releases its lock if the given session holds it; `undefined` if it does not. A waiter leaves the
+ * queue. Of several holders, only the last one sets the entry.
+ */
 export function kvUnlock(scope: Scope, index: number, given: DirEntry): DirEntry | Refusal | undefined {
   if (given.Session === "") return new Refusal("missing session");
   const existing = kvs.get(scope, given.Key);
-  if (existing === undefined || existing.Session !== given.Session) return undefined;
+  // Only the leader ends the lock delay of an ended session.
+  const left = sessions.has(scope, given.Session.toLowerCase())
+    ? removeContender(scope, index, given)
+    : undefined;
+  const isQueuedHolder = left !== undefined && isHolding(left);
+  if (existing === undefined || (existing.Session !== given.Session && !isQueuedHolder)) return undefined;
+  const other = left?.Mode === "shared" ? holdersOf(scope, given.Key).at(-1) : undefined;
+  if (other !== undefined) return kvAssign(scope, index, { ...existing, Session: other.Session });
   return write(scope, index, { given, existing, session: "", lockIndex: existing.LockIndex });
 }
 
-/** Releases the lock of an entry whose session was invalidated. */
+/** Releases the lock of an entry whose session was invalidated. A shared lock then names another of its holders. */
 export function kvRelease(scope: Scope, index: number, key: string): void {
   const existing = kvs.get(scope, key);
-  if (existing !== undefined) {
-    write(scope, index, { given: existing, existing, session: "", lockIndex: existing.LockIndex });
-  }
+  if (existing !== undefined)
+    kvAssign(scope, index, { ...existing, Session: holdersOf(scope, key).at(-1)?.Session ?? "" });
 }
 
 /** Deletes a key; nothing happens if it is missing. */
@@ -167,6 +190,8 @@ function remove(scope: Scope, index: number, entry: DirEntry): void {
   recordChange(scope, index, entry.Key, entry);
   recordDeletion(scope, index, entry);
   kvs.delete(scope, index, entry.Key);
+  if (entry.Session !== "")
+    for (const holder of holdersOf(scope, entry.Key)) removeContender(scope, index, holder);
 }
 
 /** Visits the entries with an expiry, earliest first, until `visit` returns false. Starts after `after`, if given. */

@@ -16,6 +16,8 @@ import { foldName } from "../store/fold-name.ts";
 import type { Scope } from "../store/scope.ts";
 import { kvs } from "../kv/tables.ts";
 import { sessions, checkIds } from "./table.ts";
+import { millisecondNs } from "../../lib/duration.ts";
+import { endContenders, holdersOf } from "../coordination/contenders.ts";
 
 /** Longer lock delays are clamped to this. */
 const lockDelayNsMax = 60e9;
@@ -118,8 +120,10 @@ function end(scope: Scope, index: number, session: Session): void {
   sessions.delete(scope, index, id);
 
   const delayNs = Math.min(session.LockDelay, lockDelayNsMax);
+  endContenders(scope, index, { id, delayMs: Math.ceil(delayNs / millisecondNs) });
   for (const { Key: key } of kvs.list(scope, "bySession", id)) {
-    if (session.Behavior === "delete") asSessionEnd(scope, () => kvDelete(scope, index, key));
+    if (session.Behavior === "delete" && holdersOf(scope, key).length === 0)
+      asSessionEnd(scope, () => kvDelete(scope, index, key));
     else kvRelease(scope, index, key);
     if (delayNs > 0) scope.lockDelays.start(key, delayNs);
   }

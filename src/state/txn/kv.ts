@@ -1,6 +1,6 @@
 /** KV operations of transactions, with Consul's error messages. Source: state/txn.go. */
 import { quoteGo, quoteGoBytes } from "../../lib/go/quote.ts";
-import type { DirEntry, KvOp } from "../../wire/structs/kv.ts";
+import type { DirEntry } from "../../wire/structs/kv.ts";
 import type { TxnKVOp, TxnResult } from "../../wire/structs/txn.ts";
 import {
   kvDelete,
@@ -16,21 +16,7 @@ import {
 import { Refusal } from "../store/refusal.ts";
 import { txnResult } from "./result.ts";
 import type { Scope } from "../store/scope.ts";
-
-/** Verbs that mutate state. The type keeps the list in sync with `KvOp`. */
-const writeVerbs: Readonly<Record<KvOp, true>> = {
-  set: true,
-  delete: true,
-  "delete-cas": true,
-  "delete-tree": true,
-  cas: true,
-  lock: true,
-  unlock: true,
-};
-
-export function isKvWrite(verb: string): boolean {
-  return Object.hasOwn(writeVerbs, verb);
-}
+import { getContender } from "../coordination/contenders.ts";
 
 /** Runs one operation. Returns its results (none for deletions) or a refusal. */
 export function txnKv(
@@ -65,7 +51,10 @@ export function txnKv(
 }
 
 /** Runs one read-only operation. */
-export function txnKvRead(scope: Scope, { Verb, DirEnt }: TxnKVOp): readonly TxnResult[] | Refusal {
+function txnKvRead(
+  scope: Scope,
+  { Verb, DirEnt }: Pick<TxnKVOp, "Verb" | "DirEnt">,
+): readonly TxnResult[] | Refusal {
   if (Verb === "get-tree") return kvList(scope, DirEnt.Key).entries.map((KV) => txnResult({ KV }));
   const { entry } = kvGet(scope, DirEnt.Key);
   const key = quoteGoBytes(DirEnt.Key);
@@ -78,7 +67,8 @@ export function txnKvRead(scope: Scope, { Verb, DirEnt }: TxnKVOp): readonly Txn
       return entry === undefined ? [] : new Refusal(`key ${key} exists`);
     case "check-session":
       if (entry === undefined) return new Refusal(`failed to check session, key ${key} doesn't exist`);
-      if (entry.Session === DirEnt.Session) return withoutValue(entry);
+      if (entry.Session === DirEnt.Session || getContender(scope, DirEnt)?.State === "holding")
+        return withoutValue(entry);
       return new Refusal(
         `failed session check for key ${key}, current session ${quoteGo(entry.Session)} != ${quoteGo(DirEnt.Session)}`,
       );
@@ -99,7 +89,7 @@ function orStale(entry: DirEntry | Refusal | undefined, text: string): readonly 
 }
 
 /** Only reads return the value. */
-function withoutValue(entry: DirEntry): readonly TxnResult[] {
+export function withoutValue(entry: DirEntry): readonly TxnResult[] {
   // A literal, because a spread is three times as slow.
   const { LockIndex, Key, Flags, Session, CreateIndex, ModifyIndex, ExpiresAt } = entry;
   return [

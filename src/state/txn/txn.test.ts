@@ -5,7 +5,7 @@ import { HealthCheck, Node } from "../../wire/structs/catalog.ts";
 import { DirEntry, type KvOp } from "../../wire/structs/kv.ts";
 import { NodeService } from "../../wire/definitions/service.ts";
 import { Session } from "../../wire/structs/session.ts";
-import { TxnOp, type TxnResponse } from "../../wire/structs/txn.ts";
+import { TxnKVOp, TxnOp } from "../../wire/structs/txn.ts";
 import { ensureNode } from "../catalog/nodes.ts";
 import { KvModel, type ModelOp } from "../kv/testing/model.ts";
 import { kvGet, kvList, kvListIndex, kvSet } from "../kv/kv.ts";
@@ -32,7 +32,7 @@ function storeWithSessions(): StateStore {
 }
 
 function kvOp(Verb: string, given: Partial<DirEntry>): TxnOp {
-  return TxnOp.make({ KV: { Verb, DirEnt: DirEntry.make(given) } });
+  return TxnOp.make({ KV: TxnKVOp.make({ Verb, DirEnt: DirEntry.make(given) }) });
 }
 
 const operation: fc.Arbitrary<ModelOp> = fc
@@ -234,7 +234,7 @@ describe("refusals", () => {
     ],
   ])("%s", (_name, op, What) => {
     const before = [...kvs.scan(store).entries()];
-    const response: TxnResponse = txnApply(store, 50, [kvOp("set", key("other")), op]);
+    const response = txnApply(store, 50, [kvOp("set", key("other")), op]);
     expect(response).toEqual({ Results: null, Errors: [{ OpIndex: 1, What }] });
     expect([...kvs.scan(store).entries()]).toEqual(before);
   });
@@ -325,6 +325,9 @@ describe("results", () => {
 test.each(["set", "cas", "lock"] as const)("%s stores an empty value as null, as Consul does", (Verb) => {
   const store = storeWithSessions();
   const DirEnt = DirEntry.make({ Key: utf8ByteString("a"), Value: new Uint8Array(0), Session: sessions[0] });
-  const ops = [TxnOp.make({ KV: { Verb, DirEnt } }), TxnOp.make({ KV: { Verb: "get", DirEnt } })];
+  const ops = [
+    TxnOp.make({ KV: TxnKVOp.make({ Verb, DirEnt }) }),
+    TxnOp.make({ KV: TxnKVOp.make({ Verb: "get", DirEnt }) }),
+  ];
   expect(txnApply(store, 3, ops).Results?.[1]?.KV?.Value).toBeNull();
 });

@@ -5,52 +5,83 @@
  * Source: Consul's state/txn.go.
  */
 import { quoteGo } from "../../lib/go/quote.ts";
-import type { TxnError, TxnOp, TxnResponse, TxnResult } from "../../wire/structs/txn.ts";
+import type { TxnError, TxnOp, TxnOperations, TxnResponse, TxnResult } from "../../wire/structs/txn.ts";
 import { missingServiceText } from "../catalog/tables.ts";
 import { watchRemoval } from "../catalog/misspelled-checks.ts";
 import { Refusal } from "../store/refusal.ts";
 import { sessionDestroy, sessionGet } from "../sessions/session.ts";
 import type { StateStore } from "../store/store.ts";
 import { txnCheck, txnNode, txnService } from "./catalog.ts";
-import { isKvWrite, txnKv, txnKvRead } from "./kv.ts";
+import { txnKv } from "./kv.ts";
 import type { Scope } from "../store/scope.ts";
+import { kvWriteVerbs } from "../../wire/structs/kv.ts";
+import { txnKvExtended } from "./extended.ts";
 
 type Outcome = readonly TxnResult[] | Refusal;
 
-/** Runs the operations at `index`, and rolls back if any is rejected. */
-export function txnApply(scope: StateStore, index: number, ops: readonly TxnOp[]): TxnResponse {
+type Ran = Pick<TxnResponse, "Results" | "Errors">;
+
+/** Runs Consul's operations at `index`, and rolls back if any is rejected. */
+export function txnApply(scope: StateStore, index: number, ops: readonly TxnOp[]): Ran {
+  return applyAtomically(scope, ops, (op) => applyOne(scope, index, op));
+}
+
+/** Like `txnApply`, with Proconsul's verbs. */
+export function txnApplyExtended(scope: StateStore, index: number, ops: readonly TxnOp[]): Ran {
+  return applyAtomically(scope, ops, (op) => applyExtended(scope, index, op));
+}
+
+/** Evaluates the conditions, and runs the operations of the branch that they select. */
+export function runBranch(
+  scope: Scope,
+  { Ops, Branches }: TxnOperations,
+  run: (ops: readonly TxnOp[]) => Ran,
+): Omit<TxnResponse, "Index"> {
+  const ops = Ops ?? [];
+  if (Branches === null) return { ...run(ops), Succeeded: null };
+  const Succeeded = txnRead(scope, ops.slice(0, Branches.Then)).Errors === null;
+  const start = Succeeded ? Branches.Then : Branches.Else;
+  const { Results, Errors } = run(ops.slice(start, Succeeded ? Branches.Else : undefined));
+  return {
+    Results,
+    Errors: Errors && Errors.map(({ OpIndex, What }) => ({ OpIndex: start + OpIndex, What })),
+    Succeeded,
+  };
+}
+
+function applyAtomically(scope: StateStore, ops: readonly TxnOp[], run: (op: TxnOp) => Outcome): Ran {
   return scope.atomically(
-    () => applyAll(scope, index, ops),
+    () => applyAll(scope, ops, run),
     ({ Errors }) => Errors !== null,
   );
 }
 
-function applyAll(scope: Scope, index: number, ops: readonly TxnOp[]): TxnResponse {
+function applyAll(scope: Scope, ops: readonly TxnOp[], run: (op: TxnOp) => Outcome): Ran {
   const removals: (() => boolean)[] = [];
   for (const { Service: op } of ops) {
     if (op?.Verb.startsWith("delete") === true)
       removals.push(watchRemoval(scope.peer(op.Service.PeerName), op.Node, op.Service.ID));
   }
-  const ran = runAll(ops, (op) => applyOne(scope, index, op));
+  const ran = runAll(ops, run);
   const isUncommitted = ran.Errors === null && removals.some((fails) => fails());
   return isUncommitted ? { Results: null, Errors: [{ OpIndex: 0, What: missingServiceText }] } : ran;
 }
 
 /** Runs operations that only read; any other is refused. */
-export function txnRead(scope: Scope, ops: readonly TxnOp[]): TxnResponse {
+export function txnRead(scope: Scope, ops: readonly TxnOp[]): Ran {
   return runAll(ops, (op) => {
     if (isTxnWrite(op)) return new Refusal("cannot insert in read-only transaction");
-    return op.KV === null ? applyOne(scope, 0, op) : txnKvRead(scope, op.KV);
+    return applyExtended(scope, 0, op);
   });
 }
 
 export function isTxnWrite(op: TxnOp): boolean {
-  if (op.KV !== null) return isKvWrite(op.KV.Verb);
+  if (op.KV !== null) return kvWriteVerbs.has(op.KV.Verb);
   const other = op.Node ?? op.Service ?? op.Check;
   return other === null ? op.Session !== null : other.Verb !== "get";
 }
 
-function runAll(ops: readonly TxnOp[], run: (op: TxnOp) => Outcome): TxnResponse {
+function runAll(ops: readonly TxnOp[], run: (op: TxnOp) => Outcome): Ran {
   const results: TxnResult[] = [];
   const errors: TxnError[] = [];
   for (let OpIndex = 0; OpIndex < ops.length; OpIndex += 1) {
@@ -59,6 +90,10 @@ function runAll(ops: readonly TxnOp[], run: (op: TxnOp) => Outcome): TxnResponse
     else for (const result of outcome) results.push(result);
   }
   return errors.length > 0 ? { Results: null, Errors: errors } : { Results: results, Errors: null };
+}
+
+function applyExtended(scope: Scope, index: number, op: TxnOp): Outcome {
+  return op.KV === null ? applyOne(scope, index, op) : txnKvExtended(scope, index, op.KV);
 }
 
 /** Dispatches on the first field that is set, in Consul's order. */

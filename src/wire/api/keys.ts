@@ -9,7 +9,7 @@ import {
 } from "../rpc/history-methods.ts";
 import { sessionApply, sessionGet, sessionList, sessionNode, sessionRenew } from "../rpc/methods.ts";
 import { list } from "../schema/collections.ts";
-import { bool, str } from "../schema/scalars.ts";
+import { bool, int, str } from "../schema/scalars.ts";
 import { CreatedId } from "../structs/common.ts";
 import { DeletedKey, KeyHistoryLimits, KeyVersion } from "../structs/kv-history.ts";
 import { DirEntry, KeyState } from "../structs/kv.ts";
@@ -20,6 +20,7 @@ import { keyHistoryLimitsDetails, keyReadDetails, keyWriteDetails } from "./deta
 import { area, bytesOf, duration, flag, plain, text, integerParameter } from "./operation.ts";
 import { consistency, datacenter, pages, reads } from "./parameters.ts";
 import { parsedRpc, rpc } from "./rpc-operation.ts";
+import { coordinationWriteDetails, txnDetails } from "./details/coordination.ts";
 
 const searchesPage = "see [Search](../build/kv.md#search)";
 const found = list(KeyState);
@@ -73,7 +74,7 @@ export const kvApi = area(
       },
       PUT: {
         summary: "Writes a key. Returns `false` if a check-and-set or lock operation fails.",
-        details: keyWriteDetails,
+        details: `${keyWriteDetails}\n\n${coordinationWriteDetails}`,
         permissions: ["key:write"],
         query: {
           ...datacenter,
@@ -84,6 +85,19 @@ export const kvApi = area(
           acquire: text("Acquires the key's lock for this session."),
           release: text("Releases the lock that this session holds."),
           ttl: duration("Deletes the key after this duration; see [Key TTLs](../build/kv.md#key-ttls)."),
+          renew: duration(
+            "Gives a key that has a TTL this new one, without its value and without waking watchers.",
+          ),
+          queue: duration(
+            "With `acquire`: waits this long, in order of arrival; see [Fair locks](../build/locks.md#fair-locks).",
+          ),
+          shared: flag("With `queue`: acquires a read lock."),
+          limit: integerParameter("With `queue`: acquires one of this many slots of a semaphore."),
+          add: integerParameter("Adds this integer to the key's value, and returns the sum.", int),
+          sequence: flag(
+            "Creates a key with this prefix that sorts after all earlier ones, and returns its name.",
+            str,
+          ),
         },
         body: bytesOf("The value."),
         response: bool,
@@ -175,6 +189,7 @@ export const txnApi = area(
       PUT: {
         summary:
           "Runs a transaction on keys, nodes, services and checks. Status 409 means that it was rolled back.",
+        details: txnDetails,
         permissions: ["key:read", "key:write", "node:read", "node:write", "service:read", "service:write"],
         query: { ...datacenter, ...consistency },
         body: list(ApiTxnOp),

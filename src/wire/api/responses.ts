@@ -120,5 +120,5 @@ export const UsageResponse = struct("Usage", { Usage: map(ServiceUsage), ...quer
 export const TxnHttpResponse = struct("TxnResponse", {
   Results: list(TxnResult),
   Errors: list(TxnError),
-  ...sparse(queryMetaFields),
+  ...sparse({ Succeeded: bool, ...queryMetaFields }),
 });

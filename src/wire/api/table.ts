@@ -29,6 +29,7 @@ import { peeringApi } from "./peerings.ts";
 import { queryApi } from "./queries.ts";
 import { quorumApi } from "./quorum.ts";
 import { virtualIpApi } from "./virtual-ips.ts";
+import { coordinationApi } from "./coordination.ts";
 
 export const openApiArea = area(
   "OpenAPI",
@@ -49,6 +50,7 @@ const table = [
   kvHistoryApi,
   txnApi,
   sessionApi,
+  coordinationApi,
   agentServiceApi,
   agentCheckApi,
   leaseApi,

@@ -6,6 +6,7 @@ export type Tenancy = "namespace" | "cluster";
 
 const pathStarts: Readonly<Record<Tenancy, readonly PathStart[]>> = {
   namespace: [
+    "/v1/barrier/",
     "/v1/catalog/",
     "/v1/health/",
     "/v1/internal/ui/catalog-overview",
@@ -14,6 +15,8 @@ const pathStarts: Readonly<Record<Tenancy, readonly PathStart[]>> = {
     "/v1/internal/ui/services",
     "/v1/kv-history/",
     "/v1/kv/",
+    "/v1/locks/",
+    "/v1/queue/",
     "/v1/session/",
     "/v1/stream",
     "/v1/txn",

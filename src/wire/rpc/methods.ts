@@ -13,7 +13,7 @@ import { local, read, requiring, unlimited, write, retainable } from "./method.t
 const Empty = struct("Empty", {});
 const DatacentersRequest = struct("DatacentersRequest", { ...queryOptions });
 
-export const kvsApply = write("KVS.Apply", kv.KVSRequest, bool);
+export const kvsApply = write("KVS.Apply", kv.KVSRequest, kv.KVSReply);
 export const kvsGet = retainable(read("KVS.Get", kv.KeyRequest, kv.IndexedDirEntries));
 export const kvsList = retainable(read("KVS.List", kv.KeyRequest, kv.IndexedDirEntries));
 export const kvsListKeys = retainable(read("KVS.ListKeys", kv.KeyListRequest, kv.IndexedKeyList));

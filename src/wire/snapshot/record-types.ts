@@ -47,12 +47,13 @@ const typeNames: Readonly<Record<number, string>> = {
   43: "UpdateManualVirtualIPRequestType",
   57: "Namespace",
   58: "Namespaced",
+  63: "LockContender",
 };
 
 /** A test compares this with the state machine. The other named types occur only in the log. */
 const restorable: ReadonlySet<number> = new Set([
   0, 2, 3, 4, 5, 6, 7, 9, 10, 11, 12, 13, 14, 15, 16, 17, 19, 22, 23, 25, 27, 29, 30, 31, 32, 33, 35, 38, 40,
-  42, 57, 58,
+  42, 57, 58, 63,
 ]);
 
 export function recordTypeName(type: number): string {

@@ -1,5 +1,5 @@
 /** Key/value structs. Source: protocol reference, RPC section 9. */
-import type { Infer } from "../schema/codec.ts";
+import type { Codec, Infer } from "../schema/codec.ts";
 import { list, ptr } from "../schema/collections.ts";
 import { namespacedStruct } from "../schema/namespaced.ts";
 import { bool, bytes, byteStr, durationNs, str, u64, uint } from "../schema/scalars.ts";
@@ -36,7 +36,7 @@ export const stamped = { Stamp: field(ptr(ChangeStamp), { omitEmptyWire: true, j
 /** Operations of KVS.Apply. */
 export type KvOp = "set" | "delete" | "delete-cas" | "delete-tree" | "cas" | "lock" | "unlock";
 /** Verbs that modify state. Others bypass the Raft log. */
-export const kvWriteVerbs: ReadonlySet<string> = new Set<KvOp>([
+export const kvWriteVerbs: ReadonlySet<string> = new Set([
   "set",
   "delete",
   "delete-cas",
@@ -44,6 +44,18 @@ export const kvWriteVerbs: ReadonlySet<string> = new Set<KvOp>([
   "cas",
   "lock",
   "unlock",
+  "add",
+  "sequence",
+  "renew",
+]);
+/** Verbs that can create a key. */
+export const kvStoringVerbs: ReadonlySet<string> = new Set(["set", "cas", "lock", "add", "sequence"]);
+export const kvCheckVerbs: ReadonlySet<string> = new Set([
+  "check-value",
+  "check-exists",
+  "check-not-exists",
+  "check-index",
+  "check-session",
 ]);
 
 /**
@@ -56,9 +68,20 @@ export const KVSRequest = struct("KVSRequest", {
   DirEnt: DirEntry,
   Token: str,
   TTL: field(durationNs, { omitEmptyWire: true }),
+  /** Asks for the log index in place of `true`. Consul ignores it, and it never reaches the log. */
+  ReturnsIndex: field(bool, { omitEmptyWire: true, json: null }),
   ...stamped,
 });
 export type KVSRequest = Infer<typeof KVSRequest>;
+
+/** Reply of KVS.Apply; see `ReturnsIndex`. */
+export const KVSReply: Codec<boolean | number> = {
+  ...bool,
+  isEmpty: (value) => value === false,
+  encode: (writer, value) => (typeof value === "number" ? uint.encode(writer, value) : writer.bool(value)),
+  decode: (reader) => (reader.peek() === "int" ? reader.uint() : reader.bool()),
+  json: String,
+};
 
 /** Argument of KVS.Get and KVS.List. */
 export const KeyRequest = struct("KeyRequest", { Datacenter: str, Key: byteStr, ...queryOptions });

@@ -1,7 +1,7 @@
 /** Transactions over keys, nodes, services, checks and sessions. Source: protocol reference, RPC section 9. */
 import type { Infer } from "../schema/codec.ts";
 import { any, list, ptr } from "../schema/collections.ts";
-import { bytes, byteStr, int, str, u64, uint } from "../schema/scalars.ts";
+import { bool, bytes, byteStr, durationNs, durationText, int, str, u64, uint } from "../schema/scalars.ts";
 import { field, struct } from "../schema/struct.ts";
 import { HealthCheck, Node } from "./catalog.ts";
 import { queryMeta, queryOptions } from "./common.ts";
@@ -10,8 +10,15 @@ import { NodeService } from "../definitions/service.ts";
 import { Session } from "./session.ts";
 
 const emptyJson = { omitEmptyJson: true } as const;
+const extension = { omitEmptyJson: true, omitEmptyWire: true } as const;
 
-export const TxnKVOp = struct("TxnKVOp", { Verb: str, DirEnt: DirEntry });
+/** The leader converts `TTL` to `DirEnt.ExpiresAt`. The verb `add` has its operand in `DirEnt.Value`. */
+export const TxnKVOp = struct("TxnKVOp", {
+  Verb: str,
+  DirEnt: DirEntry,
+  TTL: field(durationNs, extension),
+  Compare: field(str, extension),
+});
 export type TxnKVOp = Infer<typeof TxnKVOp>;
 export const TxnNodeOp = struct("TxnNodeOp", { Verb: str, Node });
 export const TxnServiceOp = struct("TxnServiceOp", { Verb: str, Node: str, Service: NodeService });
@@ -38,6 +45,9 @@ export const KVTxnOp = struct("api.KVTxnOp", {
   Flags: u64,
   Index: uint,
   Session: str,
+  TTL: field(durationText, emptyJson),
+  Delta: field(ptr(int), emptyJson),
+  Compare: field(str, emptyJson),
 });
 
 /** One operation of the HTTP API; exactly one field is set. */
@@ -48,13 +58,36 @@ export const ApiTxnOp = struct("api.TxnOp", {
   Check: ptr(TxnCheckOp),
 });
 
-/** Argument of Txn.Apply and body of log command 8. */
-export const TxnRequest = struct("TxnRequest", { Datacenter: str, Ops: list(TxnOp), Token: str, ...stamped });
+/** Positions in `Ops` at which the two branches begin. The conditions come first. */
+const TxnBranches = struct("TxnBranches", { Then: uint, Else: uint });
+export type TxnBranches = Infer<typeof TxnBranches>;
+
+const operations = { Ops: list(TxnOp), Branches: field(ptr(TxnBranches), extension) } as const;
+export type TxnOperations = Pick<TxnRequest, "Ops" | "Branches">;
+
+const extendedVerbs: ReadonlySet<string> = new Set([
+  "add",
+  "sequence",
+  "renew",
+  "check-value",
+  "check-exists",
+]);
+
+/** Reports whether a transaction uses anything that Consul lacks. */
+export function isExtendedTxn({ Ops, Branches }: TxnOperations): boolean {
+  const isExtended = ({ KV }: TxnOp): boolean =>
+    KV !== null &&
+    (KV.TTL !== 0 || KV.DirEnt.ExpiresAt !== 0 || KV.Compare !== "" || extendedVerbs.has(KV.Verb));
+  return Branches !== null || (Ops ?? []).some(isExtended);
+}
+
+/** Argument of Txn.Apply and body of log commands 8 and 60. */
+export const TxnRequest = struct("TxnRequest", { Datacenter: str, ...operations, Token: str, ...stamped });
 export type TxnRequest = Infer<typeof TxnRequest>;
 
 export const TxnReadRequest = struct("TxnReadRequest", {
   Datacenter: str,
-  Ops: list(TxnOp),
+  ...operations,
   ...queryOptions,
 });
 export type TxnReadRequest = Infer<typeof TxnReadRequest>;
@@ -70,12 +103,22 @@ export const TxnResult = struct("TxnResult", {
 });
 export type TxnResult = Infer<typeof TxnResult>;
 
-export const TxnResponse = struct("TxnResponse", { Results: list(TxnResult), Errors: list(TxnError) });
+const outcome = {
+  Results: list(TxnResult),
+  Errors: list(TxnError),
+  /** True if all conditions held; `null` for a transaction without branches. */
+  Succeeded: field(ptr(bool), extension),
+} as const;
+
+/** `Index` is the log index of a committed transaction; 0 from Consul. */
+export const TxnResponse = struct("TxnResponse", {
+  ...outcome,
+  Index: field(uint, { omitEmptyWire: true, json: null }),
+});
 export type TxnResponse = Infer<typeof TxnResponse>;
 
 export const TxnReadResponse = struct("TxnReadResponse", {
-  Results: list(TxnResult),
-  Errors: list(TxnError),
+  ...outcome,
   ...queryMeta,
 });
 export type TxnReadResponse = Infer<typeof TxnReadResponse>;

@@ -103,6 +103,7 @@ function startRequest(server: FuzzServer, routes: readonly Route[], input: Uint8
     routes,
     context: {
       rpc,
+      clock: server.clock,
       datacenter: "dc1",
       nodeName: "server-1",
       log,

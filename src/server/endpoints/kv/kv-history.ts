@@ -116,7 +116,7 @@ async function revert(server: ServerContext, request: KeyRevertRequest, caller: 
   const LockIndex = kvGet(caller.scope, Key).entry?.LockIndex ?? 0;
   const DirEnt = DirEntry.make({ Key, Value, Flags, LockIndex, ModifyIndex });
   const logged = KVSRequest.make({ Op, DirEnt, Stamp: changeStamp(server, caller, "revert") });
-  return unlessRefused(await propose(server.consensus, kvsCommand, logged), "raft apply failed: ");
+  return unlessRefused(await propose(server.consensus, kvsCommand, logged), "raft apply failed: ") !== false;
 }
 
 async function purge(

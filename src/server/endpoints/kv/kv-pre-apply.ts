@@ -34,6 +34,7 @@ export function kvPreApply(server: ServerContext, caller: Caller, { verb, entry 
 function authorize({ authorizer }: Caller, { verb, entry: { Key } }: KvOperation): void {
   switch (verb) {
     case "delete-tree":
+    case "sequence":
       if (!authorizer.mayAll("key:write", Key)) throw permissionDenied(authorizer, "key:write", Key);
       return;
     case "get-tree":
@@ -43,6 +44,8 @@ function authorize({ authorizer }: Caller, { verb, entry: { Key } }: KvOperation
       return;
     case "check-session":
     case "check-index":
+    case "check-value":
+    case "check-exists":
       return requirePermission(authorizer, "key:read", Key);
     default:
       requirePermission(authorizer, "key:write", Key);

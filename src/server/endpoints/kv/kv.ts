@@ -23,15 +23,16 @@ import { AclFilter } from "../../acl-filter.ts";
 import type { Scope } from "../../../state/store/scope.ts";
 
 /** Returns false for a failed check-and-set, or a lock that is held or delayed. */
-async function apply(server: ServerContext, request: KVSRequest, caller: Caller): Promise<boolean> {
+async function apply(server: ServerContext, request: KVSRequest, caller: Caller): Promise<boolean | number> {
   const startMs = server.clock.monotonicMs();
   if (!kvPreApply(server, caller, { verb: request.Op, entry: request.DirEnt })) return false;
   // Tokens must not be written to the Raft log.
   const expiring = request.TTL > 0 ? expiresLater(server, request) : neverExpires(request);
-  const logged = { ...expiring, Token: "", Stamp: changeStamp(server, caller) };
+  const logged = { ...expiring, Token: "", ReturnsIndex: false, Stamp: changeStamp(server, caller) };
   const result = await propose(server.consensus, kvsCommand, logged);
   server.metrics.timer("kvs.apply", server.clock.monotonicMs() - startMs);
-  return unlessRefused(result, "raft apply failed: ");
+  const index = unlessRefused(result, "raft apply failed: ");
+  return request.ReturnsIndex ? index : index !== false;
 }
 
 /**

@@ -5,13 +5,14 @@ import { quoteGoBytes } from "../../../lib/go/quote.ts";
 import { sessionGet } from "../../../state/sessions/session.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
 import type { HealthCheck } from "../../../wire/structs/catalog.ts";
-import type { TxnError, TxnOp } from "../../../wire/structs/txn.ts";
+import type { TxnError, TxnOp, TxnOperations } from "../../../wire/structs/txn.ts";
 import { CatalogAuthorizer } from "../../catalog-authorization.ts";
 import type { Caller, ServerContext } from "../../context.ts";
 import { refusePlainLease } from "../../leases/plain-writes.ts";
 import { kvPreApply } from "./kv-pre-apply.ts";
 import { completeService, refuseImported } from "../../registration.ts";
 import { overlappingTreesError } from "./txn-trees.ts";
+import { conditionErrors, normalizeKvOp } from "./txn-kv-ops.ts";
 
 const uuidForm = /^.{8}-.{4}-.{4}-.{4}-.{12}$/;
 
@@ -22,14 +23,19 @@ export interface CheckedOps {
 }
 
 /** Checks every operation, so that all errors are reported together. */
-export function txnPreApply(server: ServerContext, caller: Caller, ops: readonly TxnOp[]): CheckedOps {
+export function txnPreApply(
+  server: ServerContext,
+  caller: Caller,
+  { Ops, Branches }: TxnOperations,
+): CheckedOps {
+  const ops = Ops ?? [];
   const checking = {
     server,
     caller,
     catalogAuthorizer: new CatalogAuthorizer(caller.scope, caller.authorizer),
   };
   const checked: TxnOp[] = [];
-  const errors: TxnError[] = [];
+  const errors = conditionErrors(ops, Branches);
   for (const [OpIndex, op] of ops.entries()) {
     try {
       checked.push(checkedOp(checking, op));
@@ -55,8 +61,10 @@ function checkedOp(checking: Checking, op: TxnOp): TxnOp {
   // A Consul server in the same cluster would apply it, and nothing authorizes it.
   if (op.Intention !== null) throw new RpcError("intention operations are not allowed in transactions");
   if (op.KV !== null) {
-    if (kvPreApply(server, caller, { verb: op.KV.Verb, entry: op.KV.DirEnt })) return op;
-    throw new RpcError(`failed to lock key ${quoteGoBytes(op.KV.DirEnt.Key)} due to lock delay`);
+    if (!kvPreApply(server, caller, { verb: op.KV.Verb, entry: op.KV.DirEnt }))
+      throw new RpcError(`failed to lock key ${quoteGoBytes(op.KV.DirEnt.Key)} due to lock delay`);
+    const KV = normalizeKvOp(server.clock, op.KV);
+    return KV === op.KV ? op : { ...op, KV };
   }
   if ((op.Node ?? op.Service ?? op.Check)?.Verb === "get") return op;
   refuseImported(op.Node?.Node ?? op.Service?.Service ?? op.Check?.Check ?? null);

@@ -1,13 +1,14 @@
 /** The `Txn.*` endpoints. Source: Consul's txn_endpoint.go. */
 import { peerAuthorizer, type Authorizer } from "../../../acl/authorizer.ts";
-import { txnRead } from "../../../state/txn/txn.ts";
+import { runBranch, txnRead } from "../../../state/txn/txn.ts";
 import { txnApply as applyMethod, txnRead as readMethod } from "../../../wire/rpc/methods.ts";
-import type {
-  TxnRequest,
-  TxnReadRequest,
-  TxnReadResponse,
+import {
+  isExtendedTxn,
   TxnResponse,
-  TxnResult,
+  type TxnRequest,
+  type TxnReadRequest,
+  type TxnReadResponse,
+  type TxnResult,
 } from "../../../wire/structs/txn.ts";
 import { blockingRead } from "../../blocking.ts";
 import { changeStamp } from "../../change-stamp.ts";
@@ -15,12 +16,17 @@ import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../
 import { proposeTxn } from "../../exact-writes.ts";
 import { AclFilter } from "../../acl-filter.ts";
 import { txnPreApply } from "./txn-pre-apply.ts";
+import { txnApplyExtended, txnReadExtended } from "../../../wire/rpc/coordination-methods.ts";
+import { requireCoordination } from "../../coordination/gate.ts";
+import { maskUnreadableGets, unreadableGetErrors } from "./txn-kv-ops.ts";
 
 async function apply(server: ServerContext, request: TxnRequest, caller: Caller): Promise<TxnResponse> {
   const startMs = server.clock.monotonicMs();
-  const { ops, errors } = txnPreApply(server, caller, request.Ops ?? []);
-  if (errors.length > 0) return { Results: null, Errors: errors };
+  const { ops, errors } = txnPreApply(server, caller, request);
+  const Errors = errors.length > 0 ? errors : unreadableGetErrors(caller.authorizer, ops);
+  if (Errors.length > 0) return TxnResponse.make({ Errors });
   const logged: TxnRequest = { ...request, Ops: ops, Token: "", Stamp: changeStamp(server, caller) };
+  if (isExtendedTxn(logged)) requireCoordination({ server, scope: caller.scope });
   const result = await proposeTxn({ server, scope: caller.scope }, logged);
   server.metrics.timer("txn.apply", server.clock.monotonicMs() - startMs);
   return readable(result, new AclFilter(caller));
@@ -36,9 +42,12 @@ async function read(
     { server, caller },
     { ...request, MinQueryIndex: 0 },
     (scope) => {
-      const { ops, errors } = txnPreApply(server, caller, request.Ops ?? []);
+      const { ops, errors } = txnPreApply(server, caller, request);
       const refused = errors.length > 0;
-      const result = refused ? { Results: null, Errors: errors } : txnRead(scope, ops);
+      const masked = { ...request, Ops: maskUnreadableGets(caller.authorizer, ops) };
+      const result = TxnResponse.make(
+        refused ? { Errors: errors } : runBranch(scope, masked, (branch) => txnRead(scope, branch)),
+      );
       return { index: 1, value: { result, refused } };
     },
   );
@@ -68,4 +77,6 @@ function mayRead(authorizer: Authorizer, { KV, Node, Service, Check }: TxnResult
 export const txnEndpoints: readonly AnyEndpoint[] = [
   endpoint({ method: applyMethod, handle: apply }),
   endpoint({ method: readMethod, handle: read }),
+  endpoint({ method: txnApplyExtended, handle: apply }),
+  endpoint({ method: txnReadExtended, handle: read }),
 ];

@@ -42,6 +42,9 @@ Flags: An opaque integer stored with the value.
 LockIndex: Number of times that the key's lock was acquired.
 Session: ID of the session that holds the key's lock.
 ExpiresAt: Time at which the key's TTL ends.
+TTL: Deletes the key after this duration.
+Delta: The integer that 'add' adds.
+Compare: The comparison of 'check-value'; equality by default.
 IsFolder: True if the row stands for all keys with this prefix.
 Size: Size of the value in bytes.
 Version: Raft index of the change.
@@ -76,6 +79,19 @@ OpIndex: Position of the failed operation, from 0.
 What: Error message.
 Results: Results of the operations, if the transaction was applied.
 Errors: Reasons why the transaction was rolled back.
+Succeeded: True if all conditions held; only for a transaction with branches.
+
+[LockState LockParty]
+Key: The lock's key.
+Holders: The sessions that hold the lock.
+Waiters: The waiting sessions, in order of service.
+Session: ID of the session.
+Name: Name of the session; only with 'session:read', like 'Node'.
+Mode: 'exclusive', 'shared' or 'barrier'.
+Limit: Slots of a semaphore, or the count of a barrier.
+Index: A holder's fencing token, or the index of a waiter's arrival.
+Since: Time of the grant or the arrival; absent if unknown, as for a plain acquisition.
+LockDelay: Present if the holder's session has ended: its slot stays occupied for this long.
 
 [TxnNodeOp CheckServiceNode NodeServiceList NodeServices]
 Node: The node.

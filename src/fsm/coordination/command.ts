@@ -1,0 +1,53 @@
+/** Log command 63: lock queues, barriers and work queues. */
+import { acquireLock } from "../../state/coordination/acquire.ts";
+import { arriveAtBarrier, barrierProgress } from "../../state/coordination/barrier.ts";
+import { coordinationLogUse } from "../../state/coordination/log-use.ts";
+import {
+  contenderProgress,
+  expireContender,
+  pauseWaiter,
+  progress,
+} from "../../state/coordination/waiters.ts";
+import { claimItem, finishItem } from "../../state/coordination/work-queue.ts";
+import { beginStamp, endStamp } from "../../state/kv/history.ts";
+import { refuseUnknownSession } from "../../state/kv/kv.ts";
+import { Refusal } from "../../state/store/refusal.ts";
+import type { Scope } from "../../state/store/scope.ts";
+import { CoordinationRequest, type CoordinationReply } from "../../wire/structs/coordination.ts";
+import { commandType, type Command } from "../command.ts";
+
+function apply(scope: Scope, index: number, request: CoordinationRequest): CoordinationReply | Refusal {
+  const { Op, Session, Mode } = request;
+  switch (Op) {
+    case "acquire":
+      return refuseUnknownSession(scope, Session) ?? acquireLock(scope, index, request);
+    case "arrive":
+      return refuseUnknownSession(scope, Session) ?? arriveAtBarrier(scope, index, request);
+    case "claim":
+      return refuseUnknownSession(scope, Session) ?? claimItem(scope, index, request);
+    case "ack":
+    case "release":
+      return finishItem(scope, index, request);
+    case "pause":
+      pauseWaiter(scope, index, request);
+      return Mode === "barrier" ? barrierProgress(scope, request) : contenderProgress(scope, request);
+    case "expire":
+      expireContender(scope, index, request);
+      return progress("done", index);
+    default:
+      return new Refusal(`Invalid coordination operation '${Op}'`);
+  }
+}
+
+export const coordinationCommand: Command<CoordinationRequest, CoordinationReply | Refusal> = {
+  type: commandType.coordination,
+  codec: CoordinationRequest,
+  isSparse: true,
+  apply: (scope, index, request) => {
+    coordinationLogUse.write(scope).isUsed = true;
+    beginStamp(scope, index, request.Stamp);
+    const outcome = apply(scope, index, request);
+    endStamp(scope);
+    return outcome;
+  },
+};

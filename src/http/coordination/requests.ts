@@ -1,0 +1,63 @@
+/** Parsing and RPCs that the coordination routes share. */
+import { millisecondNs, parseDuration } from "../../lib/duration.ts";
+import { quoteGo } from "../../lib/go/quote.ts";
+import { coordinationRefusals } from "../../wire/rpc/coordination-methods.ts";
+import { CoordinationRequest, type CoordinationReply } from "../../wire/structs/coordination.ts";
+import { datacenterOf, tokenOf } from "../read-params.ts";
+import { jsonResponse } from "../respond.ts";
+import { httpErrorOf } from "../rpc-handler.ts";
+import {
+  HttpError,
+  type HttpContext,
+  type HttpResponse,
+  type QueryParams,
+  type RoutedRequest,
+} from "../types.ts";
+import { applyAndWait } from "./wait.ts";
+
+/** Omits the header for 0, which stands for a server that reports no index. */
+export function indexHeader(index: number): Readonly<Record<string, string>> {
+  return index === 0 ? {} : { "X-Proconsul-Index": String(index) };
+}
+
+export function rethrowRefusal(error: unknown): never {
+  throw httpErrorOf(coordinationRefusals, error);
+}
+
+export async function coordinate(
+  request: RoutedRequest,
+  context: HttpContext,
+  fields: Partial<CoordinationRequest>,
+): Promise<CoordinationReply> {
+  const args = CoordinationRequest.make({
+    ...fields,
+    Datacenter: datacenterOf(request, context),
+    Token: tokenOf(request),
+  });
+  const { rpc, clock } = context;
+  if (clock === undefined) throw new HttpError(501, "This agent cannot wait for locks");
+  return applyAndWait({ rpc, clock, signal: request.signal }, args).catch(rethrowRefusal);
+}
+
+export function statusResponse(
+  request: RoutedRequest,
+  { Status, StatusIndex }: CoordinationReply,
+): HttpResponse {
+  return Status === "done"
+    ? jsonResponse(request, "true", indexHeader(StatusIndex))
+    : jsonResponse(request, "false");
+}
+
+/** Throws `HttpError` 400. */
+export function parseWaitMs(query: QueryParams, name: string): number {
+  const waitNs = parseDuration(query.get(name));
+  if (waitNs !== undefined && waitNs >= 0) return Math.ceil(waitNs / millisecondNs);
+  throw new HttpError(400, `Invalid ${name} ${quoteGo(query.get(name))}: expected a duration such as 60s`);
+}
+
+/** Throws `HttpError` 400. */
+export function parsePositive(query: QueryParams, name: string): number {
+  const text = query.get(name);
+  if (/^[1-9]\d{0,14}$/u.test(text)) return Number(text);
+  throw new HttpError(400, `Invalid ${name} ${quoteGo(text)}: expected a positive integer`);
+}

@@ -1,0 +1,69 @@
+/**
+ * Waits for a lock, a barrier or a queue item on behalf of an HTTP request.
+ *
+ * One write joins the queue, and blocking queries follow it. Those survive a change of leader, as any read does. A last
+ * write pauses the waiter, so the log decides between the grant and the timeout.
+ */
+import type { Clock } from "../../lib/clock.ts";
+import { millisecondNs } from "../../lib/duration.ts";
+import { ProconsulError } from "../../lib/errors.ts";
+import { coordinationApply, coordinationProgress } from "../../wire/rpc/coordination-methods.ts";
+import type { Rpc } from "../../wire/rpc/method.ts";
+import {
+  ProgressRequest,
+  type CoordinationReply,
+  type CoordinationRequest,
+} from "../../wire/structs/coordination.ts";
+
+/** Bounds the time that a query stays at a server that was cut off from the others. */
+const queryMsMax = 5000;
+/** Servers add up to 1/16 to a query's wait. */
+const withoutJitter = 16 / 17;
+
+export interface WaitDeps {
+  readonly rpc: Rpc;
+  readonly clock: Clock;
+  /** Aborts when the client disconnects. */
+  readonly signal: AbortSignal | undefined;
+}
+
+/** Returns a status other than `done` after a timeout. After a rejection, the request may still be served. */
+export async function applyAndWait(deps: WaitDeps, request: CoordinationRequest): Promise<CoordinationReply> {
+  const { rpc, clock, signal } = deps;
+  const endMs = clock.monotonicMs() + request.WaitMs;
+  const leftMs = (): number => (signal?.aborted === true ? 0 : Math.ceil(endMs - clock.monotonicMs()));
+  let joined = await rpc.call(coordinationApply, request);
+  while (joined.Status === "waiting" && leftMs() > 0) {
+    const found = await awaitProgress(deps, request, { index: joined.StatusIndex, waitMs: leftMs() });
+    if (found?.Status === "done" || found?.Status === "failed") return found;
+    const WaitMs = Math.min(request.WaitMs, leftMs());
+    if (found?.Status === "paused" && WaitMs > 0)
+      joined = await rpc.call(coordinationApply, { ...request, WaitMs });
+  }
+  if (joined.Status !== "waiting" || request.Op === "claim") return joined;
+  return rpc.call(coordinationApply, { ...request, Op: "pause", Value: null, Index: joined.StatusIndex });
+}
+
+/** Returns `undefined` if the client has disconnected. */
+async function awaitProgress(
+  { rpc, signal }: WaitDeps,
+  { Datacenter, Token, Op, Key, Session, Round }: CoordinationRequest,
+  { index, waitMs }: { readonly index: number; readonly waitMs: number },
+): Promise<CoordinationReply | undefined> {
+  const query = ProgressRequest.make({ Datacenter, Token, Op, Key, Session, Round });
+  const MaxQueryTime = Math.max(1, Math.floor(Math.min(waitMs, queryMsMax) * withoutJitter)) * millisecondNs;
+  try {
+    let found = await rpc.call(
+      coordinationProgress,
+      { ...query, MinQueryIndex: index, MaxQueryTime },
+      signal,
+    );
+    // The state predates the write: either a deposed leader has responded, or a snapshot was restored.
+    if (found.Status !== "waiting" && found.StatusIndex <= index)
+      found = await rpc.call(coordinationProgress, { ...query, RequireConsistent: true }, signal);
+    return { Status: found.Status, StatusIndex: found.StatusIndex, Item: null };
+  } catch (error) {
+    if (signal?.aborted === true && error instanceof ProconsulError) return undefined;
+    throw error;
+  }
+}

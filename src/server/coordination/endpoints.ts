@@ -1,0 +1,121 @@
+/** The `Coordination.*` endpoints. An agent waits by alternating `Apply` and the blocking query `Progress`. */
+import { permissionDenied, requirePermission } from "../../acl/authorizer.ts";
+import { coordinationWaitMsMax, lockSessionsMax, queuedValueBytesMax } from "../../domain/kv-limits.ts";
+import { coordinationCommand } from "../../fsm/coordination/command.ts";
+import { propose } from "../../fsm/propose.ts";
+import { renderGoDurationMs } from "../../lib/go/duration.ts";
+import { barrierProgress } from "../../state/coordination/barrier.ts";
+import { contenderProgress } from "../../state/coordination/waiters.ts";
+import { claimProgress } from "../../state/coordination/work-queue.ts";
+import { kvMaxIndex } from "../../state/kv/kv.ts";
+import { sessionMaxIndex } from "../../state/sessions/session.ts";
+import type { Scope } from "../../state/store/scope.ts";
+import * as methods from "../../wire/rpc/coordination-methods.ts";
+import { RpcError } from "../../wire/rpc/method.ts";
+import type {
+  CoordinationReply,
+  CoordinationRequest,
+  ProgressRequest,
+} from "../../wire/structs/coordination.ts";
+import { blockingRead } from "../blocking.ts";
+import { changeStamp } from "../change-stamp.ts";
+import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
+import { unlessRefused } from "../refused.ts";
+import { requireCoordination } from "./gate.ts";
+import { listLocks } from "./lock-list.ts";
+
+/** Proposals of one acquisition that race with the release of a plain lock and a change of the sessions. */
+const attemptsMax = 16;
+
+async function apply(
+  server: ServerContext,
+  request: CoordinationRequest,
+  caller: Caller,
+): Promise<CoordinationReply> {
+  const { scope } = caller;
+  authorize(caller, request);
+  const problem = requestProblem(request);
+  if (problem !== undefined) throw new RpcError(`${methods.invalidRequestText}: ${problem}`);
+  requireCoordination({ server, scope });
+  // Idle workers write nothing to the log.
+  const idle = request.Op === "claim" ? claimProgress(scope, request) : undefined;
+  if (idle?.Status === "waiting") return idle;
+  for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
+    const logged = { ...request, Token: "", Stamp: changeStamp(server, caller) };
+    if (request.Op === "acquire") {
+      logged.DelayMs = Math.ceil(server.lockDelays.remainingMs(request.Key));
+      logged.Index = Math.max(kvMaxIndex(scope), sessionMaxIndex(scope));
+    }
+    const reply = unlessRefused(await propose(server.consensus, coordinationCommand, logged));
+    if (reply.Status !== "stale") return reply;
+  }
+  throw new RpcError("The key changes too often to check its lock delay, try again later");
+}
+
+function authorize({ authorizer }: Caller, { Op, Key }: Pick<ProgressRequest, "Op" | "Key">): void {
+  if (Op !== "claim") requirePermission(authorizer, "key:write", Key);
+  else if (!authorizer.mayAll("key:write", Key)) throw permissionDenied(authorizer, "key:write", Key);
+}
+
+function requestProblem({
+  Op,
+  Key,
+  Session,
+  Mode,
+  Limit,
+  Round,
+  Value,
+  WaitMs,
+}: CoordinationRequest): string | undefined {
+  if (Key === "") return "missing key";
+  if (Session === "") return "missing session";
+  if (WaitMs > coordinationWaitMsMax)
+    return `a request can wait for at most ${renderGoDurationMs(coordinationWaitMsMax)}`;
+  if (Limit > lockSessionsMax) return `at most ${lockSessionsMax} sessions can share a key`;
+  if ((Value?.length ?? 0) > queuedValueBytesMax)
+    return `the value of a queued lock can have at most ${queuedValueBytesMax} bytes`;
+  if (Op === "acquire") return Mode === "exclusive" || Mode === "shared" ? undefined : "unknown mode";
+  if (Op === "arrive")
+    return Mode === "barrier" && Limit > 0 && Round > 0 ? undefined : "missing count or round";
+  return ["pause", "claim", "ack", "release"].includes(Op) ? undefined : "unknown operation";
+}
+
+function progressOf(scope: Scope, request: ProgressRequest): CoordinationReply {
+  if (request.Op === "claim") return claimProgress(scope, request);
+  return request.Op === "arrive" ? barrierProgress(scope, request) : contenderProgress(scope, request);
+}
+
+const readProgress = endpoint({
+  method: methods.coordinationProgress,
+  handle: async (server, request, caller) => {
+    authorize(caller, request);
+    const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
+      const found = progressOf(scope, request);
+      // The caller waits for another status, and an idle queue's index moves with every key.
+      return { index: found.Status === "waiting" ? 0 : found.StatusIndex, value: found };
+    });
+    return { Status: value.Status, StatusIndex: value.StatusIndex, ...meta };
+  },
+});
+
+const readStatus = endpoint({
+  method: methods.coordinationStatus,
+  handle: async (server, _request, { scope }) => {
+    try {
+      requireCoordination({ server, scope });
+      return true;
+    } catch (cause) {
+      // The caller needs no permission, so the refusal names no server.
+      throw cause instanceof RpcError
+        ? new RpcError(methods.coordinationRefusals.unsupported, { cause })
+        : cause;
+    }
+  },
+});
+
+export const coordinationEndpoints: readonly AnyEndpoint[] = [
+  endpoint({ method: methods.coordinationApply, handle: apply }),
+  endpoint({ method: methods.coordinationLocks, handle: listLocks }),
+  readProgress,
+  readStatus,
+];

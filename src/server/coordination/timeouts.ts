@@ -1,0 +1,70 @@
+/**
+ * Ends lock delays, and times out the waiters whose agent failed to. Runs on the leader.
+ *
+ * A timeout counts on the monotonic clock from when this leader first sees the row. It can therefore be late after an
+ * election, but never early.
+ */
+import { coordinationCommand } from "../../fsm/coordination/command.ts";
+import { propose } from "../../fsm/propose.ts";
+import { pauseOrChange } from "../../lib/async/pause.ts";
+import { messageOf } from "../../lib/errors.ts";
+import type { Log } from "../../lib/log.ts";
+import { contenders } from "../../state/coordination/contenders.ts";
+import type { Scope } from "../../state/store/scope.ts";
+import { WatchSet } from "../../state/store/watch.ts";
+import { CoordinationRequest, type Contender } from "../../wire/structs/coordination.ts";
+import { changeStamp } from "../change-stamp.ts";
+import type { RootContext } from "../context.ts";
+import { LeaderRoutine } from "../leader/leader-routine.ts";
+
+/** Waiters change with every handover, so they are polled while there are any. */
+const pollMs = 1000;
+const batchMax = 256;
+
+export function contenderTimeouts(context: RootContext, log: Log): LeaderRoutine {
+  const { clock, store } = context;
+  return new LeaderRoutine(async (signal) => {
+    const deadlines = new WeakMap<Contender, number>();
+    while (!signal.aborted) {
+      const watch = new WatchSet();
+      const nowMs = clock.monotonicMs();
+      const expiring: Promise<unknown>[] = [];
+      let delayMs: number | undefined;
+      for (const row of timedRows(store.recording(watch))) {
+        const deadlineMs = deadlines.get(row) ?? nowMs + row.TimeoutMs;
+        deadlines.set(row, deadlineMs);
+        if (deadlineMs > nowMs) delayMs = Math.min(delayMs ?? pollMs, deadlineMs - nowMs);
+        else if (expiring.length < batchMax) expiring.push(expire(context, store, row));
+      }
+      if (expiring.length > 0) {
+        const failed = (await Promise.allSettled(expiring)).find((one) => one.status === "rejected");
+        if (failed === undefined) continue;
+        log.warn("failed to end a lock delay or a wait", { error: messageOf(failed.reason) });
+        delayMs = pollMs;
+      }
+      await pauseOrChange((wake) => store.watches.watch(watch, wake), { clock, delayMs, signal });
+    }
+  });
+}
+
+/** Depends on each lock delay, and on the first waiter. */
+function timedRows(scope: Scope): readonly Contender[] {
+  const waiters = ["waiting", "paused"].flatMap((state) =>
+    contenders.list(scope.coveredBy(), "byState", state),
+  );
+  if (waiters.length === 0) scope.dependOn(contenders.indexTopic("byState", "waiting"));
+  return [...contenders.list(scope, "byState", "delaying"), ...waiters];
+}
+
+function expire(
+  context: RootContext,
+  scope: Scope,
+  { Key, Session, ModifyIndex: Index }: Contender,
+): Promise<unknown> {
+  const Stamp = changeStamp(context, { scope });
+  return propose(
+    context.consensus,
+    coordinationCommand,
+    CoordinationRequest.make({ Op: "expire", Key, Session, Index, Stamp }),
+  );
+}

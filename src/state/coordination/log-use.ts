@@ -1,0 +1,12 @@
+import { Cell } from "../store/cell.ts";
+
+class LogUse {
+  isUsed = false;
+
+  clone(): LogUse {
+    return Object.assign(new LogUse(), { isUsed: this.isUsed });
+  }
+}
+
+/** Records that the log has a coordination command, which an older server could not replay. Not part of snapshots. */
+export const coordinationLogUse = new Cell("coordination-log-use", "cluster", () => new LogUse());

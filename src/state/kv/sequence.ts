@@ -1,0 +1,45 @@
+/**
+ * Sequence keys: a prefix and 20 digits. The number derives from the log index, so it also exceeds those of deleted
+ * keys, and those from before a restore, without a stored counter.
+ */
+import type { ByteString } from "../../lib/bytes/byte-string.ts";
+import { quoteGoBytes } from "../../lib/go/quote.ts";
+import type { DirEntry } from "../../wire/structs/kv.ts";
+import { Refusal } from "../store/refusal.ts";
+import type { Scope } from "../store/scope.ts";
+import { kvSet } from "./kv.ts";
+import { kvs } from "./tables.ts";
+
+const digits = 20;
+/** Exceeds the operations of a transaction. */
+const numbersPerIndex = 10_000n;
+/** Other keys that the search for the last number passes. */
+const skippedMax = 64;
+
+/** Returns the start of all sequence keys of a prefix, which few other keys share. Indexes stay below 10^13. */
+export const sequencePrefix = (prefix: string): string => `${prefix}000`;
+
+export function isSequenceKey(prefix: string, key: string): boolean {
+  return key.startsWith(prefix) && /^000\d{17}$/u.test(key.slice(prefix.length));
+}
+
+/** Creates the next key of the prefix `given.Key`. */
+export function kvSequence(scope: Scope, index: number, given: DirEntry): DirEntry | Refusal {
+  const Key = nextKey(scope, index, given.Key);
+  if (Key !== undefined && isSequenceKey(given.Key, Key)) return kvSet(scope, index, { ...given, Key });
+  return new Refusal(`failed to extend sequence ${quoteGoBytes(given.Key)}, other keys occupy its numbers`);
+}
+
+/** Continues after a higher number, which comes from this transaction or was imported from another cluster. */
+function nextKey(scope: Scope, index: number, prefix: string): ByteString | undefined {
+  const keyOf = (number: bigint): ByteString => (prefix + String(number).padStart(digits, "0")) as ByteString;
+  const lowest = keyOf(BigInt(index) * numbersPerIndex);
+  const rows = kvs.scan(scope, prefix);
+  let key = `${sequencePrefix(prefix)}:`;
+  for (let skipped = 0; skipped <= skippedMax; skipped += 1) {
+    key = rows.lastBefore(key)?.Key ?? "";
+    if (key < lowest) return lowest;
+    if (isSequenceKey(prefix, key)) return keyOf(BigInt(key.slice(prefix.length)) + 1n);
+  }
+  return undefined;
+}

@@ -1,0 +1,35 @@
+/** Proconsul's KV verbs. Log command 8 must keep refusing them, as Consul does. */
+import { quoteGoBytes } from "../../lib/go/quote.ts";
+import type { TxnKVOp, TxnResult } from "../../wire/structs/txn.ts";
+import { kvAdd } from "../kv/counter.ts";
+import { kvRenew } from "../kv/renewal.ts";
+import { kvSequence } from "../kv/sequence.ts";
+import { kvs } from "../kv/tables.ts";
+import { Refusal } from "../store/refusal.ts";
+import type { Scope } from "../store/scope.ts";
+import { matchesValue } from "./compare.ts";
+import { txnKv, withoutValue } from "./kv.ts";
+import { txnResult } from "./result.ts";
+
+/** Like `txnKv`, with all verbs. */
+export function txnKvExtended(scope: Scope, index: number, op: TxnKVOp): readonly TxnResult[] | Refusal {
+  const { Verb, DirEnt } = op;
+  switch (Verb) {
+    case "add": {
+      const KV = kvAdd(scope, index, DirEnt);
+      return KV instanceof Refusal ? KV : [txnResult({ KV })];
+    }
+    case "sequence":
+    case "renew": {
+      const entry = (Verb === "renew" ? kvRenew : kvSequence)(scope, index, DirEnt);
+      return entry instanceof Refusal ? entry : withoutValue(entry);
+    }
+    case "check-exists":
+      return kvs.has(scope, DirEnt.Key) ? [] : new Refusal(`key ${quoteGoBytes(DirEnt.Key)} doesn't exist`);
+    case "check-value":
+      if (matchesValue(kvs.get(scope, DirEnt.Key), op)) return [];
+      return new Refusal(`failed value check for key ${quoteGoBytes(DirEnt.Key)}`);
+    default:
+      return txnKv(scope, index, op);
+  }
+}

@@ -1,0 +1,88 @@
+/** Lock listings, work queues and barriers. */
+import { coordinationRefusals, coordinationStatus } from "../rpc/coordination-methods.ts";
+import { list } from "../schema/collections.ts";
+import { bool } from "../schema/scalars.ts";
+import { LockState } from "../structs/coordination.ts";
+import { DirEntry } from "../structs/kv.ts";
+import { area, duration, flag, integerParameter, text } from "./operation.ts";
+import { datacenter, pages, reads } from "./parameters.ts";
+import { rpc } from "./rpc-operation.ts";
+
+const session = { ...datacenter, session: text("The caller's session.") } as const;
+
+export const coordinationApi = area(
+  "Coordination",
+  "Proconsul extensions; see [Locks](../build/locks.md) and [Counters, queues and barriers](../build/locks.md#counters-queues-and-barriers).",
+  {
+    "/v1/locks/{key}": {
+      GET: {
+        summary: "Lists the holders and waiters of a lock, or of all locks under a prefix.",
+        details: "A key that nobody holds or awaits is not listed.",
+        permissions: ["key:read"],
+        query: {
+          ...reads,
+          recurse: flag("Lists all locks with this prefix."),
+          session: text("Lists only this session, for one key."),
+          ...pages,
+        },
+        response: list(LockState),
+      },
+    },
+    "/v1/queue/claim/{key}": {
+      PUT: {
+        summary:
+          "Claims the oldest free sequence key with this prefix. Returns a list of that entry, or an empty one.",
+        details:
+          "A session that already has an item of the queue gets it again. The token must be able to write the whole prefix.",
+        permissions: ["key:write"],
+        query: {
+          ...session,
+          wait: duration("Waits this long for an item, at most `10m`. The default is not to wait."),
+        },
+        response: list(DirEntry),
+      },
+    },
+    "/v1/queue/ack/{key}": {
+      PUT: {
+        summary: "Deletes a claimed item. Returns `false` if the session does not have it.",
+        permissions: ["key:write"],
+        query: session,
+        response: bool,
+      },
+    },
+    "/v1/queue/release/{key}": {
+      PUT: {
+        summary:
+          "Returns a claimed item to its place in the queue. Returns `false` if the session does not have it.",
+        permissions: ["key:write"],
+        query: session,
+        response: bool,
+      },
+    },
+    "/v1/barrier/{key}": {
+      PUT: {
+        summary:
+          "Waits until enough sessions wait at this key. Returns `false` after a timeout, or if the session ends.",
+        permissions: ["key:write"],
+        query: {
+          ...session,
+          count: integerParameter("Number of sessions that open the barrier, at most 1,024."),
+          round: integerParameter(
+            "The round, by default 1. The key holds the last completed one, and rounds up to that stay open.",
+          ),
+          wait: duration("Maximum time to wait. The default is `5m`, and the limit is `10m`."),
+        },
+        response: bool,
+      },
+    },
+    "/v1/status/coordination": {
+      GET: rpc(coordinationStatus, {
+        summary:
+          "Returns `true` if the agent and all servers support these extensions, and otherwise status 404 or 501.",
+        query: datacenter,
+        response: bool,
+        ...coordinationRefusals,
+      }),
+    },
+  },
+);

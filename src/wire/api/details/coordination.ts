@@ -1,0 +1,29 @@
+/** Rules of lock queues, counters and extended transactions, for the API reference. */
+
+export const coordinationWriteDetails = `A write or deletion that succeeds has its log index in \`X-Proconsul-Index\`. For an
+acquisition, that is the fencing token.
+
+| Status | Cause |
+|---|---|
+| 409 | \`add\`: the value or the sum is not a 64-bit integer. \`queue\`: others use another \`limit\`, the session already uses the other mode, or the key is a barrier. |
+| 429 | 1,024 sessions already hold or await the key. |
+| 501 | A server does not support \`queue\`, \`add\`, \`sequence\` or \`renew\`. |
+
+An agent that lacks these parameters ignores them and writes the body. \`GET /v1/status/coordination\` detects it.`;
+
+export const txnDetails = `Proconsul adds these KV verbs. \`set\`, \`cas\`, \`lock\`, \`unlock\`, \`add\` and \`sequence\` also take
+a \`TTL\`, such as \`"30s"\`.
+
+| Verb | Effect |
+|---|---|
+| \`add\` | Adds the integer \`Delta\`. The result has the new value. |
+| \`sequence\` | Creates the next key with the prefix \`Key\`. The result has its name. |
+| \`renew\` | Gives a key that has a TTL the new \`TTL\`. |
+| \`check-exists\` | Fails if the key is missing. |
+| \`check-value\` | Compares the stored value with \`Value\`. \`Compare\` is \`=\` (the default) or \`!=\` for bytes, where a missing key equals nothing, or \`<\`, \`<=\`, \`>\` or \`>=\` for integers, where it is 0. |
+
+The body can also be \`{"If": [...], "Then": [...], "Else": [...]}\`, where \`If\` has only \`check-\` verbs. The response
+then has the results of one branch, and \`Succeeded\` is \`true\` for \`Then\`. Permissions and lock delays are checked for
+both branches. \`OpIndex\` and the limit on operations count through all three lists.
+
+A transaction that can write has its log index in \`X-Proconsul-Index\`, unless it is rolled back.`;
