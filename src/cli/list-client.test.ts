@@ -15,6 +15,7 @@ test.each([
   "catalog services",
   "config list -kind=service-defaults",
   "health history",
+  "activity",
   "health service web",
   "health service -format=json web",
   "intention list",

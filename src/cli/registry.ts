@@ -44,6 +44,11 @@ const commands: readonly RegistryEntry[] = [
   ...aclCommands,
   { name: "agent", synopsis: "Runs an agent", load: async () => undefined },
   {
+    name: "activity",
+    synopsis: "Lists what changed in the cluster, and who changed it",
+    load: async () => (await import("./commands/activity.ts")).activityCommand,
+  },
+  {
     name: "catalog datacenters",
     synopsis: "Lists datacenters",
     load: async () => (await import("./commands/catalog/datacenters.ts")).catalogDatacentersCommand,

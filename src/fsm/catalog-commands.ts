@@ -17,7 +17,8 @@ import { str } from "../wire/schema/scalars.ts";
 import { field, struct } from "../wire/schema/struct.ts";
 import type { StateStore } from "../state/store/store.ts";
 import {
-  DeregisterRequest,
+  deregistrationMembers,
+  type DeregisterRequest,
   registrationMembers,
   type Node,
   type RegisterRequest,
@@ -34,6 +35,8 @@ import { deleteCheck } from "../state/catalog/checks.ts";
 import { deleteService } from "../state/catalog/services.ts";
 import type { Scope } from "../state/store/scope.ts";
 import { Refusal } from "../state/store/refusal.ts";
+import { withActivity } from "../state/activity/record.ts";
+import { stampMember, type Stamped } from "../wire/structs/activity/records.ts";
 
 /**
  * A registration in the log or in a snapshot. Consul always writes `PeerName`, and so do we. Data format 1 omits an
@@ -42,8 +45,11 @@ import { Refusal } from "../state/store/refusal.ts";
 const LoggedRegistration = struct("RegisterRequest", {
   ...registrationMembers,
   PeerName: field(ptr(str), { omitEmptyWire: true }),
+  ...stampMember,
 });
-type LoggedRegistration = Infer<typeof LoggedRegistration>;
+type LoggedRegistration = Stamped<Infer<typeof LoggedRegistration>>;
+
+const LoggedDeregistration = struct("DeregisterRequest", { ...deregistrationMembers, ...stampMember });
 
 /** Switches to the rules of the registration's writer, and returns it as a request. */
 function admit(store: StateStore, logged: LoggedRegistration): RegisterRequest {
@@ -59,21 +65,23 @@ export const registerCommand: Command<LoggedRegistration, Refusal | undefined> =
   isSparse: true,
   apply: (store, index, logged) => {
     const request = admit(store, logged);
-    return register(store.peer(request.PeerName), index, request);
+    return withActivity(store, logged.Stamp, () => register(store.peer(request.PeerName), index, request));
   },
 };
 /** Removes a service, a check or, if neither is named, the node. */
-export const deregisterCommand: Command<DeregisterRequest, Refusal | undefined> = {
+export const deregisterCommand: Command<Stamped<DeregisterRequest>, Refusal | undefined> = {
   type: commandType.deregister,
-  codec: DeregisterRequest,
+  codec: LoggedDeregistration,
   isSparse: true,
-  apply: (store, index, { Node: node, ServiceID, CheckID, PeerName }) => {
+  apply: (store, index, { Node: node, ServiceID, CheckID, PeerName, Stamp }) => {
     const rows = store.peer(PeerName);
     if (ServiceID !== "" && misspelledChecks(rows, node, ServiceID).length > 0)
       return new Refusal(missingServiceText);
-    if (ServiceID !== "") deleteService(rows, index, node, ServiceID);
-    else if (CheckID !== "") deleteCheck(rows, index, node, CheckID);
-    else deleteNode(rows, index, node);
+    withActivity(store, Stamp, () => {
+      if (ServiceID !== "") deleteService(rows, index, node, ServiceID);
+      else if (CheckID !== "") deleteCheck(rows, index, node, CheckID);
+      else deleteNode(rows, index, node);
+    });
     return undefined;
   },
 };

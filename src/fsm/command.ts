@@ -39,6 +39,7 @@ export const commandType = {
   addedKindEntry: 61,
   extendedTxn: 60,
   coordination: 63,
+  leaderAnnouncement: 53,
 } as const;
 
 /** Result of a command whose type is known but whose content is not supported. It had no effect. */

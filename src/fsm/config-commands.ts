@@ -22,6 +22,7 @@ import { commandType, encodedCommand, lazyCommand, type AnyCommand } from "./com
 import { graphProblem } from "./config-graph.ts";
 import { entryChangeOf } from "./intention-changes.ts";
 import { encodeCommand, proposeEncoded, type CommandOrigin } from "./propose.ts";
+import { withActivity } from "../state/activity/record.ts";
 
 /**
  * Applies intention commands. Consul before 1.9 stored legacy intentions outside config entries, until a newer leader
@@ -70,9 +71,13 @@ function checkGraph(scope: Scope, { entry }: StoredConfigEntry, isGone: boolean)
   return problem === undefined ? undefined : new Refusal(problem);
 }
 
-/** Returns false if a check-and-set does not match. */
 function applyConfigEntry(scope: Scope, index: number, body: Uint8Array): boolean | Refusal {
   const given = new StoredConfigEntry(body);
+  return withActivity(scope, given.stamp, () => applyOperation(scope, index, given));
+}
+
+/** Returns false if a check-and-set does not match. */
+function applyOperation(scope: Scope, index: number, given: StoredConfigEntry): boolean | Refusal {
   const before = configEntries.get(scope, given.key);
   const isSeen = (before?.fields.get("ModifyIndex") ?? 0) === given.fields.get("ModifyIndex");
   switch (given.op) {

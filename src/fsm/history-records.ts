@@ -1,5 +1,5 @@
 /**
- * Snapshot records of the key and health histories.
+ * Snapshot records of the key and health histories, and of the activity log.
  *
  * Consul refuses a snapshot with an unknown record type. The histories therefore travel as unknown fields of record 29,
  * the state of chunked commands, which Consul accepts any number of times.
@@ -19,11 +19,14 @@ import {
 import { ownedValue, kvHistoryLog } from "../state/kv/tables.ts";
 import type { Scope } from "../state/store/scope.ts";
 import { healthHistoryLog } from "../state/catalog/health-history.ts";
+import { activityLog } from "../state/activity/log.ts";
+import { ActivityRecord } from "../wire/structs/activity/records.ts";
 
 /** Snapshot record 29. Consul reads its own `ChunkMap` from it and ignores these fields. */
 const ChunkingRecord = struct("ChunkingRecord", {
   KeyJournal: ptr(KeyHistoryRecord),
   HealthJournal: field(ptr(HealthHistoryRecord), { omitEmptyWire: true }),
+  Activity: field(ptr(ActivityRecord), { omitEmptyWire: true }),
 });
 type ChunkingRecord = Infer<typeof ChunkingRecord>;
 
@@ -66,7 +69,15 @@ function* healthRecords(view: Scope): Iterable<SnapshotRecord> {
     yield recordOf({ HealthJournal: { CompactAtBytes: history.compactAtBytes, Transitions } });
 }
 
-function restore(scope: Scope, { KeyJournal, HealthJournal }: ChunkingRecord): void {
+function* activityRecords(view: Scope): Iterable<SnapshotRecord> {
+  const log = activityLog.read(view);
+  if (log.bytes === 0) return;
+  const entries = log.filter(() => true);
+  for (const Entries of runsOf(entries, ({ Name }) => Name.length))
+    yield recordOf({ Activity: { CompactAtBytes: log.compactAtBytes, Entries } });
+}
+
+function restore(scope: Scope, { KeyJournal, HealthJournal, Activity }: ChunkingRecord): void {
   if (KeyJournal !== null) {
     const history = kvHistoryLog.write(scope);
     history.timeMs = KeyJournal.Time;
@@ -81,12 +92,18 @@ function restore(scope: Scope, { KeyJournal, HealthJournal }: ChunkingRecord): v
     history.compactAtBytes = HealthJournal.CompactAtBytes;
     for (const transition of HealthJournal.Transitions ?? []) history.restore(transition);
   }
+  if (Activity !== null) {
+    const log = activityLog.write(scope);
+    log.compactAtBytes = Activity.CompactAtBytes;
+    for (const entry of Activity.Entries ?? []) log.restore(entry);
+  }
 }
 
 export const historyPart: SnapshotPart = {
   *records(view) {
     yield* keyRecords(view);
     yield* healthRecords(view);
+    yield* activityRecords(view);
   },
   restore: [restoreRecord({ type: commandType.chunkingState, codec: ChunkingRecord, put: restore })],
 };

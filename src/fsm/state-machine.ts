@@ -11,6 +11,7 @@ import { preparedQueries } from "../state/queries/prepared-queries.ts";
 import { sessions } from "../state/sessions/table.ts";
 import type { StateStore } from "../state/store/store.ts";
 import { aclCommands } from "./acl-commands.ts";
+import { leaderCommand } from "./activity/leader-command.ts";
 import { autopilotCommand } from "./autopilot-commands.ts";
 import { caCommands } from "./ca-commands.ts";
 import { catalogPart, deregisterCommand, registerCommand } from "./catalog-commands.ts";
@@ -50,6 +51,7 @@ const commands: readonly AnyCommand[] = [
   autopilotCommand,
   systemMetadataCommand,
   federationCommand,
+  leaderCommand,
   ...aclCommands,
   ...caCommands,
   ...configCommands,

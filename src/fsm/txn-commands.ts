@@ -4,6 +4,7 @@ import { runBranch, txnApply, txnApplyExtended } from "../state/txn/txn.ts";
 import { TxnRequest, type TxnResponse } from "../wire/structs/txn.ts";
 import { commandType, type Command } from "./command.ts";
 import { coordinationLogUse } from "../state/coordination/log-use.ts";
+import { withActivity } from "../state/activity/record.ts";
 
 /** The response's errors identify the rejected operations. */
 function txnCommandOf(type: number, apply: typeof txnApply): Command<TxnRequest, TxnResponse> {
@@ -16,7 +17,7 @@ function txnCommandOf(type: number, apply: typeof txnApply): Command<TxnRequest,
       // The leader's own catalog transactions have no stamp.
       if (Stamp !== null || (Ops ?? []).some(({ KV }) => KV !== null)) beginStamp(store, index, Stamp);
       const { Results, Errors, Succeeded } = runBranch(store, request, (branch) =>
-        apply(store, index, branch),
+        withActivity(store, Stamp, () => apply(store, index, branch)),
       );
       endStamp(store);
       return { Results, Errors, Succeeded, Index: Errors === null ? index : 0 };

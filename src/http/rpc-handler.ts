@@ -105,8 +105,10 @@ function respond(
 function headersOf(rpc: RpcBinding, reply: Fields): Readonly<Record<string, string>> {
   const queryHeaders = rpc.reportsConsistency === true ? metaHeaders : readHeaders;
   const headers = isQuery(rpc) ? queryHeaders(reply as Fields & Parameters<typeof metaHeaders>[0]) : {};
-  for (const [name, source] of Object.entries(rpc.headers ?? {}))
-    headers[name] = typeof source === "string" ? String(reply[source]) : source(reply);
+  for (const [name, source] of Object.entries(rpc.headers ?? {})) {
+    const value = typeof source === "string" ? String(reply[source]) : source(reply);
+    if (value !== undefined) headers[name] = value;
+  }
   return headers;
 }
 

@@ -1,4 +1,5 @@
 /** Routes that any agent serves through RPCs to the servers. */
+import { activityRoutes } from "./activity/routes.ts";
 import { catalogRoutes } from "./catalog/catalog-routes.ts";
 import { coordinateRoutes } from "./catalog/coordinate-routes.ts";
 import { healthHistoryRoutes } from "./catalog/health-history-routes.ts";
@@ -32,6 +33,7 @@ export const serverRoutes: readonly Route[] = [
   ...catalogRoutes,
   ...healthRoutes,
   ...healthHistoryRoutes,
+  ...activityRoutes,
   ...coordinateRoutes,
   ...operatorRoutes,
   ...keyringRoutes,

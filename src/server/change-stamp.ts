@@ -1,4 +1,4 @@
-/** Stamps the leader's commands with the time and author that the key history records. */
+/** Stamps the leader's commands with the time and author that the key history and the activity log record. */
 import { serverTokenKey } from "./acl/local-access.ts";
 import { featureLevels } from "../wire/gossip/agent-tags.ts";
 import type { ChangeStamp } from "../wire/structs/kv.ts";
@@ -55,6 +55,15 @@ export function changeStamp(
     announceDiscard(server, caller.scope);
     return null;
   }
-  const accessor = caller.authorizer?.accessor ?? "";
-  return { Time: server.clock.wallMs(), AccessorID: accessor === serverTokenKey ? "" : accessor, Cause };
+  return stampOf(server, caller.authorizer, Cause);
+}
+
+/** Stamps a catalog or config entry command, whatever the other servers run: older ones ignore the stamp. */
+export function stampOf(
+  { clock }: Pick<ServerContext, "clock">,
+  authorizer?: Caller["authorizer"],
+  Cause = "",
+): ChangeStamp {
+  const accessor = authorizer?.accessor ?? "";
+  return { Time: clock.wallMs(), AccessorID: accessor === serverTokenKey ? "" : accessor, Cause };
 }

@@ -24,6 +24,7 @@ import {
 import type { ServerContext } from "./context.ts";
 import type { Scope } from "../state/store/scope.ts";
 import { Refusal } from "../state/store/refusal.ts";
+import type { Stamped } from "../wire/structs/activity/records.ts";
 
 interface Leader {
   readonly server: Pick<ServerContext, "consensus">;
@@ -76,7 +77,7 @@ function hasRowResult({ KV, Node, Service, Check }: TxnOp): boolean {
 /** Proposes a deregistration, after removing the checks that would block it. Rejects if a proposal fails. */
 export async function proposeDeregistration(
   { scope, server: { consensus } }: Leader,
-  request: DeregisterRequest,
+  request: Stamped<DeregisterRequest>,
 ): Promise<Refusal | undefined> {
   const blocking = request.ServiceID === "" ? [] : misspelledChecks(scope, request.Node, request.ServiceID);
   for (const { CheckID } of blocking)

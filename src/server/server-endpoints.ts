@@ -1,6 +1,7 @@
 /** The endpoints of every server. `startServer` adds those that need host resources. */
 import { type AnyEndpoint, inNamespaces } from "./context.ts";
 import { aclEndpoints } from "./acl/endpoints.ts";
+import { activityEndpoints } from "./activity/endpoints.ts";
 import { catalogEndpoints } from "./endpoints/catalog.ts";
 import { configEntryEndpoints } from "./endpoints/mesh/config-entry.ts";
 import { connectCaEndpoints } from "./endpoints/mesh/connect-ca.ts";
@@ -39,6 +40,7 @@ import { coordinationEndpoints } from "./coordination/endpoints.ts";
 export function serverEndpoints(): readonly AnyEndpoint[] {
   return [
     ...aclEndpoints,
+    ...inNamespaces(activityEndpoints),
     ...catalogEndpoints,
     ...namespaceEndpoints,
     ...configEntryEndpoints,

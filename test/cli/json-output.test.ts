@@ -48,6 +48,7 @@ const readers: Readonly<Record<string, readonly string[]>> = {
   "config read": ["-kind=service-defaults -name=web"],
   "connect ca get-config": [""],
   "health history": [""],
+  activity: [""],
   "health min-healthy": [""],
   "health service": ["web"],
   info: [""],

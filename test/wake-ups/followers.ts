@@ -166,9 +166,9 @@ export class StreamFollower implements Follower {
   async check({ server }: Copy): Promise<string | undefined> {
     const rows = new Map<string, string>();
     applyEvents(rows, await this.#read(server, {}));
-    // Transitions are only added, while the history drops old ones.
+    // Transitions and activity are only added, while the histories drop old ones.
     const retained = [...this.#rows].filter(
-      ([key]) => rows.has(key) || !this.covers.startsWith("transitions"),
+      ([key]) => rows.has(key) || !/^(?:transitions|activity)/u.test(this.covers),
     );
     const [held, fresh = ""] = [retained, [...rows]].map((all) => all.map(String).sort().join("\n"));
     if (fresh !== this.#last) this.changeCount += 1;

@@ -29,6 +29,9 @@ export const unprobed: Readonly<Record<string, string>> = {
 /** Parameters that do not select a result. */
 const neutral = new Set(Object.keys({ ...blocking, ...consistency, ...datacenter }));
 
+const distantEnd = "until=2100-01-01T00:00:00Z";
+const activityQueries = ["kind=config", `search=a&since=2020-01-01T00:00:00Z&${distantEnd}`];
+
 /** Queries for a parameter, on any route. */
 const sharedQueries: Readonly<Record<string, readonly string[]>> = {
   peer: ["peer=east"],
@@ -100,6 +103,9 @@ function dataSamples(ids: Ids): Readonly<Record<string, Sample>> {
       filter: "Node == n1",
       queries: ["service=a", "node=n1&service-id=a", "check=c1"],
     },
+    "/v1/activity": { queries: [...activityQueries, "after=99999/"] },
+    "/v1/activity/counts": { queries: [...activityQueries, "step=1s"] },
+    "/v1/health/timelines": { always: distantEnd, queries: ["nodes"] },
     "/v1/health/floors": { queries: ["service=a"] },
     "/v1/event/list": { queries: ["name=a"] },
     "/v1/operator/feature/{name}": { at: ["consul-ai"] },
@@ -196,6 +202,7 @@ export const streamTopics = {
   health: "health:a",
   checks: "checks:not-passing",
   transitions: "transitions:node/n1",
+  activity: "activity",
   catalog: "catalog",
   services: "services",
   nodes: "nodes",

@@ -9,17 +9,10 @@ import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import type { MetricLabel, Metrics } from "../../lib/metrics.ts";
 import { isAllowedMetric, keepEverything, type FilterRules } from "./filter.ts";
 import type { Measurement, MetricKind, MetricSink } from "./sink.ts";
-import { RecentValues, type Gauge, type Sample, type Summary } from "./series.ts";
+import { intervalMs, RecentValues, type Gauge, type Interval, type Sample, type Summary } from "./series.ts";
 import { prometheusText } from "./prometheus-text.ts";
-
-const intervalMs = 10_000;
-
-interface Interval {
-  readonly startMs: number;
-  readonly gauges: Map<string, Gauge>;
-  readonly counters: Map<string, Sample>;
-  readonly samples: Map<string, Sample>;
-}
+import { MetricsRing } from "./history.ts";
+import type { MetricsHistory } from "../../wire/api/responses.ts";
 
 /** The series that a name last went to. Hot paths report the same labels each time, and so skip the lookups. */
 interface LastSeries<Total extends Sample> {
@@ -63,6 +56,7 @@ export class MetricsRegistry implements Metrics {
   >;
   #current: Interval;
   #previous: Interval | undefined;
+  readonly #history = new MetricsRing();
   readonly #totals = { counters: new Map<string, Sample>(), samples: new Map<string, Summary>() };
   readonly #declared = new Map<string, Sample>();
   readonly #lastCounters = new Map<string, LastSeries<Sample>>();
@@ -174,6 +168,11 @@ export class MetricsRegistry implements Metrics {
     return prometheusText({ gauges: shown(gauges), counters, summaries: shown(this.#totals.samples) }, nowMs);
   }
 
+  /** Returns the complete intervals of the last hour. */
+  history(): MetricsHistory {
+    return this.#history.read(this.#at(this.#clock.wallMs()).startMs);
+  }
+
   /** Milliseconds until the running interval ends. */
   untilNextMs(): number {
     const nowMs = this.#clock.wallMs();
@@ -276,6 +275,7 @@ export class MetricsRegistry implements Metrics {
     if (nowMs >= this.#current.startMs && nowMs < this.#current.startMs + intervalMs) return this.#current;
     this.#generation += 1;
     this.#previous = this.#current;
+    this.#history.add(this.#previous, (kind, name) => this.#fullName(kind, name));
     // Gauges stay until they are set again.
     this.#current = {
       ...emptyInterval(this.#intervalStart()),

@@ -51,3 +51,12 @@ export interface Gauge {
   value: number;
   updatedMs: number;
 }
+
+export const intervalMs = 10_000;
+
+export interface Interval {
+  readonly startMs: number;
+  readonly gauges: Map<string, Gauge>;
+  readonly counters: Map<string, Sample>;
+  readonly samples: Map<string, Sample>;
+}

@@ -15,6 +15,7 @@ import { jsonResponse } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
 import { HttpError, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
 import { whileAllowed } from "../while-allowed.ts";
+import { MetricsHistory } from "../../wire/api/responses.ts";
 
 const goZeroTime = "0001-01-01T00:00:00Z";
 const logLevels: readonly string[] = ["TRACE", "DEBUG", "INFO", "WARN", "ERR", "ERROR"];
@@ -47,6 +48,9 @@ export function agentInfoRoutes(agent: Agent, compile: FilterCompiler | undefine
         "/v1/agent/host": { GET: (request) => jsonResponse(request, JSON.stringify(agent.host.hostInfo())) },
         "/v1/agent/members": { GET: (request) => members(agent, request, compile) },
         "/v1/agent/metrics": { GET: (request) => metrics(agent, request) },
+        "/v1/agent/metrics/history": {
+          GET: (request) => jsonResponse(request, MetricsHistory.json(agent.registry.history())),
+        },
         "/v1/agent/metrics/stream": {
           GET: (request) => stream(whileAllowed(agent, request, (signal) => metricLines(agent, signal))),
         },

@@ -321,7 +321,7 @@ describe("GET /v1/stream", () => {
       text: [
         'Unknown topic "node": want kv:PREFIX, folder:PREFIX, key:NAME, health:SERVICE,',
         "checks:any|passing|warning|critical|not-passing, transitions[:service/NAME|:node/NAME],",
-        "catalog, services, nodes, sessions, locks, config or events",
+        "catalog, services, nodes, sessions, locks, config, activity or events",
       ].join(" "),
     },
   ])("$search is refused", async ({ search, status, text }) => {

@@ -56,6 +56,16 @@ export function parseGoDurationMs(text: string): number {
   return Number(parseGoDuration(text)) / 1e6;
 }
 
+/** Like `parseGoDurationMs`, but returns `undefined` for an invalid text. */
+export function tryParseGoDurationMs(text: string): number | undefined {
+  try {
+    return parseGoDurationMs(text);
+  } catch (error) {
+    if (error instanceof DecodeError) return undefined;
+    throw error;
+  }
+}
+
 function withFraction(ns: bigint, perUnit: bigint): string {
   const matched = ns / perUnit;
   const digits = String(perUnit).length - 1;

@@ -45,6 +45,7 @@ import { ownMember } from "../gossip/own-member.ts";
 import { withWriteGate } from "../../wire/rpc/additions.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
 import { newRequestState } from "../../server/request-state.ts";
+import { announceLeadership } from "../../server/activity/announce.ts";
 
 export interface RunningServer {
   readonly server: Server;
@@ -102,7 +103,10 @@ export async function startServer(deps: ServerDeps): Promise<RunningServer> {
     pool,
     coordinates,
     ...accessible,
-    prepareToLead: (cause) => ensureHistoryId(context, cause).then(() => access.start()),
+    prepareToLead: (cause) => {
+      announceLeadership(context, cause);
+      return ensureHistoryId(context, cause).then(() => access.start());
+    },
     ...(remoteDatacenter === undefined ? {} : { remoteDatacenter }),
     ...(authority === undefined ? {} : { authority }),
     ...(peering === undefined ? {} : { peering }),

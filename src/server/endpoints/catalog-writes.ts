@@ -8,6 +8,7 @@ import { endpoint, type AnyEndpoint } from "../context.ts";
 import { proposeDeregistration, storeUncompared } from "../exact-writes.ts";
 import { refusePlainLease } from "../leases/plain-writes.ts";
 import { checkServicesOfChecks, completeRegistration, stamped } from "../registration.ts";
+import { stampOf } from "../change-stamp.ts";
 
 const register = endpoint({
   method: methods.catalogRegister,
@@ -16,7 +17,10 @@ const register = endpoint({
     checkServicesOfChecks(scope, body);
     if (!authorizer.isUnlimited) authorizeRegistration(scope, authorizer, body);
     for (const check of body.Checks ?? []) if (check !== null) refusePlainLease(scope, check);
-    const refusal = await propose(server.consensus, registerCommand, body);
+    const refusal = await propose(server.consensus, registerCommand, {
+      ...body,
+      Stamp: stampOf(server, authorizer),
+    });
     if (refusal !== undefined) throw new RpcError(refusal.text);
     await storeUncompared({ server, scope }, body);
     return {};
@@ -31,6 +35,7 @@ const deregister = endpoint({
     authorizeDeregistration(scope, authorizer, request);
     const body = {
       ...request,
+      Stamp: stampOf(server, authorizer),
       Datacenter: request.Datacenter === "" ? server.settings.datacenter : request.Datacenter,
     };
     const refusal = await proposeDeregistration({ server, scope }, body);

@@ -27,6 +27,7 @@ import {
 } from "./members.ts";
 import { getCheck, getNode, getService, nodes } from "../../state/catalog/tables.ts";
 import type { Scope } from "../../state/store/scope.ts";
+import { stampOf } from "../change-stamp.ts";
 
 /** Members reconciled concurrently. */
 const parallelMax = 64;
@@ -160,6 +161,7 @@ export class Reconciler {
 
   async #do(member: string, action: MemberAction): Promise<void> {
     const { autopilot, log } = this.#deps;
+    const Stamp = stampOf(this.#deps);
     switch (action.kind) {
       case "joinServer":
         await this.#admit(action.id);
@@ -168,14 +170,14 @@ export class Reconciler {
         return autopilot.removeServer(action.id);
       case "register": {
         log.info(action.because, { member });
-        const request = stamped(action.request, this.#deps.clock.wallMs());
+        const request = { ...stamped(action.request, Stamp.Time), Stamp };
         const refusal = await propose(this.#deps.consensus, registerCommand, request);
         if (refusal !== undefined) throw new RpcError(refusal.text);
         return;
       }
       case "deregister":
         log.info("deregistering member", { member, reason: action.because });
-        await propose(this.#deps.consensus, deregisterCommand, action.request);
+        await propose(this.#deps.consensus, deregisterCommand, { ...action.request, Stamp });
         return;
       case "report":
         log[action.level](action.text, { member });

@@ -28,6 +28,7 @@ import {
 } from "./catalog-ops.ts";
 import type { LeaseRows } from "./definition.ts";
 import { Renewals } from "./renewals.ts";
+import { changeStamp } from "../change-stamp.ts";
 
 const leasesMax = 50_000;
 /** A transaction is planned again if another writer changed one of its rows. */
@@ -60,7 +61,7 @@ export class LeaseStore {
         if (this.renewals.size >= leasesMax && !this.renewals.has(lease))
           throw new RpcError(`${leaseLimitText}: a datacenter holds at most ${leasesMax}`);
         return ops;
-      });
+      }, authorizer);
       this.renewals.record(lease, clock.monotonicMs());
       return lease;
     });
@@ -96,7 +97,7 @@ export class LeaseStore {
   revoke(name: LeaseName, authorizer: Authorizer): Promise<boolean> {
     return this.#inOrder(name.Node, async () => {
       const lease = this.#find(name, authorizer);
-      if (lease !== undefined) await this.#remove(lease);
+      if (lease !== undefined) await this.#remove(lease, authorizer);
       return lease !== undefined;
     });
   }
@@ -130,9 +131,12 @@ export class LeaseStore {
     return this.#inOrder(node, () => this.#write(() => emptyNodeOps(this.#server.store, node)));
   }
 
-  async #remove(lease: HealthCheck): Promise<void> {
+  async #remove(lease: HealthCheck, authorizer?: Authorizer): Promise<void> {
     const { store } = this.#server;
-    await this.#write(() => (findLease(store, lease.Node, lease.ServiceID) ? removalOps(store, lease) : []));
+    await this.#write(
+      () => (findLease(store, lease.Node, lease.ServiceID) ? removalOps(store, lease) : []),
+      authorizer,
+    );
     this.renewals.forget(lease);
     await this.#write(() => emptyNodeOps(store, lease.Node));
   }
@@ -144,14 +148,15 @@ export class LeaseStore {
     return lease;
   }
 
-  async #write(plan: () => readonly TxnOp[]): Promise<void> {
-    const { settings, clock } = this.#server;
+  async #write(plan: () => readonly TxnOp[], authorizer?: Authorizer): Promise<void> {
+    const { settings, clock, store: scope } = this.#server;
     for (let attempt = 1; ; attempt += 1) {
       const Ops = plan().map((op) => stamped(op, clock.wallMs()));
       if (Ops.length === 0) return;
+      const Stamp = changeStamp(this.#server, { scope, ...(authorizer && { authorizer }) });
       const { Errors } = await proposeTxn(
-        { server: this.#server, scope: this.#server.store },
-        TxnRequest.make({ Datacenter: settings.datacenter, Ops }),
+        { server: this.#server, scope },
+        TxnRequest.make({ Datacenter: settings.datacenter, Ops, Stamp }),
       );
       const [error] = Errors ?? [];
       if (error === undefined) return;

@@ -15,6 +15,7 @@ import type { Scope } from "../store/scope.ts";
 import { nodeChecksIndex } from "../store/shared-rows.ts";
 import { keySeparator, Table, type Change } from "../store/table.ts";
 import { topic, type WatchTopic, topicAt } from "../store/watch.ts";
+import { recordRowChange } from "../activity/record.ts";
 
 /** Error messages that clients match on. */
 export const missingNodeText = "Missing node registration";
@@ -63,7 +64,9 @@ export const nodes: Table<Node, "byId"> = new Table({
   key: ({ Node }) => foldName(Node),
   groups: { byId: ({ ID }) => (ID === "" ? undefined : foldName(ID)) },
   logged: ({ key, before, after }) => ({ table: "nodes", key, before, after }),
-  onChange: (scope, { key, index }) => {
+  onChange: (scope, change) => {
+    const { key, index } = change;
+    recordRowChange(scope, change, ({ Node }) => ({ Kind: "node", Name: Node, Node }));
     for (const tenant of [scope, ...tenantsOf(scope, key)]) {
       for (const { row } of services.ownedBy(tenant, key)) {
         touchService(tenant, index, row);
@@ -86,7 +89,16 @@ export const services: Table<ServiceRow, "byName" | "byTarget"> = new Table({
     },
   },
   logged: ({ key, before, after }) => ({ table: "services", key, before: before?.row, after: after?.row }),
-  onChange: onServiceChange,
+  onChange: (scope, change) => {
+    const { key, index, before, after } = change;
+    onServiceChange(scope, change);
+    recordRowChange(scope, { index, before: before?.row, after: after?.row }, ({ Service, ID }) => ({
+      Kind: "service",
+      Name: Service,
+      ServiceID: ID,
+      Node: getNode(scope, nodeOfRowKey(key))?.Node ?? nodeOfRowKey(key),
+    }));
+  },
 });
 
 /** In `byService`, the checks of a node itself have the service ID "". */

@@ -22,6 +22,8 @@ import type { Scope } from "../store/scope.ts";
 import { kvs } from "../kv/tables.ts";
 import { sessions } from "../sessions/table.ts";
 import { configEntries } from "../mesh/config-entries.ts";
+import { activityKinds } from "../../domain/activity-kinds.ts";
+import { activityOf, cursorOf } from "../activity/events.ts";
 
 export { watchTopic, type Topic, type TopicEvent, type TopicRow } from "./change-topics.ts";
 
@@ -46,6 +48,8 @@ export function topicRows(scope: Scope, topic: Topic): TopicRow[] {
         .map((row) => checkRow(row, row));
     case "transitions":
       return transitionsOf(scope, topic).map((row) => transitionRow(topic, row));
+    case "activity":
+      return activityEvents(scope).map(({ changed }) => changed);
     case "catalog":
       return [
         ...nodes.all(scope).map((row) => nodeRow(row.Node, row)),
@@ -107,6 +111,7 @@ function topicEvents(
   if (topic.kind === "nodes") return nodeStateEvents(scope, commits);
   if (topic.kind === "folder") return folderEvents(scope, commits, topic.prefix);
   if (topic.kind === "locks") return lockEvents(scope, commits);
+  if (topic.kind === "activity") return activityEvents(scope, commits[0]?.index ?? Infinity);
   if (topic.kind === "transitions") {
     const recent = transitionsSince(scope, topic, commits[0]?.index ?? Infinity);
     return recent.map((row) => ({ index: row.Index, changed: transitionRow(topic, row) }));
@@ -140,7 +145,10 @@ export function respelledNodes(scope: Scope, commits: readonly Commit[]): readon
 }
 
 function rowOfTopic(
-  topic: Exclude<Topic, { kind: "health" | "services" | "nodes" | "folder" | "locks" | "transitions" }>,
+  topic: Exclude<
+    Topic,
+    { kind: "health" | "services" | "nodes" | "folder" | "locks" | "transitions" | "activity" }
+  >,
   change: RowChange,
   nameOf: NameOf,
 ): TopicRow | undefined {
@@ -166,12 +174,20 @@ function rowOfTopic(
     }
     case "checks":
       return topic.kind === "checks" ? checkOfState(topic.state, change) : undefined;
+    case "leaders":
+      return undefined;
     case "configEntries": {
       const named = change.after ?? change.before;
       if (topic.kind !== "config" || named === undefined) return undefined;
       return { kind: "config-entry", key, row: change.after, named };
     }
   }
+}
+
+function activityEvents(scope: Scope, fromIndex?: number): TopicEvent[] {
+  return activityOf(scope, { kinds: activityKinds, fromIndex })
+    .sort((a, b) => a.Index - b.Index)
+    .map((row) => ({ index: row.Index, changed: { kind: "activity", key: cursorOf(row), row } }));
 }
 
 function transitionRow({ service }: TransitionQuery, row: HealthTransition): TopicRow {

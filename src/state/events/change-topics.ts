@@ -14,6 +14,8 @@ import { kvs } from "../kv/tables.ts";
 import { sessions } from "../sessions/table.ts";
 import { configEntries } from "../mesh/config-entries.ts";
 import { StoredConfigEntry } from "../../wire/structs/config/stored-entry.ts";
+import { activityKinds } from "../../domain/activity-kinds.ts";
+import { watchActivity, type Activity } from "../activity/events.ts";
 
 /** Pseudo-state that matches all checks that are not passing. */
 export const notPassing = "not-passing";
@@ -31,6 +33,8 @@ export type Topic =
   | { readonly kind: "checks"; readonly state: string }
   /** Status changes of checks; rows are only ever added. */
   | ({ readonly kind: "transitions" } & TransitionQuery)
+  /** Events of the activity timeline; rows are only ever added. */
+  | { readonly kind: "activity" }
   | { readonly kind: "catalog" }
   | { readonly kind: "services" }
   | { readonly kind: "nodes" }
@@ -84,6 +88,7 @@ export type TopicRow =
       readonly service: string;
       readonly row: HealthTransition;
     }
+  | { readonly kind: "activity"; readonly key: string; readonly row: Activity }
   /** Input of a service summary: its instances and those of its proxies. */
   | {
       readonly kind: "service-state";
@@ -110,10 +115,13 @@ export interface TopicEvent {
 export function watchTopic(scope: Scope, topic: Topic): void {
   if (topic.kind === "kv" || topic.kind === "folder") scope.dependOnPrefix(topic.prefix);
   else if (topic.kind === "key") scope.dependOnKey(topic.key);
+  else if (topic.kind === "activity") watchActivity(scope, activityKinds);
   else for (const covering of watchTopicsOf(topic)) scope.dependOn(covering);
 }
 
-function watchTopicsOf(topic: Exclude<Topic, { kind: "kv" | "folder" | "key" }>): readonly WatchTopic[] {
+function watchTopicsOf(
+  topic: Exclude<Topic, { kind: "kv" | "folder" | "key" | "activity" }>,
+): readonly WatchTopic[] {
   switch (topic.kind) {
     case "locks":
       return [kvs.indexTopic("bySession")];

@@ -83,6 +83,7 @@ function touchedServices(scope: Scope, change: RowChange): readonly NodeService[
     case "kvs":
     case "sessions":
     case "configEntries":
+    case "leaders":
       return [];
   }
 }
@@ -133,6 +134,7 @@ function touchesNode(change: RowChange): boolean {
     case "kvs":
     case "sessions":
     case "configEntries":
+    case "leaders":
       return false;
   }
 }

@@ -18,6 +18,7 @@ import { foldName } from "../store/fold-name.ts";
 import type { Scope } from "../store/scope.ts";
 import { Table } from "../store/table.ts";
 import { gatewayKind, storeConfigLink, type ConfigLink } from "./virtual-ips.ts";
+import { recordConfigChange } from "../activity/record.ts";
 
 type EntryOf<K extends ConfigKind> = Extract<ConfigEntry, { readonly Kind: K }>;
 
@@ -27,7 +28,10 @@ export const configEntries = new Table<StoredConfigEntry, "byTarget">({
   key: ({ key }) => key,
   groups: { byTarget: targetsOf },
   logged: ({ key, before, after }) => ({ table: "configEntries", key, before, after }),
-  onChange: (scope, { index, after }) => after && storeConfigLink(scope, index, configLinkOf(after)),
+  onChange: (scope, change) => {
+    if (change.after !== undefined) storeConfigLink(scope, change.index, configLinkOf(change.after));
+    recordConfigChange(scope, change);
+  },
   record: { type: 22, codec: storedEntryCodec },
 });
 

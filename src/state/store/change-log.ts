@@ -17,6 +17,7 @@ import type { DirEntry } from "../../wire/structs/kv.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
 import type { StoredConfigEntry } from "../../wire/structs/config/stored-entry.ts";
 import type { Session } from "../../wire/structs/session.ts";
+import type { ActivityEntry } from "../../wire/structs/activity/records.ts";
 
 /** Row types of the logged tables. */
 export interface ChangedRows {
@@ -26,6 +27,7 @@ export interface ChangedRows {
   readonly services: NodeService;
   readonly checks: HealthCheck;
   readonly configEntries: StoredConfigEntry;
+  readonly leaders: ActivityEntry;
 }
 type ChangedTable = keyof ChangedRows;
 

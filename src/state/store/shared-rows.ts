@@ -23,7 +23,7 @@ export function commitsIn(namespace: string, commits: readonly Commit[]): readon
 }
 
 function sharedChange(change: RowChange): RowChange | [] {
-  if (change.table === "nodes") return change;
+  if (change.table === "nodes" || change.table === "leaders") return change;
   if (change.table !== "checks") return [];
   const [before, after] = [ofNode(change.before), ofNode(change.after)];
   return before === after ? [] : { ...change, key: change.key + sharedCheckSuffix, before, after };

@@ -23,6 +23,7 @@ import {
 import {
   AgentHost,
   AgentMetrics,
+  MetricsHistory,
   AgentSelf,
   AgentServiceHealth,
   AgentVersion,
@@ -81,6 +82,13 @@ export const agentApi = area("Agent", "Status and control of the agent that rece
         ),
       },
       response: AgentMetrics,
+    },
+  },
+  "/v1/agent/metrics/history": {
+    GET: {
+      summary: "Returns the last hour of the main metrics, from the agent's memory. A Proconsul extension.",
+      permissions: ["agent:read"],
+      response: MetricsHistory,
     },
   },
   "/v1/agent/metrics/stream": {
@@ -322,7 +330,7 @@ export const streamApi = area("Change stream", "A Proconsul extension.", {
       query: {
         topic: texts(
           "`kv:PREFIX`, `folder:PREFIX`, `key:NAME`, `health:SERVICE`, `checks:STATE`, `services`, `nodes`, " +
-            "`catalog`, `sessions`, `locks`, `config`, `transitions`, `events` or `events:NAME`.",
+            "`catalog`, `sessions`, `locks`, `config`, `transitions`, `activity`, `events` or `events:NAME`.",
         ),
         index: text("Resumes after the event with this ID, like the `Last-Event-ID` header."),
         changes: flag("Sends only changes and never a snapshot, even after a long disconnection."),

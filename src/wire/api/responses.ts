@@ -5,12 +5,14 @@
 import { AgentService } from "../definitions/agent-service.ts";
 import { ApiHealthCheck } from "../definitions/agent-check.ts";
 import { any, list, map, ptr } from "../schema/collections.ts";
-import { bool, float64, int, str } from "../schema/scalars.ts";
+import { bool, durationText, float64, int, str } from "../schema/scalars.ts";
 import { field, sparse, struct } from "../schema/struct.ts";
 import { Member } from "../structs/gossip.ts";
 import { CoordinatePoint } from "../structs/operator.ts";
 import { ServiceUsage } from "../structs/operator-state.ts";
 import { TxnError, TxnResult } from "../structs/txn.ts";
+import type { Infer } from "../schema/codec.ts";
+import { instantMs } from "../schema/time.ts";
 
 const AgentSelfConfig = struct("AgentSelfConfig", {
   Datacenter: str,
@@ -73,6 +75,13 @@ export const AgentMetrics = struct("AgentMetrics", {
   Counters: list(MetricSample),
   Samples: list(MetricSample),
 });
+
+export const MetricsHistory = struct("MetricsHistory", {
+  Start: instantMs,
+  Interval: durationText,
+  Series: map(list(ptr(float64))),
+});
+export type MetricsHistory = Infer<typeof MetricsHistory>;
 
 export const AgentServiceHealth = struct("AgentServiceHealth", {
   AggregatedStatus: str,

@@ -17,7 +17,9 @@ export interface Outputs<Q, R> {
   /** Adds `X-Consul-Effective-Consistency` to the query headers. */
   readonly reportsConsistency?: true;
   /** Response headers, from fields of the reply. */
-  readonly headers?: Readonly<Record<string, FieldOf<R, string | number> | ((reply: R) => string)>>;
+  readonly headers?: Readonly<
+    Record<string, FieldOf<R, string | number> | ((reply: R) => string | undefined)>
+  >;
   /** Statuses of the server's errors, by the start of their message. */
   readonly errors?: Readonly<Record<string, number>>;
   /** Errors that contain `text` become a 404, with `message` in place of their own. */
@@ -38,5 +40,5 @@ export interface RpcBinding extends Omit<Outputs<Fields, Fields>, "headers"> {
   readonly request?: Readonly<Record<string, string | ((path: PathVariables) => unknown)>>;
   readonly missing?: string;
   readonly reply?: string | ((reply: Fields, request: Fields) => unknown);
-  readonly headers?: Readonly<Record<string, string | ((reply: Fields) => string)>>;
+  readonly headers?: Readonly<Record<string, string | ((reply: Fields) => string | undefined)>>;
 }

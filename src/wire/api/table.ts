@@ -12,6 +12,7 @@ import {
   streamApi,
 } from "./agent.ts";
 import { aclExplainApi, aclRecordApi } from "./acl-explain.ts";
+import { activityApi } from "./activity.ts";
 import { catalogApi, explainApi, healthApi, uiApi, uiMetricsApi } from "./catalog.ts";
 import { agentCaApi, caApi } from "./connect-ca.ts";
 import { coordinateApi, keyringApi, operatorApi, snapshotApi, statusApi } from "./cluster.ts";
@@ -58,6 +59,7 @@ const table = [
   catalogApi,
   healthApi,
   healthHistoryApi,
+  activityApi,
   explainApi,
   aclExplainApi,
   aclRecordApi,

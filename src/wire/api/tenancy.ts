@@ -6,6 +6,7 @@ export type Tenancy = "namespace" | "cluster";
 
 const pathStarts: Readonly<Record<Tenancy, readonly PathStart[]>> = {
   namespace: [
+    "/v1/activity",
     "/v1/barrier/",
     "/v1/catalog/",
     "/v1/health/",

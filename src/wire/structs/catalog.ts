@@ -86,14 +86,15 @@ export const RegisterRequest = struct("RegisterRequest", registrationMembers);
 export type RegisterRequest = Infer<typeof RegisterRequest>;
 
 /** Argument of Catalog.Deregister and body of log command 1. */
-export const DeregisterRequest = struct("DeregisterRequest", {
+export const deregistrationMembers = {
   Datacenter: str,
   Node: str,
   ServiceID: str,
   CheckID: str,
   ...peerName,
   Token: field(str, { json: null }),
-});
+} as const;
+export const DeregisterRequest = struct("DeregisterRequest", deregistrationMembers);
 export type DeregisterRequest = Infer<typeof DeregisterRequest>;
 
 /** A service instance with its node, and the checks of both. */

@@ -16,6 +16,7 @@ const pair = ["source", "destination"];
 /** Required query parameters by route. */
 export const requiredParameters: Readonly<Record<string, readonly string[]>> = {
   "PUT /v1/kv-history/revert": ["key", "version"],
+  "GET /v1/health/timelines": ["until"],
   "GET /v1/connect/intentions/exact": pair,
   "PUT /v1/connect/intentions/exact": pair,
   "DELETE /v1/connect/intentions/exact": pair,

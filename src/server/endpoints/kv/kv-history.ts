@@ -6,7 +6,7 @@ import { propose } from "../../../fsm/propose.ts";
 import { systemMetadataCommand } from "../../../fsm/system-commands.ts";
 import type { ByteString } from "../../../lib/bytes/byte-string.ts";
 import { quoteGoBytes } from "../../../lib/go/quote.ts";
-import { aclTokens } from "../../../state/acl/tables.ts";
+import { authorOf } from "../../../state/acl/author.ts";
 import { historyLimitsKey, historyLimitsProblem } from "../../../state/kv/history-limits.ts";
 import { kvHistoryTable, readKeyHistory } from "../../../state/kv/history.ts";
 import { kvDeletedKeys, kvVersions } from "../../../state/kv/versions.ts";
@@ -48,10 +48,8 @@ function recordingOf({ server, scope }: ScopedContext, key: string): string {
   return kvHistoryLog.read(scope).limits.ruleOf(key).MaxVersions === 0 ? "off" : "on";
 }
 
-/** Names the token that made a change. A reader of the key learns nothing else about that token. */
 function withAuthor<Change extends { readonly AccessorID: string }>(scope: Scope, change: Change): Change {
-  const token = change.AccessorID === "" ? undefined : aclTokens.get(scope, change.AccessorID);
-  return token === undefined ? change : { ...change, Author: token.Name || token.Description };
+  return { ...change, Author: authorOf(scope, change.AccessorID) };
 }
 
 async function versions(

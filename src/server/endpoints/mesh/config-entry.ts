@@ -41,6 +41,7 @@ import { envoyProblem } from "../../../mesh/envoy-rules/entry.ts";
 import { rowFilter } from "../filter.ts";
 import { proposeConfigEntry } from "../../../fsm/config-commands.ts";
 import type { Scope } from "../../../state/store/scope.ts";
+import { stampOf } from "../../change-stamp.ts";
 
 function knownKind(kind: string): ConfigKind {
   if (!isConfigKind(kind)) throw new RpcError(`invalid config entry kind: ${kind}`);
@@ -98,7 +99,8 @@ const apply = endpoint({
     refuseIfConsulPanics({ server, scope: caller.scope }, Entry);
     refuseUnenforceable(server, Entry, before);
     const Op = request.Op === "upsert-cas" ? request.Op : "upsert";
-    const done = await proposeConfigEntry(server.consensus, { ...request, Entry, Op, Token: "" });
+    const Stamp = stampOf(server, caller.authorizer);
+    const done = await proposeConfigEntry(server.consensus, { ...request, Entry, Op, Token: "", Stamp });
     server.metrics.timer("config_entry.apply", server.clock.monotonicMs() - startMs);
     return done;
   },
@@ -118,7 +120,8 @@ const remove = endpoint({
     if (before === undefined) return { Deleted: true };
     const isCas = request.Op === "delete-cas";
     const Op = isCas ? request.Op : "delete";
-    const done = await proposeConfigEntry(server.consensus, { ...request, Entry, Op, Token: "" });
+    const Stamp = stampOf(server, caller.authorizer);
+    const done = await proposeConfigEntry(server.consensus, { ...request, Entry, Op, Token: "", Stamp });
     server.metrics.timer("config_entry.delete", server.clock.monotonicMs() - startMs);
     return { Deleted: done || !isCas };
   },

@@ -15,6 +15,7 @@ import { intentionById } from "../../config/intention-reads.ts";
 import { endpoint, type ServerContext, type ScopedContext } from "../../context.ts";
 import { proposeConfigEntry } from "../../../fsm/config-commands.ts";
 import type { Scope } from "../../../state/store/scope.ts";
+import { stampOf } from "../../change-stamp.ts";
 
 /** Maximum check-and-set attempts under contention. */
 const triesMax = 50;
@@ -183,7 +184,8 @@ async function write(
     const isGone = entry === undefined;
     const Entry = { ...((entry ?? before) as ServiceIntentions), ModifyIndex: before?.ModifyIndex ?? 0 };
     const Op = isGone ? "delete-cas" : "upsert-cas";
-    if (await proposeConfigEntry(consensus, { Datacenter: settings.datacenter, Entry, Op, Token: "" }))
+    const Stamp = stampOf(server, authorizer);
+    if (await proposeConfigEntry(consensus, { Datacenter: settings.datacenter, Entry, Op, Token: "", Stamp }))
       return;
   }
   throw new RpcError(`the intentions of ${name} are being modified concurrently: try again`);

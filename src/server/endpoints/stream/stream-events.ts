@@ -17,6 +17,7 @@ import type { NamedTopic } from "./stream-topics.ts";
 import type { Scope } from "../../../state/store/scope.ts";
 import { isReplaced } from "../../../state/kv/history.ts";
 import { kvHistoryLog } from "../../../state/kv/tables.ts";
+import { kvHistoryTable } from "../../../state/kv/history.ts";
 
 /** Rows filtered and characters rendered before yielding to the event loop. */
 const rowsInOneGo = 500;
@@ -93,8 +94,12 @@ export class EventCache {
   }
 }
 
-function keyOf({ namespace }: Scope, topics: readonly NamedTopic[]): string {
-  return `${namespace}/` + topics.map(({ text }) => `${text.length} ${text}`).join("");
+/** A purge of the key history changes the activity without a commit. */
+function keyOf(scope: Scope, topics: readonly NamedTopic[]): string {
+  return (
+    `${scope.namespace} ${scope.maxIndex(kvHistoryTable)}/` +
+    topics.map(({ text }) => `${text.length} ${text}`).join("")
+  );
 }
 
 export interface Subscription {
@@ -144,7 +149,7 @@ function indexOf({ kind, row }: TopicRow): number {
   if (kind === "instance") return row.Service?.ModifyIndex ?? 0;
   if (kind === "service-state") return Math.max(...row.map(({ Service }) => Service?.ModifyIndex ?? 0));
   if (kind === "node-state") return Math.max(0, ...(row.Checks ?? []).map(({ ModifyIndex }) => ModifyIndex));
-  return kind === "transition" ? row.Index : row.ModifyIndex;
+  return kind === "transition" || kind === "activity" ? row.Index : row.ModifyIndex;
 }
 
 export interface Resumption extends Subscription {

@@ -19,6 +19,8 @@ import { serviceState } from "../../../wire/summaries/services.ts";
 import { mayRead } from "../../config/entry-authorization.ts";
 import { AclFilter } from "../../acl-filter.ts";
 import { mayReadInstance, mayReadTransition, visibleNode } from "../visible-rows.ts";
+import { ActivityEvent } from "../../../wire/structs/activity/reads.ts";
+import { mayReadActivity } from "../../activity/visibility.ts";
 
 interface About {
   /** The topic as its subscriber wrote it. */
@@ -100,6 +102,8 @@ function rowJson(changed: TopicRow): string | undefined {
       return TimedHealthCheck.json(withTags(changed.row));
     case "transition":
       return HealthTransition.json(changed.row);
+    case "activity":
+      return ActivityEvent.json(changed.row);
     case "service-state":
       return ServiceState.json(serviceState(changed.key, changed.row));
     case "node-state":
@@ -136,6 +140,8 @@ function visibleRow(authorizer: Authorizer, changed: TopicRow): TopicRow | undef
     }
     case "transition":
       return mayReadTransition(authorizer, changed.row, changed.service) ? changed : undefined;
+    case "activity":
+      return mayReadActivity(authorizer, changed.row) ? changed : undefined;
     case "service-state": {
       const { row } = changed;
       if (row === undefined) return authorizer.may("service:read", changed.key) ? changed : undefined;

@@ -13,7 +13,7 @@ const topicsMax = 256;
 const overlapMax = 8;
 
 /** Topics without an argument. */
-const words = ["catalog", "services", "nodes", "sessions", "locks", "config"] as const;
+const words = ["catalog", "services", "nodes", "sessions", "locks", "config", "activity"] as const;
 
 /** Valid arguments of `checks:`. */
 const checkStates = ["any", "passing", "warning", "critical", "not-passing"];
@@ -69,7 +69,11 @@ const neededPermissions: Readonly<Record<Topic["kind"], Permission | undefined>>
   nodes: "node:read",
   sessions: "session:read",
   config: undefined,
+  activity: undefined,
 };
+
+/** A caller with none of these does not make the server scan its histories. */
+const activityPermissions = ["key:read", "node:read", "service:read", "mesh:read"] as const;
 
 /** Returns the topics that may have readable rows. Throws `PermissionDeniedError` if a prefix may not be listed. */
 export function authorizeTopics(
@@ -79,6 +83,7 @@ export function authorizeTopics(
   if (authorizer.isUnlimited) return topics;
   return topics.filter(({ topic }) => {
     if ("prefix" in topic) requirePermission(authorizer, "key:list", topic.prefix);
+    if (topic.kind === "activity") return activityPermissions.some((one) => authorizer.maySome(one));
     const permission = neededPermissions[topic.kind];
     return permission === undefined || authorizer.maySome(permission);
   });

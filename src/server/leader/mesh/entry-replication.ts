@@ -15,6 +15,7 @@ import { runReplicationLoop, type Round } from "../replication-loop.ts";
 import { byKey, directSteps, planDetours, takeAll, type Entries, type TakeStep } from "./entry-plan.ts";
 import { LeaderRoutine } from "../leader-routine.ts";
 import { proposeConfigEntry } from "../../../fsm/config-commands.ts";
+import { stampOf } from "../../change-stamp.ts";
 
 export interface EntryReplicationDeps {
   readonly context: Pick<
@@ -77,7 +78,8 @@ async function converge(
 ): Promise<void> {
   const take: TakeStep = async (step) => {
     signal.throwIfAborted();
-    await proposeConfigEntry(consensus, { Datacenter: settings.datacenter, Token: "", ...step }, "copy");
+    const request = { Datacenter: settings.datacenter, Token: "", Stamp: stampOf({ clock }), ...step };
+    await proposeConfigEntry(consensus, request, "copy");
   };
   for (let refusedBefore = Infinity; ;) {
     const local = byKey(readConfigEntries(store, ""));

@@ -7,8 +7,9 @@ import { struct, type StructCodec } from "../../schema/struct.ts";
 import { queryMeta, queryOptions } from "../common.ts";
 import { ServiceDefaults } from "./defaults.ts";
 import { AnyConfigEntry, entryCodec, wrapped, type ConfigEntry } from "./entry.ts";
+import { stampMember, type Stamped } from "../activity/records.ts";
 
-interface ConfigEntryRequestFields {
+interface ConfigEntryRequestFields extends Stamped<object> {
   readonly Datacenter: string;
   readonly Entry: ConfigEntry;
   readonly Op: string;
@@ -16,7 +17,13 @@ interface ConfigEntryRequestFields {
 }
 
 const requestOf = (kind: string): StructCodec<ConfigEntryRequestFields> =>
-  struct("ConfigEntryRequest", { Datacenter: str, Entry: entryCodec(kind), Op: str, Token: str });
+  struct("ConfigEntryRequest", {
+    Datacenter: str,
+    Entry: entryCodec(kind),
+    Op: str,
+    Token: str,
+    ...stampMember,
+  });
 
 /** Also log command 22. */
 export const ConfigEntryRequest = wrapped<ConfigEntryRequestFields>(

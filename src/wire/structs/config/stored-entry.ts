@@ -9,8 +9,16 @@ import { bytes, str } from "../../schema/scalars.ts";
 import { struct } from "../../schema/struct.ts";
 import { raftIndex } from "../common.ts";
 import { entryCodec, isConfigKind, type ConfigEntry } from "./entry.ts";
+import { stampMember } from "../activity/records.ts";
+import type { ChangeStamp } from "../kv.ts";
 
-const Envelope = struct("ConfigEntryRequest", { Datacenter: str, Entry: rawValueCodec, Op: str, Token: str });
+const Envelope = struct("ConfigEntryRequest", {
+  Datacenter: str,
+  Entry: rawValueCodec,
+  Op: str,
+  Token: str,
+  ...stampMember,
+});
 
 /** The fields that the state machine reads or sets, whatever the kind. */
 const CommonFields = struct("ConfigEntry", {
@@ -56,6 +64,11 @@ export class StoredConfigEntry {
   /** The operation of a log command; "" in a stored entry. */
   get op(): string {
     return this.#envelope.get("Op");
+  }
+
+  /** Time and author of a log command. */
+  get stamp(): ChangeStamp | null | undefined {
+    return this.#envelope.get("Stamp");
   }
 
   get fields(): EntryFields {

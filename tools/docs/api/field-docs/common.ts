@@ -57,6 +57,35 @@ Deleted: True if the change deleted the key.
 Verb: Operation, such as 'set', 'cas', 'get', 'lock', 'delete' or 'check-index'.
 Index: Expected 'ModifyIndex', for the verbs that compare it.
 
+[ActivityEvent ActivityCount]
+Kind: \`health\`, \`key\`, \`config\`, \`service\`, \`node\` or \`leader\`.
+Operation: The change, such as \`update\`, or a check's new status.
+
+[ActivityEvent]
+Index: Raft index of the change.
+Name: Name of the check, key, config entry, service, node or server.
+Time: Time of the change, by the leader's clock; absent if unknown.
+CheckID: ID of the check.
+ConfigKind: Kind of the config entry.
+From: Previous status of the check.
+Output: Output of the check at that moment.
+Fields: Names of the fields that an update changed.
+Author: Name or description of the token that made the change.
+
+[ActivityCount]
+Time: Start of the interval.
+Count: Number of events.
+
+[MetricsHistory]
+Start: Start of the first interval.
+Interval: Length of an interval.
+Series: One value for each interval, or null, by name. Rates are per second, times in milliseconds and sizes in bytes.
+
+[HealthTimeline]
+Name: Name of the service or node.
+Statuses: First letter of the worst status in each two minutes, oldest first.
+RecentChanges: Most status changes of one check in the last ten minutes.
+
 [KeyHistoryLimits KeyHistoryRule]
 MaxTotalBytes: Size limit of the whole history.
 Rules: Limits by key prefix.

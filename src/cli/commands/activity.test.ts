@@ -1,0 +1,56 @@
+import { expect, test } from "bun:test";
+import { runFake } from "../testing/fake-host.ts";
+
+const Time = "2026-01-02T03:04:05.6Z";
+const failure = {
+  Time,
+  Index: 9,
+  Kind: "health",
+  Node: "n",
+  ServiceID: "web-1",
+  From: "passing",
+  Operation: "critical",
+  Output: "503\nmore",
+};
+const write = {
+  Time,
+  Index: 8,
+  Kind: "key",
+  Name: "app/\u001b[2Jpool",
+  Operation: "update",
+  Author: "alice",
+};
+
+test("activity follows the pages up to its limit, and prints no control characters", async () => {
+  const queries: URLSearchParams[] = [];
+  const headers = {
+    "x-proconsul-history": "on",
+    "x-proconsul-total-count": "3",
+    "x-proconsul-next": "9%2Fa",
+  };
+  const { stdout, stderr } = await runFake(
+    ["activity", "-limit=2", "-kind=key,health", `-since=${Time}`, "a", "b"],
+    {
+      respond: ({ target }) => {
+        queries.push(new URLSearchParams(target.split("?")[1]));
+        return { headers, body: JSON.stringify([queries.length === 1 ? failure : write]) };
+      },
+    },
+  );
+  expect(stdout.replaceAll(/ +/gu, " ").trimEnd().split("\n").slice(1)).toEqual([
+    "2026-01-02T03:04:05Z 9 health web-1 on n passing -> critical - 503",
+    "2026-01-02T03:04:05Z 8 key app/ [2Jpool update alice",
+  ]);
+  expect(stderr).toContain("Showing 2 of 3");
+  expect(queries[1]?.getAll("kind")).toEqual(["key", "health"]);
+  expect(Object.fromEntries(queries[1] ?? [])).toMatchObject({
+    after: "9/a",
+    limit: "1",
+    search: "a b",
+    since: "2026-01-02T03:04:05.600Z",
+  });
+});
+
+test("activity rejects a time without a unit", async () => {
+  expect((await runFake(["activity", "-since=15"])).stderr).toContain('Invalid time "15"');
+});

@@ -1,0 +1,108 @@
+/** Prints the activity timeline. */
+import type { HttpClient, ReadOptions } from "../../client/http/http-client.ts";
+import {
+  readActivity,
+  type ActivityEvent,
+  type ActivityPage,
+  type ActivitySelector,
+} from "../../client/watch/activity.ts";
+import { activityKinds } from "../../domain/activity-kinds.ts";
+import { tryParseGoDurationMs } from "../../lib/go/duration.ts";
+import { listFlag, optionalUintFlag, stringFlag } from "../../lib/go/flag-table.ts";
+import { parseRfc3339 } from "../../lib/text/rfc3339.ts";
+import { clientFlags, serverFlags, staleOption } from "../client-flags.ts";
+import { CommandFailure, defineCommand, orFail } from "../command.ts";
+import { connectForList } from "../list-client.ts";
+import { formatFlag, isJsonWanted, jsonTime, printJson } from "../output/format.ts";
+import { outputSummary, printable } from "./health/check-output.ts";
+
+const flags = {
+  ...clientFlags,
+  format: formatFlag,
+  ...serverFlags,
+  kind: listFlag(`Show only events of this kind: ${activityKinds.join(", ")}. May be repeated.`),
+  limit: optionalUintFlag("Maximum number of events. The default is 50."),
+  since: stringFlag("Show only events from this time on: an age such as 15m, or an RFC 3339 time."),
+  until: stringFlag("Show only events before this time, in the same forms as -since."),
+};
+
+export const activityCommand = defineCommand({
+  usage: "activity [options] [WORD...]",
+  about: `Lists what changed, newest first: health, keys, config entries, service instances, nodes and leaders.
+
+    $ {program} activity -since=15m
+    $ {program} activity -kind=key -kind=config payments
+
+Words select the events that contain all of them. The index of a key's event is a version for "kv diff" and "kv get". Requires Proconsul servers.`,
+  flags,
+  run: async (context) => {
+    const isJson = isJsonWanted(context.flags);
+    const { kind, limit = 50n, since, until } = context.flags;
+    const nowMs = context.host.clock.wallMs();
+    const selector = {
+      kinds: kind.flatMap((one) => one.split(",")),
+      search: context.args.join(" "),
+      sinceMs: parseTime(since, nowMs),
+      untilMs: parseTime(until, nowMs),
+    };
+    const reading = readPages(await connectForList(context), selector, {
+      ...staleOption(context.flags),
+      limit: Number(limit),
+    });
+    const { events, total, isComplete } = await orFail(
+      reading,
+      (reason) => `Error reading the activity: ${reason}`,
+    );
+    if (!isComplete) context.err("Changes may be missing until all servers run a current Proconsul.");
+    if (isJson)
+      printJson(
+        context,
+        events.map((one) => ({ ...one, Time: jsonTime(one.Time) })),
+      );
+    else if (total === 0) context.err("No activity found.");
+    else
+      context.table([["Time", "Index", "Kind", "Subject", "Change", "By", "Details"], ...events.map(cells)]);
+    if (total > events.length)
+      context.err(`Showing ${events.length} of ${total} events. Use -limit for more.`);
+    return 0;
+  },
+});
+
+async function readPages(
+  client: HttpClient,
+  selector: ActivitySelector,
+  options: ReadOptions & { readonly limit: number },
+): Promise<ActivityPage> {
+  let page = (await readActivity(client, selector, options)).value;
+  while (page.next !== undefined && page.events.length < options.limit) {
+    const rest = { ...options, after: page.next, limit: options.limit - page.events.length };
+    const { events, next } = (await readActivity(client, selector, rest)).value;
+    page = { ...page, events: [...page.events, ...events], next };
+  }
+  return page;
+}
+
+function parseTime(text: string, nowMs: number): number | undefined {
+  if (text === "") return undefined;
+  const timeMs = parseRfc3339(text) ?? nowMs - Number(tryParseGoDurationMs(text));
+  if (Number.isNaN(timeMs))
+    throw new CommandFailure(
+      `Invalid time ${JSON.stringify(text)}: use an age such as 15m, or 2026-01-02T03:04:05Z`,
+    );
+  return timeMs;
+}
+
+function cells(event: ActivityEvent): readonly string[] {
+  const { Time, Index, Kind, From, Operation, Author, AccessorID, Fields, Output } = event;
+  const time = Time === undefined ? "-" : new Date(Time).toISOString().replace(/\.\d+/u, "");
+  const change = From === "" ? Operation : `${From} -> ${Operation}`;
+  const details = Fields.join(", ") || outputSummary(Output);
+  return [time, String(Index), Kind, subjectOf(event), change, Author || AccessorID || "-", details].map(
+    printable,
+  );
+}
+
+function subjectOf({ Kind, Name, Node, ServiceID, CheckID, ConfigKind }: ActivityEvent): string {
+  if (Kind === "health" || Kind === "service") return `${ServiceID || CheckID} on ${Node}`;
+  return Kind === "config" ? `${ConfigKind}/${Name}` : Name;
+}

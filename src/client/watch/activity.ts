@@ -1,0 +1,89 @@
+/** The activity timeline. Requires Proconsul agents and servers. */
+import { callIndexed } from "../http/api.ts";
+import type { HttpClient, Reading, ReadOptions } from "../http/http-client.ts";
+import { readWithHeaders, type PageOptions } from "../http/indexed-read.ts";
+import { instant, listOf, number, objectOf, text, type Read } from "../json/reader.ts";
+
+const toEvent = objectOf({
+  Index: number,
+  /** Unix milliseconds; `undefined` if unknown. */
+  Time: instant,
+  Kind: text,
+  Operation: text,
+  Name: text,
+  Node: text,
+  ServiceName: text,
+  ServiceID: text,
+  CheckID: text,
+  ConfigKind: text,
+  From: text,
+  Output: text,
+  Fields: listOf(text),
+  AccessorID: text,
+  Author: text,
+});
+export type ActivityEvent = Read<typeof toEvent>;
+
+const toCount = objectOf({ Time: instant, Kind: text, Operation: text, Count: number });
+export type ActivityCount = Read<typeof toCount>;
+
+/** Selects events; an absent or empty selector matches all. */
+export interface ActivitySelector {
+  readonly kinds?: readonly string[];
+  readonly search?: string;
+  readonly sinceMs?: number | undefined;
+  /** Exclusive. */
+  readonly untilMs?: number | undefined;
+}
+
+export interface ActivityPage {
+  /** Newest first. */
+  readonly events: readonly ActivityEvent[];
+  /** Count regardless of cursor and limit. */
+  readonly total: number;
+  /** Cursor to pass as `after`; `undefined` on the last page. */
+  readonly next: string | undefined;
+  /** False while an older server may leave changes unrecorded. */
+  readonly isComplete: boolean;
+}
+
+function queryOf({
+  kinds = [],
+  search,
+  sinceMs,
+  untilMs,
+}: ActivitySelector): Record<"search" | "since" | "until", string | undefined> & { kind: readonly string[] } {
+  const time = (ms: number | undefined): string | undefined =>
+    ms === undefined ? undefined : new Date(ms).toISOString();
+  return { kind: kinds, search: search || undefined, since: time(sinceMs), until: time(untilMs) };
+}
+
+export function readActivity(
+  client: HttpClient,
+  selector: ActivitySelector,
+  { limit, after, ...options }: PageOptions = {},
+): Promise<Reading<ActivityPage>> {
+  const request = {
+    path: "/v1/activity",
+    query: { ...queryOf(selector), limit: limit?.toString(), after },
+  } as const;
+  return readWithHeaders(client, request, {
+    ...options,
+    to: (json, reply) => ({
+      events: listOf(toEvent)(json),
+      total: Number(reply.header("x-proconsul-total-count")),
+      next: decodeURIComponent(reply.header("x-proconsul-next") ?? "") || undefined,
+      isComplete: reply.header("x-proconsul-history") === "on",
+    }),
+  });
+}
+
+/** Counts events by interval, kind and operation. Intervals start at multiples of `stepMs`. */
+export function countActivity(
+  client: HttpClient,
+  selector: ActivitySelector & { readonly stepMs: number },
+  options: ReadOptions = {},
+): Promise<Reading<readonly ActivityCount[]>> {
+  const query = { ...queryOf(selector), step: `${selector.stepMs}ms` };
+  return callIndexed(client, "GET /v1/activity/counts", { ...options, query, to: listOf(toCount) });
+}

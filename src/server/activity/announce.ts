@@ -1,0 +1,23 @@
+import { leaderCommand } from "../../fsm/activity/leader-command.ts";
+import { propose } from "../../fsm/propose.ts";
+import { messageOf } from "../../lib/errors.ts";
+import { featureLevels } from "../../wire/gossip/agent-tags.ts";
+import { findOlderPeer, stampOf } from "../change-stamp.ts";
+import type { ServerContext } from "../context.ts";
+
+/** Records an election or a restore in the activity log. Does not wait, so that it delays no request. */
+export function announceLeadership(
+  server: ServerContext,
+  { isRestored }: { readonly isRestored: boolean },
+): void {
+  // Consul would log a warning for the unknown command.
+  if (findOlderPeer(server, featureLevels.activity) !== undefined) return;
+  const body = {
+    Operation: isRestored ? "restore" : "elect",
+    Node: server.settings.nodeName,
+    Stamp: stampOf(server),
+  };
+  propose(server.consensus, leaderCommand, body).catch((error: unknown) =>
+    server.log.debug("failed to record the leadership in the activity log", { error: messageOf(error) }),
+  );
+}

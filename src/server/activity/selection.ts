@@ -1,0 +1,60 @@
+/** Validates the selectors of an activity request, and applies them. */
+import { activityKinds } from "../../domain/activity-kinds.ts";
+import { activityIndex, activityOf, type Activity } from "../../state/activity/events.ts";
+import { invalidActivityText } from "../../wire/rpc/activity-methods.ts";
+import { RpcError } from "../../wire/rpc/method.ts";
+import type { ActivityRequest } from "../../wire/structs/activity/reads.ts";
+import { AclFilter } from "../acl-filter.ts";
+import { blockingRead, type ReadMeta } from "../blocking.ts";
+import type { Caller, ServerContext } from "../context.ts";
+import { mayReadActivity, mayReadKind } from "./visibility.ts";
+
+const searchLimits = { words: 8, length: 256 } as const;
+
+export function invalidQuery(problem: string): RpcError {
+  return new RpcError(`${invalidActivityText}: ${problem}`);
+}
+
+/** Returns the readable events that match, in no particular order. */
+export async function selectActivity(
+  server: ServerContext,
+  request: ActivityRequest,
+  caller: Caller,
+): Promise<{ readonly events: readonly Activity[]; readonly meta: ReadMeta }> {
+  const { Since: sinceMs, Until: untilMs } = request;
+  const wanted = parseKinds(request.Kinds ?? []);
+  const matches = parseSearch(request.Search);
+  const aclFilter = new AclFilter(caller);
+  const kinds = aclFilter.rows(wanted, mayReadKind);
+  const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
+    index: activityIndex(scope),
+    value: activityOf(scope, { kinds, sinceMs }),
+  }));
+  const filter = (event: Activity): boolean =>
+    event.Time >= sinceMs && (untilMs === 0 || event.Time < untilMs) && matches(event);
+  const events = aclFilter.rows(value, mayReadActivity, { filter });
+  return { events, meta: aclFilter.markFiltered(meta) };
+}
+
+function parseKinds(given: readonly string[]): readonly string[] {
+  const known: readonly string[] = activityKinds;
+  if (!given.every((kind) => known.includes(kind)))
+    throw invalidQuery(`kind must be one of ${known.join(", ")}`);
+  return given.length === 0 ? known : [...new Set(given)];
+}
+
+function parseSearch(search: string): (event: Activity) => boolean {
+  const words = search.length > searchLimits.length ? undefined : (search.toLowerCase().match(/\S+/gu) ?? []);
+  if (words === undefined || words.length > searchLimits.words)
+    throw invalidQuery(
+      `a search has at most ${searchLimits.words} words and ${searchLimits.length} characters`,
+    );
+  if (words.length === 0) return () => true;
+  return ({ Name, Operation, Node, ServiceName, ServiceID, CheckID, ConfigKind, Author, Output }) => {
+    const text =
+      `${Name} ${Operation} ${Node} ${ServiceName} ${ServiceID} ${CheckID} ${ConfigKind} ${Author} ${Output}`.toLowerCase();
+    return words.every((word) =>
+      word.length > 1 && word.startsWith("-") ? !text.includes(word.slice(1)) : text.includes(word),
+    );
+  };
+}

@@ -1,0 +1,107 @@
+/** Records changes in the activity log. Time and author come from the stamp of the command that makes them. */
+import { DecodeError } from "../../lib/errors.ts";
+import { ActivityEntry, type LeaderAnnouncement } from "../../wire/structs/activity/records.ts";
+import type { StoredConfigEntry } from "../../wire/structs/config/stored-entry.ts";
+import type { ChangeStamp } from "../../wire/structs/kv.ts";
+import { sameValue } from "../catalog/same-rows.ts";
+import { Cell } from "../store/cell.ts";
+import type { Scope } from "../store/scope.ts";
+import { activityLog } from "./log.ts";
+
+/** Name of the index of the leaders' announcements, which change no table. */
+const announcementIndex = "activity";
+
+/** Fields that servers maintain. The leader also toggles `EnableTagOverride`, to force a write. */
+const unreportedFields: ReadonlySet<string> = new Set([
+  "CreateIndex",
+  "ModifyIndex",
+  "Hash",
+  "Status",
+  "EnableTagOverride",
+]);
+
+class Attribution {
+  /** Stamp of the command that is being applied. */
+  stamp: ChangeStamp | undefined;
+
+  clone(): Attribution {
+    return Object.assign(new Attribution(), { stamp: this.stamp });
+  }
+}
+
+const attribution = new Cell("activity-stamp", "cluster", () => new Attribution());
+
+/** Applies a command. Without a stamp, as in the log of an older leader, its changes are not recorded. */
+export function withActivity<T>(scope: Scope, stamp: ChangeStamp | null | undefined, apply: () => T): T {
+  if (!stamp) return apply();
+  attribution.write(scope).stamp = stamp;
+  try {
+    return apply();
+  } finally {
+    attribution.write(scope).stamp = undefined;
+  }
+}
+
+interface Change<Row> {
+  readonly index: number;
+  readonly before: Row | undefined;
+  readonly after: Row | undefined;
+}
+
+type Subject = Pick<ActivityEntry, "Kind" | "Name"> & Partial<ActivityEntry>;
+
+/** Records that a row was created, updated or deleted. The exporting cluster records imported rows. */
+export function recordRowChange<Row extends object>(
+  scope: Scope,
+  { index: Index, before, after }: Change<Row>,
+  subjectOf: (row: Row) => Subject,
+): void {
+  const { stamp: Stamp } = attribution.read(scope);
+  const row = after ?? before;
+  if (Stamp === undefined || row === undefined || scope.peerName !== "") return;
+  const Fields = before && after ? changedFields(before, after) : null;
+  if (Fields?.length === 0) return;
+  const Operation = before === undefined ? "create" : after === undefined ? "delete" : "update";
+  const { Kind, Name, Node = "", ServiceID = "", ConfigKind = "" } = subjectOf(row);
+  activityLog
+    .write(scope)
+    .append({ Index, Stamp, Kind, Operation, Name, Node, ServiceID, ConfigKind, Fields });
+}
+
+export function recordConfigChange(scope: Scope, { index, before, after }: Change<StoredConfigEntry>): void {
+  const row = after ?? before;
+  if (row === undefined || attribution.read(scope).stamp === undefined) return;
+  // The mesh entry is stored without a name.
+  const subject = { Kind: "config", ConfigKind: row.kind, Name: row.name || row.kind };
+  recordRowChange(
+    scope,
+    { index, before: before && fieldsOf(before), after: after && fieldsOf(after) },
+    () => subject,
+  );
+}
+
+export function recordLeader(
+  scope: Scope,
+  Index: number,
+  { Operation, Node, Stamp }: LeaderAnnouncement,
+): void {
+  const after = ActivityEntry.make({ Index, Stamp, Kind: "leader", Operation, Name: Node, Node });
+  activityLog.write(scope).append(after);
+  scope.setIndex(announcementIndex, Index);
+  scope.logChange({ table: "leaders", key: Node, before: undefined, after });
+}
+
+/** An undecodable entry must not fail the command that replaces it. */
+function fieldsOf(row: StoredConfigEntry): object {
+  try {
+    return row.entry ?? {};
+  } catch (error) {
+    if (error instanceof DecodeError) return {};
+    throw error;
+  }
+}
+
+function changedFields<Row extends object>(before: Row, after: Row): string[] {
+  const names = Object.keys(after) as (keyof Row & string)[];
+  return names.filter((name) => !unreportedFields.has(name) && !sameValue(before[name], after[name])).sort();
+}

@@ -1,0 +1,74 @@
+/** Derives the worst status of each check in each interval of an hour. */
+import { timelineIntervals } from "../../domain/activity-kinds.ts";
+import type { HealthCheck } from "../../wire/structs/catalog.ts";
+import type { HealthTransition } from "../../wire/structs/health-history.ts";
+import { healthHistoryLimits } from "../catalog/health-history-log.ts";
+import { transitionsOf } from "../catalog/health-history.ts";
+import { allChecks, getCheck, ownerKey } from "../catalog/tables.ts";
+import type { Scope } from "../store/scope.ts";
+
+/** First letters of the statuses, from best to worst. */
+export const severityLetters = "puwc";
+const severities: Readonly<Record<string, number>> = { passing: 0, unknown: 1, warning: 2 };
+const critical = 3;
+
+export interface CheckTimeline extends Pick<HealthCheck, "Node" | "ServiceName"> {
+  /** Positions in `severityLetters`, oldest first. */
+  readonly severities: Uint8Array;
+  readonly recentChanges: number;
+}
+
+/** Returns the checks that were not passing at some time in the hour. O(checks + transitions). */
+export function checkTimelines(scope: Scope, untilMs: number): CheckTimeline[] {
+  const histories = new Map<string, HealthTransition[]>();
+  for (const transition of transitionsOf(scope, { service: "", node: "" })) {
+    const key = ownerKey(transition.Node, `${transition.CheckID}\0${transition.ServiceName}`);
+    if (histories.get(key)?.push(transition) === undefined) histories.set(key, [transition]);
+  }
+  const timelines = Array.from(histories.values(), (history) => pastOf(scope.coveredBy(), history, untilMs));
+  for (const { Node, ServiceName, Status, LastTransition } of allChecks(scope)) {
+    if (Status === "passing") continue;
+    const hour = new Hour(untilMs);
+    hour.mark(Status, LastTransition, untilMs);
+    timelines.push({ Node, ServiceName, severities: hour.severities, recentChanges: 0 });
+  }
+  return timelines.filter((timeline) => timeline.severities.some((severity) => severity > 0));
+}
+
+/** Covers a check up to its last transition. The history has no registrations, so its start and end are unknown. */
+function pastOf(scope: Scope, history: readonly HealthTransition[], untilMs: number): CheckTimeline {
+  const { Node, CheckID, ServiceName, Time: firstMs } = history[0] as HealthTransition;
+  const createIndex = getCheck(scope, Node, CheckID)?.CreateIndex ?? 0;
+  const hour = new Hour(untilMs);
+  if (history.length >= healthHistoryLimits.perCheck) hour.mark("unknown", 0, firstMs);
+  for (const [at, { From, To, Time, Index }] of history.entries()) {
+    const previous = history[at - 1];
+    const isContinued = previous?.To === From && !(previous.Index < createIndex && createIndex <= Index);
+    hour.mark(From, (isContinued && previous.Time) || Time, Time);
+    hour.mark(To, Time, Time);
+  }
+  const recentMs = untilMs - timelineIntervals.recentCount * timelineIntervals.lengthMs;
+  const recentChanges = history.filter(({ Time }) => Time >= recentMs && Time < untilMs).length;
+  return { Node, ServiceName, severities: hour.severities, recentChanges };
+}
+
+class Hour {
+  readonly severities = new Uint8Array(timelineIntervals.count);
+  readonly #startMs: number;
+
+  constructor(untilMs: number) {
+    this.#startMs = untilMs - timelineIntervals.count * timelineIntervals.lengthMs;
+  }
+
+  /** Raises the intervals that the period touches to at least this status. */
+  mark(status: string, fromMs: number, toMs: number): void {
+    const severity = Object.hasOwn(severities, status) ? (severities[status] as number) : critical;
+    const last = Math.min(timelineIntervals.count - 1, this.#intervalOf(toMs));
+    for (let at = Math.max(0, this.#intervalOf(fromMs)); at <= last; at += 1)
+      this.severities[at] = Math.max(this.severities[at] ?? 0, severity);
+  }
+
+  #intervalOf(timeMs: number): number {
+    return Math.floor((timeMs - this.#startMs) / timelineIntervals.lengthMs);
+  }
+}

@@ -1,0 +1,77 @@
+/** The activity timeline. Proconsul extensions. */
+import { activityKinds } from "../../domain/activity-kinds.ts";
+import {
+  activityCounts,
+  activityList,
+  healthTimelines,
+  invalidActivityText,
+} from "../rpc/activity-methods.ts";
+import { list } from "../schema/collections.ts";
+import { ActivityCount, ActivityEvent, HealthTimeline } from "../structs/activity/reads.ts";
+import { activityDetails, timelineDetails } from "./details/activity.ts";
+import { area, duration, flag, integerParameter, text, texts } from "./operation.ts";
+import { reads } from "./parameters.ts";
+import { parsedRpc } from "./rpc-operation.ts";
+
+const selectors = {
+  ...reads,
+  kind: texts(`Selects events of this kind: ${activityKinds.map((kind) => `\`${kind}\``).join(", ")}.`),
+  search: text("Selects events that contain all of these words, in any case. `-word` excludes."),
+  since: text("Selects events at or after this RFC 3339 time."),
+  until: text("Selects events before this RFC 3339 time."),
+} as const;
+
+const shared = {
+  permissions: ["key:read", "node:read", "service:read"],
+  reportsConsistency: true,
+  errors: { [invalidActivityText]: 400 },
+} as const;
+
+export const activityApi = area("Activity", "Proconsul extensions; see [Activity](../operate/activity.md).", {
+  "/v1/activity": {
+    GET: parsedRpc(activityList, {
+      ...shared,
+      summary:
+        "Lists recent changes of health, keys, config entries, instances, nodes and leaders, newest first.",
+      details: activityDetails,
+      query: {
+        ...selectors,
+        limit: integerParameter("Maximum number of events. Default and maximum: 1,000."),
+        after: text("Continues after this cursor, from `X-Proconsul-Next`."),
+      },
+      response: list(ActivityEvent),
+      example: "curl 'http://127.0.0.1:8500/v1/activity?kind=key&kind=health&limit=20'",
+      reply: "Events",
+      headers: {
+        "X-Proconsul-History": ({ IsComplete }) => (IsComplete ? "on" : "mixed-cluster"),
+        "X-Proconsul-Total-Count": "Total",
+        "X-Proconsul-Next": ({ Next }) => encodeURIComponent(Next) || undefined,
+      },
+    }),
+  },
+  "/v1/activity/counts": {
+    GET: parsedRpc(activityCounts, {
+      ...shared,
+      summary: "Counts the readable events by interval, kind and operation, oldest first.",
+      query: { ...selectors, step: duration("Length of an interval, at least `1s`. Default: `1m`.") },
+      response: list(ActivityCount),
+      reply: "Counts",
+    }),
+  },
+  "/v1/health/timelines": {
+    GET: parsedRpc(healthTimelines, {
+      summary: "Summarizes an hour of each service's health.",
+      details: timelineDetails,
+      permissions: ["node:read", "service:read"],
+      query: {
+        ...reads,
+        until: text("End of the hour, as an RFC 3339 time. Required."),
+        nodes: flag("Summarizes each node instead."),
+      },
+      response: list(HealthTimeline),
+      reply: "Timelines",
+      reportsConsistency: true,
+      headers: { "X-Proconsul-History": ({ IsRecording }) => (IsRecording ? "on" : "mixed-cluster") },
+    }),
+  },
+});

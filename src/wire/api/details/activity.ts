@@ -1,0 +1,20 @@
+/** Rules of the activity timeline, for the API reference. */
+
+export const activityDetails = `| \`Kind\` | \`Name\` | \`Operation\` | Needs |
+|---|---|---|---|
+| \`health\` | the check | the new status; \`From\` is the previous one | read on the node and the service |
+| \`key\` | the key | \`create\`, \`update\`, \`delete\`, \`revert\`, \`expire\` or \`session\` | list on the key |
+| \`config\` | the entry, of the kind \`ConfigKind\` | \`create\`, \`update\` or \`delete\` | read on the entry |
+| \`service\` | the service, with the instance in \`ServiceID\` | the same | read on the node and the service |
+| \`node\` | the node | the same | read on the node |
+| \`leader\` | the server | \`elect\`, or \`restore\` for a restored snapshot | read on the node |
+
+* An update of an entry, an instance or a node names the changed \`Fields\`.
+* Events hold no values. The \`Index\` of a key's event is the \`?version\` of its new value.
+* \`X-Proconsul-Total-Count\` counts the readable matches. \`X-Proconsul-Next\` is the \`after\` of the next page.
+* \`X-Proconsul-History\` is \`mixed-cluster\` while an older server may leave changes unrecorded, and otherwise \`on\`.`;
+
+export const timelineDetails = `* \`Statuses\` has 30 letters, one for the worst status in each two minutes, oldest first: \`p\`assing, \`w\`arning,
+  \`c\`ritical, or \`u\`nknown where the history of a check no longer reaches.
+* \`RecentChanges\` counts the status changes of the most changeable check in the last ten minutes.
+* A service includes the checks of the nodes that it runs on now. Names without a failure are left out.`;

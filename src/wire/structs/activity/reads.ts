@@ -1,0 +1,89 @@
+/** Requests and replies of the activity timeline, a Proconsul extension. */
+import type { Infer } from "../../schema/codec.ts";
+import { list } from "../../schema/collections.ts";
+import { bool, str, uint } from "../../schema/scalars.ts";
+import { sparse, struct } from "../../schema/struct.ts";
+import { instantMs } from "../../schema/time.ts";
+import { queryMeta, queryOptions } from "../common.ts";
+
+export const ActivityEvent = struct("ActivityEvent", {
+  Index: uint,
+  Kind: str,
+  Operation: str,
+  Name: str,
+  ...sparse({
+    Time: instantMs,
+    Node: str,
+    ServiceName: str,
+    ServiceID: str,
+    CheckID: str,
+    ConfigKind: str,
+    From: str,
+    Output: str,
+    Fields: list(str),
+    AccessorID: str,
+    Author: str,
+  }),
+});
+export type ActivityEvent = Infer<typeof ActivityEvent>;
+
+/** Argument of Activity.List and Activity.Counts. Empty selectors match all. */
+export const ActivityRequest = struct("ActivityRequest", {
+  Datacenter: str,
+  Kinds: list(str),
+  Search: str,
+  Since: instantMs,
+  /** Exclusive. */
+  Until: instantMs,
+  After: str,
+  Limit: uint,
+  /** Length of a counted interval in nanoseconds. */
+  Step: uint,
+  ...queryOptions,
+});
+export type ActivityRequest = Infer<typeof ActivityRequest>;
+
+export const ActivityPage = struct("ActivityPage", {
+  /** Newest first. */
+  Events: list(ActivityEvent),
+  /** Count regardless of cursor and limit. */
+  Total: uint,
+  /** Cursor for the next page; "" at the end. */
+  Next: str,
+  /** False while an older server may leave changes unrecorded. */
+  IsComplete: bool,
+  ...queryMeta,
+});
+export type ActivityPage = Infer<typeof ActivityPage>;
+
+/** The events of one kind and operation in the interval that starts at `Time`. */
+export const ActivityCount = struct("ActivityCount", {
+  Time: instantMs,
+  Kind: str,
+  Operation: str,
+  Count: uint,
+});
+export type ActivityCount = Infer<typeof ActivityCount>;
+
+export const ActivityCounts = struct("ActivityCounts", { Counts: list(ActivityCount), ...queryMeta });
+export type ActivityCounts = Infer<typeof ActivityCounts>;
+
+/** Argument of Health.Timelines. */
+export const HealthTimelinesRequest = struct("HealthTimelinesRequest", {
+  Datacenter: str,
+  Until: instantMs,
+  ByNode: bool,
+  ...queryOptions,
+});
+export type HealthTimelinesRequest = Infer<typeof HealthTimelinesRequest>;
+
+/** An hour of a service or a node. `Statuses` has the first letter of each interval's worst status, oldest first. */
+export const HealthTimeline = struct("HealthTimeline", { Name: str, Statuses: str, RecentChanges: uint });
+export type HealthTimeline = Infer<typeof HealthTimeline>;
+
+export const HealthTimelines = struct("HealthTimelines", {
+  Timelines: list(HealthTimeline),
+  IsRecording: bool,
+  ...queryMeta,
+});
+export type HealthTimelines = Infer<typeof HealthTimelines>;

@@ -1,0 +1,48 @@
+/** Stored forms of the activity timeline, a Proconsul extension. */
+import type { Codec, Infer } from "../../schema/codec.ts";
+import { list, ptr } from "../../schema/collections.ts";
+import { str, uint } from "../../schema/scalars.ts";
+import { field, struct } from "../../schema/struct.ts";
+import { ChangeStamp } from "../kv.ts";
+
+const emptyWire = { omitEmptyWire: true } as const;
+
+/** A change that neither the key history nor the health history holds. It has names, and never a value. */
+export const ActivityEntry = struct("ActivityEntry", {
+  Index: uint,
+  Stamp: ChangeStamp,
+  Kind: str,
+  Operation: str,
+  Name: str,
+  Node: field(str, emptyWire),
+  ServiceID: field(str, emptyWire),
+  ConfigKind: field(str, emptyWire),
+  Fields: field(list(str), emptyWire),
+});
+export type ActivityEntry = Infer<typeof ActivityEntry>;
+
+/** A run of the activity log's entries in a snapshot. Each run repeats the compaction threshold. */
+export const ActivityRecord = struct("ActivityRecord", {
+  CompactAtBytes: uint,
+  Entries: list(ActivityEntry),
+});
+
+/** Body of log command 53. `Operation` is `elect` or `restore`. */
+export const LeaderAnnouncement = struct("LeaderAnnouncement", {
+  Operation: str,
+  Node: str,
+  Stamp: ChangeStamp,
+});
+export type LeaderAnnouncement = Infer<typeof LeaderAnnouncement>;
+
+/** A command whose changes enter the activity log if it has a stamp. */
+export type Stamped<Body> = Omit<Body, "Stamp"> & { readonly Stamp?: ChangeStamp | null | undefined };
+
+const optionalStamp = {
+  ...ptr(ChangeStamp),
+  zero: undefined,
+  isEmpty: (stamp) => !stamp,
+} as Codec<ChangeStamp | null | undefined>;
+
+/** The field of `Stamped`. Consul and older releases ignore it. */
+export const stampMember = { Stamp: field(optionalStamp, { ...emptyWire, json: null }) } as const;
