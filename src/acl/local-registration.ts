@@ -3,7 +3,9 @@
  *
  * The checks throw `PermissionDeniedError`. Source: Consul's agent/acl.go.
  */
+import { localServiceId, localCheckId } from "../domain/local-ids.ts";
 import { lowerName } from "../domain/lower-name.ts";
+import { qualifiedId } from "../domain/namespaces.ts";
 import { consulService } from "../domain/well-known-names.ts";
 import { requirePermission, type Authorizer } from "./authorizer.ts";
 import { reserversOf } from "./reserved-checks.ts";
@@ -21,15 +23,16 @@ export interface LocalAclContext {
   readonly settings: { readonly nodeName: string };
 }
 
-type OwnCheck = Pick<HealthCheck, "ServiceName">;
+type OwnCheck = Pick<HealthCheck, "ServiceName" | "Namespace">;
 
 export function authorizeLocalService(
   { state }: LocalAclContext,
-  authorizer: Authorizer,
+  caller: Authorizer,
   service: NodeService,
 ): void {
+  const authorizer = caller.in(service.Namespace ?? "");
   requireServiceWrite(authorizer, service);
-  for (const { Service } of state.servicesLike(service.ID))
+  for (const { Service } of state.servicesLike(localServiceId(service)))
     requirePermission(authorizer, "service:write", Service);
   // Servers have this row in the catalog only.
   if (lowerName(service.ID) === consulService) requirePermission(authorizer, "service:write", consulService);
@@ -39,10 +42,10 @@ export function authorizeLocalService(
 export function authorizeLocalCheck(
   context: LocalAclContext,
   authorizer: Authorizer,
-  { ServiceName }: OwnCheck,
+  { ServiceName, Namespace = "" }: OwnCheck,
 ): void {
   if (ServiceName === "") requirePermission(authorizer, "node:write", context.settings.nodeName);
-  else requirePermission(authorizer, "service:write", ServiceName);
+  else requirePermission(authorizer.in(Namespace), "service:write", ServiceName);
 }
 
 /** Demands the right to a new check, and to the owners of its id. */
@@ -51,11 +54,15 @@ export function demandCheckRegistration(
   authorizer: Authorizer,
   check: OwnCheck & Pick<HealthCheck, "CheckID" | "ServiceID">,
 ): void {
-  const reservers = reserversOf(check, (id) => context.state.servicesLike(id).map(({ Service }) => Service));
+  const reservers = reserversOf(check, (id) =>
+    context.state.servicesLike(qualifiedId(check.Namespace, id)).map(({ Service }) => Service),
+  );
   const owners = [
     check,
-    ...context.state.checksLike(check.CheckID),
-    ...reservers.map((ServiceName) => ({ ServiceName })),
+    ...context.state.checksLike(localCheckId(check)),
+    // The node's checks appear in every namespace.
+    ...context.state.checksLike(check.CheckID).filter(({ ServiceID }) => ServiceID === ""),
+    ...reservers.map((ServiceName) => ({ ...check, ServiceName })),
   ];
   for (const owner of owners) authorizeLocalCheck(context, authorizer, owner);
 }

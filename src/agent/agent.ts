@@ -1,5 +1,6 @@
 /** The agent: local registrations, their health checks, and anti-entropy with the catalog. */
 import type { Access } from "../acl/access.ts";
+import { withPlainIds } from "../domain/local-ids.ts";
 import type { Clock } from "../lib/clock.ts";
 import type { Log } from "../lib/log.ts";
 import type { Metrics } from "../lib/metrics.ts";
@@ -124,7 +125,7 @@ export class Agent {
       rpc,
       clock,
       random,
-      log: deps.log,
+      log: withPlainIds(deps.log),
       metrics: deps.metrics,
       state: this.state,
       node: { ...ownNode(settings), meta: this.#nodeMeta },
@@ -134,7 +135,7 @@ export class Agent {
     this.registrar = new Registrar({
       clock,
       random,
-      log: deps.log,
+      log: withPlainIds(deps.log),
       metrics: deps.metrics,
       rpc,
       io,
@@ -160,7 +161,7 @@ export class Agent {
       log: deps.log,
       spread:
         deps.userEvents === undefined ? broadcastLocally(alone, datacenter) : broadcastViaServer(deps.rpc),
-      services: () => this.state.allServices(),
+      services: () => this.state.servicesIn(""),
       deregister: (event) => void handleDeregisterEvent(this.registrar, deps.log, event),
       remoteExec: this.#remoteExec(deps),
       newLeader: () => this.serverUp(),

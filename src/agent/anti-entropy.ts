@@ -4,6 +4,9 @@
  * One pass runs at a time, and changes that arrive meanwhile trigger another. A failed full sync is retried after 15 s
  * plus jitter. Source: Consul's agent/ae and agent/local.
  */
+import { localServiceId, localCheckId } from "../domain/local-ids.ts";
+import { splitQualifiedId, anyNamespace, isNamespaceGone } from "../domain/namespaces.ts";
+import { inNamespace } from "../wire/rpc/namespaces.ts";
 import type { AgentTokens } from "./access/tokens.ts";
 import type { Clock } from "../lib/clock.ts";
 import { forEachConcurrent } from "../lib/async/for-each-concurrent.ts";
@@ -225,7 +228,7 @@ export class AntiEntropy {
     this.#hasCompared = true;
     if (!sameNode(copy.node, this.#node)) state.nodeInSync = false;
     for (const remote of copy.services) {
-      const row = state.services.get(remote.ID);
+      const row = state.services.get(localServiceId(remote));
       if (row?.inSync === true && row.value !== undefined) this.#fallback.compare(row.value, remote);
     }
     markDifferences(state, copy, { isFirst });
@@ -239,8 +242,8 @@ export class AntiEntropy {
       AllowStale: allowStale,
       Token: tokens().agent,
     });
-    const { NodeServices } = await rpc.call(catalogNodeServiceList, request);
-    const { HealthChecks } = await rpc.call(healthNodeChecks, request);
+    const { NodeServices } = await rpc.call(inNamespace(catalogNodeServiceList, anyNamespace), request);
+    const { HealthChecks } = await rpc.call(inNamespace(healthNodeChecks, anyNamespace), request);
     const services = NodeServices.Services ?? [];
     return { node: NodeServices.Node, services, checks: HealthChecks ?? [], isStale: allowStale };
   }
@@ -363,7 +366,7 @@ export class AntiEntropy {
 
   async #syncCheck(id: string, row: CheckRow): Promise<PermissionDeniedError | undefined> {
     const { state } = this.#deps;
-    const serviceId = row.value?.ServiceID ?? "";
+    const serviceId = state.ownerOf(id);
     const send = (Service: NodeService | null): Promise<unknown> =>
       this.#fallback.register({
         ...this.#registration(this.#tokenOf(row)),
@@ -387,13 +390,13 @@ export class AntiEntropy {
     const { state } = this.#deps;
     // A service whose id differs only in case shares the catalog's row: it overwrites it, and the checks go one by one.
     const [successor] = state.servicesLike(id);
-    const successorRow = successor && state.services.get(successor.ID);
+    const successorRow = successor && state.services.get(localServiceId(successor));
     if (successor !== undefined && successorRow !== undefined) {
-      const refusal = await this.#syncService(successor.ID, successorRow);
+      const refusal = await this.#syncService(localServiceId(successor), successorRow);
       if (state.services.get(id) === row) state.services.delete(id);
       return refusal;
     }
-    const refusal = await this.#deregister({ ServiceID: id });
+    const refusal = await this.#deregister("ServiceID", id);
     if (state.services.get(id) === row) state.services.delete(id);
     // The servers removed the checks with their service.
     for (const [checkId, check] of state.checkRowsOf(id))
@@ -404,30 +407,32 @@ export class AntiEntropy {
   async #deleteCheck(id: string, row: CheckRow): Promise<PermissionDeniedError | undefined> {
     const { state } = this.#deps;
     const [successor] = state.checksLike(id);
-    const successorRow = successor && state.checks.get(successor.CheckID);
+    const successorRow = successor && state.checks.get(localCheckId(successor));
     const refusal = await (successor === undefined || successorRow === undefined
-      ? this.#deregister({ CheckID: id })
-      : this.#syncCheck(successor.CheckID, successorRow));
+      ? this.#deregister("CheckID", id)
+      : this.#syncCheck(localCheckId(successor), successorRow));
     if (state.checks.get(id) === row) state.dropCheckRow(id);
     return refusal;
   }
 
-  async #deregister(target: {
-    readonly ServiceID?: string;
-    readonly CheckID?: string;
-  }): Promise<PermissionDeniedError | undefined> {
+  async #deregister(
+    field: "ServiceID" | "CheckID",
+    localId: string,
+  ): Promise<PermissionDeniedError | undefined> {
+    const { namespace, id } = splitQualifiedId(localId);
     const node = this.#node;
     const { rpc, tokens } = this.#deps;
     const request = DeregisterRequest.make({
       Datacenter: node.datacenter,
       Node: node.nodeName,
       Token: tokens().agent,
-      ...target,
+      [field]: id,
     });
     try {
-      return await this.#catchDenied(() => rpc.call(catalogDeregister, request));
+      return await this.#catchDenied(() => rpc.call(inNamespace(catalogDeregister, namespace), request));
     } catch (error) {
-      if (/Unknown (service|check)/.test(messageOf(error))) return undefined;
+      if (/Unknown (service|check)/.test(messageOf(error)) || isNamespaceGone(messageOf(error)))
+        return undefined;
       throw error;
     }
   }

@@ -4,6 +4,7 @@
  * Only the first comparison, which the leader serves before anything is sent, may mark a row as in sync. A later one
  * may come from a lagging server, so a match says nothing about the leader's copy.
  */
+import { localServiceId, localCheckId } from "../domain/local-ids.ts";
 import { consulService, gossipCheckId } from "../domain/well-known-names.ts";
 import type { NodeService } from "../wire/definitions/service.ts";
 import type { HealthCheck, Node } from "../wire/structs/catalog.ts";
@@ -40,37 +41,39 @@ const unknownRow: ServiceRow & CheckRow = {
 /** Returns true if `markDifferences` would replace the tags of a local service with those of the copy. */
 export function overridesTags(state: LocalState, { services }: CatalogCopy): boolean {
   return services.some((remote) => {
-    const row = state.services.get(remote.ID);
+    const row = state.services.get(localServiceId(remote));
     return row?.value !== undefined && row.inSync && hasOverriddenTags(row.value, remote);
   });
 }
 
 export function markDifferences(state: LocalState, copy: CatalogCopy, comparison: Comparison): void {
-  const serviceIds = new Set(copy.services.map(({ ID }) => ID));
+  const serviceIds = new Set(copy.services.map(localServiceId));
   for (const [id, row] of state.services) if (!serviceIds.has(id)) row.inSync = false;
   for (const remote of copy.services) compareService(state, remote, comparison);
-  const checkIds = new Set(copy.checks.map(({ CheckID }) => CheckID));
+  const checkIds = new Set(copy.checks.map(localCheckId));
   for (const [id, row] of state.checks) if (!checkIds.has(id)) row.inSync = false;
   for (const remote of copy.checks) compareCheck(state, remote, comparison);
 }
 
 function compareService({ services }: LocalState, remote: NodeService, { isFirst }: Comparison): void {
-  const row = services.get(remote.ID);
+  const id = localServiceId(remote);
+  const row = services.get(id);
   if (row === undefined) {
-    if (remote.ID !== consulService) services.set(remote.ID, { ...unknownRow });
+    if (id !== consulService) services.set(id, { ...unknownRow });
     return;
   }
   if (row.deleted || row.value === undefined || !(row.inSync || isFirst)) return;
   const value = mergedService(row.value, remote);
   const inSync = sameService(value, remote);
   if (value === row.value) row.inSync = inSync;
-  else services.set(remote.ID, { ...row, value, inSync });
+  else services.set(id, { ...row, value, inSync });
 }
 
 function compareCheck(state: LocalState, remote: HealthCheck, { isFirst }: Comparison): void {
-  const row = state.checks.get(remote.CheckID);
+  const id = localCheckId(remote);
+  const row = state.checks.get(id);
   if (row === undefined) {
-    if (remote.CheckID !== gossipCheckId) state.setCheckRow(remote.CheckID, { ...unknownRow });
+    if (id !== gossipCheckId) state.setCheckRow(id, { ...unknownRow });
     return;
   }
   if (row.value?.ServiceID !== remote.ServiceID) row.hasMoved = true;

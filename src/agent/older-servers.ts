@@ -10,6 +10,7 @@ import type { NodeService } from "../wire/definitions/service.ts";
 import { olderServerText } from "../wire/rpc/error-text.ts";
 import type { Rpc } from "../wire/rpc/method.ts";
 import { catalogRegister } from "../wire/rpc/methods.ts";
+import { inNamespace } from "../wire/rpc/namespaces.ts";
 import type { RegisterRequest } from "../wire/structs/catalog.ts";
 
 export class OlderServerFallback {
@@ -25,12 +26,13 @@ export class OlderServerFallback {
 
   /** Calls `Catalog.Register`, and again without the newer fields if the leader refuses them. */
   async register(request: RegisterRequest): Promise<unknown> {
+    const method = inNamespace(catalogRegister, (request.Service ?? request.Check)?.Namespace);
     try {
-      return await this.#rpc.call(catalogRegister, request);
+      return await this.#rpc.call(method, request);
     } catch (error) {
       if (request.Service === null || !messageOf(error).includes(olderServerText)) throw error;
       this.#warn(request.Service, messageOf(error));
-      return this.#rpc.call(catalogRegister, { ...request, Service: withoutAddedFields(request.Service) });
+      return this.#rpc.call(method, { ...request, Service: withoutAddedFields(request.Service) });
     }
   }
 

@@ -5,6 +5,7 @@
  * The event's filter targets one node. Consul agents store it as an ordinary user event. An unreachable agent receives
  * it when it returns, if the gossip pool still has it.
  */
+import { qualifiedId } from "../domain/namespaces.ts";
 import type { Log } from "../lib/log.ts";
 import { RpcError } from "../wire/rpc/method.ts";
 import { decodeRemoval, encodeRemoval, filterOfNode, type Removal } from "../wire/gossip/deregister-event.ts";
@@ -17,14 +18,19 @@ export interface DeregisterTarget extends Removal {
 }
 
 /** Builds the event for a node's agent. Throws `RpcError` for a whole node, which a live agent always re-registers. */
-export function buildDeregisterEvent({ Node, ServiceID, CheckID }: DeregisterTarget): EventInput {
+export function buildDeregisterEvent({
+  Node,
+  ServiceID,
+  CheckID,
+  Namespace = "",
+}: DeregisterTarget): EventInput {
   if (ServiceID === "" && CheckID === "")
     throw new RpcError(
       "A node cannot be deregistered permanently while its agent is alive: specify a service or a check",
     );
   return {
     Name: deregisterEvent,
-    Payload: encodeRemoval({ ServiceID, CheckID }),
+    Payload: encodeRemoval({ ServiceID, CheckID, Namespace }),
     NodeFilter: filterOfNode(Node),
     ServiceFilter: "",
     TagFilter: "",
@@ -45,10 +51,10 @@ export async function handleDeregisterEvent(
 ): Promise<void> {
   const about = { event_id: ID };
   try {
-    const { ServiceID, CheckID } = decodeRemoval(Payload);
+    const { ServiceID, CheckID, Namespace } = decodeRemoval(Payload);
     log.info("deregistering in response to an event", { ...about, service: ServiceID, check: CheckID });
-    if (ServiceID !== "") await registrations.removeService(ServiceID);
-    else if (CheckID !== "") await registrations.removeCheck(CheckID);
+    if (ServiceID !== "") await registrations.removeService(qualifiedId(Namespace, ServiceID));
+    else if (CheckID !== "") await registrations.removeCheck(qualifiedId(Namespace, CheckID));
   } catch (error) {
     log.error("failed to deregister in response to an event", { ...about, error: String(error) });
   }

@@ -41,7 +41,10 @@ function debugValue(codec: Codec<unknown>, value: unknown): unknown {
   if (value === undefined && zero === null) return null;
   const given: Json = value === undefined ? {} : { ...extraFields[form.name], ...(value as Json) };
   const members = form.members
-    .filter(({ name, since }) => since === undefined || given[name] !== undefined)
+    .filter(
+      ({ name, since, codec: member }) =>
+        (since === undefined && member.zero !== undefined) || given[name] !== undefined,
+    )
     .map(({ name, codec: member }) => [name, debugValue(member, given[name])]);
   return { ...given, ...Object.fromEntries(members) };
 }

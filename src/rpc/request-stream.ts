@@ -15,7 +15,7 @@ import { tryOtherServerText } from "../wire/rpc/error-text.ts";
 import { PairReader, readRequestHeader, writeErrorReply, writeReply } from "../wire/rpc/framing.ts";
 import type { RequestHeader } from "../wire/rpc/framing.ts";
 import type { RpcMethod } from "../wire/rpc/method.ts";
-import { tokenNamespace, parseWireName, inNamespace } from "../wire/rpc/namespaces.ts";
+import { parseWireName, inNamespace } from "../wire/rpc/namespaces.ts";
 import { retainOrCall } from "../wire/rpc/retained.ts";
 import { frameHeaderBytes } from "../wire/yamux/frame.ts";
 import type { HealthFilter } from "./health-filter.ts";
@@ -197,10 +197,10 @@ export class RequestStream {
     );
   }
 
-  #methodOf({ ServiceMethod, TokenNS }: RequestHeader): RpcMethod<unknown, unknown> | undefined {
+  #methodOf({ ServiceMethod, Tenants }: RequestHeader): RpcMethod<unknown, unknown> | undefined {
     const { name, namespace } = parseWireName(ServiceMethod);
     const method = this.#methodNamed(name);
-    return method && inNamespace(method, TokenNS ? tokenNamespace : namespace);
+    return method && inNamespace(method, namespace ?? Tenants);
   }
 
   #methodNamed(name: string): RpcMethod<unknown, unknown> | undefined {

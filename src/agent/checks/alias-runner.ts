@@ -3,10 +3,13 @@
  *
  * Node checks count too, except other aliases, which could keep each other and themselves unhealthy forever.
  */
+import { localOwnerId } from "../../domain/local-ids.ts";
+import { splitQualifiedId } from "../../domain/namespaces.ts";
 import { backoffMs } from "../../lib/async/backoff.ts";
 import { nextIndex, runBlockingQueries } from "../../lib/async/blocking-queries.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { catalogNodeServices, healthNodeChecks } from "../../wire/rpc/methods.ts";
+import { namespacedRpc } from "../../wire/rpc/namespaces.ts";
 import type { HealthCheck } from "../../wire/structs/catalog.ts";
 import { NodeSpecificRequest } from "../../wire/structs/common.ts";
 import type { CheckRunner, RunnerDeps } from "./runner.ts";
@@ -27,8 +30,17 @@ export interface AliasOptions {
   readonly token: string;
 }
 
+/** The aliased service is in the check's own namespace. */
 export function startAlias(deps: RunnerDeps, options: AliasOptions): CheckRunner {
-  return options.node === "" ? new LocalAlias(deps, options) : new RemoteAlias(deps, options);
+  if (options.node === "") return new LocalAlias(deps, options);
+  return new RemoteAlias(
+    { ...deps, rpc: namespacedRpc(deps.rpc, splitQualifiedId(options.checkId).namespace) },
+    options,
+  );
+}
+
+function localTarget({ checkId, serviceId }: AliasOptions): string {
+  return localOwnerId({ Namespace: splitQualifiedId(checkId).namespace, ServiceID: serviceId });
 }
 
 class LocalAlias implements CheckRunner {
@@ -43,7 +55,7 @@ class LocalAlias implements CheckRunner {
     this.#deps = deps;
     this.#options = options;
     // Node checks, including maintenance, have the service ID "".
-    this.#watches = [...new Set([options.serviceId, ""])].map((id) =>
+    this.#watches = [...new Set([localTarget(options), ""])].map((id) =>
       deps.state.watchService(id, () => this.#scheduleEvaluation()),
     );
     this.#timer = deps.clock.after(0, () => this.#evaluate());
@@ -68,9 +80,10 @@ class LocalAlias implements CheckRunner {
     if (this.#stopped) return;
     const { state, clock } = this.#deps;
     const { serviceId, checkId } = this.#options;
-    const exists = state.service(serviceId) !== undefined;
+    const target = localTarget(this.#options);
+    const exists = state.service(target) !== undefined;
     const ownNode = state.check(checkId)?.Node ?? "";
-    const result = aliasStatus(state.checksOf(serviceId, true), { serviceId, node: "", exists, ownNode });
+    const result = aliasStatus(state.checksOf(target, true), { serviceId, node: "", exists, ownNode });
     this.#timer = clock.after(refreshMs, () => this.#evaluate());
     state.updateCheck(checkId, result.status, result.output);
   }

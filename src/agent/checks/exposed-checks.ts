@@ -4,6 +4,7 @@
  * A mesh service may accept traffic only from its proxy. With `expose.checks`, the proxy exposes each HTTP and gRPC
  * check path to this agent on its own port. Source: Consul's rerouteExposedChecks.
  */
+import { localCheckId } from "../../domain/local-ids.ts";
 import type { Log } from "../../lib/log.ts";
 import type { CheckType } from "../../wire/definitions/check.ts";
 import { isExposable } from "../../wire/definitions/check-kinds.ts";
@@ -57,7 +58,7 @@ export class ExposedChecks implements Disposable {
 
   /** Starts a check from the local state, rerouted if its proxy exposes it. */
   start(wanted: StartCheck): void {
-    const serviceId = this.#deps.state.check(wanted.checkId)?.ServiceID ?? "";
+    const serviceId = this.#deps.state.ownerOf(wanted.checkId);
     if (serviceId !== "" && isExposable(wanted.type)) this.#reroute(serviceId, wanted);
     else {
       this.#forget(wanted.checkId);
@@ -71,8 +72,8 @@ export class ExposedChecks implements Disposable {
   }
 
   #proxyChanged(serviceId: string): void {
-    for (const { CheckID: checkId } of this.#deps.state.checksOf(serviceId, false)) {
-      const routed = this.#routed.get(checkId);
+    for (const check of this.#deps.state.checksOf(serviceId, false)) {
+      const routed = this.#routed.get(localCheckId(check));
       if (routed === undefined) continue;
       const { type } = this.#routeOf(serviceId, routed.wanted);
       const isSame = type.ProxyHTTP === routed.type.ProxyHTTP && type.ProxyGRPC === routed.type.ProxyGRPC;
@@ -123,7 +124,9 @@ export class ExposedChecks implements Disposable {
 
   #list(serviceId: string): void {
     const checks = this.#deps.state.checksOf(serviceId, false);
-    const routed = checks.map(({ CheckID }) => this.#routed.get(CheckID)).filter((one) => one !== undefined);
+    const routed = checks
+      .map((check) => this.#routed.get(localCheckId(check)))
+      .filter((one) => one !== undefined);
     const open = routed.filter(({ port }) => port !== 0).map(({ type }) => type);
     if (open.length === 0) this.#exposed.delete(serviceId);
     else this.#exposed.set(serviceId, open);

@@ -4,12 +4,14 @@
  * The original registration is kept and merged again whenever a default changes. As in Consul, the catalog gets the
  * merged form. Source: Consul 1.16's agent/service_manager.go.
  */
+import { localServiceId } from "../../domain/local-ids.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import { mergeServiceConfig, queryFor } from "../../mesh/service-config/merge.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
 import { serviceConfigCache } from "../../wire/rpc/cache-types.ts";
+import { cacheTypeIn } from "../../wire/rpc/namespaces.ts";
 import { ServiceConfigRequest, type ServiceConfigResponse } from "../../wire/structs/service-config.ts";
 import type { AgentCache, CacheSubscription } from "../cache/cache.ts";
 import { sameService } from "../same.ts";
@@ -73,13 +75,13 @@ export class CentralDefaults {
   /** Stores a service in the local state, merging the available defaults into a proxy. */
   put(service: NodeService, origin: Origin): void {
     const { state, submit } = this.#deps;
-    const changed = (): void => submit(() => this.#merge(service.ID));
+    const changed = (): void => submit(() => this.#merge(localServiceId(service)));
     // Subscribes before unsubscribing, or the cache would drop the defaults of a re-registered proxy.
     const defaults = this.#hasDefaults(service) ? this.#follow(service, origin.token, changed) : undefined;
-    this.forget(service.ID);
+    this.forget(localServiceId(service));
     if (defaults === undefined) return state.putService(service, origin);
     const proxy = { service, origin, defaults };
-    this.#proxies.set(service.ID, proxy);
+    this.#proxies.set(localServiceId(service), proxy);
     state.putService(merged(proxy), origin);
   }
 
@@ -103,7 +105,7 @@ export class CentralDefaults {
       Datacenter: datacenter,
       Token: token === "" ? this.#deps.token() : token,
     });
-    return cache.follow(serviceConfigCache, request, changed);
+    return cache.follow(cacheTypeIn(serviceConfigCache, service.Namespace), request, changed);
   }
 
   #merge(id: string): void {

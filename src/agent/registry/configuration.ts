@@ -1,4 +1,6 @@
 /** Applies the definitions of the configuration files, at the start and on a reload (A6). */
+import { localServiceId, localCheckId } from "../../domain/local-ids.ts";
+import { qualifiedId, foldNamespace } from "../../domain/namespaces.ts";
 import { parseJsonText } from "../../wire/schema/parse-json.ts";
 import { stringifyExact } from "../../lib/text/stringify-exact.ts";
 import { ProconsulError } from "../../lib/errors.ts";
@@ -48,7 +50,10 @@ export function parseConfigured(definitions: AgentDefinitions): Configured {
   });
   const checks = definitions.checks.map((configured) => {
     const type = CheckType.fromJson(plainJson(configured), "");
-    const check = standaloneCheck(type, configured.ServiceID ?? "");
+    const check = standaloneCheck(
+      type,
+      qualifiedId(foldNamespace(configured.Namespace), configured.ServiceID ?? ""),
+    );
     return { check, type, token: configured.Token ?? "", label: `check '${type.Name}'` };
   });
   return { services, checks };
@@ -59,7 +64,7 @@ export function keysOfConfigured({ services, checks }: Configured): readonly str
   return [
     configurationKey,
     ...keysOfServices(services),
-    ...checks.map(({ check }) => checkKey(check.CheckID)),
+    ...checks.map(({ check }) => checkKey(localCheckId(check))),
   ];
 }
 
@@ -99,7 +104,7 @@ export class Configuration {
   /** Returns the services that are no longer configured. One that was replaced over HTTP stays. */
   #leaving({ services }: Configured): ReadonlySet<string> {
     const { state, writer } = this.#deps;
-    const wanted = new Set(services.map(({ service }) => service.ID));
+    const wanted = new Set(services.map(({ service }) => localServiceId(service)));
     const gone = [...state.services].filter(([id, row]) => isConfigured(row) && !wanted.has(id));
     return new Set(gone.flatMap(([id]) => writer.withSidecar(id)));
   }
@@ -117,11 +122,11 @@ export class Configuration {
     const main = configured.checks.map((one) => labelled(one.label, () => planner.check(one)));
     const checks = new Map<string, CheckPlan>();
     for (const plan of [...services.flatMap((one) => one.checks), ...main]) {
-      this.#deps.writer.warnIfTakenOver(checks.get(plan.check.CheckID)?.check, plan.check);
-      checks.set(plan.check.CheckID, plan);
+      this.#deps.writer.warnIfTakenOver(checks.get(localCheckId(plan.check))?.check, plan.check);
+      checks.set(localCheckId(plan.check), plan);
     }
     return {
-      services: new Map(services.map((plan) => [plan.service.ID, plan])),
+      services: new Map(services.map((plan) => [localServiceId(plan.service), plan])),
       checks,
     };
   }

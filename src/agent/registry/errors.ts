@@ -1,4 +1,5 @@
 /** Registry errors that the HTTP API maps to a status other than 500. */
+import { splitQualifiedId } from "../../domain/namespaces.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 
@@ -11,7 +12,7 @@ export class InvalidDefinitionError extends ProconsulError {
 export class UnknownServiceError extends ProconsulError {
   readonly code = "not-registered";
   constructor(serviceId: string) {
-    super(`ServiceID ${quoteGo(serviceId)} does not exist`);
+    super(`ServiceID ${quoteGo(splitQualifiedId(serviceId).id)} does not exist`);
   }
 }
 
@@ -19,6 +20,8 @@ export class UnknownServiceError extends ProconsulError {
 export class NotRegisteredError extends ProconsulError {
   readonly code = "not-registered";
   constructor(kind: "service" | "check", id: string) {
-    super(`Unknown ${kind} ID ${quoteGo(id)}. Ensure that the ${kind} ID is passed, not the ${kind} name.`);
+    super(
+      `Unknown ${kind} ID ${quoteGo(splitQualifiedId(id).id)}. Ensure that the ${kind} ID is passed, not the ${kind} name.`,
+    );
   }
 }

@@ -1,6 +1,8 @@
 /** Reads the registrations in the data directory. The JSON is Consul's. */
+import { localServiceId, localCheckId } from "../../domain/local-ids.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Infer, JsonValue } from "../../wire/schema/codec.ts";
+import { namespacedStruct } from "../../wire/schema/namespaced.ts";
 import { field, struct } from "../../wire/schema/struct.ts";
 import { ptr } from "../../wire/schema/collections.ts";
 import { parseJsonText } from "../../wire/schema/parse-json.ts";
@@ -27,7 +29,7 @@ export const PersistedCheck = struct("persistedCheck", {
 export type PersistedCheck = Infer<typeof PersistedCheck>;
 
 /** The last report of a TTL check. Expires: unix seconds. */
-export const PersistedCheckState = struct("persistedCheckState", {
+export const PersistedCheckState = namespacedStruct("persistedCheckState", {
   CheckID: str,
   Output: str,
   Status: str,
@@ -93,18 +95,14 @@ export async function readPersisted(files: AgentFiles, log: Log): Promise<Persis
     read(
       "services",
       (value) => PersistedService.fromJson(value, ""),
-      ({ Service }) => Service?.ID,
+      ({ Service }) => (Service === null ? undefined : localServiceId(Service)),
     ),
     read(
       "checks",
       (value) => PersistedCheck.fromJson(value, ""),
-      ({ Check }) => Check?.CheckID,
+      ({ Check }) => (Check === null ? undefined : localCheckId(Check)),
     ),
-    read(
-      "checks/state",
-      (value) => PersistedCheckState.fromJson(value, ""),
-      ({ CheckID }) => CheckID,
-    ),
+    read("checks/state", (value) => PersistedCheckState.fromJson(value, ""), localCheckId),
   ]);
   return { services, checks, states };
 }

@@ -1,10 +1,12 @@
 /**
- * Local state: this agent's services and checks, each with its sync status.
+ * Local state: this agent's services and checks, each with its sync status. All IDs are those of `local-ids.ts`.
  *
  * A row is replaced, never edited, when its content changes. Anti-entropy may hold a row across an RPC, and marks it
  * only if it is still current. A removed row stays as `deleted` until it is deregistered from the catalog. Source:
  * Consul's agent/local.
  */
+import { localServiceId, localCheckId, localOwnerId } from "../../domain/local-ids.ts";
+import { qualifiedId } from "../../domain/namespaces.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import type { HealthCheck } from "../../wire/structs/catalog.ts";
@@ -83,12 +85,18 @@ export class LocalState {
   /** Returns the most recently registered proxy of a service. */
   proxyFor(serviceId: string): NodeService | undefined {
     const proxy = this.service(this.#proxies.get(serviceId) ?? "");
-    return proxy?.Proxy.DestinationServiceID === serviceId ? proxy : undefined;
+    return destinationOf(proxy) === serviceId ? proxy : undefined;
   }
 
   check(id: string): HealthCheck | undefined {
     const row = this.#checks.get(id);
     return row === undefined || row.deleted ? undefined : row.value;
+  }
+
+  /** Returns the service of a check; "" for a check of the node, or an unknown one. */
+  ownerOf(checkId: string): string {
+    const check = this.check(checkId);
+    return check === undefined ? "" : localOwnerId(check);
   }
 
   /** Returns the services whose id is `id` in any letter case. They share one row of the catalog. */
@@ -108,6 +116,17 @@ export class LocalState {
 
   allServices(): NodeService[] {
     return live(this.services.values());
+  }
+
+  servicesIn(namespace: string): NodeService[] {
+    return this.allServices().filter(({ Namespace = "" }) => Namespace === namespace);
+  }
+
+  /** Returns the checks of the node, and of the services in a namespace. */
+  checksIn(namespace: string): HealthCheck[] {
+    return this.allChecks().filter(
+      ({ Namespace = "", ServiceID }) => Namespace === namespace || ServiceID === "",
+    );
   }
 
   allChecks(): HealthCheck[] {
@@ -131,8 +150,8 @@ export class LocalState {
 
   /** Replaces a check's row, preserving the order of each service's checks. */
   setCheckRow(id: string, row: CheckRow): void {
-    const before = this.#checks.get(id)?.value?.ServiceID;
-    const serviceId = row.value?.ServiceID;
+    const before = ownerOf(this.#checks.get(id));
+    const serviceId = ownerOf(row);
     this.#checks.set(id, row);
     if (before === serviceId) return;
     this.#unlist(id, before);
@@ -143,29 +162,29 @@ export class LocalState {
 
   /** Drops the row of a check that has been deregistered from the catalog. */
   dropCheckRow(id: string): void {
-    this.#unlist(id, this.#checks.get(id)?.value?.ServiceID);
+    this.#unlist(id, ownerOf(this.#checks.get(id)));
     this.#checks.delete(id);
   }
 
   putService(service: NodeService, origin: Origin): void {
-    const before = this.service(service.ID);
+    const id = localServiceId(service);
+    const before = this.service(id);
     // Syncing an unchanged definition would only reset its overridden tags.
     const isUnchanged = (): boolean =>
-      before !== undefined &&
-      sameService(before, service) &&
-      this.services.get(service.ID)?.token === origin.token;
-    const inSync = this.catalogOwnsTags(service.ID) && isUnchanged();
-    this.services.set(service.ID, { value: service, ...origin, inSync, deleted: false });
-    this.#serviceIds.add(service.ID);
-    const { DestinationServiceID: beside } = service.Proxy;
-    if (beside !== "") this.#proxies.set(beside, service.ID);
-    this.#notify(service.ID);
+      before !== undefined && sameService(before, service) && this.services.get(id)?.token === origin.token;
+    const inSync = this.catalogOwnsTags(id) && isUnchanged();
+    this.services.set(id, { value: service, ...origin, inSync, deleted: false });
+    this.#serviceIds.add(id);
+    const beside = destinationOf(service);
+    if (beside !== "") this.#proxies.set(beside, id);
+    this.#notify(id);
     this.#notifyOfProxies(before, service);
     this.#deps.changed();
   }
 
   putCheck(check: HealthCheck, origin: Origin): void {
-    const before = this.#checks.get(check.CheckID);
+    const id = localCheckId(check);
+    const before = this.#checks.get(id);
     before?.deferred?.[Symbol.dispose]();
     const shown = this.discardOutput ? { ...check, Output: "" } : check;
     const sinceMs = before?.deleted === false ? before.criticalSinceMs : undefined;
@@ -181,9 +200,9 @@ export class LocalState {
       hasOutput: false,
       hasMoved: before !== undefined && (before.hasMoved || before.value?.ServiceID !== check.ServiceID),
     };
-    this.setCheckRow(check.CheckID, row);
-    this.#checkIds.add(check.CheckID);
-    this.#notify(check.ServiceID);
+    this.setCheckRow(id, row);
+    this.#checkIds.add(id);
+    this.#notify(localOwnerId(check));
     this.#deps.changed();
   }
 
@@ -206,7 +225,7 @@ export class LocalState {
     row.deferred?.[Symbol.dispose]();
     this.setCheckRow(id, { ...row, inSync: false, deleted: true, deferred: undefined });
     this.#checkIds.delete(id);
-    this.#notify(row.value?.ServiceID ?? "");
+    this.#notify(ownerOf(row) ?? "");
     this.#deps.changed();
     return true;
   }
@@ -237,7 +256,7 @@ export class LocalState {
       inSync: false,
       deferred: undefined,
     });
-    this.#notify(value.ServiceID);
+    this.#notify(localOwnerId(value));
     this.#deps.changed();
   }
 
@@ -289,7 +308,7 @@ export class LocalState {
   }
 
   #notifyOfProxies(...changed: readonly (NodeService | undefined)[]): void {
-    const beside = new Set(changed.map((proxy) => proxy?.Proxy.DestinationServiceID ?? ""));
+    const beside = new Set(changed.map((proxy) => destinationOf(proxy)));
     beside.delete("");
     for (const fn of this.#proxyWatchers) for (const serviceId of beside) fn(serviceId);
   }
@@ -303,4 +322,14 @@ function live<T>(rows: Iterable<Row<T>>): T[] {
   const values: T[] = [];
   for (const row of rows) if (!row.deleted && row.value !== undefined) values.push(row.value);
   return values;
+}
+
+function ownerOf(row: CheckRow | undefined): string | undefined {
+  return row?.value && localOwnerId(row.value);
+}
+
+/** Returns the service that a proxy stands beside; "" for none. */
+function destinationOf(proxy: NodeService | undefined): string {
+  const id = proxy?.Proxy.DestinationServiceID ?? "";
+  return id && qualifiedId(proxy?.Namespace, id);
 }

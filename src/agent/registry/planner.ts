@@ -4,6 +4,13 @@
  *
  * Source: Consul 1.16's agent (AddService, AddCheck). Errors are `RpcError`s, whose message clients see.
  */
+import { localServiceId, localOwnerId } from "../../domain/local-ids.ts";
+import {
+  splitQualifiedId,
+  qualifiedId,
+  namespaceNameProblem,
+  namespaceText,
+} from "../../domain/namespaces.ts";
 import { must } from "../../lib/assert.ts";
 import { renderDuration } from "../../lib/duration.ts";
 import { checkKind, isScript } from "../../wire/definitions/check-kinds.ts";
@@ -77,7 +84,11 @@ export class Planner {
     const service = withoutOmittedEmpties(NodeService, this.#completed(wanted.service));
     // The catalog would reject it on every sync.
     const address = isAnyAddress(service.Address) ? "Invalid service address" : undefined;
-    const problem = address ?? localServiceProblem(service) ?? taggedAddressProblem(service);
+    const problem =
+      address ??
+      namespaceNameProblem(namespaceText(service.Namespace)) ??
+      localServiceProblem(service) ??
+      taggedAddressProblem(service);
     if (problem !== undefined) throw new RpcError(problem);
     // A persisted proxy with this mistake still loads.
     const conflict = source === "disk" ? undefined : upstreamPortConflict(service);
@@ -94,7 +105,7 @@ export class Planner {
         source,
       };
     });
-    this.#planned.set(service.ID, service);
+    this.#planned.set(localServiceId(service), service);
     return { service, token, source, checks };
   }
 
@@ -104,7 +115,7 @@ export class Planner {
     if (check.CheckID === "") throw new RpcError("CheckID missing");
     if (type !== undefined) this.#assertRunnable(type);
     const plan = { ...wanted, source: this.#source };
-    const id = check.ServiceID;
+    const id = localOwnerId(check);
     if (id === "") return plan;
     const owner = this.#planned.get(id) ?? (this.#leaving.has(id) ? undefined : this.#deps.state.service(id));
     if (owner === undefined) throw new UnknownServiceError(id);
@@ -118,7 +129,9 @@ export class Planner {
 
   #freePort(sidecar: NodeService): number {
     const { state, settings } = this.#deps;
-    const staying = state.allServices().filter(({ ID }) => !this.#leaving.has(ID) && !this.#planned.has(ID));
+    const staying = state
+      .allServices()
+      .filter((one) => !this.#leaving.has(localServiceId(one)) && !this.#planned.has(localServiceId(one)));
     return sidecarPort(sidecar, [...staying, ...this.#planned.values()], settings.sidecarPorts);
   }
 
@@ -142,10 +155,13 @@ export class Planner {
 }
 
 /** Returns the catalog entry of a standalone check. Unlike a service's checks, it shows zero durations as "0s". */
-export function standaloneCheck(type: CheckType, serviceId: string): HealthCheck {
+export function standaloneCheck(type: CheckType, owner: string): HealthCheck {
+  const { namespace, id: serviceId } = splitQualifiedId(owner);
   return HealthCheck.make({
     ...describeCheck(type),
     ServiceID: serviceId,
+    // A check of the node belongs to no namespace.
+    ...(namespace !== "" && serviceId !== "" && { Namespace: namespace }),
     Interval: renderDuration(type.Interval),
     Timeout: renderDuration(type.Timeout),
   });
@@ -154,8 +170,10 @@ export function standaloneCheck(type: CheckType, serviceId: string): HealthCheck
 /** Returns the queue keys of services and of the checks that they define; the first service's comes first. */
 export function keysOfServices(wanted: readonly WantedService[]): readonly string[] {
   return wanted.flatMap(({ service, checks }) => [
-    serviceKey(service.ID),
-    ...checkIdsOf(service.ID, checksOrDefaults(service, checks)).map(checkKey),
+    serviceKey(localServiceId(service)),
+    ...checkIdsOf(service.ID, checksOrDefaults(service, checks)).map((id) =>
+      checkKey(qualifiedId(service.Namespace, id)),
+    ),
   ]);
 }
 
@@ -178,6 +196,7 @@ function serviceCheck(service: NodeService, type: CheckType, checkId: string): H
     ServiceID: service.ID,
     ServiceName: service.Service,
     ServiceTags: service.Tags,
+    ...(service.Namespace !== undefined && { Namespace: service.Namespace }),
   });
 }
 

@@ -11,6 +11,7 @@ import {
   demandCheckRegistration,
   authorizeLocalService,
 } from "../../acl/local-registration.ts";
+import { localServiceId, localCheckId, localOwnerId } from "../../domain/local-ids.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { CheckType } from "../../wire/definitions/check.ts";
 import type { ServiceDefinition } from "../../wire/definitions/service.ts";
@@ -162,7 +163,7 @@ export class Registrar {
       })),
     ).then(async (callers) => {
       for (const { service, token, authorizer } of callers) {
-        const isAllowed = authorizer.may("service:write", service.Service);
+        const isAllowed = authorizer.in(service.Namespace ?? "").may("service:write", service.Service);
         const prefetch = isAllowed ? this.#defaults.prefetch(service, token) : undefined;
         if (prefetch !== undefined) prefetches.push(prefetch);
       }
@@ -187,19 +188,22 @@ export class Registrar {
 
   async registerCheck(request: CheckRequest): Promise<void> {
     const wanted = parseCheckRequest(request);
-    const { CheckID, ServiceID } = wanted.check;
-    await this.#change(keysOfCheck(CheckID, ServiceID), this.#authorizerFor(request.token), (authorizer) => {
-      const service = this.#deps.state.service(ServiceID);
-      // The planner rejects a check whose service does not exist.
-      if (ServiceID === "" || service !== undefined) {
-        demandCheckRegistration(this.#deps, authorizer, {
-          CheckID,
-          ServiceName: service?.Service ?? "",
-          ServiceID,
-        });
-      }
-      this.#writer.putCheck(new Planner(this.#deps, "api").check(wanted));
-    });
+    const owner = localOwnerId(wanted.check);
+    await this.#change(
+      keysOfCheck(localCheckId(wanted.check), owner),
+      this.#authorizerFor(request.token),
+      (authorizer) => {
+        const service = this.#deps.state.service(owner);
+        // The planner rejects a check whose service does not exist.
+        if (owner === "" || service !== undefined) {
+          demandCheckRegistration(this.#deps, authorizer, {
+            ...wanted.check,
+            ServiceName: service?.Service ?? "",
+          });
+        }
+        this.#writer.putCheck(new Planner(this.#deps, "api").check(wanted));
+      },
+    );
   }
 
   /** Removes a service with its checks and its sidecar. Rejects with `NotRegisteredError`. */
@@ -230,7 +234,7 @@ export class Registrar {
 
   async setNodeMaintenance(options: MaintenanceOptions): Promise<void> {
     const check = maintenanceCheck("", options.reason);
-    await this.#change([checkKey(check.CheckID)], this.#authorizerFor(options.token), (authorizer) => {
+    await this.#change([checkKey(localCheckId(check))], this.#authorizerFor(options.token), (authorizer) => {
       requirePermission(authorizer, "node:write", this.#deps.settings.nodeName);
       this.#setMaintenance(check, options);
     });
@@ -239,10 +243,14 @@ export class Registrar {
   /** Rejects with `NotRegisteredError`. */
   async setServiceMaintenance(id: string, options: MaintenanceOptions): Promise<void> {
     const check = maintenanceCheck(id, options.reason);
-    await this.#change(keysOfCheck(check.CheckID, id), this.#authorizerFor(options.token), (authorizer) => {
-      this.#demandService(authorizer, id);
-      this.#setMaintenance(check, options);
-    });
+    await this.#change(
+      keysOfCheck(localCheckId(check), id),
+      this.#authorizerFor(options.token),
+      (authorizer) => {
+        this.#demandService(authorizer, id);
+        this.#setMaintenance(check, options);
+      },
+    );
   }
 
   /**
@@ -313,17 +321,18 @@ export class Registrar {
       if (!replaceExistingChecks) continue;
       // Maintenance mode belongs to the operator, not to the definition.
       const retained = [maintenanceCheck(plan.service.ID, ""), ...plan.checks.map(({ check }) => check)];
-      for (const { CheckID } of this.#deps.state.checksOf(plan.service.ID, false)) {
-        if (!retained.some((check) => check.CheckID === CheckID)) this.#writer.removeCheck(CheckID);
+      for (const one of this.#deps.state.checksOf(localServiceId(plan.service), false)) {
+        if (!retained.some(({ CheckID }) => CheckID === one.CheckID))
+          this.#writer.removeCheck(localCheckId(one));
       }
     }
   }
 
   #setMaintenance(check: HealthCheck, { enable, token }: MaintenanceOptions): void {
     // Another service may have taken the id before this one was registered.
-    const isEnabled = this.#deps.state.check(check.CheckID)?.ServiceID === check.ServiceID;
+    const isEnabled = this.#deps.state.check(localCheckId(check))?.ServiceID === check.ServiceID;
     if (enable === isEnabled) return;
-    if (!enable) this.#writer.removeCheck(check.CheckID);
+    if (!enable) this.#writer.removeCheck(localCheckId(check));
     else {
       this.#writer.putCheck(new Planner(this.#deps, "api").check({ check, type: undefined, token }));
     }
@@ -358,7 +367,7 @@ export class Registrar {
   #demandService(authorizer: Authorizer, id: string): void {
     const service = this.#deps.state.service(id);
     if (service === undefined) throw new NotRegisteredError("service", id);
-    requirePermission(authorizer, "service:write", service.Service);
+    requirePermission(authorizer.in(service.Namespace ?? ""), "service:write", service.Service);
   }
 
   #registeredCheck(id: string): HealthCheck {

@@ -1,4 +1,5 @@
 /** Restores API registrations after a restart. A configured definition with the same ID wins. */
+import { localServiceId, localCheckId, localOwnerId } from "../../domain/local-ids.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Persisted, PersistedCheck, PersistedService } from "./file-formats.ts";
 import type { LocalState } from "./local-state.ts";
@@ -22,34 +23,34 @@ export function restore(deps: RestoreDeps, { services, checks, states }: Persist
 function restoreService({ state, planner, writer, log }: RestoreDeps, saved: PersistedService): void {
   const { Service, Token: token, Source, LocallyRegisteredAsSidecar } = saved;
   if (Service === null) return log.warn("ignoring a service file without a service");
-  if (Source === "local" || state.service(Service.ID) !== undefined)
-    return writer.removeServiceFile(Service.ID);
+  if (Source === "local" || state.service(localServiceId(Service)) !== undefined)
+    return writer.removeServiceFile(localServiceId(Service));
   try {
     writer.putService(
       planner.service({ service: { ...Service, LocallyRegisteredAsSidecar }, checks: [], token }),
     );
   } catch (error) {
     // It never was in the catalog either. The file stays until the service is registered again.
-    log.warn("failed to restore service", { service: Service.ID, error: String(error) });
+    log.warn("failed to restore service", { service: localServiceId(Service), error: String(error) });
   }
 }
 
 function restoreCheck({ state, planner, writer, log }: RestoreDeps, saved: PersistedCheck): void {
   const { Check, ChkType, Token: token, Source } = saved;
   if (Check === null) return log.warn("ignoring a check file without a check");
-  const { CheckID, ServiceID } = Check;
-  const isOrphan = ServiceID !== "" && state.service(ServiceID) === undefined;
+  const [checkId, owner] = [localCheckId(Check), localOwnerId(Check)];
+  const isOrphan = owner !== "" && state.service(owner) === undefined;
   if (isOrphan)
-    log.warn("dropping a check whose service is not registered", { check: CheckID, service: ServiceID });
-  if (Source === "local" || isOrphan || state.check(CheckID) !== undefined) {
-    return writer.removeCheckFile(CheckID, ServiceID);
+    log.warn("dropping a check whose service is not registered", { check: checkId, service: owner });
+  if (Source === "local" || isOrphan || state.check(checkId) !== undefined) {
+    return writer.removeCheckFile(checkId, owner);
   }
   try {
     writer.putCheck(
       planner.check({ check: { ...Check, Status: "critical" }, type: ChkType ?? undefined, token }),
     );
   } catch (error) {
-    log.warn("failed to restore check", { check: CheckID, error: String(error) });
-    writer.removeCheckFile(CheckID, ServiceID);
+    log.warn("failed to restore check", { check: checkId, error: String(error) });
+    writer.removeCheckFile(checkId, owner);
   }
 }

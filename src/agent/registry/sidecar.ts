@@ -1,5 +1,7 @@
 /** Sidecar proxies that are registered as part of their service. Source: Consul's sidecar_service. */
+import { localServiceId } from "../../domain/local-ids.ts";
 import { serviceMetaProblem } from "../../domain/metadata-rules.ts";
+import { withNamespace } from "../../domain/namespaces.ts";
 import { sidecarSuffix } from "../../domain/well-known-names.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { checksOfDefinition, toNodeService } from "../../wire/definitions/node-service.ts";
@@ -22,7 +24,7 @@ interface Sidecar {
 export function sidecarOf(parent: NodeService, token: string): Sidecar | undefined {
   const definition = parent.Connect.SidecarService;
   if (definition === null) return undefined;
-  const base = toNodeService(definition);
+  const base = withNamespace(toNodeService(definition), parent.Namespace ?? "");
   const problem = serviceMetaProblem(base);
   if (problem !== undefined) throw new RpcError(problem);
   return {
@@ -82,7 +84,12 @@ export function sidecarPort(
   const used = new Set(upstreamPorts);
   for (const service of services) {
     const inRange = service.Port >= range.min && service.Port <= range.max;
-    if (inRange && service.ID === sidecar.ID && !upstreamPorts.includes(service.Port)) return service.Port;
+    if (
+      inRange &&
+      localServiceId(service) === localServiceId(sidecar) &&
+      !upstreamPorts.includes(service.Port)
+    )
+      return service.Port;
     if (inRange) used.add(service.Port);
   }
   for (let port = range.min; port <= range.max; port += 1) if (!used.has(port)) return port;

@@ -1,4 +1,5 @@
 /** Persists the last update of each TTL check (A7). Only logs failures: a full disk must not fail heartbeats. */
+import { localCheckId } from "../../domain/local-ids.ts";
 import type { Log } from "../../lib/log.ts";
 import type { AgentFiles } from "../files.ts";
 import { PersistedCheckState } from "./file-formats.ts";
@@ -17,19 +18,17 @@ export class TtlFiles {
 
   /** Records a file that was read at startup. */
   found(state: PersistedCheckState): void {
-    this.#last.set(state.CheckID, state);
+    this.#last.set(localCheckId(state), state);
   }
 
   /** Skips an identical renewal within the same second. */
   write(state: PersistedCheckState): void {
-    const last = this.#last.get(state.CheckID);
+    const id = localCheckId(state);
+    const last = this.#last.get(id);
     if (last?.Status === state.Status && last.Output === state.Output && last.Expires === state.Expires)
       return;
-    this.#last.set(state.CheckID, state);
-    this.#track(
-      state.CheckID,
-      this.#files.write("checks/state", state.CheckID, PersistedCheckState.json(state)),
-    );
+    this.#last.set(id, state);
+    this.#track(id, this.#files.write("checks/state", id, PersistedCheckState.json(state)));
   }
 
   remove(checkId: string): void {

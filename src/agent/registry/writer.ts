@@ -3,6 +3,8 @@
  *
  * Every change is synchronous and takes a validated plan. It is called only within a command of the queue.
  */
+import { localServiceId, localCheckId, localOwnerId } from "../../domain/local-ids.ts";
+import { splitQualifiedId } from "../../domain/namespaces.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import type { CheckType } from "../../wire/definitions/check.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
@@ -51,10 +53,11 @@ export class Writer {
   /** Records the files that exist at startup. */
   found({ services, checks, states }: Persisted): void {
     for (const { Service } of services) {
-      if (Service !== null) this.#files.found({ kind: "services", id: Service.ID, owner: "" });
+      if (Service !== null) this.#files.found({ kind: "services", id: localServiceId(Service), owner: "" });
     }
     for (const { Check } of checks) {
-      if (Check !== null) this.#files.found({ kind: "checks", id: Check.CheckID, owner: Check.ServiceID });
+      if (Check !== null)
+        this.#files.found({ kind: "checks", id: localCheckId(Check), owner: localOwnerId(Check) });
     }
     for (const state of states) this.ttlFiles.found(state);
   }
@@ -62,7 +65,7 @@ export class Writer {
   /** Puts a service, without its checks. A configured one supersedes the file of the same id. */
   putService({ service, token, source }: ServicePlan): void {
     this.#deps.defaults.put(service, { token, fromConfig: source === "config" });
-    if (source === "config") this.removeServiceFile(service.ID);
+    if (source === "config") this.removeServiceFile(localServiceId(service));
     if (source !== "api") return;
     const { LocallyRegisteredAsSidecar } = service;
     const text = PersistedService.json({
@@ -71,32 +74,33 @@ export class Writer {
       Source: "remote",
       LocallyRegisteredAsSidecar,
     });
-    this.#files.write({ kind: "services", id: service.ID, owner: "" }, text);
+    this.#files.write({ kind: "services", id: localServiceId(service), owner: "" }, text);
   }
 
   /** A re-registered check keeps its last result, so that its service does not flap. */
   putCheck({ check: given, type, token, source }: CheckPlan): void {
     const { state, settings } = this.#deps;
-    const last = state.check(given.CheckID);
+    const [id, owner] = [localCheckId(given), localOwnerId(given)];
+    const last = state.check(id);
     // A reload may move a configured check. `Configuration` finds duplicates within the files.
-    const isMoved = source === "config" && state.checks.get(given.CheckID)?.fromConfig === true;
+    const isMoved = source === "config" && state.checks.get(id)?.fromConfig === true;
     if (!isMoved) this.warnIfTakenOver(last, given);
     const { Status, Output } = last ?? given;
     const check = { ...given, Node: settings.nodeName, Status, Output };
     state.putCheck(check, { token, fromConfig: source === "config" });
-    if (type !== undefined) this.#startRunner(check.CheckID, type, token);
-    if (last === undefined) this.#awaitTtlFile(check.CheckID);
-    if (source === "config") this.removeCheckFile(check.CheckID, check.ServiceID);
+    if (type !== undefined) this.#startRunner(id, type, token);
+    if (last === undefined) this.#awaitTtlFile(id);
+    if (source === "config") this.removeCheckFile(id, owner);
     if (source !== "api") return;
     const text = PersistedCheck.json({ Check: check, ChkType: type ?? null, Token: token, Source: "remote" });
-    this.#files.write({ kind: "checks", id: check.CheckID, owner: check.ServiceID }, text);
+    this.#files.write({ kind: "checks", id, owner }, text);
   }
 
   /** Warns if `check` replaces a check of another service, which may then look healthy without it. */
   warnIfTakenOver(replaced: HealthCheck | undefined, check: HealthCheck): void {
     if (replaced === undefined || replaced.ServiceID === check.ServiceID) return;
     this.#deps.log.warn("check ID is used twice: its previous owner is no longer monitored by this check", {
-      check: check.CheckID,
+      check: localCheckId(check),
       previous_owner: replaced.ServiceID || "(node)",
       new_owner: check.ServiceID || "(node)",
     });
@@ -105,7 +109,7 @@ export class Writer {
   /** Returns the ids that `removeService` removes: the given one, and that of the sidecar registered with it. */
   withSidecar(id: string): readonly string[] {
     const sidecar = this.#deps.state.service(sidecarId(id));
-    return sidecar?.LocallyRegisteredAsSidecar === true ? [id, sidecar.ID] : [id];
+    return sidecar?.LocallyRegisteredAsSidecar === true ? [id, sidecarId(id)] : [id];
   }
 
   /** Removes a service with its checks and its sidecar. */
@@ -115,13 +119,13 @@ export class Writer {
       defaults.forget(id);
       state.removeService(id);
       this.removeServiceFile(id);
-      for (const { CheckID } of state.checksOf(id, false)) this.removeCheck(CheckID);
+      for (const check of state.checksOf(id, false)) this.removeCheck(localCheckId(check));
     }
   }
 
   removeCheck(id: string): void {
     const { state } = this.#deps;
-    this.removeCheckFile(id, state.check(id)?.ServiceID ?? "");
+    this.removeCheckFile(id, state.ownerOf(id));
     this.exposed.stop(id);
     this.#reapAfterMs.delete(id);
     state.removeCheck(id);
@@ -140,18 +144,20 @@ export class Writer {
   /** Applies a TTL update. Throws `RpcError`, changing nothing, for another kind of check. */
   reportTtl(checkId: string, status: string, output: string): void {
     const runner = this.runners.ttl(checkId);
+    const { namespace: Namespace, id: CheckID } = splitQualifiedId(checkId);
     if (runner === undefined)
-      throw new RpcError(`CheckID ${JSON.stringify(checkId)} does not have associated TTL`);
+      throw new RpcError(`CheckID ${JSON.stringify(CheckID)} does not have associated TTL`);
     const storedOutput = runner.report(status, output);
     const Expires = Math.floor((this.#deps.clock.wallMs() + runner.ttlMs) / 1000);
-    this.ttlFiles.write({ CheckID: checkId, Output: storedOutput, Status: status, Expires });
+    this.ttlFiles.write({ CheckID, Namespace, Output: storedOutput, Status: status, Expires });
   }
 
   /** Resumes a TTL check with its remaining time. Removes the file of a check that no longer exists. */
-  resumeTtl({ CheckID, Status, Output, Expires }: PersistedCheckState): void {
-    const runner = this.runners.ttl(CheckID);
+  resumeTtl(saved: PersistedCheckState): void {
+    const { Status, Output, Expires } = saved;
+    const runner = this.runners.ttl(localCheckId(saved));
     const nowMs = this.#deps.clock.wallMs();
-    if (runner === undefined) this.ttlFiles.remove(CheckID);
+    if (runner === undefined) this.ttlFiles.remove(localCheckId(saved));
     // The expiry was rounded down to seconds, so allow the rest of that second.
     else if (nowMs / 1000 < Expires) runner.resume(Status, Output, (Expires + 1) * 1_000 - nowMs);
   }
@@ -163,7 +169,7 @@ export class Writer {
     const overdue = new Set<string>();
     for (const [checkId, afterMs] of this.#reapAfterMs) {
       const row = state.checks.get(checkId);
-      const serviceId = row?.value?.ServiceID ?? "";
+      const serviceId = state.ownerOf(checkId);
       const sinceMs = this.runners.damped.criticalSinceMs(checkId, row?.criticalSinceMs);
       if (serviceId !== "" && nowMs - (sinceMs ?? nowMs) > afterMs) overdue.add(serviceId);
     }

@@ -1,4 +1,5 @@
 /** Converts service and check definitions from configuration files to the HTTP API's format, and validates them. */
+import { partitionProblem, namespaceNameProblem, namespaceText } from "../../domain/namespaces.ts";
 import { assert } from "../../lib/assert.ts";
 import type { Codec } from "../../wire/schema/codec.ts";
 import * as checkStructs from "../../wire/definitions/check.ts";
@@ -81,6 +82,12 @@ export function buildDefinitions(context: BuildContext): {
   const checks = context.settings.objects("checks").map(toCheck);
   const trees = context.settings.objects("services");
   for (const tree of trees) warnOfIgnoredServiceFields(context.problems, tree);
+  for (const tree of [...trees, ...context.settings.objects("checks")]) {
+    const { namespace, partition = "" } = tree as Readonly<Record<string, string | undefined>>;
+    const problem =
+      partitionProblem(partition) ?? namespaceNameProblem(namespaceText(namespace).toLowerCase());
+    if (problem !== undefined) context.problems.stop(problem);
+  }
   const services = trees.map(toService);
   for (const check of checks) validateCheckDefinition(context.problems, check);
   for (const service of services) validateServiceDefinition(context.problems, service);

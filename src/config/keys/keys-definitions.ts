@@ -71,6 +71,7 @@ export const proxyFields: readonly FieldRow[] = [
 
 /** Service fields of Consul 1.17 to 2.1: path, JSON type and help text. The HTTP API does not accept them. */
 export const newerServiceFields: readonly (readonly [path: string, type: FieldType, help: string])[] = [
+  ["partition", "string", "Must be `default`."],
   ["locality", "object", "Enterprise only; ignored with a warning."],
 ];
 

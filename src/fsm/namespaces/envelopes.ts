@@ -69,7 +69,7 @@ function withinQuota(store: StateStore, apply: () => unknown): unknown {
   return store.atomically(
     () => {
       const result = apply();
-      const problem = quotaProblem(store, quota, before);
+      const problem = quotaProblem(store, quota, { before, after: usageOf(store) });
       return problem === undefined ? result : new NamespaceRefusal(problem);
     },
     (result) => result instanceof NamespaceRefusal,

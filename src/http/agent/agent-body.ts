@@ -5,6 +5,7 @@ import { fromJsonValue } from "../../wire/schema/struct.ts";
 import { CheckDefinition, CheckType } from "../../wire/definitions/check.ts";
 import { ServiceDefinition } from "../../wire/definitions/service.ts";
 import { LeaseRegistration } from "../../wire/structs/lease.ts";
+import { takeNamespace } from "../namespaces/tenancy.ts";
 import { parseJson } from "../respond.ts";
 import type { RoutedRequest } from "../types.ts";
 
@@ -31,7 +32,7 @@ export interface CheckBody {
 export async function checkBody(request: RoutedRequest): Promise<CheckBody> {
   return decodeObject(await request.body(), (body) => {
     assertNoFile(body, "check");
-    assertKnown(body, checkNames);
+    assertKnown(takeNamespace(request, body), checkNames);
     return {
       type: fromJsonValue(CheckType, withCheckDefaults(body)),
       serviceId: stringField(body, "serviceid"),
@@ -43,20 +44,20 @@ export async function checkBody(request: RoutedRequest): Promise<CheckBody> {
 export async function serviceBody(request: RoutedRequest): Promise<ServiceDefinition> {
   return decodeObject(await request.body(), (body) => {
     assertNoFile(body, "service");
-    assertKnown(body, serviceNames);
+    assertKnown(takeNamespace(request, body), serviceNames);
     return fromJsonValue(ServiceDefinition, mapFields(body, checkMember));
   });
 }
 
 /** Parses a lease registration. Throws `DecodeError`. */
-export function leaseBody(bytes: Uint8Array): LeaseRegistration {
+export function leaseBody(request: RoutedRequest, bytes: Uint8Array): LeaseRegistration {
   const serviceMember = (name: string, member: JsonValue): JsonValue => {
     if (fold(name) !== "service" || !isObject(member)) return member;
     assertKnown(member, serviceNames);
     return mapFields(member, checkMember);
   };
   return decodeObject(bytes, (body) => {
-    assertKnown(body, leaseNames);
+    assertKnown(takeNamespace(request, body), leaseNames);
     return fromJsonValue(LeaseRegistration, mapFields(body, serviceMember));
   });
 }
@@ -124,7 +125,7 @@ function stringField(body: JsonObject, wanted: string): string {
     if (fold(name) !== wanted || value === null) continue;
     if (typeof value !== "string")
       throw new DecodeError(`json: cannot unmarshal ${name} into Go value of type string`);
-    return value;
+    return value.toWellFormed();
   }
   return "";
 }

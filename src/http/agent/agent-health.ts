@@ -1,8 +1,9 @@
 /** `/v1/agent/health/service/…`: reports a service's health as the HTTP status, for load balancers. */
 import { requirePermission } from "../../acl/authorizer.ts";
 import type { Agent } from "../../agent/agent.ts";
+import { localServiceId } from "../../domain/local-ids.ts";
+import { agentTenant, pathServiceId, shownRow } from "../namespaces/agent-namespace.ts";
 import { pathSuffix } from "../request-fields.ts";
-import { requestAuthorizer } from "./agent-acl.ts";
 import { aggregatedStatus, serviceHealthJson, toAgentService } from "./agent-json.ts";
 import { wantsText } from "./agent-path.ts";
 import { jsonResponse, plainResponse } from "../respond.ts";
@@ -29,19 +30,23 @@ function respond(request: RoutedRequest, { code, reason, json }: HealthResponse)
 export async function healthById(agent: Agent, request: RoutedRequest): Promise<HttpResponse> {
   const id = pathSuffix(request);
   if (id === "") throw new HttpError(500, "Missing serviceID");
-  const service = agent.state.service(id);
+  const service = agent.state.service(await pathServiceId(agent, request));
   if (service === undefined) {
     const reason = `ServiceId ${id} not found`;
     const json = '{"AggregatedStatus":"critical","Service":null,"Checks":null}';
     return respond(request, { code: 404, reason, json });
   }
-  requirePermission(await requestAuthorizer(agent, request), "service:read", service.Service);
-  const checks = agent.state.checksOf(id, true);
+  requirePermission((await agentTenant(agent, request)).authorizer, "service:read", service.Service);
+  const checks = agent.state.checksOf(localServiceId(service), true);
   const status = aggregatedStatus(checks);
   return respond(request, {
     code: codeOf(status),
     reason: status,
-    json: serviceHealthJson(status, toAgentService(service, agent.settings.datacenter), checks),
+    json: serviceHealthJson(
+      status,
+      toAgentService(shownRow(request, service), agent.settings.datacenter),
+      checks,
+    ),
   });
 }
 
@@ -49,14 +54,21 @@ export async function healthById(agent: Agent, request: RoutedRequest): Promise<
 export async function healthByName(agent: Agent, request: RoutedRequest): Promise<HttpResponse> {
   const name = pathSuffix(request);
   if (name === "") throw new HttpError(500, "Missing service Name");
-  requirePermission(await requestAuthorizer(agent, request), "service:read", name);
+  const { namespace, authorizer } = await agentTenant(agent, request);
+  requirePermission(authorizer, "service:read", name);
   let worst = { code: 404, reason: `ServiceName ${name} Not Found` };
   const shown: string[] = [];
-  for (const service of agent.state.allServices()) {
+  for (const service of agent.state.servicesIn(namespace)) {
     if (service.Service !== name) continue;
-    const checks = agent.state.checksOf(service.ID, true);
+    const checks = agent.state.checksOf(localServiceId(service), true);
     const status = aggregatedStatus(checks);
-    shown.push(serviceHealthJson(status, toAgentService(service, agent.settings.datacenter), checks));
+    shown.push(
+      serviceHealthJson(
+        status,
+        toAgentService(shownRow(request, service), agent.settings.datacenter),
+        checks,
+      ),
+    );
     if (worst.code === 404 || codeOf(status) > worst.code) worst = { code: codeOf(status), reason: status };
   }
   return respond(request, { ...worst, json: `[${shown.join(",")}]` });

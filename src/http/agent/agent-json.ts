@@ -59,8 +59,9 @@ export function serviceHealthJson(
   checks: readonly HealthCheck[],
 ): string {
   const shown = checks.map(
-    ({ Node, CheckID, Name, Status, Notes, Output, ServiceID, ServiceName, ServiceTags }) =>
+    ({ Node, CheckID, Name, Status, Notes, Output, ServiceID, ServiceName, ServiceTags, Namespace = "" }) =>
       ApiHealthCheck.make({
+        Namespace,
         Node,
         CheckID,
         Name,

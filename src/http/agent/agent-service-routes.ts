@@ -1,21 +1,30 @@
 /** `/v1/agent/service…`: registration, reads and maintenance mode. */
 import { requirePermission } from "../../acl/authorizer.ts";
 import type { Agent } from "../../agent/agent.ts";
+import { qualifiedId, withNamespace } from "../../domain/namespaces.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import { pauseOrChange } from "../../lib/async/pause.ts";
 import { agentServiceApi } from "../../wire/api/agent.ts";
+import { checksOfDefinition } from "../../wire/definitions/node-service.ts";
+import {
+  agentTenant,
+  agentNamespace,
+  shownRow,
+  requireRoom,
+  pathServiceId,
+} from "../namespaces/agent-namespace.ts";
 import { pathSuffix } from "../request-fields.ts";
 import { serviceBody } from "./agent-body.ts";
 import { filterOf, type FilterCompiler } from "./agent-filter.ts";
 import { healthById, healthByName } from "./agent-health.ts";
 import { contentHash, type HashVersion } from "../../wire/definitions/content-hash.ts";
 import { toAgentService, withContentHash } from "./agent-json.ts";
-import { requestAuthorizer, filterRows } from "./agent-acl.ts";
+import { filterRows } from "./agent-acl.ts";
 import { doneAfter, enableParam } from "./agent-path.ts";
 import { waitParams, tokenOf } from "../read-params.ts";
 import { jsonResponse } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
-import { HttpError, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
+import { HttpError, type HttpResponse, type Route, type RoutedRequest, type HttpContext } from "../types.ts";
 import { map } from "../../wire/schema/collections.ts";
 import { AgentService } from "../../wire/definitions/agent-service.ts";
 
@@ -26,7 +35,7 @@ export function agentServiceRoutes(agent: Agent, compile: FilterCompiler | undef
   return routesOf(agentServiceApi, {
     "/v1/agent/services": { GET: (request) => listServices(agent, request, compile) },
     "/v1/agent/service/{id}": { GET: (request) => readService(agent, request) },
-    "/v1/agent/service/register": { PUT: (request) => register(agent, request) },
+    "/v1/agent/service/register": { PUT: (request, context) => register(agent, request, context) },
     "/v1/agent/service/deregister/{id}": { PUT: (request) => deregister(agent, request) },
     "/v1/agent/service/maintenance/{id}": { PUT: (request) => maintain(agent, request) },
     "/v1/agent/health/service/id/{id}": { GET: (request) => healthById(agent, request) },
@@ -40,8 +49,11 @@ async function listServices(
   compile: FilterCompiler | undefined,
 ): Promise<HttpResponse> {
   const { datacenter } = agent.settings;
-  const all = agent.state.allServices().map((service) => toAgentService(service, datacenter));
-  const { rows, headers } = filterRows(request, await requestAuthorizer(agent, request), {
+  const tenant = await agentTenant(agent, request);
+  const all = agent.state
+    .servicesIn(tenant.namespace)
+    .map((service) => toAgentService(shownRow(request, service), datacenter));
+  const { rows, headers } = filterRows(request, tenant.authorizer, {
     all,
     filter: filterOf(request, compile, "service"),
     may: (authorizer, { Service }) => authorizer.may("service:read", Service),
@@ -62,18 +74,18 @@ function hashVersionOf(request: RoutedRequest): HashVersion {
 
 /** Blocks while `?hash` is the service's content hash, in either version. */
 async function readService(agent: Agent, request: RoutedRequest): Promise<HttpResponse> {
-  const id = pathSuffix(request);
   const known = request.query.get("hash");
   const requestedWaitMs = waitParams(request).MaxQueryTime / millisecondNs;
   const deadlineMs =
     agent.clock.monotonicMs() + Math.min(waitMaxMs, requestedWaitMs > 0 ? requestedWaitMs : waitDefaultMs);
   for (;;) {
     // Await only here, so no change is missed between reading the service and watching it.
-    const callerAuthorizer = await requestAuthorizer(agent, request);
+    const { namespace, authorizer: callerAuthorizer } = await agentTenant(agent, request);
+    const id = qualifiedId(namespace, pathSuffix(request));
     const service = agent.state.service(id);
-    if (service === undefined) throw new HttpError(404, `unknown service ID: ${id}`);
+    if (service === undefined) throw new HttpError(404, `unknown service ID: ${pathSuffix(request)}`);
     requirePermission(callerAuthorizer, "service:read", service.Service);
-    const current = toAgentService(service, agent.settings.datacenter);
+    const current = toAgentService(shownRow(request, service), agent.settings.datacenter);
     const isKnown = known !== "" && hashVersions.some((version) => contentHash(current, version) === known);
     const leftMs = deadlineMs - agent.clock.monotonicMs();
     if (!isKnown || leftMs <= 0 || request.signal.aborted) {
@@ -88,8 +100,16 @@ async function readService(agent: Agent, request: RoutedRequest): Promise<HttpRe
   }
 }
 
-async function register(agent: Agent, request: RoutedRequest): Promise<HttpResponse> {
-  const definition = await serviceBody(request);
+async function register(agent: Agent, request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
+  const given = await serviceBody(request);
+  const namespace = await agentNamespace(agent, request);
+  const definition = withNamespace(given, namespace);
+  const id = qualifiedId(namespace, given.ID || given.Name);
+  await requireRoom(request, context, {
+    namespace,
+    Instances: agent.state.service(id) === undefined ? 1 + Number(Boolean(given.Connect?.SidecarService)) : 0,
+    Checks: Math.max(0, checksOfDefinition(given).length - agent.state.checksOf(id, false).length),
+  });
   const replace = request.query.all("replace-existing-checks")[0];
   const options = {
     // Not `definition.Token`: users submit files that contain one and expect their own token to apply.
@@ -99,11 +119,11 @@ async function register(agent: Agent, request: RoutedRequest): Promise<HttpRespo
   return doneAfter(agent.registrar.registerService(definition, options));
 }
 
-function deregister(agent: Agent, request: RoutedRequest): Promise<HttpResponse> {
-  return doneAfter(agent.registrar.deregisterService(pathSuffix(request), tokenOf(request)));
+async function deregister(agent: Agent, request: RoutedRequest): Promise<HttpResponse> {
+  return doneAfter(agent.registrar.deregisterService(await pathServiceId(agent, request), tokenOf(request)));
 }
 
-function maintain(agent: Agent, request: RoutedRequest): Promise<HttpResponse> {
+async function maintain(agent: Agent, request: RoutedRequest): Promise<HttpResponse> {
   const id = pathSuffix(request);
   if (id === "") throw new HttpError(400, "Missing service ID");
   const options = {
@@ -111,5 +131,5 @@ function maintain(agent: Agent, request: RoutedRequest): Promise<HttpResponse> {
     reason: request.query.get("reason"),
     token: tokenOf(request),
   };
-  return doneAfter(agent.registrar.setServiceMaintenance(id, options));
+  return doneAfter(agent.registrar.setServiceMaintenance(await pathServiceId(agent, request), options));
 }

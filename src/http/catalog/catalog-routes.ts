@@ -1,4 +1,6 @@
 /** `/v1/catalog/…`. Source: Consul's HTTP API. */
+import type { DeregisterTarget } from "../../agent/sticky-deregister.ts";
+import { withNamespace, foldNamespace } from "../../domain/namespaces.ts";
 import { ServiceNode } from "../../wire/definitions/service-node.ts";
 import { catalogApi } from "../../wire/api/catalog.ts";
 import { catalogListCache, catalogServiceCache, datacentersCache } from "../../wire/rpc/cache-types.ts";
@@ -39,7 +41,10 @@ async function deregister(request: RoutedRequest, context: HttpContext): Promise
   // Notify the owning agent first, or anti-entropy would restore the entry. Servers authorize the event like the
   // deregistration itself, and reject deregistering an imported entry.
   if (request.query.has("sticky") && args.PeerName === "")
-    await context.requestDeregister?.(args, { datacenter: args.Datacenter, token: args.Token });
+    await context.requestDeregister?.(
+      withNamespace<DeregisterTarget>(args, foldNamespace(request.namespace)),
+      { datacenter: args.Datacenter, token: args.Token },
+    );
   await context.rpc.call(methods.catalogDeregister, args, request.signal);
   return jsonResponse(request, "true");
 }

@@ -4,12 +4,13 @@
  */
 import { requirePermission, permissionDenied, type Authorizer } from "../../acl/authorizer.ts";
 import type { Agent } from "../../agent/agent.ts";
+import { qualifiedId } from "../../domain/namespaces.ts";
 import { displayText } from "../../lib/bytes/byte-string.ts";
 import { explainApi } from "../../wire/api/catalog.ts";
 import * as methods from "../../wire/rpc/methods.ts";
 import { ServiceSpecificRequest } from "../../wire/structs/catalog.ts";
 import { NodeSpecificRequest } from "../../wire/structs/common.ts";
-import { requestAuthorizer } from "../agent/agent-acl.ts";
+import { agentTenant } from "../namespaces/agent-namespace.ts";
 import { callServer } from "./discovery.ts";
 import { readParams } from "../read-params.ts";
 import { jsonResponse } from "../respond.ts";
@@ -56,14 +57,14 @@ async function explain(agent: Agent, request: RoutedRequest, context: HttpContex
   const Node = displayText(decodePath(slash < 0 ? request.rest : request.rest.slice(0, slash)));
   const ServiceID = slash < 0 ? "" : displayText(decodePath(request.rest.slice(slash + 1)));
   if (Node === "" || ServiceID === "") throw new HttpError(400, "Missing node or service ID");
-  const authorizer = await requestAuthorizer(agent, request);
+  const { namespace, authorizer } = await agentTenant(agent, request);
   requirePermission(authorizer, "node:read", Node);
   if (!authorizer.maySome("service:read")) throw permissionDenied(authorizer, "service:read", ServiceID);
   const args = NodeSpecificRequest.make({ ...readParams(request, context), Node });
   const reply = await callServer(request, context, { method: methods.catalogNodeServices, args });
   const services = reply.NodeServices?.Services ?? {};
   const InCatalog = Object.hasOwn(services, ServiceID);
-  const facts = factsOf(agent, authorizer, { Node, ServiceID, InCatalog });
+  const facts = factsOf(agent, { namespace, authorizer }, { Node, ServiceID, InCatalog });
   const Service = InCatalog ? (services[ServiceID]?.Service ?? "") : "";
   const instance = { Node: reply.NodeServices?.Node?.Node ?? "", ServiceID, Service };
   const KeptByFloor = Service === "" ? undefined : await floorReason(request, context, instance);
@@ -97,19 +98,19 @@ async function floorReason(
 /** Treats a member or a service that the token may not read as absent, as the catalog does. */
 function factsOf(
   agent: Agent,
-  authorizer: Authorizer,
+  { namespace, authorizer }: { readonly namespace: string; readonly authorizer: Authorizer },
   about: Pick<Facts, "Node" | "ServiceID" | "InCatalog">,
 ): Facts {
   const sameName = (name: string): boolean => name.toLowerCase() === about.Node.toLowerCase();
   const member = agent.members().find(({ Name }) => sameName(Name) && authorizer.may("node:read", Name));
   const status = statusTexts[member?.Status ?? 0] ?? "none";
-  const isServer = about.ServiceID === "consul" && member?.Tags["role"] === "consul";
+  const isServer = namespace === "" && about.ServiceID === "consul" && member?.Tags["role"] === "consul";
   const Owner = isServer ? "leader" : status === "none" || status === "left" ? "catalog" : "agent";
   const facts = { ...about, Agent: status, Owner } as const;
   if (Owner !== "agent") return { ...facts, Source: "none" };
   if (!sameName(agent.settings.nodeName)) return { ...facts, Source: "unknown" };
-  const row = agent.state.services.get(about.ServiceID);
-  const service = agent.state.service(about.ServiceID);
+  const row = agent.state.services.get(qualifiedId(namespace, about.ServiceID));
+  const service = agent.state.service(qualifiedId(namespace, about.ServiceID));
   if (row === undefined || service === undefined || !authorizer.may("service:read", service.Service))
     return { ...facts, Source: "none" };
   return { ...facts, Source: row.fromConfig ? "configuration" : "api" };

@@ -9,7 +9,7 @@ import type { Route, RoutedRequest } from "../types.ts";
 const bodyBytesMax = 64 * 1024;
 
 async function parseRegistration(request: RoutedRequest): Promise<Partial<typeof LeaseRegisterRequest.zero>> {
-  const given = leaseBody(await request.body(bodyBytesMax));
+  const given = leaseBody(request, await request.body(bodyBytesMax));
   return {
     Registration: { ...given, Address: given.Address || given.Service.Address || request.remoteAddress },
   };

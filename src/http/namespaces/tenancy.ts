@@ -148,7 +148,8 @@ function boundContext(request: RoutedRequest, context: HttpContext, namer: Defau
 /** Returns the response to a server's error that concerns the namespace. */
 export function namespaceStatus(message: string): readonly [status: number, text: string] | undefined {
   const text = message.replace(/^(?:rpc error making call: )+/u, "");
-  if (/^rpc: can't find method [\w.]+@/u.test(text)) return [501, `A namespace ${olderServerText}`];
+  if (/^rpc: can't find (?:method|service) [\w.]+@/u.test(text))
+    return [501, `A namespace ${olderServerText}`];
   // Clients retry a 429, which helps only against the rate.
   if (text.startsWith(quotaExceededText)) return [text.endsWith("per second") ? 429 : 413, text];
   const isRefused = [invalidNamespaceText, wildcardRefusedText, namespaceRefusedText].some((start) =>

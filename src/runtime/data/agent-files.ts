@@ -13,6 +13,7 @@ import { constants } from "node:fs";
 import { readdir, readFile, rename, stat, unlink, writeFile } from "node:fs/promises";
 import { dirname, join, posix } from "node:path";
 import type { AgentFileKind, AgentFiles, PersistedFile } from "../../agent/files.ts";
+import { splitQualifiedId } from "../../domain/namespaces.ts";
 import { forEachConcurrent } from "../../lib/async/for-each-concurrent.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { messageOf } from "../../lib/errors.ts";
@@ -223,7 +224,11 @@ function rejectLoad(cause: unknown): never {
   });
 }
 
-function nameOf(kind: AgentFileKind, id: string): string {
+function nameOf(kind: AgentFileKind, qualified: string): string {
+  const { namespace, id: plain } = splitQualifiedId(qualified);
+  // UTF-8 never has the byte 0xff, so no ID of the default namespace gets the same file.
+  const id =
+    namespace === "" ? plain : Buffer.concat([Buffer.of(0xff), Buffer.from(`${namespace}/${plain}`)]);
   // `hash` needs no stream object, but Node has it only since 20.12.
   const { hash } = crypto as Partial<typeof crypto>;
   return `${kind}/${hash?.("sha256", id) ?? crypto.createHash("sha256").update(id).digest("hex")}`;

@@ -158,7 +158,8 @@ function authorizeEvent(
   const removal = event && unlessMalformed(() => decodeRemoval(event.Payload));
   if (Node === undefined || removal === undefined)
     throw permissionDenied(authorizer, "node:write", "all nodes");
-  authorizeDeregistration(scope, authorizer, { ...removal, Node });
+  const { Namespace = "" } = removal;
+  authorizeDeregistration(scope.in(Namespace), authorizer.in(Namespace), { ...removal, Node });
 }
 
 function unlessMalformed<T>(decode: () => T): T | undefined {

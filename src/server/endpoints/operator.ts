@@ -1,9 +1,11 @@
 /** The `Operator.*` endpoints. Source: Consul's Operator service; protocol reference, RPC section 8. */
+import { qualifiedId } from "../../domain/namespaces.ts";
 import { autopilotCommand } from "../../fsm/autopilot-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import { getAutopilotConfig } from "../../state/cluster/autopilot.ts";
 import { describeExternalLog, type ConsensusServer, type ConsensusStatus } from "../../ports/consensus.ts";
 import { consulService } from "../../domain/well-known-names.ts";
+import { namespaceScopes } from "../../state/namespaces/table.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import * as methods from "../../wire/rpc/methods.ts";
 import {
@@ -140,9 +142,9 @@ export function countUsage(scope: Scope): ServiceUsage {
   for (const kind of meshKinds) mesh[kind] = 0;
   let instances = 0;
   let billable = 0;
-  for (const { row: service } of services.scan(scope).values()) {
+  for (const { row: service } of namespaceScopes(scope).flatMap((one) => services.all(one))) {
     instances += 1;
-    names.add(service.Service);
+    names.add(qualifiedId(service.Namespace, service.Service));
     if (service.Connect.Native) mesh["connect-native"] = (mesh["connect-native"] ?? 0) + 1;
     if (service.Kind !== "") mesh[service.Kind] = (mesh[service.Kind] ?? 0) + 1;
     else if (service.Service !== consulService) billable += 1;

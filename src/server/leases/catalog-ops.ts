@@ -12,6 +12,7 @@ import {
   getService,
   servicesOfNode,
 } from "../../state/catalog/tables.ts";
+import { tenantsOf } from "../../state/namespaces/node-tenants.ts";
 import {
   hasMeta,
   isLeaseCheck,
@@ -96,6 +97,7 @@ export function emptyNodeOps(scope: Scope, name: string): readonly TxnOp[] {
   const node = getNode(scope, name);
   if (node === undefined || !hasMeta(node, leasedNodeMeta)) return [];
   const isUsed =
+    tenantsOf(scope, name).length > 0 ||
     servicesOfNode(scope, name).length > 0 ||
     sessions.first(scope, ["byNode", foldName(name)]) !== undefined ||
     checksOfService(scope, name, "").some(({ CheckID }) => CheckID !== pingCheckId);
@@ -106,7 +108,10 @@ export function emptyNodeOps(scope: Scope, name: string): readonly TxnOp[] {
 function nodeOpsOf(scope: Scope, { node, service }: LeaseRows): readonly TxnOp[] {
   const stored = getNode(scope, node.Node);
   if (stored !== undefined && !isOutdated(stored, node)) return [];
-  if (servicesOfNode(scope, node.Node).some(({ ID }) => ID !== service.ID)) return [];
+  const all = [scope.partition, ...tenantsOf(scope, node.Node)].flatMap((one) =>
+    servicesOfNode(one, node.Node),
+  );
+  if (all.some(({ ID, Namespace }) => ID !== service.ID || Namespace !== service.Namespace)) return [];
   return [TxnOp.make({ Node: { Verb: "cas", Node: { ...node, ModifyIndex: stored?.ModifyIndex ?? 0 } } })];
 }
 

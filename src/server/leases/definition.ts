@@ -40,7 +40,12 @@ export function parseLease(given: LeaseRegistration, datacenter: string): LeaseR
   // Clients and the router normalize such a path, so the lease could not be renewed.
   if ([node.Node, ...service.ID.split("/")].some((segment) => /^\.{0,2}$/u.test(segment)))
     refuse('Node and Service.ID form a URL path, so no segment may be empty, "." or ".."');
-  const owner = { Node: node.Node, ServiceID: service.ID, ServiceName: service.Service };
+  const owner = {
+    Node: node.Node,
+    ServiceID: service.ID,
+    ServiceName: service.Service,
+    ...(service.Namespace !== undefined && { Namespace: service.Namespace }),
+  };
   const lease = HealthCheck.make({
     ...owner,
     ...parseHealth(given),
@@ -56,6 +61,8 @@ export function parseLease(given: LeaseRegistration, datacenter: string): LeaseR
     }),
   });
   const types = checksOfDefinition(given.Service);
+  if (types.length > 0 && service.Namespace !== undefined)
+    refuse("external checks run only in the default namespace; report the health in the lease's renewals");
   if (types.length > checksMax) refuse(`a service can have at most ${checksMax} checks`);
   const probes = types.map((type, at) =>
     HealthCheck.make({

@@ -1,21 +1,23 @@
 /** The `Lease.*` endpoints. */
 import { requireServiceWrite } from "../../acl/service-permissions.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
+import type { Scope } from "../../state/store/scope.ts";
 import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import { leaseRegister, leaseRenew, leaseRevoke, unknownLeaseText } from "../../wire/rpc/lease-methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { HealthCheck } from "../../wire/structs/catalog.ts";
 import type { Lease } from "../../wire/structs/lease.ts";
-import { endpoint, type AnyEndpoint } from "../context.ts";
+import { endpoint, type AnyEndpoint, inNamespaces } from "../context.ts";
 import { requireProconsulServers } from "../mixed-cluster.ts";
 import { parseHealth, parseLease, parseSiblingLease } from "./definition.ts";
 import type { LeaseName, LeaseStore } from "./lease-store.ts";
 
 export function leaseEndpoints(leases: LeaseStore): readonly AnyEndpoint[] {
-  return [
+  return inNamespaces([
     endpoint({
       method: leaseRegister,
-      handle: async (server, { Registration }, { authorizer }) => {
+      handle: async (server, { Registration: given }, { authorizer, scope }) => {
+        const Registration = { ...given, Service: scope.own(given.Service) };
         const rows = parseLease(Registration, server.settings.datacenter);
         requireServiceWrite(authorizer, rows.service);
         requireProconsulServers(server, "A lease", featureLevels.operations);
@@ -24,22 +26,23 @@ export function leaseEndpoints(leases: LeaseStore): readonly AnyEndpoint[] {
     }),
     endpoint({
       method: leaseRenew,
-      handle: async (_server, request, { authorizer }) => {
-        const lease = await leases.renew(parseLeaseId(request.ID), parseHealth(request), authorizer);
+      isUnmetered: true,
+      handle: async (_server, request, { authorizer, scope }) => {
+        const lease = await leases.renew(parseLeaseId(scope, request.ID), parseHealth(request), authorizer);
         if (lease !== undefined) return leaseOf(lease);
         throw new RpcError(`${unknownLeaseText} ${quoteGo(request.ID)}: register the service again`);
       },
     }),
     endpoint({
       method: leaseRevoke,
-      handle: (_server, { ID }, { authorizer }) => leases.revoke(parseLeaseId(ID), authorizer),
+      handle: (_server, { ID }, { authorizer, scope }) => leases.revoke(parseLeaseId(scope, ID), authorizer),
     }),
-  ];
+  ]);
 }
 
-function parseLeaseId(id: string): LeaseName {
+function parseLeaseId(scope: Scope, id: string): LeaseName {
   const [Node = "", ...rest] = id.split("/");
-  return { Node, ServiceID: rest.join("/") };
+  return scope.own<LeaseName>({ Node, ServiceID: rest.join("/") });
 }
 
 function leaseOf({ Node, ServiceID, Definition }: HealthCheck): Lease {

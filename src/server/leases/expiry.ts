@@ -6,6 +6,7 @@
  */
 import { pause } from "../../lib/async/pause.ts";
 import { messageOf } from "../../lib/errors.ts";
+import { namespaceScopes } from "../../state/namespaces/table.ts";
 import { isLeaseCheck } from "../../wire/external/marks.ts";
 import { featureLevels, findNonProconsulServer } from "../../wire/gossip/agent-tags.ts";
 import type { RootContext } from "../context.ts";
@@ -63,9 +64,12 @@ function hasOlderServer({ pool, settings }: RootContext): boolean {
 async function scan({ store, clock }: RootContext, leases: LeaseStore): Promise<void> {
   const { renewals } = leases;
   // A lease that was deregistered from the catalog would count against the limit until its TTL ends.
-  renewals.forgetAll(({ Node, ServiceID }) => findLease(store, Node, ServiceID) === undefined);
-  for (const check of checks.scan(store).values())
-    if (isLeaseCheck(check) && !renewals.has(check)) renewals.record(check, clock.monotonicMs() + graceMs);
+  renewals.forgetAll(
+    ({ Node, ServiceID, Namespace = "" }) => findLease(store.in(Namespace), Node, ServiceID) === undefined,
+  );
+  for (const scope of namespaceScopes(store))
+    for (const check of checks.scan(scope).values())
+      if (isLeaseCheck(check) && !renewals.has(check)) renewals.record(check, clock.monotonicMs() + graceMs);
   const empty = nodes.all(store).filter(({ Node }) => emptyNodeOps(store, Node).length > 0);
   await Promise.all(empty.slice(0, batchMax).map(({ Node }) => leases.removeEmptyNode(Node)));
 }

@@ -16,6 +16,7 @@ import { TxnRequest, type TxnOp } from "../../wire/structs/txn.ts";
 import { CatalogAuthorizer } from "../catalog-authorization.ts";
 import type { RootContext } from "../context.ts";
 import { proposeTxn } from "../exact-writes.ts";
+import { contextIn } from "../namespaces/binding.ts";
 import {
   agentNodeText,
   checkOp,
@@ -34,7 +35,7 @@ const leasesMax = 50_000;
 /** A transaction is planned again if another writer changed one of its rows. */
 const attemptsMax = 3;
 
-export type LeaseName = Pick<HealthCheck, "Node" | "ServiceID">;
+export type LeaseName = Pick<HealthCheck, "Node" | "ServiceID" | "Namespace">;
 
 /** All methods reject if a proposal fails, or with `PermissionDeniedError`. */
 export class LeaseStore {
@@ -49,19 +50,23 @@ export class LeaseStore {
 
   /** Returns the lease of `given`, or that of `sibling`; see `chooseRows`. */
   register(given: LeaseRows, sibling: LeaseRows | undefined, authorizer: Authorizer): Promise<HealthCheck> {
-    const { store, pool, clock } = this.#server;
+    const { store, pool, clock } = this.#contextOf(given.lease);
     return this.#inOrder(given.lease.Node, async () => {
       const rows = chooseRows(store, given, sibling);
       const { lease } = rows;
-      await this.#write(() => {
-        const ops = registrationOps(store, authorizer, rows);
-        // The leader may not have added a new agent to the catalog yet.
-        if (pool.members().some(({ name, status }) => status === "alive" && isSameName(name, lease.Node)))
-          throw leaseConflict(agentNodeText(lease.Node));
-        if (this.renewals.size >= leasesMax && !this.renewals.has(lease))
-          throw new RpcError(`${leaseLimitText}: a datacenter holds at most ${leasesMax}`);
-        return ops;
-      }, authorizer);
+      await this.#write(
+        () => {
+          const ops = registrationOps(store, authorizer, rows);
+          // The leader may not have added a new agent to the catalog yet.
+          if (pool.members().some(({ name, status }) => status === "alive" && isSameName(name, lease.Node)))
+            throw leaseConflict(agentNodeText(lease.Node));
+          if (this.renewals.size >= leasesMax && !this.renewals.has(lease))
+            throw new RpcError(`${leaseLimitText}: a datacenter holds at most ${leasesMax}`);
+          return ops;
+        },
+        lease,
+        authorizer,
+      );
       this.renewals.record(lease, clock.monotonicMs());
       return lease;
     });
@@ -85,7 +90,7 @@ export class LeaseStore {
         const found = touch();
         const isCurrent = found?.Status === health.Status && found.Output === health.Output;
         return found === undefined || isCurrent ? [] : [checkOp({ ...found, ...health })];
-      });
+      }, name);
       return touch();
     });
     // A deposed leader must not acknowledge a renewal that its successor never sees.
@@ -104,7 +109,7 @@ export class LeaseStore {
 
   /** Marks an overdue lease critical, or removes its service. Does nothing if it was renewed meanwhile. */
   expire(due: HealthCheck): Promise<void> {
-    const { store, clock, log, metrics } = this.#server;
+    const { store, clock, log, metrics } = this.#contextOf(due);
     return this.#inOrder(due.Node, async () => {
       const lease = findLease(store, due.Node, due.ServiceID);
       if (lease === undefined) return this.renewals.forget(due);
@@ -118,7 +123,7 @@ export class LeaseStore {
       }
       if (!isExpiredLease(lease)) {
         const Output = expiredLeaseText + renderDuration(lease.Definition.TTL);
-        await this.#write(() => [checkOp({ ...lease, Status: "critical", Output })]);
+        await this.#write(() => [checkOp({ ...lease, Status: "critical", Output })], lease);
         metrics.count("lease.expired");
         log.warn("lease expired", about);
       }
@@ -132,30 +137,40 @@ export class LeaseStore {
   }
 
   async #remove(lease: HealthCheck, authorizer?: Authorizer): Promise<void> {
-    const { store } = this.#server;
+    const { store } = this.#contextOf(lease);
     await this.#write(
       () => (findLease(store, lease.Node, lease.ServiceID) ? removalOps(store, lease) : []),
+      lease,
       authorizer,
     );
     this.renewals.forget(lease);
-    await this.#write(() => emptyNodeOps(store, lease.Node));
+    await this.#write(() => emptyNodeOps(store.partition, lease.Node));
   }
 
-  #find({ Node, ServiceID }: LeaseName, authorizer: Authorizer): HealthCheck | undefined {
-    const { store } = this.#server;
+  #contextOf({ Namespace = "" }: Pick<LeaseName, "Namespace">): RootContext {
+    return contextIn(this.#server, Namespace);
+  }
+
+  #find({ Node, ServiceID, Namespace = "" }: LeaseName, authorizer: Authorizer): HealthCheck | undefined {
+    const store = this.#server.store.in(Namespace);
     const lease = findLease(store, Node, ServiceID);
     if (lease !== undefined) new CatalogAuthorizer(store, authorizer).writeCheck(lease);
     return lease;
   }
 
-  async #write(plan: () => readonly TxnOp[], authorizer?: Authorizer): Promise<void> {
-    const { settings, clock, store: scope } = this.#server;
+  async #write(
+    plan: () => readonly TxnOp[],
+    owner: Pick<LeaseName, "Namespace"> = {},
+    authorizer?: Authorizer,
+  ): Promise<void> {
+    const server = this.#contextOf(owner);
+    const { settings, clock, store: scope } = server;
     for (let attempt = 1; ; attempt += 1) {
       const Ops = plan().map((op) => stamped(op, clock.wallMs()));
       if (Ops.length === 0) return;
       const Stamp = changeStamp(this.#server, { scope, ...(authorizer && { authorizer }) });
       const { Errors } = await proposeTxn(
-        { server: this.#server, scope },
+        { server, scope },
         TxnRequest.make({ Datacenter: settings.datacenter, Ops, Stamp }),
       );
       const [error] = Errors ?? [];

@@ -1,4 +1,5 @@
 /** The time of each lease's last renewal, on the leader's monotonic clock. Never replicated. */
+import { qualifiedId } from "../../domain/namespaces.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import { rowKey } from "../../state/catalog/tables.ts";
 import type { HealthCheck } from "../../wire/structs/catalog.ts";
@@ -61,8 +62,8 @@ export class Renewals {
   }
 }
 
-function keyOf({ Node, ServiceID }: HealthCheck): string {
-  return rowKey(Node, ServiceID);
+function keyOf({ Node, ServiceID, Namespace }: HealthCheck): string {
+  return qualifiedId(Namespace, rowKey(Node, ServiceID));
 }
 
 function phaseOf({ lease: { Definition }, atMs }: Renewal, nowMs: number): LeasePhase {

@@ -12,8 +12,8 @@ import { namespaceCommand } from "../../fsm/namespaces/namespace-command.ts";
 import { propose, type Proposer } from "../../fsm/propose.ts";
 import { isSameValue } from "../../lib/collections/same-value.ts";
 import { listServices } from "../../state/catalog/reads.ts";
-import { getNamespace, listNamespaces, namespaces } from "../../state/namespaces/table.ts";
-import { usageOf } from "../../state/namespaces/usage.ts";
+import { getNamespace, listNamespaces, namespaces, namespaceProblem } from "../../state/namespaces/table.ts";
+import { usageOf, quotaProblem } from "../../state/namespaces/usage.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import {
@@ -21,6 +21,7 @@ import {
   namespaceDelete,
   namespaceList,
   namespaceServices,
+  namespaceAdmit,
 } from "../../wire/namespaces/methods.ts";
 import {
   Namespace,
@@ -175,9 +176,24 @@ const services = endpoint({
   },
 });
 
+/** Lets an agent refuse a registration that its sync could not store. */
+const admit = endpoint({
+  method: namespaceAdmit,
+  tenancy: "namespace",
+  isUnmetered: true,
+  handle: async (_server, { Instances, Checks }, { authorizer, scope }) => {
+    if (!authorizer.maySome("service:write")) throw permissionDenied(authorizer, "service:write");
+    const quota = getNamespace(scope, scope.namespace)?.Quota ?? NamespaceQuota.zero;
+    const before = usageOf(scope);
+    const after = { ...before, Instances: before.Instances + Instances, Checks: before.Checks + Checks };
+    return namespaceProblem(scope, scope.namespace) ?? quotaProblem(scope, quota, { before, after }) ?? "";
+  },
+});
+
 export const namespaceEndpoints: readonly AnyEndpoint[] = [
   endpoint({ method: namespaceWrite, tenancy: "cluster", handle: write }),
   remove,
   list,
   services,
+  admit,
 ];

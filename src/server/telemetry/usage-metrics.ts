@@ -1,18 +1,23 @@
 /** Periodic server gauges: state sizes, members, Raft indexes and session TTLs. */
 import { every } from "../../lib/async/pause.ts";
+import { namespaceScopes } from "../../state/namespaces/table.ts";
 import type { RootContext } from "../context.ts";
 import { serverMembers } from "../known-servers.ts";
 import { newestBackup } from "../endpoints/backup.ts";
 import { countUsage } from "../endpoints/operator.ts";
 import { kvs } from "../../state/kv/tables.ts";
 import { peerings } from "../../state/mesh/peerings.ts";
+import { reportNamespaces } from "../namespaces/metrics.ts";
 
 /** Matches the metrics aggregation interval. */
 const reportMs = 10_000;
 
 /** Reports until disposed. `leases` counts the leader's active session TTL timers. */
 export function reportUsage(context: RootContext, leases: () => number): Disposable {
-  return every(context.clock, reportMs, () => report(context, leases()));
+  return every(context.clock, reportMs, () => {
+    report(context, leases());
+    reportNamespaces(context);
+  });
 }
 
 function report({ metrics, settings, store, pool, consensus, clock }: RootContext, leases: number): void {
@@ -22,7 +27,11 @@ function report({ metrics, settings, store, pool, consensus, clock }: RootContex
   metrics.gauge("state.services", usage.Services, labels);
   metrics.gauge("state.service_instances", usage.ServiceInstances, labels);
   metrics.gauge("state.billable_service_instances", usage.BillableServiceInstances, labels);
-  metrics.gauge("state.kv_entries", kvs.scan(store).size, labels);
+  metrics.gauge(
+    "state.kv_entries",
+    namespaceScopes(store).reduce((sum, scope) => sum + kvs.scan(scope).size, 0),
+    labels,
+  );
   metrics.gauge("state.peerings", peerings.scan(store).size, labels);
   for (const [kind, count] of Object.entries(usage.ConnectServiceInstances ?? {})) {
     metrics.gauge("state.connect_instances", count, [...labels, { name: "kind", value: kind }]);

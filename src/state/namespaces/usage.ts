@@ -31,9 +31,8 @@ export function usageOf(scope: Scope): NamespaceUsage {
 export function quotaProblem(
   scope: Scope,
   quota: NamespaceQuota,
-  before: NamespaceUsage,
+  { before, after }: Readonly<Record<"before" | "after", NamespaceUsage>>,
 ): string | undefined {
-  const after = usageOf(scope);
   const over = quotaResources.find(
     (name) => quota[name] > 0 && after[name] > Math.max(quota[name], before[name]),
   );

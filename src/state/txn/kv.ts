@@ -62,7 +62,7 @@ function txnKvRead(
     case "get":
       return entry === undefined ? new Refusal(`key ${key} doesn't exist`) : [txnResult({ KV: entry })];
     case "get-or-empty":
-      return [txnResult({ KV: entry ?? { ...DirEnt, Value: null } })];
+      return [txnResult({ KV: entry ?? { ...scope.own(DirEnt), Value: null } })];
     case "check-not-exists":
       return entry === undefined ? [] : new Refusal(`key ${key} exists`);
     case "check-session":
@@ -90,6 +90,7 @@ function orStale(entry: DirEntry | Refusal | undefined, text: string): readonly 
 
 /** Only reads return the value. */
 export function withoutValue(entry: DirEntry): readonly TxnResult[] {
+  if (entry.Namespace !== undefined) return [txnResult({ KV: { ...entry, Value: null } })];
   // A literal, because a spread is three times as slow.
   const { LockIndex, Key, Flags, Session, CreateIndex, ModifyIndex, ExpiresAt } = entry;
   return [

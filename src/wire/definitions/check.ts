@@ -1,6 +1,7 @@
 /** Health check definitions. Source: protocol reference, RPC sections 9 and 10. */
 import type { Infer } from "../schema/codec.ts";
 import { list, map, ptr } from "../schema/collections.ts";
+import { namespacedStruct } from "../schema/namespaced.ts";
 import { bool, durationNs, durationText, int, str, uint } from "../schema/scalars.ts";
 import { added, field, ordered, sparse, struct } from "../schema/struct.ts";
 import { CheckDamping } from "./check-damping.ts";
@@ -65,7 +66,7 @@ export const CheckType = struct(
 export type CheckType = Infer<typeof CheckType>;
 
 /** A check registered on an agent, for the node or for a service. */
-export const CheckDefinition = struct(
+export const CheckDefinition = namespacedStruct(
   "CheckDefinition",
   { ID: str, ...ownMembers, ServiceID: str, Token: str },
   { snakeCase: true },

@@ -1,4 +1,5 @@
 /** Converts a service definition to its catalog form. */
+import { withNamespace, foldNamespace } from "../../domain/namespaces.ts";
 import { CheckType } from "./check.ts";
 import { defaultPort, withDefaultPort } from "./named-ports.ts";
 import { ConnectProxyConfig } from "./proxy.ts";
@@ -9,7 +10,7 @@ export function toNodeService(definition: ServiceDefinition): NodeService {
   const { Name, Check: _check, Checks: _checks, Token: _token, Proxy, Connect, ...rest } = definition;
   const proxy = Proxy ?? ConnectProxyConfig.zero;
   return NodeService.make({
-    ...withDefaultPort(rest),
+    ...withNamespace(withDefaultPort(rest), foldNamespace(rest.Namespace)),
     ID: definition.ID === "" ? Name : definition.ID,
     Service: Name,
     Proxy: {

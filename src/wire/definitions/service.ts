@@ -55,6 +55,7 @@ const registeredMembers = {
 /** A service as it is registered with an agent. */
 export interface ServiceDefinition extends StructValue<typeof registeredMembers> {
   readonly Connect: ServiceConnect | null;
+  readonly Namespace?: string;
 }
 
 /** Routing and identity data that a peer cluster's proxies need to reach an exported service. */
@@ -87,7 +88,7 @@ export const ServiceConnect: StructCodec<ServiceConnect> = struct(
   { snakeCase: true },
 );
 
-export const ServiceDefinition: StructCodec<ServiceDefinition> = struct(
+export const ServiceDefinition: StructCodec<ServiceDefinition> = namespacedStruct(
   "ServiceDefinition",
   { ...registeredMembers, Connect: ptr(ServiceConnect) },
   { snakeCase: true, jsonAliases: { service: "Name" } },

@@ -1,14 +1,18 @@
 /** Payload and node filter of the user event that makes an agent deregister a service or check. */
+import { namespaceNameProblem, namespaceText } from "../../domain/namespaces.ts";
 import { DecodeError } from "../../lib/errors.ts";
 
 /** The service (with its checks) or else the check to deregister. */
 export interface Removal {
   readonly ServiceID: string;
   readonly CheckID: string;
+  readonly Namespace?: string;
 }
 
-export function encodeRemoval({ ServiceID, CheckID }: Removal): Uint8Array {
-  return new TextEncoder().encode(JSON.stringify({ ServiceID, CheckID }));
+/** Nests a removal in a namespace, so that an older agent finds no ID, and keeps its service of the same ID. */
+export function encodeRemoval({ ServiceID, CheckID, Namespace }: Removal): Uint8Array {
+  const payload = Namespace ? { Scoped: { ServiceID, CheckID, Namespace } } : { ServiceID, CheckID };
+  return new TextEncoder().encode(JSON.stringify(payload));
 }
 
 /** Throws `DecodeError`. */
@@ -20,10 +24,23 @@ export function decodeRemoval(payload: Uint8Array | null): Removal {
     throw new DecodeError("invalid JSON", { cause: error });
   }
   if (typeof given !== "object" || given === null) throw new DecodeError("not an object");
-  const { ServiceID = "", CheckID = "" } = given as Record<string, unknown>;
+  const { Scoped: scoped, ...plain } = given as Record<string, unknown>;
+  // Older agents would act on fields that were not authorized.
+  if (scoped !== undefined && Object.keys(plain).length > 0) throw new DecodeError("two removals");
+  const {
+    ServiceID = "",
+    CheckID = "",
+    Namespace = "",
+  } = (scoped ?? { ...plain, Namespace: "" }) as Record<string, unknown>;
   if (typeof ServiceID !== "string" || typeof CheckID !== "string")
     throw new DecodeError("IDs must be strings");
-  return { ServiceID, CheckID };
+  if (typeof Namespace !== "string" || namespaceNameProblem(namespaceText(Namespace)) !== undefined)
+    throw new DecodeError("invalid namespace");
+  return {
+    ServiceID: ServiceID.toWellFormed(),
+    CheckID: CheckID.toWellFormed(),
+    ...(Namespace !== "" && { Namespace }),
+  };
 }
 
 /** Returns the regular expression that matches exactly this node name. */

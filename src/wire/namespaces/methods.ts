@@ -1,6 +1,6 @@
 /** RPCs of namespaces. */
 import { read, write } from "../rpc/method.ts";
-import { bool } from "../schema/scalars.ts";
+import { bool, str } from "../schema/scalars.ts";
 import { DCSpecificRequest } from "../structs/common.ts";
 import {
   Namespace,
@@ -9,9 +9,13 @@ import {
   NamespaceQuery,
   IndexedNamespaces,
   IndexedNamespacedServices,
+  AdmissionRequest,
 } from "./structs.ts";
 
 export const namespaceWrite = write("Namespace.Write", NamespaceWriteRequest, Namespace);
 export const namespaceDelete = write("Namespace.Delete", NamespaceDeleteRequest, bool);
 export const namespaceList = read("Namespace.List", NamespaceQuery, IndexedNamespaces);
 export const namespaceServices = read("Namespace.Services", DCSpecificRequest, IndexedNamespacedServices);
+
+/** Replies with the reason for a refusal, or "". */
+export const namespaceAdmit = read("Namespace.Admit", AdmissionRequest, str);

@@ -78,3 +78,11 @@ export const IndexedNamespacedServices = struct("IndexedNamespacedServices", {
   Services: list(NamespacedService),
   ...queryMeta,
 });
+
+/** Asks whether a namespace would take these further rows. */
+export const AdmissionRequest = struct("NamespaceAdmissionRequest", {
+  Datacenter: str,
+  Instances: uint,
+  Checks: uint,
+  ...queryOptions,
+});

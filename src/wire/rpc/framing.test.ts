@@ -226,7 +226,7 @@ describe("traffic captured from Consul", () => {
     const argument = new MsgpackReader(request);
     expect(readRequestHeader(argument)).toEqual({
       Retain: false,
-      TokenNS: false,
+      Tenants: "",
       Seq: vector.request_header.Seq,
       ServiceMethod: vector.method,
       FeatureLevel: 0,

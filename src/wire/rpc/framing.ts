@@ -14,7 +14,7 @@ import type { Infer } from "../schema/codec.ts";
 import { bool, counter, str } from "../schema/scalars.ts";
 import { field, struct } from "../schema/struct.ts";
 import type { RpcMethod } from "./method.ts";
-import { tokenNamespace, wireNameOf } from "./namespaces.ts";
+import { wireNameOf, selectorOf } from "./namespaces.ts";
 
 export const RequestHeader = struct("RequestHeader", {
   Seq: counter,
@@ -23,8 +23,8 @@ export const RequestHeader = struct("RequestHeader", {
   FeatureLevel: field(counter, { omitEmptyWire: true }),
   /** Proconsul's addition: asks for a ticket for the reply. */
   Retain: field(bool, { omitEmptyWire: true }),
-  /** Proconsul's addition: addresses the namespace of the request's token. */
-  TokenNS: field(bool, { omitEmptyWire: true }),
+  /** Proconsul's addition: the token's namespace or all namespaces; see `selectorOf`. */
+  Tenants: field(str, { omitEmptyWire: true }),
 });
 export type RequestHeader = Infer<typeof RequestHeader>;
 
@@ -50,7 +50,7 @@ const seqKey = wireText("Seq");
 const serviceMethodKey = wireText("ServiceMethod");
 const featureLevelKey = wireText("FeatureLevel");
 const retainKey = wireText("Retain");
-const tokenNsKey = wireText("TokenNS");
+const tenantsKey = wireText("Tenants");
 const ticketKey = wireText("Ticket");
 
 interface Exchange<Q, R> {
@@ -67,8 +67,10 @@ export function writeRequest<Q, R>(
     retains = false,
   }: Exchange<Q, R> & { readonly request: Q; readonly retains?: boolean },
 ): void {
-  const followsToken = method.namespace === tokenNamespace;
-  writer.mapHeader(2 + Number(retains) + Number(followsToken) + Number(method.carriesRestrictions === true));
+  const selector = selectorOf(method);
+  writer.mapHeader(
+    2 + Number(retains) + Number(selector !== undefined) + Number(method.carriesRestrictions === true),
+  );
   if (method.carriesRestrictions) {
     writer.raw(featureLevelKey);
     writer.int(ownFeatureLevel);
@@ -81,9 +83,9 @@ export function writeRequest<Q, R>(
   writer.int(seq);
   writer.raw(serviceMethodKey);
   writer.text(wireNameOf(method));
-  if (followsToken) {
-    writer.raw(tokenNsKey);
-    bool.encode(writer, true);
+  if (selector !== undefined) {
+    writer.raw(tenantsKey);
+    writer.text(selector);
   }
   method.request.encode(writer, request);
 }

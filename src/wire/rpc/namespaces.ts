@@ -4,11 +4,12 @@
  * On the wire it is part of the method's name, as in `KVS.Get@team`. A server without namespaces would skip an unknown
  * field and use the default namespace, but it refuses an unknown method.
  */
+import { anyNamespace } from "../../domain/namespaces.ts";
 import type { CacheType, CacheableRequest } from "./cache-types.ts";
 import type { Rpc, RpcMethod } from "./method.ts";
 import { retainOrCall } from "./retained.ts";
 
-/** Selects the namespace of the request's token. It travels as a header field, which older servers may skip. */
+/** Selects the namespace of the request's token. */
 export const tokenNamespace = "~";
 
 /** `namespace` is a folded name, `anyNamespace` or `tokenNamespace`. */
@@ -35,11 +36,19 @@ export function namespacedRpc(rpc: Rpc, namespace: string | undefined): Rpc {
   };
 }
 
-export function wireNameOf({
-  name,
-  namespace,
-}: Pick<RpcMethod<unknown, unknown>, "name" | "namespace">): string {
-  return !namespace || namespace === tokenNamespace ? name : `${name}@${namespace}`;
+type Addressed = Pick<RpcMethod<unknown, unknown>, "name" | "kind" | "namespace">;
+
+/** Returns the selectors that mean the default namespace where no other exists. They travel in the header. */
+export function selectorOf({ kind, namespace }: Addressed): string | undefined {
+  return namespace === tokenNamespace || (namespace === anyNamespace && kind === "read")
+    ? namespace
+    : undefined;
+}
+
+export function wireNameOf(method: Addressed): string {
+  return !method.namespace || selectorOf(method) !== undefined
+    ? method.name
+    : `${method.name}@${method.namespace}`;
 }
 
 export function parseWireName(text: string): { readonly name: string; readonly namespace?: string } {

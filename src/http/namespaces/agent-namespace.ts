@@ -1,0 +1,94 @@
+/** The namespace of a request that the agent serves from its own registrations. */
+import type { Authorizer } from "../../acl/authorizer.ts";
+import type { Agent } from "../../agent/agent.ts";
+import {
+  anyNamespace,
+  foldNamespace,
+  wildcardRefusedText,
+  defaultNamespace,
+  qualifiedId,
+  withNamespace,
+} from "../../domain/namespaces.ts";
+import { ProconsulError } from "../../lib/errors.ts";
+import { namespaceAdmit } from "../../wire/namespaces/methods.ts";
+import { AdmissionRequest } from "../../wire/namespaces/structs.ts";
+import { isUnknownMethod } from "../../wire/rpc/error-text.ts";
+import { RpcError } from "../../wire/rpc/method.ts";
+import { inNamespace } from "../../wire/rpc/namespaces.ts";
+import { requestAuthorizer } from "../agent/agent-acl.ts";
+import { tokenOf } from "../read-params.ts";
+import { pathSuffix } from "../request-fields.ts";
+import { type RoutedRequest, type HttpContext, HttpError } from "../types.ts";
+import { namesDefault } from "./tenancy.ts";
+
+/** Returns a promise only if the token must be resolved first. Throws `HttpError` 400 for the wildcard. */
+export function agentNamespace(agent: Agent, request: RoutedRequest): string | Promise<string> {
+  const named = namedNamespace(request);
+  if (named !== undefined || tokenOf(request) === "") return named ?? "";
+  const authorizer = requestAuthorizer(agent, request);
+  return authorizer instanceof Promise
+    ? authorizer.then(({ tokenNamespace }) => tokenNamespace)
+    : authorizer.tokenNamespace;
+}
+
+function namedNamespace({ namespace }: RoutedRequest): string | undefined {
+  if (namespace === anyNamespace) throw new HttpError(400, wildcardRefusedText);
+  return namespace === "" ? undefined : foldNamespace(namespace);
+}
+
+/** Returns the request's namespace, and the token's permissions there. */
+export async function agentTenant(
+  agent: Agent,
+  request: RoutedRequest,
+): Promise<{ readonly namespace: string; readonly authorizer: Authorizer }> {
+  const resolving = requestAuthorizer(agent, request);
+  const authorizer = resolving instanceof Promise ? await resolving : resolving;
+  const namespace = namedNamespace(request) ?? authorizer.tokenNamespace;
+  return { namespace, authorizer: authorizer.in(namespace) };
+}
+
+/** Returns the local ID of the service that the path names. */
+export async function pathServiceId(agent: Agent, request: RoutedRequest): Promise<string> {
+  return qualifiedId(await agentNamespace(agent, request), pathSuffix(request));
+}
+
+/** Spells out the default namespace if the request did. */
+export function shownRow<Row extends { readonly Namespace?: string }>(request: RoutedRequest, row: Row): Row {
+  return namesDefault(request) ? withNamespace(row, defaultNamespace) : row;
+}
+
+/** The rows that a registration adds to a namespace. */
+interface Growth {
+  readonly namespace: string;
+  readonly Instances: number;
+  readonly Checks: number;
+}
+
+/**
+ * Throws `RpcError` if the namespace is missing or full. Without an answer from the servers the registration proceeds,
+ * as it does in the default namespace.
+ */
+export async function requireRoom(
+  request: RoutedRequest,
+  { rpc, datacenter }: HttpContext,
+  { namespace, ...added }: Growth,
+): Promise<void> {
+  if (namespace === "") return;
+  const ask = async (AllowStale: boolean): Promise<string> => {
+    const args = AdmissionRequest.make({
+      ...added,
+      AllowStale,
+      Datacenter: datacenter,
+      Token: tokenOf(request),
+    });
+    try {
+      return await rpc.call(inNamespace(namespaceAdmit, namespace), args, request.signal);
+    } catch (error) {
+      if (!(error instanceof ProconsulError) || isUnknownMethod(error.message)) throw error;
+      return "";
+    }
+  };
+  // A follower may not have a namespace that was just created.
+  const problem = (await ask(true)) && (await ask(false));
+  if (problem !== "") throw new RpcError(problem);
+}
