@@ -10,7 +10,10 @@ export function authorizeAll(
   authorizer: Authorizer,
   requests: readonly AclAuthorizationRequest[],
 ): readonly AclAuthorizationResponse[] {
-  return requests.map((request) => ({ ...request, Allow: decide(authorizer, request) }));
+  return requests.map((request) => ({
+    ...request,
+    Allow: decide(request.Namespace ? authorizer.in(request.Namespace.toLowerCase()) : authorizer, request),
+  }));
 }
 
 function decide(authorizer: Authorizer, { Resource, Segment, Access }: AclAuthorizationRequest): boolean {

@@ -56,8 +56,8 @@ export function tokenHash(token: AclToken): Uint8Array {
   return hashOf([Description, scope, ...ids(Policies), ...ids(Roles), ...identityTexts(token), added]);
 }
 
-export function policyHash({ Name, Description, Rules, Datacenters }: AclPolicy): Uint8Array {
-  return hashOf([Name, Description, Rules, ...(Datacenters ?? [])]);
+export function policyHash({ Name, Description, Rules, Datacenters, HasBlocks }: AclPolicy): Uint8Array {
+  return hashOf([Name, Description, Rules, ...(Datacenters ?? []), HasBlocks ? "blocks" : ""]);
 }
 
 export function roleHash(role: AclRole): Uint8Array {

@@ -17,7 +17,8 @@ export function runRecorderCommand(
   const recording = recorder.of(AccessorID);
   if (order === "stop") recorder.stop(AccessorID);
   if (recording === undefined) return [];
-  const Notes = recording.permissions.map(({ permission, name, names, isAllowed }) => ({
+  const Notes = recording.permissions.map(({ permission, name, names, isAllowed, namespace }) => ({
+    ...(namespace !== undefined && { Namespace: namespace }),
     Right: permission,
     Name: permission.startsWith("key:") ? displayText(name as ByteString) : name,
     Names: names,

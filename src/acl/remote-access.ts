@@ -16,7 +16,7 @@ import { normalizeSecret, unknownToken, type Access, type AccessSettings } from 
 import { allowAll, type Authorizer } from "./authorizer.ts";
 import { ruleAuthorizer } from "./rules/authorizer.ts";
 import { tokenExpirationMs } from "./token-expiration.ts";
-import { tokenAuthorizer } from "./token-authorizer.ts";
+import { expandedLookup, tokenAuthorizer } from "./token-authorizer.ts";
 
 export interface RemoteAccessDeps {
   readonly rpc: Rpc;
@@ -138,6 +138,7 @@ export class RemoteAccess implements Access {
       TokenID: secret,
       TokenIDType: "secret",
       Expanded: true,
+      KnowsNamespaces: true,
     });
     const isInvalidated = (this.#cache.get(secret)?.generation ?? this.#generation) !== this.#generation;
     try {
@@ -182,19 +183,12 @@ class ForeignTokenError extends PermissionDeniedError {}
 
 /** Builds the token's authorizer for this datacenter. Throws `PermissionDeniedError` if it is not valid here. */
 function resolved(
-  { Token: token, SourceDatacenter, ExpandedPolicies, ExpandedRoles }: AclTokenResponse,
+  { Token: token, SourceDatacenter, ...info }: AclTokenResponse,
   settings: AccessSettings,
 ): Pick<CacheEntry, "authorizer" | "expiresMs"> {
   if (token === null) throw unknownToken();
   if (token.Local && SourceDatacenter !== settings.datacenter)
     throw new ForeignTokenError(`This is a local token in datacenter ${quoteGo(SourceDatacenter)}`);
-  const rows = { policy: byId(ExpandedPolicies), role: byId(ExpandedRoles) };
+  const rows = expandedLookup(info);
   return { authorizer: tokenAuthorizer(token, rows, settings), expiresMs: tokenExpirationMs(token) };
-}
-
-function byId<T extends { readonly ID: string }>(
-  rows: readonly (T | null)[] | null,
-): (id: string) => T | undefined {
-  const found = new Map((rows ?? []).flatMap((row) => (row === null ? [] : [[row.ID, row] as const])));
-  return (id) => found.get(id);
 }

@@ -1,17 +1,39 @@
 /** Builds a token's authorizer from its policies, roles, identities and templated policies. */
-import type { AclLink, AclPolicy, AclRole, AclToken } from "../wire/structs/acl.ts";
+import { namespaceOf } from "../domain/namespaces.ts";
+import type { ExpandedTokenInfo } from "../wire/structs/acl-requests.ts";
+import { type AclLink, type AclPolicy, type AclRole, AclToken } from "../wire/structs/acl.ts";
 import type { AccessSettings } from "./access.ts";
-import type { Authorizer } from "./authorizer.ts";
+import type { Authorizer, AuthorizerLinks } from "./authorizer.ts";
 import { ruleAuthorizer } from "./rules/authorizer.ts";
 import { builtInPolicies } from "./rules/built-in.ts";
 import { parseStoredRules } from "./rules/parse.ts";
 import type { PolicyRules } from "./rules/rule-set.ts";
-import { syntheticPoliciesOf, type GrantHolder } from "./synthetic-policies.ts";
+import { syntheticPoliciesOf } from "./synthetic-policies.ts";
 
 /** Looks up policies and roles by ID. Deleted ones grant nothing. */
 export interface PolicyLookup {
   policy(id: string): AclPolicy | undefined;
   role(id: string): AclRole | undefined;
+  /** IDs of the policies and roles that all tokens of the token's namespace have. */
+  readonly defaults?: AuthorizerLinks | undefined;
+}
+
+/** Looks rows up in an expanded token. */
+export function expandedLookup(info: ExpandedTokenInfo): PolicyLookup {
+  return {
+    policy: byId(info.ExpandedPolicies),
+    role: byId(info.ExpandedRoles),
+    defaults: { policies: info.NamespaceDefaultPolicyIDs ?? [], roles: info.NamespaceDefaultRoleIDs ?? [] },
+  };
+}
+
+function byId<T extends { readonly ID: string }>(
+  rows: readonly (T | null)[] | null,
+): (id: string) => T | undefined {
+  const found = new Map(
+    (rows ?? []).flatMap((row) => (row === null ? [] : [[row.ID.toLowerCase(), row] as const])),
+  );
+  return (id) => found.get(id.toLowerCase());
 }
 
 type Scope = Pick<AccessSettings, "datacenter" | "defaultPolicy" | "keyListPolicy">;
@@ -21,6 +43,7 @@ export function tokenAuthorizer(token: AclToken, rows: PolicyLookup, scope: Scop
   const { defaultPolicy, keyListPolicy } = scope;
   const linked = { policies: [] as string[], roles: [] as string[] };
   const tracking: PolicyLookup = {
+    defaults: rows.defaults,
     policy: (id) => {
       linked.policies.push(id);
       return rows.policy(id);
@@ -32,9 +55,12 @@ export function tokenAuthorizer(token: AclToken, rows: PolicyLookup, scope: Scop
   };
   const policies = policiesOf(token, tracking, scope.datacenter);
   // The ID of a synthetic policy is derived from its rules.
-  const revision = policies.map(({ id }) => `${id}@${rows.policy(id)?.ModifyIndex ?? 0}`).join();
+  const revision = policies
+    .map(({ id, isDefault }) => `${isDefault ? "default " : ""}${id}@${rows.policy(id)?.ModifyIndex ?? 0}`)
+    .join();
   return ruleAuthorizer({
     accessor: token.AccessorID,
+    tokenNamespace: namespaceOf(token),
     revision,
     links: linked,
     policies,
@@ -45,7 +71,23 @@ export function tokenAuthorizer(token: AclToken, rows: PolicyLookup, scope: Scop
 
 /** Returns a token's effective policies in a datacenter, deduplicated. */
 export function policiesOf(token: AclToken, rows: PolicyLookup, datacenter: string): readonly PolicyRules[] {
-  const roles = links(token.Roles).flatMap(({ ID: id }) => rows.role(id) ?? []);
+  const own = ownPolicies(token, rows, datacenter);
+  if (rows.defaults === undefined) return own;
+  const inherited = ownPolicies(defaultsHolder(rows.defaults), rows, datacenter);
+  return [...own, ...inherited.map((policy) => ({ ...policy, isDefault: true }))];
+}
+
+/** Represents a namespace's defaults as a token of the default namespace, where their policies and roles are. */
+export function defaultsHolder({ policies, roles }: AuthorizerLinks): AclToken {
+  const link = (ID: string): AclLink => ({ ID, Name: "" });
+  return AclToken.make({ Policies: policies.map(link), Roles: roles.map(link) });
+}
+
+/** A link to another namespace grants nothing. */
+function ownPolicies(token: AclToken, rows: PolicyLookup, datacenter: string): readonly PolicyRules[] {
+  const roles = links(token.Roles)
+    .flatMap(({ ID: id }) => rows.role(id) ?? [])
+    .filter((role) => namespaceOf(role) === namespaceOf(token));
   const found = new Map<string, PolicyRules>();
   for (const holder of [token, ...roles]) {
     for (const policy of policiesOfHolder(holder, rows, datacenter)) found.set(policy.id, policy);
@@ -54,24 +96,33 @@ export function policiesOf(token: AclToken, rows: PolicyLookup, datacenter: stri
 }
 
 function policiesOfHolder(
-  holder: GrantHolder,
+  holder: AclToken | AclRole,
   rows: PolicyLookup,
   datacenter: string,
 ): readonly PolicyRules[] {
   const isHere = (datacenters: readonly string[] | null): boolean =>
     datacenters === null || datacenters.length === 0 || datacenters.includes(datacenter);
+  const namespace = namespaceOf(holder);
   const written = links(holder.Policies)
     .flatMap(({ ID: id }) => rows.policy(id) ?? [])
-    .filter(({ Datacenters }) => isHere(Datacenters))
-    .map(({ ID: id, Name: name, Rules }) => ({
+    .filter((policy) => namespaceOf(policy) === namespace && isHere(policy.Datacenters))
+    .map(({ ID: id, Name: name, Rules, HasBlocks }) => ({
       id,
       name,
-      rules: parseStoredRules(Rules),
+      namespace,
+      rules: parseStoredRules(Rules, HasBlocks),
       isGlobal: builtInPolicies.some((one) => one.id === id),
     }));
   const synthetic = syntheticPoliciesOf(holder)
     .filter(({ datacenters }) => isHere(datacenters))
-    .map(({ id, name, rules }) => ({ id, name, rules: parseStoredRules(rules) }));
+    .map(({ id, name, description, rules, isGlobal = false }) => ({
+      id,
+      name,
+      description,
+      namespace,
+      isGlobal,
+      rules: parseStoredRules(rules),
+    }));
   return [...written, ...synthetic];
 }
 

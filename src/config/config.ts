@@ -297,6 +297,8 @@ export interface DnsConfig {
   /** `undefined`: no limit. */
   readonly aRecordLimit: number | undefined;
   readonly nodeMetaTxt: boolean;
+  /** A single label after `service` names a namespace instead of a datacenter. */
+  readonly preferNamespace: boolean;
   readonly useCache: boolean;
   /** `undefined`: any age. */
   readonly cacheMaxAgeMs: number | undefined;

@@ -1,4 +1,5 @@
 /** Reads the catalog for DNS lookups. */
+import { joinName, localName, namespacePart, qualify } from "../domain/qualified-name.ts";
 import type { Log } from "../lib/log.ts";
 import type { Metrics } from "../lib/metrics.ts";
 import {
@@ -8,6 +9,7 @@ import {
   healthServiceNodes,
 } from "../wire/rpc/methods.ts";
 import { internalServiceGateways } from "../wire/rpc/mesh-methods.ts";
+import { inNamespace } from "../wire/rpc/namespaces.ts";
 import { catalogGatewayServices } from "../wire/rpc/operator-methods.ts";
 import type { Rpc, RpcMethod } from "../wire/rpc/method.ts";
 import { ServiceSpecificRequest, type CheckServiceNode, type Node } from "../wire/structs/catalog.ts";
@@ -51,7 +53,10 @@ export class CatalogReader {
       isImplicit ? { ...wanted, tag: "" } : wanted,
     );
     const method = wanted.variant === "api-gateway" ? internalServiceGateways : healthServiceNodes;
-    const healthy = healthyInstances(await this.#read(reading, method, request), settings.onlyPassing);
+    const healthy = healthyInstances(
+      await this.#read(reading, inNamespace(method, wanted.namespace ?? ""), request),
+      settings.onlyPassing,
+    );
     return isImplicit ? selectByTag(healthy, wanted.tag) : healthy;
   }
 
@@ -73,26 +78,39 @@ export class CatalogReader {
   /** Returns each instance of a gateway once for each listener that serves the service, with its port. */
   async listeners(
     reading: ReadContext,
-    { service, datacenter }: ServiceLookup,
+    { service, namespace, datacenter }: ServiceLookup,
     gateways: readonly CheckServiceNode[],
   ): Promise<readonly CheckServiceNode[]> {
-    const portsOf = async (ServiceName: string): Promise<readonly [string, readonly number[]]> => {
+    const portsOf = async (gateway: string): Promise<readonly [string, readonly number[]]> => {
       const options = {
         Datacenter: datacenter,
         AllowStale: reading.settings.allowStale,
         Token: this.#deps.token(),
       };
-      const request = ServiceSpecificRequest.make({ ...options, ServiceName });
-      const { Services } = await this.#read(reading, catalogGatewayServices, request);
-      const served = (Services ?? []).filter(({ Service }) => Service.Name.toLowerCase() === service);
-      return [ServiceName, served.map(({ Port }) => Port)];
+      const request = ServiceSpecificRequest.make({ ...options, ServiceName: localName(gateway) });
+      const { Services } = await this.#read(
+        reading,
+        inNamespace(catalogGatewayServices, namespacePart(gateway)),
+        request,
+      );
+      const served = (Services ?? []).filter(
+        ({ Service }) => joinName(Service).toLowerCase() === qualify(namespace, service),
+      );
+      return [gateway, served.map(({ Port }) => Port)];
     };
-    const names = new Set(gateways.flatMap(({ Service }) => Service?.Service ?? []));
+    const names = new Set(
+      gateways.flatMap(({ Service }) =>
+        Service === null ? [] : qualify(Service.Namespace, Service.Service),
+      ),
+    );
     const ports = new Map(await Promise.all([...names].map(portsOf)));
     return gateways.flatMap(({ Service: gateway, ...rest }) =>
       gateway === null
         ? []
-        : (ports.get(gateway.Service) ?? []).map((port) => ({ ...rest, Service: atPort(gateway, port) })),
+        : (ports.get(qualify(gateway.Namespace, gateway.Service)) ?? []).map((port) => ({
+            ...rest,
+            Service: atPort(gateway, port),
+          })),
     );
   }
 
@@ -106,10 +124,14 @@ export class CatalogReader {
    * Returns the virtual IP of a local or imported service, or "" if it has none. Always asks the leader, as Consul
    * does.
    */
-  virtualIp({ service, peer }: { readonly service: string; readonly peer: string }): Promise<string> {
+  virtualIp({
+    service,
+    peer,
+    namespace = "",
+  }: Pick<ServiceLookup, "service" | "peer" | "namespace">): Promise<string> {
     const Token = this.#deps.token();
     const request = ServiceSpecificRequest.make({ ServiceName: service, PeerName: peer, Token });
-    return this.#deps.rpc.call(catalogVirtualIp, request);
+    return this.#deps.rpc.call(inNamespace(catalogVirtualIp, namespace), request);
   }
 
   /** Retries on the leader if the response is older than `max_stale`. */

@@ -4,9 +4,11 @@
  *     [tag.]web.service[.dc1].consul.     _web._tcp.service.consul.     db1.node[.dc1.dc].consul.
  *     web.service.east.peer.consul.       web.virtual.east.consul.      db1.node.east.peer.consul.
  *     http.port.web.service.consul.       web.service.http.port.consul. mcp-server.ai[.dc1].consul.
+ *     web.service.team.ns[.dc1.dc].consul.                              web.service.team.dc1.consul.
  *
  * Source: Consul's DNS documentation (discovery/dns) and its dispatcher.
  */
+import { namespaceNameProblem } from "../domain/namespaces.ts";
 import { splitName } from "../wire/dns/name.ts";
 import { aiRoleBlocks } from "../wire/definitions/ai.ts";
 import { portLabel } from "./implicit-tags.ts";
@@ -14,6 +16,8 @@ import { dnsType } from "../wire/dns/message.ts";
 
 /** Datacenter or peer to query. A single label is a datacenter, except in virtual IP lookups. */
 export interface Locality {
+  /** Absent for the default namespace. */
+  readonly namespace?: string;
   readonly datacenter: string | undefined;
   readonly peer: string | undefined;
 }
@@ -31,7 +35,7 @@ export type Lookup =
   | { readonly kind: "node"; readonly node: string; readonly locality: Locality }
   | { readonly kind: "query"; readonly query: string; readonly datacenter: string | undefined }
   /** `peer` is the cluster that the service is imported from; "" for local services. */
-  | { readonly kind: "virtual"; readonly service: string; readonly peer: string }
+  | { readonly kind: "virtual"; readonly service: string; readonly peer: string; readonly namespace?: string }
   | { readonly kind: "address"; readonly hex: string }
   | { readonly kind: "invalid" };
 
@@ -42,22 +46,42 @@ const apiGatewayLabel = "api-gateway";
 const invalid: Lookup = { kind: "invalid" };
 
 /** Parses a name without its domain, such as `web.service.dc1.`. */
-export function parseLookup(name: string, questionType: number): Lookup {
+export function parseLookup(name: string, questionType: number, preferNamespace = false): Lookup {
   const labels = splitName(name);
+  const parse = (kind: string, parts: readonly string[], suffixes: readonly string[]): Lookup =>
+    lookupOf(kind, parts, withNamespaceLabel(kind, suffixes, preferNamespace));
   for (let at = labels.length - 1; at >= 0; at -= 1) {
     const label = labels[at] ?? "";
-    if (kinds.has(label)) return lookupOf(label, labels.slice(0, at), labels.slice(at + 1));
+    // A namespace may be called like a kind.
+    if (labels[at + 1] === "ns" && labels.slice(0, at).some((one) => kinds.has(one))) continue;
+    if (kinds.has(label)) return parse(label, labels.slice(0, at), labels.slice(at + 1));
     // SRV queries may omit the "service" label.
     if (questionType === dnsType.SRV && label.startsWith("_")) {
-      return lookupOf("service", labels.slice(0, at + 1), labels.slice(at + 1));
+      return parse("service", labels.slice(0, at + 1), labels.slice(at + 1));
     }
   }
   const gatewayAt = labels.indexOf(apiGatewayLabel, 1);
-  if (gatewayAt > 0)
-    return lookupOf(apiGatewayLabel, labels.slice(0, gatewayAt), labels.slice(gatewayAt + 1));
+  if (gatewayAt > 0) return parse(apiGatewayLabel, labels.slice(0, gatewayAt), labels.slice(gatewayAt + 1));
   const [role = "", kind, ...suffixes] = labels;
   const locality = kind === roleLabel && aiRoleBlocks.has(role) ? parseLocality(suffixes) : undefined;
-  return locality === undefined ? invalid : { kind: "role", role, locality };
+  return locality === undefined || locality.namespace !== undefined
+    ? invalid
+    : { kind: "role", role, locality };
+}
+
+const localityWords: readonly string[] = ["ns", "ap", "dc", "peer"];
+
+/** Rewrites the short forms `NS.DC`, `NS.PEER` of a virtual IP, and `NS` with `prefer_namespace`. */
+function withNamespaceLabel(
+  kind: string,
+  suffixes: readonly string[],
+  preferNamespace: boolean,
+): readonly string[] {
+  const [first, second] = suffixes;
+  if (first === undefined || suffixes.length > 2 || kind === "node" || kind === "query") return suffixes;
+  if (second === undefined) return preferNamespace && kind !== "virtual" ? [first, "ns"] : suffixes;
+  if (localityWords.includes(second) || second === portLabel) return suffixes;
+  return [first, "ns", second, kind === "virtual" ? "peer" : "dc"];
 }
 
 /** Splits `NAME.port` off the labels after `service`. It may stand before or after the locality. */
@@ -78,6 +102,8 @@ export function branchLocality(labels: readonly string[]): Locality | undefined 
   const hasProtocol = labels[0]?.startsWith("_") === true;
   const rest = hasProtocol ? labels.slice(1) : labels;
   const [kind = ""] = rest;
+  if (rest[1] === "ns") return parseLocality(rest);
+  if ((kind === "ns" || kind === "ap") && rest.length % 2 === 1) return parseLocality(rest.slice(1));
   if (kind === "service") return parseLocality(splitPort(rest.slice(1)).rest);
   if (kinds.has(kind)) return hasProtocol && kind !== "query" ? undefined : parseLocality(rest.slice(1));
   if (kind.startsWith("_")) return undefined;
@@ -112,11 +138,17 @@ function lookupOf(kind: string, parts: readonly string[], suffixes: readonly str
   const last = parts.at(-1) ?? "";
   switch (kind) {
     case "node":
-      return { kind: "node", node: parts.join("."), locality };
+      return locality.namespace === undefined ? { kind: "node", node: parts.join("."), locality } : invalid;
     case "virtual": {
       // Virtual IPs are local to a datacenter, so a single label can only be a peer.
       const single = suffixes.length === 1 ? suffixes[0] : undefined;
-      return { kind: "virtual", service: last, peer: locality.peer ?? single ?? "" };
+      const { namespace } = locality;
+      return {
+        kind: "virtual",
+        service: last,
+        ...(namespace !== undefined && { namespace }),
+        peer: locality.peer ?? single ?? "",
+      };
     }
     case "connect":
     case "ingress":
@@ -145,26 +177,20 @@ function queryName(parts: readonly string[]): string {
   return isRfc2782 ? parts.slice(0, -1).join(".").slice(1) : parts.join(".");
 }
 
-/** `[dc]`, `[name, "dc"]`, `[name, "peer"]`, or nothing. */
+/** Parses `[dc]`, pairs such as `[name, "ns", name, "dc"]`, or nothing. */
 function parseLocality(suffixes: readonly string[]): Locality | undefined {
-  const [name, kind] = suffixes;
-  if (suffixes.length <= 1) return { datacenter: name, peer: undefined };
-  if (suffixes.length !== 2 && suffixes.length !== 4) return undefined;
-  const found: { datacenter: string | undefined; peer: string | undefined } = {
-    datacenter: undefined,
-    peer: undefined,
-  };
-  for (const [label, word] of suffixes.length === 2
-    ? [[name, kind]]
-    : [
-        [name, kind],
-        [suffixes[2], suffixes[3]],
-      ]) {
-    if (word === "dc") found.datacenter = label;
-    else if (word === "peer") found.peer = label;
-    else return undefined;
+  if (suffixes.length <= 1) return { datacenter: suffixes[0], peer: undefined };
+  if (suffixes.length > 6) return undefined;
+  const found: Record<string, string | undefined> = {};
+  for (let at = 0; at < suffixes.length; at += 2) {
+    const word = suffixes[at + 1] ?? "";
+    if (!localityWords.includes(word)) return undefined;
+    found[word] = suffixes[at];
   }
-  return found.datacenter !== undefined && found.peer !== undefined ? undefined : found;
+  const { ns: namespace = "default", ap = "default", dc: datacenter, peer } = found;
+  if (ap !== "default" || (datacenter !== undefined && peer !== undefined)) return undefined;
+  if (namespace === "default") return { datacenter, peer };
+  return namespaceNameProblem(namespace) === undefined ? { datacenter, peer, namespace } : undefined;
 }
 
 /** Returns the IP address of an `in-addr.arpa.` or `ip6.arpa.` name, or `undefined`. */

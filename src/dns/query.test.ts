@@ -42,6 +42,7 @@ const settings: DnsSettings = {
   compression: true,
   udpAnswerLimit: 3,
   aRecordLimit: undefined,
+  preferNamespace: false,
   nodeMetaTxt: false,
   useCache: false,
   cacheMaxAgeMs: undefined,

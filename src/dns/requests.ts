@@ -4,6 +4,8 @@ import { NodeSpecificRequest } from "../wire/structs/common.ts";
 import type { DnsSettings } from "./settings.ts";
 
 export interface ServiceLookup {
+  /** Absent for the default namespace. */
+  readonly namespace?: string | undefined;
   readonly service: string;
   /** "" for any. */
   readonly tag: string;

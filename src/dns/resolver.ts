@@ -203,7 +203,7 @@ export class DnsResolver {
     const full = question.name.toLowerCase();
     const domain = domainOf(settings, full);
     const name = full.slice(0, -domain.length);
-    const lookup = parseLookup(name, question.type);
+    const lookup = parseLookup(name, question.type, settings.preferNamespace);
     const result = await this.#lookupOrFail(queryContext, lookup);
     if (result.code !== rcode.nameError) return result;
     if (await this.#nonTerminals.isBranch(queryContext, name, domain)) {
@@ -258,7 +258,7 @@ export class DnsResolver {
     // Connect and gateway lookups ignore the peer.
     const peer = lookup.variant === "plain" ? (lookup.locality.peer ?? "") : "";
     const datacenter = lookup.locality.datacenter ?? settings.datacenter;
-    const wanted = { ...lookup, datacenter, peer };
+    const wanted = { ...lookup, datacenter, peer, namespace: lookup.locality.namespace };
     const instances = await this.#catalog.instances(queryContext, wanted);
     if (instances.length === 0) return noSuchName;
     const isGateway = lookup.variant === "ingress" || lookup.variant === "api-gateway";

@@ -65,7 +65,7 @@ describe("virtual IPs", () => {
     { what: "a service without one", name: "gone.virtual.consul.", code: 0, calls: 1 },
     { what: "an unknown peer", name: "web.virtual.p2.peer.consul.", code: 0, calls: 1 },
     { what: "a datacenter in the place of a peer", name: "web.virtual.dc1.consul.", code: 0, calls: 1 },
-    { what: "no name at all", name: "web.virtual.a.b.consul.", code: 3, calls: 0 },
+    { what: "no name at all", name: "web.virtual.a.b.c.consul.", code: 3, calls: 0 },
     { what: "a server that fails", name: "broken.virtual.consul.", code: 2, calls: 1 },
   ])("are absent for $what", async ({ name, code, calls }) => {
     const { asked, answer } = world();

@@ -12,6 +12,11 @@ export function foldNamespace(given: string | undefined): string {
   return name === defaultNamespace ? "" : name;
 }
 
+/** Returns a row's folded namespace. */
+export function namespaceOf(row: { readonly Namespace?: string | undefined }): string {
+  return foldNamespace(row.Namespace);
+}
+
 /** Returns the name that users see. */
 export function namespaceText(namespace: string | undefined): string {
   return namespace || defaultNamespace;

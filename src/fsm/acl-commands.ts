@@ -5,15 +5,19 @@
  * uniqueness, existence of linked rows) are checked again here, identically on every server. A batch applies wholly or
  * not at all. Source: Consul's state/acl.go.
  */
+import { foldNamespace, namespaceOf } from "../domain/namespaces.ts";
 import { quoteGo } from "../lib/go/quote.ts";
 import {
   aclAuthMethods,
   aclBindingRules,
   aclPolicies,
   aclRoles,
+  type AclTable,
   aclTokens,
   bootstrapIndex,
-  type AclTable,
+  findToken,
+  findTokenBySecret,
+  tenantTokens,
 } from "../state/acl/tables.ts";
 import { hasLegacyRules } from "../state/cluster/legacy-rules.ts";
 import { upsertEncoded, type RaftIndexes } from "../state/store/encoded-rows.ts";
@@ -34,13 +38,18 @@ interface Batch<T> {
   readonly admit: (row: Encoded<T>) => Encoded<T> | string | undefined;
 }
 
-function upsertAll<T extends RaftIndexes, Group extends string>(
+function upsertAll<T extends RaftIndexes & { readonly Namespace?: string }, Group extends string>(
   scope: Scope,
   { table }: AclTable<T, Group>,
   { index, rows, admit }: Batch<T>,
 ): Refusal | undefined {
   for (const given of rows) {
-    const row = admit(given);
+    // A row's namespace decides what it grants, so it is never left to the proposer.
+    const Namespace = scope.namespace;
+    const named = foldNamespace((given.get("Namespace") as string | undefined) ?? "");
+    if (named !== "" && named !== Namespace)
+      return new Refusal(`The row belongs to the namespace ${quoteGo(named)}`);
+    const row = admit(named === Namespace ? given : given.with({ Namespace } as Partial<T>));
     if (typeof row === "string") return new Refusal(row);
     if (row !== undefined) upsertEncoded(scope, table, { row, index });
   }
@@ -112,8 +121,10 @@ function tokenProblem(
     if (toPolicies.missing !== undefined) return `No such policy with ID: ${toPolicies.missing}`;
     if (toRoles.missing !== undefined) return `No such role with ID: ${toRoles.missing}`;
   }
+  if (isTakenElsewhere(scope, token)) return "The AccessorID or SecretID is already in use";
   const method = token.get("AuthMethod");
-  if (method !== "" && !isReplicated && !has(scope, aclAuthMethods, method))
+  const methodScope = scope.in(foldNamespace(token.get("AuthMethodNamespace")));
+  if (method !== "" && !isReplicated && !has(methodScope, aclAuthMethods, method))
     return `No such auth method with Name: ${method}`;
   const grants = ["ServiceIdentities", "NodeIdentities", "TemplatedPolicies"] as const;
   const hasGrant = (): boolean => grants.some((field) => (token.get(field)?.length ?? 0) > 0);
@@ -124,6 +135,28 @@ function tokenProblem(
   if (!isSameId(scope, stored.get("AccessorID"), accessor))
     return "The ACL Token AccessorID field is immutable";
   return stored.get("SecretID") === secret ? undefined : "The ACL Token SecretID field is immutable";
+}
+
+/** Reports whether a token of another namespace has the accessor ID or the secret. */
+function isTakenElsewhere(scope: Scope, token: Encoded<AclToken>): boolean {
+  if (scope.namespace === "" && tenantTokens.scan(scope).size === 0) return false;
+  const holders = [
+    findToken(scope, token.get("AccessorID")),
+    findTokenBySecret(scope, token.get("SecretID")),
+  ];
+  return holders.some((holder) => holder !== undefined && namespaceOf(holder) !== scope.namespace);
+}
+
+/** In the default namespace, deletes the tokens of any: the leader removes expired ones of all in one command. */
+function deleteTokens(scope: Scope, index: number, accessors: readonly string[]): void {
+  for (const accessor of accessors) {
+    const key = accessor.toLowerCase();
+    aclTokens.table.delete(
+      scope.in(scope.namespace || (tenantTokens.get(scope, key)?.namespace ?? "")),
+      index,
+      key,
+    );
+  }
 }
 
 /** Consul looks rows up by ID ignoring case, but then compares the IDs exactly. */
@@ -191,10 +224,18 @@ function deleteAuthMethod(scope: Scope, index: number, key: string): void {
     .all(scope)
     .filter((rule) => rule.get("AuthMethod").toLowerCase() === key);
   deleteAll(scope, aclBindingRules, [index, rules.map((rule) => rule.get("ID"))]);
-  const tokens = aclTokens.table
-    .all(scope)
-    .filter((token) => token.get("AuthMethod").toLowerCase() === key && token.get("Local") === isLocal);
-  deleteAll(scope, aclTokens, [index, tokens.map((token) => token.get("AccessorID"))]);
+  const elsewhere = scope.namespace === "" ? tenantTokens.list(scope, "byDefaultMethod", key) : [];
+  const tokens = [...aclTokens.table.all(scope), ...elsewhere.map(({ token }) => token)].filter(
+    (token) =>
+      token.get("AuthMethod").toLowerCase() === key &&
+      foldNamespace(token.get("AuthMethodNamespace")) === scope.namespace &&
+      token.get("Local") === isLocal,
+  );
+  deleteTokens(
+    scope,
+    index,
+    tokens.map((token) => token.get("AccessorID")),
+  );
 }
 
 export const aclCommands: readonly AnyCommand[] = [
@@ -222,7 +263,8 @@ export const aclCommands: readonly AnyCommand[] = [
       index,
       rows: request.children("Tokens", AclToken),
       admit: (token) =>
-        isCas && !isUnchanged(scope, token)
+        // A tenant that reuses the ID of a local token must not stop the replication.
+        (isCas && !isUnchanged(scope, token)) || (rules.isReplicated && isTakenElsewhere(scope, token))
           ? undefined
           : (tokenProblem(scope, token, rules) ?? tokenWithNames(scope, token)),
     });
@@ -258,7 +300,7 @@ export const aclCommands: readonly AnyCommand[] = [
     }),
   ),
   encodedCommand(aclWrites.deleteTokens, (scope, index, request) =>
-    deleteAll(scope, aclTokens, [index, request.get("TokenIDs")]),
+    deleteTokens(scope, index, request.get("TokenIDs") ?? []),
   ),
   encodedCommand(aclWrites.deletePolicies, (scope, index, request) =>
     deleteAll(scope, aclPolicies, [index, request.get("PolicyIDs")]),

@@ -94,6 +94,11 @@ const snapshotParts: readonly SnapshotPart[] = [
 
 /** The parts of the tables and cells that each namespace has. */
 const namespaceParts: readonly SnapshotPart[] = [
+  tablePart(aclTokens.table),
+  tablePart(aclPolicies.table),
+  tablePart(aclRoles.table),
+  tablePart(aclBindingRules.table),
+  tablePart(aclAuthMethods.table),
   catalogPart,
   tablePart(sessions),
   tablePart(kvs),

@@ -1,8 +1,10 @@
 /** Resolves a request's token and tracks its permissions for the duration of the request. */
 import { unknownToken, type Access } from "../acl/access.ts";
 import { allowAll, type Authorizer } from "../acl/authorizer.ts";
+import { namespaceText } from "../domain/namespaces.ts";
 import { NoLeaderError } from "../ports/consensus.ts";
 import { messageOf } from "../lib/errors.ts";
+import { namespaces } from "../state/namespaces/table.ts";
 import type { Caller } from "./context.ts";
 import { PermissionsChangedError } from "./reauthorize.ts";
 import type { Scope } from "../state/store/scope.ts";
@@ -54,10 +56,15 @@ export class TokenCaller implements Caller {
     this.currentAclRevision();
     const authorizer = (this.#firstAuthorizer ??= this.#lastAuthorizer);
     if (authorizer === undefined) return;
-    const { accessor, links } = this.#lastAuthorizer ?? authorizer;
-    scope.dependOn(aclTokens.table.rowTopic(accessor));
-    for (const id of links?.policies ?? []) scope.dependOn(aclPolicies.table.rowTopic(id));
-    for (const id of links?.roles ?? []) scope.dependOn(aclRoles.table.rowTopic(id));
+    const { accessor, links, tokenNamespace } = this.#lastAuthorizer ?? authorizer;
+    const home = scope.in(tokenNamespace);
+    home.dependOn(aclTokens.table.rowTopic(accessor));
+    scope.dependOn(namespaces.rowTopic(namespaceText(tokenNamespace)));
+    // The defaults of a namespace are in the default one.
+    for (const holder of tokenNamespace === "" ? [home] : [home, scope.cluster]) {
+      for (const id of links?.policies ?? []) holder.dependOn(aclPolicies.table.rowTopic(id));
+      for (const id of links?.roles ?? []) holder.dependOn(aclRoles.table.rowTopic(id));
+    }
   }
 
   assertToken(): void {

@@ -6,7 +6,7 @@
  */
 import { normalizeSecret } from "../acl/access.ts";
 import { tokenExpirationMs } from "../acl/token-expiration.ts";
-import { aclTokens } from "../state/acl/tables.ts";
+import { findTokenBySecret } from "../state/acl/tables.ts";
 import { WatchSet } from "../state/store/watch.ts";
 import type { Confirmation, Dependency, Guarantee } from "../wire/rpc/dependency.ts";
 import type { TokenCaller } from "./caller.ts";
@@ -91,7 +91,7 @@ export class RetainedReplies {
   #tokenLifetimeMs(secret: string): number {
     const { access, clock, store } = this.#server;
     if (access === undefined) return Infinity;
-    const token = aclTokens.byAlias(store, secret === "" ? normalizeSecret(secret) : secret);
+    const token = findTokenBySecret(store, secret === "" ? normalizeSecret(secret) : secret);
     return token === undefined ? 0 : (tokenExpirationMs(token) ?? Infinity) - clock.wallMs();
   }
 }

@@ -1,6 +1,8 @@
 /** Finds the stored fields and values that Consul 1.16 lacks. Scans the catalog, the ACLs and the config entries. */
 import { addedBindTypes } from "../acl/login/bind.ts";
-import { aclAuthMethods, aclBindingRules, aclRoles, aclTokens } from "../state/acl/tables.ts";
+import { PreparedQuery } from "../wire/structs/prepared-query.ts";
+import { preparedQueryList } from "../state/queries/prepared-queries.ts";
+import { aclAuthMethods, aclBindingRules, aclPolicies, aclRoles, aclTokens } from "../state/acl/tables.ts";
 import { readConfigEntries } from "../state/mesh/config-entries.ts";
 import { quoteGo } from "../lib/go/quote.ts";
 import { namespaces } from "../state/namespaces/table.ts";
@@ -8,7 +10,7 @@ import { NodeService } from "../wire/definitions/service.ts";
 import { featureLevels } from "../wire/gossip/agent-tags.ts";
 import { additionText, findAddition, requiredLevel } from "../wire/rpc/additions.ts";
 import type { Codec } from "../wire/schema/codec.ts";
-import { AclAuthMethod, AclRole, AclToken } from "../wire/structs/acl.ts";
+import { AclAuthMethod, AclPolicy, AclRole, AclToken } from "../wire/structs/acl.ts";
 import { HealthCheck } from "../wire/structs/catalog.ts";
 import { AnyConfigEntry, nameOfEntry } from "../wire/structs/config/entry.ts";
 import type { Scope } from "../state/store/scope.ts";
@@ -55,6 +57,8 @@ export function* storedAdditions(scope: Scope): Iterable<StoredAddition> {
         level: featureLevels.addedFields,
       };
   yield* additionsIn(aclAuthMethods.all(scope), AclAuthMethod, ({ Name }) => `auth method ${quoteGo(Name)}`);
+  yield* additionsIn(aclPolicies.all(scope), AclPolicy, ({ Name }) => `policy ${quoteGo(Name)}`);
+  yield* additionsIn(preparedQueryList(scope), PreparedQuery, ({ ID }) => `prepared query ${ID}`);
   yield* additionsIn(aclRoles.all(scope), AclRole, ({ Name }) => `role ${quoteGo(Name)}`);
   yield* additionsIn(
     services.all(scope).map(({ row }) => row),

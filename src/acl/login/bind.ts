@@ -95,7 +95,7 @@ function boundTemplate(
 }
 
 /** Interpolates variables in lowercase, as names require. Throws `LoginError` with the prefix `failed`. */
-function interpolateName(template: string, variables: Variables, failed: string): string {
+export function interpolateName(template: string, variables: Variables, failed: string): string {
   const lowercase = Object.entries(variables).map(([name, value]) => [name, value.toLowerCase()] as const);
   try {
     return interpolate(template, Object.fromEntries(lowercase));

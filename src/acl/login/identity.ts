@@ -14,6 +14,8 @@ export interface BindingSchema {
 }
 
 export interface Identity {
+  /** The namespace that the auth method's configuration maps the identity to, if any. */
+  readonly namespace?: string;
   readonly variables: Readonly<Record<string, string>>;
   /** An invalid selector never matches; "" always matches. */
   matches(selector: string): boolean;

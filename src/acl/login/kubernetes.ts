@@ -10,7 +10,14 @@ import { readConfig, type ConfigFields, type ConfigValues } from "./config-field
 import { IdentityFields, ServiceAccountFields, type Identity } from "./identity.ts";
 import { LoginError } from "./method-error.ts";
 
-const fields = { Host: "text", CACert: "text", ServiceAccountJWT: "text" } as const satisfies ConfigFields;
+const fields = {
+  Host: "text",
+  CACert: "text",
+  ServiceAccountJWT: "text",
+  MapNamespaces: "flag",
+  ConsulNamespacePrefix: "text",
+  ConsulNamespaceOverrides: "map",
+} as const satisfies ConfigFields;
 
 export interface KubernetesSettings extends ConfigValues<typeof fields> {
   /** API server URL, with scheme and without trailing slash. */

@@ -13,6 +13,8 @@ export interface BuiltInPolicy {
   readonly name: string;
   readonly description: string;
   readonly rules: string;
+  /** For a token of the default namespace, the rules of this synthetic policy apply in every namespace. */
+  readonly isGlobal?: boolean;
 }
 
 export const globalManagement: BuiltInPolicy = {
@@ -30,6 +32,19 @@ export const globalReadOnly: BuiltInPolicy = {
 };
 
 export const builtInPolicies: readonly BuiltInPolicy[] = [globalManagement, globalReadOnly];
+
+/** The editable policy that each new namespace gets. */
+export const namespaceManagement: Omit<BuiltInPolicy, "id"> = {
+  name: "namespace-management",
+  description: "Default policy that grants all available privileges within a single namespace",
+  rules: [
+    'acl = "write"',
+    ruleBlock("key_prefix", "", "write"),
+    ruleBlock("node_prefix", "", "read"),
+    ruleBlock("session_prefix", "", "write"),
+    '\nservice_prefix "" {\n\tpolicy = "write"\n\tintentions = "write"\n}',
+  ].join(""),
+};
 
 function everything(level: "read" | "write"): string {
   const plain = (word: string): string => `\n${word} = "${level}"`;
@@ -70,7 +85,10 @@ export function serviceIdentityPolicy(service: string): BuiltInPolicy {
 }
 
 export function nodeIdentityPolicy(node: string): BuiltInPolicy {
-  return syntheticPolicy(nodeIdentityRules(node), `for node identity ${quoteGo(node)}`);
+  return {
+    ...syntheticPolicy(nodeIdentityRules(node), `for node identity ${quoteGo(node)}`),
+    isGlobal: true,
+  };
 }
 
 /** Does not escape `name`: the caller must have validated it. */

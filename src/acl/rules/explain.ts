@@ -1,11 +1,12 @@
 /** Explains an ACL decision and computes the minimal rules that would allow the request. */
 import { displayText, type ByteString } from "../../lib/bytes/byte-string.ts";
-import type { Permission } from "../../wire/acl/permission.ts";
+import { isNamespaced, type Permission } from "../../wire/acl/permission.ts";
 import type { AclNamedRule, AclVerdict } from "../../wire/structs/acl-explanation.ts";
 import { needs, RuleAuthorizer, type Need, type RuleAuthorizerInput } from "./authorizer.ts";
 import { isPlain } from "./blocks.ts";
 import type { MergedRule } from "./merge.ts";
-import { renderRule, renderRules } from "./render.ts";
+import { policiesIn } from "./namespace-rules.ts";
+import { renderBlock, renderRule, renderRules } from "./render.ts";
 import type { Level, PolicyRules, Rule } from "./rule-set.ts";
 import { grants } from "./rule-table.ts";
 
@@ -34,6 +35,19 @@ export function explain(input: RuleAuthorizerInput, request: PermissionQuery): A
     MissingRules: renderRules(missing?.rules ?? []),
     InTheWay: missing?.blockingRules ?? [],
   };
+}
+
+/** Like `explain`, for a request in a namespace. */
+export function explainIn(
+  input: RuleAuthorizerInput,
+  request: PermissionQuery,
+  requested: string,
+): AclVerdict {
+  const namespace = isNamespaced(request.permission) ? requested : "";
+  const policies = policiesIn(input.policies, namespace).map(({ id, name, rules }) => ({ id, name, rules }));
+  const verdict = explain({ ...input, policies }, request);
+  if (namespace === (input.tokenNamespace ?? "") || !isNamespaced(request.permission)) return verdict;
+  return { ...verdict, MissingRules: renderBlock(namespace, verdict.MissingRules) };
 }
 
 /** Rewrites checks on the wildcard intention the way the authorizer evaluates them. */

@@ -15,6 +15,11 @@ export function renderRules(rules: readonly Rule[]): string {
   return rules.map(renderRule).join("\n");
 }
 
+/** Wraps rendered rules in a namespace block; "" if there are none. */
+export function renderBlock(namespace: string, rules: string): string {
+  return rules && `namespace ${quoteHcl(namespace || "default")} {\n${rules.replaceAll(/^/gmu, "  ")}\n}`;
+}
+
 /** Also escapes `$` before a brace, which would start an interpolation. */
 function quoteHcl(text: string): string {
   const escaped = text.replace(/[\\"\u0000-\u001f]|\$(?=\{)/gu, (char) => {

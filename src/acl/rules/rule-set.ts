@@ -41,6 +41,8 @@ export interface RuleSet {
 export interface PolicyRules {
   readonly id: string;
   readonly name: string;
+  /** Set for a synthetic policy, whose name says nothing. */
+  readonly description?: string;
   readonly rules: RuleSet;
   /** The policy's own namespace; "" or absent for the default one. */
   readonly namespace?: string;

@@ -21,6 +21,8 @@ export interface PolicyTemplate {
   readonly description: string;
   /** Set if the template requires the variable `Name`. */
   readonly takesName: boolean;
+  /** Grants in every namespace, and so exists only in the default one. */
+  readonly isGlobal?: true;
   rules(name: string): string;
 }
 
@@ -49,6 +51,7 @@ export const policyTemplates: ReadonlyMap<string, PolicyTemplate> = new Map<stri
     {
       id: `${reservedIdPrefix}05`,
       description: "Lets DNS queries find all nodes, services and prepared queries.",
+      isGlobal: true,
       takesName: false,
       rules: () => readAll("node") + readAll("service") + readAll("query"),
     },
@@ -58,6 +61,7 @@ export const policyTemplates: ReadonlyMap<string, PolicyTemplate> = new Map<stri
     {
       id: `${reservedIdPrefix}04`,
       description: "Lets an agent register its node and read all services.",
+      isGlobal: true,
       takesName: true,
       rules: nodeIdentityRules,
     },
@@ -116,5 +120,9 @@ export function templatedPolicy(use: TemplateUse): BuiltInPolicy | undefined {
   const template = policyTemplates.get(use.TemplateName);
   const name = nameVariable(use);
   if (template === undefined || (template.takesName && !safeName.test(name))) return undefined;
-  return syntheticPolicy(template.rules(name), `generated from templated policy: ${use.TemplateName}`);
+  const policy = syntheticPolicy(
+    template.rules(name),
+    `generated from templated policy: ${use.TemplateName}`,
+  );
+  return template.isGlobal ? { ...policy, isGlobal: true } : policy;
 }

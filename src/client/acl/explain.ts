@@ -11,7 +11,7 @@ export type AclExplainQuery = (
   | { readonly kind: "right"; readonly right: string; readonly name: string; readonly isPrefix: boolean }
   /** `name`: the resource named in the body, if the path has none. */
   | { readonly kind: "request"; readonly method: string; readonly path: string; readonly name?: string }
-) & { readonly accessor: string | undefined };
+) & { readonly accessor: string | undefined; readonly targetNamespace?: string | undefined };
 
 /** `PolicyID` is empty for the synthetic policy of an identity. */
 const toNamedRule = objectOf({ Rule: text, PolicyID: text, PolicyName: text });
@@ -46,6 +46,6 @@ export function explainAcl(
     request.kind === "request"
       ? { method: request.method, path: request.path, name: request.name }
       : { right: request.right, name: request.name, prefix: request.isPrefix };
-  const query = { ...requested, accessor: request.accessor };
+  const query = { ...requested, accessor: request.accessor, "target-ns": request.targetNamespace };
   return call(client, "GET /v1/acl/explain", { ...options, query, to: toExplanation });
 }

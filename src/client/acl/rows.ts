@@ -11,7 +11,7 @@ interface Hashed {
 }
 
 const indexes = { CreateIndex: number, ModifyIndex: number } as const;
-/** Consul Enterprise only; otherwise "". */
+/** "" where the response omits them. */
 const tenancy = { Namespace: text, Partition: text } as const;
 
 const toAclLink = rowOf<Row<wire.AclLink>>({ ID: text, Name: text });
@@ -95,7 +95,7 @@ const policy = {
 
 export const toAclPolicy = rowOf<AclPolicy>({ ...policy, Rules: text });
 export type AclPolicy = Row<
-  wire.AclPolicy,
+  Omit<wire.AclPolicy, "HasBlocks">,
   Hashed & Tenancy & { Datacenters: readonly string[] | undefined }
 >;
 
@@ -158,6 +158,7 @@ export const toAclAuthMethod = rowOf<AclAuthMethod>({
   ...authMethod,
   TokenNameFormat: text,
   Config: maybe(anyObject),
+  NamespaceRules: listOf(objectOf({ Selector: text, BindNamespace: text })),
 });
 export type AclAuthMethod = Row<
   wire.AclAuthMethod,
@@ -166,4 +167,4 @@ export type AclAuthMethod = Row<
 
 /** An auth method in a list: without its settings. */
 export const toAclAuthMethodEntry = rowOf<AclAuthMethodEntry>(authMethod);
-export type AclAuthMethodEntry = Omit<AclAuthMethod, "Config" | "TokenNameFormat">;
+export type AclAuthMethodEntry = Omit<AclAuthMethod, "Config" | "NamespaceRules" | "TokenNameFormat">;

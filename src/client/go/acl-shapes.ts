@@ -94,6 +94,7 @@ export const aclAuthMethodShape = goStruct({
   ...methodHead,
   Config: goAny,
   ...indexes,
+  "NamespaceRules?": goList(goStruct({ "Selector?": goText, "BindNamespace?": goText })),
   ...tenancy,
   "TokenNameFormat?": goText,
 });

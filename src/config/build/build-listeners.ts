@@ -151,6 +151,7 @@ export function buildDns(context: BuildContext): DnsConfig {
     compression: settings.bool("dns_config.disable_compression") !== true,
     udpAnswerLimit: countAt(context, "dns_config.udp_answer_limit"),
     aRecordLimit: limit(countAt(context, "dns_config.a_record_limit")),
+    preferNamespace: settings.bool("dns_config.prefer_namespace") ?? false,
     nodeMetaTxt: settings.bool("dns_config.enable_additional_node_meta_txt") ?? true,
     useCache: settings.bool("dns_config.use_cache") ?? false,
     cacheMaxAgeMs: limit(durationMs(context, "dns_config.cache_max_age")),

@@ -5,7 +5,6 @@ const enterpriseKeys: readonly (readonly [path: string, label: string, due: "set
   ["segment", "segment", "filled"],
   ["segments", "segments", "filled"],
   ["partition", "partition", "filled"],
-  ["dns_config.prefer_namespace", "dns_config.prefer_namespace", "set"],
   ["acl.msp_disable_bootstrap", "acl.msp_disable_bootstrap", "set"],
   ["acl.tokens.managed_service_provider", "acl.tokens.managed_service_provider", "filled"],
   ["license_path", "license_path", "set"],

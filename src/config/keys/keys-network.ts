@@ -118,7 +118,7 @@ export const networkKeys = [
   ["dns_config.cache_max_age", "duration", unset, "reload", "DNSCacheMaxAge",
     "Maximum age of a cached result while no server is reachable; 0s accepts any age."],
   ["dns_config.prefer_namespace", "bool", unset, "reload", "",
-    "Enterprise only."],
+    "Reads `X` in `web.service.X.consul` as a namespace instead of a datacenter."],
   ["http_config.block_endpoints", "strings", [], "restart", "HTTPBlockEndpoints",
     "Path prefixes for which the HTTP API returns 403."],
   ["http_config.allow_write_http_from", "strings", [], "restart", "AllowWriteHTTPFrom",

@@ -4,10 +4,13 @@
  * They get NODATA, not NXDOMAIN. A resolver takes NXDOMAIN to deny the whole subtree (RFC 8020), and with QNAME
  * minimisation (RFC 9156) it asks for each ancestor before the name itself.
  */
+import { defaultNamespace } from "../../domain/namespaces.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { TokenBucket } from "../../lib/async/token-bucket.ts";
 import { dnsType } from "../../wire/dns/message.ts";
 import { splitName } from "../../wire/dns/name.ts";
+import { namespaceList } from "../../wire/namespaces/methods.ts";
+import { NamespaceQuery } from "../../wire/namespaces/structs.ts";
 import { PeeringReadRequest } from "../../wire/peering/requests.ts";
 import { catalogDatacenters, catalogNodes } from "../../wire/rpc/methods.ts";
 import { peeringRead } from "../../wire/rpc/peering-methods.ts";
@@ -43,9 +46,15 @@ export class NonTerminals {
     const labels = splitName(name);
     const locality = branchLocality(labels);
     if (locality === undefined) return false;
+    if (labels.some((label) => label === "ns" || label === "ap") && locality.datacenter !== labels.at(-1)) {
+      reading.sources?.invalidate();
+      if ((await unlessFailed(reading, this.#hasNamespaces(settings))) !== true) return false;
+    }
     // An explicit `.peer` name is not verified: that needs an ACL permission that DNS tokens otherwise do not.
     const { datacenter = settings.datacenter } = locality;
     if (datacenter === settings.datacenter) return true;
+    // Nor is a namespace, whose existence is not public.
+    if (settings.preferNamespace && labels.at(-1) === datacenter) return true;
     reading.sources?.invalidate();
     if ((await unlessFailed(reading, this.#isDatacenter(datacenter))) === true) return true;
     // In `web.virtual.east.` a single label names a peer.
@@ -55,7 +64,7 @@ export class NonTerminals {
 
   /** Returns `true` if a name that is valid only in SRV queries, such as `_web._tcp.`, has SRV records. */
   async hasOnlySrv(reading: ReadContext, name: string): Promise<boolean> {
-    const lookup = parseLookup(name, dnsType.SRV);
+    const lookup = parseLookup(name, dnsType.SRV, reading.settings.preferNamespace);
     return lookup.kind === "service" && (await this.#instances(reading, lookup)).length > 0;
   }
 
@@ -74,15 +83,24 @@ export class NonTerminals {
     reading: ReadContext,
     lookup: Extract<Lookup, { kind: "service" }>,
   ): Promise<readonly CheckServiceNode[]> {
-    const { datacenter = reading.settings.datacenter, peer = "" } = lookup.locality;
+    const { datacenter = reading.settings.datacenter, peer = "", namespace } = lookup.locality;
     return (
-      (await unlessFailed(reading, this.#catalog.instances(reading, { ...lookup, datacenter, peer }))) ?? []
+      (await unlessFailed(
+        reading,
+        this.#catalog.instances(reading, { ...lookup, datacenter, peer, namespace }),
+      )) ?? []
     );
   }
 
   async #isDatacenter(name: string): Promise<boolean> {
     const known = await this.#deps.rpc.call(catalogDatacenters, catalogDatacenters.request.zero);
     return known?.includes(name) === true;
+  }
+
+  async #hasNamespaces({ allowStale }: DnsSettings): Promise<boolean> {
+    const request = NamespaceQuery.make({ AllowStale: allowStale, Token: this.#deps.token() });
+    const { Namespaces } = await this.#deps.rpc.call(namespaceList, request);
+    return (Namespaces ?? []).some(({ Name }) => Name !== defaultNamespace);
   }
 
   async #isPeer({ allowStale }: DnsSettings, Name: string): Promise<boolean> {

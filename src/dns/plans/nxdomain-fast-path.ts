@@ -98,8 +98,8 @@ export class NxdomainFastPath {
     // A missing tag or node may be an empty non-terminal, which the resolver finds out.
     if (lookup.kind !== "service" || lookup.variant !== "plain" || lookup.tag !== "") return false;
     // Services imported from peers are in the local catalog too.
-    const { peer = "", datacenter } = lookup.locality;
-    if (datacenter !== undefined || !settings.allowStale) return false;
+    const { peer = "", datacenter, namespace } = lookup.locality;
+    if (namespace !== undefined || datacenter !== undefined || !settings.allowStale) return false;
     try {
       const request = serviceRequest(settings, token(), { ...lookup, datacenter: settings.datacenter, peer });
       const reply = await rpc.call(healthServiceNodes, request);

@@ -19,6 +19,7 @@ export const testSettings: DnsSettings = {
   compression: true,
   udpAnswerLimit: 3,
   aRecordLimit: undefined,
+  preferNamespace: false,
   nodeMetaTxt: true,
   useCache: false,
   cacheMaxAgeMs: undefined,

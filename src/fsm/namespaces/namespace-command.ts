@@ -1,5 +1,6 @@
 /** Log command 57: creates, updates and deletes namespaces. */
 import { deletedNamespaceText, defaultNamespace } from "../../domain/namespaces.ts";
+import { openNamespaceAcls, removeNamespaceTokens } from "../../state/acl/namespace-acls.ts";
 import { systemMetadata } from "../../state/cluster/system-metadata.ts";
 import { kvHistoryLog } from "../../state/kv/tables.ts";
 import { forgetTenant } from "../../state/namespaces/node-tenants.ts";
@@ -17,14 +18,18 @@ export const namespaceCommand: Command<
 > = {
   type: namespaceRecordType,
   codec: NamespaceCommand,
-  apply: (store, index, { Op, Namespace: row }) => {
-    if (Op === "upsert") return upsert(store, index, row);
+  apply: (store, index, { Op, Namespace: row, Policy }) => {
+    if (Op === "upsert") return upsert(store, index, { Namespace: row, Policy });
     if (Op === "mark") return mark(store, index, row);
     return Op === "remove" ? remove(store, index, row) : notUnderstood;
   },
 };
 
-function upsert(scope: Scope, index: number, given: Namespace): Namespace | Refusal {
+function upsert(
+  scope: Scope,
+  index: number,
+  { Namespace: given, Policy }: Omit<NamespaceCommand, "Op">,
+): Namespace | Refusal {
   const existing = getNamespace(scope, given.Name);
   if (existing !== undefined && existing.DeletedAt !== 0)
     return new Refusal(deletedNamespaceText(given.Name));
@@ -42,6 +47,7 @@ function upsert(scope: Scope, index: number, given: Namespace): Namespace | Refu
   if (existing === undefined) {
     const created = scope.in(row.Name);
     openNamespace(created);
+    openNamespaceAcls(created, index, Policy);
     // Query indexes stay above those of an earlier namespace of this name.
     for (const table of ["kvs", "sessions", "services", "checks"]) created.setIndex(table, index);
   }
@@ -63,6 +69,7 @@ function mark(scope: Scope, index: number, { Name, DeletedAt }: Namespace): unde
 function remove(scope: Scope, index: number, { Name }: Namespace): undefined {
   if ((namespaces.get(scope, Name)?.DeletedAt ?? 0) === 0) return;
   const removed = scope.in(Name);
+  removeNamespaceTokens(removed, index);
   for (const { Key } of systemMetadata.all(scope, metadataPrefix(removed)))
     systemMetadata.delete(scope, index, Key);
   for (const catalog of [removed, ...removed.peers()]) forgetTenant(catalog);

@@ -4,13 +4,14 @@ import type { Codec, JsonValue } from "../../wire/schema/codec.ts";
 import { isJsonArray } from "../../wire/schema/collections.ts";
 import { fromJsonValue } from "../../wire/schema/struct.ts";
 import { assertKnownFields, fieldsOf } from "../known-fields.ts";
+import { takeNamespace } from "../namespaces/tenancy.ts";
 import { pathSuffix } from "../request-fields.ts";
 import { parseJson } from "../respond.ts";
 import { HttpError, type RoutedRequest } from "../types.ts";
 
 /** Throws `HttpError` 400, with `failed` as the message prefix. */
 export async function parseAclBody<T>(request: RoutedRequest, codec: Codec<T>, failed: string): Promise<T> {
-  return decodeAclBody(await request.body(), codec, failed);
+  return decodeAclBody({ request, body: await request.body() }, codec, failed);
 }
 
 /** Parses a policy, role or binding rule, whose ID is in the path. Throws `HttpError` 400 if the body has another. */
@@ -27,17 +28,23 @@ export async function parseAclObject<T extends { readonly ID: string }>(
 }
 
 /** Like `parseAclBody`, for a body that was already read. */
-export function decodeAclBody<T>(body: Uint8Array, codec: Codec<T>, failed: string): T {
+export function decodeAclBody<T>(
+  { request, body }: { readonly request: RoutedRequest; readonly body: Uint8Array },
+  codec: Codec<T>,
+  failed: string,
+): T {
   try {
-    const json = withoutHash(parseJson(body));
+    const parsed = withoutHash(parseJson(body));
+    // Each item of a list names its own namespace.
+    const json = isJsonArray(parsed) ? parsed : takeNamespace(request, parsed);
     const value = json === null ? codec.zero : fromJsonValue(codec, json);
     const known = fieldsOf(codec);
     if (known !== undefined) assertKnownFields(json, known);
     return value;
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
-    const hint = error.message.endsWith('"Namespace"') ? " - Namespaces are a Consul Enterprise feature" : "";
-    throw new HttpError(400, `${failed}: ${error.message}${hint}`);
+
+    throw new HttpError(400, `${failed}: ${error.message}`);
   }
 }
 

@@ -15,10 +15,9 @@ const policies = [
   AclPolicy.make({ ID: "p1", Name: "app", Rules: 'key_prefix "app/" { policy = "read" }' }),
   AclPolicy.make({ ID: "p2", Name: "far", Rules: 'operator = "write"', Datacenters: ["dc2"] }),
   AclPolicy.make({
-    ID: "0a",
-    Name: "synthetic-policy-0a",
-    Description: 'synthetic policy for service identity "web"',
-    Rules: 'service "web" { policy = "write" } node_prefix "n" { policy = "read" }',
+    ID: "p3",
+    Name: "hide",
+    Rules: 'node "hidden" { policy = "deny" }',
   }),
 ];
 
@@ -34,7 +33,11 @@ function setup(aclEnabled = true): {
     expect(Expanded).toBe(true);
     reads.push(`${TokenIDType} ${TokenID}`);
     return AclTokenResponse.make({
-      Token: AclToken.make({ AccessorID: "a1" }),
+      Token: AclToken.make({
+        AccessorID: "a1",
+        Policies: policies,
+        ServiceIdentities: [{ ServiceName: "web", Datacenters: null }],
+      }),
       ExpandedPolicies: policies,
       AgentACLDefaultPolicy: "deny",
     });

@@ -7,10 +7,11 @@
 import { normalizeSecret, type Access } from "../../acl/access.ts";
 import { needs, type RuleAuthorizerInput } from "../../acl/rules/authorizer.ts";
 import { isPlain } from "../../acl/rules/blocks.ts";
-import { explain } from "../../acl/rules/explain.ts";
-import { parseStoredRules } from "../../acl/rules/parse.ts";
+import { explain, explainIn } from "../../acl/rules/explain.ts";
 import type { PolicyRules } from "../../acl/rules/rule-set.ts";
+import { expandedLookup, policiesOf } from "../../acl/token-authorizer.ts";
 import type { Agent } from "../../agent/agent.ts";
+import { foldNamespace, namespaceOf } from "../../domain/namespaces.ts";
 import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { suggestWord } from "../../lib/text/near-word.ts";
@@ -19,7 +20,6 @@ import { AclExplainRequest, aclExplainApi } from "../../wire/api/acl-explain.ts"
 import { aclTokenRead } from "../../wire/rpc/acl-methods.ts";
 import type { Infer } from "../../wire/schema/codec.ts";
 import { list } from "../../wire/schema/collections.ts";
-import type { AclPolicy } from "../../wire/structs/acl.ts";
 import { AclExplanation } from "../../wire/structs/acl-explanation.ts";
 import type { AclTokenGetRequest, AclTokenResponse } from "../../wire/structs/acl-requests.ts";
 import { requiredPermissions, type AclAlternatives } from "./required-permissions.ts";
@@ -50,12 +50,19 @@ export function createAclExplainRoutes(agent: RouteAgent): readonly Route[] {
           Prefix: query.has("prefix"),
           Method: query.get("method"),
           Path: query.get("path"),
+          TargetNamespace: query.get("target-ns"),
         });
         const read = tokenRead(request, context);
         const access = accessOf(agent);
         const ways = alternativesOf(agent, requested);
         const ruleInput = authorizerInput(access, read, await context.rpc.call(aclTokenRead, read));
-        return jsonResponse(request, renderJson(AclExplanation, explainOne(ruleInput, requested, ways)));
+        return jsonResponse(
+          request,
+          renderJson(
+            AclExplanation,
+            explainOne({ ruleInput, namespace: request.namespace }, requested, ways),
+          ),
+        );
       },
       POST: (request, context) => explainMany(agent, request, context),
     },
@@ -73,7 +80,9 @@ async function explainMany(
   if (requested.length > requestsMax) throw new HttpError(400, `More than ${requestsMax} questions`);
   const ways = requested.map((one) => alternativesOf(agent, one));
   const ruleInput = authorizerInput(access, read, await context.rpc.call(aclTokenRead, read));
-  const explanations = requested.map((one, index) => explainOne(ruleInput, one, ways[index] ?? []));
+  const explanations = requested.map((one, index) =>
+    explainOne({ ruleInput, namespace: request.namespace }, one, ways[index] ?? []),
+  );
   return jsonResponse(request, renderJson(explanationsJson, explanations));
 }
 
@@ -135,6 +144,7 @@ function tokenRead(request: RoutedRequest, context: HttpContext): TokenRead {
     TokenID: accessor === "" ? normalizeSecret(params.Token) : accessor,
     TokenIDType: accessor === "" ? "secret" : "accessor",
     Expanded: true,
+    KnowsNamespaces: true,
   };
 }
 
@@ -146,30 +156,39 @@ function authorizerInput(
   if (reply.Token === null) throw new HttpError(404, "Supplied token does not exist");
   return {
     accessor: reply.Token.AccessorID,
-    policies: (reply.ExpandedPolicies ?? []).flatMap((policy) => applicableRules(Datacenter, policy)),
+    tokenNamespace: namespaceOf(reply.Token),
+    policies: policiesOf(reply.Token, expandedLookup(reply), Datacenter).map(withShownName),
     defaultPolicy: reply.AgentACLDefaultPolicy === "allow" ? "allow" : "deny",
     keyListPolicy: settings.keyListPolicy,
   };
 }
 
-/** Returns a policy's rules if the policy applies in the datacenter. */
-function applicableRules(datacenter: string, policy: AclPolicy | null): readonly PolicyRules[] {
-  if (policy === null) return [];
-  const { ID, Name, Description, Rules, Datacenters } = policy;
-  if (Datacenters !== null && Datacenters.length > 0 && !Datacenters.includes(datacenter)) return [];
-  const rules = parseStoredRules(Rules);
-  // The synthetic policy of an identity or a template cannot be edited, so it has no ID.
-  if (!Name.startsWith("synthetic-policy-")) return [{ id: ID, name: Name, rules }];
-  return [{ id: "", name: Description.replace(/^synthetic policy (?:for|generated from) /u, ""), rules }];
+/** The synthetic policy of an identity or a template cannot be edited, so it has no ID. */
+function withShownName(policy: PolicyRules): PolicyRules {
+  if (policy.description === undefined) return policy;
+  return {
+    ...policy,
+    id: "",
+    name: policy.description.replace(/^synthetic policy (?:for|generated from) /u, ""),
+  };
 }
 
 /** Explains the first alternative that is allowed, or else the first one. */
 function explainOne(
-  ruleInput: RuleAuthorizerInput,
+  {
+    ruleInput,
+    namespace,
+  }: { readonly ruleInput: RuleAuthorizerInput; readonly namespace: string | undefined },
   requested: ExplainRequest,
   ways: AclAlternatives,
 ): AclExplanation {
-  const evaluated = ways.map((way) => way.map((permissionQuery) => explain(ruleInput, permissionQuery)));
+  const inPath = /[?&](?:ns|namespace)=([^&]+)/u.exec(requested.Path)?.[1];
+  const target = foldNamespace(
+    requested.TargetNamespace || inPath || namespace || ruleInput.tokenNamespace || "",
+  );
+  const evaluated = ways.map((way) =>
+    way.map((permissionQuery) => explainIn(ruleInput, permissionQuery, target)),
+  );
   const verdicts =
     evaluated.find((way) => way.every(({ Allowed }) => Allowed === "yes")) ?? evaluated[0] ?? [];
   const explanations = new Set(verdicts.map((verdict) => verdict.Allowed));

@@ -7,8 +7,9 @@ import type { Access } from "../../acl/access.ts";
 import { runRecorderCommand } from "../../acl/recorder-command.ts";
 import type { RecordedPermission } from "../../acl/recorder.ts";
 import { leastPrivilegeRules } from "../../acl/rules/least-policy.ts";
-import { renderRules } from "../../acl/rules/render.ts";
+import { renderBlock, renderRules } from "../../acl/rules/render.ts";
 import type { Agent } from "../../agent/agent.ts";
+import { namespaceOf } from "../../domain/namespaces.ts";
 import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { millisecondNs, parseDuration } from "../../lib/duration.ts";
@@ -56,11 +57,7 @@ export function createAclRecordRoutes(agent: RouteAgent): readonly Route[] {
           Nodes: tapes.map(({ Node }) => Node).sort(),
           Missing: reply.Missing,
           Dropped: tapes.reduce((sum, { Dropped }) => sum + Dropped, 0),
-          Rules: renderRules(
-            leastPrivilegeRules(permissions.map(toRecordedPermission), {
-              namesMin: join === 0 ? undefined : join,
-            }),
-          ),
+          Rules: rulesOf(permissions, join),
           Notes: permissions,
         };
         return jsonResponse(request, renderJson(AclRecording, recording));
@@ -125,11 +122,21 @@ async function sendCommand(
   return { ...reply, Tapes: [...(reply.Tapes ?? []), ...local] };
 }
 
+/** Renders the least rules, with a block for each namespace but the default one. */
+function rulesOf(permissions: readonly RecordedPermissionRow[], join: number): string {
+  const texts = [...new Set(permissions.map(namespaceOf))].map((namespace) => {
+    const own = permissions.filter((one) => namespaceOf(one) === namespace).map(toRecordedPermission);
+    const rules = renderRules(leastPrivilegeRules(own, { namesMin: join === 0 ? undefined : join }));
+    return namespace === "" ? rules : renderBlock(namespace, rules);
+  });
+  return texts.filter((text) => text !== "").join("\n");
+}
+
 /** Deduplicates the permission checks recorded by several agents. */
 function mergeRecorded(permissions: readonly RecordedPermissionRow[]): readonly RecordedPermissionRow[] {
   const byPermission = new Map<string, RecordedPermissionRow>();
   for (const recorded of permissions) {
-    const key = `${recorded.Right} ${recorded.Name} ${recorded.Names}`;
+    const key = `${recorded.Namespace ?? ""} ${recorded.Right} ${recorded.Name} ${recorded.Names}`;
     if (recorded.Allowed || !byPermission.has(key)) byPermission.set(key, recorded);
   }
   return [...byPermission].sort(([one], [other]) => (one < other ? -1 : 1)).map(([, recorded]) => recorded);

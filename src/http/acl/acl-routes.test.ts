@@ -91,7 +91,7 @@ describe("bodies", () => {
     [
       "PUT /v1/acl/role",
       '{"Policies":[{"Namespace":"x"}]}',
-      'Role decoding failed: json: unknown field "Namespace" - Namespaces are a Consul Enterprise feature',
+      'Role decoding failed: json: unknown field "Namespace"',
     ],
     ["PUT /v1/acl/policy/a", '{"ID":"b"}', "Policy ID in URL and payload do not match"],
     ["PUT /v1/acl/bootstrap", "{", "Request decoding failed: unexpected EOF"],

@@ -52,7 +52,9 @@ async function preview(request: RoutedRequest): Promise<HttpResponse> {
   const TemplateName = requiredPathName(request, missingName);
   const body = await request.body();
   const TemplateVariables =
-    body.length === 0 ? null : decodeAclBody(body, AclTemplateVariables, "Failed to decode request body");
+    body.length === 0
+      ? null
+      : decodeAclBody({ request, body }, AclTemplateVariables, "Failed to decode request body");
   const use = { TemplateName, TemplateVariables };
   const problem = templateUseProblem(use);
   if (problem !== undefined) throw new HttpError(400, `${invalidTemplatedPolicyText}: ${problem}`);

@@ -46,16 +46,13 @@ async function bootstrap(request: RoutedRequest, context: HttpContext): Promise<
 }
 
 function parseTokenFilter({ query }: RoutedRequest): Partial<typeof requests.AclTokenListRequest.zero> {
-  if (query.get("authmethod-ns") !== "") {
-    const problem = 'Invalid query parameter: "authmethod-ns"';
-    throw new HttpError(400, `${problem} - Namespaces are a Consul Enterprise feature`);
-  }
   return {
     IncludeLocal: true,
     IncludeGlobal: true,
     Policy: query.get("policy"),
     Role: query.get("role"),
     AuthMethod: query.get("authmethod"),
+    AuthMethodNamespace: query.get("authmethod-ns"),
     ServiceName: query.get("servicename"),
   };
 }
@@ -63,7 +60,12 @@ function parseTokenFilter({ query }: RoutedRequest): Partial<typeof requests.Acl
 async function readSelf(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
   const params = readParams(request, context);
   const TokenIDType = "secret";
-  const args = requests.AclTokenGetRequest.make({ ...params, TokenID: params.Token, TokenIDType });
+  const args = requests.AclTokenGetRequest.make({
+    ...params,
+    TokenID: params.Token,
+    TokenIDType,
+    KnowsNamespaces: true,
+  });
   const reply = await callServer(request, context, { method: methods.aclTokenRead, args });
   if (reply.Token === null) throw new HttpError(404, "Supplied token does not exist");
   return jsonResponse(request, renderJson(AclToken, withoutStandInLinks(reply.Token)), readHeaders(reply));
@@ -130,7 +132,8 @@ async function authorize(
     });
     decisions = (await context.rpc.call(methods.aclAuthorize, args, request.signal)) ?? [];
   } else if (Requests.length > 0 && access !== undefined) {
-    const authorizer = await access.authorizer(Token);
+    const caller = await access.authorizer(Token);
+    const authorizer = caller.in(request.namespace || caller.tokenNamespace);
     try {
       decisions = authorizeAll(authorizer, Requests);
     } catch (error) {

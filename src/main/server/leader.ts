@@ -31,6 +31,7 @@ import { leaseExpiry } from "../../server/leases/expiry.ts";
 import type { LeaseStore } from "../../server/leases/lease-store.ts";
 import { StateMaintenance } from "../../server/leader/state-maintenance.ts";
 import type { TombstoneGc } from "../../server/leader/tombstone-gc.ts";
+import { namespaceReplication } from "../../server/namespaces/replication.ts";
 import { reportUsage } from "../../server/telemetry/usage-metrics.ts";
 import { defaultAutopilotConfig } from "../../state/cluster/autopilot.ts";
 import { namespaceScopes } from "../../state/namespaces/table.ts";
@@ -165,13 +166,15 @@ function openPeerStreams(
   });
 }
 
-/** Replicates config entries from the primary datacenter. Does nothing in the primary. */
+/** Replicates namespaces and config entries from the primary datacenter. Does nothing in the primary. */
 function entryRoutines(
   context: RootContext,
   rest: Pick<EntryReplicationDeps, "log" | "token">,
 ): readonly LeaderRoutine[] {
   const { primary } = context;
-  return primary === undefined ? [] : [configEntryReplication({ context, primary, ...rest })];
+  return primary === undefined
+    ? []
+    : [namespaceReplication, configEntryReplication].map((create) => create({ context, primary, ...rest }));
 }
 
 /** Builds the leader's ACL tasks, including replication in secondary datacenters. */

@@ -1,18 +1,23 @@
 /** The `ACL.AuthMethod*` endpoints. Source: Consul's acl_endpoint.go. */
 import { requirePermission } from "../../acl/authorizer.ts";
+import { checkNamespaceRules, selectsNamespaces } from "../../acl/login/namespace-rules.ts";
 import { checkTokenNameFormat } from "../../acl/login/token-name.ts";
 import { isAuthMethodName } from "../../acl/rules/names.ts";
+import { qualify } from "../../domain/qualified-name.ts";
 import { aclAuthMethods } from "../../state/acl/tables.ts";
 import { aclWrites, proposeAcl } from "../../fsm/acl-writes.ts";
 import { renderDuration, secondNs } from "../../lib/duration.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { HilError } from "../../domain/hil/parse.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
+import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import * as methods from "../../wire/rpc/acl-methods.ts";
 import { PermissionDeniedError, RpcError } from "../../wire/rpc/method.ts";
 import type { AclAuthMethod, AclAuthMethodListStub } from "../../wire/structs/acl.ts";
 import { blockingRead } from "../blocking.ts";
 import { endpoint, type AnyEndpoint, type ServerContext, type ScopedContext } from "../context.ts";
+import { requireProconsulServers } from "../mixed-cluster.ts";
+import { concatLists } from "../namespaces/wildcard.ts";
 import { unlessRefused } from "../refused.ts";
 import { aclNotFound, isPrimary, timed } from "./common.ts";
 import { requireLogins } from "./login-access.ts";
@@ -37,11 +42,12 @@ const read = endpoint({
 
 const list = endpoint({
   method: methods.aclAuthMethodList,
+  merge: concatLists,
   handle: async (server, request, caller) => {
     requireLogins(server);
     requirePermission(caller.authorizer, "acl:read");
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
-      value: aclAuthMethods.all(scope).map(stubOf),
+      value: aclAuthMethods.all(scope).map((method) => scope.own(stubOf(method))),
       index: aclAuthMethods.index(scope),
     }));
     return { AuthMethods: value, ...meta };
@@ -78,7 +84,14 @@ async function set(
     throw error instanceof HilError ? refused(`invalid TokenNameFormat: ${error.message}`) : error;
   }
   try {
-    await known.open(server, method).probe();
+    const validator = known.open(server, method);
+    if (selectsNamespaces(method)) {
+      if (scope.namespace !== "")
+        throw new RpcError("NamespaceRules and MapNamespaces are allowed only in the default namespace");
+      requireProconsulServers(server, "Selecting a namespace", featureLevels.namespaces);
+    }
+    checkNamespaceRules(method, validator.bindingSchema);
+    await validator.probe();
   } catch (error) {
     if (error instanceof ProconsulError) throw refused(error.message);
     throw error;
@@ -132,7 +145,7 @@ export function authMethodEndpoints(known: ValidatorCache): readonly AnyEndpoint
           const refusal = await proposeAcl(server.consensus, aclWrites.deleteAuthMethods, body);
           unlessRefused(refusal, "Failed to apply auth method delete request: ");
         });
-        known.forget(name);
+        known.forget(qualify(caller.scope.namespace, name));
         return true;
       },
     }),

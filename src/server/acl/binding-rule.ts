@@ -10,6 +10,7 @@ import type { AclBindingRule } from "../../wire/structs/acl.ts";
 import { blockingRead } from "../blocking.ts";
 import { endpoint, type AnyEndpoint, type ScopedContext } from "../context.ts";
 import { requireProconsulServers } from "../mixed-cluster.ts";
+import { concatLists } from "../namespaces/wildcard.ts";
 import { unlessRefused } from "../refused.ts";
 import { aclNotFound, freshId, isUuid, timed } from "./common.ts";
 import { requireLogins } from "./login-access.ts";
@@ -46,6 +47,7 @@ const read = endpoint({
 
 const list = endpoint({
   method: methods.aclBindingRuleList,
+  merge: concatLists,
   handle: async (server, request, caller) => {
     requireLogins(server);
     requirePermission(caller.authorizer, "acl:read");
@@ -101,6 +103,8 @@ async function setRule(
   if (method === undefined)
     throw new RpcError(`cannot find auth method with name ${quoteGo(rule.AuthMethod)}`);
   checkBindingRule(rule, known.of(server, method).bindingSchema);
+  if (rule.BindType === "node" && scope.namespace !== "")
+    throw new RpcError("Invalid Binding Rule: node identities exist only in the default namespace");
   if (addedBindTypes.has(rule.BindType))
     requireProconsulServers(server, `The BindType ${quoteGo(rule.BindType)}`);
   const refusal = await proposeAcl(server.consensus, aclWrites.setBindingRules, { BindingRules: [rule] });

@@ -2,8 +2,10 @@
 import type { Access } from "../../acl/access.ts";
 import { reservedIdPrefix } from "../../domain/well-known-names.ts";
 import { aclTokens } from "../../state/acl/tables.ts";
+import { featureLevels, findOlderAgent } from "../../wire/gossip/agent-tags.ts";
 import { PermissionDeniedError, RpcError, type RpcMethod } from "../../wire/rpc/method.ts";
 import type { Caller, ServerContext, ScopedContext } from "../context.ts";
+import { requireProconsulServers } from "../mixed-cluster.ts";
 
 /** Placeholder for redacted secrets. */
 export const hiddenSecret = "<hidden>";
@@ -26,7 +28,7 @@ export function hasLocalTokens(server: ServerContext): boolean {
 
 /** Returns `false` while only the primary datacenter knows the secrets: before or without token replication. */
 export function resolvesTokens({ server, scope }: ScopedContext): boolean {
-  return isPrimary(server) || (hasLocalTokens(server) && aclTokens.index(scope) > 0);
+  return isPrimary(server) || (hasLocalTokens(server) && aclTokens.index(scope.cluster) > 0);
 }
 
 /** Sends an RPC to the primary datacenter, which owns global ACL data. */
@@ -67,4 +69,14 @@ export async function timed<T>(server: ServerContext, name: string, run: () => P
   } finally {
     server.metrics.timer(`acl.${name}`, server.clock.monotonicMs() - startMs);
   }
+}
+
+/** Throws `RpcError` if a server of any datacenter would replicate ACLs without their namespaces, and so their denials. */
+export function requireCurrentDatacenters(server: ServerContext, subject: string): void {
+  requireProconsulServers(server, subject, featureLevels.namespaces);
+  const older = findOlderAgent(server.wideAreaMembers?.() ?? [], featureLevels.namespaces);
+  if (older !== undefined)
+    throw new RpcError(
+      `${subject} requires the servers of all datacenters to run a current Proconsul: ${older} does not`,
+    );
 }

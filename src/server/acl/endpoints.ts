@@ -1,7 +1,7 @@
 /** All `ACL.*` endpoints except those for login. */
 import { aclReplicationStatus } from "../../wire/rpc/acl-methods.ts";
 import { AclReplicationStatus } from "../../wire/structs/acl-requests.ts";
-import { endpoint, type AnyEndpoint } from "../context.ts";
+import { type AnyEndpoint, endpoint, inNamespaces } from "../context.ts";
 import { aclBootstrapEndpoints } from "./bootstrap.ts";
 import { aclSelfEndpoints } from "./self-endpoints.ts";
 import { aclPolicyEndpoints } from "./policy-endpoints.ts";
@@ -16,9 +16,6 @@ const replicationStatus = endpoint({
 
 export const aclEndpoints: readonly AnyEndpoint[] = [
   ...aclBootstrapEndpoints,
-  ...aclTokenEndpoints,
-  ...aclPolicyEndpoints,
-  ...aclRoleEndpoints,
-  ...aclSelfEndpoints,
+  ...inNamespaces([...aclTokenEndpoints, ...aclPolicyEndpoints, ...aclRoleEndpoints, ...aclSelfEndpoints]),
   replicationStatus,
 ];

@@ -1,6 +1,10 @@
 /** Validates and normalizes the service and node identities of tokens and roles. */
 import { identityNameCharacters, isIdentityName } from "../../acl/rules/names.ts";
+import { fitsNamespace } from "../../acl/rules/namespace-rules.ts";
+import { parseStoredRules } from "../../acl/rules/parse.ts";
+import { type GrantHolder, syntheticPoliciesOf } from "../../acl/synthetic-policies.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
+import type { Scope } from "../../state/store/scope.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { AclNodeIdentity, AclServiceIdentity } from "../../wire/structs/acl.ts";
 
@@ -52,4 +56,14 @@ export function normalizeNodeIdentities(
     found.set(`${Datacenter}/${NodeName}`, { NodeName, Datacenter });
   }
   return found.size === 0 ? null : [...found.values()];
+}
+
+/** Throws `RpcError` for a grant that would not work in the scope's namespace, because it concerns the whole cluster. */
+export function checkGrantsFit({ namespace }: Scope, holder: GrantHolder): void {
+  if (namespace === "") return;
+  for (const { rules, description } of syntheticPoliciesOf(holder))
+    if (!parseStoredRules(rules).rules.every(fitsNamespace))
+      throw new RpcError(
+        `The ${description} has permissions on the whole cluster, so it is allowed only in the default namespace`,
+      );
 }

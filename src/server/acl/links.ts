@@ -12,7 +12,11 @@ import type { Scope } from "../../state/store/scope.ts";
 
 type Named = Pick<AclTable<{ readonly ID: string; readonly Name: string }>, "get" | "named">;
 
-function withNames(scope: Scope, table: Named, links: readonly AclLink[] | null): readonly AclLink[] | null {
+export function withLinkNames(
+  scope: Scope,
+  table: Named,
+  links: readonly AclLink[] | null,
+): readonly AclLink[] | null {
   return (
     links?.flatMap(({ ID }) => {
       const linked = table.get(scope, ID);
@@ -23,13 +27,13 @@ function withNames(scope: Scope, table: Named, links: readonly AclLink[] | null)
 
 /** Returns the token with current names in its links. */
 export function withTokenLinkNames(scope: Scope, token: AclToken): AclToken {
-  const Policies = withNames(scope, aclPolicies, token.Policies);
-  return { ...token, Policies, Roles: withNames(scope, aclRoles, token.Roles) };
+  const Policies = withLinkNames(scope, aclPolicies, token.Policies);
+  return { ...token, Policies, Roles: withLinkNames(scope, aclRoles, token.Roles) };
 }
 
 /** Returns the role with current names in its links. */
 export function withRoleLinkNames(scope: Scope, role: AclRole): AclRole {
-  return { ...role, Policies: withNames(scope, aclPolicies, role.Policies) };
+  return { ...role, Policies: withLinkNames(scope, aclPolicies, role.Policies) };
 }
 
 /** Returns the query index of tokens or roles with their link names, and watches the tables that those come from. */

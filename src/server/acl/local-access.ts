@@ -14,9 +14,12 @@ import { allowAll, anonymousId, type Authorizer } from "../../acl/authorizer.ts"
 import type { RemoteAccess } from "../../acl/remote-access.ts";
 import { tokenExpirationMs } from "../../acl/token-expiration.ts";
 import { tokenAuthorizer } from "../../acl/token-authorizer.ts";
-import { aclPolicies, aclRoles, aclTokens } from "../../state/acl/tables.ts";
+import { namespaceOf } from "../../domain/namespaces.ts";
+import { namespaceDefaults } from "../../state/acl/namespace-acls.ts";
+import { aclPolicies, aclRoles, aclTokens, findTokenBySecret, grantsTopic } from "../../state/acl/tables.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { NoLeaderError } from "../../ports/consensus.ts";
+import { namespaces } from "../../state/namespaces/table.ts";
 import { WatchSet } from "../../state/store/watch.ts";
 import { PermissionDeniedError } from "../../wire/rpc/method.ts";
 import { AclToken } from "../../wire/structs/acl.ts";
@@ -66,8 +69,8 @@ export class LocalAccess implements Access {
   /** Policies and roles are replicated even where tokens are not: their changes need not wait for a TTL. */
   #invalidateOnChange(primary: RemoteAccess): void {
     const watch = new WatchSet();
-    watch.topic(aclPolicies.table.topic);
-    watch.topic(aclRoles.table.topic);
+    watch.topic(grantsTopic);
+    watch.topic(namespaces.topic);
     this.#deps.store.watches.watch(watch, () => {
       primary.invalidate();
       this.#invalidateOnChange(primary);
@@ -93,14 +96,15 @@ export class LocalAccess implements Access {
   #resolveAndCache(secret: string): CacheEntry | undefined {
     const { store } = this.#deps;
     if (serverSecret(store) === secret) return serverTokenEntry;
-    const token = aclTokens.byAlias(store, secret) ?? this.#handleUnknownSecret(secret);
+    const token = findTokenBySecret(store, secret) ?? this.#handleUnknownSecret(secret);
     if (token === undefined) return undefined;
     const watch = new WatchSet();
-    const scope = store.recording(watch);
+    const scope = store.recording(watch).in(namespaceOf(token));
     aclTokens.get(scope, token.AccessorID);
     const rows = {
-      policy: (id: string) => aclPolicies.get(scope, id),
-      role: (id: string) => aclRoles.get(scope, id),
+      policy: (id: string) => aclPolicies.get(scope, id) ?? aclPolicies.get(scope.cluster, id),
+      role: (id: string) => aclRoles.get(scope, id) ?? aclRoles.get(scope.cluster, id),
+      defaults: namespaceDefaults(scope),
     };
     const authorizer = tokenAuthorizer(token, rows, this.settings);
     const watching = store.watches.watch(watch, () => this.#known.delete(secret));

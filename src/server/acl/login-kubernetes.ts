@@ -11,6 +11,7 @@ import {
 } from "../../acl/login/kubernetes.ts";
 import { LoginError } from "../../acl/login/method-error.ts";
 import { messageOf, ProconsulError } from "../../lib/errors.ts";
+import { ownValue } from "../../lib/own-value.ts";
 import type { JsonObject } from "../../wire/schema/codec.ts";
 import { jsonObject } from "../jwt/key-source.ts";
 import { isCertificatePem, type LoginDeps, type Validator } from "./login-validator.ts";
@@ -41,7 +42,14 @@ export class KubernetesValidator implements Validator {
     const [namespace, name] = [account.namespace, account.name].map(encodeURIComponent);
     try {
       const found = await this.#call(`/api/v1/namespaces/${namespace}/serviceaccounts/${name}`);
-      return this.#identities.of(account, found);
+      const identity = this.#identities.of(account, found);
+      const {
+        MapNamespaces,
+        ConsulNamespacePrefix: prefix,
+        ConsulNamespaceOverrides: overrides,
+      } = this.#settings;
+      if (!MapNamespaces) return identity;
+      return { ...identity, namespace: ownValue(overrides, account.namespace) ?? prefix + account.namespace };
     } catch (error) {
       if (!(error instanceof ProconsulError)) throw error;
       throw new LoginError(`annotation lookup failed: ${messageOf(error)}`, { cause: error });

@@ -1,5 +1,6 @@
 /** Caches one validator, with its keys, for the current version of each auth method. */
 import { LoginError } from "../../acl/login/method-error.ts";
+import { joinName } from "../../domain/qualified-name.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { AclAuthMethod } from "../../wire/structs/acl.ts";
@@ -43,7 +44,7 @@ export class ValidatorCache {
    * config.
    */
   of(server: ServerContext, method: AclAuthMethod): Validator {
-    const { Name: name } = method;
+    const name = joinName(method);
     // Compares content, because a snapshot may restore a different method with the same name and index.
     const text = AclAuthMethod.json(method);
     const known = this.#known.get(name);
@@ -59,7 +60,7 @@ export class ValidatorCache {
     }
   }
 
-  /** Evicts a deleted auth method. */
+  /** Evicts a deleted auth method by its qualified name. */
   forget(name: string): void {
     this.#known.delete(name);
   }

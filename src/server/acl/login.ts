@@ -9,8 +9,9 @@ import { evaluateBindingRules } from "../../acl/login/bind.ts";
 import type { Identity } from "../../acl/login/identity.ts";
 import { providerKind } from "../../acl/login/jwt-settings.ts";
 import { LoginError } from "../../acl/login/method-error.ts";
+import { loginNamespace } from "../../acl/login/namespace-rules.ts";
 import { loginTokenName } from "../../acl/login/token-name.ts";
-import { aclAuthMethods, aclPolicies, aclRoles, aclTokens } from "../../state/acl/tables.ts";
+import { aclAuthMethods, aclPolicies, aclRoles, findTokenBySecret } from "../../state/acl/tables.ts";
 import { aclWrites, proposeAcl } from "../../fsm/acl-writes.ts";
 import { HilError } from "../../domain/hil/parse.ts";
 import { aclBrowserMethods, aclOidcAuthUrl, aclOidcCallback } from "../../wire/rpc/acl-login-methods.ts";
@@ -20,8 +21,15 @@ import { map } from "../../wire/schema/collections.ts";
 import { str } from "../../wire/schema/scalars.ts";
 import { AclToken, type AclAuthMethod } from "../../wire/structs/acl.ts";
 import { blockingRead } from "../blocking.ts";
-import { endpoint, type AnyEndpoint, type ServerContext, type ScopedContext } from "../context.ts";
+import {
+  type AnyEndpoint,
+  endpoint,
+  inNamespaces,
+  type ScopedContext,
+  type ServerContext,
+} from "../context.ts";
 import { findOlderServer } from "../mixed-cluster.ts";
+import { consensusIn } from "../namespaces/binding.ts";
 import { authMethodEndpoints, methodNamed } from "./auth-method.ts";
 import { bindingRuleEndpoints, rulesOf } from "./binding-rule.ts";
 import { aclNotFound, callPrimary, isPrimary, timed } from "./common.ts";
@@ -37,7 +45,7 @@ type Meta = Readonly<Record<string, string>> | null;
 /** Returns all auth method, binding rule and login endpoints. `http` reaches the identity providers. */
 export function loginEndpoints(http: LoginHttp): readonly AnyEndpoint[] {
   const known = new ValidatorCache(http);
-  return [
+  return inNamespaces([
     ...authMethodEndpoints(known),
     ...bindingRuleEndpoints(known),
     login(known),
@@ -45,7 +53,7 @@ export function loginEndpoints(http: LoginHttp): readonly AnyEndpoint[] {
     browserMethods,
     authUrl(known),
     callback(known),
-  ];
+  ]);
 }
 
 const login = (known: ValidatorCache): AnyEndpoint =>
@@ -71,10 +79,11 @@ async function tokenFor(
     meta,
   }: { readonly method: AclAuthMethod; readonly identity: Identity; readonly meta: Meta },
 ): Promise<AclToken> {
+  const home = scope.in(loginNamespace(method, identity));
   const bindings = evaluateBindingRules(rulesOf(scope, method.Name), identity, {
     datacenter: server.settings.datacenter,
-    roleId: (name) => aclRoles.byAlias(scope, name.toLowerCase())?.ID,
-    policyId: (name) => aclPolicies.byAlias(scope, name.toLowerCase())?.ID,
+    roleId: (name) => aclRoles.byAlias(home, name.toLowerCase())?.ID,
+    policyId: (name) => aclPolicies.byAlias(home, name.toLowerCase())?.ID,
   });
   if (Object.values({ ...bindings }).every((bound) => bound.length === 0)) {
     // The response gives no details, so log the identity for the operator.
@@ -90,9 +99,23 @@ async function tokenFor(
     Description: hasMeta ? `${baseDescription}: ${map(str).json(meta)}` : baseDescription,
     Local: method.TokenLocality !== "global",
     AuthMethod: method.Name,
+    AuthMethodNamespace: home.namespace === "" ? "" : scope.namespace || "default",
     ExpirationTTL: method.MaxTokenTTL,
   });
-  return createToken({ server, scope }, token, { isLogin: true });
+  return createToken(
+    {
+      server:
+        home.namespace === scope.namespace
+          ? server
+          : {
+              ...server,
+              consensus: consensusIn({ consensus: server.consensus, store: scope }, home.namespace),
+            },
+      scope: home,
+    },
+    token,
+    { isLogin: true },
+  );
 }
 
 /** Returns "" rather than failing the login if the name cannot be computed or stored. */
@@ -114,7 +137,7 @@ const logout = endpoint({
     requireLogins(server);
     const { Token: secret } = request;
     if (secret === "") throw aclNotFound("no valid token ID provided");
-    const token = aclTokens.byAlias(caller.scope, secret);
+    const token = findTokenBySecret(caller.scope, secret);
     if (token === undefined) throw unknownToken();
     if (token.AuthMethod === "") throw new PermissionDeniedError("token wasn't created via login");
     // The primary datacenter owns global tokens.

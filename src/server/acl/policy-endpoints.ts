@@ -13,8 +13,18 @@ import { RpcError } from "../../wire/rpc/method.ts";
 import { AclPolicyListStub, type AclPolicy } from "../../wire/structs/acl.ts";
 import { blockingRead } from "../blocking.ts";
 import { endpoint, type AnyEndpoint, type ScopedContext } from "../context.ts";
+import { concatLists } from "../namespaces/wildcard.ts";
 import { unlessRefused } from "../refused.ts";
-import { requireAcls, aclNotFound, callPrimary, freshId, isPrimary, isUuid, timed } from "./common.ts";
+import {
+  aclNotFound,
+  callPrimary,
+  freshId,
+  isPrimary,
+  isUuid,
+  requireAcls,
+  requireCurrentDatacenters,
+  timed,
+} from "./common.ts";
 import type { Scope } from "../../state/store/scope.ts";
 
 /** Throws `RpcError` for a malformed ID. */
@@ -43,6 +53,7 @@ const read = endpoint({
 
 const list = endpoint({
   method: methods.aclPolicyList,
+  merge: concatLists,
   handle: async (server, request, caller) => {
     requireAcls(server);
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
@@ -95,11 +106,13 @@ function checked({ server, scope }: ScopedContext, given: AclPolicy): AclPolicy 
   }
   // Unchanged rules are not revalidated, so a policy with legacy rules can still be renamed or edited.
   const before = aclPolicies.get(scope, given.ID);
-  if (Rules !== before?.Rules && parseRules(Rules).blocks !== undefined)
-    throw new RpcError("Invalid Policy: namespace and partition blocks are not supported");
+  const HasBlocks =
+    Rules === before?.Rules ? before.HasBlocks : parseRules(Rules, scope.namespace).blocks !== undefined;
+  if (HasBlocks && before?.HasBlocks !== true && scope.namespace === "")
+    requireCurrentDatacenters(server, "A namespace or partition block");
   // The state machine compares ids as text.
-  if (before !== undefined) return { ...given, ID: before.ID };
-  return { ...given, ID: freshId(server, (id) => aclPolicies.get(scope, id) !== undefined) };
+  if (before !== undefined) return { ...given, HasBlocks, ID: before.ID };
+  return { ...given, HasBlocks, ID: freshId(server, (id) => aclPolicies.get(scope, id) !== undefined) };
 }
 
 function checkChange(scope: Scope, given: AclPolicy, sameName: AclPolicy | undefined): void {

@@ -24,6 +24,7 @@ export function aclRecordEndpoints(deps: RecordDeps): readonly AnyEndpoint[] {
   return [
     endpoint({
       method: aclRecord,
+      tenancy: "cluster",
       handle: async (server, request, { authorizer }) => {
         requirePermission(deps.recorder.unwatched(authorizer), "acl:write");
         const local = runRecorderCommand(deps.recorder, request, server.settings.nodeName);

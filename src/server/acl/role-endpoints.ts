@@ -11,9 +11,10 @@ import { RpcError } from "../../wire/rpc/method.ts";
 import type { AclRole } from "../../wire/structs/acl.ts";
 import { blockingRead } from "../blocking.ts";
 import { endpoint, type AnyEndpoint, type ScopedContext } from "../context.ts";
+import { concatLists } from "../namespaces/wildcard.ts";
 import { unlessRefused } from "../refused.ts";
 import { requireAcls, aclNotFound, callPrimary, freshId, isPrimary, isUuid, timed } from "./common.ts";
-import { normalizeNodeIdentities, normalizeServiceIdentities } from "./identities.ts";
+import { checkGrantsFit, normalizeNodeIdentities, normalizeServiceIdentities } from "./identities.ts";
 import { indexWithLinks, resolveLinks, withRoleLinkNames } from "./links.ts";
 import { normalizeTemplatedPolicies } from "./templated-policies.ts";
 import { hasLink } from "./token-list.ts";
@@ -48,6 +49,7 @@ const read = endpoint({
 
 const list = endpoint({
   method: methods.aclRoleList,
+  merge: concatLists,
   handle: async (server, request, caller) => {
     requireAcls(server);
     const { Policy } = request;
@@ -83,6 +85,7 @@ const set = endpoint({
     if (!isPrimary(server)) return callPrimary({ server, caller }, methods.aclRoleSet, request);
     requirePermission(caller.authorizer, "acl:write");
     const role = checked({ server, scope: caller.scope }, request.Role);
+    checkGrantsFit(caller.scope, role);
     const hashed = { ...role, Hash: roleHash(role) };
     return timed(server, "role.upsert", async () => {
       const refusal = await proposeAcl(server.consensus, aclWrites.setRoles, { Roles: [hashed] });

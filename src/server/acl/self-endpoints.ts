@@ -1,8 +1,8 @@
 /** Endpoints that any token may call about itself. Source: Consul's acl_endpoint.go. */
 import { normalizeSecret } from "../../acl/access.ts";
 import { authorizeAll } from "../../acl/authorize-requests.ts";
-import { standInPolicies, withStandInLinks } from "../../acl/stand-in-policies.ts";
-import { aclTokens } from "../../state/acl/tables.ts";
+import { defaultNamespacePolicy, standInPolicies, withStandInLinks } from "../../acl/stand-in-policies.ts";
+import { findTokenBySecret } from "../../state/acl/tables.ts";
 import * as methods from "../../wire/rpc/acl-methods.ts";
 import { PermissionDeniedError } from "../../wire/rpc/method.ts";
 import type { AclToken } from "../../wire/structs/acl.ts";
@@ -11,7 +11,6 @@ import { readMeta } from "../blocking.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
 import { requireAcls, callPrimary, resolvesTokens } from "./common.ts";
 import { expandedInfo } from "./expanded.ts";
-import { withTokenLinkNames } from "./links.ts";
 import { serverTokenKey } from "./local-access.ts";
 
 type OwnInfo = ExpandedTokenInfo & { readonly Token: AclToken | null };
@@ -25,14 +24,15 @@ async function ownInfo(server: ServerContext, caller: Caller): Promise<OwnInfo> 
       TokenID: normalizeSecret(secret),
       TokenIDType: "secret",
       Expanded: true,
+      KnowsNamespaces: true,
     };
     return callPrimary({ server, caller }, methods.aclTokenRead, AclTokenGetRequest.make(selfRequest));
   }
-  const token = aclTokens.byAlias(caller.scope, normalizeSecret(secret));
+  const token = findTokenBySecret(caller.scope, normalizeSecret(secret));
   // The server management token, and the anonymous token before it is stored, have no policies.
   if (token === undefined || authorizer.accessor !== token.AccessorID)
     return { ...ExpandedTokenInfo.zero, Token: null };
-  return { ...expandedInfo(server, withTokenLinkNames(caller.scope, token), caller.scope), Token: token };
+  return { ...expandedInfo(server, token, caller.scope), Token: token };
 }
 
 /** Selects rows by ID. Throws if one does not belong to the caller. */
@@ -51,11 +51,13 @@ const resolvePolicies = endpoint({
   method: methods.aclPolicyResolve,
   handle: async (server, request, caller) => {
     requireAcls(server);
-    const { Token, ExpandedPolicies, ExpandedRoles } = await ownInfo(server, caller);
+    const info = await ownInfo(server, caller);
+    const { Token, ExpandedPolicies, ExpandedRoles } = info;
+    const only = Token && defaultNamespacePolicy(Token, info, server.settings.datacenter);
     const standIns = [Token, ...(ExpandedRoles ?? [])].flatMap((one) =>
       one === null ? [] : standInPolicies(one),
     );
-    const Policies = chosen([...(ExpandedPolicies ?? []), ...standIns], request.PolicyIDs);
+    const Policies = chosen(only ? [only] : [...(ExpandedPolicies ?? []), ...standIns], request.PolicyIDs);
     return { Policies, ...readMeta(server, request, 0) };
   },
 });

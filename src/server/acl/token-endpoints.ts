@@ -1,8 +1,9 @@
 /** The `ACL.Token*` endpoints and their authorization. Source: Consul's acl_endpoint.go. */
 import { anonymousId, requirePermission, type Authorizer } from "../../acl/authorizer.ts";
-import { withStandInLinks } from "../../acl/stand-in-policies.ts";
+import { defaultNamespacePolicy, withOnlyPolicy, withStandInLinks } from "../../acl/stand-in-policies.ts";
 import { isExpired } from "../../acl/token-expiration.ts";
-import { aclTokens } from "../../state/acl/tables.ts";
+import { namespaceOf } from "../../domain/namespaces.ts";
+import { aclTokens, findTokenBySecret } from "../../state/acl/tables.ts";
 import { aclWrites, proposeAcl } from "../../fsm/acl-writes.ts";
 import { uuidProblem } from "../../state/store/uuid-index.ts";
 import * as methods from "../../wire/rpc/acl-methods.ts";
@@ -11,6 +12,7 @@ import { AclToken } from "../../wire/structs/acl.ts";
 import { ExpandedTokenInfo, type AclTokenResponse } from "../../wire/structs/acl-requests.ts";
 import { blockingRead, type ReadResult } from "../blocking.ts";
 import { endpoint, type AnyEndpoint } from "../context.ts";
+import { concatLists } from "../namespaces/wildcard.ts";
 import { unlessRefused } from "../refused.ts";
 import {
   requireAcls,
@@ -52,14 +54,15 @@ const read = endpoint({
     if (!(isByAccessor ? hasLocalTokens(server) : resolvesTokens({ server, scope: caller.scope })))
       return callPrimary({ server, caller }, methods.aclTokenRead, request);
     if (isByAccessor) requirePermission(caller.authorizer, "acl:read");
-    const find = (scope: Scope): ReadResult<TokenFacts> => {
+    const find = (requested: Scope): ReadResult<TokenFacts> => {
       const { clock } = server;
       // Knowing the secret is enough to read the token.
       const found = isByAccessor
-        ? byAccessor(scope, request.TokenID)
-        : aclTokens.byAlias(scope.coveredBy(), request.TokenID);
+        ? byAccessor(requested, request.TokenID)
+        : findTokenBySecret(requested.coveredBy(), request.TokenID);
       if (found === undefined) throw aclNotFound("token does not exist");
       if (isExpired(found, clock.wallMs())) throw aclNotFound("token has expired");
+      const scope = requested.in(namespaceOf(found));
       if (!isByAccessor) aclTokens.get(scope, found.AccessorID);
       const shown = withTokenLinkNames(scope.coveredBy(), found);
       // Consul's agents resolve a token by its secret, and without expanding it.
@@ -68,7 +71,19 @@ const read = endpoint({
       const info = request.Expanded ? expandedInfo(server, shown, scope) : ExpandedTokenInfo.zero;
       const Redacted = Token.SecretID === hiddenSecret;
       const value = { ...info, Token, Redacted, SourceDatacenter: server.settings.datacenter };
-      return { index: indexWithLinks(scope, "tokens"), value };
+      const index = indexWithLinks(scope, "tokens");
+      if (isByAccessor || request.KnowsNamespaces) return { index, value };
+      const only = defaultNamespacePolicy(
+        shown,
+        expandedInfo(server, shown, scope),
+        server.settings.datacenter,
+      );
+      if (only === undefined) return { index, value };
+      const ExpandedPolicies = request.Expanded ? [only] : null;
+      return {
+        index,
+        value: { ...value, Token: withOnlyPolicy(shown, only), ExpandedPolicies, ExpandedRoles: null },
+      };
     };
     const { value, meta } = await blockingRead({ server, caller }, request, find);
     return { ...value, ...meta };
@@ -77,6 +92,7 @@ const read = endpoint({
 
 const list = endpoint({
   method: methods.aclTokenList,
+  merge: concatLists,
   handle: async (server, request, caller) => {
     requireAcls(server);
     if (!hasLocalTokens(server)) {

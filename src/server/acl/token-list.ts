@@ -1,6 +1,7 @@
 /** Lists tokens, optionally filtered by policy, role, service or auth method. */
 import { nameVariable, serviceTemplateName } from "../../acl/rules/templates.ts";
 import { isExpired } from "../../acl/token-expiration.ts";
+import { foldNamespace } from "../../domain/namespaces.ts";
 import { aclTokens, aclPolicies, aclRoles } from "../../state/acl/tables.ts";
 import { uuidProblem } from "../../state/store/uuid-index.ts";
 import type { Infer } from "../../wire/schema/codec.ts";
@@ -38,11 +39,15 @@ function matchesLocality({ Local }: AclToken, { IncludeLocal, IncludeGlobal }: W
   return IncludeLocal === IncludeGlobal || IncludeLocal === Local;
 }
 
-function testOf({ Policy, Role, AuthMethod, ServiceName }: Wanted): Test {
+function testOf({ Policy, Role, AuthMethod, AuthMethodNamespace, ServiceName }: Wanted): Test {
   const tests: Test[] = [];
   if (Policy !== "") tests.push(({ Policies }) => hasLink(Policies, Policy));
   if (Role !== "") tests.push(({ Roles }) => hasLink(Roles, Role));
-  if (AuthMethod !== "") tests.push((token) => isSame(token.AuthMethod, AuthMethod));
+  const isOfMethodNamespace = (token: AclToken): boolean =>
+    AuthMethodNamespace === "" ||
+    foldNamespace(AuthMethodNamespace) === foldNamespace(token.AuthMethodNamespace);
+  if (AuthMethod !== "")
+    tests.push((token) => isSame(token.AuthMethod, AuthMethod) && isOfMethodNamespace(token));
   if (ServiceName !== "") tests.push((token) => servicesOf(token).some((name) => isSame(name, ServiceName)));
   if (tests.length > 1)
     throw new RpcError("can only filter by one of policy, role, serviceName, or methodName at a time");

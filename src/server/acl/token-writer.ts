@@ -7,7 +7,7 @@ import { tokenHash } from "../../acl/hashes.ts";
 import { tokenNameLengthMax } from "../../acl/login/token-name.ts";
 import { reservedIdPrefix } from "../../domain/well-known-names.ts";
 import { isExpired, tokenExpirationMs } from "../../acl/token-expiration.ts";
-import { aclPolicies, aclRoles, aclTokens } from "../../state/acl/tables.ts";
+import { aclPolicies, aclRoles, aclTokens, findToken, findTokenBySecret } from "../../state/acl/tables.ts";
 import { aclWrites, proposeAcl } from "../../fsm/acl-writes.ts";
 import { millisecondNs, renderDuration } from "../../lib/duration.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
@@ -17,7 +17,7 @@ import type { AclToken } from "../../wire/structs/acl.ts";
 import type { ServerContext, ScopedContext } from "../context.ts";
 import { unlessRefused } from "../refused.ts";
 import { freshId, hasLocalTokens, isPrimary, isUuid } from "./common.ts";
-import { normalizeNodeIdentities, normalizeServiceIdentities } from "./identities.ts";
+import { checkGrantsFit, normalizeNodeIdentities, normalizeServiceIdentities } from "./identities.ts";
 import { resolveLinks, withTokenLinkNames } from "./links.ts";
 import { normalizeTemplatedPolicies } from "./templated-policies.ts";
 import type { Scope } from "../../state/store/scope.ts";
@@ -53,7 +53,15 @@ export async function createToken(
     throw new RpcError("AuthMethod field is disallowed outside of login");
   return write(
     { server, scope },
-    { ...given, AccessorID, SecretID, CreateTime, ExpirationTime, ExpirationTTL: 0 },
+    {
+      ...given,
+      AccessorID,
+      SecretID,
+      CreateTime,
+      ExpirationTime,
+      ExpirationTTL: 0,
+      AuthMethodNamespace: isLogin ? given.AuthMethodNamespace : "",
+    },
     origin,
   );
 }
@@ -76,8 +84,15 @@ export async function updateToken({ server, scope }: ScopedContext, given: AclTo
   const hasOtherEnd = given.ExpirationTime !== null && given.ExpirationTime !== before.ExpirationTime;
   if (given.ExpirationTTL !== 0 || hasOtherEnd)
     throw new RpcError(`Cannot change expiration time of ${AccessorID}`);
-  const { SecretID, AuthMethod, ExpirationTime, CreateTime } = before;
-  const immutableFields = { AccessorID: before.AccessorID, SecretID, AuthMethod, ExpirationTime, CreateTime };
+  const { SecretID, AuthMethod, AuthMethodNamespace, ExpirationTime, CreateTime } = before;
+  const immutableFields = {
+    AccessorID: before.AccessorID,
+    SecretID,
+    AuthMethod,
+    AuthMethodNamespace,
+    ExpirationTime,
+    CreateTime,
+  };
   return write({ server, scope }, { ...given, ...immutableFields }, {});
 }
 
@@ -100,7 +115,7 @@ function newId(scope: Scope, token: AclToken, field: "AccessorID" | "SecretID"):
 
 /** Returns true if any token has this accessor or secret. */
 export function isInUse(scope: Scope, id: string): boolean {
-  return aclTokens.get(scope, id) !== undefined || aclTokens.byAlias(scope, id) !== undefined;
+  return findToken(scope, id) !== undefined || findTokenBySecret(scope, id) !== undefined;
 }
 
 /** Computes and validates a new token's expiration time; `null` if it never expires. */
@@ -139,6 +154,7 @@ async function write(
     NodeIdentities: normalizeNodeIdentities(given.NodeIdentities, holder),
     TemplatedPolicies: normalizeTemplatedPolicies(given, stored),
   };
+  checkGrantsFit(scope, token);
   const hashed = { ...token, Hash: tokenHash(token) };
   const body = { Tokens: [hashed], AllowMissingLinks: isLogin, ProhibitUnprivileged: isLogin };
   const refusal = await proposeAcl(server.consensus, aclWrites.setTokens, body);

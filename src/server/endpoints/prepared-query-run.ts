@@ -1,4 +1,5 @@
 /** Runs a prepared query in this datacenter. Source: Consul's prepared_query_endpoint.go. */
+import { foldNamespace } from "../../domain/namespaces.ts";
 import { checkServiceNodes } from "../../state/catalog/health.ts";
 import { listNodes, metaMatcher } from "../../state/catalog/reads.ts";
 import type { CheckServiceNode } from "../../wire/structs/catalog.ts";
@@ -19,7 +20,7 @@ import { floorRuleOf } from "../health-floor.ts";
 /** A query's instances and response metadata. */
 export type QueryResult = Pick<
   PreparedQueryExecuteResponse,
-  "Service" | "Nodes" | "DNS" | "Datacenter" | "PeerName" | "HealthFloor"
+  "Service" | "Namespace" | "Nodes" | "DNS" | "Datacenter" | "PeerName" | "HealthFloor"
 >;
 
 interface QueryContext extends ScopedContext {
@@ -73,7 +74,7 @@ function resultOf(
 ): QueryResult {
   const { Service, Peer: PeerName } = service;
   const Datacenter = PeerName === "" ? server.settings.datacenter : "";
-  return { Service, ...found, DNS, Datacenter, PeerName };
+  return { Service, Namespace: service.Namespace.toLowerCase(), ...found, DNS, Datacenter, PeerName };
 }
 
 function instances(
@@ -81,16 +82,20 @@ function instances(
   { Service: wanted }: PreparedQuery,
   { Connect }: ExecuteOptions,
 ): Found {
-  const rows = scope.peer(wanted.Peer);
+  const rows = scope.peer(wanted.Peer).in(foldNamespace(wanted.Namespace));
   const connect = wanted.Connect || Connect;
   const key = `query ${connect} ${wanted.Service.toLowerCase()}`;
   const all = rows.cached(key, (recording) =>
     checkServiceNodes(recording, { service: wanted.Service, connect, tags: undefined }).map(withoutEmpty),
   );
-  const selected = aclFilter.rows(all, mayReadInstance, { filter: filterOf(wanted) });
+  const selected = aclFilter.rows(
+    all,
+    (authorizer, one) => mayReadInstance(authorizer.in(rows.namespace), one),
+    { filter: filterOf(wanted) },
+  );
   const ignored = new Set(wanted.IgnoreCheckIDs ?? []);
   const isFloored = wanted.Peer === "" && selected.length > 0;
-  const rule = isFloored && floorRuleOf(scope, { service: wanted.Service, instances: selected });
+  const rule = isFloored && floorRuleOf(rows, { service: wanted.Service, instances: selected });
   const HealthFloor = rule ? applyFloor(selected, { ...rule, ignored }) : null;
   const isKept = keptBy(HealthFloor);
   const counted = ({ Checks }: CheckServiceNode): CheckServiceNode["Checks"] =>

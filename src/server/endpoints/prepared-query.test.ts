@@ -230,7 +230,7 @@ describe("changes", () => {
         Name: "q",
         Service: {
           ...web,
-          Failover: { NearestN: 0, Datacenters: ["a"], Targets: [{ Peer: "", Datacenter: "b" }] },
+          Failover: { NearestN: 0, Datacenters: ["a"], Targets: [{ Peer: "", Datacenter: "b", Namespace: "", Partition: "" }] },
         },
       },
       "Invalid prepared query: Targets cannot be populated with NearestN or Datacenters",
@@ -409,7 +409,7 @@ describe("peers", () => {
     return one;
   }
   const remote = (...peers: readonly string[]): Partial<ServiceQuery> => {
-    const Targets = peers.map((Peer) => ({ Peer, Datacenter: "" }));
+    const Targets = peers.map((Peer) => ({ Peer, Datacenter: "", Namespace: "", Partition: "" }));
     return { Failover: { NearestN: 0, Datacenters: null, Targets } };
   };
 

@@ -1,4 +1,5 @@
 /** The `PreparedQuery.*` endpoints. Source: Consul's prepared_query_endpoint.go. */
+import { namespaceNameProblem } from "../../domain/namespaces.ts";
 import { preparedQueryCommand } from "../../fsm/prepared-query-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import { DecodeError } from "../../lib/errors.ts";
@@ -243,6 +244,13 @@ function serviceProblem(service: ServiceQuery): string | undefined {
   if (NearestN < 0) return `Bad NearestN '${NearestN}', must be >= 0`;
   if ((NearestN !== 0 || (Datacenters ?? []).length > 0) && (Targets ?? []).length > 0)
     return "Targets cannot be populated with NearestN or Datacenters";
+  for (const { Namespace } of [service, ...(Targets ?? [])]) {
+    const invalid =
+      Namespace === "" || Namespace.includes("${")
+        ? undefined
+        : namespaceNameProblem(Namespace.toLowerCase());
+    if (invalid !== undefined) return invalid;
+  }
   const problem = metaProblem(service.NodeMeta, () => true);
   if (problem !== undefined) return problem;
   return service.SamenessGroup === "" ? undefined : "sameness-groups are an enterprise-only feature";

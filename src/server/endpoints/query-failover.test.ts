@@ -26,10 +26,10 @@ test.each<[failover: Partial<Failover>, targets: readonly string[]]>([
   [
     {
       Targets: [
-        { Peer: "p", Datacenter: "" },
-        { Peer: "", Datacenter: "x" },
-        { Peer: "", Datacenter: "c" },
-        { Peer: "", Datacenter: "" },
+        { Peer: "p", Datacenter: "", Namespace: "", Partition: "" },
+        { Peer: "", Datacenter: "x", Namespace: "", Partition: "" },
+        { Peer: "", Datacenter: "c", Namespace: "", Partition: "" },
+        { Peer: "", Datacenter: "", Namespace: "", Partition: "" },
       ],
     },
     ["peer p", "c"],
@@ -59,9 +59,9 @@ test("a failed target counts and the next is tried; peers are queried locally", 
     {
       query: queryWith({
         Targets: [
-          { Peer: "p", Datacenter: "" },
-          { Peer: "", Datacenter: "b" },
-          { Peer: "", Datacenter: "c" },
+          { Peer: "p", Datacenter: "", Namespace: "", Partition: "" },
+          { Peer: "", Datacenter: "b", Namespace: "", Partition: "" },
+          { Peer: "", Datacenter: "c", Namespace: "", Partition: "" },
         ],
       }),
       request: PreparedQueryExecuteRequest.make({ Token: "t", Limit: 5, Connect: true }),

@@ -4,8 +4,10 @@
  * The `NearestN` datacenters come first, then the named ones, without repeats. Unknown datacenters are skipped and not
  * counted. Source: Consul's queryFailover.
  */
+import { foldNamespace } from "../../domain/namespaces.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
+import { RpcError } from "../../wire/rpc/method.ts";
 import type {
   PreparedQuery,
   PreparedQueryExecuteRemoteRequest,
@@ -38,13 +40,18 @@ export function failoverTargets(
   const nearest = others.slice(0, Math.max(0, failover.NearestN));
   const named =
     (failover.Datacenters ?? []).length > 0
-      ? (failover.Datacenters ?? []).map((Datacenter) => ({ Datacenter, Peer: "" }))
+      ? (failover.Datacenters ?? []).map((Datacenter) => ({
+          Datacenter,
+          Peer: "",
+          Namespace: "",
+          Partition: "",
+        }))
       : (failover.Targets ?? []);
   return [
-    ...nearest.map((Datacenter) => ({ Datacenter, Peer: "" })),
-    ...named.filter(({ Datacenter, Peer }) => {
+    ...nearest.map((Datacenter) => ({ Datacenter, Peer: "", Namespace: "", Partition: "" })),
+    ...named.filter(({ Datacenter, Peer, Namespace }) => {
       if (Datacenter !== "" && !others.includes(Datacenter)) return false;
-      return Peer !== "" || (Datacenter !== "" && !nearest.includes(Datacenter));
+      return Peer !== "" || Namespace !== "" || (Datacenter !== "" && !nearest.includes(Datacenter));
     }),
   ];
 }
@@ -59,13 +66,16 @@ export async function failOver(
   for (const target of failoverTargets(query, deps.others)) {
     count += 1;
     const { QueryIDOrName: _, Source: _source, Agent: _agent, ...options } = request;
+    const Namespace = target.Namespace || (target.Peer === "" ? query.Service.Namespace : "");
     const remote: PreparedQueryExecuteRemoteRequest = {
       ...options,
-      Datacenter: target.Peer === "" ? target.Datacenter : deps.ownDatacenter,
-      Query: { ...query, Service: { ...query.Service, Peer: target.Peer } },
+      Datacenter: (target.Peer === "" && target.Datacenter) || deps.ownDatacenter,
+      Query: { ...query, Service: { ...query.Service, Peer: target.Peer, Namespace } },
     };
     try {
       found = await deps.execute(remote);
+      if (foldNamespace(found.Namespace) !== foldNamespace(Namespace))
+        throw new RpcError("its servers do not know namespaces, and answered for the default one");
     } catch (error) {
       if (!(error instanceof ProconsulError)) throw error;
       deps.log.warn("Failed querying for service in datacenter", {

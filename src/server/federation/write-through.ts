@@ -1,6 +1,7 @@
 /** Read-your-write in a secondary datacenter: a write that went to the primary one returns once it is replicated. */
 import type { Clock } from "../../lib/clock.ts";
 import { pauseOrChange } from "../../lib/async/pause.ts";
+import { namespaceDelete, namespaceWrite } from "../../wire/namespaces/methods.ts";
 import * as acl from "../../wire/rpc/acl-methods.ts";
 import { configEntryApply, configEntryDelete } from "../../wire/rpc/config-entry-methods.ts";
 import { intentionApply } from "../../wire/rpc/intention-methods.ts";
@@ -8,7 +9,7 @@ import type { Rpc, RpcMethod } from "../../wire/rpc/method.ts";
 import type { AclReplicationKind } from "../leader/acl-replication/status.ts";
 import { RoundRequests } from "../leader/replication-loop.ts";
 
-type Replicated = AclReplicationKind | "entries";
+type Replicated = AclReplicationKind | "entries" | "namespaces";
 
 /** The write has succeeded, so after this time it is acknowledged without its replica. */
 const replicaTimeoutMs = 2000;
@@ -19,6 +20,7 @@ const replicatedBy: ReadonlyMap<string, readonly Replicated[]> = new Map([
   ...rows([acl.aclRoleSet, acl.aclRoleDelete], ["policies", "roles"]),
   ...rows([acl.aclTokenSet, acl.aclTokenClone], ["policies", "roles", "tokens"]),
   ...rows([acl.aclTokenDelete, acl.aclLogout], ["tokens"]),
+  ...rows([namespaceWrite, namespaceDelete], ["namespaces"]),
   ...rows([configEntryApply, configEntryDelete, intentionApply], ["entries"]),
 ]);
 
@@ -43,6 +45,7 @@ export class WriteThrough implements Rpc {
     policies: new RoundRequests(),
     roles: new RoundRequests(),
     tokens: new RoundRequests(),
+    namespaces: new RoundRequests(),
     entries: new RoundRequests(),
   };
   readonly #deps: WriteThroughDeps;

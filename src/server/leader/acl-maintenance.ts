@@ -6,7 +6,7 @@ import { anonymousSecret } from "../../acl/access.ts";
 import { anonymousId } from "../../acl/authorizer.ts";
 import { policyHash, tokenHash } from "../../acl/hashes.ts";
 import { builtInPolicies, type BuiltInPolicy } from "../../acl/rules/built-in.ts";
-import { bootstrapIndex, aclPolicies, aclTokens } from "../../state/acl/tables.ts";
+import { aclPolicies, aclTokens, bootstrapIndex, findTokenBySecret } from "../../state/acl/tables.ts";
 import { aclWrites, proposeAcl } from "../../fsm/acl-writes.ts";
 import { propose } from "../../fsm/propose.ts";
 import { systemMetadataCommand } from "../../fsm/system-commands.ts";
@@ -91,7 +91,7 @@ export class AclMaintenance {
     const { store, consensus } = context;
     if (SecretID === undefined) return;
     if (!isUuid(SecretID)) log.warn("Configuring a non-UUID management token is deprecated");
-    if (aclTokens.byAlias(store, SecretID) !== undefined) return;
+    if (findTokenBySecret(store, SecretID) !== undefined) return;
     const Description = "Initial Management Token";
     const AccessorID = freshId(context, (id) => isInUse(store, id));
     const Token = managementToken(context, { AccessorID, SecretID, Description });

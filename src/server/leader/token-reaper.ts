@@ -4,7 +4,7 @@
  * Source: Consul's acl_token_exp.go, which polls every second; this sleeps until the next expiration.
  */
 import { isExpired, tokenExpirationMs } from "../../acl/token-expiration.ts";
-import { aclTokens, tokensByExpiry } from "../../state/acl/tables.ts";
+import { aclTokens, tenantTokens, tokensByExpiry } from "../../state/acl/tables.ts";
 import { aclWrites, proposeAcl } from "../../fsm/acl-writes.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
@@ -57,6 +57,7 @@ export class TokenReaper {
     const { store } = this.#options.context;
     const set = new WatchSet();
     set.topic(aclTokens.table.topic);
+    set.topic(tenantTokens.topic);
     this.#watching = store.watches.watch(set, () => {
       if (generation === this.#generation) this.#watch(generation);
     });

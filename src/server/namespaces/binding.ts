@@ -29,7 +29,11 @@ export function contextIn(root: RootContext, namespace: string): RootContext {
   };
 }
 
-function consensusIn({ consensus, store }: RootContext, namespace: string): Consensus {
+export function consensusIn(
+  { consensus, store }: Pick<RootContext, "consensus" | "store">,
+  namespace: string,
+): Consensus {
+  if (namespace === "") return consensus;
   return {
     ...delegateConsensus(consensus),
     propose: async (command, body) => {

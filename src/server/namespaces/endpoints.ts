@@ -31,6 +31,8 @@ import {
 } from "../../wire/namespaces/structs.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { AclFilter } from "../acl-filter.ts";
+import { indexWithLinks } from "../acl/links.ts";
+import { managementPolicy, resolveDefaults, withDefaultNames } from "../acl/namespace-acls.ts";
 import { blockingRead, type ReadResult } from "../blocking.ts";
 import { endpoint, type AnyEndpoint, type ServerContext, type Caller } from "../context.ts";
 import { unlessRefused } from "../refused.ts";
@@ -44,8 +46,16 @@ const reservedNames: ReadonlySet<string> = new Set(["system", "universal", "oper
 async function write(
   server: ServerContext,
   request: NamespaceWriteRequest,
-  { authorizer, scope }: Caller,
+  caller: Caller,
 ): Promise<Namespace> {
+  const { primary, settings } = server;
+  if (primary !== undefined)
+    return primary.call(
+      namespaceWrite,
+      { ...request, Datacenter: settings.primaryDatacenter },
+      caller.signal,
+    );
+  const { authorizer, scope } = caller;
   const row = { ...request.Namespace, Name: validName(request.Namespace.Name) };
   if (!authorizer.in(foldNamespace(row.Name)).mayNamespace("write"))
     throw permissionDenied(authorizer, "operator:write");
@@ -61,10 +71,15 @@ async function write(
     since: "proconsul",
     level: featureLevels.namespaces,
   });
-  const logged = { ...row, Quota: changesQuota ? row.Quota : null };
-  return unlessRefused(
-    await propose(proposer, namespaceCommand, { Op: "upsert", Namespace: logged }),
-  ) as Namespace;
+  const Policy = stored === undefined ? managementPolicy(server) : null;
+  const logged = {
+    ...row,
+    ACLs: resolveDefaults(server, caller, row),
+    SourceIndex: 0,
+    Quota: changesQuota ? row.Quota : null,
+  };
+  const written = await propose(proposer, namespaceCommand, { Op: "upsert", Namespace: logged, Policy });
+  return withDefaultNames(scope, unlessRefused(written) as Namespace);
 }
 
 function validName(given: string): string {
@@ -74,13 +89,12 @@ function validName(given: string): string {
   return name;
 }
 
-function definitionProblem({ Name, Description, Meta, Quota, ACLs }: Namespace): string | undefined {
+function definitionProblem({ Name, Description, Meta, Quota }: Namespace): string | undefined {
   if (Description.length > descriptionLengthMax)
     return `the description may have at most ${descriptionLengthMax} characters`;
   if (Name === defaultNamespace && Quota !== null && !NamespaceQuota.isEmpty(Quota))
     return "the default namespace cannot have a quota";
-  if ((ACLs?.PolicyDefaults?.length ?? 0) + (ACLs?.RoleDefaults?.length ?? 0) > 0)
-    return "default policies and roles are not supported";
+
   return metaProblem(Meta, () => true);
 }
 
@@ -95,14 +109,18 @@ function creationProblem(scope: Scope, { Name }: Namespace): string | undefined 
 const remove = endpoint({
   method: namespaceDelete,
   tenancy: "cluster",
-  handle: async ({ consensus, clock }, request, { authorizer, scope }) => {
+  handle: async ({ consensus, clock, primary, settings }, request, { authorizer, scope, signal }) => {
     requirePermission(authorizer, "operator:write");
     const Name = validName(request.Name);
     if (Name === defaultNamespace)
       throw new RpcError(`${invalidNamespaceText}: the default namespace cannot be deleted`);
+    // A namespace from before this datacenter became a secondary one is its own.
+    if (primary !== undefined && namespaces.get(scope, Name)?.SourceIndex !== 0)
+      return primary.call(namespaceDelete, { ...request, Datacenter: settings.primaryDatacenter }, signal);
     if (namespaces.has(scope, Name))
       await propose(consensus, namespaceCommand, {
         Op: "mark",
+        Policy: null,
         Namespace: Namespace.make({ Name, DeletedAt: clock.wallMs() }),
       });
     return true;
@@ -116,10 +134,12 @@ function readNamespaces(
 ): ReadResult<readonly Namespace[]> {
   const all = Name === "" ? listNamespaces(scope) : [getNamespace(scope, Name.toLowerCase()) ?? []].flat();
   let index = namespaces.lastIndex(scope);
-  const value = all.flatMap((row) => {
+  const value = all.flatMap((stored) => {
+    const row = withDefaultNames(scope, stored);
     const namespace = foldNamespace(row.Name);
     const bound = authorizer.in(namespace);
     if (!bound.mayNamespace("read")) return [];
+    if (row.ACLs !== null) index = Math.max(index, indexWithLinks(scope.coveredBy(), "roles"));
     if (!WithUsage || !mayCount(bound)) return row;
     index = Math.max(index, scope.in(namespace).maxIndex("kvs", "sessions", "services", "checks"));
     return { ...row, Usage: usageOf(scope.in(namespace)) };
@@ -151,7 +171,10 @@ const list = endpoint({
       (rows) => JSON.stringify(rows),
     );
     const { value, meta } = await blockingRead({ server, caller }, request, read);
-    return { Namespaces: value, ...meta };
+    const listed = new Set(value.map(({ Name }) => Name));
+    const IsComplete =
+      request.Name === "" && namespaces.all(caller.scope).every(({ Name }) => listed.has(Name));
+    return { Namespaces: value, IsComplete, ...meta };
   },
 });
 

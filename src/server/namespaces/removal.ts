@@ -16,6 +16,7 @@ export function namespaceRemoval(context: RootContext, log: Log): LeaderRoutine 
         if (signal.aborted) return;
         await propose(context.consensus, namespaceCommand, {
           Op: "remove",
+          Policy: null,
           Namespace: Namespace.make({ Name }),
         });
         log.info("deleted a namespace with its contents", { namespace: Name });

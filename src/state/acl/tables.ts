@@ -5,6 +5,7 @@ import { AclAuthMethod, AclBindingRule, AclPolicy, AclRole, AclToken } from "../
 import type { Scope } from "../store/scope.ts";
 import { Table, type TableSpec } from "../store/table.ts";
 import { msOfExact } from "../../wire/schema/time.ts";
+import { topicAt } from "../store/watch.ts";
 
 /** Name of the last index that records the ACL bootstrap. */
 export const bootstrapIndex = "acl-token-bootstrap";
@@ -13,7 +14,7 @@ type TextField<T> = { [K in keyof T & string]: T[K] extends string ? K : never }
 
 interface AclTableSpec<T, Group extends string> extends Pick<
   TableSpec<Encoded<T>, Group, never>,
-  "name" | "groups"
+  "name" | "groups" | "onChange"
 > {
   readonly record: number;
   readonly id: TextField<T>;
@@ -28,7 +29,7 @@ export class AclTable<T, Group extends string = never> {
   constructor(codec: StructCodec<T>, { record, id, alias, ...spec }: AclTableSpec<T, Group>) {
     this.table = new Table({
       ...spec,
-      level: "cluster",
+      level: "scope",
       key: (row) => (row.get(id) as string).toLowerCase(),
       ...(alias && { unique: { byAlias: (row: Encoded<T>) => alias(row) || undefined } }),
       record: { type: record, codec: encodedCodec(codec) },
@@ -73,22 +74,52 @@ function expiryOf(token: Encoded<AclToken>): string | undefined {
   return localityOf(token.get("Local")) + String(Math.max(0, msOfExact(end))).padStart(instantDigits, "0");
 }
 
+/** A token outside the default namespace. */
+interface TenantToken {
+  readonly namespace: string;
+  readonly token: Encoded<AclToken>;
+}
+
+/** Indexes the tokens of all other namespaces, since secrets and accessor IDs are unique in the cluster. Derived. */
+export const tenantTokens = new Table<TenantToken, "byExpiry" | "byDefaultMethod", "bySecret">({
+  name: "acl-tenant-tokens",
+  level: "cluster",
+  hasNoLastIndex: true,
+  key: ({ token }) => token.get("AccessorID").toLowerCase(),
+  unique: { bySecret: ({ token }) => token.get("SecretID") },
+  groups: {
+    byExpiry: ({ token }) => expiryOf(token),
+    byDefaultMethod: ({ token }) =>
+      token.get("AuthMethodNamespace") === "default" ? token.get("AuthMethod").toLowerCase() : undefined,
+  },
+});
+
+/** Fires when a policy or role of any namespace changes. */
+export const grantsTopic = topicAt("cluster", "acl-grants");
+
 export const aclTokens = new AclTable(AclToken, {
   name: "acl-tokens",
   record: 17,
   id: "AccessorID",
   alias: (token) => token.get("SecretID"),
   groups: { byExpiry: expiryOf },
+  onChange: (scope, { index, key, after }) => {
+    if (scope.namespace === "") return;
+    if (after === undefined) tenantTokens.delete(scope, index, key);
+    else tenantTokens.put(scope, index, { namespace: scope.namespace, token: after });
+  },
 });
 export const aclPolicies = new AclTable(AclPolicy, {
   name: "acl-policies",
   record: 19,
+  onChange: (scope) => scope.cluster.fire(grantsTopic),
   id: "ID",
   alias: (policy) => policy.get("Name").toLowerCase(),
 });
 export const aclRoles = new AclTable(AclRole, {
   name: "acl-roles",
   record: 23,
+  onChange: (scope) => scope.cluster.fire(grantsTopic),
   id: "ID",
   alias: (role) => role.get("Name").toLowerCase(),
 });
@@ -103,8 +134,29 @@ export const aclAuthMethods = new AclTable(AclAuthMethod, {
   id: "Name",
 });
 
-/** Yields the local or the global tokens that have an expiration time, earliest first. */
+/** Looks a token of any namespace up by its accessor ID. */
+export function findToken(scope: Scope, accessor: string): AclToken | undefined {
+  return (
+    aclTokens.get(scope.cluster, accessor) ?? tenantTokens.get(scope, accessor.toLowerCase())?.token.decode()
+  );
+}
+
+/** Looks a token of any namespace up by its secret. */
+export function findTokenBySecret(scope: Scope, secret: string): AclToken | undefined {
+  return (
+    aclTokens.byAlias(scope.cluster, secret) ?? tenantTokens.find(scope, "bySecret", secret)?.token.decode()
+  );
+}
+
+/** Yields the local or the global tokens of all namespaces that have an expiration time, earliest first. */
 export function* tokensByExpiry(scope: Scope, isLocal: boolean): Iterable<AclToken> {
-  for (const [, token] of aclTokens.table.scanIndex(scope, "byExpiry").withPrefix(localityOf(isLocal)))
+  const locality = localityOf(isLocal);
+  const tenants = tenantTokens.scanIndex(scope, "byExpiry").withPrefix(locality)[Symbol.iterator]();
+  let next = tenants.next();
+  for (const [key, token] of aclTokens.table.scanIndex(scope.cluster, "byExpiry").withPrefix(locality)) {
+    for (; next.done !== true && next.value[0] < key; next = tenants.next())
+      yield next.value[1].token.decode();
     yield token.decode();
+  }
+  for (; next.done !== true; next = tenants.next()) yield next.value[1].token.decode();
 }

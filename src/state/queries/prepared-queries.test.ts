@@ -215,7 +215,11 @@ describe("templates", () => {
         IgnoreCheckIDs: [all],
         NodeMeta: { k: all },
         ServiceMeta: { m: "${name.prefix}" },
-        Failover: { NearestN: 1, Datacenters: [all], Targets: [{ Peer: all, Datacenter: "d" }] },
+        Failover: {
+          NearestN: 1,
+          Datacenters: [all],
+          Targets: [{ Peer: all, Datacenter: "d", Namespace: all, Partition: "" }],
+        },
         Peer: all,
       },
     });
@@ -231,7 +235,7 @@ describe("templates", () => {
         Failover: {
           NearestN: 1,
           Datacenters: ["web-v1"],
-          Targets: [{ Peer: "web-v1", Datacenter: "d" }],
+          Targets: [{ Peer: "web-v1", Datacenter: "d", Namespace: "web-v1", Partition: "" }],
         },
         Peer: "web-v1",
       },

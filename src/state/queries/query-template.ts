@@ -158,6 +158,8 @@ function mapStrings(service: ServiceQuery, visit: (path: string, text: string) =
       Datacenters: each(".Failover.Datacenters", service.Failover.Datacenters),
       Targets:
         service.Failover.Targets?.map((target, index) => ({
+          ...target,
+          Namespace: visit(`.Failover.Targets[${index}].Namespace`, target.Namespace),
           Peer: visit(`.Failover.Targets[${index}].Peer`, target.Peer),
           Datacenter: visit(`.Failover.Targets[${index}].Datacenter`, target.Datacenter),
         })) ?? null,
@@ -168,5 +170,6 @@ function mapStrings(service: ServiceQuery, visit: (path: string, text: string) =
     NodeMeta: pairs(".NodeMeta", service.NodeMeta),
     ServiceMeta: pairs(".ServiceMeta", service.ServiceMeta),
     Peer: visit(".Peer", service.Peer),
+    Namespace: visit(".Namespace", service.Namespace),
   };
 }

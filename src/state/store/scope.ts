@@ -2,7 +2,7 @@
  * A scope is a set of tables with their own indexes and watch topics: one namespace, of the cluster or of a peer.
  *
  * All reads and writes go through a scope, so code that holds one cannot name another scope's row by accident. Tables
- * of the level `cluster`, such as ACLs and virtual IPs, look the same from every scope.
+ * of the level `cluster`, such as config entries and virtual IPs, look the same from every scope.
  *
  * A recording scope adds everything that is read through it to a `WatchSet`. A read therefore cannot miss a wake-up,
  * unless it claims with `coveredBy` that other topics cover it.

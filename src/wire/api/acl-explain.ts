@@ -15,6 +15,8 @@ export const AclExplainRequest = struct("ACLExplainQuestion", {
   Prefix: bool,
   Method: str,
   Path: str,
+  /** Defaults to the `ns` in `Path`, and then to the token's namespace. */
+  TargetNamespace: str,
 });
 
 const about = {
@@ -40,6 +42,7 @@ export const aclExplainApi = area(
           ),
           prefix: flag("Treats `name` as a prefix."),
           method: text("HTTP method of a request to check, instead of `right`."),
+          "target-ns": text("Namespace of the resource, if it is not the token's."),
           path: text("Path of the request to check, such as `/v1/kv/app/x`."),
           ...about,
         },

@@ -7,6 +7,9 @@ export type Tenancy = "namespace" | "cluster";
 const pathStarts: Readonly<Record<Tenancy, readonly PathStart[]>> = {
   namespace: [
     "/v1/activity",
+    "/v1/acl/",
+    "/v1/internal/acl/",
+    "/v1/internal/ui/oidc-auth-methods",
     "/v1/barrier/",
     "/v1/agent/check/",
     "/v1/agent/checks",

@@ -44,10 +44,11 @@ export function findNonProconsulServer(
 }
 
 /** Returns the name of a live agent that runs Consul, or a Proconsul release without the fields added after 1.16. */
-export function findOlderAgent(members: readonly Member[]): string | undefined {
-  return members.find(
-    (member) => member.status === "alive" && featureLevelOf(member) < featureLevels.addedFields,
-  )?.name;
+export function findOlderAgent(
+  members: readonly Member[],
+  level: number = featureLevels.addedFields,
+): string | undefined {
+  return members.find((member) => member.status === "alive" && featureLevelOf(member) < level)?.name;
 }
 
 /** Returns the error message for a key with a TTL in a mixed cluster. */

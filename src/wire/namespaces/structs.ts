@@ -4,7 +4,7 @@ import { list, map, ptr } from "../schema/collections.ts";
 import { str, uint, bool } from "../schema/scalars.ts";
 import { struct, field } from "../schema/struct.ts";
 import { instantMs } from "../schema/time.ts";
-import { AclLink } from "../structs/acl.ts";
+import { AclLink, AclPolicy } from "../structs/acl.ts";
 import { raftIndex, queryOptions, queryMeta } from "../structs/common.ts";
 
 const optional = { omitEmptyJson: true, omitEmptyWire: true } as const;
@@ -39,13 +39,20 @@ export const Namespace = struct("Namespace", {
   Quota: field(ptr(NamespaceQuota), optional),
   /** Only in replies, on request. */
   Usage: field(ptr(NamespaceUsage), optional),
+  /** Only in a secondary datacenter: the `CreateIndex` of the primary's namespace that this one is a replica of. */
+  SourceIndex: field(uint, { json: null, omitEmptyWire: true }),
   DeletedAt: field(instantMs, optional),
   ...raftIndex,
 });
 export type Namespace = Infer<typeof Namespace>;
 
 /** Body of log command 57. Op: `upsert`; `mark`, which sets `DeletedAt`; `remove`, which follows it. */
-export const NamespaceCommand = struct("NamespaceCommand", { Op: str, Namespace });
+export const NamespaceCommand = struct("NamespaceCommand", {
+  Op: str,
+  Namespace,
+  /** Stored in a namespace that the command creates. */
+  Policy: field(ptr(AclPolicy), optional),
+});
 export type NamespaceCommand = Infer<typeof NamespaceCommand>;
 
 export const NamespaceWriteRequest = struct("NamespaceWriteRequest", {
@@ -70,7 +77,12 @@ export const NamespaceQuery = struct("NamespaceQuery", {
 });
 export type NamespaceQuery = Infer<typeof NamespaceQuery>;
 
-export const IndexedNamespaces = struct("IndexedNamespaces", { Namespaces: list(Namespace), ...queryMeta });
+export const IndexedNamespaces = struct("IndexedNamespaces", {
+  Namespaces: list(Namespace),
+  /** ACLs hid none, so a replica may delete the others. */
+  IsComplete: bool,
+  ...queryMeta,
+});
 
 export const NamespacedService = struct("NamespacedService", { Namespace: str, Name: str, Tags: list(str) });
 

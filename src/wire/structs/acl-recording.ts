@@ -1,11 +1,12 @@
 /** Recordings of a token's ACL checks, for RPC and the HTTP API. A Proconsul extension. */
 import type { Infer } from "../schema/codec.ts";
 import { list } from "../schema/collections.ts";
+import { namespacedStruct } from "../schema/namespaced.ts";
 import { bool, str, uint } from "../schema/scalars.ts";
 import { struct } from "../schema/struct.ts";
 
 /** One recorded ACL check. */
-export const RecordedPermissionRow = struct("ACLNote", {
+export const RecordedPermissionRow = namespacedStruct("ACLNote", {
   /** `key:write` */
   Right: str,
   Name: str,

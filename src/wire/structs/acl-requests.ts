@@ -1,6 +1,7 @@
 /** Requests and responses of the `ACL.*` RPCs, and bodies of log commands. Source: Consul's structs/acl.go. */
 import type { Infer } from "../schema/codec.ts";
 import { list, map, ptr } from "../schema/collections.ts";
+import { namespacedStruct } from "../schema/namespaced.ts";
 import { bool, str, uint } from "../schema/scalars.ts";
 import { field, struct } from "../schema/struct.ts";
 import { time } from "../schema/time.ts";
@@ -16,6 +17,7 @@ import {
   aclTokenFields,
 } from "./acl.ts";
 import { queryMeta, queryOptions } from "./common.ts";
+import { tenancy } from "./tenancy.ts";
 
 const write = { Datacenter: str, Token: str } as const;
 const read = { Datacenter: str, ...queryOptions } as const;
@@ -37,6 +39,8 @@ export const AclTokenGetRequest = struct("ACLTokenGetRequest", {
   TokenID: str,
   TokenIDType: str,
   Expanded: bool,
+  /** Without it, a token that is read by its secret has only its permissions in the default namespace. */
+  KnowsNamespaces: field(bool, { omitEmptyWire: true }),
   ...read,
 });
 export const AclTokenDeleteRequest = struct("ACLTokenDeleteRequest", { TokenID: str, ...write });
@@ -46,6 +50,7 @@ export const AclTokenListRequest = struct("ACLTokenListRequest", {
   Policy: str,
   Role: str,
   AuthMethod: str,
+  AuthMethodNamespace: field(str, { omitEmptyWire: true }),
   ServiceName: str,
   ...read,
 });
@@ -74,7 +79,7 @@ const expandedToken = {
 export const ExpandedTokenInfo = struct("ExpandedTokenInfo", expandedToken);
 export type ExpandedTokenInfo = Infer<typeof ExpandedTokenInfo>;
 /** An expanded token as the HTTP API returns it. */
-export const AclTokenExpanded = struct("ACLTokenExpanded", { ...aclTokenFields, ...expandedToken });
+export const AclTokenExpanded = namespacedStruct("ACLTokenExpanded", { ...aclTokenFields, ...expandedToken });
 export const AclTokenResponse = struct("ACLTokenResponse", {
   Token: ptr(AclToken),
   Redacted: bool,
@@ -200,10 +205,18 @@ export const AclLoginRequest = struct("ACLLoginRequest", { Auth: ptr(AclLoginPar
 export const AclLogoutRequest = struct("ACLLogoutRequest", write);
 
 // An authorization check.
-const requestFields = { Resource: str, Segment: field(str, { omitEmptyJson: true }), Access: str } as const;
-export const AclAuthorizationRequest = struct("ACLAuthorizationRequest", requestFields);
+const requestFields = {
+  Resource: str,
+  Segment: field(str, { omitEmptyJson: true }),
+  Access: str,
+  Partition: tenancy.Partition,
+} as const;
+export const AclAuthorizationRequest = namespacedStruct("ACLAuthorizationRequest", requestFields);
 export type AclAuthorizationRequest = Infer<typeof AclAuthorizationRequest>;
-export const AclAuthorizationResponse = struct("ACLAuthorizationResponse", { ...requestFields, Allow: bool });
+export const AclAuthorizationResponse = namespacedStruct("ACLAuthorizationResponse", {
+  ...requestFields,
+  Allow: bool,
+});
 export type AclAuthorizationResponse = Infer<typeof AclAuthorizationResponse>;
 export const RemoteAclAuthorizationRequest = struct("RemoteACLAuthorizationRequest", {
   Requests: list(AclAuthorizationRequest),

@@ -1,12 +1,15 @@
 /** Stored ACL tokens, policies, roles, binding rules and auth methods. Source: Consul's structs/acl.go. */
+import { featureLevels } from "../gossip/agent-tags.ts";
 import type { Infer } from "../schema/codec.ts";
 import { any, list, map, ptr } from "../schema/collections.ts";
+import { namespacedStruct } from "../schema/namespaced.ts";
 import { bool, bytes, durationNs, durationText, str } from "../schema/scalars.ts";
 import { added, field, struct } from "../schema/struct.ts";
 import { exactTime } from "../schema/time.ts";
 import { raftIndex } from "./common.ts";
 
 const maybe = { omitEmptyJson: true } as const;
+const ofNamespaces = added("proconsul", featureLevels.namespaces);
 
 /** Reference to a policy or role: by ID or, in requests, by name. */
 export const AclLink = struct("ACLTokenPolicyLink", { ID: str, Name: str });
@@ -68,6 +71,8 @@ const tokenHead = {
   /** Valid only in its own datacenter. */
   Local: bool,
   AuthMethod: field(str, maybe),
+  /** Set only if the token is outside the default namespace. */
+  AuthMethodNamespace: field(str, ofNamespaces),
   ExpirationTime: field(ptr(exactTime), maybe),
 } as const;
 
@@ -80,14 +85,14 @@ export const aclTokenFields = {
   ...raftIndex,
 } as const;
 /** Snapshot record 17. */
-export const AclToken = struct("ACLToken", aclTokenFields);
+export const AclToken = namespacedStruct("ACLToken", aclTokenFields);
 export type AclToken = Infer<typeof AclToken>;
 
 /** The initial management token. `ID` is the legacy name of its secret. */
 export const AclBootstrapReply = struct("aclBootstrapResponse", { ID: str, ...aclTokenFields });
 
 /** A token as returned in lists. */
-export const AclTokenListStub = struct("ACLTokenListStub", {
+export const AclTokenListStub = namespacedStruct("ACLTokenListStub", {
   ...tokenHead,
   CreateTime: exactTime,
   Hash: bytes,
@@ -100,18 +105,23 @@ export const AgentToken = struct("api.AgentToken", { Token: str });
 
 const policyHead = { ID: str, Name: str, Description: str } as const;
 
+/** The namespace and partition blocks in a policy's rules count. Servers without namespaces stored and ignored them. */
+const HasBlocks = field(bool, { ...ofNamespaces, json: null });
+
 /** Snapshot record 19. */
-export const AclPolicy = struct("ACLPolicy", {
+export const AclPolicy = namespacedStruct("ACLPolicy", {
   ...policyHead,
   Rules: str,
+  HasBlocks,
   Datacenters: field(list(str), maybe),
   Hash: bytes,
   ...raftIndex,
 });
 export type AclPolicy = Infer<typeof AclPolicy>;
 
-export const AclPolicyListStub = struct("ACLPolicyListStub", {
+export const AclPolicyListStub = namespacedStruct("ACLPolicyListStub", {
   ...policyHead,
+  HasBlocks,
   Datacenters: list(str),
   Hash: bytes,
   ...raftIndex,
@@ -119,7 +129,7 @@ export const AclPolicyListStub = struct("ACLPolicyListStub", {
 export type AclPolicyListStub = Infer<typeof AclPolicyListStub>;
 
 /** Snapshot record 23. */
-export const AclRole = struct("ACLRole", {
+export const AclRole = namespacedStruct("ACLRole", {
   ...policyHead,
   Policies: field(list(AclLink), maybe),
   ...identities,
@@ -129,7 +139,7 @@ export const AclRole = struct("ACLRole", {
 export type AclRole = Infer<typeof AclRole>;
 
 /** Determines the permissions of tokens from an auth method. Snapshot record 25. */
-export const AclBindingRule = struct("ACLBindingRule", {
+export const AclBindingRule = namespacedStruct("ACLBindingRule", {
   ID: str,
   Description: str,
   AuthMethod: str,
@@ -152,14 +162,24 @@ const methodHead = {
 } as const;
 
 /** A trusted identity provider for logins. Snapshot record 27. */
-export const AclAuthMethod = struct("ACLAuthMethod", {
+export const AclAuthMethod = namespacedStruct("ACLAuthMethod", {
   ...methodHead,
   /** Template for the names of its tokens, such as `${auth_method_name}-${value.user}`. */
   TokenNameFormat: field(str, added("2.0")),
   Config: map(any),
+  /** The first rule that matches a login selects the namespace of its token. */
+  NamespaceRules: field(
+    list(
+      struct("ACLAuthMethodNamespaceRule", { Selector: field(str, maybe), BindNamespace: field(str, maybe) }),
+    ),
+    ofNamespaces,
+  ),
   ...raftIndex,
 });
 export type AclAuthMethod = Infer<typeof AclAuthMethod>;
 
-export const AclAuthMethodListStub = struct("ACLAuthMethodListStub", { ...methodHead, ...raftIndex });
+export const AclAuthMethodListStub = namespacedStruct("ACLAuthMethodListStub", {
+  ...methodHead,
+  ...raftIndex,
+});
 export type AclAuthMethodListStub = Infer<typeof AclAuthMethodListStub>;

@@ -6,12 +6,13 @@ import { field, struct } from "../schema/struct.ts";
 import { CheckServiceNode, floored } from "./catalog.ts";
 import { queryMeta, queryOptions, QuerySource, raftIndex } from "./common.ts";
 import { HealthFloor } from "./health-floor.ts";
+import { tenancy } from "./tenancy.ts";
 
 /** Fields that 1.9 peers do not have: kept off the wire while empty. */
 const newer = { omitEmptyWire: true } as const;
 
-/** A failover target: a datacenter or a peer. */
-export const QueryFailoverTarget = struct("QueryFailoverTarget", { Peer: str, Datacenter: str });
+/** A failover target: a datacenter, a peer or a namespace. */
+export const QueryFailoverTarget = struct("QueryFailoverTarget", { Peer: str, Datacenter: str, ...tenancy });
 export type QueryFailoverTarget = Infer<typeof QueryFailoverTarget>;
 
 /** Failover if there are no healthy local instances. `Targets` excludes the other fields. */
@@ -42,6 +43,7 @@ export const ServiceQuery = struct("ServiceQuery", {
   /** Selects mesh-capable instances. */
   Connect: bool,
   Peer: field(str, newer),
+  ...tenancy,
 });
 export type ServiceQuery = Infer<typeof ServiceQuery>;
 
@@ -129,6 +131,7 @@ const shownMeta = {
 
 export const PreparedQueryExecuteResponse = struct("PreparedQueryExecuteResponse", {
   Service: str,
+  Namespace: tenancy.Namespace,
   Nodes: list(CheckServiceNode),
   DNS: QueryDNSOptions,
   /** Datacenter of the returned instances. */

@@ -38,7 +38,10 @@ const authMethodFormat: RowFormat<AclAuthMethod> = {
       ],
       { width: 15 },
     );
-    return `${lines}Config:\n${renderGoJson(toGoJson(method.Config), "  ")}`;
+    const rules = method.NamespaceRules.map(
+      (rule) => `   Selector:      ${rule.Selector}\n   BindNamespace: ${rule.BindNamespace}\n`,
+    );
+    return `${lines}${rules.length === 0 ? "" : `NamespaceRules:\n${rules.join("")}`}Config:\n${renderGoJson(toGoJson(method.Config), "  ")}`;
   },
 };
 
@@ -60,6 +63,22 @@ const authMethodEntryFormat: RowFormat<AclAuthMethodEntry> = {
   },
 };
 
+const namespaceRuleFlags = {
+  "namespace-rule-selector": stringFlag(
+    "Selects the logins that -namespace-rule-bind-namespace applies to; all by default.",
+  ),
+  "namespace-rule-bind-namespace": stringFlag(
+    "Namespace of the selected logins' tokens; may contain variables.",
+  ),
+} as const;
+
+function namespaceRules(
+  flags: Readonly<Record<keyof typeof namespaceRuleFlags, string>>,
+): Partial<Pick<AclAuthMethod, "NamespaceRules">> {
+  const { "namespace-rule-selector": Selector, "namespace-rule-bind-namespace": BindNamespace } = flags;
+  return Selector + BindNamespace === "" ? {} : { NamespaceRules: [{ Selector, BindNamespace }] };
+}
+
 function ttlText(ttlNs: bigint): string {
   return ttlNs > 0n ? renderGoDuration(ttlNs) : "";
 }
@@ -76,6 +95,7 @@ export const authMethodCreateCommand = defineCommand({
 Binding rules determine the permissions of its logins.`,
   flags: {
     ...authMethodFlags,
+    ...namespaceRuleFlags,
     name: stringFlag("Name of the auth method; required."),
     type: stringFlag("Type of the auth method: kubernetes, jwt, oidc or aws-iam. Required."),
   },
@@ -96,6 +116,7 @@ Binding rules determine the permissions of its logins.`,
       TokenLocality: flags["token-locality"],
       TokenNameFormat: flags["token-name-format"],
       MaxTokenTTL: ttlText(flags["max-token-ttl"]),
+      ...namespaceRules(flags),
       Config:
         flags.type === "kubernetes" && config === undefined
           ? await kubernetesConfig(host, flags, { all: true })
@@ -158,6 +179,7 @@ export const authMethodUpdateCommand = defineCommand({
 With -no-merge, omitted fields are cleared. The type cannot be changed.`,
   flags: {
     ...authMethodFlags,
+    ...namespaceRuleFlags,
     name: stringFlag("Name of the auth method; required."),
     "no-merge": boolFlag("Replace the whole auth method, except for its name and type."),
   },
@@ -186,6 +208,7 @@ With -no-merge, omitted fields are cleared. The type cannot be changed.`,
       TokenLocality: flags["token-locality"],
       TokenNameFormat: flags["token-name-format"],
       MaxTokenTTL: ttlText(flags["max-token-ttl"]),
+      ...namespaceRules(flags),
     };
     const row = replaces
       ? { Name: present.Name, Type: present.Type, ...given, Config: config ?? kubernetes }

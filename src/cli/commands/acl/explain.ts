@@ -6,7 +6,7 @@ import {
   type AclExplainQuery,
 } from "../../../client/acl/explain.ts";
 import { boolFlag, deprecated, stringFlag } from "../../../lib/go/flag-table.ts";
-import { clientFlags, connect, serverFlags, staleOption } from "../../client-flags.ts";
+import { clientFlags, connect, serverFlags, staleOption, tenancyFlags } from "../../client-flags.ts";
 import { defineCommand, orFail, CommandFailure } from "../../command.ts";
 import { checkFormat } from "./print.ts";
 import { resolveAccessor } from "./token.ts";
@@ -33,6 +33,8 @@ Without -accessor-id, the command explains your own token and requires no permis
   flags: {
     ...clientFlags,
     ...serverFlags,
+    ...tenancyFlags,
+    "target-namespace": stringFlag("Namespace of the resource, if it is not the token's."),
     format: formatFlag,
     "accessor-id": stringFlag("Accessor ID of the token to explain, or a unique prefix. Requires acl:read."),
     accessor: deprecated(stringFlag("Alias of -accessor-id.")),
@@ -46,7 +48,11 @@ Without -accessor-id, the command explains your own token and requires no permis
     const typed = accessor || short;
     const fullId = typed === "" ? undefined : await resolveAccessor(client, typed, problem);
     const found = await orFail(
-      explainAcl(client, { ...request, accessor: fullId }, staleOption(context.flags)),
+      explainAcl(
+        client,
+        { ...request, accessor: fullId, targetNamespace: context.flags["target-namespace"] || undefined },
+        staleOption(context.flags),
+      ),
       (reason) => `${problem}: ${reason}`,
     );
     context.out(format === "json" ? JSON.stringify(found, undefined, 4) : render(found));

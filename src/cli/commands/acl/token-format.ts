@@ -111,6 +111,22 @@ function roleTree(token: ExpandedAclToken): Lines {
   return lines.length > 0 ? ["Roles:", ...below(lines)] : [];
 }
 
+function defaultsTree(token: ExpandedAclToken): Lines {
+  const links = (ids: readonly string[] = []): AclToken["Roles"] => ids.map((ID) => ({ ID, Name: "" }));
+  const policies = {
+    Policies: links(token.NamespaceDefaultPolicyIDs),
+    ServiceIdentities: [],
+    NodeIdentities: [],
+    TemplatedPolicies: [],
+  };
+  const lines = [
+    ...grantTree(policies, token.ExpandedPolicies ?? []),
+    ...roleTree({ ...token, Roles: links(token.NamespaceDefaultRoleIDs) }),
+  ];
+  const layer = "Authorizer Layer 1: Token Namespace's Defaults (Inherited) ===";
+  return lines.length === 0 ? [] : [`=== Start of ${layer}`, ...lines, `=== End of ${layer}`];
+}
+
 /** A token with the rules of all its policies, roles and identities. */
 export const expandedTokenFormat: RowFormat<ExpandedAclToken> = {
   shape: expandedAclTokenShape,
@@ -119,6 +135,7 @@ export const expandedTokenFormat: RowFormat<ExpandedAclToken> = {
       ...grantTree(token, token.ExpandedPolicies ?? []),
       ...roleTree(token),
       "=== End of Authorizer Layer 0: Token ===",
+      ...defaultsTree(token),
       "=== Start of Authorizer Layer 2: Agent Configuration Defaults (Inherited) ===",
       "Description: Defaults of the queried agent for requests that match no rule above; other agents may differ",
       `Resolved By Agent: ${quoteGo(token.ResolvedByAgent)}`,

@@ -4,6 +4,8 @@ import { toBase64 } from "../../../lib/bytes/base64.ts";
 /** The compared part of a row. Indexes are not: a restored snapshot may reuse them. */
 export interface RowDigest {
   readonly id: string;
+  /** Absent for the default namespace. */
+  readonly namespace?: string | undefined;
   readonly hash: Uint8Array | null;
   /** A token's secret, which its hash leaves out; absent where it is hidden. */
   readonly secret?: string;

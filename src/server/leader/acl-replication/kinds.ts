@@ -7,7 +7,13 @@ import type { Refusal } from "../../../state/store/refusal.ts";
 import * as methods from "../../../wire/rpc/acl-methods.ts";
 import { RpcError, type Rpc } from "../../../wire/rpc/method.ts";
 import { encodeMsgpack, type Codec } from "../../../wire/schema/codec.ts";
-import { AclPolicy, AclRole, AclToken, type AclTokenListStub } from "../../../wire/structs/acl.ts";
+import {
+  AclPolicy,
+  type AclPolicyListStub,
+  AclRole,
+  AclToken,
+  type AclTokenListStub,
+} from "../../../wire/structs/acl.ts";
 import * as requests from "../../../wire/structs/acl-requests.ts";
 import { hiddenSecret } from "../../acl/common.ts";
 import type { RowDigest } from "./differences.ts";
@@ -74,14 +80,36 @@ interface Hashed {
   readonly Hash: Uint8Array | null;
 }
 
-const digestOf = ({ ID, Hash }: Hashed & { readonly ID: string }): RowDigest => ({ id: ID, hash: Hash });
+const digestOf = ({ ID, Hash, Namespace }: Hashed & Pick<AclRole, "ID" | "Namespace">): RowDigest => ({
+  id: ID,
+  hash: Hash,
+  namespace: Namespace,
+});
+
+const policyDigest = (policy: AclPolicyListStub): RowDigest => ({
+  ...digestOf(policy),
+  added: policy.HasBlocks ? "blocks" : "",
+});
 
 const roleDigest = (role: AclRole): RowDigest => ({ ...digestOf(role), added: addedFieldsText(role) });
 
-function tokenDigest({ AccessorID, SecretID, Hash, Name, TemplatedPolicies }: AclTokenListStub): RowDigest {
+function tokenDigest({
+  AccessorID,
+  SecretID,
+  Hash,
+  Name,
+  TemplatedPolicies,
+  Namespace,
+}: AclTokenListStub): RowDigest {
   const added = addedFieldsText({ tokenName: Name, TemplatedPolicies });
   const isShown = SecretID !== "" && SecretID !== hiddenSecret;
-  return { id: AccessorID, hash: Hash, added, ...(isShown ? { secret: SecretID } : {}) };
+  return {
+    id: AccessorID,
+    namespace: Namespace,
+    hash: Hash,
+    added,
+    ...(isShown ? { secret: SecretID } : {}),
+  };
 }
 
 /**
@@ -109,9 +137,9 @@ export const policyReplication: ReplicatedKind = {
   list: async (primary, query, { seenIndex: MinQueryIndex, signal }) => {
     const request = requests.AclPolicyListRequest.make({ ...query, MinQueryIndex });
     const { Policies, Index } = await primary.call(methods.aclPolicyList, request, signal);
-    return { digests: present(Policies).map(digestOf), index: Index };
+    return { digests: present(Policies).map(policyDigest), index: Index };
   },
-  local: (store) => aclPolicies.all(store).map(digestOf),
+  local: (store) => aclPolicies.all(store).map(policyDigest),
   fetch: async (primary, query, PolicyIDs) => {
     const request = requests.AclPolicyBatchGetRequest.make({ ...query, PolicyIDs });
     const { Policies } = await primary.call(methods.aclPolicyBatchRead, request);

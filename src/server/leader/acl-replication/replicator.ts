@@ -5,21 +5,28 @@
  * Each kind has its own loop: run a blocking query, diff, and write the differences. A failure triggers a full
  * comparison. Source: Consul's acl_replication.go.
  */
+import { anyNamespace } from "../../../domain/namespaces.ts";
+import { getOrCreate } from "../../../lib/collections/get-or-create.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import type { Log } from "../../../lib/log.ts";
 import { pause } from "../../../lib/async/pause.ts";
+import { getNamespace, namespaceScopes } from "../../../state/namespaces/table.ts";
+import type { Scope } from "../../../state/store/scope.ts";
+import { namespacedRpc } from "../../../wire/rpc/namespaces.ts";
 import type { RootContext } from "../../context.ts";
 import { findOlderServer } from "../../mixed-cluster.ts";
+import { consensusIn } from "../../namespaces/binding.ts";
 import { unlessRefused } from "../../refused.ts";
 import type { Rpc } from "../../../wire/rpc/method.ts";
 import { runReplicationLoop, type Round } from "../replication-loop.ts";
 import { differences, type RowDigest } from "./differences.ts";
 import {
   policyReplication,
+  type PrimaryQuery,
+  type RemoteRows,
+  type ReplicatedKind,
   roleReplication,
   tokenReplicationKind,
-  type ReplicatedKind,
-  type PrimaryQuery,
 } from "./kinds.ts";
 import type { AclReplicationTracker } from "./status.ts";
 
@@ -90,10 +97,49 @@ export class AclReplicator {
 
   /** Runs one round and returns the replicated index. Rejects if any write fails. */
   async #round(kind: ReplicatedKind, { seenIndex, allowStale, listing, signal }: Round): Promise<number> {
-    const { context, log, primary, primaryDatacenter: Datacenter } = this.#deps;
-    const { consensus, store, clock } = context;
+    const { context, primary, primaryDatacenter: Datacenter } = this.#deps;
     const request: PrimaryQuery = { Datacenter, Token: this.#deps.token(), AllowStale: allowStale };
-    const there = await kind.list(primary, request, { seenIndex, signal: listing });
+    const tenants = namespaceScopes(context.store).filter(
+      ({ namespace }) => namespace !== "" && getNamespace(context.store, namespace)?.SourceIndex !== 0,
+    );
+    const all =
+      tenants.length === 0
+        ? undefined
+        : await kind.list(namespacedRpc(primary, anyNamespace), request, { seenIndex, signal: listing });
+    // A wildcard skips what the token may not read. For the default namespace that must be an error, and not a deletion.
+    const there = await kind.list(primary, request, {
+      seenIndex: all === undefined ? seenIndex : 0,
+      signal: listing,
+    });
+    await this.#copy(kind, { store: context.store, request, there }, signal);
+    if (all === undefined) return there.index;
+    const byNamespace = new Map<string, RowDigest[]>();
+    for (const digest of all.digests) getOrCreate(byNamespace, digest.namespace ?? "", () => []).push(digest);
+    const failures: Error[] = [];
+    for (const store of tenants) {
+      const rows = { index: all.index, digests: byNamespace.get(store.namespace) ?? [] };
+      await this.#copy(kind, { store, request, there: rows }, signal).catch((error: unknown) =>
+        failures.push(error as Error),
+      );
+    }
+    if (failures[0] !== undefined) throw failures[0];
+    return all.index;
+  }
+
+  /** Makes the rows of one namespace equal to the listed ones. */
+  async #copy(
+    kind: ReplicatedKind,
+    {
+      store,
+      request,
+      there,
+    }: { readonly store: Scope; readonly request: PrimaryQuery; readonly there: RemoteRows },
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { context, log } = this.#deps;
+    const { clock } = context;
+    const primary = namespacedRpc(this.#deps.primary, store.namespace);
+    const consensus = consensusIn(context, store.namespace);
     const hasOlderServer = findOlderServer(context) !== undefined;
     const storable = (digests: readonly RowDigest[]): readonly RowDigest[] =>
       hasOlderServer ? digests.map((digest) => ({ ...digest, added: "" })) : digests;
@@ -110,7 +156,6 @@ export class AclReplicator {
       if (writes.length > 1) await pause(clock, writeMs, signal);
     }
     const amounts = { deletions: deletions.length, updates: updates.length, index: there.index };
-    log.debug("ACL replication completed", { kind: kind.kind, ...amounts });
-    return there.index;
+    if (store.namespace === "") log.debug("ACL replication completed", { kind: kind.kind, ...amounts });
   }
 }

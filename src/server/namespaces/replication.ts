@@ -1,0 +1,92 @@
+/** Replicates the definitions of namespaces from the primary datacenter. Their keys and services stay local. */
+import { defaultNamespace } from "../../domain/namespaces.ts";
+import { namespaceCommand } from "../../fsm/namespaces/namespace-command.ts";
+import { propose, type Proposer } from "../../fsm/propose.ts";
+import { pause } from "../../lib/async/pause.ts";
+import { messageOf } from "../../lib/errors.ts";
+import { featureLevels } from "../../wire/gossip/agent-tags.ts";
+import { namespaceList } from "../../wire/namespaces/methods.ts";
+import { Namespace, NamespaceQuery, NamespaceQuota } from "../../wire/namespaces/structs.ts";
+import { listNamespaces, namespaces } from "../../state/namespaces/table.ts";
+import { isUnknownMethod } from "../../wire/rpc/error-text.ts";
+import { LeaderRoutine } from "../leader/leader-routine.ts";
+import type { EntryReplicationDeps } from "../leader/mesh/entry-replication.ts";
+import { type Round, runReplicationLoop } from "../leader/replication-loop.ts";
+import { unlessRefused } from "../refused.ts";
+
+/** Interval at which a primary datacenter without namespaces is asked again. */
+const unsupportedMs = 60_000;
+
+export function namespaceReplication(deps: EntryReplicationDeps): LeaderRoutine {
+  const { context, log, token } = deps;
+  return new LeaderRoutine((signal) =>
+    runReplicationLoop(
+      {
+        clock: context.clock,
+        requests: context.roundRequests?.namespaces,
+        round: async (round) => (context.access === undefined || token() !== "" ? replicate(deps, round) : 0),
+        failed: (error) =>
+          log.warn("failed to replicate namespaces, will retry", { error: messageOf(error) }),
+      },
+      signal,
+    ),
+  );
+}
+
+async function replicate(
+  { context, log, primary, token }: EntryReplicationDeps,
+  round: Round,
+): Promise<number> {
+  const { clock, consensus, store, settings, roundRequests } = context;
+  // Never stale: a lagging server's list would delete a namespace, with its keys in this datacenter.
+  const request = NamespaceQuery.make({
+    Datacenter: settings.primaryDatacenter,
+    Token: token(),
+    MinQueryIndex: round.seenIndex,
+    RequireConsistent: true,
+  });
+  const there = await primary.call(namespaceList, request, round.listing).catch(async (error: unknown) => {
+    if (!isUnknownMethod(messageOf(error))) throw error;
+    await pause(clock, unsupportedMs, round.listing);
+  });
+  if (there === undefined) return 0;
+  if (!there.IsComplete) log.warn("the replication token cannot read all namespaces: give it operator:read");
+  const wanted = new Map(
+    (there.Namespaces ?? []).filter(({ DeletedAt }) => DeletedAt === 0).map((row) => [row.Name, row]),
+  );
+  const run = async (Op: string, row: Namespace): Promise<void> => {
+    round.signal.throwIfAborted();
+    unlessRefused(await propose(consensus, namespaceCommand, { Op, Namespace: row, Policy: null }));
+  };
+  for (const local of namespaces.all(store)) {
+    const source = wanted.get(local.Name);
+    // A namespace that was deleted and created again belongs to somebody else.
+    const isGone = source === undefined ? there.IsComplete : source.CreateIndex !== local.SourceIndex;
+    if (!isGone || local.SourceIndex === 0) continue;
+    await run("mark", { ...local, DeletedAt: clock.wallMs() });
+    await run("remove", local);
+    log.info("deleted a namespace that the primary datacenter has deleted", { namespace: local.Name });
+  }
+  const present = new Map(listNamespaces(store).map((row) => [row.Name, row]));
+  for (const source of wanted.values()) {
+    const local = present.get(source.Name);
+    const row = { ...source, SourceIndex: source.Name === defaultNamespace ? 0 : source.CreateIndex };
+    if (local?.SourceIndex === row.SourceIndex && definitionOf(local) === definitionOf(row)) continue;
+    (consensus as Proposer).admitField?.({
+      noun: "namespace",
+      name: `"${row.Name}"`,
+      since: "proconsul",
+      level: featureLevels.namespaces,
+    });
+    await run("upsert", { ...row, Quota: row.Quota ?? NamespaceQuota.zero });
+    // The other loops skip the rows of a namespace until it exists here.
+    if (local === undefined)
+      for (const kind of ["policies", "roles", "tokens", "entries"] as const)
+        void roundRequests?.[kind].request();
+  }
+  return there.Index;
+}
+
+function definitionOf(row: Namespace): string {
+  return Namespace.json({ ...row, CreateIndex: 0, ModifyIndex: 0 });
+}

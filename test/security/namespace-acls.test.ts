@@ -1,0 +1,240 @@
+/** ACLs, DNS and prepared queries in namespaces: at a server, at its client agent and in a secondary datacenter. */
+import { afterAll, beforeAll, expect, setDefaultTimeout, test } from "bun:test";
+import { createSign, generateKeyPairSync, randomUUID } from "node:crypto";
+import { Resolver } from "node:dns/promises";
+import { type AgentProcess, startAgent } from "../support/agent-process.ts";
+import { ApiCaller } from "../support/api-caller.ts";
+import { program } from "../support/program.ts";
+
+setDefaultTimeout(120_000);
+const secret = "6f0c1c52-5d0e-4d3b-9a55-0d6a5c1f7e11";
+const managing = { Policies: [{ Name: "namespace-management" }] };
+let server: AgentProcess, client: AgentProcess, secondary: AgentProcess;
+let root: ApiCaller;
+
+beforeAll(async () => {
+  const tokens = `tokens { initial_management = "${secret}", agent = "${secret}", replication = "${secret}", dns = "${secret}" }`;
+  const common = [
+    `-hcl=acl { enabled = true, default_policy = "deny", enable_token_replication = true, ${tokens} }`,
+    '-hcl=primary_datacenter = "dc1"',
+    ...["lan", "wan"].map((pool) => `-hcl=gossip_${pool} { probe_interval = "5s", probe_timeout = "3s" }`),
+  ];
+  server = await startAgent([program], { extra: common });
+  const port = Number(new URL(server.httpUrl).port);
+  const preferring = "-hcl=dns_config { prefer_namespace = true }";
+  client = await startAgent([program], {
+    nodeName: "c",
+    extra: [...common, preferring, "-server=false", `-retry-join=127.0.0.1:${port + 3}`],
+  });
+  secondary = await startAgent([program], {
+    nodeName: "n2",
+    extra: [...common, "-datacenter=dc2", `-retry-join-wan=127.0.0.1:${port + 4}`],
+  });
+  root = new ApiCaller(client, secret);
+});
+
+afterAll(async () => {
+  for (const agent of [secondary, client, server]) await agent[Symbol.asyncDispose]();
+});
+
+async function administratorOf(Name: string): Promise<ApiCaller> {
+  await root.json("PUT namespace", { Name });
+  return root.withNewToken({ ...managing, Namespace: Name });
+}
+
+test("an administrator manages the namespace of the token, and finds no way out of it", async () => {
+  const [a, b] = [await administratorOf("a"), await administratorOf("b")];
+  const policy = { Name: "p", Rules: 'key_prefix "" { policy = "read" }' };
+  const foreign = await b.json("PUT acl/policy", policy);
+  expect(await a.json("PUT acl/policy", policy)).toMatchObject({ Namespace: "a" });
+  await a.json("PUT acl/role", { Name: "r", Policies: [{ Name: "p" }] });
+  await a.json("PUT kv/k", 1);
+  const reader = await a.withNewToken({ Roles: [{ Name: "r" }] });
+  expect(await reader.send("GET kv/k?raw")).toBe("200 1");
+  expect(await reader.send("PUT kv/k", 2)).toEndWith('on "k" in namespace "a"');
+  expect(await a.json<unknown>("GET acl/tokens?ns=*")).toMatchObject([
+    { Namespace: "a" },
+    { Namespace: "a" },
+  ]);
+
+  const { AccessorID } = await root.json("GET acl/token/self");
+  const Policies = [{ ID: "00000000-0000-0000-0000-000000000001" }];
+  const attempts: readonly (readonly [string, unknown, string])[] = [
+    ["PUT acl/token", { Policies }, "No such ACL policy"],
+    ["PUT acl/role", { Name: "x", Policies }, "No such policy"],
+    ["PUT acl/token", { Namespace: "default" }, "403"],
+    ["PUT acl/token", { SecretID: b.token }, "already in use"],
+    ["PUT acl/token", { AccessorID }, "already in use"],
+    [
+      "PUT acl/token",
+      { NodeIdentities: [{ NodeName: "n", Datacenter: "dc1" }] },
+      "only in the default namespace",
+    ],
+    [
+      "PUT acl/token",
+      { TemplatedPolicies: [{ TemplateName: "builtin/dns" }] },
+      "only in the default namespace",
+    ],
+    [`GET acl/token/${AccessorID}`, undefined, "ACL not found"],
+    [`PUT acl/token/${AccessorID}/clone`, {}, "ACL not found"],
+    [`DELETE acl/token/${AccessorID}`, undefined, "404"],
+    [`GET acl/record/${AccessorID}`, undefined, "403"],
+    [`PUT acl/policy/${foreign["ID"]}`, policy, "cannot find policy"],
+    ["PUT acl/policy", { Name: "x", Rules: 'operator = "write"' }, "whole cluster"],
+    ["PUT acl/policy", { Name: "x", Rules: 'namespace "b" { acl = "write" }' }, "other namespaces"],
+    ["PUT namespace/a", { ACLs: { PolicyDefaults: Policies } }, "403"],
+    ["GET acl/policies?ns=b", undefined, "403"],
+    ["GET kv/k?ns=default", undefined, "403"],
+    ["GET snapshot", undefined, "403"],
+    ["GET agent/self", undefined, "403"],
+  ];
+  for (const [line, body, refusal] of attempts) expect(await a.send(line, body), line).toContain(refusal);
+});
+
+test("defaults apply below a token's own rules, and removing them ends a blocking query", async () => {
+  const admin = await administratorOf("d");
+  await root.json("PUT acl/policy", {
+    Name: "shared",
+    Rules: 'namespace_prefix "" { key_prefix "" { policy = "write" } }',
+  });
+  await root.json("PUT acl/role", { Name: "shared", Policies: [{ Name: "shared" }] });
+  await root.json("PUT acl/policy", { Name: "operator", Rules: 'operator = "write"' });
+  const ACLs = { RoleDefaults: [{ Name: "shared" }] };
+  const operator = await root.withNewToken({ Policies: [{ Name: "operator" }] });
+  expect(await operator.send("PUT namespace/d", { ACLs })).toContain("'acl:write'");
+  expect(await root.json<unknown>("PUT namespace/d", { ACLs })).toMatchObject({ ACLs });
+  await admin.json("PUT acl/policy", { Name: "own", Rules: 'key "x" { policy = "read" }' });
+  const user = await admin.withNewToken({ Policies: [{ Name: "own" }] });
+  const asked = [{ Segment: "x" }, { Segment: "y" }, { Segment: "x", Namespace: "default" }].map((one) => ({
+    Resource: "key",
+    Access: "write",
+    ...one,
+  }));
+  expect(await user.json<unknown>("POST internal/acl/authorize", asked)).toMatchObject([
+    { Allow: false },
+    { Allow: true },
+    { Allow: true },
+  ]);
+  expect(await user.json<unknown>("GET acl/explain?right=key:write&name=y")).toMatchObject({
+    Rights: [{ DecidedBy: { PolicyName: "shared" } }],
+  });
+  expect(await operator.json<unknown>("GET acl/explain?right=acl:read&target-ns=d")).toMatchObject({
+    Rights: [{ MissingRules: 'namespace "d" {\n  acl = "read"\n}' }],
+  });
+  const waiting = user.send("GET kv/y?index=999999");
+  await user.json("PUT kv/z", 1);
+  await root.json("PUT namespace/d", {});
+  expect(await waiting).toStartWith("403");
+});
+
+test("namespace rules place a login's token, which goes with its auth method", async () => {
+  const admin = await administratorOf("team-x");
+  const { publicKey, privateKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
+  const login = (team: string): object => {
+    const parts = [{ alg: "RS256" }, { team, exp: Math.floor(Date.now() / 1000) + 100 }];
+    const signed = parts.map((part) => Buffer.from(JSON.stringify(part)).toString("base64url")).join(".");
+    return {
+      AuthMethod: "m",
+      BearerToken: `${signed}.${createSign("sha256").update(signed).sign(privateKey, "base64url")}`,
+    };
+  };
+  const Config = {
+    JWTValidationPubKeys: [publicKey.export({ type: "spki", format: "pem" })],
+    ClaimMappings: { team: "team" },
+  };
+  const method = { Name: "m", Type: "jwt", Config, NamespaceRules: [{ BindNamespace: "${value.team}" }] };
+  expect(await admin.send("PUT acl/auth-method", method)).toContain("only in the default namespace");
+  await root.json("PUT acl/auth-method", method);
+  await admin.json("PUT acl/auth-method", { ...method, NamespaceRules: [] });
+  for (const owner of [root, admin])
+    await owner.json("PUT acl/binding-rule", { AuthMethod: "m", BindType: "service", BindName: "web" });
+  const anonymous = new ApiCaller(client);
+  expect(await anonymous.json("POST acl/login", login("team-x"))).toMatchObject({
+    Namespace: "team-x",
+    AuthMethodNamespace: "default",
+  });
+  const own = await anonymous.json("POST acl/login?ns=team-x", login("default"));
+  expect(await anonymous.send("POST acl/login", login("none"))).toContain("does not exist");
+  expect(await anonymous.send("POST acl/login", login(""))).toContain("the name is empty");
+  expect(await admin.json("GET acl/tokens?authmethod=m&authmethod-ns=default")).toHaveLength(1);
+  await root.json("DELETE acl/auth-method/m");
+  expect(await admin.json<unknown>("GET acl/tokens?authmethod=m")).toMatchObject([
+    { AuthMethodNamespace: "team-x" },
+  ]);
+  await new ApiCaller(client, own["SecretID"]).json("POST acl/logout");
+  expect(await admin.json("GET acl/tokens?authmethod=m")).toHaveLength(0);
+});
+
+test("DNS names and prepared queries select a namespace", async () => {
+  await root.json("PUT namespace", { Name: "ingress" });
+  const stranger = await administratorOf("q");
+  for (const [at, Namespace] of ["default", "q", "ingress"].entries())
+    await root.json("PUT catalog/register", {
+      Node: "x",
+      Address: "10.0.0.9",
+      Service: { Service: "web", Address: `10.0.0.${at}`, Namespace },
+    });
+  const Service = {
+    Service: "web",
+    Namespace: "${name.suffix}",
+    Failover: { Targets: [{ Namespace: "q" }] },
+  };
+  await root.json("POST query", { Name: "in-", Template: { Type: "name_prefix_match" }, Service });
+  const resolve = (name: string, { dnsPort } = server): Promise<string> => {
+    const resolver = new Resolver();
+    resolver.setServers([`127.0.0.1:${dnsPort}`]);
+    return resolver
+      .resolve4(`${name}.consul`)
+      .then(String, (error: NodeJS.ErrnoException) => error.code ?? "");
+  };
+  const expected = Object.entries({
+    "web.service": "10.0.0.0",
+    "web.service.default.ns": "10.0.0.0",
+    "web.service.q.ns": "10.0.0.1",
+    "web.service.q.ns.default.ap.dc1.dc": "10.0.0.1",
+    "web.service.q.dc1": "10.0.0.1",
+    "web.service.ingress.ns": "10.0.0.2",
+    "in-ingress.query": "10.0.0.2",
+    "in-none.query": "10.0.0.1",
+    "web.service.none.ns": "ENOTFOUND",
+    "web.service.q.ns.other.ap": "ENOTFOUND",
+    ns: "ENODATA",
+    "service.q.ns": "ENODATA",
+    "web.service.q": "ENOTFOUND",
+  });
+  // Repeated names are served from retained answers.
+  for (const [name, address] of [expected, expected, expected].flat())
+    expect(await resolve(name), name).toBe(address);
+  expect(await resolve("web.service.q", client)).toBe("10.0.0.1");
+  expect(await stranger.json<unknown>("GET query/in-ingress/execute")).toMatchObject({
+    Namespace: "q",
+    Failovers: 1,
+  });
+});
+
+test("a secondary datacenter replicates a namespace with its ACLs, and its deletion", async () => {
+  const there = new ApiCaller(secondary, secret);
+  await there.until("GET acl/replication", /"ReplicatedTokenIndex": ?[1-9]/u);
+  await there.json("PUT namespace", { Name: "far" });
+  const admin = await there.withNewToken({ ...managing, Namespace: "far" });
+  await admin.until("PUT kv/k", /^200/u);
+  expect(await new ApiCaller(client, admin.token).send("GET kv/k")).toStartWith("404");
+  expect(await admin.send("GET kv/k?ns=default")).toStartWith("403");
+  const local = await admin.withNewToken({ ...managing, Local: true });
+  await root.json("DELETE namespace/far");
+  await root.until("GET namespace/far", /^404/u);
+  await root.json("PUT namespace", { Name: "far" });
+  await there.until("GET kv/k?ns=far", /^404/u);
+  for (const gone of [admin, local, new ApiCaller(server, admin.token)])
+    expect(await gone.send("GET kv/k")).toContain("ACL not found");
+});
+
+test("a snapshot restores a namespace's tokens", async () => {
+  const admin = await administratorOf("saved");
+  const [url, headers] = [`${server.httpUrl}/v1/snapshot`, { "X-Consul-Token": secret }];
+  const body = await (await fetch(url, { headers })).arrayBuffer();
+  const later = await admin.withNewToken({ ...managing, SecretID: randomUUID() });
+  expect((await fetch(url, { method: "PUT", headers, body })).status).toBe(200);
+  await admin.json("PUT kv/k", 1);
+  expect(await later.send("GET kv/k")).toContain("ACL not found");
+});
