@@ -4,7 +4,7 @@ import { ManualClock } from "../lib/testing/manual-clock.ts";
 import { rejection } from "../lib/testing/rejection.ts";
 import { RpcConnectionError } from "../wire/rpc/error-text.ts";
 import { PermissionDeniedError, RpcError, type Rpc } from "../wire/rpc/method.ts";
-import { AclPolicy, AclToken } from "../wire/structs/acl.ts";
+import { AclPolicy, AclRole, AclToken } from "../wire/structs/acl.ts";
 import { AclTokenResponse } from "../wire/structs/acl-requests.ts";
 import type { AccessSettings } from "./access.ts";
 import { RemoteAccess } from "./remote-access.ts";
@@ -23,6 +23,7 @@ class Servers {
   known: AclToken | undefined = token;
   /** Only the leader has the token. */
   isLate = false;
+  roles: AclRole[] = [];
   readonly access: RemoteAccess;
 
   constructor(settings: Partial<AccessSettings> = {}) {
@@ -33,7 +34,11 @@ class Servers {
         if (this.failure !== undefined) throw this.failure;
         if (this.known === undefined || (this.isLate && AllowStale))
           throw PermissionDeniedError.relayed("ACL not found");
-        return AclTokenResponse.make({ Token: this.known, ExpandedPolicies: [reader] }) as never;
+        return AclTokenResponse.make({
+          Token: this.known,
+          ExpandedPolicies: [reader],
+          ExpandedRoles: this.roles,
+        }) as never;
       },
     };
     const { settings: defaults } = testAccess(() => mayOnly(() => false));
@@ -62,6 +67,17 @@ test("a token is resolved once, and again after its TTL", async () => {
   expect(servers.access.authorizerNow("secret")).toBeUndefined();
   await servers.may("key:read");
   expect(servers.requests).toHaveLength(2);
+});
+
+test.each([
+  { roles: [], requestCount: 1 },
+  { roles: [AclRole.make({ ID: "r" })], requestCount: 2 },
+])("the TTL of roles applies only to a token that has one", async ({ roles, requestCount }) => {
+  const servers = new Servers({ ttlMs: { token: 30_000, policy: 30_000, role: 0 } });
+  servers.roles = [...roles];
+  await servers.may("key:read");
+  await servers.may("key:read");
+  expect(servers.requests).toHaveLength(requestCount);
 });
 
 test("the leader is asked when a follower does not know the token", async () => {

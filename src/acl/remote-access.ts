@@ -40,6 +40,8 @@ interface CacheEntry {
   readonly validUntilMs: number;
   /** The token's expiration in wall clock milliseconds; `null`: never. */
   readonly expiresMs: number | null;
+  /** As in Consul, `role_ttl` applies only then. Its default is 0. */
+  readonly hasRoles: boolean;
   /** The cache's generation when the lookup began. */
   readonly generation: number;
 }
@@ -170,7 +172,8 @@ export class RemoteAccess implements Access {
 
   #store(secret: string, found: Omit<CacheEntry, "validUntilMs">): void {
     const { token, policy, role } = this.settings.ttlMs;
-    const validUntilMs = this.#deps.clock.monotonicMs() + Math.min(token, policy, role);
+    const validUntilMs =
+      this.#deps.clock.monotonicMs() + Math.min(token, policy, found.hasRoles ? role : Infinity);
     this.#cache.delete(secret);
     this.#cache.set(secret, { ...found, validUntilMs });
     const [oldest] = this.#cache.keys();
@@ -185,10 +188,13 @@ class ForeignTokenError extends PermissionDeniedError {}
 function resolved(
   { Token: token, SourceDatacenter, ...info }: AclTokenResponse,
   settings: AccessSettings,
-): Pick<CacheEntry, "authorizer" | "expiresMs"> {
+): Pick<CacheEntry, "authorizer" | "expiresMs" | "hasRoles"> {
   if (token === null) throw unknownToken();
   if (token.Local && SourceDatacenter !== settings.datacenter)
     throw new ForeignTokenError(`This is a local token in datacenter ${quoteGo(SourceDatacenter)}`);
-  const rows = expandedLookup(info);
-  return { authorizer: tokenAuthorizer(token, rows, settings), expiresMs: tokenExpirationMs(token) };
+  return {
+    authorizer: tokenAuthorizer(token, expandedLookup(info), settings),
+    expiresMs: tokenExpirationMs(token),
+    hasRoles: (info.ExpandedRoles ?? []).length > 0,
+  };
 }
