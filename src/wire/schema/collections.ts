@@ -86,9 +86,10 @@ export function map<T>(item: Codec<T>): Codec<Readonly<Record<string, T>> | null
     },
     json: (value) => {
       if (value === null) return "null";
-      return `{${sortedKeys(value)
-        .map((key) => `${quoteJson(key)}:${item.json(value[key] as T)}`)
-        .join(",")}}`;
+      let text = "";
+      for (const key of sortedKeys(value))
+        text = `${text}${text === "" ? "{" : ","}${quoteJson(key)}:${item.json(value[key] as T)}`;
+      return text === "" ? "{}" : `${text}}`;
     },
     fromJson: (value, path, origin) => {
       if (value === null) return null;

@@ -8,7 +8,7 @@
  * In the source, `p3` is the field at position 3, `c3` its codec, `k3` its wire name and `z3` its zero value.
  */
 import type { MsgpackReader, Origin } from "../msgpack/reader.ts";
-import type { AddedField, MsgpackWriter } from "../msgpack/writer.ts";
+import { MsgpackWriter, type AddedField } from "../msgpack/writer.ts";
 import type { Codec, JsonObject } from "./codec.ts";
 import { exactKey, exactMember, keepExact } from "./exact-integers.ts";
 import { unusedFields } from "./unused-fields.ts";
@@ -85,8 +85,8 @@ export function compileCopy(template: Loose): () => Loose {
   );
 }
 
-/** Writes the fields in the given order. */
-export function compileEncoder(fields: readonly WireField[]): (writer: MsgpackWriter, value: Loose) => void {
+/** Writes the fields in the given order. The shared `zero` is encoded once for full and once for sparse writers. */
+export function compileEncoder(fields: readonly WireField[], zero: Loose): Codec<Loose>["encode"] {
   const counting = fields.map(({ key, codec, omitEmpty, added }, at) => {
     const isSet = omissibleZeros.has(codec.zero) ? `!isSparse || v${at} !== z${at}` : "true";
     return `const v${at} = value[${literal(key)}];
@@ -104,13 +104,29 @@ export function compileEncoder(fields: readonly WireField[]): (writer: MsgpackWr
     `function encodeStruct(writer, value) {
       const exacts = value[exactKey];
       const { isSparse } = writer;
+      if (value === zero) return writer.raw((zeroBytes[+isSparse] ??= encodeCopy(encodeStruct, zero, isSparse)));
       let count = ${fields.length};
       ${counting.join("")}
       writer.mapHeader(count);
       ${writing.join("")}
     }`,
-    { ...wireScope(fields), ...numbered("z", fields, ({ codec }) => codec.zero), exactKey, encodeExactly },
+    {
+      ...wireScope(fields),
+      ...numbered("z", fields, ({ codec }) => codec.zero),
+      exactKey,
+      encodeExactly,
+      encodeCopy,
+      zero,
+      zeroBytes: [],
+    },
   );
+}
+
+function encodeCopy(encode: Codec<Loose>["encode"], value: Loose, isSparse: boolean): Uint8Array {
+  const writer = new MsgpackWriter();
+  writer.isSparse = isSparse;
+  encode(writer, { ...value });
+  return writer.take();
 }
 
 function encodeExactly(writer: MsgpackWriter, { key, codec }: Member, value: Loose): void {
@@ -119,12 +135,19 @@ function encodeExactly(writer: MsgpackWriter, { key, codec }: Member, value: Loo
   else writer.bigint(exact);
 }
 
-/** Reads fields that arrive in the order of `fields` without decoding their names, and any other through `byName`. */
+/**
+ * Reads fields that arrive in the order of `fields` without decoding their names, and any other through `byName`.
+ * Returns the shared `zero` if no field is set: most of a row's nested structs are empty, and would double its size.
+ */
 export function compileDecoder(
   fields: readonly WireField[],
   byName: ReadonlyMap<string, Member>,
-  create: () => Loose,
+  { create, zero }: { readonly create: () => Loose; readonly zero: Loose },
 ): (reader: MsgpackReader) => Loose {
+  const members = [...byName.values()];
+  const isZero = ["true", ...members.map(({ key }, at) => `Object.is(value[${literal(key)}], z${at})`)].join(
+    " && ",
+  );
   const inOrder = fields.map(
     ({ key }, at) => `if (left > 0 && reader.takeExact(k${at})) {
       const member = (value[${literal(key)}] = c${at}.decode(reader));
@@ -135,17 +158,26 @@ export function compileDecoder(
   return compile(
     `function decodeStruct(reader) {
       let left = reader.mapHeader();
+      if (left === null || left === 0) return zero;
       const value = create();
-      if (left === null) return value;
       reader.enter();
       for (; left > 0; left -= 1) {
         ${inOrder.join("")}
         if (left > 0) decodeByName(reader, byName, value);
       }
       reader.leave();
-      return value;
+      return ${isZero} ? zero : value;
     }`,
-    { ...wireScope(fields), create, byName, decodeByName, isWide, keepWide },
+    {
+      ...wireScope(fields),
+      ...numbered("z", members, ({ codec }) => codec.zero),
+      zero,
+      create,
+      byName,
+      decodeByName,
+      isWide,
+      keepWide,
+    },
   );
 }
 

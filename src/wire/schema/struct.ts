@@ -187,10 +187,10 @@ function derive(name: string, fields: Declared, options: StructOptions): Derived
   );
   const fieldNames = once(() => entries.map(({ key }) => key));
   const copier = once(() => compileCopy(zero()));
-  const encoder = once(() => compileEncoder(wireFields(entries)));
+  const encoder = once(() => compileEncoder(wireFields(entries), zero()));
   const decoder = once(() => {
     const byName = new Map(entries.map(({ key, spec }) => [spec.wire ?? key, { key, codec: spec.codec }]));
-    return compileDecoder(wireFields(entries), byName, copier());
+    return compileDecoder(wireFields(entries), byName, { create: copier(), zero: zero() });
   });
   const renderer = once(() => compileRenderer(jsonFields(entries)));
   const fromJson = once(() => {
