@@ -141,8 +141,7 @@ export async function waitForChange(
     };
   };
   await pauseOrChange(subscribe, { clock, delayMs: leftMs, signal: caller.signal });
-  const turn = gate.enter(clock);
-  if (turn !== undefined) await turn;
+  await gate.enter(clock);
   const refreshing = caller.refresh?.();
   if (refreshing !== undefined) await refreshing;
   return woken;

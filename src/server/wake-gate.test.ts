@@ -1,32 +1,35 @@
 import { expect, test } from "bun:test";
+import { setImmediate } from "node:timers/promises";
+import { monotonicMs, type Clock } from "../lib/clock.ts";
 import { ManualClock } from "../lib/testing/manual-clock.ts";
 import { WakeGate } from "./wake-gate.ts";
 
-test("a few waiters pass immediately, and many pass in ordered groups", async () => {
-  const clock = new ManualClock();
+/** Returns the sizes of the groups in which queries of the given cost pass. */
+async function groupsOf(queryCount: number, costMs: number): Promise<number[]> {
+  const timers = new ManualClock();
+  const passed: number[] = [];
+  const clock: Clock = Object.assign(new ManualClock(), {
+    monotonicMs: () => monotonicMs(passed.length * costMs),
+    after: timers.after.bind(timers),
+  });
   const gate = new WakeGate();
-  const gone: number[] = [];
-  const enter = (from: number, through: number): void => {
-    for (let one = from; one < through; one += 1) {
-      const turn = gate.enter(clock);
-      if (turn === undefined) gone.push(one);
-      else void turn.then(() => gone.push(one));
-    }
-  };
-  enter(0, 60);
-  expect(gone).toHaveLength(60);
-  await clock.pass(10);
-  enter(60, 400);
-  const counts = [gone.length];
-  enter(400, 410);
-  while (gone.length < 410 && counts.length < 20) {
-    await clock.pass(1);
-    counts.push(gone.length);
+  const all = Array.from({ length: queryCount }, (_, at) => at);
+  for (const one of all) void gate.enter(clock).then(() => passed.push(one));
+  const sizes: number[] = [];
+  for (let before = 0; timers.timerCount > 0; timers.advance(1)) {
+    await setImmediate();
+    sizes.push(passed.length - before);
+    before = passed.length;
   }
-  expect(counts.length).toBeGreaterThan(5);
-  expect(Math.max(...counts.map((count, at) => count - (counts[at - 1] ?? 60)))).toBeLessThan(100);
-  expect(gone).toEqual(Array.from({ length: 410 }, (_, at) => at));
-  await clock.pass(10);
-  expect(gate.enter(clock)).toBeUndefined();
-  expect(clock.timerCount).toBe(0);
+  expect(passed).toEqual(all);
+  return sizes;
+}
+
+test.each([
+  { queryCount: 60, costMs: 0, sizes: [60] },
+  { queryCount: 600, costMs: 0, sizes: [256, 256, 88] },
+  { queryCount: 10, costMs: 1, sizes: [4, 4, 2] },
+  { queryCount: 3, costMs: 50, sizes: [1, 1, 1] },
+])("$queryCount queries of $costMs ms pass in ordered groups", async ({ queryCount, costMs, sizes }) => {
+  expect(await groupsOf(queryCount, costMs)).toEqual([...sizes]);
 });

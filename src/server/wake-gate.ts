@@ -6,30 +6,24 @@
  */
 import type { Clock } from "../lib/clock.ts";
 
-/** A few milliseconds of work. */
-const groupMax = 64;
-/** Time window of one group. */
-const groupMs = 5;
+const groupMax = 256;
+/** A group ends after this long, since one query of a large service takes as long as a thousand small ones. */
+const groupMs = 4;
+/** Microtasks between two releases. */
+const headStartSteps = 4;
 
 export class WakeGate {
-  #groupEndMs = 0;
-  #count = 0;
-  #waiting: (() => void)[] = [];
+  /** The queries released since the event loop last ran its timers. */
+  #group: { readonly endMs: number; count: number } | undefined;
+  #isReleasing = false;
+  readonly #waiting = new Set<() => void>();
   readonly #sleeping = new Set<() => void>();
 
-  /** Returns `undefined` to proceed immediately, or a promise to wait for. */
-  enter(clock: Clock): Promise<void> | undefined {
-    const nowMs = clock.monotonicMs();
-    if (this.#waiting.length === 0) {
-      if (nowMs >= this.#groupEndMs) {
-        this.#groupEndMs = nowMs + groupMs;
-        this.#count = 0;
-      }
-      this.#count += 1;
-      if (this.#count <= groupMax) return undefined;
-      clock.after(1, () => this.#releaseGroup(clock));
-    }
-    return new Promise((resolve) => this.#waiting.push(resolve));
+  /** Resolves when the query may run. Queries pass in order. */
+  enter(clock: Clock): Promise<void> {
+    const turn = new Promise<void>((resolve) => void this.#waiting.add(resolve));
+    if (!this.#isReleasing) void this.#releaseGroup(clock);
+    return turn;
   }
 
   /** Calls `release` if the server releases its waiting queries, until disposed. */
@@ -45,10 +39,23 @@ export class WakeGate {
     return sleeping.length;
   }
 
-  #releaseGroup(clock: Clock): void {
-    const waiting = this.#waiting;
-    this.#waiting = waiting.slice(groupMax);
-    if (this.#waiting.length > 0) clock.after(1, () => this.#releaseGroup(clock));
-    for (const goOn of waiting.slice(0, groupMax)) goOn();
+  async #releaseGroup(clock: Clock): Promise<void> {
+    const group = (this.#group ??= { endMs: clock.monotonicMs() + groupMs, count: 0 });
+    if (group.count === 0) clock.after(1, () => this.#endGroup(clock));
+    this.#isReleasing = true;
+    for (const proceed of this.#waiting) {
+      if (group.count >= groupMax || (group.count > 0 && clock.monotonicMs() >= group.endMs)) break;
+      group.count += 1;
+      this.#waiting.delete(proceed);
+      proceed();
+      // Lets the query get ahead, so that the clock shows its cost before many more have started.
+      for (let step = 0; step < headStartSteps; step += 1) await Promise.resolve();
+    }
+    this.#isReleasing = false;
+  }
+
+  #endGroup(clock: Clock): void {
+    this.#group = undefined;
+    if (this.#waiting.size > 0) void this.#releaseGroup(clock);
   }
 }

@@ -5,6 +5,7 @@
  */
 import { deregisterCommand, registerCommand } from "../../fsm/catalog-commands.ts";
 import { propose } from "../../fsm/propose.ts";
+import { pause } from "../../lib/async/pause.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { Consensus } from "../../ports/consensus.ts";
 import { messageOf } from "../../lib/errors.ts";
@@ -31,6 +32,7 @@ import { stampOf } from "../change-stamp.ts";
 
 /** Members reconciled concurrently. */
 const parallelMax = 64;
+const sliceMs = 5;
 /**
  * Grace period for gossip to discover all nodes after an election or restore. A lone server becomes leader before it
  * learns of the others, whose sessions must survive that. Nodes retry a lost server every 30 s.
@@ -82,7 +84,7 @@ export class Reconciler {
     for (const member of servers) succeeded = (await this.reconcile({ member, reaped: false })) && succeeded;
     const clients = members.filter((member) => !servers.has(member));
     succeeded =
-      (await inBatches(clients, (member) => this.reconcile({ member, reaped: false }))) && succeeded;
+      (await this.#inBatches(clients, (member) => this.reconcile({ member, reaped: false }))) && succeeded;
     succeeded = (await this.#reconcileUnknown(members, leaderForMs)) && succeeded;
     metrics.timer("leader.reconcile", clock.monotonicMs() - startMs);
     return succeeded;
@@ -100,17 +102,30 @@ export class Reconciler {
   async #reconcileUnknown(members: readonly Member[], leaderForMs: number): Promise<boolean> {
     const { store, datacenter, nodeName: ownName, clock, rememberMs } = this.#deps;
     const known = new Set(members.map(({ name }) => name.toLowerCase()));
-    const unknown = nodes.all(store).flatMap((node) => {
-      const gossipCheck = known.has(node.Node.toLowerCase())
-        ? undefined
-        : getCheck(store, node.Node, gossipCheckId);
-      return gossipCheck === undefined || sameName(node.Node, ownName) ? [] : [{ node, gossipCheck }];
+    const unknown = nodes.all(store).filter(({ Node }) => !known.has(Node.toLowerCase()));
+    return this.#inBatches(unknown, async ({ Node: name }) => {
+      const [node, gossipCheck] = [getNode(store, name), getCheck(store, name, gossipCheckId)];
+      if (node === undefined || gossipCheck === undefined || sameName(name, ownName)) return true;
+      if (leaderForMs < discoveryGraceMs) return false;
+      const facts = { node, gossipCheck, datacenter, rememberMs, nowMs: clock.wallMs() };
+      return this.#executeAll(name, unknownNodeActions(facts));
     });
-    if (leaderForMs < discoveryGraceMs) return unknown.length === 0;
-    const shared = { datacenter, rememberMs, nowMs: clock.wallMs() };
-    return inBatches(unknown, (one) =>
-      this.#executeAll(one.node.Node, unknownNodeActions({ ...one, ...shared })),
-    );
+  }
+
+  /** Runs `action` for all items in concurrent batches, and yields between them. Returns true if all succeeded. */
+  async #inBatches<T>(items: readonly T[], action: (item: T) => Promise<boolean>): Promise<boolean> {
+    const { clock } = this.#deps;
+    let succeeded = true;
+    let sliceEndMs = clock.monotonicMs() + sliceMs;
+    for (let start = 0; start < items.length; start += parallelMax) {
+      if (clock.monotonicMs() >= sliceEndMs) {
+        await pause(clock, 0);
+        sliceEndMs = clock.monotonicMs() + sliceMs;
+      }
+      const done = await Promise.all(items.slice(start, start + parallelMax).map(action));
+      succeeded = done.every(Boolean) && succeeded;
+    }
+    return succeeded;
   }
 
   #facts({ member, reaped }: ReconcileTarget): MemberFacts {
@@ -197,14 +212,4 @@ function isIdAliveOnOtherNode(pool: MemberPool, { name, tags }: Member): boolean
   return serverMembers(pool).some(
     ({ member, info }) => info.id === tags["id"] && member.status === "alive" && !sameName(member.name, name),
   );
-}
-
-/** Runs `action` for all items in concurrent batches. Returns true if all succeeded. */
-async function inBatches<T>(items: readonly T[], action: (item: T) => Promise<boolean>): Promise<boolean> {
-  let succeeded = true;
-  for (let start = 0; start < items.length; start += parallelMax) {
-    const done = await Promise.all(items.slice(start, start + parallelMax).map(action));
-    succeeded = done.every(Boolean) && succeeded;
-  }
-  return succeeded;
 }

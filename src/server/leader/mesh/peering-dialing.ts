@@ -8,7 +8,7 @@ import { isDialer, isPeeringLive } from "../../../domain/peering-state.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import type { Log } from "../../../lib/log.ts";
 import { pauseOrChange } from "../../../lib/async/pause.ts";
-import type { GrpcStreamDialer } from "../../../rpc/grpc-stream.ts";
+import type { GrpcStreamDialer } from "../../../rpc/grpc/grpc-stream.ts";
 import { getPeeringById, getPeeringSecrets, listPeerings } from "../../../state/mesh/peerings.ts";
 import { WatchSet } from "../../../state/store/watch.ts";
 import { ReplicationMessage, streamResourcesPath } from "../../../wire/peering/stream.ts";

@@ -8,7 +8,7 @@ import { ManualClock, settled } from "../../../lib/testing/manual-clock.ts";
 import { noMetrics, type Metrics } from "../../../lib/metrics.ts";
 import { hostPort } from "../../../lib/net.ts";
 import { rejection } from "../../../lib/testing/rejection.ts";
-import type { GrpcStreamDialer, GrpcClientStream } from "../../../rpc/grpc-stream.ts";
+import type { GrpcStreamDialer, GrpcClientStream } from "../../../rpc/grpc/grpc-stream.ts";
 import { listNodes } from "../../../state/catalog/reads.ts";
 import { getPeering, getTrustBundle } from "../../../state/mesh/peerings.ts";
 import { ReplicationMessage } from "../../../wire/peering/stream.ts";

@@ -3,7 +3,7 @@ import { peeringTerminate } from "../../../fsm/peering-commands.ts";
 import { propose } from "../../../fsm/propose.ts";
 import { pause } from "../../../lib/async/pause.ts";
 import type { Log } from "../../../lib/log.ts";
-import type { GrpcStream, GrpcStreamDialer } from "../../../rpc/grpc-stream.ts";
+import type { GrpcStream, GrpcStreamDialer } from "../../../rpc/grpc/grpc-stream.ts";
 import { listPeerings } from "../../../state/mesh/peerings.ts";
 import type { RootContext } from "../../context.ts";
 import { StreamAcceptor } from "../../peering/acceptance.ts";
