@@ -62,11 +62,12 @@ export class OrderedMap<V> {
   /** Returns the values whose key starts with `prefix`, in order. About three times faster than `withPrefix`. */
   valuesWithPrefix(prefix: string): V[] {
     const end = afterPrefix(prefix);
-    if (end === undefined)
-      return prefix === ""
-        ? this.#tree.valuesArray()
-        : [...this.withPrefix(prefix)].map(([, value]) => value);
     const values: V[] = [];
+    if (end === undefined) {
+      // All later keys have the prefix. Unlike `forRange`, the iterator compares no keys on its way.
+      for (const entry of this.#tree.entries(prefix, [])) values.push(entry[1]);
+      return values;
+    }
     this.#tree.forRange(prefix, end, false, (_, value) => void values.push(value));
     return values;
   }
@@ -87,7 +88,11 @@ export class OrderedMap<V> {
 
   /** Returns the value of the first key that is not less than `key`. O(log n). */
   firstFrom(key: string): V | undefined {
-    return this.#tree.getPairOrNextHigher(key)?.[1];
+    return this.firstEntryFrom(key)?.[1];
+  }
+
+  firstEntryFrom(key: string): readonly [string, V] | undefined {
+    return this.#tree.getPairOrNextHigher(key);
   }
 
   /** Returns the value of the last key that is less than `key`. O(log n). */

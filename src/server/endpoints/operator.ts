@@ -1,10 +1,9 @@
 /** The `Operator.*` endpoints. Source: Consul's Operator service; protocol reference, RPC section 8. */
-import { qualifiedId } from "../../domain/namespaces.ts";
+import { countsByKind, countsByName } from "../../state/catalog/service-counts.ts";
 import { autopilotCommand } from "../../fsm/autopilot-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import { getAutopilotConfig } from "../../state/cluster/autopilot.ts";
 import { describeExternalLog, type ConsensusServer, type ConsensusStatus } from "../../ports/consensus.ts";
-import { consulService } from "../../domain/well-known-names.ts";
 import { namespaceScopes } from "../../state/namespaces/table.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import * as methods from "../../wire/rpc/methods.ts";
@@ -135,22 +134,19 @@ const usage = endpoint({
 
 const meshKinds = ["connect-proxy", "mesh-gateway", "terminating-gateway", "ingress-gateway", "api-gateway"];
 
-/** Counts services, instances and nodes. O(instances). */
+/** Counts services, instances and nodes. O(namespaces). */
 export function countUsage(scope: Scope): ServiceUsage {
-  const names = new Set<string>();
-  const mesh: Record<string, number> = { "connect-native": 0 };
-  for (const kind of meshKinds) mesh[kind] = 0;
-  let instances = 0;
-  let billable = 0;
-  for (const { row: service } of namespaceScopes(scope).flatMap((one) => services.all(one))) {
-    instances += 1;
-    names.add(qualifiedId(service.Namespace, service.Service));
-    if (service.Connect.Native) mesh["connect-native"] = (mesh["connect-native"] ?? 0) + 1;
-    if (service.Kind !== "") mesh[service.Kind] = (mesh[service.Kind] ?? 0) + 1;
-    else if (service.Service !== consulService) billable += 1;
+  const kinds = new Map(["connect-native", ...meshKinds].map((kind) => [kind, 0]));
+  let [names, instances] = [0, 0];
+  for (const one of namespaceScopes(scope)) {
+    names += countsByName.read(one).size;
+    instances += services.scan(one).size;
+    for (const [kind, count] of countsByKind.read(one).entries())
+      kinds.set(kind, (kinds.get(kind) ?? 0) + count);
   }
+  const { "": billable = 0, ...mesh } = Object.fromEntries(kinds);
   return {
-    Services: names.size,
+    Services: names,
     ServiceInstances: instances,
     ConnectServiceInstances: mesh,
     BillableServiceInstances: billable,

@@ -94,15 +94,7 @@ export class ProxyShare implements XdsStreamLimiter, Disposable {
 
 /** Creates the limiter for a server. `servers` counts the servers that its clients see. */
 export function shareOf({ store, ...context }: RootContext, servers: () => number): ProxyShare {
-  let counted = { index: -1, epoch: 0, proxies: 0 };
-  const proxies = (): number => {
-    const index = store.maxIndex("services");
-    const { epoch } = store.changes;
-    if (index !== counted.index || epoch !== counted.epoch)
-      counted = { index, epoch, proxies: countProxies(store) };
-    return counted.proxies;
-  };
-  return new ProxyShare({ ...context, proxies, servers });
+  return new ProxyShare({ ...context, proxies: () => countProxies(store), servers });
 }
 
 function countProxies(scope: Scope): number {

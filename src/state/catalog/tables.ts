@@ -16,6 +16,7 @@ import { nodeChecksIndex } from "../store/shared-rows.ts";
 import { keySeparator, Table, type Change } from "../store/table.ts";
 import { topic, type WatchTopic, topicAt } from "../store/watch.ts";
 import { recordRowChange } from "../activity/record.ts";
+import { countInstance } from "./service-counts.ts";
 
 /** Error messages that clients match on. */
 export const missingNodeText = "Missing node registration";
@@ -141,10 +142,13 @@ function findRow<Row, Group extends string>(
   [node, id]: readonly [string, string],
 ): Row | undefined {
   const covered = scope.isRecording ? scope.coveredBy(table.ownerTopic(foldName(node))) : scope;
-  const exact = table.get(covered, rowKey(node, id));
-  if (exact !== undefined || hasLegacyRules(covered)) return exact;
-  const rows = table.scan(covered);
-  return rows.get(ownerKey(node, id)) ?? rows.withPrefix(ownerKey(node, id) + keySeparator).next().value?.[1];
+  if (hasLegacyRules(covered)) return table.get(covered, rowKey(node, id));
+  const exact = foldName(id) === id ? undefined : table.get(covered, rowKey(node, id));
+  if (exact !== undefined) return exact;
+  // All spellings are adjacent, and the folded one is first.
+  const folded = ownerKey(node, id);
+  const [key, row] = table.scan(covered).firstEntryFrom(folded) ?? [""];
+  return key === folded || key.startsWith(folded + keySeparator) ? row : undefined;
 }
 
 export function getNode(scope: Scope, name: string): Node | undefined {
@@ -271,6 +275,8 @@ function touchOwners(scope: Scope, index: number, check: HealthCheck): void {
 function onServiceChange(scope: Scope, change: Change<ServiceRow>): void {
   const { index, before, after } = change;
   const isOther = (one: ServiceRow): boolean => one !== after;
+  countInstance(scope, before?.row, -1);
+  countInstance(scope, after?.row, 1);
   trackTenant(scope, change, ({ node }) => node);
   if (changesServiceNames(scope, change)) scope.fire(catalogTopics.serviceNames);
   if (before !== undefined && before.row.Kind !== "") scope.fire(catalogTopics.kind(before.row.Kind));

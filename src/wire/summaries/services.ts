@@ -1,5 +1,6 @@
 /** Summarizes services for the web UI: instance counts and check statuses. */
 import { completeWork, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import type { CheckServiceNode, HealthCheck } from "../structs/catalog.ts";
 import type { GatewayService } from "../structs/operator-state.ts";
 import { portsMax, ServiceState, type UpstreamSummary } from "../structs/service-summary.ts";
@@ -130,43 +131,49 @@ export function* summarizeServices(
   instances: readonly CheckServiceNode[],
   links: readonly GatewayService[],
 ): SlicedWork<readonly ServiceState[]> {
-  const services = new Map<string, ServiceAccumulator>();
-  const of = (name: string, peer: string): ServiceAccumulator => {
-    const serviceKey = peer === "" ? name : name + separator + peer;
-    let known = services.get(serviceKey);
-    if (known === undefined) services.set(serviceKey, (known = new ServiceAccumulator()));
-    return known;
-  };
+  // Grouping first keeps one accumulator alive at a time, instead of thousands.
+  const services = new Map<string, CheckServiceNode[]>();
+  const of = (name: string, peer: string): CheckServiceNode[] =>
+    getOrCreate(services, peer === "" ? name : name + separator + peer, () => []);
   let count = 0;
   for (const instance of instances) {
     if ((count += 1) % stepInstances === 0) yield;
     if (instance.Node === null || instance.Service === null) continue;
     const { PeerName: peer } = instance.Node;
-    of(instance.Service.Service, peer).takeOwn(instance);
+    of(instance.Service.Service, peer).push(instance);
     const target = proxied(instance);
-    if (target !== undefined) of(target, peer).takeProxy(instance);
+    if (target !== undefined && target !== instance.Service.Service) of(target, peer).push(instance);
   }
-  for (const { Gateway, Service } of links) {
-    const gateway = services.get(Gateway.Name);
-    if (gateway === undefined) continue;
-    gateway.linkedCount += 1;
-    const service = services.get(Service.Name);
-    if (service !== undefined) service.hasGateway = true;
-  }
+  const liveLinks = links.filter(({ Gateway }) => services.has(Gateway.Name));
+  const linked = new Set(liveLinks.map(({ Service }) => Service.Name));
+  const linkCounts = new Map<string, number>();
+  for (const { Gateway } of liveLinks) linkCounts.set(Gateway.Name, (linkCounts.get(Gateway.Name) ?? 0) + 1);
   const states: ServiceState[] = [];
   for (const serviceKey of [...services.keys()].sort()) {
-    states.push((services.get(serviceKey) as ServiceAccumulator).summary(serviceKey));
-    yield;
+    const group = services.get(serviceKey) ?? [];
+    const peer = group[0]?.Node?.PeerName ?? "";
+    const gathered = yield* accumulate(
+      peer === "" ? serviceKey : serviceKey.slice(0, -peer.length - 1),
+      group,
+    );
+    gathered.linkedCount = linkCounts.get(serviceKey) ?? 0;
+    gathered.hasGateway = linked.has(serviceKey);
+    states.push(gathered.summary(serviceKey));
   }
   return states;
 }
 
 /** The summary of one service, from its instances and those of its proxies. */
 export function serviceState(name: string, instances: readonly CheckServiceNode[]): ServiceState {
+  return completeWork(accumulate(name, instances)).summary(name);
+}
+
+function* accumulate(name: string, instances: readonly CheckServiceNode[]): SlicedWork<ServiceAccumulator> {
   const gathered = new ServiceAccumulator();
-  for (const instance of instances) {
+  for (const [at, instance] of instances.entries()) {
+    if (at % stepInstances === 0) yield;
     if (instance.Service?.Service === name) gathered.takeOwn(instance);
     if (proxied(instance) === name) gathered.takeProxy(instance);
   }
-  return gathered.summary(name);
+  return gathered;
 }
