@@ -297,6 +297,15 @@ export class HttpConnection {
     const { gzip } = this.#options;
     const isPacked = response.headers["Content-Encoding"] !== undefined;
     if (!isPacked && gzip.shouldCompress(body, request.head.fields.get("accept-encoding"))) {
+      if (body.length > pieceBytes) {
+        const packed = { ...response, headers: { ...response.headers, "Content-Encoding": "gzip" } };
+        return gzip
+          .compressLarge(body)
+          .then(
+            (bytes) =>
+              !this.#socket.destroyed && (this.#send(request, { ...packed, body: bytes }, keeps) ?? true),
+          );
+      }
       body = gzip.compress(body);
       lines += "Content-Encoding: gzip\r\n";
     }

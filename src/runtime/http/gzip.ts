@@ -1,8 +1,9 @@
 /** Response compression. A body shared by many responses is compressed once. */
 import { pipeline, Readable } from "node:stream";
+import { promisify } from "node:util";
 import type { Compressor } from "../../http/rendering.ts";
 import type { Retention } from "../../lib/retention/retention.ts";
-import { constants, createGzip, deflateRawSync, gzipSync } from "node:zlib";
+import { constants, createGzip, deflateRawSync, gzip as gzipAsync, gzipSync } from "node:zlib";
 
 /** Minimum size worth compressing, as in Consul. */
 const gzipBytesMin = 1400;
@@ -32,6 +33,12 @@ export class Gzip implements Compressor {
   compress(body: string | Uint8Array): Uint8Array {
     if (typeof body === "string") return gzipSync(body, { level });
     return this.#retention.derive(body, "gzip", () => new Uint8Array(gzipSync(body, { level })));
+  }
+
+  /** Like `compress`, off the event loop. */
+  compressLarge(body: string | Uint8Array): Promise<Uint8Array> {
+    const compress = (): Promise<Uint8Array> => promisify(gzipAsync)(body, { level, chunkSize: 256 * 1024 });
+    return typeof body === "string" ? compress() : this.#retention.derive(body, "large gzip", compress);
   }
 }
 
