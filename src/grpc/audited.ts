@@ -1,6 +1,6 @@
 /** Audit logging middleware for the gRPC server. */
 import { AuditError, type AuditLog } from "../ports/audit.ts";
-import type { GrpcCall } from "../rpc/grpc-call.ts";
+import type { GrpcCall } from "../rpc/grpc/grpc-call.ts";
 import { grpcStatus, grpcStatusName } from "../wire/grpc/framing.ts";
 
 type Serve = (call: GrpcCall) => Promise<void>;

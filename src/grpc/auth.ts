@@ -2,7 +2,7 @@
 import type { Access } from "../acl/access.ts";
 import { anonymousId } from "../acl/authorizer.ts";
 import { messageOf } from "../lib/errors.ts";
-import type { GrpcCall } from "../rpc/grpc-call.ts";
+import type { GrpcCall } from "../rpc/grpc/grpc-call.ts";
 import { GrpcError } from "../wire/grpc/grpc-error.ts";
 
 /** `access` resolves tokens; absent if ACLs are disabled. */

@@ -2,7 +2,7 @@
 import { DecodeError, messageOf } from "../lib/errors.ts";
 import type { Log } from "../lib/log.ts";
 import type { MetricLabel, Metrics } from "../lib/metrics.ts";
-import type { GrpcCall } from "../rpc/grpc-call.ts";
+import type { GrpcCall } from "../rpc/grpc/grpc-call.ts";
 import { GrpcCompressedError, grpcStatus, GrpcTooLongError } from "../wire/grpc/framing.ts";
 import { GrpcError } from "../wire/grpc/grpc-error.ts";
 import { mayRetry } from "../wire/rpc/error-text.ts";

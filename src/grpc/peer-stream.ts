@@ -1,5 +1,5 @@
 /** Cluster peering service: secret exchange and the replication stream. Source: Consul 1.16, pbpeerstream. */
-import type { GrpcStream } from "../rpc/grpc-stream.ts";
+import type { GrpcStream } from "../rpc/grpc/grpc-stream.ts";
 import { ExchangeSecretRequest, ExchangeSecretResponse } from "../wire/peering/requests.ts";
 import { peerStreamService as name } from "../wire/peering/stream.ts";
 import { structMessage } from "../wire/protobuf/struct-message.ts";

@@ -1,5 +1,5 @@
 /** gRPC service definitions and method helpers. */
-import type { GrpcCall } from "../rpc/grpc-call.ts";
+import type { GrpcCall } from "../rpc/grpc/grpc-call.ts";
 import { encodeGrpcMessage } from "../wire/grpc/framing.ts";
 import { GrpcError } from "../wire/grpc/grpc-error.ts";
 import type { ProtoMessageType } from "../wire/protobuf/message.ts";

@@ -1,5 +1,5 @@
 /** Helpers for server-streaming watch methods. */
-import type { GrpcCall } from "../rpc/grpc-call.ts";
+import type { GrpcCall } from "../rpc/grpc/grpc-call.ts";
 import { reply } from "./service.ts";
 
 /** Sends messages, skipping one that equals the previous message. */

@@ -1,5 +1,5 @@
 import type { Net } from "../lib/net.ts";
-import type { GrpcCaller } from "../rpc/grpc-caller.ts";
+import type { GrpcCaller } from "../rpc/grpc/grpc-caller.ts";
 import { rpcType } from "../wire/rpc/rpc-type.ts";
 
 /** A gRPC client that loads HTTP/2 on first use, since most agents never make a gRPC call. */

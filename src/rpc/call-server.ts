@@ -1,8 +1,8 @@
 /** Calls one server over net/rpc or gRPC, depending on the method. */
 import { mayRetry } from "../wire/rpc/error-text.ts";
 import { PermissionDeniedError, RpcError } from "../wire/rpc/method.ts";
-import type { GrpcCaller } from "./grpc-caller.ts";
-import { callGrpcMethod, isGrpcMethod } from "./grpc-method.ts";
+import type { GrpcCaller } from "./grpc/grpc-caller.ts";
+import { callGrpcMethod, isGrpcMethod } from "./grpc/grpc-method.ts";
 import type { PoolCall, RpcPool } from "./rpc-pool.ts";
 import type { RpcServer } from "./service.ts";
 

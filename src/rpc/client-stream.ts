@@ -11,6 +11,7 @@ import {
 } from "../wire/rpc/error-text.ts";
 import { PairReader, readResponseHeader, writeRequest } from "../wire/rpc/framing.ts";
 import type { RpcMethod } from "../wire/rpc/method.ts";
+import type { ReplyDecoder } from "./reply-decoder.ts";
 import { frameHeadroom } from "./request-stream.ts";
 import type { YamuxStreamHandler } from "./yamux-connection.ts";
 
@@ -31,6 +32,7 @@ export interface ClientStreamDeps {
   /** Shared scratch buffer; never held across ticks. */
   readonly writer: MsgpackWriter;
   readonly responseBytesMax: number;
+  readonly replies?: ReplyDecoder;
 }
 
 /** Transport for RPCs: a `YamuxStream` or a dedicated connection. */
@@ -156,7 +158,11 @@ export class ClientStream implements YamuxStreamHandler {
       this.#finish(false)?.reject(relayedError(header.Error));
       return;
     }
-    const reply = method.reply.decode(reader);
+    const { replies } = this.#deps;
+    const reply =
+      replies === undefined
+        ? method.reply.decode(reader)
+        : replies.decode(method.reply, pair.subarray(reader.position));
     if (header.Ticket !== 0) onTicket?.(header.Ticket);
     this.#finish(this.#reader.heldBytes === 0)?.resolve(reply);
   }

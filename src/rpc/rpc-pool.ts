@@ -14,6 +14,7 @@ import { statusPing } from "../wire/rpc/status-methods.ts";
 import { defaultYamuxOptions, type YamuxOptions } from "../wire/yamux/options.ts";
 import type { ClientStream } from "./client-stream.ts";
 import { PoolConnection } from "./pool-connection.ts";
+import { ReplyDecoder } from "./reply-decoder.ts";
 import { rpcType } from "../wire/rpc/rpc-type.ts";
 import type { RpcServer } from "./service.ts";
 
@@ -93,12 +94,14 @@ export class RpcPool {
   /** host:port of servers declared dead. */
   readonly #lost = new Set<string>();
   readonly #writer = new MsgpackWriter();
+  readonly #replies: ReplyDecoder;
   #seq = 0;
   #isClosed = false;
 
   constructor(deps: RpcPoolDeps, options: RpcPoolOptions) {
     this.#deps = deps;
     this.#options = options;
+    this.#replies = new ReplyDecoder(deps.clock);
   }
 
   get connectionCount(): number {
@@ -228,6 +231,7 @@ export class RpcPool {
       idleTimeoutMs,
       responseBytesMax,
       writer: this.#writer,
+      replies: this.#replies,
       closed: (self) => this.#forget(server, self),
     });
   }

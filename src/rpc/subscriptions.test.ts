@@ -15,8 +15,8 @@ import {
 } from "../wire/structs/catalog.ts";
 import { NodeService } from "../wire/definitions/service.ts";
 import { decodeSubscribeRequest, subscribePath } from "../wire/subscribe/messages.ts";
-import type { GrpcCall } from "./grpc-call.ts";
-import { serveGrpcCall } from "./grpc-service.ts";
+import type { GrpcCall } from "./grpc/grpc-call.ts";
+import { serveGrpcCall } from "./grpc/grpc-service.ts";
 import { refuseOthers, testService } from "./testing/kit.ts";
 import { ManualClock, settled } from "../lib/testing/manual-clock.ts";
 

@@ -18,7 +18,7 @@ import {
   type SubscribeEvent,
   type SubscribeRequest,
 } from "../wire/subscribe/messages.ts";
-import type { GrpcCall } from "./grpc-call.ts";
+import type { GrpcCall } from "./grpc/grpc-call.ts";
 
 /** Maximum changes per event; larger snapshots are split. */
 const batchMax = 256;

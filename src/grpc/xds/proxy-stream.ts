@@ -10,7 +10,7 @@ import type { Receiver } from "../../mesh/envoy/receiver.ts";
 import { resourcesOf } from "../../mesh/envoy/resources-of.ts";
 import { resourceTypes, type ResourceKind } from "../../mesh/envoy/resources.ts";
 import type { ProxyState } from "../../mesh/proxy-state.ts";
-import type { GrpcCall } from "../../rpc/grpc-call.ts";
+import type { GrpcCall } from "../../rpc/grpc/grpc-call.ts";
 import { reply } from "../service.ts";
 import { GrpcError } from "../../wire/grpc/grpc-error.ts";
 import { readDelta, readSotw, writeDelta, writeSotw } from "./messages.ts";

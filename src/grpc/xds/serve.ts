@@ -6,7 +6,7 @@ import type { Metrics } from "../../lib/metrics.ts";
 import { FullServerError } from "../../mesh/xds-stream-limiter.ts";
 import type { ProxyQuery, ProxyStates } from "../../mesh/proxy-state.ts";
 import { UnknownProxyError } from "../../mesh/unknown-proxy.ts";
-import type { GrpcCall } from "../../rpc/grpc-call.ts";
+import type { GrpcCall } from "../../rpc/grpc/grpc-call.ts";
 import { tokenOf } from "../auth.ts";
 import { messageBytesMax } from "../service.ts";
 import { GrpcError } from "../../wire/grpc/grpc-error.ts";

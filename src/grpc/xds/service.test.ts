@@ -5,7 +5,7 @@ import { noMetrics } from "../../lib/metrics.ts";
 import { serviceUpstream, sidecarState } from "../../mesh/envoy/testing/states.ts";
 import type { ProxyQuery, ProxyState } from "../../mesh/proxy-state.ts";
 import { UnknownProxyError } from "../../mesh/unknown-proxy.ts";
-import type { GrpcCall } from "../../rpc/grpc-call.ts";
+import type { GrpcCall } from "../../rpc/grpc/grpc-call.ts";
 import { readEnvoySchema } from "../../runtime/envoy/schema.ts";
 import { EnvoyCodec } from "../../wire/envoy/codec.ts";
 import { decodeGrpcMessage } from "../../wire/grpc/framing.ts";

@@ -1,6 +1,6 @@
 import type { MemberPool } from "../../ports/members.ts";
 import { hostPort, type NetAddress } from "../../lib/net.ts";
-import type { GrpcCaller } from "../../rpc/grpc-caller.ts";
+import type { GrpcCaller } from "../../rpc/grpc/grpc-caller.ts";
 import type { RpcPool } from "../../rpc/rpc-pool.ts";
 import { parseServer } from "../../wire/gossip/agent-tags.ts";
 

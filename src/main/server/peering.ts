@@ -1,5 +1,5 @@
 /** Builds a server's cluster peering components. */
-import type { GrpcStreamDialer } from "../../rpc/grpc-stream.ts";
+import type { GrpcStreamDialer } from "../../rpc/grpc/grpc-stream.ts";
 import { GrpcPeerDialer } from "../../server/peering/dialer.ts";
 import { gatewaysToDial } from "../../server/peering/dial-addresses.ts";
 import type { PeeringDeps } from "../../server/peering/deps.ts";

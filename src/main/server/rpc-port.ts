@@ -5,7 +5,7 @@ import { connectCaService } from "../../grpc/connect-ca.ts";
 import { createGrpcDispatcher, internalLabels } from "../../grpc/dispatcher.ts";
 import type { GossipNode } from "../../gossip/node/gossip-node.ts";
 import { NetTransport, raftLeadingByte } from "../../raft/node/transport/net-transport.ts";
-import { serveGrpcCall } from "../../rpc/grpc-service.ts";
+import { serveGrpcCall } from "../../rpc/grpc/grpc-service.ts";
 import { defaultRpcListenerOptions, RpcListener } from "../../rpc/rpc-server.ts";
 import { rpcType } from "../../wire/rpc/rpc-type.ts";
 import { openGrpcAcceptor } from "../../runtime/net/grpc-acceptor.ts";

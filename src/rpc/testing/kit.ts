@@ -8,7 +8,7 @@ import { RpcError, type RpcMethod } from "../../wire/rpc/method.ts";
 import type { Retention } from "../../lib/retention/retention.ts";
 import type { Dependency } from "../../wire/rpc/dependency.ts";
 import { grpcStatus } from "../../wire/grpc/framing.ts";
-import type { GrpcCall } from "../grpc-call.ts";
+import type { GrpcCall } from "../grpc/grpc-call.ts";
 import { defaultRpcListenerOptions, RpcListener, type RpcListenerOptions } from "../rpc-server.ts";
 import { RpcPool, serverPoolOptions, type RpcPoolOptions } from "../rpc-pool.ts";
 import type { RpcServer, RpcService, SnapshotService } from "../service.ts";

@@ -4,7 +4,7 @@ import { connect as connectHttp2, type ClientHttp2Session, type ClientHttp2Strea
 import { connect as connectTcp, createServer, type AddressInfo, type Socket } from "node:net";
 import { silentLog } from "../../lib/log.ts";
 import type { NetListener } from "../../lib/net.ts";
-import type { GrpcCall } from "../../rpc/grpc-call.ts";
+import type { GrpcCall } from "../../rpc/grpc/grpc-call.ts";
 import { encodeGrpcMessage, GrpcFrames } from "../../wire/grpc/framing.ts";
 import { ClientCounts } from "./client-counts.ts";
 import { listenGrpc } from "./grpc-listener.ts";

@@ -3,7 +3,7 @@ import type { Duplex } from "node:stream";
 import type { Log } from "../../lib/log.ts";
 import type { Connection } from "../../lib/net.ts";
 import { once } from "../../lib/once.ts";
-import type { GrpcCall } from "../../rpc/grpc-call.ts";
+import type { GrpcCall } from "../../rpc/grpc/grpc-call.ts";
 import { toDuplex } from "./connection-duplex.ts";
 import { withValidAuthority } from "./grpc-authority.ts";
 import type { GrpcServerOptions } from "./grpc-server.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { readdirSync, readlinkSync } from "node:fs";
 import { silentLog } from "../../lib/log.ts";
-import type { GrpcCall } from "../../rpc/grpc-call.ts";
+import type { GrpcCall } from "../../rpc/grpc/grpc-call.ts";
 import { decodeGrpcMessage, encodeGrpcMessage, grpcStatus } from "../../wire/grpc/framing.ts";
 import { GrpcError } from "../../wire/grpc/grpc-error.ts";
 import { RpcConnectionError, RpcTimeoutError } from "../../wire/rpc/error-text.ts";

@@ -7,7 +7,7 @@
 import type { ClientHttp2Session } from "node:http2";
 import { messageOf } from "../../lib/errors.ts";
 import { hostPort, type Connection, type Net } from "../../lib/net.ts";
-import type { GrpcCaller, GrpcReply, GrpcRequest } from "../../rpc/grpc-caller.ts";
+import type { GrpcCaller, GrpcReply, GrpcRequest } from "../../rpc/grpc/grpc-caller.ts";
 import type { RpcServer } from "../../rpc/service.ts";
 import { decodeGrpcMessage, grpcStatus } from "../../wire/grpc/framing.ts";
 import { relayedGrpcError } from "../../wire/grpc/grpc-error.ts";

@@ -1,7 +1,7 @@
 /** Streaming gRPC client for peer clusters. Each call has its own connection. */
 import type { ClientHttp2Stream } from "node:http2";
 import type { Net } from "../../lib/net.ts";
-import type { GrpcStreamDialer, GrpcClientStream } from "../../rpc/grpc-stream.ts";
+import type { GrpcStreamDialer, GrpcClientStream } from "../../rpc/grpc/grpc-stream.ts";
 import { encodeGrpcMessage, grpcStatus } from "../../wire/grpc/framing.ts";
 import { GrpcError } from "../../wire/grpc/grpc-error.ts";
 import { RpcConnectionError } from "../../wire/rpc/error-text.ts";

@@ -2,7 +2,7 @@
 import { constants, createServer, type ServerHttp2Stream } from "node:http2";
 import type { Duplex } from "node:stream";
 import type { Log } from "../../lib/log.ts";
-import type { GrpcCall } from "../../rpc/grpc-call.ts";
+import type { GrpcCall } from "../../rpc/grpc/grpc-call.ts";
 import { keepAlive, type GrpcKeepalive } from "./grpc-keepalive.ts";
 import { toGrpcCall } from "./grpc-stream.ts";
 import { widenWindow, windowBytes } from "./grpc-window.ts";

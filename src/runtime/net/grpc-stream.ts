@@ -2,7 +2,7 @@
 import { constants, type IncomingHttpHeaders, type ServerHttp2Stream } from "node:http2";
 import { toBase64 } from "../../lib/bytes/base64.ts";
 import { BodyTooLargeError } from "../../lib/errors.ts";
-import type { GrpcCall } from "../../rpc/grpc-call.ts";
+import type { GrpcCall } from "../../rpc/grpc/grpc-call.ts";
 import { grpcStatus } from "../../wire/grpc/framing.ts";
 import type { Metadata } from "../../wire/grpc/query-metadata.ts";
 import { parseGrpcTimeout } from "../../wire/grpc/timeout.ts";

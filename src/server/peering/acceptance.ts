@@ -2,7 +2,7 @@
 import { peeringWrite } from "../../fsm/peering-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import { pause } from "../../lib/async/pause.ts";
-import type { GrpcStream } from "../../rpc/grpc-stream.ts";
+import type { GrpcStream } from "../../rpc/grpc/grpc-stream.ts";
 import { GrpcError } from "../../wire/grpc/grpc-error.ts";
 import { ReplicationMessage } from "../../wire/peering/stream.ts";
 import { PeeringWriteRequest, SecretsWriteRequest, type Peering } from "../../wire/peering/structs.ts";

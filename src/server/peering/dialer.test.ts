@@ -3,7 +3,7 @@ import { ManualClock, settled } from "../../lib/testing/manual-clock.ts";
 import { hostPort } from "../../lib/net.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
-import type { GrpcStreamDialer, GrpcClientStream } from "../../rpc/grpc-stream.ts";
+import type { GrpcStreamDialer, GrpcClientStream } from "../../rpc/grpc/grpc-stream.ts";
 import { GrpcError } from "../../wire/grpc/grpc-error.ts";
 import { ExchangeSecretRequest, ExchangeSecretResponse } from "../../wire/peering/requests.ts";
 import { Peering } from "../../wire/peering/structs.ts";

@@ -4,7 +4,7 @@ import type { Clock } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { parseHostPort } from "../../lib/net.ts";
 import { pause } from "../../lib/async/pause.ts";
-import type { GrpcStreamDialer, GrpcTarget } from "../../rpc/grpc-stream.ts";
+import type { GrpcStreamDialer, GrpcTarget } from "../../rpc/grpc/grpc-stream.ts";
 import { grpcStatus } from "../../wire/grpc/framing.ts";
 import { GrpcError } from "../../wire/grpc/grpc-error.ts";
 import { ExchangeSecretRequest, ExchangeSecretResponse } from "../../wire/peering/requests.ts";

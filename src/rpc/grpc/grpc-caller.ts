@@ -1,6 +1,6 @@
-import type { NetAddress } from "../lib/net.ts";
-import type { FindMetadata, Metadata } from "../wire/grpc/query-metadata.ts";
-import type { RpcServer } from "./service.ts";
+import type { NetAddress } from "../../lib/net.ts";
+import type { FindMetadata, Metadata } from "../../wire/grpc/query-metadata.ts";
+import type { RpcServer } from "../service.ts";
 
 /** Unary gRPC client for servers. `src/runtime/net/grpc-caller.ts` implements it over HTTP/2. */
 export interface GrpcRequest {

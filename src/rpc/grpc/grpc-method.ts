@@ -1,13 +1,13 @@
 /** Maps RPC methods to unary gRPC calls on the server RPC port. */
-import { decodeGrpcMessage, encodeGrpcMessage, grpcStatus } from "../wire/grpc/framing.ts";
-import { metaOf, optionsOf, withMeta, withOptions } from "../wire/grpc/query-metadata.ts";
-import { structMessage } from "../wire/protobuf/struct-message.ts";
-import type { Rpc, RpcMethod } from "../wire/rpc/method.ts";
-import type { Codec } from "../wire/schema/codec.ts";
+import { decodeGrpcMessage, encodeGrpcMessage, grpcStatus } from "../../wire/grpc/framing.ts";
+import { metaOf, optionsOf, withMeta, withOptions } from "../../wire/grpc/query-metadata.ts";
+import { structMessage } from "../../wire/protobuf/struct-message.ts";
+import type { Rpc, RpcMethod } from "../../wire/rpc/method.ts";
+import type { Codec } from "../../wire/schema/codec.ts";
 import type { GrpcCall } from "./grpc-call.ts";
 import type { GrpcCaller } from "./grpc-caller.ts";
-import type { PoolCall } from "./rpc-pool.ts";
-import type { RpcServer } from "./service.ts";
+import type { PoolCall } from "../rpc-pool.ts";
+import type { RpcServer } from "../service.ts";
 
 /** A method with a gRPC path. */
 export type GrpcMethod<Q, R> = RpcMethod<Q, R> & { readonly grpc: string };

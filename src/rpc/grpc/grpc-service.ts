@@ -1,21 +1,21 @@
 /** Routes gRPC calls on the server RPC port and maps errors to statuses. */
-import type { Clock } from "../lib/clock.ts";
-import { millisecondNs } from "../lib/duration.ts";
-import { DecodeError, messageOf } from "../lib/errors.ts";
-import type { Log } from "../lib/log.ts";
-import { pause } from "../lib/async/pause.ts";
-import { decodeGrpcMessage, grpcStatus } from "../wire/grpc/framing.ts";
-import { GrpcError } from "../wire/grpc/grpc-error.ts";
-import { withOptions } from "../wire/grpc/query-metadata.ts";
-import { mayRetry, tryOtherServerText, tryLaterText } from "../wire/rpc/error-text.ts";
-import { PermissionDeniedError, type Rpc } from "../wire/rpc/method.ts";
-import { struct } from "../wire/schema/struct.ts";
-import { queryOptions } from "../wire/structs/common.ts";
-import { subscribePath } from "../wire/subscribe/messages.ts";
+import type { Clock } from "../../lib/clock.ts";
+import { millisecondNs } from "../../lib/duration.ts";
+import { DecodeError, messageOf } from "../../lib/errors.ts";
+import type { Log } from "../../lib/log.ts";
+import { pause } from "../../lib/async/pause.ts";
+import { decodeGrpcMessage, grpcStatus } from "../../wire/grpc/framing.ts";
+import { GrpcError } from "../../wire/grpc/grpc-error.ts";
+import { withOptions } from "../../wire/grpc/query-metadata.ts";
+import { mayRetry, tryOtherServerText, tryLaterText } from "../../wire/rpc/error-text.ts";
+import { PermissionDeniedError, type Rpc } from "../../wire/rpc/method.ts";
+import { struct } from "../../wire/schema/struct.ts";
+import { queryOptions } from "../../wire/structs/common.ts";
+import { subscribePath } from "../../wire/subscribe/messages.ts";
 import type { GrpcCall } from "./grpc-call.ts";
 import { handleGrpcMethod } from "./grpc-method.ts";
-import type { RpcService } from "./service.ts";
-import { serveSubscription } from "./subscriptions.ts";
+import type { RpcService } from "../service.ts";
+import { serveSubscription } from "../subscriptions.ts";
 
 const requestBytesMax = 64 * 1024;
 

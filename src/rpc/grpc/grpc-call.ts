@@ -1,4 +1,4 @@
-import type { Metadata } from "../wire/grpc/query-metadata.ts";
+import type { Metadata } from "../../wire/grpc/query-metadata.ts";
 
 /** An incoming gRPC call. `src/runtime/net/grpc-acceptor.ts` implements it over HTTP/2. */
 export interface GrpcCall {

@@ -1,5 +1,5 @@
 /** Long-lived bidirectional gRPC streams. `src/runtime/net/grpc-client.ts` implements the client side. */
-import type { NetAddress } from "../lib/net.ts";
+import type { NetAddress } from "../../lib/net.ts";
 
 /** Either end of a stream. */
 export interface GrpcStream {

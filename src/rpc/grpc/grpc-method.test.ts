@@ -1,21 +1,27 @@
 import { expect, test } from "bun:test";
-import { secondNs } from "../lib/duration.ts";
-import { silentLog } from "../lib/log.ts";
-import { ManualClock, settled } from "../lib/testing/manual-clock.ts";
-import { rejection } from "../lib/testing/rejection.ts";
-import { decodeGrpcMessage, encodeGrpcMessage, grpcStatus } from "../wire/grpc/framing.ts";
-import { GrpcError, relayedGrpcError } from "../wire/grpc/grpc-error.ts";
-import type { Metadata } from "../wire/grpc/query-metadata.ts";
-import { PeeringReadRequest, PeeringReadResponse } from "../wire/peering/requests.ts";
-import { Peering } from "../wire/peering/structs.ts";
-import { PermissionDeniedError } from "../wire/rpc/method.ts";
-import { operatorTransferLeader } from "../wire/rpc/operator-methods.ts";
-import { peeringRead } from "../wire/rpc/peering-methods.ts";
-import { TransferLeaderRequest } from "../wire/structs/operator-state.ts";
-import { callServer } from "./call-server.ts";
+import { secondNs } from "../../lib/duration.ts";
+import { silentLog } from "../../lib/log.ts";
+import { ManualClock, settled } from "../../lib/testing/manual-clock.ts";
+import { rejection } from "../../lib/testing/rejection.ts";
+import { decodeGrpcMessage, encodeGrpcMessage, grpcStatus } from "../../wire/grpc/framing.ts";
+import { GrpcError, relayedGrpcError } from "../../wire/grpc/grpc-error.ts";
+import type { Metadata } from "../../wire/grpc/query-metadata.ts";
+import { PeeringReadRequest, PeeringReadResponse } from "../../wire/peering/requests.ts";
+import { Peering } from "../../wire/peering/structs.ts";
+import { PermissionDeniedError } from "../../wire/rpc/method.ts";
+import { operatorTransferLeader } from "../../wire/rpc/operator-methods.ts";
+import { peeringRead } from "../../wire/rpc/peering-methods.ts";
+import { TransferLeaderRequest } from "../../wire/structs/operator-state.ts";
+import { callServer } from "../call-server.ts";
 import type { GrpcCaller, GrpcReply } from "./grpc-caller.ts";
 import { serveGrpcCall } from "./grpc-service.ts";
-import { testMethod, startTestRpcServer, refuseOthers, testService, type TestMethod } from "./testing/kit.ts";
+import {
+  testMethod,
+  startTestRpcServer,
+  refuseOthers,
+  testService,
+  type TestMethod,
+} from "../testing/kit.ts";
 
 /** Connects a caller to a service in memory, through the wire encoding. */
 function bridge(

@@ -1,0 +1,33 @@
+/**
+ * Decodes a run of equal replies once. One change answers all watchers of a service with the same bytes, and callers
+ * that get the same object also share its rendering.
+ */
+import { sameBytes } from "../lib/bytes/same-bytes.ts";
+import type { Clock } from "../lib/clock.ts";
+import { MsgpackReader } from "../wire/msgpack/reader.ts";
+import type { Codec } from "../wire/schema/codec.ts";
+
+/** Smaller replies are cheap to decode, and would interrupt a run. */
+const sharedBytesMin = 2_048;
+/** The last reply is released after at most this long. */
+const heldMs = 1_000;
+
+export class ReplyDecoder {
+  readonly #clock: Clock;
+  #last: { readonly codec: unknown; readonly bytes: Uint8Array; readonly reply: unknown } | undefined;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** `bytes` must not change afterwards. */
+  decode<R>(codec: Pick<Codec<R>, "decode">, bytes: Uint8Array): R {
+    const last = this.#last;
+    if (last?.codec === codec && sameBytes(last.bytes, bytes)) return last.reply as R;
+    const reply = codec.decode(new MsgpackReader(bytes));
+    if (bytes.length < sharedBytesMin) return reply;
+    if (last === undefined) this.#clock.after(heldMs, () => (this.#last = undefined));
+    this.#last = { codec, bytes, reply };
+    return reply;
+  }
+}
