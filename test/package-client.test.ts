@@ -213,6 +213,20 @@ describe("the recipes of docs/build/client.md", () => {
     slowMs,
   );
 
+  test.each([
+    ["Work queue", ["resizing a.png"]],
+    ["Counter and barrier", ["worker 1", "worker 2"]],
+    ["Transaction", ["booked"]],
+  ])(
+    "%s",
+    async (title, lines) => {
+      const programs = lines.map(() => start(recipe(title)));
+      expect((await Promise.all(programs.map(({ line }) => line()))).sort()).toEqual([...lines]);
+      for (const { ended } of programs) expect(await ended).toBe(0);
+    },
+    slowMs,
+  );
+
   test(
     "rate-limited worker",
     async () => {

@@ -3,6 +3,11 @@ import type { RegistryEntry } from "./registry-entry.ts";
 
 export const kvCommands: readonly RegistryEntry[] = [
   {
+    name: "kv add",
+    synopsis: "Adds to a counter",
+    load: async () => (await import("./commands/kv/add.ts")).kvAddCommand,
+  },
+  {
     name: "kv delete",
     synopsis: "Deletes a key or a tree of keys",
     load: async () => (await import("./commands/kv/delete.ts")).kvDeleteCommand,
@@ -28,6 +33,11 @@ export const kvCommands: readonly RegistryEntry[] = [
     load: async () => (await import("./commands/kv/import.ts")).kvImportCommand,
   },
   {
+    name: "kv locks",
+    synopsis: "Lists the holders and waiters of locks",
+    load: async () => (await import("./commands/kv/locks.ts")).kvLocksCommand,
+  },
+  {
     name: "kv purge",
     synopsis: "Removes the history of a key",
     load: async () => (await import("./commands/kv/purge.ts")).kvPurgeCommand,
@@ -36,6 +46,11 @@ export const kvCommands: readonly RegistryEntry[] = [
     name: "kv put",
     synopsis: "Writes a key",
     load: async () => (await import("./commands/kv/put.ts")).kvPutCommand,
+  },
+  {
+    name: "kv renew",
+    synopsis: "Extends the TTL of a key",
+    load: async () => (await import("./commands/kv/renew.ts")).kvRenewCommand,
   },
   {
     name: "kv revert",

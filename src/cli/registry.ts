@@ -7,6 +7,7 @@
 import { aclCommands } from "./acl-registry.ts";
 import { kvCommands } from "./kv-registry.ts";
 import type { RegistryEntry } from "./registry-entry.ts";
+import { coordinationCommands } from "./coordination-registry.ts";
 
 const groupSynopses: Readonly<Record<string, string>> = {
   acl: "Manages ACL tokens, policies and roles",
@@ -32,6 +33,7 @@ const groupSynopses: Readonly<Record<string, string>> = {
   "operator upgrade": "Prepares an upgrade",
   "operator usage": "Reports usage of the cluster",
   peering: "Manages cluster peering",
+  queue: "Appends and processes the items of work queues",
   services: "Registers and removes services of the agent",
   snapshot: "Saves, restores and inspects the servers' state",
   tls: "Creates TLS certificates and a certificate authority",
@@ -210,11 +212,7 @@ const commands: readonly RegistryEntry[] = [
     synopsis: "Leaves the cluster gracefully and stops the agent",
     load: async () => (await import("./commands/leave.ts")).leaveCommand,
   },
-  {
-    name: "lock",
-    synopsis: "Runs a command while holding a lock",
-    load: async () => (await import("./commands/lock.ts")).lockCommand,
-  },
+  ...coordinationCommands,
   {
     name: "maint",
     synopsis: "Puts a node or service into maintenance mode",

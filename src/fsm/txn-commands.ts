@@ -5,6 +5,7 @@ import { TxnRequest, type TxnResponse } from "../wire/structs/txn.ts";
 import { commandType, type Command } from "./command.ts";
 import { coordinationLogUse } from "../state/coordination/log-use.ts";
 import { withActivity } from "../state/activity/record.ts";
+import { handOverLocks } from "../state/coordination/handover.ts";
 
 /** The response's errors identify the rejected operations. */
 function txnCommandOf(type: number, apply: typeof txnApply): Command<TxnRequest, TxnResponse> {
@@ -19,6 +20,8 @@ function txnCommandOf(type: number, apply: typeof txnApply): Command<TxnRequest,
       const { Results, Errors, Succeeded } = runBranch(store, request, (branch) =>
         withActivity(store, Stamp, () => apply(store, index, branch)),
       );
+      // A waiter recreates a deleted key, and the check of the quota must see that.
+      handOverLocks(store, index);
       endStamp(store);
       return { Results, Errors, Succeeded, Index: Errors === null ? index : 0 };
     },

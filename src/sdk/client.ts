@@ -4,8 +4,18 @@ import "./disposal.ts";
 export { Consul } from "./consul.ts";
 export { ConsulError, type ConsulErrorCode, type ConsulErrorKind } from "./errors.ts";
 export type { AnswerOf, Method, ParametersOf, PathOf, ResponseOf } from "./calls.ts";
-export type { HeldLock, HeldPlace, HoldOptions, LeadOptions, LockOptions, SemaphoreSlot } from "./held.ts";
+export type {
+  HeldLock,
+  HeldPlace,
+  HoldOptions,
+  KeyLockOptions,
+  LeadOptions,
+  LockOptions,
+  SemaphoreOptions,
+  SemaphoreSlot,
+} from "./held.ts";
 export type { Kv } from "./kv.ts";
+export type * from "./coordination/types.ts";
 export type * from "./kv-types.ts";
 export type * from "./service-types.ts";
 export type {

@@ -6,11 +6,11 @@
 import type { Call, Method, ParametersOf, PathOf, ResponseOf, Watch } from "./calls.ts";
 import { discover } from "./discover.ts";
 import { Exchange } from "./exchange.ts";
-import type { HeldLock, LeadOptions, LockOptions, SemaphoreSlot } from "./held.ts";
+import type { HeldLock, KeyLockOptions, LeadOptions, SemaphoreOptions, SemaphoreSlot } from "./held.ts";
 import { instancesCall, toInstances } from "./instances.ts";
-import { textCodec } from "./kv-codecs.ts";
+import { jsonCodec, textCodec } from "./kv-codecs.ts";
 import { Kv } from "./kv.ts";
-import { acquireLock, acquireSlot, lead, runLocked } from "./locks/locks.ts";
+import { acquireLock, acquireSlot, lead, passBarrier, runLocked } from "./locks/locks.ts";
 import type {
   CallOptions,
   ConnectionEvents,
@@ -33,6 +33,19 @@ import type {
   Service,
 } from "./service-types.ts";
 import { streamRows } from "./stream.ts";
+import { openCounter } from "./coordination/counter.ts";
+import { openQueue } from "./coordination/queue.ts";
+import { runTxn } from "./coordination/txn.ts";
+import type {
+  BarrierOptions,
+  Counter,
+  Queue,
+  TxnBranches,
+  TxnOperation,
+  TxnOutcome,
+} from "./coordination/types.ts";
+import { toKey } from "./keys.ts";
+import type { Parser } from "./kv-types.ts";
 
 /** Client for a cluster's HTTP API. Sends nothing until the first call. */
 export class Consul {
@@ -134,8 +147,8 @@ export class Consul {
     return streamRows(this.#exchange, topics, options);
   }
 
-  /** Acquires the distributed lock on `key`, waiting until it is free. It is held until released or lost. */
-  lock(key: string, options: LockOptions = {}): Promise<HeldLock> {
+  /** Acquires the distributed lock on `key`, on Proconsul in order of arrival. It is held until released or lost. */
+  lock(key: string, options: KeyLockOptions = {}): Promise<HeldLock> {
     return acquireLock(this.#exchange, key, options);
   }
 
@@ -146,13 +159,13 @@ export class Consul {
   async withLock<T>(
     key: string,
     work: (lock: HeldLock) => T | Promise<T>,
-    options: LockOptions = {},
+    options: KeyLockOptions = {},
   ): Promise<T> {
     return runLocked(await this.lock(key, options), work);
   }
 
   /** Acquires one of `limit` slots of the semaphore at `prefix`, waiting until one is free. */
-  semaphore(prefix: string, limit: number, options: LockOptions = {}): Promise<SemaphoreSlot> {
+  semaphore(prefix: string, limit: number, options: SemaphoreOptions = {}): Promise<SemaphoreSlot> {
     return acquireSlot(this.#exchange, { prefix, limit }, options);
   }
 
@@ -163,6 +176,26 @@ export class Consul {
    */
   lead(key: string, options: LeadOptions = {}): AsyncGenerator<HeldLock, void, void> {
     return lead(this.#exchange, key, options);
+  }
+
+  /** Returns the counter at `key`. Needs Proconsul. */
+  counter(key: string): Counter {
+    return openCounter(this.#exchange, toKey(key));
+  }
+
+  /** Returns the work queue in the folder `prefix`. A `parser` validates each claimed item. Needs Proconsul. */
+  queue<T = unknown>(prefix: string, parser?: Parser<T>): Queue<T> {
+    return openQueue(this.#exchange, prefix, jsonCodec(parser));
+  }
+
+  /** Waits until `count` callers wait at `key`. Needs Proconsul. */
+  barrier(key: string, count: number, options: BarrierOptions = {}): Promise<void> {
+    return passBarrier(this.#exchange, { key: toKey(key), count }, options);
+  }
+
+  /** Runs a list of KV operations, or one of two branches, atomically. Rejects with `CONFLICT` after a rollback. */
+  txn(txn: TxnBranches | readonly TxnOperation[], options: CallOptions = {}): Promise<TxnOutcome> {
+    return runTxn(this.#exchange, txn, options);
   }
 
   #call<M extends Method>(method: M): Call<M, CallOptions> {

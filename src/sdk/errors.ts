@@ -13,7 +13,7 @@
  * - `SERVER_ERROR`: any other status from 500
  * - `INVALID_RESPONSE`: something other than an agent responded
  * - `INVALID_VALUE`: a key's value cannot be parsed or fails validation
- * - `CONFLICT`: other writers kept changing the key during `kv.update`
+ * - `CONFLICT`: other writers kept changing the key during `kv.update`, or a transaction was rolled back
  * - `NO_INSTANCES`: the service has no healthy instance
  * - `LOCK_INVALID`: the key cannot be used as a lock or semaphore
  * - `LOCK_LOST`: a held lock was lost

@@ -268,7 +268,11 @@ function bodyOf(
 }
 
 function planOf({ method, path, parameters }: RouteCall): Plan {
-  return { name: `${method} ${path}`, isRead: method === "GET", waitMs: waitMsOf(parameters) };
+  return {
+    name: `${method} ${path}`,
+    isRead: method === "GET",
+    waitMs: method === "PUT" ? writeWaitMs(path, parameters) : waitMsOf(parameters),
+  };
 }
 
 function timeoutError({ name, host }: Call, timeMs: number, cause: unknown): ConsulError {
@@ -280,6 +284,12 @@ function timeoutError({ name, host }: Call, timeMs: number, cause: unknown): Con
 function waitMsOf({ index, wait }: RouteCall["parameters"]): number {
   if (index === undefined || index === 0 || index === "0") return 0;
   return waitSpread * (typeof wait === "string" ? parseGoDurationMs(wait) : agentWaitMs);
+}
+
+/** Returns the time that a write may wait for a lock, a queue item or a barrier. */
+function writeWaitMs(path: string, { queue, wait = queue }: RouteCall["parameters"]): number {
+  if (typeof wait === "string") return parseGoDurationMs(wait);
+  return path.startsWith("/v1/barrier/") ? agentWaitMs : 0;
 }
 
 function parse(text: string): unknown {

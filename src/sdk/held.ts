@@ -29,6 +29,21 @@ export interface LockOptions {
   readonly onError?: ((error: ConsulError) => void) | undefined;
 }
 
+/** Options for `Consul.lock` and `Consul.withLock`. */
+export interface KeyLockOptions extends LockOptions {
+  /** Acquires a read lock, which excludes only holders without this option. Needs Proconsul. */
+  readonly shared?: boolean | undefined;
+}
+
+/** Options for `Consul.semaphore`. */
+export interface SemaphoreOptions extends LockOptions {
+  /**
+   * Grants slots in order of arrival, with fencing tokens and a lock delay. All holders must use it, so Consul's
+   * clients cannot take part. Needs Proconsul.
+   */
+  readonly fair?: boolean | undefined;
+}
+
 /** Options for `Consul.lead`. */
 export interface LeadOptions extends LockOptions {
   /** Called for each transient failure. The campaign continues. */
@@ -47,7 +62,7 @@ export interface SemaphoreSlot extends AsyncDisposable {
    * aborts before the servers can grant the lock to another holder: after 10 to 14 s with the default options.
    */
   readonly signal: AbortSignal;
-  /** See `HeldLock`. Slots that were granted together share a token. Absent on servers without fair locks. */
+  /** See `HeldLock`. Slots that were granted together share a token. Absent unless the semaphore is `fair`. */
   readonly fencingToken?: number | undefined;
   /** Releases the lock or slot, with retries for up to 15 s. Idempotent. */
   release(this: void): Promise<void>;

@@ -1,4 +1,6 @@
 import type { KvCodec, Parser } from "./kv-types.ts";
+import { messageOf } from "../lib/errors.ts";
+import { ConsulError } from "./errors.ts";
 
 const encoder = new TextEncoder();
 
@@ -44,5 +46,17 @@ function parseJson(text: string): unknown {
     // The runtime's message quotes the value, which may be a secret.
     if (cause instanceof SyntaxError) throw new SyntaxError("the value is not valid JSON");
     throw cause;
+  }
+}
+
+/** Throws `INVALID_VALUE`. */
+export function decodeValue<T>(
+  codec: KvCodec<T>,
+  { Key, Value }: { readonly Key: string; readonly Value: Uint8Array },
+): T {
+  try {
+    return codec.decode(Value);
+  } catch (cause) {
+    throw new ConsulError(`invalid value of ${Key}: ${messageOf(cause)}`, { code: "INVALID_VALUE", cause });
   }
 }

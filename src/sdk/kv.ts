@@ -13,12 +13,11 @@ import {
 import { backoffMs } from "../lib/async/backoff.ts";
 import { pause } from "../lib/async/pause.ts";
 import { toBase64 } from "../lib/bytes/base64.ts";
-import { messageOf } from "../lib/errors.ts";
 import { errorListenerOf, watchChanges } from "./changes.ts";
 import { ConsulError } from "./errors.ts";
 import type { Exchange } from "./exchange.ts";
 import { checkKeys, toKey } from "./keys.ts";
-import { bytesCodec, jsonCodec } from "./kv-codecs.ts";
+import { bytesCodec, decodeValue, jsonCodec } from "./kv-codecs.ts";
 import type {
   KvCasOptions,
   KvCodec,
@@ -31,6 +30,7 @@ import type {
 } from "./kv-types.ts";
 import type { CallOptions, WatchOptions } from "./options.ts";
 import { clock } from "./runtime.ts";
+import { kvRenew, kvSequence } from "../client/kv/coordination.ts";
 
 /** Bounds of the random delay after a check-and-set conflict. The bound doubles with each conflict. */
 const backoff = { firstMs: 10, maxMs: 500 };
@@ -168,6 +168,21 @@ export class Kv<T> {
     }
   }
 
+  /** Creates a key with `prefix` that sorts after all earlier ones, and returns it. Needs Proconsul. */
+  async sequence(prefix: string, value: T, options: KvUpdateOptions = {}): Promise<string> {
+    const target = { key: this.#path(prefix), ttlMs: options.ttlMs };
+    const key = await this.#exchange.write(`kv.sequence ${target.key}`, options, (client) =>
+      kvSequence(client, target, this.#codec.encode(value)),
+    );
+    return key.slice(this.#prefix.length);
+  }
+
+  /** Gives a key a new TTL without waking its watchers. Returns false if it is missing or permanent. Needs Proconsul. */
+  async renew(key: string, ttlMs: number, options: CallOptions = {}): Promise<boolean> {
+    const path = this.#path(key);
+    return await this.#exchange.write(`kv.renew ${path}`, options, (client) => kvRenew(client, path, ttlMs));
+  }
+
   /** Deletes a key, which need not exist. Returns false only if `cas` does not match. */
   async delete(key: string, options: KvCasOptions = {}): Promise<boolean> {
     const path = this.#path(key);
@@ -268,12 +283,8 @@ export class Kv<T> {
     return new Map(values.map((pair) => [pair.Key.slice(this.#prefix.length), this.#decode(pair)]));
   }
 
-  #decode({ Key, Value }: Pick<KvPair, "Key" | "Value">): T {
-    try {
-      return this.#codec.decode(Value);
-    } catch (cause) {
-      throw new ConsulError(`invalid value of ${Key}: ${messageOf(cause)}`, { code: "INVALID_VALUE", cause });
-    }
+  #decode(pair: Pick<KvPair, "Key" | "Value">): T {
+    return decodeValue(this.#codec, pair);
   }
 }
 

@@ -98,6 +98,10 @@ copy of the log is damaged.`,
     $ {program} peering establish -name east -peering-token <token>
     $ {program} peering list`,
   },
+  queue: {
+    tail: withArgs,
+    about: `Appends items to a work queue in the KV store, and processes each until a worker succeeds.`,
+  },
   services: {
     tail: withArgs,
     about: `Registers and removes services of the local agent. For the services of the whole datacenter

@@ -11,7 +11,9 @@ import {
   type SharedLock,
   LockError,
   type Attempt,
+  type AttemptOptions,
   type LockOptions,
+  type HoldCheck,
   type LockProtocol,
 } from "./shared-lock.ts";
 
@@ -25,8 +27,6 @@ function lossReason(holder: string | undefined): string {
   if (holder === undefined) return "its key was deleted";
   return holder === "" ? "its session was invalidated or released it" : `session ${holder} took it`;
 }
-
-type Reading = ReadOptions & { readonly signal: AbortSignal };
 
 /** Returns the lock on `key`. It has no queue: all waiters race for each release. */
 export function keyLock(key: string, options: LockOptions): SharedLock {
@@ -44,18 +44,16 @@ export class KeyProtocol implements LockProtocol {
     this.#options = options;
   }
 
-  async attempt(session: string, reading: Reading): Promise<Attempt> {
+  async attempt(session: string, reading: AttemptOptions): Promise<Attempt> {
     const { signal } = reading;
-    const before = await this.#inspect(session, reading);
+    const before = await this.inspect(session, reading);
     if (before !== undefined) return before;
     await wrapLockError("failed to acquire lock", this.#put({ kind: "acquire", session }, signal));
     // Without a holder, either a lock delay is in force or the winner has already released.
-    return (
-      (await this.#inspect(session, { consistent: true, signal })) ?? { kind: "refused", retry: "later" }
-    );
+    return (await this.inspect(session, { consistent: true, signal })) ?? { kind: "refused", retry: "later" };
   }
 
-  async check(session: string, reading: ReadOptions): ReturnType<LockProtocol["check"]> {
+  async check(session: string, reading: ReadOptions): Promise<HoldCheck> {
     const { found, index } = await kvRead(this.#options.client, this.#key, reading);
     return { holds: found?.Session === session, index, reason: lossReason(found?.Session) };
   }
@@ -75,7 +73,7 @@ export class KeyProtocol implements LockProtocol {
   }
 
   /** Returns `undefined` if the key has no holder. */
-  async #inspect(session: string, reading: Reading): Promise<Attempt | undefined> {
+  protected async inspect(session: string, reading: AttemptOptions): Promise<Attempt | undefined> {
     const { client } = this.#options;
     const { found, index } = await wrapLockError("failed to read lock", kvRead(client, this.#key, reading));
     if (found !== undefined && found.Flags !== keyLockFlags) throw new LockError(conflict);

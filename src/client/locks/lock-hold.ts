@@ -71,6 +71,7 @@ export class LockHold {
   async #monitor(protocol: LockProtocol): Promise<void> {
     const { clock, monitorRetryCount = Infinity } = this.#options;
     const { lost } = this;
+    if (protocol.check === undefined) return;
     let index = "0";
     for (let failureCount = 0; !lost.aborted;) {
       try {

@@ -18,6 +18,7 @@ import {
   lockKeyName,
   type Attempt,
   type LockOptions,
+  type HoldCheck,
   type LockProtocol,
   type SharedLock,
 } from "./shared-lock.ts";
@@ -78,7 +79,7 @@ export class SemaphoreProtocol implements LockProtocol {
     return isSet ? { kind: "held", token: undefined } : { kind: "refused", retry: "at-once" };
   }
 
-  async check(session: string, reading: ReadOptions): ReturnType<LockProtocol["check"]> {
+  async check(session: string, reading: ReadOptions): Promise<HoldCheck> {
     const { found, index } = await kvReadTree(this.#options.client, this.#prefix, reading);
     const reason = "its session was invalidated or its keys were deleted";
     return { holds: this.#state(found).holders.has(session), index, reason };

@@ -89,7 +89,7 @@ export class SessionLock implements SharedLock {
 
   async destroy(): Promise<"removed" | "in-use"> {
     this.#checkFree();
-    return this.#protocol.destroy();
+    return this.#protocol.destroy?.() ?? "removed";
   }
 
   #checkFree(): void {
@@ -130,10 +130,7 @@ export class SessionLock implements SharedLock {
     for (let failureCount = 0; !stop.aborted;) {
       let delayMs: number;
       try {
-        const outcome = await this.#attempt(
-          contention,
-          Math.min(this.#protocol.waitMsMax ?? blockingWaitMs, leftMs()),
-        );
+        const outcome = await this.#attempt(contention, Math.min(blockingWaitMs, leftMs()));
         if (typeof outcome !== "number") return outcome;
         delayMs = outcome;
         failureCount = 0;

@@ -90,6 +90,15 @@ export type Attempt =
   /** Not held, but the acquisition failed: a lock delay, a lost race or a timeout in the queue. */
   | { readonly kind: "refused"; readonly retry: "at-once" | "later" };
 
+export type AttemptOptions = ReadOptions & { readonly signal: AbortSignal };
+
+/** `reason` explains why the session does not hold the lock. */
+export interface HoldCheck {
+  readonly holds: boolean;
+  readonly index: string;
+  readonly reason: string;
+}
+
 /** The requests of one kind of lock. Each may be repeated after a failure whose outcome is unknown. */
 export interface LockProtocol {
   /** Begins error messages. */
@@ -98,16 +107,12 @@ export interface LockProtocol {
   readonly behavior?: "delete";
   /** False if others can acquire as soon as the holder's session ends. */
   readonly hasLockDelay: boolean;
-  /** Longest blocking time of one attempt; 15 s if absent. */
-  readonly waitMsMax?: number;
   /** Tries to acquire, blocking for at most `reading.waitMs`. */
-  attempt(session: string, reading: ReadOptions & { readonly signal: AbortSignal }): Promise<Attempt>;
-  /** Reads whether the session holds the lock. `reason` explains why it does not. */
-  check(
-    session: string,
-    reading: ReadOptions,
-  ): Promise<{ readonly holds: boolean; readonly index: string; readonly reason: string }>;
+  attempt(session: string, reading: AttemptOptions): Promise<Attempt>;
+  /** Reads whether the session holds the lock. Absent if there is nothing to lose. */
+  check?(session: string, reading: ReadOptions): Promise<HoldCheck>;
   /** Releases the lock or leaves its queue. Does nothing if the session neither holds nor waits. */
   release(session: string, signal: AbortSignal): Promise<void>;
-  destroy(): Promise<"removed" | "in-use">;
+  /** Absent if the protocol leaves no key of its own. */
+  destroy?(): Promise<"removed" | "in-use">;
 }

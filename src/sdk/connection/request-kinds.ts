@@ -18,7 +18,7 @@ export function isRepeatable({ method, target }: HttpRequest): boolean {
 
 /** Reports whether an older agent would ignore a parameter of the request, and write the key instead. */
 export function needsCoordination({ method, target }: HttpRequest): boolean {
-  return method === "PUT" && /^\/v1\/kv\/.*[?&](?:add|sequence|queue|shared|limit)=/u.test(target);
+  return method === "PUT" && /^\/v1\/kv\/.*[?&](?:add|sequence|renew|queue|shared|limit)=/u.test(target);
 }
 
 /** Reports whether a failure happened before the agent could have received anything. */

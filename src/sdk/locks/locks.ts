@@ -1,25 +1,32 @@
 /** Locks and semaphores, compatible with the CLI and Consul's Go client, so all exclude each other. */
-import { keyLock } from "../../client/locks/key-lock.ts";
+import { fairLock } from "../../client/locks/fair-lock.ts";
 import { semaphoreSlot } from "../../client/locks/semaphore.ts";
 import { must } from "../../lib/assert.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { ConsulError } from "../errors.ts";
 import type { Exchange } from "../exchange.ts";
-import type { HeldLock, LeadOptions, LockOptions, SemaphoreSlot } from "../held.ts";
+import type { HeldLock, KeyLockOptions, LeadOptions, SemaphoreOptions, SemaphoreSlot } from "../held.ts";
 import { toKey } from "../keys.ts";
 import { callerSignal, clock } from "../runtime.ts";
 import { acquire, checkedOnRead } from "./acquire.ts";
 import { describeHolder } from "./lock-holder.ts";
+import { barrierWait } from "../../client/locks/barrier.ts";
+import { joinKey, lockKeyName } from "../../client/locks/shared-lock.ts";
+import type { BarrierOptions } from "../coordination/types.ts";
 
 const electionRetryMs = 1_000;
 
-export async function acquireLock(exchange: Exchange, name: string, options: LeadOptions): Promise<HeldLock> {
+export async function acquireLock(
+  exchange: Exchange,
+  name: string,
+  options: KeyLockOptions,
+): Promise<HeldLock> {
   const key = toKey(name);
   const held = await acquire(
     exchange,
     {
       name: `the lock ${key}`,
-      open: (shared) => keyLock(key, shared),
+      open: (shared) => fairLock({ key, limit: options.shared === true ? Infinity : undefined }, shared),
       explainTimeout: () => describeHolder(exchange, key, options),
     },
     options,
@@ -30,17 +37,37 @@ export async function acquireLock(exchange: Exchange, name: string, options: Lea
 export function acquireSlot(
   exchange: Exchange,
   { prefix, limit }: { readonly prefix: string; readonly limit: number },
-  options: LockOptions,
+  options: SemaphoreOptions,
 ): Promise<SemaphoreSlot> {
   return acquire(
     exchange,
     {
       name: `the semaphore ${prefix}`,
-      open: (shared) => semaphoreSlot({ prefix: toKey(prefix), limit }, shared),
+      open: (shared) =>
+        options.fair === true
+          ? fairLock({ key: joinKey(toKey(prefix), lockKeyName), limit }, shared)
+          : semaphoreSlot({ prefix: toKey(prefix), limit }, shared),
       explainTimeout: () => `no free slot of ${limit}`,
     },
     options,
   );
+}
+
+export async function passBarrier(
+  exchange: Exchange,
+  { key, count }: { readonly key: string; readonly count: number },
+  options: BarrierOptions,
+): Promise<void> {
+  const opened = await acquire(
+    exchange,
+    {
+      name: `the barrier ${key}`,
+      open: (shared) => barrierWait({ key, count, round: options.round ?? 1 }, shared),
+      explainTimeout: () => `fewer than ${count} have arrived`,
+    },
+    options,
+  );
+  await opened.release();
 }
 
 function withToken(held: SemaphoreSlot): HeldLock {
@@ -76,7 +103,7 @@ export async function* lead(
   while (!isAborted()) {
     let term: HeldLock;
     try {
-      term = await acquireLock(exchange, key, options);
+      term = await acquireLock(exchange, key, { ...options, shared: false });
     } catch (error) {
       if (!isAborted()) report(error);
       await pause(clock, electionRetryMs, signal);

@@ -30,6 +30,7 @@ export const contenders = new Table<Contender, "bySession" | "byState">({
   level: "scope",
   key: rowKey,
   hasOwners: true,
+  bytesOf: ({ Value }) => Value?.length ?? 0,
   groups: { bySession: ({ Session }) => Session.toLowerCase(), byState: ({ State }) => State },
   record: {
     type: 63,

@@ -5,6 +5,7 @@ import { services, checks } from "../catalog/tables.ts";
 import { kvs } from "../kv/tables.ts";
 import { sessions } from "../sessions/table.ts";
 import type { Scope } from "../store/scope.ts";
+import { contenders } from "../coordination/contenders.ts";
 
 const units: Readonly<Record<keyof NamespaceUsage, string>> = {
   Keys: "keys",
@@ -20,7 +21,7 @@ export const quotaResources = Object.keys(units) as readonly (keyof NamespaceUsa
 export function usageOf(scope: Scope): NamespaceUsage {
   return {
     Keys: kvs.scan(scope).size,
-    Bytes: kvs.bytes(scope),
+    Bytes: kvs.bytes(scope) + contenders.bytes(scope),
     Instances: services.scan(scope).size,
     Checks: checks.scan(scope).size,
     Sessions: sessions.scan(scope).size,

@@ -1,0 +1,34 @@
+import { kvAdd } from "../../../client/kv/coordination.ts";
+import { optionalDurationFlag } from "../../../lib/go/flag-table.ts";
+import { CommandFailure, defineCommand, orFail } from "../../command.ts";
+import { connectForCoordination, keyFlags, optionalMs } from "../coordination/options.ts";
+
+export const kvAddCommand = defineCommand({
+  usage: "kv add [options] KEY [N]",
+  about: `Adds an integer, by default 1, to the value of a key atomically, and prints the sum.
+
+    $ {program} kv add builds/last
+    $ {program} kv add stock/apples -3
+
+A missing key counts as 0. Requires Proconsul servers.`,
+  flags: {
+    ...keyFlags,
+    ttl: optionalDurationFlag("Delete the key after this time. By default it keeps its TTL.", "duration"),
+  },
+  run: async (context) => {
+    const [key, delta = "1", extra] = context.args;
+    if (key === undefined || extra !== undefined || !/^[+-]?\d+$/u.test(delta))
+      throw new CommandFailure("Error! Expected a KEY and at most one integer");
+    const client = await connectForCoordination(context);
+    const target = { key: key.replace(/^\//u, ""), ttlMs: optionalMs(context.flags.ttl) };
+    context.out(
+      String(
+        await orFail(
+          kvAdd(client, target, BigInt(delta)),
+          (reason) => `Error! Failed adding to ${key}: ${reason}`,
+        ),
+      ),
+    );
+    return 0;
+  },
+});

@@ -1,0 +1,25 @@
+import { kvRenew } from "../../../client/kv/coordination.ts";
+import { optionalDurationFlag } from "../../../lib/go/flag-table.ts";
+import { CommandFailure, defineCommand, orFail, takeArgument } from "../../command.ts";
+import { connectForCoordination, keyFlags, optionalMs } from "../coordination/options.ts";
+
+export const kvRenewCommand = defineCommand({
+  usage: "kv renew [options] KEY",
+  about: `Gives a key that has a TTL a new one, without its value and without waking its watchers.
+
+    $ {program} kv renew -ttl=30s deploy/running
+
+Requires Proconsul servers.`,
+  flags: { ...keyFlags, ttl: optionalDurationFlag("Delete the key after this time. Required.", "duration") },
+  run: async (context) => {
+    const key = takeArgument(context.args, "one").replace(/^\//u, "");
+    const ttlMs = optionalMs(context.flags.ttl);
+    if (ttlMs === undefined) throw new CommandFailure("Error! Missing -ttl");
+    const client = await connectForCoordination(context);
+    const failure = (reason: string): string => `Error! Did not renew ${key}: ${reason}`;
+    if (!(await orFail(kvRenew(client, key, ttlMs), failure)))
+      throw new CommandFailure(failure("it is missing or has no TTL"));
+    context.out(`Success! Renewed: ${key}`);
+    return 0;
+  },
+});

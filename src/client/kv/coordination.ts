@@ -1,0 +1,63 @@
+/** Counters, sequences and TTL renewals. An addition or a sequence applies twice if it is sent twice. */
+import { DecodeError } from "../../lib/errors.ts";
+import { call } from "../http/api.ts";
+import { UnsupportedError } from "../http/errors.ts";
+import { readRequest, readText, type HttpClient, type ReadOptions } from "../http/http-client.ts";
+import { flag, text } from "../json/reader.ts";
+
+/** Reports whether the agent and all servers have the coordination API. */
+export async function hasCoordination(
+  client: HttpClient,
+  options: Pick<ReadOptions, "signal"> = {},
+): Promise<boolean> {
+  const reply = await client.request({
+    method: "GET",
+    path: "/v1/status/coordination",
+    accept: [200, 404, 501],
+    ...readRequest(options),
+  });
+  return (await readText(reply.body)).trim() === "true";
+}
+
+/** Must precede the writes of this file, because an older agent would overwrite the key instead. */
+export async function requireCoordination(
+  client: HttpClient,
+  options: Pick<ReadOptions, "signal"> = {},
+): Promise<void> {
+  if (!(await hasCoordination(client, options)))
+    throw new UnsupportedError("this feature requires the agent and all servers to run a current Proconsul");
+}
+
+/** Renders a duration in whole milliseconds. */
+export function durationParameter(ms: number | undefined): string | undefined {
+  return ms === undefined ? undefined : `${Math.max(0, Math.ceil(ms))}ms`;
+}
+
+interface Target {
+  readonly key: string;
+  readonly ttlMs?: number | undefined;
+}
+
+/** Returns the sum. */
+export async function kvAdd(client: HttpClient, { key, ttlMs }: Target, delta: bigint): Promise<bigint> {
+  const query = { add: String(delta), ttl: durationParameter(ttlMs) };
+  const sum = await client.send({ method: "PUT", path: `/v1/kv/${key}`, query });
+  if (!/^-?\d+\s*$/u.test(sum))
+    throw new DecodeError("failed to decode the agent's reply: it is not an integer");
+  return BigInt(sum);
+}
+
+/** Creates the next key with the prefix `key`, and returns its name. */
+export async function kvSequence(
+  client: HttpClient,
+  { key, ttlMs }: Target,
+  body: Uint8Array,
+): Promise<string> {
+  const query = { sequence: "", ttl: durationParameter(ttlMs) };
+  return text(await client.json({ method: "PUT", path: `/v1/kv/${key}`, query, body }));
+}
+
+/** Returns false if the key is missing or permanent. */
+export function kvRenew(client: HttpClient, key: string, ttlMs: number): Promise<boolean> {
+  return call(client, "PUT /v1/kv/{key}", { key, query: { renew: `${Math.ceil(ttlMs)}ms` }, to: flag });
+}

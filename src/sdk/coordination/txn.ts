@@ -1,0 +1,58 @@
+import { anyObject, listOf } from "../../client/json/reader.ts";
+import { durationParameter, requireCoordination } from "../../client/kv/coordination.ts";
+import { toPair } from "../../client/kv/kv.ts";
+import { sendTxn } from "../../client/kv/txn.ts";
+import { toBase64 } from "../../lib/bytes/base64.ts";
+import { ConsulError } from "../errors.ts";
+import type { Exchange } from "../exchange.ts";
+import { toKey } from "../keys.ts";
+import type { CallOptions } from "../options.ts";
+import type { TxnBranches, TxnOperation, TxnOutcome } from "./types.ts";
+
+export async function runTxn(
+  exchange: Exchange,
+  txn: TxnBranches | readonly TxnOperation[],
+  options: CallOptions,
+): Promise<TxnOutcome> {
+  const json =
+    "when" in txn
+      ? { If: txn.when.map(toWire), Then: txn.success?.map(toWire), Else: txn.failure?.map(toWire) }
+      : txn.map(toWire);
+  const { body, errors, index } = await exchange.write("txn", options, async (client) => {
+    // Consul refuses the other extensions, but would store a key without its TTL.
+    if (!("when" in txn) && txn.some((op) => "ttlMs" in op)) await requireCoordination(client);
+    return sendTxn(client, json);
+  });
+  if (errors.length > 0) {
+    const reasons = errors.map(({ OpIndex, What }) => `operation ${OpIndex}: ${What}`).join("; ");
+    const isDenied = errors.some(({ What }) => /^(?:Permission denied|ACL not found)/u.test(What));
+    throw new ConsulError(`txn was rolled back: ${reasons}`, {
+      code: isDenied ? "PERMISSION_DENIED" : "CONFLICT",
+    });
+  }
+  const results = listOf(anyObject)(body["Results"]).map((result) => {
+    const { Key: key, Value: bytes, ModifyIndex: modifyIndex } = toPair(result["KV"]);
+    return { key, value: new TextDecoder().decode(bytes), bytes, modifyIndex };
+  });
+  return { succeeded: body["Succeeded"] !== false, index, results };
+}
+
+interface AnyOperation extends Pick<TxnOperation, "verb" | "key"> {
+  readonly value?: string | number | Uint8Array;
+  readonly index?: number;
+  readonly session?: string;
+  readonly compare?: string;
+  readonly delta?: number;
+  readonly ttlMs?: number;
+}
+
+function toWire({ verb, key, value = "", index, session, compare, delta, ttlMs }: AnyOperation): object {
+  const Key = toKey(key);
+  if (verb === "delete-tree" && Key === "")
+    throw new TypeError("txn: an empty prefix would delete every key");
+  const Value = toBase64(typeof value === "object" ? value : new TextEncoder().encode(String(value)));
+  const TTL = durationParameter(ttlMs === undefined ? undefined : Math.max(1, ttlMs));
+  return {
+    KV: { Verb: verb, Key, Value, Index: index, Session: session, Compare: compare, Delta: delta, TTL },
+  };
+}
