@@ -4,6 +4,7 @@
  * and `--leases` leases and external checks. Without `--seed`, the regression seeds in `../seeds.json` run first.
  * `--health` adds flapping checks, and judges their history and the minimum healthy share.
  *
+ * `--coordination` adds fair locks, a work queue and a counter.
  * `--backups` takes backups during the faults, and compares each with the state at its index.
  * `--storage` damages logs and snapshots, fails syncs and wipes servers.
  *
@@ -29,6 +30,7 @@ export function runCluster(args: readonly string[]): number {
       zones: { type: "boolean", default: false },
       leases: { type: "boolean", default: false },
       health: { type: "boolean", default: false },
+      coordination: { type: "boolean", default: false },
       acls: { type: "boolean", default: false },
     },
   });
@@ -36,7 +38,7 @@ export function runCluster(args: readonly string[]): number {
   if (!Number.isSafeInteger(first) || !Number.isSafeInteger(count) || count < 1) {
     console.error(
       "usage: sim cluster [--seed N] [--count K] " +
-        "[--keep-going] [--log] [--acls] [--zones] [--leases] [--health] [--backups] [--storage]",
+        "[--keep-going] [--log] [--acls] [--zones] [--leases] [--health] [--backups] [--storage] [--coordination]",
     );
     return 2;
   }
@@ -46,6 +48,7 @@ export function runCluster(args: readonly string[]): number {
     hasZones: values.zones,
     hasLeases: values.leases,
     hasHealth: values.health,
+    hasCoordination: values.coordination,
     hasBackups: values.backups,
     hasStorageFaults: values.storage,
   };
@@ -73,7 +76,7 @@ function report(verdicts: readonly ClusterVerdict[], seconds: number): void {
   const sum = (of: (verdict: ClusterVerdict) => number): number =>
     verdicts.reduce((total, verdict) => total + of(verdict), 0);
   const failed = verdicts.filter(({ failure }) => failure !== undefined).length;
-  const tally = (field: "faults" | "damage"): string =>
+  const tally = (field: "faults" | "damage" | "coordination"): string =>
     [...new Set(verdicts.flatMap((one) => Object.keys(one[field])))]
       .toSorted()
       .map((kind) => `${sum((one) => one[field][kind] ?? 0)} ${kind}`)
@@ -91,6 +94,7 @@ function report(verdicts: readonly ClusterVerdict[], seconds: number): void {
       `${sum((one) => one.aclCheckCount)} uses of limited tokens, ${sum((one) => one.leaseReadCount)} reads within a lease, slowest recovery ${Math.max(...verdicts.map(({ healMs }) => healMs))} ms`,
   );
   console.log(`  faults: ${tally("faults")}`);
+  if (tally("coordination") !== "") console.log(`  coordination: ${tally("coordination")}`);
   if (tally("damage") !== "") console.log(`  damage: ${tally("damage")}`);
 }
 
@@ -106,6 +110,7 @@ function explain({ seed, plan, failure }: ClusterVerdict, access: ClusterRunOpti
     zones: access.hasZones,
     leases: access.hasLeases,
     health: access.hasHealth,
+    coordination: access.hasCoordination,
     backups: access.hasBackups,
     storage: access.hasStorageFaults,
   };

@@ -30,6 +30,7 @@ import { stateOf, Watchers } from "./watchers.ts";
 import { withZones } from "./zone-layout.ts";
 import { ZoneScenario } from "./zones.ts";
 import { kvs } from "../../src/state/kv/tables.ts";
+import { CoordinationScenario } from "./coordination-world.ts";
 
 /** An injected bug. */
 export interface ClusterMutation {
@@ -60,6 +61,7 @@ export interface ClusterVerdict {
   readonly backupCount: number;
   /** Sums of `SimDisk.counts`. */
   readonly damage: Readonly<Record<string, number>>;
+  readonly coordination: CoordinationScenario["counts"];
   readonly leaseReadCount: number;
   /** Number of status changes that the health watcher saw. */
   readonly transitionCount: number;
@@ -84,6 +86,8 @@ export interface ClusterRunOptions {
   readonly hasLeases?: boolean;
   /** Adds the workload of `../histories/health-clients.ts`. */
   readonly hasHealth?: boolean;
+  /** Adds the workload of `../histories/coordination-clients.ts`. */
+  readonly hasCoordination?: boolean;
   /** Runs the scenario of `backups.ts`. */
   readonly hasBackups?: boolean;
   /** Runs the scenario of `storage-faults.ts`. */
@@ -155,6 +159,7 @@ class World {
   #zones: ZoneScenario | undefined;
   #external: ExternalWorld | undefined;
   #health: HealthScenario | undefined;
+  #coordination: CoordinationScenario | undefined;
   #backups: BackupScenario | undefined;
   #storage: StorageFaults | undefined;
   readonly #machines = new Map<SimHost, StateMachine>();
@@ -233,24 +238,16 @@ class World {
   }
 
   #startScenarios(): void {
-    if (this.#plan.zones !== undefined) {
-      this.#zones = new ZoneScenario({
-        scheduler: this.#scheduler,
-        hosts: this.#hosts,
-        secret: this.#plan.hasAcls ? managementSecret : "",
-        failed: (error) => (this.#failure ??= error),
-      });
-    }
-    if (this.#options.hasLeases === true) {
-      this.#external = new ExternalWorld({
-        scheduler: this.#scheduler,
-        hosts: this.#hosts,
-        plan: this.#plan,
-        rng: seededRng(this.#seed).fork("external"),
-        secret: this.#plan.hasAcls ? managementSecret : "",
-        failed: (error) => (this.#failure ??= error),
-      });
-    }
+    const common = {
+      scheduler: this.#scheduler,
+      hosts: this.#hosts,
+      secret: this.#plan.hasAcls ? managementSecret : "",
+      failed: (error: Error) => (this.#failure ??= error),
+    };
+    const rngOf = (name: string): Rng => seededRng(this.#seed).fork(name);
+    if (this.#plan.zones !== undefined) this.#zones = new ZoneScenario(common);
+    if (this.#options.hasLeases === true) this.#external = new ExternalWorld({ ...common, plan: this.#plan, rng: rngOf("external") });
+    if (this.#options.hasCoordination === true) this.#coordination = new CoordinationScenario({ ...common, rng: rngOf("coordination") });
     if (this.#options.hasHealth === true) {
       const deps = {
         scheduler: this.#scheduler,
@@ -292,6 +289,7 @@ class World {
       () => convergenceProblem(this.#hosts, true) ?? this.#storage?.problem(),
     );
     this.#clients.stop();
+    this.#wait(healMsMax, () => this.#coordination?.finish());
     this.#users?.stop().catch((error: unknown) => (this.#failure ??= new Violation(String(error))));
     this.#wait(quietMs + healMsMax, () =>
       this.#clients.isIdle && this.#users?.isIdle !== false
@@ -355,6 +353,7 @@ class World {
       leaderCount: this.#checkers.leaderCount,
       backupCount: this.#backups?.count ?? 0,
       damage,
+      coordination: this.#coordination?.counts ?? {},
       demotionCount: this.#zones?.demotionCount ?? 0,
       renewalCount: this.#external?.renewalCount ?? 0,
       leaseReadCount: this.#leaseReadCount,

@@ -9,6 +9,7 @@
  * then 6 servers. `--leases on` adds renewed and abandoned leases, and external checks that the servers share.
  *
  * `--health on` adds flapping checks, and judges their history and the minimum healthy share.
+ * `--coordination on` adds fair locks, a work queue and a counter.
  * `--consensus etcd` keeps the log in three etcd members, which are killed, paused, partitioned and compacted too.
  * `--backups on` runs snapshot agents too, and checks each backup against the history.
  * `--storage on` adds the faults `damage`, `live-damage`, `wipe` and `sync`. The last needs strace.
@@ -36,6 +37,7 @@ interface Options {
   readonly hasZones: boolean;
   readonly hasLeases: boolean;
   readonly hasHealth: boolean;
+  readonly hasCoordination: boolean;
   readonly hasEtcd: boolean;
   readonly hasBackups: boolean;
   readonly faults: readonly FaultName[];
@@ -54,6 +56,7 @@ const flags = [
   "zones",
   "leases",
   "health",
+  "coordination",
   "consensus",
   "backups",
   "storage",
@@ -106,6 +109,7 @@ function parseOptions(argv: readonly string[]): Options {
     hasZones: isOn("zones"),
     hasLeases: isOn("leases"),
     hasHealth: isOn("health"),
+    hasCoordination: isOn("coordination"),
     hasEtcd: consensus === "etcd",
     hasBackups: isOn("backups"),
     faults,
@@ -154,6 +158,7 @@ async function main(options: Options): Promise<boolean> {
     path,
     rights: permissions,
     health,
+    coordination,
     backups,
     storage,
     crashes,
@@ -177,11 +182,14 @@ async function main(options: Options): Promise<boolean> {
     console.log(`${health.seenCount} health transitions watched: ${health.violations.length} violations`);
   for (const text of backups?.violations.slice(0, shownMax) ?? []) console.log(`VIOLATION ${text}`);
   if (backups !== undefined) console.log(`${backups.count} backups: ${backups.violations.length} violations`);
+  for (const text of coordination?.violations.slice(0, shownMax) ?? []) console.log(`VIOLATION ${text}`);
+  if (coordination !== undefined) console.log(renderCounts(Object.entries(coordination.counts)));
   const isGood =
     print(checkHistory(history)) &&
     notRecovered === undefined &&
     crashes.length === 0 &&
     permissions.violations.length === 0 &&
+    !coordination?.violations.length &&
     !health?.violations.length &&
     !backups?.violations.length;
   console.log(`${isGood ? "good" : "BAD"}; judge again: npm run torture -- --judge ${path}`);

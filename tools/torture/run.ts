@@ -15,6 +15,8 @@ import { Servers } from "./servers.ts";
 import { isStorageFault, StorageFaults, storageSettings } from "./storage-faults.ts";
 import { startUsers } from "./users.ts";
 import { registerLockNode, startWorkload } from "./workload.ts";
+import { judgeCoordination, type CoordinationVerdict } from "../../sim/histories/coordination.ts";
+import { startCoordinationClients } from "./coordination.ts";
 
 const clientCount = 9;
 const lockClientCount = 3;
@@ -35,6 +37,8 @@ export interface RunOptions {
   readonly hasLeases?: boolean;
   /** Adds flapping checks, and judges their history and the minimum healthy share. */
   readonly hasHealth?: boolean;
+  /** Adds fair locks, a work queue and a counter. */
+  readonly hasCoordination?: boolean;
   /** Keeps the log in three etcd members. */
   readonly hasEtcd?: boolean;
   /** Runs the snapshot agents of `backups.ts`. */
@@ -56,6 +60,7 @@ export interface RunOutcome {
   readonly rights: { readonly violations: readonly string[]; readonly useCount: number };
   /** Present with `hasHealth`. */
   readonly health: ReturnType<typeof judgeHealth> | undefined;
+  readonly coordination: CoordinationVerdict | undefined;
   readonly backups: BackupVerdict | undefined;
   /** Present with storage faults: their number, and that of detections and repairs. */
   readonly storage: Readonly<Record<string, number>> | undefined;
@@ -77,13 +82,8 @@ export async function torture(options: RunOptions): Promise<RunOutcome> {
   for (const number of servers.numbers()) servers.start(number);
   await servers.ready();
   await registerLockNode(servers.endpoint(1));
-  const run = {
-    kind: "run",
-    seed,
-    servers: options.servers,
-    faults: names,
-    program: options.program ?? "proconsul",
-  } as const;
+  const { servers: count, program = "proconsul" } = options;
+  const run = { kind: "run", seed, servers: count, faults: names, program } as const;
   using recorder = new Recorder(path, run, operationTimeoutMs);
   const rng = seededRng(seed);
   const workload = startWorkload({
@@ -96,6 +96,7 @@ export async function torture(options: RunOptions): Promise<RunOutcome> {
   const users = options.hasAcls ? startUsers({ servers, recorder, rng: rng.fork("users") }) : undefined;
   using external = options.hasLeases === true ? await ExternalServices.start(servers) : undefined;
   const flapping = options.hasHealth === true ? startHealthClients(servers, rng.fork("health")) : undefined;
+  const contenders = options.hasCoordination === true ? startCoordinationClients(servers, rng.fork("locks")) : undefined;
   await using backups = options.hasBackups === true ? startBackups(servers, options) : undefined;
   const storage = new StorageFaults(servers, rng.fork("storage"), say);
   let notRecovered: string | undefined;
@@ -114,6 +115,7 @@ export async function torture(options: RunOptions): Promise<RunOutcome> {
     notRecovered = String(error);
   } finally {
     await Promise.all([workload.stop(), users?.stop(), flapping?.stop()]);
+    if (!options.signal.aborted) await contenders?.stop().catch((error: unknown) => (notRecovered ??= String(error)));
   }
   if (!options.signal.aborted && names.some(isStorageFault)) notRecovered ??= await storage.findDifference();
   if (options.signal.aborted) say("ended early: no last look at the keys");
@@ -127,6 +129,7 @@ export async function torture(options: RunOptions): Promise<RunOutcome> {
     path,
     rights: permissions,
     health: flapping && judgeHealth(flapping.record),
+    coordination: options.signal.aborted ? undefined : contenders && judgeCoordination(contenders.record),
     backups: await backups?.judge(operations),
     storage: names.some(isStorageFault) ? storage.counts() : undefined,
     crashes: options.signal.aborted ? [] : servers.crashes(),

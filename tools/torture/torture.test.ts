@@ -13,7 +13,7 @@ test(
   () => {
     const folder = mkdtempSync(join(tmpdir(), "torture-"));
     try {
-      const words = ["--servers", "1", "--faults", "kill,pause", "--folder", folder];
+      const words = ["--servers", "1", "--faults", "kill,pause", "--coordination", "on", "--folder", folder];
       // This seed kills after 1 s and pauses after 3 s; others take longer.
       const seed = "251";
       const run = (...argv: readonly string[]): { readonly status: number | null; readonly stdout: string } =>
@@ -21,7 +21,7 @@ test(
       const { status, stdout } = run("--seconds", String(seconds), "--seed", seed, ...words);
       expect({ status, stdout }).toEqual({
         status: 0,
-        stdout: expect.stringMatching(/kill of 1[^]*pause of 1/u) as string,
+        stdout: expect.stringMatching(/kill of 1[^]*pause of 1[^]*acquisitions: [1-9]/u) as string,
       });
       const again = run("--judge", join(folder, "history.jsonl"));
       expect([again.status, again.stdout.includes("0 violations, 0 undecided")]).toEqual([0, true]);
