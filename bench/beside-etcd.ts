@@ -54,8 +54,11 @@ for (let round = 0; round < rounds; round += 1) {
     }
   }
 }
+const spreads = rates.get("spread")?.map((all) => Math.max(...all).toFixed(2));
+rates.delete("spread");
 printHead(["per second", "Proconsul", "etcd", "ratio"]);
 for (const [name, byTarget] of rates) {
   const medians = byTarget.map((all) => all.toSorted((a, b) => a - b)[rounds >> 1] ?? 0);
   printRow([name, ...medians.map(renderFigure), ...ratios(medians, "more")]);
 }
+if (spreads !== undefined) printRow(["most / fewest acquisitions of a contender, worst round", ...spreads, ""]);

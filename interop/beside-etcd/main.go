@@ -35,6 +35,7 @@ type store struct {
 	put          func(key string, value []byte) error
 	get          func(key string) error
 	poll, stream watcher
+	mutex        func() mutex
 }
 
 func check(err error) {
@@ -49,6 +50,7 @@ func consulStore(address string) store {
 	check(err)
 	kv := client.KV()
 	return store{
+		mutex: func() mutex { return queuedMutex(client, transport, address) },
 		put: func(key string, value []byte) error {
 			_, err := kv.Put(&api.KVPair{Key: key, Value: value}, nil)
 			return err
@@ -102,6 +104,7 @@ func etcdStore(address string) store {
 		},
 		poll:   watch,
 		stream: watch,
+		mutex:  func() mutex { return etcdMutex(client) },
 	}
 }
 
@@ -156,6 +159,11 @@ func main() {
 	read := func(number int64) error { return target.get(keyOf(number)) }
 	report("writes, 64 clients", func() float64 { return measure(duration, 64, write) })
 	report("linearizable reads, 64 clients", func() float64 { return measure(duration, 64, read) })
+	report("lock handovers, 32 contenders", func() float64 {
+		rate, spread := measureLock(duration, target.mutex)
+		fmt.Printf("spread\t%f\n", spread)
+		return rate
+	})
 	report("a change to 1,000 long polls", func() float64 { return measureFanOut(duration, target, target.poll) })
 	report("a change to 1,000 streams", func() float64 { return measureFanOut(duration, target, target.stream) })
 }
