@@ -61,4 +61,5 @@ for (const [name, byTarget] of rates) {
   const medians = byTarget.map((all) => all.toSorted((a, b) => a - b)[rounds >> 1] ?? 0);
   printRow([name, ...medians.map(renderFigure), ...ratios(medians, "more")]);
 }
-if (spreads !== undefined) printRow(["most / fewest acquisitions of a contender, worst round", ...spreads, ""]);
+if (spreads !== undefined)
+  printRow(["most / fewest acquisitions of a contender, worst round", ...spreads, ""]);

@@ -56,20 +56,41 @@ function simTransport({ scheduler, hosts, rng, secret, failed }: Deps): Coordina
         if (core === undefined || life === undefined) return resolve(undefined);
         const clock = scheduler.clockOf(life, { rate: 1000, offsetMs: 0 });
         const limits = { kvValueBytesMax: 1024, txnBytesMax: 1024 };
-        const context = { rpc: core.rpc, clock, datacenter: "dc1", nodeName, log: silentLog, metrics: noMetrics, ...limits };
-        const app = apps.get(life) ?? createApp({ routes: serverRoutes, context, blockedEndpoints: [], responseHeaders: {}, unprintableCharFilter: true });
+        const context = {
+          rpc: core.rpc,
+          clock,
+          datacenter: "dc1",
+          nodeName,
+          log: silentLog,
+          metrics: noMetrics,
+          ...limits,
+        };
+        const app =
+          apps.get(life) ??
+          createApp({
+            routes: serverRoutes,
+            context,
+            blockedEndpoints: [],
+            responseHeaders: {},
+            unprintableCharFilter: true,
+          });
         apps.set(life, app);
         const connection = new AbortController();
         const [path = "", search = ""] = `/v1/${target}`.split("?");
         const serve = async (): Promise<void> => {
           const response = await app({
-            method, path, search,
+            method,
+            path,
+            search,
             header: (name) => (name.toLowerCase() === "x-consul-token" ? secret : undefined),
             body: () => Promise.resolve(Buffer.from(body)),
             signal: connection.signal,
             remoteAddress: "127.0.0.1",
           });
-          const reply = { body: Buffer.from(response.body as string).toString(), index: Number(response.headers["X-Proconsul-Index"]) };
+          const reply = {
+            body: Buffer.from(response.body as string).toString(),
+            index: Number(response.headers["X-Proconsul-Index"]),
+          };
           resolve(response.status === 200 ? reply : undefined);
         };
         scheduler.after(1, life, () => void serve().catch(failed));

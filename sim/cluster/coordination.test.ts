@@ -9,11 +9,31 @@ test("locks, queues and counters keep their guarantees under leader changes", ()
   expect(Object.values(coordination).filter((count) => count > 5)).toHaveLength(4);
 }, 600_000);
 
-const first: Hold = { key: "k", session: "a", limit: 1, token: 10, from: 1, until: 3, isUninterrupted: true, waitedMs: 0 };
+const first: Hold = {
+  key: "k",
+  session: "a",
+  limit: 1,
+  token: 10,
+  from: 1,
+  until: 3,
+  isUninterrupted: true,
+  waitedMs: 0,
+};
 const second: Hold = { ...first, session: "b", token: 20, from: 4, until: 5 };
 const delivery = { key: "q/1", value: "v", ack: "true" } as const;
-const arrivals = (a: number[], b: number[]) => new Map([["a", new Set(a)], ["b", new Set(b)]]);
-const good: CoordinationRecord = { holds: [first, second], arrivals: arrivals([5], [6]), pushes: ["q/1"], deliveries: [delivery], sums: [1, undefined], finalSum: 2 };
+const arrivals = (a: number[], b: number[]) =>
+  new Map([
+    ["a", new Set(a)],
+    ["b", new Set(b)],
+  ]);
+const good: CoordinationRecord = {
+  holds: [first, second],
+  arrivals: arrivals([5], [6]),
+  pushes: ["q/1"],
+  deliveries: [delivery],
+  sums: [1, undefined],
+  finalSum: 2,
+};
 
 test.each<[string, Partial<CoordinationRecord>]>([
   ["", {}],
@@ -30,5 +50,9 @@ test.each<[string, Partial<CoordinationRecord>]>([
   ["sum", { finalSum: 0 }],
   ["sum", { finalSum: 3 }],
 ])("the checker reports %p", (kind, change) => {
-  expect(judgeCoordination({ ...good, ...change }).violations.map((text) => text.split(":")[0]).join()).toBe(kind);
+  expect(
+    judgeCoordination({ ...good, ...change })
+      .violations.map((text) => text.split(":")[0])
+      .join(),
+  ).toBe(kind);
 });

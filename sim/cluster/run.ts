@@ -246,8 +246,10 @@ class World {
     };
     const rngOf = (name: string): Rng => seededRng(this.#seed).fork(name);
     if (this.#plan.zones !== undefined) this.#zones = new ZoneScenario(common);
-    if (this.#options.hasLeases === true) this.#external = new ExternalWorld({ ...common, plan: this.#plan, rng: rngOf("external") });
-    if (this.#options.hasCoordination === true) this.#coordination = new CoordinationScenario({ ...common, rng: rngOf("coordination") });
+    if (this.#options.hasLeases === true)
+      this.#external = new ExternalWorld({ ...common, plan: this.#plan, rng: rngOf("external") });
+    if (this.#options.hasCoordination === true)
+      this.#coordination = new CoordinationScenario({ ...common, rng: rngOf("coordination") });
     if (this.#options.hasHealth === true) {
       const deps = {
         scheduler: this.#scheduler,

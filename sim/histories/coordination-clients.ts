@@ -27,7 +27,14 @@ const slots = 2;
 const finishMs = 90_000;
 
 export class CoordinationClients {
-  readonly record: CoordinationRecord = { holds: [], arrivals: new Map(), pushes: [], deliveries: [], sums: [], finalSum: undefined };
+  readonly record: CoordinationRecord = {
+    holds: [],
+    arrivals: new Map(),
+    pushes: [],
+    deliveries: [],
+    sums: [],
+    finalSum: undefined,
+  };
   readonly #transport: CoordinationTransport;
   readonly #rng: Rng;
   readonly #running: Promise<unknown>;
@@ -66,7 +73,8 @@ export class CoordinationClients {
   }
 
   #think(): Promise<void> {
-    if (this.#transport.nowMs() > this.#stoppedMs + finishMs) throw new Error("liveness: a coordination client did not finish");
+    if (this.#transport.nowMs() > this.#stoppedMs + finishMs)
+      throw new Error("liveness: a coordination client did not finish");
     return this.#transport.sleep(1 + this.#rng.below(thinkMs));
   }
 
@@ -89,13 +97,21 @@ export class CoordinationClients {
     const startMs = this.#transport.nowMs();
     // A short wait races with the grant.
     let isUninterrupted = this.#rng.chance(3, 4);
-    const acquire = (wait: string) => this.#transport.send("PUT", `kv/${key}?acquire=${session}&queue=${wait}${mode}`);
+    const acquire = (wait: string) =>
+      this.#transport.send("PUT", `kv/${key}?acquire=${session}&queue=${wait}${mode}`);
     let reply = await acquire(isUninterrupted ? "5m" : "100ms");
     for (; reply?.body.trim() !== "true"; reply = await acquire("5m")) {
       isUninterrupted = false;
       await this.#think();
     }
-    const hold = { key, session, limit, token: reply.index, isUninterrupted, waitedMs: this.#transport.nowMs() - startMs };
+    const hold = {
+      key,
+      session,
+      limit,
+      token: reply.index,
+      isUninterrupted,
+      waitedMs: this.#transport.nowMs() - startMs,
+    };
     const from = (this.#eventCount += 1);
     await this.#think();
     this.record.holds.push({ ...hold, from, until: (this.#eventCount += 1) });
@@ -128,7 +144,10 @@ export class CoordinationClients {
   /** Returns false if the queue was empty. Some workers end their session without an acknowledgement. */
   async #work(): Promise<boolean> {
     const session = await this.#createSession();
-    const [item] = JSON.parse(await this.#retry(`queue/claim/c/queue/?session=${session}&wait=1s`)) as { Key: string; Value: string }[];
+    const [item] = JSON.parse(await this.#retry(`queue/claim/c/queue/?session=${session}&wait=1s`)) as {
+      Key: string;
+      Value: string;
+    }[];
     if (item !== undefined) {
       const ack = this.#rng.chance(1, 5) ? "unsent" : await this.#acknowledge(item.Key, session);
       this.record.deliveries.push({ key: item.Key, value: item.Value, ack });

@@ -22,7 +22,11 @@ export interface CoordinationRecord {
   /** Acknowledged pushes of the one producer, in order. */
   readonly pushes: string[];
   /** Each item has a value of its own. */
-  readonly deliveries: { readonly key: string; readonly value: string; readonly ack: "true" | "false" | "unknown" | "unsent" }[];
+  readonly deliveries: {
+    readonly key: string;
+    readonly value: string;
+    readonly ack: "true" | "false" | "unknown" | "unsent";
+  }[];
   /** Results of adding 1; `undefined` if the outcome is unknown. */
   readonly sums: (number | undefined)[];
   /** Read after the faults, when the queue was drained. */
@@ -31,7 +35,12 @@ export interface CoordinationRecord {
 
 export interface CoordinationVerdict {
   readonly violations: readonly string[];
-  readonly counts: { readonly acquisitions: number; readonly ordered: number; readonly items: number; readonly additions: number };
+  readonly counts: {
+    readonly acquisitions: number;
+    readonly ordered: number;
+    readonly items: number;
+    readonly additions: number;
+  };
 }
 
 /** Below the time for which a paused waiter keeps its place, on a fast clock too. */
@@ -39,18 +48,30 @@ const retainedMs = 20_000;
 
 export function judgeCoordination(record: CoordinationRecord): CoordinationVerdict {
   const { holds, arrivals, pushes, sums } = record;
-  const byKey = [...Map.groupBy(holds, ({ key }) => key).values()];
+  const byKey = [...groupBy(holds, ({ key }) => key).values()];
   return {
-    violations: [...byKey.flatMap((group) => [...exclusionProblems(group), ...orderProblems(group, arrivals)]), ...queueProblems(record), ...counterProblems(record)],
-    counts: { acquisitions: holds.length, ordered: holds.filter(({ session }) => arrivals.has(session)).length, items: pushes.length, additions: sums.length },
+    violations: [
+      ...byKey.flatMap((group) => [...exclusionProblems(group), ...orderProblems(group, arrivals)]),
+      ...queueProblems(record),
+      ...counterProblems(record),
+    ],
+    counts: {
+      acquisitions: holds.length,
+      ordered: holds.filter(({ session }) => arrivals.has(session)).length,
+      items: pushes.length,
+      additions: sums.length,
+    },
   };
 }
 
 function* exclusionProblems(holds: readonly Hold[]): Iterable<string> {
   for (const { key, token, from, limit } of holds) {
     const current = holds.filter((other) => other.from <= from && from < other.until);
-    if (current.some((other) => other.limit < current.length)) yield `exclusion: ${key} had ${current.length} holders at token ${token}`;
-    const higher = holds.find((other) => other.until < from && other.token >= token && Math.min(limit, other.limit) === 1);
+    if (current.some((other) => other.limit < current.length))
+      yield `exclusion: ${key} had ${current.length} holders at token ${token}`;
+    const higher = holds.find(
+      (other) => other.until < from && other.token >= token && Math.min(limit, other.limit) === 1,
+    );
     if (higher !== undefined) yield `tokens: ${key} had ${token} after ${higher.token}`;
   }
 }
@@ -68,13 +89,16 @@ function* orderProblems(holds: readonly Hold[], arrivals: CoordinationRecord["ar
 }
 
 function* queueProblems({ pushes, deliveries }: CoordinationRecord): Iterable<string> {
-  for (const [value, group] of Map.groupBy(deliveries, (delivery) => delivery.value)) {
+  for (const [value, group] of groupBy(deliveries, (delivery) => delivery.value)) {
     if (new Set(group.map(({ key }) => key)).size > 1) yield `duplicate: the item ${value} has several keys`;
-    if (group.filter(({ ack }) => ack === "true").length > 1) yield `acknowledgement: the item ${value} has several`;
+    if (group.filter(({ ack }) => ack === "true").length > 1)
+      yield `acknowledgement: the item ${value} has several`;
     // Only its worker ends a session.
     if (group.some(({ ack }) => ack === "false")) yield `claim: the item ${value} was taken from its worker`;
   }
-  const finished = new Set(deliveries.filter(({ ack }) => ack === "true" || ack === "unknown").map(({ key }) => key));
+  const finished = new Set(
+    deliveries.filter(({ ack }) => ack === "true" || ack === "unknown").map(({ key }) => key),
+  );
   for (const [at, key] of pushes.entries()) {
     if (!finished.has(key)) yield `loss: ${key} was never acknowledged`;
     if (key <= (pushes[at - 1] ?? "")) yield `sequence: ${key} came after ${pushes[at - 1]}`;
@@ -84,6 +108,13 @@ function* queueProblems({ pushes, deliveries }: CoordinationRecord): Iterable<st
 function* counterProblems({ sums, finalSum = NaN }: CoordinationRecord): Iterable<string> {
   const known = sums.filter((sum) => sum !== undefined);
   if (new Set(known).size < known.length) yield "counter: two additions returned the same sum";
-  const isPossible = finalSum >= known.length && finalSum <= sums.length && known.every((sum) => sum <= finalSum);
+  const isPossible =
+    finalSum >= known.length && finalSum <= sums.length && known.every((sum) => sum <= finalSum);
   if (!isPossible) yield `sum: ${finalSum} after ${known.length} to ${sums.length} additions`;
+}
+
+function groupBy<T>(rows: readonly T[], keyOf: (row: T) => string): ReadonlyMap<string, readonly T[]> {
+  const groups = new Map(rows.map((row) => [keyOf(row), [] as T[]]));
+  for (const row of rows) groups.get(keyOf(row))?.push(row);
+  return groups;
 }

@@ -12,9 +12,16 @@ export function startCoordinationClients(servers: Servers, rng: Rng): Coordinati
   const routing = rng.fork("routing");
   const send: CoordinationTransport["send"] = async (method, path, body = "") => {
     const { address } = servers.endpoint(1 + routing.below(servers.count));
-    const response = await exchange({ address, port: httpPort }, { method, path: `/v1/${path}`, body }, timeoutMs);
+    const response = await exchange(
+      { address, port: httpPort },
+      { method, path: `/v1/${path}`, body },
+      timeoutMs,
+    );
     if (response.kind !== "answer" || response.status !== 200) return undefined;
-    return { body: response.body, index: Number(/^x-proconsul-index: *(\d+)/imu.exec(response.head ?? "")?.[1]) };
+    return {
+      body: response.body,
+      index: Number(/^x-proconsul-index: *(\d+)/imu.exec(response.head ?? "")?.[1]),
+    };
   };
   return new CoordinationClients({ send, sleep: (ms) => Bun.sleep(ms), nowMs: () => performance.now() }, rng);
 }

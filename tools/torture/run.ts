@@ -96,7 +96,8 @@ export async function torture(options: RunOptions): Promise<RunOutcome> {
   const users = options.hasAcls ? startUsers({ servers, recorder, rng: rng.fork("users") }) : undefined;
   using external = options.hasLeases === true ? await ExternalServices.start(servers) : undefined;
   const flapping = options.hasHealth === true ? startHealthClients(servers, rng.fork("health")) : undefined;
-  const contenders = options.hasCoordination === true ? startCoordinationClients(servers, rng.fork("locks")) : undefined;
+  const contenders =
+    options.hasCoordination === true ? startCoordinationClients(servers, rng.fork("locks")) : undefined;
   await using backups = options.hasBackups === true ? startBackups(servers, options) : undefined;
   const storage = new StorageFaults(servers, rng.fork("storage"), say);
   let notRecovered: string | undefined;
@@ -115,7 +116,8 @@ export async function torture(options: RunOptions): Promise<RunOutcome> {
     notRecovered = String(error);
   } finally {
     await Promise.all([workload.stop(), users?.stop(), flapping?.stop()]);
-    if (!options.signal.aborted) await contenders?.stop().catch((error: unknown) => (notRecovered ??= String(error)));
+    if (!options.signal.aborted)
+      await contenders?.stop().catch((error: unknown) => (notRecovered ??= String(error)));
   }
   if (!options.signal.aborted && names.some(isStorageFault)) notRecovered ??= await storage.findDifference();
   if (options.signal.aborted) say("ended early: no last look at the keys");
