@@ -3,7 +3,7 @@ import { judgeCoordination, type CoordinationRecord, type Hold } from "../histor
 import { runClusterSeed } from "./run.ts";
 
 test("locks, queues and counters keep their guarantees under leader changes", () => {
-  const { failure, leaderCount, coordination } = runClusterSeed(18, { brief: true, hasCoordination: true });
+  const { failure, leaderCount, coordination } = runClusterSeed(13, { brief: true, hasCoordination: true });
   expect(failure).toBeUndefined();
   expect(leaderCount).toBeGreaterThan(1);
   expect(Object.values(coordination).filter((count) => count > 5)).toHaveLength(4);
