@@ -69,7 +69,9 @@ export class RaftCore {
   #voteToken = 0;
   #reported: Leadership;
 
-  /** Restores the configuration from the log. Throws on invalid options or inconsistent stored state. */
+  /** Restores the configuration from the log. Throws on invalid options or inconsistent stored state. */  /** Built once after each step, since every read asks for it. */
+  #status: RaftStatus | undefined;
+
   constructor(start: RaftStart) {
     this.#state = new RaftState(start);
     this.#electionDeadlineMs = start.nowMs;
@@ -85,6 +87,7 @@ export class RaftCore {
 
   /** Ends a sole voter's wait for its election timeout. */
   campaignIfAlone(): void {
+    this.#status = undefined;
     if (this.isAlone && this.#role() === "follower") this.#electionDeadlineMs = this.#state.nowMs;
   }
 
@@ -96,6 +99,7 @@ export class RaftCore {
     if (resignation !== undefined) this.#becomeFollower();
     const write = this.#takeWrite();
     const apply = this.#state.takeCommitted();
+    this.#status = undefined;
     return this.#state.outbox.drain({
       write,
       apply,
@@ -108,7 +112,7 @@ export class RaftCore {
 
   /** Returns the current status. Cheap enough for each operator request, but not for each step. */
   status(): RaftStatus {
-    return statusOf(this.#state, this.#role(), this.#leading);
+    return (this.#status ??= statusOf(this.#state, this.#role(), this.#leading));
   }
 
   /** Returns the metadata for a snapshot at the applied index, or undefined. See `nextSnapshotMetadata`. */
