@@ -33,14 +33,12 @@ export const serverFlags = {
   stale: httpSection(optionalBoolFlag("Read from any server, even without a leader")),
 } satisfies FlagTable;
 
-/** Admin partition (Consul Enterprise); passed through unchanged. */
 export const partitionFlag = {
-  partition: connectionFlag("Consul Enterprise partition [CONSUL_PARTITION]", "name"),
+  partition: connectionFlag("Admin partition [CONSUL_PARTITION]", "name"),
 } satisfies FlagTable;
 
-/** Namespace and admin partition (Consul Enterprise); passed through unchanged. */
 export const tenancyFlags = {
-  namespace: connectionFlag("Consul Enterprise namespace [CONSUL_NAMESPACE]", "name"),
+  namespace: connectionFlag("Namespace, the token's by default [CONSUL_NAMESPACE]", "name"),
   ...partitionFlag,
 } satisfies FlagTable;
 

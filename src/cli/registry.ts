@@ -5,42 +5,11 @@
  * inspect`. Groups have their own table.
  */
 import { aclCommands } from "./acl-registry.ts";
+import { namespaceCommands } from "./commands/namespace/registry.ts";
+import { groupSynopses } from "./help/group-synopses.ts";
 import { kvCommands } from "./kv-registry.ts";
 import type { RegistryEntry } from "./registry-entry.ts";
 import { coordinationCommands } from "./coordination-registry.ts";
-
-const groupSynopses: Readonly<Record<string, string>> = {
-  acl: "Manages ACL tokens, policies and roles",
-  "acl auth-method": "Manages auth methods",
-  "acl binding-rule": "Manages binding rules",
-  "acl policy": "Manages policies",
-  "acl record": "Generates a policy from a token's requests",
-  "acl role": "Manages roles",
-  "acl templated-policy": "Shows templated policies",
-  "acl token": "Manages tokens",
-  catalog: "Queries the catalog",
-  config: "Manages config entries",
-  connect: "Manages the service mesh",
-  "connect ca": "Manages the mesh's certificate authority",
-  health: "Shows the health of services and its history",
-  intention: "Manages which services may connect to each other",
-  kv: "Reads and writes the key-value store",
-  operator: "Provides tools for cluster operators",
-  "operator autopilot": "Shows and changes the Autopilot configuration",
-  "operator feature": "Shows and sets feature gates",
-  "operator raft": "Shows and changes the Raft configuration",
-  "operator recover": "Recovers from a loss of quorum",
-  "operator upgrade": "Prepares an upgrade",
-  "operator usage": "Reports usage of the cluster",
-  peering: "Manages cluster peering",
-  queue: "Appends and processes the items of work queues",
-  services: "Registers and removes services of the agent",
-  snapshot: "Saves, restores and inspects the servers' state",
-  tls: "Creates TLS certificates and a certificate authority",
-  "tls ca": "Creates a certificate authority",
-  "tls cert": "Creates certificates",
-  troubleshoot: "Diagnoses service mesh problems",
-};
 
 const commands: readonly RegistryEntry[] = [
   ...aclCommands,
@@ -228,6 +197,7 @@ const commands: readonly RegistryEntry[] = [
     synopsis: "Streams the agent's log",
     load: async () => (await import("./commands/monitor.ts")).monitorCommand,
   },
+  ...namespaceCommands,
   {
     name: "operator autopilot get-config",
     synopsis: "Shows the Autopilot configuration",

@@ -235,7 +235,7 @@ class Routed implements RoutedRequest {
   readonly #request: HttpRequest;
   readonly #options: AppOptions;
   readonly rest: string;
-  namespace = "";
+  #namespace = "";
   #query: QueryParams | undefined;
 
   constructor(request: HttpRequest, route: Route, options: AppOptions) {
@@ -243,6 +243,15 @@ class Routed implements RoutedRequest {
     this.#options = options;
     this.rest = request.path.slice(route.pattern.length);
   }
+  get namespace(): string {
+    return this.#namespace;
+  }
+
+  set namespace(name: string) {
+    this.#namespace = name;
+    this.#request.namespace = name;
+  }
+
   get method(): string {
     return this.#request.method;
   }

@@ -3,7 +3,7 @@ import { AuditError, type AuditedRequest, type AuditLog, type AuditTrail } from 
 import { isApiPath } from "./api-path.ts";
 import type { App } from "./app.ts";
 import { remoteOf, redactedQuery, withoutSecrets } from "./request-log.ts";
-import { requestToken } from "./request-token.ts";
+import { requestToken, requestNamespace } from "./request-token.ts";
 import { plainResponse } from "./respond.ts";
 import { forbidRepeat } from "./retained-responses.ts";
 import type { HttpRequest, HttpResponse } from "./types.ts";
@@ -11,6 +11,7 @@ import type { HttpRequest, HttpResponse } from "./types.ts";
 /** A token ID in a path may be a secret by mistake. Keep only enough characters to identify it. */
 const tokenPath = /^(\/v1\/acl\/[a-z]+\/[^/]{8})[^/]+/u;
 const errorLengthMax = 1_000;
+const namespaceLengthMax = 64;
 
 /** Logs API requests. If logging fails, the request gets 503 with an enforced sink, and is served otherwise. */
 export function auditedApp(app: App, audit: AuditLog): App {
@@ -43,6 +44,9 @@ function describe(request: HttpRequest): AuditedRequest {
     userAgent: request.header("user-agent") ?? "",
     host: request.header("host") ?? "",
     secret: requestToken(request),
+    get namespace() {
+      return request.namespace ?? requestNamespace(request)?.slice(0, namespaceLengthMax);
+    },
   };
 }
 

@@ -10,6 +10,11 @@ export function requestToken(request: HttpRequest): string {
   });
 }
 
+/** Returns the namespace in a request's query or header, before routing. */
+export function requestNamespace(request: HttpRequest, query = queryOf(request)): string | undefined {
+  return query.get("ns") || query.get("namespace") || request.header("x-consul-namespace");
+}
+
 function queryOf({ search }: HttpRequest): QueryParams {
   try {
     return search === "" ? QueryParams.none : new QueryParams(search);

@@ -32,6 +32,8 @@ export interface HttpRequest {
   readonly remotePort?: number | undefined;
   /** Present if the listener would like to repeat the response for identical requests. */
   readonly repeat?: RepeatRequest | undefined;
+  /** Set by the app once the request has named a namespace, for the audit log. */
+  namespace?: string;
 }
 
 export interface RepeatRequest {

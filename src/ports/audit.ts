@@ -9,6 +9,8 @@ export interface AuditedRequest {
   readonly endpoint: string;
   /** The query string, if any. */
   readonly query?: string;
+  /** The namespace that the request names. One in the body is known only at the end. */
+  readonly namespace?: string | undefined;
   /** Includes the port. */
   readonly remoteAddress: string;
   readonly userAgent: string;

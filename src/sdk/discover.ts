@@ -50,7 +50,7 @@ class ServiceDiscovery implements Discovery {
     const instance = this.#balancer.pick();
     if (instance !== undefined) return instance;
     const { name, options } = this.#source;
-    const selectors = (["tag", "port", "filter", "peer", "datacenter"] as const)
+    const selectors = (["tag", "port", "filter", "peer", "datacenter", "namespace"] as const)
       .filter((option) => options[option] !== undefined)
       .map((option) => `, ${option} ${String(options[option])}`);
     const message = `no healthy instance of ${name}${selectors.join("")}`;

@@ -97,7 +97,7 @@ export class Exchange {
   /** Describes a PUT request for `putSync`; `undefined` if requests need the caller's `fetch`. */
   describe(path: string, options: CallDefaults): PlainRequest | undefined {
     const { namespace, partition } = this.#defaults;
-    const target = `${escapePath(path)}?${renderQuery({ ns: namespace, partition })}`;
+    const target = `${escapePath(path)}?${renderQuery({ ns: options.namespace ?? namespace, partition })}`;
     return this.agents.linkFor(target).describe(target, this.#credentials.headers(options.token));
   }
 
@@ -127,7 +127,7 @@ export class Exchange {
       pathPrefix,
       token: "",
       datacenter: options.datacenter ?? defaults.datacenter,
-      namespace: defaults.namespace,
+      namespace: options.namespace ?? defaults.namespace,
       partition: defaults.partition,
       basicAuth: undefined,
       // The links handle TLS.

@@ -6,6 +6,8 @@ export interface LockOptions {
   readonly token?: string | undefined;
   /** Datacenter of the lock. Defaults to the agent's own. */
   readonly datacenter?: string | undefined;
+  /** Namespace. Defaults to the client's. */
+  readonly namespace?: string | undefined;
   /** Cancels the wait, which rejects with the signal's reason. Does not release a lock that is already held. */
   readonly signal?: AbortSignal | undefined;
   /** Maximum time to wait before rejecting with `TIMEOUT`, whose message names the holder. Defaults to no limit. */

@@ -6,6 +6,8 @@ export interface CallDefaults {
   readonly token?: string | undefined;
   /** Datacenter to query. Defaults to the agent's own. */
   readonly datacenter?: string | undefined;
+  /** Namespace. Defaults to the client's, then `CONSUL_NAMESPACE`, then the token's. */
+  readonly namespace?: string | undefined;
   /**
    * Consistency mode of reads. `stale`: any server may respond, possibly with stale data. `consistent`: the leader
    * first verifies its leadership.
@@ -38,9 +40,8 @@ export interface ConsulOptions extends CallDefaults {
   readonly backoff?: BackoffOptions | undefined;
   /** With several addresses, time in which an agent must answer a ping. Defaults to 2 s. */
   readonly pingTimeoutMs?: number | undefined;
-  /** Namespace, for Consul Enterprise only. Defaults to `CONSUL_NAMESPACE`. */
-  readonly namespace?: string | undefined;
-  /** Admin partition, for Consul Enterprise only. Defaults to `CONSUL_PARTITION`. */
+
+  /** Admin partition, of which Proconsul has only `default`. Defaults to `CONSUL_PARTITION`. */
   readonly partition?: string | undefined;
   /** Custom `fetch`, such as one that uses a proxy. */
   readonly fetch?: ((url: string, init: RequestInit) => Promise<Response>) | undefined;
@@ -98,6 +99,8 @@ export interface FollowOptions {
   readonly token?: string | undefined;
   /** Datacenter to query. Defaults to the agent's own. */
   readonly datacenter?: string | undefined;
+  /** Namespace. Defaults to the client's, then `CONSUL_NAMESPACE`, then the token's. */
+  readonly namespace?: string | undefined;
   /** Ends the loop without an error. */
   readonly signal?: AbortSignal | undefined;
   /** Called for each transient failure. The watch or stream retries automatically. */

@@ -58,11 +58,11 @@ class RegisteredInstance {
   }
 
   async start(): Promise<void> {
-    const { signal, token } = this.#options;
+    const { signal, token, namespace } = this.#options;
     signal?.throwIfAborted();
     const health = await this.#probe();
     try {
-      await this.#register(health, { token, signal });
+      await this.#register(health, { token, namespace, signal });
       signal?.throwIfAborted();
     } catch (error) {
       // The agent may have received the cancelled request.
@@ -75,14 +75,14 @@ class RegisteredInstance {
   }
 
   #installExitHook(): void {
-    const { token, deregisterOnExit = true } = this.#options;
+    const { token, namespace, deregisterOnExit = true } = this.#options;
     if (!deregisterOnExit || this.#ids === undefined) return;
     const id = this.#ids.deregister;
     const replaced = this.#exitHook;
     this.#exitHook = atExit({
       request: this.#exchange.describe(
         this.#api.deregisterPath.replace("{id}", () => id),
-        { token },
+        { token, namespace },
       ),
       stop: () => this.#stop.abort(),
       run: () => this.deregister().catch(this.#report),
@@ -100,14 +100,14 @@ class RegisteredInstance {
   }
 
   async #deregister(): Promise<void> {
-    const { signal, token } = this.#options;
+    const { signal, token, namespace } = this.#options;
     this.#stop.abort();
     signal?.removeEventListener("abort", this.#onAbort);
     await this.#sending;
     try {
       // A lease whose registration was cancelled expires by itself.
       if (this.#ids !== undefined)
-        await this.#put(this.#api.deregisterPath, { id: this.#ids.deregister }, { token });
+        await this.#put(this.#api.deregisterPath, { id: this.#ids.deregister }, { token, namespace });
     } catch (error) {
       if (!isNotFound(error)) throw error;
     }
@@ -142,7 +142,11 @@ class RegisteredInstance {
   }
 
   async #heartbeat(health: Health): Promise<void> {
-    const options = { token: this.#options.token, timeoutMs: Math.max(timeoutMsMin, this.#intervalMs) };
+    const options = {
+      token: this.#options.token,
+      namespace: this.#options.namespace,
+      timeoutMs: Math.max(timeoutMsMin, this.#intervalMs),
+    };
     try {
       await this.#put(this.#api.heartbeatPath, { id: this.#ids?.heartbeat, body: health }, options);
     } catch (error) {

@@ -58,6 +58,8 @@ export interface LeaseOptions {
 export interface RegisterOptions {
   /** ACL token. */
   readonly token?: string | undefined;
+  /** Namespace of the service. Defaults to the client's. */
+  readonly namespace?: string | undefined;
   /** Cancels the call, or later deregisters the instance. */
   readonly signal?: AbortSignal | undefined;
   /** Called for each failed heartbeat. Heartbeats continue regardless. */

@@ -39,6 +39,7 @@ export const knownCounters: readonly CounterSeries[] = [
   ...family("dns", "dropped limited stale_queries"),
   ...family("external_checks", "written"),
   ...family("lease", "expired removed"),
+  ...family("namespace", "rate_limited"),
   ...family(
     "grpc.server",
     "connection.count connection.refused request.count stream.count",

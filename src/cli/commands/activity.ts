@@ -10,7 +10,7 @@ import { activityKinds } from "../../domain/activity-kinds.ts";
 import { tryParseGoDurationMs } from "../../lib/go/duration.ts";
 import { listFlag, optionalUintFlag, stringFlag } from "../../lib/go/flag-table.ts";
 import { parseRfc3339 } from "../../lib/text/rfc3339.ts";
-import { clientFlags, serverFlags, staleOption } from "../client-flags.ts";
+import { clientFlags, serverFlags, staleOption, tenancyFlags } from "../client-flags.ts";
 import { CommandFailure, defineCommand, orFail } from "../command.ts";
 import { connectForList } from "../list-client.ts";
 import { formatFlag, isJsonWanted, jsonTime, printJson } from "../output/format.ts";
@@ -18,6 +18,7 @@ import { outputSummary, printable } from "./health/check-output.ts";
 
 const flags = {
   ...clientFlags,
+  ...tenancyFlags,
   format: formatFlag,
   ...serverFlags,
   kind: listFlag(`Show only events of this kind: ${activityKinds.join(", ")}. May be repeated.`),

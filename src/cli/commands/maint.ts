@@ -1,7 +1,7 @@
 /** Turns maintenance mode on and off, and shows it. */
 import { agentChecks, agentIdentity, agentMaintenance } from "../../client/agent/agent.ts";
 import type { HttpClient } from "../../client/http/http-client.ts";
-import { clientFlags, connect } from "../client-flags.ts";
+import { clientFlags, connect, tenancyFlags } from "../client-flags.ts";
 import { CommandFailure, defineCommand, orFail } from "../command.ts";
 import { boolFlag, stringFlag } from "../../lib/go/flag-table.ts";
 import { formatFlag, isJsonWanted, printJson } from "../output/format.ts";
@@ -44,6 +44,7 @@ The mode persists across agent restarts until it is disabled. Without flags, sho
 mode.`,
   flags: {
     ...clientFlags,
+    ...tenancyFlags,
     format: { ...formatFlag, help: `${formatFlag.help} Not with -enable or -disable.` },
     enable: boolFlag("Turn maintenance mode on."),
     disable: boolFlag("Turn maintenance mode off."),

@@ -9,13 +9,14 @@ import { logTimeNow, textLogTime } from "../../lib/log-time.ts";
 import { runWatch, type WatchView } from "../../domain/watches/watch-plan.ts";
 import { parseWatch, WatchSpecError, type Watch } from "../../domain/watches/watch-spec.ts";
 import { childArgv, exitError, Interrupts, unlessAborted } from "../child.ts";
-import { clientFlags, connect, serverFlags } from "../client-flags.ts";
+import { clientFlags, connect, serverFlags, tenancyFlags } from "../client-flags.ts";
 import { CommandFailure, defineCommand, orFail, type CommandContext } from "../command.ts";
 import { boolFlag, listFlag, stringFlag } from "../../lib/go/flag-table.ts";
 import { isJsonWanted, jsonOnlyFormatFlag } from "../output/format.ts";
 
 const flags = {
   ...clientFlags,
+  ...tenancyFlags,
   format: jsonOnlyFormatFlag,
   ...serverFlags,
   type: stringFlag(

@@ -71,6 +71,10 @@ healthy share of a service.
     $ {program} kv get -detailed redis/config/connections
     $ {program} kv delete redis/config/connections`,
   },
+  namespace: {
+    tail: withArgs,
+    about: "Namespaces give teams their own keys, services and administrators, with optional quotas.",
+  },
   operator: {
     tail: "<subcommand> [options]",
     about: `Low-level tools for cluster operators. They can cause an outage: read a command's help first.

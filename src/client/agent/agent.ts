@@ -59,8 +59,12 @@ export function agentRegisterService(client: HttpClient, definition: JsonRecord)
   return send(client, "PUT /v1/agent/service/register", { json: definition });
 }
 
-export function agentDeregisterService(client: HttpClient, serviceId: string): Promise<void> {
-  return send(client, "PUT /v1/agent/service/deregister/{id}", { id: serviceId });
+export function agentDeregisterService(
+  client: HttpClient,
+  serviceId: string,
+  namespace?: string,
+): Promise<void> {
+  return send(client, "PUT /v1/agent/service/deregister/{id}", { id: serviceId, query: { ns: namespace } });
 }
 
 /** Turns maintenance mode on or off, for the node or for one of its services. */

@@ -28,7 +28,9 @@ type Variables<Name> = Name extends `${string}{${infer Variable}}${infer Rest}`
 
 type Arguments<Name extends RouteName> = ReadOptions &
   Variables<Name> & {
-    readonly query?: Readonly<Partial<Record<keyof NonNullable<OperationOf<Name>["query"]>, QueryValue>>>;
+    readonly query?: Readonly<
+      Partial<Record<keyof NonNullable<OperationOf<Name>["query"]> | "ns", QueryValue>>
+    >;
     readonly json?: unknown;
   };
 
@@ -38,7 +40,7 @@ type ResponseOf<Name extends RouteName> = OperationOf<Name>["response"] extends 
     : never
   : never;
 
-/** Only Consul Enterprise sends these. */
+/** Consul Enterprise sends these on rows whose struct lacks them here. */
 type EnterpriseField = "Namespace" | "Partition" | "AuthMethodNamespace";
 
 /** Fields of `Row`, or of its items, that `Wire` lacks. */

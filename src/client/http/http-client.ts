@@ -121,6 +121,11 @@ export class HttpClient {
     this.#settings = settings;
   }
 
+  /** The namespace that requests name, if any. */
+  get namespace(): string | undefined {
+    return this.#settings.namespace;
+  }
+
   /** True if the client sends no token. */
   get isAnonymous(): boolean {
     return this.#settings.token === "";

@@ -31,8 +31,8 @@ export function escapeQuery(text: string): string {
 }
 
 /**
- * API query parameters. Undefined ones are omitted; a list repeats the name. `ns` and `partition` are for Consul
- * Enterprise. `peer` names a peer cluster.
+ * API query parameters. Undefined ones are omitted; a list repeats the name. Every route accepts `ns` and
+ * `partition`. `peer` names a peer cluster.
  */
 export type QueryParameters = Readonly<
   Partial<Record<ApiParameter | "ns" | "partition" | "peer", string | readonly string[] | undefined>>

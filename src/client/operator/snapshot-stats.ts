@@ -1,5 +1,6 @@
 /** Snapshot statistics: record counts and sizes by type, and keys by prefix. */
 import { MsgpackReader } from "../../wire/msgpack/reader.ts";
+import { unwrapRecord } from "../../wire/namespaces/envelope.ts";
 import { RecordSplitter, type RawRecord } from "../../wire/snapshot/record-splitter.ts";
 import { isRestorable, recordTypeName, unknownRecordsText } from "../../wire/snapshot/record-types.ts";
 
@@ -76,9 +77,10 @@ export class SnapshotStatsReader {
     return this.#unknown.size === 0 ? undefined : unknownRecordsText(this.#unknown);
   }
 
-  #take({ type, value }: RawRecord): void {
+  #take(record: RawRecord): void {
+    const { type, value } = unwrapRecord(record);
     // Consul counts the header towards the first record.
-    const bytes = 1 + value.length + (this.#byType.size === 0 ? this.#splitter.header.length : 0);
+    const bytes = 1 + record.value.length + (this.#byType.size === 0 ? this.#splitter.header.length : 0);
     add(this.#byType, recordTypeName(type), bytes);
     if (!isRestorable(type)) this.#unknown.set(type, (this.#unknown.get(type) ?? 0) + 1);
     const key =

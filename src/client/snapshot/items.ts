@@ -1,4 +1,5 @@
 /** A snapshot's state as items with a kind and a key, so that two states can be compared. */
+import { anyNamespace, foldNamespace } from "../../domain/namespaces.ts";
 import { bytesOf, displayText, utf8ByteString, type ByteString } from "../../lib/bytes/byte-string.ts";
 import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex } from "@noble/hashes/utils.js";
@@ -6,6 +7,7 @@ import { DecodeError } from "../../lib/errors.ts";
 import { at, textAt } from "../../lib/text/json-path.ts";
 import { backupRecordKey, historyIdKey } from "../../domain/well-known-names.ts";
 import { MsgpackReader } from "../../wire/msgpack/reader.ts";
+import { unwrapRecord } from "../../wire/namespaces/envelope.ts";
 import { renderRecord } from "../../wire/snapshot/record-json.ts";
 import { RecordSplitter, type RawRecord } from "../../wire/snapshot/record-splitter.ts";
 import { recordTypeName } from "../../wire/snapshot/record-types.ts";
@@ -19,6 +21,7 @@ export type StateItems = ReadonlyMap<string, ReadonlyMap<string, RawRecord>>;
 
 /** For each record type: its kind, and the fields that identify a record. */
 const identities: Readonly<Record<string, readonly [kind: string, ...fields: string[]]>> = {
+  Namespace: ["namespace", "Name"],
   Session: ["session", "ID"],
   PreparedQuery: ["prepared-query", "ID"],
   Autopilot: ["autopilot"],
@@ -87,12 +90,19 @@ export function* eachRecord(state: Uint8Array): Generator<RawRecord> {
   yield* splitter.end();
 }
 
-/** Throws `DecodeError`. */
-export function itemsOf(records: Iterable<RawRecord>): StateItems {
+/**
+ * Returns the items of one namespace; the default one also has those of the cluster. With all namespaces, a key outside
+ * the default one ends in the name of its namespace. Throws `DecodeError`.
+ */
+export function itemsOf(records: Iterable<RawRecord>, selected = anyNamespace): StateItems {
   const items = new Map<string, Map<string, RawRecord>>();
-  for (const record of records) {
+  for (const wrapped of records) {
+    const record = unwrapRecord(wrapped);
     if (bookkeeping.has(recordTypeName(record.type))) continue;
-    const [kind, key] = identify(record);
+    const [kind, name, named] = identify(record);
+    const namespace = record.namespace ?? foldNamespace(named);
+    if (selected !== anyNamespace && selected !== namespace) continue;
+    const key = selected === anyNamespace && namespace !== "" ? `${name} (namespace ${namespace})` : name;
     // Each backup renews this entry, so it would differ between any two.
     if (kind === "system-metadata" && (key === backupRecordKey || key === historyIdKey)) continue;
     items.set(kind, (items.get(kind) ?? new Map<string, RawRecord>()).set(key, record));
@@ -100,7 +110,7 @@ export function itemsOf(records: Iterable<RawRecord>): StateItems {
   return items;
 }
 
-function identify(record: RawRecord): readonly [kind: string, key: string] {
+function identify(record: RawRecord): readonly [kind: string, key: string, namespace?: string] {
   const type = recordTypeName(record.type);
   if (type === "KVS") return ["kv", keyText(kvEntryOf(record).Key)];
   const { json, hasSchema } = renderRecord(record);
@@ -112,7 +122,8 @@ function identify(record: RawRecord): readonly [kind: string, key: string] {
       .map((path) => at(data, ...path.split(".")))
       .filter((part) => (typeof part === "string" ? part !== "" : part === true))
       .join("/");
-  if (type === "ConfigEntry") return [textAt(data, "Entry", "Kind"), key("Entry.Name") || key("Entry.Kind")];
+  if (type === "ConfigEntry")
+    return [textAt(data, "Entry", "Kind"), key("Entry.Name") || key("Entry.Kind"), key("Entry.Namespace")];
   if (type === "Register") {
     if (key("Service.ID") !== "") return ["service", key("PeerName", "Node", "Service.ID")];
     if (key("Check.CheckID") !== "") return ["check", key("PeerName", "Node", "Check.CheckID")];

@@ -1,6 +1,8 @@
 /** Restores keys with check-and-set transactions. */
+import { foldNamespace } from "../../domain/namespaces.ts";
 import { must } from "../../lib/assert.ts";
 import { sameBytes } from "../../lib/bytes/same-bytes.ts";
+import { DecodeError } from "../../lib/errors.ts";
 import type { DirEntry } from "../../wire/structs/kv.ts";
 import { kvChange, type KvChange, type KvStep } from "../kv/changes.ts";
 import { kvReadTree, type KvPair } from "../kv/kv.ts";
@@ -29,6 +31,9 @@ export async function planKvRestore(snapshot: StateItems, options: KvRestoreOpti
   let isFiltered = false;
   for (const prefix of prefixes) {
     const listing = await kvReadTree(client, prefix, { consistent: true });
+    const actual = listing.found[0]?.Namespace ?? client.namespace;
+    if (foldNamespace(actual) !== foldNamespace(client.namespace))
+      throw new DecodeError(`the token belongs to the namespace ${actual}: select it with -namespace`);
     for (const pair of listing.found) live.set(pair.Key, pair);
     isFiltered ||= listing.isFiltered;
   }

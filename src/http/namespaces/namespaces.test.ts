@@ -83,6 +83,11 @@ describe("definitions", () => {
     ["GET namespace/b", "", "404 "],
     ["PUT kv/k?ns=b", "v", '400 Namespace "b" does not exist'],
     ["PUT txn?ns=b", [{ KV: { Verb: "set", Key: "k" } }], '400 Namespace "b" does not exist'],
+    [
+      "PUT txn",
+      ["a", ""].map((Namespace) => ({ KV: { Verb: "set", Key: "k", Namespace } })),
+      "the same namespace",
+    ],
     ["GET kv/k?ns=*", "", "400 Cannot use a wildcard"],
     ["DELETE kv/?recurse&ns=*", "", "400 Cannot use a wildcard"],
     ["PUT catalog/register", { Namespace: "a", Service: { Namespace: "default" } }, "the same namespace"],
@@ -154,6 +159,19 @@ describe("catalog", () => {
       expect(await waiting.text).toContain('"Status":"critical"');
     },
   );
+
+  test("a prepared query reads its service's namespace, with the permissions there", async () => {
+    const world = await World.with("a");
+    await world.register("", 1);
+    await world.register("a", 2);
+    await world.json("POST query", { Name: "q", Service: { Service: "web", Namespace: "A" } });
+    expect(await world.json("GET query/q/execute")).toMatchObject({
+      Namespace: "a",
+      Nodes: [{ Service: { Port: 2 } }],
+    });
+    const rules = 'service "web" { policy = "read" } node "n" { policy = "read" }';
+    expect((await world.send("GET query/q/execute", "", rules)).text).toContain('"Nodes":[]');
+  });
 
   test("one node holds an ID once in each namespace, and takes all with it", async () => {
     const world = await World.with("a", "b");

@@ -23,6 +23,7 @@ import { type JsonValue, isJsonObject, isJsonArray } from "../../wire/schema/cod
 import { DefaultNamer } from "../../wire/schema/namespaced.ts";
 import { str } from "../../wire/schema/scalars.ts";
 import { tokenOf } from "../read-params.ts";
+import { requestNamespace } from "../request-token.ts";
 import { type Route, type RoutedRequest, type HttpContext, HttpError } from "../types.ts";
 
 export function withTenancy(routes: readonly Route[]): readonly Route[] {
@@ -40,10 +41,7 @@ export function withTenancy(routes: readonly Route[]): readonly Route[] {
             query.get("partition") || query.get("ap") || request.header("x-consul-partition"),
           );
         if (tenancy === "cluster") return route.handle(request, context);
-        selectNamespace(
-          request,
-          query.get("ns") || query.get("namespace") || request.header("x-consul-namespace"),
-        );
+        selectNamespace(request, requestNamespace(request, query));
         if (tenancy === undefined) return route.handle(request, context);
         const mayLeaveDefault =
           request.namespace !== "" || (hasJsonBodies && request.method !== "GET") || tokenOf(request) !== "";
@@ -87,6 +85,7 @@ const nestedRows: ReadonlySet<string> = new Set([
   "else",
 ]);
 const depthMax = 8;
+const mixedText = `${invalidNamespaceText}: all parts of a request must be in the same namespace`;
 
 /**
  * Selects the namespace that a parsed body names, and returns the body after deleting its `Namespace` and `Partition`
@@ -94,25 +93,33 @@ const depthMax = 8;
  */
 export function takeNamespace<Body extends JsonValue>(request: RoutedRequest, body: Body): Body {
   let named = "";
+  let mentionCount = 0;
+  let hasUnnamedOperation = false;
   const visit = (value: JsonValue | undefined, depth: number): void => {
     if (value === undefined || depth > depthMax) return;
     if (isJsonArray(value)) for (const item of value) visit(item, depth + 1);
     if (!isJsonObject(value)) return;
+    const mentionsBefore = mentionCount;
+    let isOperation = false;
     for (const key in value) {
       const name = key.toLowerCase();
       if (nestedRows.has(name)) visit(value[key], depth + 1);
+      // An operation on a node has an object there, and belongs to no namespace.
+      isOperation ||= name === "verb" && !isJsonObject(value["Node"] ?? value["node"]);
       if (name !== "namespace" && name !== "partition") continue;
       const given = str.fromJson(value[key] ?? "", key).toLowerCase();
       Reflect.deleteProperty(value, key);
       if (name === "partition") requireDefaultPartition(given);
-      else if (given !== "" && given !== (named ||= given))
-        throw new HttpError(
-          400,
-          `${invalidNamespaceText}: all parts of a request must be in the same namespace`,
-        );
+      if (name === "partition" || given === "") continue;
+      mentionCount += 1;
+      if (given !== (named ||= given)) throw new HttpError(400, mixedText);
     }
+    hasUnnamedOperation ||= isOperation && mentionCount === mentionsBefore;
   };
   visit(body, 0);
+  // In a transaction, an operation without a namespace is in the request's, not in its neighbor's.
+  if (hasUnnamedOperation && named !== "" && foldNamespace(named) !== foldNamespace(request.namespace))
+    throw new HttpError(400, mixedText);
   selectNamespace(request, named);
   return body;
 }

@@ -1,8 +1,8 @@
 /**
  * One line of the audit log.
  *
- * The fields follow the documentation of Consul Enterprise. Proconsul adds `request.query` and `request.id`, which is
- * the same in a request's start and completion events.
+ * The fields follow the documentation of Consul Enterprise. Proconsul adds `request.query`, `request.namespace` and
+ * `request.id`, which is the same in a request's start and completion events.
  */
 import type { AuditedRequest } from "../../ports/audit.ts";
 
@@ -28,7 +28,7 @@ export function renderAuditEvent({
   accessor,
   outcome,
 }: AuditEventFields): string {
-  const { type, operation, endpoint, query, remoteAddress, userAgent, host } = request;
+  const { type, operation, endpoint, query, namespace, remoteAddress, userAgent, host } = request;
   const event = {
     created_at: at,
     event_type: "audit",
@@ -43,6 +43,7 @@ export function renderAuditEvent({
         operation,
         endpoint,
         query,
+        namespace,
         remote_addr: remoteAddress,
         user_agent: userAgent,
         host,

@@ -6,8 +6,9 @@
  * The inner type and body are those of the default namespace, which has no envelope.
  */
 import { DecodeError } from "../../lib/errors.ts";
-import type { MsgpackReader } from "../msgpack/reader.ts";
+import { MsgpackReader } from "../msgpack/reader.ts";
 import { MsgpackWriter } from "../msgpack/writer.ts";
+import type { RawRecord } from "../snapshot/record-splitter.ts";
 
 export const namespaceRecordType = 57;
 export const envelopeType = 58;
@@ -37,4 +38,11 @@ export function wrapCommand(namespace: string, command: Uint8Array): Uint8Array 
   writeEnvelopeHead(writer, { namespace, type: command[0] ?? 0 });
   writer.raw(command.subarray(1));
   return writer.take();
+}
+
+/** Returns a snapshot record without its envelope, if it has one. Throws `DecodeError`. */
+export function unwrapRecord(record: RawRecord): RawRecord & { readonly namespace?: string } {
+  if (record.type !== envelopeType) return record;
+  const reader = new MsgpackReader(record.value);
+  return { ...readEnvelopeHead(reader), value: reader.rest() };
 }

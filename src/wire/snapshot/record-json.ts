@@ -1,6 +1,8 @@
 /** Renders snapshot records as JSON, in the shapes of the HTTP API. */
 import { DecodeError } from "../../lib/errors.ts";
 import { MsgpackReader } from "../msgpack/reader.ts";
+import { unwrapRecord } from "../namespaces/envelope.ts";
+import { Namespace } from "../namespaces/structs.ts";
 import { Peering, PeeringSecrets, PeeringTrustBundle } from "../peering/structs.ts";
 import { structMessage } from "../protobuf/struct-message.ts";
 import type { Codec } from "../schema/codec.ts";
@@ -38,6 +40,7 @@ const configEntry: Render = (reader) => {
 
 const renderers: Readonly<Record<string, Render>> = {
   Register: msgpack(RegisterRequest),
+  Namespace: msgpack(Namespace),
   KVS: msgpack(DirEntry),
   Session: msgpack(Session),
   Tombstone: msgpack(DirEntry),
@@ -70,13 +73,16 @@ export interface RecordJson {
   readonly json: string;
   /** False if no schema fits the record. `json` then has the plain MessagePack value, or its bytes in base64. */
   readonly hasSchema: boolean;
+  /** Absent for the default namespace, and for the data of the cluster. */
+  readonly namespace?: string;
 }
 
-export function renderRecord({ type, value }: RawRecord): RecordJson {
+export function renderRecord(record: RawRecord): RecordJson {
+  const { type, value, namespace } = unwrapRecord(record);
   const name = recordTypeName(type);
   const typed = attempt(renderers[name], value);
   const json = typed ?? attempt(msgpack(any), value) ?? bytes.json(value);
-  return { name, json, hasSchema: typed !== undefined };
+  return { name, json, hasSchema: typed !== undefined, ...(namespace !== undefined && { namespace }) };
 }
 
 function attempt(render: Render | undefined, value: Uint8Array): string | undefined {

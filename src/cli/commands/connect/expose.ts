@@ -5,7 +5,7 @@ import type { HttpClient } from "../../../client/http/http-client.ts";
 import { readIntention, replaceIntention } from "../../../client/mesh/intentions.ts";
 import { numberField, textField, toList, toRecord, type JsonRecord } from "../../../client/json/shape.ts";
 import { intFlag, listFlag, stringFlag } from "../../../lib/go/flag-table.ts";
-import { clientFlags, connect, serverFlags } from "../../client-flags.ts";
+import { clientFlags, connect, serverFlags, tenancyFlags } from "../../client-flags.ts";
 import { CommandFailure, defineCommand, orFail } from "../../command.ts";
 
 interface Exposure {
@@ -72,6 +72,7 @@ allows the gateway to connect to it.
     protocol: stringFlag("Protocol of the service.", { initial: "tcp" }),
     host: listFlag("Host name in requests for the service. May be given several times."),
     ...clientFlags,
+    ...tenancyFlags,
     ...serverFlags,
   },
   run: async (context) => {

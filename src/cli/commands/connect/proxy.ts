@@ -5,7 +5,7 @@ import { DecodeError, messageOf } from "../../../lib/errors.ts";
 import { boolFlag, deprecated, listFlag, stringFlag } from "../../../lib/go/flag-table.ts";
 import { hostPort, parseHostPort, type NetAddress } from "../../../lib/net.ts";
 import { Interrupts } from "../../child.ts";
-import { clientFlags, connect, serverFlags } from "../../client-flags.ts";
+import { clientFlags, connect, serverFlags, tenancyFlags } from "../../client-flags.ts";
 import { CommandFailure, defineCommand, type CommandContext } from "../../command.ts";
 import { maintainRegistration } from "../../l4-proxy/heartbeat.ts";
 import { follow } from "../../l4-proxy/identity.ts";
@@ -22,6 +22,7 @@ import { sidecarOf } from "../../proxy-start/registration.ts";
 
 const flags = {
   ...clientFlags,
+  ...tenancyFlags,
   ...serverFlags,
   "sidecar-for": stringFlag(
     "ID of the local service that the proxy is the sidecar for. The environment variable is CONNECT_SIDECAR_FOR.",

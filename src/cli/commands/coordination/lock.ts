@@ -10,7 +10,7 @@ import {
   type SharedLock,
 } from "../../../client/locks/shared-lock.ts";
 import { Interrupts } from "../../child.ts";
-import { clientFlags, connect, serverFlags } from "../../client-flags.ts";
+import { clientFlags, connect, serverFlags, tenancyFlags } from "../../client-flags.ts";
 import { CommandFailure, defineCommand, orFail, type CommandContext } from "../../command.ts";
 import { boolFlag, durationFlag, intFlag, optionalIntFlag, stringFlag } from "../../../lib/go/flag-table.ts";
 import { withProgress } from "../../output/progress.ts";
@@ -19,6 +19,7 @@ import { outagePolicy } from "./options.ts";
 
 const flags = {
   ...clientFlags,
+  ...tenancyFlags,
   ...serverFlags,
   "child-exit-code": boolFlag("Exit with 2 if the child process fails; by default its exit code is ignored."),
   n: intFlag("Maximum number of concurrent holders; more than 1 makes the lock a semaphore.", 1),

@@ -1,7 +1,7 @@
 /** Lists the last status changes of checks. */
 import { healthHistory, type Transition } from "../../../client/catalog/health-history.ts";
 import { boolFlag, optionalUintFlag, stringFlag } from "../../../lib/go/flag-table.ts";
-import { clientFlags, serverFlags, staleOption } from "../../client-flags.ts";
+import { clientFlags, serverFlags, staleOption, tenancyFlags } from "../../client-flags.ts";
 import { connectForList } from "../../list-client.ts";
 import { CommandFailure, defineCommand, orFail } from "../../command.ts";
 import { jsonTime, formatFlag, isJsonWanted, printJson } from "../../output/format.ts";
@@ -9,6 +9,7 @@ import { outputSummary, outputLines, printable } from "./check-output.ts";
 
 const flags = {
   ...clientFlags,
+  ...tenancyFlags,
   format: formatFlag,
   ...serverFlags,
   check: stringFlag("Show only the checks with this ID."),

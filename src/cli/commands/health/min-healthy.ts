@@ -1,12 +1,13 @@
 /** Shows, sets and removes the minimum healthy share of services. */
 import { healthFloors, setHealthFloor, type HealthFloor } from "../../../client/catalog/health-history.ts";
 import { optionalUintFlag } from "../../../lib/go/flag-table.ts";
-import { clientFlags, connect, serverFlags, staleOption } from "../../client-flags.ts";
+import { clientFlags, connect, serverFlags, staleOption, tenancyFlags } from "../../client-flags.ts";
 import { CommandFailure, defineCommand, orFail, takeArgument } from "../../command.ts";
 import { formatFlag, isJsonWanted, printJson } from "../../output/format.ts";
 
 const flags = {
   ...clientFlags,
+  ...tenancyFlags,
   format: formatFlag,
   ...serverFlags,
   percent: optionalUintFlag("Set the share of the service, from 1 to 100. 0 removes it."),

@@ -2,7 +2,7 @@
 import { serviceInstancePage, type InstanceSelector } from "../../../client/catalog/health.ts";
 import type { Check, Instance } from "../../../client/catalog/rows.ts";
 import { boolFlag, listFlag, stringFlag } from "../../../lib/go/flag-table.ts";
-import { clientFlags, serverFlags, staleOption } from "../../client-flags.ts";
+import { clientFlags, serverFlags, staleOption, tenancyFlags } from "../../client-flags.ts";
 import { connectForList } from "../../list-client.ts";
 import { CommandFailure, defineCommand, orFail, takeArgument, type CommandContext } from "../../command.ts";
 import { longWork } from "../../output/long-work.ts";
@@ -14,6 +14,7 @@ const pageSize = 2_000;
 
 const flags = {
   ...clientFlags,
+  ...tenancyFlags,
   ...serverFlags,
   detailed: boolFlag("Show every check of each instance, with its full output."),
   filter: stringFlag("Filter expression for the instances, with the fields Node, Service and Checks."),

@@ -8,7 +8,7 @@ import {
   type KvVersion,
 } from "../../../client/kv/history.ts";
 import { boolFlag, optionalUintFlag } from "../../../lib/go/flag-table.ts";
-import { clientFlags, serverFlags, staleOption } from "../../client-flags.ts";
+import { clientFlags, serverFlags, staleOption, tenancyFlags } from "../../client-flags.ts";
 import { connectForList } from "../../list-client.ts";
 import { CommandFailure, defineCommand, orFail, takeArgument, type CommandContext } from "../../command.ts";
 import { diffVersions, versionTime } from "./diff.ts";
@@ -18,6 +18,7 @@ import { withProgress } from "../../output/progress.ts";
 
 const flags = {
   ...clientFlags,
+  ...tenancyFlags,
   format: formatFlag,
   ...serverFlags,
   deleted: boolFlag("List the deleted keys that start with the prefix."),

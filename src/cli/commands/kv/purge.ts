@@ -1,7 +1,7 @@
 /** Removes the history of a key or a prefix. */
 import { kvPurge } from "../../../client/kv/history.ts";
 import { boolFlag } from "../../../lib/go/flag-table.ts";
-import { clientFlags, connect, serverFlags } from "../../client-flags.ts";
+import { clientFlags, connect, serverFlags, tenancyFlags } from "../../client-flags.ts";
 import { CommandFailure, defineCommand, orFail, takeArgument } from "../../command.ts";
 import { withProgress } from "../../output/progress.ts";
 
@@ -15,6 +15,7 @@ export const kvPurgeCommand = defineCommand({
 The current value stays. Requires Proconsul servers.`,
   flags: {
     ...clientFlags,
+    ...tenancyFlags,
     ...serverFlags,
     recurse: boolFlag("Purge the history of all keys that start with the prefix."),
   },

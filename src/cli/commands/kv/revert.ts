@@ -11,12 +11,13 @@ import {
 } from "../../../client/kv/history.ts";
 import { kvGet, kvPut } from "../../../client/kv/kv.ts";
 import { boolFlag, optionalUintFlag } from "../../../lib/go/flag-table.ts";
-import { clientFlags, connect, serverFlags } from "../../client-flags.ts";
+import { clientFlags, connect, serverFlags, tenancyFlags } from "../../client-flags.ts";
 import { CommandFailure, defineCommand, orFail, takeArgument, type CommandContext } from "../../command.ts";
 import { Progress, withProgress } from "../../output/progress.ts";
 
 const flags = {
   ...clientFlags,
+  ...tenancyFlags,
   ...serverFlags,
   deleted: boolFlag("Restore the keys that the latest deletion under the prefix removed."),
   "modify-index": optionalUintFlag("Revert only if the key has this ModifyIndex; 0 if it must be deleted."),

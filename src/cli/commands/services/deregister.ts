@@ -29,13 +29,16 @@ unless one is {} or has an empty "services" list.`,
     if (args.length > 0 && flags.id !== "") {
       throw new CommandFailure("Service deregistration requires arguments or -id, not both.");
     }
-    const services = args.length === 0 ? [{ ID: flags.id, Name: "" }] : await readServiceFiles(context, args);
+    const services =
+      args.length === 0
+        ? [{ ID: flags.id, Name: "", Namespace: undefined }]
+        : await readServiceFiles(context, args);
     const client = await connect(context);
     for (const service of services) {
       const id = (service.ID ?? "") === "" ? service.Name : (service.ID ?? "");
       if (id === "") continue;
       await orFail(
-        agentDeregisterService(client, id),
+        agentDeregisterService(client, id, service.Namespace),
         (reason) => `Error deregistering service ${JSON.stringify(service.Name)}: ${reason}`,
       );
       context.out(`Deregistered service: ${id}`);

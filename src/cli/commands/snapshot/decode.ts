@@ -23,7 +23,8 @@ function withoutSecrets({ name, json, hasSchema }: RecordJson): string {
   return stringifyExact({ ...entry, Value: redacted(entry.Key, entry.Value) });
 }
 
-const recordJson = (name: string, json: string): string => `{"Data":${json},"Type":${JSON.stringify(name)}}`;
+const recordJson = (Type: string, json: string, Namespace: string | undefined): string =>
+  `{"Data":${json},${JSON.stringify({ Type, Namespace }).slice(1)}`;
 
 export const snapshotDecodeCommand = defineCommand({
   usage: "snapshot decode [options] FILE",
@@ -48,14 +49,17 @@ Other fields whose names suggest a credential are hidden too.`,
     const file = takeArgument(args, "one", "FILE");
     const isJson = isJsonWanted(flags);
     let count = 0;
-    const line = (name: string, json: string): string => {
+    const line = (name: string, json: string, namespace?: string): string => {
       count += 1;
-      return isJson ? `${count === 1 ? "[" : ","}\n${recordJson(name, json)}` : `${recordJson(name, json)}\n`;
+      const text = recordJson(name, json, namespace);
+      return isJson ? `${count === 1 ? "[" : ","}\n${text}` : `${text}\n`;
     };
     const decoder = new SnapshotDecoder();
     const dataOf = flags["show-secrets"] ? ({ json }: RecordJson): string => json : withoutSecrets;
     const print = (records: readonly RecordJson[]): void =>
-      host.stdout.write(records.map((record) => line(record.name, dataOf(record))).join(""));
+      host.stdout.write(
+        records.map((record) => line(record.name, dataOf(record), record.namespace)).join(""),
+      );
     await readSnapshotFile(host, file, {
       isQuiet: host.stdout.isTerminal === true,
       onMeta: (text) => host.stdout.write(line("SnapshotHeader", snapshotMetaJson(text))),

@@ -1,9 +1,10 @@
 /** Compares two snapshots, or a snapshot with the cluster. */
 import { diffStates } from "../../../client/snapshot/diff.ts";
 import { itemKinds } from "../../../client/snapshot/items.ts";
+import { anyNamespace, foldNamespace } from "../../../domain/namespaces.ts";
 import { boolFlag, listFlag } from "../../../lib/go/flag-table.ts";
 import { stringifyExact } from "../../../lib/text/stringify-exact.ts";
-import { clientFlags, connect, serverFlags, staleOption } from "../../client-flags.ts";
+import { clientFlags, connect, serverFlags, staleOption, tenancyFlags } from "../../client-flags.ts";
 import { CommandFailure } from "../../command.ts";
 import { differenceLines, showDifference } from "./diff-text.ts";
 import { decodeItems, loadLiveSnapshot, loadSnapshotFile, parseKinds, parsePrefixes } from "./state.ts";
@@ -20,10 +21,11 @@ export const snapshotDiffCommand = defineVerdictCommand({
 
 Without NEW, compares with the cluster, which with ACLs requires a management token.
 
-Raft indexes, tombstones and network coordinates do not count.`,
+Raft indexes, tombstones and network coordinates do not count. Compares all namespaces, unless -namespace selects one.`,
   exitCodes: { 0: "nothing differs", 1: "something differs", 2: "error" },
   flags: {
     ...clientFlags,
+    ...tenancyFlags,
     ...serverFlags,
     kind: listFlag(
       "Compare only this kind, such as kv, config, intentions, acl or catalog. May be repeated.",
@@ -46,7 +48,11 @@ Raft indexes, tombstones and network coordinates do not count.`,
         ? await loadLiveSnapshot(host, await connect(context), staleOption(flags))
         : await loadSnapshotFile(host, newFile);
     const disclosure = flags["show-secrets"] ? "secrets" : flags["show-values"] ? "values" : "names";
-    const [before, after] = [await decodeItems(host, old), await decodeItems(host, now)];
+    const namespace = foldNamespace(flags.namespace ?? anyNamespace);
+    const [before, after] = [
+      await decodeItems(host, old, namespace),
+      await decodeItems(host, now, namespace),
+    ];
     const shown = announced(host, "Comparing", () =>
       diffStates(before, after, selection).map((difference) => showDifference(difference, disclosure)),
     );

@@ -11,6 +11,7 @@ import {
   type RestoreStep,
   type StepOutcome,
 } from "../../../client/snapshot/restore-plan.ts";
+import { anyNamespace, foldNamespace } from "../../../domain/namespaces.ts";
 import { ProconsulError } from "../../../lib/errors.ts";
 import { CommandFailure, orFail, type CommandContext } from "../../command.ts";
 import { confirm } from "../../confirm.ts";
@@ -38,10 +39,13 @@ export async function restorePart(context: Output, request: PartialRestore): Pro
   const prefixes = parsePrefixes(request.prefix);
   // An unset shell variable must not select every key.
   if (prefixes.includes("")) throw new CommandFailure("-prefix is empty. To restore all keys, use -kind=kv");
+  const namespace = foldNamespace(request.client.namespace);
+  if (namespace === anyNamespace)
+    throw new CommandFailure("A partial restore writes one namespace at a time");
   const snapshot = await loadSnapshotFile(host, request.file);
   const selection = { kinds, prefixes: prefixes.length === 0 && kinds.includes("kv") ? [""] : prefixes };
   const plans = await orFail(
-    makePlans(host, await decodeItems(host, snapshot), {
+    makePlans(host, await decodeItems(host, snapshot, namespace), {
       ...request,
       ...selection,
       wallMs: () => host.clock.wallMs(),
@@ -80,7 +84,11 @@ async function makePlans(
     );
   if (kinds.some((kind) => kind !== "kv")) {
     // Only a snapshot shows all kinds at one index, unfiltered and in the form of the saved ones.
-    const live = await decodeItems(host, await loadLiveSnapshot(host, client));
+    const live = await decodeItems(
+      host,
+      await loadLiveSnapshot(host, client),
+      foldNamespace(client.namespace),
+    );
     const ownToken = kinds.includes("acl-token") ? (await readOwnToken(client)).AccessorID : "";
     plans.push(announced(host, "Comparing", () => planObjectRestore(saved, live, { ...request, ownToken })));
   }

@@ -2,7 +2,7 @@
 import { snapshotRestore } from "../../../client/operator/snapshot.ts";
 import { withoutUnknownRecords } from "../../../client/operator/snapshot-records.ts";
 import { boolFlag, listFlag } from "../../../lib/go/flag-table.ts";
-import { clientFlags, connect, serverFlags } from "../../client-flags.ts";
+import { clientFlags, connect, serverFlags, tenancyFlags } from "../../client-flags.ts";
 import { CommandFailure, defineCommand, orFail, takeArgument } from "../../command.ts";
 import type { CliHost } from "../../host.ts";
 import { longWork } from "../../output/long-work.ts";
@@ -10,7 +10,7 @@ import { withProgress } from "../../output/progress.ts";
 
 const chunkBytes = 64 * 1024;
 /** A whole restore must refuse these: it would ignore `-dry-run`. */
-const partialFlags = ["prune", "include-locked", "dry-run", "yes"] as const;
+const partialFlags = ["prune", "include-locked", "dry-run", "yes", "namespace"] as const;
 
 interface Upload {
   readonly archive: AsyncIterable<Uint8Array>;
@@ -42,7 +42,8 @@ Intended for disaster recovery into a fresh cluster: a server that fails during 
 behind. With ACLs enabled, requires a management token.
 
 With -prefix or -kind, restores only that part, through the ordinary API of a running cluster. It lists
-the changes and asks before it writes. Items that change in the meantime are left alone.
+the changes and asks before it writes. Items that change in the meantime are left alone. It restores one
+namespace, which must exist: that of -namespace, or else the default one.
 
     $ {program} snapshot restore -prefix=app/ backup.snap
     $ {program} snapshot restore -kind=intentions -prune -dry-run backup.snap
@@ -51,6 +52,7 @@ the changes and asks before it writes. Items that change in the meantime are lef
 Enterprise namespace or partition.`,
   flags: {
     ...clientFlags,
+    ...tenancyFlags,
     ...serverFlags,
     "skip-unknown-records": boolFlag(
       "Leave out records of unknown types, such as those of a newer Consul, and list them.",

@@ -38,7 +38,7 @@ export function loadLiveSnapshot(
 }
 
 /** Rejects with `CommandFailure`. */
-export function decodeItems(host: CliHost, { state }: SnapshotState): Promise<StateItems> {
+export function decodeItems(host: CliHost, { state }: SnapshotState, namespace: string): Promise<StateItems> {
   const doing = "Decoding the snapshot";
   const decoding = withProgress(host, doing, async (progress) => {
     progress.begin(doing, "bytes", state.length);
@@ -48,7 +48,7 @@ export function decodeItems(host: CliHost, { state }: SnapshotState): Promise<St
         progress.add(record.value.length);
       }
     }
-    return itemsOf(counted());
+    return itemsOf(counted(), namespace);
   });
   return orFail(decoding, (reason) => `Error extracting snapshot data: ${reason}`);
 }

@@ -3,7 +3,7 @@ import { toChain, type ChainTarget } from "../../../client/mesh/rows.ts";
 import { objectOf } from "../../../client/json/reader.ts";
 import { read } from "../../../client/http/indexed-read.ts";
 import { stepsOf, type Step } from "../../../client/mesh/routing.ts";
-import { clientFlags, connect } from "../../client-flags.ts";
+import { clientFlags, connect, tenancyFlags } from "../../client-flags.ts";
 import { renderTable, type Inline } from "../../output/columns.ts";
 import { CommandFailure, defineCommand, orFail } from "../../command.ts";
 import { formatFlag, isJsonWanted, printJson } from "../../output/format.ts";
@@ -67,7 +67,7 @@ export const troubleshootRouteCommand = defineCommand({
     $ {program} troubleshoot route web
 
 The output combines all routers, splitters and resolvers of the discovery chain.`,
-  flags: { ...clientFlags, format: formatFlag },
+  flags: { ...clientFlags, ...tenancyFlags, format: formatFlag },
   run: async (context) => {
     const isJson = isJsonWanted(context.flags);
     const [service, ...others] = context.args;

@@ -1,0 +1,156 @@
+/** `namespace create`, `update`, `write` and `delete`. */
+import { send } from "../../../client/http/api.ts";
+import type { HttpClient } from "../../../client/http/http-client.ts";
+import { readNamespace, writeNamespace } from "../../../client/operator/namespaces.ts";
+import {
+  stringFlag,
+  optionalStringFlag,
+  optionalUintFlag,
+  listFlag,
+  mapFlag,
+  boolFlag,
+  type FlagValues,
+} from "../../../lib/go/flag-table.ts";
+import { Namespace, NamespaceQuota } from "../../../wire/namespaces/structs.ts";
+import type { AclLink } from "../../../wire/structs/acl.ts";
+import { connect } from "../../client-flags.ts";
+import { defineCommand, orFail, takeArgument, CommandFailure } from "../../command.ts";
+import { fileSource, loadTextSource, parseSource } from "../../data-source.ts";
+import { isJsonWanted } from "../../output/format.ts";
+import { parseNamespace } from "./definition.ts";
+import { outputFlags, connectionFlags, indexesFlag, printNamespace } from "./output.ts";
+
+const fieldFlags = {
+  ...outputFlags,
+  name: stringFlag("Name of the namespace. Required."),
+  description: optionalStringFlag("Description of the namespace."),
+  meta: mapFlag("Metadata of the namespace. May be repeated.", "key=value"),
+  "default-policy-id": listFlag("ID of a policy for all tokens of the namespace. May be repeated."),
+  "default-policy-name": listFlag("Name of such a policy. May be repeated."),
+  "default-role-id": listFlag("ID of a role for all tokens of the namespace. May be repeated."),
+  "default-role-name": listFlag("Name of such a role. May be repeated."),
+  "max-keys": optionalUintFlag("Quota of keys; 0 for none."),
+  "max-bytes": optionalUintFlag("Quota of bytes in the names and values of keys; 0 for none."),
+  "max-instances": optionalUintFlag("Quota of service instances; 0 for none."),
+  "max-checks": optionalUintFlag("Quota of service checks; 0 for none."),
+  "max-sessions": optionalUintFlag("Quota of sessions; 0 for none."),
+  "max-rate": optionalUintFlag("Quota of requests per second at each server; 0 for none."),
+  "show-meta": indexesFlag,
+};
+
+type Fields = FlagValues<typeof fieldFlags> & Readonly<Partial<Record<"merge-acls" | "merge-meta", boolean>>>;
+
+/** Also validates `-format`, before anything is written. */
+function requiredName(flags: Fields): string {
+  isJsonWanted(flags);
+  if (flags.name === "") throw new CommandFailure("Missing the required -name flag");
+  return flags.name;
+}
+
+/** Keeps the fields for which no flag is given. */
+function applyFlags(row: Namespace, flags: Fields): Namespace {
+  const links = (
+    kind: "policy" | "role",
+    stored: readonly AclLink[] | null = null,
+  ): readonly AclLink[] | null => {
+    const given = [
+      ...flags[`default-${kind}-id`].map((ID) => ({ ID, Name: "" })),
+      ...flags[`default-${kind}-name`].map((Name) => ({ ID: "", Name })),
+    ];
+    return given.length === 0 ? stored : [...(flags["merge-acls"] === true ? (stored ?? []) : []), ...given];
+  };
+  const [PolicyDefaults, RoleDefaults] = [
+    links("policy", row.ACLs?.PolicyDefaults),
+    links("role", row.ACLs?.RoleDefaults),
+  ];
+  const limits = Object.entries({
+    Keys: flags["max-keys"],
+    Bytes: flags["max-bytes"],
+    Instances: flags["max-instances"],
+    Checks: flags["max-checks"],
+    Sessions: flags["max-sessions"],
+    RequestsPerSecond: flags["max-rate"],
+  }).flatMap(([name, limit]) => (limit === undefined ? [] : [[name, Number(limit)] as const]));
+  const keepsMeta = flags["merge-meta"] === true || Object.keys(flags.meta).length === 0;
+  return {
+    ...row,
+    Description: flags.description ?? row.Description,
+    Meta: { ...(keepsMeta && row.Meta), ...flags.meta },
+    ACLs: (PolicyDefaults ?? RoleDefaults) === null ? row.ACLs : { PolicyDefaults, RoleDefaults },
+    Quota: limits.length === 0 ? null : NamespaceQuota.make({ ...row.Quota, ...Object.fromEntries(limits) }),
+  };
+}
+
+function write(client: HttpClient, row: Namespace): Promise<Namespace> {
+  return orFail(writeNamespace(client, row), (reason) => `Error writing namespace ${row.Name}: ${reason}`);
+}
+
+export const namespaceCreateCommand = defineCommand({
+  usage: "namespace create [options] -name NAME",
+  about: `Creates a namespace. If it exists, replaces its definition and keeps its contents.
+
+    $ {program} namespace create -name=shop -description="Team Shop" -max-keys=10000`,
+  flags: fieldFlags,
+  run: async (context) => {
+    const { flags } = context;
+    const row = applyFlags(Namespace.make({ Name: requiredName(flags) }), flags);
+    printNamespace(context, await write(await connect(context), row), flags["show-meta"]);
+    return 0;
+  },
+});
+
+export const namespaceUpdateCommand = defineCommand({
+  usage: "namespace update [options] -name NAME",
+  about: `Changes the given fields of a namespace, and keeps the others.
+
+    $ {program} namespace update -name=shop -max-instances=500`,
+  flags: {
+    ...fieldFlags,
+    "merge-acls": boolFlag("Add the given policies and roles to the stored ones."),
+    "merge-meta": boolFlag("Add the given metadata to the stored metadata."),
+  },
+  run: async (context) => {
+    const { flags } = context;
+    const name = requiredName(flags);
+    const client = await connect(context);
+    const stored = await orFail(
+      readNamespace(client, name),
+      (reason) => `Error reading namespace ${name}: ${reason}`,
+    );
+    printNamespace(context, await write(client, applyFlags(stored, flags)), flags["show-meta"]);
+    return 0;
+  },
+});
+
+export const namespaceWriteCommand = defineCommand({
+  usage: "namespace write [options] FILE",
+  about: `Creates or replaces a namespace from a definition in HCL or JSON. FILE may be "-" for standard input.
+
+    $ {program} namespace write shop.hcl`,
+  flags: { ...outputFlags, meta: indexesFlag },
+  run: async (context) => {
+    const source = fileSource(takeArgument(context.args, "one", "FILE"));
+    isJsonWanted(context.flags);
+    const prefix = "Error loading the namespace: ";
+    const text = await loadTextSource(context.host, source, prefix);
+    const row = parseSource(source, prefix, () => parseNamespace(text));
+    printNamespace(context, await write(await connect(context), row), context.flags.meta);
+    return 0;
+  },
+});
+
+export const namespaceDeleteCommand = defineCommand({
+  usage: "namespace delete [options] NAME",
+  about: `Deletes a namespace with its keys, sessions, services, config entries and ACLs.
+
+    $ {program} namespace delete shop`,
+  flags: connectionFlags,
+  run: async (context) => {
+    const name = takeArgument(context.args, "one", "NAME");
+    await orFail(
+      send(await connect(context), "DELETE /v1/namespace/{name}", { name }),
+      (reason) => `Error deleting namespace ${name}: ${reason}`,
+    );
+    return 0;
+  },
+});

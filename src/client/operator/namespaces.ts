@@ -1,0 +1,53 @@
+/** Namespaces. Their rows are decoded with the servers' own struct, so that an update writes back all that it read. */
+import { Namespace, NamespacedService } from "../../wire/namespaces/structs.ts";
+import type { JsonValue, Codec } from "../../wire/schema/codec.ts";
+import { list } from "../../wire/schema/collections.ts";
+import { fromJsonValue } from "../../wire/schema/struct.ts";
+import { call } from "../http/api.ts";
+import type { HttpClient, ReadOptions } from "../http/http-client.ts";
+import type { Reader } from "../json/reader.ts";
+
+function readerOf<T>(codec: Codec<T>): Reader<T> {
+  return (value) => fromJsonValue(codec, value as JsonValue, "stored");
+}
+
+export function readNamespace(
+  client: HttpClient,
+  name: string,
+  options: ReadOptions = {},
+): Promise<Namespace> {
+  return call(client, "GET /v1/namespace/{name}", { ...options, name, to: readerOf(Namespace) });
+}
+
+export async function readNamespaces(
+  client: HttpClient,
+  { usage, ...options }: ReadOptions & { readonly usage?: boolean },
+): Promise<readonly Namespace[]> {
+  return (
+    (await call(client, "GET /v1/namespaces", {
+      ...options,
+      query: { usage },
+      to: readerOf(list(Namespace)),
+    })) ?? []
+  );
+}
+
+/** Creates or replaces a namespace. */
+export function writeNamespace(client: HttpClient, row: Namespace): Promise<Namespace> {
+  return call(client, "PUT /v1/namespace", {
+    json: JSON.parse(Namespace.json(row)),
+    to: readerOf(Namespace),
+  });
+}
+
+export async function readNamespacedServices(
+  client: HttpClient,
+  options: ReadOptions,
+): Promise<readonly (typeof NamespacedService.zero)[]> {
+  return (
+    (await call(client, "GET /v1/namespaces/services", {
+      ...options,
+      to: readerOf(list(NamespacedService)),
+    })) ?? []
+  );
+}
