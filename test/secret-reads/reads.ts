@@ -31,6 +31,7 @@ const readingPosts = words(`PUT /v1/txn, POST /v1/discovery-chain/{service}, PUT
 
 /** Writes whose response is more than a boolean, but holds only what the caller sent or created. */
 const echoingWrites = words(`
+  PUT /v1/namespace, PUT /v1/namespace/{name},
   PUT /v1/session/create, PUT /v1/lease/register, PUT /v1/lease/renew/{id}, POST /v1/query,
   PUT /v1/event/fire/{name}, POST /v1/operator/raft/transfer-leader, PUT /v1/operator/feature/{name},
   PUT /v1/agent/may-stop, PUT /v1/acl/bootstrap, PUT /v1/acl/token, PUT /v1/acl/token/{accessor},
@@ -80,7 +81,8 @@ export const withoutSecret = words(`
   POST /v1/acl/templated-policy/preview/{name}, POST /v1/agent/connect/authorize,
   POST /v1/internal/acl/authorize, acl explain, acl record show, catalog datacenters, config list,
   connect ca get-config, health min-healthy, info, intention check, intention list, intention match, maint,
-  members, operator external-checks, operator usage instances, peering exported-services,
+  members, namespace usage,
+  operator external-checks, operator usage instances, peering exported-services,
   services exported-services, services imported-services
 `);
 
@@ -202,6 +204,10 @@ export function commandReads(ids: Ids, name: string): Readonly<Record<string, re
     "intention get": [`${name} ${name}`],
     "intention list": [""],
     "intention match": [name],
+    "namespace list": [""],
+    "namespace read": [name],
+    "namespace services": [""],
+    "namespace usage": [""],
     "peering list": [""],
     "peering read": [`-name=${name}`],
     "peering exported-services": [`-name=${name}`],
@@ -239,7 +245,8 @@ export const otherCommands = words(`
   acl token delete, acl token update, agent, config delete, config write, connect ca set-config,
   connect envoy pipe-bootstrap, connect expose, connect proxy, connect redirect-traffic, debug, event,
   exec, force-leave, intention create, intention delete, join, keygen, keyring, kv delete, kv import,
-  kv purge, kv put, kv revert, kv sync, leave, lock, login, logout, monitor, operator autopilot get-config,
+  kv purge, kv put, kv revert, kv sync, leave, lock, login, logout, monitor,
+  namespace create, namespace delete, namespace update, namespace write, operator autopilot get-config,
   operator autopilot set-config, operator autopilot state, operator diagnose, operator feature get,
   operator feature list, operator feature set, operator may-stop, operator raft list-peers,
   operator raft remove-peer, operator raft transfer-leader, operator recover apply,

@@ -83,6 +83,7 @@ export async function storeSecret(send: Send, ids: Ids, secret: string): Promise
     [`PUT connect/intentions/${ids.intention}`, { ...intention, Description }],
     [`PUT query/${ids.query}`, { Name: "vault", Service: { Service: "vault", Tags: [secret] } }],
     ["PUT event/fire/vault", secret],
+    ["PUT namespace/vault", { Description }],
     ["POST peering/token", { PeerName: "vault", Meta }],
     [`PUT acl/policy/${ids.policy}`, { Name: "vault", Description }],
     [`PUT acl/role/${ids.role}`, { Name: "vault", Description }],

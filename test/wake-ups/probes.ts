@@ -107,6 +107,8 @@ function dataSamples(ids: Ids): Readonly<Record<string, Sample>> {
     "/v1/activity/counts": { queries: [...activityQueries, "step=1s"] },
     "/v1/health/timelines": { always: distantEnd, queries: ["nodes"] },
     "/v1/health/floors": { queries: ["service=a"] },
+    "/v1/namespaces": { queries: ["usage"] },
+    "/v1/namespace/{name}": { at: ["a", "default"], queries: ["usage"] },
     "/v1/event/list": { queries: ["name=a"] },
     "/v1/operator/feature/{name}": { at: ["consul-ai"] },
     "/v1/coordinate/node/{node}": { at: ["n1"] },

@@ -47,7 +47,7 @@ Most commands also accept these:
 |---|---|---|
 | \`-datacenter\` | | datacenter to query; the agent's by default |
 | \`-stale\` | | any server may answer a read. This is faster and works without a leader, but the data may be stale |
-| \`-namespace\`, \`-partition\` | \`CONSUL_NAMESPACE\`, \`CONSUL_PARTITION\` | passed through, for clusters that support them |
+| \`-namespace\`, \`-partition\` | \`CONSUL_NAMESPACE\`, \`CONSUL_PARTITION\` | the [namespace](../secure/namespaces.md), by default the token's; the only partition is \`default\` |
 
 Whitespace and line endings around a variable or token are trimmed, so an env file from Windows works. A token file has
 one line: a second line is an error, and an empty file is ignored with a warning. The address must not end with \`/v1\` or

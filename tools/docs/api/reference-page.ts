@@ -28,7 +28,7 @@ The API is also described as an OpenAPI 3.1 document at \`GET /v1/openapi.json\`
 * **ACL tokens** go in the \`X-Consul-Token\` or \`Authorization: Bearer …\` header. With [ACLs](../secure/acl.md) enabled,
   the token needs the permissions listed under "ACL required". Lists omit results that the token may not read,
   and then set the \`X-Consul-Results-Filtered-By-ACLs\` header.
-* **Namespaces and partitions** (\`ns\`, \`partition\`) are Consul Enterprise features and are rejected.
+* **Namespaces.** \`ns\` or the header \`X-Consul-Namespace\` selects a [namespace](../secure/namespaces.md). \`partition\` must be \`default\`.
 
 An error response has one of these status codes and a one-line message:
 

@@ -87,7 +87,7 @@ function write(client: HttpClient, row: Namespace): Promise<Namespace> {
 
 export const namespaceCreateCommand = defineCommand({
   usage: "namespace create [options] -name NAME",
-  about: `Creates a namespace. If it exists, replaces its definition and keeps its contents.
+  about: `Creates a namespace, or replaces the definition of an existing one.
 
     $ {program} namespace create -name=shop -description="Team Shop" -max-keys=10000`,
   flags: fieldFlags,
@@ -124,9 +124,10 @@ export const namespaceUpdateCommand = defineCommand({
 
 export const namespaceWriteCommand = defineCommand({
   usage: "namespace write [options] FILE",
-  about: `Creates or replaces a namespace from a definition in HCL or JSON. FILE may be "-" for standard input.
+  about: `Creates or replaces a namespace from a definition in HCL or JSON.
 
-    $ {program} namespace write shop.hcl`,
+    $ {program} namespace write shop.hcl
+    $ {program} namespace write - < shop.json`,
   flags: { ...outputFlags, meta: indexesFlag },
   run: async (context) => {
     const source = fileSource(takeArgument(context.args, "one", "FILE"));

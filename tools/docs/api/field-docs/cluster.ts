@@ -1,5 +1,27 @@
 /** Agents, servers and their operation. */
 export const cluster = `
+[Namespace NamespaceACLConfig]
+Name: Name of the namespace: a DNS label.
+ACLs: Policies and roles that apply to all tokens of the namespace.
+PolicyDefaults: Policies of the default namespace, by ID or name.
+RoleDefaults: Roles of the default namespace, by ID or name.
+Quota: Limits of the namespace; 0 is unlimited. A write without it keeps the stored one.
+Usage: Current amounts, if the request asks for them.
+DeletedAt: Time at which the deletion began.
+
+[NamespaceQuota NamespaceUsage]
+Keys: Number of keys.
+Bytes: Bytes in the names and values of all keys.
+Instances: Number of service instances.
+Checks: Number of checks.
+Sessions: Number of sessions.
+RequestsPerSecond: Requests per second at each server.
+
+[NamespacedService]
+Namespace: Namespace of the service.
+Name: Name of the service.
+Tags: Tags of all its instances.
+
 [AgentHost AgentSelf AgentSelfConfig AgentVersion AgentXds AgentXdsPorts AgentToken]
 Memory: Memory statistics of the host.
 CPU: Processors of the host.

@@ -6,7 +6,7 @@ ModifyIndex: Raft index of its last change, for check-and-set.
 Hash: Hash of its content, set by the servers.
 Description: Free text for people.
 Meta: Key-value metadata.
-Namespace: Namespace; Consul Enterprise only.
+Namespace: Namespace. A row omits the default one, unless the request names it.
 Partition: Admin partition; Consul Enterprise only.
 Datacenter: Name of the datacenter.
 Node: Name of the node.
