@@ -43,7 +43,7 @@ import type {
   TxnBranches,
   TxnOperation,
   TxnOutcome,
-} from "./coordination/types.ts";
+} from "./coordination-types.ts";
 import { toKey } from "./keys.ts";
 import type { Parser } from "./kv-types.ts";
 

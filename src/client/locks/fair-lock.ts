@@ -38,15 +38,16 @@ class QueuedProtocol extends KeyProtocol {
 
   override async attempt(session: string, reading: AttemptOptions): Promise<Attempt> {
     const { signal } = reading;
+    let { waitMs = 0 } = reading;
     // A waiter is skipped between two requests, so only a failure repeats the checks.
     if (!this.#isQueued) {
       if (!(await wrapLockError("failed to read lock", this.#canQueue(signal))))
         return super.attempt(session, reading);
-      // Throws for a key with another use.
-      await this.inspect(session, { signal });
+      // Throws for a key with another use. A free key is first tried without joining its queue.
+      if ((await this.inspect(session, { signal })) === undefined) waitMs = 0;
     }
     this.#isQueued = false;
-    const outcome = await wrapLockError("failed to acquire lock", this.#acquire(session, reading));
+    const outcome = await wrapLockError("failed to acquire lock", this.#acquire(session, { waitMs, signal }));
     this.#isQueued = outcome.kind !== "held";
     return outcome;
   }

@@ -6,7 +6,7 @@ import type { Exchange } from "../exchange.ts";
 import { decodeValue } from "../kv-codecs.ts";
 import type { KvCodec } from "../kv-types.ts";
 import { acquire } from "../locks/acquire.ts";
-import type { Queue } from "./types.ts";
+import type { Queue } from "../coordination-types.ts";
 
 export function openQueue<T>(exchange: Exchange, name: string, codec: KvCodec<T>): Queue<T> {
   const prefix = queuePrefix(name);

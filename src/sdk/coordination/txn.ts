@@ -7,7 +7,7 @@ import { ConsulError } from "../errors.ts";
 import type { Exchange } from "../exchange.ts";
 import { toKey } from "../keys.ts";
 import type { CallOptions } from "../options.ts";
-import type { TxnBranches, TxnOperation, TxnOutcome } from "./types.ts";
+import type { TxnBranches, TxnOperation, TxnOutcome } from "../coordination-types.ts";
 
 export async function runTxn(
   exchange: Exchange,

@@ -1,5 +1,5 @@
-import type { HeldLock, LockOptions } from "../held.ts";
-import type { CallOptions } from "../options.ts";
+import type { HeldLock, LockOptions } from "./held.ts";
+import type { CallOptions } from "./options.ts";
 
 /** Options for `counter.add` and `queue.push`. */
 export interface TtlOptions extends CallOptions {
