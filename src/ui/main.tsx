@@ -26,6 +26,7 @@ function createUi(): Ui {
     base: location.origin,
     token: access.token.value,
     datacenter: datacenter.value,
+    namespace: router.namespace || undefined,
     environment: browserEnvironment(window),
   });
   effect(() => live.move({ token: access.token.value, datacenter: datacenter.value }));

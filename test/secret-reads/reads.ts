@@ -109,6 +109,7 @@ function samplesOf(ids: Ids, name: string): Readonly<Record<string, Sample>> {
     "/v1/session/renew/{id}": { at: ids.session },
     "/v1/catalog/gateway-services/{gateway}": { at: `${name}-out` },
     "/v1/health/state/{state}": { at: "any" },
+    "/v1/leases": { queries: [`search=${name}`] },
     "/v1/activity": { queries: [`search=${name}`] },
     "/v1/activity/counts": { queries: [`search=${name}`] },
     "/v1/health/timelines": { queries: ["until=2100-01-01T00:00:00Z", "until=2100-01-01T00:00:00Z&nodes"] },

@@ -189,6 +189,7 @@ export const accessCases: Readonly<Record<string, AccessCase>> = {
   "GET /v1/session/node/{node}": { ...names(node), shows: node },
   "GET /v1/session/list": { shows: node },
   "PUT /v1/lease/register": { body: lease },
+  "GET /v1/leases": { names: leased, shows: "m-leased" },
   "PUT /v1/lease/renew/{id}": { names: leased },
   "PUT /v1/lease/revoke/{id}": { names: leased },
   "GET /v1/operator/external-checks": {},

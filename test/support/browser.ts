@@ -146,6 +146,16 @@ export async function followLink(page: Page, url: string): Promise<void> {
   })()`);
 }
 
+/** Logs in unless already logged in. Tests that share a tab use the same token. */
+export async function logIn(page: Page, token: string): Promise<void> {
+  const account = page.getByText("Logged in", { exact: true });
+  if (await account.isVisible()) return;
+  await page.getByText("Log in", { exact: true }).first().click();
+  await page.getByLabel("Token", { exact: true }).fill(token);
+  await page.getByRole("button", { name: "Log in", exact: true }).click();
+  await account.waitFor();
+}
+
 async function openTab(url: string): Promise<Page> {
   sharedProfile ??= openSharedProfile();
   origins.add(new URL(url).origin);

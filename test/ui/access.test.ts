@@ -3,12 +3,12 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { Page } from "playwright-core";
 import { startAgent, type AgentProcess } from "../support/agent-process.ts";
 import {
   accessibilityViolations,
   describeInBrowser,
   followLink,
+  logIn,
   openPage,
   showPage,
 } from "../support/browser.ts";
@@ -31,14 +31,6 @@ describeInBrowser("access control", () => {
     expect([path, reply.status, text]).toEqual([path, 200, expect.any(String)]);
     return JSON.parse(text) as T;
   };
-  /** Logs in unless already logged in. Tests that share a tab use the same token. */
-  const logIn = async (page: Page, token: string): Promise<void> => {
-    if (await page.getByText("Logged in", { exact: true }).isVisible()) return;
-    await page.getByText("Log in", { exact: true }).first().click();
-    await page.getByLabel("Token", { exact: true }).fill(token);
-    await page.getByRole("button", { name: "Log in", exact: true }).click();
-    await page.getByText("Logged in", { exact: true }).waitFor();
-  };
   beforeAll(async () => {
     const acl = {
       enabled: true,
@@ -58,10 +50,12 @@ describeInBrowser("access control", () => {
   });
 
   test(
-    "checks and tests a policy before it is saved, and reviews a change while a token uses it",
+    "checks and tests an unsaved policy two clicks from the overview, and reviews a change while a token uses it",
     async () => {
-      const { page, problems } = await showPage(`${agent.httpUrl}/ui/dc1/acls/policies/create`);
+      const { page, problems } = await showPage(`${agent.httpUrl}/ui/dc1/overview`);
       await logIn(page, secret);
+      await page.getByRole("link", { name: "Policies" }).click();
+      await page.locator('a[href$="/policies/create"]').click();
       await page.getByLabel("Name").fill("app-reader");
       const rules = page.getByLabel("Rules");
       await rules.fill('key_prefix "app/" {\n  policy = read\n}');

@@ -101,7 +101,9 @@ describeInBrowser("a cluster of three servers", () => {
         { id: expect.any(String), address: `${servers[0].address}:8300`, non_voter: false },
       ]);
       expect(await accessibilityViolations(page)).toEqual([]);
-      await followLink(page, `${servers[0].url}/ui/dc1/kv/color/edit`);
+      await page.getByRole("link", { name: "Activity" }).click();
+      await page.getByText("Leader elected").first().waitFor();
+      await page.getByRole("link", { name: "color" }).click();
       await page.locator(".output").getByText("blue").waitFor();
       await page.getByText("No cluster leader: writes are unavailable.").first().waitFor();
       expect(await page.getByRole("button", { name: "Edit", exact: true }).isDisabled()).toBe(true);

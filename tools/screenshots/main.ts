@@ -11,6 +11,7 @@ import { startTarget } from "../../bench/target.ts";
 import { openChromium } from "../chromium.ts";
 import { linkPartner } from "./partner.ts";
 import { fillShop } from "./shop.ts";
+import { startIncident } from "./incident.ts";
 
 const folder = join(import.meta.dirname, "../../docs/images");
 
@@ -19,6 +20,8 @@ interface Picture {
   readonly path: string;
   /** Text that appears once the page has loaded. */
   readonly sign: string;
+  /** Name of a button to click first. */
+  readonly button?: string;
 }
 
 const pictures: readonly Picture[] = [
@@ -35,6 +38,9 @@ const pictures: readonly Picture[] = [
 /** Screenshot that needs a peer cluster. */
 const peering: Picture = { name: "peering", path: "peers/haulier", sign: "tracking" };
 
+/** Screenshot that needs an agent with a past. */
+const activity: Picture = { name: "activity", path: "activity", button: "Difference", sign: "retries" };
+
 /** Selects the screenshots named on the command line, or all. */
 const isWanted = ({ name }: Picture): boolean => process.argv.length < 3 || process.argv.includes(name);
 
@@ -43,11 +49,12 @@ const desk: BrowserContextOptions = { viewport: { width: 1280, height: 800 }, de
 async function take(
   browser: Browser,
   url: string,
-  { name, sign, options }: Picture & { readonly options: BrowserContextOptions },
+  { name, sign, button, options }: Picture & { readonly options: BrowserContextOptions },
 ): Promise<void> {
   const context = await browser.newContext({ locale: "en-US", reducedMotion: "reduce", ...options });
   const page = await context.newPage();
   await page.goto(url);
+  if (button !== undefined) await page.getByRole("button", { name: button }).first().click();
   await page.getByText(sign).first().waitFor();
   await page.getByText("Connected", { exact: true }).waitFor({ state: "attached" });
   await page.locator("[aria-busy=true]").first().waitFor({ state: "detached" });
@@ -62,20 +69,29 @@ async function take(
 }
 
 mkdirSync(folder, { recursive: true });
-const agent = await startTarget("proconsul", join(import.meta.dirname, "../../bin/proconsul"), {
+const program = join(import.meta.dirname, "../../bin/proconsul");
+const agent = await startTarget("proconsul", program, {
   extra: ["-ui", "-node=rack-a1"],
 });
 try {
   await fillShop(agent.url);
   await using browser = await openChromium();
-  const takeBoth = async (picture: Picture, options = desk): Promise<void> => {
-    const url = `${agent.url}/ui/dc1/${picture.path}`;
+  const takeBoth = async (picture: Picture, options = desk, from = agent): Promise<void> => {
+    const url = `${from.url}/ui/dc1/${picture.path}`;
     for (const colorScheme of ["light", "dark"] as const) {
       const name = `${picture.name}-${colorScheme}`;
       await take(browser, url, { ...picture, name, options: { ...options, colorScheme } });
     }
   };
   for (const picture of pictures.filter(isWanted)) await takeBoth(picture);
+  if (isWanted(activity)) {
+    const incident = await startIncident(program);
+    try {
+      await takeBoth(activity, desk, incident);
+    } finally {
+      await incident.stop();
+    }
+  }
   if (isWanted(peering)) {
     const partner = await linkPartner(agent.url);
     try {

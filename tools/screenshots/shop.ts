@@ -99,28 +99,36 @@ async function registerSidecar(agentUrl: string, name: string, called: readonly 
   await put(`${agentUrl}/v1/catalog/register`, body);
 }
 
+export function registrationOf(
+  name: string,
+  at: number,
+  changes: { readonly version?: string; readonly fault?: (typeof faults)[string] } = {},
+): object {
+  const { port = 0, tags = [], version } = { ...services.find((one) => one.name === name), ...changes };
+  const rack = (at % 4) + 1;
+  const [Status, Output] = changes.fault ?? faults[`${name} ${at}`] ?? ["passing", "HTTP GET: 200 OK"];
+  const ID = `${name}-${at + 1}`;
+  return {
+    Node: `rack-b${rack}`,
+    Address: `10.0.${rack}.1`,
+    Service: { ID, Service: name, Port: port + Math.floor(at / 4), Tags: tags, Meta: { version } },
+    Check: {
+      CheckID: `${ID}-health`,
+      Name: "health",
+      ServiceID: ID,
+      Status,
+      Output,
+      Type: "http",
+      Interval: "10s",
+    },
+  };
+}
+
 /** Registers the sample data with the agent. */
 export async function fillShop(agentUrl: string): Promise<void> {
-  for (const { name, count, port, tags = [], version } of services) {
+  for (const { name, count } of services) {
     for (let at = 0; at < count; at += 1) {
-      const rack = (at % 4) + 1;
-      const [Status, Output] = faults[`${name} ${at}`] ?? ["passing", "HTTP GET: 200 OK"];
-      const ID = `${name}-${at + 1}`;
-      const registration = {
-        Node: `rack-b${rack}`,
-        Address: `10.0.${rack}.1`,
-        Service: { ID, Service: name, Port: port + Math.floor(at / 4), Tags: tags, Meta: { version } },
-        Check: {
-          CheckID: `${ID}-health`,
-          Name: "health",
-          ServiceID: ID,
-          Status,
-          Output,
-          Type: "http",
-          Interval: "10s",
-        },
-      };
-      await put(`${agentUrl}/v1/catalog/register`, JSON.stringify(registration));
+      await put(`${agentUrl}/v1/catalog/register`, JSON.stringify(registrationOf(name, at)));
     }
   }
   for (const [name, called] of Object.entries(upstreams)) await registerSidecar(agentUrl, name, called);

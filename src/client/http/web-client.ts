@@ -9,10 +9,11 @@ export interface WebClientOptions {
   /** "" sends none. */
   readonly token: string;
   readonly datacenter?: string | undefined;
+  readonly namespace?: string | undefined;
 }
 
 /** Creates a client. Nothing is sent before the first request. */
-export function openWebClient({ address, token, datacenter }: WebClientOptions): HttpClient {
+export function openWebClient({ address, token, datacenter, namespace }: WebClientOptions): HttpClient {
   const { endpoint, pathPrefix } = parseAddress(address, false);
   return new HttpClient(fetchTransport(new URL(address).origin), {
     endpoint,
@@ -27,7 +28,7 @@ export function openWebClient({ address, token, datacenter }: WebClientOptions):
       serverName: undefined,
       verify: true,
     },
-    namespace: undefined,
+    namespace,
     partition: undefined,
   });
 }

@@ -1,12 +1,12 @@
 /** Substring search over keys. */
 import { parseExactJson } from "../json/exact-json.ts";
-import { readText, type HttpClient } from "../http/http-client.ts";
+import { readQuery, readRequest, readText, type HttpClient, type ReadOptions } from "../http/http-client.ts";
 import { kvKeys } from "./kv.ts";
 import { kvCount } from "./pages.ts";
 import { problemOf } from "../http/problem.ts";
 import { textListField } from "../json/shape.ts";
 
-export interface KvSearchQuery {
+export interface KvSearchQuery extends Pick<ReadOptions, "signal" | "stale"> {
   /** Each must occur in the key, case-insensitively. */
   readonly words: readonly string[];
   /** Also matches words in values. */
@@ -14,7 +14,6 @@ export interface KvSearchQuery {
   readonly limit: number;
   /** `next` of the previous result. */
   readonly after?: string | undefined;
-  readonly signal: AbortSignal;
 }
 
 export interface KvSearchResult {
@@ -29,9 +28,8 @@ export interface KvSearchResult {
 
 /** Searches on the servers, or falls back to filtering all key names locally. */
 export async function kvSearch(client: HttpClient, request: KvSearchQuery): Promise<KvSearchResult> {
-  const { signal } = request;
   // An agent that cannot count does not support `match` either, and would return all keys.
-  const { isCheap } = await kvCount(client, "", { signal });
+  const { isCheap } = await kvCount(client, "", request);
   if (!isCheap) return searchLocally(client, request);
   try {
     return await searchOnServer(client, request);
@@ -42,14 +40,14 @@ export async function kvSearch(client: HttpClient, request: KvSearchQuery): Prom
 }
 
 async function searchOnServer(client: HttpClient, request: KvSearchQuery): Promise<KvSearchResult> {
-  const { words, inValues, limit, after, signal } = request;
+  const { words, inValues, limit, after } = request;
   const values = inValues ? "" : undefined;
   const reply = await client.request({
     method: "GET",
     path: "/v1/kv/",
-    query: { match: words.join(" "), values, keys: "", limit: String(limit), after },
+    query: { match: words.join(" "), values, keys: "", limit: String(limit), after, ...readQuery(request) },
     mayBeAbsent: true,
-    signal,
+    ...readRequest(request),
   });
   const body = await readText(reply.body);
   const next = reply.header("x-proconsul-next");
@@ -61,9 +59,12 @@ async function searchOnServer(client: HttpClient, request: KvSearchQuery): Promi
   };
 }
 
-async function searchLocally(client: HttpClient, { words, signal }: KvSearchQuery): Promise<KvSearchResult> {
+async function searchLocally(
+  client: HttpClient,
+  { words, ...request }: KvSearchQuery,
+): Promise<KvSearchResult> {
   const wanted = words.map((word) => word.toLowerCase());
-  const all = await kvKeys(client, "", { signal });
+  const all = await kvKeys(client, "", request);
   const keys = all.filter((key) => {
     const name = key.toLowerCase();
     return wanted.every((word) => name.includes(word));

@@ -8,7 +8,7 @@ import { limitOf } from "../paging.ts";
 import { routesOf } from "../table-routes.ts";
 import { HttpError, type Route, type RoutedRequest } from "../types.ts";
 
-/** Returns 0 for an absent time. Relative times are not accepted, since a response is retained until its data changes. */
+/** Returns 0 for an absent time. Accepts no relative time, since a response is retained until its data changes. */
 function parseTime({ query }: RoutedRequest, name: "since" | "until"): number {
   const text = query.get(name);
   if (text === "") return 0;
@@ -42,9 +42,10 @@ function parseCounts(request: RoutedRequest): Partial<ActivityRequest> {
 }
 
 function parseTimelines(request: RoutedRequest): Partial<HealthTimelinesRequest> {
+  const ByNode = request.query.has("nodes");
   const Until = parseTime(request, "until");
   if (Until === 0) throw new HttpError(400, "Missing ?until");
-  return { Until, ByNode: request.query.has("nodes") };
+  return { Until, ByNode };
 }
 
 export const activityRoutes: readonly Route[] = routesOf(activityApi, {

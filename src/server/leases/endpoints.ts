@@ -5,15 +5,15 @@ import type { Scope } from "../../state/store/scope.ts";
 import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import { leaseRegister, leaseRenew, leaseRevoke, unknownLeaseText } from "../../wire/rpc/lease-methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
-import type { HealthCheck } from "../../wire/structs/catalog.ts";
-import type { Lease } from "../../wire/structs/lease.ts";
 import { endpoint, type AnyEndpoint, inNamespaces } from "../context.ts";
 import { requireProconsulServers } from "../mixed-cluster.ts";
 import { parseHealth, parseLease, parseSiblingLease } from "./definition.ts";
 import type { LeaseName, LeaseStore } from "./lease-store.ts";
+import { leaseListEndpoint, leaseOf } from "./list.ts";
 
 export function leaseEndpoints(leases: LeaseStore): readonly AnyEndpoint[] {
   return inNamespaces([
+    leaseListEndpoint(leases),
     endpoint({
       method: leaseRegister,
       handle: async (server, { Registration: given }, { authorizer, scope }) => {
@@ -43,9 +43,4 @@ export function leaseEndpoints(leases: LeaseStore): readonly AnyEndpoint[] {
 function parseLeaseId(scope: Scope, id: string): LeaseName {
   const [Node = "", ...rest] = id.split("/");
   return scope.own<LeaseName>({ Node, ServiceID: rest.join("/") });
-}
-
-function leaseOf({ Node, ServiceID, Definition }: HealthCheck): Lease {
-  const { TTL, DeregisterCriticalServiceAfter: DeregisterAfter } = Definition;
-  return { ID: `${Node}/${ServiceID}`, Node, ServiceID, TTL, DeregisterAfter };
 }

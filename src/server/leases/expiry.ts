@@ -69,7 +69,7 @@ async function scan({ store, clock }: RootContext, leases: LeaseStore): Promise<
   );
   for (const scope of namespaceScopes(store))
     for (const check of checks.scan(scope).values())
-      if (isLeaseCheck(check) && !renewals.has(check)) renewals.record(check, clock.monotonicMs() + graceMs);
+      if (isLeaseCheck(check) && !renewals.has(check)) renewals.adopt(check, clock.monotonicMs() + graceMs);
   const empty = nodes.all(store).filter(({ Node }) => emptyNodeOps(store, Node).length > 0);
   await Promise.all(empty.slice(0, batchMax).map(({ Node }) => leases.removeEmptyNode(Node)));
 }

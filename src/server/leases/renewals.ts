@@ -9,7 +9,10 @@ export type LeasePhase = "live" | "expired" | "abandoned";
 interface Renewal {
   /** The lease's check as of the renewal. */
   readonly lease: HealthCheck;
+  /** Start of the TTL, with the leader's allowances. */
   atMs: number;
+  /** Time of the renewal itself; absent if an earlier leader received it. */
+  readonly renewedMs?: number;
   /** The latest phase that the catalog reflects. */
   stored: LeasePhase;
 }
@@ -26,7 +29,16 @@ export class Renewals {
   }
 
   record(lease: HealthCheck, atMs: number): void {
+    this.#byKey.set(keyOf(lease), { lease, atMs, renewedMs: atMs, stored: "live" });
+  }
+
+  /** Starts the TTL of a lease that this leader has found in the catalog. */
+  adopt(lease: HealthCheck, atMs: number): void {
     this.#byKey.set(keyOf(lease), { lease, atMs, stored: "live" });
+  }
+
+  lastRenewalMs(lease: HealthCheck): number | undefined {
+    return this.#byKey.get(keyOf(lease))?.renewedMs;
   }
 
   forget(lease: HealthCheck): void {

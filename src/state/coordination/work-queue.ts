@@ -6,7 +6,7 @@ import { invalidRequestText } from "../../wire/rpc/coordination-methods.ts";
 import type { CoordinationReply } from "../../wire/structs/coordination.ts";
 import type { DirEntry } from "../../wire/structs/kv.ts";
 import { kvAssign, kvDelete, kvMaxIndex, kvUnlock } from "../kv/kv.ts";
-import { isSequenceKey, sequencePrefix } from "../kv/sequence.ts";
+import { isSequenceKey, sequencePrefix } from "../../domain/sequence-keys.ts";
 import { kvs } from "../kv/tables.ts";
 import { sessions } from "../sessions/table.ts";
 import { Refusal } from "../store/refusal.ts";

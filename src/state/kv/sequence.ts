@@ -9,19 +9,13 @@ import { Refusal } from "../store/refusal.ts";
 import type { Scope } from "../store/scope.ts";
 import { kvSet } from "./kv.ts";
 import { kvs } from "./tables.ts";
+import { isSequenceKey, sequencePrefix } from "../../domain/sequence-keys.ts";
 
 const digits = 20;
 /** Exceeds the operations of a transaction. */
 const numbersPerIndex = 10_000n;
 /** Other keys that the search for the last number passes. */
 const skippedMax = 64;
-
-/** Returns the start of all sequence keys of a prefix, which few other keys share. Indexes stay below 10^13. */
-export const sequencePrefix = (prefix: string): string => `${prefix}000`;
-
-export function isSequenceKey(prefix: string, key: string): boolean {
-  return key.startsWith(prefix) && /^000\d{17}$/u.test(key.slice(prefix.length));
-}
 
 /** Creates the next key of the prefix `given.Key`. */
 export function kvSequence(scope: Scope, index: number, given: DirEntry): DirEntry | Refusal {

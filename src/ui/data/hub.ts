@@ -21,7 +21,7 @@ export interface HubParts {
   failed(error: unknown): void;
 }
 
-/** Holds one feed per agent, datacenter and token. */
+/** Holds one feed per agent, datacenter, namespace and token. */
 export class Hub {
   readonly #parts: HubParts;
   readonly #feeds = new Map<string, Feed>();
@@ -32,8 +32,8 @@ export class Hub {
 
   /** Applies a tab's current subscription request. */
   receive(tab: TabPort, request: SubscriptionRequest): void {
-    const { address, datacenter, token } = request.agent;
-    const key = JSON.stringify([address, datacenter, token]);
+    const { address, datacenter, namespace, token } = request.agent;
+    const key = JSON.stringify([address, datacenter, namespace, token]);
     for (const [other, feed] of this.#feeds) if (other !== key) feed.drop(tab);
     const known = this.#feeds.get(key);
     if (!request.isHere) return known?.drop(tab);

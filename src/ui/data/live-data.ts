@@ -15,6 +15,7 @@ export interface LiveDataOptions {
   /** ACL token; "" sends none. */
   readonly token: string;
   readonly datacenter?: string | undefined;
+  readonly namespace?: string | undefined;
   readonly environment: Environment;
 }
 
@@ -33,8 +34,8 @@ interface Entry {
 }
 
 /** Creates the data layer of one tab for one agent and token. */
-export function createLiveData({ base, token, datacenter, environment }: LiveDataOptions): LiveData {
-  return new Sources({ address: base, token, datacenter }, environment);
+export function createLiveData({ base, environment, ...client }: LiveDataOptions): LiveData {
+  return new Sources({ address: base, ...client }, environment);
 }
 
 class Sources implements LiveData {

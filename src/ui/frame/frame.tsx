@@ -20,6 +20,7 @@ import { text } from "./text.ts";
 /** Loaded lazily, since many agents run without ACLs. */
 const AccessMenu = lazy(async () => (await import("./access-menu.tsx")).AccessMenu);
 const AccessNotice = lazy(async () => (await import("./access-menu.tsx")).AccessNotice);
+const NamespaceMenu = lazy(async () => (await import("./namespace-menu.tsx")).NamespaceMenu);
 const ClusterBanner = lazy(async () => (await import("./cluster-banner.tsx")).ClusterBanner);
 
 /** Root component. */
@@ -40,6 +41,7 @@ export function Frame(): JSX.Element {
           Proconsul
         </a>
         <DatacenterMenu />
+        <NamespaceMenu />
         <EnvironmentLabel />
         <span class="gap" />
         <Overlays />

@@ -8,7 +8,7 @@ export const groups = [
   ["operations", ["cluster", "events", "logs", "metrics", "watch"]],
 ] as const;
 
-export type ItemName = "overview" | (typeof groups)[number][1][number];
+export type ItemName = "overview" | "activity" | (typeof groups)[number][1][number];
 
 interface Item {
   readonly route: Route;
@@ -20,6 +20,7 @@ interface Item {
 
 export const items: Readonly<Record<ItemName, Item>> = {
   overview: { keys: "g o", route: { page: "overview" } },
+  activity: { keys: "g y", route: { page: "activity" } },
   services: {
     keys: "g s",
     route: { page: "services" },
@@ -27,7 +28,7 @@ export const items: Readonly<Record<ItemName, Item>> = {
   },
   nodes: { keys: "g n", route: { page: "nodes" }, pages: ["node", "nodeTab"] },
   keys: { keys: "g k", route: { page: "folder", prefix: "" }, pages: ["key", "newKey"] },
-  sessions: { keys: "g l", route: { page: "sessions" } },
+  sessions: { keys: "g l", route: { page: "sessions" }, pages: ["sessionsTab"] },
   queries: { route: { page: "queries" }, pages: ["query"] },
   map: { keys: "g t", route: { page: "map" } },
   intentions: { keys: "g i", route: { page: "intentions" }, pages: ["newIntention", "intention"] },
@@ -44,7 +45,11 @@ export const items: Readonly<Record<ItemName, Item>> = {
   watch: { route: { page: "watch" } },
 };
 
-export const itemNames: readonly ItemName[] = ["overview", ...groups.flatMap(([, names]) => names)];
+export const itemNames: readonly ItemName[] = [
+  "overview",
+  "activity",
+  ...groups.flatMap(([, names]) => names),
+];
 
 /** Returns the section that a page belongs to. */
 export function itemOf(route: Route): ItemName | undefined {

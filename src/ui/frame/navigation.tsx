@@ -27,6 +27,7 @@ export function Navigation({ route }: { readonly route: Route }): JSX.Element {
   return (
     <nav class="bar" aria-label={words.pages}>
       {link("overview")}
+      {link("activity")}
       {groups.map(([group, names]) => (
         <div key={group} class="bar-group" role="group" aria-label={words[group]}>
           <span aria-hidden="true">{words[group]}</span>

@@ -10,6 +10,7 @@ export interface PageEntry {
 }
 
 const overview: PageEntry = { load: () => import("../pages/overview/overview.tsx") };
+const activity: PageEntry = { load: () => import("../pages/activity/activity.tsx") };
 const cluster: PageEntry = { load: () => import("../pages/cluster/cluster.tsx") };
 const services: PageEntry = { load: () => import("../pages/services/services.tsx") };
 const service: PageEntry = { load: () => import("../pages/service/service.tsx") };
@@ -22,10 +23,11 @@ const config: PageEntry = { load: () => import("../pages/config/config.tsx") };
 const unknown: PageEntry = { load: () => import("../pages/unknown/unknown.tsx") };
 const keys: PageEntry = { load: () => import("../pages/keys/keys.tsx") };
 const sessions: PageEntry = { load: () => import("../pages/sessions/sessions.tsx") };
+const namespaces: PageEntry = { load: () => import("../pages/namespaces/namespaces.tsx") };
 const more: PageEntry = { load: () => import("../pages/tools/more.tsx") };
 const events: PageEntry = { load: () => import("../pages/tools/events.tsx") };
 const logs: PageEntry = { load: () => import("../pages/tools/logs.tsx") };
-const metrics: PageEntry = { load: () => import("../pages/tools/metrics.tsx") };
+const metrics: PageEntry = { load: () => import("../pages/metrics/metrics.tsx") };
 const watch: PageEntry = { load: () => import("../pages/tools/watch.tsx") };
 const queries: PageEntry = { load: () => import("../pages/queries/queries.tsx") };
 const access: PageEntry = { load: () => import("../pages/access/access.tsx") };
@@ -35,6 +37,7 @@ const query: PageEntry = { load: () => import("../pages/queries/query.tsx") };
 
 export const pageEntries: Readonly<Record<Route["page"], PageEntry>> = {
   overview,
+  activity,
   servers: cluster,
   cluster,
   services,
@@ -49,6 +52,8 @@ export const pageEntries: Readonly<Record<Route["page"], PageEntry>> = {
   key: keys,
   newKey: keys,
   sessions,
+  sessionsTab: sessions,
+  namespaces,
   queries,
   query,
   events,
@@ -75,5 +80,6 @@ export const pageEntries: Readonly<Record<Route["page"], PageEntry>> = {
 
 /** Loads the pages that an outage needs, so that they open even after the agent has stopped. */
 export async function prefetchPages(): Promise<void> {
-  for (const entry of [overview, services, service, instance, nodes, node, cluster]) await entry.load();
+  for (const entry of [overview, services, service, instance, nodes, node, cluster, activity])
+    await entry.load();
 }

@@ -8,6 +8,7 @@
 /** Routes with a fixed path pattern. */
 const patterns = {
   overview: "overview",
+  activity: "activity",
   servers: "overview/server-status",
   cluster: "cluster",
   services: "services",
@@ -19,6 +20,8 @@ const patterns = {
   node: "nodes/{node}",
   nodeTab: "nodes/{node}/{tab}",
   sessions: "sessions",
+  sessionsTab: "sessions/{tab}",
+  namespaces: "namespaces",
   queries: "queries",
   query: "queries/{id}",
   events: "events",

@@ -6,6 +6,8 @@ export interface CommandTarget {
   readonly origin: string;
   /** Datacenter; "" for the agent's own. */
   readonly datacenter: string;
+  /** "" or absent for the token's own. */
+  readonly namespace?: string;
   /** True if ACLs are enabled. The command then reads the token from the environment. */
   readonly hasTokens: boolean;
 }
@@ -24,7 +26,7 @@ export function shellWord(word: string): string {
 
 /** Builds a `curl` command. `path` starts with `/v1/` and is already encoded. */
 export function curlCommand(
-  { origin, datacenter, hasTokens }: CommandTarget,
+  { origin, datacenter, namespace, hasTokens }: CommandTarget,
   path: string,
   {
     method,
@@ -35,6 +37,7 @@ export function curlCommand(
   // Pins the host to the agent, whatever a link has put into the path.
   const url = new URL(`${origin}/${path.replace(/^\//u, "")}`);
   if (datacenter !== "") url.searchParams.set("dc", datacenter);
+  if (namespace) url.searchParams.set("ns", namespace);
   return [
     "curl",
     ...(isEndless === true ? ["-N"] : []),
@@ -54,7 +57,7 @@ type Arguments = readonly Flag[] | { readonly flags?: readonly Flag[]; readonly 
 
 /** Builds a CLI command, such as `catalog nodes`. Omits `-http-addr` for the default address. */
 export function cliCommand(
-  { origin, datacenter }: CommandTarget,
+  { origin, datacenter, namespace }: CommandTarget,
   command: string,
   given: Arguments = [],
 ): string {
@@ -64,7 +67,9 @@ export function cliCommand(
     ...(origin === "http://127.0.0.1:8500" ? [] : [`-http-addr=${origin}`]),
     ...(datacenter === "" ? [] : [`-datacenter=${datacenter}`]),
   ];
-  return ["proconsul", command, ...[...target, ...words].map(shellWord)].join(" ");
+  // Unlike the flag, the variable is valid with every command.
+  const program = namespace ? `CONSUL_NAMESPACE=${shellWord(namespace)} proconsul` : "proconsul";
+  return [program, command, ...[...target, ...words].map(shellWord)].join(" ");
 }
 
 /** Address and domain of an agent's DNS listener. */
@@ -82,12 +87,19 @@ export function dnsNameOf(
   {
     domain,
     datacenter,
+    namespace = "",
     peer = "",
-  }: { readonly domain: string; readonly datacenter: string; readonly peer?: string },
+  }: {
+    readonly domain: string;
+    readonly datacenter: string;
+    readonly namespace?: string;
+    readonly peer?: string;
+  },
 ): string | undefined {
   if (!/^[\w-]{1,63}$/u.test(service)) return undefined;
-  const cluster = peer === "" ? [datacenter].filter((name) => name !== "") : [peer, "peer"];
-  return [service, "service", ...cluster, domain].join(".");
+  const tenant = namespace === "" || namespace === "default" ? "" : `${namespace}.ns`;
+  const cluster = peer === "" ? datacenter + (datacenter && tenant && ".dc") : `${peer}.peer`;
+  return [service, "service", tenant, cluster, domain].filter((part) => part !== "").join(".");
 }
 
 /** An agent's DNS listener with the default settings. */

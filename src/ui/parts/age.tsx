@@ -2,7 +2,6 @@
 import { computed } from "@preact/signals";
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
-import { languageTags } from "../text/language.ts";
 import { renderAgo, renderSpan } from "../text/age.ts";
 import { messages } from "../text/language.ts";
 import { useText, useUi } from "./ui.ts";
@@ -33,7 +32,7 @@ export function Age({
   );
   if (Number.isNaN(atMs)) return null;
   return (
-    <time dateTime={date.toISOString()} title={date.toLocaleString(languageTags[language.value])}>
+    <time dateTime={date.toISOString()} onPointerEnter={showExactTime}>
       {words.value}
     </time>
   );
@@ -45,11 +44,13 @@ export function Since({ at }: { readonly at: number | undefined }): JSX.Element 
   const words = useText(text);
   if (at === undefined) return null;
   return (
-    <time
-      dateTime={new Date(at).toISOString()}
-      title={new Date(at).toLocaleString(languageTags[language.value])}
-    >
+    <time dateTime={new Date(at).toISOString()} onPointerEnter={showExactTime}>
       {words.since(renderSpan(nowMs.value - at, language.value))}
     </time>
   );
+}
+
+/** Sets the tooltip only when it is needed, since formatting a date costs more than the rest of a row. */
+function showExactTime({ currentTarget: time }: { readonly currentTarget: HTMLTimeElement }): void {
+  time.title = new Date(time.dateTime).toLocaleString(document.documentElement.lang);
 }

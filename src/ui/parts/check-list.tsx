@@ -11,6 +11,8 @@ import { Since } from "./age.tsx";
 import { Advice } from "./faults.tsx";
 import { StatusBadge } from "./status-badge.tsx";
 import { useText, useUi } from "./ui.ts";
+import { usePageStyle } from "./page-style.ts";
+import checksStyle from "../style/checks.css" with { type: "text" };
 
 const text = messages({
   en: {
@@ -47,6 +49,7 @@ export function CheckList({
   /** Returns the check's owner, if it has a page. */
   readonly ownerOf?: (check: Check) => CheckOwner | undefined;
 }): JSX.Element {
+  usePageStyle(checksStyle);
   const words = useText(text);
   if (checks.length === 0) return <p class="panel">{words.none}</p>;
   return (

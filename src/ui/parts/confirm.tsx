@@ -39,6 +39,7 @@ export function ConfirmDialog({
 }): JSX.Element {
   const dialog = useRef<HTMLDialogElement>(null);
   const words = useText(text);
+  const { router } = useUi();
   const problemText = useProblemText();
   const [state, setState] = useState<{ readonly isBusy: boolean; readonly error: string }>({
     isBusy: false,
@@ -66,6 +67,7 @@ export function ConfirmDialog({
   return (
     <dialog ref={dialog} onClose={closed} aria-labelledby="dialog-title">
       <EnvironmentLabel />
+      {router.namespace === "" ? null : <span class="tag">{router.scope}</span>}
       <h2 id="dialog-title">{title}</h2>
       <div class="dialog-body">{children}</div>
       <ErrorMessage text={state.error} />

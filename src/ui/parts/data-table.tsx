@@ -97,7 +97,7 @@ export function DataTable<Row>(props: DataTableProps<Row>): JSX.Element {
         ref={list}
         class={props.hrefOf === undefined ? "table-body" : "table-body leads"}
         role="rowgroup"
-        style={{ height: `${drawn.heightPx}px`, paddingTop: `${drawn.items[0]?.startPx ?? 0}px` }}
+        style={{ minHeight: `${drawn.heightPx}px`, paddingTop: `${drawn.items[0]?.startPx ?? 0}px` }}
         onKeyDown={move}
         onClick={followRow}
         onAuxClick={followRow}

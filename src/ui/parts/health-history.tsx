@@ -5,9 +5,9 @@ import type { Check } from "../../client/catalog/rows.ts";
 import { splitHoldNotice } from "../../domain/hold-notice.ts";
 import { historyOf, type HistoryScope } from "../data/sources/health-history.ts";
 import type { HealthStatus } from "../model/health/health.ts";
-import { timelinesOf } from "../model/health/timeline.ts";
+import { timelinesOf, type Period } from "../model/health/timeline.ts";
 import css from "../style/history.css" with { type: "text" };
-import { renderMoment } from "../text/age.ts";
+import { renderSpan } from "../text/age.ts";
 import { languageTags, messages } from "../text/language.ts";
 import { HoldTag } from "./check-list.tsx";
 import { Loaded } from "./loaded.tsx";
@@ -15,6 +15,10 @@ import { usePageStyle } from "./page-style.ts";
 import { StatusBadge } from "./status-badge.tsx";
 import { useText, useUi } from "./ui.ts";
 import { useLive } from "./hooks/use-live.ts";
+import { useState } from "preact/hooks";
+import { clockFormat } from "../text/clock-time.ts";
+import { TimeAxis } from "./charts/time-axis.tsx";
+import "./charts/common-modules.ts";
 
 const text = messages({
   en: {
@@ -24,7 +28,7 @@ const text = messages({
     timeline: "Timeline",
     list: "Status changes",
     changes: (count: number) => (count === 1 ? "1 change" : `${count} changes`),
-    now: "now",
+    before: "Show the changes before this one",
     to: "changed to",
     undated: "time unknown",
     newest: (shown: number, total: number) => `Showing the newest ${shown} of ${total}.`,
@@ -36,7 +40,7 @@ const text = messages({
     timeline: "时间线",
     list: "状态变化",
     changes: (count: number) => `${count} 次变化`,
-    now: "现在",
+    before: "查看此前的变更",
     to: "变为",
     undated: "时间未知",
     newest: (shown: number, total: number) => `显示 ${total} 条中最新的 ${shown} 条。`,
@@ -44,6 +48,7 @@ const text = messages({
 });
 
 const timelinesMax = 12;
+const tipOutputMax = 200;
 
 interface Props {
   readonly scope: HistoryScope;
@@ -97,8 +102,8 @@ function CheckName({
 
 function Timelines({ scope, checks, history }: Props & { readonly history: History }): JSX.Element | null {
   const words = useText(text);
-  const { nowMs, language } = useUi();
-  const { startMs, timelines } = timelinesOf(history.transitions, { checks, nowMs: nowMs.value });
+  const { nowMs } = useUi();
+  const { startMs, endMs, timelines } = timelinesOf(history.transitions, { checks, nowMs: nowMs.value });
   if (timelines.length === 0) return null;
   return (
     <section>
@@ -107,27 +112,55 @@ function Timelines({ scope, checks, history }: Props & { readonly history: Histo
         {timelines.slice(0, timelinesMax).map(({ key, latest, changeCount, periods }) => (
           <li key={key}>
             <CheckName of={latest} scope={scope} />
-            {/* The list below has the same facts as text. */}
-            <span class="timeline" aria-hidden="true">
-              {periods.map(({ status, start, width }, at) => (
-                <span
-                  key={at}
-                  class={`period-${healthOf(status)}`}
-                  style={{ left: `${start * 100}%`, width: `${width * 100}%` }}
-                />
-              ))}
-            </span>
+            <Track periods={periods} spanMs={endMs - startMs} />
             <span class="quiet">{words.changes(changeCount)}</span>
           </li>
         ))}
         <li aria-hidden="true">
-          <span class="timeline-axis quiet">
-            <span>{renderMoment(startMs, { nowMs: nowMs.value, language: language.value })}</span>
-            <span>{words.now}</span>
-          </span>
+          <TimeAxis fromMs={startMs} toMs={endMs} />
         </li>
       </ul>
     </section>
+  );
+}
+
+/** Draws a check's periods, with the details of the one under the pointer. The list below has them as text. */
+function Track({
+  periods,
+  spanMs,
+}: {
+  readonly periods: readonly Period[];
+  readonly spanMs: number;
+}): JSX.Element {
+  const language = useUi().language.value;
+  const [share, setShare] = useState(-1);
+  const { cause, width: pointedWidth = 0 } = periods.findLast(({ start }) => start <= share) ?? {};
+  const follow = ({ currentTarget, clientX }: PointerEvent): void => {
+    const { left, width } = (currentTarget as Element).getBoundingClientRect();
+    setShare((clientX - left) / width);
+  };
+  return (
+    <div class="timeline" aria-hidden="true" onPointerMove={follow} onPointerLeave={() => setShare(-1)}>
+      {periods.map(({ status, start, width }, at) => (
+        <span
+          key={at}
+          class={`period-${healthOf(status)}`}
+          style={{ left: `${start * 100}%`, width: `${width * 100}%` }}
+        />
+      ))}
+      {cause === undefined ? null : (
+        <div
+          class="chart-tip"
+          style={share < 0.5 ? { left: `${100 * share}%` } : { right: `${100 * (1 - share)}%` }}
+        >
+          <p>
+            <StatusBadge state={healthOf(cause.To)} /> {clockFormat(language, "full").format(cause.Time)}{" "}
+            <b>{renderSpan(pointedWidth * spanMs, language)}</b>
+          </p>
+          <div class="transition-output">{cause.Output.trim().slice(0, tipOutputMax)}</div>
+        </div>
+      )}
+    </div>
   );
 }
 
@@ -139,7 +172,7 @@ function Changes({
   readonly history: History;
 }): JSX.Element {
   const words = useText(text);
-  const { language } = useUi();
+  const { language, router } = useUi();
   const { transitions, total } = history;
   const form = new Intl.DateTimeFormat(languageTags[language.value], {
     dateStyle: "medium",
@@ -156,7 +189,12 @@ function Changes({
               <span class="quiet">{words.undated}</span>
             ) : (
               <time class="quiet" dateTime={new Date(one.Time).toISOString()}>
-                {form.format(one.Time)}
+                <a
+                  title={words.before}
+                  href={router.href({ page: "activity" }, { to: String(one.Time + 1) })}
+                >
+                  {form.format(one.Time)}
+                </a>
               </time>
             )}
             <span>

@@ -3,6 +3,7 @@ import type { JSX } from "preact";
 
 const paths = {
   overview: "M2 2h5v7H2zM2 11.5h5V14H2zM9.5 2H14v3H9.5zM9.5 7.5H14V14H9.5z",
+  activity: "M1 8h3l2-5.5 4 11L12 8h3",
   services: "M8 1.5l6 3v7l-6 3-6-3v-7zM2 4.5l6 3 6-3M8 7.5v7",
   nodes: "M2 2.5h12v4.5H2zM2 9h12v4.5H2zM4.5 4.8h.5M4.5 11.3h.5",
   keys: "M7.5 8.5L14 2M11.5 4.5l2 2M8 11a3 3 0 1 0-6 0 3 3 0 0 0 6 0",

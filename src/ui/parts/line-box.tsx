@@ -1,6 +1,8 @@
 /** Log view that auto-scrolls until the user scrolls up. */
 import type { JSX } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
+import { usePageStyle } from "./page-style.ts";
+import linesStyle from "../style/lines.css" with { type: "text" };
 
 export interface BoxLine {
   /** Stable ID. */
@@ -20,6 +22,7 @@ export function LineBox({
   readonly label: string;
   readonly lines: readonly BoxLine[];
 }): JSX.Element {
+  usePageStyle(linesStyle);
   const box = useRef<HTMLDivElement>(null);
   const isAtEnd = useRef(true);
   useLayoutEffect(() => {

@@ -1,6 +1,8 @@
 /** Unified diff of two texts. */
 import type { JSX } from "preact";
 import { diffLines } from "../model/keys/line-diff.ts";
+import { usePageStyle } from "./page-style.ts";
+import linesStyle from "../style/lines.css" with { type: "text" };
 
 const contextLineCount = 2;
 
@@ -14,6 +16,7 @@ export function LineDifference({
   readonly before: string;
   readonly after: string;
 }): JSX.Element {
+  usePageStyle(linesStyle);
   const lines = diffLines(before.split("\n"), after.split("\n")).flatMap(({ added, removed, value }) => {
     if (added || removed)
       return value.map((line) => ({

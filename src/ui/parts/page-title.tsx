@@ -16,11 +16,11 @@ export function PageTitle({
   readonly children?: ComponentChildren;
 }): JSX.Element {
   const { router, config } = useUi();
-  const { datacenter } = router.address.value;
+  const { scope } = router;
   useEffect(() => {
     const label = config.label === undefined ? "" : `[${config.label.text}] `;
-    document.title = `${label}${title} · ${datacenter} · Proconsul`;
-  }, [title, datacenter]);
+    document.title = `${label}${title} · ${scope} · Proconsul`;
+  }, [title, scope]);
   return (
     <header class="page-title">
       <h1 tabIndex={-1}>{heading}</h1>

@@ -15,14 +15,18 @@ export interface HistoryEntry {
 }
 
 export interface Router {
+  /** From a leading `~name/` in the path, as in Consul Enterprise; "" for the token's. A switch loads a new page. */
+  readonly namespace: string;
+  /** Names the datacenter and the namespace, for titles and for keys in browser storage. */
+  readonly scope: string;
   readonly address: ReadonlySignal<Address>;
   readonly query: ReadonlySignal<URLSearchParams>;
   /** Changes with each history entry. */
   readonly entry: ReadonlySignal<HistoryEntry>;
   /** Returns the URL of a page in the current datacenter. */
   href(route: Route, query?: Query): string;
-  /** Returns the URL of a page in another datacenter. */
-  hrefIn(datacenter: string, route: Route): string;
+  /** Returns the URL of a page in another datacenter or namespace. */
+  hrefIn(datacenter: string, route: Route, namespace?: string): string;
   go(route: Route, query?: Query): void;
   /** Updates the query string without adding a history entry. */
   setQuery(changes: Query): void;
@@ -39,7 +43,10 @@ export interface RouterOptions {
 
 /** Tracks the browser's location and intercepts clicks on internal links. */
 export function createRouter(options: RouterOptions): Router {
-  const { contentPath } = options;
+  const namespace =
+    /^~([a-z\d-]+)(?:\/|$)/u.exec(location.pathname.slice(options.contentPath.length))?.[1] ?? "";
+  const basePath = (name: string): string => options.contentPath + (name && `~${name}/`);
+  const contentPath = basePath(namespace);
   const here = signal(location.href);
   let depth = 0;
   // The browser would restore the position before the page has rendered.
@@ -63,8 +70,8 @@ export function createRouter(options: RouterOptions): Router {
 
   const datacenterOf = (url: string): string =>
     parseAddress(new URL(url).pathname.slice(contentPath.length)).datacenter || options.datacenter;
-  const hrefIn = (datacenter: string, route: Route): string =>
-    contentPath + renderAddress({ datacenter, route });
+  const hrefIn = (datacenter: string, route: Route, name = namespace): string =>
+    basePath(route.page === "loginEnd" ? "" : name) + renderAddress({ datacenter, route });
   const href = (route: Route, wanted?: Query): string =>
     hrefIn(address.value.datacenter, route) + (wanted ? renderQuery(new URLSearchParams(), wanted) : "");
   const visit = (url: string): void => {
@@ -86,6 +93,8 @@ export function createRouter(options: RouterOptions): Router {
   });
 
   return {
+    namespace,
+    scope: address.peek().datacenter + (namespace && ` / ${namespace}`),
     address,
     query,
     entry,

@@ -2,13 +2,14 @@
 import { olderServerText } from "../rpc/error-text.ts";
 import * as methods from "../rpc/lease-methods.ts";
 import { ExternalChecks } from "../structs/external-checks.ts";
-import { Lease, LeaseHealth, LeaseRegistration } from "../structs/lease.ts";
+import { Lease, LeaseHealth, LeaseRegistration, LeaseState } from "../structs/lease.ts";
 import { bool } from "../schema/scalars.ts";
 import { externalCheckDetails } from "./details/health.ts";
 import { leaseDetails } from "./details/services.ts";
-import { area } from "./operation.ts";
-import { datacenter } from "./parameters.ts";
+import { area, text } from "./operation.ts";
+import { consistency, datacenter } from "./parameters.ts";
 import { parsedRpc, rpc } from "./rpc-operation.ts";
+import { list } from "../schema/collections.ts";
 
 const failures = {
   errors: {
@@ -24,6 +25,21 @@ export const leaseApi = area(
   "Leases",
   "A service without an agent registers with a lease, and renews it through any agent. A Proconsul extension; see [Leases](../build/services.md#leases).",
   {
+    "/v1/leases": {
+      GET: rpc(methods.leaseList, {
+        summary: "Lists up to 1,000 leases with their last renewal, the failing ones first.",
+        permissions: ["node:read", "service:read"],
+        query: {
+          ...datacenter,
+          ...consistency,
+          search: text("Selects the leases whose ID or service contains this text."),
+        },
+        response: list(LeaseState),
+        request: { Search: "?search" },
+        reply: "Leases",
+        headers: { "X-Proconsul-Total-Count": "Total" },
+      }),
+    },
     "/v1/lease/register": {
       PUT: parsedRpc(methods.leaseRegister, {
         summary:

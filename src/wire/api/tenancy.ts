@@ -28,6 +28,7 @@ const pathStarts: Readonly<Record<Tenancy, readonly PathStart[]>> = {
     "/v1/locks/",
     "/v1/queue/",
     "/v1/lease/",
+    "/v1/leases",
     "/v1/session/",
     "/v1/stream",
     "/v1/txn",

@@ -1,9 +1,11 @@
 /** Leases: registrations without an agent, which expire unless renewed. A Proconsul extension. */
 import { ServiceDefinition } from "../definitions/service.ts";
 import type { Infer } from "../schema/codec.ts";
-import { map } from "../schema/collections.ts";
-import { durationText, str } from "../schema/scalars.ts";
-import { struct } from "../schema/struct.ts";
+import { list, map } from "../schema/collections.ts";
+import { durationText, str, uint } from "../schema/scalars.ts";
+import { field, struct } from "../schema/struct.ts";
+import { instantMs } from "../schema/time.ts";
+import { queryMeta, queryOptions } from "./common.ts";
 
 const healthMembers = { Status: str, Output: str } as const;
 
@@ -27,13 +29,15 @@ export const LeaseRegistration = struct(
 export type LeaseRegistration = Infer<typeof LeaseRegistration>;
 
 /** `ID` is the node name, a slash and the service ID. */
-export const Lease = struct("Lease", {
+const leaseMembers = {
   ID: str,
   Node: str,
   ServiceID: str,
   TTL: durationText,
   DeregisterAfter: durationText,
-});
+} as const;
+
+export const Lease = struct("Lease", leaseMembers);
 export type Lease = Infer<typeof Lease>;
 
 export const LeaseRegisterRequest = struct("LeaseRegisterRequest", {
@@ -50,3 +54,15 @@ export const LeaseRequest = struct("LeaseRequest", {
   Token: str,
 });
 export type LeaseRequest = Infer<typeof LeaseRequest>;
+
+export const LeaseState = struct("LeaseState", {
+  ...leaseMembers,
+  ServiceName: str,
+  Status: str,
+  LastRenewal: field(instantMs, { omitEmptyJson: true }),
+});
+
+export const LeaseListRequest = struct("LeaseListRequest", { Datacenter: str, Search: str, ...queryOptions });
+
+/** `Total` also counts the matches beyond the limit. */
+export const LeaseList = struct("LeaseList", { Leases: list(LeaseState), Total: uint, ...queryMeta });

@@ -60,9 +60,11 @@ describeInBrowser("service mesh pages", () => {
   const folder = mkdtempSync(join(tmpdir(), "mesh-ui-"));
   /** Mock Prometheus that reports a request rate for the service `api`, and the traffic of the mesh. */
   const prometheus = createServer((request, response) => {
-    const requested = new URL(request.url ?? "", "http://prometheus").searchParams.get("query") ?? "";
+    const { searchParams } = new URL(request.url ?? "", "http://prometheus");
+    const requested = searchParams.get("query") ?? "";
+    const values = [[Number(searchParams.get("end")), "42.42"]];
     const isKnown = requested.startsWith("sum(") && requested.includes('consul_source_service="api"');
-    const result = isKnown ? [{ metric: {}, value: [0, "42.42"] }] : meshSamples(requested);
+    const result = isKnown ? [{ metric: {}, value: [0, "42.42"], values }] : meshSamples(requested);
     response.end(JSON.stringify({ status: "success", data: { resultType: "vector", result } }));
   });
   const problemsOf = new Map<string, readonly string[]>();
@@ -103,6 +105,17 @@ describeInBrowser("service mesh pages", () => {
     prometheus.close();
     rmSync(folder, { recursive: true });
     expect(Object.fromEntries(faults)).toEqual({});
+  });
+
+  test("the Metrics tab charts a service's rate, errors and latency from Prometheus", async () => {
+    const page = await open("services/api/metrics");
+    await page.getByText("Requests 42.4/s").waitFor();
+    expect(await page.locator("figcaption").allInnerTexts()).toEqual([
+      "Request rate",
+      "Error rate",
+      "Latency",
+    ]);
+    expect(await page.getByText("No data").count()).toBe(2);
   });
 
   test("the connection test updates as an intention is created, edited and deleted", async () => {

@@ -89,3 +89,25 @@ export function lastChangeOf({
     },
   };
 }
+
+/** Reads a version of a key and the one before it. Either is `undefined` if it is not retained. */
+export function keyChange(
+  Key: string,
+  version: number,
+): Source<Readonly<Record<"before" | "after", KvVersion | undefined>>> {
+  return {
+    key: `key change ${version} ${Key}`,
+    topics: [],
+    read: async (agent, options) => {
+      const { found, index } = await kvVersions(agent, Key, options);
+      const wanted = [
+        found.find(({ Version }) => Version < version),
+        found.find(({ Version }) => Version === version),
+      ];
+      const [before, after] = await Promise.all(
+        wanted.map(async (one) => one && kvVersion(agent, { Key, Version: one.Version }, options)),
+      );
+      return { value: { before, after }, index };
+    },
+  };
+}

@@ -9,6 +9,7 @@ import type { AgentApi, Source } from "../live.ts";
 const toLogin = objectOf({
   AccessorID: text,
   Name: text,
+  Namespace: text,
   Description: text,
   /** Empty unless the token came from an auth method. */
   AuthMethod: text,

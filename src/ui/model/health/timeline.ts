@@ -7,6 +7,8 @@ export interface Period {
   readonly status: string;
   readonly start: number;
   readonly width: number;
+  /** The transition that began it; absent for the period before the oldest one. */
+  readonly cause?: Transition;
 }
 
 export interface Timeline {
@@ -33,7 +35,7 @@ export function timelinesOf(
     checks,
     nowMs,
   }: { readonly checks: readonly Pick<Check, keyof Owner | "Status">[]; readonly nowMs: number },
-): { readonly startMs: number; readonly timelines: readonly Timeline[] } {
+): { readonly startMs: number; readonly endMs: number; readonly timelines: readonly Timeline[] } {
   const timed = transitions.flatMap((one) => (one.Time === undefined ? [] : [{ ...one, Time: one.Time }]));
   const times = timed.map(({ Time }) => Time);
   const [oldestMs, endMs] = [Math.min(nowMs, ...times), Math.max(nowMs, ...times)];
@@ -51,9 +53,12 @@ export function timelinesOf(
     const [latest, oldest] = [own[0], own.at(-1)];
     if (latest === undefined || oldest === undefined) return [];
     const lastMs = current.get(key) === latest.To ? endMs : latest.Time;
-    const periods = own.map(({ To, Time }, at) => period(To, Time, own[at - 1]?.Time ?? lastMs));
+    const periods = own.map((cause, at): Period => ({
+      ...period(cause.To, cause.Time, own[at - 1]?.Time ?? lastMs),
+      cause,
+    }));
     periods.push(period(oldest.From, oldest.Time - spanMs * leadIn, oldest.Time));
     return [{ key, latest, changeCount: own.length, periods: periods.toReversed() }];
   });
-  return { startMs, timelines };
+  return { startMs, endMs, timelines };
 }

@@ -16,7 +16,7 @@ export interface Draft {
 /** Subset of `sessionStorage`. */
 export type DraftStorage = Pick<Storage, "getItem" | "setItem" | "removeItem">;
 
-/** Drafts of this tab in one datacenter, by key. */
+/** Drafts of this tab in one datacenter and namespace, by key. */
 export interface Drafts {
   get(key: string): Draft | undefined;
   /** Returns false if the storage is full, in which case a reload loses the draft. */
@@ -29,9 +29,8 @@ interface StoredBase {
   readonly flags: string;
 }
 
-/** Opens the drafts of a datacenter. */
-export function openDrafts(storage: DraftStorage, datacenter: string): Drafts {
-  const cursorOf = (key: string): string => `proconsul-draft ${datacenter} ${key}`;
+export function openDrafts(storage: DraftStorage, scope: string): Drafts {
+  const cursorOf = (key: string): string => `proconsul-draft ${scope} ${key}`;
   return {
     get: (key) => {
       const text = storage.getItem(cursorOf(key));

@@ -9,6 +9,8 @@ import { text } from "./editor-text.ts";
 import { parseNodes, parseServices, renderNode, renderService } from "./identities.ts";
 import { TemplateFields } from "./template-fields.tsx";
 import { TextField } from "../../parts/rows/text-field.tsx";
+import { usePageStyle } from "../../parts/page-style.ts";
+import pickerStyle from "../../style/picker.css" with { type: "text" };
 
 /** Form state of these fields. */
 export interface GrantDraft {
@@ -60,6 +62,7 @@ export function GrantFields({
   readonly value: GrantDraft;
   readonly onChange: (changes: Partial<GrantDraft>) => void;
 }): JSX.Element {
+  usePageStyle(pickerStyle);
   const words = useText(text);
   return (
     <>
@@ -100,6 +103,7 @@ export function RolePicker(props: {
   readonly links: readonly AclLink[];
   readonly onChange: (links: readonly AclLink[]) => void;
 }): JSX.Element {
+  usePageStyle(pickerStyle);
   const words = useText(text);
   return <LinkPicker {...props} label={words.roles} source={roles} />;
 }

@@ -6,6 +6,8 @@ import { policyTemplates } from "../../data/sources/access.ts";
 import { useText } from "../../parts/ui.ts";
 import { useLive } from "../../parts/hooks/use-live.ts";
 import { text } from "./editor-text.ts";
+import { usePageStyle } from "../../parts/page-style.ts";
+import pickerStyle from "../../style/picker.css" with { type: "text" };
 
 /** Renders nothing if there are no entries and the agent offers no templates, as with Consul 1.16. */
 export function TemplateFields({
@@ -15,6 +17,7 @@ export function TemplateFields({
   readonly entries: readonly TemplatedPolicy[];
   readonly onChange: (entries: readonly TemplatedPolicy[]) => void;
 }): JSX.Element | null {
+  usePageStyle(pickerStyle);
   const words = useText(text);
   const templates = useLive(policyTemplates).value.value ?? [];
   if (templates.length + entries.length === 0) return null;

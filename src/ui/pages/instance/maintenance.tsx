@@ -74,10 +74,16 @@ function MaintenanceDialog({
 /** Shows the CLI command to run on the instance's node. */
 function RemoteCommand({ row, isOn }: { readonly row: InstanceRow; readonly isOn: boolean }): JSX.Element {
   const words = useText(text);
-  const command = cliCommand({ origin: "http://127.0.0.1:8500", datacenter: "", hasTokens: false }, "maint", [
-    isOn ? "-disable" : "-enable",
-    `-service=${row.id}`,
-  ]);
+  const command = cliCommand(
+    {
+      origin: "http://127.0.0.1:8500",
+      datacenter: "",
+      namespace: useUi().router.namespace,
+      hasTokens: false,
+    },
+    "maint",
+    [isOn ? "-disable" : "-enable", `-service=${row.id}`],
+  );
   return (
     <details class="menu">
       <summary class="quiet-button">{isOn ? words.resume : words.maintain}</summary>

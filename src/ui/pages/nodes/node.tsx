@@ -23,6 +23,8 @@ import { usePeer, useText, useUi } from "../../parts/ui.ts";
 import { lazy, useLazyModule } from "../../parts/lazy.ts";
 import { useTarget } from "../../parts/hooks/use-target.ts";
 import { text } from "./text.ts";
+import { usePageStyle } from "../../parts/page-style.ts";
+import barsStyle from "../../style/bars.css" with { type: "text" };
 
 const HealthHistory = lazy(async () => (await import("../../parts/health-history.tsx")).HealthHistory);
 
@@ -42,6 +44,7 @@ function tabsOf(peer: string): readonly TabName[] {
 }
 
 export function Page({ route }: { readonly route: Route }): JSX.Element {
+  usePageStyle(barsStyle);
   const target = useTarget();
   const name = "node" in route ? route.node : "";
   const wanted = "tab" in route ? route.tab : "";

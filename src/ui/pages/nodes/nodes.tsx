@@ -24,6 +24,7 @@ import { useText, useUi } from "../../parts/ui.ts";
 import { useTarget } from "../../parts/hooks/use-target.ts";
 import { renderCount } from "../../text/language.ts";
 import { text } from "./text.ts";
+import { useStrips } from "../../parts/hooks/use-strips.ts";
 
 /** Agents set these keys themselves, so the user's own keys come first. */
 const isBuiltIn = (pair: string): boolean => pair.startsWith("consul-");
@@ -124,6 +125,7 @@ export function Page(): JSX.Element {
 
 function useColumns(): readonly Column<NodeRow>[] {
   const words = useText(text);
+  const strips = useStrips("nodes");
   return [
     {
       name: "name",
@@ -151,6 +153,12 @@ function useColumns(): readonly Column<NodeRow>[] {
         </>
       ),
       compare: compareStates,
+    },
+    {
+      name: "hour",
+      title: words.hour,
+      width: "minmax(0, 90px)",
+      cell: ({ Node, PeerName }) => PeerName === "" && strips?.strip(Node),
     },
     {
       name: "since",

@@ -41,6 +41,7 @@ export const text = messages({
       "This node is unreachable. It will be marked as left, and its services and checks will be deregistered. If its agent is still running and can reach the cluster, it rejoins automatically.",
     forceLeaveDone: (node: string) => `Force leave requested for ${node}.`,
     ms: (value: string) => `${value} ms`,
+    hour: "Last hour",
   },
   zh: {
     nodes: "节点",
@@ -82,5 +83,6 @@ export const text = messages({
       "此节点不可达。它将被标记为已离开，其服务和检查会被注销。如果其 Agent 仍在运行并能连接集群，会自动重新加入。",
     forceLeaveDone: (node: string) => `已请求 ${node} 强制离开。`,
     ms: (value: string) => `${value} 毫秒`,
+    hour: "最近一小时",
   },
 });

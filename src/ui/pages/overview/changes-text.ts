@@ -6,11 +6,13 @@ export const text = messages({
     unchanged: "No changes since your last visit,",
     searched: "Changes in bold are new since your last visit,",
     noChanges: "This agent does not report status change times.",
+    all: "All activity",
   },
   zh: {
     changes: "最近变化",
     unchanged: "自上次访问以来没有变化，上次访问：",
     searched: "粗体为上次访问以来的变化，上次访问：",
     noChanges: "此 Agent 不提供状态变化的时间。",
+    all: "全部动态",
   },
 });

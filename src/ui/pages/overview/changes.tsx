@@ -48,6 +48,7 @@ export function Changes({
           </li>
         ))}
       </ol>
+      <a href={router.href({ page: "activity" })}>{words.all}</a>
     </section>
   );
 }

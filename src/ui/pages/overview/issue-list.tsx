@@ -1,5 +1,5 @@
 /** One row per health issue: subject, reason, advice and duration. */
-import { Fragment, type JSX } from "preact";
+import { Fragment, type ComponentChildren, type JSX } from "preact";
 import { mergeFaults } from "../../model/health/faults.ts";
 import { groupIssues, isDown, type HealthIssue } from "../../model/health/health-issues.ts";
 import { Since } from "../../parts/age.tsx";
@@ -8,6 +8,7 @@ import { StatusBadge } from "../../parts/status-badge.tsx";
 import { useText, useUi } from "../../parts/ui.ts";
 import { renderShare } from "../../text/counts.ts";
 import { text } from "./text.ts";
+import { useStrips } from "../../parts/hooks/use-strips.ts";
 
 /** In a large outage, the virtualized service list is the better view. */
 const rowsMax = 50;
@@ -65,9 +66,7 @@ function Shared({ issues }: { readonly issues: readonly HealthIssue[] }): JSX.El
           />
         </p>
       </div>
-      <div class="issue-since">
-        <Since at={faults[0]?.sinceMs} />
-      </div>
+      <Onset sinceMs={faults[0]?.sinceMs} />
     </li>
   );
 }
@@ -108,6 +107,7 @@ function Row({ issue }: { readonly issue: HealthIssue }): JSX.Element {
   const { router, language } = useUi();
   const { kind, name, health, count, total, faults, sinceMs, lost, affected, isServer } = issue;
   const isNode = kind === "node";
+  const strips = useStrips(isNode ? "nodes" : "services");
   const isDegraded = !isNode && health === "critical";
   const stripe =
     isDown(issue) || (isServer && health === "unreachable") ? "critical" : isDegraded ? "warning" : health;
@@ -134,6 +134,7 @@ function Row({ issue }: { readonly issue: HealthIssue }): JSX.Element {
       </div>
       <div class="issue-reason">
         <FaultList faults={faults} limit={2} />
+        {strips?.flapping(name)}
         {lost.length === 0 ? null : (
           <p class="lost">
             {words.lost} <Names names={lost} search={`node:${name}`} />
@@ -145,9 +146,27 @@ function Row({ issue }: { readonly issue: HealthIssue }): JSX.Element {
           </p>
         )}
       </div>
-      <div class="issue-since">
-        <Since at={sinceMs} />
-      </div>
+      <Onset sinceMs={sinceMs}>{strips?.strip(name)}</Onset>
     </li>
+  );
+}
+
+/** Shows the duration of an issue, and links to the changes that preceded it. */
+function Onset({
+  sinceMs,
+  children,
+}: {
+  readonly sinceMs: number | undefined;
+  readonly children?: ComponentChildren;
+}): JSX.Element {
+  const words = useText(text);
+  const { router } = useUi();
+  return (
+    <div class="issue-since">
+      {children} <Since at={sinceMs} />
+      {sinceMs === undefined ? null : (
+        <a href={router.href({ page: "activity" }, { to: String(sinceMs + 1000) })}>{words.cause}</a>
+      )}
+    </div>
   );
 }

@@ -62,6 +62,7 @@ export const text = messages({
     alsoDegraded: (count: number) => `${count} degraded`,
     nodesFailing: (count: number) => `${plural(count, "node", "nodes")} failing`,
     nodesLost: (count: number) => `${plural(count, "node", "nodes")} unreachable`,
+    cause: "What changed?",
   },
   zh: {
     overview: "概览",
@@ -95,5 +96,6 @@ export const text = messages({
     alsoDegraded: (count: number) => `${count} 个降级`,
     nodesFailing: (count: number) => `${count} 个节点异常`,
     nodesLost: (count: number) => `${count} 个节点不可达`,
+    cause: "有何变更？",
   },
 });

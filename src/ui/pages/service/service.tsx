@@ -30,6 +30,7 @@ import { renderShare } from "../../text/counts.ts";
 import { renderCount } from "../../text/language.ts";
 import { InstanceList } from "./instance-list.tsx";
 import { text } from "./text.ts";
+import { hasPrometheus } from "../../model/metrics-provider.ts";
 
 const DashboardLink = lazy(async () => (await import("./dashboard-link.tsx")).DashboardLink);
 const TagList = lazy(async () => (await import("./group-list.tsx")).TagList);
@@ -38,6 +39,7 @@ const FloorBanner = lazy(async () => (await import("../../parts/floor-banner.tsx
 const Intentions = lazy(async () => (await import("../intentions/intentions.tsx")).ServiceIntentions);
 const Topology = lazy(async () => (await import("./mesh/topology.tsx")).Topology);
 const RedirectChain = lazy(async () => (await import("./mesh/routing.tsx")).RedirectChain);
+const TrafficCharts = lazy(async () => (await import("./mesh/traffic-charts.tsx")).TrafficCharts);
 const Routing = lazy(async () => (await import("./mesh/routing.tsx")).Routing);
 const LinkedServices = lazy(async () => (await import("./mesh/linked-services.tsx")).LinkedServices);
 
@@ -181,12 +183,12 @@ function Views({
   readonly rows: readonly InstanceRow[];
 }): JSX.Element {
   const words = useText(text);
-  const { router, language } = useUi();
+  const { router, language, config } = useUi();
   const kind = rows[0]?.instance.Service.Kind ?? "";
   const tags = groupInstances(rows, "tag");
   const counts: Readonly<Partial<Record<View, number>>> = { instances: rows.length, tags: tags.length };
   const peer = usePeer();
-  const views = viewsOf(kind, peer);
+  const views = viewsOf(kind, peer).filter((name) => name !== "metrics" || hasPrometheus(config));
   // Consul's UI names this tab `services` for some gateways.
   const view = views.find((name) => name === (tab === "services" ? "upstreams" : tab));
   return (
@@ -210,6 +212,7 @@ function Views({
       ) : null}
       {view === "topology" ? <Topology service={service} kind={kind} rows={rows} /> : null}
       {view === "intentions" ? <Intentions service={service} /> : null}
+      {view === "metrics" ? <TrafficCharts service={service} /> : null}
       {view === "routing" ? <Routing service={service} /> : null}
       {view === "upstreams" ? <LinkedServices gateway={service} /> : null}
       {view === undefined ? <div class="panel">{words.absent(tab)}</div> : null}
@@ -241,10 +244,18 @@ function Missing({
 }
 
 /** Tabs of a service, by service kind. */
-type View = "instances" | "topology" | "intentions" | "routing" | "upstreams" | "tags" | "history";
+type View =
+  | "instances"
+  | "topology"
+  | "intentions"
+  | "routing"
+  | "upstreams"
+  | "tags"
+  | "history"
+  | "metrics";
 
 const viewsByKind: Readonly<Partial<Record<string, readonly View[]>>> = {
-  "": ["instances", "topology", "intentions", "routing", "tags"],
+  "": ["instances", "topology", "metrics", "intentions", "routing", "tags"],
   "ingress-gateway": ["instances", "upstreams", "topology", "tags"],
   "api-gateway": ["instances", "topology", "tags"],
   "terminating-gateway": ["instances", "upstreams", "tags"],

@@ -42,6 +42,7 @@ export const text = messages({
     absent: (view: string) => `No data for “${view}”.`,
     all: "All services",
     select: "Select",
+    metrics: "Metrics",
   },
   zh: {
     services: "服务",
@@ -83,5 +84,6 @@ export const text = messages({
     absent: (view: string) => `“${view}”没有数据。`,
     all: "全部服务",
     select: "选择",
+    metrics: "指标",
   },
 });

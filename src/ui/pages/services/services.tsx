@@ -1,5 +1,5 @@
 /** Service list: one line per service, full outages first. */
-import type { JSX } from "preact";
+import type { ComponentChildren, JSX } from "preact";
 import { useMemo } from "preact/hooks";
 import type { Live } from "../../data/live.ts";
 import { services, nonPassingChecks } from "../../data/sources/health.ts";
@@ -32,6 +32,8 @@ import { useText, useUi } from "../../parts/ui.ts";
 import { renderShare } from "../../text/counts.ts";
 import { renderCount, type Language } from "../../text/language.ts";
 import { text } from "./text.ts";
+import { useStrips } from "../../parts/hooks/use-strips.ts";
+import type { Strips } from "../../parts/charts/strips.tsx";
 
 export function Page(): JSX.Element {
   const words = useText(text);
@@ -98,6 +100,7 @@ function List({
 }): JSX.Element {
   const words = useText(text);
   const { router, language } = useUi();
+  const strips = useStrips("services");
   const byStatus = useStatusFilter(rows, filtersOf);
   const requested = `${typed} ${byStatus.chosen ?? ""}`.trim();
   return (
@@ -109,7 +112,7 @@ function List({
       <DataTable
         label={words.services}
         rows={byStatus.rows}
-        columns={columnsOf(words, language.value)}
+        columns={columnsOf(words, language.value, strips)}
         idOf={({ name, summary }) => `${summary.PeerName} ${name}`}
         hrefOf={({ name, summary }) =>
           router.href({ page: "service", service: name }, { peer: summary.PeerName })
@@ -139,7 +142,14 @@ function None({ isPartial }: { readonly isPartial: boolean }): JSX.Element {
   );
 }
 
-function columnsOf(words: (typeof text)[Language], language: Language): readonly Column<ServiceRow>[] {
+function columnsOf(
+  words: (typeof text)[Language],
+  language: Language,
+  strips: Strips | undefined,
+): readonly Column<ServiceRow>[] {
+  // The exporting cluster keeps the history of an imported service.
+  const stripsOf = ({ summary }: ServiceRow): Strips | undefined =>
+    summary.PeerName === "" ? strips : undefined;
   return [
     {
       name: "name",
@@ -170,8 +180,8 @@ function columnsOf(words: (typeof text)[Language], language: Language): readonly
     {
       name: "state",
       title: words.state,
-      width: "minmax(150px, 5fr)",
-      cell: (row) => <State row={row} />,
+      width: "minmax(150px, 7fr)",
+      cell: (row) => <State row={row} tag={stripsOf(row)?.flapping(row.name)} />,
       compare: compareSeverity,
     },
     {
@@ -180,6 +190,12 @@ function columnsOf(words: (typeof text)[Language], language: Language): readonly
       width: "64px",
       cell: ({ sinceMs }) => <Age at={sinceMs} isSpan />,
       compare: (one, other) => (other.sinceMs ?? 0) - (one.sinceMs ?? 0),
+    },
+    {
+      name: "hour",
+      title: words.hour,
+      width: "minmax(0, 90px)",
+      cell: (row) => stripsOf(row)?.strip(row.name),
     },
     {
       name: "ports",
@@ -214,7 +230,7 @@ function Blocks({ row }: { readonly row: ServiceRow }): JSX.Element {
 }
 
 /** Shows the status, with the affected count and the reason if unhealthy. */
-function State({ row }: { readonly row: ServiceRow }): JSX.Element {
+function State({ row, tag }: { readonly row: ServiceRow; readonly tag: ComponentChildren }): JSX.Element {
   const words = useText(text);
   const { router, language } = useUi();
   const { health, count, gist, isDown, sidecar, summary } = row;
@@ -224,6 +240,7 @@ function State({ row }: { readonly row: ServiceRow }): JSX.Element {
       <Changing value={`${health} ${count}`}>
         <StatusBadge state={isDown ? "critical" : health} {...(isHealthy(row) ? {} : { label })} />
       </Changing>
+      {tag}
       {sidecar === undefined || isHealthy(sidecar) || isDown ? null : (
         <a
           class="sidecar"

@@ -19,6 +19,7 @@ export const text = messages({
     sidecar: "sidecar",
     from: (peer: string) => `from ${peer}`,
     ofAll: (shown: string, all: string) => `${shown} of ${all}`,
+    hour: "Last hour",
   },
   zh: {
     services: "服务",
@@ -38,5 +39,6 @@ export const text = messages({
     sidecar: "sidecar",
     from: (peer: string) => `来自 ${peer}`,
     ofAll: (shown: string, all: string) => `${all} 个中的 ${shown} 个`,
+    hour: "最近一小时",
   },
 });

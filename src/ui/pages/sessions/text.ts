@@ -23,6 +23,10 @@ export const text = messages({
     endNone: "The session holds no locks.",
     ended: "Session destroyed.",
     more: (count: number) => `and ${count} more`,
+    views: "Views",
+    locks: "Locks",
+    queues: "Queues",
+    leases: "Leases",
   },
   zh: {
     sessions: "会话",
@@ -46,5 +50,9 @@ export const text = messages({
     endNone: "此会话没有持有锁。",
     ended: "会话已销毁。",
     more: (count: number) => `以及另外 ${count} 个`,
+    views: "视图",
+    locks: "锁",
+    queues: "队列",
+    leases: "租约",
   },
 });

@@ -7,8 +7,10 @@ import { messages } from "../../text/language.ts";
 const text = messages({
   en: {
     more: "More",
-    sessions: "Sessions",
-    sessionsWhat: "Active sessions and their locks.",
+    activity: "Activity",
+    activityWhat: "What changed, when, and who changed it.",
+    sessions: "Sessions & locks",
+    sessionsWhat: "Sessions, locks and their waiters, work queues and leases.",
     intentions: "Intentions",
     intentionsWhat: "Allow or deny connections between mesh services.",
     map: "Mesh map",
@@ -26,7 +28,7 @@ const text = messages({
     logs: "Logs",
     logsWhat: "Live log stream of this agent.",
     metrics: "Metrics",
-    metricsWhat: "Requests, commit time, memory and gossip over the last 15 minutes.",
+    metricsWhat: "Requests, commit time, memory and gossip over the last hour.",
     watch: "API watch",
     watchWhat: "Watch any GET endpoint and see each change as a diff.",
     api: "HTTP API",
@@ -36,8 +38,10 @@ const text = messages({
   },
   zh: {
     more: "更多",
-    sessions: "会话",
-    sessionsWhat: "活动会话及其持有的锁。",
+    activity: "动态",
+    activityWhat: "何时发生了什么变更，由谁操作。",
+    sessions: "会话与锁",
+    sessionsWhat: "会话、锁及其等待者、工作队列和租约。",
     intentions: "意图",
     intentionsWhat: "允许或拒绝网格服务之间的连接。",
     map: "网格地图",
@@ -55,7 +59,7 @@ const text = messages({
     logs: "日志",
     logsWhat: "此 Agent 的实时日志。",
     metrics: "指标",
-    metricsWhat: "最近 15 分钟的请求、写入、内存和 gossip。",
+    metricsWhat: "最近一小时的请求、写入、内存和 gossip。",
     watch: "API 监视",
     watchWhat: "监视任意 GET 接口，以差异形式显示每次变化。",
     api: "HTTP API",
@@ -66,6 +70,7 @@ const text = messages({
 });
 
 const pageNames = [
+  "activity",
   "cluster",
   "sessions",
   "map",

@@ -11,6 +11,7 @@ export function useTarget(): CommandTarget {
   return {
     origin: location.origin,
     datacenter: datacenter === config.datacenter ? "" : datacenter,
+    namespace: router.namespace,
     hasTokens: config.aclsEnabled,
   };
 }

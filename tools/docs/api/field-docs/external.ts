@@ -1,6 +1,10 @@
 /** Leases and external checks. */
 export const external = `
-[Lease LeaseRegistration LeaseHealth]
+[LeaseState]
+Status: Status of the lease's check.
+LastRenewal: Time of the last renewal; absent if the current leader has received none, or did not respond.
+
+[Lease LeaseState LeaseRegistration LeaseHealth]
 ID: Identifies the lease: the node's name, a slash and the service ID.
 Node: Node of the service. Defaults to 'lease-' and the address, with dashes for its dots or colons.
 Address: Address of the node. Defaults to that of the service, then to the caller's.

@@ -7,6 +7,8 @@ import { formOf } from "../../../model/keys/value.ts";
 import { renderCount } from "../../../text/language.ts";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { text } from "./text.ts";
+import { usePageStyle } from "../../../parts/page-style.ts";
+import style from "../../../style/comparison.css" with { type: "text" };
 
 /** Limit that keeps the page responsive. */
 const linesMax = 400;
@@ -28,6 +30,7 @@ export function ValueComparison({
   readonly left: Uint8Array | undefined;
   readonly right: Uint8Array | undefined;
 }): JSX.Element {
+  usePageStyle(style);
   const words = useText(text);
   const { language } = useUi();
   const lines = useMemo(() => compareTexts(readable(left), readable(right)), [left, right]);

@@ -97,10 +97,10 @@ const keepEveryMs = 300;
 /** Creates an edit session that receives live updates and persists its draft. */
 export function useEditing(slot: string, pair: KvPair | undefined): Editing {
   const { live, router } = useUi();
-  const { datacenter } = router.address.value;
+  const { scope } = router;
   const editing = useMemo(
-    () => new Editing({ agent: live.agent, drafts: openDrafts(sessionStorage, datacenter), slot, pair }),
-    [live, datacenter, slot],
+    () => new Editing({ agent: live.agent, drafts: openDrafts(sessionStorage, scope), slot, pair }),
+    [live, scope, slot],
   );
   useEffect(() => editing.receive(pair), [editing, pair]);
   const { value: writing } = editing.writing;

@@ -20,7 +20,7 @@ export interface InlineEditing {
 }
 
 export function useInlineEdits(prefix: string): InlineEditing {
-  const slot = `proconsul-edits ${useUi().router.address.value.datacenter} ${prefix}`;
+  const slot = `proconsul-edits ${useUi().router.scope} ${prefix}`;
   return useMemo(() => {
     const edits = signal(loadEdits(sessionStorage, slot));
     const isPersistent = signal(true);

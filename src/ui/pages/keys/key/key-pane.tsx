@@ -148,6 +148,7 @@ function ReadOnlyNotice({
 
 const EditPane = lazy(async () => (await import("../edit/edit-pane.tsx")).EditPane);
 const KeyHistory = lazy(async () => (await import("../history/key-history.tsx")).KeyHistory);
+const KeyLock = lazy(async () => (await import("../../sessions/locks.tsx")).KeyLock);
 const MissingKey = lazy(async () => (await import("./missing-key.tsx")).MissingKey);
 
 /** Shows the key. If it is deleted meanwhile, its last value stays visible. */
@@ -164,6 +165,7 @@ function Known({
   return (
     <>
       <DraftNotice name={name} onWrite={onWrite} />
+      <KeyLock name={name} />
       {pair === undefined ? (
         <MissingKey name={name} />
       ) : (
@@ -195,8 +197,8 @@ function DraftNotice({
 }): JSX.Element | null {
   const words = useText(text);
   const { router, nowMs, language } = useUi();
-  const { datacenter } = router.address.value;
-  const draft = useMemo(() => openDrafts(sessionStorage, datacenter).get(name), [datacenter, name]);
+  const { scope } = router;
+  const draft = useMemo(() => openDrafts(sessionStorage, scope).get(name), [scope, name]);
   if (draft === undefined) return null;
   return (
     <p class="banner">

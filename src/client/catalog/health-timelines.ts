@@ -1,0 +1,24 @@
+/** An hour of each service's or node's health. Requires Proconsul agents and servers. */
+import type { HttpClient, Reading, ReadOptions } from "../http/http-client.ts";
+import { readWithHeaders } from "../http/indexed-read.ts";
+import { listOf, number, objectOf, text, type Read } from "../json/reader.ts";
+
+const toTimeline = objectOf({ Name: text, Statuses: text, RecentChanges: number });
+export type HealthTimeline = Read<typeof toTimeline>;
+
+/** Lists those with a failure in the hour; `null` while no history is recorded. */
+export function healthTimelines(
+  client: HttpClient,
+  { untilMs, of }: { readonly untilMs: number; readonly of: "services" | "nodes" },
+  options: ReadOptions = {},
+): Promise<Reading<readonly HealthTimeline[] | null>> {
+  const query = { until: new Date(untilMs).toISOString(), nodes: of === "nodes" ? "" : undefined };
+  return readWithHeaders(
+    client,
+    { path: "/v1/health/timelines", query },
+    {
+      ...options,
+      to: (json, reply) => (reply.header("x-proconsul-history") === "on" ? listOf(toTimeline)(json) : null),
+    },
+  );
+}

@@ -1,0 +1,27 @@
+import type { HttpClient, ReadOptions } from "../http/http-client.ts";
+import { readPage, type Page } from "../http/indexed-read.ts";
+import { instant, listOf, objectOf, text, type Read } from "../json/reader.ts";
+
+const toLease = objectOf({
+  ID: text,
+  Node: text,
+  ServiceID: text,
+  ServiceName: text,
+  Status: text,
+  TTL: text,
+  LastRenewal: instant,
+});
+export type ListedLease = Read<typeof toLease>;
+
+/** Lists the first leases whose ID or service contains `search`, the failing ones first. */
+export function listLeases(
+  client: HttpClient,
+  search: string,
+  options: ReadOptions = {},
+): Promise<Page<ListedLease>> {
+  return readPage(
+    client,
+    { path: "/v1/leases", query: { search: search || undefined } },
+    { ...options, to: listOf(toLease) },
+  );
+}

@@ -1,0 +1,24 @@
+/** Sources for the namespaces that the token may use. Consul's community edition has none. */
+import { read } from "../../../client/http/indexed-read.ts";
+import { instant, listOf, mapOf, number, objectOf, text, type Read } from "../../../client/json/reader.ts";
+import type { Source } from "../live.ts";
+
+/** `Quota` is empty without one, and `Usage` if the token may not count. */
+const toNamespace = objectOf({
+  Name: text,
+  Description: text,
+  Quota: mapOf(number),
+  Usage: mapOf(number),
+  DeletedAt: instant,
+});
+export type NamespaceRow = Read<typeof toNamespace>;
+
+export function namespaces({ withUsage }: { readonly withUsage: boolean }): Source<readonly NamespaceRow[]> {
+  const request = { path: "/v1/namespaces", query: { usage: withUsage ? "" : undefined } } as const;
+  return {
+    key: `namespaces ${withUsage}`,
+    topics: [],
+    pollIntervalMs: withUsage ? 2_000 : 5_000,
+    read: (agent, options) => read(agent, request, { ...options, to: listOf(toNamespace) }),
+  };
+}

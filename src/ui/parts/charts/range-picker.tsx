@@ -1,0 +1,42 @@
+import type { JSX } from "preact";
+import { renderSpan } from "../../text/age.ts";
+import { messages } from "../../text/language.ts";
+import { parseGoDurationMs } from "../../../lib/go/duration.ts";
+import { useText, useUi } from "../ui.ts";
+
+const text = messages({ en: { range: "Time range" }, zh: { range: "时间范围" } });
+
+/** Sets `?range` to one of the durations, and drops a selection within the previous range. */
+export function RangePicker({
+  ranges,
+  chosen,
+}: {
+  readonly ranges: readonly string[];
+  readonly chosen: string;
+}): JSX.Element {
+  const { router, language } = useUi();
+  return (
+    <div class="range-picker" role="group" aria-label={useText(text).range}>
+      {ranges.map((range) => (
+        <button
+          key={range}
+          type="button"
+          aria-pressed={range === chosen}
+          onClick={() => router.setQuery({ range, from: "", to: "", after: "" })}
+        >
+          {renderSpan(parseGoDurationMs(range), language.value)}
+        </button>
+      ))}
+    </div>
+  );
+}
+
+/** Returns the range in the URL, if it is one of `ranges`. */
+export function useRange(
+  ranges: readonly string[],
+  fallback: string,
+): { readonly range: string; readonly spanMs: number } {
+  const given = useUi().router.query.value.get("range");
+  const range = ranges.find((one) => one === given) ?? fallback;
+  return { range, spanMs: parseGoDurationMs(range) };
+}

@@ -1,0 +1,246 @@
+/** Browser tests for the Activity page, the strips in the lists, the metrics, locks and namespaces, with ACLs. */
+import { afterAll, beforeAll, expect, test } from "bun:test";
+import type { Page } from "playwright-core";
+import { startAgent, type AgentProcess } from "../support/agent-process.ts";
+import { ApiCaller } from "../support/api-caller.ts";
+import {
+  accessibilityViolations,
+  describeInBrowser,
+  followLink,
+  logIn,
+  openPage,
+  openPageInNewContext,
+  showPage,
+} from "../support/browser.ts";
+import { until } from "../../src/runtime/testing/until.ts";
+
+const secret = "f0f0f0f0-1111-4222-8333-444444444444";
+const acl = `acl { enabled = true, default_policy = "deny", tokens { initial_management = "${secret}", agent = "${secret}" } }`;
+const markup = "<img src=x onerror=alert(1)>";
+
+let agent: AgentProcess;
+let root: ApiCaller;
+let problems: readonly string[] = [];
+const waits: Promise<unknown>[] = [];
+
+async function open(path: string): Promise<Page> {
+  const shown = await showPage(`${agent.httpUrl}/ui/dc1/${path}`);
+  ({ problems } = shown);
+  await logIn(shown.page, secret);
+  return shown.page;
+}
+
+async function report(name: string, ...statuses: readonly string[]): Promise<void> {
+  for (const Status of statuses) {
+    const Check = { CheckID: name, ServiceID: name, Status, Output: `${name} ${markup}` };
+    await root.json("PUT catalog/register", {
+      Node: "rack",
+      Address: "10.0.0.1",
+      Service: { Service: name },
+      Check,
+    });
+  }
+}
+
+const sessionOf = async (Name: string): Promise<string> =>
+  (await root.json("PUT session/create", { Name, Node: "rack", NodeChecks: [] }))["ID"] ?? "";
+
+async function fill(): Promise<void> {
+  const alice = await root.withNewToken({ Description: "alice", Policies: [{ Name: "global-management" }] });
+  await report("mail", "passing", "warning", "passing", "warning", "passing");
+  await report("payments", "passing");
+  await root.json("PUT kv/payments/password", "hunter2");
+  await root.json("PUT kv/payments/pool", "fifty");
+  await alice.json("PUT kv/payments/pool", "two");
+  await report("payments", "critical");
+}
+
+async function contend(): Promise<void> {
+  for (const name of ["holder", "first", markup]) {
+    const session = await sessionOf(name);
+    // The wait ends with the agent.
+    waits.push(root.send(`PUT kv/deploy?acquire=${session}&queue=5m`).catch(() => undefined));
+    await root.until("GET locks/deploy", new RegExp(session, "u"));
+  }
+}
+
+describeInBrowser("an agent with a past", () => {
+  beforeAll(async () => {
+    agent = await startAgent(undefined, { extra: [`-hcl=${acl}`] });
+    root = new ApiCaller(agent, secret);
+    await root.until("GET catalog/nodes", /Address/u);
+    await fill();
+  });
+  afterAll(async () => {
+    await agent[Symbol.asyncDispose]();
+    await Promise.all(waits);
+    expect(problems).toEqual([]);
+  });
+
+  test("two clicks from the overview show the key change that preceded a failure, with author and difference", async () => {
+    const page = await open("overview");
+    await page.getByRole("link", { name: "What changed?" }).click();
+    const change = page.locator(".event-critical ~ .event-key").first();
+    await change.getByRole("button", { name: "Difference" }).click();
+    await change.getByRole("table").waitFor();
+    expect(await change.innerText()).toMatch(/Key changed\s+payments\/pool.*by alice.*"fifty"\s+"two"/su);
+    expect(await page.locator(".event-critical").innerText()).toContain(markup);
+    expect(await accessibilityViolations(page)).toEqual([]);
+  });
+
+  test("the chart narrows the list by dragging and by keyboard", async () => {
+    const page = await open("activity");
+    const [chart, none, failure] = [
+      page.getByRole("slider"),
+      page.getByText("No changes are recorded"),
+      page.getByText("Check failing"),
+    ];
+    await chart.dragTo(chart, { sourcePosition: { x: 300, y: 50 }, targetPosition: { x: 100, y: 50 } });
+    await none.waitFor();
+    expect(await page.locator(".stack.is-selected").count()).toBeGreaterThan(10);
+    await page.keyboard.press("Escape");
+    await failure.waitFor();
+    await chart.press("Home");
+    await none.waitFor();
+    await chart.press("Shift+End");
+    await failure.waitFor();
+    expect(page.url()).toMatch(/from=\d+&to=\d+/u);
+  });
+
+  test("a search narrows it too, a secret is masked, new events wait for an open row, and a purge removes it", async () => {
+    const page = await open("activity");
+    await page.getByRole("searchbox").fill("password");
+    await page.getByText("1 event", { exact: true }).waitFor();
+    await page.getByRole("button", { name: "Difference" }).click();
+    await page.getByRole("button", { name: "Show the hidden value" }).waitFor();
+    expect(await page.content()).not.toContain("hunter2");
+    await root.json("DELETE kv/payments/password");
+    await page.getByRole("button", { name: "Show new events" }).click();
+    await page.getByText("Key deleted").waitFor();
+    await root.json("PUT kv-history/purge?key=payments/password");
+    await page.getByText("No events match.").waitFor();
+  });
+
+  test("the service list shows each service's last hour, and the History tab a period's details", async () => {
+    const page = await open("services");
+    const mail = page.getByRole("row", { name: /^mail/u });
+    await mail.getByText("flapping: 4 changes in 10 min").waitFor();
+    await mail.getByRole("img", { name: /^warning \d\d:\d\d/u }).waitFor();
+    await page
+      .getByRole("row", { name: /^consul/u })
+      .getByRole("img", { name: "No failures" })
+      .waitFor();
+    expect(await accessibilityViolations(page)).toEqual([]);
+    await followLink(page, `${agent.httpUrl}/ui/dc1/services/payments/history`);
+    await page.locator(".timeline").hover();
+    expect(await page.locator(".chart-tip").innerText()).toMatch(/^failing.*payments <img/su);
+  });
+
+  test("two clicks from the overview show who waits for a lock, and the next one takes over live", async () => {
+    await contend();
+    const page = await open("overview");
+    await page.getByRole("link", { name: "Sessions & locks" }).click();
+    await page.getByRole("link", { name: "Locks", exact: true }).click();
+    const holder = await page.locator(".cell-holders a").getAttribute("title");
+    expect(await page.locator(".cell-waiters a").allInnerTexts()).toEqual(["first", markup]);
+    expect(await accessibilityViolations(page)).toEqual([]);
+    await root.json(`PUT kv/deploy?release=${holder}`);
+    await page.locator(".cell-holders").getByText("first").waitFor();
+    await page.getByRole("link", { name: "deploy" }).click();
+    await page.locator(".key-lock").getByText(markup).waitFor();
+  });
+
+  test("queues show their depth and workers, also after a long one, and leases their last renewal", async () => {
+    for (const Key of ["jobs/", "jobs/", "mail/"])
+      await root.json(
+        "PUT txn",
+        Array.from({ length: 60 }, () => ({ KV: { Verb: "sequence", Key } })),
+      );
+    await root.json(`PUT queue/claim/mail/?session=${await sessionOf("mailer")}`);
+    await root.json("PUT lease/register", { Node: "lambda", TTL: "1h", Service: { Name: "resize" } });
+    const page = await open("sessions/queues");
+    await page.getByRole("row", { name: "jobs/ 120 nobody" }).waitFor();
+    await page.getByRole("row", { name: "mail/ 60 mailer" }).waitFor();
+    await page.getByRole("link", { name: "Leases" }).click();
+    const before = await page
+      .getByRole("row", { name: "passing 1h" })
+      .locator("time")
+      .getAttribute("datetime");
+    const [lease] = await root.json<{ ID: string }[]>("GET leases");
+    await root.json(`PUT lease/renew/${lease?.ID}`);
+    const shownMs = async (): Promise<number> =>
+      Date.parse((await page.locator("main time").getAttribute("datetime")) ?? "");
+    await until("the renewal shows", async () => (await shownMs()) > Date.parse(before ?? "") + 5);
+  });
+
+  test("older events are a page away, and a kind's chip filters", async () => {
+    const page = await open("activity");
+    await page.getByRole("link", { name: "Older events" }).click();
+    await page.getByRole("link", { name: "Back to the newest" }).waitFor();
+    await page.getByRole("button", { name: "Leaders 1" }).click();
+    await page.getByText("1 event", { exact: true }).waitFor();
+    await page.getByText("Leader elected").waitFor();
+  });
+
+  test("the metrics open with values from before the page did, and the arrow keys read them", async () => {
+    await root.until("GET agent/metrics/history", /"Memory":\s*\[[^\]]*\d/u);
+    const page = await open("agent/metrics");
+    const memory = page.getByRole("slider", { name: "Memory" });
+    expect(await memory.getAttribute("aria-valuetext")).toMatch(/Resident [\d.]+ MiB/u);
+    await memory.locator("canvas").hover({ force: true });
+    await memory.press("End");
+    await memory.getByText(/Resident [\d.]+ MiB/u).waitFor();
+    expect(await accessibilityViolations(page)).toEqual([]);
+  });
+
+  test("a second namespace brings the selector, its own data and its quota, and a tenant lands in it", async () => {
+    const page = await open("kv");
+    expect(await page.locator(".namespace").count()).toBe(0);
+    await root.json("PUT namespace", { Name: "team", Description: markup, Quota: { Keys: 1 } });
+    await page.getByLabel("Namespace: default").click();
+    expect(await page.getByRole("link", { name: "team" }).getAttribute("href")).toBe("/ui/~team/dc1/kv");
+    await page.getByRole("link", { name: "Quotas and usage" }).click();
+    const { SecretID = "" } = await root.json("PUT acl/token?ns=team", {
+      Description: "tina",
+      Policies: [{ Name: "namespace-management" }],
+    });
+    const tenant = await openPage(`${agent.httpUrl}/ui/dc1/kv`);
+    await logIn(tenant.page, SecretID);
+    await tenant.page.getByLabel("Namespace: team").waitFor();
+    await new ApiCaller(agent, SecretID).json("PUT kv/ours", "v");
+    await tenant.page.getByText("ours").first().waitFor();
+    await tenant.page.getByRole("link", { name: "Activity" }).click();
+    await tenant.page.getByText("by tina").waitFor();
+    expect([tenant.page.url(), await tenant.page.getByText("payments").count(), tenant.problems]).toEqual([
+      `${agent.httpUrl}/ui/~team/dc1/activity`,
+      0,
+      [],
+    ]);
+    await page.getByRole("row", { name: `team quota reached ${markup} 1 / 1` }).waitFor();
+    expect(await accessibilityViolations(page)).toEqual([]);
+  });
+
+  test("the pages fit a phone, and are accessible in the dark theme and in Chinese", async () => {
+    const phone = { viewport: { width: 360, height: 740 }, hasTouch: true, colorScheme: "dark" } as const;
+    const { page, problems: found } = await openPageInNewContext(`${agent.httpUrl}/ui/dc1/more`, phone);
+    await logIn(page, secret);
+    await page.goto(`${agent.httpUrl}/ui/dc1/more?lang=zh`);
+    await page.getByRole("heading", { name: "更多" }).waitFor();
+    const signs = {
+      "activity?q=payments": "检查异常",
+      "sessions/locks": "已持续",
+      namespaces: "已达配额",
+      "agent/metrics": "常驻",
+    };
+    for (const [path, sign] of Object.entries(signs)) {
+      await followLink(page, `${agent.httpUrl}/ui/dc1/${path}`);
+      await page.getByText(sign).first().waitFor();
+      expect([
+        path,
+        await page.evaluate("document.documentElement.scrollWidth"),
+        await accessibilityViolations(page),
+      ]).toEqual([path, 360, []]);
+    }
+    expect(found).toEqual([]);
+  });
+});
