@@ -1,10 +1,12 @@
 /** Log commands of config entries and intentions. Source: protocol reference, FSM sections 1 and 2. */
+import { anyNamespace, foldNamespace } from "../domain/namespaces.ts";
 import type { Consensus } from "../ports/consensus.ts";
 import { sameValue } from "../state/catalog/same-rows.ts";
 import { hasLegacyRules } from "../state/cluster/legacy-rules.ts";
 import { setSystemMetadata } from "../state/cluster/system-metadata.ts";
 import { configEntries, configLinkOf, legacyIntentions } from "../state/mesh/config-entries.ts";
 import { linkConfig, unlinkConfig, type WrittenLink } from "../state/mesh/config-links.ts";
+import { namespaceProblem } from "../state/namespaces/table.ts";
 import { upsertEncoded } from "../state/store/encoded-rows.ts";
 import { Refusal } from "../state/store/refusal.ts";
 import type { Scope } from "../state/store/scope.ts";
@@ -61,7 +63,11 @@ function applyIntention(
 }
 
 /** Validates writing or deleting the entry against the others. */
-function checkGraph(scope: Scope, { entry }: StoredConfigEntry, isGone: boolean): Refusal | undefined {
+function checkGraph(
+  scope: Scope,
+  { qualified: entry }: StoredConfigEntry,
+  isGone: boolean,
+): Refusal | undefined {
   // Consul leaders validate with the Protocol field, and derive it from Config only when storing the entry.
   const validated =
     entry?.Kind === "proxy-defaults" && !isGone
@@ -98,6 +104,8 @@ function applyOperation(scope: Scope, index: number, given: StoredConfigEntry): 
 const noStatus = encodeMsgpack(struct("Status", { Conditions: ptr(rawValueCodec) }), { Conditions: null });
 
 function upsertEntry(scope: Scope, index: number, given: StoredConfigEntry): true | Refusal {
+  const missing = given.namespace === anyNamespace ? undefined : namespaceProblem(scope, given.namespace);
+  if (missing !== undefined) return new Refusal(missing);
   const refusal = checkGraph(scope, given, false);
   if (refusal !== undefined) return refusal;
   const { kind, fields } = given;
@@ -128,8 +136,8 @@ function deleteEntry(scope: Scope, index: number, given: StoredConfigEntry): tru
 }
 
 function replacedGateway(
-  { entry: before }: StoredConfigEntry,
-  { entry: after }: StoredConfigEntry,
+  { qualified: before }: StoredConfigEntry,
+  { qualified: after }: StoredConfigEntry,
 ): WrittenLink["replaced"] {
   if (before?.Kind !== "terminating-gateway" || after?.Kind !== "terminating-gateway") return undefined;
   return { name: before.Name, hasSameServices: sameValue(before.Services, after.Services) };
@@ -180,6 +188,9 @@ function withoutContent(request: ConfigEntryRequest): ConfigEntryRequest {
   const { Entry } = request;
   return {
     ...request,
-    Entry: { ...emptyEntry(Entry.Kind, nameOfEntry(Entry)), ModifyIndex: Entry.ModifyIndex },
+    Entry: {
+      ...emptyEntry(Entry.Kind, nameOfEntry(Entry), foldNamespace(Entry.Namespace)),
+      ModifyIndex: Entry.ModifyIndex,
+    },
   };
 }

@@ -2,11 +2,12 @@
  * Single-intention mutations, as written by a Consul leader. Every server derives the destination's service-intentions
  * entry by the same rules. Source: Consul's state/intention.go.
  */
+import { joinName } from "../domain/qualified-name.ts";
 import type { ServiceIntentions } from "../wire/structs/config/intentions.ts";
 import type { ConfigEntryRequest } from "../wire/structs/config/requests.ts";
 import { changedIntentions, isByLegacyId } from "../wire/structs/config/rules/intention-change.ts";
 import type { IntentionRequest } from "../wire/structs/intention.ts";
-import { readConfigEntries, readConfigEntry } from "../state/mesh/config-entries.ts";
+import { readConfigEntries, readWrittenEntry } from "../state/mesh/config-entries.ts";
 import type { Scope } from "../state/store/scope.ts";
 import { Refusal } from "../state/store/refusal.ts";
 
@@ -18,8 +19,8 @@ export function entryChangeOf(
   if (mutation === null) return new Refusal(`Invalid Intention operation '${op}'`);
   const before =
     isByLegacyId(op, mutation) && op !== "create" ? findEntryByLegacyId(scope, mutation.ID) : undefined;
-  const name = before?.Name ?? mutation.Destination.Name;
-  const present = before ?? readConfigEntry(scope, { kind: "service-intentions", name });
+  const name = joinName(before ?? mutation.Destination);
+  const present = before ?? readWrittenEntry(scope, { kind: "service-intentions", name });
   const changed = changedIntentions(present, op, mutation);
   if (changed.kind === "refused") return new Refusal(changed.why);
   const { entry } = changed;

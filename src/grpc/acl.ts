@@ -5,8 +5,10 @@ import { protoMap, protoMessage } from "../wire/protobuf/message.ts";
 import { aclLogin, aclLogout } from "../wire/rpc/acl-methods.ts";
 import { mayRetry } from "../wire/rpc/error-text.ts";
 import { PermissionDeniedError, type Rpc } from "../wire/rpc/method.ts";
+import { inNamespace } from "../wire/rpc/namespaces.ts";
 import { unary, type GrpcService } from "./service.ts";
 import { GrpcError } from "../wire/grpc/grpc-error.ts";
+import { requestedNamespace } from "./tenancy.ts";
 
 export interface AclServiceDeps {
   readonly rpc: Rpc;
@@ -17,6 +19,8 @@ const LoginRequest = protoMessage({
   AuthMethod: [1, protoString],
   BearerToken: [2, protoString],
   Meta: [3, protoMap(protoString)],
+  namespace: [4, protoString],
+  partition: [5, protoString],
   Datacenter: [6, protoString],
 });
 const LoginResponse = protoMessage({
@@ -29,10 +33,11 @@ export function aclService({ rpc, datacenter }: AclServiceDeps): GrpcService {
   return {
     name: "hashicorp.consul.acl.ACLService",
     methods: {
-      Login: unary(LoginRequest, async ({ Datacenter, ...auth }, call) => {
+      Login: unary(LoginRequest, async ({ Datacenter, namespace, partition, ...auth }, call) => {
         const method = auth.AuthMethod;
         const args = { Auth: auth, Datacenter: datacenterOf(Datacenter), Token: "" };
-        const token = await rpc.call(aclLogin, args, call.signal).catch((error: unknown) => {
+        const login = inNamespace(aclLogin, requestedNamespace({ namespace, partition }));
+        const token = await rpc.call(login, args, call.signal).catch((error: unknown) => {
           if (messageOf(error).includes(`auth method ${JSON.stringify(method)} not found`))
             throw new GrpcError("invalidArgument", `auth method ${JSON.stringify(method)} not found`);
           throw toGrpcError(error, "unauthenticated");

@@ -10,10 +10,12 @@ import { protoBool, protoString, protoStruct, protoUint } from "../wire/protobuf
 import { protoList, protoMessage, type ProtoValue } from "../wire/protobuf/message.ts";
 import type { Rpc } from "../wire/rpc/method.ts";
 import { catalogNodes, catalogNodeServices } from "../wire/rpc/methods.ts";
+import { namespacedRpc } from "../wire/rpc/namespaces.ts";
 import { DCSpecificRequest, NodeSpecificRequest } from "../wire/structs/common.ts";
 import { requireToken, tokenOf, type AuthDeps } from "./auth.ts";
 import { unary, type GrpcService } from "./service.ts";
 import { GrpcError } from "../wire/grpc/grpc-error.ts";
+import { requestedNamespace } from "./tenancy.ts";
 
 export interface DataplaneDeps extends AuthDeps {
   readonly rpc: Rpc;
@@ -35,6 +37,8 @@ const ParamsRequest = protoMessage({
   nodeId: [1, protoString],
   nodeName: [2, protoString],
   serviceId: [3, protoString],
+  partition: [4, protoString],
+  namespace: [5, protoString],
   /** Replaces `serviceId`. */
   proxyId: [6, protoString],
 });
@@ -83,9 +87,11 @@ async function bootstrapParams(
   request: ParamsRequest,
   token: string,
 ): Promise<Uint8Array> {
-  const { rpc, datacenter } = deps;
+  const { datacenter } = deps;
+  const namespace = requestedNamespace(request);
+  const rpc = namespacedRpc(deps.rpc, namespace);
   const read = { Datacenter: datacenter, Token: token, AllowStale: true };
-  const node = await nodeNameOf(deps, request, read);
+  const node = await nodeNameOf({ ...deps, rpc }, request, read);
   const { NodeServices: found } = await rpc.call(
     catalogNodeServices,
     NodeSpecificRequest.make({ ...read, Node: node, MergeCentralConfig: true }),
@@ -100,7 +106,7 @@ async function bootstrapParams(
     service: identity,
     identity,
     accessLogs: adminLogs(Proxy),
-    namespace: "default",
+    namespace: namespace || "default",
     partition: "default",
     datacenter,
     config: Proxy.Config ?? {},

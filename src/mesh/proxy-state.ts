@@ -2,7 +2,8 @@
  * Snapshot of everything needed to configure one proxy (Consul's proxycfg).
  *
  * The agent assembles it from server responses, and `envoy/` generates resources from it alone. A state exists only
- * once every part has been fetched. Field names follow Consul's structs.
+ * once every part has been fetched. Field names follow Consul's structs. Config entries are in their qualified
+ * form, and each `name` is a qualified name.
  */
 import type { CheckType } from "../wire/definitions/check.ts";
 import type { ConnectProxyConfig, EnvoyExtension, Upstream } from "../wire/definitions/proxy.ts";
@@ -42,6 +43,7 @@ export interface CommonState {
 
 /** An intention for inbound traffic. Lists are sorted by descending precedence. */
 export interface InboundIntention {
+  readonly SourceNS: string;
   readonly SourceName: string;
   /** Set for a source in a peer cluster. */
   readonly SourcePeer: string;
@@ -196,6 +198,8 @@ export type ProxyState =
 /** Identifies a proxy and the caller's token. */
 export interface ProxyQuery {
   readonly id: string;
+  /** Absent or "" for the default namespace. */
+  readonly namespace?: string;
   /** "" for this agent's own node. */
   readonly node: string;
   readonly token: string;

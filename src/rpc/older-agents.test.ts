@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
 import { rejection } from "../lib/testing/rejection.ts";
 import { configEntryGet, configEntryList, configEntryListAll } from "../wire/rpc/config-entry-methods.ts";
+import { discoveryChainGet } from "../wire/rpc/discovery-chain-methods.ts";
 import { intentionMatch } from "../wire/rpc/intention-methods.ts";
 import type { RpcMethod } from "../wire/rpc/method.ts";
 import type { JsonObject } from "../wire/schema/codec.ts";
@@ -65,4 +66,15 @@ test.each<[string, AnyMethod, unknown]>([
   ["an intention of Consul 1.16", intentionMatch, matching({ Name: "x", Exact: "a" })],
 ])("an older agent reads %s", async (_name, method, reply) => {
   expect(await (await callers(method, reply)).older()).toEqual(reply);
+});
+
+test("an agent without namespaces gets no intention of another one, and no chain that leads there", async () => {
+  const Matches = [["default", "a", "*"].map((SourceNS) => ({ SourceNS }))];
+  const intentions = await callers(intentionMatch, intentionMatch.reply.fromJson({ Matches }, ""));
+  expect(await intentions.current()).toMatchObject({ Matches });
+  expect(await intentions.older()).toMatchObject({ Matches: [[{ SourceNS: "default" }, { SourceNS: "*" }]] });
+  const Chain = { ServiceName: "db", Targets: { t: { Namespace: "a" } } };
+  const chains = await callers(discoveryChainGet, discoveryChainGet.reply.fromJson({ Chain }, ""));
+  expect(await chains.current()).toMatchObject({ Chain });
+  expect(await rejection(chains.older())).toThrow("refers to another namespace");
 });

@@ -18,6 +18,7 @@ import type { RpcMethod } from "../wire/rpc/method.ts";
 import { parseWireName, inNamespace } from "../wire/rpc/namespaces.ts";
 import { retainOrCall } from "../wire/rpc/retained.ts";
 import { frameHeaderBytes } from "../wire/yamux/frame.ts";
+import { confineToDefault } from "./default-namespace.ts";
 import type { HealthFilter } from "./health-filter.ts";
 import { insertLists, type LongListDeps } from "./long-lists.ts";
 import { callForOlderAgent } from "./older-agents.ts";
@@ -214,10 +215,13 @@ export class RequestStream {
     const { signal } = this.#gone;
     if (tickets !== undefined && method === confirmTickets)
       return tickets.confirm((request as number[] | null) ?? []);
-    const isOlder = method.carriesRestrictions === true && header.FeatureLevel < featureLevels.addedFields;
-    return isOlder
-      ? callForOlderAgent(service, { method, request }, signal)
-      : service.call(method, request, signal);
+    if (method.carriesRestrictions !== true || header.FeatureLevel >= featureLevels.namespaces)
+      return service.call(method, request, signal);
+    const replying =
+      header.FeatureLevel < featureLevels.addedFields
+        ? callForOlderAgent(service, { method, request }, signal)
+        : service.call(method, request, signal);
+    return replying.then((reply) => confineToDefault(method, reply));
   }
 
   /** Returns the response filter that one of the fields asks for, and reports the others. Throws `DecodeError`. */

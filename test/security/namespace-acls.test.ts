@@ -229,12 +229,67 @@ test("a secondary datacenter replicates a namespace with its ACLs, and its delet
     expect(await gone.send("GET kv/k")).toContain("ACL not found");
 });
 
-test("a snapshot restores a namespace's tokens", async () => {
+test("config entries, intentions and certificates stay with their namespace", async () => {
+  const [m, n] = [await administratorOf("m"), await administratorOf("n")];
+  const defaults = { Kind: "service-defaults", Name: "db", Protocol: "http" };
+  for (const owner of [m, n]) await owner.json("PUT config", defaults);
+  await root.json("PUT config", { ...defaults, Name: "m/db", Protocol: "grpc" });
+  await n.json("PUT connect/intentions/exact?source=*/*&destination=db", { Action: "allow" });
+  expect(await m.json<unknown>("GET config/service-defaults?ns=*")).toMatchObject([
+    { ...defaults, Namespace: "m" },
+  ]);
+  expect(await root.json<unknown>("GET config/service-defaults")).toMatchObject([{ Name: "m/db" }]);
+  expect(await m.json<unknown>("GET connect/intentions?ns=*")).toEqual([]);
+  expect(await m.json<unknown>("GET connect/intentions/match?by=source&name=web")).toEqual({ web: null });
+  expect(await n.json<unknown>("GET connect/intentions")).toMatchObject([
+    { SourceNS: "*", DestinationNS: "n", Precedence: 7 },
+  ]);
+  const { ServiceURI: ClientCertURI } = await m.json("GET agent/connect/ca/leaf/web");
+  expect(ClientCertURI).toEndWith("/ns/m/dc/dc1/svc/web");
+  for (const [owner, Authorized] of [
+    [n, true],
+    [m, false],
+  ] as const)
+    expect(
+      await owner.json<unknown>("POST agent/connect/authorize", { Target: "db", ClientCertURI }),
+    ).toMatchObject({ Authorized });
+
+  const redirect = { Kind: "service-resolver", Name: "db", Redirect: { Namespace: "n" } };
+  const denied: readonly (readonly [string, unknown?])[] = [
+    ["PUT config", { ...defaults, Namespace: "n" }],
+    ["PUT config", redirect],
+    ["PUT config?ns=default", { Kind: "proxy-defaults", Name: "global" }],
+    ["PUT config", { Kind: "terminating-gateway", Name: "g" }],
+    ["GET config/service-defaults/m/db?ns=default"],
+    ["DELETE config/service-defaults/db?ns=n"],
+    ["GET discovery-chain/db?ns=n"],
+    ["GET agent/connect/ca/leaf/web?ns=default"],
+    ["GET connect/intentions/exact?source=web&destination=n/db"],
+    ["PUT connect/intentions/exact?source=web&destination=n/db", { Action: "allow" }],
+    ["PUT connect/intentions/exact?source=web&destination=*/*", { Action: "allow" }],
+  ];
+  for (const [line, body] of denied) expect(await m.send(line, body), line).toStartWith("403");
+
+  const virtualIps = async (caller: ApiCaller): Promise<unknown> =>
+    (await caller.json<{ Chain: { AutoVirtualIPs: unknown } }>("GET discovery-chain/db")).Chain
+      .AutoVirtualIPs;
+  expect(await virtualIps(m)).not.toEqual(await virtualIps(n));
+  await root.json("PUT config?ns=m", redirect);
+  expect(await root.send("DELETE namespace/n")).toContain('service-resolver "m/db" routes to "n"');
+  await root.json("DELETE namespace/m");
+  await root.until("GET config/service-defaults/db?ns=m", /^404/u);
+  expect(await root.send("PUT config?ns=m", defaults)).toBe('400 Namespace "m" does not exist');
+  expect(await virtualIps(await administratorOf("m"))).toBeNull();
+});
+
+test("a snapshot restores a namespace's tokens and config entries", async () => {
   const admin = await administratorOf("saved");
+  await admin.json("PUT config", { Kind: "service-defaults", Name: "db" });
   const [url, headers] = [`${server.httpUrl}/v1/snapshot`, { "X-Consul-Token": secret }];
   const body = await (await fetch(url, { headers })).arrayBuffer();
   const later = await admin.withNewToken({ ...managing, SecretID: randomUUID() });
   expect((await fetch(url, { method: "PUT", headers, body })).status).toBe(200);
   await admin.json("PUT kv/k", 1);
+  expect(await admin.json("GET config/service-defaults")).toHaveLength(1);
   expect(await later.send("GET kv/k")).toContain("ACL not found");
 });

@@ -23,10 +23,12 @@ export type CallResult = ServiceReply | string;
 
 export interface MeshService {
   readonly name: string;
+  /** Absent for the default namespace. The ID must be unique across all. */
+  readonly namespace?: string;
   /** Defaults to `name`. */
   readonly id?: string;
   readonly meta?: Readonly<Record<string, string>>;
-  /** Service names, or `SERVICE:PORT` for a named port. */
+  /** Service names, `NAMESPACE/SERVICE`, or `SERVICE:PORT` for a named port. */
   readonly upstreams?: readonly string[];
   /** Names of further ports. Each has an HTTP service that responds with `ID:PORT`. */
   readonly ports?: readonly string[];
@@ -40,6 +42,7 @@ export interface MeshService {
 export interface Entry {
   readonly Kind: string;
   readonly Name: string;
+  readonly Namespace?: string;
   readonly [member: string]: unknown;
 }
 
@@ -134,8 +137,12 @@ export class Mesh implements AsyncDisposable {
     for (const entry of entries) await this.api("/config", entry);
     return {
       [Symbol.asyncDispose]: async () => {
-        for (const { Kind, Name } of entries.toReversed())
-          await this.api(`/config/${Kind}/${Name}`, undefined, "DELETE");
+        for (const { Kind, Name, Namespace } of entries.toReversed())
+          await this.api(
+            `/config/${Kind}/${Name}${Namespace === undefined ? "" : `?ns=${Namespace}`}`,
+            undefined,
+            "DELETE",
+          );
       },
     };
   }
@@ -154,8 +161,9 @@ export class Mesh implements AsyncDisposable {
       named.length === 0 ? undefined : [{ Name: "main", Port: app.port, Default: true }, ...named];
     const called = [
       ...upstreams.map((text) => {
-        const [DestinationName, DestinationPort] = text.split(":");
-        return { DestinationName, DestinationPort };
+        const [qualified = "", DestinationPort] = text.split(":");
+        const [DestinationName, DestinationNamespace] = qualified.split("/").toReversed();
+        return { DestinationName, DestinationNamespace, DestinationPort };
       }),
       ...Object.entries(peered).flatMap(([DestinationPeer, names]) =>
         names.map((DestinationName) => ({ DestinationName, DestinationPeer })),
@@ -165,6 +173,7 @@ export class Mesh implements AsyncDisposable {
     for (const [at, upstream] of [...upstreams, ...Object.values(peered).flat()].entries())
       this.#upstreamPorts.set(`${id}/${upstream}`, first + 2 + at);
     await this.api("/agent/service/register", {
+      Namespace: service.namespace,
       ID: id,
       Name: name,
       Port: app.port,
@@ -172,6 +181,7 @@ export class Mesh implements AsyncDisposable {
       Meta: meta,
     });
     await this.api("/agent/service/register", {
+      Namespace: service.namespace,
       Kind: "connect-proxy",
       ID: `${id}-proxy`,
       Name: `${name}-proxy`,
@@ -185,7 +195,10 @@ export class Mesh implements AsyncDisposable {
         Upstreams: called.map((one, at) => ({ ...one, LocalBindPort: first + 2 + at })),
       },
     });
-    this.#addProxy(id, first + 1, [`-proxy-id=${id}-proxy`]);
+    this.#addProxy(id, first + 1, [
+      `-proxy-id=${id}-proxy`,
+      ...(service.namespace === undefined ? [] : [`-namespace=${service.namespace}`]),
+    ]);
   }
 
   /** Starts a self-registering gateway and returns its address. */

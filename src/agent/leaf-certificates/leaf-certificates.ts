@@ -5,6 +5,7 @@
  * A certificate is signed on first request. It is renewed when due, during a blocking query or on the next request.
  * After a root rotation, renewals are staggered. Source: Consul's agent/leafcert.
  */
+import { qualify } from "../../domain/qualified-name.ts";
 import { Semaphore } from "../../lib/async/semaphore.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { ProconsulError } from "../../lib/errors.ts";
@@ -143,7 +144,7 @@ export class LeafCertificates {
       return [
         {
           kind: subject.kind,
-          service: "service" in subject ? subject.service : "",
+          service: "service" in subject ? qualify(subject.namespace, subject.service) : "",
           endsMs,
           failure,
           refusals,

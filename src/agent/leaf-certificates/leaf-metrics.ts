@@ -1,4 +1,5 @@
 /** Gauges of an agent's leaf certificates. Source: Consul 2.0's telemetry reference. */
+import { localName, spelledNamespace } from "../../domain/qualified-name.ts";
 import type { MetricLabel, Metrics } from "../../lib/metrics.ts";
 
 const failureReasons = ["rate_limited", "error"] as const;
@@ -28,7 +29,13 @@ export function reportLeaves(
   }
   for (const same of groups.values()) {
     const { kind, service, endsMs } = same.reduce((a, b) => (b.endsMs < a.endsMs ? b : a));
-    const named = { datacenter, partition: "default", namespace: "default", service, kind };
+    const named = {
+      datacenter,
+      partition: "default",
+      namespace: spelledNamespace(service),
+      service: localName(service),
+      kind,
+    };
     const labels: readonly MetricLabel[] = Object.entries(named).map(([name, value]) => ({ name, value }));
     metrics.gauge("leaf-certs.cert_expiry", Math.trunc((endsMs - nowMs) / 1_000), labels);
     for (const reason of failureReasons) {

@@ -1,11 +1,12 @@
 /** Upstreams that are derived rather than registered, and the settings of upstreams. */
+import { namespaceOf } from "../../domain/namespaces.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { collectorSocket } from "../../mesh/collector.ts";
 import { upstreamSettings } from "../../mesh/envoy/settings.ts";
+import { destinationFields, upstreamService } from "../../mesh/service-names.ts";
 import { Upstream } from "../../wire/definitions/proxy.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
 
-const here = { DestinationNamespace: "default", DestinationPartition: "default" };
 const folderKey = "envoy_telemetry_collector_bind_socket_dir";
 const noConfig = {};
 
@@ -16,12 +17,23 @@ export class DerivedUpstreams {
 
   get(
     origin: object,
-    named: Pick<Upstream, "DestinationName"> & Partial<Pick<Upstream, "DestinationPeer">>,
+    { name, peer }: { readonly name: string; readonly peer: string },
     settings: Partial<Upstream>,
   ): Upstream {
     const byName = getOrCreate(this.#byOrigin, origin, () => new Map());
-    const key = JSON.stringify([named.DestinationName, named.DestinationPeer]);
-    return getOrCreate(byName, key, () => Upstream.make({ ...settings, ...here, ...named }));
+    const key = JSON.stringify([name, peer]);
+    return getOrCreate(byName, key, () =>
+      Upstream.make({ ...settings, ...destinationFields(name), DestinationPeer: peer }),
+    );
+  }
+
+  /** Returns a proxy's registered upstreams, with its own namespace filled in where they name none. */
+  registered({ Namespace = "", Proxy }: NodeService): readonly Upstream[] {
+    const written = Proxy.Upstreams ?? [];
+    if (Namespace === "") return written;
+    return written.map((one) =>
+      this.get(one, { name: upstreamService(one, Namespace), peer: one.DestinationPeer }, one),
+    );
   }
 
   /** Returns the telemetry collector upstream, if configured. The Envoy bootstrap uses the same socket. */
@@ -29,9 +41,9 @@ export class DerivedUpstreams {
     const settings = Object.entries(service.Proxy.Config ?? {});
     const folder = settings.find(([name]) => name.toLowerCase() === folderKey)?.[1];
     if (typeof folder !== "string" || folder === "") return undefined;
-    const named = { DestinationName: "consul-telemetry-collector" };
+    const named = { name: "consul-telemetry-collector", peer: "" };
     return this.get(service, named, {
-      LocalBindSocketPath: collectorSocket(folder, service.ID),
+      LocalBindSocketPath: collectorSocket(folder, service.ID, namespaceOf(service)),
       Config: { protocol: "grpc" },
     });
   }

@@ -1,4 +1,5 @@
 /** Sources for the cluster peering data that proxies depend on. */
+import { joinName, localName, namespacePart } from "../../domain/qualified-name.ts";
 import {
   PeeringListRequest,
   PeeringReadRequest,
@@ -68,19 +69,23 @@ export class PeerSources {
   upstreams(): Source<readonly PeeredService[]> {
     const request = DCSpecificRequest.make(this.#common);
     const services = mapped(cachedSource(this.#cache, peeredUpstreamsCache, request), ({ Services }) =>
-      (Services ?? []).map(({ ServiceName: { Name }, Peer }) => ({ name: Name, peer: Peer })),
+      (Services ?? []).map(({ ServiceName, Peer }) => ({ name: joinName(ServiceName), peer: Peer })),
     );
     return orEmptyWithoutPeering<readonly PeeredService[]>(services, none);
   }
 
   /** Trust bundles of the peers to which a service is exported. */
   callersOf(service: string): Source<readonly PeeringTrustBundle[]> {
-    return this.#trustBundles({ ServiceName: service });
+    return this.#trustBundles({ ServiceName: localName(service), Namespace: namespacePart(service) });
   }
 
   /** Trust bundles of all peers. Only for mesh gateways. */
   trustBundles(gateway: string): Source<readonly PeeringTrustBundle[]> {
-    return this.#trustBundles({ ServiceName: gateway, Kind: "mesh-gateway" });
+    return this.#trustBundles({
+      ServiceName: localName(gateway),
+      Namespace: namespacePart(gateway),
+      Kind: "mesh-gateway",
+    });
   }
 
   all(): Source<readonly Peering[]> {
@@ -95,7 +100,7 @@ export class PeerSources {
   imports(PeerName: string): Source<readonly string[]> {
     const request = DCSpecificRequest.make({ ...this.#common, PeerName });
     return mapped(cachedSource(this.#cache, serviceListCache, request), ({ Services }) =>
-      (Services ?? []).map(({ Name }) => Name),
+      (Services ?? []).map(joinName),
     );
   }
 
@@ -104,7 +109,7 @@ export class PeerSources {
     const request = DCSpecificRequest.make(this.#common);
     const exported = mapped(cachedSource(this.#cache, exportedServicesCache, request), ({ Services }) => {
       const named = Object.entries(Services ?? {});
-      return new Map(named.map(([peer, services]) => [peer, (services ?? []).map(({ Name }) => Name)]));
+      return new Map(named.map(([peer, services]) => [peer, (services ?? []).map(joinName)]));
     });
     return orEmptyWithoutPeering(exported, new Map());
   }

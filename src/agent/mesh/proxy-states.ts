@@ -5,7 +5,9 @@
  * agent/proxycfg-sources.
  */
 import { allowsUnmatched, type Access, type IntentionSettings } from "../../acl/access.ts";
-import { requirePermission } from "../../acl/authorizer.ts";
+import { requireOn } from "../../acl/qualified-permissions.ts";
+import { namespaceOf, qualifiedId } from "../../domain/namespaces.ts";
+import { qualify } from "../../domain/qualified-name.ts";
 import { TimeSlicer } from "../../lib/async/time-slicer.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
@@ -65,6 +67,8 @@ function withDefaults(read: ReadSource, sources: Sources, service: NodeService):
   return defaults === undefined ? undefined : mergeServiceConfig(service, defaults);
 }
 
+const localKey = ({ id, namespace = "" }: ProxyQuery): string => qualifiedId(namespace, id);
+
 /** Evicted sources are simply recreated. */
 const tokensMax = 1_000;
 
@@ -95,7 +99,7 @@ export class AgentProxyStates implements ProxyStates {
         const state = await this.#next(proxy, last, ending);
         if (signal.aborted) return;
         streamSlot?.lost.throwIfAborted();
-        await this.#authorize(query.token, state);
+        await this.#authorize(query, state);
         if (state === last) continue;
         last = state;
         yield state;
@@ -132,15 +136,21 @@ export class AgentProxyStates implements ProxyStates {
     });
   }
 
-  async #authorize(token: string, state: ProxyState): Promise<void> {
+  async #authorize({ token, namespace = "" }: ProxyQuery, state: ProxyState): Promise<void> {
     const { access } = this.#deps;
     if (access === undefined) return;
     const name = state.kind === "connect-proxy" ? state.proxy.DestinationServiceName : state.service.Service;
-    requirePermission(access.authorizerNow(token) ?? (await access.authorizer(token)), "service:write", name);
+    requireOn(
+      access.authorizerNow(token) ?? (await access.authorizer(token)),
+      "service:write",
+      qualify(namespace, name),
+    );
   }
 
   #join(query: ProxyQuery): { readonly proxy: WatchedProxy; leave(): void } {
-    const key = JSON.stringify(this.#isLocal(query) ? [query.id] : [query.id, query.node, query.token]);
+    const key = JSON.stringify(
+      this.#isLocal(query) ? [localKey(query)] : [localKey(query), query.node, query.token],
+    );
     const found = this.#proxies.get(key) ?? { proxy: this.#follow(query), readers: 0 };
     found.readers += 1;
     this.#proxies.set(key, found);
@@ -162,18 +172,21 @@ export class AgentProxyStates implements ProxyStates {
   }
 
   /** A server also serves agentless proxies, some of which claim the server's own node. */
-  #isLocal({ id, node }: ProxyQuery): boolean {
+  #isLocal(query: ProxyQuery): boolean {
+    const { node } = query;
     const { nodeName, state } = this.#deps;
-    return node === "" || (node === nodeName && state.service(id) !== undefined);
+    return node === "" || (node === nodeName && state.service(localKey(query)) !== undefined);
   }
 
   #make(read: ReadSource, query: ProxyQuery): ProxyState | undefined {
     const { nodeName, datacenter, access } = this.#deps;
     const isLocal = this.#isLocal(query);
     const registration = read(
-      isLocal ? localRegistration(this.#deps, query.id) : catalogRegistration(this.#deps, query),
+      isLocal ? localRegistration(this.#deps, localKey(query)) : catalogRegistration(this.#deps, query),
     );
     if (registration === undefined) return undefined;
+    if (namespaceOf(registration.service) !== (query.namespace ?? ""))
+      throw new UnknownProxyError(`no proxy with the id ${JSON.stringify(query.id)} is registered`);
     const { token } = registration;
     if (!this.#sources.has(token) && this.#sources.size >= tokensMax) this.#sources.clear();
     const sources = getOrCreate(this.#sources, token, () => new Sources(this.#deps, token));

@@ -1,8 +1,10 @@
 /** Sources for a proxy's registration: local, or from the catalog for agentless nodes. */
 import type { Clock } from "../../lib/clock.ts";
+import type { ProxyQuery } from "../../mesh/proxy-state.ts";
 import { UnknownProxyError } from "../../mesh/unknown-proxy.ts";
 import { nodeServicesCache } from "../../wire/rpc/cache-types.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
+import { cacheTypeIn } from "../../wire/rpc/namespaces.ts";
 import { NodeSpecificRequest } from "../../wire/structs/common.ts";
 import type { AgentCache, CacheSubscription } from "../cache/cache.ts";
 import type { LocalState } from "../registry/local-state.ts";
@@ -45,14 +47,14 @@ export function catalogRegistration(
     clock,
     datacenter,
   }: { readonly cache: AgentCache; readonly clock: Clock; readonly datacenter: string },
-  { id, node, token }: { readonly id: string; readonly node: string; readonly token: string },
+  { id, node, token, namespace = "" }: ProxyQuery,
 ): Source<Registration> {
   return {
     key: "registration in the catalog",
     hold: (changed) => {
       const request = NodeSpecificRequest.make({ Datacenter: datacenter, Node: node, Token: token });
       let fetched = (): void => undefined;
-      const services = cache.follow(nodeServicesCache, request, () => fetched());
+      const services = cache.follow(cacheTypeIn(nodeServicesCache, namespace), request, () => fetched());
       const find = (): Registration | undefined => {
         const service = services.reply?.NodeServices?.Services?.[id];
         return service === undefined ? undefined : { service, token };

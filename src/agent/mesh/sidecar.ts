@@ -1,5 +1,7 @@
 /** Builds the state of a sidecar proxy. */
+import { namespaceOf, qualifiedId } from "../../domain/namespaces.ts";
 import type { SidecarState } from "../../mesh/proxy-state.ts";
+import { identityOf } from "../../mesh/service-names.ts";
 import { exposedChecksSource } from "./exposed-checks.ts";
 import { commonState, type StateDeps } from "./state-deps.ts";
 import { destinationStates, hasLocalBind, impliedUpstreams } from "./transparent.ts";
@@ -7,27 +9,27 @@ import { upstreamState } from "./upstreams.ts";
 
 export function sidecarState(deps: StateDeps): SidecarState | undefined {
   const { read, sources, agent } = deps;
-  const {
-    DestinationServiceName: service,
-    DestinationServiceID: id,
-    Upstreams,
-    Expose,
-    Mode,
-  } = deps.service.Proxy;
+  const service = identityOf(deps.service);
+  const { DestinationServiceID: id, Expose, Mode } = deps.service.Proxy;
   const isTransparent = Mode === "transparent";
   const common = commonState(deps);
   const leaf = read(sources.leaf(service));
   const intentions = read(sources.intentions(service));
   const inboundPeers = read(sources.peers.callersOf(service));
   // Skips entries that only carry upstream defaults.
-  const written = (Upstreams ?? []).filter((one) => !one.CentrallyConfigured && one.DestinationName !== "*");
+  const written = deps.derived
+    .registered(deps.service)
+    .filter((one) => !one.CentrallyConfigured && one.DestinationName !== "*");
   const collector = deps.derived.collector(deps.service);
   const upstreams = [...written, ...(collector === undefined ? [] : [collector])]
     .filter((one) => !isTransparent || hasLocalBind(one))
     .map((upstream) => upstreamState(deps, upstream));
   const implied = isTransparent ? impliedUpstreams(deps) : [];
   const destinations = isTransparent ? destinationStates(deps) : [];
-  const checks = agent === undefined || !Expose.Checks ? undefined : read(exposedChecksSource(agent, id));
+  const checks =
+    agent === undefined || !Expose.Checks
+      ? undefined
+      : read(exposedChecksSource(agent, qualifiedId(namespaceOf(deps.service), id)));
   if (common === undefined || leaf === undefined || intentions === undefined) return undefined;
   return {
     ...common,

@@ -1,12 +1,14 @@
 /** Sources for the server data that proxies depend on. Proxies with the same request and token share one response. */
+import { joinName, localName, namespacePart, spelledNamespace } from "../../domain/qualified-name.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import { pause } from "../../lib/async/pause.ts";
 import type { ServiceConfigQuery } from "../../mesh/service-config/resolve.ts";
 import {
+  type CacheableRequest,
+  type CacheType,
   configEntriesCache,
   configEntryCache,
-  catalogListCache,
   connectCaRootsCache,
   datacentersCache,
   discoveryChainCache,
@@ -19,10 +21,11 @@ import {
   preparedQueryCache,
   serviceConfigCache,
   serviceDumpCache,
-  type CacheableRequest,
-  type CacheType,
+  serviceListCache,
 } from "../../wire/rpc/cache-types.ts";
 import { catalogDatacenters } from "../../wire/rpc/methods.ts";
+import { cacheTypeIn } from "../../wire/rpc/namespaces.ts";
+import { qualifiedEntry } from "../../wire/structs/config/references.ts";
 import type { GatewayService } from "../../wire/structs/operator-state.ts";
 import { DCSpecificRequest } from "../../wire/structs/common.ts";
 import { type CheckServiceNode, ServiceSpecificRequest } from "../../wire/structs/catalog.ts";
@@ -71,7 +74,7 @@ const leafWaitMs = 60_000;
 const pollMs = 30_000;
 const pollNs = pollMs * millisecondNs;
 
-/** Creates the sources for one token. */
+/** Creates the sources for one token. Takes and yields qualified names, and config entries in their qualified form. */
 export class Sources {
   readonly #deps: SourceDeps;
   readonly #token: string;
@@ -93,8 +96,8 @@ export class Sources {
     { dnsNames = [] }: { readonly dnsNames?: readonly string[] } = {},
   ): Source<IssuedCert> {
     const { datacenter } = this.#deps;
-    const scope = { partition: "default", namespace: "default", datacenter } as const;
-    return this.#leaf({ kind: "service", ...scope, service }, dnsNames);
+    const scope = { partition: "default", namespace: spelledNamespace(service), datacenter } as const;
+    return this.#leaf({ kind: "service", ...scope, service: localName(service) }, dnsNames);
   }
 
   /** The leaf certificate with the mesh gateway identity of this datacenter. */
@@ -118,39 +121,45 @@ export class Sources {
 
   /** Intentions with the service as destination, by precedence. */
   intentions(service: string): Source<readonly Intention[]> {
-    const Entries = [{ Partition: "", Namespace: "", Name: service }];
+    const Entries = [{ Partition: "", Namespace: "", Name: localName(service) }];
     const request = IntentionQueryRequest.make({
       ...this.#common(),
       Match: { Type: "destination", Entries, WithSamenessGroups: false },
     });
-    return mapped(this.#cachedSource(intentionMatchCache, request), ({ Matches }) => Matches?.[0] ?? []);
+    return mapped(
+      this.#cachedSource(intentionMatchCache, request, service),
+      ({ Matches }) => Matches?.[0] ?? [],
+    );
   }
 
   /** Yields `null` if the entry does not exist. */
-  entry<K extends ConfigKind>(Kind: K, Name: string): Source<EntryOf<K> | null> {
-    const request = ConfigEntryQuery.make({ ...this.#common(), Kind, Name });
-    return mapped(this.#cachedSource(configEntryCache, request), ({ Entry }) => Entry as EntryOf<K> | null);
+  entry<K extends ConfigKind>(Kind: K, name: string): Source<EntryOf<K> | null> {
+    const request = ConfigEntryQuery.make({ ...this.#common(), Kind, Name: localName(name) });
+    return mapped(
+      this.#cachedSource(configEntryCache, request, name),
+      ({ Entry }) => Entry && qualifiedEntry(Entry as EntryOf<K>),
+    );
   }
 
+  /** Lists the entries of all namespaces. */
   entries<K extends ConfigKind>(Kind: K): Source<readonly EntryOf<K>[]> {
-    const request = ConfigEntryQuery.make({ ...this.#common(), Kind });
-    return mapped(
-      this.#cachedSource(configEntriesCache, request),
-      ({ Entries }) => (Entries ?? []) as readonly EntryOf<K>[],
+    const request = ConfigEntryQuery.make({ ...this.#common(), Kind, AllNamespaces: true });
+    return mapped(this.#cachedSource(configEntriesCache, request), ({ Entries }) =>
+      ((Entries ?? []) as readonly EntryOf<K>[]).map(qualifiedEntry),
     );
   }
 
   /** The resolved central config of a proxy and its upstreams. */
   defaults(query: Partial<ServiceConfigQuery>): Source<ServiceConfigResponse> {
     const request = ServiceConfigRequest.make({ ...this.#common(), ...query });
-    return this.#cachedSource(serviceConfigCache, request);
+    return this.#cachedSource(cacheTypeIn(serviceConfigCache, query.Namespace ?? ""), request);
   }
 
-  chain(cachedSource: Partial<DiscoveryChainRequest>): Source<CompiledDiscoveryChain> {
-    return this.#known.get(JSON.stringify(cachedSource), () => {
-      const request = DiscoveryChainRequest.make({ ...this.#common(), ...cachedSource });
+  chain(service: string, options: Partial<DiscoveryChainRequest>): Source<CompiledDiscoveryChain> {
+    return this.#known.get(JSON.stringify([service, options]), () => {
+      const request = DiscoveryChainRequest.make({ ...this.#common(), ...options, Name: localName(service) });
       return mapped(
-        this.#cachedSource(discoveryChainCache, request),
+        this.#cachedSource(discoveryChainCache, request, service),
         ({ Chain }) => Chain as CompiledDiscoveryChain,
       );
     });
@@ -163,11 +172,11 @@ export class Sources {
         ...this.#common(),
         Datacenter: datacenter,
         PeerName: peer,
-        ServiceName: service,
+        ServiceName: localName(service),
         Filter: filter,
         Connect: isConnect,
       });
-      return mapped(this.#cachedSource(healthServicesCache, request), withKeptAsPassing);
+      return mapped(this.#cachedSource(healthServicesCache, request, service), withKeptAsPassing);
     });
   }
 
@@ -212,23 +221,26 @@ export class Sources {
   }
 
   gatewayServices(gateway: string): Source<readonly GatewayService[]> {
-    const request = ServiceSpecificRequest.make({ ...this.#common(), ServiceName: gateway });
-    return mapped(this.#cachedSource(gatewayServicesCache, request), ({ Services }) => Services ?? []);
+    const request = ServiceSpecificRequest.make({ ...this.#common(), ServiceName: localName(gateway) });
+    return mapped(
+      this.#cachedSource(gatewayServicesCache, request, gateway),
+      ({ Services }) => Services ?? [],
+    );
   }
 
   /** Names of the services, or external destinations, that intentions allow a service to call. */
   intendedUpstreams(service: string, what: "services" | "destinations"): Source<readonly string[]> {
     const type = what === "services" ? intentionUpstreamsCache : intentionUpstreamsDestinationCache;
-    const request = ServiceSpecificRequest.make({ ...this.#common(), ServiceName: service });
-    return mapped(this.#cachedSource(type, request), ({ Services }) =>
-      (Services ?? []).map(({ Name }) => Name),
+    const request = ServiceSpecificRequest.make({ ...this.#common(), ServiceName: localName(service) });
+    return mapped(this.#cachedSource(type, request, service), ({ Services }) =>
+      (Services ?? []).map(joinName),
     );
   }
 
   serviceNames(): Source<readonly string[]> {
     const request = DCSpecificRequest.make(this.#common());
-    return mapped(this.#cachedSource(catalogListCache, request), ({ Services }) =>
-      Object.keys(Services ?? {}),
+    return mapped(this.#cachedSource(serviceListCache, request), ({ Services }) =>
+      (Services ?? []).map(joinName),
     );
   }
 
@@ -250,7 +262,9 @@ export class Sources {
     return { Datacenter: this.#deps.datacenter, Token: this.#token };
   }
 
-  #cachedSource<Q extends CacheableRequest, R>(type: CacheType<Q, R>, request: Q): Source<R> {
-    return cachedSource(this.#deps.cache, type, request);
+  /** Sends the request to the namespace of the qualified name `about`. */
+  #cachedSource<Q extends CacheableRequest, R>(type: CacheType<Q, R>, request: Q, about = ""): Source<R> {
+    const namespace = namespacePart(about);
+    return cachedSource(this.#deps.cache, namespace === "" ? type : cacheTypeIn(type, namespace), request);
   }
 }

@@ -2,6 +2,7 @@
 import { addressFrom } from "../../mesh/envoy/endpoints.ts";
 import { upstreamId } from "../../mesh/envoy/names.ts";
 import type { DestinationState, UpstreamState } from "../../mesh/proxy-state.ts";
+import { destinationFields, identityOf } from "../../mesh/service-names.ts";
 import { Upstream } from "../../wire/definitions/proxy.ts";
 import type { CheckServiceNode } from "../../wire/structs/catalog.ts";
 import type { DiscoveryTarget } from "../../wire/structs/discovery-chain.ts";
@@ -11,18 +12,23 @@ import { upstreamState } from "./upstreams.ts";
 /** Returns the implicit upstreams, with the upstream defaults applied. */
 export function impliedUpstreams(deps: StateDeps): readonly UpstreamState[] {
   const { read, sources, datacenter, service } = deps;
-  const { DestinationServiceName, Upstreams, MeshGateway } = service.Proxy;
+  const { MeshGateway } = service.Proxy;
   const isHere = ({ DestinationType, Datacenter }: Upstream): boolean =>
     DestinationType !== "prepared_query" && (Datacenter === "" || Datacenter === datacenter);
-  const known = new Map((Upstreams ?? []).filter(isHere).map((one) => [upstreamId(one), one]));
-  const intended = read(sources.intendedUpstreams(DestinationServiceName, "services")) ?? [];
+  const known = new Map(
+    deps.derived
+      .registered(service)
+      .filter(isHere)
+      .map((one) => [upstreamId(one), one]),
+  );
+  const intended = read(sources.intendedUpstreams(identityOf(service), "services")) ?? [];
   // Includes all imported services, because the peer enforces their intentions.
   const beyond = read(sources.peers.upstreams()) ?? [];
   const upstreams = [...intended.map((name) => ({ name, peer: "" })), ...beyond].flatMap((one) => {
-    const named = { DestinationName: one.name, DestinationPeer: one.peer };
+    const named = { ...destinationFields(one.name), DestinationPeer: one.peer };
     const settings = known.get(upstreamId(Upstream.make(named))) ?? known.get("*");
     if (settings !== undefined && hasLocalBind(settings)) return [];
-    const upstream = deps.derived.get(settings ?? service, named, settings ?? { MeshGateway });
+    const upstream = deps.derived.get(settings ?? service, one, settings ?? { MeshGateway });
     const found = upstreamState(deps, upstream);
     return found === undefined ? [] : [{ ...found, isImplied: true }];
   });
@@ -65,7 +71,7 @@ export function destinationStates({
   datacenter,
   service,
 }: StateDeps): readonly DestinationState[] {
-  const names = read(sources.intendedUpstreams(service.Proxy.DestinationServiceName, "destinations")) ?? [];
+  const names = read(sources.intendedUpstreams(identityOf(service), "destinations")) ?? [];
   return names.flatMap((name) => {
     const defaults = read(sources.entry("service-defaults", name));
     const gateways = read(sources.instances({ service: name, datacenter, filter: "" }));

@@ -1,7 +1,15 @@
 /** Resolves a proxy's upstreams to their endpoints. */
+import { qualify } from "../../domain/qualified-name.ts";
 import { millisecondNs } from "../../lib/duration.ts";
-import { gatewayDatacenter, idOf, peerTargetKeyOf, targetKeyOf } from "../../mesh/chain/targets.ts";
+import {
+  gatewayDatacenter,
+  idOf,
+  peerTargetKeyOf,
+  serviceOfTarget,
+  targetKeyOf,
+} from "../../mesh/chain/targets.ts";
 import type { UpstreamState } from "../../mesh/proxy-state.ts";
+import { upstreamService } from "../../mesh/service-names.ts";
 import type { Upstream } from "../../wire/definitions/proxy.ts";
 import type { CheckServiceNode } from "../../wire/structs/catalog.ts";
 import type { CompiledDiscoveryChain } from "../../wire/structs/discovery-chain.ts";
@@ -15,8 +23,7 @@ export function upstreamState(deps: StateDeps, upstream: Upstream): UpstreamStat
   const { read, sources, datacenter } = deps;
   const settings = deps.derived.settingsOf(upstream);
   const chain = read(
-    sources.chain({
-      Name: upstream.DestinationName,
+    sources.chain(upstreamService(upstream), {
       EvaluateInDatacenter: upstream.Datacenter || datacenter,
       OverrideMeshGateway: upstream.MeshGateway,
       OverrideProtocol: settings.Protocol,
@@ -37,7 +44,8 @@ export function chainEndpoints(
   const bundles = new Map<string, PeeringTrustBundle>();
   for (const target of Object.values(chain.Targets ?? {})) {
     if (target === null) continue;
-    const { Service: service, Datacenter: datacenter, Peer: peer, Subset } = target;
+    const service = serviceOfTarget(target);
+    const { Datacenter: datacenter, Peer: peer, Subset } = target;
     const query = { service, datacenter: datacenter || here, peer, filter: Subset.Filter };
     instances.set(target.ID, read(sources.instances(query)) ?? []);
     const bundle = peer === "" ? null : read(sources.peers.trustBundle(peer));
@@ -46,11 +54,12 @@ export function chainEndpoints(
     if (beyond !== undefined && !gateways.has(beyond))
       gateways.set(beyond, read(sources.meshGateways(beyond)) ?? []);
   }
-  const { ServiceName, Datacenter } = chain;
-  const targetId = idOf(targetKeyOf(ServiceName, Datacenter));
+  const { Datacenter } = chain;
+  const own = qualify(chain.Namespace, chain.ServiceName);
+  const targetId = idOf(targetKeyOf(own, Datacenter));
   // A transparent proxy matches on the service's own addresses, even if the chain routes elsewhere.
   if (proxy.Proxy.Mode === "transparent" && !instances.has(targetId)) {
-    const query = { service: ServiceName, datacenter: Datacenter || here, filter: "" };
+    const query = { service: own, datacenter: Datacenter || here, filter: "" };
     instances.set(targetId, read(sources.instances(query)) ?? []);
   }
   return { instances, gateways, bundles };
@@ -58,7 +67,8 @@ export function chainEndpoints(
 
 /** A peered upstream has no discovery chain: the peer's config entries apply, not ours. */
 function peeredState({ read, sources, datacenter }: StateDeps, upstream: Upstream): UpstreamState {
-  const { DestinationName: service, DestinationPeer: peer, MeshGateway } = upstream;
+  const service = upstreamService(upstream);
+  const { DestinationPeer: peer, MeshGateway } = upstream;
   const target = { ...peerTargetKeyOf(service, peer), MeshGateway };
   const bundle = read(sources.peers.trustBundle(peer));
   const beyond = gatewayDatacenter(target, datacenter);

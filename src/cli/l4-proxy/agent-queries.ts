@@ -32,8 +32,8 @@ export class AgentQueries {
 
   /** Resolves an upstream. Falls back to the last result while the agent is unavailable. */
   async targets(upstream: L4Upstream, trustDomain: string): Promise<readonly Target[]> {
-    const { kind, name, datacenter, peer } = upstream;
-    const key = JSON.stringify([kind, name, datacenter, peer]);
+    const { kind, name, namespace, datacenter, peer } = upstream;
+    const key = JSON.stringify([kind, name, namespace, datacenter, peer]);
     const { client } = this.#deps;
     const send = (): Promise<readonly Target[]> =>
       peer === "" ? targetsOf(client, upstream, trustDomain) : resolvePeerTargets(client, upstream);

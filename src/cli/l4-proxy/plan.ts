@@ -7,6 +7,8 @@ import { DecodeError } from "../../lib/errors.ts";
 export interface L4Upstream {
   readonly kind: "service" | "prepared_query";
   readonly name: string;
+  /** Absent for the proxy's own. */
+  readonly namespace?: string;
   /** "" for the local datacenter. */
   readonly datacenter: string;
   /** Peer that has the service; "" for the local cluster. */
@@ -97,6 +99,7 @@ export function planOfService(service: JsonRecord): {
 /** Returns the upstream, or an error message. */
 function upstreamOf(upstream: JsonRecord): L4Upstream | string {
   const name = textField(upstream, "DestinationName");
+  const namespace = textField(upstream, "DestinationNamespace");
   const port = numberField(upstream, "LocalBindPort");
   if (port === 0) return `the upstream ${name} has no local_bind_port, which this proxy requires`;
   if (textField(upstream, "DestinationPort") !== "")
@@ -104,6 +107,7 @@ function upstreamOf(upstream: JsonRecord): L4Upstream | string {
   return {
     kind: upstream["DestinationType"] === "prepared_query" ? "prepared_query" : "service",
     name,
+    ...(namespace !== "" && { namespace }),
     datacenter: textField(upstream, "Datacenter"),
     peer: textField(upstream, "DestinationPeer"),
     at: { host: textField(upstream, "LocalBindAddress") || "127.0.0.1", port },

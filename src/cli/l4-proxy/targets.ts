@@ -1,6 +1,7 @@
 /** Resolves an upstream to addresses and expected identities. */
 import type { HttpClient } from "../../client/http/http-client.ts";
 import { numberField, textField, toList, toRecord, type JsonRecord } from "../../client/json/shape.ts";
+import { qualify } from "../../domain/qualified-name.ts";
 import { renderSpiffeId } from "../../domain/spiffe.ts";
 import { targetKeyOf, sniOf } from "../../mesh/chain/targets.ts";
 import { targetsOfPeer } from "./peer-targets.ts";
@@ -9,7 +10,7 @@ import type { L4Upstream, Target } from "./plan.ts";
 /** Returns healthy Connect-capable instances. Rejects with a `ProconsulError`. */
 export async function targetsOf(
   client: HttpClient,
-  { kind, name, datacenter }: L4Upstream,
+  { kind, name, namespace, datacenter }: L4Upstream,
   trustDomain: string,
 ): Promise<readonly Target[]> {
   const dc = datacenter === "" ? undefined : datacenter;
@@ -17,15 +18,21 @@ export async function targetsOf(
     toList(found).map((one) => targetOf(toRecord(one), { service, trustDomain }));
   if (kind === "service") {
     // The agent cache refreshes this result in the background while it is in use.
-    const query = { passing: "1", cached: "", dc };
-    return instancesOf(await client.json({ method: "GET", path: `/v1/health/connect/${name}`, query }), name);
+    const query = { passing: "1", cached: "", dc, ...(namespace !== undefined && { ns: namespace }) };
+    return instancesOf(
+      await client.json({ method: "GET", path: `/v1/health/connect/${name}`, query }),
+      qualify(namespace, name),
+    );
   }
   const query = { connect: "true", dc };
   const response = toRecord(await client.json({ method: "GET", path: `/v1/query/${name}/execute`, query }));
   // The query may have failed over to a peer.
   const peer = textField(response, "PeerName");
   if (peer !== "") return targetsOfPeer(client, peer, response["Nodes"]);
-  return instancesOf(response["Nodes"], textField(response, "Service"));
+  return instancesOf(
+    response["Nodes"],
+    qualify(textField(response, "Namespace"), textField(response, "Service")),
+  );
 }
 
 interface Wanted {
@@ -41,7 +48,10 @@ function targetOf({ Node, Service }: JsonRecord, { service, trustDomain: host }:
       ? // A terminating gateway presents the certificate of the service behind it.
         service
       : // A Connect-native service is its own destination.
-        textField(proxy, "DestinationServiceName") || textField(instance, "Service");
+        qualify(
+          textField(instance, "Namespace"),
+          textField(proxy, "DestinationServiceName") || textField(instance, "Service"),
+        );
   const targetKey = targetKeyOf(localTargets, textField(node, "Datacenter"));
   return {
     at: {
@@ -55,7 +65,7 @@ function targetOf({ Node, Service }: JsonRecord, { service, trustDomain: host }:
         partition: targetKey.Partition,
         namespace: targetKey.Namespace,
         datacenter: targetKey.Datacenter,
-        service: localTargets,
+        service: targetKey.Service,
       }),
     ],
     sni: sniOf(targetKey, host),

@@ -3,6 +3,7 @@ import { deletedNamespaceText, defaultNamespace } from "../../domain/namespaces.
 import { openNamespaceAcls, removeNamespaceTokens } from "../../state/acl/namespace-acls.ts";
 import { systemMetadata } from "../../state/cluster/system-metadata.ts";
 import { kvHistoryLog } from "../../state/kv/tables.ts";
+import { freeNamespaceVirtualIps, removeNamespaceEntries } from "../../state/mesh/namespace-mesh.ts";
 import { forgetTenant } from "../../state/namespaces/node-tenants.ts";
 import { namespaces, getNamespace, metadataPrefix } from "../../state/namespaces/table.ts";
 import { Refusal } from "../../state/store/refusal.ts";
@@ -70,10 +71,12 @@ function remove(scope: Scope, index: number, { Name }: Namespace): undefined {
   if ((namespaces.get(scope, Name)?.DeletedAt ?? 0) === 0) return;
   const removed = scope.in(Name);
   removeNamespaceTokens(removed, index);
+  removeNamespaceEntries(removed, index);
   for (const { Key } of systemMetadata.all(scope, metadataPrefix(removed)))
     systemMetadata.delete(scope, index, Key);
   for (const catalog of [removed, ...removed.peers()]) forgetTenant(catalog);
   scope.changes.erase((entry) => entry.Namespace === Name);
   removed.discardNamespace();
+  freeNamespaceVirtualIps(removed, index);
   namespaces.delete(scope, index, Name);
 }

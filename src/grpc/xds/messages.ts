@@ -15,6 +15,8 @@ export interface ProxyNode {
   readonly id: string;
   /** Consul node that the proxy is registered on; "" if not given. */
   readonly nodeName: string;
+  /** "" if not given. */
+  readonly namespace: string;
   /** Envoy version, such as "1.26.6"; `undefined` for other xDS clients. */
   readonly version: string | undefined;
 }
@@ -106,6 +108,7 @@ function readNode({ id, metadata, userAgent, build }: ProtoValue<typeof Node>): 
   const version = userAgent === "envoy" ? build?.version : undefined;
   return {
     id,
+    namespace: metadata?.fields["namespace"]?.text ?? "",
     nodeName: metadata?.fields["node_name"]?.text ?? "",
     version: version ? `${version.major}.${version.minor}.${version.patch}` : undefined,
   };

@@ -10,6 +10,7 @@ import type { GrpcCall } from "../../rpc/grpc/grpc-call.ts";
 import { tokenOf } from "../auth.ts";
 import { messageBytesMax } from "../service.ts";
 import { GrpcError } from "../../wire/grpc/grpc-error.ts";
+import { requestedNamespace } from "../tenancy.ts";
 import type { ProxyNode } from "./messages.ts";
 import { ProxyStream } from "./proxy-stream.ts";
 import type { UnservedProxyLog } from "./unserved.ts";
@@ -85,14 +86,15 @@ export async function serve(deps: ServeDeps, call: GrpcCall, isSotw: boolean): P
 }
 
 /** Throws `GrpcError` for an Envoy that is too old. */
-function queryOf({ id, nodeName, version }: ProxyNode, call: GrpcCall): ProxyQuery {
+function queryOf({ id, nodeName, namespace, version }: ProxyNode, call: GrpcCall): ProxyQuery {
   const [major = 0, minor = 0] = (version ?? "").split(".").map(Number);
   if (major === 1 && minor < minorVersionMin)
     throw new GrpcError(
       "invalidArgument",
       `Envoy ${version} is too old: the minimum supported version is 1.${minorVersionMin}`,
     );
-  return { id, node: nodeName, token: tokenOf(call) };
+  const named = requestedNamespace({ namespace, partition: "" });
+  return { id, node: nodeName, token: tokenOf(call), ...(named !== "" && { namespace: named }) };
 }
 
 /** Maps xDS-specific errors to gRPC statuses. */

@@ -190,7 +190,7 @@ test.each([
 
 test.each([
   ['{"Bogus":1}', 'json: unknown field "Bogus"'],
-  ['{"Service":{"Namespace":"a"}}', 'json: unknown field "Namespace"'],
+  ['{"Service":{"Tenant":"a"}}', 'json: unknown field "Tenant"'],
   ['{"service":{"failover":{"targets":[{},{"X":1}]}}}', 'json: unknown field "X"'],
   ['{"Name":5}', "json: cannot unmarshal number into Go struct field PreparedQuery.Name of type string"],
   [

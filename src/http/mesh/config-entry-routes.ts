@@ -1,7 +1,9 @@
 /** `/v1/config…`. Source: Consul's agent/config_endpoint.go. */
+import { anyNamespace, namespaceText } from "../../domain/namespaces.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { configEntryApi } from "../../wire/api/config-entries.ts";
 import * as methods from "../../wire/rpc/config-entry-methods.ts";
+import { olderServerText } from "../../wire/rpc/error-text.ts";
 import type { JsonValue } from "../../wire/schema/codec.ts";
 import { asObject } from "../../wire/schema/collections.ts";
 import {
@@ -11,8 +13,10 @@ import {
   type ConfigEntry,
 } from "../../wire/structs/config/entry.ts";
 import { entryFromJson } from "../../wire/structs/config/from-json.ts";
+import { withStoredNamespace } from "../../wire/structs/config/references.ts";
 import { ConfigEntryQuery, type ConfigEntryRequest } from "../../wire/structs/config/requests.ts";
 import { callServer } from "../catalog/discovery.ts";
+import { namesDefault, selectNamespace, takeWildcard } from "../namespaces/tenancy.ts";
 import { readHeaders } from "../read-headers.ts";
 import { datacenterOf, readParams, tokenOf } from "../read-params.ts";
 import { parseBody, pathSuffix } from "../request-fields.ts";
@@ -34,15 +38,18 @@ function parseKindAndName(request: RoutedRequest): {
 async function read(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
   const params = readParams(request, context);
   const { kind, name } = parseKindAndName(request);
-  const args = ConfigEntryQuery.make({ ...params, Kind: kind, Name: name ?? "" });
+  const AllNamespaces = (name === undefined || kind === "service-intentions") && takeWildcard(request);
+  const args = ConfigEntryQuery.make({ ...params, Kind: kind, Name: name ?? "", AllNamespaces });
+  const shown = (entry: ConfigEntry): ConfigEntry =>
+    namesDefault(request) ? { ...entry, Namespace: namespaceText(entry.Namespace) } : entry;
   if (name === undefined) {
     const reply = await callServer(request, context, { method: methods.configEntryList, args });
-    const rows = (reply.Entries ?? []).map((entry) => AnyConfigEntry.json(entry));
+    const rows = (reply.Entries ?? []).map((entry) => AnyConfigEntry.json(shown(entry)));
     return jsonResponse(request, `[${rows.join(",")}]`, readHeaders(reply));
   }
   const reply = await callServer(request, context, { method: methods.configEntryGet, args });
   if (reply.Entry !== null)
-    return jsonResponse(request, renderJson(AnyConfigEntry, reply.Entry), readHeaders(reply));
+    return jsonResponse(request, renderJson(AnyConfigEntry, shown(reply.Entry)), readHeaders(reply));
   const what = `${quoteGo(kind)} / ${quoteGo(name)}`;
   throw new HttpError(404, `Config entry not found for ${what}`, readHeaders(reply));
 }
@@ -69,11 +76,22 @@ function changeOf(
 
 async function write(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
   const change = changeOf(request, context, "upsert");
-  const args = change(await entryOf(request));
+  const args = change(addressed(request, await entryOf(request)));
   return jsonResponse(
     request,
     String(await context.rpc.call(methods.configEntryApply, args, request.signal)),
   );
+}
+
+/** Addresses the request to the entry's namespace. Only the wildcard namespace of intentions stays in the entry. */
+function addressed(request: RoutedRequest, entry: ConfigEntry): ConfigEntry {
+  selectNamespace(request, entry.Namespace);
+  const isWildcard = entry.Kind === "service-intentions" && takeWildcard(request);
+  // The mark of references to other namespaces keeps the entry from servers that would ignore them.
+  return {
+    ...entry,
+    Namespace: isWildcard ? anyNamespace : withStoredNamespace({ ...entry, Namespace: "" }).Namespace,
+  };
 }
 
 /** Throws `HttpError`. */
@@ -88,7 +106,19 @@ async function remove(request: RoutedRequest, context: HttpContext): Promise<Htt
   const { kind, name } = parseKindAndName(request);
   if (name === undefined) throw new HttpError(404, "Must provide both a kind and name to delete");
   if (!isConfigKind(kind)) throw new HttpError(400, `invalid config entry kind: ${kind}`);
-  const args = change(emptyEntry(kind, name));
+  const args = change(addressed(request, emptyEntry(kind, name)));
+  if (args.Entry.Namespace === anyNamespace) {
+    // A server without namespaces would delete the default namespace's entry of this name.
+    const query = ConfigEntryQuery.make({
+      Datacenter: args.Datacenter,
+      Token: args.Token,
+      Kind: kind,
+      Name: name,
+      AllNamespaces: true,
+    });
+    const { Entry } = await context.rpc.call(methods.configEntryGet, query, request.signal);
+    if (Entry?.Namespace === "") throw new HttpError(501, `A namespace ${olderServerText}`);
+  }
   const { Deleted } = await context.rpc.call(methods.configEntryDelete, args, request.signal);
   return jsonResponse(request, args.Op === "delete" ? "{}" : String(Deleted));
 }

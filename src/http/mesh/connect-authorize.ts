@@ -1,7 +1,8 @@
 /** `/v1/agent/connect/authorize`. Source: Consul's connect_auth.go. */
 import { allowsUnmatched } from "../../acl/access.ts";
-import { requirePermission } from "../../acl/authorizer.ts";
+import { requireOn } from "../../acl/qualified-permissions.ts";
 import type { Agent } from "../../agent/agent.ts";
+import { localName, namespacePart, qualify } from "../../domain/qualified-name.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { parseSpiffeId, SpiffeError, type SpiffeId } from "../../domain/spiffe.ts";
 import { decide, describeIntention, hasPermissions } from "../../mesh/intentions/decide.ts";
@@ -9,6 +10,7 @@ import { TrustBundleListRequest } from "../../wire/peering/requests.ts";
 import { isPeeringUnavailable } from "../../wire/peering/unavailable.ts";
 import type { PeeringTrustBundle } from "../../wire/peering/structs.ts";
 import { connectCaRootsCache, intentionMatchCache, trustBundlesCache } from "../../wire/rpc/cache-types.ts";
+import { cacheTypeIn } from "../../wire/rpc/namespaces.ts";
 import { fromJsonValue } from "../../wire/schema/struct.ts";
 import { DCSpecificRequest } from "../../wire/structs/common.ts";
 import {
@@ -18,6 +20,8 @@ import {
 } from "../../wire/structs/intention.ts";
 import { requestAuthorizer } from "../agent/agent-acl.ts";
 import { cacheHeaders } from "../cache-headers.ts";
+import { agentNamespace } from "../namespaces/agent-namespace.ts";
+import { takeNamespace } from "../namespaces/tenancy.ts";
 import { tokenOf } from "../read-params.ts";
 import { jsonResponse, parseJson, renderJson } from "../respond.ts";
 import { HttpError, type Route, type RoutedRequest } from "../types.ts";
@@ -27,7 +31,7 @@ const problem = (text: string): HttpError => new HttpError(400, text);
 /** Throws `HttpError` 400. */
 async function parseAuthorizeRequest(request: RoutedRequest): Promise<ConnectAuthorizeRequest> {
   try {
-    return fromJsonValue(ConnectAuthorizeRequest, parseJson(await request.body()));
+    return fromJsonValue(ConnectAuthorizeRequest, takeNamespace(request, parseJson(await request.body())));
   } catch (error) {
     if (error instanceof DecodeError) throw problem(`Request decode failed: ${error.message}`);
     throw error;
@@ -61,7 +65,11 @@ async function peerOf(
   const { reply: localRoots } = await agent.cache.get(connectCaRootsCache, roots, signal);
   if (localRoots.TrustDomain.toLowerCase() === host.toLowerCase()) return "";
   try {
-    const args = TrustBundleListRequest.make({ ServiceName: Target, Token });
+    const args = TrustBundleListRequest.make({
+      ServiceName: localName(Target),
+      Namespace: namespacePart(Target),
+      Token,
+    });
     const { reply } = await agent.cache.get(trustBundlesCache, args, signal);
     const isOf = ({ TrustDomain }: PeeringTrustBundle): boolean =>
       TrustDomain.toLowerCase() === host.toLowerCase();
@@ -78,7 +86,8 @@ export function authorizeRoute(agent: Agent): Route["handle"] {
     const { Target, ClientCertURI } = await parseAuthorizeRequest(request);
     if (Target === "") throw problem("Target service must be specified");
     const client = parseClientId(ClientCertURI);
-    requirePermission(await requestAuthorizer(agent, request), "service:write", Target);
+    const namespace = await agentNamespace(agent, request);
+    requireOn(await requestAuthorizer(agent, request), "service:write", qualify(namespace, Target));
     const respond = (Authorized: boolean, Reason: string): string =>
       renderJson(ConnectAuthorizeResponse, { Authorized, Reason });
     if (client.partition !== "default")
@@ -90,16 +99,24 @@ export function authorizeRoute(agent: Agent): Route["handle"] {
       Datacenter: agent.settings.datacenter,
       Match: {
         Type: "destination",
-        Entries: [{ Partition: "", Namespace: "default", Name: Target }],
+        Entries: [{ Partition: "", Namespace: namespace || "default", Name: Target }],
         WithSamenessGroups: false,
       },
       Token: tokenOf(request),
     });
-    const { reply, isHit, ageMs } = await agent.cache.get(intentionMatchCache, args, request.signal);
-    const peer = await peerOf(agent, { host: client.host, Target, Token: args.Token }, request.signal);
+    const { reply, isHit, ageMs } = await agent.cache.get(
+      cacheTypeIn(intentionMatchCache, namespace),
+      args,
+      request.signal,
+    );
+    const peer = await peerOf(
+      agent,
+      { host: client.host, Target: qualify(namespace, Target), Token: args.Token },
+      request.signal,
+    );
     const { isAllowed, by } = decide(
       reply.Matches?.[0] ?? [],
-      { side: "source", party: { name: client.service, peer } },
+      { side: "source", party: { name: qualify(client.namespace, client.service), peer } },
       { isAllowedByDefault: allowsUnmatched(agent.settings, agent.access), mayHavePermissions: false },
     );
     const reason =

@@ -1,6 +1,7 @@
 /** `/v1/connect/ca/…` and `/v1/agent/connect/ca/…`. Source: Consul's HTTP API. */
-import { requirePermission } from "../../acl/authorizer.ts";
+import { requireOn } from "../../acl/qualified-permissions.ts";
 import type { Agent } from "../../agent/agent.ts";
+import { qualify } from "../../domain/qualified-name.ts";
 import { requestAuthorizer } from "../agent/agent-acl.ts";
 import { dayMs } from "../../domain/certificate-expiry.ts";
 import { millisecondNs } from "../../lib/duration.ts";
@@ -24,6 +25,7 @@ import {
 } from "../../wire/structs/connect-ca.ts";
 import { cacheHeaders } from "../cache-headers.ts";
 import { callServer } from "../catalog/discovery.ts";
+import { agentNamespace } from "../namespaces/agent-namespace.ts";
 import { readHeaders } from "../read-headers.ts";
 import { datacenterOf, readParams, tokenOf, waitParams } from "../read-params.ts";
 import { parseBool, pathSuffix } from "../request-fields.ts";
@@ -130,7 +132,11 @@ async function callersTrust(
   context: HttpContext,
 ): Promise<HttpResponse> {
   const ServiceName = pathSuffix(request);
-  const args = TrustBundleListRequest.make({ ...readParams(request, context), ServiceName });
+  const args = TrustBundleListRequest.make({
+    ...readParams(request, context),
+    ServiceName,
+    Namespace: await agentNamespace(agent, request),
+  });
   try {
     const { reply, isHit, ageMs } = await agent.cache.get(trustBundlesCache, args, request.signal);
     const headers = { ...readHeaders(reply), ...cacheHeaders(isHit, ageMs) };
@@ -144,14 +150,15 @@ async function callersTrust(
 async function leaf(agent: Agent, request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
   const service = pathSuffix(request);
   if (service === "") throw new HttpError(500, "URI must be either service, agent, server, or kind");
+  const namespace = await agentNamespace(agent, request);
   // A cached leaf certificate includes its private key, so authorize every request.
-  requirePermission(await requestAuthorizer(agent, request), "service:write", service);
+  requireOn(await requestAuthorizer(agent, request), "service:write", qualify(namespace, service));
   const { MinQueryIndex, MaxQueryTime } = waitParams(request);
   const wanted = {
     subject: {
       kind: "service" as const,
       partition: "default",
-      namespace: "default",
+      namespace: namespace || "default",
       datacenter: datacenterOf(request, context),
       service,
     },
@@ -161,7 +168,7 @@ async function leaf(agent: Agent, request: RoutedRequest, context: HttpContext):
   };
   const { leaf: found, isHit, ageMs } = await agent.leaves.get(wanted, request.signal);
   // The token may have lost the right during the wait.
-  requirePermission(await requestAuthorizer(agent, request), "service:write", service);
+  requireOn(await requestAuthorizer(agent, request), "service:write", qualify(namespace, service));
   const headers = { "X-Consul-Index": String(found.ModifyIndex), ...cacheHeaders(isHit, ageMs) };
   return jsonResponse(request, renderJson(IssuedCert, found), headers);
 }

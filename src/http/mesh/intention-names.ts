@@ -1,10 +1,13 @@
-/** Parses service names in intention parameters: `web`, `default/web` or `default/default/web`. */
+/** Parses service names in intention parameters: `web`, `NAMESPACE/web` or `default/NAMESPACE/web`. */
+import { partitionProblem } from "../../domain/namespaces.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { HttpError, type RoutedRequest } from "../types.ts";
 
 export interface IntentionParty {
   /** "" for this cluster. */
   readonly peer: string;
+  /** "" for the request's. */
+  readonly namespace: string;
   readonly name: string;
 }
 
@@ -19,7 +22,7 @@ export function singleParam({ query }: RoutedRequest, parameter: string): string
 }
 
 /**
- * Parses a source or destination. Throws `HttpError` if it is malformed or has a non-default namespace or partition.
+ * Parses a source or destination. Throws `HttpError` if it is malformed or has a non-default partition.
  */
 export function parseIntentionParty(
   text: string,
@@ -33,8 +36,12 @@ export function parseIntentionParty(
   const parts = text.split("/");
   if (parts.length > 3) throw problem("input can contain at most two '/'");
   if (isPeer && parts.length === 1) throw problem("need to specify the service name as well");
-  const scopes = parts.slice(isPeer ? 1 : 0, -1);
-  const other = scopes.find((scope) => scope !== "" && scope.toLowerCase() !== "default");
-  if (other !== undefined) throw problem("namespaces and partitions are a Consul Enterprise feature");
-  return { peer: isPeer ? (parts[0] ?? "").slice(peerPrefix.length) : "", name: parts.at(-1) ?? "" };
+  const [namespace = "", partition = ""] = parts.slice(isPeer ? 1 : 0, -1).toReversed();
+  const refusal = partitionProblem(partition);
+  if (refusal !== undefined) throw problem(refusal);
+  return {
+    namespace,
+    peer: isPeer ? (parts[0] ?? "").slice(peerPrefix.length) : "",
+    name: parts.at(-1) ?? "",
+  };
 }

@@ -1,5 +1,6 @@
 /** `/v1/connect/intentions…`. Source: Consul's intentions_endpoint.go. */
 import type { Agent } from "../../agent/agent.ts";
+import { foldNamespace, partitionProblem } from "../../domain/namespaces.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { intentionApi } from "../../wire/api/intentions.ts";
@@ -9,10 +10,11 @@ import type { JsonValue } from "../../wire/schema/codec.ts";
 import { list, map } from "../../wire/schema/collections.ts";
 import { fromJsonValue } from "../../wire/schema/struct.ts";
 import { Intention, IntentionQueryRequest, type IntentionRequest } from "../../wire/structs/intention.ts";
+import { takeWildcard } from "../namespaces/tenancy.ts";
 import { parseBody, pathSuffix } from "../request-fields.ts";
 import { authorizeRoute } from "./connect-authorize.ts";
 import { callCached, callServer, requiredPathName } from "../catalog/discovery.ts";
-import { singleParam, parseIntentionParty } from "./intention-names.ts";
+import { type IntentionParty, parseIntentionParty, singleParam } from "./intention-names.ts";
 import { readHeaders } from "../read-headers.ts";
 import { readParams } from "../read-params.ts";
 import { jsonResponse, metaHeaders, parseJson, renderJson } from "../respond.ts";
@@ -50,6 +52,8 @@ function readExact(request: RoutedRequest, context: HttpContext): Promise<HttpRe
   const Exact = {
     ...exactNames,
     SourceName: source.name,
+    SourceNS: source.namespace,
+    DestinationNS: destination.namespace,
     SourcePeer: source.peer,
     DestinationName: destination.name,
   };
@@ -57,49 +61,57 @@ function readExact(request: RoutedRequest, context: HttpContext): Promise<HttpRe
 }
 
 const exactNames = {
-  SourceNS: "default",
-  DestinationNS: "default",
   SourcePartition: "",
   DestinationPartition: "",
   SourcePeer: "",
   SourceSamenessGroup: "",
 } as const;
 
+type Names = Pick<Intention, "SourceNS" | "SourceName" | "DestinationNS" | "DestinationName">;
+
+function parseNames(request: RoutedRequest): Names {
+  const party = (parameter: string): IntentionParty =>
+    parseIntentionParty(singleParam(request, parameter), parameter, { mayBePeer: false });
+  const [source, destination] = [party("source"), party("destination")];
+  return {
+    SourceNS: source.namespace,
+    SourceName: source.name,
+    DestinationNS: destination.namespace,
+    DestinationName: destination.name,
+  };
+}
+
 /** Parses the source and destination of an intention to write or delete. */
-function namesOf(request: RoutedRequest): Pick<Intention, "SourceName" | "DestinationName"> {
-  const [SourceName = "", DestinationName = ""] = ["source", "destination"].map((parameter) => {
-    const given = singleParam(request, parameter);
-    if (given === "") throw new HttpError(500, `required query parameter '${parameter}' not set`);
-    return parseIntentionParty(given, parameter, { mayBePeer: false }).name;
-  });
-  return { SourceName, DestinationName };
+function namesOf(request: RoutedRequest): Names {
+  for (const parameter of ["source", "destination"])
+    if (singleParam(request, parameter) === "")
+      throw new HttpError(500, `required query parameter '${parameter}' not set`);
+  return parseNames(request);
 }
 
 const decodeIntention = (json: JsonValue): Intention => fromJsonValue(Intention, json);
 
-/** Throws `HttpError` for non-default namespaces and partitions, which are Enterprise-only. */
-function refuseScopes(given: Intention): void {
-  const features = { NS: "Namespaces", Partition: "Partitions" } as const;
-  for (const side of ["Source", "Destination"] as const) {
-    for (const scope of ["Partition", "NS"] as const) {
-      const value = given[`${side}${scope}`];
-      if (value === "" || value.toLowerCase() === "default") continue;
-      const what = `Invalid ${side}${scope}(${value})`;
-      throw new HttpError(400, `${what}: ${features[scope]} is a Consul Enterprise feature`);
-    }
-  }
-}
+type Change = Pick<IntentionRequest, "Op" | "Intention" | "Namespaces">;
 
-type Change = Pick<IntentionRequest, "Op" | "Intention">;
+/** Throws `HttpError` for a partition other than the default one. */
+function changeOf(Op: string, given: Intention): Change {
+  const problem = partitionProblem(given.SourcePartition) ?? partitionProblem(given.DestinationPartition);
+  if (problem !== undefined) throw new HttpError(400, problem);
+  return {
+    Op,
+    Intention: given,
+    Namespaces: foldNamespace(given.SourceNS) + foldNamespace(given.DestinationNS) !== "",
+  };
+}
 
 async function parseUpsert(request: RoutedRequest): Promise<Change> {
   const names = namesOf(request);
   const given = decodeIntention(parseJson(await request.body()));
-  return { Op: "upsert", Intention: { ...given, ID: "", ...names } };
+  return changeOf("upsert", { ...given, ID: "", ...names });
 }
 
 function parseDeletion(request: RoutedRequest): Change {
-  return { Op: "delete", Intention: Intention.make(namesOf(request)) };
+  return changeOf("delete", Intention.make(namesOf(request)));
 }
 
 async function parseCreation(request: RoutedRequest): Promise<Change> {
@@ -107,14 +119,14 @@ async function parseCreation(request: RoutedRequest): Promise<Change> {
     status: 500,
     prefix: "Failed to decode request body",
   });
-  refuseScopes(given);
-  return { Op: "create", Intention: given };
+
+  return changeOf("create", given);
 }
 
 async function parseUpdate(request: RoutedRequest): Promise<Change> {
   const given = decodeIntention(parseJson(await request.body()));
-  refuseScopes(given);
-  return { Op: "update", Intention: { ...given, ID: pathSuffix(request) } };
+
+  return changeOf("update", { ...given, ID: pathSuffix(request) });
 }
 
 async function match(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
@@ -125,8 +137,8 @@ async function match(request: RoutedRequest, context: HttpContext): Promise<Http
     throw new HttpError(500, "'by' parameter must be one of 'source' or 'destination'");
   if (names.length === 0) throw new HttpError(500, "required query parameter 'name' not set");
   const Entries = names.map((text) => {
-    const { name } = parseIntentionParty(text, "name", { mayBePeer: false });
-    return { Partition: "", Namespace: "default", Name: name };
+    const { name, namespace } = parseIntentionParty(text, "name", { mayBePeer: false });
+    return { Partition: "", Namespace: namespace, Name: name };
   });
   const Match = { Type: by, Entries, WithSamenessGroups: false };
   const args = IntentionQueryRequest.make({ ...params, Match });
@@ -144,17 +156,18 @@ function parseGateway(request: RoutedRequest): Partial<IntentionQueryRequest> {
 
 function parseCheck(request: RoutedRequest): Partial<IntentionQueryRequest> {
   const SourceType = request.query.get("source-type") || "consul";
-  const [SourceName = "", DestinationName = ""] = ["source", "destination"].map(
-    (parameter) => parseIntentionParty(singleParam(request, parameter), parameter, { mayBePeer: false }).name,
-  );
+  const given = parseNames(request);
   if (SourceType !== "consul") throw new HttpError(500, `unsupported SourceType: ${quoteGo(SourceType)}`);
   const { SourcePeer: _, SourceSamenessGroup: __, ...names } = exactNames;
-  return { Check: { ...names, SourceName, DestinationName, SourceType } };
+  return { Check: { ...names, ...given, SourceType } };
 }
 
 export function createIntentionRoutes(agent: Agent): readonly Route[] {
   return routesOf(intentionApi, {
-    "/v1/connect/intentions": { POST: { parse: parseCreation } },
+    "/v1/connect/intentions": {
+      GET: { parse: (request) => ({ AllNamespaces: takeWildcard(request) }) },
+      POST: { parse: parseCreation },
+    },
     "/v1/connect/intentions/exact": {
       GET: readExact,
       PUT: { parse: parseUpsert },

@@ -70,6 +70,13 @@ export function selectNamespace(request: RoutedRequest, given: string | undefine
   request.namespace = name;
 }
 
+/** Reports whether the request has `ns=*`, and leaves that to the handler: its RPC then names no namespace. */
+export function takeWildcard(request: RoutedRequest): boolean {
+  if (request.namespace !== anyNamespace) return false;
+  request.namespace = defaultNamespace;
+  return true;
+}
+
 /** Members of registrations and transactions that may name a namespace again. */
 const nestedRows: ReadonlySet<string> = new Set([
   "kv",

@@ -3,6 +3,7 @@
  *
  * `?summary`, a Proconsul extension, returns rows in the format of the `nodes` and `services` topics of `/v1/stream`.
  */
+import { joinName, localName, namespacePart, splitQualified } from "../../domain/qualified-name.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { noLeaderText } from "../../ports/consensus.ts";
 import { uiApi } from "../../wire/api/catalog.ts";
@@ -144,7 +145,9 @@ async function gatewayServices(request: RoutedRequest, context: HttpContext): Pr
   });
   const reply = await read(request, context, { method: internalGatewayServiceDump, args });
   const hostsOf = (service: string): readonly string[] =>
-    (context.dnsDomains ?? []).map((domain) => `${service}.ingress.${args.Datacenter}.${domain}`);
+    (context.dnsDomains ?? []).map((domain) =>
+      [localName(service), "ingress", namespacePart(service) || [], args.Datacenter, domain].flat().join("."),
+    );
   const rows = linkedServices(reply.Dump ?? [], hostsOf);
   return jsonResponse(request, renderJson(LinkedServiceSummaries, rows), readHeaders(reply));
 }
@@ -185,11 +188,11 @@ function neighboursOf(
 ): readonly ServiceTopologySummary[] {
   const states = serviceStates(instances ?? []).filter(({ Kind }) => shownKinds.includes(Kind));
   const leading = Object.keys(sources ?? {}).filter((name) => sources?.[name] === "routing-config");
-  return [...states, ...leading.map((Name) => ServiceState.make({ Name }))].map((state) =>
+  return [...states, ...leading.map((name) => ServiceState.make(splitQualified(name)))].map((state) =>
     ServiceTopologySummary.make({
       ...state,
-      Source: sources?.[state.Name] ?? "",
-      Intention: decisions?.[state.Name] ?? IntentionDecisionSummary.zero,
+      Source: sources?.[joinName(state)] ?? "",
+      Intention: decisions?.[joinName(state)] ?? IntentionDecisionSummary.zero,
     }),
   );
 }

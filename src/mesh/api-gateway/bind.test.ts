@@ -57,8 +57,16 @@ describe("routes of API gateways", () => {
   test("bind to listeners with the same protocol", () => {
     const { bound, ...changes } = bind([gateway([web, raw]), httpRoute(), tcpRoute("t")]);
     expect(bound[0]?.Listeners).toEqual([
-      { Name: "web", Routes: [{ Kind: "http-route", Name: "r", SectionName: "" }], Certificates: null },
-      { Name: "raw", Routes: [{ Kind: "tcp-route", Name: "t", SectionName: "" }], Certificates: null },
+      {
+        Name: "web",
+        Routes: [{ Kind: "http-route", Name: "r", SectionName: "", Namespace: "", Partition: "" }],
+        Certificates: null,
+      },
+      {
+        Name: "raw",
+        Routes: [{ Kind: "tcp-route", Name: "t", SectionName: "", Namespace: "", Partition: "" }],
+        Certificates: null,
+      },
     ]);
     expect(Object.keys(bound[0]?.Services ?? {})).toEqual(["api", "db"]);
     expect(output({ bound, ...changes }, "http-route")).toEqual([

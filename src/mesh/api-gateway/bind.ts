@@ -16,7 +16,7 @@ import {
 } from "../../wire/structs/config/api-gateway.ts";
 import type { ConfigEntry } from "../../wire/structs/config/entry.ts";
 import type { GatewayRoute } from "../../wire/structs/config/gateway-routes.ts";
-import type { ResourceReference } from "../../wire/structs/config/status.ts";
+import { ResourceReference } from "../../wire/structs/config/status.ts";
 import { isL7Protocol } from "../chain/entries.ts";
 import { envoyProblem } from "../envoy-rules/entry.ts";
 import { unusableProviderReason } from "../envoy-rules/jwt-provider.ts";
@@ -104,7 +104,7 @@ class Binding {
     const sourceless = fitting.find((one) => routeCertificate(route, one, this.gateway)?.ClusterName === "");
     if (sourceless !== undefined)
       return `${start}: neither the route, listener ${sourceless.Name} nor the gateway sets TLS.SDS.ClusterName`;
-    const routeRef = { Kind: route.Kind, Name: route.Name, SectionName: "" };
+    const routeRef = ResourceReference.make({ Kind: route.Kind, Name: route.Name });
     for (const { Name } of fitting) addTo(this.#routes.get(Name) ?? [], routeRef);
     for (const service of servicesOfRoute(route)) {
       const rows = getOrCreate(this.#services, service, () => []);
@@ -116,7 +116,11 @@ class Binding {
   findings(): readonly UntimedCondition[] {
     const { Name: gateway, Listeners } = this.gateway;
     const listenerConditions = (Listeners ?? []).flatMap((listener): readonly UntimedCondition[] => {
-      const listenerRef = { Kind: "api-gateway", Name: gateway, SectionName: listener.Name };
+      const listenerRef = ResourceReference.make({
+        Kind: "api-gateway",
+        Name: gateway,
+        SectionName: listener.Name,
+      });
       const hasRouteConflict =
         listener.Protocol === "tcp" && (this.#routes.get(listener.Name) ?? []).length > 1;
       return [
@@ -151,7 +155,11 @@ class Binding {
       return {
         Name: listener.Name,
         Routes: orNull(this.#routes.get(listener.Name) ?? []),
-        Certificates: orNull((listener.TLS.Certificates ?? []).filter((one) => !missing.includes(one))),
+        Certificates: orNull(
+          (listener.TLS.Certificates ?? [])
+            .filter((one) => !missing.includes(one))
+            .map((one) => ({ ...one, Namespace: "" })),
+        ),
       };
     });
     return { Listeners, Services: Object.fromEntries(this.#services) };
@@ -198,7 +206,7 @@ function acceptanceOf(route: GatewayRoute, chainProblem: string | undefined): Un
 
 const nameOf = ({ Name }: { readonly Name: string }): string => Name.toLowerCase();
 
-/** Unrelated kinds in `entries` are ignored. */
+/** Takes and returns entries in their qualified form, and ignores unrelated kinds. */
 export function bindRoutes(entries: readonly ConfigEntry[], options: BindOptions): BindChanges {
   const ofKind = <K extends ConfigEntry["Kind"]>(
     kind: K,

@@ -1,11 +1,11 @@
 /** Status conditions of gateways and routes, with Consul's wording. Source: its controller_gateways.go. */
 import type { APIGateway } from "../../wire/structs/config/api-gateway.ts";
-import type { Condition, ResourceReference } from "../../wire/structs/config/status.ts";
+import { type Condition, ResourceReference } from "../../wire/structs/config/status.ts";
 
 /** A condition without its transition time. */
 export type UntimedCondition = Omit<Condition, "LastTransitionTime">;
 
-const gatewayReference: ResourceReference = { Kind: "", Name: "", SectionName: "" };
+const gatewayReference = ResourceReference.zero;
 
 const finding =
   (Type: string, isTrue: boolean, Reason: string) =>

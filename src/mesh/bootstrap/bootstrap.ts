@@ -53,7 +53,8 @@ function extrasOf(settings: BootstrapSettings, { facts, env, warn }: BootstrapRe
     ...parseUserJson(settings.StatsSinks, "envoy_extra_stats_sinks_json"),
   ];
   const folder = settings.CollectorFolder;
-  const toCollector = folder === "" ? undefined : collector(collectorSocket(folder, facts.proxyId));
+  const toCollector =
+    folder === "" ? undefined : collector(collectorSocket(folder, facts.proxyId, facts.namespace));
   // The collector is remote, so flush only once a minute unless there are other sinks.
   const defaultFlushInterval = toCollector !== undefined && sinks.length === 0 ? "60s" : "";
   const isPrometheusOpen = settings.PrometheusAddress !== "";

@@ -4,6 +4,7 @@
  * The chain is a graph whose nodes reference their successors by key and end at targets. Config entries are read on
  * demand. Source: Consul's discoverychain/compile.go.
  */
+import { localName, spelledNamespace } from "../../domain/qualified-name.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { ServiceRoute, type ServiceResolver, type ServiceRouter } from "../../wire/structs/config/chain.ts";
 import {
@@ -18,9 +19,10 @@ import { ChainError } from "./error.ts";
 import { flattenSplitters } from "./flatten.ts";
 import { customizationHash, noOverrides, type Overrides } from "./overrides.ts";
 import { TargetResolver } from "./target-resolver.ts";
-import { defaultTenancy, targetKeyOf, type TargetKey } from "./targets.ts";
+import { defaultTenancy, serviceOfTarget, type TargetKey, targetKeyOf } from "./targets.ts";
 
 export interface ChainRequest {
+  /** Qualified name. */
   readonly service: string;
   /** Datacenter of the requesting proxy. */
   readonly datacenter: string;
@@ -80,8 +82,8 @@ class Compiler {
       (entry) => entry?.EnvoyExtensions ?? [],
     );
     return CompiledDiscoveryChain.make({
-      ServiceName: service,
-      Namespace: defaultTenancy,
+      ServiceName: localName(service),
+      Namespace: spelledNamespace(service),
       Partition: defaultTenancy,
       Datacenter: datacenter,
       CustomizationHash: customizationHash({
@@ -101,7 +103,8 @@ class Compiler {
   /** Reports whether the chain is just a default resolver for the requested service. */
   #isDefault(start: DiscoveryGraphNode | undefined): boolean {
     if (start?.Resolver?.Default !== true) return false;
-    return this.#targets.all.get(start.Resolver.Target)?.Service === this.#request.service;
+    const target = this.#targets.all.get(start.Resolver.Target);
+    return target !== undefined && serviceOfTarget(target) === this.#request.service;
   }
 
   /** Returns an L7 entry, unless a protocol override disables it. */
@@ -124,17 +127,20 @@ class Compiler {
       const {
         Service = "",
         ServiceSubset = "",
-        Namespace = "",
+
         Partition = "",
       } = Definition.Destination ?? {};
       const targetKey = {
         ...targetKeyOf(Service || service, datacenter),
         ServiceSubset,
-        Namespace: Namespace || defaultTenancy,
+
         Partition: Partition || defaultTenancy,
       };
       return {
-        Definition,
+        Definition: {
+          ...Definition,
+          Destination: Definition.Destination && asWritten(Definition.Destination),
+        },
         NextNode: ServiceSubset === "" ? this.#next(targetKey) : this.#resolver(targetKey),
       };
     });
@@ -146,19 +152,19 @@ class Compiler {
     return this.#add(
       DiscoveryGraphNode.make({
         Type: "router",
-        Name: `${router.Name}.${defaultTenancy}.${defaultTenancy}`,
+        Name: nodeName(router.Name),
         Routes: [...Routes, rest],
       }),
     );
   }
 
   #next(targetKey: TargetKey): string {
-    return this.#splitter(targetKey.Service) ?? this.#resolver(targetKey);
+    return this.#splitter(serviceOfTarget(targetKey)) ?? this.#resolver(targetKey);
   }
 
   /** Returns undefined if the service has no splitter. */
   #splitter(service: string): string | undefined {
-    const Name = `${service}.${defaultTenancy}.${defaultTenancy}`;
+    const Name = nodeName(service);
     const key = `splitter:${Name}`;
     if (this.#nodes.has(key)) return key;
     const entry = this.#unlessL4Override(this.#find("service-splitter", service));
@@ -175,7 +181,11 @@ class Compiler {
       const { Service, ServiceSubset, Weight } = Definition;
       const isOther = Service !== "" && Service !== service && ServiceSubset === "";
       const targetKey = { ...targetKeyOf(Service || service, this.#request.datacenter), ServiceSubset };
-      return { Definition, Weight, NextNode: isOther ? this.#next(targetKey) : this.#resolver(targetKey) };
+      return {
+        Definition: asWritten(Definition),
+        Weight,
+        NextNode: isOther ? this.#next(targetKey) : this.#resolver(targetKey),
+      };
     });
     this.#splittersDeep -= 1;
     return this.#add({ ...empty, Splits, LoadBalancer: this.#hashing(Splits) });
@@ -221,11 +231,23 @@ function isDefaultResolver(entry: ServiceResolver): boolean {
   return isPlain && isEmpty && entry.LoadBalancer === null && entry.PrioritizeByLocality === null;
 }
 
-function catchAllRoute(Service: string): ServiceRoute {
+function nodeName(service: string): string {
+  return `${localName(service)}.${spelledNamespace(service)}.${defaultTenancy}`;
+}
+
+function asWritten<T extends { readonly Service: string }>(destination: T): T {
+  return { ...destination, Service: localName(destination.Service) };
+}
+
+function catchAllRoute(service: string): ServiceRoute {
   return ServiceRoute.fromJson(
     {
       Match: { HTTP: { PathPrefix: "/" } },
-      Destination: { Service, Namespace: defaultTenancy, Partition: defaultTenancy },
+      Destination: {
+        Service: localName(service),
+        Namespace: spelledNamespace(service),
+        Partition: defaultTenancy,
+      },
     },
     "",
   );

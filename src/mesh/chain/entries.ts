@@ -7,7 +7,7 @@ type ChainKind = KindWith<{ chain: { role: "global" | "defaults" | "routing" } }
 
 type EntryOf<K> = Extract<ConfigEntry, { readonly Kind: K }>;
 
-/** Finds an entry by kind and service name, case-insensitively. */
+/** Finds an entry, in its qualified form, by kind and qualified name. Ignores case. */
 export type FindEntry = <K extends ChainKind>(kind: K, name: string) => EntryOf<K> | undefined;
 
 export type ListEntries = <K extends ConfigEntry["Kind"]>(kind: K) => readonly EntryOf<K>[];

@@ -7,6 +7,7 @@
  *
  * Names compare case-sensitively, as in Consul, since all servers must validate identically.
  */
+import { patternsOf } from "../../domain/qualified-name.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import type { ServiceResolver } from "../../wire/structs/config/chain.ts";
 import { routingTargets } from "../../wire/structs/config/routing-targets.ts";
@@ -14,8 +15,7 @@ import { ingressServices } from "../../wire/structs/config/named-services.ts";
 import type { CompiledDiscoveryChain } from "../../wire/structs/discovery-chain.ts";
 import { routingKinds } from "../../wire/structs/config/entry.ts";
 import { isL7Protocol, type Change, type FindEntry } from "./entries.ts";
-
-const anyName = "*";
+import { serviceOfTarget } from "./targets.ts";
 
 /** Returns the service names exported to peers. */
 function namesForPeers({ listed }: Change): ReadonlySet<string> {
@@ -27,7 +27,7 @@ function namesForPeers({ listed }: Change): ReadonlySet<string> {
 /** Reports whether a service is exported. `*` covers services with chain entries, and the one being written. */
 function isExported(change: Change, forPeers: ReadonlySet<string>, name: string): boolean {
   if (forPeers.has(name)) return true;
-  if (!forPeers.has(anyName)) return false;
+  if (!patternsOf(name).some((pattern) => forPeers.has(pattern))) return false;
   const { entry, isGone, before } = change;
   if ("Name" in entry && entry.Name === name) return !isGone;
   return routingKinds.some((kind) => before(kind, name)?.Name === name);
@@ -130,7 +130,7 @@ function primaryTargets({
   );
   return Object.entries(Targets ?? {}).flatMap(([id, target]) => {
     if (target === null || spare.has(id)) return [];
-    const { Service, Datacenter, Peer } = target;
-    return [[id, JSON.stringify([Service, Peer === "" ? Datacenter : "", Peer])] as const];
+    const { Datacenter, Peer } = target;
+    return [[id, JSON.stringify([serviceOfTarget(target), Peer === "" ? Datacenter : "", Peer])] as const];
   });
 }

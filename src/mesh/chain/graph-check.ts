@@ -5,6 +5,7 @@
  * stored one only under its exact spelling, links between entries are case-sensitive, and a broken chain of any
  * destination of intentions blocks most writes. Source: validateProposedConfigEntryInServiceGraph.
  */
+import { namespacePart } from "../../domain/qualified-name.ts";
 import { unreachable } from "../../lib/assert.ts";
 import { nameOfEntry, routingKinds } from "../../wire/structs/config/entry.ts";
 import type { IngressGateway } from "../../wire/structs/config/gateways.ts";
@@ -86,10 +87,14 @@ function scopeOf({ entry, isGone, listed, leadingTo, before }: Change): Scope {
       const linking = leadingTo(Name)
         .flatMap((name) => routingKinds.flatMap((kind) => before(kind, name) ?? []))
         .filter((one) => routingTargets(one).includes(Name));
+      const dependents = new Set([Name]);
+      for (const name of dependents) for (const next of leadingTo(name)) dependents.add(next);
+      // A broken chain must not block the writes of unrelated namespaces.
+      const affected = new Set([...dependents].map(namespacePart));
       return {
         services: [Name, ...linking.map((one) => one.Name)],
         gateways: listed("ingress-gateway").filter((one) => ingressServices(one).includes(Name)),
-        intentions: listed("service-intentions"),
+        intentions: listed("service-intentions").filter((one) => affected.has(namespacePart(one.Name))),
       };
     }
     default:

@@ -1,4 +1,5 @@
 /** Resolves and collects the targets of one discovery chain. */
+import { namespacePart, qualify } from "../../domain/qualified-name.ts";
 import { secondNs } from "../../lib/duration.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import type { ServiceResolver, ServiceResolverFailover } from "../../wire/structs/config/chain.ts";
@@ -6,7 +7,7 @@ import { DiscoveryTarget, type DiscoveryResolver } from "../../wire/structs/disc
 import { protocolOf, type FindEntry } from "./entries.ts";
 import { ChainError } from "./error.ts";
 import { noOverrides, type Overrides } from "./overrides.ts";
-import { idOf, applyRedirect, sniOf, type TargetKey } from "./targets.ts";
+import { applyRedirect, idOf, serviceOfTarget, sniOf, type TargetKey } from "./targets.ts";
 
 const connectTimeoutNs = 5 * secondNs;
 
@@ -68,15 +69,20 @@ export class TargetResolver {
     const seen = new Set<string>();
     for (let targetKey = from; ;) {
       const id = idOf(targetKey);
-      if (targetKey.Peer === "") this.recordProtocol(targetKey.Service);
+      if (targetKey.Peer === "") this.recordProtocol(serviceOfTarget(targetKey));
       if (seen.has(id))
         throw new ChainError(`detected circular resolver redirect: [${[...seen, id].join(" -> ")}]`);
       seen.add(id);
-      const entry = this.#find("service-resolver", targetKey.Service);
+      const entry = this.#find("service-resolver", this.#configuredAs(targetKey));
       const next = this.#redirected(targetKey, entry);
       if (next === undefined) return { target: this.#target(targetKey, entry), entry };
       targetKey = next;
     }
+  }
+
+  /** Returns the name of the entries that apply to a target. For a peer's service they are in the chain's namespace. */
+  #configuredAs({ Service, Namespace, Peer }: TargetKey): string {
+    return qualify(Peer === "" ? Namespace : namespacePart(this.#around.service), Service);
   }
 
   #redirected(targetKey: TargetKey, entry: ServiceResolver | undefined): TargetKey | undefined {
@@ -90,7 +96,8 @@ export class TargetResolver {
   }
 
   #target(targetKey: TargetKey, entry: ServiceResolver | undefined): DiscoveryTarget {
-    const { Service, ServiceSubset, Peer } = targetKey;
+    const { ServiceSubset, Peer } = targetKey;
+    const Service = this.#configuredAs(targetKey);
     const subsets = entry?.Subsets ?? {};
     const Subset = Object.hasOwn(subsets, ServiceSubset) ? subsets[ServiceSubset] : undefined;
     if (ServiceSubset !== "" && Subset === undefined)
@@ -167,8 +174,8 @@ export class TargetResolver {
 }
 
 function failoverTargets(failover: ServiceResolverFailover): readonly Partial<TargetKey>[] {
-  const { Service, ServiceSubset, Namespace, Datacenters, Targets } = failover;
-  const one = { Service, ServiceSubset, Namespace };
+  const { Service, ServiceSubset, Datacenters, Targets } = failover;
+  const one = { Service, ServiceSubset };
   if ((Datacenters ?? []).length > 0)
     return (Datacenters ?? []).map((Datacenter) => ({ ...one, Datacenter }));
   return (Targets ?? []).length > 0 ? (Targets ?? []) : [one];

@@ -1,4 +1,5 @@
 /** Discovery chain targets: IDs, SNIs and redirects. */
+import { localName, qualify, spelledNamespace } from "../../domain/qualified-name.ts";
 import type { DiscoveryTarget } from "../../wire/structs/discovery-chain.ts";
 
 /** The fields that identify a target. */
@@ -7,14 +8,20 @@ export type TargetKey = Pick<
   "Service" | "ServiceSubset" | "Namespace" | "Partition" | "Datacenter" | "Peer"
 >;
 
-/** The only namespace and partition of this edition. */
+/** Name of the default namespace, and of the only partition. */
 export const defaultTenancy = "default";
 
+/** Returns the qualified name of a target's service. */
+export function serviceOfTarget({ Namespace, Service }: Pick<TargetKey, "Namespace" | "Service">): string {
+  return qualify(Namespace, Service);
+}
+
+/** `service` is a qualified name. */
 export function targetKeyOf(service: string, datacenter: string): TargetKey {
   return {
-    Service: service,
+    Service: localName(service),
     ServiceSubset: "",
-    Namespace: defaultTenancy,
+    Namespace: spelledNamespace(service),
     Partition: defaultTenancy,
     Datacenter: datacenter,
     Peer: "",
@@ -25,14 +32,14 @@ export function peerTargetKeyOf(service: string, peer: string): TargetKey {
   return { ...targetKeyOf(service, ""), Peer: peer };
 }
 
-/** Applies a redirect or failover target. Changing the service resets the subset. */
+/** Applies a redirect or failover target of a qualified entry. Changing the service resets the subset. */
 export function applyRedirect(from: TargetKey, to: Partial<TargetKey>, datacenter: string): TargetKey {
-  const { Service = "", ServiceSubset = "", Namespace = "", Partition = "", Datacenter = "", Peer = "" } = to;
-  const isOther = Service !== "" && Service !== from.Service;
+  const { Service = "", ServiceSubset = "", Partition = "", Datacenter = "", Peer = "" } = to;
+  const isOther = Service !== "" && Service !== serviceOfTarget(from);
   const targetKey: TargetKey = {
-    Service: Service || from.Service,
+    Service: localName(Service) || from.Service,
     ServiceSubset: ServiceSubset || (isOther ? "" : from.ServiceSubset),
-    Namespace: (Peer === "" ? Namespace || from.Namespace : Namespace) || defaultTenancy,
+    Namespace: Service === "" && Peer === "" ? from.Namespace : spelledNamespace(Service),
     Partition: Partition || from.Partition || defaultTenancy,
     Datacenter: Datacenter || from.Datacenter || datacenter,
     Peer,

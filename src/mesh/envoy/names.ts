@@ -1,11 +1,13 @@
 /**
  * Names of clusters, listeners and routes. They match Consul's (agent/connect/sni.go, agent/proxycfg/naming.go), since
- * gateways route on them and dashboards group by them.
+ * gateways route on them and dashboards group by them. Services are given by their qualified names.
  */
+import { localName, spelledNamespace } from "../../domain/qualified-name.ts";
 import { renderSpiffeId } from "../../domain/spiffe.ts";
 import type { Upstream } from "../../wire/definitions/proxy.ts";
 import type { CompiledDiscoveryChain, DiscoveryTarget } from "../../wire/structs/discovery-chain.ts";
-import { defaultTenancy, targetKeyOf, sniOf } from "../chain/targets.ts";
+import { defaultTenancy, idOf, sniOf, targetKeyOf } from "../chain/targets.ts";
+import { upstreamService } from "../service-names.ts";
 
 export const localCluster = "local_app";
 export const publicListener = "public_listener";
@@ -25,7 +27,7 @@ export function serviceSni(service: string, { datacenter, trustDomain }: NameSco
 
 /** Returns the SNI that a peer's proxies use. `peer` is the local name of the peering. */
 export function exportedSni(service: string, peer: string, { trustDomain }: NameScope): string {
-  return `${service}.${defaultTenancy}.${defaultTenancy}.${peer}.external.${trustDomain}`;
+  return `${localName(service)}.${spelledNamespace(service)}.${defaultTenancy}.${peer}.external.${trustDomain}`;
 }
 
 export function querySni(query: string, { datacenter, trustDomain }: NameScope): string {
@@ -34,14 +36,20 @@ export function querySni(query: string, { datacenter, trustDomain }: NameScope):
 
 /** Returns a service's SPIFFE ID. */
 export function serviceUri(service: string, { datacenter, trustDomain }: NameScope): string {
-  const names = { partition: defaultTenancy, namespace: defaultTenancy, datacenter, service };
+  const names = {
+    partition: defaultTenancy,
+    namespace: spelledNamespace(service),
+    datacenter,
+    service: localName(service),
+  };
   return renderSpiffeId({ kind: "service", host: trustDomain, ...names });
 }
 
 /** Returns an ID that is unique among a proxy's upstreams. */
 export function upstreamId(upstream: Upstream): string {
-  const { DestinationType: type, DestinationName: name, DestinationPeer: peer, Datacenter } = upstream;
+  const { DestinationType: type, DestinationPeer: peer, Datacenter } = upstream;
   const start = type === "" || type === "service" ? "" : `${type}:`;
+  const name = start === "" ? upstreamService(upstream) : upstream.DestinationName;
   if (peer !== "") return `${start}${name}?peer=${peer}`;
   const port = upstream.DestinationPort === "" ? "" : `?port=${upstream.DestinationPort}`;
   return `${start}${name}${Datacenter === "" ? "" : `?dc=${Datacenter}`}${port}`;
@@ -67,5 +75,10 @@ export function chainLabel(chain: CompiledDiscoveryChain): string {
 
 /** Returns the SNI by which terminating gateways identify an external destination. */
 export function destinationName(service: string, address: string, scope: NameScope): string {
-  return `destination.${serviceSni(`${address.replaceAll(/[.:]/gu, "-")}.${service}`, scope)}`;
+  return `destination.${serviceSni(service, scope, address.replaceAll(/[.:]/gu, "-"))}`;
+}
+
+/** Returns the stat prefix of a service without a chain. */
+export function serviceLabel(service: string, { datacenter }: NameScope): string {
+  return idOf(targetKeyOf(service, datacenter));
 }

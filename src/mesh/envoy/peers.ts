@@ -9,6 +9,7 @@ import {
 } from "../../wire/structs/discovery-chain.ts";
 import { idOf, peerTargetKeyOf } from "../chain/targets.ts";
 import type { UpstreamState } from "../proxy-state.ts";
+import { upstreamService } from "../service-names.ts";
 import { hostnameInstances } from "./clusters/dns-clusters.ts";
 
 /** Returns the peer metadata, which is the same for all instances of a service. */
@@ -91,7 +92,7 @@ export function chainToPeer(
   connectTimeoutNs: number,
 ): CompiledDiscoveryChain {
   const { DestinationName: service, DestinationPeer: peer, MeshGateway } = upstream;
-  const targetKey = peerTargetKeyOf(service, peer);
+  const targetKey = peerTargetKeyOf(upstreamService(upstream), peer);
   const ID = idOf(targetKey);
   const Resolver = {
     Default: true,
@@ -115,9 +116,9 @@ export function chainToPeer(
 
 /** Returns the memo dependencies of peer targets besides the chain. Instance health is not one of them. */
 export function peerDependencies({ upstream, chain, instances, bundles }: UpstreamState): readonly unknown[] {
-  const { DestinationName, DestinationPeer } = upstream;
+  const { DestinationPeer } = upstream;
   const targetInstances =
-    DestinationPeer === "" ? [] : [idOf(peerTargetKeyOf(DestinationName, DestinationPeer))];
+    DestinationPeer === "" ? [] : [idOf(peerTargetKeyOf(upstreamService(upstream), DestinationPeer))];
   const beyond = Object.values(chain?.Targets ?? {}).filter((target) => (target?.Peer ?? "") !== "");
   const lists = [...targetInstances, ...beyond.map((target) => target?.ID ?? "")].map(
     (id) => instances.get(id) ?? [],

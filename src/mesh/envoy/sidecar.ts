@@ -1,5 +1,6 @@
 /** Envoy resources of a sidecar proxy. */
 import type { SidecarState, UpstreamState } from "../proxy-state.ts";
+import { upstreamService } from "../service-names.ts";
 import { exposedPaths } from "./exposed-paths.ts";
 import { applyExtensions } from "./extensions/apply.ts";
 import { jwksClusters } from "./clusters/jwt-clusters.ts";
@@ -71,11 +72,12 @@ export function sidecarResources(given: SidecarState, receiver: Receiver): Parts
     applyExtensions(parts, extensions, {
       protocol: context.settings.Protocol,
       receiver,
+      namespace: leaf.Namespace,
       // Service names in extensions refer to the local cluster only.
       upstreams: upstreamResources
         .filter(({ plan }) => plan.upstream.DestinationPeer === "")
         .map(({ plan, cluster }) => ({
-          service: plan.upstream.DestinationName,
+          service: upstreamService(plan.upstream),
           id: plan.id,
           clusters: cluster.map((one) => textOf(one)),
         })),

@@ -1,4 +1,5 @@
 /** Mesh mTLS: the proxy's identity, its trusted roots and the expected upstream identities. */
+import { qualify } from "../../domain/qualified-name.ts";
 import { ownValue } from "../../lib/own-value.ts";
 import type { MeshDirectionalTLSConfig } from "../../wire/structs/config/defaults.ts";
 import type { GatewayCertificate } from "../../wire/structs/config/api-gateway.ts";
@@ -11,7 +12,7 @@ const tlsPackage = "envoy.extensions.transport_sockets.tls.v3";
 /** A proxy's leaf certificate and its SDS config source. */
 export interface Identity {
   /** Only identifies the certificate; its content is delivered separately through SDS. */
-  readonly leaf: Pick<IssuedCert, "Service" | "Kind">;
+  readonly leaf: Pick<IssuedCert, "Service" | "Kind" | "Namespace">;
   readonly source: Message;
 }
 
@@ -19,7 +20,8 @@ export interface Identity {
  * Certificates are SDS secrets, because renewing an inline one would drain the listener's connections. Names are per
  * service, since one gateway presents several.
  */
-const leafName = ({ Service: service, Kind: kind }: Identity["leaf"]): string => `leaf~${service || kind}`;
+const leafName = ({ Service: service, Kind: kind, Namespace }: Identity["leaf"]): string =>
+  `leaf~${qualify(Namespace, service) || kind}`;
 const ownName = ({ Kind: kind, Name: name }: GatewayCertificate): string =>
   `${kind === "inline-certificate" ? "certificate" : "certificate-file"}~${name}`;
 const rootsName = "roots";

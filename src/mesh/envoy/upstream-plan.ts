@@ -1,11 +1,12 @@
 /** Resolved configuration of one upstream, shared by its listener, clusters and routes. */
+import { qualify, spelledNamespace } from "../../domain/qualified-name.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import type { Upstream } from "../../wire/definitions/proxy.ts";
 import type { CheckServiceNode } from "../../wire/structs/catalog.ts";
 import type { UpstreamConfig } from "../../wire/structs/config/defaults.ts";
 import type { CompiledDiscoveryChain } from "../../wire/structs/discovery-chain.ts";
-import { defaultTenancy } from "../chain/targets.ts";
 import type { UpstreamState } from "../proxy-state.ts";
+import { upstreamService } from "../service-names.ts";
 import { lambdaOf, type Lambda } from "./extensions/lambda.ts";
 import type { ProxyContext } from "./context.ts";
 import type { BindAddress } from "./listener.ts";
@@ -115,7 +116,11 @@ function metricsOf(
   chain: CompiledDiscoveryChain | undefined,
 ): Pick<UpstreamPlan, "label" | "scope"> {
   const { DestinationName: name, DestinationPeer: peer } = upstream;
-  if (peer !== "") return { label: `${name}.${defaultTenancy}.${peer}`, scope: "upstream_peered." };
+  if (peer !== "")
+    return {
+      label: `${name}.${spelledNamespace(upstreamService(upstream))}.${peer}`,
+      scope: "upstream_peered.",
+    };
   const port = upstream.DestinationPort === "" ? "" : `.${upstream.DestinationPort}`;
   return { label: chain === undefined ? upstreamId(upstream) : chainLabel(chain) + port, scope: "upstream." };
 }
@@ -170,7 +175,7 @@ function urisOf(instances: readonly CheckServiceNode[], { here }: ProxyContext):
   const uris = instances.flatMap(({ Node: node, Service: service }) => {
     if (service === null) return [];
     const name = service.Connect.Native ? service.Service : service.Proxy.DestinationServiceName;
-    return [serviceUri(name, { ...here, datacenter: node?.Datacenter ?? "" })];
+    return [serviceUri(qualify(service.Namespace, name), { ...here, datacenter: node?.Datacenter ?? "" })];
   });
   return [...new Set(uris)];
 }

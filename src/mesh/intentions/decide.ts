@@ -5,10 +5,11 @@
  * outranks the source. If none matches, the ACL default policy applies. Source: Consul's connect/authz.go and
  * state/intention.go.
  */
+import { patternsOf } from "../../domain/qualified-name.ts";
 import type { Intention, IntentionSide } from "../../wire/structs/intention.ts";
-import { anyService } from "./of-entry.ts";
+import { destinationOf, sourceName } from "./of-entry.ts";
 
-/** A service on one side of a connection. `peer` is "" for the local cluster. */
+/** A service on one side of a connection, by its qualified name. `peer` is "" for the local cluster. */
 export interface Party {
   readonly name: string;
   readonly peer?: string;
@@ -22,14 +23,20 @@ export function intentionMatches(
 ): boolean {
   const isSource = side === "source";
   if (isSource && intention.SourcePeer !== peer) return false;
-  const wanted = isSource ? intention.SourceName : intention.DestinationName;
-  return wanted === anyService || wanted === name;
+  return patternsOf(name).includes(isSource ? sourceName(intention) : destinationOf(intention));
 }
 
 /** Evaluation order. Intentions of equal precedence never match the same connection. */
 export function byPrecedence(a: Intention, b: Intention): number {
   if (a.Precedence !== b.Precedence) return b.Precedence - a.Precedence;
-  for (const name of ["SourceSamenessGroup", "SourcePeer", "SourceName", "DestinationName"] as const)
+  for (const name of [
+    "SourceSamenessGroup",
+    "SourcePeer",
+    "SourceNS",
+    "SourceName",
+    "DestinationNS",
+    "DestinationName",
+  ] as const)
     if (a[name] !== b[name]) return a[name] < b[name] ? -1 : 1;
   return 0;
 }
@@ -68,11 +75,11 @@ export function decider(
   const isSource = side === "source";
   const positions = new Map<string, number>();
   for (const [position, one] of intentions.entries()) {
-    const name = isSource ? one.SourceName : one.DestinationName;
+    const name = isSource ? sourceName(one) : destinationOf(one);
     if (!positions.has(name) && !(isSource && one.SourcePeer !== "")) positions.set(name, position);
   }
   const positionOf = (name: string): number => positions.get(name) ?? intentions.length;
-  return (name) => decisionBy(intentions[Math.min(positionOf(name), positionOf(anyService))], options);
+  return (name) => decisionBy(intentions[Math.min(...patternsOf(name).map(positionOf))], options);
 }
 
 function decisionBy(by: Intention | undefined, options: DecisionOptions): Decision {

@@ -1,12 +1,25 @@
 /** Expands a `service-intentions` entry to one intention per source. Source: Consul's ToIntention. */
 import { blake2b } from "@noble/hashes/blake2.js";
+import { localName, qualify, spelledNamespace } from "../../domain/qualified-name.ts";
 import type { ServiceIntentions, SourceIntention } from "../../wire/structs/config/intentions.ts";
 import { Intention } from "../../wire/structs/intention.ts";
 
-/** The only namespace and partition of this edition. */
-export const defaultName = "default";
 export const anyService = "*";
 
+/** Returns the qualified name of an intention's source. */
+export function sourceName({ SourceNS, SourceName }: Pick<Intention, "SourceNS" | "SourceName">): string {
+  return qualify(SourceNS, SourceName);
+}
+
+/** Returns the qualified name of an intention's destination. */
+export function destinationOf({
+  DestinationNS,
+  DestinationName,
+}: Pick<Intention, "DestinationNS" | "DestinationName">): string {
+  return qualify(DestinationNS, DestinationName);
+}
+
+/** `entry` is in its qualified form. */
 export function intentionsOf(entry: ServiceIntentions): readonly Intention[] {
   return (entry.Sources ?? []).map((source) => intentionOf(entry, source));
 }
@@ -16,13 +29,13 @@ function intentionOf(entry: ServiceIntentions, source: SourceIntention): Intenti
   const intention = Intention.make({
     ID: source.LegacyID,
     Description: source.Description,
-    SourceNS: defaultName,
-    SourceName: source.Name,
+    SourceNS: spelledNamespace(source.Name),
+    SourceName: localName(source.Name),
     SourcePeer: source.Peer,
     SourceSamenessGroup: source.SamenessGroup,
     SourceType: source.Type,
-    DestinationNS: defaultName,
-    DestinationName: entry.Name,
+    DestinationNS: spelledNamespace(entry.Name),
+    DestinationName: localName(entry.Name),
     Action: source.Action,
     Permissions: source.Permissions,
     JWT: entry.JWT,

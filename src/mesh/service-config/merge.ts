@@ -1,4 +1,6 @@
 /** Merges central defaults into a service registration. Source: Consul's merge_service_config.go. */
+import { namespaceOf } from "../../domain/namespaces.ts";
+import { joinName, splitQualified } from "../../domain/qualified-name.ts";
 import { Upstream, type ConnectProxyConfig } from "../../wire/definitions/proxy.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
 import type { JsonObject } from "../../wire/schema/codec.ts";
@@ -7,17 +9,21 @@ import type {
   ServiceConfigResponse,
   UpstreamSettings,
 } from "../../wire/structs/service-config.ts";
+import { destinationFields, upstreamService } from "../service-names.ts";
 import { nameOf, type ServiceConfigQuery } from "./resolve.ts";
 import { without, withDefaults } from "./settings.ts";
 
 const sidecarKind = "connect-proxy";
 
 /** Builds the query for a service's defaults. A sidecar uses those of its destination service. */
-export function queryFor({ Kind, Service, Proxy }: NodeService): ServiceConfigQuery {
+export function queryFor({ Kind, Service, Proxy, Namespace = "" }: NodeService): ServiceConfigQuery {
   const isSidecar = Kind === sidecarKind;
-  const upstreams = isSidecar ? (Proxy.Upstreams ?? []).filter(isService).map(upstreamName) : [];
+  const upstreams = isSidecar
+    ? (Proxy.Upstreams ?? []).filter(isService).map((one) => upstreamName(one, Namespace))
+    : [];
   return {
     Name: isSidecar ? Proxy.DestinationServiceName : Service,
+    Namespace,
     MeshGateway: Proxy.MeshGateway,
     Mode: Proxy.Mode,
     UpstreamServiceNames: upstreams.length === 0 ? null : upstreams,
@@ -28,8 +34,11 @@ function isService({ DestinationType: type }: Upstream): boolean {
   return type === "" || type === "service";
 }
 
-function upstreamName({ DestinationName: Name, DestinationPeer: Peer }: Upstream): PeeredServiceName {
-  return { ServiceName: { Name }, Peer };
+function upstreamName(upstream: Upstream, namespace: string): PeeredServiceName {
+  return {
+    ServiceName: splitQualified(upstreamService(upstream, namespace)),
+    Peer: upstream.DestinationPeer,
+  };
 }
 
 /** Returns the service with its effective proxy config. */
@@ -60,7 +69,10 @@ export function mergeServiceConfig(service: NodeService, defaults: ServiceConfig
     },
     MutualTLSMode: serviceProxy.MutualTLSMode || defaults.MutualTLSMode,
   };
-  return { ...service, Proxy: { ...merged, Upstreams: mergeUpstreams(merged, defaults.UpstreamConfigs) } };
+  return {
+    ...service,
+    Proxy: { ...merged, Upstreams: mergeUpstreams(merged, defaults.UpstreamConfigs, namespaceOf(service)) },
+  };
 }
 
 function extensionsOf({ EnvoyExtensions }: ServiceConfigResponse): ConnectProxyConfig["EnvoyExtensions"] {
@@ -74,14 +86,17 @@ function extensionsOf({ EnvoyExtensions }: ServiceConfigResponse): ConnectProxyC
 function mergeUpstreams(
   { Upstreams, Mode }: ConnectProxyConfig,
   configs: readonly UpstreamSettings[] | null,
+  namespace: string,
 ): readonly Upstream[] | null {
   const defaults = new Map((configs ?? []).map((one) => [nameOf(one.Upstream), one]));
   const registered = (Upstreams ?? []).map((upstream) => {
-    const found = isService(upstream) ? defaults.get(nameOf(upstreamName(upstream))) : undefined;
+    const found = isService(upstream) ? defaults.get(nameOf(upstreamName(upstream, namespace))) : undefined;
     return found === undefined ? upstream : mergeUpstream(upstream, found.Config);
   });
   if (Mode !== "transparent") return Upstreams && registered;
-  const known = new Set((Upstreams ?? []).filter(isService).map((one) => nameOf(upstreamName(one))));
+  const known = new Set(
+    (Upstreams ?? []).filter(isService).map((one) => nameOf(upstreamName(one, namespace))),
+  );
   const others = [...defaults].filter(([name]) => !known.has(name)).map(([, one]) => impliedUpstream(one));
   return others.length === 0 ? Upstreams && registered : [...registered, ...others];
 }
@@ -106,9 +121,7 @@ function gatewayIn(settings: JsonObject | null): string {
 
 function impliedUpstream({ Upstream: { ServiceName, Peer }, Config }: UpstreamSettings): Upstream {
   return Upstream.make({
-    DestinationNamespace: "default",
-    DestinationPartition: "default",
-    DestinationName: ServiceName.Name,
+    ...destinationFields(joinName(ServiceName)),
     DestinationPeer: Peer,
     Config,
     MeshGateway: { Mode: gatewayIn(Config) },

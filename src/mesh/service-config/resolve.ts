@@ -5,6 +5,7 @@
  * the requesting proxy, and per-upstream overrides. The name `*` holds the settings for unlisted upstreams. Source:
  * Consul's configentry/resolve.go.
  */
+import { joinName, type NameInNamespace, splitQualified } from "../../domain/qualified-name.ts";
 import type { Codec, JsonObject, JsonValue } from "../../wire/schema/codec.ts";
 import {
   PassiveHealthCheck,
@@ -24,16 +25,14 @@ import {
 import { defaultProtocol, type FindEntry } from "../chain/entries.ts";
 import { asSetting } from "./settings.ts";
 
-export type ServiceConfigQuery = Pick<
-  ServiceConfigRequest,
-  "Name" | "MeshGateway" | "Mode" | "UpstreamServiceNames"
->;
+export type ServiceConfigQuery = Pick<ServiceConfigRequest, "MeshGateway" | "Mode" | "UpstreamServiceNames"> &
+  NameInNamespace;
 
 const transparent = "transparent";
 
 export function resolveServiceConfig(find: FindEntry, query: ServiceConfigQuery): ServiceConfigResponse {
   const proxyDefaults = find("proxy-defaults", "global");
-  const serviceDefaults = find("service-defaults", query.Name);
+  const serviceDefaults = find("service-defaults", joinName(query));
   const shared = sharedSettings(proxyDefaults, serviceDefaults);
   const isTransparent = query.Mode === transparent || shared.Mode === transparent;
   // Only a transparent proxy needs upstream configs without listing upstreams.
@@ -97,7 +96,7 @@ interface Known {
   readonly shared: ServiceConfigResponse;
 }
 
-const anyUpstream: PeeredServiceName = { ServiceName: { Name: "*" }, Peer: "" };
+const anyUpstream: PeeredServiceName = { ServiceName: splitQualified("*"), Peer: "" };
 
 function upstreamSettings(
   find: FindEntry,
@@ -108,7 +107,7 @@ function upstreamSettings(
   const overrides = new Map(
     (serviceDefaults?.UpstreamConfig?.Overrides ?? [])
       .filter(({ Name }) => Name !== "")
-      .map((one) => [nameOf({ ServiceName: { Name: one.Name }, Peer: one.Peer }), one] as const),
+      .map((one) => [nameOf({ ServiceName: splitQualified(one.Name), Peer: one.Peer }), one] as const),
   );
   const gateway = (mode: string): JsonObject => (mode === "" ? {} : { mesh_gateway: { Mode: mode } });
   const forAll = defaults && {
@@ -124,9 +123,11 @@ function upstreamSettings(
   };
   const protocol = defaultProtocol(proxyDefaults);
   const named = new Map((query.UpstreamServiceNames ?? []).map((one) => [nameOf(one), one]));
-  for (const [name, { Name, Peer }] of overrides) named.set(name, { ServiceName: { Name }, Peer });
+  for (const [name, { Name, Peer }] of overrides)
+    named.set(name, { ServiceName: splitQualified(Name), Peer });
   const found = [...named].map(([name, Upstream]): UpstreamSettings => {
-    const written = Upstream.Peer === "" ? find("service-defaults", Upstream.ServiceName.Name) : undefined;
+    const written =
+      Upstream.Peer === "" ? find("service-defaults", joinName(Upstream.ServiceName)) : undefined;
     const override = overrides.get(name);
     const Config = {
       ...asSetting({ protocol }),
@@ -147,7 +148,7 @@ function upstreamSettings(
 
 /** Returns a map key for an upstream. */
 export function nameOf({ ServiceName, Peer }: PeeredServiceName): string {
-  return `${Peer}/${ServiceName.Name}`;
+  return `${Peer}/${joinName(ServiceName)}`;
 }
 
 /** Converts an upstream config to opaque proxy config keys. */

@@ -6,6 +6,7 @@
  */
 import { requirePermission, type Authorizer } from "../../acl/authorizer.ts";
 import { commonSettings, renewalCheckMs, signingLimits } from "../../config/build/ca-settings.ts";
+import { foldNamespace } from "../../domain/namespaces.ts";
 import { backoffMs } from "../../lib/async/backoff.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
@@ -295,7 +296,7 @@ function describeLeaf(o: {
 function bearer(id: LeafId, uri: string): Partial<IssuedCert> {
   switch (id.kind) {
     case "service":
-      return { Service: id.service, ServiceURI: uri };
+      return { Service: id.service, ServiceURI: uri, Namespace: foldNamespace(id.namespace) };
     case "agent":
       return { Agent: id.agent, AgentURI: uri };
     case "mesh-gateway":

@@ -3,6 +3,7 @@
  * that dial the servers, trust the CA and verify only these names.
  */
 import { requirePermission, permissionDenied, type Authorizer } from "../../acl/authorizer.ts";
+import { localName, namespacePart, qualify } from "../../domain/qualified-name.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { consulService } from "../../domain/well-known-names.ts";
 import { unreachable } from "../../lib/assert.ts";
@@ -52,7 +53,7 @@ export function checkLeafNames(
       case "service":
         if (
           ![isOwnName, isIngressHost, isApiGatewayHost].some((isAllowed) =>
-            isAllowed(id.service, name, rules),
+            isAllowed(qualify(id.namespace, id.service), name, rules),
           )
         )
           refuse(given, `is not a name of the service ${quoteGo(id.service)}`);
@@ -94,7 +95,11 @@ function isServerName(host: string): boolean {
 }
 
 /** Requires write permission on the node, service or query that an agent's DNS name refers to. */
-function authorizeForAgent(node: string, host: string, authorizer: Authorizer): void {
+function authorizeForAgent(node: string, host: string, caller: Authorizer): void {
+  const named =
+    /\.([^.]+)\.ns(?:\.|$)/u.exec(host) ??
+    /\.(?:service|connect|virtual|ingress)\.([^.]+)\.(?!(?:dc|peer|port)$)[^.]+$/u.exec(host);
+  const authorizer = caller.in(named?.[1] ?? "");
   const lookup = lookupOf(host);
   if (lookup === undefined) return;
   const { kind, subject } = lookup;
@@ -107,16 +112,19 @@ function authorizeForAgent(node: string, host: string, authorizer: Authorizer): 
   if (!authorizer.mayAll(permission, "")) throw permissionDenied(authorizer, permission, subject);
 }
 
-/** Matches `SERVICE` and `[TAG.]SERVICE.KIND[.DC].DOMAIN`. */
+/** Matches `SERVICE` and `[TAG.]SERVICE.KIND[.DC].DOMAIN`; in a namespace, only the names with `.NAMESPACE.ns`. */
 function isOwnName(service: string, name: string, rules: NameRules): boolean {
-  const label = service.toLowerCase();
+  const label = localName(service).toLowerCase();
   if (!/^[\w-]+$/u.test(label)) return false;
-  const datacenterSuffixes = ["", `.${rules.datacenter.toLowerCase()}`];
+  const [namespace, datacenter] = [namespacePart(service), rules.datacenter.toLowerCase()];
+  const datacenterSuffixes =
+    namespace === "" ? ["", `.${datacenter}`] : [`.${namespace}.ns`, `.${namespace}.ns.${datacenter}.dc`];
   const names = serviceKinds.flatMap((kind) =>
     datacenterSuffixes.map((datacenterSuffix) => `.${label}.${kind}${datacenterSuffix}`),
   );
   return (
-    name === label || hostsInZone(name, rules).some((host) => names.some((end) => `.${host}`.endsWith(end)))
+    (name === label && namespace === "") ||
+    hostsInZone(name, rules).some((host) => names.some((end) => `.${host}`.endsWith(end)))
   );
 }
 

@@ -1,5 +1,8 @@
 /** Authorizes and validates leaf certificate requests. Source: Consul's AuthorizeAndSignCertificate. */
 import { requirePermission, type Authorizer } from "../../acl/authorizer.ts";
+import { requireOn } from "../../acl/qualified-permissions.ts";
+import { namespaceNameProblem } from "../../domain/namespaces.ts";
+import { qualify } from "../../domain/qualified-name.ts";
 import { parseSpiffeId, renderSpiffeId, type SpiffeId } from "../../domain/spiffe.ts";
 import { otherTrustDomainText } from "../../wire/rpc/connect-ca-methods.ts";
 import type { KeyTools } from "../../wire/x509/keys.ts";
@@ -42,13 +45,25 @@ export function checkLeafRequest(
     );
   if (id.host.toLowerCase() !== rules.trustDomain)
     throw new CaError(`${otherTrustDomainText}: ${id.host}, we are ${rules.trustDomain}`);
+  // Intentions match the text of the URI, so another spelling would escape those that deny.
+  if (id.kind === "service" && id.namespace !== "default") {
+    const canonical = renderSpiffeId({
+      ...id,
+      host: rules.trustDomain,
+      partition: "default",
+      namespace: id.namespace.toLowerCase(),
+    });
+    const problem =
+      uri === canonical ? namespaceNameProblem(id.namespace) : `it must be written ${canonical}`;
+    if (problem !== undefined) throw new CaError(`Invalid SPIFFE ID in CSR: ${problem}`);
+  }
   return { id, request };
 }
 
 function authorizeLeaf(authorizer: Authorizer, id: LeafId): void {
   switch (id.kind) {
     case "service":
-      return requirePermission(authorizer, "service:write", id.service);
+      return requireOn(authorizer, "service:write", qualify(id.namespace, id.service));
     case "agent":
       return requirePermission(authorizer, "node:write", id.agent);
     case "mesh-gateway":

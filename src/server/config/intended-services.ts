@@ -5,6 +5,7 @@
 import { readEntriesOf } from "../../state/mesh/config-entries.ts";
 import { decider, type Decision } from "../../mesh/intentions/decide.ts";
 import { namesOfKinds } from "../../state/catalog/reads.ts";
+import { namesEverywhere } from "../../state/mesh/qualified-reads.ts";
 import { namesWithVirtualIp } from "../../state/mesh/virtual-ips.ts";
 import { matchIntentions, type IntentionSubject } from "./intention-reads.ts";
 import { foldName } from "../../state/store/fold-name.ts";
@@ -40,21 +41,24 @@ export function intendedServices(
 /** Returns all candidates for the other side. Cached, since the list is shared by all services. */
 function candidates(scope: Scope, { side, toDestinations }: IntentionSubject): readonly string[] {
   if (side === "destination")
-    return scope.cached("callers", (recording) =>
+    return scope.cluster.cached("callers", (recording) =>
       // An ingress gateway can be a downstream but never an upstream.
-      distinct(namesOfKinds(recording, ["", "ingress-gateway"])),
+      distinct(namesEverywhere(recording, (one) => namesOfKinds(one, ["", "ingress-gateway"]))),
     );
   if (toDestinations === true)
-    return scope.cached("destinations", (recording) =>
+    return scope.cluster.cached("destinations", (recording) =>
       distinct(
         readEntriesOf(recording, "service-defaults").flatMap(({ Destination, Name }) =>
           Destination === null ? [] : [Name],
         ),
       ),
     );
-  return scope.cached("called", (recording) =>
+  return scope.cluster.cached("called", (recording) =>
     // Virtual services have no instances but may route to services that do.
-    distinct([...namesOfKinds(recording, [""]), ...namesWithVirtualIp(recording)]),
+    distinct([
+      ...namesEverywhere(recording, (one) => namesOfKinds(one, [""])),
+      ...namesWithVirtualIp(recording),
+    ]),
   );
 }
 

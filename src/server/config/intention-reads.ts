@@ -1,9 +1,16 @@
 /** Reads intentions from the state store. Source: Consul's state/config_entry_intention.go. */
+import { localName, patternsOf } from "../../domain/qualified-name.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
-import { configEntriesIndex, readConfigEntry, readEntriesOf } from "../../state/mesh/config-entries.ts";
+import {
+  configEntriesIndex,
+  ownEntryRows,
+  readConfigEntry,
+  readEntriesOf,
+} from "../../state/mesh/config-entries.ts";
 import { byPrecedence } from "../../mesh/intentions/decide.ts";
-import { anyService, intentionsOf } from "../../mesh/intentions/of-entry.ts";
+import { anyService, destinationOf, intentionsOf, sourceName } from "../../mesh/intentions/of-entry.ts";
 import { extinctionIndex, serviceIndexName, services, hasInstances } from "../../state/catalog/tables.ts";
+import { locate, scopeOfName } from "../../state/mesh/qualified-reads.ts";
 import { uuidProblem } from "../../state/store/uuid-index.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { Intention, IntentionSide } from "../../wire/structs/intention.ts";
@@ -17,17 +24,39 @@ function expander(scope: Scope): typeof intentionsOf {
 
 /** Returns all intentions by precedence. */
 export function allIntentions(scope: Scope): readonly Intention[] {
-  return scope.cached("intentions", (recording) =>
+  return scope.cluster.cached("intentions", (recording) =>
     readEntriesOf(recording, "service-intentions").flatMap(expander(recording)).sort(byPrecedence),
   );
 }
 
+/** Returns the intentions whose destination is in the scope's namespace, by precedence. */
+export function ownIntentions(scope: Scope): readonly Intention[] {
+  return scope.cached("own intentions", (recording) =>
+    ownEntryRows(recording, "service-intentions")
+      .flatMap(({ qualified }) =>
+        qualified?.Kind === "service-intentions" ? expander(recording)(qualified) : [],
+      )
+      .sort(byPrecedence),
+  );
+}
+
+/** Fills the scope's namespace in where a request names none. A peer's service is in its default namespace then. */
+export function withNamespaces<
+  T extends Pick<Intention, "SourceNS" | "DestinationNS"> & { readonly SourcePeer?: string },
+>(given: T, { namespace }: Scope): T {
+  return {
+    ...given,
+    SourceNS: given.SourceNS.toLowerCase() || (given.SourcePeer ? "" : namespace) || "default",
+    DestinationNS: given.DestinationNS.toLowerCase() || namespace || "default",
+  };
+}
+
 /** Indexes all intentions by source name. */
 function intentionsBySource(scope: Scope): ReadonlyMap<string, readonly Intention[]> {
-  return scope.cached("intentions by source", (recording) => {
+  return scope.cluster.cached("intentions by source", (recording) => {
     const bySource = new Map<string, Intention[]>();
     for (const one of readEntriesOf(recording, "service-intentions").flatMap(expander(recording))) {
-      getOrCreate(bySource, one.SourceName, () => []).push(one);
+      getOrCreate(bySource, sourceName(one), () => []).push(one);
     }
     return bySource;
   });
@@ -57,7 +86,7 @@ export function matchIntentions(
   { side, name, toDestinations = false }: IntentionSubject,
 ): readonly Intention[] {
   if (side === "destination") {
-    return [...new Set([name, anyService])]
+    return patternsOf(name)
       .flatMap((one) => readConfigEntry(scope, { kind: "service-intentions", name: one }) ?? [])
       .flatMap(expander(scope))
       .sort(byPrecedence);
@@ -65,12 +94,13 @@ export function matchIntentions(
   const bySource = intentionsBySource(scope);
   const destinations = externalDestinations(scope);
   // A destination with an instance counts as a service, and its index is part of `matchIndex`.
-  for (const name of destinations) scope.dependOn(services.indexTopic("byName", foldName(name)));
+  for (const name of destinations)
+    scopeOfName(scope, name).dependOn(services.indexTopic("byName", foldName(localName(name))));
   const isSelected = (one: Intention): boolean =>
     one.SourcePeer === "" &&
     ((toDestinations && one.DestinationName === anyService) ||
-      isOutside(scope, destinations, one.DestinationName) === toDestinations);
-  return [...new Set([name, anyService])]
+      isOutside(scope, destinations, destinationOf(one)) === toDestinations);
+  return patternsOf(name)
     .flatMap((source) => bySource.get(source) ?? [])
     .filter(isSelected)
     .sort(byPrecedence);
@@ -79,13 +109,15 @@ export function matchIntentions(
 /** Returns the query index of `matchIntentions`. */
 export function matchIndex(scope: Scope, side: IntentionSide): number {
   const destinations = side === "source" ? [...externalDestinations(scope)] : [];
-  const ofInstances = destinations.map((name) => scope.maxIndex(serviceIndexName(name), extinctionIndex));
+  const ofInstances = destinations.map((name) =>
+    scopeOfName(scope, name).maxIndex(serviceIndexName(localName(name)), extinctionIndex),
+  );
   return ofInstances.reduce((a, b) => Math.max(a, b), configEntriesIndex(scope));
 }
 
 /** Returns the lowercase names of external destinations. */
 function externalDestinations(scope: Scope): ReadonlySet<string> {
-  return scope.cached("places outside", (recording) => {
+  return scope.cluster.cached("places outside", (recording) => {
     const defaults = readEntriesOf(recording, "service-defaults");
     const destinations = defaults.filter(({ Destination }) => Destination !== null);
     return new Set(destinations.map(({ Name }) => Name.toLowerCase()));
@@ -94,5 +126,5 @@ function externalDestinations(scope: Scope): ReadonlySet<string> {
 
 /** Returns true for an external destination that has no service instances. */
 function isOutside(scope: Scope, destinations: ReadonlySet<string>, name: string): boolean {
-  return destinations.has(name.toLowerCase()) && !hasInstances(scope, name);
+  return destinations.has(name.toLowerCase()) && !hasInstances(...locate(scope, name));
 }

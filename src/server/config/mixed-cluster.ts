@@ -1,12 +1,19 @@
 /** Guards Consul agents against config entries that they cannot enforce, or that crash them. */
+import { services } from "../../state/catalog/tables.ts";
 import { readEntriesOf } from "../../state/mesh/config-entries.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { findNilHeaderMerge } from "../../mesh/chain/nil-headers.ts";
-import { findNonProconsulServer, findOlderAgent } from "../../wire/gossip/agent-tags.ts";
+import { foldName } from "../../state/store/fold-name.ts";
+import {
+  featureLevelOf,
+  featureLevels,
+  findNonProconsulServer,
+  findOlderAgent,
+} from "../../wire/gossip/agent-tags.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { ConfigEntry } from "../../wire/structs/config/entry.ts";
 import { restrictionOf } from "../../wire/structs/config/restrictions.ts";
-import type { ServerContext, ScopedContext } from "../context.ts";
+import type { ScopedContext } from "../context.ts";
 import { findOlderServer } from "../mixed-cluster.ts";
 
 /**
@@ -14,10 +21,12 @@ import { findOlderServer } from "../mixed-cluster.ts";
  * writable, so that access can always be revoked; such members cannot read it.
  */
 export function refuseUnenforceable(
-  server: ServerContext,
+  { server, scope }: ScopedContext,
   entry: ConfigEntry,
   before: ConfigEntry | undefined,
 ): void {
+  if ((entry.Namespace === "default" || entry.Namespace === "*") && before?.Namespace !== entry.Namespace)
+    requireNamespacedMesh({ server, scope }, `A reference to another namespace in ${entry.Kind}`);
   const restriction = restrictionOf(entry);
   if (restriction === undefined || (before && restrictionOf(before)) !== undefined) return;
   // `propose` refuses the entry then, and names the server.
@@ -42,4 +51,26 @@ export function refuseIfConsulPanics(
   throw new RpcError(
     `This write would crash the Consul server ${server}, which cannot merge the header modifiers of nested splitters as they are stored. Write service-splitter ${quoteGo(stored)} again, unchanged, and then retry`,
   );
+}
+
+/**
+ * Throws `RpcError` if an agent without namespaces takes part in the mesh. It would take a caller of another namespace
+ * for the default namespace's service of that name. `subject` begins the message.
+ */
+export function requireNamespacedMesh({ server, scope }: ScopedContext, subject: string): void {
+  const level = featureLevels.namespaces;
+  const inMesh = server.pool
+    .members()
+    .filter(
+      (member) =>
+        featureLevelOf(member) < level &&
+        services
+          .ownedBy(scope.cluster, foldName(member.name))
+          .some(({ row }) => row.Kind !== "" || row.Connect.Native),
+    );
+  const agent = findOlderAgent([...inMesh, ...(server.wideAreaMembers?.() ?? [])], level);
+  if (agent !== undefined)
+    throw new RpcError(
+      `${subject} requires all agents in the mesh to run a current Proconsul: ${agent} does not, and cannot tell namespaces apart. Replace that agent`,
+    );
 }

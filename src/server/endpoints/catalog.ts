@@ -1,4 +1,6 @@
 /** The `Catalog.*` endpoints. Source: Consul's Catalog service; protocol reference, RPC section 8. */
+import { mayReadNamed } from "../../acl/qualified-permissions.ts";
+import { joinName, qualify } from "../../domain/qualified-name.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { ServiceNode, toServiceNode } from "../../wire/definitions/service-node.ts";
 import { requirePermission, peerAuthorizer } from "../../acl/authorizer.ts";
@@ -226,13 +228,13 @@ const gatewayServices = endpoint({
   method: catalogGatewayServices,
   handle: async (server, request, caller) => {
     const read = withStableIndex(
-      (scope) => servicesOfAnyGateway(scope, request.ServiceName),
+      (scope) => servicesOfAnyGateway(scope, qualify(scope.namespace, request.ServiceName)),
       (rows) => JSON.stringify(rows),
     );
     const { value, meta } = await blockingRead({ server, caller }, request, read);
     const aclFilter = new AclFilter(caller);
     const visible = aclFilter.rows(value, (authorizer, { Service }) =>
-      authorizer.may("service:read", Service.Name),
+      mayReadNamed(authorizer, joinName(Service)),
     );
     return { Services: visible, ...aclFilter.markFiltered(meta) };
   },
@@ -243,13 +245,19 @@ const virtualIp = endpoint({
   method: methods.catalogVirtualIp,
   handle: async (_, { ServiceName: name, PeerName: peer }, { authorizer, scope }) => {
     requirePermission(peerAuthorizer(authorizer, peer), "service:read", name);
-    return virtualIpOf(scope, name, peer) ?? "";
+    return virtualIpOf(scope, qualify(scope.namespace, name), peer) ?? "";
   },
 });
 
 export const catalogEndpoints: readonly AnyEndpoint[] = [
-  ...inNamespaces([...catalogWriteEndpoints, nodes, services, serviceNodes, ...nodeServiceEndpoints]),
+  ...inNamespaces([
+    ...catalogWriteEndpoints,
+    nodes,
+    services,
+    serviceNodes,
+    ...nodeServiceEndpoints,
+    gatewayServices,
+    virtualIp,
+  ]),
   datacenters,
-  gatewayServices,
-  virtualIp,
 ];

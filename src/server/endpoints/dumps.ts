@@ -1,4 +1,6 @@
 /** Catalog dump endpoints for the web UI. Source: Consul's Internal service. */
+import { mayReadNamed } from "../../acl/qualified-permissions.ts";
+import { joinName } from "../../domain/qualified-name.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { catalogOverview } from "../../state/catalog/overview.ts";
 import { SlicedResult } from "../../lib/async/sliced-work.ts";
@@ -17,7 +19,7 @@ import { NodeInfo, type ServiceDumpRequest } from "../../wire/structs/dump.ts";
 import type { GatewayService } from "../../wire/structs/operator-state.ts";
 import { blockingRead, type ReadResult } from "../blocking.ts";
 import { endpoint, type AnyEndpoint } from "../context.ts";
-import { allGatewayServices } from "../mesh/gateway-services.ts";
+import { ownGatewayServices } from "../mesh/gateway-services.ts";
 import { concatLists } from "../namespaces/wildcard.ts";
 import { rowFilter } from "./filter.ts";
 import { AclFilter } from "../acl-filter.ts";
@@ -93,7 +95,7 @@ const allServices = endpoint({
     const Nodes = local.rows(value.instances, mayReadInstance, { filter });
     const ImportedNodes = orNull(others.rows(value.imported, mayReadInstance, { filter }));
     const Gateways = local.rows(value.gateways, (authorizer, { Service }) =>
-      authorizer.may("service:read", Service.Name),
+      mayReadNamed(authorizer, joinName(Service)),
     );
     return { ImportedNodes, Nodes, Gateways, ...others.markFiltered(local.markFiltered(meta)) };
   },
@@ -119,8 +121,7 @@ function servicesRead(
   });
   if (peer !== "")
     return { index: imported.index, value: { instances: [], imported: imported.value, gateways: [] } };
-  const { index, value: gateways } =
-    scope.namespace === "" ? allGatewayServices(scope) : { index: 0, value: [] };
+  const { index, value: gateways } = ownGatewayServices(scope);
   const highest = Math.max(scope.maxIndex(...tables), index, imported.index);
   return scope
     .cached(`local ${key}`, (recording) => new SlicedResult(clock, dumpServices(recording, { kind })))

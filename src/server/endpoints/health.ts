@@ -1,5 +1,5 @@
 /** The `Health.*` endpoints. Source: Consul's Health service; protocol reference, RPC section 8. */
-import { namespaceRefusedText } from "../../domain/namespaces.ts";
+import { qualify } from "../../domain/qualified-name.ts";
 import { instancesIndex, type MetaFilters, metaMatcher } from "../../state/catalog/reads.ts";
 import { checkServiceNodes, checksInState, serviceChecks } from "../../state/catalog/health.ts";
 import { PermissionDeniedError, RpcError } from "../../wire/rpc/method.ts";
@@ -124,8 +124,8 @@ function instancesRead(
     throw new PermissionDeniedError();
   const read = (scope: Scope): ReadResult<Selection> => {
     if (!request.Ingress) return healthOfService(scope, request);
-    if (scope.namespace !== "") throw new RpcError(namespaceRefusedText);
-    const wanted = { kind: "ingress-gateway", service: request.ServiceName };
+
+    const wanted = { kind: "ingress-gateway", service: qualify(scope.namespace, request.ServiceName) };
     const { index, value: nodes } = gatewaysOfService(scope.cluster, wanted);
     return { index, value: { nodes } };
   };

@@ -2,6 +2,7 @@
  * Derives the services behind API gateways from their bound routes. Nothing is stored, so the state stays identical to
  * that of a Consul 1.16 server.
  */
+import { splitQualified } from "../../domain/qualified-name.ts";
 import { readConfigEntry, readEntriesOf } from "../../state/mesh/config-entries.ts";
 import { leafHosts, namedHostsOn, type RoutedListener } from "../../mesh/api-gateway/hosts.ts";
 import { isInConflict } from "../../mesh/api-gateway/conditions.ts";
@@ -41,7 +42,7 @@ export function apiGatewayServices(scope: Scope): readonly GatewayService[] {
 
 function rowsOf(scope: Scope, gateway: APIGateway): readonly GatewayService[] {
   const { Name, Kind: GatewayKind, CreateIndex, ModifyIndex } = gateway;
-  const shared = { Gateway: { Name }, GatewayKind, CreateIndex, ModifyIndex } as const;
+  const shared = { Gateway: splitQualified(Name), GatewayKind, CreateIndex, ModifyIndex } as const;
   const rows = new Map<string, GatewayService>();
   for (const { listener, routes } of routedListeners(scope, gateway)) {
     const { Port, Protocol } = listener;
@@ -50,7 +51,10 @@ function rowsOf(scope: Scope, gateway: APIGateway): readonly GatewayService[] {
         const key = `${Port}/${foldName(service)}`;
         const hosts = [...new Set([...(rows.get(key)?.Hosts ?? []), ...namedHostsOn(route, listener)])];
         const Hosts = hosts.length === 0 ? null : hosts;
-        rows.set(key, GatewayService.make({ ...shared, Port, Protocol, Hosts, Service: { Name: service } }));
+        rows.set(
+          key,
+          GatewayService.make({ ...shared, Port, Protocol, Hosts, Service: splitQualified(service) }),
+        );
       }
     }
   }

@@ -1,15 +1,26 @@
 /** Derives gateway-to-service mappings from config entries. Source: Consul's state/catalog.go. */
+import { namespaceOf } from "../../domain/namespaces.ts";
 import {
+  joinName,
+  localName,
+  namespacePart,
+  qualify,
+  splitQualified,
+  wildcardOf,
+} from "../../domain/qualified-name.ts";
+import {
+  configEntries,
   configEntriesIndex,
   entriesOf,
+  ownEntriesIndex,
+  ownEntryRows,
   readConfigEntry,
   readEntriesOf,
-  configEntries,
 } from "../../state/mesh/config-entries.ts";
 import { protocolOf } from "../../mesh/chain/entries.ts";
 import { listServices, meshServices } from "../../state/catalog/reads.ts";
 import { hasInstances, isInMesh, catalogTopics } from "../../state/catalog/tables.ts";
-import { checkServiceNodes } from "../../state/catalog/health.ts";
+import { indexOfNames, locate, scopeOfName } from "../../state/mesh/qualified-reads.ts";
 import type { CheckServiceNode } from "../../wire/structs/catalog.ts";
 import type { IngressGateway, TerminatingGateway } from "../../wire/structs/config/gateways.ts";
 import { GatewayService } from "../../wire/structs/operator-state.ts";
@@ -17,29 +28,30 @@ import { apiGatewayServices } from "./api-gateway-services.ts";
 import type { ReadResult } from "../blocking.ts";
 import { foldName } from "../../state/store/fold-name.ts";
 import type { Scope } from "../../state/store/scope.ts";
+import { instancesNamed } from "./instances.ts";
 
 const anyService = "*";
 
 /** Returns the services listed in a gateway's entry, with `*` unexpanded. */
 function namedServices(entry: IngressGateway | TerminatingGateway): readonly GatewayService[] {
   const { Name, Kind: GatewayKind, CreateIndex, ModifyIndex } = entry;
-  const shared = { Gateway: { Name }, GatewayKind, CreateIndex, ModifyIndex } as const;
+  const shared = { Gateway: splitQualified(Name), GatewayKind, CreateIndex, ModifyIndex } as const;
   if (entry.Kind === "terminating-gateway") {
-    return (entry.Services ?? []).map(({ Name: service, ...files }) =>
-      GatewayService.make({ ...shared, ...files, Service: { Name: service } }),
+    return (entry.Services ?? []).map(({ Name: service, CAFile, CertFile, KeyFile, SNI }) =>
+      GatewayService.make({ ...shared, CAFile, CertFile, KeyFile, SNI, Service: splitQualified(service) }),
     );
   }
   return (entry.Listeners ?? []).flatMap(({ Port, Protocol, Services }) =>
     (Services ?? []).map(({ Name: service, Hosts }) =>
-      GatewayService.make({ ...shared, Port, Protocol, Hosts, Service: { Name: service } }),
+      GatewayService.make({ ...shared, Port, Protocol, Hosts, Service: splitQualified(service) }),
     ),
   );
 }
 
 /** Checks wildcard eligibility: mesh services for ingress gateways, non-mesh services for terminating ones. */
 function isReached(scope: Scope, { kind, service }: Wanted): boolean {
-  if (kind === "ingress-gateway") return isInMesh(scope, service);
-  return hasInstances(scope, service, ({ row }) => row.Kind === "" && !row.Connect.Native);
+  if (kind === "ingress-gateway") return isInMesh(...locate(scope, service));
+  return hasInstances(...locate(scope, service), ({ row }) => row.Kind === "" && !row.Connect.Native);
 }
 
 const isAny = ({ Service }: GatewayService): boolean => Service.Name === anyService;
@@ -52,19 +64,31 @@ const rowKey = (service: string, { Port }: GatewayService): string => `${Port}/$
  * it waits despite unrelated changes.
  */
 export function allGatewayServices(scope: Scope): ReadResult<readonly GatewayService[]> {
-  return scope.cached("gateway-services", (recording) => {
+  return scope.cluster.cached("gateway-services", (recording) => {
     const gateways = [
       ...readEntriesOf(recording, "ingress-gateway"),
       ...readEntriesOf(recording, "terminating-gateway"),
     ];
     const destinations = destinationNames(recording);
     const value = gateways.flatMap((entry) => servicesBehind(recording, { entry, destinations }));
-    const isByCatalog = gateways.some(
+    const byCatalog = gateways.filter(
       (entry) => entry.Kind === "terminating-gateway" || namedServices(entry).some(isAny),
     );
-    const index = Math.max(configEntriesIndex(scope), isByCatalog ? scope.maxIndex("services") : 0);
+    const linked = byCatalog.flatMap(namedServices).map(({ Service }) => joinName(Service));
+    const index = Math.max(configEntriesIndex(scope), indexOfNames(scope, linked, ["services"]));
     return { index, value: value.toSorted(byGatewayAndService) };
   });
+}
+
+/** Returns the mappings of the gateways in the scope's namespace. One without gateways depends on no other. */
+export function ownGatewayServices(scope: Scope): ReadResult<readonly GatewayService[]> {
+  if (hasNoGateway(scope)) return { index: ownEntriesIndex(scope), value: [] };
+  const { index, value } = allGatewayServices(scope);
+  return { index, value: value.filter(({ Gateway }) => namespaceOf(Gateway) === scope.namespace) };
+}
+
+function hasNoGateway(scope: Scope): boolean {
+  return scope.namespace !== "" && !ownEntryRows(scope, "").some(({ kind }) => kind.endsWith("-gateway"));
 }
 
 function byGatewayAndService(a: GatewayService, b: GatewayService): number {
@@ -86,27 +110,38 @@ function servicesBehind(scope: Scope, { entry, destinations }: Gateway): readonl
   const named = namedServices(entry);
   const kind = entry.Kind;
   const explicit = named.filter((row) => !isAny(row));
-  const known = new Set(explicit.map((row) => rowKey(row.Service.Name, row)));
-  // A terminating gateway's target gets the kind "service" once it has an instance.
-  const kinds =
-    kind === "terminating-gateway" ? scope.coveredBy(catalogTopics.serviceNames) : scope.coveredBy();
-  const found = explicit.map((row) => ({ ...row, ServiceKind: kindOfService(kinds, row, destinations) }));
+  const known = new Set(explicit.map((row) => rowKey(joinName(row.Service), row)));
+
+  const found = explicit.map((row) => ({ ...row, ServiceKind: kindOfService(scope, row, destinations) }));
   if (!named.some(isAny)) return found;
   const isIngress = kind === "ingress-gateway";
-  const listed = isIngress ? meshServices(scope) : Object.keys(listServices(scope, null));
-  const names = listed.filter((name) => name !== "consul");
+  const namesIn = (namespace: string): readonly string[] => {
+    const catalog = scope.in(namespace);
+    const listed = isIngress ? meshServices(catalog) : Object.keys(listServices(catalog, null));
+    return listed.map((name) => qualify(namespace, name)).filter((name) => name !== "consul");
+  };
   const find = entriesOf(scope);
   const isSelected = (row: GatewayService, service: string): boolean =>
     !known.has(rowKey(service, row)) &&
     (isIngress ? protocolOf(find, service) === row.Protocol : isReached(scope, { kind, service }));
   const others = named.filter(isAny).flatMap((row) => {
-    const meant = names
+    const meant = namesIn(namespaceOf(row.Service))
       .filter((service) => isSelected(row, service))
-      .map((Name) => ({ ...row, Service: { Name }, FromWildcard: true }));
+      .map((Name) => ({ ...row, Service: splitQualified(Name), FromWildcard: true }));
     if (kind !== "terminating-gateway") return meant;
     const outside = destinations
-      .filter((name) => !known.has(rowKey(name, row)) && !hasInstances(kinds, name))
-      .map((Name) => ({ ...row, Service: { Name }, FromWildcard: true, ServiceKind: "destination" }));
+      .filter(
+        (name) =>
+          namespacePart(name) === namespaceOf(row.Service) &&
+          !known.has(rowKey(name, row)) &&
+          !isRegistered(scope, name),
+      )
+      .map((Name) => ({
+        ...row,
+        Service: splitQualified(Name),
+        FromWildcard: true,
+        ServiceKind: "destination",
+      }));
     return [...meant, ...outside];
   });
   return [...found, ...others];
@@ -119,17 +154,22 @@ function destinationNames(scope: Scope): readonly string[] {
   );
 }
 
+function isRegistered(scope: Scope, service: string): boolean {
+  return hasInstances(scopeOfName(scope, service).coveredBy(catalogTopics.serviceNames), localName(service));
+}
+
+/** A terminating gateway's target gets the kind "service" once it has an instance. */
 function kindOfService(scope: Scope, row: GatewayService, destinations: readonly string[]): string {
   if (row.GatewayKind !== "terminating-gateway") return "";
-  const name = foldName(row.Service.Name);
-  if (hasInstances(scope, name)) return "service";
+  const name = foldName(joinName(row.Service));
+  if (isRegistered(scope, name)) return "service";
   return destinations.some((destination) => foldName(destination) === name) ? "destination" : "";
 }
 
 /** Returns the services of one gateway, sorted by name. */
 export function servicesOfGateway(scope: Scope, gateway: string): ReadResult<readonly GatewayService[]> {
-  const { index, value } = allGatewayServices(scope);
-  return { index, value: value.filter(({ Gateway }) => foldName(Gateway.Name) === foldName(gateway)) };
+  const { index, value } = ownGatewayServices(scopeOfName(scope, gateway));
+  return { index, value: value.filter(({ Gateway }) => foldName(joinName(Gateway)) === foldName(gateway)) };
 }
 
 /**
@@ -138,10 +178,11 @@ export function servicesOfGateway(scope: Scope, gateway: string): ReadResult<rea
  */
 export function servicesOfAnyGateway(scope: Scope, gateway: string): ReadResult<readonly GatewayService[]> {
   const linked = servicesOfGateway(scope, gateway);
+  if (hasNoGateway(scopeOfName(scope, gateway))) return linked;
   const otherKinds = ["ingress-gateway", "terminating-gateway"] as const;
   if (otherKinds.some((kind) => readConfigEntry(scope, { kind, name: gateway }) !== undefined)) return linked;
   const rows = apiGatewayServices(scope).filter(
-    ({ Gateway }) => foldName(Gateway.Name) === foldName(gateway),
+    ({ Gateway }) => foldName(joinName(Gateway)) === foldName(gateway),
   );
   return {
     index: Math.max(linked.index, configEntriesIndex(scope)),
@@ -159,11 +200,12 @@ interface Wanted {
 export function gatewaysOfService(scope: Scope, wanted: Wanted): ReadResult<readonly CheckServiceNode[]> {
   const key = `gateways ${JSON.stringify([wanted.kind, foldName(wanted.service)])}`;
   return scope.cached(key, (recording) => {
-    const value = gatewayNamesOf(recording, wanted)
-      .flatMap((service) => checkServiceNodes(recording, { service, connect: false, tags: undefined }))
+    const gateways = gatewayNamesOf(recording, wanted);
+    const value = gateways
+      .flatMap((service) => instancesNamed(recording, service))
       .filter(({ Service }) => Service?.Kind === wanted.kind);
     return {
-      index: Math.max(configEntriesIndex(scope), scope.maxIndex("nodes", "services", "checks")),
+      index: Math.max(configEntriesIndex(scope), indexOfNames(scope, [wanted.service, ...gateways])),
       value,
     };
   });
@@ -174,11 +216,11 @@ function gatewayNamesOf(scope: Scope, wanted: Wanted): readonly string[] {
   const { kind, service } = wanted;
   const name = foldName(service);
   if (kind === "api-gateway") {
-    const rows = apiGatewayServices(scope).filter(({ Service }) => foldName(Service.Name) === name);
-    return [...new Set(rows.map(({ Gateway }) => Gateway.Name))];
+    const rows = apiGatewayServices(scope).filter(({ Service }) => foldName(joinName(Service)) === name);
+    return [...new Set(rows.map(({ Gateway }) => joinName(Gateway)))];
   }
   // The caller caches the result, which needs a dependency even for an unknown kind.
-  scope.dependOn(configEntries.topic);
+  scope.cluster.dependOn(configEntries.topic);
   if (kind !== "ingress-gateway" && kind !== "terminating-gateway") return [];
   const isDestination = (): boolean =>
     destinationNames(scope).some((destination) => foldName(destination) === name);
@@ -186,8 +228,8 @@ function gatewayNamesOf(scope: Scope, wanted: Wanted): readonly string[] {
     isReached(scope, wanted) || (kind === "terminating-gateway" && isDestination());
   return readEntriesOf(scope, kind)
     .filter((entry) => {
-      const names = new Set(namedServices(entry).map(({ Service }) => foldName(Service.Name)));
-      return names.has(name) || (names.has(anyService) && isSelectedByAll());
+      const names = new Set(namedServices(entry).map(({ Service }) => foldName(joinName(Service))));
+      return names.has(name) || (names.has(wildcardOf(name)) && isSelectedByAll());
     })
     .map(({ Name }) => Name);
 }

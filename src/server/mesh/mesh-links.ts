@@ -1,6 +1,11 @@
 /** Declared upstream and downstream relations of proxies and gateways. Source: Consul's mesh topology. */
+import { joinName } from "../../domain/qualified-name.ts";
+import { serviceOfTarget } from "../../mesh/chain/targets.ts";
+import { identityOf, upstreamService } from "../../mesh/service-names.ts";
 import { readConfigEntry, readEntriesOf, servicesRoutingTo } from "../../state/mesh/config-entries.ts";
 import { connectRows, services } from "../../state/catalog/tables.ts";
+import { locate } from "../../state/mesh/qualified-reads.ts";
+import { namespaceScopes } from "../../state/namespaces/table.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
 import { routingKinds } from "../../wire/structs/config/entry.ts";
 import { discoveryChain } from "./discovery-chains.ts";
@@ -14,13 +19,13 @@ export function declaredUpstreams(
   { service, kind }: { readonly service: string; readonly kind: string },
 ): readonly string[] {
   if (kind === "ingress-gateway") {
-    return distinct(servicesOfGateway(scope, service).value.map(({ Service }) => Service.Name));
+    return distinct(servicesOfGateway(scope, service).value.map(({ Service }) => joinName(Service)));
   }
   if (kind === "api-gateway") {
     const bound = readConfigEntry(scope, { kind: "bound-api-gateway", name: service });
     return distinct(Object.keys(bound?.Services ?? {}));
   }
-  return distinct(connectRows(scope, service).flatMap(({ row }) => upstreamsOf(row)));
+  return distinct(connectRows(...locate(scope, service)).flatMap(({ row }) => upstreamsOf(row)));
 }
 
 /** Returns the services and gateways with an upstream that is, or routes to, this service. */
@@ -45,26 +50,28 @@ function distinct(names: readonly string[]): readonly string[] {
   return [...new Map(names.toReversed().map((name) => [foldName(name), name])).values()].toReversed();
 }
 
-function upstreamsOf({ Proxy }: NodeService): readonly string[] {
-  return (Proxy.Upstreams ?? []).flatMap(({ DestinationType, DestinationName, DestinationPeer }) =>
-    DestinationType === "prepared_query" || DestinationPeer !== "" ? [] : [DestinationName],
+function upstreamsOf({ Proxy, Namespace }: NodeService): readonly string[] {
+  return (Proxy.Upstreams ?? []).flatMap((one) =>
+    one.DestinationType === "prepared_query" || one.DestinationPeer !== ""
+      ? []
+      : [upstreamService(one, Namespace)],
   );
 }
 
 /** Maps lowercase upstream names to their downstream services and ingress gateways. */
 function linksIn(scope: Scope): ReadonlyMap<string, ReadonlySet<string>> {
-  return scope.cached("mesh links", (recording) => {
+  return scope.cluster.cached("mesh links", (recording) => {
     const links = new Map<string, Set<string>>();
     const add = (upstream: string, user: string): void => {
       const known = links.get(foldName(upstream)) ?? new Set();
       links.set(foldName(upstream), known.add(user));
     };
-    for (const { row } of services.scan(recording).values()) {
+    for (const { row } of namespaceScopes(recording).flatMap((one) => services.all(one))) {
       if (row.Kind !== "connect-proxy") continue;
-      for (const upstream of upstreamsOf(row)) add(upstream, row.Proxy.DestinationServiceName);
+      for (const upstream of upstreamsOf(row)) add(upstream, identityOf(row));
     }
     for (const { GatewayKind, Gateway, Service } of allGatewayServices(recording).value)
-      if (GatewayKind === "ingress-gateway") add(Service.Name, Gateway.Name);
+      if (GatewayKind === "ingress-gateway") add(joinName(Service), joinName(Gateway));
     return links;
   });
 }
@@ -84,7 +91,9 @@ export function leadingTo(
   if (names.size === 1 && isPlain) return [service];
   return [...names.values()].filter((name) => {
     const chain = discoveryChain(scope, { service: name, datacenter, overrides: noOverrides });
-    return Object.values(chain.Targets ?? {}).some((target) => isSame(target?.Service ?? "", service));
+    return Object.values(chain.Targets ?? {}).some(
+      (target) => target !== null && isSame(serviceOfTarget(target), service),
+    );
   });
 }
 

@@ -1,9 +1,10 @@
 /** Computes a service's upstreams and downstreams with their intention decisions. Source: Consul's ServiceTopology. */
+import { qualify } from "../../domain/qualified-name.ts";
+import { identityOf } from "../../mesh/service-names.ts";
 import { entriesOf, readConfigEntry } from "../../state/mesh/config-entries.ts";
 import { protocolOf as protocolOfService } from "../../mesh/chain/entries.ts";
 import { decider, hasPermissions, type Decision } from "../../mesh/intentions/decide.ts";
 import { anyService } from "../../mesh/intentions/of-entry.ts";
-import { checkServiceNodes } from "../../state/catalog/health.ts";
 import type { CheckServiceNode } from "../../wire/structs/catalog.ts";
 import { httpLike } from "../../wire/structs/config/rules/gateway-rules.ts";
 import type { IntentionSide } from "../../wire/structs/intention.ts";
@@ -12,6 +13,7 @@ import type { IntentionDecisionSummary } from "../../wire/structs/service-summar
 import { routingKinds } from "../../wire/structs/config/entry.ts";
 import { intendedServices } from "../config/intended-services.ts";
 import { matchIntentions } from "../config/intention-reads.ts";
+import { instancesNamed } from "./instances.ts";
 import { declaredDownstreams, declaredUpstreams } from "./mesh-links.ts";
 import type { Scope } from "../../state/store/scope.ts";
 
@@ -26,7 +28,7 @@ export interface TopologyQuery {
 
 export function serviceTopology(scope: Scope, request: TopologyQuery): ServiceTopology {
   const { service, kind, isAllowedByDefault } = request;
-  const proxies = kind === "" ? checkServiceNodes(scope, inMesh(service)) : [];
+  const proxies = kind === "" ? instancesNamed(scope, service, { connect: true }) : [];
   const isOpen = proxies.some(catchesAll);
   const upstreams = neighbours(scope, {
     side: "source",
@@ -55,8 +57,6 @@ export function serviceTopology(scope: Scope, request: TopologyQuery): ServiceTo
     TransparentProxy: proxies.length > 0 && proxies.every(isTransparent),
   });
 }
-
-const inMesh = (service: string) => ({ service, connect: true, tags: undefined }) as const;
 
 function isTransparent({ Service }: CheckServiceNode): boolean {
   return Service?.Proxy.Mode === "transparent";
@@ -99,8 +99,11 @@ function neighbours(
   const instances = new Map<string, CheckServiceNode>();
   for (const name of names) {
     for (const connect of [false, true]) {
-      for (const one of checkServiceNodes(scope, { service: name, connect, tags: undefined }))
-        instances.set(`${one.Node?.Node ?? ""}/${one.Service?.ID ?? ""}`, one);
+      for (const one of instancesNamed(scope, name, { connect }))
+        instances.set(
+          `${one.Service?.Namespace ?? ""}/${one.Node?.Node ?? ""}/${one.Service?.ID ?? ""}`,
+          one,
+        );
     }
   }
   const decisions = names.map((name) => [name, summaryOf(decide(name), isAllowedByDefault)] as const);
@@ -124,8 +127,7 @@ function sourceOf(decision: Decision, isAllowedByDefault: boolean): TopologySour
 
 /** Returns an instance's service name, or a proxy's destination service. */
 function ownerOf({ Service }: CheckServiceNode): string {
-  const serviceName = Service?.Service ?? "";
-  return Service?.Kind === "connect-proxy" ? Service.Proxy.DestinationServiceName : serviceName;
+  return Service === null ? "" : identityOf(Service);
 }
 
 /** Drops downstreams that intentions allow but that are neither transparent, native nor declared. */
@@ -146,7 +148,9 @@ function routedUpstreams(
   scope: Scope,
   { instances, sources }: Neighbours,
 ): Readonly<Record<string, TopologySource>> {
-  const known = new Set(instances.map(({ Service }) => Service?.Service));
+  const known = new Set(
+    instances.map(({ Service }) => Service && qualify(Service.Namespace, Service.Service)),
+  );
   const leads = (name: string): boolean =>
     routingKinds.some((kind) => readConfigEntry(scope, { kind, name }) !== undefined);
   const names = Object.keys(sources).filter((name) => !known.has(name) && leads(name));

@@ -11,7 +11,9 @@ import {
 import { namespaceCommand } from "../../fsm/namespaces/namespace-command.ts";
 import { propose, type Proposer } from "../../fsm/propose.ts";
 import { isSameValue } from "../../lib/collections/same-value.ts";
+import { quoteGo } from "../../lib/go/quote.ts";
 import { listServices } from "../../state/catalog/reads.ts";
+import { findRouteInto } from "../../state/mesh/namespace-mesh.ts";
 import { getNamespace, listNamespaces, namespaces, namespaceProblem } from "../../state/namespaces/table.ts";
 import { usageOf, quotaProblem } from "../../state/namespaces/usage.ts";
 import type { Scope } from "../../state/store/scope.ts";
@@ -117,6 +119,11 @@ const remove = endpoint({
     // A namespace from before this datacenter became a secondary one is its own.
     if (primary !== undefined && namespaces.get(scope, Name)?.SourceIndex !== 0)
       return primary.call(namespaceDelete, { ...request, Datacenter: settings.primaryDatacenter }, signal);
+    const route = findRouteInto(scope.in(Name));
+    if (route !== undefined)
+      throw new RpcError(
+        `${invalidNamespaceText}: ${route.kind} ${quoteGo(route.name)} routes to "${Name}". Change that entry first`,
+      );
     if (namespaces.has(scope, Name))
       await propose(consensus, namespaceCommand, {
         Op: "mark",

@@ -1,6 +1,8 @@
 /** Records changes in the activity log. Time and author come from the stamp of the command that makes them. */
+import { localName } from "../../domain/qualified-name.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { ActivityEntry, type LeaderAnnouncement } from "../../wire/structs/activity/records.ts";
+import { isNamespacedKind } from "../../wire/structs/config/references.ts";
 import type { StoredConfigEntry } from "../../wire/structs/config/stored-entry.ts";
 import type { ChangeStamp } from "../../wire/structs/kv.ts";
 import { sameValue } from "../catalog/same-rows.ts";
@@ -72,7 +74,11 @@ export function recordConfigChange(scope: Scope, { index, before, after }: Chang
   const row = after ?? before;
   if (row === undefined || attribution.read(scope).stamp === undefined) return;
   // The mesh entry is stored without a name.
-  const subject = { Kind: "config", ConfigKind: row.kind, Name: row.name || row.kind };
+  const subject = {
+    Kind: "config",
+    ConfigKind: row.kind,
+    Name: (isNamespacedKind(row.kind) && row.namespace !== "*" ? localName(row.name) : row.name) || row.kind,
+  };
   recordRowChange(
     scope,
     { index, before: before && fieldsOf(before), after: after && fieldsOf(after) },

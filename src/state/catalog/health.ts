@@ -16,7 +16,8 @@ export function checkServiceNodes(scope: Scope, query: InstanceQuery): CheckServ
   return findInstances(scope, { ...query, health: true }).map(({ node, row }) => {
     let ofNode = byNode.get(node.Node);
     if (ofNode === undefined) byNode.set(node.Node, (ofNode = checksOfService(joined, node.Node, "")));
-    const instanceChecks = row.ID === "" ? [] : checksOfService(joined, node.Node, row.ID);
+    const instanceChecks =
+      row.ID === "" ? [] : checksOfService(joined.in(row.Namespace ?? ""), node.Node, row.ID);
     return {
       Node: node,
       Service: row,

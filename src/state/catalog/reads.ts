@@ -1,7 +1,9 @@
 /** Catalog reads. Query indexes match Consul's. */
+import { localName, namespacePart } from "../../domain/qualified-name.ts";
 import { completeWork, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import type { Node, NodeServices } from "../../wire/structs/catalog.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
+import { locate, scopeOfName } from "../mesh/qualified-reads.ts";
 import {
   connectRows,
   connectTarget,
@@ -120,15 +122,19 @@ export interface Instance {
 
 /** Returns the matching instances in node order. With `health`, it also depends on their checks. */
 export function findInstances(scope: Scope, query: InstanceQuery & { readonly health: boolean }): Instance[] {
-  const named = query.connect ? gatewaysFor(scope, query.service) : [query.service];
+  // A terminating gateway may be in another namespace.
+  const named: readonly [Scope, string][] = query.connect
+    ? gatewaysFor(scope, query.service).map((name) => locate(scope, name))
+    : [[scope, query.service]];
   const proxies = query.connect ? connectRows(scope, query.service) : [];
   if (scope.isRecording) {
-    for (const service of new Set([...proxies.map(({ row }) => row.Service), ...named])) {
-      scope.dependOn(catalogTopics.nodesOf(service));
-      if (query.health) scope.dependOn(catalogTopics.healthOf(service));
+    const own = Array.from(new Set(proxies.map(({ row }) => row.Service)), (name) => [scope, name] as const);
+    for (const [owner, service] of [...own, ...named]) {
+      owner.dependOn(catalogTopics.nodesOf(service));
+      if (query.health) owner.dependOn(catalogTopics.healthOf(service));
     }
   }
-  const rows = proxies.concat(...named.map((service) => instancesOf(scope, service)));
+  const rows = proxies.concat(...named.map((service) => instancesOf(...service)));
   return withNodes(
     scope.coveredBy(),
     rows.filter(({ row }) => hasTags(row, query.tags)),
@@ -156,7 +162,17 @@ export function instancesIndex(
   if (!query.connect && hasInstances(scope.coveredBy(), query.service))
     return scope.maxIndex(serviceIndexName(query.service)) || scope.maxIndex(...tables);
   const names = query.connect ? connectIndexNames(scope, found, query.service) : [extinctionIndex];
-  return scope.maxIndex(...names) || scope.maxIndex(...tables);
+  const own = scope.maxIndex(...names) || scope.maxIndex(...tables);
+  if (!query.connect || !scope.hasNamespaces) return own;
+  const elsewhere = gatewaysFor(scope, query.service).filter(
+    (name) => namespacePart(name) !== scope.namespace,
+  );
+  return Math.max(
+    own,
+    ...elsewhere.map((name) =>
+      scopeOfName(scope, name).maxIndex(serviceIndexName(localName(name)), extinctionIndex),
+    ),
+  );
 }
 
 /** Names the indexes that cover both the rows of a Connect lookup and those that it has lost. */

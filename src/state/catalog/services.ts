@@ -1,13 +1,12 @@
 /** Service instance mutations. Source: Consul's ensureServiceTxn and deleteServiceTxn. */
 import { metaProblem, serviceMetaProblem } from "../../domain/metadata-rules.ts";
 import { invalidNamespaceText } from "../../domain/namespaces.ts";
-import { consulService } from "../../domain/well-known-names.ts";
 import type { NodeService, Weights } from "../../wire/definitions/service.ts";
 import { deleteCheck } from "./checks.ts";
 import { checksOfService, getNode, getService, missingNodeText, rowKey, services, checks } from "./tables.ts";
 import { hasLegacyRules } from "../cluster/legacy-rules.ts";
 import { isEqualIgnoring, isSameService } from "./same-rows.ts";
-import { freeVirtualIp, virtualIpProblem, withVirtualIps } from "../mesh/virtual-ips.ts";
+import { releaseVirtualIps, virtualIpProblem, withVirtualIps } from "../mesh/virtual-ips.ts";
 import { foldName } from "../store/fold-name.ts";
 import type { Scope } from "../store/scope.ts";
 import { Refusal } from "../store/refusal.ts";
@@ -68,10 +67,8 @@ export function deleteService(scope: Scope, index: number, node: string, service
     deleteCheck(scope, index, node, check.CheckID);
   scope.raiseIndex(checks.spec.name, index);
   services.delete(scope, index, rowKey(node, existing.ID));
-  // Virtual IPs belong to the services of the default namespace.
-  if (scope.namespace !== "") return;
-  const isOutside = existing.Kind === "" && !existing.Connect.Native && existing.Service !== consulService;
-  freeVirtualIp(scope, index, { name: existing.Service, peer: existing.PeerName, isOutside });
+
+  releaseVirtualIps(scope, index, existing);
 }
 
 /** Normalizes a registration for storage: valid weights and the given indexes. */
@@ -108,9 +105,8 @@ export function isRegistered(scope: Scope, node: string, service: NodeService): 
 
 export function meshProblem(
   { namespace }: Pick<Scope, "namespace">,
-  { Kind, Connect }: NodeService,
+  { Kind }: NodeService,
 ): string | undefined {
-  if (namespace === "" || (Kind === "" && !Connect.Native && Connect.SidecarService === null))
-    return undefined;
-  return `${invalidNamespaceText}: proxies, gateways and native mesh services must be in the default namespace`;
+  if (namespace === "" || Kind !== "mesh-gateway") return undefined;
+  return `${invalidNamespaceText}: a mesh gateway serves all namespaces, and must be in the default namespace`;
 }

@@ -21,7 +21,7 @@ import { foldName } from "../store/fold-name.ts";
 import type { Scope } from "../store/scope.ts";
 import { kvs } from "../kv/tables.ts";
 import { sessions } from "../sessions/table.ts";
-import { configEntries } from "../mesh/config-entries.ts";
+import { configEntries, ownEntryRows } from "../mesh/config-entries.ts";
 import { activityKinds } from "../../domain/activity-kinds.ts";
 import { activityOf, cursorOf } from "../activity/events.ts";
 
@@ -62,9 +62,9 @@ export function topicRows(scope: Scope, topic: Topic): TopicRow[] {
     case "nodes":
       return nodeStateRows(scope);
     case "config":
-      return (scope.namespace === "" ? configEntries.all(scope) : []).map((row) => ({
+      return ownEntryRows(scope, "").map((row) => ({
         kind: "config-entry",
-        key: row.key,
+        key: row.localKey,
         row,
         named: row,
       }));
@@ -179,7 +179,7 @@ function rowOfTopic(
     case "configEntries": {
       const named = change.after ?? change.before;
       if (topic.kind !== "config" || named === undefined) return undefined;
-      return { kind: "config-entry", key, row: change.after, named };
+      return { kind: "config-entry", key: named.localKey, row: change.after, named };
     }
   }
 }

@@ -1,12 +1,11 @@
-/** Config entries, and the intentions of Consul before 1.9. */
+/**
+ * Config entries, and the intentions of Consul before 1.9. The entries of all namespaces share one table, since they
+ * refer to each other. Names are qualified names.
+ */
 import { DecodeError } from "../../lib/errors.ts";
 import { encodedCodec, type Encoded } from "../../wire/schema/encoded.ts";
-import {
-  isRoutingKind,
-  nameOfEntry,
-  type ConfigEntry,
-  type ConfigKind,
-} from "../../wire/structs/config/entry.ts";
+import { isRoutingKind, type ConfigEntry, type ConfigKind } from "../../wire/structs/config/entry.ts";
+import { qualifyReference } from "../../wire/structs/config/references.ts";
 import { routingTargets } from "../../wire/structs/config/routing-targets.ts";
 import {
   configKey,
@@ -14,6 +13,7 @@ import {
   type StoredConfigEntry,
 } from "../../wire/structs/config/stored-entry.ts";
 import { Intention } from "../../wire/structs/intention.ts";
+import { getNamespace } from "../namespaces/table.ts";
 import { foldName } from "../store/fold-name.ts";
 import type { Scope } from "../store/scope.ts";
 import { Table } from "../store/table.ts";
@@ -22,18 +22,40 @@ import { recordConfigChange } from "../activity/record.ts";
 
 type EntryOf<K extends ConfigKind> = Extract<ConfigEntry, { readonly Kind: K }>;
 
-export const configEntries = new Table<StoredConfigEntry, "byTarget">({
+const namespaceIndex = "namespace-config-entries";
+
+export const configEntries = new Table<StoredConfigEntry, "byTarget" | "byNamespace" | "byKind">({
   name: "config-entries",
   level: "cluster",
   key: ({ key }) => key,
-  groups: { byTarget: targetsOf },
-  logged: ({ key, before, after }) => ({ table: "configEntries", key, before, after }),
+  groups: {
+    byTarget: targetsOf,
+    // Only for entries outside the default namespace.
+    byNamespace: ({ namespace }) => namespace || undefined,
+    byKind: ({ namespace, kind }) => (namespace === "" ? undefined : kind),
+  },
+  logged: ({ key, before, after }) => ({
+    table: "configEntries",
+    key,
+    before,
+    after,
+    ...ownerOf(after ?? before),
+  }),
   onChange: (scope, change) => {
     if (change.after !== undefined) storeConfigLink(scope, change.index, configLinkOf(change.after));
-    recordConfigChange(scope, change);
+    const owner = scope.in(ownerOf(change.after ?? change.before).namespace ?? "");
+    if (owner.namespace !== "" && change.index > 0) owner.raiseIndex(namespaceIndex, change.index);
+    recordConfigChange(owner, change);
   },
   record: { type: 22, codec: storedEntryCodec },
 });
+
+/** The default namespace's streams and activity have the wildcard namespace's entry too. */
+function ownerOf(row: StoredConfigEntry | undefined): { readonly namespace?: string } {
+  return row === undefined || row.namespace === "" || row.namespace === "*"
+    ? {}
+    : { namespace: row.namespace };
+}
 
 /** Empty once a leader has moved them into config entries. */
 export const legacyIntentions = new Table<Encoded<Intention>>({
@@ -46,7 +68,7 @@ export const legacyIntentions = new Table<Encoded<Intention>>({
 /** Returns the folded names of the services that an entry routes to. */
 function targetsOf(row: StoredConfigEntry): readonly string[] | undefined {
   try {
-    const entry = isRoutingKind(row.kind) ? row.entry : undefined;
+    const entry = isRoutingKind(row.kind) ? row.qualified : undefined;
     return entry && routingTargets(entry).map(foldName);
   } catch (error) {
     // The undecodable row is still stored.
@@ -59,19 +81,38 @@ function targetsOf(row: StoredConfigEntry): readonly string[] | undefined {
 export function configLinkOf({ kind, name, fields }: StoredConfigEntry): ConfigLink {
   if (kind === "service-defaults") return { kind, name, services: fields.isNil("Destination") ? [] : [name] };
   const linked = kind === gatewayKind ? fields.get("Services") : null;
-  return { kind, name, services: (linked ?? []).map(({ Name }) => Name) };
+  return {
+    kind,
+    name,
+    services: (linked ?? []).map((one) => qualifyReference(fields.get("Namespace"), one)),
+  };
 }
 
-/** Reads one entry, ignoring case. */
+interface EntryName<K> {
+  readonly kind: K;
+  readonly name: string;
+}
+
+/** Reads one entry in its qualified form, ignoring case. */
 export function readConfigEntry<K extends ConfigKind>(
   scope: Scope,
-  { kind, name }: { readonly kind: K; readonly name: string },
+  named: EntryName<K>,
 ): EntryOf<K> | undefined {
+  return readRow(scope, named)?.qualified as EntryOf<K> | undefined;
+}
+
+/** Reads one entry as it was written, to serve or rewrite it. */
+export function readWrittenEntry<K extends ConfigKind>(
+  scope: Scope,
+  named: EntryName<K>,
+): EntryOf<K> | undefined {
+  return readRow(scope, named)?.entry as EntryOf<K> | undefined;
+}
+
+function readRow(scope: Scope, { kind, name }: EntryName<ConfigKind>): StoredConfigEntry | undefined {
   if (kind === "mesh" && name.toLowerCase() !== "mesh") return undefined;
   // The mesh entry is stored without a name.
-  return configEntries.get(scope, configKey(kind, kind === "mesh" ? "" : name))?.entry as
-    | EntryOf<K>
-    | undefined;
+  return configEntries.get(scope, configKey(kind, kind === "mesh" ? "" : name));
 }
 
 /** Returns a lookup function for the discovery chain compiler. */
@@ -81,20 +122,51 @@ export function entriesOf(
   return (kind, name) => readConfigEntry(scope, { kind, name });
 }
 
-/** Lists the entries of a kind ("" for all), ordered by kind and name. Depends on all entries. */
-export function readConfigEntries(scope: Scope, kind: string): readonly ConfigEntry[] {
-  return configEntries.all(scope, kind === "" ? "" : configKey(kind, "")).flatMap(({ entry }) => entry ?? []);
+/** Lists the rows of a kind ("" for all), ordered by namespace, kind and name. Depends on all entries. */
+export function entryRows(scope: Scope, kind: string): readonly StoredConfigEntry[] {
+  if (kind === "") return configEntries.all(scope);
+  return configEntries
+    .all(scope, configKey(kind, ""))
+    .concat(configEntries.list(scope.coveredBy(), "byKind", kind));
 }
 
-/** Typed variant of `readConfigEntries` for one known kind. */
+/** Like `entryRows`, for the scope's namespace. Outside the default one it depends on that namespace alone. */
+export function ownEntryRows(scope: Scope, kind: string): readonly StoredConfigEntry[] {
+  if (scope.namespace === "")
+    return configEntries
+      .all(scope, kind && configKey(kind, ""))
+      .filter(({ namespace }) => namespace === "")
+      .concat(rowsIn(scope, "*", kind));
+  return rowsIn(scope, scope.namespace, kind);
+}
+
+function rowsIn(scope: Scope, namespace: string, kind: string): readonly StoredConfigEntry[] {
+  return configEntries
+    .list(scope, "byNamespace", namespace)
+    .filter((row) => kind === "" || row.kind === kind);
+}
+
+/** Returns the query index of the entries of the scope's namespace. */
+export function ownEntriesIndex(scope: Scope): number {
+  return scope.namespace === ""
+    ? configEntriesIndex(scope)
+    : Math.max(scope.maxIndex(namespaceIndex), getNamespace(scope, scope.namespace)?.CreateIndex ?? 0);
+}
+
+/** Lists the entries of a kind ("" for all) in all namespaces, as they were written. */
+export function readConfigEntries(scope: Scope, kind: string): readonly ConfigEntry[] {
+  return entryRows(scope, kind).flatMap(({ entry }) => entry ?? []);
+}
+
+/** Lists the entries of a kind in all namespaces, in their qualified form. */
 export function readEntriesOf<K extends ConfigKind>(scope: Scope, kind: K): readonly EntryOf<K>[] {
-  return readConfigEntries(scope, kind) as readonly never[];
+  return entryRows(scope, kind).flatMap(({ qualified }) => (qualified as EntryOf<K> | undefined) ?? []);
 }
 
 /** Lists the services whose routers, splitters or resolvers route to `service`. */
 export function servicesRoutingTo(scope: Scope, service: string): readonly string[] {
   const rows = configEntries.list(scope, "byTarget", foldName(service));
-  return rows.flatMap(({ entry }) => (entry === undefined ? [] : [nameOfEntry(entry)]));
+  return rows.map(({ name }) => name);
 }
 
 /** Returns the index of the last config entry change. */

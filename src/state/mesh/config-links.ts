@@ -4,6 +4,7 @@
  */
 import { services as serviceTable, instancesOf, hasInstances, isInMesh } from "../catalog/tables.ts";
 import { virtualIpTag } from "../../domain/virtual-ip-tag.ts";
+import { locate, scopeOfName } from "./qualified-reads.ts";
 import {
   assignVirtualIp,
   freeVirtualIp,
@@ -50,7 +51,7 @@ function linkGateway(scope: Scope, index: number, { name, services, replaced }: 
   const before = configLinks.get(scope, linkKey(gatewayKind, name))?.services ?? [];
   if (!isVirtualIpEnabled(scope, gatewayVirtualIpsKey) || replaced?.hasSameServices === true) return;
   const addresses = linkedAddresses(scope, index, services);
-  for (const { node, row } of instancesOf(scope, name)) {
+  for (const { node, row } of instancesOf(...locate(scope, name))) {
     const tagged = Object.entries(row.TaggedAddresses ?? {}).filter(
       ([tag]) => !tag.startsWith(`${virtualIpTag}:`),
     );
@@ -58,7 +59,10 @@ function linkGateway(scope: Scope, index: number, { name, services, replaced }: 
     // Consul works on a copy, in which empty addresses are nil, and nil tags and metadata are empty.
     if (Object.keys(TaggedAddresses).length > 0 && sameValue(TaggedAddresses, row.TaggedAddresses)) continue;
     const copy = { ...row, Tags: row.Tags ?? [], Meta: row.Meta ?? {} };
-    serviceTable.put(scope, index, { node, row: { ...copy, TaggedAddresses, ModifyIndex: index } });
+    serviceTable.put(scopeOfName(scope, name), index, {
+      node,
+      row: { ...copy, TaggedAddresses, ModifyIndex: index },
+    });
   }
   // Consul compares these names exactly, so a gateway whose name changes case still holds its old services.
   const except = (replaced?.name ?? name) === name ? { exceptGateway: name } : {};
@@ -71,7 +75,7 @@ function linkGateway(scope: Scope, index: number, { name, services, replaced }: 
 /** Tests if a service has a proxy, a native instance or a gateway instance, using the links from before this change. */
 function isReachable(scope: Scope, service: string): boolean {
   return (
-    isInMesh(scope, service) ||
-    gatewaysTo(scope, { name: service }).some((gateway) => hasInstances(scope, gateway))
+    isInMesh(...locate(scope, service)) ||
+    gatewaysTo(scope, { name: service }).some((gateway) => hasInstances(...locate(scope, gateway)))
   );
 }

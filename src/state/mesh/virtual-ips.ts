@@ -6,19 +6,29 @@
  * Consul's order, quirks included: only the most recently freed address is reused. Source: assignServiceVirtualIP and
  * freeServiceVirtualIP.
  */
+import {
+  joinName,
+  localName,
+  namespacePart,
+  qualify,
+  splitQualified,
+  wildcardOf,
+} from "../../domain/qualified-name.ts";
+import { consulService } from "../../domain/well-known-names.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { renderIp } from "../../lib/ip.ts";
-import { virtualIpTag } from "../../domain/virtual-ip-tag.ts";
+import { linkedVirtualIpTag, virtualIpTag } from "../../domain/virtual-ip-tag.ts";
 import type { KindWith } from "../../wire/structs/config/entry.ts";
 import { FreeVirtualIp, ServiceVirtualIp } from "../../wire/structs/virtual-ip.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
 import { connectTarget, hasInstances, isInMesh, catalogTopics } from "../catalog/tables.ts";
-import { topic } from "../store/watch.ts";
+import { topicAt } from "../store/watch.ts";
 import { foldName } from "../store/fold-name.ts";
 import { keySeparator, Table } from "../store/table.ts";
 import type { Scope } from "../store/scope.ts";
 import { getSystemMetadata } from "../cluster/system-metadata.ts";
 import { sameValue } from "../catalog/same-rows.ts";
+import { locate } from "./qualified-reads.ts";
 
 const firstAddress = 240 * 2 ** 24;
 /** Offset at which the range is exhausted. */
@@ -40,13 +50,13 @@ const importedIndex = "service-virtual-ips.imported";
 /** Index of the last change of a gateway's linked services, under Consul's table name. */
 export const gatewayLinksIndex = "gateway-services";
 /** Fires at such a change. */
-export const gatewayLinksTopic = topic(gatewayLinksIndex);
+export const gatewayLinksTopic = topicAt("cluster", gatewayLinksIndex);
 
 /** All scopes share one pool. The owner of a row is its peer, or "". */
 export const virtualIps = new Table<ServiceVirtualIp>({
   name: "service-virtual-ips",
   level: "cluster",
-  key: ({ Service }) => keyOf({ name: Service.ServiceName.Name, peer: Service.Peer }),
+  key: ({ Service }) => keyOf({ name: joinName(Service.ServiceName), peer: Service.Peer }),
   hasOwners: true,
   onChange: (scope, { key, index }) => {
     if (!key.startsWith(keySeparator)) scope.raiseIndex(importedIndex, index);
@@ -58,7 +68,10 @@ export const virtualIps = new Table<ServiceVirtualIp>({
       decode: (reader) => {
         const row = ServiceVirtualIp.decode(reader);
         const { Peer, ServiceName, Name } = row.Service;
-        return { ...row, Service: { Peer, ServiceName: { Name: ServiceName.Name || Name }, Name: "" } };
+        return {
+          ...row,
+          Service: { Peer, ServiceName: { ...ServiceName, Name: ServiceName.Name || Name }, Name: "" },
+        };
       },
     },
     indexOf: ({ ModifyIndex }) => ModifyIndex,
@@ -126,7 +139,7 @@ export function linkKey(kind: string, name: string): string {
   return kind + keySeparator + foldName(name);
 }
 
-/** A service by its name, and the peer that it is imported from. */
+/** A service by its qualified name, and the peer that it is imported from. */
 export interface PeeredName {
   readonly name: string;
   readonly peer: string;
@@ -162,7 +175,7 @@ export function virtualIpsIndex(scope: Scope, service: string): number {
 export function namesWithVirtualIp(scope: Scope): readonly string[] {
   return virtualIps
     .all(scope)
-    .flatMap(({ Service }) => (Service.Peer === "" ? [Service.ServiceName.Name] : []));
+    .flatMap(({ Service }) => (Service.Peer === "" ? [joinName(Service.ServiceName)] : []));
 }
 
 /** Lists the imported services that have a virtual IP, which are those reachable through the mesh. */
@@ -173,7 +186,7 @@ export function importedWithVirtualIp(scope: Scope): {
   const services = virtualIps
     .all(scope)
     .flatMap(({ Service: { Peer, ServiceName } }) =>
-      Peer === "" ? [] : [{ peer: Peer, name: ServiceName.Name }],
+      Peer === "" ? [] : [{ peer: Peer, name: joinName(ServiceName) }],
     );
   return { index: scope.cluster.maxIndex(importedIndex), services };
 }
@@ -183,7 +196,7 @@ export function virtualIpProblem(scope: Scope, service: NodeService): string | u
   const isLast =
     (freeVirtualIps.get(scope, "counter")?.offset ?? 0) + 1 === offsetEnd &&
     !freeVirtualIps.has(scope, "freed");
-  const name = connectTarget(service) ?? "";
+  const name = qualify(scope.namespace, connectTarget(service) ?? "");
   if (!isLast || name === "" || virtualIps.has(scope, keyOf({ name, peer: service.PeerName })))
     return undefined;
   return "failed updating virtual IP: cannot allocate any more unique service virtual IPs";
@@ -191,7 +204,7 @@ export function virtualIpProblem(scope: Scope, service: NodeService): string | u
 
 /** Adds the service's virtual IPs to its tagged addresses, assigning them if needed. */
 export function withVirtualIps(scope: Scope, index: number, service: NodeService): NodeService {
-  const name = connectTarget(service) ?? "";
+  const name = qualify(scope.namespace, connectTarget(service) ?? "");
   let result = service;
   if (name !== "" && isVirtualIpEnabled(scope, virtualIpsKey)) {
     const Address = assignVirtualIp(scope, index, { name, peer: service.PeerName });
@@ -203,7 +216,10 @@ export function withVirtualIps(scope: Scope, index: number, service: NodeService
     !isVirtualIpEnabled(scope, gatewayVirtualIpsKey)
   )
     return result;
-  const linked = configLinks.get(scope, linkKey(gatewayKind, service.Service))?.services;
+  const linked = configLinks.get(
+    scope,
+    linkKey(gatewayKind, qualify(scope.namespace, service.Service)),
+  )?.services;
   return linked === undefined ? result : tagged(result, linkedAddresses(scope, index, linked));
 }
 
@@ -219,7 +235,7 @@ export function linkedAddresses(
 ): NonNullable<NodeService["TaggedAddresses"]> {
   return Object.fromEntries(
     services.map((name) => [
-      `${virtualIpTag}:${name}`,
+      linkedVirtualIpTag(name),
       { Address: assignVirtualIp(scope, index, { name, peer: "" }), Port: 0 },
     ]),
   );
@@ -237,7 +253,7 @@ export function assignVirtualIp(scope: Scope, index: number, service: PeeredName
     freeVirtualIps.put(scope, index, { kind: "counter", offset });
   }
   virtualIps.put(scope, index, {
-    Service: { Peer: service.peer, ServiceName: { Name: service.name }, Name: "" },
+    Service: { Peer: service.peer, ServiceName: splitQualified(service.name), Name: "" },
     IP: bytesOf(offset),
     ManualIPs: null,
     CreateIndex: index,
@@ -263,24 +279,42 @@ export function freeVirtualIp(
   freeVirtualIps.put(scope, index, { kind: "freed", offset });
 }
 
-/** Tests if an instance, a config entry or a terminating gateway keeps a service's address. Proxies do not. */
+/**
+ * Frees the addresses that a deregistered instance was the last user of. Outside the default namespace no Consul server
+ * applies the log, so a proxy both holds and frees the address of its service.
+ */
+export function releaseVirtualIps(scope: Scope, index: number, gone: NodeService): void {
+  const isOutside = gone.Kind === "" && !gone.Connect.Native && gone.Service !== consulService;
+  const names = scope.namespace === "" ? [gone.Service] : [gone.Service, connectTarget(gone) ?? ""];
+  for (const name of names)
+    freeVirtualIp(scope, index, { name: qualify(scope.namespace, name), peer: gone.PeerName, isOutside });
+}
+
+/** Tests if an instance, a config entry or a terminating gateway keeps a service's address. In the default namespace, proxies do not. */
 function isHeld(scope: Scope, service: Parameters<typeof gatewaysTo>[1], exceptGateway?: string): boolean {
-  if (hasInstances(scope, service.name)) return true;
+  if (hasInstances(...locate(scope, service.name))) return true;
+  if (namespacePart(service.name) !== "" && isInMesh(...locate(scope, service.name))) return true;
   if (namingKinds.some((kind) => configLinks.has(scope, linkKey(kind, service.name)))) return true;
   const except = exceptGateway === undefined ? undefined : foldName(exceptGateway);
   const gateways = isVirtualIpEnabled(scope, gatewayVirtualIpsKey) ? gatewaysTo(scope, service) : [];
   return gateways.some((gateway) => gateway !== except);
 }
 
-/** Lists the services of this cluster whose address nothing uses any more. O(number of addresses). */
+/** Lists the services of the default namespace whose address nothing uses any more. O(number of addresses). */
 export function unusedVirtualIps(recording: Scope): readonly string[] {
   // An address is freed with the last instance or config entry. Only a proxy or a gateway link leaves it behind.
   const scope = recording.coveredBy(catalogTopics.meshServices, gatewayLinksTopic);
   if (!isVirtualIpEnabled(scope, virtualIpsKey)) return [];
   return virtualIps
     .ownedBy(scope, "")
-    .map(({ Service }) => Service.ServiceName.Name)
-    .filter((name) => name !== "" && !isInMesh(scope, name) && !isHeld(scope, { name }));
+    .map(({ Service }) => joinName(Service.ServiceName))
+    .filter(
+      (name) =>
+        name !== "" &&
+        namespacePart(name) === "" &&
+        !isInMesh(scope, localName(name)) &&
+        !isHeld(scope, { name }),
+    );
 }
 
 /** Returns the lower-case names of a service's terminating gateways. Wildcard gateways match only with `isOutside`. */
@@ -289,7 +323,7 @@ export function gatewaysTo(
   { name: service, isOutside = false }: { readonly name: string; readonly isOutside?: boolean },
 ): readonly string[] {
   const isSelected = (name: string): boolean =>
-    foldName(name) === foldName(service) || (isOutside && name === "*");
+    foldName(name) === foldName(service) || (isOutside && name === wildcardOf(service));
   const gateways = configLinks.ownedBy(scope, gatewayKind).filter((link) => link.services.some(isSelected));
   return gateways.map(({ name }) => foldName(name));
 }
@@ -300,7 +334,7 @@ export function setManualIps(
   index: number,
   { Service, ManualIPs }: ServiceVirtualIp,
 ): { readonly Found: boolean; readonly UnassignedFrom: readonly ServiceVirtualIp["Service"][] | null } {
-  const serviceKey = keyOf({ name: Service.ServiceName.Name, peer: Service.Peer });
+  const serviceKey = keyOf({ name: joinName(Service.ServiceName), peer: Service.Peer });
   const taken = new Set(ManualIPs ?? []);
   const losing = [...virtualIps.scan(scope).entries()].filter(
     ([key, row]) => key !== serviceKey && (row.ManualIPs ?? []).some((ip) => taken.has(ip)),

@@ -19,8 +19,8 @@ import { cached, datacenter, filter, reads } from "./parameters.ts";
 import { parsedRpc, rpc } from "./rpc-operation.ts";
 
 const between = {
-  source: text("Source service; `*` for all."),
-  destination: text("Destination service; `*` for all."),
+  source: text("Source service, as `NAME` or `NAMESPACE/NAME`; `*` for all."),
+  destination: text("Destination service, as `NAME` or `NAMESPACE/NAME`; `*` for all."),
 } as const;
 
 export const intentionApi = area(
@@ -28,7 +28,7 @@ export const intentionApi = area(
   "Intentions control which services may connect to each other; see [Intentions](../mesh/intentions.md).",
   {
     "/v1/connect/intentions": {
-      GET: rpc(intentionList, {
+      GET: parsedRpc(intentionList, {
         summary: "Lists intentions, highest precedence first.",
         permissions: ["intention:read"],
         query: { ...reads, ...filter },

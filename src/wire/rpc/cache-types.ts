@@ -1,4 +1,5 @@
 /** Agent cache types and their cache keys, as in Consul 1.16. */
+import { joinName, qualify } from "../../domain/qualified-name.ts";
 import { connectCaRoots } from "./connect-ca-methods.ts";
 import { intentionMatch } from "./intention-methods.ts";
 import { discoveryChainGet } from "./discovery-chain-methods.ts";
@@ -194,7 +195,7 @@ export const configEntriesCache = cacheType({
   name: "config-entries",
   method: configEntryList,
   isRefreshed: true,
-  keyOf: ({ Kind, Filter }) => [Kind, Filter],
+  keyOf: ({ Kind, Filter, AllNamespaces }) => [Kind, Filter, AllNamespaces],
   indexOf: ({ Index }) => Index,
   toCached: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
 });
@@ -207,7 +208,9 @@ export const serviceConfigCache = cacheType({
     Name,
     MeshGateway.Mode,
     Mode,
-    (UpstreamServiceNames ?? []).map(({ ServiceName, Peer }) => `${Peer}/${ServiceName.Name}`).toSorted(),
+    (UpstreamServiceNames ?? [])
+      .map(({ ServiceName, Peer }) => `${Peer}/${joinName(ServiceName)}`)
+      .toSorted(),
   ],
   indexOf: ({ Index }) => Index,
   toCached: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
@@ -254,7 +257,7 @@ export const trustBundlesCache = cacheType({
   name: "trust-bundles",
   method: trustBundleListByService,
   isRefreshed: true,
-  keyOf: ({ ServiceName, Kind }) => [ServiceName.toLowerCase(), Kind],
+  keyOf: ({ ServiceName, Namespace, Kind }) => [qualify(Namespace, ServiceName).toLowerCase(), Kind],
   indexOf: ({ Index }) => Index,
   toCached: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
 });

@@ -9,17 +9,13 @@ import {
   IndexedServiceList,
   IndexedServiceTopology,
 } from "../structs/mesh.ts";
-import { read } from "./method.ts";
+import { read, withRestrictions } from "./method.ts";
 
-export const internalIntentionUpstreams = read(
-  "Internal.IntentionUpstreams",
-  ServiceSpecificRequest,
-  IndexedServiceList,
+export const internalIntentionUpstreams = withRestrictions(
+  read("Internal.IntentionUpstreams", ServiceSpecificRequest, IndexedServiceList),
 );
-export const internalIntentionUpstreamsDestination = read(
-  "Internal.IntentionUpstreamsDestination",
-  ServiceSpecificRequest,
-  IndexedServiceList,
+export const internalIntentionUpstreamsDestination = withRestrictions(
+  read("Internal.IntentionUpstreamsDestination", ServiceSpecificRequest, IndexedServiceList),
 );
 /** Lists the instances of the gateways of one kind that are linked to a service. */
 export const internalServiceGateways = read(
@@ -34,7 +30,9 @@ export const internalGatewayServiceDump = read(
   IndexedServiceDump,
 );
 /** All services, for mesh gateways. */
-export const catalogServiceList = read("Catalog.ServiceList", DCSpecificRequest, IndexedServiceList);
+export const catalogServiceList = withRestrictions(
+  read("Catalog.ServiceList", DCSpecificRequest, IndexedServiceList),
+);
 export const internalExportedServices = read(
   "Internal.ExportedPeeredServices",
   DCSpecificRequest,

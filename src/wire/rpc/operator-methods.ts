@@ -17,13 +17,13 @@ import {
   TransferLeaderResponse,
   Usage,
 } from "../structs/operator-state.ts";
-import { local, read, requiring, unlimited, write } from "./method.ts";
+import { local, read, requiring, unlimited, withRestrictions, write } from "./method.ts";
 
 const Empty = struct("Empty", {});
 
 export const catalogGatewayServices = requiring(
   "service:read",
-  read("Catalog.GatewayServices", ServiceSpecificRequest, IndexedGatewayServices),
+  withRestrictions(read("Catalog.GatewayServices", ServiceSpecificRequest, IndexedGatewayServices)),
   "ServiceName",
 );
 export const coordinateUpdate = write("Coordinate.Update", CoordinateUpdateRequest, Empty);

@@ -1,6 +1,7 @@
 /** Field groups that Go embeds, and small structs shared by many messages. Source: protocol reference, RPC 4. */
 import type { Infer } from "../schema/codec.ts";
 import { map } from "../schema/collections.ts";
+import { namespacedStruct } from "../schema/namespaced.ts";
 import { bool, durationNs, int, str, uint } from "../schema/scalars.ts";
 import { field, struct } from "../schema/struct.ts";
 
@@ -67,7 +68,7 @@ export type NodeSpecificRequest = Infer<typeof NodeSpecificRequest>;
 export const ServiceAddress = struct("ServiceAddress", { Address: str, Port: int });
 export type ServiceAddress = Infer<typeof ServiceAddress>;
 
-export const ServiceName = struct("ServiceName", { Name: str });
+export const ServiceName = namespacedStruct("ServiceName", { Name: str });
 
 /** Response to a create request. */
 export const CreatedId = struct("CreatedId", { ID: str });

@@ -5,6 +5,7 @@ import { bool, int, str, u64, uint } from "../schema/scalars.ts";
 import { field, struct } from "../schema/struct.ts";
 import { time } from "../schema/time.ts";
 import { queryMeta, raftIndex } from "./common.ts";
+import { tenancy } from "./tenancy.ts";
 
 const internal = { json: null } as const;
 const maybe = { omitEmptyJson: true } as const;
@@ -108,6 +109,7 @@ export const IssuedCert = struct("IssuedCert", {
   PrivateKeyPEM: field(str, maybe),
   Service: field(str, maybe),
   ServiceURI: field(str, maybe),
+  Namespace: tenancy.Namespace,
   Agent: field(str, maybe),
   AgentURI: field(str, maybe),
   ServerURI: field(str, maybe),

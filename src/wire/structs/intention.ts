@@ -2,10 +2,11 @@
  * Individual intentions as clients see them: one per source of a `service-intentions` entry. Source: Consul's
  * structs/intention.go.
  */
+import { featureLevels } from "../gossip/agent-tags.ts";
 import type { Codec, Infer } from "../schema/codec.ts";
 import { list, map, ptr } from "../schema/collections.ts";
 import { bool, bytes, int, str } from "../schema/scalars.ts";
-import { field, sparse, struct } from "../schema/struct.ts";
+import { added, field, sparse, struct } from "../schema/struct.ts";
 import { exactTime } from "../schema/time.ts";
 import { queryMeta, queryOptions, raftIndex, ServiceName } from "./common.ts";
 import { IntentionJWTRequirement, IntentionPermission, SourceIntention } from "./config/intentions.ts";
@@ -51,6 +52,8 @@ export const IntentionRequest = struct("IntentionRequest", {
   /** `create`, `update`, `upsert`, `delete`; in the log also `delete-all`. */
   Op: str,
   Intention: ptr(Intention),
+  /** Set if the intention names a namespace, to keep it from servers that would apply it to the default one. */
+  Namespaces: field(bool, added("proconsul", featureLevels.namespaces)),
   Mutation: ptr(
     struct("IntentionMutation", {
       ID: str,
@@ -106,6 +109,7 @@ export const IntentionListRequest = struct("IntentionListRequest", {
   Datacenter: str,
   /** Lists only intentions outside config entries, for secondary datacenters of older versions. */
   Legacy: field(bool, { json: null }),
+  AllNamespaces: field(bool, { omitEmptyWire: true }),
   ...queryOptions,
 });
 

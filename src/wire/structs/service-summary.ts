@@ -1,6 +1,7 @@
 /** Service summaries for the web UI. Source: Consul's HTTP API. */
 import type { Infer } from "../schema/codec.ts";
 import { list } from "../schema/collections.ts";
+import { namespacedStruct } from "../schema/namespaced.ts";
 import { bool, int, str } from "../schema/scalars.ts";
 import { field, struct } from "../schema/struct.ts";
 import { instantMs } from "../schema/time.ts";
@@ -33,7 +34,7 @@ export const countedFields = {
   PeerName: field(str, emptyJson),
 } as const;
 
-export const LinkedServiceSummary = struct("ServiceSummary", countedFields);
+export const LinkedServiceSummary = namespacedStruct("ServiceSummary", countedFields);
 export type LinkedServiceSummary = Infer<typeof LinkedServiceSummary>;
 
 const summaryFields = {
@@ -42,10 +43,10 @@ const summaryFields = {
   ConnectedWithGateway: bool,
 } as const;
 
-export const ServiceSummary = struct("ServiceListingSummary", summaryFields);
+export const ServiceSummary = namespacedStruct("ServiceListingSummary", summaryFields);
 
 /** Upstream that a service's proxies declare. */
-const UpstreamSummary = struct("UpstreamSummary", {
+const UpstreamSummary = namespacedStruct("UpstreamSummary", {
   Name: str,
   Peer: field(str, emptyJson),
   /** "" for the service's own datacenter. */
@@ -54,7 +55,7 @@ const UpstreamSummary = struct("UpstreamSummary", {
 export type UpstreamSummary = Infer<typeof UpstreamSummary>;
 
 /** `ServiceSummary` with Proconsul extensions. */
-export const ServiceState = struct("ServiceState", {
+export const ServiceState = namespacedStruct("ServiceState", {
   ...summaryFields,
   InstancesWarning: int,
   InstancesCritical: int,
@@ -83,7 +84,7 @@ export const IntentionDecisionSummary = struct("IntentionDecisionSummary", {
 });
 export type IntentionDecisionSummary = Infer<typeof IntentionDecisionSummary>;
 
-export const ServiceTopologySummary = struct("ServiceTopologySummary", {
+export const ServiceTopologySummary = namespacedStruct("ServiceTopologySummary", {
   ...countedFields,
   /** A `TopologySource`. */
   Source: str,

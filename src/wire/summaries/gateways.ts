@@ -1,4 +1,5 @@
 /** Summarizes a gateway's linked services for the web UI. */
+import { joinName, splitQualified } from "../../domain/qualified-name.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import type { GatewayService } from "../structs/operator-state.ts";
 import type { ServiceInfo } from "../structs/mesh.ts";
@@ -13,14 +14,14 @@ export function linkedServices(
   const addresses = new Map<string, Set<string>>();
   for (const { GatewayService: link } of rows) {
     if (link === null) continue;
-    const known = getOrCreate(addresses, link.Service.Name, () => new Set());
+    const known = getOrCreate(addresses, joinName(link.Service), () => new Set());
     for (const address of addressesOf(link, hostsOf)) known.add(address);
   }
-  const states = new Map(serviceStates(rows).map((one) => [one.Name, one]));
+  const states = new Map(serviceStates(rows).map((one) => [joinName(one), one]));
   return [...addresses]
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
     .map(([Name, instances]) => ({
-      ...(states.get(Name) ?? LinkedServiceSummary.make({ Name })),
+      ...(states.get(Name) ?? LinkedServiceSummary.make(splitQualified(Name))),
       GatewayConfig: { AssociatedServiceCount: 0, Addresses: instances.size === 0 ? null : [...instances] },
     }));
 }
@@ -31,6 +32,6 @@ function addressesOf(
   hostsOf: (service: string) => readonly string[],
 ): readonly string[] {
   if (Port === 0) return [];
-  const hosts = (Hosts ?? []).length > 0 ? (Hosts ?? []) : hostsOf(Service.Name);
+  const hosts = (Hosts ?? []).length > 0 ? (Hosts ?? []) : hostsOf(joinName(Service));
   return hosts.map((host) => `${host.replace(/\.+$/u, "")}:${Port}`);
 }

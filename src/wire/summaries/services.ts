@@ -1,4 +1,6 @@
 /** Summarizes services for the web UI: instance counts and check statuses. */
+import { namespaceText } from "../../domain/namespaces.ts";
+import { joinName, localName, qualify, splitQualified } from "../../domain/qualified-name.ts";
 import { completeWork, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import type { CheckServiceNode, HealthCheck } from "../structs/catalog.ts";
@@ -68,7 +70,14 @@ class ServiceAccumulator {
       const { DestinationName: Name, DestinationPeer: Peer } = upstream;
       if (upstream.DestinationType === "prepared_query" || Name === "*") continue;
       const Datacenter = upstream.Datacenter === instance.Node?.Datacenter ? "" : upstream.Datacenter;
-      this.upstreams.set([Name, Peer, Datacenter].join(separator), { Name, Peer, Datacenter });
+      const Namespace = upstream.DestinationNamespace.toLowerCase();
+      const isElsewhere = Namespace !== "" && Namespace !== namespaceText(instance.Service?.Namespace);
+      this.upstreams.set([Name, Peer, Datacenter, isElsewhere ? Namespace : ""].join(separator), {
+        Name,
+        Peer,
+        Datacenter,
+        ...(isElsewhere && { Namespace }),
+      });
     }
   }
 
@@ -79,12 +88,12 @@ class ServiceAccumulator {
     }
   }
 
-  /** `serviceKey` is the service name, followed by the peer name if imported. */
+  /** `serviceKey` is the qualified name, followed by the peer name if imported. */
   summary(serviceKey: string): ServiceState {
     const [Name, PeerName = ""] = serviceKey.split(separator);
     return ServiceState.make({
       Kind: this.kind,
-      Name: Name ?? "",
+      ...splitQualified(Name ?? ""),
       PeerName,
       Datacenter: this.datacenter,
       Tags: sortedOrNull(this.tags),
@@ -140,20 +149,23 @@ export function* summarizeServices(
     if ((count += 1) % stepInstances === 0) yield;
     if (instance.Node === null || instance.Service === null) continue;
     const { PeerName: peer } = instance.Node;
-    of(instance.Service.Service, peer).push(instance);
+    const { Namespace } = instance.Service;
+    of(qualify(Namespace, instance.Service.Service), peer).push(instance);
     const target = proxied(instance);
-    if (target !== undefined && target !== instance.Service.Service) of(target, peer).push(instance);
+    if (target !== undefined && target !== instance.Service.Service)
+      of(qualify(Namespace, target), peer).push(instance);
   }
-  const liveLinks = links.filter(({ Gateway }) => services.has(Gateway.Name));
-  const linked = new Set(liveLinks.map(({ Service }) => Service.Name));
+  const liveLinks = links.filter(({ Gateway }) => services.has(joinName(Gateway)));
+  const linked = new Set(liveLinks.map(({ Service }) => joinName(Service)));
   const linkCounts = new Map<string, number>();
-  for (const { Gateway } of liveLinks) linkCounts.set(Gateway.Name, (linkCounts.get(Gateway.Name) ?? 0) + 1);
+  for (const { Gateway } of liveLinks)
+    linkCounts.set(joinName(Gateway), (linkCounts.get(joinName(Gateway)) ?? 0) + 1);
   const states: ServiceState[] = [];
   for (const serviceKey of [...services.keys()].sort()) {
     const group = services.get(serviceKey) ?? [];
     const peer = group[0]?.Node?.PeerName ?? "";
     const gathered = yield* accumulate(
-      peer === "" ? serviceKey : serviceKey.slice(0, -peer.length - 1),
+      localName(peer === "" ? serviceKey : serviceKey.slice(0, -peer.length - 1)),
       group,
     );
     gathered.linkedCount = linkCounts.get(serviceKey) ?? 0;
@@ -165,7 +177,7 @@ export function* summarizeServices(
 
 /** The summary of one service, from its instances and those of its proxies. */
 export function serviceState(name: string, instances: readonly CheckServiceNode[]): ServiceState {
-  return completeWork(accumulate(name, instances)).summary(name);
+  return completeWork(accumulate(name, instances)).summary(qualify(instances[0]?.Service?.Namespace, name));
 }
 
 function* accumulate(name: string, instances: readonly CheckServiceNode[]): SlicedWork<ServiceAccumulator> {

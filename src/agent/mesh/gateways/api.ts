@@ -4,6 +4,7 @@ import { isInConflict } from "../../../mesh/api-gateway/conditions.ts";
 import { leafHosts } from "../../../mesh/api-gateway/hosts.ts";
 import { servicesOfRoute } from "../../../mesh/api-gateway/targets.ts";
 import type { ApiGatewayState } from "../../../mesh/proxy-state.ts";
+import { destinationFields, identityOf } from "../../../mesh/service-names.ts";
 import { Upstream } from "../../../wire/definitions/proxy.ts";
 import {
   APIGateway,
@@ -20,8 +21,8 @@ type BoundListener = NonNullable<BoundAPIGateway["Listeners"]>[number];
 export function apiGatewayState(deps: StateDeps): ApiGatewayState | undefined {
   const { read, sources, service } = deps;
   const common = commonState(deps);
-  const gateway = read(sources.entry("api-gateway", service.Service));
-  const bound = read(sources.entry("bound-api-gateway", service.Service));
+  const gateway = read(sources.entry("api-gateway", identityOf(service)));
+  const bound = read(sources.entry("bound-api-gateway", identityOf(service)));
   if (gateway === undefined || bound === undefined) return undefined;
   const listeners = (gateway?.Listeners ?? []).flatMap((listener): readonly OpenListener[] => {
     const uses = bound?.Listeners?.find(({ Name }) => Name === listener.Name);
@@ -29,7 +30,7 @@ export function apiGatewayState(deps: StateDeps): ApiGatewayState | undefined {
     return [{ listener, routes: routesOf(deps, uses), certificates: certificatesOf(deps, uses) }];
   });
   const dnsNames = gateway?.TLS.Enabled === true ? leafNames(listeners, deps) : [];
-  const leaf = read(sources.leaf(service.Service, { dnsNames }));
+  const leaf = read(sources.leaf(identityOf(service), { dnsNames }));
   const services = new Set(listeners.flatMap(({ routes }) => routes.flatMap(servicesOfRoute)));
   const upstreams = [...services].map((name) => upstreamState(deps, upstreamTo(name)));
   if (common === undefined || leaf === undefined) return undefined;
@@ -84,5 +85,4 @@ function hostsOf(pem: string): readonly string[] {
 }
 
 /** Has no overrides: only the service's own config entries apply. */
-const upstreamTo = (DestinationName: string): Upstream =>
-  Upstream.make({ DestinationName, DestinationNamespace: "default", DestinationPartition: "default" });
+const upstreamTo = (service: string): Upstream => Upstream.make(destinationFields(service));

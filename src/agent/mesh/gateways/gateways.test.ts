@@ -6,7 +6,7 @@ import { configEntryGet, resolveServiceConfig } from "../../../wire/rpc/config-e
 import { internalServiceDump } from "../../../wire/rpc/dump-methods.ts";
 import { catalogServiceList, internalExportedServices } from "../../../wire/rpc/mesh-methods.ts";
 import { federationStateGateways } from "../../../wire/rpc/federation-state-methods.ts";
-import { catalogDatacenters, catalogServices, healthServiceNodes } from "../../../wire/rpc/methods.ts";
+import { catalogDatacenters, healthServiceNodes } from "../../../wire/rpc/methods.ts";
 import { catalogGatewayServices } from "../../../wire/rpc/operator-methods.ts";
 import { peeringList, trustBundleListByService } from "../../../wire/rpc/peering-methods.ts";
 import type { JsonObject } from "../../../wire/schema/codec.ts";
@@ -61,7 +61,9 @@ test("a terminating gateway represents services and destinations", async () => {
 });
 
 test("a mesh gateway has the local services and the remote gateways", async () => {
-  world.servers.handle(catalogServices, () => ({ Services: { db: [], "db-sidecar-proxy": [], plain: [] } }));
+  world.servers.handle(catalogServiceList, () => ({
+    Services: ["db", "db-sidecar-proxy", "plain"].map((Name) => ({ Name })),
+  }));
   world.servers.handle(catalogDatacenters, () => ["dc1", "dc2"]);
   world.servers.handle(internalServiceDump, ({ Datacenter }) => ({
     Nodes: Datacenter === "dc2" ? [instance("10.2.0.1")] : [],
@@ -144,7 +146,7 @@ test("an API gateway opens its conflict-free listeners with their bound routes",
 });
 
 test("a mesh gateway takes its limits from its own service-defaults", async () => {
-  world.servers.handle(catalogServices, () => ({ Services: {} }));
+  world.servers.handle(catalogServiceList, () => ({ Services: [] }));
   world.servers.handle(catalogDatacenters, () => ["dc1"]);
   const UpstreamConfig = { Defaults: { Limits: { MaxConnections: 7 } } };
   const Entry = entryFromJson({ Kind: "service-defaults", Name: "gate", UpstreamConfig });

@@ -1,5 +1,8 @@
 /** Builds the state of an ingress gateway. */
+import { namespaceOf } from "../../../domain/namespaces.ts";
+import { joinName, wildcardOf } from "../../../domain/qualified-name.ts";
 import type { IngressGatewayState, IngressServiceState } from "../../../mesh/proxy-state.ts";
+import { destinationFields, identityOf } from "../../../mesh/service-names.ts";
 import { Upstream } from "../../../wire/definitions/proxy.ts";
 import type { IngressGateway, IngressListener } from "../../../wire/structs/config/gateways.ts";
 import type { GatewayService } from "../../../wire/structs/operator-state.ts";
@@ -9,11 +12,11 @@ import { chainEndpoints } from "../upstreams.ts";
 export function ingressGatewayState(deps: StateDeps): IngressGatewayState | undefined {
   const { read, sources, service } = deps;
   const common = commonState(deps);
-  const entry = read(sources.entry("ingress-gateway", service.Service));
-  const links = read(sources.gatewayServices(service.Service));
+  const entry = read(sources.entry("ingress-gateway", identityOf(service)));
+  const links = read(sources.gatewayServices(identityOf(service)));
   if (entry === undefined || links === undefined) return undefined;
   // The certificate must cover the hostnames that external clients use.
-  const leaf = read(sources.leaf(service.Service, { dnsNames: dnsNames(entry, links, deps) }));
+  const leaf = read(sources.leaf(identityOf(service), { dnsNames: dnsNames(entry, links, deps) }));
   const listeners = (entry?.Listeners ?? []).map((listener) => ({
     listener,
     services: links
@@ -29,17 +32,17 @@ export function ingressGatewayState(deps: StateDeps): IngressGatewayState | unde
 function ingressServiceState(
   deps: StateDeps,
   { Services, Protocol }: IngressListener,
-  { Service: { Name }, Port, Hosts }: GatewayService,
+  { Service, Port, Hosts }: GatewayService,
 ): IngressServiceState | undefined {
   const { read, sources, datacenter } = deps;
+  const Name = joinName(Service);
   const named =
-    (Services ?? []).find((one) => one.Name === Name) ?? Services?.find((one) => one.Name === "*");
-  const chain = read(sources.chain({ Name, EvaluateInDatacenter: datacenter }));
+    (Services ?? []).find((one) => one.Name === Name) ??
+    Services?.find((one) => one.Name === wildcardOf(Name));
+  const chain = read(sources.chain(Name, { EvaluateInDatacenter: datacenter }));
   if (named === undefined || chain === undefined) return undefined;
   const upstream = Upstream.make({
-    DestinationName: Name,
-    DestinationNamespace: "default",
-    DestinationPartition: "default",
+    ...destinationFields(Name),
     LocalBindPort: Port,
     IngressHosts: Hosts,
     Config: { protocol: Protocol },
@@ -62,9 +65,16 @@ function dnsNames(
 ): readonly string[] {
   const isTls = entry?.TLS.Enabled === true || entry?.Listeners?.some(({ TLS }) => TLS?.Enabled === true);
   if (isTls !== true || links.length === 0) return [];
+  const namespaces = [...new Set(links.map(({ Service }) => namespaceOf(Service)))].filter(
+    (one) => one !== "",
+  );
   const defaultHosts = domains.flatMap((domain) => [
     `*.ingress.${domain}`,
     `*.ingress.${datacenter}.${domain}`,
+    ...namespaces.flatMap((one) => [
+      `*.ingress.${one}.ns.${domain}`,
+      `*.ingress.${one}.${datacenter}.${domain}`,
+    ]),
   ]);
   return [...new Set([...defaultHosts, ...links.flatMap(({ Hosts }) => Hosts ?? [])])];
 }

@@ -1,5 +1,7 @@
 /** Builds the state of a mesh gateway, for WAN federation and cluster peering. */
+import { serviceOfTarget } from "../../../mesh/chain/targets.ts";
 import type { MeshGatewayState, ExportedServiceState } from "../../../mesh/proxy-state.ts";
+import { identityOf } from "../../../mesh/service-names.ts";
 import type { PeeringTrustBundle } from "../../../wire/peering/structs.ts";
 import { commonState, type StateDeps } from "../state-deps.ts";
 
@@ -11,7 +13,7 @@ export function meshGatewayState(deps: StateDeps): MeshGatewayState | undefined 
   const common = commonState(deps);
   const names = read(sources.serviceNames());
   const resolvers = read(sources.entries("service-resolver"));
-  const defaults = read(sources.entry("service-defaults", service.Service));
+  const defaults = read(sources.entry("service-defaults", identityOf(service)));
   const datacenters = read(sources.datacenters());
   const services = (names ?? []).map((name) => ({
     name,
@@ -47,7 +49,7 @@ export function meshGatewayState(deps: StateDeps): MeshGatewayState | undefined 
 /** Collects the services that the gateway exports to and imports from peer clusters. */
 function exportsAndImports(deps: StateDeps): Pick<MeshGatewayState, "leaf" | "exports" | "imports"> {
   const { read, sources, service } = deps;
-  const bundles = read(sources.peers.trustBundles(service.Service)) ?? [];
+  const bundles = read(sources.peers.trustBundles(identityOf(service))) ?? [];
   const exports = exportedServices(deps, bundles);
   return {
     leaf: exports.length === 0 ? undefined : read(sources.gatewayLeaf()),
@@ -70,11 +72,11 @@ function exportedServices(
   // Sorted, because a different order would make Envoy replace its listener.
   const named = [...peersOf].toSorted(([a], [b]) => (a < b ? -1 : 1));
   return named.flatMap(([name, peers]) => {
-    const chain = read(sources.chain({ Name: name, EvaluateInDatacenter: datacenter }));
+    const chain = read(sources.chain(name, { EvaluateInDatacenter: datacenter }));
     if (chain === undefined) return [];
     const targets = Object.values(chain.Targets ?? {}).flatMap((target) => {
       if (target?.Datacenter !== datacenter || target.Peer !== "") return [];
-      const query = { service: target.Service, datacenter, filter: target.Subset.Filter };
+      const query = { service: serviceOfTarget(target), datacenter, filter: target.Subset.Filter };
       return [[target.ID, read(sources.instances(query)) ?? []] as const];
     });
     return [{ name, peers: peers.toSorted(byPeer), chain, instances: new Map(targets) }];

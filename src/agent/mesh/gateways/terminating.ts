@@ -1,5 +1,7 @@
 /** Builds the state of a terminating gateway. */
+import { joinName, splitQualified, wildcardOf } from "../../../domain/qualified-name.ts";
 import type { LinkedServiceState, TerminatingGatewayState } from "../../../mesh/proxy-state.ts";
+import { identityOf } from "../../../mesh/service-names.ts";
 import type { TerminatingGateway } from "../../../wire/structs/config/gateways.ts";
 import type { GatewayService } from "../../../wire/structs/operator-state.ts";
 import { commonState, type StateDeps } from "../state-deps.ts";
@@ -7,8 +9,8 @@ import { commonState, type StateDeps } from "../state-deps.ts";
 export function terminatingGatewayState(deps: StateDeps): TerminatingGatewayState | undefined {
   const { read, sources, service } = deps;
   const common = commonState(deps);
-  const links = read(sources.gatewayServices(service.Service));
-  const entry = read(sources.entry("terminating-gateway", service.Service));
+  const links = read(sources.gatewayServices(identityOf(service)));
+  const entry = read(sources.entry("terminating-gateway", identityOf(service)));
   const services = (links ?? [])
     .filter(({ GatewayKind }) => GatewayKind !== "api-gateway")
     .map((link) => linkedService(deps, link, entry?.Services ?? []));
@@ -26,18 +28,18 @@ function linkedService(
   link: GatewayService,
   listed: NonNullable<TerminatingGateway["Services"]>,
 ): LinkedServiceState | undefined {
-  const service = link.Service.Name;
+  const service = joinName(link.Service);
   const isDestination = link.ServiceKind === "destination";
   const leaf = read(sources.leaf(service));
   const intentions = read(sources.intentions(service));
   const inboundPeers = read(sources.peers.callersOf(service));
-  const defaults = read(sources.defaults({ Name: service }));
+  const defaults = read(sources.defaults(splitQualified(service)));
   const resolver = isDestination ? null : read(sources.entry("service-resolver", service));
   // The gateway connects to the service itself, not to its proxies.
   const query = { service, datacenter, filter: "", isConnect: false };
   const instances = isDestination ? [] : read(sources.instances(query));
   if (leaf === undefined || intentions === undefined || defaults === undefined) return undefined;
-  const row = listed.find(({ Name }) => Name === (link.FromWildcard ? "*" : service));
+  const row = listed.find(({ Name }) => Name === (link.FromWildcard ? wildcardOf(service) : service));
   return {
     link,
     keepsHost: row?.DisableAutoHostRewrite === true,

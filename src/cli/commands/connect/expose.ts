@@ -4,6 +4,7 @@ import { StatusError } from "../../../client/http/errors.ts";
 import type { HttpClient } from "../../../client/http/http-client.ts";
 import { readIntention, replaceIntention } from "../../../client/mesh/intentions.ts";
 import { numberField, textField, toList, toRecord, type JsonRecord } from "../../../client/json/shape.ts";
+import { foldNamespace } from "../../../domain/namespaces.ts";
 import { intFlag, listFlag, stringFlag } from "../../../lib/go/flag-table.ts";
 import { clientFlags, connect, serverFlags, tenancyFlags } from "../../client-flags.ts";
 import { CommandFailure, defineCommand, orFail } from "../../command.ts";
@@ -52,10 +53,14 @@ function withService(
   return { listeners: listeners.with(at, changed), wasThere: others.length < services.length };
 }
 
-/** Strips the optional partition and namespace, which are always "default". */
+/** Strips the optional partition and namespace, which must be "default". */
 function nameIn(text: string, what: string): string {
   const parts = text.split("/");
   if (parts.length > 3) throw new CommandFailure(`Invalid ${what}: input can contain at most two '/'`);
+  if (parts.slice(0, -1).some((part) => foldNamespace(part) !== ""))
+    throw new CommandFailure(
+      `Invalid ${what}: to expose a service across namespaces, write the ingress-gateway entry`,
+    );
   return parts.at(-1) ?? "";
 }
 

@@ -4,6 +4,7 @@
  * For HTTP traffic from a peer, a local mesh gateway terminates TLS and forwards the caller's identity in the
  * x-forwarded-client-cert (XFCC) header. The header is trusted only on connections from that gateway.
  */
+import { localName, spelledNamespace } from "../../../domain/qualified-name.ts";
 import { renderSpiffeId } from "../../../domain/spiffe.ts";
 import type { PeeringTrustBundle } from "../../../wire/peering/structs.ts";
 import { principals } from "../logic.ts";
@@ -18,7 +19,7 @@ export interface TrustDomains {
 }
 
 /**
- * Returns a function from a service name (`*` for all) to its principal; `undefined` for a peer without a trust bundle.
+ * Returns a function from a qualified name or wildcard to its principal; `undefined` for a peer without a trust bundle.
  */
 export type PrincipalsOf = (clusters: TrustDomains, peer: string) => ((name: string) => Message) | undefined;
 
@@ -63,15 +64,15 @@ function urisIn({ trustDomain, peers }: TrustDomains, peer: string): ((name: str
   if (peer !== "" && bundle === undefined) return undefined;
   const host = bundle?.TrustDomain ?? trustDomain;
   const partition = bundle?.ExportedPartition || defaultTenancy;
-  const uri = (service: string): string =>
-    renderSpiffeId({ kind: "service", host, partition, namespace: defaultTenancy, datacenter: "x", service });
-  const nameless = uri("x").slice(0, -1);
-  const start = anyDatacenterPattern(nameless);
-  return (name) => {
-    if (name === "*") return `${start}[^/]+`;
+  const uri = (namespace: string, service: string): string =>
+    renderSpiffeId({ kind: "service", host, partition, namespace, datacenter: "x", service });
+  const start = literal(uri("x", "x").slice(0, -"x/dc/x/svc/x".length));
+  const segment = (name: string): string => {
+    if (name === "*") return "[^/]+";
     // Fast path: most names need no escaping.
-    return start + (/^[\w-]+$/u.test(name) ? name : literal(uri(name).slice(nameless.length)));
+    return /^[\w-]+$/u.test(name) ? name : literal(uri("x", name).slice(uri("x", "").length));
   };
+  return (name) => `${start}${segment(spelledNamespace(name))}/dc/[^/]+/svc/${segment(localName(name))}`;
 }
 
 const literal = (text: string): string => text.replaceAll(/[\\^$.*+?()[\]{}|]/gu, String.raw`\$&`);

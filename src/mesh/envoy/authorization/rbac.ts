@@ -5,9 +5,11 @@
  * (default allow). So earlier matches are subtracted from later ones, and rules that only repeat the default are
  * dropped.
  */
+import { isWildcardName, patternsOf } from "../../../domain/qualified-name.ts";
 import type { IntentionPermission } from "../../../wire/structs/config/intentions.ts";
 import type { JWTProvider } from "../../../wire/structs/config/jwt-provider.ts";
 import type { PeeringTrustBundle } from "../../../wire/peering/structs.ts";
+import { sourceName } from "../../intentions/of-entry.ts";
 import type { InboundIntention } from "../../proxy-state.ts";
 import { l4Principals, l7Principals, type PrincipalsOf } from "./principals.ts";
 import { jwtMatcher } from "./jwt.ts";
@@ -111,15 +113,17 @@ function sourcesOf(
     { readonly callers: ReturnType<PrincipalsOf>; readonly named: Map<string, Source> }
   >();
   for (const intention of intentions) {
-    const { SourceName: name, SourcePeer: peer } = intention;
+    const [name, peer] = [sourceName(intention), intention.SourcePeer];
     const cluster = clusters.get(peer) ?? {
       callers: callersOf({ trustDomain, peers }, peer),
       named: new Map(),
     };
     clusters.set(peer, cluster);
     const { callers, named } = cluster;
-    if (callers === undefined || named.has(name) || named.has("*")) continue;
-    const others = name === "*" ? [...named.values()].map((source) => source.who) : [];
+    if (callers === undefined || patternsOf(name).some((pattern) => named.has(pattern))) continue;
+    const others = isWildcardName(name)
+      ? [...named.keys()].filter((other: string) => patternsOf(other).includes(name)).map(callers)
+      : [];
     const all = callers(name);
     const who = others.length === 0 ? all : principals.every([all, principals.not(principals.some(others))]);
     named.set(name, { intention, who });

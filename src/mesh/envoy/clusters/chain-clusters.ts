@@ -5,7 +5,7 @@ import type {
   DiscoveryGraphNode,
   DiscoveryTarget,
 } from "../../../wire/structs/discovery-chain.ts";
-import { gatewayDatacenter } from "../../chain/targets.ts";
+import { gatewayDatacenter, serviceOfTarget } from "../../chain/targets.ts";
 import type { UpstreamState } from "../../proxy-state.ts";
 import {
   loadBalancerFields,
@@ -140,7 +140,7 @@ function targetCluster(
     ...(isHttp2(protocol) ? http2Fields : {}),
     transportSocket:
       peerTarget === undefined
-        ? tls(target.SNI, [serviceUri(target.Service, where)])
+        ? tls(target.SNI, [serviceUri(serviceOfTarget(target), where)])
         : tls(peerTarget.sni, peerTarget.uris, peerTarget.peer),
   };
 }

@@ -1,4 +1,5 @@
 /** Types and helpers shared by Envoy extensions. */
+import { type NameInNamespace, qualify } from "../../../domain/qualified-name.ts";
 import { DecodeError } from "../../../lib/errors.ts";
 import type { EnvoyExtension } from "../../../wire/definitions/proxy.ts";
 import { withFilters } from "../filter-chains.ts";
@@ -11,6 +12,8 @@ import { textOf } from "../escape-hatch.ts";
 export interface ExtensionScope {
   /** Protocol of the local service. */
   readonly protocol: string;
+  /** The proxy's namespace, in which services without one are found. */
+  readonly namespace: string;
   readonly receiver: Receiver;
   readonly upstreams: readonly UpstreamNames[];
 }
@@ -47,7 +50,11 @@ export function changeFilters(
 }
 
 /** Returns the first cluster of the upstream for a service. */
-export function clusterOfService(name: string, { upstreams }: ExtensionScope): string {
+export function clusterOfService(
+  { Name, Namespace }: NameInNamespace,
+  { upstreams, namespace }: ExtensionScope,
+): string {
+  const name = qualify(Namespace || namespace, Name);
   const cluster = upstreams.find((upstream) => upstream.service === name)?.clusters[0];
   if (cluster === undefined) throw new DecodeError(`no upstream matches ${JSON.stringify(name)}`);
   return cluster;

@@ -1,4 +1,5 @@
 /** The `builtin/property-override` extension: patches individual fields of resources. */
+import { type NameInNamespace, qualify } from "../../../domain/qualified-name.ts";
 import { DecodeError } from "../../../lib/errors.ts";
 import type { JsonValue } from "../../../wire/schema/codec.ts";
 import {
@@ -57,14 +58,12 @@ const directionOfName = (name: string): Direction =>
   name.split("~")[0] === localCluster || name.startsWith(publicRoutes) ? "inbound" : "outbound";
 
 /** An empty list matches all services. */
-function isOfServices(
-  name: string,
-  wanted: readonly { readonly Name: string }[],
-  scope: ExtensionScope,
-): boolean {
+function isOfServices(name: string, wanted: readonly NameInNamespace[], scope: ExtensionScope): boolean {
   if (wanted.length === 0) return true;
   return scope.upstreams
-    .filter(({ service }) => wanted.some((one) => one.Name === service))
+    .filter(({ service }) =>
+      wanted.some((one) => qualify(one.Namespace || scope.namespace, one.Name) === service),
+    )
     .some(({ id, clusters }) => clusters.includes(name) || name === id || name.startsWith(`${id}:`));
 }
 

@@ -21,7 +21,7 @@ export function withTarget(
   { target, localCluster, isGrpc }: TargetUse,
   scope: ExtensionScope,
 ): { readonly parts: Parts; readonly cluster: string } {
-  if (target.URI === "") return { parts, cluster: clusterOfService(target.Service.Name, scope) };
+  if (target.URI === "") return { parts, cluster: clusterOfService(target.Service, scope) };
   const taken = parts.cluster.filter((one) => textOf(one).startsWith(localCluster)).length;
   const name = taken === 0 ? localCluster : `${localCluster}_${taken + 1}`;
   const { host, port } = parseHostPort(target.URI) ?? { host: "localhost", port: 0 };

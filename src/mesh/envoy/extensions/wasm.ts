@@ -85,7 +85,7 @@ function remoteCode({ HttpURI, SHA256, RetryPolicy }: RemoteCode, scope: Extensi
     remote: {
       httpUri: {
         uri: HttpURI.URI,
-        cluster: clusterOfService(HttpURI.Service.Name, scope),
+        cluster: clusterOfService(HttpURI.Service, scope),
         timeout: HttpURI.Timeout === "" ? "1s" : duration(HttpURI.Timeout),
       },
       sha256: SHA256,

@@ -1,4 +1,5 @@
 /** Envoy resources of an ingress gateway: accepts external traffic and reaches services like a sidecar. */
+import { namespacePart } from "../../../domain/qualified-name.ts";
 import { isL7Protocol } from "../../chain/entries.ts";
 import type { IngressGatewayState, IngressServiceState, UpstreamState } from "../../proxy-state.ts";
 import type {
@@ -6,6 +7,7 @@ import type {
   IngressListener,
   IngressService,
 } from "../../../wire/structs/config/gateways.ts";
+import { upstreamService } from "../../service-names.ts";
 import { proxyFilter } from "../filters.ts";
 import { proxyContextOf, type ProxyContext } from "../context.ts";
 import { listener } from "../listener.ts";
@@ -176,6 +178,10 @@ function domainsOf(
   { upstream }: UpstreamPlan,
   port: IngressListener,
 ): readonly string[] {
+  const namespace = namespacePart(upstreamService(upstream));
   const isNamed = hosts !== null && hosts.length > 0;
-  return domainsAt(isNamed ? hosts : [`${upstream.DestinationName}.ingress.*`], port.Port);
+  return domainsAt(
+    isNamed ? hosts : [`${upstream.DestinationName}.ingress.${namespace && `${namespace}.`}*`],
+    port.Port,
+  );
 }

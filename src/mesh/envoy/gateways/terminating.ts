@@ -2,6 +2,7 @@
  * Envoy resources of a terminating gateway. It acts for services without a proxy: presents their certificates, enforces
  * their intentions and forwards the traffic.
  */
+import { joinName } from "../../../domain/qualified-name.ts";
 import { parseIp } from "../../../lib/ip.ts";
 import type { GatewayService } from "../../../wire/structs/operator-state.ts";
 import { isL7Protocol } from "../../chain/entries.ts";
@@ -14,7 +15,7 @@ import { proxyFilter, tcpFilter } from "../filters.ts";
 import { jwksClusters } from "../clusters/jwt-clusters.ts";
 import { routeNameForFilters, jwtFilters } from "../authorization/jwt.ts";
 import { listener } from "../listener.ts";
-import { destinationName, exportedSni, serviceSni } from "../names.ts";
+import { destinationName, exportedSni, serviceLabel, serviceSni } from "../names.ts";
 import { normalizationFields } from "../normalization.ts";
 import { durationOfNs, socketAddress, extension, type Message, type Parts } from "../proto.ts";
 import { hasRateLimits, hasRouteLimits, inboundRoutes, rateLimitFilter } from "../rate-limit.ts";
@@ -97,12 +98,12 @@ function egressTargetsOf(service: LinkedServiceState, context: GatewayContext): 
   const { link, settings, destination, resolver, instances, extensions } = service;
   const reasons = [context, link, settings, destination, resolver, instances, extensions];
   const make = destination === null ? instanceTargets : destinationTargets;
-  const exits = context.memo.get(`exits ${link.Service.Name}`, reasons, () => make(service, context));
+  const exits = context.memo.get(`exits ${joinName(link.Service)}`, reasons, () => make(service, context));
   return exits.map((exit) => ({ ...exit, service }));
 }
 
 function settingsOf({ settings, link }: LinkedServiceState, { warn }: GatewayContext): ProxySettings {
-  const ofService = (problem: string): void => warn(`service ${link.Service.Name}: ${problem}`);
+  const ofService = (problem: string): void => warn(`service ${joinName(link.Service)}: ${problem}`);
   return proxySettings(settings, ofService);
 }
 
@@ -116,12 +117,14 @@ function instanceTargets(service: LinkedServiceState, context: GatewayContext): 
     ...originTls(link),
   };
   const timeoutNs = resolver?.ConnectTimeout ?? 0;
-  return subsetsOf({ name: link.Service.Name, resolver, instances }, context).map(({ sni, ...offer }) => {
-    const made = gatewayCluster({ name: sni, ...offer, timeoutNs, isRemote: true, more }, context);
-    const cluster = lambda === undefined ? made.cluster : lambda.cluster(made.cluster);
-    const endpoints = lambda === undefined ? made.endpoints : [];
-    return { service, sni, protocol, cluster, endpoints, lambda, renamesHost: lambda === undefined };
-  });
+  return subsetsOf({ name: joinName(link.Service), resolver, instances }, context).map(
+    ({ sni, ...offer }) => {
+      const made = gatewayCluster({ name: sni, ...offer, timeoutNs, isRemote: true, more }, context);
+      const cluster = lambda === undefined ? made.cluster : lambda.cluster(made.cluster);
+      const endpoints = lambda === undefined ? made.endpoints : [];
+      return { service, sni, protocol, cluster, endpoints, lambda, renamesHost: lambda === undefined };
+    },
+  );
 }
 
 /** Builds one cluster per address of a `service-defaults` destination, which has no catalog instances. */
@@ -129,7 +132,7 @@ function destinationTargets(service: LinkedServiceState, context: GatewayContext
   const { link, destination } = service;
   const protocol = settingsOf(service, context).Protocol;
   return (destination?.Addresses ?? []).map((address) => {
-    const sni = destinationName(link.Service.Name, address, context.here);
+    const sni = destinationName(joinName(link.Service), address, context.here);
     const endpoints = [{ endpoint: { address: socketAddress(address, destination?.Port ?? 0) } }];
     const isIp = parseIp(address) !== undefined;
     const cluster = {
@@ -152,7 +155,7 @@ function chainOf(exit: EgressTarget, state: TerminatingGatewayState, context: Ga
   const { leaf, intentions, inboundPeers, link } = service;
   const { mesh, jwtProviders } = state;
   const rules = rulesOf(service, state, context);
-  const label = `${link.Service.Name}.default.default.${context.here.datacenter}`;
+  const label = serviceLabel(joinName(link.Service), context.here);
   const tokens = isL7Protocol(protocol) ? jwtFilters(intentions, jwtProviders, context.warn) : [];
   const common = { protocol, label, scope: "upstream.", routeName: routeNameForFilters(tokens, sni) };
   const { RateLimits: limits, MaxRequestHeadersKB: maxRequestHeadersKb } = settingsOf(service, context);
@@ -195,7 +198,7 @@ function exportedNames(
   { here }: GatewayContext,
 ): readonly string[] {
   const { link, inboundPeers } = service;
-  const name = link.Service.Name;
+  const name = joinName(link.Service);
   if (isL7Protocol(protocol) || sni !== serviceSni(name, here)) return [];
   return inboundPeers.map((bundle) => exportedSni(name, bundle.PeerName, here));
 }

@@ -166,5 +166,5 @@ export function intention(
     ...changes,
   });
   const { Action = "", Permissions = null } = Sources?.[0] ?? {};
-  return { SourceName, SourcePeer: "", Action, Permissions, JWT, Precedence: 9 };
+  return { SourceNS: "default", SourceName, SourcePeer: "", Action, Permissions, JWT, Precedence: 9 };
 }

@@ -1,9 +1,9 @@
 /** Passthrough clusters: directly dialed instances, and traffic that leaves the mesh. */
-import { defaultTenancy } from "../../chain/targets.ts";
+import { serviceOfTarget } from "../../chain/targets.ts";
 import type { UpstreamState } from "../../proxy-state.ts";
 import { tcpFilter } from "../filters.ts";
 import type { ProxyContext } from "../context.ts";
-import { serviceSni, serviceUri } from "../names.ts";
+import { serviceLabel, serviceSni, serviceUri } from "../names.ts";
 import { durationOfNs, type Message } from "../proto.ts";
 import type { OutgoingTls } from "../tls.ts";
 import type { DestinationFilterChain } from "./chains.ts";
@@ -36,11 +36,11 @@ export function directDialResources(
   return [...directAddresses].flatMap(([id, addresses]) => {
     const target = chain?.Targets?.[id] ?? undefined;
     if (target === undefined) return [];
-    const sni = serviceSni(target.Service, context.here);
+    const sni = serviceSni(serviceOfTarget(target), context.here);
     const name = `passthrough~${sni}`;
-    const label = `${target.Service}.${defaultTenancy}.${defaultTenancy}.${context.here.datacenter}`;
+    const label = serviceLabel(serviceOfTarget(target), context.here);
     const timeoutNs = target.ConnectTimeout > 0 ? target.ConnectTimeout : connectTimeoutNs;
-    const transportSocket = tls(sni, [serviceUri(target.Service, context.here)]);
+    const transportSocket = tls(sni, [serviceUri(serviceOfTarget(target), context.here)]);
     return [
       {
         cluster: { ...originalCluster(name, timeoutNs), transportSocket },

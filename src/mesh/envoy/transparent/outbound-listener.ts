@@ -2,7 +2,8 @@
  * The transparent proxy's outbound listener. The host redirects all outbound connections to it, and the original
  * destination selects the upstream.
  */
-import { virtualIpTag } from "../../../domain/virtual-ip-tag.ts";
+import { qualify } from "../../../domain/qualified-name.ts";
+import { linkedVirtualIpTag, virtualIpTag } from "../../../domain/virtual-ip-tag.ts";
 import type { CompiledDiscoveryChain } from "../../../wire/structs/discovery-chain.ts";
 import { idOf } from "../../chain/targets.ts";
 import type { SidecarState, UpstreamState } from "../../proxy-state.ts";
@@ -103,7 +104,9 @@ function virtualAddresses(
   const tagged = targetInstances.flatMap(({ Service: service }) => {
     const addresses = service?.TaggedAddresses ?? {};
     const tags =
-      service?.Kind === "terminating-gateway" ? [`${virtualIpTag}:${Service}`] : [virtualIpTag, "virtual"];
+      service?.Kind === "terminating-gateway"
+        ? [linkedVirtualIpTag(qualify(Namespace, Service))]
+        : [virtualIpTag, "virtual"];
     return tags.flatMap((tag) => addresses[tag]?.Address ?? []);
   });
   const all = [...(chain.AutoVirtualIPs ?? []), ...(chain.ManualVirtualIPs ?? []), ...tagged];

@@ -1,8 +1,11 @@
 /** The `ConfigEntry.*` endpoints. Source: Consul's config_endpoint.go. */
+import { namespaceOf } from "../../../domain/namespaces.ts";
 import {
   configEntriesIndex,
-  readConfigEntries,
-  readConfigEntry,
+  entryRows,
+  ownEntriesIndex,
+  ownEntryRows,
+  readWrittenEntry,
 } from "../../../state/mesh/config-entries.ts";
 import * as methods from "../../../wire/rpc/config-entry-methods.ts";
 import { connectOffText } from "../../../wire/rpc/error-text.ts";
@@ -15,6 +18,12 @@ import {
   type ConfigEntry,
   type ConfigKind,
 } from "../../../wire/structs/config/entry.ts";
+import {
+  isNamespacedKind,
+  qualifiedEntry,
+  qualifiedNameOf,
+  qualifyEntryName,
+} from "../../../wire/structs/config/references.ts";
 import type { ConfigEntryRequest } from "../../../wire/structs/config/requests.ts";
 import { blockingRead, type ReadResult } from "../../blocking.ts";
 import { costProblem } from "../../config/entry-cost.ts";
@@ -53,9 +62,9 @@ function refuseIf(problem: string | undefined): void {
 }
 
 /** Normalizes an entry and validates its name. Intentions require the service mesh. Throws `RpcError`. */
-function normal({ authority }: ServerContext, given: ConfigEntry): ConfigEntry {
+function normal({ authority }: ServerContext, given: ConfigEntry, { scope }: Caller): ConfigEntry {
   if (given.Kind === "service-intentions" && authority === undefined) throw new RpcError(connectOffText);
-  const entry = normalizeEntry(given);
+  const entry = normalizeEntry({ ...given, Namespace: namespaceOf(given) || scope.namespace });
   refuseIf(nameProblem(entry));
   return entry;
 }
@@ -85,22 +94,28 @@ const apply = endpoint({
       return primary.call(methods.configEntryApply, addressedToPrimary(server, request), caller.signal);
     }
     const startMs = server.clock.monotonicMs();
-    const Entry = normal(server, request.Entry);
-    requireEntryWrite(caller.authorizer, Entry);
+    const Entry = normal(server, request.Entry, caller);
+    requireEntryWrite(caller.authorizer, qualifiedEntry(Entry));
     refuseIf(costProblem(Entry));
     refuseIf(entryProblem(Entry));
     if (Entry.Kind === "inline-certificate")
       for (const reason of certificateProblems(Entry)) refuseIf(reason);
     if (Entry.Kind === "exported-services") refuseIf(ineffectiveExportProblem(Entry));
     refuseIf(envoyProblem(Entry));
-    const before = readConfigEntry(caller.scope, { kind: Entry.Kind, name: nameOfEntry(Entry) });
+    const before = readWrittenEntry(caller.scope, { kind: Entry.Kind, name: qualifiedNameOf(Entry) });
     demandReplace(caller.authorizer, before);
     if (before !== undefined && isSameEntry(before, Entry)) return true;
     refuseIfConsulPanics({ server, scope: caller.scope }, Entry);
-    refuseUnenforceable(server, Entry, before);
+    refuseUnenforceable({ server, scope: caller.scope }, Entry, before);
     const Op = request.Op === "upsert-cas" ? request.Op : "upsert";
     const Stamp = stampOf(server, caller.authorizer);
-    const done = await proposeConfigEntry(server.consensus, { ...request, Entry, Op, Token: "", Stamp });
+    const done = await proposeConfigEntry((server.unbound ?? server).consensus, {
+      ...request,
+      Entry,
+      Op,
+      Token: "",
+      Stamp,
+    });
     server.metrics.timer("config_entry.apply", server.clock.monotonicMs() - startMs);
     return done;
   },
@@ -113,15 +128,21 @@ const remove = endpoint({
     if (primary !== undefined)
       return primary.call(methods.configEntryDelete, addressedToPrimary(server, request), caller.signal);
     const startMs = server.clock.monotonicMs();
-    const Entry = normal(server, request.Entry);
-    requireEntryWrite(caller.authorizer, Entry);
-    const before = readConfigEntry(caller.scope, { kind: Entry.Kind, name: nameOfEntry(Entry) });
+    const Entry = normal(server, request.Entry, caller);
+    requireEntryWrite(caller.authorizer, qualifiedEntry(Entry));
+    const before = readWrittenEntry(caller.scope, { kind: Entry.Kind, name: qualifiedNameOf(Entry) });
     demandReplace(caller.authorizer, before);
     if (before === undefined) return { Deleted: true };
     const isCas = request.Op === "delete-cas";
     const Op = isCas ? request.Op : "delete";
     const Stamp = stampOf(server, caller.authorizer);
-    const done = await proposeConfigEntry(server.consensus, { ...request, Entry, Op, Token: "", Stamp });
+    const done = await proposeConfigEntry((server.unbound ?? server).consensus, {
+      ...request,
+      Entry,
+      Op,
+      Token: "",
+      Stamp,
+    });
     server.metrics.timer("config_entry.delete", server.clock.monotonicMs() - startMs);
     return { Deleted: done || !isCas };
   },
@@ -131,13 +152,18 @@ const get = endpoint({
   method: methods.configEntryGet,
   handle: async (server, request, caller) => {
     const kind = knownKind(request.Kind);
-    requireEntryRead(caller.authorizer, emptyEntry(kind, request.Name));
+    const isShared = request.AllNamespaces || !isNamespacedKind(kind);
+    const name = qualifyEntryName(kind, {
+      Name: request.Name,
+      Namespace: request.AllNamespaces ? "*" : caller.scope.namespace,
+    });
+    requireEntryRead(caller.authorizer, emptyEntry(kind, name));
     const { value: Entry, meta } = await blockingRead({ server, caller }, request, (scope) => ({
-      value: readConfigEntry(scope, { kind, name: request.Name }) ?? null,
-      index: configEntriesIndex(scope),
+      value: readWrittenEntry(scope, { kind, name }) ?? null,
+      index: isShared ? configEntriesIndex(scope) : ownEntriesIndex(scope),
     }));
     // The stored name may be in another letter case.
-    if (Entry !== null) requireEntryRead(caller.authorizer, Entry);
+    if (Entry !== null) requireEntryRead(caller.authorizer, qualifiedEntry(Entry));
     return { Entry, ...meta };
   },
 });
@@ -150,6 +176,7 @@ interface Found {
 interface Wanted {
   /** "" for all kinds. */
   readonly kind: string;
+  readonly allNamespaces: boolean;
   readonly isOfKind?: (entry: ConfigEntry) => boolean;
   readonly filter?: RowFilter<ConfigEntry>;
 }
@@ -159,14 +186,22 @@ interface Wanted {
  */
 function visibleEntries(
   caller: Caller,
-  { kind, isOfKind = () => true, filter }: Wanted,
+  { kind, allNamespaces, isOfKind = () => true, filter }: Wanted,
 ): (scope: Scope) => ReadResult<Found> {
   const read = (scope: Scope): ReadResult<Found> => {
     const aclFilter = new AclFilter(caller);
-    const Entries = aclFilter.rows(readConfigEntries(scope, kind).filter(isOfKind), mayRead, {
-      filter,
-    });
-    return { index: configEntriesIndex(scope), value: { Entries, aclFilter } };
+    const rows = (allNamespaces ? entryRows : ownEntryRows)(scope, kind).flatMap(({ entry, qualified }) =>
+      entry && qualified && isOfKind(entry) ? [{ entry, qualified }] : [],
+    );
+    const Entries = aclFilter
+      .rows(rows, (authorizer, { qualified }) => mayRead(authorizer, qualified), {
+        filter: filter && (({ entry }) => filter(entry)),
+      })
+      .map(({ entry }) => entry);
+    return {
+      index: allNamespaces ? configEntriesIndex(scope) : ownEntriesIndex(scope),
+      value: { Entries, aclFilter },
+    };
   };
   return withStableIndex(read, ({ Entries }) =>
     JSON.stringify(Entries.map((entry) => [entry.Kind, nameOfEntry(entry), entry.ModifyIndex])),
@@ -182,7 +217,11 @@ const list = endpoint({
       throw new RpcError(`filtering not supported for config entry kind=${Kind}`);
     const passes = rowFilter(server, request, ServiceDefaults);
     const filter = passes && ((entry: ConfigEntry): boolean => passes(entry as ServiceDefaults));
-    const read = visibleEntries(caller, { kind: Kind, filter });
+    const read = visibleEntries(caller, {
+      kind: Kind,
+      allNamespaces: request.AllNamespaces || !isNamespacedKind(Kind),
+      filter,
+    });
     const { value, meta } = await blockingRead({ server, caller }, request, read);
     return { Kind, Entries: value.Entries, ...value.aclFilter.markFiltered(meta) };
   },
@@ -204,7 +243,11 @@ const listAll = endpoint({
   handle: async (server, request, caller) => {
     const given = request.Kinds ?? [];
     const kinds = new Set<string>(given.length === 0 ? oldKinds : given);
-    const read = visibleEntries(caller, { kind: "", isOfKind: ({ Kind }) => kinds.has(Kind) });
+    const read = visibleEntries(caller, {
+      kind: "",
+      allNamespaces: true,
+      isOfKind: ({ Kind }) => kinds.has(Kind),
+    });
     const { value, meta } = await blockingRead({ server, caller }, request, read);
     return { Entries: value.Entries, ...value.aclFilter.markFiltered(meta) };
   },

@@ -1,11 +1,13 @@
 /** The `ConnectCA.*` endpoints. Source: Consul's ConnectCA service. */
 import { requirePermission } from "../../../acl/authorizer.ts";
 import { trustDomainOf } from "../../../domain/spiffe.ts";
+import { namespaceProblem } from "../../../state/namespaces/table.ts";
 import * as methods from "../../../wire/rpc/connect-ca-methods.ts";
 import { connectOffText } from "../../../wire/rpc/error-text.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
 import type { CaRoot } from "../../../wire/structs/connect-ca.ts";
 import { blockingRead, type ReadResult } from "../../blocking.ts";
+import { requireNamespacedMesh } from "../../config/mixed-cluster.ts";
 import {
   endpoint,
   type AnyEndpoint,
@@ -81,7 +83,14 @@ const configurationSet = endpoint({
 
 const sign = endpoint({
   method: methods.connectCaSign,
-  handle: async (server, { CSR }, { authorizer }) => authorityOf(server).sign(CSR, authorizer),
+  handle: async (server, { CSR }, { authorizer, scope }) => {
+    const leaf = await authorityOf(server).sign(CSR, authorizer);
+    if (leaf.Namespace === "") return leaf;
+    const problem = namespaceProblem(scope, leaf.Namespace);
+    if (problem !== undefined) throw new RpcError(problem);
+    requireNamespacedMesh({ server, scope }, "A certificate outside the default namespace");
+    return leaf;
+  },
 });
 
 const signIntermediate = endpoint({

@@ -1,5 +1,6 @@
 /** `DiscoveryChain.Get`. Source: Consul's discovery_chain_endpoint.go. */
-import { requirePermission } from "../../../acl/authorizer.ts";
+import { requireOn } from "../../../acl/qualified-permissions.ts";
+import { qualify } from "../../../domain/qualified-name.ts";
 import { configEntriesIndex, entriesOf } from "../../../state/mesh/config-entries.ts";
 import { virtualIpsIndex } from "../../../state/mesh/virtual-ips.ts";
 import { discoveryChainGet } from "../../../wire/rpc/discovery-chain-methods.ts";
@@ -19,9 +20,10 @@ const kinds = ["service-defaults", "service-router", "service-splitter", "servic
 const get = endpoint({
   method: discoveryChainGet,
   handle: async (server, request, caller) => {
-    const { Name: service, EvaluateInDatacenter } = request;
+    const { EvaluateInDatacenter } = request;
+    const service = qualify(caller.scope.namespace, request.Name);
     if (server.authority === undefined) throw new RpcError(connectOffText);
-    requirePermission(caller.authorizer, "service:read", service);
+    requireOn(caller.authorizer, "service:read", service);
     if (service === "") throw new RpcError("Must provide service name");
     const wanted = {
       service,

@@ -1,6 +1,8 @@
 /** Endpoints that map gateways to services and back. Source: Consul's internal_endpoint.go. */
 import { requirePermission } from "../../../acl/authorizer.ts";
-import { checkServiceNodes } from "../../../state/catalog/health.ts";
+import { mayReadNamed } from "../../../acl/qualified-permissions.ts";
+import { joinName, qualify } from "../../../domain/qualified-name.ts";
+import { indexOfNames } from "../../../state/mesh/qualified-reads.ts";
 import { internalGatewayServiceDump, internalServiceGateways } from "../../../wire/rpc/mesh-methods.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
 import type { ServiceInfo } from "../../../wire/structs/mesh.ts";
@@ -8,7 +10,7 @@ import { blockingRead, type ReadResult } from "../../blocking.ts";
 import { endpoint, type AnyEndpoint } from "../../context.ts";
 import { gatewaysOfService, servicesOfGateway } from "../../mesh/gateway-services.ts";
 import { AclFilter } from "../../acl-filter.ts";
-import { mayReadInstance } from "../visible-rows.ts";
+import { instancesNamed, mayReadAnyInstance } from "../../mesh/instances.ts";
 import { foldName } from "../../../state/store/fold-name.ts";
 import type { Scope } from "../../../state/store/scope.ts";
 
@@ -19,11 +21,11 @@ const serviceGateways = endpoint({
     if (service === "") throw new RpcError("Must provide gateway name");
     requirePermission(caller.authorizer, "service:read", service);
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) =>
-      gatewaysOfService(scope, { service, kind }),
+      gatewaysOfService(scope, { service: qualify(scope.namespace, service), kind }),
     );
     const aclFilter = new AclFilter(caller);
     return {
-      Nodes: aclFilter.rows(value, mayReadInstance),
+      Nodes: aclFilter.rows(value, mayReadAnyInstance),
       HealthFloor: null,
       ...aclFilter.markFiltered(meta),
     };
@@ -37,13 +39,14 @@ const gatewayServiceDump = endpoint({
     if (gateway === "") throw new RpcError("Must provide gateway name");
     requirePermission(caller.authorizer, "service:read", gateway);
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) =>
-      instancesBehind(scope, gateway),
+      instancesBehind(scope, qualify(scope.namespace, gateway)),
     );
     const aclFilter = new AclFilter(caller);
     const visible = aclFilter.rows(
       value,
       (authorizer, { GatewayService, Node }) =>
-        authorizer.may("service:read", GatewayService?.Service.Name ?? "") &&
+        GatewayService !== null &&
+        mayReadNamed(authorizer, joinName(GatewayService.Service)) &&
         (Node === null || authorizer.may("node:read", Node.Node)),
     );
     return { Dump: visible, ...aclFilter.markFiltered(meta) };
@@ -55,12 +58,14 @@ function instancesBehind(scope: Scope, gateway: string): ReadResult<readonly Ser
   return scope.cached(`behind gateway ${foldName(gateway)}`, (recording) => {
     const { index, value: rows } = servicesOfGateway(recording, gateway);
     const value = rows.flatMap((GatewayService): readonly ServiceInfo[] => {
-      const query = { service: GatewayService.Service.Name, connect: false, tags: undefined };
-      const found = checkServiceNodes(recording, query);
+      const found = instancesNamed(recording, joinName(GatewayService.Service));
       if (found.length === 0) return [{ Node: null, Service: null, Checks: null, GatewayService }];
       return found.map((instance) => ({ ...instance, GatewayService }));
     });
-    return { index: Math.max(index, scope.maxIndex("nodes", "services", "checks")), value };
+    return {
+      index: Math.max(index, indexOfNames(scope, [gateway, ...rows.map(({ Service }) => joinName(Service))])),
+      value,
+    };
   });
 }
 

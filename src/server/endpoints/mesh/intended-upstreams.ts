@@ -1,6 +1,10 @@
 /** `Internal.IntentionUpstreams*`: the upstreams that intentions allow. Source: Consul's internal_endpoint.go. */
 import { allowsUnmatched } from "../../../acl/access.ts";
+import { mayReadNamed } from "../../../acl/qualified-permissions.ts";
+import { qualify, splitQualified } from "../../../domain/qualified-name.ts";
 import { configEntriesIndex } from "../../../state/mesh/config-entries.ts";
+import { servicesIndexEverywhere } from "../../../state/mesh/qualified-reads.ts";
+import { virtualIps } from "../../../state/mesh/virtual-ips.ts";
 import { connectOffText } from "../../../wire/rpc/error-text.ts";
 import {
   internalIntentionUpstreams,
@@ -27,7 +31,7 @@ async function upstreams(
   request: ServiceSpecificRequest,
 ): Promise<IndexedServiceList> {
   const { access, authority } = server;
-  const { ServiceName: name } = request;
+  const name = qualify(caller.scope.namespace, request.ServiceName);
   if (authority === undefined) throw new RpcError(connectOffText);
   if (name === "") throw new RpcError("Must provide a service name");
   const isAllowedByDefault = allowsUnmatched(server.settings, access);
@@ -41,15 +45,18 @@ async function upstreams(
         value: intendedServices(scope, requested).map((one) => one.name),
         index: Math.max(
           configEntriesIndex(unrecorded),
-          unrecorded.maxIndex("services", "service-virtual-ips"),
+          servicesIndexEverywhere(unrecorded),
+          virtualIps.lastIndex(unrecorded),
         ),
       };
     });
-  const steady = withStableIndex(read, (names) => names.join("\n"));
+  const steady = withStableIndex(read, (names) =>
+    names.filter((one) => mayReadNamed(caller.authorizer, one)).join("\n"),
+  );
   const { value, meta } = await blockingRead({ server, caller }, request, steady);
   const aclFilter = new AclFilter(caller);
-  const visible = aclFilter.rows(value, (authorizer, service) => authorizer.may("service:read", service));
-  return { Services: visible.map((Name) => ({ Name })), ...aclFilter.markFiltered(meta) };
+  const visible = aclFilter.rows(value, mayReadNamed);
+  return { Services: visible.map(splitQualified), ...aclFilter.markFiltered(meta) };
 }
 
 const toServices = endpoint({

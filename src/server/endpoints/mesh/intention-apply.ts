@@ -1,7 +1,9 @@
 /** `Intention.Apply` writes or deletes one intention. Source: Consul's intention_endpoint.go. */
 import type { Authorizer } from "../../../acl/authorizer.ts";
-import { readConfigEntry } from "../../../state/mesh/config-entries.ts";
-import { defaultName } from "../../../mesh/intentions/of-entry.ts";
+import { mayOn } from "../../../acl/qualified-permissions.ts";
+import { joinName, splitQualified } from "../../../domain/qualified-name.ts";
+import { readConfigEntry, readWrittenEntry } from "../../../state/mesh/config-entries.ts";
+import { destinationOf, sourceName } from "../../../mesh/intentions/of-entry.ts";
 import { exactOfMs } from "../../../wire/schema/time.ts";
 import { connectOffText } from "../../../wire/rpc/error-text.ts";
 import * as methods from "../../../wire/rpc/intention-methods.ts";
@@ -11,7 +13,8 @@ import { changedIntentions } from "../../../wire/structs/config/rules/intention-
 import { legacyProblems } from "../../../wire/structs/config/rules/legacy-intention-rules.ts";
 import { Intention, type IntentionMutation } from "../../../wire/structs/intention.ts";
 import { demandReplace } from "../../config/entry-authorization.ts";
-import { intentionById } from "../../config/intention-reads.ts";
+import { intentionById, withNamespaces } from "../../config/intention-reads.ts";
+import { refuseUnenforceable } from "../../config/mixed-cluster.ts";
 import { endpoint, type ServerContext, type ScopedContext } from "../../context.ts";
 import { proposeConfigEntry } from "../../../fsm/config-commands.ts";
 import type { Scope } from "../../../state/store/scope.ts";
@@ -27,8 +30,9 @@ interface Change {
 }
 
 /** Requires intention write on the destination, not the source. */
-function demandWrite(authorizer: Authorizer, { DestinationName: name }: Intention): void {
-  if (name === "" || !authorizer.may("intention:write", name)) throw new PermissionDeniedError();
+function demandWrite(authorizer: Authorizer, intention: Intention): void {
+  const name = destinationOf(intention);
+  if (name === "" || !mayOn(authorizer, "intention:write", name)) throw new PermissionDeniedError();
 }
 
 export const intentionApply = endpoint({
@@ -36,7 +40,7 @@ export const intentionApply = endpoint({
   handle: async (server, request, { authorizer, scope, signal }) => {
     const { authority, primary, settings } = server;
     if (authority === undefined) throw new RpcError(connectOffText);
-    const given = request.Intention ?? Intention.zero;
+    const given = withNamespaces(request.Intention ?? Intention.zero, scope);
     if (given.SourcePeer !== "")
       throw new RpcError("SourcePeer field is not supported on this endpoint. Use config entries instead");
     // Intentions are global and written in the primary datacenter.
@@ -80,11 +84,10 @@ function changeOf({ server, scope }: ScopedContext, authorizer: Authorizer, want
 }
 
 function mutationOf(given: Intention, rest: Partial<IntentionMutation>): IntentionMutation {
-  const { DestinationName, SourceName } = given;
   return {
     ID: "",
-    Destination: { Name: DestinationName },
-    Source: { Name: SourceName },
+    Destination: splitQualified(destinationOf(given)),
+    Source: splitQualified(sourceName(given)),
     Value: null,
     ...rest,
   };
@@ -92,7 +95,8 @@ function mutationOf(given: Intention, rest: Partial<IntentionMutation>): Intenti
 
 function sourceOf(given: Intention, rest: Partial<SourceIntention>): SourceIntention {
   const { SourceName: Name, SourceType: Type, Action, Description } = given;
-  return SourceIntention.make({ Name, Type, Action, Description, ...rest });
+  const Namespace = given.SourceNS === given.DestinationNS ? "" : given.SourceNS;
+  return SourceIntention.make({ Name, Namespace, Type, Action, Description, ...rest });
 }
 
 /** Builds a source in the legacy format. Throws `RpcError`. */
@@ -107,7 +111,7 @@ function legacySource(server: ServerContext, given: Intention, LegacyID: string)
 function creation(server: ServerContext, authorizer: Authorizer, given: Intention): Change {
   demandWrite(authorizer, given);
   if (given.ID !== "") throw new RpcError("ID must be empty when creating a new intention");
-  const Value = legacySource(server, withNamespaces(given), server.uuid());
+  const Value = legacySource(server, given, server.uuid());
   return { op: "create", mutation: mutationOf(given, { Value }) };
 }
 
@@ -126,9 +130,9 @@ function present(
 
 function update({ server, scope }: ScopedContext, authorizer: Authorizer, given: Intention): Change {
   const found = present(scope, authorizer, { id: given.ID, verb: "modify" });
-  if (found.DestinationName !== given.DestinationName)
+  if (destinationOf(found) !== destinationOf(given))
     throw new RpcError("Cannot modify Destination partition/namespace/name for an intention once it exists.");
-  const Value = legacySource(server, withNamespaces(given), found.ID);
+  const Value = legacySource(server, given, found.ID);
   return { op: "update", mutation: mutationOf(given, { ID: found.ID, Value }) };
 }
 
@@ -138,7 +142,7 @@ function upsert(scope: Scope, authorizer: Authorizer, given: Intention): Change 
   const meta = Object.entries(given.Meta ?? {});
   if (meta.length > 0) {
     // Meta belongs to the config entry; a client may only send it back unchanged.
-    const entry = readConfigEntry(scope, { kind: "service-intentions", name: given.DestinationName });
+    const entry = readConfigEntry(scope, { kind: "service-intentions", name: destinationOf(given) });
     if (entry === undefined) throw new RpcError("Meta must not be specified");
     const entryMeta = entry.Meta ?? {};
     const isSame =
@@ -158,24 +162,16 @@ function removal(scope: Scope, authorizer: Authorizer, given: Intention): Change
   return { op: "delete", mutation: mutationOf(found, { ID: found.ID }) };
 }
 
-function withNamespaces(given: Intention): Intention {
-  return {
-    ...given,
-    SourceNS: given.SourceNS || defaultName,
-    DestinationNS: given.DestinationNS || defaultName,
-  };
-}
-
 /** Applies the mutation with check-and-set, retrying on conflict. */
 async function write(
   { server, scope }: ScopedContext,
   authorizer: Authorizer,
   { op, mutation }: Change,
 ): Promise<void> {
-  const { consensus, settings } = server;
-  const name = mutation.Destination.Name;
+  const { consensus, settings } = server.unbound ?? server;
+  const name = joinName(mutation.Destination);
   for (let left = triesMax; left > 0; left -= 1) {
-    const before = readConfigEntry(scope, { kind: "service-intentions", name });
+    const before = readWrittenEntry(scope, { kind: "service-intentions", name });
     demandReplace(authorizer, before);
     const changed = changedIntentions(before, op, mutation);
     if (changed.kind === "refused") throw new RpcError(changed.why);
@@ -183,6 +179,7 @@ async function write(
     if (entry === before) return;
     const isGone = entry === undefined;
     const Entry = { ...((entry ?? before) as ServiceIntentions), ModifyIndex: before?.ModifyIndex ?? 0 };
+    if (!isGone) refuseUnenforceable({ server, scope }, Entry, before);
     const Op = isGone ? "delete-cas" : "upsert-cas";
     const Stamp = stampOf(server, authorizer);
     if (await proposeConfigEntry(consensus, { Datacenter: settings.datacenter, Entry, Op, Token: "", Stamp }))

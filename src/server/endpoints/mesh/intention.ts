@@ -1,10 +1,13 @@
 /** The `Intention.*` endpoints. Source: Consul's intention_endpoint.go. */
 import { allowsUnmatched } from "../../../acl/access.ts";
 import { requirePermission, type Authorizer } from "../../../acl/authorizer.ts";
-import { configEntriesIndex, readConfigEntry } from "../../../state/mesh/config-entries.ts";
+import { mayOn, requireOn } from "../../../acl/qualified-permissions.ts";
+import { foldNamespace } from "../../../domain/namespaces.ts";
+import { joinName, qualify, spelledNamespace } from "../../../domain/qualified-name.ts";
+import { configEntriesIndex, ownEntriesIndex, readConfigEntry } from "../../../state/mesh/config-entries.ts";
 import { quoteGo } from "../../../lib/go/quote.ts";
 import { decide } from "../../../mesh/intentions/decide.ts";
-import { anyService, intentionsOf } from "../../../mesh/intentions/of-entry.ts";
+import { anyService, destinationOf, intentionsOf, sourceName } from "../../../mesh/intentions/of-entry.ts";
 import { connectOffText } from "../../../wire/rpc/error-text.ts";
 import * as methods from "../../../wire/rpc/intention-methods.ts";
 import { PermissionDeniedError, RpcError } from "../../../wire/rpc/method.ts";
@@ -15,7 +18,14 @@ import {
   type IntentionQueryRequest,
 } from "../../../wire/structs/intention.ts";
 import { blockingRead } from "../../blocking.ts";
-import { allIntentions, intentionById, matchIndex, matchIntentions } from "../../config/intention-reads.ts";
+import {
+  allIntentions,
+  intentionById,
+  matchIndex,
+  matchIntentions,
+  ownIntentions,
+  withNamespaces,
+} from "../../config/intention-reads.ts";
 import { endpoint, type AnyEndpoint, type ServerContext } from "../../context.ts";
 import { servicesOfGateway } from "../../mesh/gateway-services.ts";
 import { AclFilter } from "../../acl-filter.ts";
@@ -28,10 +38,13 @@ function requireMesh({ authority }: ServerContext): void {
   if (authority === undefined) throw new RpcError(connectOffText);
 }
 
-/** Read permission on either the source or the destination is enough. */
-function mayRead(authorizer: Authorizer, { SourceName, SourcePeer, DestinationName }: Intention): boolean {
-  const isSource = SourcePeer === "" && authorizer.may("intention:read", SourceName);
-  return isSource || authorizer.may("intention:read", DestinationName);
+/** Read permission on the destination is enough, and so is that on a source in the same namespace. */
+function mayRead(authorizer: Authorizer, intention: Intention): boolean {
+  const isLocal = intention.SourcePeer === "" && intention.SourceNS === intention.DestinationNS;
+  return (
+    (isLocal && mayOn(authorizer, "intention:read", sourceName(intention))) ||
+    mayOn(authorizer, "intention:read", destinationOf(intention))
+  );
 }
 
 /** Throws `RpcError` for an invalid query. */
@@ -40,18 +53,17 @@ function find({ IntentionID: id, Exact }: IntentionQueryRequest, scope: Scope): 
   return id === "" ? undefined : intentionById(scope, id);
 }
 
-function findExact(
-  scope: Scope,
-  { SourceName, SourcePeer, DestinationName }: IntentionQueryExact,
-): Intention | undefined {
+function findExact(scope: Scope, given: IntentionQueryExact): Intention | undefined {
+  const exact = withNamespaces(given, scope);
+  const { SourceName, SourcePeer, DestinationName } = exact;
   const names = { SourceName, DestinationName };
   const missing = Object.entries(names).flatMap(([field, name]) =>
     name === "" ? [`${field} is missing`] : [],
   );
   for (const problem of asMultiError(missing)) throw new RpcError(problem);
-  const entry = readConfigEntry(scope, { kind: "service-intentions", name: DestinationName });
+  const entry = readConfigEntry(scope, { kind: "service-intentions", name: destinationOf(exact) });
   const stored = entry === undefined ? [] : intentionsOf(entry);
-  return stored.find((one) => one.SourceName === SourceName && one.SourcePeer === SourcePeer);
+  return stored.find((one) => sourceName(one) === sourceName(exact) && one.SourcePeer === SourcePeer);
 }
 
 const get = endpoint({
@@ -59,6 +71,14 @@ const get = endpoint({
   handle: async (server, request, caller) => {
     requireMesh(server);
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
+      const named = request.Exact && Intention.make(withNamespaces(request.Exact, scope));
+      // Another namespace must not learn which intentions exist.
+      if (
+        named &&
+        foldNamespace(named.DestinationNS) !== caller.authorizer.tokenNamespace &&
+        !mayRead(caller.authorizer, named)
+      )
+        throw new PermissionDeniedError();
       const found = find(request, scope);
       if (found === undefined) throw new RpcError("Intention not found");
       if (!mayRead(caller.authorizer, found)) throw new PermissionDeniedError();
@@ -74,9 +94,9 @@ const list = endpoint({
     requireMesh(server);
     const filter = rowFilter(server, request, Intention);
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
-      index: configEntriesIndex(scope),
+      index: request.AllNamespaces ? configEntriesIndex(scope) : ownEntriesIndex(scope),
       // All legacy intentions have been migrated to config entries.
-      value: request.Legacy ? [] : allIntentions(scope),
+      value: request.Legacy ? [] : (request.AllNamespaces ? allIntentions : ownIntentions)(scope),
     }));
     const aclFilter = new AclFilter(caller);
     const Intentions = aclFilter.rows(value, mayRead, { filter });
@@ -99,19 +119,29 @@ const match = endpoint({
     const { Type: side, Entries } = request.Match ?? { Type: "", Entries: null };
     if (side !== "source" && side !== "destination")
       throw new RpcError(`invalid intention match type: ${side}`);
-    const names = (Entries ?? []).map(({ Name }) => Name);
-    for (const name of names) if (name !== "") requirePermission(caller.authorizer, "intention:read", name);
+    const names = (Entries ?? []).map(({ Name, Namespace }) =>
+      qualify(Namespace || caller.scope.namespace, Name),
+    );
+    for (const name of names) if (name !== "") requireOn(caller.authorizer, "intention:read", name);
     const read = withStableIndex(
       (scope) => ({
         index: matchIndex(scope.coveredBy(), side),
-        value: names.map((name) => matchIntentions(scope, { side, name })),
+        value: names.map((name) =>
+          matchIntentions(scope, { side, name }).filter(
+            (one) =>
+              side === "destination" ||
+              (one.DestinationNS === spelledNamespace(name) && one.DestinationNS !== "*") ||
+              mayRead(caller.authorizer, one),
+          ),
+        ),
       }),
       stateOf,
     );
     const { value, meta } = await blockingRead({ server, caller }, request, read);
     // Destinations are found in any letter case.
-    for (const { DestinationName: name } of side === "destination" ? value.flat() : [])
-      if (name !== anyService) requirePermission(caller.authorizer, "intention:read", name);
+    for (const one of side === "destination" ? value.flat() : [])
+      if (one.DestinationName !== anyService)
+        requireOn(caller.authorizer, "intention:read", destinationOf(one));
     // Clients expect nil for no matches.
     return { Matches: value.map((found) => (found.length === 0 ? null : found)), ...meta };
   },
@@ -125,12 +155,12 @@ const aboutGateway = endpoint({
       throw new RpcError(`Expected 1 gateway name, got ${gateway === undefined ? 0 : more.length + 1}`);
     requirePermission(caller.authorizer, "service:read", gateway.Name);
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
-      const { value: services, index } = servicesOfGateway(scope, gateway.Name);
-      const names = new Set(services.map(({ Service }) => Service.Name));
+      const { value: services, index } = servicesOfGateway(scope, qualify(scope.namespace, gateway.Name));
+      const names = new Set(services.map(({ Service }) => joinName(Service)));
       const about = [...names].flatMap((name) => matchIntentions(scope, { side: "destination", name }));
       // Deduplicates wildcard intentions, which match every service.
       const byNames = new Map(
-        about.map((one) => [JSON.stringify([one.SourcePeer, one.SourceName, one.DestinationName]), one]),
+        about.map((one) => [JSON.stringify([one.SourcePeer, sourceName(one), destinationOf(one)]), one]),
       );
       return { value: [...byNames.values()], index: Math.max(index, configEntriesIndex(scope)) };
     });
@@ -144,11 +174,13 @@ const check = endpoint({
   handle: async (server, { Check }, caller) => {
     requireMesh(server);
     if (Check === null) throw new RpcError("Check must be specified on args");
-    const { SourceName, DestinationName, SourceType } = Check;
+    const { SourceType } = Check;
+    const named = withNamespaces(Check, caller.scope);
+    const destination = destinationOf(named);
     if (SourceType !== "consul") throw new RpcError(`unsupported SourceType: ${quoteGo(SourceType)}`);
-    if (DestinationName !== "") requirePermission(caller.authorizer, "service:read", DestinationName);
-    const about = matchIntentions(caller.scope, { side: "source", name: SourceName });
-    const to = { side: "destination", party: { name: DestinationName } } as const;
+    if (destination !== "") requireOn(caller.authorizer, "service:read", destination);
+    const about = matchIntentions(caller.scope, { side: "source", name: sourceName(named) });
+    const to = { side: "destination", party: { name: destination } } as const;
     const isAllowedByDefault = allowsUnmatched(server.settings, server.access);
     const { isAllowed } = decide(about, to, { isAllowedByDefault, mayHavePermissions: false });
     return { Allowed: isAllowed };

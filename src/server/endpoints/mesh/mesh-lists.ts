@@ -1,7 +1,10 @@
 /** Service name lists for gateways, proxies and the web UI. Source: Consul's internal_endpoint.go. */
 import { permissionDenied } from "../../../acl/authorizer.ts";
+import { mayReadNamed } from "../../../acl/qualified-permissions.ts";
+import { splitQualified } from "../../../domain/qualified-name.ts";
 import { listServices } from "../../../state/catalog/reads.ts";
 import { getPeering, listPeerings } from "../../../state/mesh/peerings.ts";
+import { namesEverywhere, servicesIndexEverywhere } from "../../../state/mesh/qualified-reads.ts";
 import { importedWithVirtualIp } from "../../../state/mesh/virtual-ips.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
 import { sortedKeys } from "../../../wire/schema/json-text.ts";
@@ -18,13 +21,14 @@ import { AclFilter } from "../../acl-filter.ts";
 import { withStableIndex } from "../../steady-read.ts";
 import type { Scope } from "../../../state/store/scope.ts";
 
+/** Lists the services of all namespaces, for mesh gateways. */
 const allServices = endpoint({
   method: catalogServiceList,
   readsPeers: true,
   handle: async (server, request, caller) => {
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
-      index: scope.maxIndex("services"),
-      value: sortedKeys(listServices(scope, null)),
+      index: servicesIndexEverywhere(scope),
+      value: namesEverywhere(scope, (one) => sortedKeys(listServices(one, null))),
     }));
     const aclFilter = new AclFilter(caller, request.PeerName);
     return { Services: named(visible(aclFilter, value)), ...aclFilter.markFiltered(meta) };
@@ -90,24 +94,24 @@ function exportedNames(
 }
 
 const visible = (aclFilter: AclFilter, names: readonly string[]): readonly string[] =>
-  aclFilter.rows(names, (authorizer, name) => authorizer.may("service:read", name));
+  aclFilter.rows(names, mayReadNamed);
 
-const named = (names: readonly string[]): readonly { readonly Name: string }[] =>
-  names.map((Name) => ({ Name }));
+const named = (names: readonly string[]): readonly ReturnType<typeof splitQualified>[] =>
+  names.map(splitQualified);
 
 /** Intentions do not cross clusters, so any mesh service may have these as upstreams. */
 const peeredUpstreams = endpoint({
   method: internalPeeredUpstreams,
   handle: async (server, request, caller) => {
     const { authorizer } = caller;
-    if (!authorizer.maySome("service:write"))
+    if (!authorizer.mayAnywhere("service:write"))
       throw permissionDenied(authorizer, "service:write", "any service");
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
       const { index, services } = importedWithVirtualIp(scope);
       return { index, value: services };
     });
     return {
-      Services: value.map(({ peer: Peer, name: Name }) => ({ ServiceName: { Name }, Peer })),
+      Services: value.map(({ peer: Peer, name }) => ({ ServiceName: splitQualified(name), Peer })),
       ...meta,
     };
   },

@@ -1,4 +1,5 @@
 /** `ConfigEntry.ResolveServiceConfig`. Source: Consul's config_endpoint.go. */
+import { joinName } from "../../../domain/qualified-name.ts";
 import { configEntriesIndex, entriesOf } from "../../../state/mesh/config-entries.ts";
 import { resolveServiceConfig } from "../../../mesh/service-config/resolve.ts";
 import * as methods from "../../../wire/rpc/config-entry-methods.ts";
@@ -14,9 +15,10 @@ const resolve = endpoint({
   method: methods.resolveServiceConfig,
   handle: async (server, request, caller) => {
     const read = (scope: Scope): ReadResult<ServiceConfigResponse> => {
+      const query = { ...request, Namespace: scope.namespace };
       const find = entriesOf(scope);
-      requireStoredRead(caller.authorizer, find, { service: request.Name, kinds: ["service-defaults"] });
-      return { value: resolveServiceConfig(find, request), index: configEntriesIndex(scope) };
+      requireStoredRead(caller.authorizer, find, { service: joinName(query), kinds: ["service-defaults"] });
+      return { value: resolveServiceConfig(find, query), index: configEntriesIndex(scope) };
     };
     const steady = withStableIndex(read, stateFingerprint);
     const { value, meta } = await blockingRead({ server, caller }, request, steady);

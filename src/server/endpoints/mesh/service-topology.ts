@@ -1,14 +1,17 @@
 /** `Internal.ServiceTopology`. Source: Consul's internal_endpoint.go. */
 import { allowsUnmatched } from "../../../acl/access.ts";
 import { requirePermission } from "../../../acl/authorizer.ts";
+import { mayReadNamed } from "../../../acl/qualified-permissions.ts";
+import { qualify } from "../../../domain/qualified-name.ts";
 import { configEntriesIndex } from "../../../state/mesh/config-entries.ts";
+import { indexOfNames } from "../../../state/mesh/qualified-reads.ts";
 import { internalServiceTopology } from "../../../wire/rpc/mesh-methods.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
 import { blockingRead } from "../../blocking.ts";
 import { endpoint, type AnyEndpoint } from "../../context.ts";
+import { mayReadAnyInstance } from "../../mesh/instances.ts";
 import { serviceTopology } from "../../mesh/service-topology.ts";
 import { AclFilter } from "../../acl-filter.ts";
-import { mayReadInstance } from "../visible-rows.ts";
 
 const kinds: readonly string[] = ["", "ingress-gateway", "api-gateway"];
 
@@ -21,19 +24,30 @@ const topology = endpoint({
     requirePermission(caller.authorizer, "service:read", service);
     if (!kinds.includes(kind)) throw new RpcError(`unsupported kind "${kind}"`);
     const isAllowedByDefault = allowsUnmatched(settings, access);
-    const query = { service, kind, datacenter: settings.datacenter, isAllowedByDefault };
-    const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
-      value: serviceTopology(scope, query),
-      index: Math.max(configEntriesIndex(scope), scope.maxIndex("nodes", "services", "checks")),
-    }));
+    const query = {
+      service: qualify(caller.scope.namespace, service),
+      kind,
+      datacenter: settings.datacenter,
+      isAllowedByDefault,
+    };
+    const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
+      const found = serviceTopology(scope, query);
+      const names = Object.keys({ ...found.UpstreamSources, ...found.DownstreamSources }).filter((name) =>
+        mayReadNamed(caller.authorizer, name),
+      );
+      return {
+        value: found,
+        index: Math.max(configEntriesIndex(scope), indexOfNames(scope, [query.service, ...names])),
+      };
+    });
     const aclFilter = new AclFilter(caller);
-    const Upstreams = aclFilter.rows(value.Upstreams ?? [], mayReadInstance);
-    const Downstreams = aclFilter.rows(value.Downstreams ?? [], mayReadInstance);
+    const Upstreams = aclFilter.rows(value.Upstreams ?? [], mayReadAnyInstance);
+    const Downstreams = aclFilter.rows(value.Downstreams ?? [], mayReadAnyInstance);
     const isComplete =
       Upstreams.length === value.Upstreams?.length && Downstreams.length === value.Downstreams?.length;
     // Services without instances appear only in these maps, so filter them by name.
     const named = <T>(byName: Readonly<Record<string, T>> | null): Readonly<Record<string, T>> =>
-      aclFilter.map(byName ?? {}, (authorizer, name) => authorizer.may("service:read", name));
+      aclFilter.map(byName ?? {}, mayReadNamed);
     return {
       ServiceTopology: {
         ...value,

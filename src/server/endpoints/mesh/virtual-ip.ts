@@ -1,4 +1,5 @@
 /** `Internal.AssignManualServiceVIPs`. Source: Consul's internal_endpoint.go. */
+import { qualify, splitQualified } from "../../../domain/qualified-name.ts";
 import { propose } from "../../../fsm/propose.ts";
 import { manualVirtualIps } from "../../../fsm/virtual-ip-commands.ts";
 import { quoteGo } from "../../../lib/go/quote.ts";
@@ -12,7 +13,8 @@ const addressesMax = 8;
 
 const assign = endpoint({
   method: internalManualVirtualIps,
-  handle: async ({ consensus }, { Service: name, ManualVIPs: addresses }) => {
+  handle: async (server, { Service: name, ManualVIPs: addresses }, { scope }) => {
+    const { consensus } = server.unbound ?? server;
     if ((addresses ?? []).length > addressesMax)
       throw new RpcError(
         `cannot associate more than ${addressesMax} manual virtual IPs with the same service`,
@@ -22,7 +24,7 @@ const assign = endpoint({
       if (ip === undefined || !isIpv4(ip))
         throw new RpcError(`${quoteGo(address)} is not a valid IPv4 address`);
     }
-    const Service = { Peer: "", ServiceName: { Name: name }, Name: "" };
+    const Service = { Peer: "", ServiceName: splitQualified(qualify(scope.namespace, name)), Name: "" };
     return propose(consensus, manualVirtualIps, ServiceVirtualIp.make({ Service, ManualIPs: addresses }));
   },
 });

@@ -1,6 +1,8 @@
 /** Read endpoints for peerings and trust bundles. Source: Consul's agent/rpc/peering/service.go. */
 import { requirePermission, permissionDenied } from "../../../acl/authorizer.ts";
+import { requireOn } from "../../../acl/qualified-permissions.ts";
 import { isPeeringLive, peeringState } from "../../../domain/peering-state.ts";
+import { qualify } from "../../../domain/qualified-name.ts";
 import {
   getPeering,
   getTrustBundle,
@@ -81,7 +83,7 @@ const trustBundleRead = peeringEndpoint({
   timer: "trust_bundle_read",
   handle: async ({ server, caller }, request) => {
     const { authorizer } = caller;
-    if (!authorizer.maySome("service:write"))
+    if (!authorizer.mayAnywhere("service:write"))
       throw permissionDenied(authorizer, "service:write", "any service");
     const find = steady((scope) => getTrustBundle(scope, request.Name));
     const { value, meta } = await blockingRead({ server, caller }, request, find);
@@ -93,9 +95,10 @@ const trustBundleListByService = peeringEndpoint({
   method: methods.trustBundleListByService,
   timer: "trust_bundle_list_by_service",
   handle: async ({ server, caller }, request) => {
-    const { ServiceName: service, Kind } = request;
+    const { Kind } = request;
+    const service = qualify(request.Namespace, request.ServiceName);
     if (service === "") throw new RpcError("missing service name");
-    requirePermission(caller.authorizer, "service:write", service);
+    requireOn(caller.authorizer, "service:write", service);
     const { settings } = server;
     const chainRequest = { service, datacenter: settings.datacenter };
     const find = withStableIndex<readonly PeeringTrustBundle[]>(

@@ -153,7 +153,7 @@ function visibleRow(authorizer: Authorizer, changed: TopicRow): TopicRow | undef
       return { ...changed, row: visible };
     }
     case "config-entry": {
-      const named = changed.named.entry;
+      const named = changed.named.qualified;
       return named !== undefined && mayRead(authorizer, named) ? changed : undefined;
     }
     case "node-state": {

@@ -2,7 +2,8 @@
 import { readConfigEntry } from "../../../state/mesh/config-entries.ts";
 import type { Log } from "../../../lib/log.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
-import { nameOfEntry, type ConfigEntry } from "../../../wire/structs/config/entry.ts";
+import type { ConfigEntry } from "../../../wire/structs/config/entry.ts";
+import { qualifiedNameOf } from "../../../wire/structs/config/references.ts";
 import { refuseIfConsulPanics } from "../../config/mixed-cluster.ts";
 import type { RootContext } from "../../context.ts";
 import { proposeConfigEntry } from "../../../fsm/config-commands.ts";
@@ -18,7 +19,7 @@ export async function writeBootstrapEntries(
   if (primary !== undefined) return;
   for (const given of entries) {
     const entry = { ...given, ModifyIndex: 0 };
-    const name = nameOfEntry(entry);
+    const name = qualifiedNameOf(entry);
     if (readConfigEntry(store, { kind: entry.Kind, name }) !== undefined) continue;
     const request = { Datacenter: settings.datacenter, Entry: entry, Op: "upsert-cas", Token: "" };
     try {

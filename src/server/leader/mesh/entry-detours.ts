@@ -1,7 +1,9 @@
 /** Temporary writes that lift the constraints between config entries, so that replication can pass a deadlock. */
+import { joinName, localName, namespacePart, qualify } from "../../../domain/qualified-name.ts";
 import { ServiceResolver } from "../../../wire/structs/config/chain.ts";
 import { emptyEntry, type ConfigEntry, type ConfigKind } from "../../../wire/structs/config/entry.ts";
 import type { ServiceIntentions } from "../../../wire/structs/config/intentions.ts";
+import { qualifiedEntry } from "../../../wire/structs/config/references.ts";
 import { withHash } from "../../../wire/structs/config/rules/entry-rules.ts";
 
 export interface Step {
@@ -53,9 +55,13 @@ function permissiveMesh(local: List, wanted: List): List {
 /** Resolvers with all old and new subsets, and no redirect or failover: they may refer to each other's subsets. */
 function bareResolvers(local: List, wanted: List): List {
   const bare = new Map<string, ServiceResolver>();
-  for (const { Name, Subsets, DefaultSubset } of ofKind([...wanted, ...local], "service-resolver")) {
-    const all = { ...bare.get(Name.toLowerCase())?.Subsets, ...Subsets };
-    bare.set(Name.toLowerCase(), ServiceResolver.make({ Name, Subsets: all, DefaultSubset }));
+  for (const { Name, Namespace, Subsets, DefaultSubset } of ofKind(
+    [...wanted, ...local],
+    "service-resolver",
+  )) {
+    const key = qualify(Namespace, Name).toLowerCase();
+    const all = { ...bare.get(key)?.Subsets, ...Subsets };
+    bare.set(key, ServiceResolver.make({ Name, Namespace, Subsets: all, DefaultSubset }));
   }
   return [...bare.values()];
 }
@@ -63,14 +69,15 @@ function bareResolvers(local: List, wanted: List): List {
 /** A TCP listener keeps a service that changes to another protocol, but takes only a TCP service when it is written. */
 function tcpDefaults(local: List, wanted: List): List {
   const names = ofKind(wanted, "ingress-gateway")
+    .map(qualifiedEntry)
     .flatMap(({ Listeners }) => Listeners ?? [])
     .filter(({ Protocol }) => Protocol === "tcp")
     .flatMap(({ Services }) => Services ?? [])
     .map(({ Name }) => Name);
-  const present = new Map(ofKind(local, "service-defaults").map((one) => [one.Name.toLowerCase(), one]));
+  const present = new Map(ofKind(local, "service-defaults").map((one) => [joinName(one).toLowerCase(), one]));
   return [...new Set(names)].map((name) => ({
     ...(present.get(name.toLowerCase()) ??
-      (emptyEntry("service-defaults", name) as EntryOf<"service-defaults">)),
+      (emptyEntry("service-defaults", localName(name), namespacePart(name)) as EntryOf<"service-defaults">)),
     Protocol: "tcp",
   }));
 }

@@ -11,7 +11,8 @@ import { readConfigEntries } from "../../../state/mesh/config-entries.ts";
 import { proposeConfigEntry } from "../../../fsm/config-commands.ts";
 import { StateStore } from "../../../state/store/store.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
-import { nameOfEntry, type ConfigEntry } from "../../../wire/structs/config/entry.ts";
+import type { ConfigEntry } from "../../../wire/structs/config/entry.ts";
+import { qualifiedNameOf } from "../../../wire/structs/config/references.ts";
 import { isSameEntry } from "../../../wire/structs/config/rules/entry-rules.ts";
 import { detoursFor, type Detour, type Step } from "./entry-detours.ts";
 import { configKey } from "../../../wire/structs/config/stored-entry.ts";
@@ -24,7 +25,7 @@ export type Entries = ReadonlyMap<string, ConfigEntry>;
 /** Takes a step. Rejects with `RpcError` if validation refuses it. */
 export type TakeStep = (step: Step) => Promise<void>;
 
-export const entryKey = (entry: ConfigEntry): string => configKey(entry.Kind, nameOfEntry(entry));
+export const entryKey = (entry: ConfigEntry): string => configKey(entry.Kind, qualifiedNameOf(entry));
 
 export function byKey(entries: readonly ConfigEntry[]): Entries {
   return new Map(entries.map((entry) => [entryKey(entry), entry]));

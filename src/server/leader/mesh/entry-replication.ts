@@ -2,10 +2,12 @@
  * Replicates config entries from the primary datacenter. Runs on the leader of a secondary: each round runs a blocking
  * query and writes the differences. Source: Consul's config_replication.go.
  */
+import { anyNamespace, namespaceOf } from "../../../domain/namespaces.ts";
 import { readConfigEntries } from "../../../state/mesh/config-entries.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import type { Log } from "../../../lib/log.ts";
 import { pause } from "../../../lib/async/pause.ts";
+import { namespaceProblem } from "../../../state/namespaces/table.ts";
 import { configEntryListAll } from "../../../wire/rpc/config-entry-methods.ts";
 import type { Rpc } from "../../../wire/rpc/method.ts";
 import { configKinds, nameOfEntry, rowOfKind } from "../../../wire/structs/config/entry.ts";
@@ -64,7 +66,11 @@ async function replicateEntries(deps: EntryReplicationDeps, round: Round): Promi
   await converge(deps, round.signal, (local) =>
     byKey([
       ...[...local.values()].filter(({ Kind }) => isPart || !rowOfKind(Kind).isReplicated),
-      ...there.Entries,
+      // A namespace's arrival requests another round.
+      ...there.Entries.filter(
+        (one) =>
+          one.Namespace === anyNamespace || namespaceProblem(context.store, namespaceOf(one)) === undefined,
+      ),
     ]),
   );
   return there.Index;

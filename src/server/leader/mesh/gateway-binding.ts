@@ -1,4 +1,5 @@
 /** Leader controller that binds routes to API gateways and updates their status. */
+import { namespacePart, splitQualified } from "../../../domain/qualified-name.ts";
 import { readConfigEntries } from "../../../state/mesh/config-entries.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import type { Log } from "../../../lib/log.ts";
@@ -7,12 +8,16 @@ import { compileChain } from "../../../mesh/chain/compile.ts";
 import { entriesIn } from "../../../mesh/chain/entries.ts";
 import { ChainError } from "../../../mesh/chain/error.ts";
 import { exactOfMs } from "../../../wire/schema/time.ts";
+import type { BoundAPIGateway } from "../../../wire/structs/config/api-gateway.ts";
 import type { ConfigEntry } from "../../../wire/structs/config/entry.ts";
+import { qualifiedEntry, withSplitBindings } from "../../../wire/structs/config/references.ts";
 import { withHash } from "../../../wire/structs/config/rules/entry-rules.ts";
+import { configKey } from "../../../wire/structs/config/stored-entry.ts";
 import type { RootContext } from "../../context.ts";
 import { leaderController } from "../controller.ts";
 import type { LeaderRoutine } from "../leader-routine.ts";
 import { proposeConfigEntry } from "../../../fsm/config-commands.ts";
+import { byKey } from "./entry-plan.ts";
 
 export function gatewayBinding(context: RootContext, log: Log): LeaderRoutine {
   return leaderController(context, {
@@ -23,9 +28,11 @@ export function gatewayBinding(context: RootContext, log: Log): LeaderRoutine {
 
 async function bind(
   { clock, consensus, settings }: RootContext,
-  entries: readonly ConfigEntry[],
+  written: readonly ConfigEntry[],
   signal: AbortSignal,
 ): Promise<void> {
+  const entries = written.map(qualifiedEntry);
+  const stored = byKey(written);
   const find = entriesIn(entries);
   const problemOf = (service: string, protocol: string): string | undefined => {
     try {
@@ -40,12 +47,25 @@ async function bind(
   };
   const { evaluated, bound, gone } = bindRoutes(entries, { problemOf, nowNs: exactOfMs(clock.wallMs()) });
   const steps = [
-    ...evaluated.map((Entry) => ({ Entry, Op: "upsert-with-status-cas" })),
-    ...bound.map((Entry) => ({ Entry: withHash(Entry), Op: "upsert-cas" })),
-    ...gone.map((Entry) => ({ Entry, Op: "delete-cas" })),
+    ...evaluated.map(({ Kind, Name, Status }) => ({
+      Entry: withSplitBindings({ ...stored.get(configKey(Kind, Name)), Status } as ConfigEntry),
+      Op: "upsert-with-status-cas",
+    })),
+    ...bound.map((one) => ({ Entry: withHash(storedBinding(one)), Op: "upsert-cas" })),
+    ...gone.map((one) => ({ Entry: storedBinding(one), Op: "delete-cas" })),
   ];
   for (const step of steps) {
     if (signal.aborted) return;
     await proposeConfigEntry(consensus, { Datacenter: settings.datacenter, Token: "", ...step });
   }
+}
+
+/** Converts a qualified entry for storage. Like others, it names the default namespace if it refers to another. */
+function storedBinding(entry: BoundAPIGateway): ConfigEntry {
+  const { Name, Namespace } = splitQualified(entry.Name);
+  const routes = (entry.Listeners ?? []).flatMap(({ Routes }) => (Routes ?? []).map((one) => one.Name));
+  const reachesOut = [...routes, ...Object.keys(entry.Services ?? {})].some(
+    (name) => namespacePart(name) !== "",
+  );
+  return withSplitBindings({ ...entry, Name, Namespace: Namespace || (reachesOut ? "default" : "") });
 }

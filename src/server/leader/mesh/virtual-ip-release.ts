@@ -5,6 +5,7 @@
  * it keeps one whose last user was a proxy. The leader frees it with a transaction that registers and deregisters an
  * instance of that name, which Consul and Proconsul servers apply alike.
  */
+import { localName } from "../../../domain/qualified-name.ts";
 import { propose } from "../../../fsm/propose.ts";
 import { txnCommand } from "../../../fsm/txn-commands.ts";
 import { messageOf } from "../../../lib/errors.ts";
@@ -50,7 +51,7 @@ function releasing(scope: Scope, names: readonly string[]): readonly TxnOp[] {
   // A wildcard terminating gateway ignores native instances; otherwise it would keep the address.
   const Connect = ServiceConnect.make({ Native: true });
   return names.flatMap((name) => {
-    const Service = NodeService.make({ ID, Service: name, Connect });
+    const Service = NodeService.make({ ID, Service: localName(name), Connect });
     return ["cas", "delete"].map((Verb) => TxnOp.make({ Service: { Verb, Node, Service } }));
   });
 }
@@ -58,7 +59,7 @@ function releasing(scope: Scope, names: readonly string[]): readonly TxnOp[] {
 /** Gives an address back to proxies whose registration was in the log ahead of the release. */
 function reassigning(scope: Scope, name: string): readonly TxnOp[] {
   if (virtualIpOf(scope, name) !== undefined) return [];
-  return connectRows(scope, name).map(({ node, row }) => {
+  return connectRows(scope, localName(name)).map(({ node, row }) => {
     const Node = nodes.get(scope, node)?.Node ?? "";
     return TxnOp.make({ Service: { Verb: "cas", Node, Service: row } });
   });

@@ -4,6 +4,7 @@
  * Names are case-insensitive. Source: Consul's exportedServicesForPeerTxn, peersForServiceTxn and
  * TrustBundleListByService.
  */
+import { joinName, namespacePart, qualify, wildcardOf } from "../../../domain/qualified-name.ts";
 import {
   configEntriesIndex,
   entriesOf,
@@ -102,7 +103,10 @@ function exportedNames(scope: Scope, peer: string): Iterable<string> {
 
 function allNames(scope: Scope): readonly string[] {
   const byEntries = routingKinds.flatMap((kind) => readEntriesOf(scope, kind).map(({ Name }) => Name));
-  return [...namesOfKinds(scope, [""]), ...byEntries];
+  return [
+    ...namesOfKinds(scope, [""]).map((name) => qualify("", name)),
+    ...byEntries.filter((name) => namespacePart(name) === ""),
+  ];
 }
 
 /** Returns the lowercase names reachable through the mesh: by proxy, routing entry or terminating gateway. */
@@ -111,8 +115,12 @@ function meshNames(scope: Scope): ReadonlySet<string> {
     const byEntries = routingKinds.flatMap((kind) => readEntriesOf(recording, kind).map(({ Name }) => Name));
     const behindGateways = allGatewayServices(recording)
       .value.filter(({ GatewayKind }) => GatewayKind === "terminating-gateway")
-      .map(({ Service }) => Service.Name);
-    return new Set([...meshServices(recording), ...byEntries, ...behindGateways].map(foldName));
+      .map(({ Service }) => joinName(Service));
+    return new Set(
+      [...meshServices(recording).map((name) => qualify("", name)), ...byEntries, ...behindGateways].map(
+        foldName,
+      ),
+    );
   });
 }
 
@@ -140,7 +148,7 @@ export function peersOf(scope: Scope, service: string): readonly Peering[] {
   const services = entryIn(scope);
   const found =
     services.findLast(({ Name }) => isSame(Name, service)) ??
-    services.findLast(({ Name }) => Name === anyName);
+    services.findLast(({ Name }) => Name === wildcardOf(service));
   const peers = new Set((found?.Consumers ?? []).map(({ Peer }) => foldName(Peer)));
   return [...peers].flatMap((peer) => {
     const peering = peer === "" ? undefined : getPeering(scope, peer).value;

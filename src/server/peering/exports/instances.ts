@@ -2,6 +2,7 @@
 import { sidecarSuffix } from "../../../domain/well-known-names.ts";
 import { renderSpiffeId } from "../../../domain/spiffe.ts";
 import { withoutVirtualIps } from "../../../domain/virtual-ip-tag.ts";
+import { serviceOfTarget } from "../../../mesh/chain/targets.ts";
 import { exportedSni, serviceUri, type NameScope } from "../../../mesh/envoy/names.ts";
 import { NodeService } from "../../../wire/definitions/service.ts";
 import { HealthCheck, type CheckServiceNode } from "../../../wire/structs/catalog.ts";
@@ -66,8 +67,8 @@ export function gatewayProxies(
 function peerMeta({ service, chain, peer, ...position }: MeshExport): NodeService["Connect"]["PeerMeta"] {
   const { trustDomain: host, datacenter } = position;
   const gateway = renderSpiffeId({ kind: "mesh-gateway", host, partition: "default", datacenter });
-  const targets = chain.tcpTargets.map(({ Service, Datacenter }) =>
-    serviceUri(Service, { ...position, datacenter: Datacenter }),
+  const targets = chain.tcpTargets.map((target) =>
+    serviceUri(serviceOfTarget(target), { ...position, datacenter: target.Datacenter }),
   );
   return {
     SNI: [exportedSni(service, peer, position)],

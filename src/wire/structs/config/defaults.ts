@@ -10,6 +10,7 @@ import type { Infer } from "../../schema/codec.ts";
 import { any, list, map, ptr } from "../../schema/collections.ts";
 import { bool, durationNs, int, str, uint32 } from "../../schema/scalars.ts";
 import { added, field, sparse, struct } from "../../schema/struct.ts";
+import { tenancy } from "../tenancy.ts";
 import { entryTail, FailoverPolicy, kindOf, PrioritizeByLocality } from "./common.ts";
 
 export const PassiveHealthCheck = struct("PassiveHealthCheck", {
@@ -53,6 +54,7 @@ export type RateLimits = Infer<typeof RateLimits>;
 
 export const UpstreamConfig = struct("UpstreamConfig", {
   ...sparse({ Name: str }),
+  ...tenancy,
   Peer: str,
   ...sparse({
     EnvoyListenerJSON: str,

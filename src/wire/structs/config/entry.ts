@@ -49,8 +49,8 @@ export function hasStatus(kind: string): boolean {
 }
 
 /** Creates an entry with zero values. The `mesh` entry has no name. */
-export function emptyEntry(kind: ConfigKind, Name: string): ConfigEntry {
-  return codecOfKind(kind).make(kind === "mesh" ? {} : { Name });
+export function emptyEntry(kind: ConfigKind, Name: string, Namespace = ""): ConfigEntry {
+  return codecOfKind(kind).make(kind === "mesh" ? { Namespace } : { Name, Namespace });
 }
 
 /** Returns the name under which an entry is stored. */

@@ -20,9 +20,9 @@ test("an entry decodes the same from an API body and from HCL", () => {
 });
 
 test("reports all unknown fields with their paths", () => {
-  const given = { Kind: "service-defaults", Bogus: 1, Expose: { zap: 2 }, Namespace: "a" };
+  const given = { Kind: "service-defaults", Bogus: 1, Expose: { zap: 2 }, Tenant: "a" };
   expect(() => entryFromJson(given)).toThrow(
-    '3 errors occurred:\n\t* invalid config key "Expose.zap"\n\t* invalid config key "Bogus"\n\t* invalid config key "Namespace", namespaces are a consul enterprise feature\n\n',
+    '3 errors occurred:\n\t* invalid config key "Expose.zap"\n\t* invalid config key "Bogus"\n\t* invalid config key "Tenant"\n\n',
   );
 });
 

@@ -27,11 +27,6 @@ export function entryFromJson(object: JsonObject): ConfigEntry {
 
 function unknownText(names: readonly string[]): string {
   const title = names.length === 1 ? "1 error occurred:" : `${names.length} errors occurred:`;
-  const lines = names.map((name) => {
-    const hint = name.toLowerCase().endsWith("namespace")
-      ? ", namespaces are a consul enterprise feature"
-      : "";
-    return `\t* invalid config key ${quoteGo(name)}${hint}\n`;
-  });
+  const lines = names.map((name) => `\t* invalid config key ${quoteGo(name)}\n`);
   return `${title}\n${lines.join("")}\n`;
 }

@@ -3,6 +3,7 @@ import type { Infer } from "../../schema/codec.ts";
 import { any, list, map, ptr } from "../../schema/collections.ts";
 import { bool, durationNs, int, str, uint32 } from "../../schema/scalars.ts";
 import { added, field, struct } from "../../schema/struct.ts";
+import { tenancy } from "../tenancy.ts";
 import { entryTail, kindOf } from "./common.ts";
 import { UpstreamLimits } from "./defaults.ts";
 import { extAuthzField, rateLimitsField } from "./gateway-policies.ts";
@@ -57,6 +58,7 @@ const filters = {
 } as const;
 
 const targetSettings = {
+  ...tenancy,
   /** Replaces the listener's certificate for the route's hostnames. */
   TLS: field(ptr(GatewayServiceTLSConfig), added("2.0")),
   Limits: field(ptr(UpstreamLimits), added("2.0")),

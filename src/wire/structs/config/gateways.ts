@@ -3,6 +3,7 @@ import type { Infer } from "../../schema/codec.ts";
 import { list, map, ptr } from "../../schema/collections.ts";
 import { bool, int, str, uint32 } from "../../schema/scalars.ts";
 import { added, field, sparse, struct } from "../../schema/struct.ts";
+import { tenancy } from "../tenancy.ts";
 import { entryTail, headerChanges, kindOf } from "./common.ts";
 import { PassiveHealthCheck } from "./defaults.ts";
 
@@ -32,6 +33,7 @@ const limits = { MaxConnections: uint32, MaxPendingRequests: uint32, MaxConcurre
 const IngressService = struct("IngressService", {
   Name: str,
   Hosts: list(str),
+  ...tenancy,
   ...sparse({
     TLS: ptr(GatewayServiceTLSConfig),
     ...headerChanges,
@@ -69,6 +71,7 @@ export type IngressGateway = Infer<typeof IngressGateway>;
 
 const LinkedService = struct("LinkedService", {
   ...sparse({ Name: str, CAFile: str, CertFile: str, KeyFile: str, SNI: str }),
+  ...tenancy,
   DisableAutoHostRewrite: field(bool, added("1.18")),
   /** Enterprise only; rejected if set. */
   Credential: field(

@@ -4,6 +4,7 @@ import { list, map, ptr } from "../../schema/collections.ts";
 import { bool, int, str } from "../../schema/scalars.ts";
 import { added, field, sparse, struct } from "../../schema/struct.ts";
 import { exactTime } from "../../schema/time.ts";
+import { tenancy } from "../tenancy.ts";
 import { headerMatch, pathMatch } from "./chain.ts";
 import { entryTail, kindOf, maybe } from "./common.ts";
 
@@ -51,6 +52,7 @@ export type IntentionPermission = Infer<typeof IntentionPermission>;
 
 export const SourceIntention = struct("SourceIntention", {
   Name: str,
+  ...tenancy,
   ...sparse({ Action: str, Permissions: list(IntentionPermission) }),
   /** Computed from the names. The matching intention with the highest precedence applies. */
   Precedence: int,

@@ -1,4 +1,5 @@
 /** The services that config entries refer to. Lists of targets may hold "" and the entry's own name. */
+import { isWildcardName } from "../../../domain/qualified-name.ts";
 import type { ServiceResolver, ServiceRouter, ServiceSplitter } from "./chain.ts";
 import type { IngressGateway } from "./gateways.ts";
 import type { ServiceIntentions } from "./intentions.ts";
@@ -21,12 +22,12 @@ export function resolverTargets({ Failover, Redirect }: ServiceResolver): readon
 /** Omits the wildcard. */
 export function ingressServices({ Listeners }: IngressGateway): readonly string[] {
   const names = (Listeners ?? []).flatMap(({ Services }) => (Services ?? []).map(({ Name }) => Name));
-  return names.filter((name) => name !== "*");
+  return names.filter((name) => !isWildcardName(name));
 }
 
 /** Tests whether one named destination has L7 permissions, which need an HTTP-like protocol. */
 export function hasL7Permissions({ Name, Sources }: ServiceIntentions): boolean {
-  return Name !== "*" && (Sources ?? []).some(({ Permissions }) => (Permissions ?? []).length > 0);
+  return !isWildcardName(Name) && (Sources ?? []).some(({ Permissions }) => (Permissions ?? []).length > 0);
 }
 
 export function l7Destinations(entry: ServiceIntentions): readonly string[] {

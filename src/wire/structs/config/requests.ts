@@ -3,7 +3,7 @@ import type { MsgpackReader } from "../../msgpack/reader.ts";
 import { encodeMsgpack, type Infer } from "../../schema/codec.ts";
 import { list } from "../../schema/collections.ts";
 import { bool, int, str } from "../../schema/scalars.ts";
-import { struct, type StructCodec } from "../../schema/struct.ts";
+import { field, struct, type StructCodec } from "../../schema/struct.ts";
 import { queryMeta, queryOptions } from "../common.ts";
 import { ServiceDefaults } from "./defaults.ts";
 import { AnyConfigEntry, entryCodec, wrapped, type ConfigEntry } from "./entry.ts";
@@ -39,6 +39,8 @@ export type ConfigEntryRequest = ConfigEntryRequestFields;
 export const ConfigEntryQuery = struct("ConfigEntryQuery", {
   Kind: str,
   Name: str,
+  /** `ns=*`: lists all namespaces, or reads the intentions of the wildcard namespace. */
+  AllNamespaces: field(bool, { omitEmptyWire: true }),
   Datacenter: str,
   ...queryOptions,
 });

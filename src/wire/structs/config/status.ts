@@ -4,9 +4,15 @@ import { list, ptr } from "../../schema/collections.ts";
 import { str } from "../../schema/scalars.ts";
 import { struct } from "../../schema/struct.ts";
 import { exactTime } from "../../schema/time.ts";
+import { tenancy } from "../tenancy.ts";
 
 /** Reference to an entry or to a section of it, such as a gateway listener. */
-export const ResourceReference = struct("ResourceReference", { Kind: str, Name: str, SectionName: str });
+export const ResourceReference = struct("ResourceReference", {
+  Kind: str,
+  Name: str,
+  SectionName: str,
+  ...tenancy,
+});
 export type ResourceReference = Infer<typeof ResourceReference>;
 
 const Condition = struct("Condition", {

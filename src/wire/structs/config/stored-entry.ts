@@ -1,4 +1,6 @@
 /** A config entry as log command 22 and snapshots carry it: a byte value with the kind, then a request. */
+import { foldNamespace } from "../../../domain/namespaces.ts";
+import { localName, namespacePart } from "../../../domain/qualified-name.ts";
 import { DecodeError } from "../../../lib/errors.ts";
 import { lowerName } from "../../../domain/lower-name.ts";
 import { MsgpackReader } from "../../msgpack/reader.ts";
@@ -11,6 +13,7 @@ import { raftIndex } from "../common.ts";
 import { entryCodec, isConfigKind, type ConfigEntry } from "./entry.ts";
 import { stampMember } from "../activity/records.ts";
 import type { ChangeStamp } from "../kv.ts";
+import { isNamespacedKind, qualifiedEntry, qualifyEntryName } from "./references.ts";
 
 const Envelope = struct("ConfigEntryRequest", {
   Datacenter: str,
@@ -23,10 +26,11 @@ const Envelope = struct("ConfigEntryRequest", {
 /** The fields that the state machine reads or sets, whatever the kind. */
 const CommonFields = struct("ConfigEntry", {
   Name: str,
+  Namespace: str,
   Config: map(rawValueCodec),
   Protocol: str,
   Destination: rawValueCodec,
-  Services: list(struct("LinkedService", { Name: str })),
+  Services: list(struct("LinkedService", { Name: str, Namespace: str })),
   Status: rawValueCodec,
   ...raftIndex,
 });
@@ -35,30 +39,42 @@ export type EntryFields = Encoded<Infer<typeof CommonFields>>;
 /** This kind's fields are wrapped in one more byte value. */
 const wrappedKind = "proxy-defaults";
 
-/** Returns a config entry's case-insensitive key. */
+/** Returns the case-insensitive key of the entry with a qualified name. The default namespace sorts first. */
 export function configKey(kind: string, name: string): string {
-  return lowerName(`${kind}/${name}`);
+  if (!name.includes("/") || !isNamespacedKind(kind)) return lowerName(`${kind}/${name}`);
+  const namespace = namespacePart(name);
+  return lowerName(`${namespace && `~${namespace}/`}${kind}/${localName(name)}`);
 }
 
 /** Keeps the encoding, so that kinds and fields of newer servers survive. Construction throws `DecodeError`. */
 export class StoredConfigEntry {
   readonly bytes: Uint8Array;
   readonly kind: string;
-  /** "" for the kind `mesh`. */
+  /** Qualified; "" for the kind `mesh`. */
   readonly name: string;
+  /** "" for the default namespace. */
+  readonly namespace: string;
   readonly #envelope: Encoded<Infer<typeof Envelope>>;
   #entry: ConfigEntry | undefined;
+  #qualified: ConfigEntry | undefined;
 
   constructor(encoding: Uint8Array) {
     const reader = new MsgpackReader(contentOf(encoding));
     this.bytes = encoding;
     this.kind = reader.text();
     this.#envelope = new Encoded(Envelope, reader.unread());
-    this.name = this.fields.get("Name");
+    const { fields } = this;
+    this.namespace = foldNamespace(fields.get("Namespace"));
+    this.name = qualifyEntryName(this.kind, { Name: fields.get("Name"), Namespace: this.namespace });
   }
 
   get key(): string {
     return configKey(this.kind, this.name);
+  }
+
+  /** The key within the entry's namespace. */
+  get localKey(): string {
+    return this.namespace === "" || this.namespace === "*" ? this.key : localName(this.key);
   }
 
   /** The operation of a log command; "" in a stored entry. */
@@ -80,6 +96,11 @@ export class StoredConfigEntry {
   get entry(): ConfigEntry | undefined {
     if (!isConfigKind(this.kind)) return undefined;
     return (this.#entry ??= decodeMsgpack(entryCodec(this.kind), this.#envelope.raw("Entry")));
+  }
+
+  /** Like `entry`, in the qualified form that the mesh reads. */
+  get qualified(): ConfigEntry | undefined {
+    return (this.#qualified ??= this.entry && qualifiedEntry(this.entry));
   }
 
   /** Returns the stored form of an entry of this kind: a request without an operation. */

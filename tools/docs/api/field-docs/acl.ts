@@ -17,8 +17,9 @@ ExpirationTTL: Lifetime of a new token; sets 'ExpirationTime'.
 CreateTime: Time at which the token was created.
 ExpandedPolicies: All policies that apply to the token.
 ExpandedRoles: All roles that apply to the token.
-NamespaceDefaultPolicyIDs: Default policies of the namespace; Consul Enterprise only.
-NamespaceDefaultRoleIDs: Default roles of the namespace; Consul Enterprise only.
+AuthMethodNamespace: Namespace of the auth method, for a token outside the default namespace.
+NamespaceDefaultPolicyIDs: Default policies of the token's namespace.
+NamespaceDefaultRoleIDs: Default roles of the token's namespace.
 AgentACLDefaultPolicy: Default policy of the resolving agent.
 AgentACLDownPolicy: Down policy of the resolving agent.
 ResolvedByAgent: Agent that resolved the token.
@@ -46,6 +47,7 @@ Kind: Provider whose logo the web UI shows; empty for others.
 DisplayName: Name to show in the web UI.
 MaxTokenTTL: Lifetime of the tokens that it creates.
 TokenLocality: 'local' or 'global'.
+NamespaceRules: The first rule that matches a login selects the namespace of its token.
 TokenNameFormat: Template for the names of the tokens that it creates.
 Config: Settings, which depend on the type.
 AuthMethod: Name of the auth method.
@@ -60,7 +62,12 @@ AuthURL: URL of the provider's login page.
 State: The 'state' parameter of the provider's redirect.
 Code: The 'code' parameter of the provider's redirect.
 
+[ACLAuthMethodNamespaceRule]
+Selector: Filter expression that selects logins; empty for all.
+BindNamespace: Namespace of their tokens. It may contain variables.
+
 [ACLAuthorizationRequest ACLAuthorizationResponse ACLExplainQuestion ACLExplanation ACLVerdict ACLNote ACLNamedRule ACLRecording]
+TargetNamespace: Namespace of the resource, if it is not the token's.
 Resource: Resource type, such as 'key' or 'service'.
 Segment Name: Name of the resource.
 Access: Access level, such as 'read' or 'write'.

@@ -98,7 +98,7 @@ DestinationType: 'service' or 'prepared_query'.
 DestinationName Name: Name of the upstream.
 DestinationPort: Named port of the upstream. Defaults to its default port.
 DestinationPeer: Cluster peer from which the upstream is imported.
-DestinationNamespace: Namespace of the upstream; Consul Enterprise only.
+DestinationNamespace: Namespace of the upstream; the proxy's own by default.
 DestinationPartition: Partition of the upstream; Consul Enterprise only.
 LocalBindAddress: Address on which the proxy listens for this upstream. Defaults to 127.0.0.1.
 LocalBindPort: Port on which the proxy listens for this upstream.
@@ -187,7 +187,7 @@ UpdatedAt LegacyUpdateTime: Time of the last change of a legacy intention.
 LegacyMeta: Metadata of a legacy intention.
 Name SourceName: Name of the calling service, or '*'.
 DestinationName: Name of the called service, or '*'.
-SourceNS DestinationNS: Namespace of the service; Consul Enterprise only.
+SourceNS DestinationNS: Namespace of the service.
 SourcePartition DestinationPartition: Partition of the service; Consul Enterprise only.
 SourcePeer: Cluster peer of the calling service.
 SourceSamenessGroup: Sameness group of the calling service.

@@ -8,6 +8,7 @@ import {
 } from "../../../api-gateway/targets.ts";
 import { isL7Protocol } from "../../../chain/entries.ts";
 import type { ApiGatewayState, UpstreamState } from "../../../proxy-state.ts";
+import { upstreamService } from "../../../service-names.ts";
 import { proxyContextOf, type ProxyContext } from "../../context.ts";
 import { proxyFilter } from "../../filters.ts";
 import { jwksClusters } from "../../clusters/jwt-clusters.ts";
@@ -83,7 +84,7 @@ export function apiGatewayResources(state: ApiGatewayState, receiver: Receiver):
 function backendsOf(state: ApiGatewayState, context: ProxyContext): ReadonlyMap<string, Backend> {
   const all = state.listeners.flatMap(({ routes }) => routes.flatMap(targetsOfRoute));
   const pairs = state.upstreams.map((upstream) => {
-    const name = upstream.upstream.DestinationName;
+    const name = upstreamService(upstream.upstream);
     const targets = all.filter(({ Name }) => Name === name);
     const plan = planOf(upstream, context);
     const backend = {

@@ -2,10 +2,13 @@
 import { fnv64 } from "../../../../lib/bytes/fnv64.ts";
 import { encodeMsgpack } from "../../../schema/codec.ts";
 import { AnyConfigEntry, rowOfKind, type ConfigEntry } from "../entry.ts";
+import { withStoredNamespace } from "../references.ts";
+import { namespaceProblems } from "./namespace-rules.ts";
+import { first } from "./problems.ts";
 
 /** Returns the entry as all servers store it. */
 export function normalizeEntry(given: ConfigEntry): ConfigEntry {
-  return withHash(rowOfKind(given.Kind).normalize(given));
+  return withHash(rowOfKind(given.Kind).normalize(withStoredNamespace(given)));
 }
 
 /** Sets the content hash of a normalized entry. */
@@ -29,7 +32,10 @@ function contentOf(entry: ConfigEntry): Uint8Array {
 
 /** Validates the name of a normalized entry, for writes and deletions. */
 export function nameProblem(entry: ConfigEntry): string | undefined {
-  const [problem] = rowOfKind(entry.Kind).validateName?.(entry) ?? [];
+  const [problem] = [
+    ...(rowOfKind(entry.Kind).validateName?.(entry) ?? []),
+    ...first(namespaceProblems(entry)),
+  ];
   return problem;
 }
 

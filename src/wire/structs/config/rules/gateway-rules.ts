@@ -2,6 +2,7 @@
  * Normalizes and validates gateway and export entries. Source: Consul's config_entry_gateways.go and
  * config_entry_exports.go.
  */
+import { qualify } from "../../../../domain/qualified-name.ts";
 import { consulService } from "../../../../domain/well-known-names.ts";
 import { quoteGo } from "../../../../lib/go/quote.ts";
 import type {
@@ -31,7 +32,7 @@ export function* ingressProblems(entry: IngressGateway): Problems {
   for (const listener of entry.Listeners ?? []) {
     if (ports.has(listener.Port)) yield `port ${listener.Port} declared on two listeners`;
     ports.add(listener.Port);
-    yield* listenerProblems(listener);
+    yield* listenerProblems(listener, entry.Namespace);
     const hosts = (listener.Services ?? []).flatMap((service) => service.Hosts ?? []);
     const where = `(listener on port ${listener.Port})`;
     for (const service of listener.Services ?? []) yield* sdsProblems(entry, listener, service);
@@ -40,7 +41,7 @@ export function* ingressProblems(entry: IngressGateway): Problems {
   }
 }
 
-function* listenerProblems({ Port, Protocol, Services, TLS }: IngressListener): Problems {
+function* listenerProblems({ Port, Protocol, Services, TLS }: IngressListener, namespace: string): Problems {
   const where = `(listener on port ${Port})`;
   const services = Services ?? [];
   const isHttp = httpLike.includes(Protocol);
@@ -69,8 +70,9 @@ function* listenerProblems({ Port, Protocol, Services, TLS }: IngressListener): 
     if (name === "") yield `Service name cannot be blank ${where}`;
     if (name === "*" && hosts.length > 0)
       yield `Associating hosts to a wildcard service is not supported ${where}`;
-    if (seen.has(name)) yield `Service ${name} cannot be added multiple times ${where}`;
-    seen.add(name);
+    const qualified = qualify(service.Namespace || namespace, name);
+    if (seen.has(qualified)) yield `Service ${name} cannot be added multiple times ${where}`;
+    seen.add(qualified);
   }
 }
 
@@ -115,10 +117,11 @@ export function* terminatingProblems(entry: TerminatingGateway): Problems {
   const credentials = [entry.CredentialInjection, ...(entry.Services ?? []).map((one) => one.Credential)];
   if (credentials.some((block) => Object.values(block ?? {}).some((value) => value !== "")))
     yield "CredentialInjection and Services[].Credential are Consul Enterprise features, which Proconsul does not support";
-  for (const { Name: name, CAFile, CertFile, KeyFile } of entry.Services ?? []) {
+  for (const { Name: name, Namespace, CAFile, CertFile, KeyFile } of entry.Services ?? []) {
     if (name === "") yield "Service name cannot be blank.";
-    if (seen.has(name)) yield `Service ${quoteGo(name)} was specified more than once within a namespace`;
-    seen.add(name);
+    const qualified = qualify(Namespace || entry.Namespace, name);
+    if (seen.has(qualified)) yield `Service ${quoteGo(name)} was specified more than once within a namespace`;
+    seen.add(qualified);
     const isComplete = CAFile !== "" && CertFile !== "" && KeyFile !== "";
     if (CertFile + KeyFile !== "" && !isComplete) {
       const files = "a CertFile, CAFile, and KeyFile specified for TLS origination";

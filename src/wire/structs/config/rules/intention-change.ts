@@ -4,11 +4,14 @@
  * Proconsul servers apply it before writing the entry. A Consul leader logs the mutation itself, and every server then
  * applies it. Source: Consul's state/intention.go.
  */
+import { joinName, qualify } from "../../../../domain/qualified-name.ts";
 import { quoteGo } from "../../../../lib/go/quote.ts";
 import { ServiceIntentions, type SourceIntention } from "../intentions.ts";
 import type { IntentionMutation } from "../../intention.ts";
+import { withStoredNamespace } from "../references.ts";
 import { withHash } from "./entry-rules.ts";
 import { intentionProblems, normalizeIntentions, type IntentionWriter } from "./intention-rules.ts";
+import { namespaceProblems } from "./namespace-rules.ts";
 import { first } from "./problems.ts";
 
 /** The resulting entry (`undefined` if no source remains), or the reason for rejection. */
@@ -40,8 +43,9 @@ export function changedIntentions(
   if (typeof after === "string") return refused(after);
   if (after === sources) return { kind: "entry", entry: before };
   if (after.length === 0) return { kind: "entry", entry: undefined };
-  const given = before ?? ServiceIntentions.make({ Name: change.Destination.Name });
-  const entry = withHash(normalizeIntentions({ ...given, Sources: after }, writer));
+  const given = before ?? ServiceIntentions.make(change.Destination);
+  const entry = withHash(normalizeIntentions(withStoredNamespace({ ...given, Sources: after }), writer));
+  for (const reason of first(namespaceProblems(entry))) return refused(reason);
   for (const reason of first(intentionProblems(entry, writer))) return refused(reason);
   return { kind: "entry", entry };
 }
@@ -50,9 +54,11 @@ const refused = (reason: string): ChangedEntry => ({ kind: "refused", why: reaso
 
 /** Returns the same list for a no-op, or an error message. */
 function changedSources(sources: Sources, op: string, change: IntentionMutation): Sources | string {
-  const { ID, Source, Value } = change;
+  const { ID, Source, Destination, Value } = change;
   const at = sources.findIndex((one) =>
-    isByLegacyId(op, change) ? one.LegacyID === ID : one.Name === Source.Name && one.Peer === "",
+    isByLegacyId(op, change)
+      ? one.LegacyID === ID
+      : qualify(one.Namespace || Destination.Namespace, one.Name) === joinName(Source) && one.Peer === "",
   );
   const old = sources[at];
   if (op === "delete") {

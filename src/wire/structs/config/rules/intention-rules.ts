@@ -1,4 +1,6 @@
 /** Normalizes and validates `service-intentions`. Source: Consul's config_entry_intentions.go. */
+import { foldNamespace } from "../../../../domain/namespaces.ts";
+import { qualify } from "../../../../domain/qualified-name.ts";
 import { quoteGo } from "../../../../lib/go/quote.ts";
 import type {
   IntentionJWTRequirement,
@@ -11,9 +13,21 @@ import { asMultiError, descriptionLengthMax, metaProblems, type Problems } from 
 
 const anyService = "*";
 
-/** 9 for exact names, 8 for a wildcard source; 6 and 5 respectively with a wildcard destination. */
-function precedenceOf(destination: string, source: string): number {
-  return (destination === anyService ? 6 : 9) - (source === anyService ? 1 : 0);
+/** 9 for exact names. Each wildcard, of the name or the namespace, costs 3 in the destination and 1 in the source. */
+function precedenceOf(destination: ServiceIntentions, source: SourceIntention): number {
+  const wildcards = (...parts: readonly string[]): number => parts.filter((one) => one === anyService).length;
+  return (
+    9 -
+    3 * wildcards(destination.Name, destination.Namespace) -
+    wildcards(source.Name, sourceNamespace(destination, source))
+  );
+}
+
+function sourceNamespace(
+  { Namespace: own }: ServiceIntentions,
+  { Namespace, Peer }: SourceIntention,
+): string {
+  return foldNamespace(Namespace || (Peer === "" ? own : ""));
 }
 
 /** The API that writes an entry. With `legacy`, every intention in it has an ID. */
@@ -26,7 +40,7 @@ export function normalizeIntentions(
   const normal = (source: SourceIntention): SourceIntention => ({
     ...source,
     Type: source.Type || "consul",
-    Precedence: precedenceOf(entry.Name, source.Name),
+    Precedence: precedenceOf(entry, source),
     ...(writer === "legacy"
       ? { LegacyMeta: source.LegacyMeta ?? {} }
       : { LegacyID: "", LegacyCreateTime: null, LegacyUpdateTime: null }),
@@ -53,7 +67,10 @@ export function* intentionProblems(entry: ServiceIntentions, writer: IntentionWr
   for (const [at, source] of sources.entries()) {
     const errorPrefix = `Sources[${at}]`;
     yield* sourceProblems(source, { path: errorPrefix, isForAll: entry.Name === anyService, writer });
-    const name = `${source.Peer === "" ? "" : `peer(${quoteGo(source.Peer)}) `}${quoteGo(source.Name)}`;
+    const namespace = sourceNamespace(entry, source);
+    if (namespace === anyService && source.Name !== anyService)
+      yield `${errorPrefix}.Name: exact value cannot follow wildcard namespace`;
+    const name = `${source.Peer === "" ? "" : `peer(${quoteGo(source.Peer)}) `}${quoteGo(qualify(namespace, source.Name))}`;
     if (seen.has(name)) yield `${errorPrefix} defines ${name} more than once`;
     seen.add(name);
   }

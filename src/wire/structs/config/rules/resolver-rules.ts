@@ -63,25 +63,23 @@ function filterProblem(filter: string): string | undefined {
 }
 
 interface RedirectTarget {
-  readonly Namespace: string;
   readonly Partition?: string;
   readonly SamenessGroup?: string;
 }
 
-function* enterpriseProblems({ Partition = "", Namespace, SamenessGroup = "" }: RedirectTarget): Problems {
-  if (Partition !== "") yield "Setting Partition requires Consul Enterprise";
-  if (Namespace !== "") yield "Setting Namespace requires Consul Enterprise";
+function* enterpriseProblems({ Partition = "", SamenessGroup = "" }: RedirectTarget): Problems {
+  if (Partition !== "" && Partition !== "default") yield "Setting Partition requires Consul Enterprise";
   if (SamenessGroup !== "") yield "Setting SamenessGroup requires Consul Enterprise";
 }
 
 function* redirectProblems(redirect: ServiceResolverRedirect, name: string, isSubset: IsSubset): Problems {
   const { Service, ServiceSubset, Datacenter, Peer } = redirect;
-  if (Service + ServiceSubset + Datacenter + Peer === "") yield "Redirect is empty";
+  if (Service + ServiceSubset + Datacenter + Peer + redirect.Namespace === "") yield "Redirect is empty";
   if (Peer !== "" && ServiceSubset !== "") yield "Redirect.Peer cannot be set with Redirect.ServiceSubset";
   if (Peer !== "" && Datacenter !== "") yield "Redirect.Peer cannot be set with Redirect.Datacenter";
   if (Service === "" && ServiceSubset !== "") yield "Redirect.ServiceSubset defined without Redirect.Service";
   if (Service === "" && Peer !== "") yield "Redirect.Peer defined without Redirect.Service";
-  if (ServiceSubset !== "" && Service === name && !isSubset(ServiceSubset))
+  if (ServiceSubset !== "" && Service === name && redirect.Namespace === "" && !isSubset(ServiceSubset))
     yield `Redirect.ServiceSubset ${quoteGo(ServiceSubset)} is not a valid subset of ${quoteGo(name)}`;
 }
 
@@ -95,13 +93,18 @@ function* failoverProblems(
   const targets = failover.Targets ?? [];
   yield* first(enterpriseProblems(failover), `${errorPrefix}: `);
   if (subset !== "*" && !isSubset(subset)) yield `${errorPrefix}: not a valid subset subset`;
-  if (Service + ServiceSubset === "" && datacenters.length + targets.length === 0) {
+  if (Service + ServiceSubset + failover.Namespace === "" && datacenters.length + targets.length === 0) {
     const fieldList = "Service, ServiceSubset, Namespace, Targets, SamenessGroup, or Datacenters";
     yield `${errorPrefix}: one of ${fieldList} is required`;
   }
   if ((failover.Policy?.Mode ?? "") !== "")
     yield `${errorPrefix}: Setting failover policies requires Consul Enterprise`;
-  if (ServiceSubset !== "" && (Service === "" || Service === name) && !isSubset(ServiceSubset))
+  if (
+    ServiceSubset !== "" &&
+    (Service === "" || Service === name) &&
+    failover.Namespace === "" &&
+    !isSubset(ServiceSubset)
+  )
     yield `${errorPrefix}: ServiceSubset ${quoteGo(ServiceSubset)} is not a valid subset of ${quoteGo(Service)}`;
   if (targets.length > 0) {
     if (datacenters.length > 0) yield `${errorPrefix}: Targets cannot be set with Datacenters`;
@@ -114,7 +117,7 @@ function* failoverProblems(
     if (target.Peer !== "" && target.ServiceSubset !== "")
       yield `${start}Peer cannot be set with ServiceSubset`;
     if (target.Peer !== "" && target.Datacenter !== "") yield `${start}Peer cannot be set with Datacenter`;
-    const isOwn = target.Service === "" || target.Service === name;
+    const isOwn = (target.Service === "" || target.Service === name) && target.Namespace === "";
     if (target.ServiceSubset !== "" && isOwn && !isSubset(target.ServiceSubset))
       yield `${start}ServiceSubset ${quoteGo(target.ServiceSubset)} is not a valid subset of ${quoteGo(name)}`;
   }

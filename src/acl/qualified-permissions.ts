@@ -1,0 +1,27 @@
+/** Permission checks on qualified names, whichever namespace the authorizer is bound to. */
+import { localName, namespacePart } from "../domain/qualified-name.ts";
+import type { Permission } from "../wire/acl/permission.ts";
+import { type Authorizer, permissionDenied } from "./authorizer.ts";
+
+/** In the wildcard namespace, reading requires the permission somewhere, and writing everywhere. */
+export function mayOn(authorizer: Authorizer, permission: Permission, qualified: string): boolean {
+  const namespace = namespacePart(qualified);
+  if (namespace !== "*") return authorizer.in(namespace).may(permission, localName(qualified));
+  return permission.endsWith(":read")
+    ? authorizer.mayAnywhere(permission)
+    : authorizer.mayEverywhere(permission);
+}
+
+/** Throws `PermissionDeniedError`. */
+export function requireOn(authorizer: Authorizer, permission: Permission, qualified: string): void {
+  if (mayOn(authorizer, permission, qualified)) return;
+  throw permissionDenied(
+    { accessor: authorizer.accessor, namespace: namespacePart(qualified) },
+    permission,
+    localName(qualified),
+  );
+}
+
+export function mayReadNamed(authorizer: Authorizer, service: string): boolean {
+  return mayOn(authorizer, "service:read", service);
+}

@@ -1,0 +1,21 @@
+import type { Authorizer } from "../../acl/authorizer.ts";
+import { localName } from "../../domain/qualified-name.ts";
+import { checkServiceNodes } from "../../state/catalog/health.ts";
+import { scopeOfName } from "../../state/mesh/qualified-reads.ts";
+import type { Scope } from "../../state/store/scope.ts";
+import type { CheckServiceNode } from "../../wire/structs/catalog.ts";
+import { mayReadInstance } from "../endpoints/visible-rows.ts";
+
+/** Returns the instances of the service with a qualified name, or with `connect` its proxies. */
+export function instancesNamed(
+  scope: Scope,
+  name: string,
+  { connect = false } = {},
+): readonly CheckServiceNode[] {
+  return checkServiceNodes(scopeOfName(scope, name), { service: localName(name), connect, tags: undefined });
+}
+
+/** Checks an instance of any namespace. */
+export function mayReadAnyInstance(authorizer: Authorizer, instance: CheckServiceNode): boolean {
+  return mayReadInstance(authorizer.in(instance.Service?.Namespace ?? ""), instance);
+}

@@ -1,0 +1,41 @@
+/** Catalog reads by qualified name, for the mesh, whose services refer to each other across namespaces. */
+import { localName, namespacePart, qualify } from "../../domain/qualified-name.ts";
+import { namespaces, namespaceScopes } from "../namespaces/table.ts";
+import type { Scope } from "../store/scope.ts";
+
+/** Returns the scope of a qualified name, within the same peer. */
+export function scopeOfName(scope: Scope, qualified: string): Scope {
+  return scope.in(namespacePart(qualified));
+}
+
+/** Returns the first two arguments of a catalog read. */
+export function locate(scope: Scope, qualified: string): [Scope, string] {
+  return [scopeOfName(scope, qualified), localName(qualified)];
+}
+
+/** Returns the qualified names that `list` finds in each namespace. */
+export function namesEverywhere(scope: Scope, list: (scope: Scope) => Iterable<string>): readonly string[] {
+  return namespaceScopes(scope).flatMap((one) =>
+    Array.from(list(one), (name) => qualify(one.namespace, name)),
+  );
+}
+
+/** Returns the query index of `namesEverywhere` over services. */
+export function servicesIndexEverywhere(scope: Scope): number {
+  return namespaceScopes(scope).reduce(
+    (max, one) => Math.max(max, one.maxIndex("services")),
+    namespaces.lastIndex(scope),
+  );
+}
+
+/** Returns the last index of some tables in the namespaces of the names. */
+export function indexOfNames(
+  scope: Scope,
+  names: readonly string[],
+  tables: readonly string[] = ["nodes", "services", "checks"],
+): number {
+  return [...new Set(names.map(namespacePart))].reduce(
+    (max, one) => Math.max(max, scope.in(one).maxIndex(...tables)),
+    0,
+  );
+}

@@ -1,0 +1,23 @@
+/** Validates the namespaces of a config entry and of its references. */
+import { foldNamespace, namespaceNameProblem } from "../../../../domain/namespaces.ts";
+import { type ConfigEntry, nameOfEntry } from "../entry.ts";
+import { isNamespacedKind, referencesOf } from "../references.ts";
+import type { Problems } from "./problems.ts";
+
+export function* namespaceProblems(entry: ConfigEntry): Problems {
+  const { Kind } = entry;
+  if (!isNamespacedKind(Kind) && foldNamespace(entry.Namespace) !== "")
+    yield `${Kind} configures the whole cluster, so it must be in the default namespace`;
+  for (const { Name, Namespace } of [
+    { Name: nameOfEntry(entry), Namespace: entry.Namespace },
+    ...referencesOf(entry),
+  ]) {
+    if (foldNamespace(Namespace) === "") continue;
+    if (Kind === "exported-services") yield "Only services of the default namespace can be exported to peers";
+    if (Namespace !== "*") {
+      const problem = namespaceNameProblem(Namespace.toLowerCase());
+      if (problem !== undefined) yield problem;
+    } else if (Kind !== "service-intentions") yield `Wildcard namespace is not supported for ${Kind}`;
+    else if (Name !== "*") yield "Name: exact value cannot follow wildcard namespace";
+  }
+}
