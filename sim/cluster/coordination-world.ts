@@ -31,7 +31,7 @@ export class CoordinationScenario {
     this.#clients = new CoordinationClients(simTransport(deps), deps.rng.fork("clients"));
   }
 
-  /** Stops the clients, and returns a reason while they are busy. Then judges their record, and may throw `Violation`. */
+  /** Stops the clients, and returns a reason while they are busy. Then checks their record; throws `Violation`. */
   finish(): string | undefined {
     if (this.#phase === "running") {
       this.#phase = "stopping";

@@ -177,7 +177,7 @@ export class Kv<T> {
     return key.slice(this.#prefix.length);
   }
 
-  /** Gives a key a new TTL without waking its watchers. Returns false if it is missing or permanent. Needs Proconsul. */
+  /** Gives a key a new TTL without waking watchers. Returns false if it is missing or permanent. Needs Proconsul. */
   async renew(key: string, ttlMs: number, options: CallOptions = {}): Promise<boolean> {
     const path = this.#path(key);
     return await this.#exchange.write(`kv.renew ${path}`, options, (client) => kvRenew(client, path, ttlMs));

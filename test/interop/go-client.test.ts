@@ -9,6 +9,7 @@ import { startAgent } from "../support/agent-process.ts";
 import { Cluster, runCommand, type ClusterAgent } from "../support/cluster.ts";
 import { haveGoProgram } from "../support/needs.ts";
 import { loopbackNetwork } from "../support/test-network.ts";
+import { Consul } from "../../src/sdk/client.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "go-client-"));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -64,7 +65,7 @@ class Holder implements Disposable {
   readonly #child;
   #output = "";
 
-  constructor(agent: ClusterAgent, key: string) {
+  constructor(agent: Pick<ClusterAgent, "url">, key: string) {
     const env = { ...process.env, CONSUL_HTTP_ADDR: agent.url };
     this.#child = spawn(program, ["hold", key], { env, stdio: ["pipe", "pipe", "inherit"] });
     this.#child.stdout.setEncoding("utf8").on("data", (piece: string) => (this.#output += piece));
@@ -140,6 +141,30 @@ test.skipIf(!isBuilt)(
     await until("the next one has it", () => contender.has("held"));
     // The session's lock delay must have passed.
     expect(performance.now() - killedMs).toBeGreaterThanOrEqual(2_000);
+  },
+  180_000,
+);
+
+test.skipIf(!isBuilt)(
+  "shares a lock with queued readers and writers",
+  async () => {
+    await using agent = await startAgent();
+    const consul = new Consul(agent.httpUrl);
+    const key = "mixed";
+    const reader = await consul.lock(key, { shared: true });
+    using holder = new Holder({ url: agent.httpUrl }, key);
+    await until("the Go client contends", async () => (await consul.get("/v1/session/list")).length === 2);
+    const isQueued = async () => (await consul.get("/v1/locks/{key}", { key }))[0]?.Waiters?.length === 1;
+    const writing = consul.withLock(key, () => holder.output);
+    await until("a writer waits", isQueued);
+    await reader.release();
+    expect(await writing).toBe("");
+    await until("the Go client holds the lock", () => holder.has("held"), { explain: () => holder.output });
+    const next = consul.lock(key);
+    await until("a writer waits behind it", isQueued);
+    await consul.put("/v1/session/destroy/{id}", { id: (await consul.kv.entry(key))?.session ?? "" });
+    await until("the Go client knows", () => holder.has("lost"));
+    await (await next).release();
   },
   180_000,
 );

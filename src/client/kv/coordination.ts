@@ -13,7 +13,8 @@ export async function hasCoordination(
   const reply = await client.request({
     method: "GET",
     path: "/v1/status/coordination",
-    accept: [200, 404, 501],
+    // A proxy or `block_endpoints` may refuse the route.
+    accept: [200, 403, 404, 501],
     ...readRequest(options),
   });
   return (await readText(reply.body)).trim() === "true";

@@ -9,6 +9,11 @@ import { proconsulFeatureTag } from "../../wire/gossip/agent-tags.ts";
 import { coordinationApply } from "../../wire/rpc/coordination-methods.ts";
 import { CoordinationRequest } from "../../wire/structs/coordination.ts";
 import { CoordinationWorld as World, indexOf, type Pending } from "../testing/coordination-world.ts";
+import { NoLeaderError } from "../../ports/consensus.ts";
+import type { Rpc } from "../../wire/rpc/method.ts";
+import { applyAndWait } from "./wait.ts";
+import { namespaceCommand } from "../../fsm/namespaces/namespace-command.ts";
+import { Namespace } from "../../wire/namespaces/structs.ts";
 
 const acquire = (world: World, id: string, query = "queue=60s"): Promise<Pending> =>
   world.start(`PUT kv/k?acquire=${id}&${query}`, id);
@@ -85,6 +90,38 @@ describe("a fair lock", () => {
     await (await acquire(world, "b")).disconnect();
     await release(world, "a");
     expect(second.text).toBe("true");
+  });
+
+  test("keeps a request waiting while there is no leader", async () => {
+    const world = await queued("a");
+    const { clock } = world;
+    const electedMs = clock.monotonicMs() + 3000;
+    const rpc: Rpc = {
+      call: (method, request, signal) =>
+        method.kind === "read" && clock.monotonicMs() < electedMs
+          ? Promise.reject(new NoLeaderError())
+          : world.rpc.call(method, request, signal),
+    };
+    const waiting = applyAndWait({ rpc, clock, signal: undefined }, requestOf("b"));
+    await clock.pass(4000);
+    await release(world, "a");
+    expect((await waiting).Status).toBe("done");
+  });
+
+  test("ends a wait when its namespace is removed", async () => {
+    const world = await World.open();
+    await world.text("PUT namespace", { Name: "team" });
+    for (const id of "xy") await world.createSession(id, { Namespace: "team" });
+    expect((await acquire(world, "x", "queue=60s&ns=team")).text).toBe("true");
+    const waiter = await acquire(world, "y", "queue=60s&ns=team");
+    expect(waiter.text).toBeUndefined();
+    await world.text("DELETE namespace/team");
+    await propose(world.context.consensus, namespaceCommand, {
+      Op: "remove",
+      Namespace: Namespace.make({ Name: "team" }),
+    });
+    await world.clock.pass(6000);
+    expect(waiter.text).toMatch(/^false$|namespace/iu);
   });
 
   test("times out a waiter whose agent has failed", async () => {

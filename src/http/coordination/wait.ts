@@ -1,22 +1,26 @@
 /**
  * Waits for a lock, a barrier or a queue item on behalf of an HTTP request.
  *
- * One write joins the queue, and blocking queries follow it. Those survive a change of leader, as any read does. A last
+ * One write joins the queue, and blocking queries follow it. They are retried during a change of leader. A last
  * write pauses the waiter, so the log decides between the grant and the timeout.
  */
 import type { Clock } from "../../lib/clock.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { coordinationApply, coordinationProgress } from "../../wire/rpc/coordination-methods.ts";
-import type { Rpc } from "../../wire/rpc/method.ts";
+import { PermissionDeniedError, type Rpc } from "../../wire/rpc/method.ts";
 import {
   ProgressRequest,
   type CoordinationReply,
   type CoordinationRequest,
 } from "../../wire/structs/coordination.ts";
+import { pause } from "../../lib/async/pause.ts";
+import { makingCallPrefix } from "../../wire/rpc/error-text.ts";
+import { isNamespaceGone } from "../../domain/namespaces.ts";
 
 /** Bounds the time that a query stays at a server that was cut off from the others. */
 const queryMsMax = 5000;
+const retryMs = 250;
 /** Servers add up to 1/16 to a query's wait. */
 const withoutJitter = 16 / 17;
 
@@ -44,9 +48,9 @@ export async function applyAndWait(deps: WaitDeps, request: CoordinationRequest)
   return rpc.call(coordinationApply, { ...request, Op: "pause", Value: null, Index: joined.StatusIndex });
 }
 
-/** Returns `undefined` if the client has disconnected. */
+/** Returns `undefined` if the client has disconnected, or the servers are unavailable. */
 async function awaitProgress(
-  { rpc, signal }: WaitDeps,
+  { rpc, clock, signal }: WaitDeps,
   { Datacenter, Token, Op, Key, Session, Round }: CoordinationRequest,
   { index, waitMs }: { readonly index: number; readonly waitMs: number },
 ): Promise<CoordinationReply | undefined> {
@@ -63,7 +67,10 @@ async function awaitProgress(
       found = await rpc.call(coordinationProgress, { ...query, RequireConsistent: true }, signal);
     return { Status: found.Status, StatusIndex: found.StatusIndex, Item: null };
   } catch (error) {
-    if (signal?.aborted === true && error instanceof ProconsulError) return undefined;
-    throw error;
+    // An election can outlast the hold timeout of an RPC. A failure that persists also fails the last write.
+    if (!(error instanceof ProconsulError) || error instanceof PermissionDeniedError) throw error;
+    if (isNamespaceGone(error.message.replaceAll(makingCallPrefix, ""))) throw error;
+    await pause(clock, Math.min(waitMs, retryMs), signal);
+    return undefined;
   }
 }

@@ -1,5 +1,5 @@
 import { anyObject, listOf } from "../../client/json/reader.ts";
-import { durationParameter, requireCoordination } from "../../client/kv/coordination.ts";
+import { durationParameter } from "../../client/kv/coordination.ts";
 import { toPair } from "../../client/kv/kv.ts";
 import { sendTxn } from "../../client/kv/txn.ts";
 import { toBase64 } from "../../lib/bytes/base64.ts";
@@ -18,11 +18,7 @@ export async function runTxn(
     "when" in txn
       ? { If: txn.when.map(toWire), Then: txn.success?.map(toWire), Else: txn.failure?.map(toWire) }
       : txn.map(toWire);
-  const { body, errors, index } = await exchange.write("txn", options, async (client) => {
-    // Consul refuses the other extensions, but would store a key without its TTL.
-    if (!("when" in txn) && txn.some((op) => "ttlMs" in op)) await requireCoordination(client);
-    return sendTxn(client, json);
-  });
+  const { body, errors, index } = await exchange.write("txn", options, (client) => sendTxn(client, json));
   if (errors.length > 0) {
     const reasons = errors.map(({ OpIndex, What }) => `operation ${OpIndex}: ${What}`).join("; ");
     const isDenied = errors.some(({ What }) => /^(?:Permission denied|ACL not found)/u.test(What));

@@ -1,4 +1,4 @@
-/** RPCs of locks, queues, barriers and extended transactions. An older server lacks their names, and so refuses them. */
+/** RPCs of locks, queues, barriers and extended transactions. An older server lacks their names, and refuses them. */
 import { bool } from "../schema/scalars.ts";
 import { DCSpecificRequest } from "../structs/common.ts";
 import {
