@@ -10,6 +10,7 @@
  *
  * `--health on` adds flapping checks, and judges their history and the minimum healthy share.
  * `--coordination on` adds fair locks, a work queue and a counter.
+ * `--agent on` sends part of the KV workload through a client agent.
  * `--consensus etcd` keeps the log in three etcd members, which are killed, paused, partitioned and compacted too.
  * `--backups on` runs snapshot agents too, and checks each backup against the history.
  * `--storage on` adds the faults `damage`, `live-damage`, `wipe` and `sync`. The last needs strace.
@@ -38,6 +39,7 @@ interface Options {
   readonly hasLeases: boolean;
   readonly hasHealth: boolean;
   readonly hasCoordination: boolean;
+  readonly hasClientAgent: boolean;
   readonly hasEtcd: boolean;
   readonly hasBackups: boolean;
   readonly faults: readonly FaultName[];
@@ -57,6 +59,7 @@ const flags = [
   "leases",
   "health",
   "coordination",
+  "agent",
   "consensus",
   "backups",
   "storage",
@@ -110,6 +113,7 @@ function parseOptions(argv: readonly string[]): Options {
     hasLeases: isOn("leases"),
     hasHealth: isOn("health"),
     hasCoordination: isOn("coordination"),
+    hasClientAgent: isOn("agent"),
     hasEtcd: consensus === "etcd",
     hasBackups: isOn("backups"),
     faults,

@@ -39,6 +39,8 @@ export interface RunOptions {
   readonly hasHealth?: boolean;
   /** Adds fair locks, a work queue and a counter. */
   readonly hasCoordination?: boolean;
+  /** Sends part of the KV workload through a client agent, and so through its retained responses. */
+  readonly hasClientAgent?: boolean;
   /** Keeps the log in three etcd members. */
   readonly hasEtcd?: boolean;
   /** Runs the snapshot agents of `backups.ts`. */
@@ -80,6 +82,7 @@ export async function torture(options: RunOptions): Promise<RunOutcome> {
   await using etcd = options.hasEtcd === true ? await startMembers(network, options.servers) : undefined;
   await using servers = createServers(options, { names, network, etcd });
   for (const number of servers.numbers()) servers.start(number);
+  const agent = options.hasClientAgent === true ? servers.startClientAgent(hostCountOf(options)) : undefined;
   await servers.ready();
   await registerLockNode(servers.endpoint(1));
   const { servers: count, program = "proconsul" } = options;
@@ -91,7 +94,11 @@ export async function torture(options: RunOptions): Promise<RunOutcome> {
     rng: rng.fork("workload"),
     clients: clientCount,
     lockClients: lockClientCount,
-    endpoints: () => servers.numbers().map((number) => servers.endpoint(number)),
+    endpoints: () =>
+      servers
+        .numbers()
+        .map((number) => servers.endpoint(number))
+        .concat(agent?.() ?? []),
   });
   const users = options.hasAcls ? startUsers({ servers, recorder, rng: rng.fork("users") }) : undefined;
   using external = options.hasLeases === true ? await ExternalServices.start(servers) : undefined;
@@ -147,8 +154,13 @@ function availableFaults({ faults, servers, say }: RunOptions): readonly FaultNa
   });
 }
 
-function openNetwork({ servers, hasEtcd }: RunOptions, faults: readonly FaultName[]): TestNetwork {
-  const hostCount = servers + (hasEtcd === true ? etcdMemberCount : 0);
+/** Hosts are numbered in this order: servers, etcd members, the client agent. */
+function hostCountOf({ servers, hasEtcd, hasClientAgent }: RunOptions): number {
+  return servers + (hasEtcd === true ? etcdMemberCount : 0) + (hasClientAgent === true ? 1 : 0);
+}
+
+function openNetwork(options: RunOptions, faults: readonly FaultName[]): TestNetwork {
+  const hostCount = hostCountOf(options);
   const isCut = faults.some((name) => name.endsWith("partition"));
   return isCut ? namespaceNetwork(hostCount) : loopbackNetwork(hostCount);
 }

@@ -118,6 +118,17 @@ export class Servers implements AsyncDisposable {
     });
   }
 
+  /** Starts a client agent that suffers no fault itself. Returns the source of its endpoint for each operation. */
+  startClientAgent(host: number): () => Endpoint {
+    const { hasAcls, program } = this.#options;
+    const joins = this.numbers().map((one) => `-retry-join=${this.network.address(one)}`);
+    const args = [...joins, "-retry-interval=1s", ...(hasAcls ? [`-hcl=${accessSettings}`] : [])];
+    this.#cluster.start({ name: "client", host, args, ...(program === undefined ? {} : { program }) });
+    // It may change servers between any two stale reads, so they have no order.
+    let incarnation = 0;
+    return () => ({ server: host, address: this.network.address(host), incarnation: (incarnation += 1) });
+  }
+
   endpoint(number: number): Endpoint {
     const { incarnation } = this.#slot(number);
     return { server: number, address: this.network.address(number), incarnation };
