@@ -14,7 +14,9 @@ import { ProductionCluster } from "./cluster.ts";
 import { loads, type Load } from "./loads.ts";
 
 const warmUpSeconds = 1;
-const idleSeconds = 20;
+/** An agent releases memory once in the first 45 idle seconds, which is not its lasting cost. */
+const settleSeconds = 50;
+const idleSeconds = 30;
 
 const text = { type: "string" } as const;
 const { values: options } = parseArgs({
@@ -52,7 +54,7 @@ async function measureLoad(clusters: readonly ProductionCluster[], load: Load): 
 }
 
 async function measureIdle(clusters: readonly ProductionCluster[], when: string): Promise<void> {
-  await Bun.sleep(idleSeconds * 1_000);
+  await Bun.sleep(settleSeconds * 1_000);
   const before = clusters.map(({ clientPid }) => cpuSecondsOf(clientPid));
   await Bun.sleep(idleSeconds * 1_000);
   const print = (name: string, measure: (cluster: ProductionCluster, at: number) => number): void => {
