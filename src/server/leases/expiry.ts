@@ -7,7 +7,7 @@
 import { pause } from "../../lib/async/pause.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { namespaceScopes } from "../../state/namespaces/table.ts";
-import { isLeaseCheck } from "../../wire/external/marks.ts";
+import { hasMeta, leasedNodeMeta } from "../../wire/external/marks.ts";
 import { featureLevels, findNonProconsulServer } from "../../wire/gossip/agent-tags.ts";
 import type { RootContext } from "../context.ts";
 import { LeaderRoutine } from "../leader/leader-routine.ts";
@@ -68,9 +68,11 @@ async function scan({ store, clock }: RootContext, leases: LeaseStore): Promise<
     ({ Node, ServiceID, Namespace = "" }) => findLease(store.in(Namespace), Node, ServiceID) === undefined,
   );
   for (const scope of namespaceScopes(store))
-    for (const check of checks.scan(scope).values())
-      if (isLeaseCheck(check) && !renewals.has(check)) renewals.adopt(check, clock.monotonicMs() + graceMs);
-  const empty = nodes.all(store).filter(({ Node }) => emptyNodeOps(store, Node).length > 0);
+    for (const check of checks.list(scope, "leases", ""))
+      if (!renewals.has(check)) renewals.adopt(check, clock.monotonicMs() + graceMs);
+  const empty = nodes
+    .all(store)
+    .filter((node) => hasMeta(node, leasedNodeMeta) && emptyNodeOps(store, node.Node).length > 0);
   await Promise.all(empty.slice(0, batchMax).map(({ Node }) => leases.removeEmptyNode(Node)));
 }
 

@@ -7,6 +7,7 @@
  */
 import { lowerName } from "../../domain/lower-name.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
+import { isLeaseCheck } from "../../wire/external/marks.ts";
 import type { HealthCheck, Node } from "../../wire/structs/catalog.ts";
 import { hasLegacyRules } from "../cluster/legacy-rules.ts";
 import { tenantsOf, trackTenant } from "../namespaces/node-tenants.ts";
@@ -103,12 +104,15 @@ export const services: Table<ServiceRow, "byName" | "byTarget"> = new Table({
 });
 
 /** In `byService`, the checks of a node itself have the service ID "". */
-export const checks: Table<HealthCheck, "byService"> = new Table({
+export const checks: Table<HealthCheck, "byService" | "leases"> = new Table({
   name: "checks",
   level: "scope",
   key: ({ Node, CheckID }) => rowKey(Node, CheckID),
   hasOwners: true,
-  groups: { byService: ({ Node, ServiceID }) => ownerKey(Node, ServiceID) },
+  groups: {
+    byService: ({ Node, ServiceID }) => ownerKey(Node, ServiceID),
+    leases: (check) => (isLeaseCheck(check) ? "" : undefined),
+  },
   logged: ({ key, before, after }) => ({ table: "checks", key, before, after }),
   onChange: (scope, { index, before, after }) => {
     if (before !== undefined) touchOwners(scope, index, before);
