@@ -3,6 +3,7 @@
  *
  * A server that cannot use etcd keeps its state and retries. Only a bug stops it, and calls `onFailed`.
  */
+import { sizedChunks } from "../lib/bytes/sized-chunks.ts";
 import { pause } from "../lib/async/pause.ts";
 import { joinBytes } from "../lib/bytes/join-bytes.ts";
 import {
@@ -10,6 +11,7 @@ import {
   type Consensus,
   type ConsensusServer,
   type ConsensusSnapshot,
+  type PackSnapshot,
   type ConsensusStatus,
   type PeerPosition,
   type StateMachine,
@@ -163,7 +165,7 @@ export class EtcdNode implements Consensus {
   }
 
   /** Reads only memory, so it also works while etcd is unavailable or has lost the log. */
-  async snapshot(): Promise<ConsensusSnapshot> {
+  async snapshot(pack?: PackSnapshot): Promise<ConsensusSnapshot> {
     const { clock, replica, defer } = this.#deps;
     const { position, configuration, chunks } = replica.capture();
     const { index, term } = position;
@@ -175,7 +177,8 @@ export class EtcdNode implements Consensus {
     }
     const { servers, index: configurationIndex } = configuration;
     const id = `${term}-${index}-${Math.floor(clock.wallMs())}`;
-    return { id, index, term, servers, configurationIndex, state: joinBytes(state) };
+    const metadata = { id, index, term, servers, configurationIndex };
+    return { ...metadata, state: (await pack?.(metadata, sizedChunks(state))) ?? joinBytes(state) };
   }
 
   async restore(state: Uint8Array, lastIndex = 0): Promise<void> {

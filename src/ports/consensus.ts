@@ -3,6 +3,7 @@
  *
  * Code above this interface does not depend on Raft, so the engine can be replaced.
  */
+import type { SizedChunks } from "../lib/bytes/sized-chunks.ts";
 import { ProconsulError } from "../lib/errors.ts";
 
 /** Clients match on this text. */
@@ -136,8 +137,8 @@ export interface Consensus {
   demoteServer(id: string): Promise<void>;
   /** Transfers leadership to the given server, or to the most up-to-date voter. */
   transferLeadership(id?: string): Promise<void>;
-  /** Takes a snapshot and returns its metadata and bytes, for a user's archive. */
-  snapshot(): Promise<ConsensusSnapshot>;
+  /** Takes a snapshot and returns its metadata and bytes. With `pack`, the bytes are that function's result. */
+  snapshot(pack?: PackSnapshot): Promise<ConsensusSnapshot>;
   /**
    * Replaces the state on every server, and resolves when a quorum has it. The log continues after `lastIndex`, the
    * last index that clients of the archive's cluster may have seen. In-flight proposals may be aborted.
@@ -145,6 +146,12 @@ export interface Consensus {
   restore(state: Uint8Array, lastIndex?: number): Promise<void>;
   close(): Promise<void>;
 }
+
+/** Converts a state while it is read, so that only the result is in memory. May be called again after a failure. */
+export type PackSnapshot = (
+  metadata: Omit<ConsensusSnapshot, "state">,
+  state: SizedChunks,
+) => Promise<Uint8Array>;
 
 export interface ConsensusSnapshot {
   readonly id: string;

@@ -112,7 +112,7 @@ export function delegateConsensus(consensus: Consensus & Proposer): Consensus & 
     removeServer: (id) => consensus.removeServer(id),
     demoteServer: (id) => consensus.demoteServer(id),
     transferLeadership: (id) => consensus.transferLeadership(id),
-    snapshot: () => consensus.snapshot(),
+    snapshot: (pack) => consensus.snapshot(pack),
     restore: (state, lastIndex) => consensus.restore(state, lastIndex),
     close: () => consensus.close(),
   };

@@ -15,8 +15,8 @@ const unpackedBytes = 65_536;
 export const archiveTools: ArchiveTools = {
   gzip: async (pieces) => {
     const packed: Uint8Array[] = [];
-    const plain = function* (): Generator<Uint8Array> {
-      for (const piece of pieces) yield* parts(piece);
+    const plain = async function* (): AsyncGenerator<Uint8Array> {
+      for await (const piece of pieces) yield* parts(piece);
     };
     await pipeline(plain, createGzip(), async (source: AsyncIterable<Uint8Array>) => {
       for await (const part of source) packed.push(part);

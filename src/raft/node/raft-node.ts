@@ -11,6 +11,7 @@ import {
   type Consensus,
   type ConsensusServer,
   type ConsensusSnapshot,
+  type PackSnapshot,
   type ConsensusStatus,
   type FoundDamage,
 } from "../../ports/consensus.ts";
@@ -215,19 +216,21 @@ export class RaftNode implements Consensus {
   }
 
   /** The store sets a damaged snapshot aside, so that the second attempt takes a new one. */
-  snapshot(): Promise<ConsensusSnapshot> {
-    return this.#snapshot().catch((error: unknown) =>
-      isDamage(error) ? this.#snapshot() : Promise.reject(error),
+  snapshot(pack?: PackSnapshot): Promise<ConsensusSnapshot> {
+    return this.#snapshot(pack).catch((error: unknown) =>
+      isDamage(error) ? this.#snapshot(pack) : Promise.reject(error),
     );
   }
 
-  async #snapshot(): Promise<ConsensusSnapshot> {
+  async #snapshot(pack: PackSnapshot | undefined): Promise<ConsensusSnapshot> {
     if (this.#driver.isStopped) throw new RaftShutdownError();
     const meta = await this.#driver.snapshotter.take();
     await using snapshot = await this.#deps.snapshots.open(meta);
     if (snapshot === undefined)
       throw new StorageError("failed", `snapshot ${meta.id} was replaced while it was read`);
-    return toConsensusSnapshot(meta, await readSnapshot(snapshot));
+    const metadata = toConsensusMetadata(meta);
+    const packed = pack?.(metadata, { sizeBytes: snapshot.meta.sizeBytes, chunks: snapshot.chunks });
+    return { ...metadata, state: await (packed ?? readSnapshot(snapshot)) };
   }
 
   /**
@@ -440,7 +443,7 @@ function fromServers(servers: readonly ConsensusServer[]): Configuration {
   };
 }
 
-function toConsensusSnapshot(meta: SnapshotMeta, state: Uint8Array): ConsensusSnapshot {
+function toConsensusMetadata(meta: SnapshotMeta): Omit<ConsensusSnapshot, "state"> {
   const { id, index, configuration, configurationIndex } = meta;
-  return { id, index, term: meta.term, servers: toServers(configuration), configurationIndex, state };
+  return { id, index, term: meta.term, servers: toServers(configuration), configurationIndex };
 }

@@ -1,14 +1,24 @@
 /** Saves and restores snapshot archives for users. Source: Consul's snapshot endpoint. */
 import type { Access } from "../../acl/access.ts";
 import { requirePermission } from "../../acl/authorizer.ts";
-import { NoLeaderError, type Consensus, type ConsensusStatus } from "../../ports/consensus.ts";
+import {
+  NoLeaderError,
+  type Consensus,
+  type ConsensusStatus,
+  type ConsensusSnapshot,
+} from "../../ports/consensus.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import type { SavedSnapshot, SnapshotTarget } from "../../rpc/service.ts";
 import { noPathToDatacenter, staleRestoreText } from "../../wire/rpc/error-text.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { LeaderAddress } from "../forward.ts";
-import { readFullArchive, writeArchive, type ArchiveTools } from "../../wire/snapshot/archive.ts";
+import {
+  readFullArchive,
+  writeArchive,
+  type ArchiveTools,
+  type SnapshotPosition,
+} from "../../wire/snapshot/archive.ts";
 
 const voterSuffrage = 0;
 const nonvoterSuffrage = 1;
@@ -54,22 +64,10 @@ export class Snapshots {
     // As in a consistent read, the snapshot includes all acknowledged writes.
     if (target.allowStale) requireAppliedLog(consensus.status());
     else await consensus.verifyLeader();
-    const { id, index, term, servers, configurationIndex, state } = await consensus.snapshot();
-    const position = {
-      ID: id,
-      Index: index,
-      Term: term,
-      ConfigurationIndex: configurationIndex,
-      Configuration: {
-        Servers: servers.map((one) => ({
-          Suffrage: one.voter ? voterSuffrage : nonvoterSuffrage,
-          ID: one.id,
-          Address: one.address,
-        })),
-      },
-    };
     const modifiedSeconds = Math.floor(clock.wallMs() / 1000);
-    const archive = await writeArchive(tools, state, { position, modifiedSeconds });
+    const { index, state: archive } = await consensus.snapshot((metadata, state) =>
+      writeArchive(tools, state, { position: positionOf(metadata), modifiedSeconds }),
+    );
     const status = consensus.status();
     return {
       archive,
@@ -148,4 +146,25 @@ function requireAppliedLog({
     `this server has had no leader since its start, so its state ends at index ${appliedIndex}, but its log at ${lastIndex}. ` +
       'A snapshot would lack those writes: start the other servers, or keep the whole log with "proconsul operator recover"',
   );
+}
+
+function positionOf({
+  id,
+  index,
+  term,
+  servers,
+  configurationIndex,
+}: Omit<ConsensusSnapshot, "state">): SnapshotPosition {
+  const Servers = servers.map((one) => ({
+    Suffrage: one.voter ? voterSuffrage : nonvoterSuffrage,
+    ID: one.id,
+    Address: one.address,
+  }));
+  return {
+    ID: id,
+    Index: index,
+    Term: term,
+    ConfigurationIndex: configurationIndex,
+    Configuration: { Servers },
+  };
 }

@@ -1,6 +1,14 @@
 /** Test fixture: an in-memory server with single-member consensus that commits immediately. */
 import { monotonicMs, wallMs, type Clock } from "../../lib/clock.ts";
-import type { Consensus, ConsensusServer, ConsensusStatus, StateMachine } from "../../ports/consensus.ts";
+import { joinBytes } from "../../lib/bytes/join-bytes.ts";
+import { sizedChunks } from "../../lib/bytes/sized-chunks.ts";
+import type {
+  Consensus,
+  ConsensusServer,
+  ConsensusStatus,
+  PackSnapshot,
+  StateMachine,
+} from "../../ports/consensus.ts";
 import { silentLog } from "../../lib/log.ts";
 import type { MemberPool } from "../../ports/members.ts";
 import { noMetrics } from "../../lib/metrics.ts";
@@ -92,16 +100,11 @@ export class InstantConsensus implements Consensus {
     return Promise.resolve();
   }
 
-  snapshot(): ReturnType<Consensus["snapshot"]> {
+  async snapshot(pack?: PackSnapshot): ReturnType<Consensus["snapshot"]> {
     const chunks = [...this.#machine.snapshot()];
-    const state = new Uint8Array(chunks.reduce((sum, { length }) => sum + length, 0));
-    let at = 0;
-    for (const chunk of chunks) {
-      state.set(chunk, at);
-      at += chunk.length;
-    }
     const { lastIndex: index, term, servers, configurationIndex } = this.status();
-    return Promise.resolve({ id: `${term}-${index}-0`, index, term, servers, configurationIndex, state });
+    const metadata = { id: `${term}-${index}-0`, index, term, servers, configurationIndex };
+    return { ...metadata, state: (await pack?.(metadata, sizedChunks(chunks))) ?? joinBytes(chunks) };
   }
 
   restore(state: Uint8Array): Promise<void> {

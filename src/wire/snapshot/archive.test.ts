@@ -191,3 +191,18 @@ test("an archive is refused before more than the limit is unpacked, whichever fi
     );
   }
 });
+
+test("a state that fails while it is read yields its error, and no archive", async () => {
+  const damage = new Error("damaged");
+  function* chunks(): Generator<Uint8Array> {
+    yield new Uint8Array(100_000);
+    throw damage;
+  }
+  const position = { ID: "1", Index: 1, Term: 1, ConfigurationIndex: 1, Configuration: { Servers: [] } };
+  const writing = writeArchive(
+    archiveTools,
+    { sizeBytes: 200_000, chunks: chunks() },
+    { position, modifiedSeconds: 0 },
+  );
+  expect(await writing.catch((error: unknown) => error)).toBe(damage);
+});

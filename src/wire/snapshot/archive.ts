@@ -3,6 +3,7 @@
  *
  * Compression and hashing are injected, since this layer is platform-independent and does no I/O.
  */
+import { sizedChunks, type SizedChunks } from "../../lib/bytes/sized-chunks.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { joinBytes } from "../../lib/bytes/join-bytes.ts";
@@ -15,7 +16,7 @@ import type { Infer } from "../schema/codec.ts";
 import { RaftConfiguration } from "../structs/operator.ts";
 import { Chunks } from "./chunks.ts";
 import { readTar, type TarEntry } from "./read-tar.ts";
-import { tarPieces } from "./tar.ts";
+import { tarFrame, tarPieces } from "./tar.ts";
 
 const metaName = "meta.json";
 const stateName = "state.bin";
@@ -36,7 +37,7 @@ const utf8 = new TextEncoder();
 /** Platform services for archives. States are large, so none may block the event loop for long. */
 export interface ArchiveTools {
   /** Compresses the pieces into one stream. */
-  gzip(pieces: readonly Uint8Array[]): Promise<Uint8Array>;
+  gzip(pieces: SizedChunks["chunks"]): Promise<Uint8Array>;
   /** Fails with `DecodeError` unless the input is a complete gzip stream. Propagates source errors. */
   gunzip(packed: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array>;
   sha256(): IncrementalHash;
@@ -70,9 +71,10 @@ export type SnapshotPosition = Pick<
 /** Builds an archive. `modifiedSeconds` is the Unix mtime of its files. */
 export async function writeArchive(
   tools: ArchiveTools,
-  state: Uint8Array,
+  given: Uint8Array | SizedChunks,
   { position, modifiedSeconds }: { readonly position: SnapshotPosition; readonly modifiedSeconds: number },
 ): Promise<Uint8Array> {
+  const state = given instanceof Uint8Array ? sizedChunks([given]) : given;
   const addresses = (position.Configuration.Servers ?? []).map(({ Address: address }) =>
     utf8.encode(address),
   );
@@ -81,20 +83,31 @@ export async function writeArchive(
     Version: metaVersion,
     // Servers of the oldest Raft protocol read the addresses from here.
     Peers: encodeMsgpack(list(bytesCodec), addresses),
-    Size: state.length,
+    Size: state.sizeBytes,
   };
   const metaBytes = utf8.encode(`${SnapshotMeta.json(meta)}\n`);
-  const files = [
-    { name: metaName, bytes: metaBytes },
-    { name: stateName, bytes: state },
-  ];
+  const files = { [metaName]: sizedChunks([metaBytes]), [stateName]: state };
+  return tools.gzip(tarWithSums(tools, files, modifiedSeconds));
+}
+
+async function* tarWithSums(
+  tools: ArchiveTools,
+  files: Readonly<Record<string, SizedChunks>>,
+  modifiedSeconds: number,
+): AsyncGenerator<Uint8Array> {
   let sums = "";
-  for (const { name, bytes } of files) {
+  for (const [name, { sizeBytes, chunks }] of Object.entries(files)) {
+    const [header, padding] = tarFrame(name, sizeBytes, modifiedSeconds);
     const sum = tools.sha256();
-    await sum.add(bytes);
+    yield header;
+    for await (const chunk of chunks) {
+      await sum.add(chunk);
+      yield chunk;
+    }
+    yield padding;
     sums += `${sum.hex()}  ${name}\n`;
   }
-  return tools.gzip(tarPieces([...files, { name: sumsName, bytes: utf8.encode(sums) }], modifiedSeconds));
+  yield* tarPieces([{ name: sumsName, bytes: utf8.encode(sums) }], modifiedSeconds);
 }
 
 /** Receives the contents of an archive in the order of its files, before the checksums are verified. */

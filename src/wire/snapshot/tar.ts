@@ -28,12 +28,20 @@ export function writeTar(files: readonly TarFile[], modifiedSeconds: number): Ui
 
 /** Like `writeTar`, but returns pieces to avoid copying large files. */
 export function tarPieces(files: readonly TarFile[], modifiedSeconds: number): readonly Uint8Array[] {
-  const pieces = files.flatMap(({ name, bytes }) => [
-    header(name, bytes.length, modifiedSeconds),
-    bytes,
-    new Uint8Array(padded(bytes.length) - bytes.length),
-  ]);
+  const pieces = files.flatMap(({ name, bytes }) => {
+    const [before, after] = tarFrame(name, bytes.length, modifiedSeconds);
+    return [before, bytes, after];
+  });
   return [...pieces, new Uint8Array(2 * blockBytes)];
+}
+
+/** Returns the header and the padding of one file. */
+export function tarFrame(
+  name: string,
+  size: number,
+  modifiedSeconds: number,
+): readonly [Uint8Array, Uint8Array] {
+  return [header(name, size, modifiedSeconds), new Uint8Array(padded(size) - size)];
 }
 
 function padded(size: number): number {
