@@ -6,8 +6,10 @@ import { discoveryChainGet } from "../wire/rpc/discovery-chain-methods.ts";
 import { intentionMatch } from "../wire/rpc/intention-methods.ts";
 import {
   catalogServiceList,
+  internalExportedServices,
   internalIntentionUpstreams,
   internalIntentionUpstreamsDestination,
+  internalPeeredUpstreams,
 } from "../wire/rpc/mesh-methods.ts";
 import { RpcError } from "../wire/rpc/method.ts";
 import { catalogGatewayServices } from "../wire/rpc/operator-methods.ts";
@@ -59,6 +61,16 @@ const confiners = new Map([
     ...reply,
     Services: reply.Services && reply.Services.filter(({ Service }) => isDefault(Service)),
   })),
+  confining(internalPeeredUpstreams, (reply) => ({
+    ...reply,
+    Services: reply.Services && reply.Services.filter(({ ServiceName }) => isDefault(ServiceName)),
+  })),
+  confining(internalExportedServices, (reply) => {
+    const byPeer = Object.entries(reply.Services ?? {}).map(
+      ([peer, names]) => [peer, (names ?? []).filter(isDefault)] as const,
+    );
+    return { ...reply, Services: reply.Services && Object.fromEntries(byPeer) };
+  }),
   ...[catalogServiceList, internalIntentionUpstreams, internalIntentionUpstreamsDestination].map((method) =>
     confining(method, (reply) => ({
       ...reply,

@@ -2,8 +2,10 @@
 import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from "bun:test";
 import { freePortRun } from "../../tools/free-ports.ts";
 import { type AgentProcess, startAgent } from "../support/agent-process.ts";
+import { ApiCaller } from "../support/api-caller.ts";
 import { haveEnvoy } from "../support/envoy.ts";
 import { type CallResult, type Entry, Mesh, type ServiceReply } from "../support/mesh.ts";
+import { establishPeering } from "../support/peered-meshes.ts";
 
 setDefaultTimeout(180_000);
 const envoy = haveEnvoy();
@@ -36,6 +38,7 @@ describe.skipIf(envoy === undefined)("a mesh with namespaces", () => {
     for (const entry of [http("a", "db"), http("b", "db"), http("b", "old")])
       await mesh.api("/config", entry);
     await mesh.add({ name: "web", id: "web-a", namespace: "a", upstreams: ["db", "b/db", "b/old"] });
+    await mesh.addGateway("mesh", "gateway");
     await mesh.add({ name: "web", upstreams: ["b/db"] });
     for (const namespace of ["a", "b"]) await mesh.add({ name: "db", id: `db-${namespace}`, namespace });
   });
@@ -140,6 +143,28 @@ describe.skipIf(envoy === undefined)("a mesh with namespaces", () => {
     await mesh.until(() => mesh.call("web-a", "b/old"), by("old"));
   });
 
+  test("a peer imports a namespace's service into its namespace of that name", async () => {
+    await using west = new Mesh([envoy ?? ""]);
+    await west.startAgent();
+    const Services = [{ Name: "*", Namespace: "b", Consumers: [{ Peer: "west" }] }];
+    await mesh.api("/config", { Kind: "exported-services", Name: "default", Services });
+    await establishPeering(west, mesh);
+    const api = new ApiCaller(west);
+    await api.until("GET peering/east", /default\/b\/db/u);
+    await west.api("/namespace", { Name: "b" });
+    await west.add({ name: "web", namespace: "b", peered: { east: ["b/db"] } });
+    await west.until(() => west.call("web", "b/db"), by("db-b"));
+    expect(await api.json("GET health/service/db?peer=east")).toBeEmpty();
+    expect(await api.json<unknown>("GET health/service/db?peer=east&ns=b")).toMatchObject([
+      { Service: { ID: "db-b", Namespace: "b" } },
+    ]);
+    const Sources = [{ Name: "web", Namespace: "b", Peer: "west", Action: "deny" }];
+    await using _ = await mesh.entries({ Kind: "service-intentions", Name: "db", Namespace: "b", Sources });
+    await west.until(() => west.call("web", "b/db"), isDenied);
+    await mesh.api("/config/exported-services/default", undefined, "DELETE");
+    await api.until("GET imported-services", /^200 \[\]/u);
+  });
+
   test("a mesh gateway leads from another datacenter to a namespace", async () => {
     const wanPort = Number(new URL(server?.httpUrl ?? "").port) + 4;
     await using far = new Mesh(
@@ -152,7 +177,7 @@ describe.skipIf(envoy === undefined)("a mesh with namespaces", () => {
       Name: "db",
       Redirect: { Namespace: "b", Datacenter: "dc1" },
     });
-    await mesh.addGateway("mesh", "gateway");
+
     await far.startAgent();
     await far.until(
       () => far.api("/config/service-resolver/db?ns=a").then(() => "replicated", String),

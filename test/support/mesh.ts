@@ -162,11 +162,10 @@ export class Mesh implements AsyncDisposable {
     const called = [
       ...upstreams.map((text) => {
         const [qualified = "", DestinationPort] = text.split(":");
-        const [DestinationName, DestinationNamespace] = qualified.split("/").toReversed();
-        return { DestinationName, DestinationNamespace, DestinationPort };
+        return { ...destinationOf(qualified), DestinationPort };
       }),
       ...Object.entries(peered).flatMap(([DestinationPeer, names]) =>
-        names.map((DestinationName) => ({ DestinationName, DestinationPeer })),
+        names.map((qualified) => ({ ...destinationOf(qualified), DestinationPeer })),
       ),
     ];
     const first = await freePortRun(2 + called.length);
@@ -313,6 +312,11 @@ export class Mesh implements AsyncDisposable {
     await this.#agent?.[Symbol.asyncDispose]();
     rmSync(this.#folder, { recursive: true, force: true });
   }
+}
+
+function destinationOf(qualified: string): object {
+  const [DestinationName, DestinationNamespace] = qualified.split("/").toReversed();
+  return { DestinationName, DestinationNamespace };
 }
 
 interface CallOptions {

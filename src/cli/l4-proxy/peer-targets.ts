@@ -9,6 +9,7 @@ import {
   toRecord,
   type JsonRecord,
 } from "../../client/json/shape.ts";
+import { foldNamespace } from "../../domain/namespaces.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import type { L4Upstream, Target } from "./plan.ts";
 
@@ -19,9 +20,10 @@ class NoTrustError extends ProconsulError {
 /** Returns healthy instances, which are the peer's gateways. Rejects with a `ProconsulError`. */
 export async function resolvePeerTargets(
   client: HttpClient,
-  { name, peer }: L4Upstream,
+  { name, namespace, peer }: L4Upstream,
 ): Promise<readonly Target[]> {
-  const query = { passing: "1", cached: "", peer };
+  // Without a namespace of its own, a peer's service is in the default one, and not in the proxy's.
+  const query = { passing: "1", cached: "", peer, ns: foldNamespace(namespace) || undefined };
   return targetsOfPeer(
     client,
     peer,

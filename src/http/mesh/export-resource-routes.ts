@@ -4,6 +4,7 @@
  * Each group is one `Meta` value of the `exported-services` config entry, and the entry's `Services` derive from all of
  * them. Permissions, validation and replication are therefore those of the entry.
  */
+import { qualify } from "../../domain/qualified-name.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import {
   ExportData,
@@ -64,7 +65,12 @@ function entryOf(groups: Groups, ModifyIndex: number): ExportedServices {
 /** Reports whether the entry has exports or metadata that rewriting it from its groups would lose. */
 function isEdited(entry: ExportedServices, groups: Groups): boolean {
   const exportsOf = ({ Services }: ExportedServices): string =>
-    JSON.stringify((Services ?? []).map(({ Name, Consumers }) => [Name, Consumers?.map(({ Peer }) => Peer)]));
+    JSON.stringify(
+      (Services ?? []).map(({ Name, Namespace, Consumers }) => [
+        qualify(Namespace, Name),
+        Consumers?.map(({ Peer }) => Peer),
+      ]),
+    );
   return (
     Object.keys(entry.Meta ?? {}).length > groups.size || exportsOf(entry) !== exportsOf(entryOf(groups, 0))
   );

@@ -133,7 +133,7 @@ async function exportedServices(request: RoutedRequest, context: HttpContext): P
   const args = ServiceDumpRequest.make({ ...readParams(request, context), ...peerOf(request) });
   const reply = await read(request, context, { method: internalExportedToPeer, args });
   const { Datacenter } = args;
-  const rows = (reply.Services ?? []).map(({ Name }) => ServiceSummary.make({ Name, Datacenter }));
+  const rows = (reply.Services ?? []).map((named) => ServiceSummary.make({ ...named, Datacenter }));
   return jsonResponse(request, renderJson(ServiceSummaries, rows), readHeaders(reply));
 }
 

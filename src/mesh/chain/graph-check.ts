@@ -5,7 +5,7 @@
  * stored one only under its exact spelling, links between entries are case-sensitive, and a broken chain of any
  * destination of intentions blocks most writes. Source: validateProposedConfigEntryInServiceGraph.
  */
-import { namespacePart } from "../../domain/qualified-name.ts";
+import { namespacePart, qualify } from "../../domain/qualified-name.ts";
 import { unreachable } from "../../lib/assert.ts";
 import { nameOfEntry, routingKinds } from "../../wire/structs/config/entry.ts";
 import type { IngressGateway } from "../../wire/structs/config/gateways.ts";
@@ -83,7 +83,7 @@ function scopeOf({ entry, isGone, listed, leadingTo, before }: Change): Scope {
     case "service-splitter":
     case "tcp-route":
     case "terminating-gateway": {
-      const { Name } = entry;
+      const Name = entry.Kind === "jwt-provider" ? qualify("", entry.Name) : entry.Name;
       const linking = leadingTo(Name)
         .flatMap((name) => routingKinds.flatMap((kind) => before(kind, name) ?? []))
         .filter((one) => routingTargets(one).includes(Name));

@@ -25,7 +25,11 @@ export function refuseUnenforceable(
   entry: ConfigEntry,
   before: ConfigEntry | undefined,
 ): void {
-  if ((entry.Namespace === "default" || entry.Namespace === "*") && before?.Namespace !== entry.Namespace)
+  if (
+    entry.Kind !== "exported-services" &&
+    (entry.Namespace === "default" || entry.Namespace === "*") &&
+    before?.Namespace !== entry.Namespace
+  )
     requireNamespacedMesh({ server, scope }, `A reference to another namespace in ${entry.Kind}`);
   const restriction = restrictionOf(entry);
   if (restriction === undefined || (before && restrictionOf(before)) !== undefined) return;

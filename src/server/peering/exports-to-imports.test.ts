@@ -2,7 +2,7 @@
 import { expect, test } from "bun:test";
 import fc from "fast-check";
 import { messageOf } from "../../lib/errors.ts";
-import { silentLog } from "../../lib/log.ts";
+import { silentLog, silentLog } from "../../lib/log.ts";
 import { ManualClock, settled } from "../../lib/testing/manual-clock.ts";
 import { listInstances, listNodes } from "../../state/catalog/reads.ts";
 import { checksOfService, nodes } from "../../state/catalog/tables.ts";
@@ -37,7 +37,7 @@ function stream({ west, east, toEast, toWest }: PeeredClusters, refusals: string
   const { store } = west;
   const end = new AbortController();
   const exports = openPeerExports({ store, clock, log: silentLog, settings });
-  const imports = openPeerImports({ store: east.store, consensus: east.consensus, clock });
+  const imports = openPeerImports({ log: silentLog, store: east.store, consensus: east.consensus, clock });
   imports.begin(toWest);
   for (const url of [resourceUrl.serviceList, resourceUrl.service])
     void (async () => {

@@ -6,6 +6,7 @@
  * Consul's order, quirks included: only the most recently freed address is reused. Source: assignServiceVirtualIP and
  * freeServiceVirtualIP.
  */
+import { qualifiedId } from "../../domain/namespaces.ts";
 import {
   joinName,
   localName,
@@ -354,7 +355,8 @@ export function isVirtualIpEnabled(scope: Scope, key: string): boolean {
 }
 
 function keyOf({ name, peer }: PeeredName): string {
-  return foldName(peer) + keySeparator + foldName(name);
+  // Snapshots list the default namespace in the order of its plain names.
+  return foldName(peer) + keySeparator + qualifiedId(namespacePart(name), foldName(localName(name)));
 }
 
 /** Reads the last four bytes; `undefined` if the value is not an IP address. */

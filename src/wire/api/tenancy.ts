@@ -71,6 +71,7 @@ const pathStarts: Readonly<Record<Tenancy, readonly PathStart[]>> = {
     "/v1/imported-services",
     "/v1/internal/federation-state/",
     "/v1/internal/federation-states",
+    "/v1/internal/ui/exported-services",
     "/v1/internal/ui/metrics-proxy/",
     "/v1/kv-history/limits",
     "/v1/namespace",

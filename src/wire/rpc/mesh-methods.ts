@@ -33,10 +33,8 @@ export const internalGatewayServiceDump = read(
 export const catalogServiceList = withRestrictions(
   read("Catalog.ServiceList", DCSpecificRequest, IndexedServiceList),
 );
-export const internalExportedServices = read(
-  "Internal.ExportedPeeredServices",
-  DCSpecificRequest,
-  IndexedExportedServiceList,
+export const internalExportedServices = withRestrictions(
+  read("Internal.ExportedPeeredServices", DCSpecificRequest, IndexedExportedServiceList),
 );
 /** Lists the services exported to one peer. */
 export const internalExportedToPeer = read(
@@ -45,10 +43,8 @@ export const internalExportedToPeer = read(
   IndexedServiceList,
 );
 /** Lists the mesh services imported from peers. */
-export const internalPeeredUpstreams = read(
-  "Internal.PeeredUpstreams",
-  DCSpecificRequest,
-  IndexedPeeredServiceList,
+export const internalPeeredUpstreams = withRestrictions(
+  read("Internal.PeeredUpstreams", DCSpecificRequest, IndexedPeeredServiceList),
 );
 export const internalServiceTopology = read(
   "Internal.ServiceTopology",

@@ -2,6 +2,8 @@
 import { isPeeringLive } from "../../../domain/peering-state.ts";
 import { meshServices, namesOfKinds } from "../../../state/catalog/reads.ts";
 import { listPeerings } from "../../../state/mesh/peerings.ts";
+import { servicesIndexEverywhere } from "../../../state/mesh/qualified-reads.ts";
+import { namespaceScopes } from "../../../state/namespaces/table.ts";
 import type { RpcMethod } from "../../../wire/rpc/method.ts";
 import { resolvedExports, resolvedImports } from "../../../wire/rpc/shared-service-methods.ts";
 import type { Codec } from "../../../wire/schema/codec.ts";
@@ -41,9 +43,11 @@ function importedServices(scope: Scope): ReadResult<readonly ImportedService[]> 
   let { index } = peerings;
   const services = peerings.value.filter(isPeeringLive).flatMap(({ Name: SourcePeer }) => {
     const rows = scope.peer(SourcePeer);
-    index = Math.max(index, rows.maxIndex("services"));
-    const names = new Set([...namesOfKinds(rows, [""]), ...meshServices(rows)]);
-    return [...names].map((Service) => ({ Service, SourcePeer }));
+    index = Math.max(index, servicesIndexEverywhere(rows));
+    return namespaceScopes(rows).flatMap((one) => {
+      const names = new Set([...namesOfKinds(one, [""]), ...meshServices(one)]);
+      return [...names].map((Service) => one.own<ImportedService>({ Service, SourcePeer }));
+    });
   });
   const value = services.sort((a, b) => byBytes(a.Service, b.Service) || byBytes(a.SourcePeer, b.SourcePeer));
   return { index, value };

@@ -1,10 +1,18 @@
 /**
  * Derives exported services and the required trust bundles from the `exported-services` config entry.
  *
- * Names are case-insensitive. Source: Consul's exportedServicesForPeerTxn, peersForServiceTxn and
+ * Names are qualified and case-insensitive. Source: Consul's exportedServicesForPeerTxn, peersForServiceTxn and
  * TrustBundleListByService.
  */
-import { joinName, namespacePart, qualify, wildcardOf } from "../../../domain/qualified-name.ts";
+import { anyNamespace, withNamespace } from "../../../domain/namespaces.ts";
+import {
+  isWildcardName,
+  joinName,
+  localName,
+  namespacePart,
+  patternsOf,
+  qualify,
+} from "../../../domain/qualified-name.ts";
 import {
   configEntriesIndex,
   entriesOf,
@@ -15,6 +23,8 @@ import { isPeeringLive } from "../../../domain/peering-state.ts";
 import { isL7Protocol, protocolOf } from "../../../mesh/chain/entries.ts";
 import { meshServices, namesOfKinds } from "../../../state/catalog/reads.ts";
 import { getPeering, getTrustBundle, listPeerings, listTrustBundles } from "../../../state/mesh/peerings.ts";
+import { namesEverywhere, servicesIndexEverywhere } from "../../../state/mesh/qualified-reads.ts";
+import { namespaceScopes } from "../../../state/namespaces/table.ts";
 import type { Peering, PeeringTrustBundle } from "../../../wire/peering/structs.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
 import { byBytes } from "../../../wire/schema/json-text.ts";
@@ -29,6 +39,7 @@ import { leadingTo } from "../../mesh/mesh-links.ts";
 import { readCaConfig } from "../../../state/mesh/ca.ts";
 import { foldName } from "../../../state/store/fold-name.ts";
 import type { Scope } from "../../../state/store/scope.ts";
+import { parseResourceName, resourceName } from "../resource-names.ts";
 
 export interface ExportedService {
   readonly name: string;
@@ -44,7 +55,6 @@ export interface ExportedChain {
 
 /** The `consul` service is never exported. */
 const serversName = "consul";
-const anyName = "*";
 
 const isSame = (one: string, other: string): boolean => foldName(one) === foldName(other);
 
@@ -72,7 +82,7 @@ export function exportedServices(
         const isInMesh = inMesh.has(foldName(name));
         return { name, chain: isInMesh ? chainOf(chains, { name, datacenter }) : undefined };
       });
-    return { index: Math.max(configEntriesIndex(scope), scope.maxIndex("services")), value };
+    return { index: Math.max(configEntriesIndex(scope), servicesIndexEverywhere(scope)), value };
   });
 }
 
@@ -88,25 +98,36 @@ export function exportsByService(scope: Scope): ReadResult<readonly ResolvedExpo
       services.set(foldName(Service), row);
     }
   }
-  const value = [...services.values()].sort((a, b) => byBytes(a.Service, b.Service));
-  return { index: Math.max(configEntriesIndex(scope), scope.maxIndex("services")), value };
+  const value = [...services.values()]
+    .sort((a, b) => byBytes(a.Service, b.Service))
+    .map((row) =>
+      withNamespace<ResolvedExportedService>(
+        { ...row, Service: localName(row.Service) },
+        namespacePart(row.Service),
+      ),
+    );
+  return { index: Math.max(configEntriesIndex(scope), servicesIndexEverywhere(scope)), value };
 }
 
 function exportedNames(scope: Scope, peer: string): Iterable<string> {
   const wanted = entryIn(scope)
     .filter(({ Consumers }) => (Consumers ?? []).some(({ Peer }) => isSame(Peer, peer)))
-    .flatMap(({ Name }) => (Name === anyName ? allNames(scope) : [Name]));
+    .flatMap(({ Name }) => (isWildcardName(Name) ? allNames(scope, Name) : [Name]))
+    // A name of the default namespace must not pose as another's.
+    .filter((name) => parseResourceName(resourceName(name)) === name);
   const names = new Map(wanted.toReversed().map((name) => [foldName(name), name]));
   names.delete(serversName);
   return names.values();
 }
 
-function allNames(scope: Scope): readonly string[] {
+function allNames(scope: Scope, wildcard: string): readonly string[] {
   const byEntries = routingKinds.flatMap((kind) => readEntriesOf(scope, kind).map(({ Name }) => Name));
-  return [
-    ...namesOfKinds(scope, [""]).map((name) => qualify("", name)),
-    ...byEntries.filter((name) => namespacePart(name) === ""),
-  ];
+  const namespace = namespacePart(wildcard);
+  const scopes = namespace === anyNamespace ? namespaceScopes(scope) : [scope.in(namespace)];
+  const registered = scopes.flatMap((one) =>
+    namesOfKinds(one, [""]).map((name) => qualify(one.namespace, name)),
+  );
+  return [...registered, ...byEntries.filter((name) => patternsOf(name).includes(wildcard))];
 }
 
 /** Returns the lowercase names reachable through the mesh: by proxy, routing entry or terminating gateway. */
@@ -117,9 +138,7 @@ function meshNames(scope: Scope): ReadonlySet<string> {
       .value.filter(({ GatewayKind }) => GatewayKind === "terminating-gateway")
       .map(({ Service }) => joinName(Service));
     return new Set(
-      [...meshServices(recording).map((name) => qualify("", name)), ...byEntries, ...behindGateways].map(
-        foldName,
-      ),
+      [...namesEverywhere(recording, meshServices), ...byEntries, ...behindGateways].map(foldName),
     );
   });
 }
@@ -146,9 +165,9 @@ function chainOf(
 /** Returns the peerings that a service is exported to. An exact name takes precedence over `*`. */
 export function peersOf(scope: Scope, service: string): readonly Peering[] {
   const services = entryIn(scope);
-  const found =
-    services.findLast(({ Name }) => isSame(Name, service)) ??
-    services.findLast(({ Name }) => Name === wildcardOf(service));
+  const [found] = patternsOf(service).flatMap(
+    (pattern) => services.findLast(({ Name }) => isSame(Name, pattern)) ?? [],
+  );
   const peers = new Set((found?.Consumers ?? []).map(({ Peer }) => foldName(Peer)));
   return [...peers].flatMap((peer) => {
     const peering = peer === "" ? undefined : getPeering(scope, peer).value;

@@ -1,4 +1,5 @@
 /** Converts instances for export to a peer. Source: Consul's peerstream/subscription_manager.go. */
+import { localName } from "../../../domain/qualified-name.ts";
 import { sidecarSuffix } from "../../../domain/well-known-names.ts";
 import { renderSpiffeId } from "../../../domain/spiffe.ts";
 import { withoutVirtualIps } from "../../../domain/virtual-ip-tag.ts";
@@ -34,7 +35,7 @@ export function gatewayProxies(
   gateways: readonly CheckServiceNode[],
   wanted: MeshExport,
 ): readonly CheckServiceNode[] {
-  const { service } = wanted;
+  const service = localName(wanted.service);
   const name = service + sidecarSuffix;
   const Connect = { ...NodeService.zero.Connect, PeerMeta: peerMeta(wanted) };
   const seen = new Map<string, number>();

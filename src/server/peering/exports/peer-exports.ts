@@ -4,12 +4,12 @@
  * Each exported service yields two resources: its plain instances, and its synthetic proxies under the sidecar name.
  * Both are sent even if empty, since the peer may hold stale data.
  */
+import { namespacePart } from "../../../domain/qualified-name.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import { sidecarSuffix } from "../../../domain/well-known-names.ts";
 import { pause } from "../../../lib/async/pause.ts";
 import { trustDomainOf } from "../../../domain/spiffe.ts";
 import { serviceDump } from "../../../state/catalog/dumps.ts";
-import { checkServiceNodes } from "../../../state/catalog/health.ts";
 import {
   ExportedServiceList,
   exportedServiceMessage,
@@ -21,9 +21,11 @@ import { structMessage } from "../../../wire/protobuf/struct-message.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
 import type { CheckServiceNode } from "../../../wire/structs/catalog.ts";
 import type { RootContext } from "../../context.ts";
+import { instancesNamed } from "../../mesh/instances.ts";
 import { ownAddresses } from "../own-addresses.ts";
 import { ownTrust } from "../own-trust.ts";
 import type { PeerExports, PeerResource } from "../deps.ts";
+import { renameInstance, resourceName, resourcePrefix } from "../resource-names.ts";
 import { exportedServices, type ExportedService } from "./exported-services.ts";
 import { watchResources, type Forget, type Source } from "./resource-watch.ts";
 import { gatewayProxies, plainInstances } from "./instances.ts";
@@ -109,7 +111,7 @@ function sourcesOf({ server, peering }: Export, url: string, scope: Scope): Sour
   switch (url) {
     case resourceUrl.serviceList:
       return one("exported-service-list", (scope) =>
-        listMessage.encode({ Services: exportsIn(scope).map(({ name }) => name) }),
+        listMessage.encode({ Services: exportsIn(scope).map(({ name }) => resourceName(name)) }),
       );
     case resourceUrl.service:
       return servicesOf({ server, peering }, exportsIn(scope));
@@ -139,16 +141,11 @@ function unlessRefused(read: () => Uint8Array): Uint8Array | undefined {
 function servicesOf({ server, peering }: Export, services: readonly ExportedService[]): Sources {
   const { settings } = server;
   const plain = services.map(({ name }): [string, Source] => [
-    name,
-    {
-      read: (scope) => {
-        const found = checkServiceNodes(scope, { service: name, connect: false, tags: undefined });
-        return exportedServiceMessage.encode({ Nodes: plainInstances(found) });
-      },
-    },
+    resourceName(name),
+    { read: (scope) => encodeInstances(name, plainInstances(instancesNamed(scope, name))) },
   ]);
   const proxies = services.map(({ name, chain }): [string, Source] => [
-    name + sidecarSuffix,
+    resourceName(name) + sidecarSuffix,
     {
       given: chain,
       read: (scope) => {
@@ -161,11 +158,18 @@ function servicesOf({ server, peering }: Export, services: readonly ExportedServ
           chain,
           peer: peering.Name,
         };
-        return exportedServiceMessage.encode({ Nodes: gatewayProxies(gateways, wanted) });
+        return encodeInstances(name, gatewayProxies(gateways, wanted));
       },
     },
   ]);
   return new Map([...plain, ...proxies]);
+}
+
+function encodeInstances(service: string, instances: readonly CheckServiceNode[]): Uint8Array {
+  const prefix = resourcePrefix(namespacePart(service));
+  const Nodes =
+    prefix === "" ? instances : instances.map((one) => renameInstance(one, (name) => prefix + name));
+  return exportedServiceMessage.encode({ Nodes });
 }
 
 /** Returns the mesh gateways and trust domain, cached for all services. */

@@ -1,4 +1,5 @@
 /** Validates instances imported from a peer and converts them to catalog rows. */
+import { localName, namespacePart } from "../../../domain/qualified-name.ts";
 import { quoteGo } from "../../../lib/go/quote.ts";
 import { withoutVirtualIps } from "../../../domain/virtual-ip-tag.ts";
 import { rowKey } from "../../../state/catalog/tables.ts";
@@ -15,6 +16,7 @@ import {
 } from "../../../wire/structs/catalog.ts";
 import { completeRegistration } from "../../registration.ts";
 import { foldName } from "../../../state/store/fold-name.ts";
+import { renameInstance, resourcePrefix } from "../resource-names.ts";
 
 export interface ImportedInstance {
   readonly node: Node;
@@ -25,6 +27,7 @@ export interface ImportedInstance {
 /** The origin of imported rows; `peer` is the peering name. */
 export interface ImportedFrom {
   readonly peer: string;
+  /** Qualified. */
   readonly service: string;
 }
 
@@ -34,7 +37,11 @@ const reserved = "\0";
 /** Decodes and validates all instances of a service. Throws `DecodeError`, or `RpcError` if any is invalid. */
 export function readInstances(message: Uint8Array, from: ImportedFrom): readonly ImportedInstance[] {
   const { Nodes } = exportedServiceMessage.decode(message);
-  const found = (Nodes ?? []).map((one) => readInstance(one, from));
+  const prefix = resourcePrefix(namespacePart(from.service));
+  const strip = (name: string): string => (name.startsWith(prefix) ? name.slice(prefix.length) : name);
+  const found = (Nodes ?? []).map((one) =>
+    readInstance(prefix === "" ? one : renameInstance(one, strip), from),
+  );
   const nodes = new Map<string, Node>();
   const ids = new Map<string, string>();
   const keys = new Set<string>();
@@ -66,7 +73,7 @@ function readInstance(
   // Skips the address check, since transactions allow nodes without one.
   const request = RegisterRequest.make({ ID, Node, SkipNodeUpdate: true, Service: given, Checks });
   const { Service, Checks: checks } = completeRegistration(request, Datacenter);
-  const problem = Service === null ? "a service has no name" : serviceProblem(Service, name);
+  const problem = Service === null ? "a service has no name" : serviceProblem(Service, localName(name));
   if (Service === null || problem !== undefined) throw refused(problem ?? "");
   if ([Node, ID, Service.ID].some((one) => one.includes(reserved)))
     throw refused("a name has a NUL character");

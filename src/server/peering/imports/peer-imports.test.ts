@@ -1,13 +1,20 @@
 import { describe, expect, test } from "bun:test";
+import { namespaceCommand } from "../../../fsm/namespaces/namespace-command.ts";
 import { peeringWrite } from "../../../fsm/peering-commands.ts";
 import { propose } from "../../../fsm/propose.ts";
 import { peeringState } from "../../../domain/peering-state.ts";
+import { stateMachine } from "../../../fsm/state-machine.ts";
+import { joinBytes } from "../../../lib/bytes/join-bytes.ts";
+import { silentLog } from "../../../lib/log.ts";
 import { ManualClock } from "../../../lib/testing/manual-clock.ts";
 import { rejection } from "../../../lib/testing/rejection.ts";
 import { testCertificates } from "../../../runtime/testing/certificates.ts";
 import { listInstances, listServices } from "../../../state/catalog/reads.ts";
 import { getPeering, getTrustBundle } from "../../../state/mesh/peerings.ts";
+import type { Scope } from "../../../state/store/scope.ts";
+import { StateStore } from "../../../state/store/store.ts";
 import { NodeService } from "../../../wire/definitions/service.ts";
+import { Namespace } from "../../../wire/namespaces/structs.ts";
 import {
   ExportedServiceList,
   exportedServiceMessage,
@@ -42,7 +49,7 @@ async function open(): Promise<World> {
   const cluster = await TestCluster.open();
   const { store, consensus } = cluster;
   const peering = await cluster.link("west");
-  const { put, begin } = openPeerImports({ store, consensus, clock: new ManualClock() });
+  const { put, begin } = openPeerImports({ log: silentLog, store, consensus, clock: new ManualClock() });
   return {
     cluster,
     begin: () => begin(peering),
@@ -230,7 +237,7 @@ describe("addresses of the peer's servers", () => {
     expect(await rejection(addresses("10.0.0.1:8503"))).toThrow("does not dial the peer");
     const Peering = { ...peering, ID: "dialing", Name: "north", PeerServerAddresses: ["10.0.0.1:8503"] };
     await propose(cluster.consensus, peeringWrite, PeeringWriteRequest.make({ Peering }));
-    const { put } = openPeerImports({ store, consensus, clock: new ManualClock() });
+    const { put } = openPeerImports({ log: silentLog, store, consensus, clock: new ManualClock() });
     const importService = (...Addresses: string[]): Promise<void> =>
       put(Peering, {
         url: resourceUrl.serverAddresses,
@@ -248,4 +255,28 @@ describe("addresses of the peer's servers", () => {
       "[::1]:8503",
     ]);
   });
+});
+
+test("namespaces share an imported node, also after a snapshot, until the last instance on it is gone", async () => {
+  const { cluster, services, list } = await open();
+  const { store, consensus } = cluster;
+  await propose(consensus, namespaceCommand, {
+    Op: "upsert",
+    Namespace: Namespace.make({ Name: "a" }),
+    Policy: null,
+  });
+  const names = ["web", "a/web", "default/a/web"];
+  for (const ID of names)
+    await services(ID, [
+      { Node: Node.make({ Node: "n" }), Service: NodeService.make({ ID, Service: ID }), Checks: [] },
+    ]);
+  const idsIn = (scope: Scope): unknown =>
+    ["", "a"].map((one) => listInstances(scope.peer("west").in(one)).map(({ row }) => row.ID));
+  const restored = new StateStore();
+  stateMachine(restored).restore(joinBytes([...stateMachine(store).snapshot()]));
+  expect(idsIn(restored)).toEqual([["a/web", "web"], ["web"]]);
+  await list("default/a/web");
+  expect(idsIn(store)).toEqual([[], ["web"]]);
+  await list();
+  expect(nodes.all(store.peer("west"))).toEqual([]);
 });

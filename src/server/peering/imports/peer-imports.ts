@@ -1,15 +1,21 @@
 /**
  * Writes resources received from a peer to the Raft log, if they changed. Source: Consul's peerstream/replication.go.
  *
- * Instances are batched into transactions, so that a large service takes few commands.
+ * Instances are batched into transactions, so that a large service takes few commands. A service goes to the
+ * local namespace with the name of its own, once that exists.
  */
+import { localName, namespacePart } from "../../../domain/qualified-name.ts";
 import { peeringWrite, trustBundleWrite } from "../../../fsm/peering-commands.ts";
 import { propose } from "../../../fsm/propose.ts";
 import { isPeeringLive } from "../../../domain/peering-state.ts";
+import { getOrCreate } from "../../../lib/collections/get-or-create.ts";
+import { messageOf } from "../../../lib/errors.ts";
 import { quoteGo } from "../../../lib/go/quote.ts";
 import { sidecarSuffix } from "../../../domain/well-known-names.ts";
 import { listServices } from "../../../state/catalog/reads.ts";
 import { getPeering } from "../../../state/mesh/peerings.ts";
+import { namesEverywhere } from "../../../state/mesh/qualified-reads.ts";
+import { WatchSet } from "../../../state/store/watch.ts";
 import { proposeTxn } from "../../exact-writes.ts";
 import { ExportedServiceList, resourceUrl } from "../../../wire/peering/stream.ts";
 import { PeeringWriteRequest, type Peering } from "../../../wire/peering/structs.ts";
@@ -17,15 +23,18 @@ import { structMessage } from "../../../wire/protobuf/struct-message.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
 import type { TxnOp } from "../../../wire/structs/txn.ts";
 import type { RootContext } from "../../context.ts";
+import { consensusIn } from "../../namespaces/binding.ts";
 import type { PeerImports, PeerResource } from "../deps.ts";
+import { parseResourceName } from "../resource-names.ts";
 import { readServerAddresses } from "./address-update.ts";
+import { namespaceProblem, namespaces } from "../../../state/namespaces/table.ts";
 import { Batches, type Work } from "./batches.ts";
-import { readInstances } from "./instances.ts";
+import { type ImportedInstance, readInstances } from "./instances.ts";
 import { planImport, type Wanted } from "./plan.ts";
 import { foldName } from "../../../state/store/fold-name.ts";
 import { Refusal } from "../../../state/store/refusal.ts";
 
-export type Importer = Pick<RootContext, "store" | "consensus" | "clock">;
+export type Importer = Pick<RootContext, "store" | "consensus" | "clock" | "log">;
 
 /** Instances per batch. */
 const instancesMax = 1_000;
@@ -36,6 +45,7 @@ const listMessage = structMessage(ExportedServiceList);
 
 /** A change to the imported services, evaluated when its batch runs. */
 interface Change extends Work {
+  /** By qualified name. */
   wanted(): Wanted;
 }
 
@@ -46,6 +56,9 @@ interface ImportState {
    * but do send the removal of their proxies.
    */
   readonly proxies: Set<string>;
+  /** The current stream's services outside the default namespace, by qualified name. Their namespace may come later. */
+  readonly tenants: Map<string, readonly ImportedInstance[]>;
+  watchingNamespaces?: Disposable | undefined;
 }
 
 export function openPeerImports(server: Importer): PeerImports {
@@ -53,13 +66,20 @@ export function openPeerImports(server: Importer): PeerImports {
   const importStates = new Map<string, ImportState>();
   const stateOf = (peering: Peering): ImportState => {
     const run = (changes: readonly Change[]): Promise<void> => write(server, peering, changes);
-    const made = { changes: new Batches({ run, sizeMax: instancesMax }), proxies: new Set<string>() };
+    const made = {
+      changes: new Batches({ run, sizeMax: instancesMax }),
+      proxies: new Set<string>(),
+      tenants: new Map(),
+    };
     const state = importStates.get(peering.ID) ?? made;
     importStates.set(peering.ID, state);
     return state;
   };
   return {
-    begin: (peering) => stateOf(peering).proxies.clear(),
+    begin: (peering) => {
+      stateOf(peering).proxies.clear();
+      stateOf(peering).tenants.clear();
+    },
     put: async (peering, resource) => {
       const present = currentPeering(server, peering);
       switch (resource.url) {
@@ -106,36 +126,70 @@ function currentPeering({ store }: Importer, { ID, Name }: Peering): Peering {
 
 /** Rejects with `RpcError`, `DecodeError` or a Raft proposal error. */
 async function putServices(
-  { store }: Importer,
-  { Name: peer }: Peering,
+  server: Importer,
+  peering: Peering,
   { resource, state }: { readonly resource: PeerResource; readonly state: ImportState },
 ): Promise<void> {
   const { url, id, message } = resource;
-  const { changes, proxies } = state;
+  const { changes, proxies, tenants } = state;
+  const { Name: peer } = peering;
   if (url === resourceUrl.service) {
     if (id === "") throw new RpcError("a service of the peer has no name");
-    const instances = readInstances(message, { peer, service: id });
-    const name = foldName(id);
+    const service = parseResourceName(id);
+    const instances = readInstances(message, { peer, service });
+    const name = foldName(service);
+    if (instances.length === 0) tenants.delete(name);
+    else if (namespacePart(name) !== "") {
+      tenants.set(name, instances);
+      state.watchingNamespaces ??= importIntoNewNamespaces(server, peering, state);
+    }
     if (instances.length === 0) proxies.delete(name);
     else if (name.endsWith(sidecarSuffix)) proxies.add(name);
-    return changes.add({ name, size: instances.length, wanted: () => new Map([[id, instances]]) });
+    return changes.add({ name, size: instances.length, wanted: () => new Map([[service, instances]]) });
   }
-  const names = listMessage.decode(message).Services ?? [];
+  const names = (listMessage.decode(message).Services ?? []).map(parseResourceName);
   const listed = new Set(names.flatMap((name) => [name, name + sidecarSuffix]).map(foldName));
   const isGone = (name: string): boolean => !listed.has(foldName(name)) && !proxies.has(foldName(name));
+  for (const name of tenants.keys()) if (isGone(name)) tenants.delete(name);
   const wanted = (): Wanted => {
-    const present = Object.keys(listServices(store.peer(peer), null));
+    const present = namesEverywhere(server.store.peer(peer), (one) => Object.keys(listServices(one, null)));
     return new Map(present.filter(isGone).map((name) => [name, []]));
   };
   return changes.add({ name: "", size: 0, wanted });
 }
 
+/** Writes the retained services again after each change of the namespaces, while this leader has the peering. */
+function importIntoNewNamespaces(server: Importer, peering: Peering, state: ImportState): Disposable {
+  const watch = new WatchSet();
+  watch.topic(namespaces.topic);
+  return server.store.watches.watch(watch, () => {
+    const isActive =
+      server.consensus.status().role === "leader" &&
+      getPeering(server.store, peering.Name).value?.ID === peering.ID;
+    if (!isActive) state.tenants.clear();
+    state.watchingNamespaces =
+      state.tenants.size === 0 ? undefined : importIntoNewNamespaces(server, peering, state);
+    if (state.tenants.size === 0) return;
+    state.changes.add({ name: "", size: 0, wanted: () => state.tenants }).catch((error: unknown) =>
+      server.log.warn("failed to import a peer's services into a namespace", {
+        peer: peering.Name,
+        error: messageOf(error),
+      }),
+    );
+  });
+}
+
 async function write(server: Importer, peering: Peering, changes: readonly Change[]): Promise<void> {
   currentPeering(server, peering);
-  const rows = server.store.peer(peering.Name);
-  const wanted = new Map(changes.flatMap((change) => [...change.wanted()]));
-  const ops = planImport(rows, wanted, server.clock.wallMs());
-  for (let at = 0; at < ops.length; at += opsMax) await apply(server, ops.slice(at, at + opsMax));
+  const byNamespace = new Map<string, Map<string, readonly ImportedInstance[]>>();
+  for (const [name, instances] of changes.flatMap((change) => [...change.wanted()]))
+    getOrCreate(byNamespace, namespacePart(name), () => new Map()).set(localName(name), instances);
+  for (const [namespace, wanted] of byNamespace) {
+    if (namespaceProblem(server.store, namespace) !== undefined) continue;
+    const bound = { ...server, store: server.store.in(namespace), consensus: consensusIn(server, namespace) };
+    const ops = planImport(bound.store.peer(peering.Name), wanted, server.clock.wallMs());
+    for (let at = 0; at < ops.length; at += opsMax) await apply(bound, ops.slice(at, at + opsMax));
+  }
 }
 
 async function apply(server: Importer, Ops: readonly TxnOp[]): Promise<void> {

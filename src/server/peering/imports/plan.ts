@@ -15,6 +15,7 @@ import {
   rowKey,
   servicesOfNode,
 } from "../../../state/catalog/tables.ts";
+import { tenantsOf } from "../../../state/namespaces/node-tenants.ts";
 import { NodeService } from "../../../wire/definitions/service.ts";
 import { HealthCheck, Node } from "../../../wire/structs/catalog.ts";
 import { TxnOp } from "../../../wire/structs/txn.ts";
@@ -132,7 +133,12 @@ function* goneInstances(
     }
   for (const [name, services] of gone) {
     const node = getNode(rows, name);
-    const isEmpty = services.length === servicesOfNode(rows, name).length;
+    const isEmpty =
+      services.length ===
+      [rows.partition, ...tenantsOf(rows, name)].reduce(
+        (sum, one) => sum + servicesOfNode(one, name).length,
+        0,
+      );
     if (isEmpty && !retained.nodes.has(name) && node !== undefined) yield withoutNode(node);
     else for (const service of services) yield withoutService(name, service);
   }

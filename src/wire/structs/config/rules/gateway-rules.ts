@@ -2,7 +2,7 @@
  * Normalizes and validates gateway and export entries. Source: Consul's config_entry_gateways.go and
  * config_entry_exports.go.
  */
-import { qualify } from "../../../../domain/qualified-name.ts";
+import { joinName, qualify } from "../../../../domain/qualified-name.ts";
 import { consulService } from "../../../../domain/well-known-names.ts";
 import { quoteGo } from "../../../../lib/go/quote.ts";
 import type {
@@ -132,7 +132,7 @@ export function* terminatingProblems(entry: TerminatingGateway): Problems {
 
 /** Rejects an export that Consul stores but that has no effect. Applies to new writes; stored entries stay valid. */
 export function ineffectiveExportProblem({ Services }: ExportedServices): string | undefined {
-  const at = (Services ?? []).findIndex(({ Name }) => Name === consulService);
+  const at = (Services ?? []).findIndex((one) => joinName(one) === consulService);
   if (at === -1) return undefined;
   return `Services[${at}]: the service "${consulService}" cannot be exported: peers never see this cluster's servers as a service`;
 }

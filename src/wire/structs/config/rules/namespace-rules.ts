@@ -13,11 +13,12 @@ export function* namespaceProblems(entry: ConfigEntry): Problems {
     ...referencesOf(entry),
   ]) {
     if (foldNamespace(Namespace) === "") continue;
-    if (Kind === "exported-services") yield "Only services of the default namespace can be exported to peers";
+
     if (Namespace !== "*") {
       const problem = namespaceNameProblem(Namespace.toLowerCase());
       if (problem !== undefined) yield problem;
-    } else if (Kind !== "service-intentions") yield `Wildcard namespace is not supported for ${Kind}`;
+    } else if (Kind !== "service-intentions" && Kind !== "exported-services")
+      yield `Wildcard namespace is not supported for ${Kind}`;
     else if (Name !== "*") yield "Name: exact value cannot follow wildcard namespace";
   }
 }
