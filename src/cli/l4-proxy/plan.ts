@@ -79,7 +79,9 @@ export function planOfService(service: JsonRecord): {
   const ms = (name: string, otherwise: number): number => Number(settings[name] ?? 0) || otherwise;
   const port = numberField(service, "Port");
   const local = numberField(proxy, "LocalServicePort");
-  const found = toList(proxy["Upstreams"], "Upstreams").map((one) => upstreamOf(toRecord(one)));
+  const found = toList(proxy["Upstreams"], "Upstreams").map((one) =>
+    upstreamOf(toRecord(one), textField(service, "Namespace")),
+  );
   const inboundListener: L4PublicListener = {
     at: { host: textField(service, "Address") || "0.0.0.0", port },
     service: { host: textField(proxy, "LocalServiceAddress") || "127.0.0.1", port: local },
@@ -97,7 +99,7 @@ export function planOfService(service: JsonRecord): {
 }
 
 /** Returns the upstream, or an error message. */
-function upstreamOf(upstream: JsonRecord): L4Upstream | string {
+function upstreamOf(upstream: JsonRecord, proxyNamespace: string): L4Upstream | string {
   const name = textField(upstream, "DestinationName");
   const namespace = textField(upstream, "DestinationNamespace");
   const port = numberField(upstream, "LocalBindPort");
@@ -107,7 +109,8 @@ function upstreamOf(upstream: JsonRecord): L4Upstream | string {
   return {
     kind: upstream["DestinationType"] === "prepared_query" ? "prepared_query" : "service",
     name,
-    ...(namespace !== "" && { namespace }),
+    // An agent without namespaces refuses even `ns=default`.
+    ...(namespace !== "" && (namespace !== "default" || proxyNamespace !== "") && { namespace }),
     datacenter: textField(upstream, "Datacenter"),
     peer: textField(upstream, "DestinationPeer"),
     at: { host: textField(upstream, "LocalBindAddress") || "127.0.0.1", port },
