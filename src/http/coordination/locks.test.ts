@@ -13,7 +13,7 @@ import { NoLeaderError } from "../../ports/consensus.ts";
 import type { Rpc } from "../../wire/rpc/method.ts";
 import { applyAndWait } from "./wait.ts";
 import { namespaceCommand } from "../../fsm/namespaces/namespace-command.ts";
-import { Namespace } from "../../wire/namespaces/structs.ts";
+import { Namespace, NamespaceCommand } from "../../wire/namespaces/structs.ts";
 
 const acquire = (world: World, id: string, query = "queue=60s"): Promise<Pending> =>
   world.start(`PUT kv/k?acquire=${id}&${query}`, id);
@@ -116,10 +116,14 @@ describe("a fair lock", () => {
     const waiter = await acquire(world, "y", "queue=60s&ns=team");
     expect(waiter.text).toBeUndefined();
     await world.text("DELETE namespace/team");
-    await propose(world.context.consensus, namespaceCommand, {
-      Op: "remove",
-      Namespace: Namespace.make({ Name: "team" }),
-    });
+    await propose(
+      world.context.consensus,
+      namespaceCommand,
+      NamespaceCommand.make({
+        Op: "remove",
+        Namespace: Namespace.make({ Name: "team" }),
+      }),
+    );
     await world.clock.pass(6000);
     expect(waiter.text).toMatch(/^false$|namespace/iu);
   });

@@ -15,7 +15,6 @@ import {
   type CoordinationRequest,
 } from "../../wire/structs/coordination.ts";
 import { pause } from "../../lib/async/pause.ts";
-import { makingCallPrefix } from "../../wire/rpc/error-text.ts";
 import { isNamespaceGone } from "../../domain/namespaces.ts";
 
 /** Bounds the time that a query stays at a server that was cut off from the others. */
@@ -69,7 +68,7 @@ async function awaitProgress(
   } catch (error) {
     // An election can outlast the hold timeout of an RPC. A failure that persists also fails the last write.
     if (!(error instanceof ProconsulError) || error instanceof PermissionDeniedError) throw error;
-    if (isNamespaceGone(error.message.replaceAll(makingCallPrefix, ""))) throw error;
+    if (isNamespaceGone(error.message)) throw error;
     await pause(clock, Math.min(waitMs, retryMs), signal);
     return undefined;
   }
