@@ -2,6 +2,7 @@
 import { rootSecret } from "../../src/server/acl/testing/kit.ts";
 import { utf8ByteString } from "../../src/lib/bytes/byte-string.ts";
 import type { Rpc } from "../../src/wire/rpc/method.ts";
+import { inNamespace } from "../../src/wire/rpc/namespaces.ts";
 import { streamRead } from "../../src/wire/rpc/stream-methods.ts";
 import { StreamRequest, type StreamReply } from "../../src/wire/structs/stream.ts";
 import type { Probe } from "./probes.ts";
@@ -132,11 +133,13 @@ export class StreamFollower implements Follower {
   readonly covers: string;
   changeCount = 0;
   readonly #rpc: Rpc;
+  readonly #namespace: string;
   readonly #rows = new Map<string, string>();
   #isStarted = false;
   #last = "";
 
-  constructor(rpc: Rpc, topic: string) {
+  constructor(rpc: Rpc, topic: string, namespace: string) {
+    this.#namespace = namespace;
     this.name = `stream of ${topic}`;
     this.covers = topic;
     this.#rpc = rpc;
@@ -158,7 +161,7 @@ export class StreamFollower implements Follower {
   #read(rpc: Rpc, options: Partial<StreamRequest>): Promise<StreamReply> {
     const Topics = [utf8ByteString(this.covers)];
     return rpc.call(
-      streamRead,
+      inNamespace(streamRead, this.#namespace),
       StreamRequest.make({ Datacenter: "dc1", Token: rootSecret, Topics, ...options }),
     );
   }

@@ -31,11 +31,15 @@ function anyWrite(world: World, writes: Writes): Step {
 }
 
 /** Returns the first problem of each follower, and the routes and topics whose results changed. */
-async function run(seed: number): Promise<{ problems: string[]; changed: ReadonlySet<string> }> {
+async function run(
+  seed: number,
+  namespace = "",
+): Promise<{ problems: string[]; changed: ReadonlySet<string> }> {
   const rng = seededRng(seed);
   const values = new Values(rng.fork("values"));
   const world = new World();
   await world.start();
+  world.sender = { ...world.sender, namespace };
   const ids = await prepare(world);
   const writes = new AimedWrites(world, values, ids);
   const aimed = writes.steps();
@@ -45,11 +49,11 @@ async function run(seed: number): Promise<{ problems: string[]; changed: Readonl
     ...probesOf(ids)
       .filter(RetainedFollower.covers)
       .map((probe) => new RetainedFollower(world, probe)),
-    ...Object.values(streamTopics).map((topic) => new StreamFollower(world.server, topic)),
+    ...Object.values(streamTopics).map((topic) => new StreamFollower(world.server, topic, namespace)),
   ];
   const followers = new Set(all);
   const problems: string[] = [];
-  const chosen = Array.from({ length: randomStepCount }, () =>
+  const chosen = Array.from({ length: namespace === "" ? randomStepCount : randomStepCount / 3 }, () =>
     rng.chance(2, 5) ? random : values.pick(aimed),
   );
   const steps = [async () => "the setup", ...writes.opening(), ...chosen, ...writes.closing()];
@@ -79,6 +83,16 @@ test.each(seeds)(
     const wanted = [...blockingRoutes.map(routeOf), ...Object.values(streamTopics)];
     const untested = wanted.filter((one) => !changed.has(one));
     expect(untested.sort()).toEqual([...Object.keys(unprobed), ...constant].sort());
+  },
+  120_000,
+);
+
+test.each(seeds)(
+  "the same holds in a namespace, with seed %s",
+  async (seed) => {
+    const { problems, changed } = await run(seed, "team");
+    expect(problems.join("\n\n")).toBe("");
+    expect([...changed]).toEqual(expect.arrayContaining(Object.values(streamTopics)));
   },
   120_000,
 );

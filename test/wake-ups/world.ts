@@ -44,6 +44,14 @@ export interface TestRequest {
   /** The path with its query. */
   readonly path: string;
   readonly body?: string | undefined;
+  /** Defaults to the world's. */
+  readonly sender?: Sender;
+}
+
+export interface Sender {
+  readonly token: string;
+  /** "" names none. */
+  readonly namespace: string;
 }
 
 const refuse = (): Promise<never> => Promise.reject(new Error("this test has no network"));
@@ -74,7 +82,7 @@ function serverOf(context: RootContext): Server {
 export class World {
   readonly context: RootContext;
   readonly server: Server;
-  /** Sends a request with the management token. */
+  sender: Sender = { token: rootSecret, namespace: "" };
   readonly send: (request: TestRequest) => Promise<Answer>;
   readonly #agent: ReturnType<typeof createAgent>;
   readonly #uuid: () => string;
@@ -97,7 +105,7 @@ export class World {
     this.server = serverOf(this.context);
     this.#uuid = uuid;
     this.#agent = this.#agentOf(this.server);
-    this.send = clientOf(this.#agent, this.server);
+    this.send = clientOf(this.#agent, this.server, this);
   }
 
   /** Runs what a new leader writes, and the routines that follow writes. */
@@ -125,7 +133,7 @@ export class World {
     await settled();
     const agent = this.#agentOf(server);
     for (const event of this.#agent.events.list("")) agent.events.receive(event);
-    return { server, send: clientOf(agent, server), [Symbol.dispose]: () => agent.cache.close() };
+    return { server, send: clientOf(agent, server, this), [Symbol.dispose]: () => agent.cache.close() };
   }
 
   #agentOf(server: Server): ReturnType<typeof createAgent> {
@@ -156,7 +164,7 @@ export class World {
   }
 }
 
-function clientOf(agent: ReturnType<typeof createAgent>, rpc: Rpc): World["send"] {
+function clientOf(agent: ReturnType<typeof createAgent>, rpc: Rpc, world: World): World["send"] {
   const limits = { kvValueBytesMax: 1 << 19, txnBytesMax: 1 << 19 };
   const context = { rpc, datacenter: "dc1", nodeName: "n1", log: silentLog, metrics: noMetrics, ...limits };
   const app = createApp({
@@ -166,13 +174,13 @@ function clientOf(agent: ReturnType<typeof createAgent>, rpc: Rpc): World["send"
     responseHeaders: {},
     unprintableCharFilter: true,
   });
-  return async ({ method, path: target, body = "" }) => {
+  return async ({ method, path: target, body = "", sender = world.sender }) => {
     const [path = "", search = ""] = target.split("?");
     const response = await app({
       method,
       path,
       search,
-      header: (name) => (name === "x-consul-token" ? rootSecret : undefined),
+      header: (name) => ({ "x-consul-token": sender.token, "x-consul-namespace": sender.namespace })[name],
       body: () => Promise.resolve(Buffer.from(body)),
       signal: new AbortController().signal,
       remoteAddress: "127.0.0.1",

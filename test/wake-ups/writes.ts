@@ -25,7 +25,7 @@ const publicKey = generateKeyPairSync("ec", { namedCurve: "P-256" }).publicKey.e
   type: "spki",
   format: "pem",
 });
-const jwtMethod = { Name: "a", Type: "jwt", Config: { JWTValidationPubKeys: [publicKey.toString()] } };
+export const jwtMethod = { Name: "a", Type: "jwt", Config: { JWTValidationPubKeys: [publicKey.toString()] } };
 const rules =
   'key_prefix "k/a" { policy = "read" } node "n1" { policy = "read" } service "a" { policy = "read" }';
 const nodeIds: Readonly<Record<string, string>> = {
@@ -50,10 +50,12 @@ export async function prepare(world: World): Promise<Ids> {
     return JSON.parse(text) as Record<string, string>;
   };
   const idOf = async (line: string, body: unknown): Promise<string> => (await create(line, body))["ID"] ?? "";
+  const { namespace } = world.sender;
+  if (namespace !== "") await create("PUT namespace", { Name: namespace });
   const Check = { CheckID: "host", Status: "unknown" };
   await create("PUT catalog/register", { Node: "n1", Address: "192.0.2.1", Check });
   const Service = { Service: "consul", Meta: { grpc_tls_port: "1" } };
-  await create("PUT catalog/register", { Node: "server-1", Address: "192.0.2.9", Service });
+  await create("PUT catalog/register?ns=default", { Node: "server-1", Address: "192.0.2.9", Service });
   await create("PUT acl/auth-method", jwtMethod);
   await create("POST peering/token", { PeerName: "east", ServerExternalAddresses: ["192.0.2.1:1"] });
   const fixed = await idOf("PUT acl/policy", { Name: "limited", Rules: rules });
@@ -312,6 +314,7 @@ export class AimedWrites {
         { BindType: "service", BindName: "a", Description: Description() },
       ],
       () => [`PUT connect/intentions/${ids.intention}`, { ...intention, Description: Description() }],
+      () => ["PUT namespace/a", { Description: Description() }],
       () => [`PUT event/fire/${this.#name()}`, ""],
       () => ["PUT connect/ca/configuration", { Provider: "consul", Config: ca() }],
       () => ["PUT operator/feature/consul-ai", { Enabled: values.rng.chance(1, 2) }],
