@@ -8,7 +8,7 @@ import { Consul } from "../../src/sdk/consul.ts";
 import { ApiCaller } from "../support/api-caller.ts";
 import { Cluster, type ClusterAgent, runCommand } from "../support/cluster.ts";
 import { program } from "../support/program.ts";
-import { fast, startServers } from "../support/server-cluster.ts";
+import { fast, startServers, leaderOf } from "../support/server-cluster.ts";
 import { loopbackNetwork } from "../support/test-network.ts";
 
 const slowMs = 120_000;
@@ -25,7 +25,7 @@ const acl = (tokens: string): string =>
 
 async function startClient(): Promise<void> {
   const service = `-hcl=service { name = "filed" namespace = "Red" token = "${secret}" }`;
-  const audit = `-hcl=audit { enabled = true sink "all" { type = "file" format = "json" path = "${auditFile}" delivery_guarantee = "best-effort" rotate_duration = "24h" } }`;
+  const audit = `-hcl=audit { enabled = true sink "all" { type = "file" format = "json" path = "${auditFile}" delivery_guarantee = "best-effort" } }`;
   const joins = servers.map(({ address }) => `-retry-join=${address}`);
   client = cluster.start({
     name: "c1",

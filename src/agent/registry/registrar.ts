@@ -12,6 +12,7 @@ import {
   authorizeLocalService,
 } from "../../acl/local-registration.ts";
 import { localServiceId, localCheckId, localOwnerId } from "../../domain/local-ids.ts";
+import { qualifiedId, withNamespace } from "../../domain/namespaces.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { CheckType } from "../../wire/definitions/check.ts";
 import type { ServiceDefinition } from "../../wire/definitions/service.ts";
@@ -24,9 +25,9 @@ import { AgentStoppedError, CommandQueue } from "./command-queue.ts";
 import { Configuration, keysOfConfigured, parseConfigured } from "./configuration.ts";
 import { NotRegisteredError } from "./errors.ts";
 import { readPersisted } from "./file-formats.ts";
-import { checkKey, configurationKey, keysOfCheck, serviceKey } from "./keys.ts";
+import { checkKey, configurationKey, keysOfCheck, serviceKey, keyIn, orderingKeys } from "./keys.ts";
 import { maintenanceCheck } from "./maintenance.ts";
-import { keysOfServices, Planner, type ServicePlan } from "./planner.ts";
+import { keysOfServices, Planner, type ServicePlan, type WantedService } from "./planner.ts";
 import {
   assertReportedStatus,
   parseCheckRequest,
@@ -46,20 +47,41 @@ export interface RegistrarDeps extends Omit<WriterDeps, "defaults" | "userToken"
   readonly caughtUp: () => Promise<void>;
 }
 
-export interface ServiceOptions {
+/** The rows that a registration adds to a namespace. */
+export interface Growth {
+  readonly namespace: string;
+  readonly Instances: number;
+  readonly Checks: number;
+}
+
+/** Selects the namespace of a call's IDs. */
+export interface Tenancy {
+  /** Defaults to the token's. */
+  readonly namespace?: string | undefined;
+  /** Rejects if a namespace other than the default one has no room for a registration. */
+  readonly requireRoom?: (growth: Growth) => Promise<void>;
+}
+
+/** A resolved caller. */
+interface Tenant {
+  readonly authorizer: Authorizer;
+  readonly namespace: string;
+}
+
+export interface ServiceOptions extends Tenancy {
   /** The caller's token. It authorizes the call and syncs the service. */
   readonly token: string;
   /** Removes the checks of the service that the definition does not name, except for maintenance mode. */
   readonly replaceExistingChecks: boolean;
 }
 
-export interface MaintenanceOptions {
+export interface MaintenanceOptions extends Tenancy {
   readonly enable: boolean;
   readonly reason: string;
   readonly token: string;
 }
 
-export interface TtlReport {
+export interface TtlReport extends Tenancy {
   readonly status: string;
   readonly output: string;
   readonly token: string;
@@ -139,7 +161,7 @@ export class Registrar {
     const configured = parseConfigured(definitions);
     const keys = keysOfConfigured(configured);
     const { saved } = await this.#queue.submit({
-      keys,
+      keys: orderingKeys(keys),
       input: undefined,
       apply: () => {
         this.#configuration.apply(configured);
@@ -152,29 +174,28 @@ export class Registrar {
 
   /** Registers a service with its checks and its sidecar: all of them, or none. */
   async registerService(definition: ServiceDefinition, options: ServiceOptions): Promise<void> {
-    const wanted = parseServiceRequest(definition, options.token);
+    const given = parseServiceRequest(definition, options.token);
     const prefetches: Prefetch[] = [];
     // A sidecar may have a token of its own.
     const input = Promise.all(
-      wanted.map(async ({ service, token }) => ({
-        service,
-        token,
-        authorizer: await this.#authorizerFor(token),
-      })),
-    ).then(async (callers) => {
+      given.map(async (one) => ({ ...one, authorizer: await this.#authorizerFor(one.token) })),
+    ).then(async (resolved) => {
+      const namespace = options.namespace ?? resolved[0]?.authorizer.tokenNamespace ?? "";
+      const callers = resolved.map((one) => ({ ...one, service: withNamespace(one.service, namespace) }));
+      if (namespace !== "") await options.requireRoom?.(this.#growthOf(namespace, callers));
       for (const { service, token, authorizer } of callers) {
         const isAllowed = authorizer.in(service.Namespace ?? "").may("service:write", service.Service);
         const prefetch = isAllowed ? this.#defaults.prefetch(service, token) : undefined;
         if (prefetch !== undefined) prefetches.push(prefetch);
       }
       for (const { ready } of prefetches) await ready;
-      return callers;
+      return { callers, namespace };
     });
     try {
-      await this.#change(keysOfServices(wanted), input, (callers) => {
+      await this.#change(keysOfServices(given), input, ({ callers }) => {
         for (const { service, authorizer } of callers) authorizeLocalService(this.#deps, authorizer, service);
         const planner = new Planner(this.#deps, "api");
-        const plans = wanted.map((one) => planner.service(one));
+        const plans = callers.map((one) => planner.service(one));
         // A check replaces the one with its ID, which may belong to another service or to the node.
         for (const [at, { authorizer }] of callers.entries())
           for (const { check } of plans[at]?.checks ?? [])
@@ -186,37 +207,61 @@ export class Registrar {
     }
   }
 
-  async registerCheck(request: CheckRequest): Promise<void> {
-    const wanted = parseCheckRequest(request);
-    const owner = localOwnerId(wanted.check);
+  #growthOf(namespace: string, wanted: readonly WantedService[]): Growth {
+    const { state } = this.#deps;
+    let [Instances, Checks] = [0, 0];
+    for (const { service, checks } of wanted) {
+      if (state.service(localServiceId(service)) === undefined) Instances += 1;
+      Checks += Math.max(0, checks.length - state.checksOf(localServiceId(service), false).length);
+    }
+    return { namespace, Instances, Checks };
+  }
+
+  async registerCheck(request: CheckRequest & Tenancy): Promise<void> {
+    const given = parseCheckRequest(request);
+    const { CheckID, ServiceID } = given.check;
+    const admit = (tenant: Tenant): Tenant | Promise<Tenant> => {
+      const { namespace } = tenant;
+      if (namespace === "" || request.requireRoom === undefined) return tenant;
+      const Checks = Number(this.#deps.state.check(qualifiedId(namespace, CheckID)) === undefined);
+      return request.requireRoom({ namespace, Instances: 0, Checks }).then(() => tenant);
+    };
+    const input = whenResolved(
+      this.#tenantOf(request.token, ServiceID === "" ? "" : request.namespace),
+      admit,
+    );
+    await this.#change(keysOfCheck(CheckID, ServiceID), input, ({ authorizer, namespace }) => {
+      const wanted = { ...given, check: withNamespace(given.check, namespace) };
+      const owner = localOwnerId(wanted.check);
+      const service = this.#deps.state.service(owner);
+      // The planner rejects a check whose service does not exist.
+      if (owner === "" || service !== undefined) {
+        demandCheckRegistration(this.#deps, authorizer, {
+          ...wanted.check,
+          ServiceName: service?.Service ?? "",
+        });
+      }
+      this.#writer.putCheck(new Planner(this.#deps, "api").check(wanted));
+    });
+  }
+
+  /** Removes a service with its checks and its sidecar. Rejects with `NotRegisteredError`. */
+  async deregisterService(serviceId: string, token: string, named?: string): Promise<void> {
     await this.#change(
-      keysOfCheck(localCheckId(wanted.check), owner),
-      this.#authorizerFor(request.token),
-      (authorizer) => {
-        const service = this.#deps.state.service(owner);
-        // The planner rejects a check whose service does not exist.
-        if (owner === "" || service !== undefined) {
-          demandCheckRegistration(this.#deps, authorizer, {
-            ...wanted.check,
-            ServiceName: service?.Service ?? "",
-          });
-        }
-        this.#writer.putCheck(new Planner(this.#deps, "api").check(wanted));
+      keysOfRemoval(serviceId),
+      this.#tenantOf(token, named),
+      ({ authorizer, namespace }) => {
+        const id = qualifiedId(namespace, serviceId);
+        this.#demandService(authorizer, id);
+        this.#writer.removeService(id);
       },
     );
   }
 
-  /** Removes a service with its checks and its sidecar. Rejects with `NotRegisteredError`. */
-  async deregisterService(id: string, token: string): Promise<void> {
-    await this.#change(keysOfRemoval(id), this.#authorizerFor(token), (authorizer) => {
-      this.#demandService(authorizer, id);
-      this.#writer.removeService(id);
-    });
-  }
-
   /** Rejects with `NotRegisteredError`. */
-  async deregisterCheck(id: string, token: string): Promise<void> {
-    await this.#change([checkKey(id)], this.#authorizerFor(token), (authorizer) => {
+  async deregisterCheck(checkId: string, token: string, named?: string): Promise<void> {
+    await this.#change([checkKey(checkId)], this.#tenantOf(token, named), ({ authorizer, namespace }) => {
+      const id = this.#findCheck(namespace, checkId);
       authorizeLocalCheck(this.#deps, authorizer, this.#registeredCheck(id));
       this.#writer.removeCheck(id);
     });
@@ -234,19 +279,25 @@ export class Registrar {
 
   async setNodeMaintenance(options: MaintenanceOptions): Promise<void> {
     const check = maintenanceCheck("", options.reason);
-    await this.#change([checkKey(localCheckId(check))], this.#authorizerFor(options.token), (authorizer) => {
-      requirePermission(authorizer, "node:write", this.#deps.settings.nodeName);
-      this.#setMaintenance(check, options);
-    });
+    await this.#change(
+      [checkKey(localCheckId(check))],
+      this.#tenantOf(options.token, ""),
+      ({ authorizer }) => {
+        requirePermission(authorizer, "node:write", this.#deps.settings.nodeName);
+        this.#setMaintenance(check, options);
+      },
+    );
   }
 
   /** Rejects with `NotRegisteredError`. */
-  async setServiceMaintenance(id: string, options: MaintenanceOptions): Promise<void> {
-    const check = maintenanceCheck(id, options.reason);
+  async setServiceMaintenance(serviceId: string, options: MaintenanceOptions): Promise<void> {
+    const keys = keysOfCheck(maintenanceCheck(serviceId, "").CheckID, serviceId);
     await this.#change(
-      keysOfCheck(localCheckId(check), id),
-      this.#authorizerFor(options.token),
-      (authorizer) => {
+      keys,
+      this.#tenantOf(options.token, options.namespace),
+      ({ authorizer, namespace }) => {
+        const id = qualifiedId(namespace, serviceId);
+        const check = maintenanceCheck(id, options.reason);
         this.#demandService(authorizer, id);
         this.#setMaintenance(check, options);
       },
@@ -278,7 +329,12 @@ export class Registrar {
     await acknowledged;
   }
 
-  #report(checkId: string, { status, output }: TtlReport, authorizer: Authorizer): Promise<void> | undefined {
+  #report(
+    id: string,
+    { status, output, namespace }: TtlReport,
+    authorizer: Authorizer,
+  ): Promise<void> | undefined {
+    const checkId = this.#findCheck(namespace ?? authorizer.tokenNamespace, id);
     const before = this.#registeredCheck(checkId);
     if (!authorizer.isUnlimited) authorizeLocalCheck(this.#deps, authorizer, before);
     this.#writer.reportTtl(checkId, status, output);
@@ -288,22 +344,23 @@ export class Registrar {
   }
 
   /** Runs a command, and waits for disk and catalog (A3). */
-  async #change<Input>(
+  async #change<Input extends Pick<Tenant, "namespace"> | undefined>(
     keys: readonly string[],
     input: Input | Promise<Input>,
     change: (input: Input) => void,
   ): Promise<void> {
     const apply = (given: Input): { readonly acknowledged: Promise<unknown> } => {
+      const files = given?.namespace ? keys.map((key) => keyIn(given.namespace, key)) : keys;
       try {
         change(given);
       } catch (error) {
         if (!(error instanceof NotRegisteredError)) throw error;
         // "Not registered" acknowledges an earlier removal, so that must be on disk first.
-        return { acknowledged: this.#writer.commit(keys).then(() => Promise.reject(error)) };
+        return { acknowledged: this.#writer.commit(files).then(() => Promise.reject(error)) };
       }
-      return { acknowledged: Promise.all([this.#writer.commit(keys), this.#deps.caughtUp()]) };
+      return { acknowledged: Promise.all([this.#writer.commit(files), this.#deps.caughtUp()]) };
     };
-    const { acknowledged } = await this.#queue.submit({ keys, input, apply });
+    const { acknowledged } = await this.#queue.submit({ keys: orderingKeys(keys), input, apply });
     await acknowledged;
   }
 
@@ -364,6 +421,20 @@ export class Registrar {
     return access === undefined ? allowAll : (access.authorizerNow(token) ?? access.authorizer(token));
   }
 
+  #tenantOf(token: string, named: string | undefined): Tenant | Promise<Tenant> {
+    return whenResolved(this.#authorizerFor(token), (authorizer) => ({
+      authorizer,
+      namespace: named ?? authorizer.tokenNamespace,
+    }));
+  }
+
+  /** Returns the local ID of a check in the namespace, or else of the node's check with that ID. */
+  #findCheck(namespace: string, id: string): string {
+    const { state } = this.#deps;
+    const own = qualifiedId(namespace, id);
+    return own !== id && state.check(own) === undefined && state.check(id)?.ServiceID === "" ? id : own;
+  }
+
   #demandService(authorizer: Authorizer, id: string): void {
     const service = this.#deps.state.service(id);
     if (service === undefined) throw new NotRegisteredError("service", id);
@@ -379,4 +450,9 @@ export class Registrar {
 
 function keysOfRemoval(serviceId: string): readonly string[] {
   return [serviceKey(serviceId), serviceKey(sidecarId(serviceId))];
+}
+
+/** Like `then`, but synchronous for a value that is ready. */
+function whenResolved<T, R>(value: T | Promise<T>, next: (ready: T) => R | Promise<R>): R | Promise<R> {
+  return value instanceof Promise ? value.then(next) : next(value);
 }

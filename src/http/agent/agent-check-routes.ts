@@ -1,9 +1,8 @@
 /** `/v1/agent/check…`: registers checks and updates their status. */
 import { mayReadLocalCheck } from "../../acl/local-registration.ts";
 import type { Agent } from "../../agent/agent.ts";
-import { qualifiedId } from "../../domain/namespaces.ts";
 import { agentCheckApi } from "../../wire/api/agent.ts";
-import { agentTenant, agentNamespace, shownRow, requireRoom } from "../namespaces/agent-namespace.ts";
+import { agentTenant, shownRow, requireRoom, namedNamespace } from "../namespaces/agent-namespace.ts";
 import { pathSuffix } from "../request-fields.ts";
 import { checkBody, updateBody } from "./agent-body.ts";
 import { filterOf, type FilterCompiler } from "./agent-filter.ts";
@@ -41,16 +40,10 @@ async function listChecks(
   return jsonResponse(request, checksJson(rows), headers);
 }
 
-/** Returns the local ID of the check that the path names: one in the namespace, or else one of the node. */
-function pathCheckId({ state }: Agent, request: RoutedRequest, namespace: string): string {
-  const id = pathSuffix(request);
-  const own = qualifiedId(namespace, id);
-  return own !== id && state.check(own) === undefined && state.check(id)?.ServiceID === "" ? id : own;
-}
-
-async function deregister(agent: Agent, request: RoutedRequest): Promise<HttpResponse> {
-  const id = pathCheckId(agent, request, await agentNamespace(agent, request));
-  return doneAfter(agent.registrar.deregisterCheck(id, tokenOf(request)));
+function deregister(agent: Agent, request: RoutedRequest): Promise<HttpResponse> {
+  return doneAfter(
+    agent.registrar.deregisterCheck(pathSuffix(request), tokenOf(request), namedNamespace(request)),
+  );
 }
 
 function report(agent: Agent, request: RoutedRequest, status: string): Promise<HttpResponse> | HttpResponse {
@@ -67,31 +60,26 @@ function reportTtl(
   request: RoutedRequest,
   { status, output }: { readonly status: string; readonly output: string },
 ): Promise<HttpResponse> | HttpResponse {
-  const reportIn = (namespace: string): Promise<HttpResponse> | HttpResponse => {
-    try {
-      const change = agent.registrar.reportTtl(pathCheckId(agent, request, namespace), {
-        status,
-        output,
-        token: tokenOf(request),
-      });
-      return change === undefined ? done() : doneAfter(change);
-    } catch (error) {
-      return throwRegistrarError(error);
-    }
-  };
-  const namespace = agentNamespace(agent, request);
-  return typeof namespace === "string" ? reportIn(namespace) : namespace.then(reportIn);
+  try {
+    const change = agent.registrar.reportTtl(pathSuffix(request), {
+      namespace: namedNamespace(request),
+      status,
+      output,
+      token: tokenOf(request),
+    });
+    return change === undefined ? done() : doneAfter(change);
+  } catch (error) {
+    return throwRegistrarError(error);
+  }
 }
 
 async function register(agent: Agent, request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  const { type, serviceId } = await checkBody(request);
-  const namespace = serviceId === "" ? "" : await agentNamespace(agent, request);
-  const isNew = agent.state.check(qualifiedId(namespace, type.CheckID || type.Name)) === undefined;
-  await requireRoom(request, context, { namespace, Instances: 0, Checks: Number(isNew) });
+  const body = await checkBody(request);
   return doneAfter(
     agent.registrar.registerCheck({
-      type,
-      serviceId: qualifiedId(namespace, serviceId),
+      ...body,
+      namespace: namedNamespace(request),
+      requireRoom: (growth) => requireRoom(request, context, growth),
       token: tokenOf(request),
     }),
   );

@@ -2,7 +2,8 @@
 import { requirePermission } from "../../acl/authorizer.ts";
 import type { Agent } from "../../agent/agent.ts";
 import { localServiceId } from "../../domain/local-ids.ts";
-import { agentTenant, pathServiceId, shownRow } from "../namespaces/agent-namespace.ts";
+import { qualifiedId } from "../../domain/namespaces.ts";
+import { agentTenant, shownRow } from "../namespaces/agent-namespace.ts";
 import { pathSuffix } from "../request-fields.ts";
 import { aggregatedStatus, serviceHealthJson, toAgentService } from "./agent-json.ts";
 import { wantsText } from "./agent-path.ts";
@@ -30,13 +31,14 @@ function respond(request: RoutedRequest, { code, reason, json }: HealthResponse)
 export async function healthById(agent: Agent, request: RoutedRequest): Promise<HttpResponse> {
   const id = pathSuffix(request);
   if (id === "") throw new HttpError(500, "Missing serviceID");
-  const service = agent.state.service(await pathServiceId(agent, request));
+  const { namespace, authorizer } = await agentTenant(agent, request);
+  const service = agent.state.service(qualifiedId(namespace, id));
   if (service === undefined) {
     const reason = `ServiceId ${id} not found`;
     const json = '{"AggregatedStatus":"critical","Service":null,"Checks":null}';
     return respond(request, { code: 404, reason, json });
   }
-  requirePermission((await agentTenant(agent, request)).authorizer, "service:read", service.Service);
+  requirePermission(authorizer, "service:read", service.Service);
   const checks = agent.state.checksOf(localServiceId(service), true);
   const status = aggregatedStatus(checks);
   return respond(request, {

@@ -1,18 +1,12 @@
 /** `/v1/agent/service…`: registration, reads and maintenance mode. */
 import { requirePermission } from "../../acl/authorizer.ts";
 import type { Agent } from "../../agent/agent.ts";
-import { qualifiedId, withNamespace } from "../../domain/namespaces.ts";
+import type { ServiceOptions } from "../../agent/registry/registrar.ts";
+import { qualifiedId } from "../../domain/namespaces.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import { pauseOrChange } from "../../lib/async/pause.ts";
 import { agentServiceApi } from "../../wire/api/agent.ts";
-import { checksOfDefinition } from "../../wire/definitions/node-service.ts";
-import {
-  agentTenant,
-  agentNamespace,
-  shownRow,
-  requireRoom,
-  pathServiceId,
-} from "../namespaces/agent-namespace.ts";
+import { agentTenant, shownRow, requireRoom, namedNamespace } from "../namespaces/agent-namespace.ts";
 import { pathSuffix } from "../request-fields.ts";
 import { serviceBody } from "./agent-body.ts";
 import { filterOf, type FilterCompiler } from "./agent-filter.ts";
@@ -101,17 +95,11 @@ async function readService(agent: Agent, request: RoutedRequest): Promise<HttpRe
 }
 
 async function register(agent: Agent, request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  const given = await serviceBody(request);
-  const namespace = await agentNamespace(agent, request);
-  const definition = withNamespace(given, namespace);
-  const id = qualifiedId(namespace, given.ID || given.Name);
-  await requireRoom(request, context, {
-    namespace,
-    Instances: agent.state.service(id) === undefined ? 1 + Number(Boolean(given.Connect?.SidecarService)) : 0,
-    Checks: Math.max(0, checksOfDefinition(given).length - agent.state.checksOf(id, false).length),
-  });
+  const definition = await serviceBody(request);
   const replace = request.query.all("replace-existing-checks")[0];
-  const options = {
+  const options: ServiceOptions = {
+    namespace: namedNamespace(request),
+    requireRoom: (growth) => requireRoom(request, context, growth),
     // Not `definition.Token`: users submit files that contain one and expect their own token to apply.
     token: tokenOf(request),
     replaceExistingChecks: replace === "" || replace === "true",
@@ -119,17 +107,20 @@ async function register(agent: Agent, request: RoutedRequest, context: HttpConte
   return doneAfter(agent.registrar.registerService(definition, options));
 }
 
-async function deregister(agent: Agent, request: RoutedRequest): Promise<HttpResponse> {
-  return doneAfter(agent.registrar.deregisterService(await pathServiceId(agent, request), tokenOf(request)));
+function deregister(agent: Agent, request: RoutedRequest): Promise<HttpResponse> {
+  return doneAfter(
+    agent.registrar.deregisterService(pathSuffix(request), tokenOf(request), namedNamespace(request)),
+  );
 }
 
-async function maintain(agent: Agent, request: RoutedRequest): Promise<HttpResponse> {
+function maintain(agent: Agent, request: RoutedRequest): Promise<HttpResponse> {
   const id = pathSuffix(request);
   if (id === "") throw new HttpError(400, "Missing service ID");
   const options = {
     enable: enableParam(request),
+    namespace: namedNamespace(request),
     reason: request.query.get("reason"),
     token: tokenOf(request),
   };
-  return doneAfter(agent.registrar.setServiceMaintenance(await pathServiceId(agent, request), options));
+  return doneAfter(agent.registrar.setServiceMaintenance(id, options));
 }

@@ -1,12 +1,12 @@
 /** The namespace of a request that the agent serves from its own registrations. */
 import type { Authorizer } from "../../acl/authorizer.ts";
 import type { Agent } from "../../agent/agent.ts";
+import type { Growth } from "../../agent/registry/registrar.ts";
 import {
   anyNamespace,
   foldNamespace,
   wildcardRefusedText,
   defaultNamespace,
-  qualifiedId,
   withNamespace,
 } from "../../domain/namespaces.ts";
 import { ProconsulError } from "../../lib/errors.ts";
@@ -17,21 +17,11 @@ import { RpcError } from "../../wire/rpc/method.ts";
 import { inNamespace } from "../../wire/rpc/namespaces.ts";
 import { requestAuthorizer } from "../agent/agent-acl.ts";
 import { tokenOf } from "../read-params.ts";
-import { pathSuffix } from "../request-fields.ts";
 import { type RoutedRequest, type HttpContext, HttpError } from "../types.ts";
 import { namesDefault } from "./tenancy.ts";
 
-/** Returns a promise only if the token must be resolved first. Throws `HttpError` 400 for the wildcard. */
-export function agentNamespace(agent: Agent, request: RoutedRequest): string | Promise<string> {
-  const named = namedNamespace(request);
-  if (named !== undefined || tokenOf(request) === "") return named ?? "";
-  const authorizer = requestAuthorizer(agent, request);
-  return authorizer instanceof Promise
-    ? authorizer.then(({ tokenNamespace }) => tokenNamespace)
-    : authorizer.tokenNamespace;
-}
-
-function namedNamespace({ namespace }: RoutedRequest): string | undefined {
+/** Returns `undefined` for the token's namespace. Throws `HttpError` 400 for the wildcard. */
+export function namedNamespace({ namespace }: RoutedRequest): string | undefined {
   if (namespace === anyNamespace) throw new HttpError(400, wildcardRefusedText);
   return namespace === "" ? undefined : foldNamespace(namespace);
 }
@@ -47,21 +37,16 @@ export async function agentTenant(
   return { namespace, authorizer: authorizer.in(namespace) };
 }
 
-/** Returns the local ID of the service that the path names. */
-export async function pathServiceId(agent: Agent, request: RoutedRequest): Promise<string> {
-  return qualifiedId(await agentNamespace(agent, request), pathSuffix(request));
+/** Like `agentTenant`, but resolves the token only if the namespace depends on it. */
+export async function agentNamespace(agent: Agent, request: RoutedRequest): Promise<string> {
+  return (
+    namedNamespace(request) ?? (tokenOf(request) === "" ? "" : (await agentTenant(agent, request)).namespace)
+  );
 }
 
 /** Spells out the default namespace if the request did. */
 export function shownRow<Row extends { readonly Namespace?: string }>(request: RoutedRequest, row: Row): Row {
   return namesDefault(request) ? withNamespace(row, defaultNamespace) : row;
-}
-
-/** The rows that a registration adds to a namespace. */
-interface Growth {
-  readonly namespace: string;
-  readonly Instances: number;
-  readonly Checks: number;
 }
 
 /**
@@ -73,7 +58,6 @@ export async function requireRoom(
   { rpc, datacenter }: HttpContext,
   { namespace, ...added }: Growth,
 ): Promise<void> {
-  if (namespace === "") return;
   const ask = async (AllowStale: boolean): Promise<string> => {
     const args = AdmissionRequest.make({
       ...added,
