@@ -94,6 +94,11 @@ export function peerAuthorizer(authorizer: Authorizer, peer: string): Authorizer
   };
 }
 
+/** Tests if the token comes from another namespace, and has no permission in this one. It must learn nothing there. */
+export function isStranger(authorizer: Authorizer, namespace: string): boolean {
+  return authorizer.tokenNamespace !== namespace && !authorizer.in(namespace).mayNamespace("read");
+}
+
 /** Throws `PermissionDeniedError` if the caller lacks the permission. */
 export function requirePermission(authorizer: Authorizer, permission: Permission, name = ""): void {
   if (!authorizer.may(permission, name)) throw permissionDenied(authorizer, permission, name);

@@ -206,6 +206,6 @@ export interface RoutedRequest extends HttpRequest {
   readonly isPretty: boolean;
   /** Default token for requests without one. */
   readonly agentToken: string;
-  /** The namespace that the request names, in lower case: "" for none, `default`, `*` or another. See `selectNamespace`. */
+  /** The namespace that the request names, in lower case; "" for none. May be `*`. See `selectNamespace`. */
   namespace: string;
 }

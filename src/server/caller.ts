@@ -81,10 +81,14 @@ export class TokenCaller implements Caller {
     return this.#lastAuthorizer?.accessor ?? "";
   }
 
-  /** The token's own namespace; "" if the token does not resolve, which the endpoint then reports. */
-  get tokenNamespace(): string {
+  /** The current permissions; `undefined` if the token does not resolve, which the endpoint then reports. */
+  get knownAuthorizer(): Authorizer | undefined {
     this.currentAclRevision();
-    return this.#lastAuthorizer?.tokenNamespace ?? "";
+    return this.#lastAuthorizer;
+  }
+
+  get tokenNamespace(): string {
+    return this.knownAuthorizer?.tokenNamespace ?? "";
   }
 
   /** True if the token resolves without a remote call. */

@@ -184,10 +184,12 @@ export interface Endpoint<Q, R> {
    * either, any namespace but the default one is refused.
    */
   readonly tenancy?: "namespace" | "cluster";
-  /** Allows the wildcard namespace for a read: joins its replies from several namespaces, of which there is at least one. */
+  /** Allows the wildcard namespace for a read: joins its replies from one or more namespaces. */
   merge?(replies: readonly NoInfer<R>[]): NoInfer<R>;
-  /** Exempt from the namespace's request rate, because a refused renewal would end a session or a lease. */
-  readonly isUnmetered?: true;
+  /** Gets the namespace's rows even for a token without any permission there, as a login does. */
+  readonly servesStrangers?: true;
+  /** Returns `true` if the namespace's rate must not refuse the request, such as the renewal of a session. */
+  isUnmetered?(request: Q): boolean;
   /** Returns a node whose namespaces are the only ones that a wildcard read must visit. */
   nodeOf?(request: Q): string;
   /** Returns `true` if the request needs no permissions, so that it does not wait for token resolution. */
@@ -213,4 +215,9 @@ export function endpoint<Q, R>(declared: Endpoint<Q, R>): AnyEndpoint {
 /** Declares the tenancy `namespace` for the endpoints that have none. */
 export function inNamespaces(endpoints: readonly AnyEndpoint[]): readonly AnyEndpoint[] {
   return endpoints.map((one) => ({ tenancy: "namespace", ...one }));
+}
+
+/** Sets `servesStrangers`. */
+export function forStrangersToo(endpoints: readonly AnyEndpoint[]): readonly AnyEndpoint[] {
+  return endpoints.map((one) => ({ ...one, servesStrangers: true }));
 }

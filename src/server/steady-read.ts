@@ -19,3 +19,12 @@ export function withStableIndex<T>(
     return { index: last.index, value: found.value };
   };
 }
+
+/** Like `withStableIndex`, once namespaces exist: the mesh has one index for all, but they must not wake each other. */
+export function stableAcrossNamespaces<T>(
+  read: (scope: Scope) => ReadResult<T>,
+  stateOf: (value: T) => string,
+): (scope: Scope) => ReadResult<T> {
+  const stable = withStableIndex(read, stateOf);
+  return (scope) => (scope.hasNamespaces ? stable(scope) : read(scope));
+}

@@ -24,8 +24,8 @@ import { dataWrites, accessAndMeshWrites, removals, withoutSample, type Write } 
 /** Returns all reads of the rows with these IDs, without the tokens that some samples bring. */
 function readsOf(ids: Ids): readonly TestRequest[] {
   const all = [...probesOf(ids), ...routeReads({ ...ids, query: "a" }, "a")];
-  // The agent issues a certificate on a timer, and the OpenAPI document is a large constant.
-  return all.filter(({ path }) => !/token=|\/ca\/leaf\/|openapi/u.test(path));
+  // Certificates are issued on a timer, the OpenAPI document is a large constant, and login methods are public.
+  return all.filter(({ path }) => !/token=|\/ca\/leaf\/|openapi|oidc-auth-methods/u.test(path));
 }
 
 class Neighbors extends World {
@@ -85,6 +85,10 @@ class Neighbors extends World {
   }
 }
 
+/** The mesh is one graph with one index. Another namespace's change raises it, but wakes nobody. */
+const sharesIndex =
+  /\/(?:config|connect|discovery-chain|ingress|gateway-intentions|service-topology)\/|exported-services|merge-central/u;
+
 const nameOf = ({ method, path, sender }: TestRequest): string =>
   `${method} ${path} in "${sender?.namespace}"`;
 const writesOf = (ids: Ids, namespace: string): readonly Write[] => [
@@ -126,7 +130,7 @@ test.each(["red", "default"])(
         const name = nameOf(reads[at] as TestRequest);
         if (status !== before[at]?.status || text !== before[at].text)
           leaks.add(`content: ${name}: ${text.slice(0, 200)}`);
-        else if (index !== before[at].index) leaks.add(`index: ${name}`);
+        else if (index !== before[at].index && !sharesIndex.test(name)) leaks.add(`index: ${name}`);
       }
     }
     expect([...leaks].join("\n")).toBe("");

@@ -9,6 +9,8 @@ export const withoutSample: Readonly<Record<string, string>> = {
   "POST /v1/acl/login": "the caller's token plays no part",
   "POST /v1/acl/oidc/auth-url": "the caller's token plays no part",
   "POST /v1/acl/oidc/callback": "the caller's token plays no part",
+  "PUT /v1/acl/record/{accessor}": "it stores no row, and this server has no recorder",
+  "DELETE /v1/acl/record/{accessor}": "it stores no row, and this server has no recorder",
   "POST /v1/acl/logout": "it ends only the caller's token",
 };
 
@@ -63,6 +65,7 @@ export function accessAndMeshWrites(ids: Ids, namespace: string): readonly Write
   return [
     ["PUT config", { Kind: "service-defaults", Name: "a", Protocol: "http" }],
     ["PUT connect/intentions/exact?source=a&destination=b", { Action: "allow" }],
+    ["PUT internal/service-virtual-ip", { Service: "a", ManualVIPs: [`198.51.100.${namespace.length}`] }],
     ["POST connect/intentions", { ...intention, SourceName: "e" }],
     [`PUT connect/intentions/${ids.intention}`, intention],
     ...["token", "policy", "role"].map((kind): Write => [`PUT acl/${kind}`, { Name: "b" }]),

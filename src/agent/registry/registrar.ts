@@ -5,7 +5,7 @@
  * Calls with a `token` are authorized when they are applied. The rules are in docs/internals/registry.md.
  */
 import type { Access } from "../../acl/access.ts";
-import { allowAll, requirePermission, type Authorizer } from "../../acl/authorizer.ts";
+import { allowAll, requirePermission, type Authorizer, isStranger } from "../../acl/authorizer.ts";
 import {
   authorizeLocalCheck,
   demandCheckRegistration,
@@ -262,7 +262,7 @@ export class Registrar {
   async deregisterCheck(checkId: string, token: string, named?: string): Promise<void> {
     await this.#change([checkKey(checkId)], this.#tenantOf(token, named), ({ authorizer, namespace }) => {
       const id = this.#findCheck(namespace, checkId);
-      authorizeLocalCheck(this.#deps, authorizer, this.#registeredCheck(id));
+      authorizeLocalCheck(this.#deps, authorizer, this.#registeredCheck(authorizer, id));
       this.#writer.removeCheck(id);
     });
   }
@@ -335,7 +335,7 @@ export class Registrar {
     authorizer: Authorizer,
   ): Promise<void> | undefined {
     const checkId = this.#findCheck(namespace ?? authorizer.tokenNamespace, id);
-    const before = this.#registeredCheck(checkId);
+    const before = this.#registeredCheck(authorizer, checkId);
     if (!authorizer.isUnlimited) authorizeLocalCheck(this.#deps, authorizer, before);
     this.#writer.reportTtl(checkId, status, output);
     const after = this.#deps.state.checks.get(checkId);
@@ -437,13 +437,15 @@ export class Registrar {
 
   #demandService(authorizer: Authorizer, id: string): void {
     const service = this.#deps.state.service(id);
-    if (service === undefined) throw new NotRegisteredError("service", id);
+    if (service === undefined || isStranger(authorizer, service.Namespace ?? ""))
+      throw new NotRegisteredError("service", id);
     requirePermission(authorizer.in(service.Namespace ?? ""), "service:write", service.Service);
   }
 
-  #registeredCheck(id: string): HealthCheck {
+  #registeredCheck(authorizer: Authorizer, id: string): HealthCheck {
     const check = this.#deps.state.check(id);
-    if (check === undefined) throw new NotRegisteredError("check", id);
+    if (check === undefined || (check.ServiceID !== "" && isStranger(authorizer, check.Namespace ?? "")))
+      throw new NotRegisteredError("check", id);
     return check;
   }
 }

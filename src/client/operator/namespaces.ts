@@ -1,11 +1,20 @@
 /** Namespaces. Their rows are decoded with the servers' own struct, so that an update writes back all that it read. */
-import { Namespace, NamespacedService } from "../../wire/namespaces/structs.ts";
+import { Namespace, NamespacedService, NamespaceQuota } from "../../wire/namespaces/structs.ts";
 import type { JsonValue, Codec } from "../../wire/schema/codec.ts";
 import { list } from "../../wire/schema/collections.ts";
 import { fromJsonValue } from "../../wire/schema/struct.ts";
 import { call } from "../http/api.ts";
 import type { HttpClient, ReadOptions } from "../http/http-client.ts";
 import type { Reader } from "../json/reader.ts";
+
+export type NamespaceRow = Namespace;
+export const emptyNamespace = Namespace.zero;
+export const noQuota = NamespaceQuota.zero;
+
+/** Returns the row in the shape of the HTTP API. */
+export function namespaceJson(row: Namespace): unknown {
+  return JSON.parse(Namespace.json(row));
+}
 
 function readerOf<T>(codec: Codec<T>): Reader<T> {
   return (value) => fromJsonValue(codec, value as JsonValue, "stored");
@@ -35,7 +44,7 @@ export async function readNamespaces(
 /** Creates or replaces a namespace. */
 export function writeNamespace(client: HttpClient, row: Namespace): Promise<Namespace> {
   return call(client, "PUT /v1/namespace", {
-    json: JSON.parse(Namespace.json(row)),
+    json: namespaceJson(row),
     to: readerOf(Namespace),
   });
 }

@@ -1,4 +1,5 @@
 /** `/v1/agent/check…`: registers checks and updates their status. */
+import { isStranger } from "../../acl/authorizer.ts";
 import { mayReadLocalCheck } from "../../acl/local-registration.ts";
 import type { Agent } from "../../agent/agent.ts";
 import { agentCheckApi } from "../../wire/api/agent.ts";
@@ -33,7 +34,9 @@ async function listChecks(
 ): Promise<HttpResponse> {
   const tenant = await agentTenant(agent, request);
   const { rows, headers } = filterRows(request, tenant.authorizer, {
-    all: agent.state.checksIn(tenant.namespace).map((check) => shownRow(request, check)),
+    all: (isStranger(tenant.authorizer, tenant.namespace) ? [] : agent.state.checksIn(tenant.namespace)).map(
+      (check) => shownRow(request, check),
+    ),
     filter: filterOf(request, compile, "check"),
     may: (authorizer, check) => mayReadLocalCheck(agent, authorizer, check),
   });

@@ -1,5 +1,5 @@
 /** `/v1/agent/health/service/…`: reports a service's health as the HTTP status, for load balancers. */
-import { requirePermission } from "../../acl/authorizer.ts";
+import { requirePermission, isStranger } from "../../acl/authorizer.ts";
 import type { Agent } from "../../agent/agent.ts";
 import { localServiceId } from "../../domain/local-ids.ts";
 import { qualifiedId } from "../../domain/namespaces.ts";
@@ -33,7 +33,7 @@ export async function healthById(agent: Agent, request: RoutedRequest): Promise<
   if (id === "") throw new HttpError(500, "Missing serviceID");
   const { namespace, authorizer } = await agentTenant(agent, request);
   const service = agent.state.service(qualifiedId(namespace, id));
-  if (service === undefined) {
+  if (service === undefined || isStranger(authorizer, namespace)) {
     const reason = `ServiceId ${id} not found`;
     const json = '{"AggregatedStatus":"critical","Service":null,"Checks":null}';
     return respond(request, { code: 404, reason, json });

@@ -1,5 +1,5 @@
 /** `/v1/agent/service…`: registration, reads and maintenance mode. */
-import { requirePermission } from "../../acl/authorizer.ts";
+import { requirePermission, isStranger } from "../../acl/authorizer.ts";
 import type { Agent } from "../../agent/agent.ts";
 import type { ServiceOptions } from "../../agent/registry/registrar.ts";
 import { qualifiedId } from "../../domain/namespaces.ts";
@@ -44,9 +44,9 @@ async function listServices(
 ): Promise<HttpResponse> {
   const { datacenter } = agent.settings;
   const tenant = await agentTenant(agent, request);
-  const all = agent.state
-    .servicesIn(tenant.namespace)
-    .map((service) => toAgentService(shownRow(request, service), datacenter));
+  const all = (
+    isStranger(tenant.authorizer, tenant.namespace) ? [] : agent.state.servicesIn(tenant.namespace)
+  ).map((service) => toAgentService(shownRow(request, service), datacenter));
   const { rows, headers } = filterRows(request, tenant.authorizer, {
     all,
     filter: filterOf(request, compile, "service"),
@@ -77,7 +77,8 @@ async function readService(agent: Agent, request: RoutedRequest): Promise<HttpRe
     const { namespace, authorizer: callerAuthorizer } = await agentTenant(agent, request);
     const id = qualifiedId(namespace, pathSuffix(request));
     const service = agent.state.service(id);
-    if (service === undefined) throw new HttpError(404, `unknown service ID: ${pathSuffix(request)}`);
+    if (service === undefined || isStranger(callerAuthorizer, namespace))
+      throw new HttpError(404, `unknown service ID: ${pathSuffix(request)}`);
     requirePermission(callerAuthorizer, "service:read", service.Service);
     const current = toAgentService(shownRow(request, service), agent.settings.datacenter);
     const isKnown = known !== "" && hashVersions.some((version) => contentHash(current, version) === known);

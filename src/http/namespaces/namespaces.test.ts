@@ -232,7 +232,7 @@ describe("quotas", () => {
       await world.json("GET kv/k?ns=a");
     }
     expect(await world.refusal("GET kv/k?ns=a")).toStartWith("429 Namespace quota exceeded");
-    await world.clock.advance(200);
+    world.clock.advance(200);
     await world.json("GET kv/k?ns=a");
   });
 });

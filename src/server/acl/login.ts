@@ -27,6 +27,7 @@ import {
   inNamespaces,
   type ScopedContext,
   type ServerContext,
+  forStrangersToo,
 } from "../context.ts";
 import { findOlderServer } from "../mixed-cluster.ts";
 import { consensusIn } from "../namespaces/binding.ts";
@@ -48,11 +49,7 @@ export function loginEndpoints(http: LoginHttp): readonly AnyEndpoint[] {
   return inNamespaces([
     ...authMethodEndpoints(known),
     ...bindingRuleEndpoints(known),
-    login(known),
-    logout,
-    browserMethods,
-    authUrl(known),
-    callback(known),
+    ...forStrangersToo([login(known), logout, browserMethods, authUrl(known), callback(known)]),
   ]);
 }
 

@@ -121,7 +121,7 @@ function servicesRead(
   });
   if (peer !== "")
     return { index: imported.index, value: { instances: [], imported: imported.value, gateways: [] } };
-  const { index, value: gateways } = ownGatewayServices(scope);
+  const { index, value: gateways } = scope.isHidden ? { index: 0, value: [] } : ownGatewayServices(scope);
   const highest = Math.max(scope.maxIndex(...tables), index, imported.index);
   return scope
     .cached(`local ${key}`, (recording) => new SlicedResult(clock, dumpServices(recording, { kind })))

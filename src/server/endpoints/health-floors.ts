@@ -3,7 +3,7 @@ import { requirePermission } from "../../acl/authorizer.ts";
 import { propose } from "../../fsm/propose.ts";
 import { systemMetadataCommand } from "../../fsm/system-commands.ts";
 import { instancesOf } from "../../state/catalog/tables.ts";
-import { floorKey, floorPercent, servicesWithFloor } from "../../state/catalog/health-floors.ts";
+import { floorKey, floorPercent, servicesWithFloor, floorsIndex } from "../../state/catalog/health-floors.ts";
 import { metadataPrefix } from "../../state/namespaces/table.ts";
 import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import * as methods from "../../wire/rpc/health-methods.ts";
@@ -25,7 +25,7 @@ const list = endpoint({
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
       const names = request.Service === "" ? servicesWithFloor(scope) : [request.Service];
       return {
-        index: scope.maxIndex("system-metadata", "nodes", "services", "checks"),
+        index: Math.max(floorsIndex(scope), scope.maxIndex("nodes", "services", "checks")),
         value: names.flatMap((name) => flooredService(scope, name) ?? []),
       };
     });

@@ -13,8 +13,9 @@ import {
 import type { NodeService } from "../../wire/definitions/service.ts";
 import { blockingRead, type ReadOptions, type ReadResult } from "../blocking.ts";
 import { concatLists } from "../namespaces/wildcard.ts";
+import { stableAcrossNamespaces } from "../steady-read.ts";
 import { instanceQuery, metaKey, queryKey, withoutSelectors } from "./catalog.ts";
-import { withCentralConfig } from "../mesh/central-config.ts";
+import { withCentralConfig, stateFingerprint } from "../mesh/central-config.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
 import { rowFilter } from "./filter.ts";
 import { gatewaysOfService } from "../mesh/gateway-services.ts";
@@ -130,10 +131,14 @@ function instancesRead(
     return { index, value: { nodes } };
   };
   const isWanted = request.MergeCentralConfig;
-  return withCentralConfig(isWanted, read, ({ nodes, rule }, merge) => ({
-    nodes: nodes.map((node) => ({ ...node, Service: node.Service && merge(node.Service) })),
-    rule,
-  }));
+  return withCentralConfig(
+    isWanted,
+    request.Ingress ? stableAcrossNamespaces(read, stateFingerprint) : read,
+    ({ nodes, rule }, merge) => ({
+      nodes: nodes.map((node) => ({ ...node, Service: node.Service && merge(node.Service) })),
+      rule,
+    }),
+  );
 }
 
 /** Ingress gateways are always local, as in Consul. */

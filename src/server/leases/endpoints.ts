@@ -26,7 +26,7 @@ export function leaseEndpoints(leases: LeaseStore): readonly AnyEndpoint[] {
     }),
     endpoint({
       method: leaseRenew,
-      isUnmetered: true,
+      isUnmetered: () => true,
       handle: async (_server, request, { authorizer, scope }) => {
         const lease = await leases.renew(parseLeaseId(scope, request.ID), parseHealth(request), authorizer);
         if (lease !== undefined) return leaseOf(lease);

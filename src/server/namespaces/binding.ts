@@ -1,5 +1,5 @@
 /** Binds a server's context and a caller to a namespace, so that code for the default one works there unchanged. */
-import type { Authorizer } from "../../acl/authorizer.ts";
+import { type Authorizer, isStranger } from "../../acl/authorizer.ts";
 import { qualifiedId } from "../../domain/namespaces.ts";
 import { NamespaceRefusal, type Envelope } from "../../fsm/namespaces/envelopes.ts";
 import type { Consensus } from "../../ports/consensus.ts";
@@ -51,20 +51,28 @@ export function consensusIn(
 
 /** A caller in the namespace of another scope. */
 export class BoundCaller implements Caller {
-  readonly scope: Scope;
+  readonly #scope: Scope;
+  readonly #mayHide: boolean;
   readonly secret: string;
   readonly signal: AbortSignal | undefined;
   readonly #caller: Caller;
 
-  constructor(caller: Caller, scope: Scope) {
+  /** With `mayHide`, the scope is empty while the caller is a stranger to it. */
+  constructor(caller: Caller, scope: Scope, mayHide = false) {
+    this.#mayHide = mayHide;
     this.#caller = caller;
-    this.scope = scope;
+    this.#scope = scope;
     this.secret = caller.secret ?? "";
     this.signal = caller.signal;
   }
 
+  get scope(): Scope {
+    const scope = this.#scope;
+    return this.#mayHide && isStranger(this.#caller.authorizer, scope.namespace) ? scope.hidden() : scope;
+  }
+
   get authorizer(): Authorizer {
-    return this.#caller.authorizer.in(this.scope.namespace);
+    return this.#caller.authorizer.in(this.#scope.namespace);
   }
 
   watchToken(scope: Scope): void {

@@ -1,19 +1,20 @@
 /** Resolves the namespace of a request, and runs its endpoint there. */
+import { isStranger } from "../../acl/authorizer.ts";
 import {
   anyNamespace,
   foldNamespace,
   namespaceNameProblem,
   namespaceRefusedText,
   quotaExceededText,
+  namespaceText,
 } from "../../domain/namespaces.ts";
 import { TokenBucket } from "../../lib/async/token-bucket.ts";
 import { getNamespace } from "../../state/namespaces/table.ts";
 import type { Namespace } from "../../wire/namespaces/structs.ts";
-import { RpcError } from "../../wire/rpc/method.ts";
+import { RpcError, PermissionDeniedError } from "../../wire/rpc/method.ts";
 import { tokenNamespace } from "../../wire/rpc/namespaces.ts";
-import { serverSecret } from "../acl/local-access.ts";
 import type { TokenCaller } from "../caller.ts";
-import type { RootContext, Endpoint } from "../context.ts";
+import type { RootContext } from "../context.ts";
 import { type EndpointCall, handleAuthorized } from "../reauthorize.ts";
 import { BoundCaller, contextIn } from "./binding.ts";
 import { acrossNamespaces } from "./wildcard.ts";
@@ -38,20 +39,23 @@ export class NamespaceDispatcher {
   handle(call: TokenCall, given: string | undefined): Promise<unknown> {
     const { endpoint, request, caller } = call;
     const namespace = given === undefined ? "" : resolveNamespace(call, given);
-    if (namespace === "") return handleAuthorized(this.#root, call);
+    const isHome =
+      namespace === "" &&
+      (!caller.scope.hasNamespaces || endpoint.tenancy !== "namespace" || caller.tokenNamespace === "");
+    if (isHome) return handleAuthorized(this.#root, call);
     if (namespace === anyNamespace) {
       // A wildcard must not get a namespace's tokens past its rate.
-      this.#admit(caller, caller.tokenNamespace, endpoint);
+      this.#admit(call, caller.tokenNamespace);
       return handleAuthorized(this.#root, { ...call, endpoint: acrossNamespaces(endpoint) });
     }
-    const problem = namespaceNameProblem(namespace);
+    const problem = namespaceNameProblem(namespaceText(namespace));
     if (problem !== undefined) throw new RpcError(problem);
-    const bound = new BoundCaller(caller, caller.scope.in(namespace));
-    return handleAuthorized(this.#admit(caller, namespace, endpoint), { endpoint, request, caller: bound });
+    const bound = new BoundCaller(caller, caller.scope.in(namespace), screenStranger(call, namespace));
+    return handleAuthorized(this.#admit(call, namespace), { endpoint, request, caller: bound });
   }
 
   /** Counts a request against the namespace's rate, and returns its context. */
-  #admit(caller: TokenCaller, namespace: string, { isUnmetered }: Endpoint<unknown, unknown>): RootContext {
+  #admit({ endpoint, request, caller }: TokenCall, namespace: string): RootContext {
     const root = this.#root;
     const row = getNamespace(caller.scope, namespace);
     if (row === undefined) return contextIn(root, namespace);
@@ -61,15 +65,37 @@ export class NamespaceDispatcher {
       tenant = { context: contextIn(root, namespace), requests: new TokenBucket({ rate, burst: rate }) };
       this.#tenants.set(row, tenant);
     }
-    if (rate === 0 || isUnmetered === true) return tenant.context;
-    // A stranger must not use up the rate, and the leader must be able to expire sessions.
-    if (isServerSecret(root, caller.secret) || !caller.authorizer.in(namespace).mayNamespace("read"))
-      return tenant.context;
+    if (rate === 0 || endpoint.isUnmetered?.(request) === true) return tenant.context;
+    // A stranger must not use up the rate.
+    if (!caller.authorizer.in(namespace).mayNamespace("read")) return tenant.context;
     caller.isMetered = true;
     if (tenant.requests.take(root.clock.monotonicMs())) return tenant.context;
     root.metrics.count("namespace.rate_limited", 1, [{ name: "namespace", value: namespace }]);
     throw new RpcError(`${quotaExceededText}: "${namespace}" may send ${rate} requests per second`);
   }
+}
+
+/**
+ * Keeps a token without any permission in a namespace from probing it by indexes, wake-ups and error texts. Returns
+ * true if a read must see it empty. Throws `PermissionDeniedError` for a write from another team's namespace.
+ */
+function screenStranger({ endpoint, caller }: TokenCall, namespace: string): boolean {
+  const authorizer = caller.knownAuthorizer;
+  if (authorizer === undefined || endpoint.servesStrangers === true || caller.scope.peerName !== "")
+    return false;
+  if (endpoint.method.kind !== "write")
+    return !authorizer.isUnlimited && authorizer.tokenNamespace !== namespace;
+  // The other namespaces get cluster-wide permissions only through their default policies.
+  const isConfined =
+    authorizer.tokenNamespace !== "" &&
+    isStranger(authorizer, namespace) &&
+    !authorizer.maySome("node:write") &&
+    !authorizer.may("mesh:write");
+  if (isConfined)
+    throw new PermissionDeniedError(
+      `token with AccessorID '${authorizer.accessor}' has no permission in namespace "${namespaceText(namespace)}"`,
+    );
+  return false;
 }
 
 function resolveNamespace({ endpoint: { tenancy }, caller }: TokenCall, given: string): string {
@@ -80,8 +106,4 @@ function resolveNamespace({ endpoint: { tenancy }, caller }: TokenCall, given: s
   const namespace = foldNamespace(given);
   if (tenancy === undefined && namespace !== "") throw new RpcError(namespaceRefusedText);
   return namespace;
-}
-
-function isServerSecret({ store }: RootContext, secret: string): boolean {
-  return secret !== "" && secret === serverSecret(store);
 }

@@ -210,7 +210,7 @@ const services = endpoint({
 const admit = endpoint({
   method: namespaceAdmit,
   tenancy: "namespace",
-  isUnmetered: true,
+  isUnmetered: () => true,
   handle: async (_server, { Instances, Checks }, { authorizer, scope }) => {
     if (!authorizer.maySome("service:write")) throw permissionDenied(authorizer, "service:write");
     const quota = getNamespace(scope, scope.namespace)?.Quota ?? NamespaceQuota.zero;

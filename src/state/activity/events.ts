@@ -11,7 +11,7 @@ import { kvMaxIndex } from "../kv/kv.ts";
 import { kvs } from "../kv/tables.ts";
 import type { HistoryLog } from "../store/history-log.ts";
 import type { Scope } from "../store/scope.ts";
-import { activityLog } from "./log.ts";
+import { activityLog, sharedActivityIndex } from "./log.ts";
 
 /** An event with the exact name of its subject: the bytes of a key, or an ID. */
 export interface Activity extends ActivityEvent {
@@ -61,7 +61,7 @@ export function watchActivity(scope: Scope, kinds: readonly string[]): void {
 export function activityIndex(scope: Scope): number {
   return Math.max(
     activityLog.read(scope).last?.Index ?? 0,
-    activityLog.read(scope.partition).last?.Index ?? 0,
+    scope.partition.maxIndex(sharedActivityIndex),
     transitionsIndex(scope, { service: "", node: "" }),
     scope.maxIndex(kvHistoryTable),
     kvMaxIndex(scope),

@@ -47,3 +47,6 @@ class ActivityLog extends HistoryLog<ActivityEntry> {
 }
 
 export const activityLog = new Cell("activity", "scope", () => new ActivityLog());
+
+/** Last index of the entries that all namespaces list. Raised only while a second namespace exists. */
+export const sharedActivityIndex = "shared-activity";

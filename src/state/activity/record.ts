@@ -8,7 +8,7 @@ import type { ChangeStamp } from "../../wire/structs/kv.ts";
 import { sameValue } from "../catalog/same-rows.ts";
 import { Cell } from "../store/cell.ts";
 import type { Scope } from "../store/scope.ts";
-import { activityLog } from "./log.ts";
+import { activityLog, sharedActivityIndex } from "./log.ts";
 
 /** Name of the index of the leaders' announcements, which change no table. */
 const announcementIndex = "activity";
@@ -65,6 +65,7 @@ export function recordRowChange<Row extends object>(
   if (Fields?.length === 0) return;
   const Operation = before === undefined ? "create" : after === undefined ? "delete" : "update";
   const { Kind, Name, Node = "", ServiceID = "", ConfigKind = "" } = subjectOf(row);
+  if (Kind === "node" && scope.hasNamespaces) scope.raiseIndex(sharedActivityIndex, Index);
   activityLog
     .write(scope)
     .append({ Index, Stamp, Kind, Operation, Name, Node, ServiceID, ConfigKind, Fields });
@@ -94,6 +95,7 @@ export function recordLeader(
   const after = ActivityEntry.make({ Index, Stamp, Kind: "leader", Operation, Name: Node, Node });
   activityLog.write(scope).append(after);
   scope.setIndex(announcementIndex, Index);
+  if (scope.hasNamespaces) scope.raiseIndex(sharedActivityIndex, Index);
   scope.logChange({ table: "leaders", key: Node, before: undefined, after });
 }
 

@@ -27,6 +27,14 @@ export function floorIndex(scope: Scope, service: string): number {
   return systemMetadata.get(scope, metadataPrefix(scope) + floorKey(service))?.ModifyIndex ?? 0;
 }
 
+/** Returns an index that covers all shares of the namespace. */
+export function floorsIndex(scope: Scope): number {
+  if (scope.isDefault) return systemMetadata.lastIndex(scope);
+  return systemMetadata
+    .all(scope, metadataPrefix(scope) + keyPrefix)
+    .reduce((max, { ModifyIndex }) => Math.max(max, ModifyIndex), 0);
+}
+
 /** Lists the lower-case names of the services that have a share. */
 export function servicesWithFloor(scope: Scope): string[] {
   const prefix = metadataPrefix(scope) + keyPrefix;

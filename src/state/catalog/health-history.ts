@@ -113,8 +113,12 @@ function topicsOf(scope: Scope, { service, node }: TransitionQuery): readonly Wa
 
 /** Returns the query index of `transitionsOf`. The history has no table index, which older servers would not raise. */
 export function transitionsIndex(scope: Scope, { service }: TransitionQuery): number {
-  const others = scope.maxIndex(systemMetadata.spec.name, ...(service === "" ? [] : [services.spec.name]));
-  return Math.max(others, healthHistoryLog.read(scope.coveredBy()).last?.Index ?? 0);
+  const started = scope.isDefault ? undefined : systemMetadata.get(scope, healthHistoryKey)?.ModifyIndex;
+  return Math.max(
+    started ?? systemMetadata.lastIndex(scope),
+    service === "" ? 0 : services.lastIndex(scope),
+    healthHistoryLog.read(scope.coveredBy()).last?.Index ?? 0,
+  );
 }
 
 function hostsOf(scope: Scope, service: string): ReadonlySet<string> {

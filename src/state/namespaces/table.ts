@@ -54,6 +54,6 @@ export function namespaceProblem(scope: Scope, namespace: string): string | unde
 }
 
 /** Prefix of the system metadata that belongs to the scope's namespace, and is removed with it. */
-export function metadataPrefix({ namespace }: Pick<Scope, "namespace">): string {
-  return namespace === "" ? "" : `namespace/${namespace}/`;
+export function metadataPrefix({ namespace, isDefault, isHidden }: Scope): string {
+  return isDefault ? "" : `namespace/${isHidden ? "" : namespace}/`;
 }

@@ -25,11 +25,14 @@ interface ScopeName {
   readonly peerName: string;
   /** A valid name in lower case; "" for the default namespace. */
   readonly namespace: string;
+  /** See `hidden`. */
+  readonly isHidden?: boolean;
 }
 
 export class Scope implements ScopeName {
   readonly peerName: string;
   readonly namespace: string;
+  readonly isHidden: boolean;
   readonly #storage: Storage;
   /** Prefix of a peer's index names, as in Consul. */
   readonly #peerPrefix: string;
@@ -39,12 +42,13 @@ export class Scope implements ScopeName {
   readonly #prefix: string;
   readonly #watch: WatchSet | undefined;
 
-  constructor(storage: Storage, { peerName, namespace }: ScopeName, watch?: WatchSet) {
+  constructor(storage: Storage, { peerName, namespace, isHidden = false }: ScopeName, watch?: WatchSet) {
     this.#storage = storage;
     this.peerName = peerName;
     this.namespace = namespace;
     this.#peerPrefix = peerName === "" ? "" : `peer.${peerName}:`;
-    this.#localId = namespace === "" ? "" : `${namespaceMark}${namespace}/`;
+    this.isHidden = isHidden;
+    this.#localId = isHidden ? `${namespaceMark}/` : namespace === "" ? "" : `${namespaceMark}${namespace}/`;
     this.#prefix = this.#localId + this.#peerPrefix;
     this.#watch = watch;
   }
@@ -61,12 +65,21 @@ export class Scope implements ScopeName {
 
   /** Returns a namespace of the same peer. An unknown one is empty, and must not be written. */
   in(namespace: string): Scope {
-    return namespace === this.namespace ? this : this.#derive(this.peerName, namespace);
+    return namespace === this.namespace && !this.isHidden ? this : this.#derive(this.peerName, namespace);
   }
 
   /** Returns the same namespace of a peer, ignoring case, or of the cluster for "". An unknown peer's is empty. */
   peer(name: string): Scope {
     return name === this.peerName ? this : this.#derive(name.toLowerCase(), this.namespace);
+  }
+
+  /** Returns this namespace as if it had no rows: reads find none, and its writes move no index and wake nobody. */
+  hidden(): Scope {
+    return new Scope(
+      this.#storage,
+      { peerName: this.peerName, namespace: this.namespace, isHidden: true },
+      this.#watch,
+    );
   }
 
   #derive(peerName: string, namespace: string): Scope {
@@ -77,6 +90,11 @@ export class Scope implements ScopeName {
   peers(): readonly Scope[] {
     const names = Array.from(this.#storage.peers.keys(), (id) => id.slice("peer.".length, -1));
     return names.sort().map((name) => this.peer(name));
+  }
+
+  /** True for the default namespace, whose indexes are those of Consul, and may count other namespaces' changes. */
+  get isDefault(): boolean {
+    return this.#localId === "";
   }
 
   /** True if there is a namespace besides the default one. Records nothing. */
@@ -176,7 +194,7 @@ export class Scope implements ScopeName {
     for (const name of names) {
       this.#watch?.index(this.#prefix + name);
       const own = indexes.get(this.#peerPrefix + name);
-      max = Math.max(max, own ?? 0, this.namespace === "" ? 0 : this.#sharedIndex(name, own));
+      max = Math.max(max, own ?? 0, this.isDefault ? 0 : this.#sharedIndex(name, own));
     }
     return max;
   }

@@ -7,7 +7,7 @@ export const nodeChecksIndex = "node-checks";
 export const namespacesIndex = "namespaces";
 
 /** Last indexes that are never read from the default namespace, where they would reveal its activity. */
-export const privateIndex = /^(?:kvs?\b|tombstones$|sessions$|services$|checks$|service[._])/u;
+export const privateIndex = /^(?:kvs?\b|tombstones$|sessions$|contenders$|services$|checks$|service[._])/u;
 
 /** Ends the key of a node's check in a namespace's changes, where a service's check may have the same ID. */
 export const sharedCheckSuffix = "\u0000\ud800";

@@ -1,7 +1,14 @@
 /** `namespace create`, `update`, `write` and `delete`. */
 import { send } from "../../../client/http/api.ts";
 import type { HttpClient } from "../../../client/http/http-client.ts";
-import { readNamespace, writeNamespace } from "../../../client/operator/namespaces.ts";
+import { parseNamespace } from "../../../client/operator/namespace-definition.ts";
+import {
+  readNamespace,
+  writeNamespace,
+  type NamespaceRow,
+  emptyNamespace,
+  noQuota,
+} from "../../../client/operator/namespaces.ts";
 import {
   stringFlag,
   optionalStringFlag,
@@ -11,14 +18,11 @@ import {
   boolFlag,
   type FlagValues,
 } from "../../../lib/go/flag-table.ts";
-import { Namespace, NamespaceQuota } from "../../../wire/namespaces/structs.ts";
-import type { AclLink } from "../../../wire/structs/acl.ts";
 import { connect } from "../../client-flags.ts";
 import { defineCommand, orFail, takeArgument, CommandFailure } from "../../command.ts";
 import { fileSource, loadTextSource, parseSource } from "../../data-source.ts";
 import { isJsonWanted } from "../../output/format.ts";
-import { parseNamespace } from "./definition.ts";
-import { outputFlags, connectionFlags, indexesFlag, printNamespace } from "./output.ts";
+import { outputFlags, connectionFlags, indexesFlag, printNamespace, type Link } from "./output.ts";
 
 const fieldFlags = {
   ...outputFlags,
@@ -48,11 +52,8 @@ function requiredName(flags: Fields): string {
 }
 
 /** Keeps the fields for which no flag is given. */
-function applyFlags(row: Namespace, flags: Fields): Namespace {
-  const links = (
-    kind: "policy" | "role",
-    stored: readonly AclLink[] | null = null,
-  ): readonly AclLink[] | null => {
+function applyFlags(row: NamespaceRow, flags: Fields): NamespaceRow {
+  const links = (kind: "policy" | "role", stored: readonly Link[] | null = null): readonly Link[] | null => {
     const given = [
       ...flags[`default-${kind}-id`].map((ID) => ({ ID, Name: "" })),
       ...flags[`default-${kind}-name`].map((Name) => ({ ID: "", Name })),
@@ -77,11 +78,11 @@ function applyFlags(row: Namespace, flags: Fields): Namespace {
     Description: flags.description ?? row.Description,
     Meta: { ...(keepsMeta && row.Meta), ...flags.meta },
     ACLs: (PolicyDefaults ?? RoleDefaults) === null ? row.ACLs : { PolicyDefaults, RoleDefaults },
-    Quota: limits.length === 0 ? null : NamespaceQuota.make({ ...row.Quota, ...Object.fromEntries(limits) }),
+    Quota: limits.length === 0 ? null : { ...noQuota, ...row.Quota, ...Object.fromEntries(limits) },
   };
 }
 
-function write(client: HttpClient, row: Namespace): Promise<Namespace> {
+function write(client: HttpClient, row: NamespaceRow): Promise<NamespaceRow> {
   return orFail(writeNamespace(client, row), (reason) => `Error writing namespace ${row.Name}: ${reason}`);
 }
 
@@ -93,7 +94,7 @@ export const namespaceCreateCommand = defineCommand({
   flags: fieldFlags,
   run: async (context) => {
     const { flags } = context;
-    const row = applyFlags(Namespace.make({ Name: requiredName(flags) }), flags);
+    const row = applyFlags({ ...emptyNamespace, Name: requiredName(flags) }, flags);
     printNamespace(context, await write(await connect(context), row), flags["show-meta"]);
     return 0;
   },

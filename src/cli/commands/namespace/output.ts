@@ -1,6 +1,6 @@
 /** Flags and output that the `namespace` commands share. Source: Consul's CLI documentation. */
+import { type NamespaceRow, namespaceJson } from "../../../client/operator/namespaces.ts";
 import { boolFlag } from "../../../lib/go/flag-table.ts";
-import { Namespace } from "../../../wire/namespaces/structs.ts";
 import { clientFlags, serverFlags, partitionFlag } from "../../client-flags.ts";
 import type { CommandContext } from "../../command.ts";
 import { formatFlag, printJson, isJsonWanted } from "../../output/format.ts";
@@ -11,11 +11,9 @@ export const indexesFlag = boolFlag("Show the Raft indexes.");
 
 export type Output = Pick<CommandContext<typeof outputFlags>, "out" | "inline" | "flags">;
 
-export function namespaceJson(row: Namespace): unknown {
-  return JSON.parse(Namespace.json(row));
-}
+export type Link = Readonly<Record<"ID" | "Name", string>>;
 
-export function printNamespace(output: Output, row: Namespace, withIndexes: boolean): void {
+export function printNamespace(output: Output, row: NamespaceRow, withIndexes: boolean): void {
   if (isJsonWanted(output.flags)) return printJson(output, namespaceJson(row));
   for (const line of [`Name: ${row.Name}`, ...detailLines(row, withIndexes)]) output.out(output.inline(line));
 }
@@ -26,9 +24,9 @@ function section(title: string, lines: readonly string[] = []): readonly string[
   return lines.length === 0 ? [] : [`${title}:`, ...indented(lines)];
 }
 
-export function detailLines(row: Namespace, withIndexes: boolean): readonly string[] {
+export function detailLines(row: NamespaceRow, withIndexes: boolean): readonly string[] {
   const { Description, ACLs, Meta, Quota, DeletedAt } = row;
-  const link = ({ ID, Name }: Readonly<Record<"ID" | "Name", string>>): string => `${ID} / ${Name}`;
+  const link = ({ ID, Name }: Link): string => `${ID} / ${Name}`;
   return [
     ...section("Description", Description === "" ? [] : Description.split("\n")),
     ...section("ACLs", [

@@ -3,13 +3,14 @@ import {
   readNamespace,
   readNamespaces,
   readNamespacedServices,
+  type NamespaceRow,
+  namespaceJson,
 } from "../../../client/operator/namespaces.ts";
-import type { Namespace } from "../../../wire/namespaces/structs.ts";
 import { connect, staleOption } from "../../client-flags.ts";
 import { defineCommand, orFail, takeArgument } from "../../command.ts";
 import { connectForList } from "../../list-client.ts";
 import { isJsonWanted, printJson } from "../../output/format.ts";
-import { outputFlags, indexesFlag, printNamespace, namespaceJson, detailLines, indented } from "./output.ts";
+import { outputFlags, indexesFlag, printNamespace, detailLines, indented } from "./output.ts";
 
 const listFailure = (reason: string): string => `Error listing namespaces: ${reason}`;
 
@@ -51,7 +52,7 @@ export const namespaceListCommand = defineCommand({
 
 const resources = ["Keys", "Bytes", "Instances", "Checks", "Sessions"] as const;
 
-function usageCells({ Name, Usage, Quota }: Namespace): readonly string[] {
+function usageCells({ Name, Usage, Quota }: NamespaceRow): readonly string[] {
   const amounts = resources.map((name) => `${Usage?.[name] ?? "?"}${Quota?.[name] ? `/${Quota[name]}` : ""}`);
   return [Name, ...amounts, String(Quota?.RequestsPerSecond || "-")];
 }

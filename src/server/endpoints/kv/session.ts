@@ -210,9 +210,9 @@ function readable(
 }
 
 export const sessionEndpoints: readonly AnyEndpoint[] = [
-  endpoint({ method: sessionApply, handle: apply }),
+  endpoint({ method: sessionApply, isUnmetered: ({ Op }) => Op === "destroy", handle: apply }),
   endpoint({ method: getMethod, handle: get }),
   endpoint({ method: listMethod, merge: concatLists, handle: list }),
   endpoint({ method: sessionNode, merge: concatLists, handle: ofNode }),
-  endpoint({ method: sessionRenew, isUnmetered: true, handle: renew }),
+  endpoint({ method: sessionRenew, isUnmetered: () => true, handle: renew }),
 ];

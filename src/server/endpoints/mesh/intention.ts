@@ -1,6 +1,6 @@
 /** The `Intention.*` endpoints. Source: Consul's intention_endpoint.go. */
 import { allowsUnmatched } from "../../../acl/access.ts";
-import { requirePermission, type Authorizer } from "../../../acl/authorizer.ts";
+import { requirePermission, type Authorizer, isStranger } from "../../../acl/authorizer.ts";
 import { mayOn, requireOn } from "../../../acl/qualified-permissions.ts";
 import { foldNamespace } from "../../../domain/namespaces.ts";
 import { joinName, qualify, spelledNamespace } from "../../../domain/qualified-name.ts";
@@ -29,7 +29,7 @@ import {
 import { endpoint, type AnyEndpoint, type ServerContext } from "../../context.ts";
 import { servicesOfGateway } from "../../mesh/gateway-services.ts";
 import { AclFilter } from "../../acl-filter.ts";
-import { withStableIndex } from "../../steady-read.ts";
+import { withStableIndex, stableAcrossNamespaces } from "../../steady-read.ts";
 import { rowFilter } from "../filter.ts";
 import { intentionApply } from "./intention-apply.ts";
 import type { Scope } from "../../../state/store/scope.ts";
@@ -80,7 +80,11 @@ const get = endpoint({
       )
         throw new PermissionDeniedError();
       const found = find(request, scope);
-      if (found === undefined) throw new RpcError("Intention not found");
+      if (
+        found === undefined ||
+        (found.DestinationNS !== "*" && isStranger(caller.authorizer, foldNamespace(found.DestinationNS)))
+      )
+        throw new RpcError("Intention not found");
       if (!mayRead(caller.authorizer, found)) throw new PermissionDeniedError();
       return { index: configEntriesIndex(scope), value: found };
     });
@@ -93,11 +97,15 @@ const list = endpoint({
   handle: async (server, request, caller) => {
     requireMesh(server);
     const filter = rowFilter(server, request, Intention);
-    const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
-      index: request.AllNamespaces ? configEntriesIndex(scope) : ownEntriesIndex(scope),
-      // All legacy intentions have been migrated to config entries.
-      value: request.Legacy ? [] : (request.AllNamespaces ? allIntentions : ownIntentions)(scope),
-    }));
+    const read = stableAcrossNamespaces(
+      (scope) => ({
+        index: request.AllNamespaces ? configEntriesIndex(scope) : ownEntriesIndex(scope),
+        // All legacy intentions have been migrated to config entries.
+        value: request.Legacy ? [] : (request.AllNamespaces ? allIntentions : ownIntentions)(scope),
+      }),
+      (rows) => stateOf([rows.filter((one) => mayRead(caller.authorizer, one))]),
+    );
+    const { value, meta } = await blockingRead({ server, caller }, request, read);
     const aclFilter = new AclFilter(caller);
     const Intentions = aclFilter.rows(value, mayRead, { filter });
     return { Intentions, DataOrigin: request.Legacy ? "legacy" : "config", ...aclFilter.markFiltered(meta) };

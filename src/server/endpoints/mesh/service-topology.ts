@@ -9,9 +9,11 @@ import { internalServiceTopology } from "../../../wire/rpc/mesh-methods.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
 import { blockingRead } from "../../blocking.ts";
 import { endpoint, type AnyEndpoint } from "../../context.ts";
+import { stateFingerprint } from "../../mesh/central-config.ts";
 import { mayReadAnyInstance } from "../../mesh/instances.ts";
 import { serviceTopology } from "../../mesh/service-topology.ts";
 import { AclFilter } from "../../acl-filter.ts";
+import { stableAcrossNamespaces } from "../../steady-read.ts";
 
 const kinds: readonly string[] = ["", "ingress-gateway", "api-gateway"];
 
@@ -30,7 +32,7 @@ const topology = endpoint({
       datacenter: settings.datacenter,
       isAllowedByDefault,
     };
-    const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
+    const read = stableAcrossNamespaces((scope) => {
       const found = serviceTopology(scope, query);
       const names = Object.keys({ ...found.UpstreamSources, ...found.DownstreamSources }).filter((name) =>
         mayReadNamed(caller.authorizer, name),
@@ -39,7 +41,8 @@ const topology = endpoint({
         value: found,
         index: Math.max(configEntriesIndex(scope), indexOfNames(scope, [query.service, ...names])),
       };
-    });
+    }, stateFingerprint);
+    const { value, meta } = await blockingRead({ server, caller }, request, read);
     const aclFilter = new AclFilter(caller);
     const Upstreams = aclFilter.rows(value.Upstreams ?? [], mayReadAnyInstance);
     const Downstreams = aclFilter.rows(value.Downstreams ?? [], mayReadAnyInstance);

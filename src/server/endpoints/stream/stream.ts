@@ -133,6 +133,8 @@ export function streamEndpoints(): readonly AnyEndpoint[] {
   return [
     endpoint({
       method: streamRead,
+      // It follows no topic that the token cannot read, and keeps its scope while the permissions change.
+      servesStrangers: true,
       handle: (server, request, caller) => read({ server, scope: caller.scope, streams }, request, caller),
     }),
   ];

@@ -1,10 +1,10 @@
 /** Parses the definition of a namespace in HCL or JSON. */
-import { parseUserHcl } from "../../../client/json/user-hcl.ts";
-import { partitionProblem } from "../../../domain/namespaces.ts";
-import { DecodeError } from "../../../lib/errors.ts";
-import { Namespace } from "../../../wire/namespaces/structs.ts";
-import { type Codec, type JsonValue, isJsonArray, isJsonObject } from "../../../wire/schema/codec.ts";
-import { fromJsonValue } from "../../../wire/schema/struct.ts";
+import { parseUserHcl } from "../json/user-hcl.ts";
+import { partitionProblem } from "../../domain/namespaces.ts";
+import { DecodeError } from "../../lib/errors.ts";
+import { Namespace } from "../../wire/namespaces/structs.ts";
+import { type Codec, type JsonValue, isJsonArray, isJsonObject } from "../../wire/schema/codec.ts";
+import { fromJsonValue } from "../../wire/schema/struct.ts";
 
 /** Throws `DecodeError`, also for an unknown field. */
 export function parseNamespace(text: string): Namespace {
