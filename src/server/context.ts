@@ -190,6 +190,8 @@ export interface Endpoint<Q, R> {
   readonly servesStrangers?: true;
   /** Returns `true` if the namespace's rate must not refuse the request, such as the renewal of a session. */
   isUnmetered?(request: Q): boolean;
+  /** The reply of each namespace repeats all nodes, which bounds a wildcard read. */
+  readonly joinsAllNodes?: true;
   /** Returns a node whose namespaces are the only ones that a wildcard read must visit. */
   nodeOf?(request: Q): string;
   /** Returns `true` if the request needs no permissions, so that it does not wait for token resolution. */

@@ -1,6 +1,6 @@
 /** `/v1/catalog/…`. Source: Consul's HTTP API. */
 import type { DeregisterTarget } from "../../agent/sticky-deregister.ts";
-import { withNamespace, foldNamespace } from "../../domain/namespaces.ts";
+import { withNamespace, foldNamespace, anyNamespace } from "../../domain/namespaces.ts";
 import { ServiceNode } from "../../wire/definitions/service-node.ts";
 import { catalogApi } from "../../wire/api/catalog.ts";
 import { catalogListCache, catalogServiceCache, datacentersCache } from "../../wire/rpc/cache-types.ts";
@@ -72,6 +72,8 @@ async function datacenters(request: RoutedRequest, context: HttpContext): Promis
 }
 
 async function nodes(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
+  // All namespaces share the nodes.
+  if (request.namespace === anyNamespace) request.namespace = "";
   const args = {
     ...readParams(request, context),
     ...peerOf(request),

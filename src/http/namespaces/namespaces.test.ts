@@ -2,7 +2,9 @@ import { describe, expect, test } from "bun:test";
 import { stateMachine } from "../../fsm/state-machine.ts";
 import { joinBytes } from "../../lib/bytes/join-bytes.ts";
 import { silentLog } from "../../lib/log.ts";
+import { noMetrics } from "../../lib/metrics.ts";
 import { withFieldGate, olderPeerProblem } from "../../server/mixed-cluster.ts";
+import { reportNamespaces } from "../../server/namespaces/metrics.ts";
 import { namespaceRemoval } from "../../server/namespaces/removal.ts";
 import { serverEndpoints } from "../../server/server-endpoints.ts";
 import { Server } from "../../server/server.ts";
@@ -171,6 +173,39 @@ describe("catalog", () => {
     });
     const rules = 'service "web" { policy = "read" } node "n" { policy = "read" }';
     expect((await world.send("GET query/q/execute", "", rules)).text).toContain('"Nodes":[]');
+  });
+
+  test("a wildcard read that joins all nodes is bounded, and one of a single node is not", async () => {
+    const names = Array.from({ length: 320 }, (_, at) => `n${at}`);
+    const world = await World.with(...names);
+    for (const Node of names)
+      await world.json(`PUT catalog/register?ns=${Node}`, {
+        Node,
+        Address: "::1",
+        Service: { Service: "web" },
+      });
+    expect(await world.refusal("GET health/state/any?ns=*")).toEndWith("read one namespace at a time");
+    expect(await world.json("GET catalog/node-services/n7?ns=*")).toMatchObject({
+      Services: [{ Namespace: "n7" }],
+    });
+  });
+
+  test("gauges report usage and quota", async () => {
+    const world = await World.with("a");
+    await world.json("PUT namespace/a", { Quota: { Instances: 3 } });
+    await world.register("a", 1);
+    const seen: string[] = [];
+    reportNamespaces({
+      ...world.context,
+      metrics: {
+        ...noMetrics,
+        gauge: (name, value, labels) =>
+          void seen.push(`${name} ${labels?.map((one) => one.value).join()} ${value}`),
+      },
+    });
+    expect(seen).toEqual(
+      expect.arrayContaining(["namespace.usage a,instances 1", "namespace.quota a,instances 3"]),
+    );
   });
 
   test("one node holds an ID once in each namespace, and takes all with it", async () => {

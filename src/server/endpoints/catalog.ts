@@ -23,7 +23,6 @@ import * as methods from "../../wire/rpc/methods.ts";
 import { catalogGatewayServices } from "../../wire/rpc/operator-methods.ts";
 import { Node, type ServiceSpecificRequest } from "../../wire/structs/catalog.ts";
 import { AclFilter } from "../acl-filter.ts";
-import { concatLists } from "../namespaces/wildcard.ts";
 import { withStableIndex } from "../steady-read.ts";
 import { blockingRead, type ReadResult } from "../blocking.ts";
 import { withCentralConfig } from "../mesh/central-config.ts";
@@ -46,7 +45,6 @@ const datacenters = endpoint({
 
 const nodes = endpoint({
   method: methods.catalogNodes,
-  merge: concatLists,
   readsPeers: true,
   handle: async (server, request, caller) => {
     const filter = rowFilter(server, request, Node);

@@ -46,6 +46,7 @@ const infoOfNode = endpoint({
 
 const allNodes = endpoint({
   method: internalNodeDump,
+  joinsAllNodes: true,
   merge: mergeDumps,
   handle: async (server, request, caller) => {
     const filter = rowFilter(server, request, NodeInfo);

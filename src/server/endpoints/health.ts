@@ -32,6 +32,7 @@ import type { Scope } from "../../state/store/scope.ts";
 
 const checksOfState = endpoint({
   method: methods.healthChecksInState,
+  joinsAllNodes: true,
   merge: concatLists,
   readsPeers: true,
   handle: async (server, request, caller) => {

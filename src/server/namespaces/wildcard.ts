@@ -1,6 +1,7 @@
 /** Serves `ns=*`: runs a read in each namespace that the caller may see, within one blocking query. */
 import { wildcardRefusedText } from "../../domain/namespaces.ts";
-import { getNode } from "../../state/catalog/tables.ts";
+import { findNode } from "../../state/catalog/reads.ts";
+import { nodes } from "../../state/catalog/tables.ts";
 import { tenantsOf } from "../../state/namespaces/node-tenants.ts";
 import { namespaceScopes, namespaces } from "../../state/namespaces/table.ts";
 import type { Scope } from "../../state/store/scope.ts";
@@ -10,6 +11,9 @@ import type { Endpoint, Caller } from "../context.ts";
 import { BoundCaller } from "./binding.ts";
 
 type AnyRead = Endpoint<unknown, unknown>;
+
+/** Namespaces times nodes. */
+const joinedNodesMax = 100_000;
 
 /** Throws `RpcError` if the endpoint cannot merge its replies. */
 export function acrossNamespaces(endpoint: AnyRead): AnyRead {
@@ -23,8 +27,16 @@ export function acrossNamespaces(endpoint: AnyRead): AnyRead {
         // A read that blocks needs the indexes of the namespaces that have left its node too.
         const node = options.MinQueryIndex === 0 ? endpoint.nodeOf?.(request) : undefined;
         const floor = namespaces.lastIndex(scope);
+        const scopes = visibleScopes(caller, scope, node);
+        if (
+          endpoint.joinsAllNodes === true &&
+          scopes.length * nodes.scan(scope.coveredBy()).size > joinedNodesMax
+        )
+          throw new RpcError(
+            `${wildcardRefusedText} in a cluster of this size: read one namespace at a time`,
+          );
         // An endpoint reads before its first `await`, so all replies show one state.
-        const reads = visibleScopes(caller, scope, node).map(async (one) =>
+        const reads = scopes.map(async (one) =>
           endpoint.handle(server, immediate, new BoundCaller(caller, one)),
         );
         const replies = allowedReplies(await Promise.allSettled(reads));
@@ -39,9 +51,9 @@ export function acrossNamespaces(endpoint: AnyRead): AnyRead {
 /** Returns at least the token's own namespace, whose reply or denial then stands. */
 function visibleScopes({ authorizer }: Caller, scope: Scope, node: string | undefined): readonly Scope[] {
   const all =
-    node === undefined || getNode(scope, node) === undefined
+    node === undefined
       ? namespaceScopes(scope)
-      : [scope, ...tenantsOf(scope, node)];
+      : [scope, ...tenantsOf(scope, findNode(scope, node)?.Node ?? node)];
   const visible = all.filter(({ namespace }) => authorizer.in(namespace).mayNamespace("read"));
   return visible.length > 0 ? visible : [scope.in(authorizer.tokenNamespace)];
 }

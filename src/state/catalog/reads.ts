@@ -211,7 +211,7 @@ export function nodeServices(scope: Scope, nameOrId: string): NodeServices | nul
   return { Node: node, Services: byId };
 }
 
-function findNode(scope: Scope, nameOrId: string): Node | undefined {
+export function findNode(scope: Scope, nameOrId: string): Node | undefined {
   const byName = getNode(scope, nameOrId);
   if (byName !== undefined || nameOrId.length < idPrefixMin) return byName;
   // Any node may get a matching ID. A name that cannot be part of a UUID is not worth that dependency.
