@@ -124,7 +124,7 @@ describeInBrowser("an agent with a past", () => {
   test("the service list shows each service's last hour, and the History tab a period's details", async () => {
     const page = await open("services");
     const mail = page.getByRole("row", { name: /^mail/u });
-    await mail.getByText("flapping: 4 changes in 10 min").waitFor();
+    await mail.getByTitle("flapping: 4 changes in 10 min").waitFor();
     await mail.getByRole("img", { name: /^warning \d\d:\d\d/u }).waitFor();
     await page
       .getByRole("row", { name: /^consul/u })
@@ -220,6 +220,19 @@ describeInBrowser("an agent with a past", () => {
     expect(await accessibilityViolations(page)).toEqual([]);
   });
 
+  test("an intention from another namespace is named so, and deleting it spares its namesake", async () => {
+    for (const source of ["team/web", "web"])
+      await root.json(`PUT connect/intentions/exact?source=${source}&destination=db`, { Action: "allow" });
+    const page = await open("intentions");
+    await page.getByRole("link", { name: "team/web" }).click();
+    await page.getByRole("button", { name: "Delete…" }).click();
+    await page.getByRole("dialog").getByRole("button", { name: "Delete" }).click();
+    await root.until("GET connect/intentions/exact?source=team/web&destination=db", /^404/u);
+    expect(await root.json<unknown>("GET connect/intentions")).toMatchObject([
+      { SourceNS: "default", SourceName: "web" },
+    ]);
+  });
+
   test("the pages fit a phone, and are accessible in the dark theme and in Chinese", async () => {
     const phone = { viewport: { width: 360, height: 740 }, hasTouch: true, colorScheme: "dark" } as const;
     const { page, problems: found } = await openPageInNewContext(`${agent.httpUrl}/ui/dc1/more`, phone);
@@ -242,5 +255,29 @@ describeInBrowser("an agent with a past", () => {
       ]).toEqual([path, 360, []]);
     }
     expect(found).toEqual([]);
+  });
+
+  test("rows that appear during a fling show their name, and the rest once it ends", async () => {
+    for (let part = 0; part < 5; part += 1)
+      await root.json(
+        "PUT txn",
+        Array.from({ length: 64 }, (_, at) => ({
+          Service: {
+            Verb: "set",
+            Node: "rack",
+            Service: { Service: `many-${part}-${at}`, ID: `many-${part}-${at}` },
+          },
+        })),
+      );
+    const page = await open("services");
+    await page.getByText("many-0-0").waitFor();
+    // Two scroll events in one task, since frames may be far apart on a busy machine.
+    const briefCount = await page.evaluate<number>(`(async () => {
+      for (const top of [10, 5000]) { scrollTo(0, top); dispatchEvent(new Event("scroll")); }
+      await new Promise((end) => new MutationObserver(end).observe(document.body, { childList: true, subtree: true }));
+      return document.querySelectorAll(".cell-name:only-child").length;
+    })()`);
+    expect(briefCount).toBeGreaterThan(20);
+    await page.locator(".cell-name:only-child").first().waitFor({ state: "detached" });
   });
 });

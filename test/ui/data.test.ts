@@ -18,6 +18,7 @@ import { permissionsTo } from "../../src/ui/data/sources/permissions.ts";
 import { sessions } from "../../src/ui/data/sources/sessions.ts";
 import { openTestTab, until } from "../../src/ui/data/testing/kit.ts";
 import { startAgent, type AgentProcess } from "../support/agent-process.ts";
+import { openPages } from "../../src/ui/data/live-pages.ts";
 
 let agent: AgentProcess;
 beforeAll(async () => {
@@ -111,7 +112,7 @@ test("a long list loads in pages that update live", async () => {
     kvPut(data.agent, { key, value: new Uint8Array(), flags: 0n, condition: { kind: "always" } });
   const entries = keys.map((key) => ({ key, value: new Uint8Array(), flags: 0n }));
   for await (const _ of kvImport(data.agent, entries, { wallMs: Date.now }));
-  const list = data.openPages(folder);
+  const list = openPages(data, folder);
   await until(list.rows, (rows) => rows?.length === 200);
   expect([list.total.value, list.hasMore.value]).toEqual([500, true]);
   list.more();

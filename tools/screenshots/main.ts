@@ -22,11 +22,13 @@ interface Picture {
   readonly sign: string;
   /** Name of a button to click first. */
   readonly button?: string;
+  /** Selector of a part that loads after the page. */
+  readonly late?: string;
 }
 
 const pictures: readonly Picture[] = [
-  { name: "overview", path: "overview", sign: "connection refused" },
-  { name: "services", path: "services", sign: "storefront" },
+  { name: "overview", path: "overview", sign: "connection refused", late: ".strip" },
+  { name: "services", path: "services", sign: "storefront", late: ".strip" },
   { name: "service", path: "services/payments", sign: "503" },
   { name: "topology", path: "services/checkout/topology", sign: "Downstreams" },
   { name: "key", path: "kv/shop/checkout/limits.json/edit", sign: "cartItemsMax" },
@@ -49,7 +51,7 @@ const desk: BrowserContextOptions = { viewport: { width: 1280, height: 800 }, de
 async function take(
   browser: Browser,
   url: string,
-  { name, sign, button, options }: Picture & { readonly options: BrowserContextOptions },
+  { name, sign, button, late = "main", options }: Picture & { readonly options: BrowserContextOptions },
 ): Promise<void> {
   const context = await browser.newContext({ locale: "en-US", reducedMotion: "reduce", ...options });
   const page = await context.newPage();
@@ -58,6 +60,7 @@ async function take(
   await page.getByText(sign).first().waitFor();
   await page.getByText("Connected", { exact: true }).waitFor({ state: "attached" });
   await page.locator("[aria-busy=true]").first().waitFor({ state: "detached" });
+  await page.locator(late).first().waitFor();
   await page.evaluate("document.fonts.ready");
   // Only the DevTools protocol can capture WebP, which is smaller.
   const session = await context.newCDPSession(page);

@@ -27,6 +27,16 @@ const expected: readonly Expected[] = [
     reason: "Each write of the tool's own mark advances the clock of the key history.",
   },
   {
+    across: "time",
+    path: /^activity "leader"/u,
+    reason: "The activity log records each election and restore.",
+  },
+  {
+    across: "programs",
+    path: /^activity /u,
+    reason: "Consul keeps no activity log.",
+  },
+  {
     across: "programs",
     path: /^(index|chunks) /u,
     reason: "The programs name and keep table indexes differently. The indexes of rows are compared.",

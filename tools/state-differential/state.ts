@@ -130,6 +130,7 @@ function snapshotRows(state: Uint8Array): Map<string, JsonValue> {
       kind === "entry" ? entryOf(reader) : kind === "ca-config" ? unwrapped(reader) : valueOf(reader);
     if (kind === "catalog" && isObject(value)) add(rows, ...catalogRow(value));
     else if (isObject(value) && isObject(value["KeyJournal"])) addJournal(rows, value["KeyJournal"]);
+    else if (isObject(value) && isObject(value["Activity"])) addActivity(rows, value["Activity"]);
     else add(rows, `${kind} ${nameOf(value)}`, value);
   }
   return rows;
@@ -145,6 +146,11 @@ function addJournal(rows: Map<string, JsonValue>, { Changes = null, ...journal }
   rows.set("key-journal ", journal);
   for (const change of isJsonArray(Changes) ? Changes : [])
     if (isObject(change)) add(rows, `key-change ${nameOf(change)} ${nameOf(change["Index"])}`, change);
+}
+
+function addActivity(rows: Map<string, JsonValue>, { Entries = null }: JsonObject): void {
+  for (const entry of isJsonArray(Entries) ? Entries : [])
+    if (isObject(entry)) add(rows, `activity ${nameOf(entry)} ${nameOf(entry["Index"])}`, entry);
 }
 
 function catalogRow(record: JsonObject): readonly [string, JsonValue] {

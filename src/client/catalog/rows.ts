@@ -126,7 +126,7 @@ export const toServiceSummary = objectOf({
   /** The lowest ports of the instances. This and the next two are empty if the agent does not report them. */
   Ports: listOf(number),
   AIRoles: texts,
-  Upstreams: listOf(objectOf({ Name: text, Peer: text, Datacenter: text })),
+  Upstreams: listOf(objectOf({ Name: text, Namespace: text, Peer: text, Datacenter: text })),
   /** This and the next two are `undefined` if the agent does not report them. */
   InstancesWarning: maybe(number),
   InstancesCritical: maybe(number),

@@ -14,6 +14,7 @@ import { findOlderPeer } from "../change-stamp.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
 import { invalidQuery, selectActivity } from "./selection.ts";
 import { timelinesEndpoint } from "./timelines.ts";
+import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 
 const defaultStepMs = 60_000;
 const stepMinMs = 1000;
@@ -40,10 +41,7 @@ async function list(server: ServerContext, request: ActivityRequest, caller: Cal
 /** Builds cursors only for the indexes that reach into the page. */
 function newest(events: readonly Activity[], limit: number): readonly Activity[] {
   if (limit === 0) return [];
-  const lowestIndex =
-    Float64Array.from(events, ({ Index }) => Index)
-      .sort()
-      .at(-limit) ?? 0;
+  const lowestIndex = new Float64Array(events.map(({ Index }) => Index)).sort().at(-limit) ?? 0;
   return events
     .filter(({ Index }) => Index >= lowestIndex)
     .map((event) => ({ event, cursor: cursorOf(event) }))
@@ -51,6 +49,8 @@ function newest(events: readonly Activity[], limit: number): readonly Activity[]
     .slice(0, limit)
     .map(({ event }) => event);
 }
+
+type Tally = Omit<ActivityCount, "Count"> & { Count: number };
 
 async function count(
   server: ServerContext,
@@ -60,12 +60,15 @@ async function count(
   const stepMs = request.Step === 0 ? defaultStepMs : Math.floor(request.Step / millisecondNs);
   if (stepMs < stepMinMs) throw invalidQuery("step must be at least 1s");
   const { events, meta } = await selectActivity(server, request, caller);
-  const counts = new Map<string, ActivityCount>();
+  const counts = new Map<string, Tally>();
+  let last: Tally | undefined;
   for (const { Time: timeMs, Kind, Operation } of events) {
     if (timeMs === 0) continue;
     const Time = timeMs - (timeMs % stepMs);
-    const key = `${Time} ${Kind} ${Operation}`;
-    counts.set(key, { Time, Kind, Operation, Count: (counts.get(key)?.Count ?? 0) + 1 });
+    // Neighboring events mostly share their count, which saves building the key.
+    if (last?.Time !== Time || last.Kind !== Kind || last.Operation !== Operation)
+      last = getOrCreate(counts, `${Time} ${Kind} ${Operation}`, () => ({ Time, Kind, Operation, Count: 0 }));
+    last.Count += 1;
   }
   return { Counts: [...counts.values()].sort((a, b) => a.Time - b.Time), ...meta };
 }

@@ -1,6 +1,6 @@
 /** Validates the selectors of an activity request, and applies them. */
 import { activityKinds } from "../../domain/activity-kinds.ts";
-import { activityIndex, activityOf, type Activity } from "../../state/activity/events.ts";
+import { activityIndex, activityOf, watchActivity, type Activity } from "../../state/activity/events.ts";
 import { invalidActivityText } from "../../wire/rpc/activity-methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { ActivityRequest } from "../../wire/structs/activity/reads.ts";
@@ -26,10 +26,12 @@ export async function selectActivity(
   const matches = parseSearch(request.Search);
   const aclFilter = new AclFilter(caller);
   const kinds = aclFilter.rows(wanted, mayReadKind);
-  const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
-    index: activityIndex(scope),
-    value: activityOf(scope, { kinds, sinceMs }),
-  }));
+  const { meta } = await blockingRead({ server, caller }, request, (scope) => {
+    watchActivity(scope, kinds);
+    return { index: activityIndex(scope), value: undefined };
+  });
+  // Built once, however often a blocking query wakes.
+  const value = activityOf(caller.scope, { kinds, sinceMs });
   const filter = (event: Activity): boolean =>
     event.Time >= sinceMs && (untilMs === 0 || event.Time < untilMs) && matches(event);
   const events = aclFilter.rows(value, mayReadActivity, { filter });

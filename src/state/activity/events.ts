@@ -1,17 +1,18 @@
 /** Joins the key history, the health history and the activity log into one list of events. */
 import { displayText, type ByteString } from "../../lib/bytes/byte-string.ts";
-import { ActivityEvent } from "../../wire/structs/activity/reads.ts";
+import type { ActivityEvent } from "../../wire/structs/activity/reads.ts";
 import type { ActivityEntry } from "../../wire/structs/activity/records.ts";
 import type { HealthTransition } from "../../wire/structs/health-history.ts";
 import type { ChangeStamp } from "../../wire/structs/kv.ts";
 import { authorOf } from "../acl/author.ts";
 import { healthHistoryLog, transitionsIndex } from "../catalog/health-history.ts";
-import { kvHistoryTable, readKeyHistory } from "../kv/history.ts";
+import { kvHistoryTable, noStamp, readKeyHistory } from "../kv/history.ts";
 import { kvMaxIndex } from "../kv/kv.ts";
 import { kvs } from "../kv/tables.ts";
 import type { HistoryLog } from "../store/history-log.ts";
 import type { Scope } from "../store/scope.ts";
 import { activityLog, sharedActivityIndex } from "./log.ts";
+import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 
 /** An event with the exact name of its subject: the bytes of a key, or an ID. */
 export interface Activity extends ActivityEvent {
@@ -32,18 +33,18 @@ const sharedKinds: ReadonlySet<string> = new Set(["node", "leader"]);
 export function activityOf(recording: Scope, range: ActivityRange): Activity[] {
   watchActivity(recording, range.kinds);
   const scope = recording.coveredBy();
-  const stamped = stampReader(scope);
+  const author = authorReader(scope);
   const entriesOf = (owner: Scope): ActivityEntry[] =>
     suffixOf(activityLog.read(owner), range, ({ Stamp }) => Stamp.Time);
   const shared =
     scope.namespace === "" ? [] : entriesOf(scope.partition).filter(({ Kind }) => sharedKinds.has(Kind));
   const entries = [...entriesOf(scope), ...shared];
   return [
-    ...(range.kinds.includes("key") ? keyEvents(scope, range, stamped) : []),
+    ...(range.kinds.includes("key") ? keyEvents(scope, range, author) : []),
     ...(range.kinds.includes("health")
       ? suffixOf(healthHistoryLog.read(scope), range, ({ Time }) => Time).map(healthEvent)
       : []),
-    ...entries.filter(({ Kind }) => range.kinds.includes(Kind)).map((entry) => entryEvent(entry, stamped)),
+    ...entries.filter(({ Kind }) => range.kinds.includes(Kind)).map((entry) => entryEvent(entry, author)),
   ];
 }
 
@@ -86,50 +87,82 @@ function suffixOf<Entry extends { readonly Index: number }>(
   return log.retained(log.filter((entry) => (hasBegun ||= timeOf(entry) >= sinceMs)));
 }
 
-type StampReader = (stamp: ChangeStamp) => Activity;
+type AuthorReader = (stamp: ChangeStamp) => string;
 
-const blank: Activity = { ...ActivityEvent.zero, subject: "" };
-
-/** Returns a function that starts an event from a stamp. It looks each token up once. */
-function stampReader(scope: Scope): StampReader {
+/** Looks each token up once. */
+function authorReader(scope: Scope): AuthorReader {
   const authors = new Map<string, string>();
-  return ({ Time, AccessorID }) => {
-    const Author = authors.get(AccessorID) ?? authorOf(scope, AccessorID);
-    authors.set(AccessorID, Author);
-    return { ...blank, Time, AccessorID, Author };
+  return ({ AccessorID }) => getOrCreate(authors, AccessorID, () => authorOf(scope, AccessorID));
+}
+
+type Draft = { -readonly [Name in keyof Activity]: Activity[Name] };
+
+/** A literal that callers fill in is several times faster than a spread, and a read builds up to 100,000 events. */
+function newEvent(Kind: string, Index: number, { Time, AccessorID }: ChangeStamp): Draft {
+  return {
+    Index,
+    Kind,
+    Time,
+    AccessorID,
+    Operation: "",
+    Name: "",
+    Node: "",
+    ServiceName: "",
+    ServiceID: "",
+    CheckID: "",
+    ConfigKind: "",
+    From: "",
+    Output: "",
+    Fields: null,
+    Author: "",
+    subject: "",
   };
 }
 
 /** Walks backwards, because only a key's next change tells whether this one deleted it. */
-function keyEvents(scope: Scope, range: ActivityRange, stamped: StampReader): Activity[] {
+function keyEvents(scope: Scope, range: ActivityRange, author: AuthorReader): Activity[] {
   const changes = suffixOf(readKeyHistory(scope), range, ({ Stamp }) => Stamp.Time);
-  const later = new Map<ByteString, { at: number; index: number; existed: boolean; exists: boolean }>();
+  const rows = kvs.scan(scope, "");
+  const later = new Map<ByteString, { event: Draft; existed: boolean; exists: boolean }>();
   const events: Activity[] = [];
   for (const { Key, Index, Stamp, Before } of changes.reverse()) {
-    const next = later.get(Key);
+    let next = later.get(Key);
     // The operations of one transaction make one event.
-    const { at, exists } =
-      next?.index === Index ? next : { at: events.length, exists: next?.existed ?? kvs.has(scope, Key) };
-    later.set(Key, { at, index: Index, existed: Before !== null, exists });
-    const Operation = Stamp.Cause || (exists ? (Before === null ? "create" : "update") : "delete");
-    events[at] = Object.assign(stamped(Stamp), {
-      Index,
-      Kind: "key",
-      Operation,
-      Name: displayText(Key),
-      subject: Key,
-    });
+    if (next?.event.Index !== Index) {
+      const exists = Before === null || (next?.existed ?? rows.has(Key));
+      later.set(Key, (next = { event: newEvent("key", Index, Stamp), existed: false, exists }));
+      events.push(next.event);
+    }
+    const { event, exists } = next;
+    next.existed = Before !== null;
+    event.Operation = Stamp.Cause || (exists ? (next.existed ? "update" : "create") : "delete");
+    event.Name = displayText(Key);
+    event.Author = author(Stamp);
+    event.subject = Key;
   }
   return events;
 }
 
-function healthEvent({ To, ...transition }: HealthTransition): Activity {
-  const { Name, CheckID } = transition;
-  return { ...blank, ...transition, Kind: "health", Operation: To, Name: Name || CheckID, subject: CheckID };
+function healthEvent(transition: HealthTransition): Activity {
+  const event = newEvent("health", transition.Index, noStamp);
+  event.Time = transition.Time;
+  event.Operation = transition.To;
+  event.From = transition.From;
+  event.Name = transition.Name || transition.CheckID;
+  event.Node = transition.Node;
+  event.ServiceName = transition.ServiceName;
+  event.ServiceID = transition.ServiceID;
+  event.Output = transition.Output;
+  event.CheckID = transition.CheckID;
+  event.subject = transition.CheckID;
+  return event;
 }
 
-function entryEvent({ Stamp, ...entry }: ActivityEntry, stamped: StampReader): Activity {
-  const { Kind, Name, ServiceID, ConfigKind } = entry;
-  const subject = Kind === "config" ? `${ConfigKind}/${Name}` : ServiceID;
-  return Object.assign(stamped(Stamp), entry, { ServiceName: Kind === "service" ? Name : "", subject });
+function entryEvent({ Stamp, ...entry }: ActivityEntry, author: AuthorReader): Activity {
+  const { Kind, Index, Name, ServiceID, ConfigKind } = entry;
+  const event: Draft = Object.assign(newEvent(Kind, Index, Stamp), entry);
+  event.ServiceName = Kind === "service" ? Name : "";
+  event.Author = author(Stamp);
+  event.subject = Kind === "config" ? `${ConfigKind}/${Name}` : ServiceID;
+  return event;
 }

@@ -1,9 +1,8 @@
 /** Registry of open sources. Each is opened once and reference-counted. */
 import { computed, type ReadonlySignal } from "@preact/signals-core";
 import type { WebClientOptions } from "../../client/http/web-client.ts";
-import { openPages } from "./live-pages.ts";
 import { LiveSource, type LiveSourceParts } from "./live-source.ts";
-import type { AgentApi, Freshness, Live, LiveData, LivePages, PagesSource, Source } from "./live.ts";
+import type { AgentApi, Freshness, Live, LiveData, Source } from "./live.ts";
 import type { FeedStatus } from "./messages.ts";
 import type { CachedValue, ValueStore } from "./value-store.ts";
 import { Subscriptions, type SyncMode } from "./subscriptions.ts";
@@ -85,9 +84,9 @@ class Sources implements LiveData {
     return { value, freshness, close };
   }
 
-  openPages<Row>(source: PagesSource<Row>): LivePages<Row> {
+  nextListId(): number {
     this.#listCount += 1;
-    return openPages(this, source, this.#listCount);
+    return this.#listCount;
   }
 
   close(): void {

@@ -29,12 +29,12 @@ interface Part<Row> {
   readonly live: Live<Page<Row>>;
 }
 
-/** Opens a list at its first page. `id` distinguishes lists of the same source. */
+/** Opens a list at its first page. */
 export function openPages<Row>(
-  data: Pick<LiveData, "open">,
+  data: Pick<LiveData, "open" | "nextListId">,
   source: PagesSource<Row>,
-  id: number,
 ): LivePages<Row> {
+  const id = data.nextListId();
   const open = (after: string | undefined): Part<Row> => openPart(data, { source, id, after });
   const first = open(undefined);
   const parts = signal<readonly Part<Row>[]>([first]);

@@ -95,7 +95,8 @@ export interface LiveData {
   /** Overall connection state. */
   readonly connection: ReadonlySignal<Freshness>;
   open<T>(source: Source<T>): Live<T>;
-  openPages<Row>(source: PagesSource<Row>): LivePages<Row>;
+  /** Distinguishes the paginated lists of one source. */
+  nextListId(): number;
   /** Closes all sources. */
   close(): void;
 }

@@ -6,6 +6,7 @@ import { isWebUrl } from "./web-links.ts";
 export interface DashboardFacts {
   readonly service: string;
   readonly datacenter: string;
+  readonly namespace?: string;
   /** Metadata of each instance. */
   readonly metas: readonly Readonly<Record<string, string>>[];
 }
@@ -20,6 +21,7 @@ const metaPrefix = "Service.Meta.";
 export function dashboardLink(template: string, facts: DashboardFacts): string | undefined {
   const values = new Map([
     ["Datacenter", facts.datacenter],
+    ["Service.Namespace", facts.namespace ?? ""],
     ["Service.Name", facts.service],
   ]);
   const missing: string[] = [];

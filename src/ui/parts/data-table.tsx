@@ -9,6 +9,7 @@ import { messages, renderCount } from "../text/language.ts";
 import { useMemoizedElements } from "./hooks/use-memoized-elements.ts";
 import { useText, useUi } from "./ui.ts";
 import { useVirtualRows } from "./hooks/use-virtual-rows.ts";
+import { useBriefRows } from "./hooks/use-brief-rows.ts";
 
 const text = messages({
   en: {
@@ -65,7 +66,7 @@ export function DataTable<Row>(props: DataTableProps<Row>): JSX.Element {
   useEffect(() => {
     if (lastIndex >= seen.length - 1) props.onEnd?.();
   }, [lastIndex, seen.length]);
-  useScrollingClass(list);
+  const isBriefAt = useBriefRows(list, drawn, seen.length);
   const move = useArrows({ count: seen.length, active, setActive, show: drawn.show, list });
   if (sorted.length === 0) return <div class="panel">{props.empty}</div>;
   const template = { "--columns": columns.map(({ width }) => width).join(" ") };
@@ -105,9 +106,10 @@ export function DataTable<Row>(props: DataTableProps<Row>): JSX.Element {
         {drawn.items.map(({ index }) => {
           const row = seen[index];
           const isActive = index === Math.min(active, seen.length - 1);
+          const isBrief = isBriefAt(index);
           if (row === undefined) return null;
-          return keep(idOf(row), [row, props, index, isActive], () => (
-            <Row key={idOf(row)} row={row} props={props} index={index} isActive={isActive} />
+          return keep(idOf(row), [row, props, index, isActive, isBrief], () => (
+            <Row key={idOf(row)} {...{ row, props, index, isActive, isBrief }} />
           ));
         })}
       </div>
@@ -121,15 +123,18 @@ function Row<Item>({
   props: { columns, hrefOf },
   index,
   isActive,
+  isBrief,
 }: {
   readonly row: Item;
   readonly props: DataTableProps<Item>;
   readonly index: number;
   readonly isActive: boolean;
+  /** Shows only the first cell. */
+  readonly isBrief: boolean;
 }): JSX.Element {
   return (
     <div class="table-row" role="row" data-index={index} aria-rowindex={index + 1}>
-      {columns.map(({ name, cell, isNumber }, at) => (
+      {(isBrief ? columns.slice(0, 1) : columns).map(({ name, cell, isNumber }, at) => (
         <div key={name} role="cell" class={`cell cell-${name}${isNumber === true ? " is-number" : ""}`}>
           {at === 0 && hrefOf !== undefined ? (
             <a class="row-link" href={hrefOf(row)} tabIndex={isActive ? 0 : -1}>
@@ -270,26 +275,6 @@ function followRow(event: MouseEvent): void {
       altKey,
     }),
   );
-}
-
-const restMs = 200;
-
-/** Sets the `is-moving` class on the list while the page scrolls. */
-function useScrollingClass(list: { readonly current: HTMLElement | null }): void {
-  useEffect(() => {
-    let timer: ReturnType<typeof setTimeout> | undefined;
-    const rest = (): void => list.current?.classList.remove("is-moving");
-    const onScroll = (): void => {
-      clearTimeout(timer);
-      list.current?.classList.add("is-moving");
-      timer = setTimeout(rest, restMs);
-    };
-    window.addEventListener("scroll", onScroll, { passive: true });
-    return () => {
-      clearTimeout(timer);
-      window.removeEventListener("scroll", onScroll);
-    };
-  }, []);
 }
 
 /** Moves between rows with the arrow keys, `J` and `K`. */

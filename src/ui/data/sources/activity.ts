@@ -11,8 +11,12 @@ import {
 } from "../../../client/watch/activity.ts";
 import { spanOf, type ActivityView, type Range } from "../../model/activity/view.ts";
 import type { Source } from "../live.ts";
+import { pause } from "../../../lib/async/pause.ts";
+import { webClock } from "../web-clock.ts";
 
-const polled = { topics: [], pollIntervalMs: 1_500 } as const;
+const pollIntervalMs = { least: 1_500, most: 10_000 } as const;
+/** Rest between reads, as a multiple of their duration: full histories take a server tens of milliseconds. */
+const restFactor = 50;
 const pageRows = 100;
 
 export function selectorOf({
@@ -30,24 +34,38 @@ export function selectorOf({
 }
 
 export function activityPage(view: ActivityView): Source<ActivityPage> {
-  return {
-    ...polled,
-    key: `activity ${JSON.stringify(view)}`,
-    read: async (agent, options) => ({
-      ...(await readActivity(agent, selectorOf(view), { ...options, limit: pageRows, after: view.after })),
-      index: "0",
-    }),
-  };
+  return polled(`activity ${JSON.stringify(view)}`, (agent, options) =>
+    readActivity(agent, selectorOf(view), { ...options, limit: pageRows, after: view.after }),
+  );
 }
 
 /** Counts all kinds over the whole range. */
 export function activityCounts(range: Range, search: string): Source<readonly ActivityCount[]> {
+  return polled(`activity counts ${range.name} ${search}`, (agent, options) =>
+    countActivity(
+      agent,
+      { search, stepMs: range.stepMs, sinceMs: spanOf(range, Date.now()).fromMs },
+      options,
+    ),
+  );
+}
+
+function polled<T>(key: string, read: Source<T>["read"]): Source<T> {
+  let last: { readonly agent: unknown; readonly tookMs: number; readonly dueMs: number } | undefined;
   return {
-    ...polled,
-    key: `activity counts ${range.name} ${search}`,
+    key,
+    topics: [],
+    pollIntervalMs: pollIntervalMs.least,
     read: async (agent, options) => {
-      const selector = { search, stepMs: range.stepMs, sinceMs: spanOf(range, Date.now()).fromMs };
-      return { ...(await countActivity(agent, selector, options)), index: "0" };
+      if (last?.agent === agent) await pause(webClock, last.dueMs - webClock.monotonicMs(), options.signal);
+      const startMs = webClock.monotonicMs();
+      const reading = await read(agent, options);
+      const tookMs = webClock.monotonicMs() - startMs;
+      // A single slow read does not count.
+      const restMs = Math.min(pollIntervalMs.most, restFactor * Math.min(tookMs, last?.tookMs ?? 0));
+      last = { agent, tookMs, dueMs: startMs + restMs };
+      // Index 0 makes each reading count as new, so that the chart moves on.
+      return { ...reading, index: "0" };
     },
   };
 }

@@ -1,16 +1,15 @@
 /** Sources of the mesh map. Their number does not grow with the mesh. */
-import { read } from "../../../client/http/indexed-read.ts";
 import type { Endpoints } from "../../model/mesh/intentions.ts";
 import type { Rates } from "../../model/map/rates.ts";
 import { toRoutingEntries, type RoutingEntry } from "../../model/map/routes.ts";
 import type { Source } from "../live.ts";
-import { connectionOf } from "./mesh.ts";
+import { connectionOf, sourceOf } from "./mesh.ts";
 
-export const routingEntries: Source<readonly RoutingEntry[]> = {
-  key: "routing entries",
+export const routingEntries: Source<readonly RoutingEntry[]> = sourceOf("routing entries", {
   topics: ["config"],
-  read: (agent, options) => read(agent, { path: "/v1/config/" }, { ...options, to: toRoutingEntries }),
-};
+  path: "/v1/config/",
+  to: toRoutingEntries,
+});
 
 /** Stands in for a source that is not needed. It makes no request. */
 const nothing: Source<undefined> = {

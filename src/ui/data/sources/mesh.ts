@@ -11,48 +11,75 @@ import {
   type LinkedService,
   type Topology,
 } from "../../../client/mesh/rows.ts";
-import { anyObject, flag, listOf, objectOf, type Reader } from "../../../client/json/reader.ts";
+import { anyObject, flag, listOf, objectOf } from "../../../client/json/reader.ts";
 import { read, readExact, type ReadTarget } from "../../../client/http/indexed-read.ts";
 import type { JsonRecord } from "../../../client/json/shape.ts";
 import type { Endpoints } from "../../model/mesh/intentions.ts";
 import type { Source } from "../live.ts";
+import { splitRelativeName, withRelativeNames } from "../../model/mesh/relative-names.ts";
 
 /** Config entries hold intentions and routing. The topology also depends on the catalog. */
 const entryTopics = ["config"] as const;
 const meshTopics = ["config", "services"] as const;
 
-function sourceOf<T>(
-  key: string,
-  { topics, to, ...request }: ReadTarget & { readonly topics: readonly string[]; readonly to: Reader<T> },
-): Source<T> {
-  return { key, topics, read: (agent, options) => read(agent, request, { ...options, to }) };
+interface MeshRead<T> extends ReadTarget {
+  readonly topics: readonly string[];
+  /** Namespace of the rows that name none. Default: the page's. */
+  readonly implied?: "default";
+  /** Receives the response with relative names. */
+  readonly to: (json: unknown) => T;
 }
 
-/** All intentions, highest precedence first. */
-export const intentions: Source<readonly IntentionRow[]> = sourceOf("intentions", {
+export function sourceOf<T>(key: string, { topics, to, implied, ...request }: MeshRead<T>): Source<T> {
+  return {
+    key,
+    topics,
+    read: (agent, options) => {
+      const context = { own: agent.namespace ?? "", implied: implied ?? "" };
+      return read(agent, request, { ...options, to: (json) => to(withRelativeNames(json, context)) });
+    },
+  };
+}
+
+const isHere = (name: string): boolean => (splitRelativeName(name).namespace ?? "*") === "*";
+
+/** The intentions with an end in the page's namespace, highest precedence first. */
+export const intentions: Source<readonly IntentionRow[]> = {
+  key: "intentions",
   topics: entryTopics,
-  path: "/v1/connect/intentions",
-  to: listOf(toIntention),
-});
+  read: (agent, options) => {
+    // A namespace's own list lacks the intentions that apply to all namespaces.
+    const request = {
+      path: "/v1/connect/intentions",
+      query: { ns: agent.namespace === undefined ? undefined : "*" },
+    } as const;
+    const to = (json: unknown): IntentionRow[] =>
+      listOf(toIntention)(withRelativeNames(json, { own: agent.namespace ?? "", implied: "" })).filter(
+        (row) => (row.SourcePeer === "" && isHere(row.SourceName)) || isHere(row.DestinationName),
+      );
+    return read(agent, request, { ...options, to });
+  },
+};
 
 /** Intention with its raw JSON, so that fields unknown to the UI are written back. */
 export interface RawIntention extends IntentionRow {
   readonly raw: JsonRecord;
 }
 
-export const toRawIntention: Reader<RawIntention> = (value) => ({
-  ...toIntention(value),
+export const toRawIntention = (value: unknown, own = ""): RawIntention => ({
+  ...toIntention(withRelativeNames(value, { own, implied: "" })),
   raw: anyObject(value),
 });
 
 export function intentionOf({ source, destination, peer = "" }: Endpoints): Source<RawIntention> {
   const from = peer === "" ? source : `peer:${peer}/${source}`;
-  return sourceOf(`intention:${JSON.stringify([from, destination])}`, {
+  const request = { path: "/v1/connect/intentions/exact", query: { source: from, destination } } as const;
+  return {
+    key: `intention:${JSON.stringify([from, destination])}`,
     topics: entryTopics,
-    path: "/v1/connect/intentions/exact",
-    query: { source: from, destination },
-    to: toRawIntention,
-  });
+    read: (agent, options) =>
+      read(agent, request, { ...options, to: (json) => toRawIntention(json, agent.namespace) }),
+  };
 }
 
 const toDecision = objectOf({ Allowed: flag });
@@ -89,6 +116,7 @@ export function topologyOf({
     topics: meshTopics,
     path: `/v1/internal/ui/service-topology/${service}`,
     query: { kind },
+    implied: "default",
     to: toTopology,
   });
 }
@@ -98,6 +126,7 @@ export function linkedServicesOf(gateway: string): Source<readonly LinkedService
   return sourceOf(`gateway:${gateway}`, {
     topics: meshTopics,
     path: `/v1/catalog/gateway-services/${gateway}`,
+    implied: "default",
     to: listOf(toLinkedService),
   });
 }
@@ -113,13 +142,15 @@ export const configEntries: Source<readonly EntryHead[]> = sourceOf("config", {
 export function configEntryOf({
   kind,
   name,
+  namespace,
 }: {
   readonly kind: string;
   readonly name: string;
+  readonly namespace?: string | undefined;
 }): Source<JsonRecord> {
-  const request = { path: `/v1/config/${kind}/${name}` } as const;
+  const request = { path: `/v1/config/${kind}/${name}`, query: namespace ? { ns: namespace } : {} } as const;
   return {
-    key: `config:${kind}/${name}`,
+    key: `config:${namespace}:${kind}/${name}`,
     topics: entryTopics,
     read: (agent, options) => readExact(agent, request, { ...options, to: anyObject }),
   };

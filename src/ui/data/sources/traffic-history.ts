@@ -44,7 +44,9 @@ export function trafficHistoryOf(
       };
       for (const protocol of ["http", "tcp"]) {
         const found = await Promise.all(
-          Object.entries(trafficQueries({ ...about, protocol })).map(readSeries),
+          Object.entries(trafficQueries({ ...about, protocol, namespace: agent.namespace ?? "" })).map(
+            readSeries,
+          ),
         );
         if (found.some(([, values]) => values.some((value) => value !== null)))
           return { value: { startMs, stepMs, values: Object.fromEntries(found) }, index: "0" };

@@ -28,7 +28,7 @@ export function trafficOf(about: Parameters<typeof trafficQueries>[0]): Source<T
     pollIntervalMs: 10_000,
     read: async (agent, options) => {
       const figures = await Promise.all(
-        Object.entries(trafficQueries(about)).map(
+        Object.entries(trafficQueries({ ...about, namespace: agent.namespace ?? "" })).map(
           async ([name, query]) => [name, figureIn(await queryMetrics(agent, query, options))] as const,
         ),
       );
@@ -44,8 +44,8 @@ export async function readRates(
   options: ReadOptions,
 ): Promise<Reading<Rates>> {
   const send = async (query: string): Promise<readonly Sample[]> =>
-    samplesIn(await queryMetrics(agent, query, options));
-  const queries = rateQueries(datacenter);
+    samplesIn(await queryMetrics(agent, query, options), agent.namespace);
+  const queries = rateQueries(datacenter, agent.namespace);
   const [requests, forbidden, rejected] = await Promise.all([
     send(queries.requests),
     send(queries.forbidden),

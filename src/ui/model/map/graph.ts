@@ -3,7 +3,8 @@ import type { IntentionRow } from "../../../client/mesh/rows.ts";
 import type { HealthStatus } from "../health/health.ts";
 import {
   actionOf,
-  anyService,
+  isWildcard,
+  patternsFor,
   matchingIntention,
   type Endpoints,
   type IntentionOutcome,
@@ -17,6 +18,7 @@ import {
   type ServiceTarget,
   type RoutingEntry,
 } from "./routes.ts";
+import { relativeName, splitRelativeName } from "../mesh/relative-names.ts";
 
 export interface MapService extends ServiceTarget {
   /** The name, followed by the peer or datacenter if the service is remote. */
@@ -55,6 +57,8 @@ export interface Graph {
 export const largeMapServices = 60;
 
 export interface MeshFacts {
+  /** "" or absent for the default one. */
+  readonly namespace?: string;
   readonly datacenter: string;
   readonly rows: readonly ServiceHealth[];
   /** Undefined if they could not be read. */
@@ -129,13 +133,16 @@ const targetOf = ({ destination: name, peer, datacenter }: Sample): ServiceTarge
 });
 
 /** Lists the evidence of calls, strongest first. */
-function linksOf({ rows, entries, intentions = [], rates }: MeshFacts): readonly Link[] {
+function linksOf({ rows, entries, intentions = [], rates, namespace = "" }: MeshFacts): readonly Link[] {
   const targetsOf = targetResolver(entries);
   const declared = [
     ...rows.flatMap(({ summary }) =>
       summary.Upstreams.map(
-        ({ Name, Peer, Datacenter }) =>
-          [summary.Name, { name: Name, peer: Peer, datacenter: Datacenter }] as const,
+        ({ Name, Namespace, Peer, Datacenter }) =>
+          [
+            summary.Name,
+            { name: relativeName(namespace, Namespace, Name), peer: Peer, datacenter: Datacenter },
+          ] as const,
       ),
     ),
     ...gatewayUpstreams(entries).map(([gateway, service]) => [gateway, localTarget(service)] as const),
@@ -154,9 +161,7 @@ function linksOf({ rows, entries, intentions = [], rates }: MeshFacts): readonly
       via: "",
     })),
     ...intentions
-      .filter(
-        ({ SourceName, DestinationName }) => SourceName !== anyService && DestinationName !== anyService,
-      )
+      .filter(({ SourceName, DestinationName }) => !isWildcard(SourceName) && !isWildcard(DestinationName))
       .map(({ SourceName, SourcePeer: peer, DestinationName }): Link => {
         const source = { ...localTarget(SourceName), peer };
         return { source, target: localTarget(DestinationName), origin: "intention", via: "" };
@@ -171,12 +176,14 @@ function decider(
   const byDestination = Map.groupBy(intentions ?? [], ({ DestinationName }) => DestinationName);
   return (ends) => {
     const found = matchingIntention(
-      [ends.destination, anyService].flatMap((name) => byDestination.get(name) ?? []),
+      patternsFor(ends.destination).flatMap((name) => byDestination.get(name) ?? []),
       ends,
     );
     const isExact = found?.SourceName === ends.source && found.DestinationName === ends.destination;
     // An intention of a hidden destination may take precedence over any but an exact one.
-    const mayBeOverruled = intentions === undefined || (isPartial && !isExact && !rows.has(ends.destination));
+    const mayBeHidden = isPartial || splitRelativeName(ends.destination).namespace !== undefined;
+    const mayBeOverruled =
+      intentions === undefined || (mayBeHidden && !isExact && !rows.has(ends.destination));
     return mayBeOverruled ? undefined : (found ?? "default");
   };
 }

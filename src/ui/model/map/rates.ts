@@ -1,5 +1,6 @@
 /** PromQL queries for the traffic of a whole mesh, and their results. */
-import { rateWindow, quoted } from "../mesh/traffic.ts";
+import { rateWindow, sourceLabels } from "../mesh/traffic.ts";
+import { relativeName } from "../mesh/relative-names.ts";
 
 /** Rate per second between two services, as the caller's proxy measures it. */
 export interface Sample {
@@ -20,10 +21,12 @@ export type Rates = Readonly<Record<keyof ReturnType<typeof rateQueries>, readon
  */
 export function rateQueries(
   datacenter: string,
+  namespace = "",
 ): Readonly<Record<"requests" | "forbidden" | "rejected", string>> {
-  const here = `consul_source_datacenter=${quoted(datacenter)}`;
+  const here = sourceLabels(datacenter, namespace);
   const ofCalls = (metric: string, labels = ""): string =>
-    "sum by (consul_source_service,consul_destination_service,consul_destination_peer,consul_destination_datacenter) " +
+    "sum by (consul_source_service,consul_destination_service,consul_destination_namespace," +
+    "consul_destination_peer,consul_destination_datacenter) " +
     `(rate(${metric}{${here},consul_destination_service!=""${labels}}${rateWindow})) > 0`;
   return {
     requests: ofCalls("envoy_cluster_upstream_rq_total"),
@@ -39,11 +42,16 @@ export function samplesIn(
     readonly metric: Readonly<Record<string, string>>;
     readonly value: readonly unknown[];
   }[],
+  namespace = "",
 ): readonly Sample[] {
   return result
     .map(({ metric, value }) => ({
       source: metric["consul_source_service"] ?? "",
-      destination: metric["consul_destination_service"] ?? "",
+      destination: relativeName(
+        namespace,
+        metric["consul_destination_namespace"] ?? "",
+        metric["consul_destination_service"] ?? "",
+      ),
       peer: metric["consul_destination_peer"] ?? "",
       datacenter: metric["consul_destination_datacenter"] ?? "",
       rate: Number(value[1]),

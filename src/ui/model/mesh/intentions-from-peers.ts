@@ -5,15 +5,16 @@
 import { objectOf, text } from "../../../client/json/reader.ts";
 import { toList, toRecord, type JsonRecord } from "../../../client/json/shape.ts";
 import type { Endpoints } from "./intentions.ts";
+import { relativeName, splitRelativeName } from "./relative-names.ts";
 
-const toSource = objectOf({ Name: text, Peer: text });
+const toSource = objectOf({ Name: text, Namespace: text, Peer: text });
 
 const sourcesOf = (entry: JsonRecord | undefined): readonly JsonRecord[] =>
   toList(entry?.["Sources"] ?? []).map((row) => toRecord(row));
 
-const isOf = (row: JsonRecord, { source, peer = "" }: Endpoints): boolean => {
-  const { Name, Peer } = toSource(row);
-  return Name === source && Peer === peer;
+const isOf = (entry: JsonRecord | undefined, row: JsonRecord, { source, peer = "" }: Endpoints): boolean => {
+  const { Name, Namespace, Peer } = toSource(row);
+  return relativeName(toSource(entry ?? {}).Namespace, Namespace, Name) === source && Peer === peer;
 };
 
 /** Writable fields of an intention. */
@@ -27,11 +28,12 @@ export interface IntentionBody {
 export function withSource(entry: JsonRecord | undefined, ends: Endpoints, body: IntentionBody): JsonRecord {
   const { Action, Permissions, Description } = body;
   const fields = { Description, ...(Permissions === undefined ? { Action } : { Permissions }) };
-  const fresh = { Name: ends.source, Peer: ends.peer, ...fields };
+  const { name: Name, namespace: Namespace } = splitRelativeName(ends.source);
+  const fresh = { Name, Namespace, Peer: ends.peer, ...fields };
   const sources = sourcesOf(entry);
-  const Sources = sources.some((row) => isOf(row, ends))
+  const Sources = sources.some((row) => isOf(entry, row, ends))
     ? sources.map((row) => {
-        if (!isOf(row, ends)) return row;
+        if (!isOf(entry, row, ends)) return row;
         const { Action: _, Permissions: __, ...rest } = row;
         return { ...rest, ...fields };
       })
@@ -41,6 +43,6 @@ export function withSource(entry: JsonRecord | undefined, ends: Endpoints, body:
 
 /** Returns the entry without this intention, or undefined if none remain. */
 export function withoutSource(entry: JsonRecord | undefined, ends: Endpoints): JsonRecord | undefined {
-  const Sources = sourcesOf(entry).filter((row) => !isOf(row, ends));
+  const Sources = sourcesOf(entry).filter((row) => !isOf(entry, row, ends));
   return Sources.length === 0 ? undefined : { ...entry, Sources };
 }

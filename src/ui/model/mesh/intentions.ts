@@ -2,6 +2,7 @@
 import type { IntentionRow } from "../../../client/mesh/rows.ts";
 import { compareNames } from "../names.ts";
 import type { SearchFields } from "../search-words.ts";
+import { splitRelativeName } from "./relative-names.ts";
 
 /** Source and destination of a connection; `*` matches all services. */
 export interface Endpoints {
@@ -12,6 +13,16 @@ export interface Endpoints {
 }
 
 export const anyService = "*";
+
+export const isWildcard = (name: string): boolean => splitRelativeName(name).name === anyService;
+
+/** Returns the names by which an intention can match a service. */
+export function patternsFor(name: string): readonly string[] {
+  const { namespace } = splitRelativeName(name);
+  return [name, namespace === undefined ? anyService : `${namespace}/*`, "*/*"];
+}
+
+export const matchesName = (pattern: string, name: string): boolean => patternsFor(name).includes(pattern);
 
 /**
  * Encodes an intention ID as Consul's UI does: partition, namespace and name of the source, then of the destination. A
@@ -71,7 +82,7 @@ export function compareIntentions(one: IntentionRow, other: IntentionRow): numbe
 
 /** Sorts the wildcard after all names. */
 function compareEnds(one: string, other: string): number {
-  return Number(one === anyService) - Number(other === anyService) || compareNames(one, other);
+  return Number(isWildcard(one)) - Number(isWildcard(other)) || compareNames(one, other);
 }
 
 /** Returns the matching intention with the highest precedence, or undefined if the default policy applies. */
@@ -79,11 +90,10 @@ export function matchingIntention(
   intentions: readonly IntentionRow[],
   { source, destination, peer = "" }: Endpoints,
 ): IntentionRow | undefined {
-  const isAbout = (name: string, wanted: string): boolean => name === anyService || name === wanted;
   return intentions
     .filter(
       ({ SourceName, SourcePeer, DestinationName }) =>
-        SourcePeer === peer && isAbout(SourceName, source) && isAbout(DestinationName, destination),
+        SourcePeer === peer && matchesName(SourceName, source) && matchesName(DestinationName, destination),
     )
     .toSorted((one, other) => other.Precedence - one.Precedence)[0];
 }

@@ -6,6 +6,7 @@ const toProxy = objectOf({
   Upstreams: listOf(
     objectOf({
       DestinationName: text,
+      DestinationNamespace: text,
       DestinationPeer: text,
       DestinationPort: text,
       Datacenter: text,
@@ -28,7 +29,9 @@ export function upstreamsOf({ Proxy }: Pick<Service, "Proxy">): Pairs {
       const { DestinationName, DestinationPort, LocalBindAddress, LocalBindPort, LocalBindSocketPath } =
         upstream;
       const host = LocalBindAddress === "" ? "127.0.0.1" : LocalBindAddress;
-      const remote = upstream.DestinationPeer || upstream.Datacenter;
+      const remote = [upstream.DestinationNamespace, upstream.DestinationPeer || upstream.Datacenter]
+        .filter((part) => part !== "")
+        .join(" · ");
       const name = DestinationPort === "" ? DestinationName : `${DestinationName}:${DestinationPort}`;
       return [
         remote === "" ? name : `${name} · ${remote}`,

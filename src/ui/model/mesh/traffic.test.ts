@@ -6,6 +6,7 @@ test("quotes in names are escaped in PromQL", () => {
   const labels = [
     String.raw`consul_source_service="a\"} or up{b=\""`,
     'consul_source_datacenter="dc1"',
+    'consul_source_namespace=~"default|"',
     'envoy_tcp_prefix="public_listener"',
   ];
   expect(connections).toBe(`sum(rate(envoy_tcp_downstream_cx_total{${labels.join(",")}}[5m]))`);

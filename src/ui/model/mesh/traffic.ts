@@ -16,12 +16,14 @@ export function trafficQueries({
   service,
   datacenter,
   protocol,
+  namespace = "",
 }: {
   readonly service: string;
   readonly datacenter: string;
   readonly protocol: string;
+  readonly namespace?: string;
 }): Readonly<Partial<Record<Figure, string>>> {
-  const ofService = `consul_source_service=${quoted(service)},consul_source_datacenter=${quoted(datacenter)}`;
+  const ofService = `consul_source_service=${quoted(service)},${sourceLabels(datacenter, namespace)}`;
   if (!httpProtocols.has(protocol)) {
     const rate = (metric: string): string =>
       `sum(rate(envoy_tcp_downstream_cx_${metric}{${ofService},envoy_tcp_prefix="public_listener"}${rateWindow}))`;
@@ -45,8 +47,14 @@ export function trafficQueries({
   };
 }
 
+/** Selects the proxies of one namespace. Those of the default one may lack the label. */
+export function sourceLabels(datacenter: string, namespace: string): string {
+  const tenant = namespace === "" || namespace === "default" ? '~"default|"' : quoted(namespace);
+  return `consul_source_datacenter=${quoted(datacenter)},consul_source_namespace=${tenant}`;
+}
+
 /** Quotes any string as a PromQL literal. */
-export function quoted(text: string): string {
+function quoted(text: string): string {
   return JSON.stringify(text);
 }
 

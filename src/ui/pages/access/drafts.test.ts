@@ -17,6 +17,7 @@ describe("the definition of an auth method", () => {
     ModifyIndex: 4,
     Namespace: "",
     Partition: "",
+    NamespaceRules: [],
   };
   const notJson = (why: string): string => `not JSON: ${why}`;
 

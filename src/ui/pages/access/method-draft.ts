@@ -27,7 +27,7 @@ export function methodDraftOf({
   Config = {},
   ...row
 }: AclAuthMethod): string {
-  const shown = Object.entries(row).filter(([, value]) => value !== "");
+  const shown = Object.entries(row).filter(([, value]) => value.length > 0);
   const settings = Object.entries(Config).map(([name, value]) => [
     name,
     isSecret.test(name) && value !== "" ? hidden : value,

@@ -63,6 +63,7 @@ const blank: AclAuthMethod = {
   ModifyIndex: 0,
   Namespace: "",
   Partition: "",
+  NamespaceRules: [],
 };
 
 /** Edits the method as JSON, because each type has different settings. */

@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 import { intentions } from "../../data/sources/mesh.ts";
 import type { Route } from "../../model/address.ts";
-import { anyService, parseIntentionId } from "../../model/mesh/intentions.ts";
+import { matchesName, parseIntentionId } from "../../model/mesh/intentions.ts";
 import { Loaded } from "../../parts/loaded.tsx";
 import { useMeshStyle } from "../../parts/mesh-style.ts";
 import { PageTitle } from "../../parts/page-title.tsx";
@@ -44,7 +44,7 @@ export function ServiceIntentions({ service }: { readonly service: string }): JS
   const words = useText(listText);
   const { router } = useUi();
   const live = useLive(intentions);
-  const isAbout = (name: string): boolean => name === anyService || name === service;
+  const isAbout = (name: string): boolean => matchesName(name, service);
   return (
     <>
       <div class="toolbar">

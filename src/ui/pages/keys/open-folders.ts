@@ -5,6 +5,7 @@ import { childrenOf } from "../../data/sources/keys.ts";
 import { foldersTo, isFolder } from "../../model/keys/paths.ts";
 import { treeRows } from "../../model/keys/tree.ts";
 import type { TreeSource } from "./tree.tsx";
+import { openPages } from "../../data/live-pages.ts";
 
 export interface OpenFolders extends TreeSource {
   /** Children of the root, which is always expanded. */
@@ -16,7 +17,7 @@ export interface OpenFolders extends TreeSource {
 
 /** Starts with only the root expanded. */
 export function openFolders(live: LiveData): OpenFolders {
-  const top = live.openPages(childrenOf(""));
+  const top = openPages(live, childrenOf(""));
   const folders = signal<ReadonlyMap<string, LivePages<string>>>(new Map([["", top]]));
   const rows = computed(() => {
     const known = [...folders.value].map(([prefix, pages]) => {
@@ -28,7 +29,7 @@ export function openFolders(live: LiveData): OpenFolders {
   const open = (wanted: readonly string[]): void => {
     const missing = wanted.filter((prefix) => !folders.peek().has(prefix));
     if (missing.length === 0) return;
-    const opened = missing.map((prefix) => [prefix, live.openPages(childrenOf(prefix))] as const);
+    const opened = missing.map((prefix) => [prefix, openPages(live, childrenOf(prefix))] as const);
     folders.value = new Map([...folders.peek(), ...opened]);
   };
   return {

@@ -13,6 +13,7 @@ import { useText, useUi } from "../../parts/ui.ts";
 import { useLive } from "../../parts/hooks/use-live.ts";
 import { useDescriber } from "./describe.ts";
 import { text } from "./text.ts";
+import { serviceHref } from "../../parts/service-href.ts";
 
 /** Sorts denied calls first, then the busiest. */
 function compareCalls(one: Call, other: Call): number {
@@ -109,7 +110,6 @@ export function FocusPanel({
   const { state, traffic, focusHref } = useDescriber();
   const { id, name, peer, datacenter } = service;
   const checks = useLive(nonPassingChecks).value.value ?? [];
-  const route = { page: "service", service: name } as const;
   const side = (title: string, own: "from" | "to"): JSX.Element => {
     const shown = calls.filter((call) => call[own] === id).toSorted(compareCalls);
     return (
@@ -147,7 +147,7 @@ export function FocusPanel({
       </p>
       <FaultList faults={groupFaults(checks.filter(({ ServiceName }) => ServiceName === id))} limit={2} />
       <p>
-        <a href={datacenter === "" ? router.href(route, { peer }) : router.hrefIn(datacenter, route)}>
+        <a href={serviceHref(router, name, { datacenter }) + (peer && `?peer=${encodeURIComponent(peer)}`)}>
           {words.open}
         </a>
       </p>

@@ -47,6 +47,7 @@ export function useGraph(): LiveGraph {
         ? undefined
         : meshGraph({
             datacenter,
+            namespace: router.namespace,
             rows: healthOfServices(summaries, checks),
             intentions: known,
             entries: entries ?? [],

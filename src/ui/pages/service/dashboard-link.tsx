@@ -18,7 +18,12 @@ export function DashboardLink({
   const { config, router } = useUi();
   const template = config.dashboardUrlTemplates["service"] ?? "";
   const metas = rows.map(({ instance }) => instance.Service.Meta);
-  const url = dashboardLink(template, { service, metas, datacenter: router.address.value.datacenter });
+  const url = dashboardLink(template, {
+    service,
+    metas,
+    namespace: router.namespace,
+    datacenter: router.address.value.datacenter,
+  });
   return url === undefined ? null : (
     <a href={url} title={url} target="_blank" rel="noreferrer">
       {words.dashboard}

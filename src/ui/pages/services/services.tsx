@@ -187,7 +187,7 @@ function columnsOf(
     {
       name: "since",
       title: words.since,
-      width: "64px",
+      width: "76px",
       cell: ({ sinceMs }) => <Age at={sinceMs} isSpan />,
       compare: (one, other) => (other.sinceMs ?? 0) - (one.sinceMs ?? 0),
     },
@@ -265,7 +265,7 @@ function State({ row, tag }: { readonly row: ServiceRow; readonly tag: Component
 const isHealthy = ({ health }: ServiceStatus): boolean => health === "passing" || health === "unknown";
 
 /** Width of the tag column in characters, on a laptop. */
-const tagRoom = 30;
+const tagRoom = 23;
 
 /** Shows the service kind, the sidecar and the tags. */
 function Tags({ row: { summary, sidecar } }: { readonly row: ServiceRow }): JSX.Element {

@@ -93,7 +93,12 @@ export function openStrips({ live, language }: Ui, of: "services" | "nodes"): St
   const flapping = (name: string): JSX.Element | null => {
     const changes = opened.value.value?.byName.get(name)?.RecentChanges ?? 0;
     if (changes < flappingChangesMin) return null;
-    return <span class="flapping">{words.flapping + words.changes(changes)}</span>;
+    return (
+      <span class="flapping" title={words.flapping + words.changes(changes)}>
+        {words.flapping}
+        <span>{words.changes(changes)}</span>
+      </span>
+    );
   };
   return { strip, flapping, close: () => opened.close() };
 }

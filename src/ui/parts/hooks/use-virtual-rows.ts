@@ -16,6 +16,8 @@ export interface VirtualRows {
   show(index: number): void;
   /** True if the top of the list is visible. */
   readonly isAtTop: boolean;
+  /** True if every row measured so far has the default height. */
+  readonly isUniform: boolean;
 }
 
 /** Rendered row. `startPx` is its offset from the top of the list. */
@@ -108,6 +110,7 @@ export function useVirtualRows(
       startPx: heights.startOf(first + at),
     })),
     heightPx: heights.startOf(count),
+    isUniform: heights.startOf(count) === count * heights.rowPx,
     isAtTop: view.topPx <= 0,
     show: (index) => {
       const now = viewOf(list.current, isBox);

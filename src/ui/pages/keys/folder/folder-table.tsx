@@ -18,6 +18,7 @@ import { useReadOnlyReasons } from "../use-read-only-reason.ts";
 import { FolderRow, KeyRow } from "./rows.tsx";
 import { text } from "./text.ts";
 import { useInlineEdits, type InlineEditing } from "./use-inline-edits.ts";
+import { openPages } from "../../../data/live-pages.ts";
 
 const InlineReview = lazy(async () => (await import("../edit/inline-review.tsx")).InlineReview);
 
@@ -94,7 +95,7 @@ interface ShownPage {
  */
 function useFolderPage(prefix: string): ShownPage {
   const { live, router } = useUi();
-  const children = useMemo(() => live.openPages(childrenOf(prefix)), [live, prefix]);
+  const children = useMemo(() => openPages(live, childrenOf(prefix)), [live, prefix]);
   useEffect(() => () => children.close(), [children]);
   const all = children.rows.value ?? [];
   const query = router.query.value;

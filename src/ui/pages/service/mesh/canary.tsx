@@ -13,6 +13,7 @@ import { useText, useUi } from "../../../parts/ui.ts";
 import { useLive } from "../../../parts/hooks/use-live.ts";
 import { messages } from "../../../text/language.ts";
 import { TargetHealth } from "./target-health.tsx";
+import { withRelativeNames } from "../../../model/mesh/relative-names.ts";
 
 const text = messages({
   en: {
@@ -50,6 +51,10 @@ const toSplitter = objectOf({
 });
 const toRawSplits = objectOf({ Splits: listOf(anyObject) });
 const toResolver = objectOf({ DefaultSubset: textOf, Subsets: anyObject });
+
+function useSplitter(entry: JsonRecord): ReturnType<typeof toSplitter> {
+  return toSplitter(withRelativeNames(entry, { own: useUi().router.namespace, implied: "" }));
+}
 
 /** Returns the entry; null if it does not exist, and undefined while that is unknown. */
 function useEntry(kind: string, name: string): JsonRecord | null | undefined {
@@ -95,7 +100,7 @@ function Sliders({ stored }: { readonly stored: JsonRecord }): JSX.Element {
   const [draft, setDraft] = useState<Draft>();
   const [isConfirming, setConfirming] = useState(false);
   const base = draft?.base ?? stored;
-  const { Name: service, Splits: splits, ModifyIndex } = toSplitter(base);
+  const { Name: service, Splits: splits, ModifyIndex } = useSplitter(base);
   const before = splits.map(({ Weight }) => Weight);
   const weights = draft?.weights ?? before;
   const names = splits.map(
@@ -201,7 +206,7 @@ function Confirmation({
 }): JSX.Element {
   const words = useText(text);
   const { live, notices } = useUi();
-  const { Name: service, Splits: splits, ModifyIndex } = toSplitter(base);
+  const { Name: service, Splits: splits, ModifyIndex } = useSplitter(base);
   const save = async (): Promise<void> => {
     const Splits = toRawSplits(base).Splits.map((split, at) => ({ ...split, Weight: weights[at] }));
     if (!(await writeEntry(live.agent, { ...base, Splits }, ModifyIndex))) throw new Error(words.outdated);

@@ -12,6 +12,7 @@ import { StatusBadge } from "../../../parts/status-badge.tsx";
 import { useLive } from "../../../parts/hooks/use-live.ts";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { messages } from "../../../text/language.ts";
+import { serviceHref } from "../../../parts/service-href.ts";
 
 const text = messages({
   en: {
@@ -80,7 +81,7 @@ export function LinkedServices({ gateway }: { readonly gateway: string }): JSX.E
           rows={rows.toSorted((one, other) => one.Port - other.Port || (service.compare?.(one, other) ?? 0))}
           columns={[service, state, ...(rows[0]?.GatewayKind === "terminating-gateway" ? outside : inside)]}
           idOf={({ Service, Port }) => `${Port} ${Service.Name}`}
-          hrefOf={({ Service }) => router.href({ page: "service", service: Service.Name })}
+          hrefOf={({ Service }) => serviceHref(router, Service.Name)}
           empty={words.none}
         />
       )}

@@ -5,7 +5,7 @@ import { listOf, objectOf, text as textOf, type Read } from "../../../../client/
 import { read } from "../../../../client/http/indexed-read.ts";
 import type { Source } from "../../../data/live.ts";
 import { intentions } from "../../../data/sources/mesh.ts";
-import { anyService, endpointsOf, intentionId, actionOf } from "../../../model/mesh/intentions.ts";
+import { matchesName, endpointsOf, intentionId, actionOf } from "../../../model/mesh/intentions.ts";
 import { ActionBadge } from "../../../parts/action-badge.tsx";
 import { useLive } from "../../../parts/hooks/use-live.ts";
 import { useText, useUi } from "../../../parts/ui.ts";
@@ -38,7 +38,7 @@ export function usePeeredNeighbours(service: string): Readonly<Record<"callers" 
   const upstreams = useLive(upstreamsOf(service)).value.value ?? [];
   const rows = useLive(intentions).value.value ?? [];
   const isAbout = ({ SourcePeer, DestinationName }: IntentionRow): boolean =>
-    SourcePeer !== "" && (DestinationName === service || DestinationName === anyService);
+    SourcePeer !== "" && matchesName(DestinationName, service);
   return {
     callers: rows.filter(isAbout).map((row) => <Caller key={intentionId(endpointsOf(row))} row={row} />),
     called: upstreams.map((one) => (

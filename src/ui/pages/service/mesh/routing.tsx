@@ -9,6 +9,7 @@ import { useLive } from "../../../parts/hooks/use-live.ts";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { Canary } from "./canary.tsx";
 import { messages } from "../../../text/language.ts";
+import { serviceHref } from "../../../parts/service-href.ts";
 
 const text = messages({
   en: {
@@ -206,11 +207,10 @@ function Target({
 }): JSX.Element {
   const { router } = useUi();
   const isHere = Datacenter === "" || Datacenter === router.address.value.datacenter;
-  const route = { page: "service", service: Service } as const;
   const tags = [ServiceSubset, isHere ? "" : Datacenter, Peer].filter((tag) => tag !== "");
   return (
     <>
-      <a href={isHere ? router.href(route) : router.hrefIn(Datacenter, route)}>
+      <a href={serviceHref(router, Service, { datacenter: Datacenter })}>
         <strong>{Service}</strong>
       </a>
       {tags.map((tag) => (

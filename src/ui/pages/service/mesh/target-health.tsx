@@ -16,8 +16,9 @@ import type { Source } from "../../../data/live.ts";
 import { configEntryOf } from "../../../data/sources/mesh.ts";
 import { useLive } from "../../../parts/hooks/use-live.ts";
 import { StatusBadge } from "../../../parts/status-badge.tsx";
-import { useText } from "../../../parts/ui.ts";
+import { useText, useUi } from "../../../parts/ui.ts";
 import { messages, plural } from "../../../text/language.ts";
+import { splitRelativeName, withRelativeNames } from "../../../model/mesh/relative-names.ts";
 
 const text = messages({
   en: {
@@ -40,7 +41,9 @@ const toResolver = objectOf({
 
 /** Counts the mesh endpoints that are not critical. A subset's filter applies to them, as in the proxies. */
 function endpointCount(service: string, filter: string): Source<number> {
-  const request = { path: `/v1/health/connect/${service}`, query: { filter: filter || undefined } } as const;
+  const { namespace, name } = splitRelativeName(service);
+  const query = { filter: filter || undefined, ...(namespace && { ns: namespace }) };
+  const request = { path: `/v1/health/connect/${name}`, query } as const;
   const to = (json: unknown): number =>
     listOf(toInstance)(json).filter(({ Checks }) => Checks.every(({ Status }) => Status !== "critical"))
       .length;
@@ -62,7 +65,7 @@ export function TargetHealth({
   readonly resolver?: JsonRecord | undefined;
 }): JSX.Element | null {
   const words = useText(text);
-  const stored = useLive(configEntryOf({ kind: "service-resolver", name: service }));
+  const stored = useLive(configEntryOf({ kind: "service-resolver", ...splitRelativeName(service) }));
   const known = resolver ?? (stored.freshness.value.problem?.kind === "missing" ? {} : stored.value.value);
   const { DefaultSubset, Subsets, Redirect } = toResolver(known ?? {});
   const { value, freshness } = useLive(
@@ -90,7 +93,8 @@ const toRouting = objectOf({
 /** Lists the targets of a splitter, a router or a resolver's default subset, while the entry is edited. */
 export function EntryTargets({ entry }: { readonly entry: JsonRecord | undefined }): JSX.Element | null {
   const words = useText(text);
-  const targets = entry === undefined ? [] : targetsOf(entry);
+  const { namespace } = useUi().router;
+  const targets = entry === undefined ? [] : targetsOf(entry, namespace);
   if (targets.length === 0) return null;
   return (
     <ul class="banner targets" aria-label={words.targets}>
@@ -104,9 +108,9 @@ export function EntryTargets({ entry }: { readonly entry: JsonRecord | undefined
   );
 }
 
-function targetsOf(entry: JsonRecord): readonly Parameters<typeof TargetHealth>[0][] {
+function targetsOf(entry: JsonRecord, own: string): readonly Parameters<typeof TargetHealth>[0][] {
   try {
-    const { Kind, Name, Splits, Routes } = toRouting(entry);
+    const { Kind, Name, Splits, Routes } = toRouting(withRelativeNames(entry, { own, implied: "" }));
     if (Name === "") return [];
     if (Kind === "service-resolver") {
       const subset = toResolver(entry).DefaultSubset;

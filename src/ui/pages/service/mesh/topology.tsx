@@ -23,6 +23,7 @@ import { renderCount } from "../../../text/language.ts";
 import { usePeeredNeighbours } from "./peered-neighbours.tsx";
 import { IntentionToggle } from "./intention-toggle.tsx";
 import { text } from "./topology-text.ts";
+import { serviceHref } from "../../../parts/service-href.ts";
 
 const Traffic = lazy(async () => (await import("./traffic.tsx")).Traffic);
 
@@ -186,7 +187,6 @@ function Card({
   const words = useText(text);
   const { router } = useUi();
   const { Name, Datacenter, Source, Intention } = row;
-  const route = { page: "serviceTab", service: Name, tab: "topology" } as const;
   const isHere = Datacenter === "" || Datacenter === router.address.value.datacenter;
   const ends =
     side === "callers" ? { source: Name, destination: service } : { source: service, destination: Name };
@@ -194,7 +194,7 @@ function Card({
   return (
     <article class={`neighbour${Intention.Allowed || Intention.HasPermissions ? "" : " is-denied"}`}>
       <div class="neighbour-name">
-        <a href={isHere ? router.href(route) : router.hrefIn(Datacenter, route)}>{Name}</a>
+        <a href={serviceHref(router, Name, { datacenter: Datacenter, tab: "topology" })}>{Name}</a>
         {isHere ? null : <span class="tag after">{Datacenter}</span>}
         <StatusBadge state={worst(row)} />
       </div>
