@@ -3,7 +3,7 @@ import { beginStamp, endStamp } from "../state/kv/history.ts";
 import { runBranch, txnApply, txnApplyExtended } from "../state/txn/txn.ts";
 import { TxnRequest, type TxnResponse } from "../wire/structs/txn.ts";
 import { commandType, type Command } from "./command.ts";
-import { coordinationLogUse } from "../state/coordination/log-use.ts";
+import { coordinationLogUse } from "../state/cluster/log-use.ts";
 import { withActivity } from "../state/activity/record.ts";
 import { handOverLocks } from "../state/coordination/handover.ts";
 

@@ -16,7 +16,7 @@ import { AnyConfigEntry, nameOfEntry } from "../wire/structs/config/entry.ts";
 import type { Scope } from "../state/store/scope.ts";
 import { services, checks } from "../state/catalog/tables.ts";
 import { contenders } from "../state/coordination/contenders.ts";
-import { coordinationLogUse } from "../state/coordination/log-use.ts";
+import { coordinationLogUse, namespaceLogUse } from "../state/cluster/log-use.ts";
 
 /** A stored field or value that servers below a feature level would drop. */
 export interface StoredAddition {
@@ -41,6 +41,11 @@ function* additionsIn<T>(
 export function* storedAdditions(scope: Scope): Iterable<StoredAddition> {
   for (const { Name } of namespaces.scan(scope).values())
     yield { clause: `namespace ${quoteGo(Name)} exists`, level: featureLevels.namespaces };
+  if (namespaces.scan(scope).size === 0 && namespaceLogUse.read(scope).isUsed)
+    yield {
+      clause: "the log has namespace commands (saving and restoring a snapshot removes them)",
+      level: featureLevels.namespaces,
+    };
   if (coordinationLogUse.read(scope).isUsed)
     yield {
       clause: "the log has coordination commands (saving and restoring a snapshot removes them)",

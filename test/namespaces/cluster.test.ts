@@ -143,13 +143,18 @@ test(
     expect(await cli("namespace usage")).toMatch(/^red +5\/5 +10 +1\/1 /mu);
 
     await new Consul({ address: client.url, token: secret }).kv.put("k", "saved", { namespace: "blue" });
+    await blue.json("PUT config", { Kind: "service-resolver", Name: "web" });
+    await root.json("POST query", { Name: "q", Service: { Service: "web", Namespace: "blue" } });
     await cli(`snapshot save ${snapshot}`);
+    expect(await cli(`operator upgrade check ${snapshot}`)).toContain("keeps all of this data");
+    await blue.json("DELETE config/service-resolver/web");
     await blue.json("DELETE kv/k");
     expect(await cli(`snapshot diff -kind=kv ${snapshot}`)).toBe("- kv k (namespace blue)\n");
-    expect(await cli(`snapshot restore -namespace=blue -kind=kv,acl -yes ${snapshot}`)).toContain(
-      "Applied 1 change.",
+    expect(await cli(`snapshot restore -namespace=blue -kind=kv,config,acl -yes ${snapshot}`)).toContain(
+      "Applied 2 changes.",
     );
     expect(await blue.send("GET kv/k?raw")).toBe("200 saved");
+    await blue.json("GET config/service-resolver/web");
   },
   slowMs,
 );

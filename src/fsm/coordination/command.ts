@@ -1,7 +1,7 @@
 /** Log command 63: lock queues, barriers and work queues. */
 import { acquireLock } from "../../state/coordination/acquire.ts";
 import { arriveAtBarrier, barrierProgress } from "../../state/coordination/barrier.ts";
-import { coordinationLogUse } from "../../state/coordination/log-use.ts";
+import { coordinationLogUse } from "../../state/cluster/log-use.ts";
 import {
   contenderProgress,
   expireContender,

@@ -2,10 +2,11 @@
 import { deletedNamespaceText, defaultNamespace } from "../../domain/namespaces.ts";
 import { openNamespaceAcls, removeNamespaceTokens } from "../../state/acl/namespace-acls.ts";
 import { systemMetadata } from "../../state/cluster/system-metadata.ts";
+import { namespaceLogUse } from "../../state/cluster/log-use.ts";
 import { kvHistoryLog } from "../../state/kv/tables.ts";
 import { freeNamespaceVirtualIps, removeNamespaceEntries } from "../../state/mesh/namespace-mesh.ts";
 import { forgetTenant } from "../../state/namespaces/node-tenants.ts";
-import { namespaces, getNamespace, metadataPrefix } from "../../state/namespaces/table.ts";
+import { namespaces, getNamespace, metadataPrefix, isBuiltIn } from "../../state/namespaces/table.ts";
 import { Refusal } from "../../state/store/refusal.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { namespaceRecordType } from "../../wire/namespaces/envelope.ts";
@@ -20,6 +21,7 @@ export const namespaceCommand: Command<
   type: namespaceRecordType,
   codec: NamespaceCommand,
   apply: (store, index, { Op, Namespace: row, Policy }) => {
+    namespaceLogUse.write(store).isUsed = true;
     if (Op === "upsert") return upsert(store, index, { Namespace: row, Policy });
     if (Op === "mark") return mark(store, index, row);
     return Op === "remove" ? remove(store, index, row) : notUnderstood;
@@ -44,7 +46,9 @@ function upsert(
     CreateIndex: existing?.CreateIndex ?? index,
     ModifyIndex: index,
   };
-  namespaces.put(scope, index, row);
+  // Any row keeps older servers out, so there must be a way to remove this one.
+  if (isBuiltIn(row)) namespaces.delete(scope, index, row.Name);
+  else namespaces.put(scope, index, row);
   if (existing === undefined) {
     const created = scope.in(row.Name);
     openNamespace(created);

@@ -106,6 +106,16 @@ describe("definitions", () => {
     const send = clientOf(new Server({ ...world.context, consensus }, serverEndpoints()));
     expect((await send("PUT namespace", { Name: "b" })).text).toContain("old does not");
     expect(olderPeerProblem(world.store, older, "dc1")).toContain('namespace "a" exists');
+
+    await world.json("PUT namespace/default", { Description: "changed" });
+    await world.json("PUT namespace/default", { Description: "Builtin Default Namespace", Meta: {} });
+    await world.json("DELETE namespace/a");
+    const removal = namespaceRemoval(world.context, silentLog);
+    removal.start();
+    removal.stop();
+    expect(olderPeerProblem(world.store, older, "dc1")).toContain("the log has namespace commands");
+    stateMachine(world.store).restore(world.snapshot());
+    expect(olderPeerProblem(world.store, older, "dc1")).toBeUndefined();
   });
 });
 
@@ -282,6 +292,7 @@ test("a snapshot taken during a deletion restores, and the next leader completes
   }
   await world.json("DELETE namespace/a");
   expect(await world.refusal("PUT kv/k?ns=a")).toBe('400 Namespace "a" is being deleted');
+  await world.json("DELETE kv/k?ns=a");
   expect(await world.refusal("PUT namespace/a", {})).toBe('400 Namespace "a" is being deleted');
   const [saved, usage] = [world.snapshot(), await world.json("GET namespaces?usage")];
   stateMachine(world.store).restore(saved);

@@ -14,6 +14,7 @@ import {
   quotaExceededText,
   isNamespaceGone,
 } from "../../domain/namespaces.ts";
+import { messageOf } from "../../lib/errors.ts";
 import { metricsProxyPath } from "../../wire/api/catalog.ts";
 import { tenancyOf } from "../../wire/api/tenancy.ts";
 import { olderServerText } from "../../wire/rpc/error-text.ts";
@@ -24,7 +25,8 @@ import { DefaultNamer } from "../../wire/schema/namespaced.ts";
 import { str } from "../../wire/schema/scalars.ts";
 import { tokenOf } from "../read-params.ts";
 import { requestNamespace } from "../request-token.ts";
-import { type Route, type RoutedRequest, type HttpContext, HttpError } from "../types.ts";
+import { jsonResponse } from "../respond.ts";
+import { type Route, type RoutedRequest, type HttpContext, HttpError, type HttpResponse } from "../types.ts";
 
 export function withTenancy(routes: readonly Route[]): readonly Route[] {
   const namer = new DefaultNamer();
@@ -45,10 +47,21 @@ export function withTenancy(routes: readonly Route[]): readonly Route[] {
         if (tenancy === undefined) return route.handle(request, context);
         const mayLeaveDefault =
           request.namespace !== "" || (hasJsonBodies && request.method !== "GET") || tokenOf(request) !== "";
-        return route.handle(request, mayLeaveDefault ? boundContext(request, context, namer) : context);
+        if (!mayLeaveDefault) return route.handle(request, context);
+        const response = route.handle(request, boundContext(request, context, namer));
+        const isRemoval = request.method === "DELETE" || route.pattern === "/v1/catalog/deregister";
+        return isRemoval && response instanceof Promise
+          ? response.catch((error: unknown) => unlessGone(request, error))
+          : response;
       },
     };
   });
+}
+
+/** A row goes with its namespace, so tools such as Terraform may delete both in any order. */
+function unlessGone(request: RoutedRequest, error: unknown): HttpResponse {
+  if (!isNamespaceGone(messageOf(error))) throw error;
+  return jsonResponse(request, "true");
 }
 
 export function requireDefaultPartition(given: string | undefined): void {

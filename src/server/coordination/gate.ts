@@ -1,5 +1,5 @@
 import type { Proposer } from "../../fsm/propose.ts";
-import { coordinationLogUse } from "../../state/coordination/log-use.ts";
+import { coordinationLogUse } from "../../state/cluster/log-use.ts";
 import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import { coordinationFeature } from "../../wire/rpc/coordination-methods.ts";
 import type { ScopedContext } from "../context.ts";

@@ -27,6 +27,11 @@ const builtIn = Namespace.make({
   ModifyIndex: 1,
 });
 
+/** Tests if a definition is that of the unchanged default namespace, which needs no row. */
+export function isBuiltIn({ Name, Description, ACLs, Meta }: Namespace): boolean {
+  return Name === builtIn.Name && Description === builtIn.Description && ACLs === null && Meta === null;
+}
+
 /** Also returns a namespace that is being deleted. */
 export function getNamespace(scope: Scope, namespace: string): Namespace | undefined {
   const name = namespaceText(namespace);

@@ -2,9 +2,12 @@
 import { DecodeError } from "../../lib/errors.ts";
 import { MsgpackReader } from "../msgpack/reader.ts";
 import type { RawRecord } from "./record-splitter.ts";
+import { recordTypeName } from "./record-types.ts";
 
 /** Returns a phrase such as `namespace "team"`; `undefined` for the default tenant or a record that is not a map. */
-export function tenantOf({ value }: RawRecord): string | undefined {
+export function tenantOf({ type, value }: RawRecord): string | undefined {
+  // A query belongs to the cluster, and only refers to a namespace.
+  if (recordTypeName(type) === "PreparedQuery") return undefined;
   try {
     return tenantIn(new MsgpackReader(value));
   } catch (error) {
