@@ -22,6 +22,7 @@ test.skipIf(envoy === undefined)(
       service: greeting("db"),
       far: "from outside",
       beyond: greeting("shop"),
+      namesake: greeting("db-a"),
     });
   },
   300_000,

@@ -168,6 +168,39 @@ test("login over gRPC", async () => {
   );
 }, 60_000);
 
+test("MapNamespaces puts a pod's token where its dataplane finds its proxy", async () => {
+  const [AuthMethod, Namespace] = ["mirrored", "k8s-shop"];
+  const Config = { ...cluster.config, MapNamespaces: true, ConsulNamespacePrefix: "k8s-" };
+  await set("/v1/acl/auth-method", { Name: AuthMethod, Type: "kubernetes", Config });
+  await set("/v1/acl/binding-rule", { AuthMethod, BindType: "service", BindName: "${serviceaccount.name}" });
+  using client = new GrpcClient(agent.grpcPort);
+  const login = (): Promise<Uint8Array> =>
+    client.call(`${service}/Login`, message({ 1: AuthMethod, 2: podToken("web"), 4: "default" }));
+  expect(await login().catch(messageOf)).toContain(Namespace);
+
+  await set("/v1/namespace", { Name: Namespace });
+  const token = new ProtoMessage(new ProtoMessage(await login()).bytes(1)).text(2);
+  expect((await call("GET", "/v1/acl/token/self", { token })).json).toMatchObject({ Namespace });
+  const Service = {
+    Service: "web-sidecar-proxy",
+    Kind: "connect-proxy",
+    Port: 20_000,
+    Proxy: { DestinationServiceName: "web" },
+  };
+  for (const ns of [Namespace, "default"])
+    await set(`/v1/catalog/register?ns=${ns}`, { Node: "pod", Address: "127.0.0.1", Service });
+  const bootstrap = (namespace: string): Promise<Uint8Array> =>
+    client.call(
+      "/hashicorp.consul.dataplane.DataplaneService/GetEnvoyBootstrapParams",
+      message({ 2: "pod", 5: namespace, 6: Service.Service }),
+      { "x-consul-token": token },
+    );
+  expect(new ProtoMessage(await bootstrap(Namespace)).text(3)).toBe(Namespace);
+  expect(await bootstrap("default").catch(messageOf)).toBe("status 5: Service not found");
+  await client.call(`${service}/Logout`, message({ 1: token }));
+  expect((await call("GET", "/v1/acl/token/self", { token })).status).toBe(403);
+}, 60_000);
+
 test("a gRPC login binds a policy and builtin/dns, and its token then serves DNS queries", async () => {
   const AuthMethod = "resolvers";
   const TokenNameFormat = "dns of ${serviceaccount.name}";

@@ -5,6 +5,7 @@ import { Resolver } from "node:dns/promises";
 import { type AgentProcess, startAgent } from "../support/agent-process.ts";
 import { ApiCaller } from "../support/api-caller.ts";
 import { program } from "../support/program.ts";
+import { run } from "../support/programs.ts";
 
 setDefaultTimeout(120_000);
 const secret = "6f0c1c52-5d0e-4d3b-9a55-0d6a5c1f7e11";
@@ -280,6 +281,25 @@ test("config entries, intentions and certificates stay with their namespace", as
   await root.until("GET config/service-defaults/db?ns=m", /^404/u);
   expect(await root.send("PUT config?ns=m", defaults)).toBe('400 Namespace "m" does not exist');
   expect(await virtualIps(await administratorOf("m"))).toBeNull();
+});
+
+test("the intention commands keep namespaces apart", async () => {
+  await root.json("PUT namespace", { Name: "cli" });
+  const intention = (command: string, ...args: string[]): Promise<string> =>
+    run(program, [
+      "intention",
+      command,
+      `-http-addr=${server.httpUrl}`,
+      `-token=${secret}`,
+      "-namespace=cli",
+      ...args,
+    ]);
+  for (const source of ["web", "default/web"]) await intention("create", source, "db");
+  await intention("create", "-replace", "-deny", "default/web", "db");
+  expect((await intention("match", "db")).trim().split("\n").sort()).toEqual([
+    "cli/web => cli/db (allow)",
+    "default/web => cli/db (deny)",
+  ]);
 });
 
 test("a snapshot restores a namespace's tokens and config entries", async () => {

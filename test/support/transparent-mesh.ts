@@ -59,6 +59,8 @@ try {
   await mesh.api("/config", { Kind: "service-defaults", Name: "web", Mode: "transparent" });
   await mesh.add({ name: "web" });
   await mesh.add({ name: "db" });
+  await mesh.api("/namespace", { Name: "a" });
+  await mesh.add({ name: "db", id: "db-a", namespace: "a" });
   await mesh.api("/config", {
     Kind: "service-defaults",
     Name: "far",
@@ -89,7 +91,11 @@ try {
     () => send("http://shop.virtual.east.consul"),
     () => true,
   );
-  console.log(JSON.stringify({ service, far, beyond }));
+  const namesake = await eventually(
+    () => send("http://db.virtual.a.ns.consul"),
+    () => true,
+  );
+  console.log(JSON.stringify({ service, far, beyond, namesake }));
 } finally {
   await east[Symbol.asyncDispose]();
   await mesh[Symbol.asyncDispose]();

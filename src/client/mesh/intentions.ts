@@ -28,7 +28,9 @@ export interface ShownIntention extends Connection {
 const toRow = objectOf({
   ID: text,
   SourcePeer: text,
+  SourceNS: text,
   SourceName: text,
+  DestinationNS: text,
   DestinationName: text,
   Action: text,
   Permissions: listOf(anyValue),
@@ -39,10 +41,12 @@ const toRow = objectOf({
 });
 
 function shown(row: Read<typeof toRow>): ShownIntention {
+  const isPlain = [row.SourceNS, row.DestinationNS].every((one) => one === "" || one === "default");
+  const source = isPlain ? row.SourceName : `${row.SourceNS}/${row.SourceName}`;
   return {
     id: row.ID,
-    source: row.SourcePeer === "" ? row.SourceName : `peer:${row.SourcePeer}/${row.SourceName}`,
-    destination: row.DestinationName,
+    source: row.SourcePeer === "" ? source : `peer:${row.SourcePeer}/${source}`,
+    destination: isPlain ? row.DestinationName : `${row.DestinationNS}/${row.DestinationName}`,
     action: row.Action,
     permissions: row.Permissions,
     description: row.Description,

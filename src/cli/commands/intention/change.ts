@@ -73,7 +73,13 @@ async function intentionInFile(host: CliHost, file: string): Promise<Wanted> {
 
 /** Replaces an existing intention, by ID if it has one and by name otherwise. Returns false if there is none. */
 async function replace(client: HttpClient, { body, ...names }: Wanted): Promise<boolean> {
-  const intentionRef = { source: names.source, destination: names.destination };
+  // `default/` must stay, since a bare name is in the request's namespace.
+  const exact = (side: Side): string =>
+    ["Partition", "NS", "Name"]
+      .map((part) => textField(body, side + part))
+      .filter((part) => part !== "")
+      .join("/");
+  const intentionRef = { source: exact("Source"), destination: exact("Destination") };
   const quoted = `source ${JSON.stringify(names.source)} and destination ${JSON.stringify(names.destination)}`;
   const old = await orFail(
     readIntention(client, intentionRef),
