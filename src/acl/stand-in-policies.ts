@@ -54,7 +54,8 @@ export function defaultNamespacePolicy(
 }
 
 /** Replaces all of a token's grants with one policy. */
-export function withOnlyPolicy({ Namespace: _, ...token }: AclToken, { ID, Name }: AclPolicy): AclToken {
+export function withOnlyPolicy(original: AclToken, { ID, Name }: AclPolicy): AclToken {
+  const { Namespace: _, ...token } = original;
   return {
     ...token,
     Policies: [{ ID, Name }],

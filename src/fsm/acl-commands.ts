@@ -224,8 +224,8 @@ function deleteAuthMethod(scope: Scope, index: number, key: string): void {
     .all(scope)
     .filter((rule) => rule.get("AuthMethod").toLowerCase() === key);
   deleteAll(scope, aclBindingRules, [index, rules.map((rule) => rule.get("ID"))]);
-  const elsewhere = scope.namespace === "" ? tenantTokens.list(scope, "byDefaultMethod", key) : [];
-  const tokens = [...aclTokens.table.all(scope), ...elsewhere.map(({ token }) => token)].filter(
+  const inOtherNamespaces = scope.namespace === "" ? tenantTokens.list(scope, "byDefaultMethod", key) : [];
+  const tokens = [...aclTokens.table.all(scope), ...inOtherNamespaces.map(({ token }) => token)].filter(
     (token) =>
       token.get("AuthMethod").toLowerCase() === key &&
       foldNamespace(token.get("AuthMethodNamespace")) === scope.namespace &&

@@ -1,6 +1,7 @@
-/** Confines replies to the default namespace for an agent that knows no other, and would mistake their rows for its own. */
+/** Confines replies to the default namespace for an agent that knows no other and would mix them up. */
 import { foldNamespace, namespaceOf } from "../domain/namespaces.ts";
 import { quoteGo } from "../lib/go/quote.ts";
+import { aclAuthMethodRead } from "../wire/rpc/acl-methods.ts";
 import { configEntryGet, configEntryListAll } from "../wire/rpc/config-entry-methods.ts";
 import { discoveryChainGet } from "../wire/rpc/discovery-chain-methods.ts";
 import { intentionMatch } from "../wire/rpc/intention-methods.ts";
@@ -47,6 +48,10 @@ const confiners = new Map([
       Matches: reply.Matches && reply.Matches.map((found) => found && found.filter(applies)),
     };
   }),
+  // An update would drop the rules, and logins would then get tokens of the default namespace.
+  confining(aclAuthMethodRead, (reply) =>
+    (reply.AuthMethod?.NamespaceRules ?? []).length === 0 ? reply : refuse("The auth method"),
+  ),
   confining(configEntryGet, (reply) => ({ ...reply, Entry: reply.Entry && checked(reply.Entry) })),
   confining(configEntryListAll, (reply) => ({
     ...reply,

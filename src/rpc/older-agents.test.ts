@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import { rejection } from "../lib/testing/rejection.ts";
+import { aclAuthMethodRead } from "../wire/rpc/acl-methods.ts";
 import { configEntryGet, configEntryList, configEntryListAll } from "../wire/rpc/config-entry-methods.ts";
 import { discoveryChainGet } from "../wire/rpc/discovery-chain-methods.ts";
 import { intentionMatch } from "../wire/rpc/intention-methods.ts";
@@ -77,4 +78,11 @@ test("an agent without namespaces gets no intention of another one, and no chain
   const chains = await callers(discoveryChainGet, discoveryChainGet.reply.fromJson({ Chain }, ""));
   expect(await chains.current()).toMatchObject({ Chain });
   expect(await rejection(chains.older())).toThrow("refers to another namespace");
+});
+
+test("an agent without namespaces gets no auth method that has namespace rules", async () => {
+  const AuthMethod = { NamespaceRules: [{ BindNamespace: "a" }] };
+  const methods = await callers(aclAuthMethodRead, aclAuthMethodRead.reply.fromJson({ AuthMethod }, ""));
+  expect(await methods.current()).toMatchObject({ AuthMethod });
+  expect(await rejection(methods.older())).toThrow("refers to another namespace");
 });

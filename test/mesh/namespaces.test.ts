@@ -124,7 +124,7 @@ describe.skipIf(envoy === undefined)("a mesh with namespaces", () => {
   });
 
   test("a terminating gateway acts for a service of another namespace", async () => {
-    await using old = Bun.serve({
+    using old = Bun.serve({
       port: 0,
       hostname: "127.0.0.1",
       fetch: () => Response.json({ id: "old" }),

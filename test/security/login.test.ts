@@ -189,14 +189,14 @@ test("MapNamespaces puts a pod's token where its dataplane finds its proxy", asy
   };
   for (const ns of [Namespace, "default"])
     await set(`/v1/catalog/register?ns=${ns}`, { Node: "pod", Address: "127.0.0.1", Service });
+  using dataplane = new GrpcClient(agent.grpcPort, { "x-consul-token": token });
   const bootstrap = (namespace: string): Promise<Uint8Array> =>
-    client.call(
+    dataplane.call(
       "/hashicorp.consul.dataplane.DataplaneService/GetEnvoyBootstrapParams",
       message({ 2: "pod", 5: namespace, 6: Service.Service }),
-      { "x-consul-token": token },
     );
   expect(new ProtoMessage(await bootstrap(Namespace)).text(3)).toBe(Namespace);
-  expect(await bootstrap("default").catch(messageOf)).toBe("status 5: Service not found");
+  expect(await bootstrap("default").catch(messageOf)).toBe("status 5: node not found");
   await client.call(`${service}/Logout`, message({ 1: token }));
   expect((await call("GET", "/v1/acl/token/self", { token })).status).toBe(403);
 }, 60_000);

@@ -10,7 +10,10 @@ export class GrpcStatusError extends Error {}
 export class GrpcClient implements Disposable {
   readonly #session: ClientHttp2Session;
 
-  constructor(port: number) {
+  readonly #metadata: Readonly<Record<string, string>>;
+
+  constructor(port: number, metadata: Readonly<Record<string, string>> = {}) {
+    this.#metadata = metadata;
     this.#session = connect(`http://127.0.0.1:${port}`);
     // Errors surface in the calls.
     this.#session.on("error", () => undefined);
@@ -27,6 +30,7 @@ export class GrpcClient implements Disposable {
       ":path": path,
       "content-type": "application/grpc",
       te: "trailers",
+      ...this.#metadata,
     });
     let status: string | undefined;
     const onHeaders = (headers: IncomingHttpHeaders): void => {

@@ -7,7 +7,7 @@
 import { normalizeSecret, type Access } from "../../acl/access.ts";
 import { needs, type RuleAuthorizerInput } from "../../acl/rules/authorizer.ts";
 import { isPlain } from "../../acl/rules/blocks.ts";
-import { explain, explainIn } from "../../acl/rules/explain.ts";
+import { explainIn } from "../../acl/rules/explain.ts";
 import type { PolicyRules } from "../../acl/rules/rule-set.ts";
 import { expandedLookup, policiesOf } from "../../acl/token-authorizer.ts";
 import type { Agent } from "../../agent/agent.ts";

@@ -71,7 +71,7 @@ export async function timed<T>(server: ServerContext, name: string, run: () => P
   }
 }
 
-/** Throws `RpcError` if a server of any datacenter would replicate ACLs without their namespaces, and so their denials. */
+/** Throws `RpcError` if a server of any datacenter would replicate ACLs without their namespace rules. */
 export function requireCurrentDatacenters(server: ServerContext, subject: string): void {
   requireProconsulServers(server, subject, featureLevels.namespaces);
   const older = findOlderAgent(server.wideAreaMembers?.() ?? [], featureLevels.namespaces);

@@ -58,7 +58,7 @@ export function normalizeNodeIdentities(
   return found.size === 0 ? null : [...found.values()];
 }
 
-/** Throws `RpcError` for a grant that would not work in the scope's namespace, because it concerns the whole cluster. */
+/** Throws `RpcError` for a grant that cannot work in the scope's namespace because it concerns the whole cluster. */
 export function checkGrantsFit({ namespace }: Scope, holder: GrantHolder): void {
   if (namespace === "") return;
   for (const { rules, description } of syntheticPoliciesOf(holder))

@@ -16,8 +16,17 @@ const Rules = 'namespace_prefix "" { key "k" { policy = "write" } }';
 const Policies = [{ ID: "", Name: "p" }];
 
 async function tenantToken({ context, server }: AclWorld, given: Partial<AclToken>): Promise<AclToken> {
-  await propose(context.consensus, namespaceCommand, { Op: "upsert", Namespace: Namespace.make({ Name: "a" }), Policy: managementPolicy(context) });
-  return server.call(inNamespace(aclTokenSet, "a"), { ACLToken: AclToken.make(given), Create: true, Datacenter: "dc1", Token: rootSecret });
+  await propose(context.consensus, namespaceCommand, {
+    Op: "upsert",
+    Namespace: Namespace.make({ Name: "a" }),
+    Policy: managementPolicy(context),
+  });
+  return server.call(inNamespace(aclTokenSet, "a"), {
+    ACLToken: AclToken.make(given),
+    Create: true,
+    Datacenter: "dc1",
+    Token: rootSecret,
+  });
 }
 
 /** Resolves a token as Consul's agents do, and as those of an earlier Proconsul. */
@@ -27,7 +36,11 @@ async function rulesAtOlderAgent({ server }: AclWorld, { SecretID }: AclToken): 
   expect(Token).toMatchObject({ Roles: null, ServiceIdentities: null });
   expect((await server.call(aclTokenRead, { ...request, Expanded: false })).Token).toEqual(Token);
   const PolicyIDs = (Token?.Policies ?? []).map(({ ID }) => ID);
-  const resolved = await server.call(aclPolicyResolve, { ...aclPolicyResolve.request.zero, PolicyIDs, Token: SecretID });
+  const resolved = await server.call(aclPolicyResolve, {
+    ...aclPolicyResolve.request.zero,
+    PolicyIDs,
+    Token: SecretID,
+  });
   expect(resolved.Policies).toEqual(ExpandedPolicies);
   return ExpandedPolicies?.map((policy) => policy?.Rules);
 }
@@ -52,17 +65,25 @@ test("a block is refused beside a server that would ignore it", async () => {
 
 test("an agent without namespaces gets only a token's rules in the default namespace", async () => {
   const world = await AclWorld.open();
-  const tenant = await tenantToken(world, { Policies: [{ ID: "", Name: "namespace-management" }], ServiceIdentities: [{ ServiceName: "web", Datacenters: null }] });
+  const tenant = await tenantToken(world, {
+    Policies: [{ ID: "", Name: "namespace-management" }],
+    ServiceIdentities: [{ ServiceName: "web", Datacenters: null }],
+  });
   expect(await rulesAtOlderAgent(world, tenant)).toEqual([""]);
-  await world.policy({ Name: "p", Rules: 'namespace_prefix "" { key "k" { policy = "deny" } }\nnamespace "a" { acl = "write" }' });
-  expect(await rulesAtOlderAgent(world, await world.token({ Policies }))).toEqual(['key "k" { policy = "deny" }']);
+  await world.policy({
+    Name: "p",
+    Rules: 'namespace_prefix "" { key "k" { policy = "deny" } }\nnamespace "a" { acl = "write" }',
+  });
+  expect(await rulesAtOlderAgent(world, await world.token({ Policies }))).toEqual([
+    'key "k" { policy = "deny" }',
+  ]);
 });
 
 test("the leader deletes a namespace's expired token", async () => {
   const world = await AclWorld.open();
   const later = await world.token({ ExpirationTTL: 3600e9 });
   const { AccessorID } = await tenantToken(world, { ExpirationTTL: 60e9 });
-  await world.clock.advance(61_000);
+  world.clock.advance(61_000);
   await until("the token is gone", () => findToken(world.store, AccessorID) === undefined);
   expect(findToken(world.store, later.AccessorID)).toBeDefined();
 });

@@ -60,8 +60,8 @@ export function requireEntryWrite(authorizer: Authorizer, entry: ConfigEntry): v
 }
 
 /**
- * Requires write access to the stored entry, as written, that a write replaces or removes. Entries are found in any letter
- * case, while rules match exactly. Throws `PermissionDeniedError`.
+ * Requires write access to the stored entry, as written, that a write replaces or removes. Entries are found in any
+ * letter case, while rules match exactly. Throws `PermissionDeniedError`.
  */
 export function demandReplace(authorizer: Authorizer, stored: ConfigEntry | undefined): void {
   if (stored !== undefined) requireEntryWrite(authorizer, emptyEntry(stored.Kind, qualifiedNameOf(stored)));

@@ -230,7 +230,11 @@ describe("changes", () => {
         Name: "q",
         Service: {
           ...web,
-          Failover: { NearestN: 0, Datacenters: ["a"], Targets: [{ Peer: "", Datacenter: "b", Namespace: "", Partition: "" }] },
+          Failover: {
+            NearestN: 0,
+            Datacenters: ["a"],
+            Targets: [{ Peer: "", Datacenter: "b", Namespace: "", Partition: "" }],
+          },
         },
       },
       "Invalid prepared query: Targets cannot be populated with NearestN or Datacenters",

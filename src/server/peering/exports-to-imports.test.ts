@@ -2,7 +2,7 @@
 import { expect, test } from "bun:test";
 import fc from "fast-check";
 import { messageOf } from "../../lib/errors.ts";
-import { silentLog, silentLog } from "../../lib/log.ts";
+import { silentLog } from "../../lib/log.ts";
 import { ManualClock, settled } from "../../lib/testing/manual-clock.ts";
 import { listInstances, listNodes } from "../../state/catalog/reads.ts";
 import { checksOfService, nodes } from "../../state/catalog/tables.ts";

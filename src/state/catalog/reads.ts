@@ -164,12 +164,12 @@ export function instancesIndex(
   const names = query.connect ? connectIndexNames(scope, found, query.service) : [extinctionIndex];
   const own = scope.maxIndex(...names) || scope.maxIndex(...tables);
   if (!query.connect || !scope.hasNamespaces) return own;
-  const elsewhere = gatewaysFor(scope, query.service).filter(
+  const inOtherNamespaces = gatewaysFor(scope, query.service).filter(
     (name) => namespacePart(name) !== scope.namespace,
   );
   return Math.max(
     own,
-    ...elsewhere.map((name) =>
+    ...inOtherNamespaces.map((name) =>
       scopeOfName(scope, name).maxIndex(serviceIndexName(localName(name)), extinctionIndex),
     ),
   );

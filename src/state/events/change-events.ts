@@ -21,7 +21,7 @@ import { foldName } from "../store/fold-name.ts";
 import type { Scope } from "../store/scope.ts";
 import { kvs } from "../kv/tables.ts";
 import { sessions } from "../sessions/table.ts";
-import { configEntries, ownEntryRows } from "../mesh/config-entries.ts";
+import { ownEntryRows } from "../mesh/config-entries.ts";
 import { activityKinds } from "../../domain/activity-kinds.ts";
 import { activityOf, cursorOf } from "../activity/events.ts";
 

@@ -291,7 +291,7 @@ export function releaseVirtualIps(scope: Scope, index: number, gone: NodeService
     freeVirtualIp(scope, index, { name: qualify(scope.namespace, name), peer: gone.PeerName, isOutside });
 }
 
-/** Tests if an instance, a config entry or a terminating gateway keeps a service's address. In the default namespace, proxies do not. */
+/** Tests if an instance, a config entry, a terminating gateway or, outside `default`, a proxy keeps an address. */
 function isHeld(scope: Scope, service: Parameters<typeof gatewaysTo>[1], exceptGateway?: string): boolean {
   if (hasInstances(...locate(scope, service.name))) return true;
   if (namespacePart(service.name) !== "" && isInMesh(...locate(scope, service.name))) return true;

@@ -4,7 +4,7 @@ import { bool, str } from "../schema/scalars.ts";
 import { AclAuthMethod, AclBindingRule, AclPolicy, AclRole, AclToken } from "../structs/acl.ts";
 import * as acl from "../structs/acl-requests.ts";
 import { DCSpecificRequest } from "../structs/common.ts";
-import { limitedAs, read, requiring, write } from "./method.ts";
+import { limitedAs, read, requiring, withRestrictions, write } from "./method.ts";
 
 export const aclBootstrap = limitedAs(
   "read",
@@ -74,10 +74,8 @@ export const aclBindingRuleList = read(
   acl.AclBindingRuleListResponse,
 );
 
-export const aclAuthMethodRead = read(
-  "ACL.AuthMethodRead",
-  acl.AclAuthMethodGetRequest,
-  acl.AclAuthMethodResponse,
+export const aclAuthMethodRead = withRestrictions(
+  read("ACL.AuthMethodRead", acl.AclAuthMethodGetRequest, acl.AclAuthMethodResponse),
 );
 export const aclAuthMethodSet = write("ACL.AuthMethodSet", acl.AclAuthMethodSetRequest, AclAuthMethod);
 export const aclAuthMethodDelete = write("ACL.AuthMethodDelete", acl.AclAuthMethodDeleteRequest, bool);

@@ -54,7 +54,11 @@ test("fields unknown to Consul 1.9 are omitted from the wire if empty", () => {
   for (const newer of ["Targets", "SamenessGroup", "Peer"]) expect(plain).not.toContain(newer);
   const service = ServiceQuery.make({
     Peer: "p",
-    Failover: { NearestN: 0, Datacenters: null, Targets: [{ Peer: "a", Datacenter: "b", Namespace: "", Partition: "" }] },
+    Failover: {
+      NearestN: 0,
+      Datacenters: null,
+      Targets: [{ Peer: "a", Datacenter: "b", Namespace: "", Partition: "" }],
+    },
   });
   const bytes = encodeMsgpack(PreparedQuery, PreparedQuery.make({ Service: service }));
   expect(text(bytes)).toContain("Targets");

@@ -106,7 +106,7 @@ export class AclReplicator {
       tenants.length === 0
         ? undefined
         : await kind.list(namespacedRpc(primary, anyNamespace), request, { seenIndex, signal: listing });
-    // A wildcard skips what the token may not read. For the default namespace that must be an error, and not a deletion.
+    // A wildcard skips what the token may not read. For the default namespace that must be an error, not a deletion.
     const there = await kind.list(primary, request, {
       seenIndex: all === undefined ? seenIndex : 0,
       signal: listing,
