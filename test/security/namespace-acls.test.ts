@@ -313,3 +313,20 @@ test("a snapshot restores a namespace's tokens and config entries", async () => 
   expect(await admin.json("GET config/service-defaults")).toHaveLength(1);
   expect(await later.send("GET kv/k")).toContain("ACL not found");
 });
+
+test("a secondary datacenter keeps the keys of a namespace that the primary loses in a restore", async () => {
+  const [here, there] = [new ApiCaller(server, secret), new ApiCaller(secondary, secret)];
+  const [url, headers] = [`${server.httpUrl}/v1/snapshot`, { "X-Consul-Token": secret }];
+  const body = await (await fetch(url, { headers })).bytes();
+  for (const Name of ["kept", "dropped"]) {
+    await here.json("PUT namespace", { Name });
+    await there.until(`PUT kv/k?ns=${Name}`, /^200/u);
+  }
+  expect((await fetch(url, { method: "PUT", headers, body })).status).toBe(200);
+  await here.json("PUT namespace", { Name: "kept", Description: "again" });
+  await there.until("GET namespace/kept", /again/u);
+  for (const name of ["kept", "dropped"]) expect(await there.send(`GET kv/k?ns=${name}`)).toStartWith("200");
+  await here.json("DELETE namespace/kept");
+  await there.json("DELETE namespace/dropped");
+  for (const name of ["kept", "dropped"]) await there.until(`GET namespace/${name}`, /^404/u);
+});

@@ -5,6 +5,7 @@ import { systemMetadata } from "../../state/cluster/system-metadata.ts";
 import { namespaceLogUse } from "../../state/cluster/log-use.ts";
 import { kvHistoryLog } from "../../state/kv/tables.ts";
 import { freeNamespaceVirtualIps, removeNamespaceEntries } from "../../state/mesh/namespace-mesh.ts";
+import { recordNamespaceDeletion } from "../../state/namespaces/deletions.ts";
 import { forgetTenant } from "../../state/namespaces/node-tenants.ts";
 import { namespaces, getNamespace, metadataPrefix, isBuiltIn } from "../../state/namespaces/table.ts";
 import { Refusal } from "../../state/store/refusal.ts";
@@ -66,8 +67,9 @@ export function openNamespace(scope: Scope): void {
 
 function mark(scope: Scope, index: number, { Name, DeletedAt }: Namespace): undefined {
   const existing = namespaces.get(scope, Name);
-  if (existing?.DeletedAt === 0 && Name !== defaultNamespace)
-    namespaces.put(scope, index, { ...existing, DeletedAt, ModifyIndex: index });
+  if (existing?.DeletedAt !== 0 || Name === defaultNamespace) return;
+  namespaces.put(scope, index, { ...existing, DeletedAt, ModifyIndex: index });
+  recordNamespaceDeletion(scope, index, existing);
 }
 
 /** Drops the whole scope, so the time does not grow with the number of keys. */

@@ -14,6 +14,7 @@ import { isSameValue } from "../../lib/collections/same-value.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { listServices } from "../../state/catalog/reads.ts";
 import { findRouteInto } from "../../state/mesh/namespace-mesh.ts";
+import { listDeletions } from "../../state/namespaces/deletions.ts";
 import { getNamespace, listNamespaces, namespaces, namespaceProblem } from "../../state/namespaces/table.ts";
 import { usageOf, quotaProblem } from "../../state/namespaces/usage.ts";
 import type { Scope } from "../../state/store/scope.ts";
@@ -181,7 +182,10 @@ const list = endpoint({
     const listed = new Set(value.map(({ Name }) => Name));
     const IsComplete =
       request.Name === "" && namespaces.all(caller.scope).every(({ Name }) => listed.has(Name));
-    return { Namespaces: value, IsComplete, ...meta };
+    const Deleted = (request.WithDeleted ? listDeletions(caller.scope) : [])
+      .filter(({ Name }) => caller.authorizer.in(Name).mayNamespace("read"))
+      .map((row) => Namespace.make(row));
+    return { Namespaces: value, IsComplete, Deleted, ...meta };
   },
 });
 

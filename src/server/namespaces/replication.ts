@@ -38,12 +38,13 @@ async function replicate(
   round: Round,
 ): Promise<number> {
   const { clock, consensus, store, settings, roundRequests } = context;
-  // Never stale: a lagging server's list would delete a namespace, with its keys in this datacenter.
+  // Never stale: a lagging server's list would bring a deleted namespace back.
   const request = NamespaceQuery.make({
     Datacenter: settings.primaryDatacenter,
     Token: token(),
     MinQueryIndex: round.seenIndex,
     RequireConsistent: true,
+    WithDeleted: true,
   });
   const there = await primary.call(namespaceList, request, round.listing).catch(async (error: unknown) => {
     if (!isUnknownMethod(messageOf(error))) throw error;
@@ -59,13 +60,22 @@ async function replicate(
     unlessRefused(await propose(consensus, namespaceCommand, { Op, Namespace: row, Policy: null }));
   };
   for (const local of namespaces.all(store)) {
-    const source = wanted.get(local.Name);
-    // A namespace that was deleted and created again belongs to somebody else.
-    const isGone = source === undefined ? there.IsComplete : source.CreateIndex !== local.SourceIndex;
-    if (!isGone || local.SourceIndex === 0) continue;
-    await run("mark", { ...local, DeletedAt: clock.wallMs() });
-    await run("remove", local);
-    log.info("deleted a namespace that the primary datacenter has deleted", { namespace: local.Name });
+    const { Name: namespace, SourceIndex } = local;
+    if (SourceIndex === 0 || wanted.get(namespace)?.CreateIndex === SourceIndex) continue;
+    if (
+      there.Deleted?.some(({ Name, CreateIndex }) => Name === namespace && CreateIndex === SourceIndex) ===
+      true
+    ) {
+      await run("mark", { ...local, DeletedAt: clock.wallMs() });
+      await run("remove", local);
+      log.info("deleted a namespace that the primary datacenter has deleted", { namespace });
+    } else if (there.IsComplete && local.DeletedAt === 0) {
+      // The primary was restored or rebuilt. Without a source, the namespace can be deleted here.
+      await run("upsert", { ...local, SourceIndex: 0 });
+      log.warn("the primary datacenter lost a namespace without deleting it: keeping its data", {
+        namespace,
+      });
+    }
   }
   const present = new Map(listNamespaces(store).map((row) => [row.Name, row]));
   for (const source of wanted.values()) {

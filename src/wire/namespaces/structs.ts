@@ -73,14 +73,17 @@ export const NamespaceQuery = struct("NamespaceQuery", {
   Datacenter: str,
   Name: str,
   WithUsage: bool,
+  WithDeleted: bool,
   ...queryOptions,
 });
 export type NamespaceQuery = Infer<typeof NamespaceQuery>;
 
 export const IndexedNamespaces = struct("IndexedNamespaces", {
   Namespaces: list(Namespace),
-  /** ACLs hid none, so a replica may delete the others. */
+  /** ACLs hid none. */
   IsComplete: bool,
+  /** The names and creation indexes of the latest deletions, with `WithDeleted`. */
+  Deleted: list(Namespace),
   ...queryMeta,
 });
 
