@@ -9,7 +9,7 @@ import { messages } from "../../text/language.ts";
 
 const text = messages({
   en: {
-    last: (service: string) => `${service} loses its last instance, and disappears from the catalog and DNS.`,
+    last: (service: string) => `${service} loses its last instance, and can no longer be discovered.`,
     lastHealthy: (service: string) => `${service} loses its last healthy instance.`,
     onlyHere: (names: string) => `These services lose their last instance: ${names}`,
   },
