@@ -171,8 +171,8 @@ export const accessCases: Readonly<Record<string, AccessCase>> = {
   "GET /v1/activity/counts": { query: "kind=key", shows: "Count", permissions: ["key:read"] },
   "GET /v1/health/timelines": {
     names: failedCheck,
-    query: `until=${new Date(Date.now() + 1_800_000).toISOString()}`,
-    shows: "m-flap",
+    query: "until=2100-01-01T00:00:00Z",
+    shows: "m-shaky",
   },
   "GET /v1/health/floors": { names: failedCheck, shows: "m-flap" },
   "PUT /v1/health/floor/{service}": { ...names("m-web"), body: () => ({ MinHealthyPercent: 1 }) },
