@@ -140,7 +140,7 @@ export class SimHost {
     };
     const starting = this.isServer
       ? startServerCore({ ...deps, failed, host: this.#serverHost(process, rng.fork("ids")) })
-      : startClientCore(deps);
+      : startClientCore(deps, (run) => scheduler.after(0, process, run));
     starting.then(
       (core) => {
         process.reads = new RepeatedReads(clock, core.rpc);

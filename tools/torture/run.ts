@@ -74,7 +74,7 @@ export interface RunOutcome {
 
 /** Runs the test and records its history. Rejects if the servers fail to start. */
 export async function torture(options: RunOptions): Promise<RunOutcome> {
-  const { seed, say } = options;
+  const { seed, say, program = "proconsul" } = options;
   const names = availableFaults(options);
   mkdirSync(options.folder, { recursive: true });
   const path = join(options.folder, "history.jsonl");
@@ -85,8 +85,7 @@ export async function torture(options: RunOptions): Promise<RunOutcome> {
   const agent = options.hasClientAgent === true ? servers.startClientAgent(hostCountOf(options)) : undefined;
   await servers.ready();
   await registerLockNode(servers.endpoint(1));
-  const { servers: count, program = "proconsul" } = options;
-  const run = { kind: "run", seed, servers: count, faults: names, program } as const;
+  const run = { kind: "run", seed, servers: options.servers, faults: names, program } as const;
   using recorder = new Recorder(path, run, operationTimeoutMs);
   const rng = seededRng(seed);
   const workload = startWorkload({

@@ -33,7 +33,7 @@ export interface ClientCoreDeps extends PoolDeps {
 }
 
 /** Rejects when the gossip address cannot be bound. */
-export async function startClientCore(deps: ClientCoreDeps): Promise<AgentCore> {
+export async function startClientCore(deps: ClientCoreDeps, defer = afterIo): Promise<AgentCore> {
   const { config, clock, tls, metrics } = deps;
   const bound = fromBindAddress(deps.net, config);
   // TLS applies to RPC only. Gossip has its own encryption.
@@ -42,7 +42,7 @@ export async function startClientCore(deps: ClientCoreDeps): Promise<AgentCore> 
   const lan = await openLanPool(deps);
   const rng = deps.rng.fork("client");
   const random = (limit: number): number => rng.below(limit);
-  const pool = new RpcPool({ net, clock, defer: afterIo }, clientPoolOptions);
+  const pool = new RpcPool({ net, clock, defer }, clientPoolOptions);
   const grpc = lazyGrpcCaller(net);
   const following = trackServerFailures({ pool, grpc }, lan);
   const router = new Router({
