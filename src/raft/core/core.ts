@@ -68,10 +68,9 @@ export class RaftCore {
   /** Token of the write that persists the latest vote. A candidate counts its own vote only once it is durable (R3). */
   #voteToken = 0;
   #reported: Leadership;
-
-  /** Restores the configuration from the log. Throws on invalid options or inconsistent stored state. */  /** Built once after each step, since every read asks for it. */
   #status: RaftStatus | undefined;
 
+  /** Restores the configuration from the log. Throws on invalid options or inconsistent stored state. */
   constructor(start: RaftStart) {
     this.#state = new RaftState(start);
     this.#electionDeadlineMs = start.nowMs;
@@ -87,7 +86,6 @@ export class RaftCore {
 
   /** Ends a sole voter's wait for its election timeout. */
   campaignIfAlone(): void {
-    this.#status = undefined;
     if (this.isAlone && this.#role() === "follower") this.#electionDeadlineMs = this.#state.nowMs;
   }
 
@@ -110,7 +108,7 @@ export class RaftCore {
     });
   }
 
-  /** Returns the current status. Cheap enough for each operator request, but not for each step. */
+  /** Returns the current status. It is built at most once per step, since every read asks for it. */
   status(): RaftStatus {
     return (this.#status ??= statusOf(this.#state, this.#role(), this.#leading));
   }
