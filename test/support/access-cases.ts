@@ -36,6 +36,11 @@ const names = (...given: readonly string[]): { readonly names: () => readonly st
 const session = async (manage: Manage): Promise<readonly string[]> => [
   idOf(await manage("PUT", "/v1/session/create", { Node: node, NodeChecks: [] })),
 ];
+const namespace = async (manage: Manage): Promise<readonly string[]> => {
+  const Name = `m-${text(Math.random()).slice(2)}`;
+  await manage("PUT", "/v1/namespace", { Name });
+  return [Name];
+};
 const lease = (): unknown => ({ Node: `m-${text(Math.random())}`, TTL: "1h", Service: { Name: "m-leased" } });
 const leased = async (manage: Manage): Promise<readonly string[]> => [
   idOf(await manage("PUT", "/v1/lease/register", lease())),
@@ -192,6 +197,11 @@ export const accessCases: Readonly<Record<string, AccessCase>> = {
   "GET /v1/session/info/{id}": { names: session, shows: node },
   "GET /v1/session/node/{node}": { ...names(node), shows: node },
   "GET /v1/session/list": { shows: node },
+  "GET /v1/namespaces/services": { shows: "m-web" },
+  "PUT /v1/namespace": { body: () => ({ Name: "m-team" }) },
+  "GET /v1/namespace/{name}": { names: namespace },
+  "PUT /v1/namespace/{name}": { names: namespace, body: () => ({}) },
+  "DELETE /v1/namespace/{name}": { names: namespace },
   "PUT /v1/lease/register": { body: lease },
   "GET /v1/leases": { names: leased, shows: "m-leased" },
   "PUT /v1/lease/renew/{id}": { names: leased },
