@@ -76,6 +76,7 @@ test("a denial in one namespace limits a management token", () => {
 
 test.each([
   `partition "default" { namespace "A" { ${keys("", "read")} } }`,
+  `partition "default" { policy = "write" namespace "a" { ${keys("", "read")} } }`,
   `partition_prefix "" { namespace_prefix "a" { ${keys("", "read")} } }`,
   '{"partition":{"default":{"namespace":{"a":{"key_prefix":{"":{"policy":"read"}}}}}}}',
   '{"namespace":[{"a":[{"policy":"read","key_prefix":[{"":[{"policy":"read"}]}]}]}]}',
@@ -92,6 +93,7 @@ test.each([
   ['namespace { policy = "deny" }', "", "has no name"],
   ['namespace "a" { policy = "list" }', "", "Invalid namespace policy"],
   ['namespace "a" { keys "k" { policy = "deny" } }', "", 'did you mean "key"'],
+  ['partition "default" { policy = "deny" }', "", "is not a known resource"],
   ['partition "p" {}', "", "admin partitions are not supported"],
   ['node "n" { policy = "write" }', "a", "applies to the whole cluster"],
   ['namespace_prefix "a" {}', "a", "other namespaces"],

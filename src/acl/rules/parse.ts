@@ -46,9 +46,13 @@ export function parseStoredRules(source: string, honorsBlocks = false): RuleSet 
 }
 
 function* lostInSections(sections: readonly Section[]): Generator<LostRule, void> {
-  for (const { namespace, items } of sections) {
-    const own =
-      namespace === undefined ? [] : items.filter(({ keys }) => keys[0]?.value.toLowerCase() === "policy");
+  for (const { partition, namespace, items } of sections) {
+    const policies = items.filter(({ keys }) => keys[0]?.value.toLowerCase() === "policy");
+    // consul-k8s grants access to the partition's own definition, which has no effect here.
+    const grantsPartition =
+      partition !== undefined &&
+      policies.every(({ value }) => value.kind === "literal" && value.value === "write");
+    const own = namespace !== undefined || grantsPartition ? policies : [];
     if (own[1] !== undefined) yield { at: own[1].value.at, reason: '"policy" is set twice' };
     yield* lostRules(items.filter((item) => item !== own[0]));
   }
