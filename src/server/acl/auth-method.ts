@@ -10,6 +10,7 @@ import { renderDuration, secondNs } from "../../lib/duration.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { HilError } from "../../domain/hil/parse.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
+import { getNamespace } from "../../state/namespaces/table.ts";
 import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import * as methods from "../../wire/rpc/acl-methods.ts";
 import { PermissionDeniedError, RpcError } from "../../wire/rpc/method.ts";
@@ -138,6 +139,8 @@ export function authMethodEndpoints(known: ValidatorCache): readonly AnyEndpoint
       handle: async (server, { AuthMethodName: name }, caller) => {
         requireLogins(server);
         requirePermission(caller.authorizer, "acl:write");
+        // It went with its namespace. Terraform removes the two in either order.
+        if (getNamespace(caller.scope, caller.scope.namespace) === undefined) return true;
         if (aclAuthMethods.get(caller.scope, name) === undefined)
           throw aclNotFound("auth method does not exist");
         await timed(server, "authmethod.delete", async () => {
