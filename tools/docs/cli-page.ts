@@ -4,6 +4,7 @@ import { agentPage } from "../../src/config/agent-flags.ts";
 import { describeFlag, flagsIn, flagSyntax, wrapText } from "../../src/lib/go/flag-help.ts";
 import { paragraphsOf, type HelpPage } from "../../src/lib/go/help-page.ts";
 import { cliIntroduction } from "./cli-introduction.ts";
+import { notesOf } from "./notes.ts";
 
 interface Documented {
   readonly name: string;
@@ -25,6 +26,7 @@ const guides: Readonly<Record<string, string>> = {
   kv: "[KV store](../build/kv.md)",
   lock: "[Sessions and locks](../build/locks.md)",
   login: "[Auth methods](../secure/auth-methods.md)",
+  namespace: "[Namespaces](../secure/namespaces.md)",
   "operator may-stop": "[etcd](../operate/etcd.md) if the log is kept there",
   "operator raft": "[etcd](../operate/etcd.md) if the log is kept there",
   "operator recover": "[Outages](../operate/outages.md)",
@@ -84,6 +86,7 @@ function sectionOf({ name, page }: Documented): string {
     ...(page.exitCodes === undefined ? [] : ["It has [exit codes](#exit-codes) of its own."]),
     ...(rows.length === 0 ? [] : [tableOf(["Flag", "Meaning"], rows)]),
     ...(name in guides ? [`See ${guides[name]}.`] : []),
+    ...notesOf("cli", name).map((note) => note.trimEnd()),
   ].join("\n\n");
 }
 

@@ -27,7 +27,9 @@ const shared = {
   errors: { [invalidActivityText]: 400 },
 } as const;
 
-export const activityApi = area("Activity", "Proconsul extensions; see [Activity](../operate/activity.md).", {
+const introduction = "Proconsul extensions; see [Activity](../operate/monitoring.md#activity).";
+
+export const activityApi = area("Activity", introduction, {
   "/v1/activity": {
     GET: parsedRpc(activityList, {
       ...shared,

@@ -7,12 +7,13 @@ import {
   type Parameters,
 } from "../../../src/wire/api/operation.ts";
 import * as groups from "../../../src/wire/api/parameters.ts";
+import { notesOf } from "../notes.ts";
 import { cell, code, ObjectRegistry } from "./reference-objects.ts";
 import { areas, entriesOf, type Entry } from "../../../src/wire/api/table.ts";
 
 const introduction = `# HTTP API
 
-<!-- Generated from src/wire/api by \`UPDATE_DOCS=1 bun test tools/docs/api/reference-page.test.ts\`. Do not edit. -->
+<!-- Generated from src/wire/api and tools/docs/notes by \`UPDATE_DOCS=1 bun test tools/docs/api/reference-page.test.ts\`. Do not edit. -->
 
 Every agent serves the HTTP API on port 8500. It is compatible with Consul 1.16, so Consul's client libraries work.
 
@@ -71,11 +72,12 @@ export function referencePage(): string {
   const objects = new ObjectRegistry();
   const sections = areas.map((area) => {
     const entries = entriesOf(area).map((entry) => entryText(entry, objects));
-    return `## ${area.title}\n\n${area.introduction}\n\n${entries.join("\n")}`;
+    return `## ${area.title}\n\n${area.introduction}\n\n${[...entries, ...notesOf("http-api", area.title)].join("\n")}`;
   });
   return [
     introduction,
     `## Common parameters\n\n${groupTitles.map(groupText).join("\n")}`,
+    ...notesOf("http-api", "Common parameters"),
     ...sections,
     `## Objects\n\n${objectsIntroduction}\n${objects.sections()}`,
     `## ACL permissions\n\n${permissionsTable()}`,

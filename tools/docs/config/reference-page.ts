@@ -11,6 +11,7 @@ import {
 } from "../../../src/config/keys/keys-definitions.ts";
 import { deprecatedKeys } from "../../../src/config/keys/keys-deprecated.ts";
 import { keyGroups } from "../../../src/config/keys/keys.ts";
+import { notesOf } from "../notes.ts";
 import { cloudJoinSection } from "./cloud-join.ts";
 import { snapshotAgentSection } from "./snapshot-agent.ts";
 
@@ -154,7 +155,10 @@ function ownFlagTable(): string {
 
 /** Renders the page as Markdown. */
 export function referencePage(): string {
-  const groups = keyGroups.map((group) => `## ${group.title}\n\n${keyTable(group.rows)}`);
+  const groups = keyGroups.flatMap(({ title, rows }) => [
+    `## ${title}\n\n${keyTable(rows)}`,
+    ...notesOf("configuration", title),
+  ]);
   const old = deprecatedKeys.map(([path, , today]) => {
     return `| \`${path}\` | ${today === "" ? "(ignored)" : `\`${today}\``} |`;
   });
