@@ -164,3 +164,19 @@ test("a renewal moves only the expiry, wakes nobody, and defeats an expiry that 
   await world.text("PUT kv/permanent");
   for (const key of ["permanent", "none"]) expect(await world.text(`PUT kv/${key}?renew=1m`)).toBe("false");
 });
+
+test("a node's deletion in one branch waives no permission in the other", async () => {
+  const world = await World.open();
+  await world.text("PUT catalog/register", { Node: "n", SkipNodeUpdate: true, Service: { Service: "db" } });
+  const body = {
+    If: [op("check-exists", "k")],
+    Then: [{ Node: { Verb: "delete", Node: { Node: "n" } } }],
+    Else: [
+      { Check: { Verb: "set", Check: { Node: "n", CheckID: "c", ServiceID: "db", ServiceName: "web" } } },
+    ],
+  };
+  const rules =
+    'node "n" { policy = "write" } service "web" { policy = "write" } key "k" { policy = "read" }';
+  expect(await world.text("PUT txn", body, rules)).toContain("Permission denied");
+  expect(await world.text("GET health/checks/db")).toBe("[]");
+});

@@ -37,6 +37,8 @@ export function txnPreApply(
   const checked: TxnOp[] = [];
   const errors = conditionErrors(ops, Branches);
   for (const [OpIndex, op] of ops.entries()) {
+    if (OpIndex === Branches?.Else)
+      checking.catalogAuthorizer = new CatalogAuthorizer(caller.scope, caller.authorizer);
     try {
       checked.push(checkedOp(checking, op));
     } catch (error) {
@@ -51,7 +53,7 @@ export function txnPreApply(
 interface Checking {
   readonly server: ServerContext;
   readonly caller: Caller;
-  /** Shared by all operations of the transaction. */
+  /** Shared by the operations of one branch, since it assumes that the earlier ones take effect. */
   readonly catalogAuthorizer: CatalogAuthorizer;
 }
 
