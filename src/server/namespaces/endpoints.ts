@@ -149,7 +149,10 @@ function readNamespaces(
     if (!bound.mayNamespace("read")) return [];
     if (row.ACLs !== null) index = Math.max(index, indexWithLinks(scope.coveredBy(), "roles"));
     if (!WithUsage || !mayCount(bound)) return row;
-    index = Math.max(index, scope.in(namespace).maxIndex("kvs", "sessions", "services", "checks"));
+    index = Math.max(
+      index,
+      scope.in(namespace).maxIndex("kvs", "contenders", "sessions", "services", "checks"),
+    );
     return { ...row, Usage: usageOf(scope.in(namespace)) };
   });
   return { index, value };

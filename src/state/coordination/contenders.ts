@@ -25,13 +25,19 @@ export type ContenderId = Pick<Contender, "Key" | "Session">;
 const rowKey = ({ Key, Session }: ContenderId): string =>
   escapeKey(Key) + keySeparator + Session.toLowerCase();
 
-export const contenders = new Table<Contender, "bySession" | "byState">({
+const isQueued = ({ State }: Contender): boolean => State === "waiting" || State === "paused";
+
+export const contenders = new Table<Contender, "bySession" | "byState" | "queued">({
   name: "contenders",
   level: "scope",
   key: rowKey,
   hasOwners: true,
-  bytesOf: ({ Value }) => Value?.length ?? 0,
-  groups: { bySession: ({ Session }) => Session.toLowerCase(), byState: ({ State }) => State },
+  bytesOf: (row) => (isQueued(row) ? row.Key.length + (row.Value?.length ?? 0) : 0),
+  groups: {
+    bySession: ({ Session }) => Session.toLowerCase(),
+    byState: ({ State }) => State,
+    queued: (row) => (isQueued(row) ? "" : undefined),
+  },
   record: {
     type: 63,
     codec: {

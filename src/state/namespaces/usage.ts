@@ -17,10 +17,10 @@ const units: Readonly<Record<keyof NamespaceUsage, string>> = {
 
 export const quotaResources = Object.keys(units) as readonly (keyof NamespaceUsage)[];
 
-/** O(1). */
+/** O(1). A waiter counts as the key that its grant may create, because a handover cannot be refused. */
 export function usageOf(scope: Scope): NamespaceUsage {
   return {
-    Keys: kvs.scan(scope).size,
+    Keys: kvs.scan(scope).size + contenders.scanIndex(scope, "queued").size,
     Bytes: kvs.bytes(scope) + contenders.bytes(scope),
     Instances: services.scan(scope).size,
     Checks: checks.scan(scope).size,
