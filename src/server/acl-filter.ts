@@ -58,6 +58,11 @@ export class AclFilter {
     return visible === all ? rows : Object.fromEntries(visible);
   }
 
+  /** Records that the endpoint has skipped an unreadable row itself. */
+  recordHidden(): void {
+    this.#hides = true;
+  }
+
   /** Sets `ResultsFilteredByACLs` if something was hidden. */
   markFiltered(meta: ReadMeta): ReadMeta {
     return this.#hides && this.#reportsFiltering ? { ...meta, ResultsFilteredByACLs: true } : meta;

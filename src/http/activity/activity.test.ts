@@ -1,12 +1,14 @@
-import { describe, expect, test } from "bun:test";
+import { describe, expect, spyOn, test } from "bun:test";
 import { stateMachine } from "../../fsm/state-machine.ts";
 import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
+import { monotonicMs } from "../../lib/clock.ts";
 import { settled } from "../../lib/testing/manual-clock.ts";
 import { announceLeadership } from "../../server/activity/announce.ts";
 import { healthRecording } from "../../server/leader/health-recording.ts";
 import { activityBytesMax, activityLog } from "../../state/activity/log.ts";
 import { streamRead } from "../../wire/rpc/stream-methods.ts";
 import type { ActivityEvent } from "../../wire/structs/activity/reads.ts";
+import { ActivityEntry } from "../../wire/structs/activity/records.ts";
 import { StreamRequest } from "../../wire/structs/stream.ts";
 import { HttpWorld } from "../testing/world.ts";
 
@@ -282,5 +284,44 @@ describe("health timelines", () => {
     expect(await world.read(`health/timelines?until=${world.now}`)).toEqual([
       { Name: "web", Statuses: `${"u".repeat(28)}cp`, RecentChanges: 32 },
     ]);
+  });
+});
+
+describe("a long history", () => {
+  const reads: Readonly<Record<string, (world: World) => Promise<unknown>>> = {
+    list: (world) => world.lines("limit=1000"),
+    "list of few readable rows": (world) => world.lines("", 'key "k/7" { policy = "list" }'),
+    counts: (world) => world.read("activity/counts"),
+    timelines: (world) => world.read("health/timelines?until=2023-11-14T22:20:00Z"),
+    stream: (world) => world.stream(),
+  };
+
+  test.each(Object.entries(reads))("is read in slices, from one state: %s", async (_name, read) => {
+    const world = await World.recording();
+    for (let at = 0; at < 400; at += 1) {
+      await world.send(`PUT kv/k/${at % 200}`, String(at));
+      await world.register(`s${at % 200}`, at < 200 ? "passing" : "warning");
+    }
+    const expected = await read(world);
+    let nowMs: number = world.clock.monotonicMs();
+    spyOn(world.clock, "monotonicMs").mockImplementation(() => monotonicMs((nowMs += 2)));
+    let found: unknown;
+    void read(world).then((result) => (found = result));
+    await settled();
+    await world.send("DELETE kv/k?recurse");
+    await world.register("s0", "critical");
+    expect(found).toBeUndefined();
+    await world.clock.pass(0);
+    expect(found).toEqual(expected);
+  });
+
+  test("refuses too many counts", async () => {
+    const world = new World();
+    for (let at = 0; at <= 10_000; at += 1) {
+      const Stamp = { Time: 1000 * (at + 1), AccessorID: "", Cause: "" };
+      activityLog.write(world.store).restore(ActivityEntry.make({ Index: at + 1, Kind: "node", Stamp }));
+    }
+    expect((await world.send("GET activity/counts?step=1s")).status).toBe(400);
+    expect((await world.send("GET activity/counts?step=1m")).status).toBe(200);
   });
 });

@@ -69,3 +69,21 @@ function turn<T>(clock: Clock, work: SlicedWork<T>): { readonly value: T } | und
   } while (clock.monotonicMs() < endMs);
   return undefined;
 }
+
+/** Items that are computed on demand. `undefined` marks a chance to yield during a long search for the next one. */
+export type SlicedItems<T> = Generator<T | undefined, void, undefined>;
+
+/** Number of cheap steps between two chances to yield. */
+export const stepsPerYield = 128;
+
+export function* forEachSliced<T>(
+  items: Iterable<T | undefined>,
+  visit: (item: T) => void,
+): SlicedWork<void> {
+  let count = 0;
+  for (const item of items) {
+    if (item !== undefined) visit(item);
+    count += 1;
+    if (item === undefined || count % stepsPerYield === 0) yield;
+  }
+}

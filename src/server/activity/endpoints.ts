@@ -18,36 +18,56 @@ import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 
 const defaultStepMs = 60_000;
 const stepMinMs = 1000;
+const countsMax = 10_000;
 
 async function list(server: ServerContext, request: ActivityRequest, caller: Caller): Promise<ActivityPage> {
   const { After: after } = request;
   const afterIndex = after === "" ? Infinity : Number(/^\d+(?=\/)/u.exec(after)?.[0]);
   if (Number.isNaN(afterIndex)) throw invalidQuery("after must be the cursor of an earlier page");
-  const { events, meta } = await selectActivity(server, request, caller);
-  const rest = events.filter(
-    (one) => one.Index < afterIndex || (one.Index === afterIndex && cursorOf(one) > after),
-  );
-  const Events = newest(rest, Math.min(request.Limit, activityPageMax));
+  const page = new Page(Math.min(request.Limit, activityPageMax));
+  let [Total, restCount] = [0, 0];
+  const meta = await selectActivity({ server, caller }, request, (event) => {
+    Total += 1;
+    if (event.Index > afterIndex || (event.Index === afterIndex && cursorOf(event) <= after)) return;
+    restCount += 1;
+    page.offer(event);
+  });
+  const Events = page.events();
   const last = Events.at(-1);
   return {
     Events,
-    Total: events.length,
-    Next: last !== undefined && rest.length > Events.length ? cursorOf(last).toWellFormed() : "",
+    Total,
+    Next: last !== undefined && restCount > Events.length ? cursorOf(last).toWellFormed() : "",
     IsComplete: findOlderPeer(server, featureLevels.activity) === undefined,
     ...meta,
   };
 }
 
-/** Builds cursors only for the indexes that reach into the page. */
-function newest(events: readonly Activity[], limit: number): readonly Activity[] {
-  if (limit === 0) return [];
-  const lowestIndex = new Float64Array(events.map(({ Index }) => Index)).sort().at(-limit) ?? 0;
-  return events
-    .filter(({ Index }) => Index >= lowestIndex)
-    .map((event) => ({ event, cursor: cursorOf(event) }))
-    .sort((a, b) => b.event.Index - a.event.Index || (a.cursor < b.cursor ? -1 : 1))
-    .slice(0, limit)
-    .map(({ event }) => event);
+/** Keeps the first events by descending index and ascending cursor. One index may have a whole history of them. */
+class Page {
+  readonly #limit: number;
+  #rows: { readonly event: Activity; readonly cursor: string }[] = [];
+
+  constructor(limit: number) {
+    this.#limit = limit;
+  }
+
+  /** Requires descending indexes. */
+  offer(event: Activity): void {
+    if (this.#limit === 0 || event.Index < (this.#rows[this.#limit - 1]?.event.Index ?? 0)) return;
+    if (this.#rows.push({ event, cursor: cursorOf(event) }) >= 2 * this.#limit) this.#trim();
+  }
+
+  events(): readonly Activity[] {
+    this.#trim();
+    return this.#rows.map(({ event }) => event);
+  }
+
+  #trim(): void {
+    this.#rows = this.#rows
+      .sort((a, b) => b.event.Index - a.event.Index || (a.cursor < b.cursor ? -1 : 1))
+      .slice(0, this.#limit);
+  }
 }
 
 type Tally = Omit<ActivityCount, "Count"> & { Count: number };
@@ -59,17 +79,18 @@ async function count(
 ): Promise<ActivityCounts> {
   const stepMs = request.Step === 0 ? defaultStepMs : Math.floor(request.Step / millisecondNs);
   if (stepMs < stepMinMs) throw invalidQuery("step must be at least 1s");
-  const { events, meta } = await selectActivity(server, request, caller);
   const counts = new Map<string, Tally>();
   let last: Tally | undefined;
-  for (const { Time: timeMs, Kind, Operation } of events) {
-    if (timeMs === 0) continue;
+  const meta = await selectActivity({ server, caller }, request, ({ Time: timeMs, Kind, Operation }) => {
+    if (timeMs === 0) return;
     const Time = timeMs - (timeMs % stepMs);
     // Neighboring events mostly share their count, which saves building the key.
     if (last?.Time !== Time || last.Kind !== Kind || last.Operation !== Operation)
       last = getOrCreate(counts, `${Time} ${Kind} ${Operation}`, () => ({ Time, Kind, Operation, Count: 0 }));
     last.Count += 1;
-  }
+    if (counts.size > countsMax)
+      throw invalidQuery(`a response has at most ${countsMax} counts: use a longer step or a shorter time`);
+  });
   return { Counts: [...counts.values()].sort((a, b) => a.Time - b.Time), ...meta };
 }
 

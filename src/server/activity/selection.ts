@@ -1,5 +1,6 @@
 /** Validates the selectors of an activity request, and applies them. */
 import { activityKinds } from "../../domain/activity-kinds.ts";
+import { forEachSliced, SlicedResult } from "../../lib/async/sliced-work.ts";
 import { activityIndex, activityOf, watchActivity, type Activity } from "../../state/activity/events.ts";
 import { invalidActivityText } from "../../wire/rpc/activity-methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
@@ -7,7 +8,7 @@ import type { ActivityRequest } from "../../wire/structs/activity/reads.ts";
 import { AclFilter } from "../acl-filter.ts";
 import { blockingRead, type ReadMeta } from "../blocking.ts";
 import type { Caller, ServerContext } from "../context.ts";
-import { mayReadActivity, mayReadKind } from "./visibility.ts";
+import { mayReadKind, visibilityOf } from "./visibility.ts";
 
 const searchLimits = { words: 8, length: 256 } as const;
 
@@ -15,12 +16,12 @@ export function invalidQuery(problem: string): RpcError {
   return new RpcError(`${invalidActivityText}: ${problem}`);
 }
 
-/** Returns the readable events that match, in no particular order. */
+/** Visits the readable events that match, newest first, in time slices. */
 export async function selectActivity(
-  server: ServerContext,
+  { server, caller }: { readonly server: ServerContext; readonly caller: Caller },
   request: ActivityRequest,
-  caller: Caller,
-): Promise<{ readonly events: readonly Activity[]; readonly meta: ReadMeta }> {
+  visit: (event: Activity) => void,
+): Promise<ReadMeta> {
   const { Since: sinceMs, Until: untilMs } = request;
   const wanted = parseKinds(request.Kinds ?? []);
   const matches = parseSearch(request.Search);
@@ -31,11 +32,12 @@ export async function selectActivity(
     return { index: activityIndex(scope), value: undefined };
   });
   // Built once, however often a blocking query wakes.
-  const value = activityOf(caller.scope, { kinds, sinceMs });
-  const filter = (event: Activity): boolean =>
-    event.Time >= sinceMs && (untilMs === 0 || event.Time < untilMs) && matches(event);
-  const events = aclFilter.rows(value, mayReadActivity, { filter });
-  return { events, meta: aclFilter.markFiltered(meta) };
+  const visible = visibilityOf(caller.authorizer, () => aclFilter.recordHidden());
+  const work = forEachSliced(activityOf(caller.scope, { kinds, sinceMs, visible }), (event) => {
+    if (event.Time >= sinceMs && (untilMs === 0 || event.Time < untilMs) && matches(event)) visit(event);
+  });
+  await new SlicedResult(server.clock, work).done();
+  return aclFilter.markFiltered(meta);
 }
 
 function parseKinds(given: readonly string[]): readonly string[] {

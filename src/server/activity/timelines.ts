@@ -1,7 +1,8 @@
 /** Summarizes an hour of health for each service or node. A Proconsul extension. */
-import { checkTimelines, severityLetters, type CheckTimeline } from "../../state/activity/timelines.ts";
-import { isRecordingHealth, transitionsIndex } from "../../state/catalog/health-history.ts";
-import { checks, services, servicesOfNode } from "../../state/catalog/tables.ts";
+import { forEachSliced, SlicedResult, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import { severityLetters, visitTimelines, type CheckTimeline } from "../../state/activity/timelines.ts";
+import { healthHistoryLog, isRecordingHealth, transitionsIndex } from "../../state/catalog/health-history.ts";
+import { catalogTopics, checks, services, servicesOfNode } from "../../state/catalog/tables.ts";
 import { healthTimelines } from "../../wire/rpc/activity-methods.ts";
 import type {
   HealthTimeline,
@@ -22,39 +23,61 @@ async function read(
   const aclFilter = new AclFilter(caller);
   const mayReadSome = aclFilter.row("health", mayReadKind) !== undefined;
   const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
-    const catalog = scope.coveredBy(services.topic);
-    const forServices = (check: CheckTimeline): readonly CheckTimeline[] =>
-      check.ServiceName === ""
-        ? servicesOfNode(catalog, check.Node).map(({ Service }) => ({ ...check, ServiceName: Service }))
-        : [check];
-    const all = mayReadSome ? checkTimelines(scope, request.Until) : [];
+    healthHistoryLog.read(scope);
+    if (scope.namespace !== "") scope.dependOn(catalogTopics.nodeChecks);
     return {
       index: Math.max(
         transitionsIndex(scope, { service: "", node: "" }),
         checks.lastIndex(scope),
         services.lastIndex(scope),
       ),
-      value: { all: request.ByNode ? all : all.flatMap(forServices), IsRecording: isRecordingHealth(scope) },
+      value: isRecordingHealth(scope),
     };
   });
-  const Timelines = merge(aclFilter.rows(value.all, mayReadCheck), request.ByNode ? "Node" : "ServiceName");
-  return { Timelines, IsRecording: value.IsRecording, ...aclFilter.markFiltered(meta) };
+  const Timelines = mayReadSome
+    ? await new SlicedResult(server.clock, summarize(caller, request, aclFilter)).done()
+    : [];
+  return { Timelines, IsRecording: value, ...aclFilter.markFiltered(meta) };
 }
 
-function merge(timelines: readonly CheckTimeline[], by: "Node" | "ServiceName"): HealthTimeline[] {
-  const worst = new Map<string, Pick<CheckTimeline, "severities" | "recentChanges">>();
-  for (const check of timelines) {
-    const known = worst.get(check[by]) ?? check;
-    worst.set(check[by], {
-      severities: known.severities.map((severity, at) => Math.max(severity, check.severities[at] ?? 0)),
-      recentChanges: Math.max(known.recentChanges, check.recentChanges),
+/** The services of a node may be newer than the reply's index. */
+function* summarize(
+  { scope, authorizer }: Caller,
+  { Until, ByNode }: HealthTimelinesRequest,
+  aclFilter: AclFilter,
+): SlicedWork<HealthTimeline[]> {
+  const isVisible = (check: Pick<CheckTimeline, "Node" | "ServiceName">): boolean => {
+    if (authorizer.isUnlimited || mayReadCheck(authorizer, check)) return true;
+    aclFilter.recordHidden();
+    return false;
+  };
+  const [ofNodes, ofServices] = [new Map<string, CheckTimeline>(), new Map<string, CheckTimeline>()];
+  const visit = (check: CheckTimeline): void =>
+    ByNode || check.ServiceName === ""
+      ? merge(ofNodes, check.Node, check)
+      : merge(ofServices, check.ServiceName, check);
+  yield* visitTimelines(scope, { untilMs: Until, isVisible, visit });
+  for (const [Node, timeline] of ByNode ? [] : ofNodes) {
+    yield* forEachSliced(servicesOfNode(scope, Node), ({ Service: ServiceName }) => {
+      if (isVisible({ Node, ServiceName })) merge(ofServices, ServiceName, timeline);
     });
+    yield;
   }
-  return Array.from(worst, ([Name, { severities, recentChanges }]) => ({
-    Name,
-    Statuses: Array.from(severities, (severity) => severityLetters[severity]).join(""),
-    RecentChanges: recentChanges,
-  })).sort((a, b) => (a.Name < b.Name ? -1 : 1));
+  const timelines: HealthTimeline[] = [];
+  yield* forEachSliced(ByNode ? ofNodes : ofServices, ([Name, { severities, recentChanges }]) => {
+    const Statuses = Array.from(severities, (severity) => severityLetters[severity]).join("");
+    timelines.push({ Name, Statuses, RecentChanges: recentChanges });
+  });
+  return timelines.sort((a, b) => (a.Name < b.Name ? -1 : 1));
+}
+
+function merge(worst: Map<string, CheckTimeline>, name: string, check: CheckTimeline): void {
+  const known = worst.get(name) ?? check;
+  worst.set(name, {
+    ...known,
+    severities: known.severities.map((severity, at) => Math.max(severity, check.severities[at] ?? 0)),
+    recentChanges: Math.max(known.recentChanges, check.recentChanges),
+  });
 }
 
 export const timelinesEndpoint: AnyEndpoint = endpoint({ method: healthTimelines, handle: read });

@@ -9,9 +9,11 @@ import { healthHistoryLog, transitionsIndex } from "../catalog/health-history.ts
 import { kvHistoryTable, noStamp, readKeyHistory } from "../kv/history.ts";
 import { kvMaxIndex } from "../kv/kv.ts";
 import { kvs } from "../kv/tables.ts";
-import type { HistoryLog } from "../store/history-log.ts";
 import type { Scope } from "../store/scope.ts";
 import { activityLog, sharedActivityIndex } from "./log.ts";
+import { mergeNewestFirst, scanLog } from "./scan.ts";
+import type { SlicedItems } from "../../lib/async/sliced-work.ts";
+import type { KeyChange } from "../../wire/structs/kv-history.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 
 /** An event with the exact name of its subject: the bytes of a key, or an ID. */
@@ -23,29 +25,43 @@ export interface Activity extends ActivityEvent {
 export interface ActivityRange {
   readonly kinds: readonly string[];
   readonly sinceMs?: number;
-  readonly fromIndex?: number | undefined;
+  /** Selects every stored change from this index on, also beyond the limits, as a subscriber needs them. */
+  readonly fromIndex?: number;
+  readonly visible?: ActivityVisibility | undefined;
+}
+
+/** Tests that skip a change before its event is built. */
+export interface ActivityVisibility {
+  key(key: string): boolean;
+  transition(transition: HealthTransition): boolean;
+  entry(entry: ActivityEntry): boolean;
 }
 
 /** The default namespace stores these, and every namespace lists them. */
 const sharedKinds: ReadonlySet<string> = new Set(["node", "leader"]);
 
-/** Returns the retained events in no particular order. O(events in the range), plus a scan for `sinceMs`. */
-export function activityOf(recording: Scope, range: ActivityRange): Activity[] {
-  watchActivity(recording, range.kinds);
+/** Returns the retained events, newest first. Later writes do not affect them, unless the range has a `fromIndex`. */
+export function activityOf(recording: Scope, range: ActivityRange): SlicedItems<Activity> {
+  const { kinds, visible } = range;
+  watchActivity(recording, kinds);
   const scope = recording.coveredBy();
   const author = authorReader(scope);
-  const entriesOf = (owner: Scope): ActivityEntry[] =>
-    suffixOf(activityLog.read(owner), range, ({ Stamp }) => Stamp.Time);
-  const shared =
-    scope.namespace === "" ? [] : entriesOf(scope.partition).filter(({ Kind }) => sharedKinds.has(Kind));
-  const entries = [...entriesOf(scope), ...shared];
-  return [
-    ...(range.kinds.includes("key") ? keyEvents(scope, range, author) : []),
-    ...(range.kinds.includes("health")
-      ? suffixOf(healthHistoryLog.read(scope), range, ({ Time }) => Time).map(healthEvent)
-      : []),
-    ...entries.filter(({ Kind }) => range.kinds.includes(Kind)).map((entry) => entryEvent(entry, author)),
-  ];
+  const entriesOf = (owner: Scope, wanted: readonly string[]): SlicedItems<Activity> =>
+    scanLog(activityLog.read(owner).clone(), {
+      ...range,
+      timeOf: ({ Stamp }) => Stamp.Time,
+      select: (entry) =>
+        wanted.includes(entry.Kind) && visible?.entry(entry) !== false
+          ? entryEvent(entry, author)
+          : undefined,
+    });
+  const shared = kinds.filter((kind) => scope.namespace !== "" && sharedKinds.has(kind));
+  return mergeNewestFirst([
+    ...(shared.length > 0 ? [entriesOf(scope.partition, shared)] : []),
+    entriesOf(scope, kinds),
+    ...(kinds.includes("health") ? [healthEvents(scope, range)] : []),
+    ...(kinds.includes("key") ? [keyEvents(scope, range, author)] : []),
+  ]);
 }
 
 /** Records the dependencies of `activityOf`. */
@@ -72,19 +88,6 @@ export function activityIndex(scope: Scope): number {
 /** Identifies an event, and orders those of one index. */
 export function cursorOf({ Index, Kind, Node, subject, Operation }: Activity): string {
   return `${Index}/${Kind}/${Node}/${subject}/${Operation}`;
-}
-
-/** Returns the retained entries from the first one in the range on. The limits count from the newest entry. */
-function suffixOf<Entry extends { readonly Index: number }>(
-  log: HistoryLog<Entry>,
-  { sinceMs = 0, fromIndex }: ActivityRange,
-  timeOf: (entry: Entry) => number,
-): Entry[] {
-  // A subscriber gets every change, as long as it is stored.
-  if (fromIndex !== undefined) return log.tail(({ Index }) => Index >= fromIndex);
-  // Times may go back when the leader changes, so no binary search.
-  let hasBegun = false;
-  return log.retained(log.filter((entry) => (hasBegun ||= timeOf(entry) >= sinceMs)));
 }
 
 type AuthorReader = (stamp: ChangeStamp) => string;
@@ -119,13 +122,39 @@ function newEvent(Kind: string, Index: number, { Time, AccessorID }: ChangeStamp
   };
 }
 
-/** Walks backwards, because only a key's next change tells whether this one deleted it. */
-function keyEvents(scope: Scope, range: ActivityRange, author: AuthorReader): Activity[] {
-  const changes = suffixOf(readKeyHistory(scope), range, ({ Stamp }) => Stamp.Time);
-  const rows = kvs.scan(scope, "");
+function keyEvents(scope: Scope, range: ActivityRange, author: AuthorReader): SlicedItems<Activity> {
+  const history = readKeyHistory(scope).clone();
+  const isRetained = range.fromIndex === undefined ? history.retentionTest() : undefined;
+  const select = (change: KeyChange): KeyChange | undefined => {
+    const isVisible = range.visible?.key(change.Key) !== false;
+    // A hidden key matters only if it shares a byte limit.
+    if (!isVisible && history.limits.ruleOf(change.Key).MaxBytes === 0) return undefined;
+    return isRetained?.(change) !== false && isVisible ? change : undefined;
+  };
+  // A clone for each commit of a subscriber would slow the writes down.
+  const rows = range.fromIndex === undefined ? kvs.scan(scope).clone() : kvs.scan(scope);
+  return eventsOfChanges(
+    scanLog(history, { ...range, timeOf: ({ Stamp }) => Stamp.Time, select }),
+    rows,
+    author,
+  );
+}
+
+/** Takes the newest change first, because only a key's next change tells whether this one deleted it. */
+function* eventsOfChanges(
+  changes: SlicedItems<KeyChange>,
+  rows: { has(key: string): boolean },
+  author: AuthorReader,
+): SlicedItems<Activity> {
   const later = new Map<ByteString, { event: Draft; existed: boolean; exists: boolean }>();
   const events: Activity[] = [];
-  for (const { Key, Index, Stamp, Before } of changes.reverse()) {
+  for (const change of changes) {
+    if (change === undefined) {
+      yield;
+      continue;
+    }
+    const { Key, Index, Stamp, Before } = change;
+    if (events[0]?.Index !== Index) yield* events.splice(0);
     let next = later.get(Key);
     // The operations of one transaction make one event.
     if (next?.event.Index !== Index) {
@@ -140,7 +169,18 @@ function keyEvents(scope: Scope, range: ActivityRange, author: AuthorReader): Ac
     event.Author = author(Stamp);
     event.subject = Key;
   }
-  return events;
+  yield* events;
+}
+
+function healthEvents(scope: Scope, range: ActivityRange): SlicedItems<Activity> {
+  const history = healthHistoryLog.read(scope).clone();
+  const isRetained = range.fromIndex === undefined ? history.retentionTest() : undefined;
+  return scanLog(history, {
+    ...range,
+    timeOf: ({ Time }) => Time,
+    select: (one) =>
+      range.visible?.transition(one) !== false && isRetained?.(one) !== false ? healthEvent(one) : undefined,
+  });
 }
 
 function healthEvent(transition: HealthTransition): Activity {

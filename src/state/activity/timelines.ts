@@ -1,11 +1,13 @@
 /** Derives the worst status of each check in each interval of an hour. */
 import { timelineIntervals } from "../../domain/activity-kinds.ts";
+import { forEachSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import type { HealthCheck } from "../../wire/structs/catalog.ts";
 import type { HealthTransition } from "../../wire/structs/health-history.ts";
 import { healthHistoryLimits } from "../catalog/health-history-log.ts";
-import { transitionsOf } from "../catalog/health-history.ts";
-import { allChecks, getCheck, ownerKey } from "../catalog/tables.ts";
+import { healthHistoryLog } from "../catalog/health-history.ts";
+import { checks, getCheck, ownerKey } from "../catalog/tables.ts";
 import type { Scope } from "../store/scope.ts";
+import { scanLog } from "./scan.ts";
 
 /** First letters of the statuses, from best to worst. */
 export const severityLetters = "puwc";
@@ -18,21 +20,48 @@ export interface CheckTimeline extends Pick<HealthCheck, "Node" | "ServiceName">
   readonly recentChanges: number;
 }
 
-/** Returns the checks that were not passing at some time in the hour. O(checks + transitions). */
-export function checkTimelines(scope: Scope, untilMs: number): CheckTimeline[] {
+export interface TimelineQuery {
+  readonly untilMs: number;
+  readonly isVisible: (check: Pick<HealthCheck, "Node" | "ServiceName">) => boolean;
+  readonly visit: (timeline: CheckTimeline) => void;
+}
+
+/** Visits the checks that were not passing at some time in the hour. O(checks + transitions). */
+export function* visitTimelines(
+  scope: Scope,
+  { untilMs, isVisible, visit }: TimelineQuery,
+): SlicedWork<void> {
+  const log = healthHistoryLog.read(scope).clone();
+  const own = checks.scan(scope).clone();
+  const shared = scope.namespace === "" ? undefined : checks.scan(scope.partition).clone();
+  const report = (timeline: CheckTimeline): void => {
+    if (timeline.severities.some((severity) => severity > 0)) visit(timeline);
+  };
+  const isRetained = log.retentionTest();
+  const transitions = scanLog(log, {
+    timeOf: ({ Time }) => Time,
+    select: (one) => (isVisible(one) && isRetained(one) ? one : undefined),
+  });
   const histories = new Map<string, HealthTransition[]>();
-  for (const transition of transitionsOf(scope, { service: "", node: "" })) {
+  yield* forEachSliced(transitions, (transition) => {
     const key = ownerKey(transition.Node, `${transition.CheckID}\0${transition.ServiceName}`);
     if (histories.get(key)?.push(transition) === undefined) histories.set(key, [transition]);
+  });
+  for (const history of histories.values()) {
+    report(pastOf(scope, history.reverse(), untilMs));
+    yield;
   }
-  const timelines = Array.from(histories.values(), (history) => pastOf(scope.coveredBy(), history, untilMs));
-  for (const { Node, ServiceName, Status, LastTransition } of allChecks(scope)) {
-    if (Status === "passing") continue;
+  const reportPresent = (check: HealthCheck): void => {
+    const { Node, ServiceName, Status, LastTransition } = check;
+    if (Status === "passing" || !isVisible(check)) return;
     const hour = new Hour(untilMs);
     hour.mark(Status, LastTransition, untilMs);
-    timelines.push({ Node, ServiceName, severities: hour.severities, recentChanges: 0 });
-  }
-  return timelines.filter((timeline) => timeline.severities.some((severity) => severity > 0));
+    report({ Node, ServiceName, severities: hour.severities, recentChanges: 0 });
+  };
+  yield* forEachSliced(own.values(), reportPresent);
+  yield* forEachSliced(shared?.values() ?? [], (check) => {
+    if (check.ServiceID === "") reportPresent(check);
+  });
 }
 
 /** Covers a check up to its last transition. The history has no registrations, so its start and end are unknown. */

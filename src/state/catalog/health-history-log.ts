@@ -29,19 +29,17 @@ export class HealthHistoryLog extends HistoryLog<HealthTransition> {
 
   /** Each service that has used a check ID has its own budget, so unreadable transitions do not shorten a list. */
   retained(transitions: readonly HealthTransition[], bytesMax = Infinity): HealthTransition[] {
+    return this.newestWithin(transitions, bytesMax, this.retentionTest());
+  }
+
+  /** Returns the test of `retained`. It must get the transitions newest first. */
+  retentionTest(): (transition: HealthTransition) => boolean {
     const counts = new Map<string, number>();
-    const retained: HealthTransition[] = [];
-    let bytesLeft = bytesMax;
-    for (let at = transitions.length - 1; at >= 0; at -= 1) {
-      const one = transitions[at] as HealthTransition;
+    return (one) => {
       const key = [one.Node, one.CheckID, one.ServiceName, one.ServiceID].map(foldName).join("\u0000");
       const count = (counts.get(key) ?? 0) + 1;
       counts.set(key, count);
-      if (count > healthHistoryLimits.perCheck) continue;
-      bytesLeft -= this.bytesOf(one);
-      if (bytesLeft < 0) break;
-      retained.push(one);
-    }
-    return retained.reverse();
+      return count <= healthHistoryLimits.perCheck;
+    };
   }
 }

@@ -23,11 +23,11 @@ import { kvs } from "../kv/tables.ts";
 import { sessions } from "../sessions/table.ts";
 import { ownEntryRows } from "../mesh/config-entries.ts";
 import { activityKinds } from "../../domain/activity-kinds.ts";
-import { activityOf, cursorOf } from "../activity/events.ts";
+import { activityOf, cursorOf, type Activity } from "../activity/events.ts";
 
 export { watchTopic, type Topic, type TopicEvent, type TopicRow } from "./change-topics.ts";
 
-/** Returns all current rows of a topic, in table order. */
+/** Returns all current rows of a topic, in table order. Those of `activity` must be read in slices, from `activityOf`. */
 export function topicRows(scope: Scope, topic: Topic): TopicRow[] {
   switch (topic.kind) {
     case "kv":
@@ -49,7 +49,7 @@ export function topicRows(scope: Scope, topic: Topic): TopicRow[] {
     case "transitions":
       return transitionsOf(scope, topic).map((row) => transitionRow(topic, row));
     case "activity":
-      return activityEvents(scope).map(({ changed }) => changed);
+      return [];
     case "catalog":
       return [
         ...nodes.all(scope).map((row) => nodeRow(row.Node, row)),
@@ -184,10 +184,14 @@ function rowOfTopic(
   }
 }
 
-function activityEvents(scope: Scope, fromIndex?: number): TopicEvent[] {
-  return activityOf(scope, { kinds: activityKinds, fromIndex })
-    .sort((a, b) => a.Index - b.Index)
-    .map((row) => ({ index: row.Index, changed: { kind: "activity", key: cursorOf(row), row } }));
+function activityEvents(scope: Scope, fromIndex: number): TopicEvent[] {
+  return [...activityOf(scope, { kinds: activityKinds, fromIndex })]
+    .flatMap((row) => (row === undefined ? [] : activityEvent(row)))
+    .reverse();
+}
+
+export function activityEvent(row: Activity): TopicEvent {
+  return { index: row.Index, changed: { kind: "activity", key: cursorOf(row), row } };
 }
 
 function transitionRow({ service }: TransitionQuery, row: HealthTransition): TopicRow {

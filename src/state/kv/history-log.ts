@@ -68,13 +68,14 @@ export class KvHistoryLog extends HistoryLog<KeyChange> {
    * dropped, so are its earlier ones. The changes of one transaction count as one version.
    */
   retained(changes: readonly KeyChange[], bytesMax = Infinity): KeyChange[] {
+    return this.newestWithin(changes, bytesMax, this.retentionTest(changes[0]?.Index));
+  }
+
+  /** Returns the test of `retained`. It must get the changes newest first, and none below `firstIndex`. */
+  retentionTest(firstIndex = 0): (change: KeyChange) => boolean {
     const budgets = new Map<string, KeyBudget>();
     const ruleBytes = new Map<KeyHistoryRule, number>();
-    const retained: KeyChange[] = [];
-    const firstIndex = changes[0]?.Index ?? 0;
-    let bytesLeft = bytesMax;
-    for (let at = changes.length - 1; at >= 0; at -= 1) {
-      const change = changes[at] as KeyChange;
+    return (change) => {
       let budget = budgets.get(change.Key);
       if (budget === undefined) {
         budget = budgetOf(this.limits, change.Key);
@@ -85,17 +86,11 @@ export class KvHistoryLog extends HistoryLog<KeyChange> {
       const { rule } = budget;
       if (budget.index !== change.Index) budget.left -= 1;
       budget.index = change.Index;
-      if (budget.left < 0) continue;
-      const bytes = this.bytesOf(change);
-      if (isExpired(change, rule, this.timeMs) || !charge(ruleBytes, rule, bytes)) {
+      if (budget.left < 0) return false;
+      if (isExpired(change, rule, this.timeMs) || !charge(ruleBytes, rule, changeBytes(change)))
         budget.left = -1;
-        continue;
-      }
-      bytesLeft -= bytes;
-      if (bytesLeft < 0) break;
-      retained.push(change);
-    }
-    return retained.reverse();
+      return budget.left >= 0;
+    };
   }
 }
 

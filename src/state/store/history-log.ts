@@ -16,6 +16,24 @@ export abstract class HistoryLog<Entry> {
   /** Returns the newest of `entries` that are within the limits, oldest first. */
   abstract retained(entries: readonly Entry[], bytesMax?: number): Entry[];
 
+  /** Implements `retained` with a test that gets the entries newest first. */
+  protected newestWithin(
+    entries: readonly Entry[],
+    bytesMax: number,
+    isRetained: (entry: Entry) => boolean,
+  ): Entry[] {
+    const retained: Entry[] = [];
+    let bytesLeft = bytesMax;
+    for (let at = entries.length - 1; at >= 0; at -= 1) {
+      const entry = entries[at] as Entry;
+      if (!isRetained(entry)) continue;
+      bytesLeft -= this.bytesOf(entry);
+      if (bytesLeft < 0) break;
+      retained.push(entry);
+    }
+    return retained.reverse();
+  }
+
   /** Of a history log and its clones, only one may be appended to; a rollback hands that role to the savepoint. */
   protected shareWith(copy: HistoryLog<Entry>): void {
     copy.#entries = this.#entries;
@@ -26,6 +44,15 @@ export abstract class HistoryLog<Entry> {
 
   get bytes(): number {
     return this.#bytes;
+  }
+
+  get length(): number {
+    return this.#length;
+  }
+
+  /** Requires a position below `length`. The oldest entry is at 0. */
+  at(position: number): Entry {
+    return this.#entries[position] as Entry;
   }
 
   get last(): Entry | undefined {

@@ -1,6 +1,7 @@
 /** Computes the events of stream topics. Identical requests at the same index share the work. */
 import type { Authorizer } from "../../../acl/authorizer.ts";
 import { pause } from "../../../lib/async/pause.ts";
+import { SlicedResult } from "../../../lib/async/sliced-work.ts";
 import type { RetainedMap, Retention } from "../../../lib/retention/retention.ts";
 import type { Commit } from "../../../state/store/change-log.ts";
 import {
@@ -11,6 +12,7 @@ import {
   type TopicRow,
 } from "../../../state/events/change-events.ts";
 import type { StreamEvent } from "../../../wire/structs/stream.ts";
+import { activitySnapshot } from "../../activity/stream-snapshot.ts";
 import type { ScopedContext } from "../../context.ts";
 import { SharedEvent } from "./stream-rows.ts";
 import type { NamedTopic } from "./stream-topics.ts";
@@ -113,6 +115,9 @@ export async function snapshotEvents(
   { scope, server: { clock } }: ScopedContext,
   { topics, authorizer, cache }: Subscription,
 ): Promise<readonly StreamEvent[]> {
+  const activityTopic = topics.find(({ topic }) => topic.kind === "activity");
+  const activity =
+    activityTopic && new SlicedResult(clock, activitySnapshot(scope, authorizer, activityTopic));
   const key = `all ${keyOf(scope, topics)}`;
   const shared = cache.current(scope);
   const { all } =
@@ -139,7 +144,7 @@ export async function snapshotEvents(
   }
   if (all.length > cachedRowsMax || units > cachedUnitsMax) shared.delete(key);
   else shared.recordRendered(key, units);
-  return events;
+  return activity === undefined ? events : events.concat(await activity.done());
 }
 
 /** Returns a row's modify index; for composite rows, that of their main parts. */
