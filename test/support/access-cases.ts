@@ -36,6 +36,12 @@ const names = (...given: readonly string[]): { readonly names: () => readonly st
 const session = async (manage: Manage): Promise<readonly string[]> => [
   idOf(await manage("PUT", "/v1/session/create", { Node: node, NodeChecks: [] })),
 ];
+const lockedKey = async (manage: Manage): Promise<readonly string[]> => {
+  await manage("PUT", `/v1/kv/m/lock?acquire=${(await session(manage)).join()}`);
+  return ["m/lock"];
+};
+/** Permissions are checked before the session. */
+const anySession = "session=00000000-0000-4000-8000-000000000001";
 const namespace = async (manage: Manage): Promise<readonly string[]> => {
   const Name = `m-${text(Math.random()).slice(2)}`;
   await manage("PUT", "/v1/namespace", { Name });
@@ -166,6 +172,11 @@ export const accessCases: Readonly<Record<string, AccessCase>> = {
     refusedOnly: "needs a version's index; src/http/kv/kv-history.test.ts covers it",
   },
   "PUT /v1/kv-history/purge": { query: "key=m/other" },
+  "GET /v1/locks/{key}": { names: lockedKey, shows: "m/lock" },
+  "PUT /v1/queue/claim/{key}": { ...names("m/jobs/"), query: anySession },
+  "PUT /v1/queue/ack/{key}": { ...names("m/jobs/1"), query: anySession },
+  "PUT /v1/queue/release/{key}": { ...names("m/jobs/1"), query: anySession },
+  "PUT /v1/barrier/{key}": { ...names("m/barrier"), query: `${anySession}&count=1` },
   "GET /v1/health/history": { names: failedCheck, shows: "m-flap" },
   "GET /v1/activity": {
     names: failedCheck,

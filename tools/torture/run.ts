@@ -93,11 +93,7 @@ export async function torture(options: RunOptions): Promise<RunOutcome> {
     rng: rng.fork("workload"),
     clients: clientCount,
     lockClients: lockClientCount,
-    endpoints: () =>
-      servers
-        .numbers()
-        .map((number) => servers.endpoint(number))
-        .concat(agent?.() ?? []),
+    endpoints: () => [...servers.numbers().map((one) => servers.endpoint(one)), ...(agent ? [agent()] : [])],
   });
   const users = options.hasAcls ? startUsers({ servers, recorder, rng: rng.fork("users") }) : undefined;
   using external = options.hasLeases === true ? await ExternalServices.start(servers) : undefined;

@@ -103,10 +103,7 @@ export async function startServer(deps: ServerDeps): Promise<RunningServer> {
     pool,
     coordinates,
     ...accessible,
-    prepareToLead: (cause) => {
-      announceLeadership(context, cause);
-      return ensureHistoryId(context, cause).then(() => access.start());
-    },
+    prepareToLead: (cause) => recordLeadership(context, cause).then(() => access.start()),
     ...(remoteDatacenter === undefined ? {} : { remoteDatacenter }),
     ...(authority === undefined ? {} : { authority }),
     ...(peering === undefined ? {} : { peering }),
@@ -235,4 +232,9 @@ function serverSettings({ config, nodeId }: ServerDeps): ServerSettings {
     kvValueBytesMax: config.limits.kvMaxValueSize,
     rpcHoldTimeoutMs: config.limits.rpcHoldTimeoutMs,
   };
+}
+
+function recordLeadership(context: RootContext, cause: { readonly isRestored: boolean }): Promise<void> {
+  announceLeadership(context, cause);
+  return ensureHistoryId(context, cause);
 }
