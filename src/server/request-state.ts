@@ -1,10 +1,12 @@
 /** The mutable state that all requests to one server share. */
 import type { Clock } from "../lib/clock.ts";
 import type { Scope } from "../state/store/scope.ts";
+import { ClaimGate } from "./coordination/claim-gate.ts";
 import { WakeGate } from "./wake-gate.ts";
 
 export interface RequestState {
   readonly wakeGate: WakeGate;
+  readonly claimGate: ClaimGate;
   readonly restores: RestoreTracker;
   /** The last search for a Raft peer that keeps no key history. */
   readonly olderPeerCheck: { atMs: number; older: string | undefined };
@@ -13,6 +15,7 @@ export interface RequestState {
 export function newRequestState(): RequestState {
   return {
     wakeGate: new WakeGate(),
+    claimGate: new ClaimGate(),
     restores: new RestoreTracker(),
     olderPeerCheck: { atMs: -Infinity, older: undefined },
   };

@@ -1,4 +1,5 @@
-import { describe, expect, test } from "bun:test";
+import { describe, expect, spyOn, test } from "bun:test";
+import { pause } from "../../lib/async/pause.ts";
 import { CoordinationWorld as World } from "../testing/coordination-world.ts";
 
 const push = async (world: World, value = "", prefix = "q/"): Promise<string> =>
@@ -62,6 +63,23 @@ describe("a work queue", () => {
     for (const id of "acc") acks.push(await world.text(`PUT queue/ack/${one}?session=${id}`));
     expect(acks).toEqual(["false", "true", "false"]);
     expect(await claim(world, "c")).toMatchObject([{ Key: two, Value: btoa("2") }]);
+  });
+
+  test("logs one claim for each item, however many workers wait", async () => {
+    const world = await World.open();
+    const { consensus } = world.context;
+    const workers = [];
+    for (const id of "abcde") workers.push(await world.start(`PUT queue/claim/q/?session=${id}&wait=20s`));
+    const propose = consensus.propose.bind(consensus);
+    const slow = spyOn(consensus, "propose").mockImplementation(async (...command) => {
+      await pause(world.clock, 50);
+      return propose(...command);
+    });
+    const item = { KV: { Verb: "sequence", Key: "q/" } };
+    await world.start("PUT txn", JSON.stringify([item, item]));
+    await world.clock.pass(500);
+    expect(workers.filter(({ text }) => text !== undefined)).toHaveLength(2);
+    expect(slow).toHaveBeenCalledTimes(3);
   });
 
   test("lets workers wait without writing to the log", async () => {

@@ -37,9 +37,16 @@ async function apply(
   const problem = requestProblem(request);
   if (problem !== undefined) throw new RpcError(`${methods.invalidRequestText}: ${problem}`);
   requireCoordination({ server, scope });
-  // Idle workers write nothing to the log.
-  const idle = request.Op === "claim" ? claimProgress(scope, request) : undefined;
-  if (idle?.Status === "waiting") return idle;
+  const write = (): Promise<CoordinationReply> => proposeRequest(server, request, caller);
+  return request.Op === "claim" ? server.claimGate.claim(scope, request, write) : write();
+}
+
+async function proposeRequest(
+  server: ServerContext,
+  request: CoordinationRequest,
+  caller: Caller,
+): Promise<CoordinationReply> {
+  const { scope } = caller;
   for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
     const logged = { ...request, Token: "", Stamp: changeStamp(server, caller) };
     if (request.Op === "acquire") {

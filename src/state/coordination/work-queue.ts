@@ -14,15 +14,22 @@ import type { Scope } from "../store/scope.ts";
 import { isReserved, type ContenderId } from "./contenders.ts";
 import { progress } from "./waiters.ts";
 
-/** Returns the item that the session has claimed, or else the oldest free one. O(claimed items). */
-function nextItem(scope: Scope, { Key: prefix, Session }: ContenderId): DirEntry | undefined {
+/** Returns the item that the session has claimed, or else the oldest free one after `skipped` others. O(claimed items). */
+export function nextItem(
+  scope: Scope,
+  { Key: prefix, Session }: ContenderId,
+  skipped = 0,
+): DirEntry | undefined {
   const claimed = kvs.first(scope, ["bySession", Session.toLowerCase()], ({ Key }) =>
     isSequenceKey(prefix, Key),
   );
   if (claimed !== undefined) return claimed;
   const start = sequencePrefix(prefix);
-  for (const [, entry] of kvs.scan(scope, start).withPrefix(start))
-    if (entry.Session === "" && isSequenceKey(prefix, entry.Key) && !isReserved(scope, entry)) return entry;
+  let freeCount = 0;
+  for (const [, entry] of kvs.scan(scope, start).withPrefix(start)) {
+    if (entry.Session === "" && isSequenceKey(prefix, entry.Key) && !isReserved(scope, entry)) freeCount += 1;
+    if (freeCount > skipped) return entry;
+  }
   return undefined;
 }
 
