@@ -134,6 +134,27 @@ test("a get does not reveal whether an unreadable key exists", async () => {
   expect(missing.map(({ status }) => status)).toEqual([200, 409]);
 });
 
+test.each([
+  { Node: { Verb: "get", Node: { Node: "db" } } },
+  { Service: { Verb: "get", Node: "db", Service: { ID: "db" } } },
+  { Check: { Verb: "get", Check: { Node: "db", CheckID: "db" } } },
+])("%j does not reveal whether an unreadable row exists", async (get) => {
+  const world = await World.open();
+  const bodies = [[get], [get, op("set", "k")], { Then: [get], Else: [op("set", "k")] }];
+  const probe = (rules = "") =>
+    Promise.all(bodies.map((body) => world.send("PUT txn", body, `key "k" { policy = "write" } ${rules}`)));
+  const missing = await probe();
+  await world.text("PUT catalog/register", {
+    Node: "db",
+    Address: "127.0.0.1",
+    Service: { Service: "db" },
+    Check: { Name: "db" },
+  });
+  expect(await probe()).toEqual(missing);
+  const readable = await probe('node "db" { policy = "read" } service "db" { policy = "read" }');
+  expect(readable.map(({ status }) => status)).toEqual([200, 200, 200]);
+});
+
 test("an expiry that arrives over RPC is dropped", async () => {
   const world = await World.open();
   await world.rpc.call(txnApply, rawTxn("set", 5));

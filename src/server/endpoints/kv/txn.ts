@@ -1,5 +1,4 @@
 /** The `Txn.*` endpoints. Source: Consul's txn_endpoint.go. */
-import { peerAuthorizer, type Authorizer } from "../../../acl/authorizer.ts";
 import { runBranch, txnRead } from "../../../state/txn/txn.ts";
 import { txnApply as applyMethod, txnRead as readMethod } from "../../../wire/rpc/methods.ts";
 import {
@@ -8,7 +7,6 @@ import {
   type TxnRequest,
   type TxnReadRequest,
   type TxnReadResponse,
-  type TxnResult,
 } from "../../../wire/structs/txn.ts";
 import { blockingRead } from "../../blocking.ts";
 import { changeStamp } from "../../change-stamp.ts";
@@ -18,6 +16,7 @@ import { AclFilter } from "../../acl-filter.ts";
 import { txnPreApply } from "./txn-pre-apply.ts";
 import { txnApplyExtended, txnReadExtended } from "../../../wire/rpc/coordination-methods.ts";
 import { requireCoordination } from "../../coordination/gate.ts";
+import { hideUnreadableRows, mayRead } from "./txn-visibility.ts";
 import { maskUnreadableGets, unreadableGetErrors } from "./txn-kv-ops.ts";
 
 async function apply(server: ServerContext, request: TxnRequest, caller: Caller): Promise<TxnResponse> {
@@ -25,7 +24,12 @@ async function apply(server: ServerContext, request: TxnRequest, caller: Caller)
   const { ops, errors } = txnPreApply(server, caller, request);
   const Errors = errors.length > 0 ? errors : unreadableGetErrors(caller.authorizer, ops);
   if (Errors.length > 0) return TxnResponse.make({ Errors });
-  const logged: TxnRequest = { ...request, Ops: ops, Token: "", Stamp: changeStamp(server, caller) };
+  const logged: TxnRequest = {
+    ...request,
+    Ops: hideUnreadableRows(caller, ops),
+    Token: "",
+    Stamp: changeStamp(server, caller),
+  };
   if (isExtendedTxn(logged)) requireCoordination({ server, scope: caller.scope });
   const result = await proposeTxn({ server, scope: caller.scope }, logged);
   server.metrics.timer("txn.apply", server.clock.monotonicMs() - startMs);
@@ -44,7 +48,10 @@ async function read(
     (scope) => {
       const { ops, errors } = txnPreApply(server, caller, request);
       const refused = errors.length > 0;
-      const masked = { ...request, Ops: maskUnreadableGets(caller.authorizer, ops) };
+      const masked = {
+        ...request,
+        Ops: maskUnreadableGets(caller.authorizer, hideUnreadableRows(caller, ops)),
+      };
       const result = TxnResponse.make(
         refused ? { Errors: errors } : runBranch(scope, masked, (branch) => txnRead(scope, branch)),
       );
@@ -60,18 +67,6 @@ async function read(
 
 function readable(result: TxnResponse, aclFilter: AclFilter): TxnResponse {
   return { ...result, Results: result.Results && aclFilter.rows(result.Results, mayRead) };
-}
-
-function mayRead(authorizer: Authorizer, { KV, Node, Service, Check }: TxnResult): boolean {
-  if (KV !== null) return authorizer.may("key:read", KV.Key);
-  if (Node !== null) return peerAuthorizer(authorizer, Node.PeerName).may("node:read", Node.Node);
-  if (Service !== null)
-    return peerAuthorizer(authorizer, Service.PeerName).may("service:read", Service.Service);
-  if (Check === null) return true;
-  const scopedAuthorizer = peerAuthorizer(authorizer, Check.PeerName);
-  return Check.ServiceName === ""
-    ? scopedAuthorizer.may("node:read", Check.Node)
-    : scopedAuthorizer.may("service:read", Check.ServiceName);
 }
 
 export const txnEndpoints: readonly AnyEndpoint[] = [
