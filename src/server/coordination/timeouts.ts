@@ -1,5 +1,5 @@
 /**
- * Ends lock delays, and times out the waiters whose agent failed to. Runs on the leader.
+ * Ends lock delays, and times out the waiters whose agent failed to or whose token was revoked. Runs on the leader.
  *
  * A timeout counts on the monotonic clock from when this leader first sees the row. It can therefore be late after an
  * election, but never early.
@@ -16,6 +16,7 @@ import { CoordinationRequest, type Contender } from "../../wire/structs/coordina
 import { changeStamp } from "../change-stamp.ts";
 import type { RootContext } from "../context.ts";
 import { LeaderRoutine } from "../leader/leader-routine.ts";
+import { revokedWaiters } from "./revoked.ts";
 
 /** Waiters change with every handover, so they are polled while there are any. */
 const pollMs = 1000;
@@ -30,10 +31,14 @@ export function contenderTimeouts(context: RootContext, log: Log): LeaderRoutine
       const nowMs = clock.monotonicMs();
       const expiring: Promise<unknown>[] = [];
       let delayMs: number | undefined;
-      for (const row of timedRows(store.recording(watch))) {
+      const scope = store.recording(watch);
+      const rows = timedRows(scope);
+      const revoked = revokedWaiters(context.access, scope, rows);
+      for (const row of rows) {
         const deadlineMs = deadlines.get(row) ?? nowMs + row.TimeoutMs;
         deadlines.set(row, deadlineMs);
-        if (deadlineMs > nowMs) delayMs = Math.min(delayMs ?? pollMs, deadlineMs - nowMs);
+        if (deadlineMs > nowMs && !revoked.has(row))
+          delayMs = Math.min(delayMs ?? pollMs, deadlineMs - nowMs);
         else if (expiring.length < batchMax) expiring.push(expire(context, store, row));
       }
       if (expiring.length > 0) {

@@ -1,6 +1,7 @@
 /** Runs a child process while holding a lock, and terminates it if the lock is lost. */
 import { agentIdentity } from "../../../client/agent/agent.ts";
 import type { HttpClient } from "../../../client/http/http-client.ts";
+import { problemOf } from "../../../client/http/problem.ts";
 import { fairLock } from "../../../client/locks/fair-lock.ts";
 import { semaphoreSlot } from "../../../client/locks/semaphore.ts";
 import {
@@ -88,6 +89,15 @@ function makeLock(context: Context, client: HttpClient, request: Request): Share
   return fairLock({ key, limit: limit > 1 ? limit : given.shared ? Infinity : undefined }, options);
 }
 
+/** Rejects if the agent is unreachable. A lock needs no `agent:read`, which a namespace's policies cannot grant. */
+async function probeAgent(client: HttpClient): Promise<void> {
+  try {
+    await agentIdentity(client);
+  } catch (error) {
+    if (problemOf(error)?.kind !== "denied") throw error;
+  }
+}
+
 async function releaseLock(context: Context, lock: SharedLock): Promise<void> {
   await orFail(lock.release(), (reason) => `Lock release failed: ${reason}`);
   const outcome = await orFail(lock.destroy(), (reason) => `Lock cleanup failed: ${reason}`);
@@ -115,7 +125,7 @@ write access to the prefix. Proconsul servers grant the lock in order of arrival
   run: async (context) => {
     const request = readRequest(context);
     const client = await connect(context);
-    await orFail(agentIdentity(client), (reason) => `Error querying Consul agent: ${reason}`);
+    await orFail(probeAgent(client), (reason) => `Error querying Consul agent: ${reason}`);
     const lock = await orFail(
       Promise.resolve().then(() => makeLock(context, client, request)),
       (reason) => `Lock setup failed: ${reason}`,
