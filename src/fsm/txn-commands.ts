@@ -3,7 +3,7 @@ import { beginStamp, endStamp } from "../state/kv/history.ts";
 import { runBranch, txnApply, txnApplyExtended } from "../state/txn/txn.ts";
 import { TxnRequest, type TxnResponse } from "../wire/structs/txn.ts";
 import { commandType, type Command } from "./command.ts";
-import { coordinationLogUse } from "../state/cluster/log-use.ts";
+import { recordLogUse } from "../state/cluster/log-use.ts";
 import { withActivity } from "../state/activity/record.ts";
 import { handOverLocks } from "../state/coordination/handover.ts";
 
@@ -32,6 +32,6 @@ export const txnCommand = txnCommandOf(commandType.txn, txnApply);
 
 /** Has a type of its own, because an older server would apply both branches of command 8. */
 export const extendedTxnCommand = txnCommandOf(commandType.extendedTxn, (store, index, ops) => {
-  coordinationLogUse.write(store).isUsed = true;
+  recordLogUse(store, index, "coordination");
   return txnApplyExtended(store, index, ops);
 });

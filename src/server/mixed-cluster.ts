@@ -15,7 +15,7 @@ import { additionText, requiredLevel } from "../wire/rpc/additions.ts";
 import { olderServerText } from "../wire/rpc/error-text.ts";
 import { RpcError } from "../wire/rpc/method.ts";
 import type { ServerContext, RootContext } from "./context.ts";
-import { storedAdditions } from "./stored-additions.ts";
+import { replicatedAdditions, storedAdditions, type StoredAddition } from "./stored-additions.ts";
 import type { Scope } from "../state/store/scope.ts";
 
 type Cluster = Pick<ServerContext, "settings"> & { readonly pool: Pick<ServerContext["pool"], "members"> };
@@ -41,9 +41,9 @@ export function requireProconsulServers(cluster: Cluster, subject: string, level
 const shownMax = 5;
 
 /** Lists the first few stored additions that a server of `serverLevel` would drop; "" if there are none. */
-function listAdditions(scope: Scope, serverLevel: number): string {
+function listAdditions(additions: Iterable<StoredAddition>, serverLevel: number): string {
   const shown: string[] = [];
-  for (const { clause, level } of storedAdditions(scope)) {
+  for (const { clause, level } of additions) {
     if (level <= serverLevel) continue;
     if (shown.length === shownMax) return `${shown.join(", ")}, and more`;
     shown.push(clause);
@@ -54,7 +54,7 @@ function listAdditions(scope: Scope, serverLevel: number): string {
 /** Explains why `member` cannot be a Raft peer, if it is an older server that cannot hold the state of `scope`. */
 export function olderPeerProblem(scope: Scope, member: Member, datacenter: string): string | undefined {
   if (findNonProconsulServer([member], datacenter, ownFeatureLevel) === undefined) return undefined;
-  const additions = listAdditions(scope, featureLevelOf(member));
+  const additions = listAdditions(replicatedAdditions(scope), featureLevelOf(member));
   if (additions === "") return undefined;
   return `${member.name} is not added as a Raft peer, because it does not run a current Proconsul and would lose stored data: ${additions}. Remove these to let it join`;
 }
@@ -63,7 +63,7 @@ export function olderPeerProblem(scope: Scope, member: Member, datacenter: strin
 export function refuseSnapshotAdditions(restored: Scope, { pool, settings }: Cluster): void {
   for (const member of pool.members()) {
     if (findNonProconsulServer([member], settings.datacenter, ownFeatureLevel) === undefined) continue;
-    const additions = listAdditions(restored, featureLevelOf(member));
+    const additions = listAdditions(storedAdditions(restored), featureLevelOf(member));
     if (additions !== "")
       throw new RpcError(`This snapshot ${olderServerText}: ${member.name} does not, and ${additions}`);
   }
@@ -80,7 +80,7 @@ function requireKnownPeers(
 ): void {
   const known = new Set(pool.members().map(({ tags }) => tags["id"]));
   const peer = consensus.status().servers.find(({ id }) => !known.has(id));
-  if (peer === undefined || listAdditions(store, level - 1) !== "") return;
+  if (peer === undefined || listAdditions(replicatedAdditions(store), level - 1) !== "") return;
   throw new RpcError(
     `${subject} ${olderServerText}: the version of the Raft peer ${peer.address} is not known. Start that server, or remove the peer if it is gone`,
   );

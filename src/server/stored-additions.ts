@@ -16,7 +16,7 @@ import { AnyConfigEntry, nameOfEntry } from "../wire/structs/config/entry.ts";
 import type { Scope } from "../state/store/scope.ts";
 import { services, checks } from "../state/catalog/tables.ts";
 import { contenders } from "../state/coordination/contenders.ts";
-import { coordinationLogUse, namespaceLogUse } from "../state/cluster/log-use.ts";
+import { isInLog } from "../state/cluster/log-use.ts";
 
 /** A stored field or value that servers below a feature level would drop. */
 export interface StoredAddition {
@@ -41,16 +41,6 @@ function* additionsIn<T>(
 export function* storedAdditions(scope: Scope): Iterable<StoredAddition> {
   for (const { Name } of namespaces.scan(scope).values())
     yield { clause: `namespace ${quoteGo(Name)} exists`, level: featureLevels.namespaces };
-  if (namespaces.scan(scope).size === 0 && namespaceLogUse.read(scope).isUsed)
-    yield {
-      clause: "the log has namespace commands (saving and restoring a snapshot removes them)",
-      level: featureLevels.namespaces,
-    };
-  if (coordinationLogUse.read(scope).isUsed)
-    yield {
-      clause: "the log has coordination commands (saving and restoring a snapshot removes them)",
-      level: featureLevels.coordination,
-    };
   if (contenders.scan(scope).size > 0)
     yield { clause: "sessions hold or await a queued lock", level: featureLevels.coordination };
   const entries = readConfigEntries(scope, "");
@@ -72,4 +62,19 @@ export function* storedAdditions(scope: Scope): Iterable<StoredAddition> {
   );
   yield* additionsIn(checks.all(scope), HealthCheck, ({ CheckID }) => `check ${quoteGo(CheckID)}`);
   yield* additionsIn(aclTokens.all(scope), AclToken, ({ AccessorID }) => `token ${AccessorID}`);
+}
+
+/** Also yields the commands in the log, which a peer must replay. */
+export function* replicatedAdditions(scope: Scope): Iterable<StoredAddition> {
+  if (namespaces.scan(scope).size === 0 && isInLog(scope, "namespace"))
+    yield {
+      clause: "the log has namespace commands (saving and restoring a snapshot removes them)",
+      level: featureLevels.namespaces,
+    };
+  if (isInLog(scope, "coordination"))
+    yield {
+      clause: "the log has coordination commands (saving and restoring a snapshot removes them)",
+      level: featureLevels.coordination,
+    };
+  yield* storedAdditions(scope);
 }

@@ -163,6 +163,34 @@ test(
 );
 
 test(
+  "a lock uses the queue only to wait, and stays in it between its requests",
+  async () => {
+    const queued: string[] = [];
+    const resumed = Promise.withResolvers<void>();
+    const slow = new Consul({
+      address: agent.url,
+      fetch: async (url, init) => {
+        if (!url.includes("queue=")) return fetch(url, init);
+        if (queued.push(url) > 1) await resumed.promise;
+        return fetch(url.replace(/wait=\w+/u, "wait=1ms"), init);
+      },
+    });
+    const holder = await slow.lock("gap");
+    expect([await codeOf(slow.lock("gap", { waitMs: 0 })), queued]).toEqual(["TIMEOUT", []]);
+    const order: string[] = [];
+    const first = slow.withLock("gap", () => order.push("first"));
+    await until("the first request has ended", () => queued.length === 2);
+    const second = consul.withLock("gap", () => order.push("second"));
+    await awaitWaiters(consul, "gap", 2);
+    await holder.release();
+    resumed.resolve();
+    await Promise.all([first, second]);
+    expect(order).toEqual(["first", "second"]);
+  },
+  slowMs,
+);
+
+test(
   "a waiter that disconnects is skipped",
   async () => {
     await using _holder = await consul.lock("gone");

@@ -14,6 +14,9 @@ import {
   type SharedLock,
 } from "./shared-lock.ts";
 
+/** Time for which a waiter stays in the queue after a response, so that nobody overtakes it before its next request. */
+const betweenRequestsMs = 10_000;
+
 export interface FairLockTarget {
   readonly key: string;
   /** Holders that may share the lock: `Infinity` for a read lock. Absent for an exclusive one. */
@@ -37,14 +40,19 @@ class QueuedProtocol extends KeyProtocol {
   }
 
   override async attempt(session: string, reading: AttemptOptions): Promise<Attempt> {
-    const { signal } = reading;
-    let { waitMs = 0 } = reading;
-    // A waiter is skipped between two requests, so only a failure repeats the checks.
+    const { signal, waitMs = 0 } = reading;
+    // Only a failure repeats the checks.
     if (!this.#isQueued) {
       if (!(await wrapLockError("failed to read lock", this.#canQueue(signal))))
         return super.attempt(session, reading);
-      // Throws for a key with another use. A free key is first tried without joining its queue.
-      if ((await this.inspect(session, { signal })) === undefined) waitMs = 0;
+      if (this.#target.limit === undefined) {
+        // A free lock needs no queue, whose log commands keep older servers out.
+        const plain = await super.attempt(session, { signal });
+        if (plain.kind === "held" || waitMs <= 0) return plain;
+      } else {
+        // Throws for a key with another use.
+        await this.inspect(session, { signal });
+      }
     }
     this.#isQueued = false;
     const outcome = await wrapLockError("failed to acquire lock", this.#acquire(session, { waitMs, signal }));
@@ -74,7 +82,8 @@ class QueuedProtocol extends KeyProtocol {
     const mode = limit === Infinity ? { shared: "" } : { limit: limit?.toString() };
     const query = {
       acquire: session,
-      queue: durationParameter(waitMs),
+      queue: durationParameter(waitMs > 0 ? waitMs + betweenRequestsMs : 0),
+      wait: durationParameter(waitMs),
       flags: String(keyLockFlags),
       ...mode,
     };

@@ -1,7 +1,7 @@
 /** Log command 63: lock queues, barriers and work queues. */
 import { acquireLock } from "../../state/coordination/acquire.ts";
 import { arriveAtBarrier, barrierProgress } from "../../state/coordination/barrier.ts";
-import { coordinationLogUse } from "../../state/cluster/log-use.ts";
+import { recordLogUse } from "../../state/cluster/log-use.ts";
 import {
   contenderProgress,
   expireContender,
@@ -44,7 +44,7 @@ export const coordinationCommand: Command<CoordinationRequest, CoordinationReply
   codec: CoordinationRequest,
   isSparse: true,
   apply: (scope, index, request) => {
-    coordinationLogUse.write(scope).isUsed = true;
+    recordLogUse(scope, index, "coordination");
     beginStamp(scope, index, request.Stamp);
     const outcome = apply(scope, index, request);
     endStamp(scope);

@@ -2,7 +2,7 @@
 import { deletedNamespaceText, defaultNamespace } from "../../domain/namespaces.ts";
 import { openNamespaceAcls, removeNamespaceTokens } from "../../state/acl/namespace-acls.ts";
 import { systemMetadata } from "../../state/cluster/system-metadata.ts";
-import { namespaceLogUse } from "../../state/cluster/log-use.ts";
+import { recordLogUse } from "../../state/cluster/log-use.ts";
 import { kvHistoryLog } from "../../state/kv/tables.ts";
 import { freeNamespaceVirtualIps, removeNamespaceEntries } from "../../state/mesh/namespace-mesh.ts";
 import { recordNamespaceDeletion } from "../../state/namespaces/deletions.ts";
@@ -22,7 +22,7 @@ export const namespaceCommand: Command<
   type: namespaceRecordType,
   codec: NamespaceCommand,
   apply: (store, index, { Op, Namespace: row, Policy }) => {
-    namespaceLogUse.write(store).isUsed = true;
+    recordLogUse(store, index, "namespace");
     if (Op === "upsert") return upsert(store, index, { Namespace: row, Policy });
     if (Op === "mark") return mark(store, index, row);
     return Op === "remove" ? remove(store, index, row) : notUnderstood;

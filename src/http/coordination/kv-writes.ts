@@ -96,6 +96,7 @@ async function acquireQueued(
     Value,
     Flags,
     WaitMs: parseWaitMs(query, "queue"),
+    respondMs: query.has("wait") ? parseWaitMs(query, "wait") : Infinity,
   };
   return statusResponse(request, await coordinate(request, context, fields));
 }

@@ -2,7 +2,8 @@ import { describe, expect, test } from "bun:test";
 import { coordinationCommand } from "../../fsm/coordination/command.ts";
 import { propose } from "../../fsm/propose.ts";
 import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
-import { olderPeerProblem } from "../../server/mixed-cluster.ts";
+import { olderPeerProblem, refuseSnapshotAdditions } from "../../server/mixed-cluster.ts";
+import { ensureHistoryId } from "../../server/leader/history-id.ts";
 import { testPool } from "../../server/testing/kit.ts";
 import { contenders } from "../../state/coordination/contenders.ts";
 import { proconsulFeatureTag } from "../../wire/gossip/agent-tags.ts";
@@ -82,6 +83,20 @@ describe("a fair lock", () => {
       expect(await world.queue()).toBe("c|db");
     },
   );
+
+  test("keeps a waiter in line after its wait, unless it has disconnected or stays away", async () => {
+    const world = await queued("a");
+    const query = "queue=5s&wait=1s";
+    const b = await acquire(world, "b", query);
+    await acquire(world, "c", query);
+    await (await acquire(world, "d", query)).disconnect();
+    await world.clock.pass(1100);
+    expect([b.text, await world.queue()]).toEqual(["false", "a|bc"]);
+    await release(world, "a");
+    expect((await acquire(world, "b", query)).text).toBe("true");
+    await world.clock.pass(6000);
+    expect(await world.queue()).toBe("b|");
+  });
 
   test("keeps waiting if an earlier or a later request of the session ends", async () => {
     const world = await queued("a");
@@ -311,14 +326,23 @@ describe("refusals", () => {
     expect(await world.text("GET status/coordination")).toEndWith("one does not");
   });
 
-  test("an older server cannot join while the log has a coordination command", async () => {
-    const world = await queued("a");
-    await release(world, "a");
-    expect(olderPeerProblem(world.store, older, "dc1")).toContain("coordination commands");
-    const { consensus } = world.context;
-    await consensus.restore((await consensus.snapshot()).state);
-    expect(olderPeerProblem(world.store, older, "dc1")).toBeUndefined();
-  });
+  test.each(["kv/k?acquire=a&queue=1s", "kv/k?add=1"])(
+    "%s keeps an older server out after a restart, until a restore",
+    async (target) => {
+      const world = await World.open();
+      const { context } = world;
+      await ensureHistoryId(context, { isRestored: false });
+      await world.text(`PUT ${target}`);
+      await release(world, "a");
+      expect(olderPeerProblem(world.store, older, "dc1")).toContain("coordination commands");
+      await context.consensus.restore((await context.consensus.snapshot()).state);
+      expect(olderPeerProblem(world.store, older, "dc1")).toContain("coordination commands");
+      world.members.push(older);
+      expect(() => refuseSnapshotAdditions(world.store, context)).not.toThrow();
+      await ensureHistoryId({ ...context, uuid: () => "restored" }, { isRestored: true });
+      expect(olderPeerProblem(world.store, older, "dc1")).toBeUndefined();
+    },
+  );
 });
 
 test("the listing pages, and hides unreadable keys and the names of sessions", async () => {

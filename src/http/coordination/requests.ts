@@ -27,7 +27,7 @@ export function rethrowRefusal(error: unknown): never {
 export async function coordinate(
   request: RoutedRequest,
   context: HttpContext,
-  fields: Partial<CoordinationRequest>,
+  { respondMs, ...fields }: Partial<CoordinationRequest> & { readonly respondMs?: number },
 ): Promise<CoordinationReply> {
   const args = CoordinationRequest.make({
     ...fields,
@@ -36,7 +36,7 @@ export async function coordinate(
   });
   const { rpc, clock } = context;
   if (clock === undefined) throw new HttpError(501, "This agent cannot wait for locks");
-  return applyAndWait({ rpc, clock, signal: request.signal }, args).catch(rethrowRefusal);
+  return applyAndWait({ rpc, clock, signal: request.signal }, args, respondMs).catch(rethrowRefusal);
 }
 
 export function statusResponse(

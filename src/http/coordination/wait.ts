@@ -30,20 +30,29 @@ export interface WaitDeps {
   readonly signal: AbortSignal | undefined;
 }
 
-/** Returns a status other than `done` after a timeout. After a rejection, the request may still be served. */
-export async function applyAndWait(deps: WaitDeps, request: CoordinationRequest): Promise<CoordinationReply> {
+/**
+ * Returns a status other than `done` after a timeout. After a rejection, the request may still be served. So it may if
+ * `respondMs` ends before its wait: the waiter then stays in the queue until the leader times it out.
+ */
+export async function applyAndWait(
+  deps: WaitDeps,
+  request: CoordinationRequest,
+  respondMs = Infinity,
+): Promise<CoordinationReply> {
   const { rpc, clock, signal } = deps;
-  const endMs = clock.monotonicMs() + request.WaitMs;
+  const stayMs = Math.max(0, request.WaitMs - respondMs);
+  const endMs = clock.monotonicMs() + request.WaitMs - stayMs;
   const leftMs = (): number => (signal?.aborted === true ? 0 : Math.ceil(endMs - clock.monotonicMs()));
   let joined = await rpc.call(coordinationApply, request);
   while (joined.Status === "waiting" && leftMs() > 0) {
     const found = await awaitProgress(deps, request, { index: joined.StatusIndex, waitMs: leftMs() });
     if (found?.Status === "done" || found?.Status === "failed") return found;
-    const WaitMs = Math.min(request.WaitMs, leftMs());
-    if (found?.Status === "paused" && WaitMs > 0)
+    const WaitMs = Math.min(request.WaitMs, leftMs() + stayMs);
+    if (found?.Status === "paused" && WaitMs > stayMs)
       joined = await rpc.call(coordinationApply, { ...request, WaitMs });
   }
   if (joined.Status !== "waiting" || request.Op === "claim") return joined;
+  if (stayMs > 0 && signal?.aborted !== true) return joined;
   return rpc.call(coordinationApply, { ...request, Op: "pause", Value: null, Index: joined.StatusIndex });
 }
 

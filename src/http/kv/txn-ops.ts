@@ -15,6 +15,7 @@ import { HealthCheck, Node } from "../../wire/structs/catalog.ts";
 import { NodeService } from "../../wire/definitions/service.ts";
 import {
   ApiTxnOp,
+  ConditionalTxn,
   KVTxnOp,
   TxnCheckOp,
   TxnNodeOp,
@@ -58,7 +59,7 @@ const opFields: KnownFields = {
   },
 };
 
-const branchNames = ["If", "Then", "Else"];
+const branchNames = ConditionalTxn.fieldNames;
 
 type Op<Kind extends "Node" | "Service" | "Check"> = NonNullable<TxnOp[Kind]>;
 

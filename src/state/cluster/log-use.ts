@@ -1,15 +1,36 @@
+/**
+ * Records that the log has commands which an older server could not replay.
+ *
+ * The log keeps entries from before its last snapshot, so the record is part of snapshots. It names the history ID,
+ * and so lapses when an operator restores a snapshot, which empties the log.
+ */
+import { historyIdKey } from "../../domain/well-known-names.ts";
 import { Cell } from "../store/cell.ts";
+import type { Scope } from "../store/scope.ts";
+import { getSystemMetadata, setSystemMetadata } from "./system-metadata.ts";
 
-class LogUse {
-  isUsed = false;
+type LoggedFeature = "coordination" | "namespace";
 
-  clone(): LogUse {
-    return Object.assign(new LogUse(), { isUsed: this.isUsed });
+class AppliedFeatures extends Set<LoggedFeature> {
+  clone(): AppliedFeatures {
+    return new AppliedFeatures(this);
   }
 }
 
-/** Records that the log has a coordination command, which an older server could not replay. Not part of snapshots. */
-export const coordinationLogUse = new Cell("coordination-log-use", "cluster", () => new LogUse());
+/** The features whose commands this server has applied since it loaded a snapshot. */
+export const appliedFeatures = new Cell("applied-features", "cluster", () => new AppliedFeatures());
 
-/** The same for the commands of namespaces, which stay in the log after their deletion. */
-export const namespaceLogUse = new Cell("namespace-log-use", "cluster", () => new LogUse());
+const keyOf = (feature: LoggedFeature): string => `log-use/${feature}`;
+
+export function recordLogUse({ cluster }: Scope, index: number, feature: LoggedFeature): void {
+  if (!appliedFeatures.read(cluster).has(feature)) appliedFeatures.write(cluster).add(feature);
+  const [Key, Value] = [keyOf(feature), getSystemMetadata(cluster, historyIdKey)];
+  if (Value !== undefined && getSystemMetadata(cluster, Key) !== Value)
+    setSystemMetadata(cluster, index, { Key, Value });
+}
+
+export function isInLog(scope: Scope, feature: LoggedFeature): boolean {
+  if (appliedFeatures.read(scope).has(feature)) return true;
+  const historyId = getSystemMetadata(scope, keyOf(feature));
+  return historyId !== undefined && historyId === getSystemMetadata(scope, historyIdKey);
+}

@@ -14,7 +14,7 @@ import { CreatedId } from "../structs/common.ts";
 import { DeletedKey, KeyHistoryLimits, KeyVersion } from "../structs/kv-history.ts";
 import { DirEntry, KeyState } from "../structs/kv.ts";
 import { Session } from "../structs/session.ts";
-import { ApiTxnOp } from "../structs/txn.ts";
+import { ApiTxnOp, ConditionalTxn } from "../structs/txn.ts";
 import { TxnHttpResponse } from "./responses.ts";
 import { keyHistoryLimitsDetails, keyReadDetails, keyWriteDetails } from "./details/kv.ts";
 import { area, bytesOf, duration, flag, plain, text, integerParameter } from "./operation.ts";
@@ -90,6 +90,9 @@ export const kvApi = area(
           ),
           queue: duration(
             "With `acquire`: waits this long, in order of arrival; see [Fair locks](../build/locks.md#fair-locks).",
+          ),
+          wait: duration(
+            "With `queue`: returns `false` after this time, but the session stays in the queue.",
           ),
           shared: flag("With `queue`: acquires a read lock."),
           limit: integerParameter("With `queue`: acquires one of this many slots of a semaphore."),
@@ -192,7 +195,12 @@ export const txnApi = area(
         details: txnDetails,
         permissions: ["key:read", "key:write", "node:read", "node:write", "service:read", "service:write"],
         query: { ...datacenter, ...consistency },
-        body: list(ApiTxnOp),
+        body: {
+          name: "TxnBody",
+          structs: [list(ApiTxnOp), ConditionalTxn],
+          isList: false,
+          description: "A list of operations, or conditions with two branches.",
+        },
         response: TxnHttpResponse,
         example: `curl -X PUT 'http://127.0.0.1:8500/v1/txn' \\
   -d '[{"KV": {"Verb": "set", "Key": "a", "Value": "MQ=="}}, {"KV": {"Verb": "get", "Key": "a"}}]'`,

@@ -56,7 +56,7 @@ export interface OpaqueContent {
   readonly description: string;
 }
 
-/** A union of structs discriminated by `Kind`, or a list of them. */
+/** A union of forms, such as structs discriminated by `Kind`, or a list of them. */
 export interface UnionContent {
   /** Name of the union type. */
   readonly name: string;

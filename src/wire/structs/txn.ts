@@ -58,6 +58,13 @@ export const ApiTxnOp = struct("api.TxnOp", {
   Check: ptr(TxnCheckOp),
 });
 
+/** The body of a transaction with branches. */
+export const ConditionalTxn = struct("api.ConditionalTxn", {
+  If: list(ApiTxnOp),
+  Then: list(ApiTxnOp),
+  Else: list(ApiTxnOp),
+});
+
 /** Positions in `Ops` at which the two branches begin. The conditions come first. */
 const TxnBranches = struct("TxnBranches", { Then: uint, Else: uint });
 export type TxnBranches = Infer<typeof TxnBranches>;

@@ -142,6 +142,7 @@ function requiredLines(route: string, body: Content, structs: Structs): readonly
     const fields = requiredFields[route];
     return [`      required: ${fields === undefined ? "unknown" : pick(bodyType(body, structs), fields)};`];
   }
+  if (body.structs.some((one) => formOf(one).kind !== "struct")) return ["      required: unknown;"];
   const names = body.structs.map((one) => structs.bare(formOf(one)));
   const picks = names.map((name) => `        | ${pick(name, requiredEntryFields(name))}`);
   return ["      required:", `${picks.join("\n")};`];

@@ -94,6 +94,11 @@ MaxVersions: Earlier versions kept per key; 0 turns the history off.
 MaxAge: Age at which versions are dropped; 0 for no limit.
 MaxBytes: Size limit shared by all keys of the rule; 0 for none but the total.
 
+[ConditionalTxn]
+If: Conditions: KV operations with a 'check-' verb.
+Then: Operations that run if all conditions hold.
+Else: Operations that run otherwise.
+
 [TxnOp TxnResult]
 KV: Set for a key.
 Node: Set for a node.
