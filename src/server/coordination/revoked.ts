@@ -24,12 +24,13 @@ export function revokedWaiters(
   const { cluster } = scope;
   for (const table of [aclTokens.table, tenantTokens, namespaces]) table.scan(cluster);
   cluster.dependOn(grantsTopic);
-  const byToken = Map.groupBy(rows.filter(isWaiting), ({ AccessorID }) => AccessorID);
+  const waiters = rows.filter((row) => isWaiting(row) && row.AccessorID !== "");
+  const accessors = [...new Set(waiters.map(({ AccessorID }) => AccessorID))];
+  const authorizers = new Map(accessors.map((accessor) => [accessor, resolve(access, cluster, accessor)]));
   return new Set(
-    [...byToken].flatMap(([accessor, waiters]) => {
-      const authorizer = accessor === "" ? undefined : resolve(access, cluster, accessor);
-      if (authorizer === "revoked") return waiters;
-      return waiters.filter(({ Key }) => authorizer?.in(scope.namespace).may("key:write", Key) === false);
+    waiters.filter(({ AccessorID, Key }) => {
+      const authorizer = authorizers.get(AccessorID);
+      return authorizer === "revoked" || authorizer?.in(scope.namespace).may("key:write", Key) === false;
     }),
   );
 }

@@ -14,7 +14,7 @@ import type { Scope } from "../store/scope.ts";
 import { isReserved, type ContenderId } from "./contenders.ts";
 import { progress } from "./waiters.ts";
 
-/** Returns the item that the session has claimed, or else the oldest free one after `skipped` others. O(claimed items). */
+/** Returns the session's item, or else the oldest free one after `skipped` others. O(claimed items). */
 export function nextItem(
   scope: Scope,
   { Key: prefix, Session }: ContenderId,
