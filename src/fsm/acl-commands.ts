@@ -20,6 +20,7 @@ import {
   tenantTokens,
 } from "../state/acl/tables.ts";
 import { hasLegacyRules } from "../state/cluster/legacy-rules.ts";
+import { newObjectProblem } from "../state/namespaces/object-quota.ts";
 import { upsertEncoded, type RaftIndexes } from "../state/store/encoded-rows.ts";
 import { Refusal } from "../state/store/refusal.ts";
 import type { Scope } from "../state/store/scope.ts";
@@ -27,6 +28,7 @@ import { encodeList, type Encoded } from "../wire/schema/encoded.ts";
 import { AclAuthMethod, AclBindingRule, AclLink, AclPolicy, AclRole, AclToken } from "../wire/structs/acl.ts";
 import { aclWrites } from "./acl-writes.ts";
 import { encodedCommand, type AnyCommand } from "./command.ts";
+import { NamespaceRefusal } from "./namespaces/envelopes.ts";
 
 type Link = Encoded<{ readonly ID: string; readonly Name: string }>;
 type Named = AclPolicy | AclRole;
@@ -34,6 +36,8 @@ type Named = AclPolicy | AclRole;
 interface Batch<T> {
   readonly index: number;
   readonly rows: readonly Encoded<T>[];
+  /** Tests for a row that stays in its datacenter. */
+  readonly isLocal?: (row: Encoded<T>) => boolean;
   /** Returns the row to store, an error message, or `undefined` to skip it. */
   readonly admit: (row: Encoded<T>) => Encoded<T> | string | undefined;
 }
@@ -41,7 +45,7 @@ interface Batch<T> {
 function upsertAll<T extends RaftIndexes & { readonly Namespace?: string }, Group extends string>(
   scope: Scope,
   { table }: AclTable<T, Group>,
-  { index, rows, admit }: Batch<T>,
+  { index, rows, isLocal, admit }: Batch<T>,
 ): Refusal | undefined {
   for (const given of rows) {
     // A row's namespace decides what it grants, so it is never left to the proposer.
@@ -51,7 +55,11 @@ function upsertAll<T extends RaftIndexes & { readonly Namespace?: string }, Grou
       return new Refusal(`The row belongs to the namespace ${quoteGo(named)}`);
     const row = admit(named === Namespace ? given : given.with({ Namespace } as Partial<T>));
     if (typeof row === "string") return new Refusal(row);
-    if (row !== undefined) upsertEncoded(scope, table, { row, index });
+    if (row === undefined) continue;
+    const isCounted = Namespace !== "" && !table.has(scope, table.spec.key(row));
+    const full = isCounted ? newObjectProblem(scope, { isReplicated: isLocal?.(row) !== true }) : undefined;
+    if (full !== undefined) return new NamespaceRefusal(full);
+    upsertEncoded(scope, table, { row, index });
   }
   return undefined;
 }
@@ -262,6 +270,7 @@ export const aclCommands: readonly AnyCommand[] = [
     return upsertAll(scope, aclTokens, {
       index,
       rows: request.children("Tokens", AclToken),
+      isLocal: (token) => token.get("Local"),
       admit: (token) =>
         // A tenant that reuses the ID of a local token must not stop the replication.
         (isCas && !isUnchanged(scope, token)) || (rules.isReplicated && isTakenElsewhere(scope, token))
@@ -289,6 +298,7 @@ export const aclCommands: readonly AnyCommand[] = [
     upsertAll(scope, aclBindingRules, {
       index,
       rows: request.children("BindingRules", AclBindingRule),
+      isLocal: () => true,
       admit: (rule) => bindingRuleProblem(scope, rule) ?? rule,
     }),
   ),
@@ -296,6 +306,7 @@ export const aclCommands: readonly AnyCommand[] = [
     upsertAll(scope, aclAuthMethods, {
       index,
       rows: request.children("AuthMethods", AclAuthMethod),
+      isLocal: () => true,
       admit: (method) => authMethodProblem(method) ?? method,
     }),
   ),

@@ -6,6 +6,7 @@ import { hasLegacyRules } from "../state/cluster/legacy-rules.ts";
 import { setSystemMetadata } from "../state/cluster/system-metadata.ts";
 import { configEntries, configLinkOf, legacyIntentions } from "../state/mesh/config-entries.ts";
 import { linkConfig, unlinkConfig, type WrittenLink } from "../state/mesh/config-links.ts";
+import { newObjectProblem } from "../state/namespaces/object-quota.ts";
 import { namespaceProblem } from "../state/namespaces/table.ts";
 import { upsertEncoded } from "../state/store/encoded-rows.ts";
 import { Refusal } from "../state/store/refusal.ts";
@@ -113,6 +114,9 @@ function upsertEntry(scope: Scope, index: number, given: StoredConfigEntry): tru
   if (protocol === undefined && !hasLegacyRules(scope))
     return new Refusal("'protocol' expected type 'string'");
   const before = configEntries.get(scope, given.key);
+  const isCounted = before === undefined && given.namespace !== anyNamespace;
+  const full = isCounted ? newObjectProblem(scope.in(given.namespace), { isReplicated: true }) : undefined;
+  if (full !== undefined) return new Refusal(full);
   const keepsStatus = given.op !== "upsert-with-status-cas" && hasStatus(kind);
   const stored = fields.with(
     {

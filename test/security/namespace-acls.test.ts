@@ -4,6 +4,7 @@ import { createSign, generateKeyPairSync, randomUUID } from "node:crypto";
 import { Resolver } from "node:dns/promises";
 import { type AgentProcess, startAgent } from "../support/agent-process.ts";
 import { ApiCaller } from "../support/api-caller.ts";
+import { podToken, startMockKubernetes } from "../support/mocks/mock-kubernetes.ts";
 import { program } from "../support/program.ts";
 import { run } from "../support/programs.ts";
 
@@ -90,6 +91,59 @@ test("an administrator manages the namespace of the token, and finds no way out 
     ["GET agent/self", undefined, "403"],
   ];
   for (const [line, body, refusal] of attempts) expect(await a.send(line, body), line).toContain(refusal);
+});
+
+test("an administrator cannot name the author of a change in another namespace", async () => {
+  const admin = await administratorOf("authors");
+  const AccessorID = randomUUID();
+  const author = await root.withNewToken({ AccessorID, Policies: [{ Name: "global-management" }] });
+  await author.json("PUT kv/signed", 1);
+  await root.json(`DELETE acl/token/${AccessorID}`);
+  await (
+    await admin.withNewToken({ ...managing, AccessorID, Description: "successor" })
+  ).json("PUT kv/signed", 1);
+  expect(await root.send("GET activity?search=signed")).not.toContain("successor");
+  expect(await admin.send("GET activity?search=signed")).toContain("successor");
+});
+
+test("a login in a namespace does not quote the provider's error", async () => {
+  using cluster = startMockKubernetes();
+  cluster.users.set(podToken("web"), { username: "system:serviceaccount:shop:web", uid: "u1" });
+  const admin = await administratorOf("logins");
+  await admin.json("PUT acl/auth-method", { Name: "k", Type: "kubernetes", Config: cluster.config });
+  const login = { AuthMethod: "k", BearerToken: podToken("web") };
+  expect(await new ApiCaller(client).send("POST acl/login?ns=logins", login)).toEndWith(
+    "Kubernetes refused: status 404",
+  );
+});
+
+test("the rate counts a namespace's token that may read only nodes", async () => {
+  const admin = await administratorOf("rated");
+  await admin.json("PUT acl/policy", { Name: "nodes", Rules: 'node_prefix "" { policy = "read" }' });
+  const reader = await admin.withNewToken({ Policies: [{ Name: "nodes" }] });
+  await root.json("PUT namespace/rated", { Quota: { RequestsPerSecond: 1 } });
+  await reader.until("GET health/state/any", /^429/u);
+});
+
+test("a quota bounds ACL objects and config entries, but not their replication", async () => {
+  const admin = await administratorOf("full");
+  await root.json("PUT namespace/full", { Quota: { Objects: 3 } });
+  const there = new ApiCaller(secondary, admin.token);
+  await there.until("GET namespace/full", /"Objects": ?3/u);
+  await there.until("GET acl/tokens", /namespace-management/u);
+  await there.json("PUT acl/token", { Local: true });
+  expect(await there.send("PUT acl/token", { Local: true })).toStartWith("413");
+  const entry = { Kind: "service-defaults", Name: "db" };
+  for (const Protocol of ["tcp", "http"]) await admin.json("PUT config", { ...entry, Protocol });
+  await there.until("GET config/service-defaults/db", /^200/u);
+  for (const [line, body] of Object.entries({
+    "PUT config": { ...entry, Name: "web" },
+    "PUT connect/intentions/exact?source=web&destination=db": { Action: "allow" },
+    "PUT acl/token": {},
+    "PUT acl/policy": { Name: "p" },
+    "PUT acl/role": { Name: "r" },
+  }))
+    expect(await admin.send(line, body), line).toStartWith("413 Namespace quota exceeded");
 });
 
 test("defaults apply below a token's own rules, and removing them ends a blocking query", async () => {

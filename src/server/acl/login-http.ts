@@ -27,3 +27,13 @@ export function textReader(http: LoginHttp, authority: string): ReadText {
     }
   };
 }
+
+/** Keeps a namespace's administrator from reading, in a login's error, a response that only the servers can get. */
+export function withoutErrorBodies(http: LoginHttp): LoginHttp {
+  return async (request, authority) => {
+    const reply = await http(request, authority);
+    return reply.status === 200 || (reply.status === 201 && reply.contentType.includes("json"))
+      ? reply
+      : { ...reply, body: "" };
+  };
+}

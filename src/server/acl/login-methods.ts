@@ -1,12 +1,13 @@
 /** Caches one validator, with its keys, for the current version of each auth method. */
 import { LoginError } from "../../acl/login/method-error.ts";
+import { namespaceOf } from "../../domain/namespaces.ts";
 import { joinName } from "../../domain/qualified-name.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { AclAuthMethod } from "../../wire/structs/acl.ts";
 import type { ServerContext } from "../context.ts";
 import { AwsValidator } from "./login-aws.ts";
-import type { LoginHttp } from "./login-http.ts";
+import { withoutErrorBodies, type LoginHttp } from "./login-http.ts";
 import { JwtValidator } from "./login-jwt.ts";
 import { KubernetesValidator } from "./login-kubernetes.ts";
 import { OidcValidator } from "./login-oidc.ts";
@@ -36,7 +37,8 @@ export class ValidatorCache {
   open({ clock, log }: ServerContext, method: AclAuthMethod): Validator {
     const open = types.get(method.Type);
     if (open === undefined) throw new LoginError(`Type should be one of: ${typesText}`);
-    return open({ clock, log: log.named("authmethod"), http: this.#http }, method);
+    const http = namespaceOf(method) === "" ? this.#http : withoutErrorBodies(this.#http);
+    return open({ clock, log: log.named("authmethod"), http }, method);
   }
 
   /**

@@ -67,7 +67,7 @@ export class NamespaceDispatcher {
     }
     if (rate === 0 || endpoint.isUnmetered?.(request) === true) return tenant.context;
     // A stranger must not use up the rate.
-    if (!caller.authorizer.in(namespace).mayNamespace("read")) return tenant.context;
+    if (isStranger(caller.authorizer, namespace)) return tenant.context;
     caller.isMetered = true;
     if (tenant.requests.take(root.clock.monotonicMs())) return tenant.context;
     root.metrics.count("namespace.rate_limited", 1, [{ name: "namespace", value: namespace }]);

@@ -27,7 +27,7 @@ import { activityOf, cursorOf, type Activity } from "../activity/events.ts";
 
 export { watchTopic, type Topic, type TopicEvent, type TopicRow } from "./change-topics.ts";
 
-/** Returns all current rows of a topic, in table order. Those of `activity` must be read in slices, from `activityOf`. */
+/** Returns all current rows of a topic, in table order. `activityOf` reads those of `activity`, in slices. */
 export function topicRows(scope: Scope, topic: Topic): TopicRow[] {
   switch (topic.kind) {
     case "kv":

@@ -25,7 +25,7 @@ export type NamespaceUsage = Infer<typeof NamespaceUsage>;
 /** 0 is unlimited. */
 export const NamespaceQuota = struct(
   "NamespaceQuota",
-  { ...amounts, RequestsPerSecond: uint },
+  { ...amounts, Objects: uint, RequestsPerSecond: uint },
   { snakeCase: true },
 );
 export type NamespaceQuota = Infer<typeof NamespaceQuota>;

@@ -38,6 +38,7 @@ const fieldFlags = {
   "max-instances": optionalUintFlag("Quota of service instances; 0 for none."),
   "max-checks": optionalUintFlag("Quota of service checks; 0 for none."),
   "max-sessions": optionalUintFlag("Quota of sessions; 0 for none."),
+  "max-objects": optionalUintFlag("Quota of ACL objects and config entries; 0 for none."),
   "max-rate": optionalUintFlag("Quota of requests per second at each server; 0 for none."),
   "show-meta": indexesFlag,
 };
@@ -70,6 +71,7 @@ function applyFlags(row: NamespaceRow, flags: Fields): NamespaceRow {
     Instances: flags["max-instances"],
     Checks: flags["max-checks"],
     Sessions: flags["max-sessions"],
+    Objects: flags["max-objects"],
     RequestsPerSecond: flags["max-rate"],
   }).flatMap(([name, limit]) => (limit === undefined ? [] : [[name, Number(limit)] as const]));
   const keepsMeta = flags["merge-meta"] === true || Object.keys(flags.meta).length === 0;

@@ -15,6 +15,7 @@ Bytes: Bytes in the names and values of all keys.
 Instances: Number of service instances.
 Checks: Number of checks.
 Sessions: Number of sessions.
+Objects: ACL objects and config entries.
 RequestsPerSecond: Requests per second at each server.
 
 [NamespacedService]
