@@ -58,3 +58,9 @@ export function wildcardOf(qualified: string): string {
 export function patternsOf(qualified: string): readonly string[] {
   return [...new Set([qualified, wildcardOf(qualified), `${wildcard}/${wildcard}`])];
 }
+
+/** Sorts by namespace, the default one first, and then by name. */
+export function byQualifiedName(a: string, b: string): number {
+  const part = namespacePart(a) === namespacePart(b) ? localName : namespacePart;
+  return part(a) < part(b) ? -1 : Number(a !== b);
+}

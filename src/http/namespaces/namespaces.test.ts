@@ -230,6 +230,10 @@ describe("catalog", () => {
       ],
     });
     expect(await world.json("GET health/node/n?ns=*")).toHaveLength(3);
+    expect(await world.json("GET internal/ui/services?ns=*")).toMatchObject([
+      { Name: "web", Namespace: "default", InstanceCount: 1, ChecksPassing: 2 },
+      { Name: "web", Namespace: "a", InstanceCount: 1, ChecksPassing: 2 },
+    ]);
     expect(await world.json("GET catalog/nodes?ns=*")).toHaveLength(1);
     expect(await world.json("GET namespaces/services")).toMatchObject([
       { Namespace: "a", Name: "web" },

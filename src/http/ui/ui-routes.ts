@@ -43,6 +43,8 @@ import type { GatewayService } from "../../wire/structs/operator-state.ts";
 import { linkedServices } from "../../wire/summaries/gateways.ts";
 import { nodeState } from "../../wire/summaries/nodes.ts";
 import { serviceStates, summarizeServices } from "../../wire/summaries/services.ts";
+import { shownRow } from "../namespaces/agent-namespace.ts";
+import { namesDefault } from "../namespaces/tenancy.ts";
 import { routesOf } from "../table-routes.ts";
 import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
 
@@ -121,10 +123,10 @@ async function services(request: RoutedRequest, context: HttpContext): Promise<H
   );
   return listResponse(request, context, {
     shared,
-    variant: request.query.has("summary") ? "summary" : "whole",
+    variant: `${isShort ? "summary" : "whole"} ${namesDefault(request)}`,
     headers: readHeaders(reply),
     rows: () => shared,
-    json: (row) => codec.json(row),
+    json: (row) => codec.json(row.Namespace === undefined ? shownRow(request, row) : row),
     cursorOf: ({ Name, PeerName }) => cursorOf(Name, Name, ...peerSortKey(PeerName)),
   });
 }

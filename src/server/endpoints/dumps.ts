@@ -86,6 +86,8 @@ function mergeDumps(replies: readonly NodeDump[]): NodeDump {
 /** Dumps the local and all imported services, or only those of the given peer. */
 const allServices = endpoint({
   method: internalServiceDump,
+  joinsAllNodes: true,
+  merge: concatLists,
   handle: async (server, request, caller) => {
     const filter = rowFilter(server, request, CheckServiceNode);
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) =>

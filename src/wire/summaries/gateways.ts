@@ -1,5 +1,5 @@
 /** Summarizes a gateway's linked services for the web UI. */
-import { joinName, splitQualified } from "../../domain/qualified-name.ts";
+import { byQualifiedName, joinName, splitQualified } from "../../domain/qualified-name.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import type { GatewayService } from "../structs/operator-state.ts";
 import type { ServiceInfo } from "../structs/mesh.ts";
@@ -19,7 +19,7 @@ export function linkedServices(
   }
   const states = new Map(serviceStates(rows).map((one) => [joinName(one), one]));
   return [...addresses]
-    .toSorted(([a], [b]) => (a < b ? -1 : 1))
+    .toSorted(([a], [b]) => byQualifiedName(a, b))
     .map(([Name, instances]) => ({
       ...(states.get(Name) ?? LinkedServiceSummary.make(splitQualified(Name))),
       GatewayConfig: { AssociatedServiceCount: 0, Addresses: instances.size === 0 ? null : [...instances] },

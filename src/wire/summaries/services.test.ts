@@ -44,3 +44,8 @@ test("a summary has the distinct upstreams of its proxies, in the list and in th
   ]);
   expect(serviceStates(instances)[0]).toEqual(summary);
 });
+
+test("a slash in a name does not change its place in the list", () => {
+  const instances = ["web", "z/a", "b", "a/b"].map((Service) => instanceOf({ Service }));
+  expect(serviceStates(instances).map(({ Name }) => Name)).toEqual(["a/b", "b", "web", "z/a"]);
+});

@@ -1,6 +1,12 @@
 /** Summarizes services for the web UI: instance counts and check statuses. */
 import { namespaceText } from "../../domain/namespaces.ts";
-import { joinName, localName, qualify, splitQualified } from "../../domain/qualified-name.ts";
+import {
+  byQualifiedName,
+  joinName,
+  localName,
+  qualify,
+  splitQualified,
+} from "../../domain/qualified-name.ts";
 import { completeWork, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import type { CheckServiceNode, HealthCheck } from "../structs/catalog.ts";
@@ -161,7 +167,7 @@ export function* summarizeServices(
   for (const { Gateway } of liveLinks)
     linkCounts.set(joinName(Gateway), (linkCounts.get(joinName(Gateway)) ?? 0) + 1);
   const states: ServiceState[] = [];
-  for (const serviceKey of [...services.keys()].sort()) {
+  for (const serviceKey of [...services.keys()].sort(byQualifiedName)) {
     const group = services.get(serviceKey) ?? [];
     const peer = group[0]?.Node?.PeerName ?? "";
     const gathered = yield* accumulate(
