@@ -22,6 +22,7 @@ test.each<[object, boolean | undefined]>([
 test.each<[object, string]>([
   [{ allowed_networks: ["10.0.0.1"] }, "invalid cidr"],
   [{ ping_type: "smoke" }, "must be icmp or tcp"],
+  [{ namespaces: ["*"] }, "external_checks.namespaces: Invalid namespace"],
   [{ ping_port: 0 }, "ping_port"],
   [{ kv_path: "/" }, "cannot be empty"],
   [{ node_probe_interval: "10ms" }, "node_probe_interval"],

@@ -1,4 +1,5 @@
 /** The `external_checks` block. Key names follow consul-esm's configuration where it has the setting. */
+import { foldNamespace, namespaceNameProblem, namespaceText } from "../domain/namespaces.ts";
 import { externalNodeMeta } from "../wire/external/marks.ts";
 import { durationMsAtLeast, nonEmpty, readCidrs, type BuildContext } from "./readers.ts";
 
@@ -6,6 +7,8 @@ export interface ExternalChecksConfig {
   readonly enabled: boolean;
   /** "" selects the agent's token. */
   readonly token: string;
+  /** Folded names, starting with the default namespace. */
+  readonly namespaces: readonly string[];
   /** CIDR blocks. If empty, all but the agent's own host and metadata services. */
   readonly allowedNetworks: readonly string[];
   readonly includesResponseBody: boolean;
@@ -50,6 +53,7 @@ export function buildExternalChecks(context: BuildContext): ExternalChecksConfig
   return {
     enabled: settings.bool("external_checks.enabled") === true,
     token: settings.text("external_checks.token") ?? "",
+    namespaces: readNamespaces(context),
     allowedNetworks: readCidrs(problems, settings.strings(networks), networks),
     includesResponseBody: settings.bool("external_checks.include_response_body") === true,
     nodeMeta: Object.keys(nodeMeta).length === 0 ? externalNodeMeta : nodeMeta,
@@ -62,4 +66,13 @@ export function buildExternalChecks(context: BuildContext): ExternalChecksConfig
     criticalThreshold: settings.number("external_checks.critical_threshold") ?? 0,
     tls,
   };
+}
+
+function readNamespaces({ settings, problems }: BuildContext): readonly string[] {
+  const names = settings.strings("external_checks.namespaces").map(foldNamespace);
+  for (const name of names) {
+    const problem = namespaceNameProblem(namespaceText(name));
+    if (problem !== undefined) problems.add(`external_checks.namespaces: ${problem}`);
+  }
+  return [...new Set(["", ...names])];
 }

@@ -5,7 +5,7 @@ import { silentLog } from "../../lib/log.ts";
 import { noMetrics } from "../../lib/metrics.ts";
 import type { CheckIo } from "../checks/io.ts";
 import { runMonitor } from "./monitor.ts";
-import { getService } from "../../state/catalog/tables.ts";
+import { getCheck, getService } from "../../state/catalog/tables.ts";
 import { kvs } from "../../state/kv/tables.ts";
 
 const NodeMeta = { "external-node": "true" };
@@ -233,4 +233,28 @@ test("a monitor publishes that its token cannot write results", async () => {
   await world.owners();
   const [entry] = kvs.all(world.store);
   expect(new TextDecoder().decode(entry?.Value ?? undefined)).toContain("its token may not write");
+});
+
+test("a listed namespace gets its own results, and the checks of nodes run once", async () => {
+  const world = new World();
+  await world.monitor("a", { namespaces: ["", "shop", "missing"] });
+  await world.monitor("b");
+  for (const name of ["default", "shop", "unlisted"]) {
+    await world.put(`namespace/${name}`, {});
+    const Service = { Name: "web", Check: { TCP: `${name}:1`, Interval: "1s" } };
+    expect(await world.put(`lease/register?ns=${name}`, { Node: "x", TTL: "1h", Service })).toStartWith(
+      "200",
+    );
+  }
+  const Checks = Array.from({ length: 8 }, (_, at) => ({
+    CheckID: `c${at}`,
+    Definition: { TCP: `node:${at + 1}`, Interval: "1s" },
+  }));
+  await world.put("catalog/register", { Node: "y", Address: "10.0.0.2", NodeMeta, Checks });
+  world.down.add("default:1");
+  const owners = await world.owners();
+  expect([owners["shop:1"], owners["unlisted:1"]]).toEqual(["a", undefined]);
+  expect(new Set(Object.values(owners))).toEqual(new Set(["a", "b"]));
+  const statuses = ["", "shop"].map((name) => getCheck(world.store.in(name), "x", "lease:web:1")?.Status);
+  expect(statuses).toEqual(["critical", "passing"]);
 });

@@ -3,6 +3,7 @@ import { pause } from "../../lib/async/pause.ts";
 import { HealthCheckDefinition } from "../../wire/definitions/check.ts";
 import { assignChecks, checkKey } from "../../wire/external/assignment.ts";
 import { parseMonitors } from "../../wire/external/monitors.ts";
+import { namespacedRpc } from "../../wire/rpc/namespaces.ts";
 import { followCatalog, type CatalogView } from "./catalog-view.ts";
 import { CheckTask } from "./check-task.ts";
 import { Membership } from "./membership.ts";
@@ -12,13 +13,23 @@ import { ResultWriter } from "./result-writer.ts";
 const flushIntervalMs = 500;
 const tasksMax = 10_000;
 
-/** Resolves once `signal` has aborted and the agent has withdrawn. Never rejects. */
-export function runMonitor(deps: MonitorDeps, signal: AbortSignal): Promise<void> {
-  return new Monitor(deps).run(signal);
+/**
+ * Resolves once `signal` has aborted and the agent has withdrawn. Never rejects.
+ *
+ * Each namespace has its own membership, because a result and its fence are one transaction.
+ */
+export async function runMonitor(deps: MonitorDeps, signal: AbortSignal): Promise<void> {
+  await Promise.all(
+    deps.config.namespaces.map((namespace) => {
+      const log = namespace === "" ? deps.log : deps.log.named(namespace);
+      return new Monitor({ ...deps, log, rpc: namespacedRpc(deps.rpc, namespace) }, namespace).run(signal);
+    }),
+  );
 }
 
 class Monitor {
   readonly #deps: MonitorDeps;
+  readonly #namespace: string;
   readonly #membership: Membership;
   readonly #writer: ResultWriter;
   /** Keyed by check, service and definition, so that a change of either starts a new task. */
@@ -27,14 +38,16 @@ class Monitor {
   #assignedCount = 0;
   #hasEsm = false;
 
-  constructor(deps: MonitorDeps) {
+  constructor(deps: MonitorDeps, namespace: string) {
     this.#deps = deps;
+    this.#namespace = namespace;
     this.#membership = new Membership(deps);
     this.#writer = new ResultWriter(deps);
   }
 
   async run(signal: AbortSignal): Promise<void> {
     const { clock, metrics } = this.#deps;
+    const labels = this.#namespace === "" ? [] : [{ name: "namespace", value: this.#namespace }];
     followCatalog(this.#deps, (view) => this.#assign(view), signal);
     signal.addEventListener("abort", () => this.#replaceTasks(new Map()));
     // An agent that cannot read the catalog must not be assigned any check.
@@ -43,11 +56,11 @@ class Monitor {
       signal,
     );
     while (!signal.aborted) {
-      metrics.gauge("external_checks.running", this.#tasks.size);
+      metrics.gauge("external_checks.running", this.#tasks.size, labels);
       await this.#writer.flush([...this.#tasks.values()], this.#membership.fence());
       await pause(clock, flushIntervalMs, signal);
     }
-    metrics.gauge("external_checks.running", 0);
+    metrics.gauge("external_checks.running", 0, labels);
     await member;
   }
 
@@ -62,7 +75,7 @@ class Monitor {
     this.#hasEsm = monitors.hasEsm;
     const isMember = this.#membership.ownEntry(view.entries) !== undefined;
     const assigned = isMember
-      ? assignChecks(view, monitors).filter(({ monitor }) => monitor === nodeName)
+      ? assignChecks(view, monitors, this.#namespace).filter(({ monitor }) => monitor === nodeName)
       : [];
     this.#assignedCount = assigned.length;
     const tasks = new Map<string, CheckTask>();

@@ -8,6 +8,8 @@ export const externalKeys = [
     "Runs a share of the checks of [external services](../build/health-checks.md#external-checks)."],
   ["external_checks.token", "string", unset, "reload", "",
     "ACL token for reading these checks and writing their results. Defaults to the agent's token."],
+  ["external_checks.namespaces", "strings", [], "reload", "",
+    "Namespaces whose checks this agent runs, besides those of `default`."],
   ["external_checks.allowed_networks", "strings", [], "reload", "",
     "CIDR blocks to which checks may connect. Defaults to all but loopback, link-local and cloud metadata addresses."],
   ["external_checks.include_response_body", "bool", false, "reload", "",

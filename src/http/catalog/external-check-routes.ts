@@ -10,7 +10,7 @@ import { ChecksInStateRequest } from "../../wire/structs/catalog.ts";
 import { DCSpecificRequest } from "../../wire/structs/common.ts";
 import { ExternalChecks } from "../../wire/structs/external-checks.ts";
 import { KeyRequest } from "../../wire/structs/kv.ts";
-import { requestAuthorizer } from "../agent/agent-acl.ts";
+import { agentTenant } from "../namespaces/agent-namespace.ts";
 import { datacenterOf, tokenOf } from "../read-params.ts";
 import { jsonResponse } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
@@ -20,8 +20,9 @@ import type { Route } from "../types.ts";
 export function createExternalCheckRoutes(agent: Agent, kvPath: () => string): readonly Route[] {
   const list: Route["handle"] = async (request, context) => {
     const Key = utf8ByteString(kvPath());
+    const { namespace, authorizer } = await agentTenant(agent, request);
     // Without it, the list of monitors would be empty, and the reasons wrong.
-    requirePermission(await requestAuthorizer(agent, request), "key:read", Key);
+    requirePermission(authorizer, "key:read", Key);
     const { rpc } = context;
     const common = { Datacenter: datacenterOf(request, context), Token: tokenOf(request) };
     const [{ Entries }, { Nodes }, { HealthChecks }] = await Promise.all([
@@ -30,7 +31,7 @@ export function createExternalCheckRoutes(agent: Agent, kvPath: () => string): r
       rpc.call(healthChecksInState, ChecksInStateRequest.make({ ...common, State: "any" }), request.signal),
     ]);
     const monitors = parseMonitors(Entries ?? [], kvPath());
-    const Checks = assignChecks({ nodes: Nodes ?? [], checks: HealthChecks ?? [] }, monitors).map(
+    const Checks = assignChecks({ nodes: Nodes ?? [], checks: HealthChecks ?? [] }, monitors, namespace).map(
       ({ check, monitor, reason }) => ({ ...check, Monitor: monitor, Reason: reason }),
     );
     return jsonResponse(request, ExternalChecks.json({ Monitors: monitors.monitors, Checks }));

@@ -61,8 +61,6 @@ export function parseLease(given: LeaseRegistration, datacenter: string): LeaseR
     }),
   });
   const types = checksOfDefinition(given.Service);
-  if (types.length > 0 && service.Namespace !== undefined)
-    refuse("external checks run only in the default namespace; report the health in the lease's renewals");
   if (types.length > checksMax) refuse(`a service can have at most ${checksMax} checks`);
   const probes = types.map((type, at) =>
     HealthCheck.make({

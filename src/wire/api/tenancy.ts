@@ -37,6 +37,7 @@ const pathStarts: Readonly<Record<Tenancy, readonly PathStart[]>> = {
     "/v1/queue/",
     "/v1/lease/",
     "/v1/leases",
+    "/v1/operator/external-checks",
     "/v1/session/",
     "/v1/stream",
     "/v1/txn",
@@ -85,9 +86,11 @@ const pathStarts: Readonly<Record<Tenancy, readonly PathStart[]>> = {
   ],
 };
 
-/** `cluster` takes precedence. A route without a tenancy refuses every namespace but the default one. */
+const longestFirst = (["cluster", "namespace"] as const)
+  .flatMap((tenancy) => pathStarts[tenancy].map((start) => ({ start, tenancy })))
+  .toSorted((a, b) => b.start.length - a.start.length);
+
+/** The longest start decides. A route without a tenancy refuses every namespace but the default one. */
 export function tenancyOf(path: string): Tenancy | undefined {
-  return (["cluster", "namespace"] as const).find((tenancy) =>
-    pathStarts[tenancy].some((start) => path.startsWith(start)),
-  );
+  return longestFirst.find(({ start }) => path.startsWith(start))?.tenancy;
 }

@@ -41,10 +41,14 @@ export function checkKey({ Node: node, CheckID }: Pick<HealthCheck, "Node" | "Ch
   return `${lowerName(node)}\u0000${CheckID}`;
 }
 
-/** Returns an assignment for each check that neither an agent nor a lease keeps up to date. */
+/**
+ * Returns an assignment for each check that neither an agent nor a lease keeps up to date. The checks of nodes belong to
+ * the default namespace.
+ */
 export function assignChecks(
   catalog: ExternalCatalog,
   { monitors, hasEsm }: Monitors,
+  namespace = "",
 ): readonly Assignment[] {
   const all = monitors.map(({ Node: name, NodeMeta, AllowedNetworks }) => ({
     name,
@@ -52,13 +56,15 @@ export function assignChecks(
     meta: NodeMeta ?? {},
     isAllowed: addressFilter(AllowedNetworks ?? []),
   }));
-  return candidatesOf(catalog).map((candidate) => {
+  const candidates = candidatesOf(catalog).filter(({ check }) => namespace === "" || check.ServiceID !== "");
+  const setting =
+    namespace === "" ? "external_checks.enabled" : `"${namespace}" in external_checks.namespaces`;
+  return candidates.map((candidate) => {
     const { check, node, probe, isLeased } = candidate;
     const unassigned = (reason: string): Assignment => ({ ...candidate, monitor: "", reason });
     if (typeof probe === "string") return unassigned(probe);
     if (hasEsm) return unassigned("consul-esm holds its leader lock, so agents stand back");
-    if (all.length === 0)
-      return unassigned("no running agent has external_checks.enabled and a sufficient token");
+    if (all.length === 0) return unassigned(`no running agent has ${setting} and a sufficient token`);
     const willing = all.filter(({ meta }) => isLeased || (node !== undefined && hasMeta(node, meta)));
     if (willing.length === 0)
       return unassigned(`the node lacks the metadata ${JSON.stringify(all[0]?.meta)}`);
