@@ -312,3 +312,15 @@ test("a snapshot taken during a deletion restores, and the next leader completes
   await world.json("PUT namespace/a", {});
   expect(await world.json("GET kv/?recurse&ns=*")).toMatchObject([{ Key: "k", Namespace: "b" }]);
 });
+
+test("a reference in a config entry keeps its partition as written", async () => {
+  const world = await World.with("a");
+  const write = (Partition: string): Promise<string> => {
+    const Services = [{ Name: "api", Namespace: "a", Partition }, { Name: "web" }];
+    return world.refusal("PUT config?ns=a", { Kind: "terminating-gateway", Name: "out", Services });
+  };
+  expect(await write("other")).toContain("admin partitions are not supported");
+  expect(await write("default")).toStartWith("200");
+  const { Services } = await world.json<{ Services: Row[] }>("GET config/terminating-gateway/out?ns=a");
+  expect(Services.map((one) => one["Partition"])).toEqual(["default", undefined]);
+});

@@ -6,17 +6,32 @@ import type { Codec } from "../schema/codec.ts";
 import { str } from "../schema/scalars.ts";
 import { added, field } from "../schema/struct.ts";
 
-/** Accepts the only partition, and drops it. */
+/** Accepts the only partition. */
 const defaultPartition: Codec<string> = {
   ...str,
   fromJson: (value, path) => {
-    const problem = partitionProblem(str.fromJson(value, path));
+    const given = str.fromJson(value, path);
+    const problem = partitionProblem(given);
     if (problem !== undefined) throw new DecodeError(problem);
+    return given;
+  },
+};
+
+const omitted = { omitEmptyJson: true, omitEmptyWire: true } as const;
+
+/** A reference keeps its partition, because Terraform compares an entry with what it wrote. */
+export const tenancy = {
+  Namespace: field(str, added("proconsul", featureLevels.namespaces)),
+  Partition: field(defaultPartition, omitted),
+} as const;
+
+const droppedPartition: Codec<string> = {
+  ...str,
+  fromJson: (value, path) => {
+    defaultPartition.fromJson(value, path);
     return "";
   },
 };
 
-export const tenancy = {
-  Namespace: field(str, added("proconsul", featureLevels.namespaces)),
-  Partition: field(defaultPartition, { omitEmptyJson: true, omitEmptyWire: true }),
-} as const;
+/** An entry omits its own partition, as every row does. */
+export const ownTenancy = { ...tenancy, Partition: field(droppedPartition, omitted) } as const;

@@ -4,7 +4,7 @@ import { list, map, ptr } from "../../schema/collections.ts";
 import { str, u64 } from "../../schema/scalars.ts";
 import { field, struct, type Field, type FieldOptions } from "../../schema/struct.ts";
 import { raftIndex } from "../common.ts";
-import { tenancy } from "../tenancy.ts";
+import { ownTenancy } from "../tenancy.ts";
 
 export const maybe = { omitEmptyJson: true } as const;
 
@@ -25,7 +25,7 @@ export const entryTail = {
   Meta: field(map(str), maybe),
   /** Content hash. */
   Hash: field(u64, maybe),
-  ...tenancy,
+  ...ownTenancy,
   ...raftIndex,
 } as const;
 

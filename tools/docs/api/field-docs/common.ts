@@ -7,7 +7,7 @@ Hash: Hash of its content, set by the servers.
 Description: Free text for people.
 Meta: Key-value metadata.
 Namespace: Namespace. A row omits the default one, unless the request names it.
-Partition: Admin partition; Consul Enterprise only.
+Partition: Admin partition; only the default one exists.
 Datacenter: Name of the datacenter.
 Node: Name of the node.
 NodeMeta: Key-value metadata of the node.
