@@ -42,8 +42,8 @@ export function checkKey({ Node: node, CheckID }: Pick<HealthCheck, "Node" | "Ch
 }
 
 /**
- * Returns an assignment for each check that neither an agent nor a lease keeps up to date. The checks of nodes belong to
- * the default namespace.
+ * Returns an assignment for each check that neither an agent nor a lease keeps up to date. The checks of nodes
+ * belong to the default namespace.
  */
 export function assignChecks(
   catalog: ExternalCatalog,
