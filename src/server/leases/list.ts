@@ -1,6 +1,5 @@
 /** The `Lease.List` endpoint. */
 import { checks } from "../../state/catalog/tables.ts";
-import { isLeaseCheck } from "../../wire/external/marks.ts";
 import { leaseList } from "../../wire/rpc/lease-methods.ts";
 import type { HealthCheck } from "../../wire/structs/catalog.ts";
 import type { Lease } from "../../wire/structs/lease.ts";
@@ -24,7 +23,7 @@ export function leaseListEndpoint(leases: LeaseStore): AnyEndpoint {
       const filter = (lease: HealthCheck): boolean =>
         `${leaseOf(lease).ID} ${lease.ServiceName}`.toLowerCase().includes(search);
       const aclFilter = new AclFilter(caller);
-      const all = caller.authorizer.maySome("node:read") ? checks.all(scope).filter(isLeaseCheck) : [];
+      const all = caller.authorizer.maySome("node:read") ? checks.list(scope, "leases", "") : [];
       const found = aclFilter.rows(all, mayReadCheck, { filter });
       const renewals = consensus.status().role === "leader" ? leases.renewals : undefined;
       const Leases = found
