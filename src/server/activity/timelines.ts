@@ -24,6 +24,8 @@ async function read(
   const mayReadSome = aclFilter.row("health", mayReadKind) !== undefined;
   const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
     healthHistoryLog.read(scope);
+    scope.dependOn(checks.topic);
+    scope.dependOn(services.topic);
     if (scope.namespace !== "") scope.dependOn(catalogTopics.nodeChecks);
     return {
       index: Math.max(
