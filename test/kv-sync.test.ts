@@ -50,7 +50,9 @@ test("writes files byte for byte at one index, and skips what is not configurati
     2, 0,
   ]);
   expect(await kv.keys()).toEqual([]);
-  expect((await sync(dir, "/bytes")).text).toEndWith("Success! Applied the plan\n");
+  expect((await sync(dir, "/bytes")).text).toEndWith(
+    "Success! Applied the plan\nWarning: bytes/a b/ü?#%.json is UTF-8 with a byte-order mark, and is not converted\n",
+  );
   const expected = Object.entries({ ...wanted, linked: "l" }).map(
     ([key, value]) => [key, new Uint8Array(Buffer.from(value))] as const,
   );
@@ -152,3 +154,11 @@ test.each([
   },
   180_000,
 );
+
+test("warns of UTF-16, and blames a quota alone", async () => {
+  await agent.consul.put("/v1/namespace", { body: { Name: "small", Quota: { Keys: 1 } } });
+  const dir = folder("quota", { a: Buffer.from("\ufeff1", "utf16le"), b: "2" });
+  const { text } = await sync("-namespace=small", dir, "app");
+  expect(text).toContain("Warning: app/a is UTF-16");
+  expect(text).toEndWith("this write needs 2\n");
+}, 180_000);

@@ -11,7 +11,9 @@ export function parseNamespace(text: string): Namespace {
   const { partition = "", Partition = partition, ...rest } = parseUserHcl(text);
   const problem = typeof Partition === "string" ? partitionProblem(Partition) : "partition must be a string";
   if (problem !== undefined) throw new DecodeError(problem);
-  return fromJsonValue(Namespace, toApiShape(Namespace, rest as JsonValue));
+  const row = fromJsonValue(Namespace, toApiShape(Namespace, rest as JsonValue));
+  if (row.Name === "") throw new DecodeError('missing field "Name"');
+  return row;
 }
 
 /** Accepts names in snake case, and a block, which HCL parses as a list, where one object belongs. */
@@ -24,7 +26,10 @@ function toApiShape({ form }: Codec<unknown>, given: JsonValue): JsonValue {
     const member = form.members.find(
       ({ name }) => name.toLowerCase() === key.replaceAll("_", "").toLowerCase(),
     );
-    if (member === undefined) throw new DecodeError(`unknown field ${JSON.stringify(key)}`);
+    if (member === undefined)
+      throw new DecodeError(
+        `unknown field ${JSON.stringify(key)}; the fields are ${form.members.map(({ name }) => name).join(", ")}`,
+      );
     return [member.name, toApiShape(member.codec, inner)] as const;
   });
   return Object.fromEntries(members);

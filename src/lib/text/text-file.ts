@@ -27,6 +27,12 @@ export function decodeTextFile(bytes: Uint8Array): string {
   }
 }
 
+/** Returns the encoding that a byte-order mark declares. */
+export function markedEncoding([first, second, third]: Uint8Array): "UTF-8" | "UTF-16" | undefined {
+  if (first === 0xef && second === 0xbb && third === 0xbf) return "UTF-8";
+  return (first === 0xff && second === 0xfe) || (first === 0xfe && second === 0xff) ? "UTF-16" : undefined;
+}
+
 /**
  * Detects UTF-16 and its byte order from the byte-order mark or the first character. Hand-written files start with
  * ASCII, and UTF-8 text has no zero bytes.

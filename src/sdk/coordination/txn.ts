@@ -14,6 +14,7 @@ export async function runTxn(
   txn: TxnBranches | readonly TxnOperation[],
   options: CallOptions,
 ): Promise<TxnOutcome> {
+  checkBranches(txn);
   const json =
     "when" in txn
       ? { If: txn.when.map(toWire), Then: txn.success?.map(toWire), Else: txn.failure?.map(toWire) }
@@ -31,6 +32,13 @@ export async function runTxn(
     return { key, value: new TextDecoder().decode(bytes), bytes, modifyIndex };
   });
   return { succeeded: body["Succeeded"] !== false, index, results };
+}
+
+/** A misnamed branch, such as the HTTP API's `then`, would otherwise succeed without its writes. */
+function checkBranches(txn: object): void {
+  if (Array.isArray(txn)) return;
+  if (!("when" in txn) || Object.keys(txn).some((name) => !["when", "success", "failure"].includes(name)))
+    throw new TypeError("txn: expected a list of operations, or { when, success, failure }");
 }
 
 interface AnyOperation extends Pick<TxnOperation, "verb" | "key"> {

@@ -11,6 +11,8 @@ import { clientFlags, connect, serverFlags, tenancyFlags } from "../../client-fl
 import { CommandFailure, defineCommand, orFail, type CommandContext } from "../../command.ts";
 import { diffValues } from "./diff.ts";
 import { isExcluded, readFolder } from "./sync-folder.ts";
+import { quotaExceededText } from "../../../domain/namespaces.ts";
+import { markedEncoding } from "../../../lib/text/text-file.ts";
 
 const flags = {
   ...clientFlags,
@@ -48,6 +50,7 @@ the changes exceed the limits of a transaction. An updated key keeps its flags a
     const { client, plan } = await prepare(context);
     const steps = await plan();
     printPlan(context, steps);
+    warnOfEncodings(context, steps);
     const isLocked = steps.some(({ action }) => action === "locked");
     if (check) return isLocked || steps.some(isChange) ? driftExit : 0;
     if (isLocked)
@@ -115,6 +118,17 @@ function printPlan(context: Context, steps: readonly SyncStep[]): void {
   );
 }
 
+/** Editors on Windows add these marks, which many readers of a key cannot parse. */
+function warnOfEncodings(context: Context, steps: readonly SyncStep[]): void {
+  for (const { key, value } of steps.filter(isChange)) {
+    const encoding = value && markedEncoding(value);
+    if (encoding !== undefined)
+      context.err(
+        `Warning: ${escapeInline(key)} is ${encoding} with a byte-order mark, and is not converted`,
+      );
+  }
+}
+
 function diffOf({ key, current, value = new Uint8Array() }: SyncStep): readonly string[] {
   const before = current?.Value ?? new Uint8Array();
   const isSecret = looksSecret(key) || hasSecret(before) || hasSecret(value);
@@ -137,7 +151,9 @@ async function apply(client: HttpClient, steps: readonly SyncStep[]): Promise<vo
     if (!(error instanceof StatusError) || error.status >= 500)
       throw new CommandFailure(`Error! Either all changes were written or none: ${error.message}`);
     const advice =
-      error.status === 413 ? `\nSync a smaller directory, or raise ${limitOf(error.body)} on the agent` : "";
+      error.status === 413 && !error.body.includes(quotaExceededText)
+        ? `\nSync a smaller directory, or raise ${limitOf(error.body)} on the agent`
+        : "";
     throw new CommandFailure(`Error! Nothing was written: ${error.body}${advice}`);
   }
   if (reasons.length > 0)

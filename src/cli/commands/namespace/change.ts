@@ -23,6 +23,7 @@ import { defineCommand, orFail, takeArgument, CommandFailure } from "../../comma
 import { fileSource, loadTextSource, parseSource } from "../../data-source.ts";
 import { isJsonWanted } from "../../output/format.ts";
 import { outputFlags, connectionFlags, indexesFlag, printNamespace, type Link } from "./output.ts";
+import { StatusError } from "../../../client/http/errors.ts";
 
 const fieldFlags = {
   ...outputFlags,
@@ -97,7 +98,12 @@ export const namespaceCreateCommand = defineCommand({
   run: async (context) => {
     const { flags } = context;
     const row = applyFlags({ ...emptyNamespace, Name: requiredName(flags) }, flags);
-    printNamespace(context, await write(await connect(context), row), flags["show-meta"]);
+    const stored = await write(await connect(context), row);
+    printNamespace(context, stored, flags["show-meta"]);
+    if (stored.CreateIndex !== stored.ModifyIndex)
+      context.err(
+        `Warning: namespace ${stored.Name} existed. Its description, metadata and ACL defaults were replaced.`,
+      );
     return 0;
   },
 });
@@ -151,10 +157,17 @@ export const namespaceDeleteCommand = defineCommand({
   flags: connectionFlags,
   run: async (context) => {
     const name = takeArgument(context.args, "one", "NAME");
+    const client = await connect(context);
+    // The deletion reports any other failure.
+    const isMissing = await readNamespace(client, name).then(
+      () => false,
+      (error: unknown) => error instanceof StatusError && error.status === 404,
+    );
     await orFail(
-      send(await connect(context), "DELETE /v1/namespace/{name}", { name }),
+      send(client, "DELETE /v1/namespace/{name}", { name }),
       (reason) => `Error deleting namespace ${name}: ${reason}`,
     );
+    if (isMissing) context.err(`Warning: namespace ${name} did not exist.`);
     return 0;
   },
 });
