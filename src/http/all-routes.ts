@@ -3,7 +3,7 @@ import type { Agent } from "../agent/agent.ts";
 import { requireAclsEnabled } from "./acl/acl-off.ts";
 import { createAclRoutes } from "./acl/acl-routes.ts";
 import { createAclTemplateRoutes } from "./acl/acl-template-routes.ts";
-import { agentGuard } from "./agent/agent-acl.ts";
+import { tenantGuard } from "./namespaces/agent-namespace.ts";
 import { agentFilterCompiler } from "./agent/agent-filter.ts";
 import { createAclExplainRoutes } from "./acl/acl-explain-routes.ts";
 import { createAclRecordRoutes } from "./acl/acl-record-routes.ts";
@@ -40,7 +40,7 @@ export function allRoutes(agent: Agent): readonly Route[] {
     ...peeringRoutes,
     ...exportResourceRoutes,
     ...createAclRoutes(agent),
-    ...requireAclsEnabled(agent, createAclTemplateRoutes(agentGuard(agent))),
+    ...requireAclsEnabled(agent, createAclTemplateRoutes(tenantGuard(agent))),
     ...createExplainRoutes(agent),
     ...createAclExplainRoutes(agent),
     ...createAclRecordRoutes(agent),

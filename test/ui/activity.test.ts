@@ -233,6 +233,29 @@ describeInBrowser("an agent with a past", () => {
     ]);
   });
 
+  test("the map shows the health of a service of another namespace", async () => {
+    await report("ledger", "critical");
+    await root.json("PUT connect/intentions/exact?source=team/web&destination=ledger", { Action: "allow" });
+    const { page } = await openPage(`${agent.httpUrl}/ui/~team/dc1/map`);
+    await logIn(page, secret);
+    await page.locator(".is-down", { hasText: "default/ledger" }).waitFor();
+  });
+
+  test("a tenant is offered only what its namespace may have, and sees why the log is denied", async () => {
+    const { SecretID = "" } = await root.json("PUT acl/token?ns=team", {
+      Policies: [{ Name: "namespace-management" }],
+    });
+    const home = `${agent.httpUrl}/ui/~team/dc1`;
+    const { page } = await openPage(`${home}/agent/logs`);
+    await logIn(page, SecretID);
+    await page.getByText("Only a policy of the default namespace").waitFor();
+    await followLink(page, `${home}/acls/roles`);
+    await page.getByText("CONSUL_NAMESPACE=team proconsul acl role create").waitFor();
+    await followLink(page, `${home}/acls/tokens/create`);
+    await page.getByText("builtin/service").waitFor({ state: "attached" });
+    expect(await page.getByText(/builtin\/node|Node identities/u).count()).toBe(0);
+  });
+
   test("the pages fit a phone, and are accessible in the dark theme and in Chinese", async () => {
     const phone = { viewport: { width: 360, height: 740 }, hasTouch: true, colorScheme: "dark" } as const;
     const { page, problems: found } = await openPageInNewContext(`${agent.httpUrl}/ui/dc1/more`, phone);

@@ -30,6 +30,7 @@ describe("an explanation names the deciding rule and the missing rules", () => {
       Allowed: "no",
       DecidedBy: { Rule: 'key_prefix "app/" { policy = "read" }', PolicyID: "0", PolicyName: "p0" },
       MissingRules: 'key "app/x" { policy = "write" }',
+      BeyondNamespace: false,
       InTheWay: [],
     });
   });

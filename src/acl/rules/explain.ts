@@ -5,7 +5,7 @@ import type { AclNamedRule, AclVerdict } from "../../wire/structs/acl-explanatio
 import { needs, RuleAuthorizer, type Need, type RuleAuthorizerInput } from "./authorizer.ts";
 import { isPlain } from "./blocks.ts";
 import type { MergedRule } from "./merge.ts";
-import { policiesIn } from "./namespace-rules.ts";
+import { fitsNamespace, policiesIn } from "./namespace-rules.ts";
 import { renderBlock, renderRule, renderRules } from "./render.ts";
 import type { Level, PolicyRules, Rule } from "./rule-set.ts";
 import { grants } from "./rule-table.ts";
@@ -33,6 +33,7 @@ export function explain(input: RuleAuthorizerInput, request: PermissionQuery): A
     Allowed: isAllowed ? "yes" : isPartly ? "partly" : "no",
     DecidedBy: deciding === undefined ? null : named(deciding.policy, deciding.rule),
     MissingRules: renderRules(missing?.rules ?? []),
+    BeyondNamespace: Boolean(input.tokenNamespace) && missing?.rules.every(fitsNamespace) === false,
     InTheWay: missing?.blockingRules ?? [],
   };
 }
@@ -47,7 +48,11 @@ export function explainIn(
   const policies = policiesIn(input.policies, namespace).map(({ id, name, rules }) => ({ id, name, rules }));
   const verdict = explain({ ...input, policies }, request);
   if (namespace === (input.tokenNamespace ?? "") || !isNamespaced(request.permission)) return verdict;
-  return { ...verdict, MissingRules: renderBlock(namespace, verdict.MissingRules) };
+  return {
+    ...verdict,
+    MissingRules: renderBlock(namespace, verdict.MissingRules),
+    BeyondNamespace: Boolean(input.tokenNamespace) && verdict.MissingRules !== "",
+  };
 }
 
 /** Rewrites checks on the wildcard intention the way the authorizer evaluates them. */

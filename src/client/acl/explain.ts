@@ -1,7 +1,7 @@
 /** Explains why a token is allowed or denied an operation. Proconsul extension. */
 import { call } from "../http/api.ts";
 import type { HttpClient, ReadOptions } from "../http/http-client.ts";
-import { listOf, maybe, objectOf, text, type Read } from "../json/reader.ts";
+import { flag, listOf, maybe, objectOf, text, type Read } from "../json/reader.ts";
 
 /** ACL resource types, such as `key`. */
 export { resources } from "../../wire/acl/permission.ts";
@@ -25,6 +25,7 @@ const toVerdict = objectOf({
   /** `undefined` if no rule matches and the default policy decides. */
   DecidedBy: maybe(toNamedRule),
   MissingRules: text,
+  BeyondNamespace: flag,
   InTheWay: listOf(toNamedRule),
 });
 export type AclVerdict = Read<typeof toVerdict>;

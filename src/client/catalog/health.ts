@@ -15,6 +15,8 @@ import {
   type ServiceSummary,
 } from "./rows.ts";
 
+type NamespaceOptions = ReadOptions & { readonly ns?: string | undefined };
+
 /** `peer` selects the rows imported from a peer cluster. */
 type PeerOptions = ReadOptions & { readonly peer?: string };
 
@@ -23,9 +25,9 @@ const peerQuery = (peer = ""): Readonly<Record<string, string>> => (peer === "" 
 /** Lists a summary of each service in a datacenter. */
 export async function serviceSummaries(
   client: HttpClient,
-  options: ReadOptions = {},
+  { ns = client.namespace, ...options }: NamespaceOptions = {},
 ): Promise<Reading<readonly ServiceSummary[]>> {
-  const request = { path: "/v1/internal/ui/services", query: { summary: "" } } as const;
+  const request = { path: "/v1/internal/ui/services", query: { summary: "", ns } } as const;
   return read(client, request, { ...options, to: listOf(toServiceSummary) });
 }
 
@@ -89,9 +91,9 @@ export async function serviceInstancePage(
 /** Lists all non-passing checks. */
 export async function failingChecks(
   client: HttpClient,
-  options: ReadOptions = {},
+  { ns = client.namespace, ...options }: NamespaceOptions = {},
 ): Promise<Reading<readonly Check[]>> {
-  const query = { timestamps: "", filter: 'Status != "passing"' };
+  const query = { timestamps: "", filter: 'Status != "passing"', ns };
   return read(client, { path: "/v1/health/state/any", query }, { ...options, to: listOf(toCheck) });
 }
 

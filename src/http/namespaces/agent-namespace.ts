@@ -1,5 +1,5 @@
 /** The namespace of a request that the agent serves from its own registrations. */
-import type { Authorizer } from "../../acl/authorizer.ts";
+import { requirePermission, type Authorizer } from "../../acl/authorizer.ts";
 import type { Agent } from "../../agent/agent.ts";
 import type { Growth } from "../../agent/registry/registrar.ts";
 import {
@@ -16,6 +16,7 @@ import { isUnknownMethod } from "../../wire/rpc/error-text.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { inNamespace } from "../../wire/rpc/namespaces.ts";
 import { requestAuthorizer } from "../agent/agent-acl.ts";
+import type { Guard } from "../table-routes.ts";
 import { tokenOf } from "../read-params.ts";
 import { type RoutedRequest, type HttpContext, HttpError } from "../types.ts";
 import { namesDefault } from "./tenancy.ts";
@@ -35,6 +36,15 @@ export async function agentTenant(
   const authorizer = resolving instanceof Promise ? await resolving : resolving;
   const namespace = namedNamespace(request) ?? authorizer.tokenNamespace;
   return { namespace, authorizer: authorizer.in(namespace) };
+}
+
+/** Requires a route's permissions in the request's namespace. For resources without names. */
+export function tenantGuard(agent: Agent): Guard {
+  return (permissions, handle) => async (request, context) => {
+    const { authorizer } = await agentTenant(agent, request);
+    for (const permission of permissions) requirePermission(authorizer, permission, "");
+    return handle(request, context);
+  };
 }
 
 /** Like `agentTenant`, but resolves the token only if the namespace depends on it. */

@@ -22,3 +22,17 @@ test("a star matches only itself, and a prefix may be any text", () => {
   });
   expect(testPermission(parsed.rules, { permission: "key:write", name: "配置/db" }).isAllowed).toBe(true);
 });
+
+test("counts and applies namespace blocks, and refuses what a namespace's policy cannot have", () => {
+  const blocks =
+    'namespace_prefix "" { key "a" { policy = "read" } } namespace "x" { policy = "write" acl = "write" }';
+  expect(parsePolicy(`operator = "read" ${blocks}`)).toMatchObject({
+    count: 4,
+    rules: [{ resource: "operator" }, { name: "a" }],
+  });
+  expect([blocks, 'operator = "read"'].map((rules) => parsePolicy(rules, "x").kind)).toEqual([
+    "invalid",
+    "invalid",
+  ]);
+  expect(parsePolicy('acl = "read"', "x")).toMatchObject({ rules: [{ resource: "acl" }] });
+});

@@ -4,15 +4,27 @@ import { parseRules, RulesError } from "../../acl/rules/parse.ts";
 import { renderRule } from "../../acl/rules/render.ts";
 import type { Rule } from "../../acl/rules/rule-set.ts";
 import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
+import { policiesIn } from "../../acl/rules/namespace-rules.ts";
 
 export type ParsedPolicy =
-  | { readonly kind: "valid"; readonly rules: readonly Rule[] }
+  /** `rules` apply in the policy's own namespace. `all` and `count` include those in the blocks of others. */
+  | {
+      readonly kind: "valid";
+      readonly rules: readonly Rule[];
+      readonly all: readonly Rule[];
+      readonly count: number;
+    }
   /** `line` starts at 1, and is undefined if the message names none. */
   | { readonly kind: "invalid"; readonly message: string; readonly line: number | undefined };
 
-export function parsePolicy(source: string): ParsedPolicy {
+export function parsePolicy(source: string, namespace = ""): ParsedPolicy {
   try {
-    return { kind: "valid", rules: parseRules(source).rules };
+    const parsed = parseRules(source, namespace);
+    const { blocks = [] } = parsed;
+    const all = [parsed, ...blocks].flatMap(({ rules }) => rules);
+    const own = policiesIn([{ id: "", name: "", rules: parsed, namespace }], namespace);
+    const count = all.length + blocks.filter(({ level }) => level !== undefined).length;
+    return { kind: "valid", rules: own.flatMap(({ rules }) => rules.rules), all, count };
   } catch (error) {
     if (!(error instanceof RulesError)) throw error;
     const line = /\bAt (\d+):\d+/u.exec(error.message)?.[1];

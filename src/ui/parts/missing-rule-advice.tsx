@@ -7,8 +7,9 @@ import { CommandLine } from "./command-line.tsx";
 import { CopyButton } from "./copy.tsx";
 import { useText, useUi } from "./ui.ts";
 
-const text = messages({
+export const text = messages({
   en: {
+    beyondNamespace: "Only a policy of the default namespace may have this rule. Ask the cluster's operator:",
     rule: "To allow this, add this rule to one of the token's policies:",
     deniedBy: (rule: string, policy: string) => `Denied by policy ${policy}: ${rule}`,
     anonymous: "You are not logged in. Log in with a token that has this rule:",
@@ -19,6 +20,7 @@ const text = messages({
       `Please grant the token ${accessor} the permission ${requested}. This policy rule grants it:\n\n${rule}\n`,
   },
   zh: {
+    beyondNamespace: "只有 default 命名空间的策略才能包含此规则。请联系集群管理员：",
     rule: "在该令牌的某个策略中加入以下规则即可允许：",
     deniedBy: (rule: string, policy: string) => `被策略 ${policy} 拒绝：${rule}`,
     anonymous: "您尚未登录。请在页面顶部用具有以下规则的令牌登录：",
@@ -47,7 +49,7 @@ export function MissingRuleAdvice({ request }: { readonly request: AclExplainQue
       {verdict.InTheWay.map(({ Rule, PolicyName }) => (
         <p key={Rule}>{words.deniedBy(Rule, PolicyName)}</p>
       ))}
-      <p>{isAnonymous ? words.anonymous : words.rule}</p>
+      <p>{isAnonymous ? words.anonymous : verdict.BeyondNamespace ? words.beyondNamespace : words.rule}</p>
       <CommandLine command={verdict.MissingRules} />
       <CopyButton
         value={

@@ -1,7 +1,7 @@
 /** Responses of `/v1/acl/explain`: the decision, its reason, and the missing rules. A Proconsul extension. */
 import type { Infer } from "../schema/codec.ts";
 import { list, ptr } from "../schema/collections.ts";
-import { str } from "../schema/scalars.ts";
+import { bool, str } from "../schema/scalars.ts";
 import { field, struct } from "../schema/struct.ts";
 
 /** A rule in policy syntax, and its policy. Rules of service and node identities have no policy ID. */
@@ -21,6 +21,8 @@ export const AclVerdict = struct("ACLVerdict", {
   DecidedBy: field(ptr(AclNamedRule), { omitEmptyJson: true }),
   /** Minimal rules that would allow it; empty if already allowed. */
   MissingRules: str,
+  /** True if no policy of the token's namespace may have those rules. */
+  BeyondNamespace: field(bool, { omitEmptyJson: true }),
   /** `deny` rules for exactly this name. They take precedence and must be removed first. */
   InTheWay: field(list(AclNamedRule), { omitEmptyJson: true }),
 });

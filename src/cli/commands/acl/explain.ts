@@ -77,6 +77,11 @@ function renderVerdict(verdict: AclVerdict, defaultPolicy: string): readonly str
     `  ${reason}`,
     ...InTheWay.map(({ PolicyName, Rule }) => `  remove from ${PolicyName}: ${Rule}`),
     ...MissingRules.split("\n").flatMap((rule) => (rule === "" ? [] : [`  add: ${rule}`])),
+    ...(verdict.BeyondNamespace
+      ? [
+          "  only a policy of the default namespace may have this: use a token from there, or a default policy",
+        ]
+      : []),
   ];
 }
 

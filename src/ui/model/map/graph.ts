@@ -188,6 +188,23 @@ function decider(
   };
 }
 
+export type HealthByName = ReadonlyMap<string, ServiceHealth>;
+
+/** Lists the other namespaces of this datacenter that have a service on the map. */
+export function otherNamespaces({ services }: Graph): readonly string[] {
+  const unknown = [...services.values()].filter(({ id, name, row }) => id === name && row === undefined);
+  return [...new Set(unknown.flatMap(({ name }) => splitRelativeName(name).namespace ?? []))].toSorted();
+}
+
+/** Adds the health of the services of other namespaces. */
+export function withHealth(graph: Graph, rows: HealthByName | undefined): Graph {
+  if (rows === undefined) return graph;
+  const services = [...graph.services].map(
+    ([id, one]) => [id, { ...one, row: one.row ?? rows.get(id) }] as const,
+  );
+  return { ...graph, services: new Map(services) };
+}
+
 /** Returns a call that no intention matches. The servers' decision on it reveals the default policy. */
 export function defaultProbe({ calls }: Graph): Endpoints | undefined {
   return calls.find(({ decidedBy, ends }) => decidedBy === "default" && ends.peer === "")?.ends;

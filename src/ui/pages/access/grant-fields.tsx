@@ -4,13 +4,14 @@ import type { AclLink, AclRole, TemplatedPolicy } from "../../../client/acl/rows
 import { policies, roles } from "../../data/sources/access.ts";
 import type { Source } from "../../data/live.ts";
 import { useLive } from "../../parts/hooks/use-live.ts";
-import { useText } from "../../parts/ui.ts";
+import { useText, useUi } from "../../parts/ui.ts";
 import { text } from "./editor-text.ts";
 import { parseNodes, parseServices, renderNode, renderService } from "./identities.ts";
 import { TemplateFields } from "./template-fields.tsx";
 import { TextField } from "../../parts/rows/text-field.tsx";
 import { usePageStyle } from "../../parts/page-style.ts";
 import pickerStyle from "../../style/picker.css" with { type: "text" };
+import { foldNamespace } from "../../../domain/namespaces.ts";
 
 /** Form state of these fields. */
 export interface GrantDraft {
@@ -63,6 +64,7 @@ export function GrantFields({
   readonly onChange: (changes: Partial<GrantDraft>) => void;
 }): JSX.Element {
   usePageStyle(pickerStyle);
+  const namespace = foldNamespace(useUi().router.namespace);
   const words = useText(text);
   return (
     <>
@@ -88,13 +90,15 @@ export function GrantFields({
         value={value.services}
         onChange={(services) => onChange({ services })}
       />
-      <TextField
-        label={words.nodes}
-        why={words.nodesWhy}
-        hint={words.nodesHint}
-        value={value.nodes}
-        onChange={(nodes) => onChange({ nodes })}
-      />
+      {namespace === "" ? (
+        <TextField
+          label={words.nodes}
+          why={words.nodesWhy}
+          hint={words.nodesHint}
+          value={value.nodes}
+          onChange={(nodes) => onChange({ nodes })}
+        />
+      ) : null}
     </>
   );
 }

@@ -14,6 +14,8 @@ import { useLive } from "../../parts/hooks/use-live.ts";
 import { useText, useUi } from "../../parts/ui.ts";
 import { renderNode, renderService } from "./identities.ts";
 import { text } from "./text.ts";
+import { useTarget } from "../../parts/hooks/use-target.ts";
+import { cliCommand } from "../../model/commands.ts";
 
 /** Searchable list. */
 function List<Row>({
@@ -155,6 +157,7 @@ const namedFields: SearchFields<AclPolicyEntry> = {
 
 export function PolicyList(): JSX.Element {
   const words = useText(text);
+  const target = useTarget();
   const rules = `'key_prefix "app/" { policy = "read" }'`;
   return (
     <List
@@ -165,7 +168,7 @@ export function PolicyList(): JSX.Element {
       empty={
         <EmptyHint
           text={words.noPolicies}
-          command={`proconsul acl policy create -name=app-reader -rules=${rules}`}
+          command={`${cliCommand(target, "acl policy create")} -name=app-reader -rules=${rules}`}
         />
       }
       columns={[
@@ -188,6 +191,7 @@ const roleFields: SearchFields<AclRole> = {
 
 export function RoleList(): JSX.Element {
   const words = useText(text);
+  const target = useTarget();
   return (
     <List
       tab="roles"
@@ -197,7 +201,7 @@ export function RoleList(): JSX.Element {
       empty={
         <EmptyHint
           text={words.noRoles}
-          command="proconsul acl role create -name=app -policy-name=app-reader"
+          command={cliCommand(target, "acl role create", ["-name=app", "-policy-name=app-reader"])}
         />
       }
       columns={[

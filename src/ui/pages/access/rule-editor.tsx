@@ -12,10 +12,11 @@ import {
 import { CommandLine } from "../../parts/command-line.tsx";
 import { usePageStyle } from "../../parts/page-style.ts";
 import { StatusBadge } from "../../parts/status-badge.tsx";
-import { useText } from "../../parts/ui.ts";
+import { useText, useUi } from "../../parts/ui.ts";
 import style from "../../style/rule-editor.css" with { type: "text" };
 import { cleanServerMessage } from "../../text/server-message.ts";
 import { templates, text } from "./rule-editor-text.ts";
+import { foldNamespace } from "../../../domain/namespaces.ts";
 
 export function RuleEditor({
   value,
@@ -27,7 +28,12 @@ export function RuleEditor({
   usePageStyle(style);
   const words = useText(text);
   const area = useRef<HTMLTextAreaElement>(null);
-  const parsed = useMemo(() => parsePolicy(value), [value]);
+  const namespace = foldNamespace(useUi().router.namespace);
+  const parsed = useMemo(() => parsePolicy(value, namespace), [value]);
+  const offered = useMemo(
+    () => templates.filter(([, rules]) => parsePolicy(rules, namespace).kind === "valid"),
+    [],
+  );
   const lines = value.split("\n");
   const errorLine = parsed.kind === "invalid" ? parsed.line : undefined;
   const insert = ({ currentTarget: menu }: { readonly currentTarget: HTMLSelectElement }): void => {
@@ -42,7 +48,7 @@ export function RuleEditor({
         <label for="rules">{words.rules}</label>
         <select aria-label={words.template} onChange={insert}>
           <option hidden>{words.template}</option>
-          {templates.map(([name]) => (
+          {offered.map(([name]) => (
             <option key={name} value={name}>
               {words[name]}
             </option>
@@ -85,11 +91,8 @@ function Problems({ parsed }: { readonly parsed: ParsedPolicy }): JSX.Element {
         <StatusBadge state="critical" label={cleanServerMessage(parsed.message)} />
       ) : (
         <>
-          <StatusBadge
-            state={parsed.rules.length === 0 ? "unknown" : "passing"}
-            label={words.valid(parsed.rules.length)}
-          />
-          {findWildcards(parsed.rules).map(({ name, replacement }, at) => (
+          <StatusBadge state={parsed.count === 0 ? "unknown" : "passing"} label={words.valid(parsed.count)} />
+          {findWildcards(parsed.all).map(({ name, replacement }, at) => (
             <p key={at} class="page-alert">
               {words.wildcard(name)} <code>{replacement}</code>
             </p>

@@ -3,11 +3,12 @@ import type { JSX } from "preact";
 import type { TemplatedPolicy } from "../../../client/acl/rows.ts";
 import { takesName, templateLabel } from "../../../client/acl/templates.ts";
 import { policyTemplates } from "../../data/sources/access.ts";
-import { useText } from "../../parts/ui.ts";
+import { useText, useUi } from "../../parts/ui.ts";
 import { useLive } from "../../parts/hooks/use-live.ts";
 import { text } from "./editor-text.ts";
 import { usePageStyle } from "../../parts/page-style.ts";
 import pickerStyle from "../../style/picker.css" with { type: "text" };
+import { foldNamespace } from "../../../domain/namespaces.ts";
 
 /** Renders nothing if there are no entries and the agent offers no templates, as with Consul 1.16. */
 export function TemplateFields({
@@ -19,7 +20,11 @@ export function TemplateFields({
 }): JSX.Element | null {
   usePageStyle(pickerStyle);
   const words = useText(text);
-  const templates = useLive(policyTemplates).value.value ?? [];
+  const namespace = foldNamespace(useUi().router.namespace);
+  // The other templates have rules for the whole cluster.
+  const templates = (useLive(policyTemplates).value.value ?? []).filter(
+    ({ TemplateName }) => namespace === "" || TemplateName === "builtin/service",
+  );
   if (templates.length + entries.length === 0) return null;
   return (
     <fieldset class="field picker">

@@ -12,6 +12,7 @@ import { useServerErrorText } from "../../parts/rows/use-disabled-reason.ts";
 import { text } from "./token-text.ts";
 import { usePageStyle } from "../../parts/page-style.ts";
 import checksStyle from "../../style/checks.css" with { type: "text" };
+import { text as adviceText } from "../../parts/missing-rule-advice.tsx";
 
 export function TokenPermissions({ token }: { readonly token: ExpandedAclToken }): JSX.Element {
   usePageStyle(checksStyle);
@@ -143,6 +144,7 @@ function PermissionTest({ accessor }: { readonly accessor: string }): JSX.Elemen
 
 function TestResult({ response }: { readonly response: AclExplanation }): JSX.Element {
   const words = useText(text);
+  const advice = useText(adviceText);
   const caption =
     { yes: words.yes, no: words.no, partly: words.partly }[response.Allowed] ?? response.Allowed;
   const reasonOf = ({ DecidedBy }: AclVerdict): string =>
@@ -158,7 +160,7 @@ function TestResult({ response }: { readonly response: AclExplanation }): JSX.El
           </p>
           {verdict.MissingRules === "" ? null : (
             <>
-              <p>{words.needs}</p>
+              <p>{verdict.BeyondNamespace ? advice.beyondNamespace : words.needs}</p>
               <CommandLine command={verdict.MissingRules} />
             </>
           )}

@@ -42,6 +42,7 @@ const nameOf = ({ Kind, Name }: EntryHead): string => (Name === "" ? Kind : Name
 
 function EntryList(): JSX.Element {
   const words = useText(text);
+  const target = useTarget();
   const { router } = useUi();
   const live = useLive(configEntries);
   const search = useSearch(fields);
@@ -84,7 +85,7 @@ function EntryList(): JSX.Element {
               search.typed === "" ? (
                 <EmptyHint
                   text={words.none}
-                  command={`echo 'Kind = "service-defaults" Name = "web" Protocol = "http"' | proconsul config write -`}
+                  command={`echo 'Kind = "service-defaults" Name = "web" Protocol = "http"' | ${cliCommand(target, "config write")} -`}
                 />
               ) : (
                 <NothingFound typed={search.typed} />

@@ -21,6 +21,8 @@ import { usePageStyle } from "../../parts/page-style.ts";
 import style from "../../style/map.css" with { type: "text" };
 import { text } from "./text.ts";
 import { useGraph } from "./use-graph.ts";
+import { useTarget } from "../../parts/hooks/use-target.ts";
+import { cliCommand } from "../../model/commands.ts";
 
 const Canvas = lazy(async () => (await import("./canvas.tsx")).Canvas);
 const CallTable = lazy(async () => (await import("./calls.tsx")).CallTable);
@@ -32,11 +34,12 @@ const fields: SearchFields<MapService> = {
   status: (service) => [healthOf(service)],
 };
 
-const example = `echo 'service { name = "web" port = 8080 connect { sidecar_service {} } }' > web.hcl && proconsul services register web.hcl`;
+const example = `echo 'service { name = "web" port = 8080 connect { sidecar_service {} } }' > web.hcl`;
 
 export function Page(): JSX.Element {
   usePageStyle(style);
   const words = useText(text);
+  const target = useTarget();
   const { graph, awaited, hasRates, lacks } = useGraph();
   const search = useSearch(fields);
   const isFiltered = awaited.freshness.value.isFiltered;
@@ -58,7 +61,14 @@ export function Page(): JSX.Element {
             <Views graph={graph} search={search} hasRates={hasRates} />
           ) : (
             <div class="panel">
-              {isFiltered ? words.noneSeen : <EmptyHint text={words.none} command={example} />}
+              {isFiltered ? (
+                words.noneSeen
+              ) : (
+                <EmptyHint
+                  text={words.none}
+                  command={`${example} && ${cliCommand({ ...target, datacenter: "" }, "services register")} web.hcl`}
+                />
+              )}
             </div>
           )
         }

@@ -2,9 +2,16 @@
 import { useMemo } from "preact/hooks";
 import type { Live } from "../../data/live.ts";
 import { nonPassingChecks, services } from "../../data/sources/health.ts";
-import { decisionOn, ratesOf, routingEntries } from "../../data/sources/map.ts";
+import { decisionOn, healthIn, ratesOf, routingEntries } from "../../data/sources/map.ts";
 import { intentions } from "../../data/sources/mesh.ts";
-import { defaultProbe, meshGraph, withDefaultPolicy, type Graph } from "../../model/map/graph.ts";
+import {
+  defaultProbe,
+  meshGraph,
+  otherNamespaces,
+  withDefaultPolicy,
+  withHealth,
+  type Graph,
+} from "../../model/map/graph.ts";
 import { hasPrometheus } from "../../model/metrics-provider.ts";
 import { healthOfServices } from "../../model/health/service-health.ts";
 import { useUi } from "../../parts/ui.ts";
@@ -57,8 +64,13 @@ export function useGraph(): LiveGraph {
     [summaries, checks, known, entries, rates, isPartial, pending],
   );
   const isAllowed = useLive(decisionOn(undecided && defaultProbe(undecided))).value.value?.Allowed;
+  const liveOthers = useLive(healthIn(undecided === undefined ? [] : otherNamespaces(undecided)));
+  const others = hasFailed(liveOthers) ? undefined : liveOthers.value.value;
   return {
-    graph: useMemo(() => undecided && withDefaultPolicy(undecided, isAllowed), [undecided, isAllowed]),
+    graph: useMemo(
+      () => undecided && withHealth(withDefaultPolicy(undecided, isAllowed), others),
+      [undecided, isAllowed, others],
+    ),
     awaited: summaries === undefined ? liveServices : (pending ?? liveServices),
     hasRates: rates !== undefined,
     lacks: hasFailed(liveServices)

@@ -14,6 +14,8 @@ import { NothingFound, SearchField, useSearch } from "../../parts/search-field.t
 import { useLive } from "../../parts/hooks/use-live.ts";
 import { useText, useUi } from "../../parts/ui.ts";
 import { text } from "./text.ts";
+import { useTarget } from "../../parts/hooks/use-target.ts";
+import { cliCommand } from "../../model/commands.ts";
 
 /** A session and its locked keys. */
 interface Row extends Session {
@@ -32,6 +34,7 @@ const shownKeysMax = 4;
 /** Includes a search field unless `node` is given. */
 export function SessionTable({ node }: { readonly node?: string }): JSX.Element {
   const words = useText(text);
+  const target = useTarget();
   const all = useLive(sessions);
   const held = useLive(locks).value.value ?? [];
   const search = useSearch(fields);
@@ -46,7 +49,7 @@ export function SessionTable({ node }: { readonly node?: string }): JSX.Element 
     node !== undefined ? (
       <p>{words.noneHere}</p>
     ) : (
-      <EmptyHint text={words.none} command="proconsul lock my-service/leader sleep 60" />
+      <EmptyHint text={words.none} command={`${cliCommand(target, "lock")} my-service/leader sleep 60`} />
     );
   return (
     <>

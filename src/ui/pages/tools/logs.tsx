@@ -12,6 +12,7 @@ import { useLines } from "../../parts/hooks/use-lines.ts";
 import { useText, useUi } from "../../parts/ui.ts";
 import { useTarget } from "../../parts/hooks/use-target.ts";
 import { messages } from "../../text/language.ts";
+import { ProblemPanel } from "../../parts/loaded.tsx";
 
 const text = messages({
   en: {
@@ -49,11 +50,14 @@ export function Page(): JSX.Element {
   const level = router.query.value.get("level") ?? "info";
   const [isPaused, setPaused] = useState(false);
   const search = useSearch(fields);
-  const { lines, first } = useLines((signal) => agentMonitor(live.agent, { level, json: false, signal }), {
-    key: level,
-    countMax: retainedMax,
-    isPaused,
-  });
+  const { lines, first, problem } = useLines(
+    (signal) => agentMonitor(live.agent, { level, json: false, signal }),
+    {
+      key: level,
+      countMax: retainedMax,
+      isPaused,
+    },
+  );
   const found = lines
     .map((line, at) => ({ id: first + at, text: line, kind: levelOf(line) }))
     .filter((line) => search.fits(line.text));
@@ -85,7 +89,8 @@ export function Page(): JSX.Element {
           {isPaused ? words.resume : words.pause}
         </button>
       </div>
-      {lines.length === 0 ? <p class="quiet">{words.quiet}</p> : null}
+      {problem === undefined ? null : <ProblemPanel problem={problem} />}
+      {lines.length === 0 && problem === undefined ? <p class="quiet">{words.quiet}</p> : null}
       <LineBox label={words.logs} lines={found.slice(-drawnMax)} />
     </>
   );

@@ -2,6 +2,7 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { emptyTail, extendTail, type LineTail } from "../../model/line-tail.ts";
 import { useStream } from "./use-stream.ts";
+import { problemOf, type Problem } from "../../../client/http/problem.ts";
 
 /** Minimum interval between renders. */
 const gatherMs = 250;
@@ -9,19 +10,24 @@ const gatherMs = 250;
 export function useLines(
   open: (signal: AbortSignal) => Promise<AsyncIterable<string>>,
   options: { readonly key: string; readonly countMax: number; readonly isPaused: boolean },
-): LineTail {
+): LineTail & { readonly problem: Problem | undefined } {
   const { key, countMax, isPaused } = options;
   const [tail, setTail] = useState(emptyTail);
+  const [problem, setProblem] = useState<Problem>();
   const gathered = useRef<LineTail>(emptyTail);
   useStream(key, async (signal) => {
     gathered.current = emptyTail;
-    for await (const line of await open(signal))
-      gathered.current = extendTail(gathered.current, [line], countMax);
+    const lines = await open(signal).catch((error: unknown) => {
+      if (!signal.aborted) setProblem(problemOf(error));
+      throw error;
+    });
+    setProblem(undefined);
+    for await (const line of lines) gathered.current = extendTail(gathered.current, [line], countMax);
   });
   useEffect(() => {
     if (isPaused) return undefined;
     const timer = setInterval(() => setTail(gathered.current), gatherMs);
     return () => clearInterval(timer);
   }, [isPaused]);
-  return tail;
+  return { ...tail, problem };
 }

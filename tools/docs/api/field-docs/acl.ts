@@ -83,6 +83,7 @@ Rights: One verdict per required permission.
 Names: 'one': exactly this name; 'all': every name with this prefix; 'any': at least one such name.
 DecidedBy: The deciding rule; absent if the default policy decides.
 MissingRules: Minimal rules that would allow it.
+BeyondNamespace: True if only a policy of the default namespace may have those rules, and the token is of another.
 InTheWay: Deny rules that take precedence and must be removed first.
 Rule: Text of the rule.
 PolicyID: ID of the rule's policy.
