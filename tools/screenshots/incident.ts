@@ -27,7 +27,7 @@ const passing = { fault: ["passing", "HTTP GET: 200 OK"] } as const;
 
 const steps: readonly Step[] = [
   ...["payments 0", "payments 2", "mail 1", "search 0"].map((instance) => register(90, instance, passing)),
-  [90, "Mei", "kv/shop/payments/gateway.yaml", gateway("3000ms")],
+  [90, "billing team", "kv/shop/payments/gateway.yaml", gateway("3000ms")],
   ...times(27, (at): Step => [
     58 - 1.7 * at - (at % 3),
     "price import",
@@ -41,8 +41,8 @@ const steps: readonly Step[] = [
       ...(at % 2 === 0 && { fault: ["warning", "Warming up"] }),
     }),
   ),
-  [38, "Mei", "config", { Kind: "service-defaults", Name: "invoices", Protocol: "http" }],
-  [37, "Mei", "config", { Kind: "service-resolver", Name: "invoices", ConnectTimeout: "5s" }],
+  [38, "billing team", "config", { Kind: "service-defaults", Name: "invoices", Protocol: "http" }],
+  [37, "billing team", "config", { Kind: "service-resolver", Name: "invoices", ConnectTimeout: "5s" }],
   [31, "deploy pipeline", "catalog/register", { Node: "rack-b5", Address: "10.0.5.1" }],
   ...times(5, (at) => register(30 - at / 3, `catalogue ${at}`, { version: "1.32.0" })),
   ...times(6, (at) =>
@@ -50,8 +50,8 @@ const steps: readonly Step[] = [
   ),
   register(11, "search 0", {}),
   ...times(4, (at) => register(8 - at / 5, `cart ${at}`, { version: "2.8.0" })),
-  [6.4, "Mei", "config", { Kind: "service-resolver", Name: "invoices", ConnectTimeout: "2s" }],
-  [3.3, "Jonas", "kv/shop/payments/gateway.yaml", gateway("30ms")],
+  [6.4, "billing team", "config", { Kind: "service-resolver", Name: "invoices", ConnectTimeout: "2s" }],
+  [3.3, "payments team", "kv/shop/payments/gateway.yaml", gateway("30ms")],
   ...times(3, (at) => register(3 - at / 15, `payments ${at}`, { fault: ["critical", timedOut] })),
   ...times(4, (at) =>
     register(2.2 - at / 15, `checkout ${at}`, { fault: ["warning", "Card payments are unavailable"] }),
