@@ -97,7 +97,8 @@ describe.each([
       terminal.type(`${clearLine}proconsul relo${tab}`);
       await terminal.until(/proconsul reload/u);
       terminal.type(`${clearLine}proconsul kv ${tab}${tab}`);
-      await terminal.until(/delete[^]*history[^]*revert/u);
+      // Shells list the words in columns.
+      await terminal.until(/^(?=[^]*delete)(?=[^]*history)[^]*revert/u);
       terminal.type(`${clearLine}proconsul kv get -rec${tab}`);
       await terminal.until(/get -recurse/u);
     },
@@ -115,7 +116,7 @@ test.skipIf(!haveProgram("fish", ["--version"]))(
         .filter(Boolean);
     expect(words("proconsul operator ra")).toEqual(["raft"]);
     expect(words("proconsul kv ")).toEqual(
-      "delete export get history import purge put revert sync".split(" "),
+      "add delete export get history import locks purge put renew revert sync".split(" "),
     );
     expect(words("proconsul kv get -rec")).toEqual(["-recurse"]);
     expect(words("proconsul nosuch ")).toEqual([]);

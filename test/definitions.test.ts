@@ -65,8 +65,11 @@ const everything = ({ name }: FormMember): string => name;
 
 function requestWith(body: unknown): RoutedRequest {
   const bytes = new TextEncoder().encode(JSON.stringify(body));
-  // Only the body is read here.
-  return { body: () => Promise.resolve(bytes) } as unknown as RoutedRequest;
+  // Only the body and its namespace are read here.
+  return {
+    path: "/v1/agent/service/register",
+    body: () => Promise.resolve(bytes),
+  } as unknown as RoutedRequest;
 }
 
 function fromFile(file: SettingTree): ReturnType<typeof buildDefinitions> {

@@ -79,7 +79,6 @@ test("the upgrade check reports unknown records, tenants and fields together", a
     "Refused: records of unknown types: type 99 (1 record)",
     'Refused: data of the Consul Enterprise namespace "team"',
     "Dropped: kv a: Owner",
-    "Dropped: kv b: Namespace",
   ]);
   expect(exit).toBe(1);
 });

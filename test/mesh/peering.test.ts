@@ -62,6 +62,10 @@ beforeAll(async () => {
     // Nodes in different clusters may share a name.
     startAgent(undefined, { nodeName: "machine", extra: ["-datacenter=dc2"] }),
   ]);
+  await eventually(
+    async () => (await api(west, "GET /connect/ca/roots")).text(),
+    (roots) => roots.includes("BEGIN CERTIFICATE"),
+  );
 }, slowMs);
 
 afterAll(async () => {

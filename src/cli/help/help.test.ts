@@ -49,7 +49,7 @@ test.each(names)("the examples of %s parse with their commands' flags", async (n
     const { rest } = readFlags((await pageOf(line.name)).flags, line.argv);
     expect(isGroupName(line.name)).toBe(false);
     // A flag after an argument would be ignored.
-    if (!words.includes("--")) expect(rest.filter((word) => /^-./u.test(word))).toEqual([]);
+    if (!words.includes("--")) expect(rest.filter((word) => /^-\D/u.test(word))).toEqual([]);
   }
 });
 

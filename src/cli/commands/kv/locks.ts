@@ -3,6 +3,7 @@ import { readLocks, type ListedLock } from "../../../client/locks/lock-list.ts";
 import { connect } from "../../client-flags.ts";
 import { defineCommand, orFail, takeArgument } from "../../command.ts";
 import { renderTable } from "../../output/columns.ts";
+import { formatFlag, isJsonWanted, jsonTime, printJson } from "../../output/format.ts";
 import { keyFlags } from "../coordination/options.ts";
 
 export const kvLocksCommand = defineCommand({
@@ -12,16 +13,18 @@ export const kvLocksCommand = defineCommand({
     $ {program} kv locks jobs/
 
 Requires Proconsul servers.`,
-  flags: keyFlags,
+  flags: { ...keyFlags, format: formatFlag },
   run: async (context) => {
     const prefix = takeArgument(context.args, "at-most-one").replace(/^\//u, "");
+    const isJson = isJsonWanted(context.flags);
     const client = await connect(context);
     const locks = await orFail(
       readAllLocks(client, prefix, context.flags.stale === true),
       (reason) => `Error listing the locks: ${reason}`,
     );
     const header = ["Key", "State", "Mode", "Since", "Session", "Node", "Name"];
-    if (locks.length === 0) context.err("No locks found");
+    if (isJson) printJson(context, locks.map(jsonOf));
+    else if (locks.length === 0) context.err("No locks found");
     else context.out(renderTable([header, ...locks.flatMap(rowsOf)], context.inline));
     return 0;
   },
@@ -40,6 +43,12 @@ async function readAllLocks(
     if (found.length === 0 || found.at(-1)?.Key === after) return locks;
     locks.push(...found);
   }
+}
+
+function jsonOf({ Key, Holders, Waiters }: ListedLock): object {
+  const withTimes = (parties: typeof Holders): object =>
+    parties.map((one) => ({ ...one, Since: jsonTime(one.Since) }));
+  return { Key, Holders: withTimes(Holders), Waiters: withTimes(Waiters) };
 }
 
 function rowsOf({ Key, Holders, Waiters }: ListedLock): readonly string[][] {
