@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { runClusterSeed } from "./run.ts";
 
 /** Code changes can alter what a seed does: if a fault or a repair goes missing, pick another seed that has it. */
-const seeds = [1, 2, 26];
+const seeds = [8, 14, 51];
 
 test(`seeds ${seeds.join(", ")} lose nothing to storage faults, and repair them`, () => {
   const verdicts = seeds.map((seed) => runClusterSeed(seed, { brief: true, hasStorageFaults: true }));

@@ -112,6 +112,9 @@ const samples: Readonly<Record<Parameter["kind"], string>> = {
   duration: "1s",
 };
 
+/** Parameters that lead a handler to further ones only together. */
+const combinations: Readonly<Record<string, readonly string[]>> = { "/v1/kv/{key}": ["acquire=x&queue=1s"] };
+
 function routeOf(path: string): Route {
   const found = routes
     .filter(({ pattern }) => (pattern.endsWith("/") ? path.startsWith(pattern) : path === pattern))
@@ -127,7 +130,7 @@ async function parametersReadBy({ path, method, operation }: Entry): Promise<Rea
   // The path must name a real profile. This one reads `?seconds`.
   const filled = path.replace("{profile}", "profile").replace(/\{\w+\}/g, "x");
   const route = routeOf(filled);
-  for (const search of new Set(["", pairs.join("&"), ...pairs])) {
+  for (const search of new Set(["", pairs.join("&"), ...pairs, ...(combinations[path] ?? [])])) {
     const request: RoutedRequest = {
       method,
       path: filled,
@@ -153,7 +156,8 @@ async function parametersReadBy({ path, method, operation }: Entry): Promise<Rea
 }
 
 function bodyOf({ body }: Operation): string {
-  return body !== undefined && "form" in body && body.form?.kind === "list" ? "[]" : "{}";
+  const first = body !== undefined && "structs" in body ? body.structs[0] : body;
+  return first !== undefined && "form" in first && first.form?.kind === "list" ? "[]" : "{}";
 }
 
 /** Parameters that `readParams` parses for every read, relevant or not. */
