@@ -127,7 +127,7 @@ function useColumns(onEnd: (row: Row) => void, hasNode: boolean): readonly Colum
     {
       name: "end",
       title: "",
-      width: "70px",
+      width: "90px",
       cell: (row) => (
         <button type="button" class="quiet-button" onClick={() => onEnd(row)}>
           {words.end}

@@ -91,7 +91,9 @@ export function Page(): JSX.Element {
       </div>
       {problem === undefined ? null : <ProblemPanel problem={problem} />}
       {lines.length === 0 && problem === undefined ? <p class="quiet">{words.quiet}</p> : null}
-      <LineBox label={words.logs} lines={found.slice(-drawnMax)} />
+      {lines.length === 0 && problem !== undefined ? null : (
+        <LineBox label={words.logs} lines={found.slice(-drawnMax)} />
+      )}
     </>
   );
 }
