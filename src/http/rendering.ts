@@ -2,7 +2,7 @@
 import { SlicedResult, type SlicedWork, completeWork } from "../lib/async/sliced-work.ts";
 import { TimeSlicer } from "../lib/async/time-slicer.ts";
 import type { Clock } from "../lib/clock.ts";
-import type { Retention } from "../lib/retention/retention.ts";
+import type { RetainedMap, Retention } from "../lib/retention/retention.ts";
 import { ListPieces } from "./list-pieces.ts";
 
 const utf8 = new TextEncoder();
@@ -31,6 +31,7 @@ export class Renderings {
   readonly pieces: ListPieces;
   readonly gzip: Compressor | undefined;
   readonly #clock: Clock | undefined;
+  readonly #memos: RetainedMap<string, WeakMap<object, unknown>>;
 
   constructor(retention: Retention, { clock, gzip }: RenderingsDeps = {}) {
     const slicer = clock && new TimeSlicer({ clock, defer: (run) => void clock.after(0, run), roundMs });
@@ -38,6 +39,14 @@ export class Renderings {
     this.pieces = new ListPieces(retention, () => slicer?.next());
     this.gzip = gzip;
     this.#clock = clock;
+    this.#memos = retention.map();
+  }
+
+  /** Returns the partial results that the last computation under `key` left. `bytes` estimates their size. */
+  memoOf<T>(key: string, bytes: number): WeakMap<object, T> {
+    const memo = this.#memos.get(key) ?? new WeakMap();
+    this.#memos.set(key, memo, key.length + bytes);
+    return memo as WeakMap<object, T>;
   }
 
   /** Returns the bytes of `render()`, once for each `shared` value and `variant`. */

@@ -108,6 +108,8 @@ function withLists(info: NodeInfo): NodeInfo {
   return { ...info, Services: info.Services ?? [], Checks: info.Checks ?? [] };
 }
 
+/** Size of the retained summaries, per instance. */
+const summaryBytes = 128;
 const noLinks: readonly GatewayService[] = [];
 
 async function services(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
@@ -118,8 +120,9 @@ async function services(request: RoutedRequest, context: HttpContext): Promise<H
   // Stream rows have no gateway data, so summary rows omit it too.
   const instances = joined(context, reply.Nodes ?? [], reply.ImportedNodes ?? []);
   const links = isShort ? noLinks : (reply.Gateways ?? noLinks);
+  const key = `services ${isShort} ${request.namespace} ${args.PeerName} ${args.Token} ${args.Filter}`;
   const shared = await context.renderings.resultOf(instances, links, () =>
-    summarizeServices(instances, links),
+    summarizeServices(instances, links, context.renderings.memoOf(key, instances.length * summaryBytes)),
   );
   return listResponse(request, context, {
     shared,

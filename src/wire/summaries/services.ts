@@ -141,12 +141,18 @@ export function serviceStates(
   return completeWork(summarizeServices(instances, links));
 }
 
-/** Like `serviceStates`, in steps. */
+/** Earlier summaries with their inputs, by the row of their first instance. */
+export type KnownSummaries = WeakMap<
+  object,
+  { readonly inputs: readonly unknown[]; readonly state: ServiceState }
+>;
+
+/** Like `serviceStates`, in steps. Reuses and updates `known`, so that a change costs only its own service. */
 export function* summarizeServices(
   instances: readonly CheckServiceNode[],
   links: readonly GatewayService[],
+  known: KnownSummaries = new WeakMap(),
 ): SlicedWork<readonly ServiceState[]> {
-  // Grouping first keeps one accumulator alive at a time, instead of thousands.
   const services = new Map<string, CheckServiceNode[]>();
   const of = (name: string, peer: string): CheckServiceNode[] =>
     getOrCreate(services, peer === "" ? name : name + separator + peer, () => []);
@@ -169,6 +175,15 @@ export function* summarizeServices(
   const states: ServiceState[] = [];
   for (const serviceKey of [...services.keys()].sort(byQualifiedName)) {
     const group = services.get(serviceKey) ?? [];
+    const first = group[0]?.Service ?? group;
+    const inputs: unknown[] = [serviceKey, linkCounts.get(serviceKey), linked.has(serviceKey)];
+    for (const { Node, Service, Checks } of group) inputs.push(Node, Service, ...(Checks ?? []));
+    const earlier = known.get(first);
+    if (earlier?.inputs.length === inputs.length && inputs.every((one, at) => one === earlier.inputs[at])) {
+      states.push(earlier.state);
+      yield;
+      continue;
+    }
     const peer = group[0]?.Node?.PeerName ?? "";
     const gathered = yield* accumulate(
       localName(peer === "" ? serviceKey : serviceKey.slice(0, -peer.length - 1)),
@@ -176,7 +191,9 @@ export function* summarizeServices(
     );
     gathered.linkedCount = linkCounts.get(serviceKey) ?? 0;
     gathered.hasGateway = linked.has(serviceKey);
-    states.push(gathered.summary(serviceKey));
+    const state = gathered.summary(serviceKey);
+    known.set(first, { inputs, state });
+    states.push(state);
   }
   return states;
 }
