@@ -359,3 +359,24 @@ test("the listing pages, and hides unreadable keys and the names of sessions", a
   ).toMatchObject([{ Key: "z", Holders: [{ Name: "c", Node: "n" }] }]);
   expect(await world.text("GET locks/hidden", "", token)).toStartWith("403");
 });
+
+test("the listing dates a plain acquisition while the key history has it", async () => {
+  const world = await queued("");
+  const since = async (path = "k"): Promise<number> =>
+    Date.parse(/"Holders":[^\]]*"Since":"([^"]+)"/u.exec(await world.text(`GET locks/${path}`))?.[1] ?? "");
+  let acquiredMs = 0;
+  // The first acquisition creates the key, and the second leaves its value as it is.
+  for (const value of ["new", "later"]) {
+    await world.text("PUT kv/k?release=a", value);
+    acquiredMs = world.clock.wallMs();
+    await world.text("PUT kv/k?acquire=a", value);
+    world.clock.advance(1000);
+    await world.text("PUT kv/k?acquire=a", "again");
+    await world.text("PUT kv/k", "later");
+    expect([await since(), await since("?recurse")]).toEqual([acquiredMs, acquiredMs]);
+  }
+  await acquire(world, "b");
+  expect(await since()).toBe(acquiredMs);
+  expect(await world.text("PUT kv-history/purge?key=k")).toBe("true");
+  expect(await since()).toBeNaN();
+});

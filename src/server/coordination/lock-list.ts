@@ -12,6 +12,8 @@ import {
   isWaiting,
   occupiesSlot,
 } from "../../state/coordination/contenders.ts";
+import { AcquisitionTimes } from "../../state/kv/acquisition-times.ts";
+import { kvHistoryTable } from "../../state/kv/history.ts";
 import { kvMaxIndex } from "../../state/kv/kv.ts";
 import { kvs } from "../../state/kv/tables.ts";
 import { sessionGet } from "../../state/sessions/session.ts";
@@ -51,14 +53,15 @@ export async function listLocks(
   return { Locks, Next: value.next, ...aclFilter.markFiltered(meta) };
 }
 
-const lastIndex = (scope: Scope): number => Math.max(kvMaxIndex(scope), contenders.lastIndex(scope));
+const lastIndex = (scope: Scope): number =>
+  Math.max(kvMaxIndex(scope), contenders.lastIndex(scope), scope.maxIndex(kvHistoryTable));
 
 function readKey(scope: Scope, { Key, Session }: LockListRequest): ReadResult<Page> {
   // A holder that monitors its lock depends on its own row only.
   const found = Session === "" ? undefined : getContender(scope, { Key, Session });
   if (found !== undefined && found.State !== "paused")
     return { index: found.ModifyIndex, value: { locks: [[Key, [found]]], next: noKey } };
-  const rows = rowsOf(scope, Key).filter(
+  const rows = rowsOf(scope, Key, new AcquisitionTimes(scope)).filter(
     (row) => Session === "" || row.Session.toLowerCase() === Session.toLowerCase(),
   );
   return { index: lastIndex(scope), value: { locks: rows.length === 0 ? [] : [[Key, rows]], next: noKey } };
@@ -77,9 +80,10 @@ function readPrefix(
   const readable = aclFilter.rows([...keys], (authorizer, key) => authorizer.may("key:read", key));
   const remaining = readable.filter((key) => key > After).sort();
   const locks: Page["locks"][number][] = [];
+  const times = new AcquisitionTimes(scope);
   let parties = 0;
   for (const key of remaining) {
-    const rows = rowsOf(scope.coveredBy(), key);
+    const rows = rowsOf(scope.coveredBy(), key, times);
     parties += rows.length;
     if (locks.push([key, rows]) >= Math.min(Limit, listedLocksMax) || parties >= partiesMax) break;
   }
@@ -87,10 +91,15 @@ function readPrefix(
   return { index: lastIndex(scope), value: { locks, next: next ?? noKey } };
 }
 
-function rowsOf(scope: Scope, key: string): readonly Contender[] {
+function rowsOf(scope: Scope, key: string, times: AcquisitionTimes): readonly Contender[] {
   const active = activeContenders(scope, key);
-  const entry = active.length === 0 ? kvs.get(scope, key) : undefined;
-  return entry === undefined || entry.Session === "" ? active : [plainHolder(entry)];
+  // A plain holder that a queue has adopted has no time either.
+  const isUndated = (row: Contender): boolean => row.State === "holding" && row.Since === 0;
+  const entry = active.length === 0 || active.some(isUndated) ? kvs.get(scope, key) : undefined;
+  if (entry === undefined || entry.Session === "") return active;
+  return (active.length === 0 ? [plainHolder(entry)] : active).map((row) =>
+    isUndated(row) ? { ...row, Since: times.find(entry) } : row,
+  );
 }
 
 function partyOf(scope: Scope, authorizer: Authorizer, row: Contender): LockParty {

@@ -124,7 +124,7 @@ Name: Name of the session; only with 'session:read', like 'Node'.
 Mode: 'exclusive', 'shared' or 'barrier'.
 Limit: Slots of a semaphore, or the count of a barrier.
 Index: A holder's fencing token, or the index of a waiter's arrival.
-Since: Time of the grant or the arrival; absent if unknown, as for a plain acquisition.
+Since: Time of the grant or the arrival; absent for a plain acquisition that the server's key history lacks.
 LockDelay: Present if the holder's session has ended: its slot stays occupied for this long.
 
 [TxnNodeOp CheckServiceNode NodeServiceList NodeServices]
