@@ -325,3 +325,21 @@ describe("a long history", () => {
     expect((await world.send("GET activity/counts?step=1m")).status).toBe(200);
   });
 });
+
+test("the filtered header depends on permissions, and not on the time of a hidden change", async () => {
+  const world = await World.recording();
+  const before = world.now;
+  world.clock.advance(minuteMs);
+  await world.deploy("web");
+  world.clock.advance(120 * minuteMs);
+  const reader = `mesh = "read" key_prefix "" { policy = "list" }
+    node_prefix "" { policy = "read" } service_prefix "" { policy = "read" }`;
+  const limited = `${reader} key "web/pool" { policy = "deny" } service "web" { policy = "deny" }`;
+  const paths = ["key", "config", "service", "health"].map((kind) => `activity?kind=${kind}&since`);
+  for (const path of [...paths, "health/timelines?until"])
+    for (const time of [before, world.now]) {
+      const header = async (token: string): Promise<unknown> =>
+        (await world.send(`GET ${path}=${time}`, "", token)).headers["X-Consul-Results-Filtered-By-Acls"];
+      expect([await header(limited), await header(reader)], path).toEqual(["true", undefined]);
+    }
+});

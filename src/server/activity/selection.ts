@@ -8,7 +8,7 @@ import type { ActivityRequest } from "../../wire/structs/activity/reads.ts";
 import { AclFilter } from "../acl-filter.ts";
 import { blockingRead, type ReadMeta } from "../blocking.ts";
 import type { Caller, ServerContext } from "../context.ts";
-import { mayReadKind, visibilityOf } from "./visibility.ts";
+import { mayReadKind, mayReadWholeKind, visibilityOf } from "./visibility.ts";
 
 const searchLimits = { words: 8, length: 256 } as const;
 
@@ -32,7 +32,8 @@ export async function selectActivity(
     return { index: activityIndex(scope), value: undefined };
   });
   // Built once, however often a blocking query wakes.
-  const visible = visibilityOf(caller.authorizer, () => aclFilter.recordHidden());
+  const visible = visibilityOf(caller.authorizer);
+  if (!kinds.every((kind) => mayReadWholeKind(caller.authorizer, kind))) aclFilter.recordHidden();
   const work = forEachSliced(activityOf(caller.scope, { kinds, sinceMs, visible }), (event) => {
     if (event.Time >= sinceMs && (untilMs === 0 || event.Time < untilMs) && matches(event)) visit(event);
   });

@@ -13,7 +13,7 @@ import { AclFilter } from "../acl-filter.ts";
 import { blockingRead } from "../blocking.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
 import { mayReadCheck } from "../endpoints/visible-rows.ts";
-import { mayReadKind } from "./visibility.ts";
+import { mayReadKind, mayReadWholeKind } from "./visibility.ts";
 
 async function read(
   server: ServerContext,
@@ -37,8 +37,9 @@ async function read(
     };
   });
   const Timelines = mayReadSome
-    ? await new SlicedResult(server.clock, summarize(caller, request, aclFilter)).done()
+    ? await new SlicedResult(server.clock, summarize(caller, request)).done()
     : [];
+  if (!mayReadWholeKind(caller.authorizer, "health")) aclFilter.recordHidden();
   return { Timelines, IsRecording: value, ...aclFilter.markFiltered(meta) };
 }
 
@@ -46,13 +47,9 @@ async function read(
 function* summarize(
   { scope, authorizer }: Caller,
   { Until, ByNode }: HealthTimelinesRequest,
-  aclFilter: AclFilter,
 ): SlicedWork<HealthTimeline[]> {
-  const isVisible = (check: Pick<CheckTimeline, "Node" | "ServiceName">): boolean => {
-    if (authorizer.isUnlimited || mayReadCheck(authorizer, check)) return true;
-    aclFilter.recordHidden();
-    return false;
-  };
+  const isVisible = (check: Pick<CheckTimeline, "Node" | "ServiceName">): boolean =>
+    authorizer.isUnlimited || mayReadCheck(authorizer, check);
   const [ofNodes, ofServices] = [new Map<string, CheckTimeline>(), new Map<string, CheckTimeline>()];
   const visit = (check: CheckTimeline): void =>
     ByNode || check.ServiceName === ""

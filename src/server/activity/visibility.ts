@@ -2,6 +2,7 @@
 import type { Authorizer } from "../../acl/authorizer.ts";
 import { qualify } from "../../domain/qualified-name.ts";
 import type { Activity, ActivityVisibility } from "../../state/activity/events.ts";
+import type { Permission } from "../../wire/acl/permission.ts";
 import { emptyEntry, isConfigKind } from "../../wire/structs/config/entry.ts";
 import { mayRead } from "../config/entry-authorization.ts";
 import { mayReadCheck } from "../endpoints/visible-rows.ts";
@@ -12,16 +13,12 @@ export function mayReadActivity(authorizer: Authorizer, event: Activity): boolea
 }
 
 /** Applies the rules of `mayReadActivity` to stored changes. Returns `undefined` if all are readable. */
-export function visibilityOf(authorizer: Authorizer, onHidden?: () => void): ActivityVisibility | undefined {
+export function visibilityOf(authorizer: Authorizer): ActivityVisibility | undefined {
   if (authorizer.isUnlimited) return undefined;
-  const report = (isVisible: boolean): boolean => {
-    if (!isVisible) onHidden?.();
-    return isVisible;
-  };
   return {
-    key: (key) => report(mayListKey(authorizer, key)),
-    transition: (transition) => report(mayReadCheck(authorizer, transition)),
-    entry: (entry) => report(mayReadEntry(authorizer, entry)),
+    key: (key) => mayListKey(authorizer, key),
+    transition: (transition) => mayReadCheck(authorizer, transition),
+    entry: (entry) => mayReadEntry(authorizer, entry),
   };
 }
 
@@ -44,4 +41,16 @@ function mayReadEntry(
 /** Returns false if no event of the kind can be readable, so that its history need not be scanned. */
 export function mayReadKind(authorizer: Authorizer, kind: string): boolean {
   return kind === "config" || authorizer.maySome(kind === "key" ? "key:read" : "node:read");
+}
+
+/**
+ * Returns false if an event of the kind could be hidden. This alone sets `ResultsFilteredByACLs`: if the events did, a
+ * search over time ranges would date the hidden ones.
+ */
+export function mayReadWholeKind(authorizer: Authorizer, kind: string): boolean {
+  const mayAll = (permission: Permission): boolean => authorizer.mayAll(permission, "");
+  if (kind === "key") return mayAll("key:read") && mayAll("key:list");
+  if (kind === "config")
+    return mayAll("service:read") && mayAll("intention:read") && authorizer.may("mesh:read");
+  return mayAll("node:read") && (kind === "node" || kind === "leader" || mayAll("service:read"));
 }
