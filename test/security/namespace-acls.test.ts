@@ -136,6 +136,7 @@ test("a quota bounds ACL objects and config entries, but not their replication",
   const entry = { Kind: "service-defaults", Name: "db" };
   for (const Protocol of ["tcp", "http"]) await admin.json("PUT config", { ...entry, Protocol });
   await there.until("GET config/service-defaults/db", /^200/u);
+  expect(await admin.json<unknown>("GET namespace/full?usage")).toMatchObject({ Usage: { Objects: 3 } });
   for (const [line, body] of Object.entries({
     "PUT config": { ...entry, Name: "web" },
     "PUT connect/intentions/exact?source=web&destination=db": { Action: "allow" },

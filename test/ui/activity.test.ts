@@ -196,7 +196,7 @@ describeInBrowser("an agent with a past", () => {
   test("a second namespace brings the selector, its own data and its quota, and a tenant lands in it", async () => {
     const page = await open("kv");
     expect(await page.locator(".namespace").count()).toBe(0);
-    await root.json("PUT namespace", { Name: "team", Description: markup, Quota: { Keys: 1 } });
+    await root.json("PUT namespace", { Name: "team", Description: markup, Quota: { Keys: 1, Objects: 50 } });
     await page.getByLabel("Namespace: default").click();
     expect(await page.getByRole("link", { name: "team" }).getAttribute("href")).toBe("/ui/~team/dc1/kv");
     await page.getByRole("link", { name: "Quotas and usage" }).click();
@@ -217,6 +217,7 @@ describeInBrowser("an agent with a past", () => {
       [],
     ]);
     await page.getByRole("row", { name: `team quota reached ${markup} 1 / 1` }).waitFor();
+    await page.getByText(/^\d+ \/ 50$/u).waitFor();
     expect(await accessibilityViolations(page)).toEqual([]);
   });
 

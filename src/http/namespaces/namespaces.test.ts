@@ -202,7 +202,7 @@ describe("catalog", () => {
 
   test("gauges report usage and quota", async () => {
     const world = await World.with("a");
-    await world.json("PUT namespace/a", { Quota: { Instances: 3 } });
+    await world.json("PUT namespace/a", { Quota: { Instances: 3, Objects: 9 } });
     await world.register("a", 1);
     const seen: string[] = [];
     reportNamespaces({
@@ -214,7 +214,12 @@ describe("catalog", () => {
       },
     });
     expect(seen).toEqual(
-      expect.arrayContaining(["namespace.usage a,instances 1", "namespace.quota a,instances 3"]),
+      expect.arrayContaining([
+        "namespace.usage a,instances 1",
+        "namespace.quota a,instances 3",
+        "namespace.usage a,objects 1",
+        "namespace.quota a,objects 9",
+      ]),
     );
   });
 
@@ -269,6 +274,31 @@ describe("quotas", () => {
     expect(await world.json("GET namespace/a?usage")).toMatchObject({
       Usage: { Keys: 1, Bytes: 8, Instances: 1, Checks: 1, Sessions: 0 },
     });
+  });
+
+  test("usage counts objects for a token that may read ACLs", async () => {
+    const world = await World.with("a");
+    const usage = async (rules: string): Promise<string> => {
+      const reads = ["key", "service", "session"].map((kind) => `${kind}_prefix "" { policy = "read" }`);
+      return (await world.send("GET namespace/a?usage", "", `namespace "a" { ${reads.join(" ")} ${rules} }`))
+        .text;
+    };
+    expect(await usage('acl = "read"')).toContain('"Objects":1}');
+    await world.json("PUT config?ns=a", { Kind: "service-defaults", Name: "db" });
+    expect(await usage('acl = "read"')).toContain('"Objects":2}');
+    expect(await usage("")).toContain('"Sessions":0}');
+  });
+
+  test("an update changes the rate without refilling it", async () => {
+    const world = await World.with("a");
+    await world.json("PUT namespace/a", { Quota: { RequestsPerSecond: 1 } });
+    await world.json("PUT kv/k?ns=a");
+    for (const update of [{ Description: "new" }, { Quota: { RequestsPerSecond: 10 } }]) {
+      await world.json("PUT namespace/a", update);
+      expect(await world.refusal("GET kv/k?ns=a")).toStartWith("429");
+    }
+    world.clock.advance(100);
+    await world.json("GET kv/k?ns=a");
   });
 
   test("the rate counts repeated reads, and not a stranger's requests", async () => {

@@ -9,7 +9,8 @@ import {
   namespaceText,
 } from "../../domain/namespaces.ts";
 import { TokenBucket } from "../../lib/async/token-bucket.ts";
-import { getNamespace } from "../../state/namespaces/table.ts";
+import { getOrCreate } from "../../lib/collections/get-or-create.ts";
+import { getNamespace, namespaces } from "../../state/namespaces/table.ts";
 import type { Namespace } from "../../wire/namespaces/structs.ts";
 import { RpcError, PermissionDeniedError } from "../../wire/rpc/method.ts";
 import { tokenNamespace } from "../../wire/rpc/namespaces.ts";
@@ -19,17 +20,14 @@ import { type EndpointCall, handleAuthorized } from "../reauthorize.ts";
 import { BoundCaller, contextIn } from "./binding.ts";
 import { acrossNamespaces } from "./wildcard.ts";
 
-interface Tenant {
-  readonly context: RootContext;
-  readonly requests: TokenBucket;
-}
-
 type TokenCall = EndpointCall & { readonly caller: TokenCaller };
 
 export class NamespaceDispatcher {
   readonly #root: RootContext;
   /** By stored row, so an entry ends with an update or the deletion of its namespace. */
-  readonly #tenants = new WeakMap<Namespace, Tenant>();
+  readonly #contexts = new WeakMap<Namespace, RootContext>();
+  /** By name, so that an update of a namespace does not refill its rate. */
+  readonly #buckets = new Map<string, TokenBucket>();
 
   constructor(root: RootContext) {
     this.#root = root;
@@ -60,18 +58,32 @@ export class NamespaceDispatcher {
     const row = getNamespace(caller.scope, namespace);
     if (row === undefined) return contextIn(root, namespace);
     const rate = row.Quota?.RequestsPerSecond ?? 0;
-    let tenant = this.#tenants.get(row);
-    if (tenant === undefined) {
-      tenant = { context: contextIn(root, namespace), requests: new TokenBucket({ rate, burst: rate }) };
-      this.#tenants.set(row, tenant);
-    }
-    if (rate === 0 || endpoint.isUnmetered?.(request) === true) return tenant.context;
+    let context = this.#contexts.get(row);
+    if (context === undefined) this.#contexts.set(row, (context = contextIn(root, namespace)));
+    if (rate === 0 || endpoint.isUnmetered?.(request) === true) return context;
     // A stranger must not use up the rate.
-    if (isStranger(caller.authorizer, namespace)) return tenant.context;
+    if (isStranger(caller.authorizer, namespace)) return context;
     caller.isMetered = true;
-    if (tenant.requests.take(root.clock.monotonicMs())) return tenant.context;
+    if (this.#bucketOf(row.Name, rate).take(root.clock.monotonicMs())) return context;
     root.metrics.count("namespace.rate_limited", 1, [{ name: "namespace", value: namespace }]);
     throw new RpcError(`${quotaExceededText}: "${namespace}" may send ${rate} requests per second`);
+  }
+
+  #bucketOf(name: string, rate: number): TokenBucket {
+    const options = { rate, burst: rate };
+    const bucket = getOrCreate(this.#buckets, name, () => {
+      this.#pruneBuckets();
+      return new TokenBucket(options);
+    });
+    bucket.configure(options);
+    return bucket;
+  }
+
+  /** Drops the buckets of deleted namespaces once they are the majority, which amortizes the scan. */
+  #pruneBuckets(): void {
+    const { store } = this.#root;
+    if (this.#buckets.size <= 2 * namespaces.scan(store).size) return;
+    for (const name of this.#buckets.keys()) if (!namespaces.has(store, name)) this.#buckets.delete(name);
   }
 }
 

@@ -15,6 +15,7 @@ import { quoteGo } from "../../lib/go/quote.ts";
 import { listServices } from "../../state/catalog/reads.ts";
 import { findRouteInto } from "../../state/mesh/namespace-mesh.ts";
 import { listDeletions } from "../../state/namespaces/deletions.ts";
+import { countObjects, objectsIndex } from "../../state/namespaces/object-quota.ts";
 import { getNamespace, listNamespaces, namespaces, namespaceProblem } from "../../state/namespaces/table.ts";
 import { usageOf, quotaProblem } from "../../state/namespaces/usage.ts";
 import type { Scope } from "../../state/store/scope.ts";
@@ -149,11 +150,14 @@ function readNamespaces(
     if (!bound.mayNamespace("read")) return [];
     if (row.ACLs !== null) index = Math.max(index, indexWithLinks(scope.coveredBy(), "roles"));
     if (!WithUsage || !mayCount(bound)) return row;
+    const tenant = scope.in(namespace);
+    const withObjects = bound.may("operator:read") || bound.may("acl:read");
     index = Math.max(
       index,
-      scope.in(namespace).maxIndex("kvs", "contenders", "sessions", "services", "checks"),
+      tenant.maxIndex("kvs", "contenders", "sessions", "services", "checks"),
+      withObjects ? objectsIndex(tenant) : 0,
     );
-    return { ...row, Usage: usageOf(scope.in(namespace)) };
+    return { ...row, Usage: { ...usageOf(tenant), Objects: withObjects ? countObjects(tenant) : null } };
   });
   return { index, value };
 }

@@ -1,9 +1,21 @@
 /** The quota of ACL objects and config entries. It is checked only when one is created. */
 import { quotaExceededText } from "../../domain/namespaces.ts";
 import { aclAuthMethods, aclBindingRules, aclPolicies, aclRoles, aclTokens } from "../acl/tables.ts";
-import { ownEntryRows } from "../mesh/config-entries.ts";
+import { ownEntriesIndex, ownEntryRows } from "../mesh/config-entries.ts";
 import type { Scope } from "../store/scope.ts";
 import { namespaces } from "./table.ts";
+
+const aclTables = [aclTokens, aclPolicies, aclRoles, aclAuthMethods, aclBindingRules];
+
+/** O(config entries of the namespace). */
+export function countObjects(scope: Scope): number {
+  return aclTables.reduce((sum, { table }) => sum + table.scan(scope).size, ownEntryRows(scope, "").length);
+}
+
+/** Returns the query index of `countObjects`. */
+export function objectsIndex(scope: Scope): number {
+  return Math.max(ownEntriesIndex(scope), ...aclTables.map((table) => table.index(scope)));
+}
 
 /** A replica accepts all rows of the primary datacenter, since a refusal would also hold up revocations. */
 export function newObjectProblem(
@@ -13,10 +25,7 @@ export function newObjectProblem(
   const row = namespaces.get(scope, scope.namespace);
   const limit = row?.Quota?.Objects ?? 0;
   if (limit === 0 || (isReplicated && row?.SourceIndex !== 0)) return undefined;
-  const count = [aclTokens, aclPolicies, aclRoles, aclAuthMethods, aclBindingRules].reduce(
-    (sum, { table }) => sum + table.scan(scope).size,
-    ownEntryRows(scope, "").length,
-  );
+  const count = countObjects(scope);
   if (count < limit) return undefined;
   return `${quotaExceededText}: "${scope.namespace}" may have ${limit} ACL objects and config entries, and this write needs ${count + 1}`;
 }

@@ -7,7 +7,10 @@ import { sessions } from "../sessions/table.ts";
 import type { Scope } from "../store/scope.ts";
 import { contenders } from "../coordination/contenders.ts";
 
-const units: Readonly<Record<keyof NamespaceUsage, string>> = {
+/** The amounts that each write is checked against. `countObjects` is too slow for that. */
+type Amounts = Omit<NamespaceUsage, "Objects">;
+
+const units: Readonly<Record<keyof Amounts, string>> = {
   Keys: "keys",
   Bytes: "bytes of keys and values",
   Instances: "service instances",
@@ -15,10 +18,10 @@ const units: Readonly<Record<keyof NamespaceUsage, string>> = {
   Sessions: "sessions",
 };
 
-export const quotaResources = Object.keys(units) as readonly (keyof NamespaceUsage)[];
+export const quotaResources = Object.keys(units) as readonly (keyof Amounts)[];
 
 /** O(1). A waiter counts as the key that its grant may create, because a handover cannot be refused. */
-export function usageOf(scope: Scope): NamespaceUsage {
+export function usageOf(scope: Scope): Amounts {
   return {
     Keys: kvs.scan(scope).size + contenders.scanIndex(scope, "queued").size,
     Bytes: kvs.bytes(scope) + contenders.bytes(scope),
@@ -32,7 +35,7 @@ export function usageOf(scope: Scope): NamespaceUsage {
 export function quotaProblem(
   scope: Scope,
   quota: NamespaceQuota,
-  { before, after }: Readonly<Record<"before" | "after", NamespaceUsage>>,
+  { before, after }: Readonly<Record<"before" | "after", Amounts>>,
 ): string | undefined {
   const over = quotaResources.find(
     (name) => quota[name] > 0 && after[name] > Math.max(quota[name], before[name]),

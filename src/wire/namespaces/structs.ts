@@ -19,7 +19,8 @@ const NamespaceAcls = struct(
 /** `Bytes` counts the names and values of keys. */
 const amounts = { Keys: uint, Bytes: uint, Instances: uint, Checks: uint, Sessions: uint } as const;
 
-export const NamespaceUsage = struct("NamespaceUsage", amounts);
+/** `Objects` is absent for a token that may not count ACL objects. */
+export const NamespaceUsage = struct("NamespaceUsage", { ...amounts, Objects: field(ptr(uint), optional) });
 export type NamespaceUsage = Infer<typeof NamespaceUsage>;
 
 /** 0 is unlimited. */

@@ -50,7 +50,7 @@ export const namespaceListCommand = defineCommand({
   },
 });
 
-const resources = ["Keys", "Bytes", "Instances", "Checks", "Sessions"] as const;
+const resources = ["Keys", "Bytes", "Instances", "Checks", "Sessions", "Objects"] as const;
 
 function usageCells({ Name, Usage, Quota }: NamespaceRow): readonly string[] {
   const amounts = resources.map((name) => `${Usage?.[name] ?? "?"}${Quota?.[name] ? `/${Quota[name]}` : ""}`);
@@ -63,7 +63,7 @@ export const namespaceUsageCommand = defineCommand({
 
     $ {program} namespace usage
 
-Requires operator:read, or read access to all keys, services and sessions of a namespace. Other usage shows as "?".`,
+Requires operator:read, or read access to all keys, services, sessions and ACLs of a namespace. Other usage shows as "?".`,
   flags: outputFlags,
   run: async (context) => {
     const isJson = isJsonWanted(context.flags);

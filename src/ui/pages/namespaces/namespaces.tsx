@@ -28,6 +28,7 @@ const text = messages({
     Instances: "Instances",
     Checks: "Checks",
     Sessions: "Sessions",
+    Objects: "ACL & config",
     rate: "Rate limit",
     full: "quota reached",
     near: "near quota",
@@ -45,6 +46,7 @@ const text = messages({
     Instances: "实例",
     Checks: "检查",
     Sessions: "会话",
+    Objects: "ACL 与配置",
     rate: "速率限制",
     full: "已达配额",
     near: "接近配额",
@@ -55,7 +57,7 @@ const text = messages({
   },
 });
 
-const resources = ["Keys", "Bytes", "Instances", "Checks", "Sessions"] as const;
+const resources = ["Keys", "Bytes", "Instances", "Checks", "Sessions", "Objects"] as const;
 type Resource = (typeof resources)[number];
 
 const fields: SearchFields<NamespaceRow> = {
