@@ -2,6 +2,7 @@
  * Per-connection queries from the proxy to its agent. Identical concurrent requests are coalesced, since connections
  * arrive in bursts. Brief outages, such as an agent restart, do not reject connections.
  */
+import { call } from "../../client/http/api.ts";
 import type { HttpClient } from "../../client/http/http-client.ts";
 import { isTransient, problemOf } from "../../client/http/problem.ts";
 import { toRecord } from "../../client/json/shape.ts";
@@ -52,11 +53,11 @@ export class AgentQueries {
   async refusal(service: string, { uri, serial }: MeshPeer, timeoutMs: number): Promise<string | undefined> {
     const { client, clock, signal } = this.#deps;
     const json = { Target: service, ClientCertURI: uri, ClientCertSerial: serial };
-    const path = "/v1/agent/connect/authorize";
     const deadlineMs = clock.monotonicMs() + timeoutMs;
     for (;;) {
       try {
-        const send = (): Promise<unknown> => client.json({ method: "POST", path, json });
+        const send = (): Promise<unknown> =>
+          call(client, "POST /v1/agent/connect/authorize", { json, to: (reply) => reply });
         const response = toRecord(await this.#shared(`${uri} ${serial}`, send));
         return response["Authorized"] === true ? undefined : String(response["Reason"]);
       } catch (error) {

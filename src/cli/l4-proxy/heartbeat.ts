@@ -1,4 +1,5 @@
 /** Keeps the proxy registered while it runs, and heartbeats its TTL check. */
+import { send } from "../../client/http/api.ts";
 import { agentDeregisterService, agentRegisterService } from "../../client/agent/agent.ts";
 import type { HttpClient } from "../../client/http/http-client.ts";
 import type { Clock } from "../../lib/clock.ts";
@@ -53,7 +54,7 @@ export async function maintainRegistration(
       }),
     );
   const beat = (): Promise<boolean> =>
-    tried("heartbeat", () => client.send({ method: "PUT", path: `/v1/agent/check/pass/${checkId}` }));
+    tried("heartbeat", () => send(client, "PUT /v1/agent/check/pass/{id}", { id: checkId }));
   let isRegistered = await register();
   if (isRegistered) log("info", "registered Consul service", { service: id });
   while (!signal.aborted) {

@@ -1,4 +1,5 @@
 /** Resolves upstreams in peer clusters. The peer supplies the SNI and SPIFFE IDs. */
+import { call } from "../../client/http/api.ts";
 import type { HttpClient } from "../../client/http/http-client.ts";
 import { problemOf } from "../../client/http/problem.ts";
 import {
@@ -27,7 +28,7 @@ export async function resolvePeerTargets(
   return targetsOfPeer(
     client,
     peer,
-    client.json({ method: "GET", path: `/v1/health/connect/${name}`, query }),
+    call(client, "GET /v1/health/connect/{service}", { service: name, query, to: (json) => json }),
   );
 }
 
@@ -43,8 +44,8 @@ export async function targetsOfPeer(
 
 async function authoritiesOf(client: HttpClient, peer: string): Promise<readonly string[]> {
   try {
-    const path = `/v1/agent/connect/ca/peer/${peer}` as const;
-    return textListField(toRecord(await client.json({ method: "GET", path })), "RootPEMs");
+    const bundle = await call(client, "GET /v1/agent/connect/ca/peer/{name}", { name: peer, to: toRecord });
+    return textListField(bundle, "RootPEMs");
   } catch (error) {
     const kind = problemOf(error)?.kind;
     if (kind === "missing") throw new NoTrustError(`no peering named ${JSON.stringify(peer)}`);

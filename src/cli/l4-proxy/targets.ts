@@ -1,4 +1,5 @@
 /** Resolves an upstream to addresses and expected identities. */
+import { call } from "../../client/http/api.ts";
 import type { HttpClient } from "../../client/http/http-client.ts";
 import { numberField, textField, toList, toRecord, type JsonRecord } from "../../client/json/shape.ts";
 import { qualify } from "../../domain/qualified-name.ts";
@@ -20,12 +21,12 @@ export async function targetsOf(
     // The agent cache refreshes this result in the background while it is in use.
     const query = { passing: "1", cached: "", dc, ...(namespace !== undefined && { ns: namespace }) };
     return instancesOf(
-      await client.json({ method: "GET", path: `/v1/health/connect/${name}`, query }),
+      await call(client, "GET /v1/health/connect/{service}", { service: name, query, to: (json) => json }),
       qualify(namespace, name),
     );
   }
   const query = { connect: "true", dc };
-  const response = toRecord(await client.json({ method: "GET", path: `/v1/query/${name}/execute`, query }));
+  const response = await call(client, "GET /v1/query/{id}/execute", { id: name, query, to: toRecord });
   // The query may have failed over to a peer.
   const peer = textField(response, "PeerName");
   if (peer !== "") return targetsOfPeer(client, peer, response["Nodes"]);

@@ -1,4 +1,5 @@
 /** Looks up the registration of the proxy that Envoy runs as. */
+import { call } from "../../client/http/api.ts";
 import type { HttpClient } from "../../client/http/http-client.ts";
 import { textField, toList, toRecord, type JsonRecord } from "../../client/json/shape.ts";
 import { CommandFailure, orFail } from "../command.ts";
@@ -12,8 +13,7 @@ export const gatewayKinds: Readonly<Record<string, string>> = {
 };
 
 async function services(client: HttpClient, filter?: string): Promise<readonly JsonRecord[]> {
-  const query = filter === undefined ? {} : { filter };
-  const found = toRecord(await client.json({ method: "GET", path: "/v1/agent/services", query }));
+  const found = await call(client, "GET /v1/agent/services", { query: { filter }, to: toRecord });
   return Object.values(found).map((one) => toRecord(one, "a service"));
 }
 
@@ -95,7 +95,7 @@ interface Found {
 
 async function ofAgent(client: HttpClient, id: string): Promise<Found> {
   const service = await orFail(
-    client.json({ method: "GET", path: `/v1/agent/service/${id}` }).then((one) => toRecord(one)),
+    call(client, "GET /v1/agent/service/{id}", { id, to: toRecord }),
     (reason) => `failed fetch proxy config from local agent: ${reason}`,
   );
   return { service, datacenter: textField(service, "Datacenter") };
@@ -107,9 +107,7 @@ async function ofCatalog(
 ): Promise<Found> {
   const query = { filter: `ID == ${JSON.stringify(id)}`, "merge-central-config": "" };
   const response = await orFail(
-    client
-      .json({ method: "GET", path: `/v1/catalog/node-services/${node}`, query })
-      .then((one) => toRecord(one)),
+    call(client, "GET /v1/catalog/node-services/{node}", { node, query, to: toRecord }),
     (reason) => `failed to fetch proxy config from catalog for node ${JSON.stringify(node)}: ${reason}`,
   );
   const [service] = toList(response["Services"], "Services");

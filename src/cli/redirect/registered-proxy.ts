@@ -1,4 +1,5 @@
 /** Derives redirection ports from a proxy's registration. */
+import { call } from "../../client/http/api.ts";
 import type { HttpClient } from "../../client/http/http-client.ts";
 import {
   boolField,
@@ -46,7 +47,7 @@ export async function registeredPorts(
 }
 
 async function ofAgent(client: HttpClient, id: string): Promise<JsonRecord> {
-  return toRecord(await client.json({ method: "GET", path: `/v1/agent/service/${id}` }));
+  return call(client, "GET /v1/agent/service/{id}", { id, to: toRecord });
 }
 
 async function ofCatalog(
@@ -54,8 +55,8 @@ async function ofCatalog(
   { id, node }: { readonly id: string; readonly node: string },
 ): Promise<JsonRecord> {
   const query = { filter: `ID == ${JSON.stringify(id)}`, "merge-central-config": "" };
-  const response = await client.json({ method: "GET", path: `/v1/catalog/node-services/${node}`, query });
-  const [service] = toList(toRecord(response)["Services"], "Services");
+  const response = await call(client, "GET /v1/catalog/node-services/{node}", { node, query, to: toRecord });
+  const [service] = toList(response["Services"], "Services");
   if (service === undefined)
     throw new RegisteredProxyError(`proxy service with ID ${JSON.stringify(id)} not found`);
   return toRecord(service);
@@ -64,7 +65,7 @@ async function ofCatalog(
 /** Returns the ports that the proxy exposes for a service's checks. */
 async function checkPorts(client: HttpClient, service: string): Promise<readonly number[]> {
   const query = { filter: `ServiceName == ${JSON.stringify(service)}` };
-  const checks = toRecord(await client.json({ method: "GET", path: "/v1/agent/checks", query }));
+  const checks = await call(client, "GET /v1/agent/checks", { query, to: toRecord });
   return Object.values(checks).map((check) => numberField(toRecord(check), "ExposedPort"));
 }
 

@@ -1,4 +1,5 @@
 /** Schedules the backups of each destination, and reports their outcome. */
+import { send } from "../../client/http/api.ts";
 import { RequestTimeout } from "../../client/http/request-timeout.ts";
 import { backoffMs } from "../../lib/async/backoff.ts";
 import { ProconsulError } from "../../lib/errors.ts";
@@ -126,7 +127,7 @@ export class Rounds {
     using timeout = new RequestTimeout(clock, stop, requestMsMax);
     const json = { MaxAge: renderDuration(config.snapshot.max_age * millisecondNs) };
     const reply = await attempt(
-      login.client.send({ method: "PUT", path: "/v1/operator/backup", json, signal: timeout.signal }),
+      send(login.client, "PUT /v1/operator/backup", { json, signal: timeout.signal }),
     );
     const hasFailed = reply instanceof ProconsulError;
     if (hasFailed && !this.#hasWarned)

@@ -40,9 +40,12 @@ async function authorizePart(
   options: ReadOptions,
 ): Promise<readonly boolean[]> {
   try {
-    const path = "/v1/internal/acl/authorize";
-    const reply = await client.json({ method: "POST", path, json: permissions, ...readRequest(options) });
-    return toDecisions(reply).map(({ Allow }) => Allow);
+    const decisions = await call(client, "POST /v1/internal/acl/authorize", {
+      json: permissions,
+      ...readRequest(options),
+      to: toDecisions,
+    });
+    return decisions.map(({ Allow }) => Allow);
   } catch (error) {
     if (problemOf(error)?.kind !== "absent") throw error;
     return permissions.map(() => true);

@@ -1,5 +1,5 @@
 /** Token-specific operations: read self, clone, bootstrap and set agent tokens. */
-import { call } from "../http/api.ts";
+import { call, send } from "../http/api.ts";
 import { toAclToken, type AclToken } from "./rows.ts";
 import type { HttpClient, ReadOptions } from "../http/http-client.ts";
 
@@ -33,6 +33,5 @@ export type AgentTokenUse = keyof typeof agentTokenUses;
 
 /** Sets an agent token; "" clears it. */
 export async function setAgentToken(client: HttpClient, use: AgentTokenUse, token: string): Promise<void> {
-  const path = `/v1/agent/token/${agentTokenUses[use]}` as const;
-  await client.send({ method: "PUT", path, json: { Token: token } });
+  await send(client, "PUT /v1/agent/token/{kind}", { kind: agentTokenUses[use], json: { Token: token } });
 }

@@ -24,7 +24,7 @@ const toCheck = rowOf<AgentCheck>({ CheckID: text, ServiceID: text, Notes: text,
 
 /** Configuration, statistics and metadata of the agent, as it reports them. */
 export async function agentSelf(client: HttpClient): Promise<JsonRecord> {
-  return toRecord(await client.json({ method: "GET", path: "/v1/agent/self" }));
+  return call(client, "GET /v1/agent/self", { to: toRecord });
 }
 
 /** The agent's node name and datacenter. */

@@ -1,14 +1,15 @@
 /** Agent debug endpoints. */
+import { call } from "../http/api.ts";
 import type { HttpClient } from "../http/http-client.ts";
 
 /** Reads information about the agent's host. */
 export async function agentHost(client: HttpClient): Promise<unknown> {
-  return client.json({ method: "GET", path: "/v1/agent/host" });
+  return call(client, "GET /v1/agent/host", { to: (json) => json });
 }
 
 /** Lists WAN pool members as raw JSON. */
 export async function agentWanMembers(client: HttpClient): Promise<unknown> {
-  return client.json({ method: "GET", path: "/v1/agent/members", query: { wan: "1" } });
+  return call(client, "GET /v1/agent/members", { query: { wan: "1" }, to: (json) => json });
 }
 
 /** Streams metrics, one JSON line per interval, until either side closes. */

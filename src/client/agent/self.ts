@@ -1,7 +1,7 @@
 /** The agent's identity and DNS settings. */
+import { callIndexed } from "../http/api.ts";
 import type { HttpClient, Reading, ReadOptions } from "../http/http-client.ts";
 import { number, objectOf, text, type Read } from "../json/reader.ts";
-import { read } from "../http/indexed-read.ts";
 
 const toAgentFacts = objectOf({
   Config: objectOf({ NodeName: text, Datacenter: text, Version: text }),
@@ -15,5 +15,5 @@ export async function agentFacts(
   client: HttpClient,
   options: ReadOptions = {},
 ): Promise<Reading<AgentFacts>> {
-  return read(client, { path: "/v1/agent/self" }, { ...options, to: toAgentFacts });
+  return callIndexed(client, "GET /v1/agent/self", { ...options, to: toAgentFacts });
 }

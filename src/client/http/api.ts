@@ -43,13 +43,15 @@ type ResponseOf<Name extends RouteName> = OperationOf<Name>["response"] extends 
 /** Consul Enterprise sends these on rows whose struct lacks them here. */
 type EnterpriseField = "Namespace" | "Partition" | "AuthMethodNamespace";
 
-/** Fields of `Row`, or of its items, that `Wire` lacks. */
+/** Fields of `Row`, or of its items, that `Wire` lacks. An untyped record names none. */
 type UnknownFields<Row, Wire> = Row extends readonly (infer Item)[]
   ? Wire extends readonly (infer WireItem)[]
     ? UnknownFields<Item, NonNullable<WireItem>>
     : "the response is not a list"
   : Row extends object
-    ? Exclude<keyof Row, keyof Wire | EnterpriseField>
+    ? string extends keyof Row
+      ? never
+      : Exclude<keyof Row, keyof Wire | EnterpriseField>
     : never;
 
 /** Decodes the response. The CLI also talks to other agents, so it cannot trust the declared type. */

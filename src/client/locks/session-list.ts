@@ -1,8 +1,8 @@
 /** Lists sessions; `session.ts` creates and renews them. */
+import { callIndexed } from "../http/api.ts";
 import type * as wire from "../../wire/structs/session.ts";
 import type { HttpClient, Reading, ReadOptions } from "../http/http-client.ts";
 import { listOf, number, objectOf, text } from "../json/reader.ts";
-import { read } from "../http/indexed-read.ts";
 import { rowOf, type Row } from "../wire-row.ts";
 
 export type Session = Row<
@@ -30,6 +30,8 @@ export async function sessionList(
   client: HttpClient,
   { node, ...options }: ReadOptions & { readonly node?: string } = {},
 ): Promise<Reading<readonly Session[]>> {
-  const path = node === undefined ? "/v1/session/list" : (`/v1/session/node/${node}` as const);
-  return read(client, { path }, { ...options, to: listOf(toSession) });
+  const given = { ...options, to: listOf(toSession) };
+  return node === undefined
+    ? callIndexed(client, "GET /v1/session/list", given)
+    : callIndexed(client, "GET /v1/session/node/{node}", { ...given, node });
 }

@@ -1,4 +1,5 @@
 /** Config entry endpoints. */
+import { call } from "../http/api.ts";
 import { readQuery, type HttpClient, type ReadOptions } from "../http/http-client.ts";
 import { textField, toList, toRecord, type JsonRecord } from "../json/shape.ts";
 
@@ -37,13 +38,13 @@ export async function listEntries(
   options: ReadOptions = {},
 ): Promise<readonly JsonRecord[]> {
   const query = { ...readQuery(options), ...(filter === "" ? {} : { filter }) };
-  const rows = await client.json({ method: "GET", path: `/v1/config/${kind}`, query });
+  const rows = await call(client, "GET /v1/config/{kind}", { kind, query, to: (json) => json });
   return toList(rows).map((row) => toRecord(row));
 }
 
 /** Writes an entry; with `cas`, only if its `ModifyIndex` matches. Returns whether it was written. */
 export async function writeEntry(client: HttpClient, entry: JsonRecord, cas?: number): Promise<boolean> {
-  return (await client.json({ method: "PUT", path: "/v1/config", query: onlyAt(cas), json: entry })) === true;
+  return call(client, "PUT /v1/config", { query: { cas }, json: entry, to: (json) => json === true });
 }
 
 /** Deletes an entry; with `cas`, only if its `ModifyIndex` matches. Returns false if that check failed. */

@@ -1,4 +1,5 @@
 /** The quorum diagnosis and the restart interlock. */
+import { call } from "../http/api.ts";
 import type { HttpClient } from "../http/http-client.ts";
 import { flag, listOf, maybe, number, objectOf, text, type Read } from "../json/reader.ts";
 
@@ -22,7 +23,7 @@ const toVerdict = objectOf({ MayStop: flag, Reason: text });
 export async function diagnoseQuorum(
   client: HttpClient,
 ): Promise<{ readonly diagnosis: Diagnosis; readonly json: unknown }> {
-  const json = await client.json({ method: "GET", path: "/v1/agent/diagnose" });
+  const json = await call(client, "GET /v1/agent/diagnose", { to: (reply) => reply });
   return { diagnosis: toDiagnosis(json), json };
 }
 
@@ -37,5 +38,5 @@ export async function mayStop(
 ): Promise<Read<typeof toVerdict>> {
   const method = hold === undefined ? "GET" : "PUT";
   const query = { wait, hold, leave: leave ? "1" : undefined };
-  return toVerdict(await client.json({ method, path: "/v1/agent/may-stop", query }));
+  return call(client, `${method} /v1/agent/may-stop`, { query, to: toVerdict });
 }

@@ -1,7 +1,7 @@
 /** Shows where requests to a service go, according to its compiled discovery chain. */
+import { callIndexed } from "../../../client/http/api.ts";
 import { toChain, type ChainTarget } from "../../../client/mesh/rows.ts";
 import { objectOf } from "../../../client/json/reader.ts";
-import { read } from "../../../client/http/indexed-read.ts";
 import { stepsOf, type Step } from "../../../client/mesh/routing.ts";
 import { clientFlags, connect, tenancyFlags } from "../../client-flags.ts";
 import { renderTable, type Inline } from "../../output/columns.ts";
@@ -74,9 +74,8 @@ The output combines all routers, splitters and resolvers of the discovery chain.
     if (service === undefined || service === "" || others.length > 0)
       throw new CommandFailure("One service must be specified", { helpTo: "stderr" });
     const client = await connect(context);
-    const path = `/v1/discovery-chain/${service}` as const;
     const { value } = await orFail(
-      read(client, { path }, { to: toChainResponse }),
+      callIndexed(client, "GET /v1/discovery-chain/{service}", { service, to: toChainResponse }),
       (reason) => `Error reading the routes: ${reason}`,
     );
     const routes = routesOf(stepsOf(value.Chain), "all", value.Chain.Datacenter);
