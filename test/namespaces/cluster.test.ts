@@ -140,7 +140,7 @@ test(
     );
     expect(replies.filter((reply) => reply.startsWith("413 "))).toHaveLength(5);
     expect(await root.send("PUT agent/service/register?ns=red", web("::1"))).toStartWith("413 ");
-    expect(await cli("namespace usage")).toMatch(/Objects +Rate Limit\ndefault( +\d+){6} /u);
+    expect(await cli("namespace usage")).toMatch(/Objects +Rate Limit\nblue( +\d+){6} /u);
     expect(await cli("namespace usage")).toMatch(/^red +5\/5 +10 +1\/1 /mu);
 
     await new Consul({ address: client.url, token: secret }).kv.put("k", "saved", { namespace: "blue" });
