@@ -1,5 +1,4 @@
 /** Reads the health of services, nodes and checks. */
-import { callIndexed } from "../http/api.ts";
 import type { HttpClient, Reading, ReadOptions } from "../http/http-client.ts";
 import { listOf } from "../json/reader.ts";
 import { read, readPage, type Page, type PageOptions } from "../http/indexed-read.ts";
@@ -47,12 +46,8 @@ export async function nodeInfo(
   node: string,
   { peer, ...options }: PeerOptions = {},
 ): Promise<Reading<NodeInfo>> {
-  return callIndexed(client, "GET /v1/internal/ui/node/{node}", {
-    ...options,
-    node,
-    query: peerQuery(peer),
-    to: toNodeInfo,
-  });
+  const request = { path: `/v1/internal/ui/node/${node}`, query: peerQuery(peer) } as const;
+  return read(client, request, { ...options, to: toNodeInfo });
 }
 
 /** Lists a service's instances, healthy or not. */
@@ -62,12 +57,8 @@ export async function serviceInstances(
   { peer, ...options }: PeerOptions = {},
 ): Promise<Reading<readonly Instance[]>> {
   const query = { timestamps: "", ...peerQuery(peer) };
-  return callIndexed(client, "GET /v1/health/service/{service}", {
-    ...options,
-    service,
-    query,
-    to: listOf(toInstance),
-  });
+  const request = { path: `/v1/health/service/${service}`, query } as const;
+  return read(client, request, { ...options, to: listOf(toInstance) });
 }
 
 /** Selects instances of a service. All conditions must hold. */
@@ -103,12 +94,7 @@ export async function failingChecks(
   { ns = client.namespace, ...options }: NamespaceOptions = {},
 ): Promise<Reading<readonly Check[]>> {
   const query = { timestamps: "", filter: 'Status != "passing"', ns };
-  return callIndexed(client, "GET /v1/health/state/{state}", {
-    ...options,
-    state: "any",
-    query,
-    to: listOf(toCheck),
-  });
+  return read(client, { path: "/v1/health/state/any", query }, { ...options, to: listOf(toCheck) });
 }
 
 /** Lists the checks of a node and its services. */
@@ -117,6 +103,6 @@ export async function nodeChecks(
   node: string,
   { peer, ...options }: PeerOptions = {},
 ): Promise<Reading<readonly Check[]>> {
-  const query = { timestamps: "", ...peerQuery(peer) };
-  return callIndexed(client, "GET /v1/health/node/{node}", { ...options, node, query, to: listOf(toCheck) });
+  const request = { path: `/v1/health/node/${node}`, query: { timestamps: "", ...peerQuery(peer) } } as const;
+  return read(client, request, { ...options, to: listOf(toCheck) });
 }

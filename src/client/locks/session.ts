@@ -1,4 +1,5 @@
 /** Creates, renews and destroys sessions. */
+import { call, send } from "../http/api.ts";
 import { parseGoDurationMs } from "../../lib/go/duration.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { ProconsulError } from "../../lib/errors.ts";
@@ -27,9 +28,8 @@ export async function sessionCreate(
   session: NewSession,
   signal?: AbortSignal,
 ): Promise<string> {
-  const reply = await client.json({
-    method: "PUT",
-    path: "/v1/session/create",
+  const reply = await call(client, "PUT /v1/session/create", {
+    to: toRecord,
     json: {
       Name: session.name,
       TTL: session.ttl,
@@ -42,7 +42,7 @@ export async function sessionCreate(
     },
     ...(signal === undefined ? {} : { signal }),
   });
-  return textField(toRecord(reply), "ID");
+  return textField(reply, "ID");
 }
 
 /** Renews a session; its TTL, or `undefined` if it has ended. */
@@ -63,8 +63,7 @@ export async function sessionRenew(
 }
 
 export async function sessionDestroy(client: HttpClient, id: string, signal?: AbortSignal): Promise<void> {
-  const path = `/v1/session/destroy/${id}` as const;
-  await client.send({ method: "PUT", path, ...(signal === undefined ? {} : { signal }) });
+  await send(client, "PUT /v1/session/destroy/{id}", { id, ...(signal === undefined ? {} : { signal }) });
 }
 
 const retryMs = 500;
