@@ -238,7 +238,7 @@ test(
 test(
   "the values of waiters count towards a namespace's quota",
   async () => {
-    await consul.put("/v1/namespace", { body: { Name: "small", Quota: { Keys: 1, Bytes: 100 } } });
+    await consul.put("/v1/namespace", { body: { Name: "small", Quota: { Keys: 3, Bytes: 100 } } });
     const client = new Consul({ address: agent.url, namespace: "small" });
     const holder = await client.lock("k");
     const value = "v".repeat(60);
@@ -249,7 +249,8 @@ test(
       await codeOf(
         client.txn([
           { verb: "delete", key: "k" },
-          { verb: "set", key: "other", value: "" },
+          // The handover adds a fourth key.
+          ...["a", "b", "c"].map((key) => ({ verb: "set", key, value: "" }) as const),
         ]),
       ),
     ).toBe("BAD_REQUEST");

@@ -1,6 +1,6 @@
 /** Catalog overview: health counts for nodes, for instances by service, and for checks by name. */
 import type { CatalogSummary, HealthSummary } from "../../wire/structs/dump.ts";
-import { nodes, services, checks, ownerKey, allChecks } from "./tables.ts";
+import { nodes, services, ownerKey, allChecks } from "./tables.ts";
 import type { Scope } from "../store/scope.ts";
 
 /** Ordered from best to worst. The worst status wins. */
