@@ -112,7 +112,33 @@ test(
 );
 
 test(
-  "so do a restore and a write under a new leader",
+  "a repeated `?cached` response follows the agent cache, and ends with its token",
+  async () => {
+    const register = (Port: number) =>
+      put("catalog/register", { Node: "c", Address: "192.0.2.9", Service: { Service: "cached", Port } });
+    const identities = { ServiceIdentities: [{ ServiceName: "cached" }] };
+    const { SecretID, AccessorID } = JSON.parse(await put("acl/token", identities));
+    const read = async (agent: ClusterAgent): Promise<string | number> => {
+      const reply = await fetch(`${agent.url}/v1/health/service/cached?cached`, {
+        headers: { "X-Consul-Token": SecretID },
+      });
+      const text = await reply.text();
+      return reply.ok
+        ? `${reply.headers.get("x-cache")} ${reply.headers.get("age")} ${JSON.parse(text)[0]?.Service.Port}`
+        : reply.status;
+    };
+    for (const port of [1, 2]) {
+      await register(port);
+      await until(`hits with port ${port}`, async () => (await seen(read)).join() === `HIT 0 ${port}`);
+    }
+    await put(`acl/token/${AccessorID}`, "", "DELETE");
+    await until("refusals", async () => (await seen(read)).join() === "403");
+  },
+  slowMs,
+);
+
+test(
+  "a restore and a write under a new leader reach responses",
   async () => {
     await put("kv/b", "saved");
     const archive = await (await fetch(`${client.url}/v1/snapshot`)).blob();

@@ -1,16 +1,17 @@
 /**
  * Serves a recurring read from its retained response, for as long as the servers confirm its dependencies.
  *
- * The ordinary handler runs once, with a context that records its RPCs, the request headers that it reads, and its
- * metrics. On a leader the response also gets a permit, with which a listener repeats it without calling the app.
+ * The ordinary handler runs once, with a context that records its RPCs and cached reads, the request headers that it
+ * reads, and its metrics. On a leader the response also gets a permit, with which a listener repeats it without calling
+ * the app.
  */
 import type { Metrics } from "../lib/metrics.ts";
 import { hashText, Recurrence } from "../lib/retention/recurrence.ts";
 import { permitMsMax, type RepeatPermit, type RepeatPermits } from "../lib/retention/repeat-permits.ts";
 import type { RetainedMap } from "../lib/retention/retention.ts";
-import type { Confirmation } from "../wire/rpc/dependency.ts";
+import type { Confirmation, Dependency } from "../wire/rpc/dependency.ts";
 import { RecordedReads } from "../wire/rpc/retained.ts";
-import type { HttpContext, HttpRequest, HttpResponse } from "./types.ts";
+import type { HttpCache, HttpContext, HttpRequest, HttpResponse } from "./types.ts";
 
 /** Routes whose responses are functions of the request and the RPC replies. */
 const retainablePath = /^\/v1\/(?:kv|health|catalog)\//u;
@@ -100,7 +101,8 @@ export class RetainedResponses {
     let isRetained = false;
     try {
       const metrics = recordingMetrics(context.metrics, measurements);
-      const plain = await handle(recordingHeaders(request, vary), { ...context, rpc: reads, metrics });
+      const cache = context.cache && recordingCache(context.cache, reads);
+      const plain = await handle(recordingHeaders(request, vary), { ...context, rpc: reads, cache, metrics });
       const { status, body } = plain;
       const isWhole = typeof body === "string" || body instanceof Uint8Array;
       if (status !== 200 || !isWhole || body.length > bodyBytesMax || reads.count === 0) return plain;
@@ -170,6 +172,23 @@ function recordingHeaders(request: HttpRequest, vary: Map<string, string | undef
     remotePort,
     header,
     body: (max) => request.body(max),
+  };
+}
+
+/** Retains only a hit without age, so that `X-Cache` and `Age` hold for each use. */
+function recordingCache(cache: HttpCache, reads: RecordedReads): HttpCache {
+  return {
+    get: async (type, args, signal) => {
+      let dependency: Dependency | undefined;
+      try {
+        const found = await cache.get(type, args, signal);
+        if (found.isHit && found.ageMs === 0)
+          dependency = cache.dependencyOf?.(type, args, { reply: found.reply, ageMsMax: 0 });
+        return found;
+      } finally {
+        reads.add(dependency);
+      }
+    },
   };
 }
 

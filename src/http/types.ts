@@ -86,7 +86,7 @@ export interface HttpContext {
   /** Name of a server of this datacenter that is not Proconsul's, if gossip knows one. */
   readonly foreignServer?: () => string | undefined;
   /** Serves `?cached` reads. Absent if the configuration disables it. */
-  readonly cache?: Pick<AgentCache, "get">;
+  readonly cache?: HttpCache | undefined;
   /** `discovery_max_stale` in nanoseconds: default staleness of discovery reads. Absent disables it. */
   readonly discoveryMaxStaleNs?: number;
   /** Set by `disable_coordinates`. */
@@ -209,3 +209,6 @@ export interface RoutedRequest extends HttpRequest {
   /** The namespace that the request names, in lower case; "" for none. May be `*`. See `selectNamespace`. */
   namespace: string;
 }
+
+/** The agent cache as handlers see it. Without `dependencyOf`, responses from it are not retained. */
+export type HttpCache = Pick<AgentCache, "get"> & Partial<Pick<AgentCache, "dependencyOf">>;

@@ -85,7 +85,7 @@ describe("the dependency of a response", () => {
     const request = ServiceSpecificRequest.make({ ServiceName: "web", Datacenter: "dc1" });
     const first = world.health();
     await world.answer(nodes(7));
-    const dependency = world.cache.dependencyOf(healthServicesCache, request, (await first).reply);
+    const dependency = world.cache.dependencyOf(healthServicesCache, request, await first);
     expect(dependency.confirm()).toBe(0);
     await world.answer(nodes(9));
     expect(dependency.confirm()).toBeUndefined();
@@ -96,7 +96,7 @@ describe("the dependency of a response", () => {
     const request = { ...catalogDatacenters.request.zero, MaxAge: 5e9 };
     const first = world.datacenters();
     await world.answer(["dc1"]);
-    const dependency = world.cache.dependencyOf(datacentersCache, request, (await first).reply);
+    const dependency = world.cache.dependencyOf(datacentersCache, request, await first);
     world.clock.advance(5_000);
     expect(dependency.confirm()).toBe(0);
     world.clock.advance(1);
@@ -288,7 +288,7 @@ describe("a cached response and its token", () => {
 
   test("is not served after the servers reject the token, even as stale", async () => {
     const world = await filled();
-    const dependency = world.cache.dependencyOf(healthServicesCache, request, (await world.health()).reply);
+    const dependency = world.cache.dependencyOf(healthServicesCache, request, await world.health());
     world.calls.at(-1)?.reject(unknownToken());
     await settled();
     expect(dependency.confirm()).toBeUndefined();
@@ -306,7 +306,7 @@ describe("a cached response and its token", () => {
         return { ...allowAll, revision: state };
       }),
     );
-    const dependency = world.cache.dependencyOf(healthServicesCache, request, (await world.health()).reply);
+    const dependency = world.cache.dependencyOf(healthServicesCache, request, await world.health());
     expect(dependency.confirm()).toBe(0);
     state = what;
     expect(dependency.confirm()).toBeUndefined();
@@ -315,6 +315,19 @@ describe("a cached response and its token", () => {
     expect(world.calls.map((call) => call.request.MinQueryIndex)).toEqual([0, 5, 0]);
     await world.answer({ ...nodes(5), ResultsFilteredByACLs: true });
     expect(await next).toMatchObject({ isHit: false, reply: { ResultsFilteredByACLs: true } });
+  });
+
+  test("is not confirmed as a hit without age once the servers are lost", async () => {
+    const world = await filled();
+    const { reply } = await world.health();
+    const [fresh, aged] = [0, Infinity].map((ageMsMax) =>
+      world.cache.dependencyOf(healthServicesCache, request, { reply, ageMsMax }),
+    );
+    expect(fresh?.confirm()).toBe(0);
+    world.calls.at(-1)?.reject(new RpcError("No cluster leader"));
+    await settled();
+    world.clock.advance(1);
+    expect([fresh?.confirm(), aged?.confirm()]).toEqual([undefined, 0]);
   });
 
   test("is served after one short wait if no server can resolve the token", async () => {

@@ -11,7 +11,7 @@ import type { BucketOptions } from "../../lib/async/token-bucket.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import { CacheEntry, type EntryDeps } from "./entry.ts";
 import type { CacheableRequest, CacheType } from "../../wire/rpc/cache-types.ts";
-import type { Dependency } from "../../wire/rpc/dependency.ts";
+import type { Confirmation, Dependency } from "../../wire/rpc/dependency.ts";
 import { TokenRevisions, type Revision } from "./token-revisions.ts";
 
 /**
@@ -125,15 +125,33 @@ export class AgentCache {
     }
   }
 
-  /** Returns the dependency of a reply from `get`. It is current while the cache would return that reply again. */
-  dependencyOf<Q extends CacheableRequest, R>(type: CacheType<Q, R>, request: Q, reply: R): Dependency {
-    const confirm = (): number | undefined => {
-      const entry = this.#entryFor(type, request);
-      this.#checkTokenRevision(entry, request.Token);
-      if (entry.value !== reply || !satisfiesRequest(type, entry, { request, isFirst: true }))
-        return undefined;
-      this.#count(type, "hit");
-      return ((reply as { readonly LastContact?: number }).LastContact ?? 0) / millisecondNs;
+  /**
+   * Returns the dependency of a reply from `get`. It is current while the cache would return that reply again, as a hit
+   * of at most `ageMsMax`.
+   */
+  dependencyOf<Q extends CacheableRequest, R>(
+    type: CacheType<Q, R>,
+    request: Q,
+    { reply, ageMsMax = Infinity }: { readonly reply: R; readonly ageMsMax?: number },
+  ): Dependency {
+    const key = keyOf(type, request);
+    const hitMetric = metricOf(type, "hit");
+    const source = this.#use(key);
+    // The closures must not hold the reply, which would then outlive its eviction.
+    const valueId = source?.value === reply ? source?.valueId : undefined;
+    const lastContactMs =
+      ((reply as { readonly LastContact?: number } | null)?.LastContact ?? 0) / millisecondNs;
+    const confirmAt = (revision: Revision): Confirmation => {
+      const entry = this.#use(key) as CacheEntry<Q, R> | undefined;
+      entry?.recordRevision(revision);
+      if (entry === undefined || entry.valueId !== valueId || entry.ageMs > ageMsMax) return undefined;
+      if (!satisfiesRequest(type, entry, { request, isFirst: true })) return undefined;
+      this.#deps.metrics.count(hitMetric);
+      return lastContactMs;
+    };
+    const confirm = (): Confirmation | Promise<Confirmation> => {
+      const revision = this.#revisions?.of(request.Token);
+      return revision instanceof Promise ? revision.then(confirmAt) : confirmAt(revision);
     };
     return { confirm, [Symbol.dispose]: () => undefined };
   }
@@ -180,12 +198,6 @@ export class AgentCache {
     this.#followed.clear();
   }
 
-  /** Does not block. If the servers must resolve the token, the result applies from the next check. */
-  #checkTokenRevision(entry: { recordRevision(revision: Revision): void }, token: string): void {
-    const known = this.#revisions?.of(token);
-    if (!(known instanceof Promise)) entry.recordRevision(known);
-  }
-
   #newSlot<Q extends CacheableRequest, R>(type: CacheType<Q, R>, request: Q): CacheSlot {
     const entry = new CacheEntry(this.#deps, type, request);
     return { entry: entry as unknown as AnyEntry, requestedAtMs: Number.NEGATIVE_INFINITY };
@@ -202,24 +214,22 @@ export class AgentCache {
     } else slot.entry.end();
   }
 
+  /** Returns an existing entry, and records the request. */
+  #use(key: string): AnyEntry | undefined {
+    const slot = this.#entries.get(key) ?? this.#followed.get(key);
+    if (slot === undefined) return undefined;
+    slot.requestedAtMs = this.#deps.clock.monotonicMs();
+    // Reinserts to keep the map in LRU order.
+    if (this.#entries.delete(key)) this.#entries.set(key, slot);
+    return slot.entry;
+  }
+
   #entryFor<Q extends CacheableRequest, R>(type: CacheType<Q, R>, request: Q): CacheEntry<Q, R> {
     const key = keyOf(type, request);
-    const requestedAtMs = this.#deps.clock.monotonicMs();
-    const followed = this.#followed.get(key);
-    if (followed !== undefined) {
-      followed.requestedAtMs = requestedAtMs;
-      return followed.entry as unknown as CacheEntry<Q, R>;
-    }
-    const known = this.#entries.get(key);
-    if (known !== undefined) {
-      // Reinserts to keep the map in LRU order.
-      this.#entries.delete(key);
-      this.#entries.set(key, known);
-      known.requestedAtMs = requestedAtMs;
-      return known.entry as unknown as CacheEntry<Q, R>;
-    }
+    const known = this.#use(key);
+    if (known !== undefined) return known as unknown as CacheEntry<Q, R>;
     const slot = this.#newSlot(type, request);
-    slot.requestedAtMs = requestedAtMs;
+    slot.requestedAtMs = this.#deps.clock.monotonicMs();
     this.#entries.set(key, slot);
     this.#evict();
     this.#sweepLater();
@@ -274,9 +284,13 @@ export class AgentCache {
     });
   }
 
-  #count({ name }: { readonly name: string }, what: string): void {
-    this.#deps.metrics.count(`cache.${name}.${what}`);
+  #count(type: { readonly name: string }, outcome: string): void {
+    this.#deps.metrics.count(metricOf(type, outcome));
   }
+}
+
+function metricOf({ name }: { readonly name: string }, outcome: string): string {
+  return `cache.${name}.${outcome}`;
 }
 
 /** Builds the cache key from type, datacenter, peer, token and request. */

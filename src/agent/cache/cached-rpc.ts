@@ -53,7 +53,7 @@ export class CachedRpc implements Rpc {
     if (type === undefined) return retainOrCall(this.#rpc, { method, request }, signal);
     const cacheable = this.#toCacheable(request);
     const { reply } = await this.#cache.get(type, cacheable, signal);
-    return { reply: reply as R, dependency: this.#cache.dependencyOf(type, cacheable, reply) };
+    return { reply: reply as R, dependency: this.#cache.dependencyOf(type, cacheable, { reply }) };
   }
 
   #toCacheable(request: unknown): CacheableRequest {

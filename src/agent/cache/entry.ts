@@ -43,6 +43,7 @@ export class CacheEntry<Q extends CacheableRequest, R> {
   readonly #limit: TokenBucket;
   readonly #ended = new AbortController();
   #value: R | undefined;
+  #valueId = Symbol("value");
   /** The token may have lost access, so only watchers get the value until a fetch succeeds. */
   #isWithheld = false;
   #revision: Revision;
@@ -73,6 +74,11 @@ export class CacheEntry<Q extends CacheableRequest, R> {
   /** The value, unless it is withheld. */
   get value(): R | undefined {
     return this.#isWithheld ? undefined : this.#value;
+  }
+
+  /** Identifies the last value without keeping it in memory. */
+  get valueId(): symbol {
+    return this.#valueId;
   }
 
   /** The last value even if withheld, so that a running proxy keeps its configuration. */
@@ -224,6 +230,7 @@ export class CacheEntry<Q extends CacheableRequest, R> {
       this.#restoredAtMs = this.#deps.clock.monotonicMs();
     }
     this.#value = value;
+    this.#valueId = Symbol("value");
     this.#index = index;
     const before = this.#bytes;
     this.#bytes = estimateBytes(value);

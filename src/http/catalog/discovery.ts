@@ -2,7 +2,6 @@
 import type { CacheableRequest, CacheType } from "../../wire/rpc/cache-types.ts";
 import { displayText } from "../../lib/bytes/byte-string.ts";
 import { NoLeaderError } from "../../ports/consensus.ts";
-import { parseIp, renderIp } from "../../lib/ip.ts";
 import { PermissionDeniedError, RpcError, type RpcMethod } from "../../wire/rpc/method.ts";
 import { ServiceSpecificRequest } from "../../wire/structs/catalog.ts";
 import { cacheHeaders } from "../cache-headers.ts";
@@ -33,15 +32,8 @@ export function sourceOf(
     Datacenter: datacenterOf(request, context),
     Segment: "",
     Node: near === "_agent" ? context.nodeName : near,
-    Ip: clientAddress(request),
+    Ip: "",
   };
-}
-
-/** Returns the client IP, preferring X-Forwarded-For to the remote address. Returns "" if neither is valid. */
-function clientAddress(request: RoutedRequest): string {
-  const [forwarded = ""] = (request.header("x-forwarded-for") ?? "").split(",");
-  const ip = parseIp(forwarded.trim()) ?? parseIp(request.remoteAddress);
-  return ip === undefined ? "" : renderIp(ip);
 }
 
 /** Builds the request for a service's instances, for catalog and health routes. Throws `HttpError` 400. */

@@ -1,4 +1,5 @@
 /** `/v1/query`: prepared queries. Messages, statuses and headers match Consul. */
+import { parseIp, renderIp } from "../../lib/ip.ts";
 import { preparedQueryCache } from "../../wire/rpc/cache-types.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { parseDecimal } from "../../lib/go/integers.ts";
@@ -46,9 +47,16 @@ function executeArgs(request: RoutedRequest, context: HttpContext): PreparedQuer
     ...readParams(request, context),
     QueryIDOrName: pathSuffix(request).replace(/\/(?:execute|explain)$/u, ""),
     Limit: limitOf(request),
-    Source: sourceOf(request, context),
+    Source: { ...sourceOf(request, context), Ip: clientAddress(request) },
     Agent: QuerySource.make({ Datacenter: context.datacenter, Node: context.nodeName }),
   });
+}
+
+/** Returns the client IP for `?near=_ip`, preferring X-Forwarded-For to the remote address; "" if neither is valid. */
+function clientAddress(request: RoutedRequest): string {
+  const [forwarded = ""] = (request.header("x-forwarded-for") ?? "").split(",");
+  const ip = parseIp(forwarded.trim()) ?? parseIp(request.remoteAddress);
+  return ip === undefined ? "" : renderIp(ip);
 }
 
 function limitOf({ query }: RoutedRequest): number {

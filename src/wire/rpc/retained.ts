@@ -51,10 +51,15 @@ export class RecordedReads implements Rpc, Dependency {
       dependency = retained.dependency;
       return retained.reply;
     } finally {
-      if (dependency === undefined) this[Symbol.dispose]();
-      else if (this.#dependencies === undefined) dependency[Symbol.dispose]();
-      else this.#dependencies.push(dependency);
+      this.add(dependency);
     }
+  }
+
+  /** Takes ownership of the dependency of one read. `undefined` marks the response as incomplete. */
+  add(dependency: Dependency | undefined): void {
+    if (dependency === undefined) this[Symbol.dispose]();
+    else if (this.#dependencies === undefined) dependency[Symbol.dispose]();
+    else this.#dependencies.push(dependency);
   }
 
   /** Returns the longest time without leader contact. */
