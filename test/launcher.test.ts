@@ -129,6 +129,8 @@ describe("with a build of the sources", () => {
 
   test.each([
     { argv: ["agent", "-dev"], file: "agent.js" },
+    { argv: ["agent", "-node=a", "--dev"], file: "agent.js" },
+    { argv: ["agent", "-server"], file: "main.js" },
     { argv: ["kv", "get", "agent"], file: "main.js" },
   ])("$argv runs $file", async ({ argv, file }) => {
     put("app/dist/app/build-1/agent.js", program);
@@ -149,7 +151,8 @@ describe("with a build of the sources", () => {
 
   test("runtime variables get defaults unless the operator set them, and the defaults are listed for removal", async () => {
     const name = "MIMALLOC_PURGE_HOLES_MIN_INTERVAL";
-    const others = "UV_THREADPOOL_SIZE BUN_JSC_heapGrowthMaxIncrease";
+    const others =
+      "UV_THREADPOOL_SIZE BUN_JSC_heapGrowthMaxIncrease BUN_JSC_thresholdForFTLOptimizeAfterWarmUp";
     expect(await started()).toMatchObject({ own: `${name} ${others}`, interval: "2000" });
     const chosen = await run(inTree("app/bin/proconsul"), { env: { [name]: "2" } });
     expect(chosen.said).toMatchObject({ own: others, interval: "2" });
