@@ -19,13 +19,13 @@ import {
   RpcConnectionError,
   wasInFlight,
 } from "../wire/rpc/error-text.ts";
-import type { Rpc, RpcMethod } from "../wire/rpc/method.ts";
+import type { MethodKind, Rpc, RpcMethod } from "../wire/rpc/method.ts";
 import type { Dependency, RetainedReply } from "../wire/rpc/dependency.ts";
 import { onlyWhile } from "../wire/rpc/retained.ts";
 import { callTimeoutMs, type CallTimeouts } from "./call-timeout.ts";
 import { withConsistency } from "./consistency.ts";
 import { callServer, isServerFailure, type ServerCaller } from "./call-server.ts";
-import { readStale, suitsReplicas, type ReplicaSource } from "./replica-reads.ts";
+import { readStale, suitsReplicas, type ReadRequest, type ReplicaSource } from "./replica-reads.ts";
 import type { PoolCall } from "./rpc-pool.ts";
 import type { RpcServer, SavedSnapshot, SnapshotService, SnapshotTarget } from "./service.ts";
 import type { SnapshotClient } from "./snapshot-client.ts";
@@ -40,9 +40,16 @@ export interface ServerSource {
   notifyFailedServer(server: RpcServer): void;
 }
 
+/** The direct route to the leader; see `agent/servers/leader-route.ts`. */
+export interface LeaderSource {
+  take(datacenter: string): RpcServer | undefined;
+  notifyFailedServer(server: RpcServer): void;
+}
+
 export interface ClientRpcDeps extends ServerCaller {
   readonly servers: ServerSource;
   readonly replicas: ReplicaSource;
+  readonly leader?: LeaderSource;
   readonly clock: Clock;
   readonly log: Log;
   readonly metrics: Metrics;
@@ -80,7 +87,7 @@ export class ClientRpc implements Rpc {
 
   /** A reply stays current only while its server is the one to ask. Reads from replicas are not retained. */
   async retain<Q, R>(method: RpcMethod<Q, R>, request: Q, signal?: AbortSignal): Promise<RetainedReply<R>> {
-    const { servers, replicas, metrics, limit, clock } = this.#deps;
+    const { replicas, metrics, limit, clock } = this.#deps;
     const usesReplicas = (): boolean => suitsReplicas(replicas, method, request);
     if (usesReplicas()) return { reply: await this.call(method, request, signal), dependency: undefined };
     metrics.count("client.rpc");
@@ -88,7 +95,7 @@ export class ClientRpc implements Rpc {
     const onDependency = (issued: Dependency, { name }: RpcServer): void => {
       // Each use counts against the rate limit. Above it, the full read reports the refusal.
       const holds = (): boolean =>
-        servers.findServer()?.name === name && !usesReplicas() && limit.take(clock.monotonicMs());
+        this.#serverFor(method, request)?.name === name && !usesReplicas() && limit.take(clock.monotonicMs());
       dependency = onlyWhile(issued, holds);
     };
     const reply = await this.#send({ method, request, signal, onDependency }, "any");
@@ -103,7 +110,8 @@ export class ClientRpc implements Rpc {
     let sinceMs = clock.monotonicMs();
     const tried = new Set<string>();
     for (let attempt = 1; ; attempt += 1) {
-      const server = (to === "voters" ? servers.findVoter(tried) : undefined) ?? servers.findServer();
+      const server =
+        (to === "voters" ? servers.findVoter(tried) : undefined) ?? this.#serverFor(method, request);
       if (server === undefined) {
         metrics.count("client.rpc.failed");
         throw new NoServersError();
@@ -123,7 +131,10 @@ export class ClientRpc implements Rpc {
         return withConsistency(reply, request);
       } catch (error) {
         if (signal?.aborted === true) throw error;
-        if (isServerFailure(error)) servers.notifyFailedServer(server);
+        if (isServerFailure(error)) {
+          servers.notifyFailedServer(server);
+          this.#deps.leader?.notifyFailedServer(server);
+        }
         const nowMs = clock.monotonicMs();
         // Restart the retry window after a long blocking query whose server went away, or after a slow first attempt to
         // reach a server that is down.
@@ -142,6 +153,16 @@ export class ClientRpc implements Rpc {
       }
       await this.#pause(attempt, signal);
     }
+  }
+
+  /** A blocking query stays with the agent's own server, since it would outlast the route. */
+  #serverFor({ kind }: { readonly kind: MethodKind }, request: unknown): RpcServer | undefined {
+    const { leader, servers } = this.#deps;
+    const { AllowStale = false, MinQueryIndex = 0, Datacenter = "" } = (request ?? {}) as ReadRequest;
+    const needsLeader = kind === "write" || (kind === "read" && !AllowStale);
+    return (
+      (needsLeader && MinQueryIndex === 0 ? leader?.take(Datacenter) : undefined) ?? servers.findServer()
+    );
   }
 
   #pause(attempt: number, signal: AbortSignal | undefined): Promise<void> {

@@ -31,7 +31,7 @@ export interface ReplicaReadDeps extends ServerCaller {
   readonly timeouts: CallTimeouts;
 }
 
-interface ReadRequest {
+export interface ReadRequest {
   readonly Datacenter?: string;
   readonly AllowStale?: boolean;
   readonly MinQueryIndex?: number;

@@ -1,5 +1,6 @@
 /** A client agent's core: a LAN pool member that forwards all RPCs to the servers. */
 import { Replicas } from "../../agent/servers/replicas.ts";
+import { LeaderRoute } from "../../agent/servers/leader-route.ts";
 import { Router } from "../../agent/servers/router.ts";
 import type { GossipNode } from "../../gossip/node/gossip-node.ts";
 import type { Log } from "../../lib/log.ts";
@@ -61,6 +62,7 @@ export async function startClientCore(deps: ClientCoreDeps, defer = afterIo): Pr
     grpc,
     servers: router,
     replicas,
+    leader: routeToLeader(deps, { router, pool }),
     clock,
     log,
     metrics,
@@ -154,4 +156,17 @@ async function leave(lan: GossipNode, log: Log): Promise<void> {
   } catch (error) {
     log.error("Failed to leave LAN Serf cluster", { error: String(error) });
   }
+}
+
+function routeToLeader(
+  { config: { datacenter }, clock }: ClientCoreDeps,
+  { router, pool }: { readonly router: Router; readonly pool: RpcPool },
+): LeaderRoute {
+  const request = { ...statusLeader.request.zero, Datacenter: datacenter };
+  return new LeaderRoute({
+    router,
+    datacenter,
+    clock,
+    leaderAt: (server, timeoutMs) => pool.call(server, { method: statusLeader, request, timeoutMs }),
+  });
 }

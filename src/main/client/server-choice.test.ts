@@ -1,5 +1,13 @@
-/** A client agent's router, replica tracking and RPC client together, against stub servers on an in-memory network. */
+/** A client agent's router, replicas, leader route and RPC client, against stub servers on an in-memory network. */
 import { expect, test } from "bun:test";
+import {
+  afterFailureMs,
+  busyMs,
+  busyRequestsMin,
+  lapseMs,
+  LeaderRoute,
+  renewMs,
+} from "../../agent/servers/leader-route.ts";
 import { Replicas } from "../../agent/servers/replicas.ts";
 import { Router } from "../../agent/servers/router.ts";
 import { must } from "../../lib/assert.ts";
@@ -16,7 +24,7 @@ import { clientPoolOptions, RpcPool } from "../../rpc/rpc-pool.ts";
 import { defaultRpcListenerOptions, RpcListener } from "../../rpc/rpc-server.ts";
 import { testMethod, noSnapshots, testService } from "../../rpc/testing/kit.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
-import { kvsGet } from "../../wire/rpc/methods.ts";
+import { kvsGet, statusLeader } from "../../wire/rpc/methods.ts";
 import { statusRaftStats } from "../../wire/rpc/status-methods.ts";
 import { IndexedDirEntries, KeyRequest } from "../../wire/structs/kv.ts";
 
@@ -32,6 +40,8 @@ const timeouts = {
 interface Stub {
   index: number;
   contactSeconds: number;
+  /** host:port of the leader that this server knows. */
+  leader?: string;
   fault?: "hangs" | Error;
 }
 
@@ -67,6 +77,9 @@ async function agentOf(...names: readonly string[]) {
         polled.push(name);
         return { LastContact: `${local.contactSeconds}s`, LastTerm: 1, LastIndex: local.index };
       }),
+      testMethod(statusLeader, async () =>
+        local.fault === "hangs" ? new Promise<never>(() => undefined) : (local.leader ?? ""),
+      ),
       testMethod(kvsGet, async (request) => {
         received.push(name);
         requests.push(request);
@@ -98,7 +111,13 @@ async function agentOf(...names: readonly string[]) {
       pool.call(server, { method: statusRaftStats, request: statusRaftStats.request.zero }),
   });
   const limit = new TokenBucket({ rate: undefined, burst: 0 });
-  const rpc = new ClientRpc({ ...shared, pool, servers: router, replicas, metrics, timeouts, limit });
+  const leader = new LeaderRoute({
+    ...shared,
+    router,
+    leaderAt: (server, timeoutMs) =>
+      pool.call(server, { method: statusLeader, request: statusLeader.request.zero, timeoutMs }),
+  });
+  const rpc = new ClientRpc({ ...shared, leader, pool, servers: router, replicas, metrics, timeouts, limit });
   await clock.pass(pollMs);
   const read = (over: Partial<KeyRequest> = {}): Promise<IndexedDirEntries> =>
     rpc.call(kvsGet, KeyRequest.make({ Datacenter: "dc1", AllowStale: true, ...over }));
@@ -179,4 +198,68 @@ test("a lagging replica is the last resort when no voter responds", async () => 
   await clock.pass(pollMs);
   stub("v1").fault = stub("v2").fault = new NoLeaderError();
   expect((await Promise.all([trace(1), clock.pass(pollMs)]))[0]).toBe("v1 v2 r1");
+});
+
+/** Returns a busy agent whose own server is v1, and whose leader is v2. */
+async function busyAgent() {
+  const agent = await agentOf("v1", "v2", "v3");
+  const elect = (host: number): void => {
+    for (const name of ["v1", "v2", "v3"]) agent.stub(name).leader = `10.0.0.${host}:8300`;
+  };
+  const next = (): Promise<string> => agent.trace(1, { AllowStale: false });
+  /** Returns the server of the read that follows a burst. */
+  const afterBurst = async (): Promise<string> => {
+    await agent.trace(busyRequestsMin, { AllowStale: false });
+    await agent.clock.pass(1);
+    return next();
+  };
+  elect(2);
+  expect(await afterBurst()).toBe("v2");
+  return { ...agent, elect, next, afterBurst };
+}
+
+test("a busy agent sends to the leader only what its server would forward and answer at once", async () => {
+  const { trace } = await busyAgent();
+  expect(await trace(1)).toBe("v1");
+  expect(await trace(1, { AllowStale: false, MinQueryIndex: 1 })).toBe("v1");
+  expect(await trace(1, { AllowStale: false, Datacenter: "dc2" })).toBe("v1");
+});
+
+test("an agent that becomes quiet returns to its server", async () => {
+  const { clock, next } = await busyAgent();
+  const reached: string[] = [];
+  for (let ms = 0; ms < busyMs + lapseMs; ms += renewMs) reached.push(await clock.pass(renewMs).then(next));
+  expect(reached.join(" ")).toMatch(/^(?:v2 ){9,11}v1(?: v1)*$/u);
+});
+
+test.each([
+  { host: 3, reached: "v3" },
+  { host: 1, reached: "v1" },
+  { host: 77, reached: "v1" },
+])("after the election of host $host, a busy agent asks $reached", async ({ host, reached }) => {
+  const { clock, elect, afterBurst } = await busyAgent();
+  elect(host);
+  await clock.pass(renewMs);
+  expect(await afterBurst()).toBe(reached);
+});
+
+test("a leader that does not answer this agent is reached through the agent's server", async () => {
+  const { clock, stub, afterBurst } = await busyAgent();
+  stub("v2").fault = "hangs";
+  for (const ms of [lapseMs, lapseMs, afterFailureMs]) {
+    await clock.pass(ms);
+    expect(await afterBurst()).toBe("v1");
+  }
+});
+
+test("a request that fails at the leader is retried at the agent's server, which it then uses for a while", async () => {
+  const { clock, stub, next, afterBurst } = await busyAgent();
+  stub("v2").fault = new NoLeaderError();
+  const retried = next();
+  await clock.pass(renewMs);
+  expect(await retried).toBe("v2 v1");
+  delete stub("v2").fault;
+  expect(await afterBurst()).toBe("v1");
+  await clock.pass(afterFailureMs);
+  expect(await afterBurst()).toBe("v2");
 });
