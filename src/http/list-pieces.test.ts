@@ -2,6 +2,7 @@ import { expect, test } from "bun:test";
 import fc from "fast-check";
 import { constants, deflateRawSync, gunzipSync } from "node:zlib";
 import { Retention } from "../lib/retention/retention.ts";
+import type { WriteJson } from "../wire/schema/json-writer.ts";
 import { ListPieces } from "./list-pieces.ts";
 
 type Row = { readonly n: number; readonly tags?: readonly string[] | undefined };
@@ -13,9 +14,9 @@ const deflate = (bytes: Uint8Array) => deflateRawSync(bytes, { finishFlush: cons
 /** Returns a function that checks a list's JSON, and counts the rows that were rendered for it. */
 function renderer(listBytesMax: number, isGzip = false): (rows: readonly Row[]) => Promise<number> {
   let count = 0;
-  const json = (row: Row): string => {
+  const write: WriteJson<Row> = (writer, row) => {
     count += 1;
-    return JSON.stringify(row);
+    writer.raw(JSON.stringify(row));
   };
   const pieces = new ListPieces(new Retention(), () => undefined, {
     lengthMax: 80,
@@ -27,7 +28,7 @@ function renderer(listBytesMax: number, isGzip = false): (rows: readonly Row[]) 
     const list = {
       key: "k",
       rows,
-      json,
+      write,
       cursorOf: ({ n }: Row) => String(n),
       deflate: isGzip ? deflate : undefined,
     };

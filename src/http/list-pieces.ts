@@ -8,11 +8,12 @@ import { combineCrc32 } from "../lib/bytes/crc32.ts";
 import { crc32 } from "../lib/bytes/native-crc32.ts";
 import { isSameValue } from "../lib/collections/same-value.ts";
 import type { RetainedMap, Retention } from "../lib/retention/retention.ts";
+import { JsonWriter, type WriteJson } from "../wire/schema/json-writer.ts";
 
 const utf8 = new TextEncoder();
 
 export interface PieceLimits {
-  /** Characters after which a piece ends. Compression suffers from shorter ones. */
+  /** Bytes after which a piece ends. Compression suffers from shorter ones. */
   readonly lengthMax: number;
   /** Shorter pieces are not retained, so that changes cannot fragment a list. */
   readonly lengthMin: number;
@@ -37,7 +38,7 @@ export interface PiecedList<T> {
   readonly key: string;
   /** Not empty. */
   readonly rows: readonly T[];
-  readonly json: (row: T) => string;
+  readonly write: WriteJson<T>;
   readonly cursorOf: (row: T) => string;
   /** Returns DEFLATE blocks that end at a byte boundary and are not final. Absent for plain JSON. */
   readonly deflate: ((bytes: Uint8Array) => Uint8Array) | undefined;
@@ -107,22 +108,23 @@ export class ListPieces {
   }
 
   /** Renders the rows from `start` up to the next reusable piece. */
-  #renderPiece<T>({ rows, json, cursorOf, deflate }: PiecedList<T>, known: Pieces, start: number): Piece {
-    let text = "";
+  #renderPiece<T>({ rows, write, cursorOf, deflate }: PiecedList<T>, known: Pieces, start: number): Piece {
     let end = start;
-    do {
-      text += (end === 0 ? "[" : ",") + json(rows[end] as T);
-      end += 1;
-      if (end === rows.length || text.length >= this.#limits.lengthMax) break;
-    } while (known.size === 0 || reusable(known.get(cursorOf(rows[end] as T)), rows, end) === undefined);
-    const plain = utf8.encode(text);
-    return {
+    const writePiece = (writer: JsonWriter): void => {
+      do {
+        writer.punctuation(end === 0 ? "[" : ",");
+        write(writer, rows[end] as T);
+        end += 1;
+        if (end === rows.length || writer.length >= this.#limits.lengthMax) break;
+      } while (known.size === 0 || reusable(known.get(cursorOf(rows[end] as T)), rows, end) === undefined);
+    };
+    return JsonWriter.render(writePiece, undefined, (plain) => ({
       rows: rows.slice(start, end),
       opensList: start === 0,
-      bytes: deflate?.(plain) ?? plain,
+      bytes: deflate?.(plain) ?? plain.slice(),
       plainSize: plain.length,
       crc: deflate === undefined ? 0 : crc32(plain),
-    };
+    }));
   }
 }
 

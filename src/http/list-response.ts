@@ -1,6 +1,8 @@
 /** Responds with a list: one page of it, a stream, or the bytes that all readers of the same result share. */
 import type { ByteString } from "../lib/bytes/byte-string.ts";
 import { joinBytes } from "../lib/bytes/join-bytes.ts";
+import { jsonText, JsonWriter, type WriteJson } from "../wire/schema/json-writer.ts";
+import type { Compressor } from "./rendering.ts";
 import { pageOf, pageResponse } from "./paging.ts";
 import { tokenOf } from "./read-params.ts";
 import { indentJson } from "./respond.ts";
@@ -22,9 +24,9 @@ export interface SharedList<T> {
   /** Derives the rows from `shared`. Default: `shared` itself. */
   readonly rows?: () => readonly T[];
   /** Renders one row. */
-  readonly json: (row: T) => string;
-  /** Renders all rows. Default: the array of their `json`. Required if `shared` is not an array. */
-  readonly listJson?: (rows: readonly T[]) => string;
+  readonly write: WriteJson<T>;
+  /** Renders all rows. Default: as an array. Required if `shared` is not an array. */
+  readonly writeList?: WriteJson<readonly T[]>;
   readonly cursorOf: (row: T) => ByteString;
 }
 
@@ -34,7 +36,8 @@ export function listResponse<T>(
   list: SharedList<T>,
 ): HttpResponse | Promise<HttpResponse> {
   const { shared, variant, cursorOf, rows = () => shared as readonly T[] } = list;
-  const json = list.listJson ?? ((some: readonly T[]): string => arrayJson(some, list.json));
+  const { writeList = (writer, some) => writer.array(some, list.write) } = list;
+  const json = (some: readonly T[]): string => jsonText(writeList, some);
   const page = pageOf(request, rows, cursorOf);
   if (page !== undefined) return pageResponse(request, page, { json, more: list.headers });
   const headers = { "Content-Type": "application/json", ...list.headers };
@@ -44,15 +47,31 @@ export function listResponse<T>(
   }
   const isLong = Array.isArray(shared) && shared.length >= piecedRowsMin;
   const shown = isLong ? renderings.retention.derive(shared, `${variant} rows`, rows) : [];
-  if (shown.length < piecedRowsMin)
-    return { status: 200, headers, body: renderings.bytesOf(shared, variant, () => json(rows())) };
-  return piecedResponse(request, { renderings }, { ...list, headers, rows: () => shown });
+  if (shown.length >= piecedRowsMin)
+    return piecedResponse(request, { renderings }, { ...list, headers, rows: () => shown });
+  const gzip =
+    renderings.gzip?.isAccepted(request.header("accept-encoding")) === true ? renderings.gzip : undefined;
+  const { body, isGzip } = renderings.retention.derive(
+    shared,
+    gzip === undefined ? variant : `${variant} gzip`,
+    () => JsonWriter.render(writeList, rows(), (plain) => encodeBody(plain, gzip)),
+  );
+  return { status: 200, headers: isGzip ? { ...headers, "Content-Encoding": "gzip" } : headers, body };
+}
+
+/** Keeps only the bytes that are sent: plain JSON is some twenty times as large as its gzip. */
+function encodeBody(
+  plain: Uint8Array,
+  gzip: Compressor | undefined,
+): { readonly body: Uint8Array; readonly isGzip: boolean } {
+  const compressed = gzip?.compressAtOnce(plain);
+  return { body: compressed ?? plain.slice(), isGzip: compressed !== undefined };
 }
 
 async function piecedResponse<T>(
   request: RoutedRequest,
   { renderings: { gzip, pieces, retention } }: Pick<HttpContext, "renderings">,
-  { shared, variant, json, cursorOf, ...list }: SharedList<T> & { readonly rows: () => readonly T[] },
+  { shared, variant, write, cursorOf, ...list }: SharedList<T> & { readonly rows: () => readonly T[] },
 ): Promise<HttpResponse> {
   const deflate = gzip?.isAccepted(request.header("accept-encoding")) === true ? gzip.deflate : undefined;
   const encoding = deflate === undefined ? variant : `${variant} gzip`;
@@ -61,7 +80,7 @@ async function piecedResponse<T>(
   const query = request.search.replace(waitParameters, "").replace(/^&/u, "");
   const key = `${encoding} ${request.path}?${query} ${request.namespace} ${tokenOf(request)}`;
   const rows = list.rows();
-  const render = (): AsyncIterable<Uint8Array> => pieces.render({ key, rows, json, cursorOf, deflate });
+  const render = (): AsyncIterable<Uint8Array> => pieces.render({ key, rows, write, cursorOf, deflate });
   if (rows.length >= streamedRowsMin) return { status: 200, headers, body: render() };
   return {
     status: 200,
@@ -74,10 +93,4 @@ async function collect(parts: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
   const all: Uint8Array[] = [];
   for await (const part of parts) all.push(part);
   return joinBytes(all);
-}
-
-function arrayJson<T>(rows: readonly T[], json: (row: T) => string): string {
-  let text = "[";
-  for (const [at, row] of rows.entries()) text += at === 0 ? json(row) : `,${json(row)}`;
-  return `${text}]`;
 }

@@ -15,6 +15,8 @@ export interface Compressor {
   isAccepted(accepts: string | undefined): boolean;
   shouldCompress(body: string | Uint8Array, accepts: string | undefined): boolean;
   compress(body: string | Uint8Array): Uint8Array;
+  /** Retains nothing. Returns `undefined` for a body that is too small to gain, or too large for the event loop. */
+  compressAtOnce(body: Uint8Array): Uint8Array | undefined;
   /** See `PiecedList`. */
   readonly deflate: (bytes: Uint8Array) => Uint8Array;
 }

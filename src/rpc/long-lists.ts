@@ -22,14 +22,17 @@ export async function insertLists(
   let from = 0;
   for (const list of lists) {
     const encode = (): Promise<Uint8Array> => new SlicedResult(clock, encodeElements(list)).done();
-    parts.push(message.subarray(from, list.at), await retention.derive(list.elements, list.codec, encode));
+    // One variant for each pair of a codec and its sparseness.
+    const form = retention.derive(list.codec, list.isSparse, () => Symbol("form"));
+    parts.push(message.subarray(from, list.at), await retention.derive(list.elements, form, encode));
     from = list.at;
   }
   return joinBytes([...parts, message.subarray(from)]);
 }
 
-function* encodeElements({ elements, codec }: OmittedList): SlicedWork<Uint8Array> {
+function* encodeElements({ elements, codec, isSparse }: OmittedList): SlicedWork<Uint8Array> {
   const writer = new MsgpackWriter();
+  writer.isSparse = isSparse;
   const chunks: Uint8Array[] = [];
   for (const element of elements) {
     codec.encode(writer, element);

@@ -12,7 +12,13 @@ import { featureLevels } from "../wire/gossip/agent-tags.ts";
 import { MsgpackReader } from "../wire/msgpack/reader.ts";
 import type { MsgpackWriter, OmittedList } from "../wire/msgpack/writer.ts";
 import { tryOtherServerText } from "../wire/rpc/error-text.ts";
-import { PairReader, readRequestHeader, writeErrorReply, writeReply } from "../wire/rpc/framing.ts";
+import {
+  acceptsSparseReply,
+  PairReader,
+  readRequestHeader,
+  writeErrorReply,
+  writeReply,
+} from "../wire/rpc/framing.ts";
 import type { RequestHeader } from "../wire/rpc/framing.ts";
 import type { RpcMethod } from "../wire/rpc/method.ts";
 import { parseWireName, inNamespace } from "../wire/rpc/namespaces.ts";
@@ -244,6 +250,7 @@ export class RequestStream {
     let message: Uint8Array;
     try {
       writer.omittedLists = longLists && lists;
+      writer.isSparse = acceptsSparseReply(header, method);
       writer.raw(frameHeadroom);
       writeReply(writer, { seq: header.Seq, method, reply, ticket });
       message = writer.take();
@@ -253,6 +260,7 @@ export class RequestStream {
       return this.#failed(header, error);
     } finally {
       writer.omittedLists = undefined;
+      writer.isSparse = false;
     }
     if (longLists === undefined || lists.length === 0) return this.#finish(message);
     insertLists(longLists, message, lists).then(

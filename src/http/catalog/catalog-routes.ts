@@ -1,4 +1,5 @@
 /** `/v1/catalog/…`. Source: Consul's HTTP API. */
+import { writeJson } from "../../wire/schema/codec.ts";
 import type { DeregisterTarget } from "../../agent/sticky-deregister.ts";
 import { withNamespace, foldNamespace, anyNamespace } from "../../domain/namespaces.ts";
 import { ServiceNode } from "../../wire/definitions/service-node.ts";
@@ -85,7 +86,7 @@ async function nodes(request: RoutedRequest, context: HttpContext): Promise<Http
     shared: reply.Nodes ?? [],
     variant: "nodes",
     headers: metaHeaders(reply),
-    json: Node.json,
+    write: (writer, row) => Node.writeJson(writer, row),
     cursorOf: ({ Node: name }) => cursorOf(name),
   });
 }
@@ -104,8 +105,8 @@ async function services(request: RoutedRequest, context: HttpContext): Promise<H
     variant: "services",
     headers: { ...metaHeaders(reply), ...cacheHeaders },
     rows: () => Object.entries(shared),
-    json: (row) => renderJson(Services, Object.fromEntries([row])),
-    listJson: (rows) => renderJson(Services, Object.fromEntries(rows)),
+    write: (writer, row) => writeJson(writer, Services, Object.fromEntries([row])),
+    writeList: (writer, rows) => writeJson(writer, Services, Object.fromEntries(rows)),
     cursorOf: ([name]) => cursorOf(name, name),
   });
 }
@@ -122,7 +123,7 @@ async function instances(
     shared,
     variant: "instances",
     headers: { ...metaHeaders(reply), ...cacheHeaders },
-    json: (row) => ServiceNode.json(withLists(row)),
+    write: (writer, row) => ServiceNode.writeJson(writer, withLists(row)),
     cursorOf: (row) => cursorOf(row.Node, row.ServiceName, row.ServiceID),
   });
 }

@@ -95,7 +95,7 @@ function checksResponse(
     shared: reply.HealthChecks ?? [],
     variant: `checks${timedVariant(request)}`,
     headers: metaHeaders(reply),
-    json: (row) => codec.json(withTags(row)),
+    write: (writer, row) => codec.writeJson(writer, withTags(row)),
     cursorOf: (check) => cursorOf(check.Node, check.CheckID),
   });
 }
@@ -123,7 +123,7 @@ async function instances(
     variant: (passing ? "passing" : "all") + timedVariant(request),
     headers: { ...metaHeaders(reply), ...cacheHeaders, ...floor },
     rows: () => (passing ? usableInstances(reply, true) : shared),
-    json: (row) => codec.json(withLists(row)),
+    write: (writer, row) => codec.writeJson(writer, withLists(row)),
     cursorOf: instanceCursor,
   });
 }

@@ -65,7 +65,7 @@ function entriesResponse(
     shared: entries,
     variant: "entries",
     headers,
-    json: DirEntry.json,
+    write: (writer, row) => DirEntry.writeJson(writer, row),
     cursorOf: ({ Key }) => Key,
   });
 }
@@ -78,8 +78,14 @@ async function getKeys(request: RoutedRequest, context: HttpContext, key: ByteSt
   const headers = readHeaders(reply);
   const shared = reply.Keys ?? [];
   if (shared.length === 0 && key !== "") return plainResponse(404, "", headers);
-  const list = { shared, variant: "keys", headers, json: byteStr.json, listJson: renderKeys };
-  return listResponse(request, context, { ...list, cursorOf: (one) => one });
+  return listResponse<ByteString>(request, context, {
+    shared,
+    variant: "keys",
+    headers,
+    write: (writer, one) => writer.raw(byteStr.json(one)),
+    writeList: (writer, keys) => writer.raw(renderKeys(keys)),
+    cursorOf: (one) => one,
+  });
 }
 
 async function put(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {

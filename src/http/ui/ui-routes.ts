@@ -70,15 +70,14 @@ async function nodes(request: RoutedRequest, context: HttpContext): Promise<Http
   const args = DCSpecificRequest.make({ ...readParams(request, context), ...peerOf(request) });
   const reply = await read(request, context, { method: internalNodeDump, args });
   const shared = joined(context, reply.Dump ?? [], reply.ImportedDump ?? []);
-  const json = request.query.has("summary")
-    ? (row: NodeInfo): string => NodeState.json(nodeState(row))
-    : (row: NodeInfo): string => NodeInfo.json(withLists(row));
   return listResponse(request, context, {
     shared,
     variant: request.query.has("summary") ? "summary" : "whole",
     headers: readHeaders(reply),
     rows: () => shared,
-    json,
+    write: request.query.has("summary")
+      ? (writer, row) => NodeState.writeJson(writer, nodeState(row))
+      : (writer, row) => NodeInfo.writeJson(writer, withLists(row)),
     cursorOf: ({ Node, PeerName }) => cursorOf(Node, ...peerSortKey(PeerName)),
   });
 }
@@ -129,7 +128,8 @@ async function services(request: RoutedRequest, context: HttpContext): Promise<H
     variant: `${isShort ? "summary" : "whole"} ${namesDefault(request)}`,
     headers: readHeaders(reply),
     rows: () => shared,
-    json: (row) => codec.json(row.Namespace === undefined ? shownRow(request, row) : row),
+    write: (writer, row) =>
+      codec.writeJson(writer, row.Namespace === undefined ? shownRow(request, row) : row),
     cursorOf: ({ Name, PeerName }) => cursorOf(Name, Name, ...peerSortKey(PeerName)),
   });
 }

@@ -34,7 +34,7 @@ const lingerMs = 500;
 /** Large bodies are written in pieces of this size. Each drained piece resets the write timeout. */
 const pieceBytes = 1024 * 1024;
 /** Bodies up to this size share one write with their head. Above it, copying costs more than a second write. */
-const joinedBytesMax = 256 * 1024;
+const joinedBytesMax = 32 * 1024;
 
 /** Metric label for a rejected or dropped client. */
 export type HttpRefusal = "connections" | "malformed" | "head" | "slow_head" | "slow_body" | "unread";

@@ -7,6 +7,8 @@ import { constants, createGzip, deflateRawSync, gzip as gzipAsync, gzipSync } fr
 
 /** Minimum size worth compressing, as in Consul. */
 const gzipBytesMin = 1400;
+/** Takes about 5 ms if the data does not compress. */
+const atOnceBytesMax = 256 * 1024;
 /** Within a few percent of the size of level 6, which Consul uses. Level 1 is up to a half larger. */
 const level = 5;
 
@@ -32,7 +34,11 @@ export class Gzip implements Compressor {
 
   compress(body: string | Uint8Array): Uint8Array {
     if (typeof body === "string") return gzipSync(body, { level });
-    return this.#retention.derive(body, "gzip", () => new Uint8Array(gzipSync(body, { level })));
+    return this.#retention.derive(body, "gzip", () => gzipCopy(body));
+  }
+
+  compressAtOnce(body: Uint8Array): Uint8Array | undefined {
+    return body.length >= gzipBytesMin && body.length <= atOnceBytesMax ? gzipCopy(body) : undefined;
   }
 
   /** Like `compress`, off the event loop. */
@@ -40,6 +46,11 @@ export class Gzip implements Compressor {
     const compress = (): Promise<Uint8Array> => promisify(gzipAsync)(body, { level, chunkSize: 256 * 1024 });
     return typeof body === "string" ? compress() : this.#retention.derive(body, "large gzip", compress);
   }
+}
+
+/** Copies the result, which is a view of a larger buffer. */
+function gzipCopy(body: Uint8Array): Uint8Array {
+  return new Uint8Array(gzipSync(body, { level }));
 }
 
 export function acceptsGzip(accepts: string | undefined): boolean {

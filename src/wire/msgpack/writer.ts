@@ -50,6 +50,7 @@ export interface AddedField {
 /** A list whose header is written. Its elements belong at the offset `at`. */
 export interface OmittedList {
   readonly at: number;
+  readonly isSparse: boolean;
   readonly elements: readonly unknown[];
   readonly codec: { encode(writer: MsgpackWriter, element: unknown): void };
 }

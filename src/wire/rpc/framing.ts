@@ -68,10 +68,9 @@ export function writeRequest<Q, R>(
   }: Exchange<Q, R> & { readonly request: Q; readonly retains?: boolean },
 ): void {
   const selector = selectorOf(method);
-  writer.mapHeader(
-    2 + Number(retains) + Number(selector !== undefined) + Number(method.carriesRestrictions === true),
-  );
-  if (method.carriesRestrictions) {
+  const namesLevel = method.carriesRestrictions === true || method.isRetainable === true;
+  writer.mapHeader(2 + Number(retains) + Number(selector !== undefined) + Number(namesLevel));
+  if (namesLevel) {
     writer.raw(featureLevelKey);
     writer.int(ownFeatureLevel);
   }
@@ -88,6 +87,14 @@ export function writeRequest<Q, R>(
     writer.text(selector);
   }
   method.request.encode(writer, request);
+}
+
+/**
+ * Reports whether the reply may omit its zero fields, which are half of a catalog row. Consul may decode a reply into a
+ * used struct, so only Proconsul gets that form.
+ */
+export function acceptsSparseReply(header: RequestHeader, method: { readonly isRetainable?: true }): boolean {
+  return header.FeatureLevel > 0 && method.isRetainable === true;
 }
 
 /** Writes a success response. */

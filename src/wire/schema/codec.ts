@@ -7,6 +7,7 @@
 import { DecodeError } from "../../lib/errors.ts";
 import { MsgpackReader, type Origin } from "../msgpack/reader.ts";
 import { MsgpackWriter } from "../msgpack/writer.ts";
+import { jsonText, type JsonWriter, type WriteJson } from "./json-writer.ts";
 import type { Shape } from "./shape.ts";
 
 /** A parsed JSON document. Integers that do not fit a double arrive as `bigint`. */
@@ -61,6 +62,8 @@ export interface Codec<T> {
   decode(reader: MsgpackReader): T;
   /** JSON text as Go's encoder prints it. */
   json(value: T): string;
+  /** Writes the same as `json`, without a string in between. Override both or neither. */
+  writeJson?(writer: JsonWriter, value: T): void;
   /**
    * Converts parsed JSON by the rules of Go's decoder. `path` locates errors, and `origin` defaults to `stored`. Throws
    * `DecodeError`.
@@ -85,6 +88,16 @@ export function decodeMsgpack<T>(codec: Codec<T>, bytes: Uint8Array): T {
   const value = codec.decode(reader);
   reader.expectEnd();
   return value;
+}
+
+export function writeJson<T>(writer: JsonWriter, codec: Codec<T>, value: T): void {
+  if (codec.writeJson === undefined) writer.raw(codec.json(value));
+  else codec.writeJson(writer, value);
+}
+
+/** Derives both JSON methods of a codec from one function. */
+export function jsonMethods<T>(write: WriteJson<T>): Pick<Codec<T>, "json" | "writeJson"> {
+  return { writeJson: write, json: (value) => jsonText(write, value) };
 }
 
 /** Creates a JSON type mismatch error, worded as by Go's decoder. */

@@ -2,12 +2,15 @@
 import {
   emptyRecord,
   isJsonArray,
+  jsonMethods,
   jsonMismatch,
+  writeJson,
   type Codec,
   type JsonObject,
   type JsonValue,
 } from "./codec.ts";
-import { quoteJson, sortedKeys } from "./json-text.ts";
+import { sortedKeys } from "./json-text.ts";
+import type { WriteJson } from "./json-writer.ts";
 
 export { emptyRecord, isJsonArray } from "./codec.ts";
 export { any } from "./free-form.ts";
@@ -16,6 +19,7 @@ const longListLength = 256;
 
 /** Go slice. `null` is nil, which peers and clients distinguish from empty. */
 export function list<T>(item: Codec<T>): Codec<readonly T[] | null> {
+  const writeItem: WriteJson<T> = (writer, one) => writeJson(writer, item, one);
   return {
     zero: null,
     get shape() {
@@ -27,7 +31,12 @@ export function list<T>(item: Codec<T>): Codec<readonly T[] | null> {
       if (value === null) return writer.nil();
       writer.arrayHeader(value.length);
       if (value.length >= longListLength && writer.omittedLists !== undefined)
-        writer.omittedLists.push({ at: writer.length, elements: value, codec: item });
+        writer.omittedLists.push({
+          at: writer.length,
+          isSparse: writer.isSparse,
+          elements: value,
+          codec: item,
+        });
       else for (const one of value) item.encode(writer, one);
     },
     decode: (reader) => {
@@ -39,14 +48,9 @@ export function list<T>(item: Codec<T>): Codec<readonly T[] | null> {
         return items;
       });
     },
-    json: (value) => {
-      if (value === null) return "null";
-      if (value.length === 0) return "[]";
-      let text = "";
-      for (let i = 0; i < value.length; i += 1)
-        text = text + (i === 0 ? "[" : ",") + item.json(value[i] as T);
-      return `${text}]`;
-    },
+    ...jsonMethods<readonly T[] | null>((writer, value) =>
+      value === null ? writer.raw("null") : writer.array(value, writeItem),
+    ),
     fromJson: (value, path, origin) => {
       if (value === null) return null;
       if (!Array.isArray(value)) throw jsonMismatch(value, path, "[]");
@@ -84,13 +88,18 @@ export function map<T>(item: Codec<T>): Codec<Readonly<Record<string, T>> | null
         return entries;
       });
     },
-    json: (value) => {
-      if (value === null) return "null";
-      let text = "";
-      for (const key of sortedKeys(value))
-        text = `${text}${text === "" ? "{" : ","}${quoteJson(key)}:${item.json(value[key] as T)}`;
-      return text === "" ? "{}" : `${text}}`;
-    },
+    ...jsonMethods<Readonly<Record<string, T>> | null>((writer, value) => {
+      if (value === null) return writer.raw("null");
+      writer.punctuation("{");
+      const start = writer.length;
+      for (const key of sortedKeys(value)) {
+        if (writer.length > start) writer.punctuation(",");
+        writer.string(key);
+        writer.punctuation(":");
+        writeJson(writer, item, value[key] as T);
+      }
+      writer.punctuation("}");
+    }),
     fromJson: (value, path, origin) => {
       if (value === null) return null;
       const entries = emptyRecord<T>();
@@ -115,7 +124,9 @@ export function ptr<T>(target: Codec<T>): Codec<T | null> {
     isEmpty: (value) => value === null,
     encode: (writer, value) => (value === null ? writer.nil() : target.encode(writer, value)),
     decode: (reader) => (reader.takeNil() ? null : target.decode(reader)),
-    json: (value) => (value === null ? "null" : target.json(value)),
+    ...jsonMethods<T | null>((writer, value) =>
+      value === null ? writer.raw("null") : writeJson(writer, target, value),
+    ),
     fromJson: (value, path, origin) => (value === null ? null : target.fromJson(value, path, origin)),
   };
 }
@@ -130,7 +141,7 @@ export function lazy<T>(zero: T, target: () => Codec<T>): Codec<T> {
     isEmpty: (value) => target().isEmpty(value),
     encode: (writer, value) => target().encode(writer, value),
     decode: (reader) => target().decode(reader),
-    json: (value) => target().json(value),
+    ...jsonMethods<T>((writer, value) => writeJson(writer, target(), value)),
     fromJson: (value, path, origin) => target().fromJson(value, path, origin),
   };
 }

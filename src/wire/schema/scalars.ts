@@ -18,6 +18,7 @@ export const str: Codec<string> = {
   encode: (writer, value) => writer.text(value),
   decode: (reader) => reader.text(),
   json: quoteJson,
+  writeJson: (writer, value) => writer.string(value),
   fromJson: (value, path) => {
     if (typeof value !== "string") throw jsonMismatch(value, path, "string");
     // Replace lone surrogates with U+FFFD now, as Go does. Otherwise only readers of the Raft log would see the

@@ -11,6 +11,7 @@ import type { MsgpackReader, Origin } from "../msgpack/reader.ts";
 import { MsgpackWriter, type AddedField } from "../msgpack/writer.ts";
 import type { Codec, JsonObject } from "./codec.ts";
 import { exactKey, exactMember, keepExact } from "./exact-integers.ts";
+import { jsonLiteral, type JsonLiteral, type WriteJson } from "./json-writer.ts";
 import { unusedFields } from "./unused-fields.ts";
 
 export type Loose = Record<string, unknown>;
@@ -231,30 +232,31 @@ export function compileJsonConverter(
 }
 
 /** Renders the fields in the given order. A run of zero fields costs one piece of text, like a single field name. */
-export function compileRenderer(fields: readonly JsonField[]): (value: Loose) => string {
+export function compileRenderer(fields: readonly JsonField[]): WriteJson<Loose> {
   const width = fields.length + 1;
   const between = (to: number): string =>
-    `(texts[from * ${width} + ${to}] ??= textBetween(fields, from, ${to}))`;
+    `writer.literal(texts[from * ${width} + ${to}] ??= textBetween(fields, from, ${to}))`;
   const rendering = fields.map(
-    ({ key, omitEmpty }, at) => `const v${at} = value[${literal(key)}];
+    ({ key, codec, omitEmpty }, at) => `const v${at} = value[${literal(key)}];
       if (${omitEmpty ? `!c${at}.isEmpty(v${at})` : `v${at} !== z${at}`}) {
-        text = text + ${between(at)} + (exacts === undefined ? c${at}.json(v${at}) : renderExactly(p${at}, value));
+        ${between(at)};
+        if (exacts !== undefined) writer.raw(renderExactly(p${at}, value));
+        else ${codec.writeJson === undefined ? `writer.raw(c${at}.json(v${at}))` : `c${at}.writeJson(writer, v${at})`};
         from = ${at + 1};
       }`,
   );
   return compile(
-    `function renderStruct(value) {
+    `function renderStruct(writer, value) {
       const exacts = value[exactKey];
-      let text = "";
       let from = 0;
       ${rendering.join("")}
-      return text + ${between(fields.length)};
+      ${between(fields.length)};
     }`,
     {
       ...numbered("p", fields, (one) => one),
       ...numbered("c", fields, ({ codec }) => codec),
       ...numbered("z", fields, ({ codec }) => codec.zero),
-      texts: Array<string | undefined>(width * width),
+      texts: Array<JsonLiteral | undefined>(width * width),
       fields,
       textBetween,
       exactKey,
@@ -264,14 +266,13 @@ export function compileRenderer(fields: readonly JsonField[]): (value: Loose) =>
 }
 
 /** Renders the zero fields from `from` up to `to`, and then the name of field `to` or the end of the object. */
-function textBetween(fields: readonly JsonField[], from: number, to: number): string {
+function textBetween(fields: readonly JsonField[], from: number, to: number): JsonLiteral {
   const zeros = fields.slice(from, to).filter(({ omitEmpty }) => !omitEmpty);
   const members = zeros.map(({ prefix, codec }) => prefix + codec.json(codec.zero));
   const next = fields[to];
   if (next !== undefined) members.push(next.prefix);
   const opening = from === 0 ? "{" : members.length > 0 ? "," : "";
-  // `join` returns a flat string, which is faster to copy than a concatenation.
-  return [opening, members.join(), next === undefined ? "}" : ""].join("");
+  return jsonLiteral(opening + members.join() + (next === undefined ? "}" : ""));
 }
 
 function renderExactly({ key, codec }: Member, value: Loose): string {

@@ -16,6 +16,7 @@ import { MsgpackWriter } from "../msgpack/writer.ts";
 import { asObject } from "./collections.ts";
 import type { Codec, Form, JsonObject, JsonValue } from "./codec.ts";
 import { quoteJson } from "./json-text.ts";
+import { jsonText, type JsonWriter, type WriteJson } from "./json-writer.ts";
 import type { Shape } from "./shape.ts";
 import {
   compileCopy,
@@ -115,6 +116,7 @@ export interface StructCodec<T> extends Codec<T> {
   /** Field names in declaration order. */
   readonly fieldNames: readonly string[];
   make(given: Partial<T>): T;
+  writeJson(this: void, writer: JsonWriter, value: T): void;
   /** Returns a field's declaration. */
   fieldOf(name: string): Field<unknown> | undefined;
 }
@@ -155,10 +157,11 @@ export function struct<const D extends Declared>(
     isEmpty: (value) =>
       value === derived().zero() ||
       derived().entries.every(({ key, spec }) => spec.codec.isEmpty(value[key])),
+    json: (value) => jsonText(codec.writeJson, value),
     // Each replaces itself at its first call, which saves two calls for every nested struct.
     encode: (writer, value) => (codec.encode = derived().encoder())(writer, value),
     decode: (reader) => (codec.decode = derived().decoder())(reader),
-    json: (value) => (codec.json = derived().renderer())(value),
+    writeJson: (writer, value) => (codec.writeJson = derived().renderer())(writer, value),
     fromJson: (value, path, origin) => (codec.fromJson = derived().fromJson())(value, path, origin),
   };
   return codec as unknown as StructCodec<StructValue<D>>;
@@ -172,7 +175,7 @@ interface Derived {
   readonly copier: () => () => Loose;
   readonly encoder: () => Codec<Loose>["encode"];
   readonly decoder: () => Codec<Loose>["decode"];
-  readonly renderer: () => Codec<Loose>["json"];
+  readonly renderer: () => WriteJson<Loose>;
   readonly fromJson: () => Codec<Loose>["fromJson"];
   readonly shape: () => Shape | undefined;
   readonly form: () => Form;

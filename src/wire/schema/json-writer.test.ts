@@ -1,0 +1,59 @@
+import { expect, test } from "bun:test";
+import * as fc from "fast-check";
+import { list, map } from "./collections.ts";
+import { quoteJson } from "./json-text.ts";
+import { jsonLiteral, jsonText } from "./json-writer.ts";
+import { str } from "./scalars.ts";
+
+const unit = fc.constantFrom(
+  "a",
+  "a",
+  "\u007f",
+  '"',
+  "\\",
+  "<",
+  "\n",
+  "é",
+  "\ufeff",
+  "\u2028",
+  "\u{1d11e}",
+  "\ud800",
+);
+const text = fc
+  .tuple(fc.string({ unit, maxLength: 4 }), fc.constantFrom(1, 16, 17, 3_000))
+  .map(([part, times]) => part.repeat(times));
+
+test("strings, raw text and literals are written as `quoteJson` renders them", () => {
+  fc.assert(
+    fc.property(fc.array(text), (texts) => {
+      const quoted = texts.map(quoteJson);
+      const wanted = `[${quoted.join()}]`;
+      expect(list(str).json(texts)).toBe(wanted);
+      expect(jsonText((writer, all) => writer.array(all, (_, one) => writer.raw(one)), quoted)).toBe(wanted);
+      expect(
+        jsonText((writer, all) => writer.array(all, (_, one) => writer.literal(jsonLiteral(one))), quoted),
+      ).toBe(wanted);
+    }),
+    { seed: 1 },
+  );
+});
+
+test.each(["a", "€", "\u{1d11e}"])("a text of %s may outgrow the buffer", (character) => {
+  const long = character.repeat(1_500_000);
+  expect(list(str).json(["", long, ""]) === JSON.stringify(["", long, ""])).toBe(true);
+});
+
+test("a rendering leaves nothing in an enclosing or a later one, even if it fails", () => {
+  const failing = (): string =>
+    jsonText((writer) => {
+      writer.string("secret");
+      throw new Error("failed");
+    }, undefined);
+  expect(failing).toThrow("failed");
+  expect(
+    jsonText(
+      (writer, all) => writer.array(all, (_, one) => writer.raw(map(str).json({ b: one, a: "" }))),
+      ["x", "y"],
+    ),
+  ).toBe('[{"a":"","b":"x"},{"a":"","b":"y"}]');
+});

@@ -1,0 +1,136 @@
+/**
+ * Writes JSON as UTF-8 into a reused buffer. Concatenating strings instead would allocate several times the size of the
+ * text, and walk it again to encode it.
+ */
+import { quoteJson } from "./json-text.ts";
+
+const encoder = new TextEncoder();
+const decoder = new TextDecoder();
+const bufferBytesMin = 4_096;
+/** Larger buffers are not reused. */
+const spareBytesMax = 1024 * 1024;
+/** Up to this many UTF-16 units, a loop beats the text encoder. */
+const shortTextUnits = 64;
+const quote = 0x22;
+/** 1 for each ASCII character that needs no escape. */
+const isPlain = Uint8Array.from({ length: 0x80 }, (_, unit) =>
+  Number(quoteJson(String.fromCharCode(unit)).length === 3),
+);
+
+/** Constant text, prepared to be copied four bytes at a time. */
+export interface JsonLiteral {
+  readonly length: number;
+  readonly words: readonly number[];
+}
+
+export function jsonLiteral(text: string): JsonLiteral {
+  const view = new DataView(encoder.encode(`${text}   `).buffer);
+  const words = Array.from({ length: view.byteLength >> 2 }, (_, at) => view.getInt32(4 * at, true));
+  return { length: view.byteLength - 3, words };
+}
+
+export type WriteJson<T> = (writer: JsonWriter, value: T) => void;
+
+export class JsonWriter {
+  /** Idle writers of this thread. Renderings nest, so there may be several. */
+  static readonly #spares: JsonWriter[] = [];
+  #bytes = new Uint8Array(bufferBytesMin);
+  #view = new DataView(this.#bytes.buffer);
+  /** Length of `#bytes`, which is faster to read here. */
+  #size = bufferBytesMin;
+  #at = 0;
+
+  /** Writes a value and passes the output to `finish`, which must copy what it keeps. */
+  static render<T, Result>(write: WriteJson<T>, value: T, finish: (output: Uint8Array) => Result): Result {
+    const writer = JsonWriter.#spares.pop() ?? new JsonWriter();
+    writer.#at = 0;
+    write(writer, value);
+    const result = finish(writer.#bytes.subarray(0, writer.#at));
+    if (writer.#size <= spareBytesMax) JsonWriter.#spares.push(writer);
+    return result;
+  }
+
+  /** Bytes written so far. */
+  get length(): number {
+    return this.#at;
+  }
+
+  punctuation(mark: "[" | "]" | "{" | "}" | "," | ":"): void {
+    this.#reserve(1);
+    this.#bytes[this.#at++] = mark.charCodeAt(0);
+  }
+
+  literal({ length, words }: JsonLiteral): void {
+    this.#reserve(length + 3);
+    const view = this.#view;
+    const at = this.#at;
+    for (let i = 0; i < words.length; i += 1) view.setInt32(at + 4 * i, words[i] as number, true);
+    this.#at = at + length;
+  }
+
+  /** Writes a string as `quoteJson` does. */
+  string(text: string): void {
+    const { length } = text;
+    if (length > shortTextUnits) return this.#encode(quoteJson(text));
+    this.#reserve(length + 2);
+    const bytes = this.#bytes;
+    const at = this.#at + 1;
+    for (let i = 0; i < length; i += 1) {
+      const unit = text.charCodeAt(i);
+      if (unit > 0x7f || isPlain[unit] === 0) return this.#encode(quoteJson(text));
+      bytes[at + i] = unit;
+    }
+    bytes[at - 1] = bytes[at + length] = quote;
+    this.#at = at + length + 1;
+  }
+
+  /** Appends text that is JSON already. */
+  raw(json: string): void {
+    const { length } = json;
+    if (length > shortTextUnits) return this.#encode(json);
+    this.#reserve(length);
+    const bytes = this.#bytes;
+    const at = this.#at;
+    for (let i = 0; i < length; i += 1) {
+      const unit = json.charCodeAt(i);
+      if (unit > 0x7f) return this.#encode(json);
+      bytes[at + i] = unit;
+    }
+    this.#at = at + length;
+  }
+
+  array<T>(items: readonly T[], write: WriteJson<T>): void {
+    this.punctuation("[");
+    for (let i = 0; i < items.length; i += 1) {
+      if (i > 0) this.punctuation(",");
+      write(this, items[i] as T);
+    }
+    this.punctuation("]");
+  }
+
+  /** Reserves for ASCII, plus room for one character of any length, and continues with what did not fit. */
+  #encode(json: string): void {
+    this.#reserve(json.length + 4);
+    const { read, written } = encoder.encodeInto(json, this.#bytes.subarray(this.#at));
+    this.#at += written;
+    if (read < json.length) this.#encode(json.slice(read));
+  }
+
+  #reserve(count: number): void {
+    if (this.#at + count > this.#size) this.#grow(count);
+  }
+
+  #grow(count: number): void {
+    const written = this.#bytes.subarray(0, this.#at);
+    this.#size = Math.max(2 * this.#size, this.#at + count + bufferBytesMin);
+    this.#bytes = new Uint8Array(this.#size);
+    this.#view = new DataView(this.#bytes.buffer);
+    this.#bytes.set(written);
+  }
+}
+
+const decode = (output: Uint8Array): string => decoder.decode(output);
+
+export function jsonText<T>(write: WriteJson<T>, value: T): string {
+  return JsonWriter.render(write, value, decode);
+}
