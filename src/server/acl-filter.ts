@@ -3,6 +3,7 @@ import { peerAuthorizer, type Authorizer } from "../acl/authorizer.ts";
 import { visibleRows, type MayRead, type RowFilter } from "../acl/visible.ts";
 import type { ReadMeta } from "./blocking.ts";
 import type { Caller } from "./context.ts";
+import { mapSlices, type Pacing } from "./wake-gate.ts";
 
 /** The ways in which a request narrows a list. None of them may affect `ResultsFilteredByACLs`. */
 export interface Narrowing<T> {
@@ -30,13 +31,33 @@ export class AclFilter {
   }
 
   /** Returns the readable rows that pass the filter; the list itself if nothing is hidden and there is no filter. */
-  rows<T>(all: readonly T[], may: MayRead<T>, { filter, unselected }: Narrowing<T> = {}): readonly T[] {
+  rows<T>(all: readonly T[], may: MayRead<T>, { filter }: Pick<Narrowing<T>, "filter"> = {}): readonly T[] {
     const authorizer = peerAuthorizer(this.#caller.authorizer, this.#peer);
     const { rows, hides } = visibleRows(authorizer, all, { may, filter });
     this.#hides ||= hides;
-    if (unselected !== undefined && !authorizer.isUnlimited && this.#reportsFiltering)
-      this.#hides ||= !unselected().every((row) => may(authorizer, row));
     return rows;
+  }
+
+  /** Like `rows`, and lets other requests run while it checks a long list. The permissions are those at its start. */
+  async slicedRows<T>(
+    server: Pacing,
+    all: readonly T[],
+    { may, filter, unselected }: Narrowing<T> & { readonly may: MayRead<T> },
+  ): Promise<readonly T[]> {
+    const authorizer = peerAuthorizer(this.#caller.authorizer, this.#peer);
+    if (authorizer.isUnlimited && filter === undefined) return all;
+    // Read before the first pause, so that both lists are of one state.
+    const others = !authorizer.isUnlimited && this.#reportsFiltering ? unselected?.() : undefined;
+    const parts = await mapSlices(server, all, (slice) => visibleRows(authorizer, slice, { may, filter }));
+    const hides = parts.some((part) => part.hides);
+    this.#hides ||= hides;
+    if (others !== undefined)
+      this.#hides ||= (
+        await mapSlices(server, others, (slice) => slice.every((row) => may(authorizer, row)))
+      ).includes(false);
+    return hides || filter !== undefined
+      ? ([] as readonly T[]).concat(...parts.map(({ rows }) => rows))
+      : all;
   }
 
   /** Returns the row, or `undefined` if it may not be read. */

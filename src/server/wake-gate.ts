@@ -59,3 +59,26 @@ export class WakeGate {
     if (this.#waiting.size > 0) void this.#releaseGroup(clock);
   }
 }
+
+/** Rows that take about a millisecond to check or filter. */
+export const sliceRows = 512;
+
+export interface Pacing {
+  readonly clock: Clock;
+  readonly wakeGate: WakeGate;
+}
+
+/** Calls `map` for each slice of a list. Those of a long list pass the gate, so all requests share one time budget. */
+export async function mapSlices<T, U>(
+  { clock, wakeGate }: Pacing,
+  rows: readonly T[],
+  map: (slice: readonly T[]) => U,
+): Promise<U[]> {
+  if (rows.length <= sliceRows) return [map(rows)];
+  const results: U[] = [];
+  for (let at = 0; at < rows.length; at += sliceRows) {
+    await wakeGate.enter(clock);
+    results.push(map(rows.slice(at, at + sliceRows)));
+  }
+  return results;
+}

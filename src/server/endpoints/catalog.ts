@@ -8,7 +8,7 @@ import {
   findInstances,
   instancesAtAddress,
   instancesIndex,
-  listInstances,
+  deferInstances,
   listNodes,
   collectServices,
   type Instance,
@@ -22,6 +22,7 @@ import { RpcError } from "../../wire/rpc/method.ts";
 import * as methods from "../../wire/rpc/methods.ts";
 import { catalogGatewayServices } from "../../wire/rpc/operator-methods.ts";
 import { Node, type ServiceSpecificRequest } from "../../wire/structs/catalog.ts";
+import { mapSlices } from "../wake-gate.ts";
 import { AclFilter } from "../acl-filter.ts";
 import { withStableIndex } from "../steady-read.ts";
 import { blockingRead, type ReadResult } from "../blocking.ts";
@@ -55,7 +56,8 @@ const nodes = endpoint({
       value: read(scope, request.NodeMetaFilters),
     }));
     const aclFilter = new AclFilter(caller, request.PeerName);
-    const visible = aclFilter.rows(value, (authorizer, { Node: node }) => authorizer.may("node:read", node), {
+    const visible = await aclFilter.slicedRows(server, value, {
+      may: (authorizer, { Node: node }) => authorizer.may("node:read", node),
       filter,
       unselected: request.NodeMetaFilters === null ? undefined : () => read(caller.scope, null),
     });
@@ -80,14 +82,15 @@ const services = endpoint({
     if (filter !== undefined || (isSelecting && !caller.authorizer.isUnlimited)) {
       const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
         index: index(scope),
-        value: listInstances(scope),
+        value: deferInstances(scope),
       }));
       const matches = metaMatcher(wanted);
       const passes = (row: ServiceNode): boolean => matches(row.NodeMeta) && (filter?.(row) ?? true);
-      return {
-        Services: tagsByName(visibleInstances(aclFilter, value).filter(passes)),
-        ...aclFilter.markFiltered(meta),
-      };
+      const tags = new Map<string, Set<string>>();
+      await mapSlices(server, value.rows, (slice) =>
+        addTags(tags, visibleInstances(aclFilter, value.join(slice)).filter(passes)),
+      );
+      return { Services: tagsByName(tags), ...aclFilter.markFiltered(meta) };
     }
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
       const at = index(scope);
@@ -114,12 +117,16 @@ function visibleInstances(aclFilter: AclFilter, instances: readonly Instance[]):
     );
 }
 
-function tagsByName(rows: readonly ServiceNode[]): Readonly<Record<string, readonly string[]>> {
-  const found = new Map<string, Set<string>>();
+function addTags(found: Map<string, Set<string>>, rows: readonly ServiceNode[]): void {
   for (const { ServiceName, ServiceTags } of rows) {
     const tags = getOrCreate(found, ServiceName, () => new Set<string>());
     for (const tag of ServiceTags ?? []) tags.add(tag);
   }
+}
+
+function tagsByName(
+  found: ReadonlyMap<string, ReadonlySet<string>>,
+): Readonly<Record<string, readonly string[]>> {
   const services = Object.create(null) as Record<string, readonly string[]>;
   for (const [name, tags] of found) services[name] = [...tags];
   return services;
@@ -144,12 +151,12 @@ const serviceNodes = endpoint({
       return { ServiceNodes: [], ...meta };
     const aclFilter = new AclFilter(caller, request.PeerName);
     const unfiltered = withoutSelectors(request);
-    const visible = aclFilter.rows(
-      value.rows,
-      (authorizer, row) =>
+    const visible = await aclFilter.slicedRows(server, value.rows, {
+      may: (authorizer, row) =>
         authorizer.may("node:read", row.Node) && authorizer.may("service:read", row.ServiceName),
-      { filter, unselected: unfiltered && (() => nodesOfService(caller.scope, unfiltered).value.rows) },
-    );
+      filter,
+      unselected: unfiltered && (() => nodesOfService(caller.scope, unfiltered).value.rows),
+    });
     const order = { source: sourceOf(request), datacenter: server.settings.datacenter };
     return {
       ServiceNodes: sortByDistance(caller.scope.cluster, visible, { ...order, nodeOf: (row) => row.Node }),

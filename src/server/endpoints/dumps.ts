@@ -40,7 +40,11 @@ const infoOfNode = endpoint({
       value: nodeDump(scope, request.Node),
     }));
     const aclFilter = new AclFilter(caller, request.PeerName);
-    return { ImportedDump: null, Dump: visibleNodes(aclFilter, value), ...aclFilter.markFiltered(meta) };
+    return {
+      ImportedDump: null,
+      Dump: await visibleNodes(server, value, { aclFilter }),
+      ...aclFilter.markFiltered(meta),
+    };
   },
 });
 
@@ -64,8 +68,10 @@ const allNodes = endpoint({
     });
     const local = new AclFilter(caller);
     const others = new AclFilter(caller, anyPeer);
-    const Dump = visibleNodes(local, value.local, filter);
-    const ImportedDump = orNull(visibleNodes(others, value.imported.value, filter));
+    const Dump = await visibleNodes(server, value.local, { aclFilter: local, filter });
+    const ImportedDump = orNull(
+      await visibleNodes(server, value.imported.value, { aclFilter: others, filter }),
+    );
     return { ImportedDump, Dump, ...others.markFiltered(local.markFiltered(meta)) };
   },
 });
@@ -95,8 +101,10 @@ const allServices = endpoint({
     );
     const local = new AclFilter(caller);
     const others = new AclFilter(caller, anyPeer);
-    const Nodes = local.rows(value.instances, mayReadInstance, { filter });
-    const ImportedNodes = orNull(others.rows(value.imported, mayReadInstance, { filter }));
+    const Nodes = await local.slicedRows(server, value.instances, { may: mayReadInstance, filter });
+    const ImportedNodes = orNull(
+      await others.slicedRows(server, value.imported, { may: mayReadInstance, filter }),
+    );
     const Gateways = local.rows(value.gateways, (authorizer, { Service }) =>
       mayReadNamed(authorizer, joinName(Service)),
     );

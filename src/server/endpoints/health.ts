@@ -10,7 +10,6 @@ import {
   type IndexedHealthChecks,
   type ServiceSpecificRequest,
 } from "../../wire/structs/catalog.ts";
-import type { NodeService } from "../../wire/definitions/service.ts";
 import { blockingRead, type ReadOptions, type ReadResult } from "../blocking.ts";
 import { concatLists } from "../namespaces/wildcard.ts";
 import { stableAcrossNamespaces } from "../steady-read.ts";
@@ -94,7 +93,11 @@ const serviceNodes = endpoint({
     const aclFilter = new AclFilter(caller, peerOfInstances(request));
     const widest = request.Ingress ? undefined : withoutSelectors(request);
     const unselected = widest && (() => healthOfService(caller.scope, widest).value.nodes);
-    const visible = aclFilter.rows(value.nodes, mayReadInstance, { filter, unselected });
+    const visible = await aclFilter.slicedRows(server, value.nodes, {
+      may: mayReadInstance,
+      filter,
+      unselected,
+    });
     const order = { source: sourceOf(request), datacenter: server.settings.datacenter };
     const nodeOf = ({ Node: node }: CheckServiceNode): string => node?.Node ?? "";
     const { rule } = value;
@@ -151,7 +154,8 @@ const noNodes: Selection = { nodes: [] };
 
 interface CachedInstances {
   readonly selection: Selection;
-  readonly rows: readonly { readonly row: NodeService }[];
+  /** The instances before the node metadata filter. */
+  readonly all: readonly CheckServiceNode[];
 }
 
 function healthOfService(scope: Scope, request: ServiceSpecificRequest): ReadResult<Selection> {
@@ -162,18 +166,19 @@ function healthOfService(scope: Scope, request: ServiceSpecificRequest): ReadRes
     return { index: instancesIndex(scope, [], { ...query, health: true }), value: noNodes };
   }
   const isLocal = request.PeerName === "";
-  const found = scope.cached<CachedInstances>(`health ${queryKey(request)}`, (scope) => {
-    const all = checkServiceNodes(scope, query);
+  const found = scope.incremental<CachedInstances>(`health ${queryKey(request)}`, (scope, earlier) => {
+    const all = checkServiceNodes(scope, query, earlier && { ...earlier, value: earlier.value.all });
     const matches = metaMatcher(request.NodeMetaFilters);
-    const nodes = all.filter(({ Node: node }) => matches(node?.Meta));
+    const nodes =
+      request.NodeMetaFilters === null ? all : all.filter(({ Node: node }) => matches(node?.Meta));
     const rule = isLocal ? floorRuleOf(scope, { service: query.service, instances: nodes }) : undefined;
-    // The index ignores node metadata filters; otherwise it would reveal whether hidden instances match.
-    return {
-      selection: { nodes, rule },
-      rows: all.flatMap(({ Service: row }) => (row === null ? [] : [{ row }])),
-    };
+    return { selection: { nodes, rule }, all };
   });
-  const index = instancesIndex(scope, found.rows, { ...query, health: true });
+  // The index ignores node metadata filters; otherwise it would reveal whether hidden instances match.
+  const proxies = query.connect
+    ? found.all.flatMap(({ Service: row }) => (row === null ? [] : [{ row }]))
+    : [];
+  const index = instancesIndex(scope, proxies, { ...query, health: true });
   return {
     index: isLocal ? Math.max(index, floorRuleIndex(scope, query.service)) : index,
     value: found.selection,
@@ -208,7 +213,7 @@ async function readChecks(
   }));
   const aclFilter = new AclFilter(caller, request.PeerName);
   const unselected = request.NodeMetaFilters === null ? undefined : () => read(caller.scope, null);
-  const visible = aclFilter.rows(value, mayReadCheck, { filter, unselected });
+  const visible = await aclFilter.slicedRows(server, value, { may: mayReadCheck, filter, unselected });
   const order = { source: sourceOf(request), datacenter: server.settings.datacenter };
   const HealthChecks = sortByDistance(caller.scope.cluster, visible, {
     ...order,

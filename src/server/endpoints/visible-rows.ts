@@ -4,6 +4,7 @@ import type { RowFilter } from "../../acl/visible.ts";
 import type { CheckServiceNode, HealthCheck } from "../../wire/structs/catalog.ts";
 import type { NodeInfo } from "../../wire/structs/dump.ts";
 import type { HealthTransition } from "../../wire/structs/health-history.ts";
+import { mapSlices, type Pacing } from "../wake-gate.ts";
 import type { AclFilter } from "../acl-filter.ts";
 
 /** Requires read on both the node and the service. */
@@ -50,13 +51,17 @@ export function visibleNode(aclFilter: AclFilter, node: NodeInfo): NodeInfo {
 }
 
 /** Returns the readable nodes, each with its readable services and checks. The filter sees only those. */
-export function visibleNodes(
-  aclFilter: AclFilter,
+export async function visibleNodes(
+  server: Pacing,
   nodes: readonly NodeInfo[],
-  filter?: RowFilter<NodeInfo>,
-): readonly NodeInfo[] {
-  const readable = aclFilter.rows(nodes, (authorizer, { Node: node }) => authorizer.may("node:read", node));
-  const shown = readable.map((node) => visibleNode(aclFilter, node));
-  if (filter !== undefined) return shown.filter((node) => filter(node));
+  { aclFilter, filter }: { readonly aclFilter: AclFilter; readonly filter?: RowFilter<NodeInfo> },
+): Promise<readonly NodeInfo[]> {
+  const parts = await mapSlices(server, nodes, (slice) =>
+    aclFilter
+      .rows(slice, (authorizer, { Node: node }) => authorizer.may("node:read", node))
+      .map((node) => visibleNode(aclFilter, node))
+      .filter((node) => filter?.(node) ?? true),
+  );
+  const shown = parts.flat();
   return shown.every((node, at) => node === nodes[at]) && shown.length === nodes.length ? nodes : shown;
 }

@@ -42,9 +42,10 @@ export function applyHealthRecording(scope: Scope): void {
 
 /** Stores a check, and records a change of its status. */
 export function putCheck(scope: Scope, index: number, check: HealthCheck): void {
-  const before = checks.get(scope, rowKey(check.Node, check.CheckID));
+  const key = rowKey(check.Node, check.CheckID);
+  const before = checks.get(scope, key);
   if (before !== undefined && before.Status !== check.Status) recordTransition(scope, index, before, check);
-  checks.put(scope, index, check);
+  checks.replace(scope, { key, index, before, after: check });
 }
 
 /** Records that a stored check got another status. A check ID that moves to another service begins a new check. */

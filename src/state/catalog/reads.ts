@@ -1,4 +1,5 @@
 /** Catalog reads. Query indexes match Consul's. */
+import type { ReadonlyOrderedMap } from "../../lib/collections/ordered-map.ts";
 import { localName, namespacePart } from "../../domain/qualified-name.ts";
 import { completeWork, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import type { Node, NodeServices } from "../../wire/structs/catalog.ts";
@@ -122,6 +123,14 @@ export interface Instance {
 
 /** Returns the matching instances in node order. With `health`, it also depends on their checks. */
 export function findInstances(scope: Scope, query: InstanceQuery & { readonly health: boolean }): Instance[] {
+  return withNodes(nodes.scan(scope.coveredBy()), findServiceRows(scope, query));
+}
+
+/** Like `findInstances` and with the same dependencies, but does not look up the nodes. */
+export function findServiceRows(
+  scope: Scope,
+  query: InstanceQuery & { readonly health: boolean },
+): ServiceRow[] {
   // A terminating gateway may be in another namespace.
   const named: readonly [Scope, string][] = query.connect
     ? gatewaysFor(scope, query.service).map((name) => locate(scope, name))
@@ -135,17 +144,15 @@ export function findInstances(scope: Scope, query: InstanceQuery & { readonly he
     }
   }
   const rows = proxies.concat(...named.map((service) => instancesOf(...service)));
-  return withNodes(
-    scope.coveredBy(),
-    rows.filter(({ row }) => hasTags(row, query.tags)),
-  );
+  return query.tags === undefined ? rows : rows.filter(({ row }) => hasTags(row, query.tags));
 }
 
-function withNodes(scope: Scope, rows: Iterable<ServiceRow>): Instance[] {
-  const all = nodes.scan(scope);
+function withNodes(all: ReadonlyOrderedMap<Node>, rows: Iterable<ServiceRow>): Instance[] {
   const found: Instance[] = [];
+  let lastName: string | undefined;
+  let node: Node | undefined;
   for (const { node: name, row } of rows) {
-    const node = all.get(name);
+    if (name !== lastName) node = all.get((lastName = name));
     if (node !== undefined) found.push({ node, row });
   }
   return found;
@@ -199,7 +206,19 @@ export function instancesAtAddress(scope: Scope, address: string): Instance[] {
 }
 
 export function listInstances(scope: Scope): Instance[] {
-  return withNodes(scope, services.scan(scope).values());
+  return withNodes(nodes.scan(scope), services.scan(scope).values());
+}
+
+/** Like `listInstances`, for a caller that joins the rows in slices. Later writes do not affect the result. */
+export function deferInstances(scope: Scope): {
+  readonly rows: readonly ServiceRow[];
+  join(rows: readonly ServiceRow[]): Instance[];
+} {
+  const all = nodes.scan(scope).clone();
+  return {
+    rows: scope.cached("service rows", (recording) => services.all(recording)),
+    join: (rows) => withNodes(all, rows),
+  };
 }
 
 /** Returns a node with its services, looked up by name or by an unambiguous id prefix. */

@@ -177,6 +177,18 @@ export class ChangeLog {
     return this.#commits.slice(low) as Commit[];
   }
 
+  /** Returns the row changes after `index`, or `undefined` if some were evicted or there are more than `countMax`. */
+  rowsSince(index: number, countMax: number): readonly RowChange[] | undefined {
+    if (index < this.#floor) return undefined;
+    let start = this.#commits.length;
+    for (let count = 0; start > this.#evicted; start -= 1) {
+      const commit = this.#commits[start - 1] as RetainedCommit;
+      if (commit.index <= index) break;
+      if ((count += commit.count) > countMax) return undefined;
+    }
+    return (this.#commits.slice(start) as Commit[]).flatMap(({ changes }) => changes);
+  }
+
   /** Resets the log after a restore to a state whose last change was at `index`. */
   restart(index: number): void {
     this.#commits = [];

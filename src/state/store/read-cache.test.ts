@@ -1,16 +1,21 @@
 import { expect, test } from "bun:test";
 import { Retention } from "../../lib/retention/retention.ts";
 import { WatchRegistry, WatchSet } from "./watch.ts";
+import { ChangeLog } from "./change-log.ts";
 import { ReadCache } from "./read-cache.ts";
 
 function reader(cache: ReadCache): { read(key: string): object; runs(): number } {
   let runs = 0;
   return {
     read: (key) =>
-      cache.read(key, new WatchSet(), (watch) => {
-        runs += 1;
-        watch.topic(key);
-        return {};
+      cache.read(key, {
+        watch: new WatchSet(),
+        isIncremental: false,
+        compute: (watch) => {
+          runs += 1;
+          watch.topic(key);
+          return {};
+        },
       }),
     runs: () => runs,
   };
@@ -18,7 +23,7 @@ function reader(cache: ReadCache): { read(key: string): object; runs(): number }
 
 test("equal queries share one result until a dependency changes", () => {
   const watches = new WatchRegistry();
-  const { read, runs } = reader(new ReadCache(watches, new Retention()));
+  const { read, runs } = reader(new ReadCache(watches, new ChangeLog(), new Retention()));
   const first = read("a");
   expect(read("a")).toBe(first);
   watches.fire(new Set(["b"]), new Set());
@@ -29,21 +34,21 @@ test("equal queries share one result until a dependency changes", () => {
 });
 
 test("a cache hit still adds its dependencies to the watch set", () => {
-  const cache = new ReadCache(new WatchRegistry(), new Retention());
+  const cache = new ReadCache(new WatchRegistry(), new ChangeLog(), new Retention());
   const compute = (watch: WatchSet): number => {
     watch.topic("x");
     watch.kvPrefix("y");
     return 1;
   };
-  cache.read("k", new WatchSet(), compute);
+  cache.read("k", { watch: new WatchSet(), isIncremental: false, compute });
   const second = new WatchSet();
-  cache.read("k", second, compute);
+  cache.read("k", { watch: second, isIncremental: false, compute });
   expect([...second.topics, ...second.kvPrefixes]).toEqual(["x", "y"]);
 });
 
 test("an evicted result releases its watch", () => {
   const watches = new WatchRegistry();
-  const { read } = reader(new ReadCache(watches, new Retention(3_000)));
+  const { read } = reader(new ReadCache(watches, new ChangeLog(), new Retention(3_000)));
   for (const key of ["a", "b", "c", "d"]) read(key);
   expect(watches.size).toBe(2);
 });
@@ -51,9 +56,13 @@ test("an evicted result releases its watch", () => {
 test("a result pays for what is derived from its lists", () => {
   const watches = new WatchRegistry();
   const retention = new Retention();
-  const { rows } = new ReadCache(watches, retention).read("k", undefined, (watch) => {
-    watch.topic("x");
-    return { rows: [1, 2, 3] };
+  const { rows } = new ReadCache(watches, new ChangeLog(), retention).read("k", {
+    watch: undefined,
+    isIncremental: false,
+    compute: (watch) => {
+      watch.topic("x");
+      return { rows: [1, 2, 3] };
+    },
   });
   const before = retention.bytes;
   retention.derive(rows, "json", () => new Uint8Array(5_000));

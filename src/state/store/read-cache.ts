@@ -6,39 +6,76 @@
  */
 import { assert } from "../../lib/assert.ts";
 import type { RetainedMap, Retention } from "../../lib/retention/retention.ts";
+import type { ChangeLog, RowChange } from "./change-log.ts";
 import { WatchSet, type WatchRegistry } from "./watch.ts";
 
 /** A registration in the watch registry. */
 const dependencyBytes = 256;
 
+/** An outdated result, from which a read can take the parts that did not change. */
+export interface Earlier<T> {
+  readonly value: T;
+  /** Returns all row changes since `value` was current, or `undefined` if they are unknown or more than `countMax`. */
+  changes(countMax: number): readonly RowChange[] | undefined;
+}
+
+export interface CachedRead<T> {
+  /** Gets the read's dependencies, on both hit and miss. */
+  readonly watch: WatchSet | undefined;
+  /** Keeps an outdated result for the next computation. */
+  readonly isIncremental: boolean;
+  compute(dependencies: WatchSet, earlier: Earlier<T> | undefined): T;
+}
+
 interface Entry {
   readonly value: unknown;
   readonly dependencies: WatchSet;
   readonly watching: Disposable;
+  /** Set once a dependency has changed: an index of the change log at which the value was still current. */
+  currentAt: number | undefined;
 }
 
 export class ReadCache {
   readonly #watches: WatchRegistry;
+  readonly #changes: ChangeLog;
   readonly #entries: RetainedMap<string, Entry>;
 
-  constructor(watches: WatchRegistry, retention: Retention) {
+  constructor(watches: WatchRegistry, changes: ChangeLog, retention: Retention) {
     this.#watches = watches;
+    this.#changes = changes;
     this.#entries = retention.map(({ watching }) => watching[Symbol.dispose]());
   }
 
-  /** Returns the retained value or computes it. Its dependencies are added to `watch` on both hit and miss. */
-  read<T>(key: string, watch: WatchSet | undefined, compute: (dependencies: WatchSet) => T): T {
-    const { value, dependencies } = this.#entries.get(key) ?? this.#compute(key, compute);
-    watch?.include(dependencies);
-    return value as T;
+  /** Returns the retained value or computes it. */
+  read<T>(key: string, read: CachedRead<T>): T {
+    let entry = this.#entries.get(key);
+    if (entry === undefined) entry = this.#compute(key, read, undefined);
+    else if (entry.currentAt !== undefined) {
+      const { value, currentAt } = entry;
+      entry = this.#compute(key, read, {
+        value: value as T,
+        changes: (countMax) => this.#changes.rowsSince(currentAt, countMax),
+      });
+    }
+    read.watch?.include(entry.dependencies);
+    return entry.value as T;
   }
 
-  #compute(key: string, compute: (dependencies: WatchSet) => unknown): Entry {
+  /** Forgets all results, because a restore changes rows without logging them. */
+  clear(): void {
+    this.#entries.clear();
+  }
+
+  #compute<T>(key: string, read: CachedRead<T>, earlier: Earlier<T> | undefined): Entry {
     const dependencies = new WatchSet();
-    const value = compute(dependencies);
+    const value = read.compute(dependencies, earlier);
     assert(!dependencies.isEmpty, "a cached result must have a dependency");
-    const watching = this.#watches.watchFirst(dependencies, () => this.#entries.delete(key));
-    const entry = { value, dependencies, watching };
+    const { isIncremental } = read;
+    const watching = this.#watches.watchFirst(dependencies, () => {
+      if (isIncremental) entry.currentAt = this.#changes.lastIndex - 1;
+      else this.#entries.delete(key);
+    });
+    const entry: Entry = { value, dependencies, watching, currentAt: undefined };
     // The key has the caller's arguments, which the dependencies repeat.
     this.#entries.set(key, entry, 2 * key.length + dependencies.size * dependencyBytes);
     this.#entries.adopt(key, entry, value);

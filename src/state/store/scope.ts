@@ -12,6 +12,7 @@ import { assert } from "../../lib/assert.ts";
 import { OrderedMap } from "../../lib/collections/ordered-map.ts";
 import type { Retention } from "../../lib/retention/retention.ts";
 import type { ChangeLog, RowChange, Commit } from "./change-log.ts";
+import type { Earlier } from "./read-cache.ts";
 import { commitsIn, nodeChecksIndex, namespacesIndex, privateIndex } from "./shared-rows.ts";
 import { slot, type Cloneable, type Level, type Slot } from "./slot.ts";
 import type { LockDelays, Storage } from "./storage.ts";
@@ -156,10 +157,27 @@ export class Scope implements ScopeName {
    * dependencies are recorded on a hit too.
    */
   cached<T>(key: string, read: (scope: Scope) => T): T {
+    return this.#retain(key, read, { isIncremental: false });
+  }
+
+  /** Like `cached`, and passes `read` its outdated result if the change log covers this scope. */
+  incremental<T>(key: string, read: (scope: Scope, earlier?: Earlier<T>) => T): T {
+    return this.#retain(key, read, { isIncremental: this.peerName === "" });
+  }
+
+  #retain<T>(
+    key: string,
+    read: (scope: Scope, earlier?: Earlier<T>) => T,
+    { isIncremental }: { readonly isIncremental: boolean },
+  ): T {
     // Unknown peers and namespaces are unbounded in number, so they must not evict entries.
     if (this.#storage.slotsOf(this.#prefix) === undefined) return read(this);
     const scoped = this.#prefix === "" ? key : `\0${JSON.stringify(this.#prefix)}${key}`;
-    return this.#storage.cache.read(scoped, this.#watch, (watch) => read(this.recording(watch)));
+    return this.#storage.cache.read<T>(scoped, {
+      watch: this.#watch,
+      isIncremental,
+      compute: (watch, earlier) => read(this.recording(watch), earlier),
+    });
   }
 
   get retention(): Retention {

@@ -40,7 +40,7 @@ export class Storage {
 
   constructor(lockDelays: LockDelays, changes: ChangeLog, retention: Retention) {
     this.retention = retention;
-    this.cache = new ReadCache(this.watches, retention);
+    this.cache = new ReadCache(this.watches, changes, retention);
     this.lockDelays = lockDelays;
     this.changes = changes;
   }
@@ -94,6 +94,7 @@ export class Storage {
     this.cluster = cloneSlots(other.cluster);
     this.peers = new Map(Array.from(other.peers, ([peer, slots]) => [peer, cloneSlots(slots)]));
     this.namespaces = new Map(Array.from(other.namespaces, ([id, slots]) => [id, cloneSlots(slots)]));
+    this.cache.clear();
     this.index = other.index;
     this.pending = new PendingChanges();
   }

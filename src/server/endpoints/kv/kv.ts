@@ -108,7 +108,7 @@ const listEntries = endpoint({
     );
     const { value, meta } = await blockingRead({ server, caller }, request, read);
     const aclFilter = new AclFilter(caller);
-    const allowed = aclFilter.rows(value, mayReadEntry);
+    const allowed = await aclFilter.slicedRows(server, value, { may: mayReadEntry });
     return { Entries: allowed.length === 0 ? null : allowed, ...aclFilter.markFiltered(meta) };
   },
 });

@@ -1,0 +1,93 @@
+import { expect, test } from "bun:test";
+import * as fc from "fast-check";
+import { NodeService } from "../../wire/definitions/service.ts";
+import { HealthCheck, Node, type CheckServiceNode } from "../../wire/structs/catalog.ts";
+import { ChangeLog } from "../store/change-log.ts";
+import type { Scope } from "../store/scope.ts";
+import { StateStore } from "../store/store.ts";
+import { deleteCheck, ensureCheck } from "./checks.ts";
+import { checkServiceNodes } from "./health.ts";
+import { deleteNode, ensureNode } from "./nodes.ts";
+import { deleteService, ensureService } from "./services.ts";
+
+const query = { service: "web", connect: false, tags: undefined };
+
+function readIncrementally(scope: Scope): readonly CheckServiceNode[] {
+  return scope.incremental<readonly CheckServiceNode[]>("web", (recording, earlier) =>
+    checkServiceNodes(recording, query, earlier),
+  );
+}
+
+function registerAll(scope: Scope): void {
+  for (const name of ["a", "b", "c"]) {
+    ensureNode(scope.partition, 1, Node.make({ Node: name }));
+    ensureService(scope, 1, name, NodeService.make({ ID: "x", Service: "web" }));
+  }
+}
+
+type Write = (scope: Scope, index: number, row: { node: string; id: string }) => unknown;
+const writes: Readonly<Record<string, Write>> = {
+  node: (scope, index, { node }) =>
+    ensureNode(scope.partition, index, Node.make({ Node: node, Address: `${index}` })),
+  service: (scope, index, { node, id }) =>
+    ensureService(
+      scope,
+      index,
+      node,
+      NodeService.make({ ID: id, Service: index % 4 === 0 ? "db" : "web", Port: index }),
+    ),
+  nodeCheck: (scope, index, { node, id }) =>
+    ensureCheck(scope, index, HealthCheck.make({ Node: node, CheckID: id, Output: `${index}` })),
+  serviceCheck: (scope, index, { node, id }) =>
+    ensureCheck(
+      scope,
+      index,
+      HealthCheck.make({ Node: node, CheckID: "x", ServiceID: id, Output: `${index}` }),
+    ),
+  nodeGone: (scope, index, { node }) => deleteNode(scope, index, node),
+  serviceGone: (scope, index, { node, id }) => deleteService(scope, index, node, id),
+  checkGone: (scope, index, { node, id }) => deleteCheck(scope, index, node, id),
+};
+const step = fc.record({
+  write: fc.constantFrom(...Object.keys(writes)),
+  node: fc.constantFrom("a", "b", "B", "c"),
+  id: fc.constantFrom("x", "X", "y"),
+  outcome: fc.constantFrom("read", "read", "unread", "rolled back"),
+});
+
+test.each([
+  { namespace: "", peer: "", changesMax: 1_000 },
+  { namespace: "", peer: "", changesMax: 2 },
+  { namespace: "team", peer: "", changesMax: 1_000 },
+  { namespace: "", peer: "west", changesMax: 1_000 },
+])("an incremental join equals a full one: %j", ({ namespace, peer, changesMax }) => {
+  fc.assert(
+    fc.property(fc.array(step, { minLength: 20 }), (steps) => {
+      const store = new StateStore(undefined, new ChangeLog({ changesMax, bytesMax: Infinity }));
+      const scope = store.in(namespace).peer(peer);
+      registerAll(scope);
+      store.commit();
+      for (const [at, { write, outcome, ...row }] of steps.entries()) {
+        store.atomically(
+          () => writes[write]?.(scope, at + 2, row),
+          () => outcome === "rolled back",
+        );
+        store.commit();
+        if (outcome !== "unread") expect(readIncrementally(scope)).toEqual(checkServiceNodes(scope, query));
+      }
+    }),
+    { seed: 1 },
+  );
+});
+
+test("a change joins only the instances of its node again, and a restore all", () => {
+  const store = new StateStore();
+  registerAll(store);
+  store.commit();
+  const first = readIncrementally(store);
+  writes["nodeCheck"]?.(store, 2, { node: "b", id: "x" });
+  store.commit();
+  expect(readIncrementally(store).map((one) => first.includes(one))).toEqual([true, false, true]);
+  store.prepare(registerAll)();
+  expect(readIncrementally(store)).toEqual(first);
+});
