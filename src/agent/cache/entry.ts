@@ -6,6 +6,7 @@
  * set, the error is newer. Source: Consul 1.16's agent/cache.
  */
 import { addedJitter, backoffMs } from "../../lib/async/backoff.ts";
+import { runBlockingQueries } from "../../lib/async/blocking-queries.ts";
 import { pauseOrChange } from "../../lib/async/pause.ts";
 import { TokenBucket, type BucketOptions } from "../../lib/async/token-bucket.ts";
 import type { Clock } from "../../lib/clock.ts";
@@ -56,7 +57,6 @@ export class CacheEntry<Q extends CacheableRequest, R> {
   #error: unknown;
   #fetchedAtMs = 0;
   #lostContactAtMs: number | undefined;
-  #failures = 0;
   /** Callbacks waiting for the current fetch. */
   #waiting: (() => void)[] = [];
   readonly #followers = new Set<() => void>();
@@ -172,13 +172,27 @@ export class CacheEntry<Q extends CacheableRequest, R> {
   /** Fetches once, or until the entry ends for a background-refreshed type. */
   async #run(): Promise<void> {
     this.#isRunning = true;
-    do {
+    const query = async (): Promise<void> => {
       while ((await this.#fetch()) === "superseded");
-      this.#wake();
-      if (!this.#type.isRefreshed) break;
-      await this.#pause(this.#backoffMs());
-    } while (!this.#ended.signal.aborted);
+    };
+    if (this.#type.isRefreshed) {
+      return runBlockingQueries({
+        clock: this.#deps.clock,
+        signal: this.#ended.signal,
+        query,
+        failed: (_, retry) => this.#backoffMs(retry + 1),
+        restMs: () => 0,
+        // Waiters wake as the pause begins, so that their next request can end it.
+        wait: (delayMs) => {
+          this.#wake();
+          return this.#pause(delayMs);
+        },
+      });
+    }
+    // The waiters read a failure from `error`.
+    await query().catch(() => undefined);
     this.#isRunning = false;
+    this.#wake();
   }
 
   /** Returns `superseded` if the token's permissions changed during the fetch, which voids its result. */
@@ -202,17 +216,16 @@ export class CacheEntry<Q extends CacheableRequest, R> {
       this.#error = undefined;
       this.#fetchedAtMs = clock.monotonicMs();
       this.#lostContactAtMs = undefined;
-      this.#failures = 0;
       metrics.count("cache.fetch_success");
       metrics.count(`cache.${name}.fetch_success`);
     } catch (error) {
       if (signal.aborted) return this.#ended.signal.aborted ? "done" : "superseded";
       if (error instanceof PermissionDeniedError) this.#withhold();
       this.#error = error;
-      this.#failures += 1;
       this.#lostContactAtMs ??= clock.monotonicMs();
       metrics.count("cache.fetch_error");
       metrics.count(`cache.${name}.fetch_error`);
+      throw error;
     } finally {
       timer?.[Symbol.dispose]();
       this.#fetching = undefined;
@@ -248,8 +261,8 @@ export class CacheEntry<Q extends CacheableRequest, R> {
     };
   }
 
-  #backoffMs(): number {
-    const beyond = this.#failures - failuresBeforeBackoff;
+  #backoffMs(failureCount: number): number {
+    const beyond = failureCount - failuresBeforeBackoff;
     return beyond <= 0 ? 0 : backoffMs(backoff, beyond, addedJitter(this.#deps.random));
   }
 
