@@ -30,6 +30,8 @@ interface Row {
   statusTime: LamportTime;
   /** Time at which the member failed or left. */
   goneAtMs: MonotonicMs | undefined;
+  /** Its join event showed it as leaving, for example because of the echo of an earlier prune. */
+  hasJoinedLeaving?: boolean;
 }
 
 interface Intent {
@@ -111,7 +113,7 @@ export class MemberTable {
   /** Handles a SWIM join: adds a new member, or returns a known one to `alive`. */
   nodeJoined(node: SwimNode): void {
     const known = this.#rows.get(node.name);
-    const row = known ?? {
+    const row: Row = known ?? {
       member: toMember(this.#context.codec, node, "alive"),
       statusTime: zero,
       goneAtMs: undefined,
@@ -181,7 +183,11 @@ export class MemberTable {
     if (row === undefined) return this.#bufferIntent(node, "join", time);
     if (time <= row.statusTime) return "ignored";
     row.statusTime = time;
-    if (row.member.status === "leaving") this.#setStatus(row, "alive");
+    if (row.member.status !== "leaving") return "applied";
+    this.#setStatus(row, "alive");
+    // Serf sends no event here, so its leader admits such a server only at the next full reconciliation.
+    if (row.hasJoinedLeaving === true) this.#event("update", row);
+    row.hasJoinedLeaving = false;
     return "applied";
   }
 
@@ -264,7 +270,8 @@ export class MemberTable {
     const { name } = row.member;
     const intent = this.#intents.get(name);
     if (intent !== undefined) row.statusTime = intent.time;
-    if (intent?.kind === "leave") this.#setStatus(row, "leaving");
+    row.hasJoinedLeaving = intent?.kind === "leave";
+    if (row.hasJoinedLeaving) this.#setStatus(row, "leaving");
     this.#rows.set(name, row);
   }
 

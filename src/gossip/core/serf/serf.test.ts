@@ -180,6 +180,17 @@ describe("§3 members", () => {
     },
   );
 
+  test("a pruned node that joins as leaving is reported again once it has refuted that", () => {
+    const { pool, a } = pair();
+    events(a);
+    receive(pool, a, { kind: "leave", body: { LTime: 5, Node: "new", Prune: true } });
+    a.serf.nodeJoined(pool.swimNode("new"), monotonicMs(pool.nowMs));
+    for (const LTime of [6, 7]) receive(pool, a, { kind: "join", body: { LTime, Node: "new" } });
+    pool.settle();
+    expect(events(a).filter((one) => one.startsWith("update"))).toEqual(["update new"]);
+    expect(a.serf.member("new")?.status).toBe("alive");
+  });
+
   test("buffered intents expire after five minutes", () => {
     const { pool, a } = pair();
     receive(pool, a, { kind: "leave", body: { LTime: 5, Node: "new", Prune: false } });
