@@ -330,6 +330,16 @@ describe("a cached response and its token", () => {
     expect([fresh?.confirm(), aged?.confirm()]).toEqual([undefined, 0]);
   });
 
+  test("ends a blocking query after an outage, instead of the outage's error", async () => {
+    const world = await filled();
+    world.calls.at(-1)?.reject(new RpcError("No cluster leader"));
+    await settled();
+    const blocked = world.health({ MinQueryIndex: 5, MaxQueryTime: 1e9 });
+    await settled();
+    world.clock.advance(1_000);
+    expect((await blocked).reply.Index).toBe(5);
+  });
+
   test("is served after one short wait if no server can resolve the token", async () => {
     let isDown = false;
     const authorizer = { ...allowAll, revision: "first" };

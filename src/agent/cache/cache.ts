@@ -102,6 +102,7 @@ export class AgentCache {
     const waitMs = request.MaxQueryTime / millisecondNs;
     let deadlineMs = waitMs > 0 ? clock.monotonicMs() + waitMs : Number.POSITIVE_INFINITY;
     let epoch: number | undefined;
+    let hasFetched = false;
     for (let isFirst = true; ; isFirst = false) {
       const known = this.#revisions?.of(request.Token);
       const revision = known instanceof Promise ? await known : known;
@@ -115,13 +116,14 @@ export class AgentCache {
         return { reply: entry.value as R, isHit: isFirst, ageMs: entry.ageMs };
       }
       if (isFirst) this.#count(type, request.MinQueryIndex === 0 ? "miss_new" : "miss_block");
-      else if (entry.error !== undefined) return staleOrThrow(entry, request);
+      // An earlier error remains while the retry blocks, and says nothing about this request.
+      else if (hasFetched && entry.error !== undefined) return staleOrThrow(entry, request);
       const leftMs = deadlineMs - clock.monotonicMs();
       if (entry.value !== undefined && (leftMs <= 0 || signal?.aborted === true)) {
         return { reply: entry.value, isHit: false, ageMs: 0 };
       }
       signal?.throwIfAborted();
-      await this.#fetched(entry as unknown as AnyEntry, leftMs, signal);
+      hasFetched = await this.#fetched(entry as unknown as AnyEntry, leftMs, signal);
     }
   }
 
@@ -236,10 +238,17 @@ export class AgentCache {
     return slot.entry as unknown as CacheEntry<Q, R>;
   }
 
-  /** Resolves when a fetch ends, or the caller times out or aborts. */
-  #fetched(entry: AnyEntry, leftMs: number, signal: AbortSignal | undefined): Promise<void> {
+  /** Resolves to true when a fetch ends, and to false when the caller times out or aborts. */
+  async #fetched(entry: AnyEntry, leftMs: number, signal: AbortSignal | undefined): Promise<boolean> {
     const delayMs = entry.value !== undefined && Number.isFinite(leftMs) ? leftMs : undefined;
-    return pauseOrChange((done) => entry.fetched(done), { clock: this.#deps.clock, delayMs, signal });
+    let hasEnded = false;
+    const watch = (done: () => void): Disposable =>
+      entry.fetched(() => {
+        hasEnded = true;
+        done();
+      });
+    await pauseOrChange(watch, { clock: this.#deps.clock, delayMs, signal });
+    return hasEnded;
   }
 
   #evict(): void {
