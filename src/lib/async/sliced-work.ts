@@ -87,3 +87,19 @@ export function* forEachSliced<T>(
     if (item === undefined || count % stepsPerYield === 0) yield;
   }
 }
+
+/** Maps a list, or the list that other work returns. */
+export function* mapSliced<T, U>(
+  source: readonly T[] | SlicedWork<readonly T[]>,
+  map: (item: T) => U,
+): SlicedWork<U[]> {
+  const mapped: U[] = [];
+  yield* forEachSliced("next" in source ? yield* source : source, (item) => mapped.push(map(item)));
+  return mapped;
+}
+
+export function* concatSliced<T>(parts: readonly SlicedWork<readonly T[]>[]): SlicedWork<T[]> {
+  const lists: (readonly T[])[] = [];
+  for (const part of parts) lists.push(yield* part);
+  return ([] as T[]).concat(...lists);
+}

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "bun:test";
+import { completeWork } from "../../lib/async/sliced-work.ts";
 import * as fc from "fast-check";
 import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
 import { HealthCheck, Node } from "../../wire/structs/catalog.ts";
@@ -136,7 +137,7 @@ function rowId(row: TopicRow): string {
 }
 
 function rowsOf(store: StateStore, topic: Topic): Rows {
-  return new Map(topicRows(store, topic).map((row) => [rowId(row), row.row]));
+  return new Map(completeWork(topicRows(store, topic)).map((row) => [rowId(row), row.row]));
 }
 
 /** Projects a row to its list summary. */
@@ -187,7 +188,7 @@ describe("subscribers of a topic", () => {
     { kind: "locks" },
   ])("see the current rows of $kind $prefix, from any starting index", (topic) => {
     const lines = (store: StateStore): Rows =>
-      new Map(topicRows(store, topic).map((row) => [row.key, lineOf(row)]));
+      new Map(completeWork(topicRows(store, topic)).map((row) => [row.key, lineOf(row)]));
     fc.assert(
       fc.property(fc.array(op, { minLength: 1, maxLength: 30 }), fc.nat(30), (ops, startAt) => {
         const store = new StateStore();

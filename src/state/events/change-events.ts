@@ -5,6 +5,7 @@
  * service instances in `health-events.ts`, service and node summaries in `summary-events.ts`, and KV folders and locks
  * in `key-events.ts`.
  */
+import { concatSliced, mapSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import type { HealthCheck, Node } from "../../wire/structs/catalog.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
 import type { HealthTransition } from "../../wire/structs/health-history.ts";
@@ -27,8 +28,25 @@ import { activityOf, cursorOf, type Activity } from "../activity/events.ts";
 
 export { watchTopic, type Topic, type TopicEvent, type TopicRow } from "./change-topics.ts";
 
-/** Returns all current rows of a topic, in table order. `activityOf` reads those of `activity`, in slices. */
-export function topicRows(scope: Scope, topic: Topic): TopicRow[] {
+/** Returns the rows that a topic has at the call, in table order. `activityOf` reads those of `activity`. */
+export function topicRows(scope: Scope, topic: Topic): SlicedWork<TopicRow[]> {
+  if (topic.kind === "services") return serviceStateRows(scope);
+  if (topic.kind === "nodes") return nodeStateRows(scope);
+  if (topic.kind !== "catalog") return mapSliced(listedRows(scope, topic), (row) => row);
+  const hosts = nodes.scan(scope).clone();
+  return concatSliced([
+    mapSliced(nodes.all(scope), (row) => nodeRow(row.Node, row)),
+    mapSliced(services.all(scope), ({ node, row }) =>
+      serviceRow(hosts.get(node)?.Node ?? node, { row, named: row }),
+    ),
+  ]);
+}
+
+/** Lists the rows of a topic that joins no whole tables. */
+function listedRows(
+  scope: Scope,
+  topic: Exclude<Topic, { kind: "services" | "nodes" | "catalog" }>,
+): TopicRow[] {
   switch (topic.kind) {
     case "kv":
       return kvs.all(scope, topic.prefix).map((row) => ({ kind: "key", key: row.Key, row }));
@@ -50,17 +68,6 @@ export function topicRows(scope: Scope, topic: Topic): TopicRow[] {
       return transitionsOf(scope, topic).map((row) => transitionRow(topic, row));
     case "activity":
       return [];
-    case "catalog":
-      return [
-        ...nodes.all(scope).map((row) => nodeRow(row.Node, row)),
-        ...services
-          .all(scope)
-          .map(({ node, row }) => serviceRow(nodes.get(scope, node)?.Node ?? node, { row, named: row })),
-      ];
-    case "services":
-      return serviceStateRows(scope);
-    case "nodes":
-      return nodeStateRows(scope);
     case "config":
       return ownEntryRows(scope, "").map((row) => ({
         kind: "config-entry",

@@ -4,6 +4,7 @@
  * Each summary is built once from the current state and carries the index of the last commit that touched it. So a
  * hundred changes between two polls cost as much as one.
  */
+import { forEachSliced, mapSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import type { CheckServiceNode, HealthCheck } from "../../wire/structs/catalog.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
 import {
@@ -17,7 +18,7 @@ import {
 } from "../catalog/tables.ts";
 import type { Commit, RowChange } from "../store/change-log.ts";
 import type { TopicEvent, TopicRow } from "./change-topics.ts";
-import { nodeDump, serviceDump } from "../catalog/dumps.ts";
+import { nodeDump, dumpNodes, dumpServices } from "../catalog/dumps.ts";
 import { nodeNames } from "./past-names.ts";
 import type { Scope } from "../store/scope.ts";
 
@@ -27,15 +28,19 @@ function namesOf({ Service, Kind, Proxy }: NodeService): readonly string[] {
 }
 
 /** Every service with its instances and those of its proxies. */
-export function serviceStateRows(scope: Scope): TopicRow[] {
+export function serviceStateRows(scope: Scope): SlicedWork<TopicRow[]> {
+  return groupByService(dumpServices(scope, { kind: undefined }));
+}
+
+function* groupByService(instances: SlicedWork<CheckServiceNode[]>): SlicedWork<TopicRow[]> {
   const byName = new Map<string, CheckServiceNode[]>();
-  for (const instance of serviceDump(scope, { kind: undefined })) {
+  yield* forEachSliced(yield* instances, (instance) => {
     for (const name of instance.Service === null ? [] : new Set(namesOf(instance.Service))) {
       const known = byName.get(name);
       if (known === undefined) byName.set(name, [instance]);
       else known.push(instance);
     }
-  }
+  });
   return [...byName]
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([key, row]) => ({ kind: "service-state", key, row }));
@@ -106,8 +111,8 @@ function instancesAndProxies(scope: Scope, name: string): readonly CheckServiceN
 }
 
 /** Returns every node with its services and checks. */
-export function nodeStateRows(scope: Scope): TopicRow[] {
-  return nodeDump(scope).map((row) => ({ kind: "node-state", key: row.Node, row }));
+export function nodeStateRows(scope: Scope): SlicedWork<TopicRow[]> {
+  return mapSliced(dumpNodes(scope), (row) => ({ kind: "node-state", key: row.Node, row }));
 }
 
 /** Returns the node summaries that the commits may have changed. */

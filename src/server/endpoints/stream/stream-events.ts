@@ -1,7 +1,8 @@
 /** Computes the events of stream topics. Identical requests at the same index share the work. */
 import type { Authorizer } from "../../../acl/authorizer.ts";
 import { pause } from "../../../lib/async/pause.ts";
-import { SlicedResult } from "../../../lib/async/sliced-work.ts";
+import { getOrCreate } from "../../../lib/collections/get-or-create.ts";
+import { concatSliced, mapSliced, SlicedResult, type SlicedWork } from "../../../lib/async/sliced-work.ts";
 import type { RetainedMap, Retention } from "../../../lib/retention/retention.ts";
 import type { Commit } from "../../../state/store/change-log.ts";
 import {
@@ -24,6 +25,8 @@ import { kvHistoryTable } from "../../../state/kv/history.ts";
 /** Rows filtered and characters rendered before yielding to the event loop. */
 const rowsInOneGo = 500;
 const unitsInOneGo = 1024 * 1024;
+/** Also bounds the time, because a summary's cost does not show in its size. */
+const msInOneGo = 4;
 /** Snapshots with more rows or characters than this are shared by concurrent requests, then released. */
 const cachedRowsMax = 4096;
 const cachedUnitsMax = 1024 * 1024;
@@ -45,6 +48,8 @@ interface SharedResult {
 /** The results of one version of the state. Callers choose topics and positions, so they count against the budget. */
 class SharedResults {
   readonly #entries: RetainedMap<string, SharedResult>;
+  readonly #building = new Map<string, Promise<SharedResult>>();
+  #isOutdated = false;
 
   constructor(retention: Retention) {
     this.#entries = retention.map();
@@ -60,6 +65,16 @@ class SharedResults {
     return result;
   }
 
+  /** Adds the result of long work, which concurrent callers share. */
+  build(key: string, start: () => SlicedResult<SharedEvent[]>): Promise<SharedResult> {
+    return getOrCreate(this.#building, key, () =>
+      start()
+        .done()
+        .then((all) => this.add(key, all))
+        .finally(() => this.#building.delete(key)),
+    );
+  }
+
   /** Records that a caller has rendered this many characters of a result's events. */
   recordRendered(key: string, units: number): void {
     const result = this.#entries.get(key);
@@ -72,11 +87,14 @@ class SharedResults {
     this.#entries.delete(key);
   }
 
-  clear(): void {
+  /** Releases the results, and retains none that are still being built. */
+  outdate(): void {
+    this.#isOutdated = true;
     this.#entries.clear();
   }
 
   #retain(key: string, result: SharedResult): void {
+    if (this.#isOutdated) return;
     this.#entries.set(key, result, key.length + result.all.length * eventBytes + result.renderedUnits);
   }
 }
@@ -90,7 +108,7 @@ export class EventCache {
     const { epoch, lastIndex, erasures, amendments } = scope.changes;
     const version = `${epoch} ${lastIndex} ${erasures} ${amendments}`;
     if (this.#results !== undefined && this.#version === version) return this.#results;
-    this.#results?.clear();
+    this.#results?.outdate();
     this.#version = version;
     return (this.#results = new SharedResults(scope.retention));
   }
@@ -120,27 +138,28 @@ export async function snapshotEvents(
     activityTopic && new SlicedResult(clock, activitySnapshot(scope, authorizer, activityTopic));
   const key = `all ${keyOf(scope, topics)}`;
   const shared = cache.current(scope);
+  const eventsOf = ({ text, topic }: NamedTopic): SlicedWork<SharedEvent[]> => {
+    const about = { text, isSnapshot: true };
+    return mapSliced(
+      topicRows(scope, topic),
+      (changed) => new SharedEvent({ index: indexOf(changed), changed }, about),
+    );
+  };
   const { all } =
     shared.get(key) ??
-    shared.add(
-      key,
-      topics.flatMap(({ text, topic }) => {
-        const about = { text, isSnapshot: true };
-        return topicRows(scope, topic).map(
-          (changed) => new SharedEvent({ index: indexOf(changed), changed }, about),
-        );
-      }),
-    );
+    (await shared.build(key, () => new SlicedResult(clock, concatSliced(topics.map(eventsOf)))));
   const events: StreamEvent[] = [];
   let units = 0;
   let pauseAtUnits = unitsInOneGo;
+  let pauseAtMs = clock.monotonicMs() + msInOneGo;
   for (const [at, one] of all.entries()) {
     const event = one.seenBy(authorizer);
     if (event !== undefined) events.push(event);
     units += event?.Data.length ?? 0;
-    if ((at + 1) % rowsInOneGo !== 0 && units < pauseAtUnits) continue;
+    if ((at + 1) % rowsInOneGo !== 0 && units < pauseAtUnits && clock.monotonicMs() < pauseAtMs) continue;
     pauseAtUnits = units + unitsInOneGo;
     await pause(clock, 0);
+    pauseAtMs = clock.monotonicMs() + msInOneGo;
   }
   if (all.length > cachedRowsMax || units > cachedUnitsMax) shared.delete(key);
   else shared.recordRendered(key, units);
