@@ -17,7 +17,7 @@ export interface Narrowing<T> {
 }
 
 export class AclFilter {
-  readonly #caller: Pick<Caller, "authorizer" | "secret">;
+  #caller: Pick<Caller, "authorizer" | "secret">;
   readonly #peer: string;
   #hides = false;
 
@@ -58,6 +58,12 @@ export class AclFilter {
     return hides || filter !== undefined
       ? ([] as readonly T[]).concat(...parts.map(({ rows }) => rows))
       : all;
+  }
+
+  /** Keeps the present permissions for all further checks, so that a reply made in slices has one set of them. */
+  pinPermissions(): void {
+    const { authorizer, secret } = this.#caller;
+    this.#caller = { authorizer, ...(secret !== undefined && { secret }) };
   }
 
   /** Returns the row, or `undefined` if it may not be read. */

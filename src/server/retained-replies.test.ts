@@ -89,3 +89,13 @@ test.each(["stepping down", "leaving", "recording"])(
     expect([events, await guarantee({ Token })]).toEqual([["revoked"], undefined]);
   },
 );
+
+test.each([
+  { key: "a", validForMs: undefined },
+  { key: "b", validForMs: 300 },
+])("a read of a that spans a write of $key is guaranteed for $validForMs ms", async ({ key, validForMs }) => {
+  const { guarantee, write } = await leader(300);
+  const reading = guarantee();
+  write(key);
+  expect(await reading).toBe(validForMs);
+});

@@ -34,9 +34,15 @@ export class RetainedReplies {
     server.access?.recorder?.onStart(() => this.outdateAll());
   }
 
-  /** Changes with each commit and each `outdateAll`. A read that spans a change cannot be retained. */
-  get version(): number {
-    return this.#generation + this.#server.store.watches.commitCount;
+  /** Follows a read in progress. It cannot be retained if something that it has read changes before it ends. */
+  follow(watch: WatchSet): Disposable & { isOvertaken(): boolean } {
+    const generation = this.#generation;
+    let hasChanged = false;
+    const watching = this.#server.store.watches.watchGrowing(watch, () => (hasChanged = true));
+    return {
+      isOvertaken: () => hasChanged || generation !== this.#generation,
+      [Symbol.dispose]: () => watching[Symbol.dispose](),
+    };
   }
 
   /** Returns `undefined` while the checks of the caller's token are being recorded. */

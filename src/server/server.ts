@@ -181,7 +181,7 @@ export class Server implements RpcService {
       return { reply: await this.call(method, request, signal), dependency: undefined };
     const watch = new WatchSet("content and indexes");
     const caller = this.#callerOf(method, request, { signal, watch });
-    const { version } = this.#replies;
+    using reading = this.#replies.follow(watch);
     const aclRevision = caller.currentAclRevision();
     const leader = this.#otherLeader()?.id;
     let forwarded: Dependency | undefined;
@@ -192,7 +192,7 @@ export class Server implements RpcService {
       caller,
     )) as R;
     if (forwarded !== undefined) return { reply, dependency: this.#whileFollowing(leader, forwarded) };
-    if (version !== this.#replies.version) return { reply, dependency: undefined };
+    if (reading.isOvertaken()) return { reply, dependency: undefined };
     const freshness = this.#freshnessOf(
       endpoint,
       request,

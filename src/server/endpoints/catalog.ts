@@ -87,6 +87,7 @@ const services = endpoint({
       const matches = metaMatcher(wanted);
       const passes = (row: ServiceNode): boolean => matches(row.NodeMeta) && (filter?.(row) ?? true);
       const tags = new Map<string, Set<string>>();
+      aclFilter.pinPermissions();
       await mapSlices(server, value.rows, (slice) =>
         addTags(tags, visibleInstances(aclFilter, value.join(slice)).filter(passes)),
       );

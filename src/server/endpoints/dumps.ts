@@ -68,6 +68,7 @@ const allNodes = endpoint({
     });
     const local = new AclFilter(caller);
     const others = new AclFilter(caller, anyPeer);
+    for (const one of [local, others]) one.pinPermissions();
     const Dump = await visibleNodes(server, value.local, { aclFilter: local, filter });
     const ImportedDump = orNull(
       await visibleNodes(server, value.imported.value, { aclFilter: others, filter }),
@@ -101,6 +102,7 @@ const allServices = endpoint({
     );
     const local = new AclFilter(caller);
     const others = new AclFilter(caller, anyPeer);
+    for (const one of [local, others]) one.pinPermissions();
     const Nodes = await local.slicedRows(server, value.instances, { may: mayReadInstance, filter });
     const ImportedNodes = orNull(
       await others.slicedRows(server, value.imported, { may: mayReadInstance, filter }),
@@ -171,7 +173,7 @@ function orNull<T>(rows: readonly T[]): readonly T[] | null {
 
 const overview = endpoint({
   method: internalCatalogOverview,
-  handle: (_server, _request, { scope }) => Promise.resolve(catalogOverview(scope)),
+  handle: ({ clock }, _request, { scope }) => new SlicedResult(clock, catalogOverview(scope)).done(),
 });
 
 export const dumpEndpoints: readonly AnyEndpoint[] = [infoOfNode, allNodes, allServices, overview];

@@ -8,6 +8,7 @@ import { StateStore } from "../store/store.ts";
 import { deleteCheck, ensureCheck } from "./checks.ts";
 import { checkServiceNodes } from "./health.ts";
 import { deleteNode, ensureNode } from "./nodes.ts";
+import { instancesAtAddress, listInstances } from "./reads.ts";
 import { deleteService, ensureService } from "./services.ts";
 
 const query = { service: "web", connect: false, tags: undefined };
@@ -90,4 +91,37 @@ test("a change joins only the instances of its node again, and a restore all", (
   expect(readIncrementally(store).map((one) => first.includes(one))).toEqual([true, false, true]);
   store.prepare(registerAll)();
   expect(readIncrementally(store)).toEqual(first);
+});
+
+test("an outdated join is released with the changes that outdated it", () => {
+  const store = new StateStore(undefined, new ChangeLog({ changesMax: 2, bytesMax: Infinity }));
+  registerAll(store);
+  store.commit();
+  readIncrementally(store);
+  const isHeld = [2, 3, 4].map((index) => {
+    writes["nodeCheck"]?.(store, index, { node: "b", id: "x" });
+    store.commit();
+    return store.retention.bytes > 0;
+  });
+  expect(isHeld).toEqual([true, true, false]);
+});
+
+test("a lookup by address equals a scan of all instances", () => {
+  const addresses = ["", "a", "A", "a\u0000n", "b"];
+  const address = fc.constantFrom(...addresses);
+  const name = fc.constantFrom("n", "m", "o");
+  fc.assert(
+    fc.property(fc.array(fc.tuple(name, address, name, address)), (registrations) => {
+      const store = new StateStore();
+      for (const [at, [node, nodeAddress, ID, Address]] of registrations.entries()) {
+        ensureNode(store, at + 1, Node.make({ Node: node, Address: nodeAddress }));
+        ensureService(store, at + 1, node, NodeService.make({ ID, Service: "web", Address }));
+      }
+      for (const wanted of addresses.slice(1))
+        expect(instancesAtAddress(store, wanted)).toEqual(
+          listInstances(store).filter(({ node, row }) => (row.Address || node.Address) === wanted),
+        );
+    }),
+    { seed: 1 },
+  );
 });

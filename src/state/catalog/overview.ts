@@ -1,16 +1,23 @@
 /** Catalog overview: health counts for nodes, for instances by service, and for checks by name. */
+import { forEachSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import type { HealthCheck, Node } from "../../wire/structs/catalog.ts";
 import type { CatalogSummary, HealthSummary } from "../../wire/structs/dump.ts";
-import { nodes, services, ownerKey, allChecks } from "./tables.ts";
+import { nodes, services, ownerKey, allChecks, type ServiceRow } from "./tables.ts";
 import type { Scope } from "../store/scope.ts";
 
 /** Ordered from best to worst. The worst status wins. */
 const statuses = ["passing", "warning", "critical"] as const;
 type Status = (typeof statuses)[number];
 
-/** Includes data imported from peers. O(catalog size). Empty lists are `null`. */
-export function catalogOverview(scope: Scope): CatalogSummary {
+/** Includes data imported from peers. Reads the state in its first step. Empty lists are `null`. */
+export function* catalogOverview(scope: Scope): SlicedWork<CatalogSummary> {
   const found = { nodes: new Summaries(), services: new Summaries(), checks: new Summaries() };
-  for (const catalog of [scope, ...scope.peers()]) count(found, catalog);
+  const catalogs = [scope, ...scope.peers()].map((one) => ({
+    checks: allChecks(one),
+    services: services.all(one),
+    nodes: nodes.all(one),
+  }));
+  for (const catalog of catalogs) yield* count(found, catalog);
   return { Nodes: found.nodes.list(), Services: found.services.list(), Checks: found.checks.list() };
 }
 
@@ -20,17 +27,26 @@ interface Found {
   readonly checks: Summaries;
 }
 
-function count(found: Found, scope: Scope): void {
+interface Catalog {
+  readonly nodes: readonly Node[];
+  readonly services: readonly ServiceRow[];
+  readonly checks: readonly HealthCheck[];
+}
+
+function* count(found: Found, catalog: Catalog): SlicedWork<void> {
   const worst = new Map<string, Status>();
-  for (const check of allChecks(scope)) {
+  yield* forEachSliced(catalog.checks, (check) => {
     found.checks.count(check.Name, check.Status);
     const owner = ownerKey(check.Node, check.ServiceID);
     const status = statuses.find((one) => one === check.Status);
     if (status !== undefined) worst.set(owner, worse(worst.get(owner), status));
-  }
-  for (const { node, row } of services.all(scope))
-    found.services.count(row.Service, worst.get(ownerKey(node, row.ID)) ?? "passing");
-  for (const { Node } of nodes.all(scope)) found.nodes.count("", worst.get(ownerKey(Node, "")) ?? "passing");
+  });
+  yield* forEachSliced(catalog.services, ({ node, row }) =>
+    found.services.count(row.Service, worst.get(ownerKey(node, row.ID)) ?? "passing"),
+  );
+  yield* forEachSliced(catalog.nodes, (node) =>
+    found.nodes.count("", worst.get(ownerKey(node.Node, "")) ?? "passing"),
+  );
 }
 
 function worse(known: Status | undefined, status: Status): Status {

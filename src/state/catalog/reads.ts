@@ -200,9 +200,14 @@ function connectIndexNames(
 
 /** Finds instances by service address, falling back to the node address. */
 export function instancesAtAddress(scope: Scope, address: string): Instance[] {
-  return listInstances(scope).filter(
-    ({ node, row }) => row.Address === address || (row.Address === "" && node.Address === address),
-  );
+  const hosts = nodes.list(scope, "byAddress", foldName(address));
+  const hosted = hosts.flatMap((host) => services.ownedBy(scope, foldName(host.Node)));
+  const rows = [...new Set(hosted.concat(services.list(scope, "byAddress", foldName(address))))];
+  const { key } = services.spec;
+  return withNodes(
+    nodes.scan(scope),
+    rows.sort((a, b) => (key(a) < key(b) ? -1 : 1)),
+  ).filter(({ node, row }) => row.Address === address || (row.Address === "" && node.Address === address));
 }
 
 export function listInstances(scope: Scope): Instance[] {

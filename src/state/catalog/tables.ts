@@ -60,11 +60,14 @@ export interface ServiceRow {
   readonly row: NodeService;
 }
 
-export const nodes: Table<Node, "byId"> = new Table({
+export const nodes: Table<Node, "byId" | "byAddress"> = new Table({
   name: "nodes",
   level: "partition",
   key: ({ Node }) => foldName(Node),
-  groups: { byId: ({ ID }) => (ID === "" ? undefined : foldName(ID)) },
+  groups: {
+    byId: ({ ID }) => (ID === "" ? undefined : foldName(ID)),
+    byAddress: ({ Address }) => foldName(Address),
+  },
   logged: ({ key, before, after }) => ({ table: "nodes", key, before, after }),
   onChange: (scope, change) => {
     const { key, index } = change;
@@ -78,13 +81,14 @@ export const nodes: Table<Node, "byId"> = new Table({
   },
 });
 
-export const services: Table<ServiceRow, "byName" | "byTarget"> = new Table({
+export const services: Table<ServiceRow, "byName" | "byTarget" | "byAddress"> = new Table({
   name: "services",
   level: "scope",
   key: ({ node, row }) => rowKey(node, row.ID),
   hasOwners: true,
   groups: {
     byName: ({ row }) => foldName(row.Service),
+    byAddress: ({ row }) => (row.Address === "" ? undefined : foldName(row.Address)),
     byTarget: ({ row }) => {
       const target = connectTarget(row);
       return target === undefined ? undefined : foldName(target);

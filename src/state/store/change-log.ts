@@ -164,9 +164,14 @@ export class ChangeLog {
     }
   }
 
+  /** Reports whether all commits after `index` are retained. */
+  covers(index: number): boolean {
+    return index >= this.#floor;
+  }
+
   /** Returns the commits after `index`, oldest first, or `undefined` if some were evicted. O(log n + results). */
   since(index: number): readonly Commit[] | undefined {
-    if (index < this.#floor) return undefined;
+    if (!this.covers(index)) return undefined;
     let low = this.#evicted;
     let high = this.#commits.length;
     while (low < high) {
@@ -179,7 +184,7 @@ export class ChangeLog {
 
   /** Returns the row changes after `index`, or `undefined` if some were evicted or there are more than `countMax`. */
   rowsSince(index: number, countMax: number): readonly RowChange[] | undefined {
-    if (index < this.#floor) return undefined;
+    if (!this.covers(index)) return undefined;
     let start = this.#commits.length;
     for (let count = 0; start > this.#evicted; start -= 1) {
       const commit = this.#commits[start - 1] as RetainedCommit;

@@ -39,11 +39,16 @@ export class ReadCache {
   readonly #watches: WatchRegistry;
   readonly #changes: ChangeLog;
   readonly #entries: RetainedMap<string, Entry>;
+  /** The keys of the outdated entries, oldest first. */
+  readonly #outdated = new Map<Entry, string>();
 
   constructor(watches: WatchRegistry, changes: ChangeLog, retention: Retention) {
     this.#watches = watches;
     this.#changes = changes;
-    this.#entries = retention.map(({ watching }) => watching[Symbol.dispose]());
+    this.#entries = retention.map((entry) => {
+      entry.watching[Symbol.dispose]();
+      this.#outdated.delete(entry);
+    });
   }
 
   /** Returns the retained value or computes it. */
@@ -61,6 +66,15 @@ export class ReadCache {
     return entry.value as T;
   }
 
+  /** Drops the outdated results that the change log no longer covers. Its limit thus bounds the old rows in them. */
+  trim(): void {
+    if (this.#outdated.size === 0) return;
+    for (const [{ currentAt = 0 }, key] of this.#outdated) {
+      if (this.#changes.covers(currentAt)) return;
+      this.#entries.delete(key);
+    }
+  }
+
   /** Forgets all results, because a restore changes rows without logging them. */
   clear(): void {
     this.#entries.clear();
@@ -72,8 +86,10 @@ export class ReadCache {
     assert(!dependencies.isEmpty, "a cached result must have a dependency");
     const { isIncremental } = read;
     const watching = this.#watches.watchFirst(dependencies, () => {
-      if (isIncremental) entry.currentAt = this.#changes.lastIndex - 1;
-      else this.#entries.delete(key);
+      // The entry may have been evicted by an earlier watcher of the same commit.
+      if (!isIncremental || this.#entries.get(key) !== entry) return this.#entries.delete(key, entry);
+      entry.currentAt = this.#changes.lastIndex - 1;
+      this.#outdated.set(entry, key);
     });
     const entry: Entry = { value, dependencies, watching, currentAt: undefined };
     // The key has the caller's arguments, which the dependencies repeat.

@@ -72,6 +72,7 @@ export class StateStore extends Scope {
     }
     if (pending.removedScope !== undefined) storage.watches.fireScope(pending.removedScope);
     storage.watches.fire(pending.topics, pending.keys, pending.indexes);
+    storage.cache.trim();
   }
 
   /**

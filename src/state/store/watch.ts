@@ -120,12 +120,8 @@ export class WatchRegistry {
   #first: WatchRegistry | undefined;
 
   readonly #onReplaced = new Set<Fire>();
-  #commitCount = 0;
-
-  /** Counts commits and restores. */
-  get commitCount(): number {
-    return this.#commitCount;
-  }
+  /** Each registers what a growing set holds by now. */
+  readonly #renewals = new Set<() => void>();
 
   /** Calls `listener` whenever a snapshot has replaced the whole state, until disposed. */
   onReplaced(listener: Fire): Disposable {
@@ -140,6 +136,26 @@ export class WatchRegistry {
    */
   watchFirst(set: WatchSet, fire: Fire): Disposable {
     return (this.#first ??= new WatchRegistry()).watch(set, fire);
+  }
+
+  /** Like `watchFirst`, for the set of a read in progress. Fires at each commit that touches it as it is then. */
+  watchGrowing(set: WatchSet, fire: Fire): Disposable {
+    let watching: Disposable | undefined;
+    const renew = (): void => {
+      watching?.[Symbol.dispose]();
+      if (!set.isEmpty || set.indexes.size > 0) watching = this.watchFirst(set, fire);
+    };
+    this.#renewals.add(renew);
+    return {
+      [Symbol.dispose]: () => {
+        this.#renewals.delete(renew);
+        watching?.[Symbol.dispose]();
+      },
+    };
+  }
+
+  #renewGrowing(): void {
+    if (this.#renewals.size > 0) for (const renew of this.#renewals) renew();
   }
 
   /** Calls `fire` once, at the next commit that touches the set. Disposing cancels the watch. */
@@ -169,8 +185,9 @@ export class WatchRegistry {
 
   /** Fires everything that depends on the topics, keys or last indexes. */
   fire(topics: ReadonlySet<string>, kvKeys: ChangedKeys, indexes: readonly string[] = []): void {
-    this.#commitCount += 1;
-    if (this.#first !== undefined && this.#first.size > 0) this.#first.fire(topics, kvKeys, indexes);
+    this.#renewGrowing();
+    if (this.#first !== undefined && this.#first.size + this.#first.#indexes.size > 0)
+      this.#first.fire(topics, kvKeys, indexes);
     let due = collect(this.#topics.get(anyChangeTopic), undefined);
     if (this.#indexes.size > 0) for (const name of indexes) due = collect(this.#indexes.get(name), due);
     if (topics.size > 0) for (const name of topics) due = collect(this.#topics.get(name), due);
@@ -189,11 +206,13 @@ export class WatchRegistry {
 
   /** Fires only the `watchFirst` watches of these keys. */
   fireFirst(kvKeys: ChangedKeys): void {
+    this.#renewGrowing();
     this.#first?.fire(nothing, kvKeys);
   }
 
   /** Fires everything in the scopes whose ID starts with `id`. O(watches). */
   fireScope(id: string): void {
+    this.#renewGrowing();
     this.#first?.fireScope(id);
     const due = new Set<Fire>();
     for (const map of [this.#topics, this.#keys, this.#prefixes, this.#indexes])
@@ -203,7 +222,7 @@ export class WatchRegistry {
 
   /** Fires everything: the whole state was replaced. */
   fireAll(): void {
-    this.#commitCount += 1;
+    this.#renewGrowing();
     this.#first?.fireAll();
     const due = new Set<Fire>(this.#onReplaced);
     for (const map of [this.#topics, this.#keys, this.#prefixes])

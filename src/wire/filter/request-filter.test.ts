@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { monotonicMs, type MonotonicMs } from "../../lib/clock.ts";
 import { CheckServiceNode, HealthCheck } from "../structs/catalog.ts";
-import { compileRequestFilter } from "./request-filter.ts";
+import { compileRequestFilter, compileSinglePassFilter } from "./request-filter.ts";
 
 const stopped = { monotonicMs: () => monotonicMs(0) };
 const anyOf = (count: number, part: (at: number) => string): string =>
@@ -50,6 +50,16 @@ test("ends an evaluation after half a second, but not a filter that is used agai
     nowMs += 1_000;
   }
   expect(() => evaluate(60)).toThrow("takes too long");
+});
+
+test("pauses within one pass do not restore the budget", () => {
+  let nowMs = 0;
+  // Each row takes 100 ms, and so does each pause.
+  const passes = compileSinglePassFilter('Node matches "a"', HealthCheck, {
+    monotonicMs: () => monotonicMs((nowMs += 100)),
+  });
+  for (let at = 0; at < 5; at += 1) passes(HealthCheck.zero);
+  expect(() => passes(HealthCheck.zero)).toThrow("takes too long");
 });
 
 test("does not count the time in which a busy machine runs other processes", () => {

@@ -18,7 +18,7 @@ const lengthMax = 64 * 1024;
 const comparisonsMax = 1024;
 /** A filter with up to this many comparisons and no pattern costs less than rendering its rows. */
 const untimedComparisonsMax = 8;
-/** CPU time that evaluation may use without a break. Time between rows restores it. */
+/** CPU time that evaluation may use. */
 const budgetMs = 500;
 /** Interval at which the CPU time is read, which takes a system call. */
 const chargeMs = 5;
@@ -30,25 +30,46 @@ export class FilterSizeError extends FilterError {}
 
 type FilterClock = Pick<Clock, "monotonicMs" | "cpuMs">;
 
-/** Throws `RpcError`, so status 500 as in Consul. So does the returned predicate, when it exceeds its budget. */
+/**
+ * Throws `RpcError`, so status 500 as in Consul. So does the returned predicate, when it exceeds its budget. Time
+ * between rows restores the budget, so that a blocking query or a stream can use one filter indefinitely.
+ */
 export function compileRequestFilter<T>(
   text: string,
   codec: Codec<T>,
   clock: FilterClock,
 ): (row: T) => boolean {
+  return compileOrRefuse(text, codec, { clock, refills: true });
+}
+
+/** Like `compileRequestFilter`, for one pass over a list. Pauses do not restore its budget. */
+export function compileSinglePassFilter<T>(
+  text: string,
+  codec: Codec<T>,
+  clock: FilterClock,
+): (row: T) => boolean {
+  return compileOrRefuse(text, codec, { clock, refills: false });
+}
+
+interface Budget {
+  readonly clock: FilterClock;
+  readonly refills: boolean;
+}
+
+function compileOrRefuse<T>(text: string, codec: Codec<T>, budget: Budget): (row: T) => boolean {
   try {
-    return compileBounded(text, codec, clock);
+    return compileBounded(text, codec, budget);
   } catch (error) {
     throw error instanceof FilterError ? new RpcError(error.message, { cause: error }) : error;
   }
 }
 
-function compileBounded<T>(text: string, codec: Codec<T>, clock: FilterClock): (row: T) => boolean {
+function compileBounded<T>(text: string, codec: Codec<T>, budget: Budget): (row: T) => boolean {
   const { expression, comparisons, parts } = parseBounded(text);
   const test = compileExpression(expression, codec, ({ length }) => {
     if (length * Math.min(parts, length) > matchStepsMax) throw tooSlow();
   });
-  return parts === 0 && comparisons <= untimedComparisonsMax ? test : timed(test, clock);
+  return parts === 0 && comparisons <= untimedComparisonsMax ? test : timed(test, budget);
 }
 
 export interface BoundedFilter {
@@ -78,8 +99,7 @@ function comparisonsOf(expression: Expression): readonly Match[] {
   return expression.kind === "not" ? comparisonsOf(expression.part) : expression.parts.flatMap(comparisonsOf);
 }
 
-/** The budget refills between calls, so a blocking query or a stream can use one filter indefinitely. */
-function timed<T>(test: (row: T) => boolean, clock: FilterClock): (row: T) => boolean {
+function timed<T>(test: (row: T) => boolean, { clock, refills }: Budget): (row: T) => boolean {
   const reading = (atMs: number): { atMs: number; cpuMs: number } => ({
     atMs,
     cpuMs: clock.cpuMs?.() ?? atMs,
@@ -95,7 +115,7 @@ function timed<T>(test: (row: T) => boolean, clock: FilterClock): (row: T) => bo
     busyMs += atMs - startMs;
     if (busyMs < chargeMs) return passes;
     const now = reading(atMs);
-    const idleMs = atMs - charged.atMs - busyMs;
+    const idleMs = refills ? atMs - charged.atMs - busyMs : 0;
     spentMs = Math.max(0, spentMs - idleMs) + Math.min(busyMs, now.cpuMs - charged.cpuMs);
     [charged, busyMs] = [now, 0];
     if (spentMs > budgetMs) throw tooSlow();

@@ -47,7 +47,7 @@ import { withStableIndex } from "../../steady-read.ts";
 import { AclFilter } from "../../acl-filter.ts";
 import type { RowFilter } from "../../../acl/visible.ts";
 import { envoyProblem } from "../../../mesh/envoy-rules/entry.ts";
-import { rowFilter } from "../filter.ts";
+import { repeatedRowFilter } from "../filter.ts";
 import { proposeConfigEntry } from "../../../fsm/config-commands.ts";
 import type { Scope } from "../../../state/store/scope.ts";
 import { stampOf } from "../../change-stamp.ts";
@@ -215,7 +215,7 @@ const list = endpoint({
     if (Kind !== "") knownKind(Kind);
     if (Filter !== "" && Kind !== "service-defaults")
       throw new RpcError(`filtering not supported for config entry kind=${Kind}`);
-    const passes = rowFilter(server, request, ServiceDefaults);
+    const passes = repeatedRowFilter(server, request, ServiceDefaults);
     const filter = passes && ((entry: ConfigEntry): boolean => passes(entry as ServiceDefaults));
     const read = visibleEntries(caller, {
       kind: Kind,

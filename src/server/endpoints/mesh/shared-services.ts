@@ -14,7 +14,7 @@ import { blockingRead, type ReadMeta, type ReadResult } from "../../blocking.ts"
 import { endpoint, type AnyEndpoint } from "../../context.ts";
 import { exportsByService } from "../../peering/exports/exported-services.ts";
 import { withStableIndex } from "../../steady-read.ts";
-import { rowFilter } from "../filter.ts";
+import { repeatedRowFilter } from "../filter.ts";
 import type { Scope } from "../../../state/store/scope.ts";
 
 function listEndpoint<Row>(
@@ -25,7 +25,7 @@ function listEndpoint<Row>(
   return endpoint({
     method,
     handle: async (server, request, caller) => {
-      const filter = rowFilter(server, request, row) ?? (() => true);
+      const filter = repeatedRowFilter(server, request, row) ?? (() => true);
       const read = (scope: Scope): ReadResult<readonly Row[]> => {
         const { index, value } = list(scope);
         return { index, value: value.filter((one) => filter(one)) };
