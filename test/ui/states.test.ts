@@ -111,13 +111,17 @@ describeInBrowser("a page", () => {
       let loadCount = 0;
       page.on("load", () => (loadCount += 1));
       let hasNewPage = false;
+      // The first page may still be loading a chunk. Failing it early would reload that page and lose the click.
+      const clicked = Promise.withResolvers<void>();
       gate.answer = ({ pathname }) => {
         // Simulates an upgrade: scripts are served again only after the document is reloaded.
         if (pathname.startsWith("/ui/") && !pathname.includes(".")) hasNewPage = true;
-        return !hasNewPage && pathname.endsWith(".js") ? new Response("gone", { status: 404 }) : undefined;
+        if (hasNewPage || !pathname.endsWith(".js")) return undefined;
+        return clicked.promise.then(() => new Response("gone", { status: 404 }));
       };
       const reloaded = page.waitForEvent("load");
       await page.getByRole("link", { name: "Intentions", exact: true }).click();
+      clicked.resolve();
       await reloaded;
       await page.getByRole("heading", { name: "Intentions" }).waitFor();
       expect(loadCount).toBe(1);
