@@ -1,5 +1,5 @@
 /**
- * Preloaded by properties.ts: patches fast-check to run each property with more inputs.
+ * Preloaded by properties.ts: patches fast-check to run each property with more inputs and a new seed.
  *
  * A property's own run count reflects the cost of its inputs, so it is multiplied rather than replaced.
  */
@@ -18,7 +18,7 @@ const done = new WeakSet<object>();
 function longer<Given extends { readonly numRuns?: number }>(given: Given | undefined): Given {
   if (given !== undefined && done.has(given)) return given;
   const numRuns = Math.ceil(((given?.numRuns ?? defaultCount) * runCount) / defaultCount);
-  const result = { ...given, numRuns } as Given;
+  const result = { ...given, numRuns, seed: Date.now() } as Given;
   done.add(result);
   return result;
 }
