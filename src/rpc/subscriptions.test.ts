@@ -125,8 +125,9 @@ function served(
   return { rpc, requests };
 }
 
-async function events(call: TestCall, rpc: Rpc): Promise<string[]> {
+async function events(call: TestCall, rpc: Rpc, revisionOf?: () => string): Promise<string[]> {
   const deps = {
+    revisionOf,
     rpc,
     service: testService([]),
     others: refuseOthers,
@@ -161,6 +162,17 @@ describe("a subscription", () => {
     ]);
     expect(requests.map(({ MinQueryIndex }) => MinQueryIndex)).toEqual([0, 5, 7, 7, 9]);
     expect(requests[0]).toMatchObject({ ServiceName: "web", Connect: false, AllowStale: true });
+  });
+
+  test("reads again at once if the permissions changed between two queries", async () => {
+    const { rpc, requests } = served([
+      { index: 5, nodes: [instance("a")] },
+      { index: 5, nodes: [] },
+    ]);
+    const call = new TestCall(encodeGrpcMessage(requestBytes({})));
+    const revisionOf = (): string => (call.events.length === 0 ? "granted" : "revoked");
+    expect(await events(call, rpc, revisionOf)).toContain("5 -a(1)");
+    expect(requests.map(({ MinQueryIndex }) => MinQueryIndex)).toEqual([0, 0, 5]);
   });
 
   test("to an imported service passes the peer name", async () => {

@@ -26,6 +26,8 @@ const batchMax = 256;
 export interface SubscriptionDeps {
   readonly rpc: Rpc;
   readonly datacenter: string;
+  /** Returns a value that changes with the permissions of a token. Absent without ACLs. */
+  readonly revisionOf?: ((token: string) => string | undefined) | undefined;
 }
 
 /** Serves a `subscribePath` call until the subscriber disconnects. Rejects like `Rpc`, or with `DecodeError`. */
@@ -58,7 +60,7 @@ function refusalOf(
 }
 
 async function subscribe(
-  { rpc }: SubscriptionDeps,
+  { rpc, revisionOf }: SubscriptionDeps,
   call: GrpcCall,
   request: SubscribeRequest,
 ): Promise<void> {
@@ -74,8 +76,13 @@ async function subscribe(
     AllowStale: true,
   });
   let sent: Instances = new Map();
+  let seenRevision: string | undefined;
   for (let seenIndex = 0; ;) {
-    const reply = await rpc.call(healthServiceNodes, { ...read, MinQueryIndex: seenIndex }, call.signal);
+    // A blocking query notices only the changes of permissions that happen while it waits.
+    const revision = revisionOf?.(request.token);
+    const MinQueryIndex = revision === seenRevision ? seenIndex : 0;
+    seenRevision = revision;
+    const reply = await rpc.call(healthServiceNodes, { ...read, MinQueryIndex }, call.signal);
     if (call.signal.aborted) return call.end(grpcStatus.ok, "");
     const { Index: index } = reply;
     // The state was restored from a snapshot, so incremental changes cannot update the subscriber.

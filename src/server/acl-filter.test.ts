@@ -113,3 +113,11 @@ test.each([
   // Readers of the same list share its rendering.
   expect((await aclFilter.slicedRows({ clock, wakeGate }, all, { may })) === all).toBe(!all.includes(hidden));
 });
+
+test("pinned permissions outlast a change of the caller's", () => {
+  const caller = { authorizer: allowAll };
+  const [pinned, following] = [new AclFilter(caller), new AclFilter(caller)];
+  pinned.pinPermissions();
+  caller.authorizer = { ...allowAll, isUnlimited: false };
+  expect([pinned, following].map((one) => one.rows([1], () => false))).toEqual([[1], []]);
+});

@@ -26,12 +26,8 @@ export class TokenRevisions {
    * Returns the revision of the token's permissions, or a promise that never rejects if the servers must resolve it.
    */
   of(secret: string): Revision | Promise<Revision> {
-    try {
-      const authorizer = this.#access.authorizerNow(secret);
-      if (authorizer !== undefined) return authorizer.revision;
-    } catch (error) {
-      return revisionOfFailure(error);
-    }
+    const known = resolveNow(this.#access, secret);
+    if (known !== undefined) return known.revision;
     return this.#resolving.get(secret) ?? this.#resolve(secret);
   }
 
@@ -50,6 +46,15 @@ export class TokenRevisions {
     });
     this.#resolving.set(secret, bounded);
     return bounded;
+  }
+}
+
+/** Returns `undefined` if the servers must resolve the token. */
+export function resolveNow(access: Access, secret: string): { readonly revision?: Revision } | undefined {
+  try {
+    return access.authorizerNow(secret);
+  } catch (error) {
+    return { revision: revisionOfFailure(error) };
   }
 }
 

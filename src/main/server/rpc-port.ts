@@ -1,4 +1,5 @@
 /** Connects the protocols of a server's RPC port to their handlers. */
+import { resolveNow } from "../../agent/cache/token-revisions.ts";
 import type { Access } from "../../acl/access.ts";
 import { aclService } from "../../grpc/acl.ts";
 import { connectCaService } from "../../grpc/connect-ca.ts";
@@ -79,7 +80,8 @@ export function openRpcPort(
     metrics,
     labels: internalLabels,
   });
-  const grpcDeps = { rpc: service, service: limited, others, datacenter, clock, log: grpcLog };
+  const revisionOf = access && ((token: string): string | undefined => resolveNow(access, token)?.revision);
+  const grpcDeps = { rpc: service, revisionOf, service: limited, others, datacenter, clock, log: grpcLog };
   rpcListener.register(
     rpcType.grpc,
     openGrpcAcceptor((call) => serveGrpcCall(grpcDeps, call), grpcLog),

@@ -8,25 +8,22 @@ import { decodeGrpcMessage, grpcStatus } from "../../wire/grpc/framing.ts";
 import { GrpcError } from "../../wire/grpc/grpc-error.ts";
 import { withOptions } from "../../wire/grpc/query-metadata.ts";
 import { mayRetry, tryOtherServerText, tryLaterText } from "../../wire/rpc/error-text.ts";
-import { PermissionDeniedError, type Rpc } from "../../wire/rpc/method.ts";
+import { PermissionDeniedError } from "../../wire/rpc/method.ts";
 import { struct } from "../../wire/schema/struct.ts";
 import { queryOptions } from "../../wire/structs/common.ts";
 import { subscribePath } from "../../wire/subscribe/messages.ts";
 import type { GrpcCall } from "./grpc-call.ts";
 import { handleGrpcMethod } from "./grpc-method.ts";
 import type { RpcService } from "../service.ts";
-import { serveSubscription } from "../subscriptions.ts";
+import { serveSubscription, type SubscriptionDeps } from "../subscriptions.ts";
 
 const requestBytesMax = 64 * 1024;
 
-export interface GrpcDeps {
-  /** Serves the blocking queries behind subscriptions. */
-  readonly rpc: Rpc;
+export interface GrpcDeps extends SubscriptionDeps {
   /** Serves RPC methods that have a gRPC path. */
   readonly service: Pick<RpcService, "call" | "methodAt">;
   /** Fallback: serves other calls forwarded by servers and rejects the rest. */
   readonly others: (call: GrpcCall) => Promise<void>;
-  readonly datacenter: string;
   readonly clock: Clock;
   readonly log: Log;
 }
