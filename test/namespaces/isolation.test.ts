@@ -6,11 +6,14 @@
  * new write fails the test until `writes.ts` has a sample.
  */
 import { expect, test } from "bun:test";
+import { namespaceCommand } from "../../src/fsm/namespaces/namespace-command.ts";
+import { propose } from "../../src/fsm/propose.ts";
 import { utf8ByteString } from "../../src/lib/bytes/byte-string.ts";
 import { rootSecret } from "../../src/server/acl/testing/kit.ts";
 import { findOperation } from "../../src/wire/api/find-operation.ts";
 import { areas, entriesOf } from "../../src/wire/api/table.ts";
 import { tenancyOf } from "../../src/wire/api/tenancy.ts";
+import { Namespace } from "../../src/wire/namespaces/structs.ts";
 import { PermissionDeniedError } from "../../src/wire/rpc/method.ts";
 import { inNamespace, tokenNamespace } from "../../src/wire/rpc/namespaces.ts";
 import { streamRead } from "../../src/wire/rpc/stream-methods.ts";
@@ -210,3 +213,23 @@ test.each(["red", "default"])(
   },
   120_000,
 );
+
+test("a stream shows nothing of an earlier namespace of the same name", async () => {
+  const world = new Neighbors();
+  await world.start();
+  const create: Write = ["PUT namespace", { Name: "red" }];
+  const request = StreamRequest.make({ Token: rootSecret, Topics: [utf8ByteString("health:web")] });
+  const snapshot = async () => (await world.server.call(inNamespace(streamRead, "red"), request)).Events;
+  await world.apply(create, "");
+  await world.apply(
+    ["PUT catalog/register", { Node: "n", Address: "192.0.2.1", Service: { Service: "web" } }],
+    "red",
+  );
+  expect(await snapshot()).toHaveLength(1);
+  await world.apply(["DELETE namespace/red"], "");
+  // The leader's routine does not run here.
+  const removal = { Op: "remove", Policy: null, Namespace: Namespace.make({ Name: "red" }) };
+  await propose(world.context.consensus, namespaceCommand, removal);
+  await world.apply(create, "");
+  expect(await snapshot()).toEqual([]);
+});

@@ -1,4 +1,5 @@
 /** Computes the events of stream topics. Identical requests at the same index share the work. */
+import { getNamespace } from "../../../state/namespaces/table.ts";
 import type { Authorizer } from "../../../acl/authorizer.ts";
 import { pause } from "../../../lib/async/pause.ts";
 import { getOrCreate } from "../../../lib/collections/get-or-create.ts";
@@ -114,10 +115,16 @@ export class EventCache {
   }
 }
 
-/** A purge of the key history changes the activity without a commit. */
+/** Tells a namespace from an earlier one of the same name. Empty for the default namespace. */
+export function incarnationOf(scope: Scope): string {
+  const { namespace } = scope;
+  return namespace && ` ${namespace} ${getNamespace(scope, namespace)?.CreateIndex}`;
+}
+
+/** Neither a purge of the key history nor the removal of a namespace appears in the change log. */
 function keyOf(scope: Scope, topics: readonly NamedTopic[]): string {
   return (
-    `${scope.namespace} ${scope.maxIndex(kvHistoryTable)}/` +
+    `${incarnationOf(scope)} ${scope.maxIndex(kvHistoryTable)}/` +
     topics.map(({ text }) => `${text.length} ${text}`).join("")
   );
 }

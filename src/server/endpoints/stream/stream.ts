@@ -9,7 +9,6 @@ import type { Authorizer } from "../../../acl/authorizer.ts";
 import { fnv64, hexOf64 } from "../../../lib/bytes/fnv64.ts";
 import { millisecondNs } from "../../../lib/duration.ts";
 import { watchTopic } from "../../../state/events/change-events.ts";
-import { getNamespace } from "../../../state/namespaces/table.ts";
 import { WatchSet } from "../../../state/store/watch.ts";
 import { streamRead } from "../../../wire/rpc/stream-methods.ts";
 import { isOutdated, type StreamReply, type StreamRequest } from "../../../wire/structs/stream.ts";
@@ -22,7 +21,13 @@ import {
   type ServerContext,
 } from "../../context.ts";
 import { historyIdOf } from "../../leader/history-id.ts";
-import { changeEvents, EventCache, snapshotEvents, type Subscription } from "./stream-events.ts";
+import {
+  changeEvents,
+  EventCache,
+  incarnationOf,
+  snapshotEvents,
+  type Subscription,
+} from "./stream-events.ts";
 import { authorizeTopics, parseTopics } from "./stream-topics.ts";
 
 /** Interval at which waiting streams check their server's contact with the leader. */
@@ -80,9 +85,7 @@ async function read(context: StreamContext, request: StreamRequest, caller: Call
 
 function epochOf({ scope, streams: { epochs } }: StreamContext, authorizer: Authorizer): string {
   // A namespace is removed without events, so its subscribers start over.
-  const { namespace } = scope;
-  const historyId =
-    historyIdOf(scope) + (namespace && ` ${namespace} ${getNamespace(scope, namespace)?.CreateIndex}`);
+  const historyId = historyIdOf(scope) + incarnationOf(scope);
   const known = epochs.get(authorizer);
   if (known?.historyId === historyId) return known.epoch;
   const epoch = hexOf64(fnv64(new TextEncoder().encode(`${historyId} ${authorizer.revision ?? ""}`)));
