@@ -12,7 +12,10 @@ const rowsOf = (length: number, first = 100): Row[] => Array.from({ length }, (_
 const deflate = (bytes: Uint8Array) => deflateRawSync(bytes, { finishFlush: constants.Z_SYNC_FLUSH });
 
 /** Returns a function that checks a list's JSON, and counts the rows that were rendered for it. */
-function renderer(listBytesMax: number, isGzip = false): (rows: readonly Row[]) => Promise<number> {
+function renderer(
+  listBytesMax: number,
+  { isGzip = false, isPretty = false } = {},
+): (rows: readonly Row[]) => Promise<number> {
   let count = 0;
   const write: WriteJson<Row> = (writer, row) => {
     count += 1;
@@ -29,19 +32,22 @@ function renderer(listBytesMax: number, isGzip = false): (rows: readonly Row[]) 
       key: "k",
       rows,
       write,
+      isPretty,
       cursorOf: ({ n }: Row) => String(n),
       deflate: isGzip ? deflate : undefined,
     };
     const parts: Uint8Array[] = [];
     for await (const part of pieces.render(list)) parts.push(part);
     const body = Buffer.concat(parts);
-    expect((isGzip ? gunzipSync(body) : body).toString()).toBe(JSON.stringify(rows));
+    expect((isGzip ? gunzipSync(body) : body).toString()).toBe(
+      isPretty ? `${JSON.stringify(rows, null, 4)}\n` : JSON.stringify(rows),
+    );
     return count;
   };
 }
 
 test.each([false, true])("a change renders only the piece that it falls into; gzip: %s", async (isGzip) => {
-  const render = renderer(1e6, isGzip);
+  const render = renderer(1e6, { isGzip });
   const rows = rowsOf(80);
   expect(await render(rows)).toBe(80);
   expect(await render(structuredClone(rows))).toBe(0);
@@ -63,9 +69,9 @@ test("the JSON is right after any changes", async () => {
   const property = fc.asyncProperty(
     fc.nat(40),
     fc.array(change),
-    fc.boolean(),
-    async (length, changes, isGzip) => {
-      const render = renderer(1_000, isGzip);
+    fc.record({ isGzip: fc.boolean(), isPretty: fc.boolean() }),
+    async (length, changes, form) => {
+      const render = renderer(1_000, form);
       let rows = rowsOf(length);
       for (const one of changes) {
         rows = rows.toSpliced(one.at, one.removed, ...one.added);

@@ -8,12 +8,12 @@ import { combineCrc32 } from "../lib/bytes/crc32.ts";
 import { crc32 } from "../lib/bytes/native-crc32.ts";
 import { isSameValue } from "../lib/collections/same-value.ts";
 import type { RetainedMap, Retention } from "../lib/retention/retention.ts";
-import { JsonWriter, type WriteJson } from "../wire/schema/json-writer.ts";
+import { indenting, JsonWriter, type WriteJson } from "../wire/schema/json-writer.ts";
 
 const utf8 = new TextEncoder();
 
 export interface PieceLimits {
-  /** Bytes after which a piece ends. Compression suffers from shorter ones. */
+  /** Bytes of compact JSON after which a piece ends. Compression suffers from shorter ones. */
   readonly lengthMax: number;
   /** Shorter pieces are not retained, so that changes cannot fragment a list. */
   readonly lengthMin: number;
@@ -29,9 +29,8 @@ const defaultLimits: PieceLimits = {
 
 /** RFC 1952 section 2.3: DEFLATE, without name or time, from an unknown system. */
 const gzipHeader = Uint8Array.of(0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff);
-const closing = utf8.encode("]");
-/** RFC 1951 section 3.2.4: a final stored block with `closing`. */
-const closingBlock = Uint8Array.of(1, 1, 0, 0xfe, 0xff, ...closing);
+const compactClosing = utf8.encode("]");
+const prettyClosing = utf8.encode("\n]\n");
 
 export interface PiecedList<T> {
   /** Names the list, its rendering and its encoding, across changes. */
@@ -39,6 +38,7 @@ export interface PiecedList<T> {
   /** Not empty. */
   readonly rows: readonly T[];
   readonly write: WriteJson<T>;
+  readonly isPretty: boolean;
   readonly cursorOf: (row: T) => string;
   /** Returns DEFLATE blocks that end at a byte boundary and are not final. Absent for plain JSON. */
   readonly deflate: ((bytes: Uint8Array) => Uint8Array) | undefined;
@@ -78,7 +78,8 @@ export class ListPieces {
       size += piece.plainSize;
       yield piece.bytes;
     }
-    yield list.deflate === undefined ? closing : gzipEnd(crc32(closing, crc), size + closing.length);
+    const closing = list.isPretty ? prettyClosing : compactClosing;
+    yield list.deflate === undefined ? closing : gzipEnd(closing, crc, size);
   }
 
   async *#pieces<T>(list: PiecedList<T>): AsyncGenerator<Piece> {
@@ -108,7 +109,8 @@ export class ListPieces {
   }
 
   /** Renders the rows from `start` up to the next reusable piece. */
-  #renderPiece<T>({ rows, write, cursorOf, deflate }: PiecedList<T>, known: Pieces, start: number): Piece {
+  #renderPiece<T>(list: PiecedList<T>, known: Pieces, start: number): Piece {
+    const { rows, write, isPretty, cursorOf, deflate } = list;
     let end = start;
     const writePiece = (writer: JsonWriter): void => {
       do {
@@ -118,7 +120,8 @@ export class ListPieces {
         if (end === rows.length || writer.length >= this.#limits.lengthMax) break;
       } while (known.size === 0 || reusable(known.get(cursorOf(rows[end] as T)), rows, end) === undefined);
     };
-    return JsonWriter.render(writePiece, undefined, (plain) => ({
+    const writeAsSent = isPretty ? indenting(writePiece, start === 0 ? 0 : 1) : writePiece;
+    return JsonWriter.render(writeAsSent, undefined, (plain) => ({
       rows: rows.slice(start, end),
       opensList: start === 0,
       bytes: deflate?.(plain) ?? plain.slice(),
@@ -138,11 +141,14 @@ function costOf({ bytes, plainSize }: Piece): number {
   return bytes.length + Math.ceil(plainSize / 8);
 }
 
-function gzipEnd(crc: number, size: number): Uint8Array {
+/** Ends a gzip stream with `closing`. `crc` and `size` cover the text before it. */
+function gzipEnd(closing: Uint8Array, crc: number, size: number): Uint8Array {
+  // RFC 1951 section 3.2.4: a final stored block, with its length and the complement of that.
+  const closingBlock = [1, closing.length, 0, 0xff - closing.length, 0xff, ...closing];
   const end = new Uint8Array(closingBlock.length + 8);
   const trailer = new DataView(end.buffer, closingBlock.length);
   end.set(closingBlock);
-  trailer.setUint32(0, crc, true);
-  trailer.setUint32(4, size % 2 ** 32, true);
+  trailer.setUint32(0, crc32(closing, crc), true);
+  trailer.setUint32(4, (size + closing.length) % 2 ** 32, true);
   return end;
 }

@@ -1,11 +1,10 @@
 /** Responds with a list: one page of it, a stream, or the bytes that all readers of the same result share. */
 import type { ByteString } from "../lib/bytes/byte-string.ts";
 import { joinBytes } from "../lib/bytes/join-bytes.ts";
-import { jsonText, JsonWriter, type WriteJson } from "../wire/schema/json-writer.ts";
+import { JsonWriter, pretty, type WriteJson } from "../wire/schema/json-writer.ts";
 import type { Compressor } from "./rendering.ts";
-import { pageOf, pageResponse } from "./paging.ts";
+import { inCursorOrder, pageOf, parsePaging } from "./paging.ts";
 import { tokenOf } from "./read-params.ts";
-import { indentJson } from "./respond.ts";
 import type { HttpContext, HttpResponse, RoutedRequest } from "./types.ts";
 
 /** Lists of at least this length are rendered in pieces. */
@@ -36,25 +35,46 @@ export function listResponse<T>(
   list: SharedList<T>,
 ): HttpResponse | Promise<HttpResponse> {
   const { shared, variant, cursorOf, rows = () => shared as readonly T[] } = list;
+  const paging = parsePaging(request);
+  if (paging === undefined) return wholeResponse(request, { renderings }, list);
+  return renderings
+    .resultOf(shared, `${variant} in order`, () => inCursorOrder(rows(), cursorOf))
+    .then((ordered) => {
+      const page = pageOf(paging, ordered, cursorOf);
+      return wholeResponse(
+        request,
+        { renderings },
+        {
+          ...list,
+          // Only an array is rendered in pieces.
+          shared: Array.isArray(shared) ? page.rows : page,
+          rows: () => page.rows,
+          headers: { ...list.headers, ...page.headers },
+        },
+      );
+    });
+}
+
+function wholeResponse<T>(
+  request: RoutedRequest,
+  { renderings }: Pick<HttpContext, "renderings">,
+  list: SharedList<T>,
+): HttpResponse | Promise<HttpResponse> {
+  const { shared, rows = () => shared as readonly T[] } = list;
   const { writeList = (writer, some) => writer.array(some, list.write) } = list;
-  const json = (some: readonly T[]): string => jsonText(writeList, some);
-  const page = pageOf(request, rows, cursorOf);
-  if (page !== undefined) return pageResponse(request, page, { json, more: list.headers });
   const headers = { "Content-Type": "application/json", ...list.headers };
-  if (request.isPretty) {
-    const body = renderings.bytesOf(shared, `${variant} pretty`, () => indentJson(json(rows())));
-    return { status: 200, headers, body };
-  }
+  const variant = request.isPretty ? `${list.variant} pretty` : list.variant;
   const isLong = Array.isArray(shared) && shared.length >= piecedRowsMin;
-  const shown = isLong ? renderings.retention.derive(shared, `${variant} rows`, rows) : [];
+  const shown = isLong ? renderings.retention.derive(shared, `${list.variant} rows`, rows) : [];
   if (shown.length >= piecedRowsMin)
-    return piecedResponse(request, { renderings }, { ...list, headers, rows: () => shown });
+    return piecedResponse(request, { renderings }, { ...list, variant, headers, rows: () => shown });
+  const write = request.isPretty ? pretty(writeList) : writeList;
   const gzip =
     renderings.gzip?.isAccepted(request.header("accept-encoding")) === true ? renderings.gzip : undefined;
   const { body, isGzip } = renderings.retention.derive(
     shared,
     gzip === undefined ? variant : `${variant} gzip`,
-    () => JsonWriter.render(writeList, rows(), (plain) => encodeBody(plain, gzip)),
+    () => JsonWriter.render(write, rows(), (plain) => encodeBody(plain, gzip)),
   );
   return { status: 200, headers: isGzip ? { ...headers, "Content-Encoding": "gzip" } : headers, body };
 }
@@ -80,7 +100,8 @@ async function piecedResponse<T>(
   const query = request.search.replace(waitParameters, "").replace(/^&/u, "");
   const key = `${encoding} ${request.path}?${query} ${request.namespace} ${tokenOf(request)}`;
   const rows = list.rows();
-  const render = (): AsyncIterable<Uint8Array> => pieces.render({ key, rows, write, cursorOf, deflate });
+  const render = (): AsyncIterable<Uint8Array> =>
+    pieces.render({ key, rows, write, isPretty: request.isPretty, cursorOf, deflate });
   if (rows.length >= streamedRowsMin) return { status: 200, headers, body: render() };
   return {
     status: 200,

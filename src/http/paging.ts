@@ -4,9 +4,10 @@
  * A cursor is a row's sort key, so it stays valid when other rows change. A client that follows `X-Proconsul-Next` sees
  * every row that existed throughout exactly once.
  */
+import { firstIndexWhere } from "../lib/collections/binary-search.ts";
+import { mapSliced, type SlicedWork } from "../lib/async/sliced-work.ts";
 import { bytesOf, utf8ByteString, type ByteString } from "../lib/bytes/byte-string.ts";
-import { jsonResponse } from "./respond.ts";
-import { decodePath, HttpError, type HttpResponse, type RoutedRequest } from "./types.ts";
+import { decodePath, HttpError, type RoutedRequest } from "./types.ts";
 
 /** Part of a list. */
 export interface Page<T> {
@@ -14,31 +15,47 @@ export interface Page<T> {
   readonly headers: Readonly<Record<string, string>>;
 }
 
-/**
- * Returns the requested page, or `undefined` without calling `list` if the request is not paginated. Throws `HttpError`
- * 400. `cursorOf` must be unique per row. O(n) in the length of the list if it is already sorted.
- */
-export function pageOf<T>(
-  request: RoutedRequest,
-  list: () => readonly T[],
-  cursorOf: (row: T) => ByteString,
-): Page<T> | undefined {
-  const { query } = request;
+export interface Paging {
+  readonly limit: number;
+  readonly after: ByteString | undefined;
+}
+
+/** Returns `undefined` if the request is not paginated. Throws `HttpError` 400. */
+export function parsePaging({ query, search }: RoutedRequest): Paging | undefined {
   if (!query.has("limit") && !query.has("after")) return undefined;
   if (query.get("near") !== "") throw new HttpError(400, "Cannot specify ?near with ?limit or ?after");
-  const limit = limitOf(query.get("limit"));
-  const rows = list();
-  const placed = inOrder(rows.map((row) => ({ cursor: cursorOf(row), row })));
-  const after = rawParam(request.search, "after");
-  const start = after === undefined ? 0 : placed.findIndex(({ cursor }) => cursor > after);
-  const found = start < 0 ? [] : placed.slice(start, start + limit);
-  const last = found.at(-1);
-  const hasMore = last !== undefined && last !== placed.at(-1);
+  return { limit: limitOf(query.get("limit")), after: rawParam(search, "after") };
+}
+
+/** Sorts rows by their cursors, which must be unique. Returns the list itself if it is in that order. */
+export function* inCursorOrder<T>(
+  rows: readonly T[],
+  cursorOf: (row: T) => ByteString,
+): SlicedWork<readonly T[]> {
+  const cursors = yield* mapSliced(rows, cursorOf);
+  const compare = (a: number, b: number): number =>
+    cursors[a] === cursors[b] ? a - b : (cursors[a] as string) < (cursors[b] as string) ? -1 : 1;
+  if (cursors.every((_, at) => at === 0 || compare(at - 1, at) < 0)) return rows;
+  yield;
+  return [...rows.keys()].sort(compare).map((at) => rows[at] as T);
+}
+
+/** Cuts a page from the result of `inCursorOrder`. O(log n + page size). */
+export function pageOf<T>(
+  { limit, after }: Paging,
+  ordered: readonly T[],
+  cursorOf: (row: T) => ByteString,
+): Page<T> {
+  const start =
+    after === undefined ? 0 : firstIndexWhere(ordered.length, (at) => cursorOf(ordered[at] as T) > after);
+  const rows = ordered.slice(start, start + limit);
+  const last = rows.at(-1);
+  const hasMore = last !== undefined && start + rows.length < ordered.length;
   return {
-    rows: found.map(({ row }) => row),
+    rows,
     headers: {
-      "X-Proconsul-Total-Count": String(rows.length),
-      ...(hasMore ? { "X-Proconsul-Next": escapeCursor(last.cursor) } : {}),
+      "X-Proconsul-Total-Count": String(ordered.length),
+      ...(hasMore ? { "X-Proconsul-Next": escapeCursor(cursorOf(last)) } : {}),
     },
   };
 }
@@ -49,32 +66,11 @@ export function cursorOf(...names: readonly string[]): ByteString {
   return utf8ByteString([first.toLowerCase(), ...rest].join("\u0000"));
 }
 
-export function pageResponse<T>(
-  request: RoutedRequest,
-  { rows, headers }: Page<T>,
-  { json, more }: { json(rows: readonly T[]): string; readonly more: Readonly<Record<string, string>> },
-): HttpResponse {
-  return jsonResponse(request, json(rows), { ...more, ...headers });
-}
-
 /** Parses `?limit`; "" means no limit. Throws `HttpError` 400. */
 export function limitOf(text: string): number {
   if (text === "") return Number.MAX_SAFE_INTEGER;
   if (!/^\d{1,15}$/.test(text)) throw new HttpError(400, `Invalid limit ${JSON.stringify(text)}`);
   return Number(text);
-}
-
-interface Placed<T> {
-  readonly cursor: ByteString;
-  readonly row: T;
-}
-
-function inOrder<T>(placed: readonly Placed<T>[]): readonly Placed<T>[] {
-  const isSorted = placed.every(
-    ({ cursor }, at) => at === 0 || (placed[at - 1] as Placed<T>).cursor <= cursor,
-  );
-  if (isSorted) return placed;
-  return placed.toSorted((a, b) => (a.cursor < b.cursor ? -1 : a.cursor > b.cursor ? 1 : 0));
 }
 
 /** Returns a parameter's raw bytes, because a key need not be valid UTF-8. */

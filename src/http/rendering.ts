@@ -58,10 +58,12 @@ export class Renderings {
 
   /** Runs long work in slices, once for each `shared` value and `variant`. */
   resultOf<T>(shared: object, variant: unknown, work: () => SlicedWork<T>): Promise<T> {
-    return this.retention.derive(shared, variant, () =>
-      this.#clock === undefined
-        ? Promise.resolve(completeWork(work()))
-        : new SlicedResult(this.#clock, work()).done(),
-    );
+    return this.retention.derive(shared, variant, () => this.runSliced(work()));
+  }
+
+  runSliced<T>(work: SlicedWork<T>): Promise<T> {
+    return this.#clock === undefined
+      ? Promise.resolve(completeWork(work))
+      : new SlicedResult(this.#clock, work).done();
   }
 }

@@ -2,6 +2,7 @@
 import { DecodeError } from "../lib/errors.ts";
 import { decodeTextFile } from "../lib/text/text-file.ts";
 import { isJsonArray, type Codec, type JsonValue } from "../wire/schema/codec.ts";
+import { jsonText, pretty } from "../wire/schema/json-writer.ts";
 import { parseFirstJson } from "../wire/schema/parse-json.ts";
 import { readHeaders, type ReadMeta } from "./read-headers.ts";
 import type { HttpBody, HttpResponse, RoutedRequest } from "./types.ts";
@@ -60,25 +61,10 @@ export function redirectTo(path: string, search: string): HttpResponse {
 
 /** Indents JSON by four spaces and appends a newline. Numbers and strings are unchanged. */
 export function indentJson(json: string): string {
-  let out = "";
-  let depth = 0;
-  for (let at = 0; at < json.length; at += 1) {
-    const unit = json[at] as string;
-    if (unit === '"') {
-      const start = at;
-      for (at += 1; json[at] !== '"'; at += 1) if (json[at] === "\\") at += 1;
-      out += json.slice(start, at + 1);
-    } else if (unit === "{" || unit === "[") {
-      const close = unit === "{" ? "}" : "]";
-      if (json[at + 1] === close) {
-        out += unit + close;
-        at += 1;
-      } else out += `${unit}\n${"    ".repeat((depth += 1))}`;
-    } else if (unit === "}" || unit === "]") out += `\n${"    ".repeat((depth -= 1))}${unit}`;
-    else if (unit === ",") out += `,\n${"    ".repeat(depth)}`;
-    else out += unit === ":" ? ": " : unit;
-  }
-  return `${out}\n`;
+  return jsonText(
+    pretty((writer, text) => writer.raw(text)),
+    json,
+  );
 }
 
 /** Parses a JSON body. Integers beyond 53 bits stay exact. Throws `DecodeError` with Go's messages. */

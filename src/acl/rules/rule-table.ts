@@ -8,6 +8,7 @@
  *
  * A lookup allocates nothing and takes O(log rules + depth).
  */
+import { firstIndexWhere } from "../../lib/collections/binary-search.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import type { MergedRule } from "./merge.ts";
 import type { Level } from "./rule-set.ts";
@@ -97,15 +98,7 @@ export class RuleTable {
 
   /** Counts the names less than `name` by binary search. */
   #countBefore(name: string): number {
-    let low = 0;
-    let high = this.#entries.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      const entry = this.#entries[middle];
-      if (entry !== undefined && entry.name < name) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return firstIndexWhere(this.#entries.length, (at) => (this.#entries[at]?.name ?? name) >= name);
   }
 }
 

@@ -1,4 +1,5 @@
 /** Finds in the key history when a session acquired a key. The entry itself stores no time. */
+import { firstIndexWhere } from "../../lib/collections/binary-search.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import type { KeyChange } from "../../wire/structs/kv-history.ts";
 import type { DirEntry } from "../../wire/structs/kv.ts";
@@ -40,11 +41,5 @@ export class AcquisitionTimes {
 
 /** Returns the position of the first change at `index` or later. */
 function firstFrom(log: HistoryLog<KeyChange>, index: number): number {
-  let [low, high] = [0, log.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (log.at(middle).Index < index) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return firstIndexWhere(log.length, (at) => log.at(at).Index >= index);
 }

@@ -11,6 +11,7 @@
  * Invariants: indexes never decrease, and nothing between `floor` and `lastIndex` is missing. A snapshot restore resets
  * the log and increments `epoch`, since its row changes are unknown.
  */
+import { firstIndexWhere } from "../../lib/collections/binary-search.ts";
 import { assert } from "../../lib/assert.ts";
 import type { HealthCheck, Node } from "../../wire/structs/catalog.ts";
 import type { DirEntry } from "../../wire/structs/kv.ts";
@@ -172,14 +173,9 @@ export class ChangeLog {
   /** Returns the commits after `index`, oldest first, or `undefined` if some were evicted. O(log n + results). */
   since(index: number): readonly Commit[] | undefined {
     if (!this.covers(index)) return undefined;
-    let low = this.#evicted;
-    let high = this.#commits.length;
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if ((this.#commits[middle] as Commit).index > index) high = middle;
-      else low = middle + 1;
-    }
-    return this.#commits.slice(low) as Commit[];
+    const isLater = (at: number): boolean =>
+      at >= this.#evicted && (this.#commits[at] as Commit).index > index;
+    return this.#commits.slice(firstIndexWhere(this.#commits.length, isLater)) as Commit[];
   }
 
   /** Returns the row changes after `index`, or `undefined` if some were evicted or there are more than `countMax`. */

@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import * as fc from "fast-check";
 import { list, map } from "./collections.ts";
 import { quoteJson } from "./json-text.ts";
-import { jsonLiteral, jsonText } from "./json-writer.ts";
+import { jsonLiteral, jsonText, pretty } from "./json-writer.ts";
 import { str } from "./scalars.ts";
 
 const unit = fc.constantFrom(
@@ -56,4 +56,16 @@ test("a rendering leaves nothing in an enclosing or a later one, even if it fail
       ["x", "y"],
     ),
   ).toBe('[{"a":"","b":"x"},{"a":"","b":"y"}]');
+});
+
+test("pretty text is indented as by `JSON.stringify`", () => {
+  const write = pretty<unknown>((writer, value) => writer.raw(JSON.stringify(value)));
+  const punctuated = fc.string({ unit: fc.oneof(unit, fc.constantFrom("[", "]", "{", "}", ",", ":")) });
+  const values = fc.array(fc.oneof(fc.jsonValue(), text, fc.dictionary(punctuated, punctuated)));
+  fc.assert(
+    fc.property(values, (value) => {
+      expect(jsonText(write, value)).toBe(`${JSON.stringify(value, null, 4)}\n`);
+    }),
+    { seed: 1 },
+  );
 });

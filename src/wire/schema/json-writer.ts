@@ -12,6 +12,14 @@ const spareBytesMax = 1024 * 1024;
 /** Up to this many UTF-16 units, a loop beats the text encoder. */
 const shortTextUnits = 64;
 const quote = 0x22;
+const backslash = 0x5c;
+const comma = 0x2c;
+const colon = 0x3a;
+const space = 0x20;
+const fourSpaces = 0x2020_2020;
+const newline = 0x0a;
+const isOpening = (byte: number | undefined): boolean => byte === 0x5b || byte === 0x7b;
+const isClosing = (byte: number | undefined): boolean => byte === 0x5d || byte === 0x7d;
 /** 1 for each ASCII character that needs no escape. */
 const isPlain = Uint8Array.from({ length: 0x80 }, (_, unit) =>
   Number(quoteJson(String.fromCharCode(unit)).length === 3),
@@ -56,8 +64,7 @@ export class JsonWriter {
   }
 
   punctuation(mark: "[" | "]" | "{" | "}" | "," | ":"): void {
-    this.#reserve(1);
-    this.#bytes[this.#at++] = mark.charCodeAt(0);
+    this.#byte(mark.charCodeAt(0));
   }
 
   literal({ length, words }: JsonLiteral): void {
@@ -108,6 +115,47 @@ export class JsonWriter {
     this.punctuation("]");
   }
 
+  /** Appends compact JSON, indented by four spaces. It may be a part of a text that begins `startDepth` levels deep. */
+  indented(json: Uint8Array, startDepth = 0): void {
+    let depth = startDepth;
+    for (let at = 0; at < json.length; at += 1) {
+      const byte = json[at] as number;
+      if (isClosing(byte) && !isOpening(json[at - 1])) this.#newLine((depth -= 1));
+      this.#byte(byte);
+      if (byte === quote) at = this.#restOfString(json, at + 1);
+      else if (byte === colon) this.#byte(space);
+      else if (byte === comma) this.#newLine(depth);
+      else if (isOpening(byte) && !isClosing(json[at + 1])) this.#newLine((depth += 1));
+    }
+  }
+
+  /** Copies a string up to its closing quote, and returns the position of that quote. */
+  #restOfString(json: Uint8Array, start: number): number {
+    this.#reserve(json.length - start);
+    const bytes = this.#bytes;
+    let to = this.#at;
+    let at = start;
+    for (; at < json.length; at += 1) {
+      const byte = (bytes[to++] = json[at] as number);
+      if (byte === quote) break;
+      if (byte === backslash) bytes[to++] = json[(at += 1)] as number;
+    }
+    this.#at = to;
+    return at;
+  }
+
+  #newLine(depth: number): void {
+    this.#byte(newline);
+    this.#reserve(4 * depth);
+    for (let level = 0; level < depth; level += 1) this.#view.setInt32(this.#at + 4 * level, fourSpaces);
+    this.#at += 4 * depth;
+  }
+
+  #byte(byte: number): void {
+    this.#reserve(1);
+    this.#bytes[this.#at++] = byte;
+  }
+
   /** Reserves for ASCII, plus room for one character of any length, and continues with what did not fit. */
   #encode(json: string): void {
     this.#reserve(json.length + 4);
@@ -133,4 +181,18 @@ const decode = (output: Uint8Array): string => decoder.decode(output);
 
 export function jsonText<T>(write: WriteJson<T>, value: T): string {
   return JsonWriter.render(write, value, decode);
+}
+
+/** Writes a value as `write` does, but indented. See `JsonWriter.indented`. */
+export function indenting<T>(write: WriteJson<T>, startDepth = 0): WriteJson<T> {
+  return (writer, value) =>
+    JsonWriter.render(write, value, (compact) => writer.indented(compact, startDepth));
+}
+
+/** Writes a whole text for `?pretty`: indented, and with a final newline. */
+export function pretty<T>(write: WriteJson<T>): WriteJson<T> {
+  return (writer, value) => {
+    indenting(write)(writer, value);
+    writer.raw("\n");
+  };
 }
