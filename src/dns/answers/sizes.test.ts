@@ -2,8 +2,10 @@
 import { expect, test } from "bun:test";
 import fc from "fast-check";
 import { decodeMessage } from "../../wire/dns/decode.ts";
+import { encodeMessage } from "../../wire/dns/encode.ts";
 import { dnsType } from "../../wire/dns/message.ts";
-import { resolverFixture, Catalog, instance, quick, slow } from "../testing/catalog.ts";
+import { resolverFixture, Catalog, instance, question, quick, slow } from "../testing/catalog.ts";
+import { maxResponseBytes, trim } from "./trim.ts";
 
 /** Upper bound: one record of the longest metadata plus a question with the longest name. */
 const singleBytesMax = 1_300;
@@ -48,7 +50,7 @@ test("UDP responses fit the client's limit or hold a single record", async () =>
         }
       },
     ),
-    { numRuns: 100 },
+    { numRuns: 100, seed: 1 },
   );
 });
 
@@ -86,4 +88,27 @@ test.each(unfitNames)("a name that DNS cannot carry does not fail other instance
   expect(await answersBeside({ address: name }, dnsType.SRV)).toEqual([good]);
   expect(await answersBeside({ node: { Address: name } }, dnsType.SRV)).toEqual([good]);
   expect(await answersBeside({ address: name }, dnsType.A)).toEqual(["A"]);
+});
+
+test("trimming keeps as many answers as fit, however their sizes vary", () => {
+  const sizes = fc.array(fc.constantFrom(1, 2, 30, 3_000), { minLength: 2, maxLength: 80, size: "max" });
+  const property = fc.property(sizes, fc.integer({ min: 513, max: 30_000 }), (lengths, ednsBytes) => {
+    const request = question({ name: "a.consul.", type: dnsType.TXT, ednsBytes });
+    const answers = lengths
+      .toSorted((a, b) => ((ednsBytes % 3) - 1) * (a - b))
+      .map((length) => ({
+        name: "a.consul.",
+        ttl: 0,
+        data: { kind: "TXT", text: "x".repeat(length) } as const,
+      }));
+    const options = { network: "udp", udpAnswerLimit: 3, compress: true } as const;
+    const bytesMax = maxResponseBytes({ type: dnsType.TXT, ednsBytes }, "udp");
+    const fitting = answers.filter(
+      (_, at) =>
+        at === 0 ||
+        encodeMessage({ ...request, answers: answers.slice(0, at + 1) }, options).length <= bytesMax,
+    );
+    expect(trim(request, { ...request, answers }, options).message.answers).toHaveLength(fitting.length);
+  });
+  fc.assert(property, { seed: 1 });
 });

@@ -90,7 +90,7 @@ function fit(
     const alone = (count: number): DnsMessage => ({ ...answer, additional: additional.slice(0, count) });
     // Only additional records were dropped, so this is not a truncation.
     return {
-      message: alone(mostThatFit(additional.length, (count) => size(alone(count)) <= bytesMax)),
+      message: alone(mostThatFit(additional.length, (count) => size(alone(count)) - bytesMax)),
       trimmed: false,
     };
   }
@@ -98,21 +98,27 @@ function fit(
   const first = (count: number): DnsMessage => withAnswers(bare, bare.answers.slice(0, count));
   const fits = Math.max(
     1,
-    mostThatFit(bare.answers.length, (count) => size(first(count)) <= bytesMax),
+    mostThatFit(bare.answers.length, (count) => size(first(count)) - bytesMax),
   );
   return { message: first(fits), trimmed: fits < answer.answers.length };
 }
 
-/** Binary search for the largest count up to `total` that fits. Assumes that size grows with count and that 0 fits. */
-function mostThatFit(total: number, isFitting: (count: number) => boolean): number {
-  let fits = 0;
-  let tooMany = total + 1;
-  while (tooMany - fits > 1) {
-    const middle = Math.floor((fits + tooMany) / 2);
-    if (isFitting(middle)) fits = middle;
-    else tooMany = middle;
+/** Records of similar size need about three interpolations. After that, bisection bounds the work for the others. */
+const interpolationsMax = 4;
+
+/** Returns the largest count up to `total` without excess bytes, or 0. Assumes that the excess grows with the count. */
+function mostThatFit(total: number, excessOf: (count: number) => number): number {
+  let tooMany = { count: total, excess: excessOf(total) };
+  if (tooMany.excess <= 0) return total;
+  let fits = { count: 0, excess: Math.min(0, excessOf(0)) };
+  for (let step = 0; tooMany.count - fits.count > 1; step += 1) {
+    const share = step < interpolationsMax ? fits.excess / (fits.excess - tooMany.excess) : 0.5;
+    const count = fits.count + Math.max(1, Math.floor(share * (tooMany.count - fits.count)));
+    const tried = { count, excess: excessOf(count) };
+    if (tried.excess <= 0) fits = tried;
+    else tooMany = tried;
   }
-  return fits;
+  return fits.count;
 }
 
 function withAnswers(message: DnsMessage, answers: readonly DnsRecord[]): DnsMessage {
