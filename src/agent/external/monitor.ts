@@ -1,6 +1,7 @@
 /** Runs this agent's share of the external checks. */
 import { pause } from "../../lib/async/pause.ts";
 import { HealthCheckDefinition } from "../../wire/definitions/check.ts";
+import { completeWork } from "../../lib/async/sliced-work.ts";
 import { assignChecks, checkKey } from "../../wire/external/assignment.ts";
 import { parseMonitors } from "../../wire/external/monitors.ts";
 import { namespacedRpc } from "../../wire/rpc/namespaces.ts";
@@ -75,7 +76,9 @@ class Monitor {
     this.#hasEsm = monitors.hasEsm;
     const isMember = this.#membership.ownEntry(view.entries) !== undefined;
     const assigned = isMember
-      ? assignChecks(view, monitors, this.#namespace).filter(({ monitor }) => monitor === nodeName)
+      ? completeWork(assignChecks(view, monitors, this.#namespace)).filter(
+          ({ monitor }) => monitor === nodeName,
+        )
       : [];
     this.#assignedCount = assigned.length;
     const tasks = new Map<string, CheckTask>();

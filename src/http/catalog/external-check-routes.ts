@@ -1,6 +1,7 @@
 /** `/v1/operator/external-checks`: shows which agent runs each external check, or why none does. */
 import { requirePermission } from "../../acl/authorizer.ts";
 import type { Agent } from "../../agent/agent.ts";
+import { mapSliced } from "../../lib/async/sliced-work.ts";
 import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
 import { externalCheckApi } from "../../wire/api/external.ts";
 import { assignChecks } from "../../wire/external/assignment.ts";
@@ -8,7 +9,7 @@ import { parseMonitors } from "../../wire/external/monitors.ts";
 import { catalogNodes, healthChecksInState, kvsList } from "../../wire/rpc/methods.ts";
 import { ChecksInStateRequest } from "../../wire/structs/catalog.ts";
 import { DCSpecificRequest } from "../../wire/structs/common.ts";
-import { ExternalChecks } from "../../wire/structs/external-checks.ts";
+import { ExternalCheck, ExternalMonitor } from "../../wire/structs/external-checks.ts";
 import { KeyRequest } from "../../wire/structs/kv.ts";
 import { agentTenant } from "../namespaces/agent-namespace.ts";
 import { datacenterOf, tokenOf } from "../read-params.ts";
@@ -31,10 +32,14 @@ export function createExternalCheckRoutes(agent: Agent, kvPath: () => string): r
       rpc.call(healthChecksInState, ChecksInStateRequest.make({ ...common, State: "any" }), request.signal),
     ]);
     const monitors = parseMonitors(Entries ?? [], kvPath());
-    const Checks = assignChecks({ nodes: Nodes ?? [], checks: HealthChecks ?? [] }, monitors, namespace).map(
-      ({ check, monitor, reason }) => ({ ...check, Monitor: monitor, Reason: reason }),
+    const catalog = { nodes: Nodes ?? [], checks: HealthChecks ?? [] };
+    const checks = await context.renderings.runSliced(
+      mapSliced(assignChecks(catalog, monitors, namespace), ({ check, monitor, reason }) =>
+        ExternalCheck.json({ ...check, Monitor: monitor, Reason: reason }),
+      ),
     );
-    return jsonResponse(request, ExternalChecks.json({ Monitors: monitors.monitors, Checks }));
+    const running = monitors.monitors.map((one) => ExternalMonitor.json(one));
+    return jsonResponse(request, `{"Monitors":[${running.join()}],"Checks":[${checks.join()}]}`);
   };
   return routesOf(externalCheckApi, { "/v1/operator/external-checks": { GET: list } });
 }

@@ -1,5 +1,6 @@
 /** Sorts results by network distance. Source: Consul's RTT sort. */
 import { distanceSeconds } from "../../domain/round-trip.ts";
+import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { nodeCoordinates } from "../../state/catalog/coordinates.ts";
 import type { Coordinate } from "../../wire/structs/operator.ts";
 import type { Scope } from "../../state/store/scope.ts";
@@ -43,13 +44,15 @@ export function sortByDistance<T>(
   if (source.Node === "" || (source.Datacenter !== "" && source.Datacenter !== datacenter)) return rows;
   const from = nodeCoordinates(scope, source.Node);
   if (from.length === 0) return rows;
-  const measured = rows.map((row) => ({
-    row,
-    distance: distanceBetween(from, nodeCoordinates(scope, nodeOf(row))),
-  }));
-  return measured
-    .sort((a, b) => (a.distance === b.distance ? 0 : a.distance - b.distance))
-    .map(({ row }) => row);
+  // Rows outnumber their nodes, so each node is measured once and only the distances are sorted.
+  const distances = new Map<string, number>();
+  const byDistance = new Map<number, T[]>();
+  for (const row of rows) {
+    const node = nodeOf(row);
+    const distance = getOrCreate(distances, node, () => distanceBetween(from, nodeCoordinates(scope, node)));
+    getOrCreate(byDistance, distance, () => []).push(row);
+  }
+  return [...byDistance].sort(([a], [b]) => a - b).flatMap(([, group]) => group);
 }
 
 /** Returns the distance in the first shared segment, or infinity if there is none. */

@@ -85,8 +85,10 @@ function instances(
   const rows = scope.peer(wanted.Peer).in(foldNamespace(wanted.Namespace));
   const connect = wanted.Connect || Connect;
   const key = `query ${connect} ${wanted.Service.toLowerCase()}`;
-  const all = rows.cached(key, (recording) =>
-    checkServiceNodes(recording, { service: wanted.Service, connect, tags: undefined }).map(withoutEmpty),
+  const all = rows.incremental<readonly CheckServiceNode[]>(key, (recording, earlier) =>
+    checkServiceNodes(recording, { service: wanted.Service, connect, tags: undefined }, earlier).map(
+      withoutEmpty,
+    ),
   );
   const selected = aclFilter.rows(
     all,
@@ -154,9 +156,9 @@ function ownFirst(nodes: readonly CheckServiceNode[], name: string): readonly Ch
   if (name === "") return nodes;
   const wanted = name.toLowerCase();
   const at = nodes.slice(0, searchDepth).findIndex((one) => nodeNameOf(one).toLowerCase() === wanted);
-  const [serviceTags, first] = [nodes[at], nodes[0]];
-  if (at <= 0 || serviceTags === undefined || first === undefined) return nodes;
-  return nodes.with(0, serviceTags).with(at, first);
+  const [own, first] = [nodes[at], nodes[0]];
+  if (at <= 0 || own === undefined || first === undefined) return nodes;
+  return nodes.with(0, own).with(at, first);
 }
 
 /** Shuffles a copy, since the cached input is shared. */

@@ -2,6 +2,7 @@ import { expect, test } from "bun:test";
 import { HealthCheckDefinition } from "../definitions/check.ts";
 import { HealthCheck, Node } from "../structs/catalog.ts";
 import { ExternalMonitor } from "../structs/external-checks.ts";
+import { completeWork } from "../../lib/async/sliced-work.ts";
 import { assignChecks } from "./assignment.ts";
 import { externalNodeMeta } from "./marks.ts";
 import type { Monitors } from "./monitors.ts";
@@ -25,10 +26,12 @@ function checkOf(definition: Partial<HealthCheckDefinition>, rest: Partial<Healt
   });
 }
 
+const assign = (...given: Parameters<typeof assignChecks>) => completeWork(assignChecks(...given));
+
 test("shares are even, and a new monitor moves only its own", () => {
   const checks = Array.from({ length: 2_000 }, (_, at) => checkOf({ TCP: "db:1" }, { CheckID: `c${at}` }));
   const owners = (names: readonly string[]): readonly string[] =>
-    assignChecks({ nodes, checks }, monitorsOf(names)).map(({ monitor }) => monitor);
+    assign({ nodes, checks }, monitorsOf(names)).map(({ monitor }) => monitor);
   const before = owners(["a1", "a2", "a3"]);
   const after = owners(["a4", "a3", "a2", "a1"]);
   expect(after.filter((owner, at) => owner !== "a4" && owner !== before[at])).toEqual([]);
@@ -42,7 +45,7 @@ test("a check goes to a monitor that may reach its address", () => {
     ...monitorsOf(["d"], ["fd00::/8"]).monitors,
   ];
   const checks = [checkOf({ HTTP: "https://user:10.1.0.1@[fd00::1]:8443/a@b" })];
-  expect(assignChecks({ nodes, checks }, { monitors, hasEsm: false })[0]?.monitor).toBe("d");
+  expect(assign({ nodes, checks }, { monitors, hasEsm: false })[0]?.monitor).toBe("d");
 });
 
 test.each<[string, HealthCheck, Monitors]>([
@@ -62,7 +65,7 @@ test.each<[string, HealthCheck, Monitors]>([
   ["has no HTTP", checkOf({ TTL: 1 }), monitorsOf(["a"])],
   ["10.2.0.1 is not in", checkOf({ GRPC: "10.2.0.1:1/a" }), monitorsOf(["a"], ["10.1.0.0/16"])],
 ])("a check is not run, because: %s", (reason, check, monitors) => {
-  expect(assignChecks({ nodes, checks: [check] }, monitors)).toMatchObject([
+  expect(assign({ nodes, checks: [check] }, monitors)).toMatchObject([
     { monitor: "", reason: expect.stringContaining(reason) as string },
   ]);
 });

@@ -2,6 +2,7 @@
  * Assigns external checks to monitors by rendezvous hashing. Every agent derives the same result from the catalog and
  * the list of monitors, and a monitor that joins or leaves moves only its own share.
  */
+import { forEachSliced, mapSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { crc32 } from "../../lib/bytes/crc32.ts";
 import { parseIp } from "../../lib/ip.ts";
 import { lowerName } from "../../domain/lower-name.ts";
@@ -45,21 +46,23 @@ export function checkKey({ Node: node, CheckID }: Pick<HealthCheck, "Node" | "Ch
  * Returns an assignment for each check that neither an agent nor a lease keeps up to date. The checks of nodes
  * belong to the default namespace.
  */
-export function assignChecks(
+export function* assignChecks(
   catalog: ExternalCatalog,
   { monitors, hasEsm }: Monitors,
   namespace = "",
-): readonly Assignment[] {
+): SlicedWork<Assignment[]> {
   const all = monitors.map(({ Node: name, NodeMeta, AllowedNetworks }) => ({
     name,
     hash: hashOf(name),
     meta: NodeMeta ?? {},
     isAllowed: addressFilter(AllowedNetworks ?? []),
   }));
-  const candidates = candidatesOf(catalog).filter(({ check }) => namespace === "" || check.ServiceID !== "");
+  const candidates = (yield* candidatesOf(catalog)).filter(
+    ({ check }) => namespace === "" || check.ServiceID !== "",
+  );
   const setting =
     namespace === "" ? "external_checks.enabled" : `"${namespace}" in external_checks.namespaces`;
-  return candidates.map((candidate) => {
+  return yield* mapSliced(candidates, (candidate) => {
     const { check, node, probe, isLeased } = candidate;
     const unassigned = (reason: string): Assignment => ({ ...candidate, monitor: "", reason });
     if (typeof probe === "string") return unassigned(probe);
@@ -78,9 +81,10 @@ export function assignChecks(
   });
 }
 
-function candidatesOf({ nodes, checks }: ExternalCatalog): readonly Candidate[] {
+function* candidatesOf({ nodes, checks }: ExternalCatalog): SlicedWork<Candidate[]> {
   const nodesByName = new Map(nodes.map((node) => [lowerName(node.Node), node]));
-  const byKey = new Map(checks.map((check) => [checkKey(check), check]));
+  const byKey = new Map<string, HealthCheck>();
+  yield* forEachSliced(checks, (check) => byKey.set(checkKey(check), check));
   const find = (node: string, CheckID: string): HealthCheck | undefined =>
     byKey.get(checkKey({ Node: node, CheckID }));
   const pings = nodes
@@ -94,14 +98,15 @@ function candidatesOf({ nodes, checks }: ExternalCatalog): readonly Candidate[] 
       isLeased: false,
     }));
   const pinged = new Set(pings.map(({ check }) => check));
-  const others = [...byKey.values()].flatMap((check) => {
-    if (pinged.has(check) || isLeaseCheck(check) || find(check.Node, gossipCheckId) !== undefined) return [];
+  const candidates: Candidate[] = [...pings];
+  yield* forEachSliced(byKey.values(), (check) => {
+    if (pinged.has(check) || isLeaseCheck(check) || find(check.Node, gossipCheckId) !== undefined) return;
     const lease = find(check.Node, leaseCheckId(check.ServiceID));
     const isLeased = lease !== undefined && isLeaseCheck(lease) && check.CheckID.startsWith(lease.CheckID);
     const probe = check.CheckID === pingCheckId ? noPingText : probeOf(check.Definition);
-    return [{ check, node: nodesByName.get(lowerName(check.Node)), probe, isLeased }];
+    candidates.push({ check, node: nodesByName.get(lowerName(check.Node)), probe, isLeased });
   });
-  return [...pings, ...others];
+  return candidates;
 }
 
 const noPingText = `the node lacks the metadata ${JSON.stringify(probedNodeMeta)}`;

@@ -13,7 +13,7 @@ export const ExternalMonitor = struct("ExternalMonitor", {
 });
 export type ExternalMonitor = Infer<typeof ExternalMonitor>;
 
-const ExternalCheck = struct("ExternalCheck", {
+export const ExternalCheck = struct("ExternalCheck", {
   Node: str,
   CheckID: str,
   ServiceID: str,
