@@ -12,25 +12,13 @@ import { memoryMibOf } from "../support/process-usage.ts";
 import { printHead, printRow, ratios, renderFigure } from "../support/table.ts";
 import { startTarget, type Target } from "../target.ts";
 import { Fleet, phases } from "./phases.ts";
+import { longestReadMs } from "./probe.ts";
 
-const probeIntervalMs = 25;
 const idleMs = 20_000;
 const settings = "limits { http_max_conns_per_client = 10000 } performance { raft_multiplier = 1 }";
 
 const text = { type: "string" } as const;
 const { values: options } = parseArgs({ options: { peer: text, program: text, nodes: text, only: text } });
-
-/** Returns the longest latency of a small read while `work` runs. */
-async function longestReadMs({ client }: Fleet, work: Promise<void>): Promise<number> {
-  const done = work.then(() => true);
-  let longestMs = 0;
-  do {
-    const startMs = performance.now();
-    await client.get("/v1/kv/bench/first");
-    longestMs = Math.max(longestMs, performance.now() - startMs);
-  } while (!(await Promise.race([done, Bun.sleep(probeIntervalMs)])));
-  return longestMs;
-}
 
 async function main(): Promise<void> {
   const ours = options.program ?? join(import.meta.dirname, "../../bin/proconsul");
@@ -56,7 +44,7 @@ async function main(): Promise<void> {
     const waitsMs: string[] = [];
     for (const { target, fleet } of servers) {
       const before = target.cpuSeconds();
-      waitsMs.push((await longestReadMs(fleet, run(fleet))).toFixed(0));
+      waitsMs.push((await longestReadMs(target.url, () => run(fleet))).toFixed(0));
       cpuSeconds.push(target.cpuSeconds() - before);
     }
     printRow([name, ...cpuSeconds.map(renderFigure), ...ratios(cpuSeconds, "less"), waitsMs.join(" / ")]);
