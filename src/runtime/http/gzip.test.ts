@@ -7,6 +7,7 @@ test.each([
   ["gzip", true],
   ["br, GZIP;q=0.5", true],
   ["Gzip; Q=0", false],
+  ["pack200-gzip, gzip-x", false],
   ["identity", false],
 ])("Accept-Encoding: %s allows gzip: %s", (header, isAccepted) => {
   expect(acceptsGzip(header)).toBe(isAccepted);

@@ -54,7 +54,9 @@ function gzipCopy(body: Uint8Array): Uint8Array {
 }
 
 export function acceptsGzip(accepts: string | undefined): boolean {
-  return accepts !== undefined && /\bgzip\b(?!\s*;\s*q=0(?:\.0*)?\s*(?:,|$))/i.test(accepts);
+  return (
+    accepts !== undefined && /(?:^|[,\s])gzip(?![^,;\s])(?!\s*;\s*q=0(?:\.0*)?\s*(?:,|$))/i.test(accepts)
+  );
 }
 
 /** Compresses a streamed body off the event loop. Each part is flushed, so a slow source delays nothing. */
