@@ -102,6 +102,7 @@ export class Agent {
       random,
       metrics: deps.metrics,
       rate: settings.cacheRate,
+      queryTimes: settings.queryTimes,
       access: deps.access,
     });
     this.leaves = new LeafCertificates({

@@ -1,4 +1,5 @@
 /** The agent's settings, and its interface to the host process. */
+import type { QueryTimes } from "./cache/cache.ts";
 import type { BucketOptions } from "../lib/async/token-bucket.ts";
 import type { StopVerdict } from "../wire/structs/quorum.ts";
 import type { IntentionSettings } from "../acl/access.ts";
@@ -66,6 +67,7 @@ export interface AgentSettings extends IntentionSettings {
   readonly centralServiceConfig: boolean;
   /** Fetch rate limit per cache entry. */
   readonly cacheRate: BucketOptions;
+  readonly queryTimes: QueryTimes;
 }
 
 /** A member of a gossip pool as the HTTP API shows it. Status: 1 alive, 2 leaving, 3 left, 4 failed. */

@@ -38,6 +38,7 @@ export function agentSettings(config: Config, nodeId: string, build: BuildInfo):
     intentionPolicy: config.intentionPolicy,
     centralServiceConfig: config.settings.bool("enable_central_service_config") ?? true,
     prometheus: config.telemetry.prometheusRetentionMs !== undefined,
+    queryTimes: config.queryTimes,
     cacheRate: cacheRate(config),
   };
 }

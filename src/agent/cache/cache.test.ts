@@ -10,7 +10,7 @@ import { RpcError, type Rpc } from "../../wire/rpc/method.ts";
 import { ServiceSpecificRequest } from "../../wire/structs/catalog.ts";
 import type { IndexedCheckServiceNodes } from "../../wire/structs/catalog.ts";
 import { AgentCache, defaultCacheRate, type CachedReply } from "./cache.ts";
-import { datacentersCache, healthServicesCache } from "../../wire/rpc/cache-types.ts";
+import { datacentersCache, healthServicesCache, preparedQueryCache } from "../../wire/rpc/cache-types.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
 
 interface Call {
@@ -39,6 +39,7 @@ class World {
       metrics: noMetrics,
       random: () => 0,
       rate,
+      queryTimes: { defaultMs: 300_000, maxMs: 400_000 },
       access,
     });
   }
@@ -389,3 +390,54 @@ test.each([7, 3])(
     expect(woken).toEqual([{ Node: null }]);
   },
 );
+
+test.each([
+  [0, 300_000],
+  [3_600e9, 400_000],
+])("a blocking query with a wait of %d ns returns after %d ms", async (MaxQueryTime, waitMs) => {
+  const world = new World();
+  let hasReturned = false;
+  void world.health({ MinQueryIndex: 7, MaxQueryTime }).then(() => (hasReturned = true));
+  await world.answer(nodes(7));
+  for (const stepMs of [waitMs - 1, 1]) {
+    expect(hasReturned).toBe(false);
+    world.clock.advance(stepMs);
+    await settled();
+  }
+  expect(hasReturned).toBe(true);
+});
+
+describe("a cached prepared query", () => {
+  const { request, reply } = preparedQueryCache.method;
+  const execute = (world: World, given: Partial<typeof request.zero>) =>
+    world.cache.get(preparedQueryCache, { ...request.zero, ...given });
+
+  test.each([
+    ["Query not found", { StaleIfError: 600e9 }],
+    ["No known Consul servers", { MaxQueryTime: 1e9 }],
+  ])("fails with %s despite %j", async (text, options) => {
+    const world = new World();
+    // The second result differs at the same index, as after a restore.
+    for (const Service of ["a", "b"]) {
+      void execute(world, { MustRevalidate: true });
+      await world.answer({ ...reply.zero, Service });
+    }
+    const failure = rejection(execute(world, { MustRevalidate: true, ...options }));
+    world.clock.advance(5_000);
+    await settled();
+    await world.fail(text);
+    expect(await failure).toThrow(text);
+  });
+
+  test.each([
+    ["_ip", 2],
+    ["", 1],
+  ])("near %j has %d entries for two addresses", async (Node, count) => {
+    const world = new World();
+    for (const Ip of ["192.0.2.1", "192.0.2.2"]) {
+      void execute(world, { Source: { ...request.zero.Source, Node, Ip } });
+      await world.answer(reply.zero);
+    }
+    expect(world.cache.size).toBe(count);
+  });
+});

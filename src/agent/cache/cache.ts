@@ -8,6 +8,7 @@
 import type { Access } from "../../acl/access.ts";
 import { pauseOrChange } from "../../lib/async/pause.ts";
 import type { BucketOptions } from "../../lib/async/token-bucket.ts";
+import type { QueryTimesConfig } from "../../config/config.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import { CacheEntry, type EntryDeps } from "./entry.ts";
 import type { CacheableRequest, CacheType } from "../../wire/rpc/cache-types.ts";
@@ -28,8 +29,12 @@ const bytesMax = 128 * 1024 * 1024;
 /** As in Consul: a burst of two and no rate limit. */
 export const defaultCacheRate: BucketOptions = { burst: 2, rate: undefined };
 
+export type QueryTimes = Pick<QueryTimesConfig, "defaultMs" | "maxMs">;
+
 export interface CacheDeps extends Omit<EntryDeps, "rate" | "resized"> {
   readonly rate: BucketOptions;
+  /** Without them, only a request limits its wait. */
+  readonly queryTimes?: QueryTimes;
   /** Absent if ACLs are disabled. */
   readonly access?: Access | undefined;
 }
@@ -60,6 +65,7 @@ interface CacheSlot {
 export class AgentCache {
   readonly #deps: EntryDeps;
   readonly #revisions: TokenRevisions | undefined;
+  readonly #queryTimes: QueryTimes;
   #rate: BucketOptions;
   readonly #entries = new Map<string, CacheSlot>();
   /** Watched entries, which are never evicted. */
@@ -69,7 +75,8 @@ export class AgentCache {
   #bytesBound = 0;
   #isClosed = false;
 
-  constructor({ rate, access, ...deps }: CacheDeps) {
+  constructor({ rate, access, queryTimes, ...deps }: CacheDeps) {
+    this.#queryTimes = queryTimes ?? { defaultMs: Infinity, maxMs: Infinity };
     this.#revisions = access && new TokenRevisions(access, deps.clock);
     this.#rate = rate;
     this.#deps = {
@@ -99,8 +106,7 @@ export class AgentCache {
     signal?: AbortSignal,
   ): Promise<CachedReply<R>> {
     const { clock } = this.#deps;
-    const waitMs = request.MaxQueryTime / millisecondNs;
-    let deadlineMs = waitMs > 0 ? clock.monotonicMs() + waitMs : Number.POSITIVE_INFINITY;
+    let deadlineMs = clock.monotonicMs() + this.#waitMs(type, request);
     let epoch: number | undefined;
     let hasFetched = false;
     for (let isFirst = true; ; isFirst = false) {
@@ -109,7 +115,8 @@ export class AgentCache {
       const entry = this.#entryFor(type, request);
       entry.recordRevision(revision);
       epoch ??= entry.epoch;
-      if (isFirst) deadlineMs = Math.min(deadlineMs, clock.monotonicMs() + entry.waitMaxMs);
+      if (isFirst && type.isRefreshed)
+        deadlineMs = Math.min(deadlineMs, clock.monotonicMs() + entry.waitMaxMs);
       const isReplaced = entry.epoch > epoch && entry.value !== undefined;
       if (isReplaced || satisfiesRequest(type, entry, { request, isFirst })) {
         if (isFirst) this.#count(type, "hit");
@@ -198,6 +205,14 @@ export class AgentCache {
     for (const { entry } of [...this.#entries.values(), ...this.#followed.values()]) entry.end();
     this.#entries.clear();
     this.#followed.clear();
+  }
+
+  /** Only a blocking query ends with the response that it found. Any other request waits for its fetch. */
+  #waitMs({ isRefreshed }: { readonly isRefreshed: boolean }, { MaxQueryTime }: CacheableRequest): number {
+    const { defaultMs, maxMs } = this.#queryTimes;
+    return isRefreshed
+      ? Math.min(MaxQueryTime > 0 ? MaxQueryTime / millisecondNs : defaultMs, maxMs)
+      : Infinity;
   }
 
   #newSlot<Q extends CacheableRequest, R>(type: CacheType<Q, R>, request: Q): CacheSlot {

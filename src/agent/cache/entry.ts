@@ -10,6 +10,7 @@ import { runBlockingQueries } from "../../lib/async/blocking-queries.ts";
 import { pauseOrChange } from "../../lib/async/pause.ts";
 import { TokenBucket, type BucketOptions } from "../../lib/async/token-bucket.ts";
 import type { Clock } from "../../lib/clock.ts";
+import { messageOf } from "../../lib/errors.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import type { Metrics } from "../../lib/metrics.ts";
 import { PermissionDeniedError, type Rpc } from "../../wire/rpc/method.ts";
@@ -45,7 +46,7 @@ export class CacheEntry<Q extends CacheableRequest, R> {
   readonly #ended = new AbortController();
   #value: R | undefined;
   #valueId = Symbol("value");
-  /** The token may have lost access, so only watchers get the value until a fetch succeeds. */
+  /** The value is deleted or the token may have lost access, so only watchers get it until a fetch succeeds. */
   #isWithheld = false;
   #revision: Revision;
   /** Cancels the fetch in flight. */
@@ -198,7 +199,7 @@ export class CacheEntry<Q extends CacheableRequest, R> {
   /** Returns `superseded` if the token's permissions changed during the fetch, which voids its result. */
   async #fetch(): Promise<"done" | "superseded"> {
     const { rpc, clock, metrics } = this.#deps;
-    const { method, name, isRefreshed } = this.#type;
+    const { method, name, isRefreshed, goneText } = this.#type;
     this.#limit.configure(this.#deps.rate());
     const waitMs = this.#limit.reserve(clock.monotonicMs());
     if (waitMs > 0) await this.#pause(waitMs, { mayEnd: false });
@@ -220,7 +221,8 @@ export class CacheEntry<Q extends CacheableRequest, R> {
       metrics.count(`cache.${name}.fetch_success`);
     } catch (error) {
       if (signal.aborted) return this.#ended.signal.aborted ? "done" : "superseded";
-      if (error instanceof PermissionDeniedError) this.#withhold();
+      const isGone = goneText !== undefined && messageOf(error).includes(goneText);
+      if (isGone || error instanceof PermissionDeniedError) this.#withhold();
       this.#error = error;
       this.#lostContactAtMs ??= clock.monotonicMs();
       metrics.count("cache.fetch_error");

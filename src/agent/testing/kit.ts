@@ -148,6 +148,7 @@ export const testSettings: AgentSettings = {
   aclEnabled: false,
   prometheus: false,
   centralServiceConfig: false,
+  queryTimes: { defaultMs: 300_000, maxMs: 600_000 },
   cacheRate: { burst: 2, rate: undefined },
 };
 

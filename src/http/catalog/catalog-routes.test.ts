@@ -330,6 +330,18 @@ describe("catalog and health", () => {
     }
   });
 
+  test.each(["catalog/services", "catalog/service/web", "health/service/web"])(
+    "cached %s names the requested consistency",
+    async (path) => {
+      const levels = [];
+      for (const mode of ["&stale", "", "&stale"])
+        levels.push(
+          (await call("GET", `/v1/${path}?cached${mode}`)).headers["X-Consul-Effective-Consistency"],
+        );
+      expect(levels).toEqual(["stale", "leader", "stale"]);
+    },
+  );
+
   test("?timestamps shows when a check's status last changed", async () => {
     await register({ Node: "a", Service: { Service: "web" }, Check: { Name: "c", ServiceID: "web" } });
     const LastTransition = "2023-11-14T22:13:20Z";

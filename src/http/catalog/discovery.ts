@@ -110,7 +110,13 @@ export async function callCached<Q extends CacheableRequest, R>(
   }
   try {
     const { reply, isHit, ageMs } = await cache.get(type, args, request.signal);
-    return { reply, cacheHeaders: cacheHeaders(isHit, ageMs) };
+    // Requests of all modes share an entry, which names the default one.
+    const isStale =
+      args.AllowStale && typeof reply === "object" && reply !== null && "ConsistencyLevel" in reply;
+    return {
+      reply: isStale ? { ...reply, ConsistencyLevel: "stale" } : reply,
+      cacheHeaders: cacheHeaders(isHit, ageMs),
+    };
   } catch (error) {
     throw withHeaders(error);
   }

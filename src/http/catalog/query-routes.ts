@@ -32,7 +32,11 @@ async function execute(request: RoutedRequest, context: HttpContext): Promise<Ht
     ? await callCached(request, context, { type: preparedQueryCache, args })
     : { reply: await executeOnServer(request, context, args), cacheHeaders: {} };
   // A reply from another datacenter has no consistency level.
-  const shown = { ...reply, Nodes: reply.Nodes ?? [], ConsistencyLevel: consistencyOf(args) };
+  const shown = {
+    ...reply,
+    Nodes: reply.Nodes ?? [],
+    ConsistencyLevel: reply.ConsistencyLevel || consistencyOf(args),
+  };
   const headers = { ...metaHeaders(shown), ...cacheHeaders, ...floorHeader(reply.HealthFloor) };
   return jsonResponse(request, renderJson(PreparedQueryExecuteResponse, shown), headers);
 }

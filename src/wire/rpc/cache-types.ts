@@ -23,7 +23,7 @@ import {
 } from "./methods.ts";
 import { catalogGatewayServices } from "./operator-methods.ts";
 import { peeringList, trustBundleListByService, trustBundleRead } from "./peering-methods.ts";
-import { preparedQueryExecute } from "./prepared-query-methods.ts";
+import { preparedQueryExecute, queryNotFoundText } from "./prepared-query-methods.ts";
 import type { ServiceSpecificRequest } from "../structs/catalog.ts";
 
 /** Request options that the cache reads or sets. */
@@ -53,6 +53,8 @@ export interface CacheType<Q extends CacheableRequest, R> {
   indexOf(reply: R): number;
   /** Prepares a response for caching. Hides the stale consistency level, which callers did not request. */
   toCached(reply: R): R;
+  /** Part of the error with which a server reports that the subject is deleted. `stale-if-error` does not cover it. */
+  readonly goneText?: string;
 }
 
 /** Includes the `near` source node, which Consul omits from its key. */
@@ -153,7 +155,14 @@ export const preparedQueryCache = cacheType({
   name: "prepared-query",
   method: preparedQueryExecute,
   isRefreshed: false,
-  keyOf: ({ QueryIDOrName, Limit, Connect, Source }) => [QueryIDOrName, Limit, Connect, Source.Node],
+  keyOf: ({ QueryIDOrName, Limit, Connect, Source }) => [
+    QueryIDOrName,
+    Limit,
+    Connect,
+    Source.Node,
+    Source.Node === "_ip" && Source.Ip,
+  ],
+  goneText: queryNotFoundText,
   indexOf: () => 0,
   toCached: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
 });
