@@ -15,7 +15,9 @@ if (!Number.isSafeInteger(runCount) || runCount < 1) throw new Error("FUZZ_RUNS 
 /** Parameters already multiplied, since `assert` calls `check`. */
 const done = new WeakSet<object>();
 
-function longer<Given extends { readonly numRuns?: number }>(given: Given | undefined): Given {
+function longer<Given extends { readonly numRuns?: number; readonly seed?: number }>(
+  given: Given | undefined,
+): Given {
   if (given !== undefined && done.has(given)) return given;
   const numRuns = Math.ceil(((given?.numRuns ?? defaultCount) * runCount) / defaultCount);
   const result = { ...given, numRuns, seed: Date.now() } as Given;
