@@ -16,7 +16,8 @@ export interface StreamPosition {
 
 /** Parses a position. Returns `undefined` if it is malformed. */
 export function parsePosition(text: string): StreamPosition | undefined {
-  const found = /^(\d{1,15})(?:~([0-9a-f]{16}))?(?:~([0-9a-fA-F-]{0,36}))?$/.exec(text);
+  // An epoch has no leading zeros. An event ID differs from it by its hyphens.
+  const found = /^(\d{1,15})(?:~([0-9a-f]{1,16}))?(?:~([0-9a-fA-F-]{0,36}))?$/.exec(text);
   if (found === null) return undefined;
   return { index: Number(found[1]), epoch: found[2] ?? "", event: found[3] ?? "" };
 }
