@@ -107,7 +107,8 @@ test(
       }[];
       return members.map(({ Name, Status }) => `${Name} ${Status}`);
     };
-    expect((await statuses()).toSorted()).toEqual(["n1.dc1 1", "n1.dc2 1"]);
+    // Probes fail until the gateways are known, so a server may have to refute its failure first.
+    await until("both are alive", async () => (await statuses()).toSorted().join() === "n1.dc1 1,n1.dc2 1");
     await second.end("SIGKILL");
     await until("the other datacenter misses it", async () => (await statuses()).includes("n1.dc2 4"));
     relay.close();

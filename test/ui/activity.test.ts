@@ -1,6 +1,7 @@
 /** Browser tests for the Activity page, the strips in the lists, the metrics, locks and namespaces, with ACLs. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import type { Page } from "playwright-core";
+import { until } from "../../src/runtime/testing/until.ts";
 import { startAgent, type AgentProcess } from "../support/agent-process.ts";
 import { ApiCaller } from "../support/api-caller.ts";
 import {
@@ -295,13 +296,19 @@ describeInBrowser("an agent with a past", () => {
       );
     const page = await open("services");
     await page.getByText("many-0-0").waitFor();
-    // Two scroll events in one task, since frames may be far apart on a busy machine.
-    const briefCount = await page.evaluate<number>(`(async () => {
-      for (const top of [10, 5000]) { scrollTo(0, top); dispatchEvent(new Event("scroll")); }
-      await new Promise((end) => new MutationObserver(end).observe(document.body, { childList: true, subtree: true }));
+    // Two scroll events in one task, since frames may be far apart on a busy machine. It repeats, because the list
+    // begins to listen only after it has appeared, and other updates change the page too.
+    const fling = (): Promise<number> =>
+      page.evaluate(`(async () => {
+      const tops = scrollY < 2500 ? [10, 5000] : [4990, 0];
+      for (const top of tops) { scrollTo(0, top); dispatchEvent(new Event("scroll")); }
+      await new Promise((end) => {
+        new MutationObserver(end).observe(document.body, { childList: true, subtree: true });
+        setTimeout(end, 1000);
+      });
       return document.querySelectorAll(".cell-name:only-child").length;
     })()`);
-    expect(briefCount).toBeGreaterThan(20);
+    await until("rows show only their name", async () => (await fling()) > 20);
     await page.locator(".cell-name:only-child").first().waitFor({ state: "detached" });
   });
 });
