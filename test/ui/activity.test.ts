@@ -1,7 +1,6 @@
 /** Browser tests for the Activity page, the strips in the lists, the metrics, locks and namespaces, with ACLs. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import type { Page } from "playwright-core";
-import { until } from "../../src/runtime/testing/until.ts";
 import { startAgent, type AgentProcess } from "../support/agent-process.ts";
 import { ApiCaller } from "../support/api-caller.ts";
 import {
