@@ -412,6 +412,26 @@ describe("a cached prepared query", () => {
   const execute = (world: World, given: Partial<typeof request.zero>) =>
     world.cache.get(preparedQueryCache, { ...request.zero, ...given });
 
+  test("is executed again for DNS after a second, and outlasts an outage", async () => {
+    const world = new World();
+    const lookUp = async (respond: () => Promise<void>): Promise<string> => {
+      const result = world.cache.getRecent(preparedQueryCache, request.zero);
+      await settled();
+      await respond();
+      world.clock.advance(600);
+      return (await result).Service;
+    };
+    const answer = (Service: string) => () => world.answer({ ...reply.zero, Service });
+    expect([await lookUp(answer("a")), await lookUp(answer("b")), await lookUp(answer("c"))]).toEqual([
+      "a",
+      "a",
+      "c",
+    ]);
+    world.clock.advance(60_000);
+    expect([await lookUp(settled), await lookUp(() => world.fail("No cluster leader"))]).toEqual(["c", "c"]);
+    expect(await lookUp(answer("d"))).toBe("d");
+  });
+
   test.each([
     ["Query not found", { StaleIfError: 600e9 }],
     ["No known Consul servers", { MaxQueryTime: 1e9 }],

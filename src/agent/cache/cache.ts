@@ -22,6 +22,10 @@ import { TokenRevisions, type Revision } from "./token-revisions.ts";
 const idleMs = 600_000;
 /** Interval of the eviction sweep. */
 const sweepMs = 60_000;
+/** Age above which `getRecent` fetches again. */
+const recentMs = 1_000;
+/** Time that `getRecent` waits for that fetch. A DNS client retries after about a second. */
+const revalidateMaxMs = 500;
 const entriesMax = 10_000;
 /** Limit of the entries that are not watched. They outlive the idle time of `Retention`, so it does not count them. */
 const bytesMax = 128 * 1024 * 1024;
@@ -132,6 +136,22 @@ export class AgentCache {
       signal?.throwIfAborted();
       hasFetched = await this.#fetched(entry as unknown as AnyEntry, leftMs, signal);
     }
+  }
+
+  /**
+   * Like `get`, for a type without background refresh. A response that is not recent is served only while the servers
+   * fail or are slow.
+   */
+  async getRecent<Q extends CacheableRequest, R>(
+    type: CacheType<Q, R>,
+    request: Q,
+    signal?: AbortSignal,
+  ): Promise<R> {
+    const { reply, ageMs } = await this.get(type, request, signal);
+    if (ageMs <= recentMs) return reply;
+    const entry = this.#entryFor(type, request);
+    await this.#fetched(entry as unknown as AnyEntry, entry.isRetrying ? 0 : revalidateMaxMs, signal);
+    return entry.value ?? (await this.get(type, request, signal)).reply;
   }
 
   /**

@@ -32,10 +32,10 @@ const types: ReadonlyMap<string, AnyType> = new Map(
 /** Caches service health, node services and prepared query results, if the request allows stale reads. */
 export class CachedRpc implements Rpc {
   readonly #rpc: Rpc;
-  readonly #cache: Pick<AgentCache, "get" | "dependencyOf">;
+  readonly #cache: Pick<AgentCache, "get" | "getRecent" | "dependencyOf">;
   readonly #use: () => CacheUse;
 
-  constructor(rpc: Rpc, cache: Pick<AgentCache, "get" | "dependencyOf">, use: () => CacheUse) {
+  constructor(rpc: Rpc, cache: Pick<AgentCache, "get" | "getRecent" | "dependencyOf">, use: () => CacheUse) {
     this.#rpc = rpc;
     this.#cache = cache;
     this.#use = use;
@@ -44,6 +44,8 @@ export class CachedRpc implements Rpc {
   async call<Q, R>(method: RpcMethod<Q, R>, request: Q, signal?: AbortSignal): Promise<R> {
     const type = this.#typeFor(method, request);
     if (type === undefined) return this.#rpc.call(method, request, signal);
+    if (!type.isRefreshed)
+      return (await this.#cache.getRecent(type, this.#toCacheable(request), signal)) as R;
     const { reply } = await this.#cache.get(type, this.#toCacheable(request), signal);
     return reply as R;
   }
@@ -51,6 +53,7 @@ export class CachedRpc implements Rpc {
   async retain<Q, R>(method: RpcMethod<Q, R>, request: Q, signal?: AbortSignal): Promise<RetainedReply<R>> {
     const type = this.#typeFor(method, request);
     if (type === undefined) return retainOrCall(this.#rpc, { method, request }, signal);
+    if (!type.isRefreshed) return { reply: await this.call(method, request, signal), dependency: undefined };
     const cacheable = this.#toCacheable(request);
     const { reply } = await this.#cache.get(type, cacheable, signal);
     return { reply: reply as R, dependency: this.#cache.dependencyOf(type, cacheable, { reply }) };

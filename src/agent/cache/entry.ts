@@ -110,6 +110,11 @@ export class CacheEntry<Q extends CacheableRequest, R> {
     return this.#waiting.length > 0;
   }
 
+  /** True during a fetch that follows a failed one. */
+  get isRetrying(): boolean {
+    return this.#isRunning && this.#error !== undefined;
+  }
+
   get index(): number {
     return this.#index;
   }
