@@ -151,3 +151,25 @@ test("calls beyond the rate limit fail immediately", async () => {
   expect((await failure(limited.call(kvsGet, KeyRequest.zero))).message).toBe("RPC rate limit exceeded");
   expect(calls).toHaveLength(2);
 });
+
+test.each([
+  { server: "was rebuilt", AllowStale: false, own: 3, leader: 3, returned: 3 },
+  { server: "was rebuilt", AllowStale: true, own: 3, leader: 3, returned: 3 },
+  { server: "lags", AllowStale: true, own: 3, leader: 300, returned: 301 },
+  { server: "is current", AllowStale: false, own: 300, leader: 300, returned: 301 },
+])(
+  "after a lost connection, blocking queries return $returned if the server $server",
+  async ({ AllowStale, own, leader, returned }) => {
+    // A query with the full wait sees the next write.
+    const read = async (request: KeyRequest): Promise<IndexedDirEntries> =>
+      IndexedDirEntries.make({ Index: request.MaxQueryTime === 0 ? 301 : request.AllowStale ? own : leader });
+    const opened = await startTestRpcServer({ methods: [testMethod(kvsGet, read)] });
+    const rpc = client(opened, [gone, opened.server]);
+    // The first is retried, and the second begins after the failure.
+    for (let turn = 0; turn < 2; turn += 1) {
+      const reply = rpc.call(kvsGet, KeyRequest.make({ MinQueryIndex: 300, AllowStale }));
+      await opened.clock.pass(1_000);
+      expect((await reply).Index).toBe(returned);
+    }
+  },
+);

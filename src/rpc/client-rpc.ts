@@ -25,6 +25,7 @@ import { onlyWhile } from "../wire/rpc/retained.ts";
 import { callTimeoutMs, type CallTimeouts } from "./call-timeout.ts";
 import { withConsistency } from "./consistency.ts";
 import { callServer, isServerFailure, type ServerCaller } from "./call-server.ts";
+import { IndexVerifier } from "./index-verifier.ts";
 import { readStale, suitsReplicas, type ReadRequest, type ReplicaSource } from "./replica-reads.ts";
 import type { PoolCall } from "./rpc-pool.ts";
 import type { RpcServer, SavedSnapshot, SnapshotService, SnapshotTarget } from "./service.ts";
@@ -69,9 +70,11 @@ interface ClientCall<Q, R> extends Pick<PoolCall<Q, R>, "method" | "request" | "
 
 export class ClientRpc implements Rpc {
   readonly #deps: ClientRpcDeps;
+  readonly #indexes: IndexVerifier;
 
   constructor(deps: ClientRpcDeps) {
     this.#deps = deps;
+    this.#indexes = new IndexVerifier(deps.clock);
   }
 
   /** Rejects with `NoServersError`, the server's error, or an error from `error-text.ts`. */
@@ -121,17 +124,16 @@ export class ClientRpc implements Rpc {
       try {
         const onDependency =
           call.onDependency && ((issued: Dependency) => call.onDependency?.(issued, server));
-        const reply = await callServer(this.#deps, server, {
-          method,
-          request,
-          signal,
-          timeoutMs,
-          onDependency,
-        });
+        const send = (variant: Q): Promise<R> =>
+          callServer(this.#deps, server, { method, request: variant, signal, timeoutMs, onDependency });
+        const isInDoubt =
+          method.kind === "read" && this.#indexes.isInDoubt(request, { isRetry: attempt > 1 });
+        const reply = await (isInDoubt ? this.#indexes.query(request, send) : send(request));
         return withConsistency(reply, request);
       } catch (error) {
         if (signal?.aborted === true) throw error;
         if (isServerFailure(error)) {
+          this.#indexes.connectionLost();
           servers.notifyFailedServer(server);
           this.#deps.leader?.notifyFailedServer(server);
         }

@@ -105,7 +105,7 @@ async function sendToReplica<Q, R>(
 }
 
 /** Shortens a blocking query's wait, so that the fallback ends when the client expects it to. */
-function withWaitSpent<Q>(request: Q, spentMs: number): Q {
+export function withWaitSpent<Q>(request: Q, spentMs: number): Q {
   const { MaxQueryTime = 0 } = request as ReadRequest;
   if (MaxQueryTime <= 0) return request;
   return { ...request, MaxQueryTime: Math.max(1, MaxQueryTime - Math.round(spentMs * millisecondNs)) };

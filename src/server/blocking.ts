@@ -2,7 +2,8 @@
  * Blocking queries: run the read, compare the index, wait on its watch set, repeat.
  *
  * As in Consul, the wait is `MaxQueryTime` (default 5 minutes, maximum 10) plus up to 1/16 of jitter, and the returned
- * index is never 0. A snapshot restore ends the wait regardless of indexes; an index from the future keeps waiting.
+ * index is never 0. A snapshot restore ends the wait regardless of indexes. An index beyond the leader's log, as from
+ * before a rebuild, waits for the next change.
  */
 import { millisecondNs } from "../lib/duration.ts";
 import { pauseOrChange } from "../lib/async/pause.ts";
@@ -69,6 +70,7 @@ async function waitAndRead<T>(
   let deadlineMs = deadlineOf({ server, scope: caller.scope }, options);
   const { epoch } = caller.scope.changes;
   let seenIndex = 0;
+  let awaitedIndex = options.MinQueryIndex;
   for (;;) {
     const watch = new WatchSet();
     const found = read(caller.scope.recording(watch));
@@ -83,7 +85,8 @@ async function waitAndRead<T>(
     const isRestored = caller.scope.changes.epoch !== epoch;
     // A read in progress during the restore may have seen the old state.
     if (isRestored && isOvertaken) continue;
-    const changed = index > options.MinQueryIndex || result.index < seenIndex || isRestored;
+    if (index < awaitedIndex && isBeyondLog(server, awaitedIndex)) awaitedIndex = index;
+    const changed = index > awaitedIndex || result.index < seenIndex || isRestored;
     seenIndex = result.index;
     if (changed || leftMs <= 0 || caller.signal?.aborted === true) {
       return { value: result.value, meta: readMeta(server, options, index) };
@@ -94,6 +97,11 @@ async function waitAndRead<T>(
     if (isReleased) deadlineMs = 0;
     caller.assertToken?.();
   }
+}
+
+function isBeyondLog({ consensus }: ServerContext, index: number): boolean {
+  const { role, lastIndex } = consensus.status();
+  return role === "leader" && index > lastIndex;
 }
 
 export interface Wait {
