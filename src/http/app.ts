@@ -13,6 +13,7 @@ import {
   tryLaterText,
   unstorableText,
 } from "../wire/rpc/error-text.ts";
+import { withMaxStale } from "../wire/rpc/max-stale.ts";
 import { PermissionDeniedError, RpcError } from "../wire/rpc/method.ts";
 import type { Clock } from "../lib/clock.ts";
 import { measuredRoutes } from "./agent/measured-routes.ts";
@@ -87,7 +88,10 @@ export function createApp(options: AppOptions): App {
   const log = new RequestLog(options.context.log, clock);
   const setUp: SetUp = { options, table, checkWrite, log };
   const renderings = new Renderings(options.retention ?? new Retention(), options);
-  const retained = new RetainedResponses({ ...options, context: { clock, ...options.context, renderings } });
+  const retained = new RetainedResponses({
+    ...options,
+    context: { clock, ...options.context, rpc: withMaxStale(options.context.rpc), renderings },
+  });
   return (request) => {
     if (ui?.covers(request.path) === true) {
       const failed = (error: unknown): HttpResponse => headersOf.all(failure(error, request, log));

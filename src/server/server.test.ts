@@ -135,3 +135,12 @@ test("a restarted server serves no stale reads until it has caught up", async ()
   consensus.last = 20;
   expect(await hasResponse()).toBe(true);
 });
+
+test("a follower leaves a read beyond its max_stale to the leader", async () => {
+  const store = new StateStore();
+  const server = serverOn(new FollowingConsensus(stateMachine(store)), store, true);
+  const read = (MaxStaleDuration: number): Promise<unknown> =>
+    server.call(catalogNodeServices, { ...readNode, MaxStaleDuration }).catch((error: unknown) => error);
+  expect(await read(40e6)).toMatchObject({ LastContact: 40e6 });
+  expect(await read(39e6)).toBeInstanceOf(NoLeaderError);
+});

@@ -19,6 +19,7 @@ import { mayRetry, noPathToDatacenter, wasInFlight } from "../wire/rpc/error-tex
 import { RpcError, type RpcMethod } from "../wire/rpc/method.ts";
 import type { Confirmation, Dependency, RetainedReply } from "../wire/rpc/dependency.ts";
 import { inNamespace } from "../wire/rpc/namespaces.ts";
+import { exceedsMaxStale, hasMaxStale, toLeaderRead } from "../wire/rpc/max-stale.ts";
 import { onlyWhile } from "../wire/rpc/retained.ts";
 import type { RpcService } from "../rpc/service.ts";
 import { WatchSet } from "../state/store/watch.ts";
@@ -164,9 +165,15 @@ export class Server implements RpcService {
     const caller = this.#callerOf(method, request, { signal });
     return (await this.#serve(
       endpoint,
-      { method: inNamespace(endpoint.method, method.namespace), request },
+      { method: inNamespace(endpoint.method, method.namespace), request: this.#withinMaxStale(request) },
       caller,
     )) as R;
+  }
+
+  /** Agents check the `LastContact` of a reply, but some reads that cannot block have none. */
+  #withinMaxStale<Q>(request: Q): Q {
+    if (!hasMaxStale(request) || ((request as CommonRequest).MinQueryIndex ?? 0) > 0) return request;
+    return exceedsMaxStale(request, contactMeta(this.#context)) ? toLeaderRead(request) : request;
   }
 
   /** Neither blocking nor consistent reads are retained, nor those of another datacenter. */

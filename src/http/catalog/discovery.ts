@@ -3,6 +3,7 @@ import type { CacheableRequest, CacheType } from "../../wire/rpc/cache-types.ts"
 import { displayText } from "../../lib/bytes/byte-string.ts";
 import { NoLeaderError } from "../../ports/consensus.ts";
 import { PermissionDeniedError, RpcError, type RpcMethod } from "../../wire/rpc/method.ts";
+import { hasMaxStale } from "../../wire/rpc/max-stale.ts";
 import { ServiceSpecificRequest } from "../../wire/structs/catalog.ts";
 import { cacheHeaders } from "../cache-headers.ts";
 import { readHeaders } from "../read-headers.ts";
@@ -61,32 +62,17 @@ export function requiredPathName(request: RoutedRequest, missing: string): strin
   return name;
 }
 
-interface ReadArgs {
-  readonly AllowStale?: boolean;
-  readonly MaxStaleDuration?: number;
-}
-
-/**
- * Sends a read RPC. A reply staler than `MaxStaleDuration` is read again from the leader. Errors carry the same headers
- * as in Consul.
- */
-export async function callServer<Q extends ReadArgs, R>(
+/** Sends a read RPC. Errors carry the same headers as in Consul. */
+export async function callServer<Q, R>(
   { signal }: RoutedRequest,
   { rpc }: HttpContext,
   { method, args }: { readonly method: RpcMethod<Q, R>; readonly args: NoInfer<Q> },
 ): Promise<R> {
   try {
-    const reply = await rpc.call(method, args, signal);
-    if (!isTooStale(args, reply)) return reply;
-    return await rpc.call(method, { ...args, AllowStale: false, MaxStaleDuration: 0 }, signal);
+    return await rpc.call(method, args, signal);
   } catch (error) {
     throw withHeaders(error);
   }
-}
-
-function isTooStale({ AllowStale = false, MaxStaleDuration: mostNs = 0 }: ReadArgs, reply: unknown): boolean {
-  if (!AllowStale || mostNs <= 0 || typeof reply !== "object" || reply === null) return false;
-  return "LastContact" in reply && Number(reply.LastContact) > mostNs;
 }
 
 /** A reply with its cache headers. */
@@ -108,6 +94,12 @@ export async function callCached<Q extends CacheableRequest, R>(
   if (cache === undefined || !args.UseCache) {
     return { reply: await callServer(request, context, { method: type.method, args }), cacheHeaders: {} };
   }
+  // The cache does not learn that the server of its blocking query has lost the leader.
+  if (hasMaxStale(args))
+    return {
+      reply: await callServer(request, context, { method: type.method, args }),
+      cacheHeaders: cacheHeaders(false, 0),
+    };
   try {
     const { reply, isHit, ageMs } = await cache.get(type, args, request.signal);
     // Requests of all modes share an entry, which names the default one.

@@ -26,7 +26,7 @@ export interface Outputs<Q, R> {
   readonly notFound?: { readonly text: string; readonly message?: string };
   /** Text of the 501 if the server lacks the method. */
   readonly unsupported?: string;
-  /** Skips the retry for `max_stale`, and sends no query headers with errors. */
+  /** Sends no query headers with errors. */
   readonly isDirect?: true;
   /** Serves `?cached` from the agent cache. */
   readonly cache?: CacheType<Q & CacheableRequest, R>;

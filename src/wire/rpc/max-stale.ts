@@ -1,0 +1,48 @@
+/** Enforces `MaxStaleDuration`, which Consul's servers ignore. */
+import type { RetainedReply } from "./dependency.ts";
+import type { Rpc, RpcMethod } from "./method.ts";
+import { retainOrCall } from "./retained.ts";
+
+interface StaleRead {
+  readonly AllowStale?: boolean;
+  readonly MaxStaleDuration?: number;
+}
+
+export function hasMaxStale(request: unknown): boolean {
+  const read = request as StaleRead | null | undefined;
+  return read?.AllowStale === true && (read.MaxStaleDuration ?? 0) > 0;
+}
+
+/** Tests the `LastContact` of a reply against a request that has a limit. */
+export function exceedsMaxStale(request: unknown, reply: unknown): boolean {
+  const { LastContact = 0 } = (reply ?? {}) as { readonly LastContact?: number };
+  return LastContact > ((request as StaleRead).MaxStaleDuration ?? Infinity);
+}
+
+/** Returns the request that replaces a reply that is too stale. A blocking query has had its wait. */
+export function toLeaderRead<Q>(request: Q): Q {
+  return { ...request, AllowStale: false, MaxStaleDuration: 0, MaxQueryTime: 1 };
+}
+
+/** Returns an `Rpc` that repeats a read at the leader if its reply is too stale. */
+export function withMaxStale(rpc: Rpc): Rpc {
+  return {
+    call: <Q, R>(method: RpcMethod<Q, R>, request: Q, signal?: AbortSignal): Promise<R> => {
+      const first = rpc.call(method, request, signal);
+      if (!hasMaxStale(request) || method.kind !== "read") return first;
+      return first.then((reply) =>
+        exceedsMaxStale(request, reply) ? rpc.call(method, toLeaderRead(request), signal) : reply,
+      );
+    },
+    retain: async <Q, R>(
+      method: RpcMethod<Q, R>,
+      request: Q,
+      signal?: AbortSignal,
+    ): Promise<RetainedReply<R>> => {
+      const first = await retainOrCall(rpc, { method, request }, signal);
+      if (!hasMaxStale(request) || !exceedsMaxStale(request, first.reply)) return first;
+      first.dependency?.[Symbol.dispose]();
+      return { reply: await rpc.call(method, toLeaderRead(request), signal), dependency: undefined };
+    },
+  };
+}
