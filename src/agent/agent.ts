@@ -132,6 +132,7 @@ export class Agent {
       node: { ...ownNode(settings), meta: this.#nodeMeta },
       intervalMs: settings.syncIntervalMs,
       tokens: () => this.tokens,
+      resume: (checks) => this.registrar.resume(checks),
     });
     this.registrar = new Registrar({
       clock,
@@ -222,13 +223,17 @@ export class Agent {
    * Applies a reloaded configuration and keeps API registrations. Reloads apply in call order, and `applied` runs in
    * the same tick. Rejects with `RpcError` before changing anything, or afterwards with a disk error.
    */
-  reload({ nodeMeta, discardOutput, ...definitions }: AgentReload, applied?: () => void): Promise<void> {
+  reload(
+    { nodeMeta, discardOutput, tokens, ...definitions }: AgentReload,
+    applied?: () => void,
+  ): Promise<void> {
     return this.registrar.reload(definitions, () => {
       if (discardOutput !== undefined) this.state.discardOutput = discardOutput;
       if (nodeMeta !== undefined) {
         this.#nodeMeta = withBuiltinMeta({ ...this.settings, nodeMeta });
         this.#sync.setNodeMeta(this.#nodeMeta);
       }
+      if (tokens !== undefined && this.tokens.reload(tokens)) this.tokensChanged();
       applied?.();
     });
   }
@@ -250,6 +255,12 @@ export class Agent {
   serverUp(): void {
     this.#sync.serverUp();
     this.cache.serverUp();
+  }
+
+  /** Repeats with the current tokens what the previous ones may have been denied. */
+  tokensChanged(): void {
+    this.registrar.tokensChanged();
+    this.serverUp();
   }
 
   /** Resolves when no sync is running. */

@@ -21,9 +21,10 @@ import {
   catalogRegister,
   healthNodeChecks,
 } from "../wire/rpc/methods.ts";
-import { DeregisterRequest, RegisterRequest, type Node } from "../wire/structs/catalog.ts";
+import { DeregisterRequest, RegisterRequest, type HealthCheck, type Node } from "../wire/structs/catalog.ts";
 import { NodeSpecificRequest } from "../wire/structs/common.ts";
 import { markDifferences, overridesTags, type CatalogCopy } from "./catalog-comparison.ts";
+import { FirstSync } from "./first-sync.ts";
 import { OlderServerFallback } from "./older-servers.ts";
 import type { CheckRow, LocalState, ServiceRow } from "./registry/local-state.ts";
 import { sameRecord } from "./same.ts";
@@ -36,8 +37,6 @@ import {
   type Attempt,
 } from "./sync-attempts.ts";
 
-/** Maximum delay of the first sync, so that a new agent's services are discoverable soon. */
-const readyMaxMs = 3_000;
 const retryFailMs = 15_000;
 /** Maximum jitter before the full sync that a new server triggers. */
 const serverUpMs = 3_000;
@@ -69,6 +68,12 @@ export interface AntiEntropyDeps {
   readonly node: NodeFacts;
   readonly intervalMs: number;
   readonly tokens: () => OwnTokens;
+  /** Receives the catalog's checks before the first comparison. */
+  readonly resume?: (checks: readonly HealthCheck[]) => void;
+}
+
+interface ReadMode {
+  readonly allowStale: boolean;
 }
 
 /** Waits for the pass that covers change number `through`. */
@@ -81,6 +86,7 @@ export class AntiEntropy {
   readonly #deps: AntiEntropyDeps;
   readonly #fallback: OlderServerFallback;
   #node: NodeFacts;
+  #first: FirstSync | undefined;
   #timer: Disposable | undefined;
   /** The timer was set by `serverUp`. A pass that ends meanwhile must not postpone it. */
   #isServerUp = false;
@@ -101,24 +107,19 @@ export class AntiEntropy {
     this.#node = deps.node;
   }
 
-  /** Starts with a full sync, after waiting up to `readyMaxMs` for `ready`. */
+  /** Starts with a full sync, after a short wait for `ready`. */
   start(ready?: Promise<void>): void {
     const begin = (): void => {
       this.#stopped = false;
       this.#trigger("full");
     };
     if (ready === undefined) return begin();
-    const waiting = this.#deps.clock.after(readyMaxMs, begin);
-    this.#timer = waiting;
-    void ready.then(() => {
-      // The wait already timed out, or the agent stopped.
-      if (this.#timer !== waiting || !this.#stopped) return;
-      waiting[Symbol.dispose]();
-      begin();
-    });
+    const readChecks = (): Promise<readonly HealthCheck[]> => this.#readChecks({ allowStale: false });
+    this.#first = new FirstSync({ clock: this.#deps.clock, readChecks, begin }, ready);
   }
 
   stop(): void {
+    this.#first?.[Symbol.dispose]();
     this.#stopped = true;
     this.#release(Number.POSITIVE_INFINITY);
     this.#timer?.[Symbol.dispose]();
@@ -151,8 +152,10 @@ export class AntiEntropy {
 
   /** Schedules a full sync after a server change. */
   serverUp(): void {
+    void this.#first?.beginIfFailed();
     if (this.#stopped || this.#isServerUp) return;
-    this.#schedule(this.#deps.random(serverUpMs));
+    // Until the first sync, the catalog has the results of the previous run.
+    this.#schedule(this.#hasCompared ? this.#deps.random(serverUpMs) : 0);
     this.#isServerUp = true;
   }
 
@@ -225,6 +228,7 @@ export class AntiEntropy {
     let copy = await this.#readCatalog({ allowStale: !isFirst });
     // A lagging server may return tags that this agent has since replaced.
     if (copy.isStale && overridesTags(state, copy)) copy = await this.#readCatalog({ allowStale: false });
+    if (isFirst) this.#deps.resume?.(copy.checks);
     this.#hasCompared = true;
     if (!sameNode(copy.node, this.#node)) state.nodeInSync = false;
     for (const remote of copy.services) {
@@ -234,18 +238,25 @@ export class AntiEntropy {
     markDifferences(state, copy, { isFirst });
   }
 
-  async #readCatalog({ allowStale }: { readonly allowStale: boolean }): Promise<CatalogCopy> {
-    const { rpc, tokens } = this.#deps;
-    const request = NodeSpecificRequest.make({
+  async #readCatalog(mode: ReadMode): Promise<CatalogCopy> {
+    const method = inNamespace(catalogNodeServiceList, anyNamespace);
+    const { Node: node, Services } = (await this.#deps.rpc.call(method, this.#nodeRequest(mode)))
+      .NodeServices;
+    return { node, services: Services ?? [], checks: await this.#readChecks(mode), isStale: mode.allowStale };
+  }
+
+  async #readChecks(mode: ReadMode): Promise<readonly HealthCheck[]> {
+    const method = inNamespace(healthNodeChecks, anyNamespace);
+    return (await this.#deps.rpc.call(method, this.#nodeRequest(mode))).HealthChecks ?? [];
+  }
+
+  #nodeRequest({ allowStale }: ReadMode): NodeSpecificRequest {
+    return NodeSpecificRequest.make({
       Datacenter: this.#node.datacenter,
       Node: this.#node.nodeName,
       AllowStale: allowStale,
-      Token: tokens().agent,
+      Token: this.#deps.tokens().agent,
     });
-    const { NodeServices } = await rpc.call(inNamespace(catalogNodeServiceList, anyNamespace), request);
-    const { HealthChecks } = await rpc.call(inNamespace(healthNodeChecks, anyNamespace), request);
-    const services = NodeServices.Services ?? [];
-    return { node: NodeServices.Node, services, checks: HealthChecks ?? [], isStale: allowStale };
   }
 
   /** Syncs all marked entries. Returns true if all succeeded. */

@@ -13,6 +13,16 @@ export interface PersistedFile {
    * called before the first change.
    */
   readonly assignTo?: (id: string) => Promise<boolean>;
+  /** Absent if no ID gives this name, as for an editor's backup. */
+  readonly name?: FileName | undefined;
+}
+
+/** The name of a file, which is a hash of its ID. */
+interface FileName {
+  readonly text: string;
+  matches(id: string): boolean;
+  /** Removes a definition whose ID is unknown. */
+  remove(): Promise<void>;
 }
 
 /** No method blocks the event loop, even on a hung disk. */

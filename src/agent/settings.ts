@@ -1,4 +1,5 @@
 /** The agent's settings, and its interface to the host process. */
+import type { TokenSecrets } from "./access/tokens.ts";
 import type { QueryTimes } from "./cache/cache.ts";
 import type { BucketOptions } from "../lib/async/token-bucket.ts";
 import type { StopVerdict } from "../wire/structs/quorum.ts";
@@ -33,6 +34,8 @@ export interface AgentReload extends AgentDefinitions {
   readonly nodeMeta?: Readonly<Record<string, string>>;
   /** Drops check output, starting with the next result. Unchanged if absent. */
   readonly discardOutput?: boolean;
+  /** Configured ACL tokens. Unchanged if absent. */
+  readonly tokens?: TokenSecrets;
 }
 
 /** The agent's part of the configuration. */

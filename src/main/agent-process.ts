@@ -37,7 +37,7 @@ import { AgentTls } from "../runtime/tls/agent-tls.ts";
 import { renderJsonLine, renderText, type LogHub } from "../runtime/logging/text-log.ts";
 import { configuredTokens, openTokens } from "./access-control.ts";
 import { createAgentHost } from "./agent-host.ts";
-import { agentSettings } from "./agent-settings.ts";
+import { agentReload, agentSettings } from "./agent-settings.ts";
 import type { AgentCore } from "./agent-core.ts";
 import { issuedTls } from "./client/auto-config.ts";
 import { createAgentWatches } from "./agent-watches.ts";
@@ -257,7 +257,7 @@ async function assemble(assembly: Assembly): Promise<AgentProcess> {
       random: (limit) => rng.below(limit),
     });
     election?.start();
-    watches.replace(config.watches);
+    watches.replace(config.watches, configuredTokens(config).default);
     external.prepareReload(config)();
   } catch (error) {
     await closeListeners();
@@ -322,13 +322,12 @@ async function applyReload(next: Config, running: Reloadable, applied: () => voi
     running.listeners.http.prepareReload(next),
     running.listeners.grpc.prepareReload(next),
     running.reporting.prepareReload(next),
-    running.watches.prepareReload(next.watches),
+    running.watches.prepareReload(next.watches, configuredTokens(next).default),
     running.external.prepareReload(next),
   ];
-  const { services, checks, nodeMeta, checksConfig } = next;
   // The callback runs only if the definitions are valid. It runs in the agent's reload queue, so the later of two
   // overlapping reloads wins for all components.
-  await agent.reload({ services, checks, nodeMeta, discardOutput: checksConfig.discardOutput }, () => {
+  await agent.reload(agentReload(next), () => {
     running.permits?.revokeAll();
     applied();
     for (const apply of prepared) apply();
@@ -337,7 +336,6 @@ async function applyReload(next: Config, running: Reloadable, applied: () => voi
     running.core.reload(next);
     running.listeners.dns.reload(next);
     agent.cache.reload(cacheRate(next));
-    agent.tokens.reload(configuredTokens(next));
     running.current.config = next;
   });
 }

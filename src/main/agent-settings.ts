@@ -1,7 +1,8 @@
 /** Derives the agent's settings from the configuration. */
-import type { AgentSettings } from "../agent/settings.ts";
+import type { AgentReload, AgentSettings } from "../agent/settings.ts";
 import type { Config } from "../config/config.ts";
 import type { BuildInfo } from "../runtime/build-info.ts";
+import { configuredTokens } from "./access-control.ts";
 import { cacheRate } from "./cache-rate.ts";
 
 const rangeOf = (min: number | undefined, max: number | undefined): AgentSettings["sidecarPorts"] =>
@@ -40,5 +41,16 @@ export function agentSettings(config: Config, nodeId: string, build: BuildInfo):
     prometheus: config.telemetry.prometheusRetentionMs !== undefined,
     queryTimes: config.queryTimes,
     cacheRate: cacheRate(config),
+  };
+}
+
+export function agentReload(config: Config): AgentReload {
+  const { services, checks, nodeMeta, checksConfig } = config;
+  return {
+    services,
+    checks,
+    nodeMeta,
+    discardOutput: checksConfig.discardOutput,
+    tokens: configuredTokens(config),
   };
 }

@@ -109,9 +109,11 @@ export class AgentTokens {
     await this.#file?.write(JSON.stringify(Object.fromEntries(persisted)));
   }
 
-  /** Replaces the configured tokens. */
-  reload(configured: TokenSecrets): void {
+  /** Replaces the configured tokens. Returns true if that changes a token in use. */
+  reload(configured: TokenSecrets): boolean {
+    const before = tokenKinds.map((kind) => this.of(kind));
     this.#configured = configured;
+    return tokenKinds.some((kind, at) => this.of(kind) !== before[at]);
   }
 
   /** Calls `listener` whenever a token is set through the API. */

@@ -84,7 +84,9 @@ export class ExposedChecks implements Disposable {
   #reroute(serviceId: string, wanted: StartCheck): void {
     const { state, runners } = this.#deps;
     const route = this.#routeOf(serviceId, wanted);
+    const previousOwner = this.#routed.get(wanted.checkId)?.serviceId ?? serviceId;
     this.#routed.set(wanted.checkId, { wanted, serviceId, ...route });
+    if (previousOwner !== serviceId) this.#list(previousOwner);
     this.#list(serviceId);
     runners.start({ ...wanted, type: route.type });
     // Publishes the port in the catalog.

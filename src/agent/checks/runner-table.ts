@@ -1,7 +1,6 @@
-/** The running checks, by kind and id. Starting a check replaces the runner of the same kind. */
-import { getOrCreate } from "../../lib/collections/get-or-create.ts";
+/** The running checks. Each has one runner, which only a changed definition replaces. */
 import { renderDuration, millisecondNs } from "../../lib/duration.ts";
-import type { CheckType } from "../../wire/definitions/check.ts";
+import { CheckType } from "../../wire/definitions/check.ts";
 import { checkKind, type CheckKind } from "../../wire/definitions/check-kinds.ts";
 import type { Metrics } from "../../lib/metrics.ts";
 import type { LocalState } from "../registry/local-state.ts";
@@ -15,7 +14,7 @@ import { StatusCounter } from "./status-counter.ts";
 import { TtlRunner } from "./ttl-runner.ts";
 
 const intervalMinMs = 1_000;
-/** At startup, first runs are spread over one second, plus a little for each further check. */
+/** First runs that must not wait for an interval are spread over one second, plus a little for each further check. */
 const firstSpreadMs = 1_000;
 const firstSpreadOfEachMs = 10;
 
@@ -23,23 +22,34 @@ export interface RunnerTableDeps extends RunnerDeps {
   readonly settings: AgentSettings;
   readonly state: LocalState;
   readonly metrics: Metrics;
+  /** For checks without a token. */
+  readonly userToken: () => string;
 }
 export interface StartCheck {
   readonly checkId: string;
   readonly type: CheckType;
   readonly token: string;
+  /** The check was registered through the API. That renews a TTL, as in Consul. */
+  readonly isRequested?: boolean;
+}
+
+interface Running {
+  readonly wanted: StartCheck;
+  readonly kind: CheckKind;
+  readonly runner: CheckRunner | undefined;
+  /** The check has been a TTL check since it was first registered. */
+  readonly hadTtl: boolean;
 }
 
 export class RunnerTable {
   readonly damped: DampedChecks;
   /** The runners report their results through `damped`. */
-  readonly #deps: RunnerDeps & Pick<RunnerTableDeps, "settings">;
-  /**
-   * A check re-registered as another kind keeps its old runner until it is removed. Consul does the same, and clients
-   * can observe that a replaced TTL check still accepts updates.
-   */
-  readonly #byKind = new Map<CheckKind, Map<string, CheckRunner>>();
-
+  readonly #deps: RunnerDeps & Pick<RunnerTableDeps, "settings" | "userToken">;
+  readonly #running = new Map<string, Running>();
+  /** Checks that were loaded at startup and have no result yet. */
+  readonly #unconfirmed = new Set<string>();
+  /** Latest time of the first runs that do not wait for an interval. */
+  #spreadEndMs = 0;
   /** Interval checks created during startup. `undefined` afterwards. */
   #first: PollRunner[] | undefined = [];
 
@@ -53,13 +63,16 @@ export class RunnerTable {
         checksOf: (id, withNodeChecks) => state.checksOf(id, withNodeChecks),
         service: (id) => state.service(id),
         watchService: (id, changed) => state.watchService(id, changed),
-        updateCheck: (id, status, output) => this.damped.updateCheck(id, status, output),
+        updateCheck: (id, status, output) => {
+          this.#unconfirmed.delete(id);
+          this.damped.updateCheck(id, status, output);
+        },
       },
     };
   }
 
   /**
-   * Ends startup, so that later checks get a full interval of jitter. Resolves when all startup checks have a result.
+   * Ends startup. Resolves when all startup checks have a result.
    * Returns `undefined` if there are none.
    */
   started(): Promise<void> | undefined {
@@ -70,54 +83,88 @@ export class RunnerTable {
   }
 
   ttl(checkId: string): TtlRunner | undefined {
-    const runner = this.#byKind.get("ttl")?.get(checkId);
+    const runner = this.#running.get(checkId)?.runner;
     return runner instanceof TtlRunner ? runner : undefined;
   }
 
+  hadTtl(checkId: string): boolean {
+    return this.#running.get(checkId)?.hadTtl === true;
+  }
+
   count(kind: CheckKind): number {
-    return this.#byKind.get(kind)?.size ?? 0;
+    return [...this.#running.values()].filter((one) => one.kind === kind).length;
   }
 
   start(wanted: StartCheck): void {
-    const kind = checkKind(wanted.type);
-    const runners = getOrCreate(this.#byKind, kind, () => new Map<string, CheckRunner>());
-    const before = runners.get(wanted.checkId);
-    before?.stop();
-    this.damped.configure(wanted.checkId, wanted.type.Damping);
-    const runner = this.#create(kind, wanted);
-    // Keeps the counters, so that frequent re-registration cannot mask failures.
-    if (before instanceof PollRunner && runner instanceof PollRunner) runner.counter.takeOver(before.counter);
-    if (runner === undefined) runners.delete(wanted.checkId);
-    else runners.set(wanted.checkId, runner);
+    const before = this.#running.get(wanted.checkId);
+    // A restart would cancel the probe in flight, so frequent registrations could hide a service that hangs.
+    const isUnchanged =
+      before?.runner instanceof PollRunner &&
+      CheckType.json(before.wanted.type) === CheckType.json(wanted.type);
+    if (!isUnchanged) this.#replace(wanted, before);
   }
 
-  /** Stops every runner of a check. */
+  /** Restarts the checks that query the servers with the default token. */
+  userTokenChanged(): void {
+    for (const one of this.#running.values())
+      if (one.kind === "alias" && one.wanted.token === "") this.#replace(one.wanted, one);
+  }
+
+  /** Replaces a check's configured initial status with its failure from before the restart. A result takes precedence. */
+  resumeFailure(checkId: string, output: string): void {
+    const { state } = this.#deps;
+    if (!this.#unconfirmed.has(checkId) || state.check(checkId)?.Status === "critical") return;
+    const runner = this.#running.get(checkId)?.runner;
+    if (runner instanceof PollRunner) runner.counter.assumeCritical();
+    state.updateCheck(checkId, "critical", output);
+  }
+
   stop(checkId: string): void {
     this.damped.remove(checkId);
-    for (const runners of this.#byKind.values()) {
-      runners.get(checkId)?.stop();
-      runners.delete(checkId);
-    }
+    this.#running.get(checkId)?.runner?.stop();
+    this.#running.delete(checkId);
+    this.#unconfirmed.delete(checkId);
   }
 
   stopAll(): void {
-    for (const runners of this.#byKind.values()) for (const runner of runners.values()) runner.stop();
-    this.#byKind.clear();
+    for (const { runner } of this.#running.values()) runner?.stop();
+    this.#running.clear();
     this.damped.clear();
   }
 
-  #create(kind: CheckKind, { checkId, type, token }: StartCheck): CheckRunner | undefined {
+  #replace(wanted: StartCheck, before: Running | undefined): void {
+    const { checkId, type, isRequested = false } = wanted;
+    const kind = checkKind(type);
+    const previous = before?.runner;
+    previous?.stop();
+    // A hold would end by publishing the result of the other probe.
+    if (before?.kind !== kind) this.damped.remove(checkId);
+    this.damped.configure(checkId, type.Damping);
+    const runner = this.#create(kind, wanted);
+    if (runner instanceof PollRunner && before !== undefined) {
+      // Neither frequent registrations nor the result of another kind of probe may mask failures.
+      if (previous instanceof PollRunner && before.kind === kind) runner.counter.takeOver(previous.counter);
+      else runner.counter.assumeCritical();
+    }
+    if (runner instanceof TtlRunner && previous instanceof TtlRunner && !isRequested)
+      runner.takeOver(previous);
+    if (this.#first !== undefined && !isRequested) this.#unconfirmed.add(checkId);
+    this.#running.set(checkId, { wanted, kind, runner, hadTtl: kind === "ttl" || before?.hadTtl === true });
+  }
+
+  #create(kind: CheckKind, wanted: StartCheck): CheckRunner | undefined {
     if (kind === "") return undefined;
-    const { io, settings } = this.#deps;
+    const { io, settings, userToken } = this.#deps;
+    const { checkId, type, token } = wanted;
     const configured = settings.checks.outputBytesMax;
     const outputBytesMax = type.OutputMaxSize > 0 ? Math.min(configured, type.OutputMaxSize) : configured;
     const row = runnerRows[kind];
     return "poll" in row
-      ? this.#poller(checkId, type, row.poll(io, type, outputBytesMax))
-      : row.start(this.#deps, { checkId, type, token, outputBytesMax });
+      ? this.#poller(wanted, row.poll(io, type, outputBytesMax))
+      : row.start(this.#deps, { checkId, type, token: token || userToken(), outputBytesMax });
   }
 
-  #poller(checkId: string, type: CheckType, poll: Poll): CheckRunner {
+  #poller({ checkId, type, isRequested = false }: StartCheck, poll: Poll): CheckRunner {
     const givenMs = type.Interval / millisecondNs;
     const intervalMs = Math.max(givenMs, intervalMinMs);
     if (givenMs < intervalMinMs)
@@ -131,12 +178,19 @@ export class RunnerTable {
       failuresBeforeWarning: FailuresBeforeWarning === 0 ? FailuresBeforeCritical : FailuresBeforeWarning,
       failuresBeforeCritical: FailuresBeforeCritical,
     };
-    const counter = new StatusCounter(thresholds, this.#deps.state.check(checkId)?.Status ?? "critical");
-    const first = this.#first;
-    const spreadMs = firstSpreadMs + firstSpreadOfEachMs * (first?.length ?? 0);
-    const firstMaxMs = first === undefined ? intervalMs : Math.min(intervalMs, spreadMs);
+    const status = this.#deps.state.check(checkId)?.Status ?? "critical";
+    const counter = new StatusCounter(thresholds, status);
+    // A healthy status that stems from another definition must be confirmed soon.
+    const isUrgent = !isRequested || (this.#running.has(checkId) && status !== "critical");
+    const firstMaxMs = isUrgent ? Math.min(intervalMs, this.#nextSpreadMs()) : intervalMs;
     const runner = new PollRunner(this.#deps, { checkId, intervalMs, firstMaxMs, counter, poll });
-    first?.push(runner);
+    this.#first?.push(runner);
     return runner;
+  }
+
+  #nextSpreadMs(): number {
+    const nowMs = this.#deps.clock.monotonicMs();
+    this.#spreadEndMs = Math.max(nowMs + firstSpreadMs, this.#spreadEndMs + firstSpreadOfEachMs);
+    return Math.round(this.#spreadEndMs - nowMs);
   }
 }

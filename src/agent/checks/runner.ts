@@ -1,4 +1,4 @@
-/** Keeps one check's status up to date. There is one runner per check and kind, and `stop` is final. */
+/** Keeps one check's status up to date. There is one runner per check, and `stop` is final. */
 import type { Clock } from "../../lib/clock.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Rpc } from "../../wire/rpc/method.ts";

@@ -43,7 +43,7 @@ describe("thresholds", () => {
     const parts = testAgent({ io: refused });
     const seen: unknown[] = [];
     for (let turn = 0; turn < 3; turn += 1) {
-      await addCheck(parts, { ...tcp, Status: "passing" });
+      await addCheck(parts, { ...tcp, Status: "passing", Notes: `${turn}` });
       await parts.clock.pass(1);
       seen.push(parts.agent.state.check("c")?.Status);
     }

@@ -21,10 +21,15 @@ export class StatusCounter {
     this.#failures = status === "critical" ? thresholds.failuresBeforeCritical : 0;
   }
 
-  /** Copies the counts of the check's previous definition. */
+  /** Copies the counts of the check's previous definition. A higher threshold does not end a critical status. */
   takeOver(before: StatusCounter): void {
     this.#successes = before.#successes;
-    this.#failures = before.#failures;
+    this.#failures = Math.max(this.#failures, before.#failures);
+  }
+
+  /** Makes the next failure critical, unless a success comes first. */
+  assumeCritical(): void {
+    this.#failures = this.#thresholds.failuresBeforeCritical;
   }
 
   /** Records a result. Returns the status to report, or `undefined` if no threshold is reached. */

@@ -16,6 +16,7 @@ export class TtlRunner implements CheckRunner {
   #timer: Disposable | undefined;
   #lastOutput = "";
   #isReported = false;
+  #isResumed = false;
 
   constructor(deps: RunnerDeps, options: TtlOptions) {
     this.#deps = deps;
@@ -32,8 +33,19 @@ export class TtlRunner implements CheckRunner {
   resume(status: string, output: string, leftMs: number): void {
     if (this.#isReported) return;
     this.#deps.state.updateCheck(this.#options.checkId, status, output);
+    this.#continue(output, leftMs);
+  }
+
+  /** Keeps the deadline of the last update, as a restart does. */
+  takeOver(before: TtlRunner): void {
+    if (!before.#isReported && !before.#isResumed) return;
+    this.#continue(before.#lastOutput, Math.max(0, before.#deadlineMs - this.#deps.clock.monotonicMs()));
+  }
+
+  #continue(output: string, leftMs: number): void {
+    this.#isResumed = true;
     this.#lastOutput = output;
-    // Capped at the TTL, in case the wall clock was set back.
+    // Capped at the TTL, in case that was shortened or the wall clock was set back.
     const delayMs = Math.min(leftMs, this.#options.ttlMs);
     this.#deadlineMs = this.#deps.clock.monotonicMs() + delayMs;
     this.stop();
@@ -68,7 +80,7 @@ export class TtlRunner implements CheckRunner {
   }
 }
 
-function expiredText(lastOutput: string): string {
+export function expiredText(lastOutput: string): string {
   return lastOutput === ""
     ? "TTL expired"
     : `TTL expired (last output before timeout follows): ${lastOutput}`;

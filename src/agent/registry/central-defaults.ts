@@ -85,6 +85,17 @@ export class CentralDefaults {
     state.putService(merged(proxy), origin);
   }
 
+  /** Follows the defaults with the agent's new token. A proxy keeps the old ones until the servers respond. */
+  tokenChanged(): void {
+    for (const [id, proxy] of this.#proxies) {
+      if (proxy.origin.token !== "") continue;
+      const defaults = this.#follow(proxy.service, "", () => this.#deps.submit(() => this.#merge(id)));
+      proxy.defaults[Symbol.dispose]();
+      this.#proxies.set(id, { ...proxy, defaults });
+      if (defaults.reply !== undefined) this.#merge(id);
+    }
+  }
+
   forget(id: string): void {
     this.#proxies.get(id)?.defaults[Symbol.dispose]();
     this.#proxies.delete(id);

@@ -42,6 +42,8 @@ export interface Persisted {
   readonly services: readonly PersistedService[];
   readonly checks: readonly PersistedCheck[];
   readonly states: readonly PersistedCheckState[];
+  /** Check files that hold no definition. */
+  readonly damaged: readonly PersistedFile[];
 }
 
 const stringOrInfinity = /"[^"\\]*(?:\\.[^"\\]*)*"|-?Infinity/gsu;
@@ -70,6 +72,7 @@ async function adopt(file: PersistedFile, id: string | undefined, log: Log): Pro
 
 /** Skips and logs corrupt files. Rejects if a directory cannot be read. */
 export async function readPersisted(files: AgentFiles, log: Log): Promise<Persisted> {
+  const damaged: PersistedFile[] = [];
   const read = async <T>(
     kind: AgentFileKind,
     decode: (value: JsonValue) => T,
@@ -80,8 +83,10 @@ export async function readPersisted(files: AgentFiles, log: Log): Promise<Persis
       const { path, text } = file;
       try {
         const saved = decode(parseFile(text));
+        if (kind === "checks" && !idOf(saved)) damaged.push(file);
         if (await adopt(file, idOf(saved), log)) loaded.push(saved);
       } catch (error) {
+        if (kind === "checks") damaged.push(file);
         const fields = { file: path, error: text === "" ? "the file is empty" : String(error) };
         // States are not synced, so a power cut may damage them.
         if (kind === "checks/state")
@@ -100,9 +105,9 @@ export async function readPersisted(files: AgentFiles, log: Log): Promise<Persis
     read(
       "checks",
       (value) => PersistedCheck.fromJson(value, ""),
-      ({ Check }) => (Check === null ? undefined : localCheckId(Check)),
+      ({ Check }) => (Check?.CheckID ? localCheckId(Check) : undefined),
     ),
     read("checks/state", (value) => PersistedCheckState.fromJson(value, ""), localCheckId),
   ]);
-  return { services, checks, states };
+  return { services, checks, states, damaged };
 }

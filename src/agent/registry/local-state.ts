@@ -60,8 +60,8 @@ export class LocalState {
   readonly #serviceIds = new Spellings();
   readonly #checkIds = new Spellings();
   readonly #watchers = new Map<string, Set<() => void>>();
-  /** Proxy IDs by destination service ID. */
-  readonly #proxies = new Map<string, string>();
+  /** Proxy IDs by destination service ID, in the order of their registration. */
+  readonly #proxies = new Map<string, readonly string[]>();
   readonly #proxyWatchers = new Set<(serviceId: string) => void>();
   /** True if the catalog has the node's current addresses and metadata. */
   nodeInSync = false;
@@ -84,8 +84,7 @@ export class LocalState {
 
   /** Returns the most recently registered proxy of a service. */
   proxyFor(serviceId: string): NodeService | undefined {
-    const proxy = this.service(this.#proxies.get(serviceId) ?? "");
-    return destinationOf(proxy) === serviceId ? proxy : undefined;
+    return this.service(this.#proxies.get(serviceId)?.at(-1) ?? "");
   }
 
   check(id: string): HealthCheck | undefined {
@@ -176,7 +175,8 @@ export class LocalState {
     this.services.set(id, { value: service, ...origin, inSync, deleted: false });
     this.#serviceIds.add(id);
     const beside = destinationOf(service);
-    if (beside !== "") this.#proxies.set(beside, id);
+    this.#unlistProxy(id, before);
+    if (beside !== "") this.#proxies.set(beside, [...(this.#proxies.get(beside) ?? []), id]);
     this.#notify(id);
     this.#notifyOfProxies(before, service);
     this.#deps.changed();
@@ -203,6 +203,7 @@ export class LocalState {
     this.setCheckRow(id, row);
     this.#checkIds.add(id);
     this.#notify(localOwnerId(check));
+    if (row.hasMoved) this.#notify(ownerOf(before) ?? "");
     this.#deps.changed();
   }
 
@@ -212,6 +213,7 @@ export class LocalState {
     if (row === undefined || row.deleted) return false;
     this.services.set(id, { ...row, inSync: false, deleted: true });
     this.#serviceIds.delete(id);
+    this.#unlistProxy(id, row.value);
     this.#notify(id);
     this.#notifyOfProxies(row.value);
     this.#deps.changed();
@@ -305,6 +307,13 @@ export class LocalState {
     const listed = this.#checksOf.get(serviceId);
     listed?.delete(id);
     if (listed?.size === 0) this.#checksOf.delete(serviceId);
+  }
+
+  #unlistProxy(id: string, proxy: NodeService | undefined): void {
+    const beside = destinationOf(proxy);
+    const others = this.#proxies.get(beside)?.filter((one) => one !== id) ?? [];
+    if (others.length === 0) this.#proxies.delete(beside);
+    else this.#proxies.set(beside, others);
   }
 
   #notifyOfProxies(...changed: readonly (NodeService | undefined)[]): void {

@@ -23,6 +23,7 @@ import type { AgentDefinitions } from "../settings.ts";
 import { CentralDefaults, type Prefetch } from "./central-defaults.ts";
 import { AgentStoppedError, CommandQueue } from "./command-queue.ts";
 import { Configuration, keysOfConfigured, parseConfigured } from "./configuration.ts";
+import { identifyDamaged, restoreDamaged, type DamagedChecksDeps } from "./damaged-checks.ts";
 import { NotRegisteredError } from "./errors.ts";
 import { readPersisted } from "./file-formats.ts";
 import { checkKey, configurationKey, keysOfCheck, serviceKey, keyIn, orderingKeys } from "./keys.ts";
@@ -112,7 +113,7 @@ export class Registrar {
 
   /** Loads the configured and the persisted definitions, ahead of all other commands. Rejects with `RpcError`. */
   async start(): Promise<void> {
-    const { files, log, settings, state } = this.#deps;
+    const { files, log, settings } = this.#deps;
     const writer = this.#writer;
     const configured = parseConfigured(settings.definitions);
     await this.#queue.submitBarrier({
@@ -120,13 +121,37 @@ export class Registrar {
       apply: (persisted) => {
         writer.found(persisted);
         this.#configuration.apply(configured);
-        restore({ state, writer, log, planner: new Planner(this.#deps, "disk") }, persisted);
+        restore(this.#restoreDeps(), persisted);
+        restoreDamaged(this.#restoreDeps(), persisted.damaged);
         // Only superseded files are removed here. That is retried, and the agent can run meanwhile.
         writer.commit([configurationKey]).catch((error: unknown) => {
           log.warn("failed to remove superseded registrations", { error: messageOf(error) });
         });
         this.#scheduleReaper();
       },
+    });
+  }
+
+  /** Completes the start with the catalog's checks of this node, before the first sync overwrites them (A10). */
+  resume(checks: readonly HealthCheck[]): void {
+    this.#background("failed to resume the checks", () => {
+      identifyDamaged(this.#restoreDeps(), checks);
+      for (const one of checks)
+        if (one.Status === "critical") this.#writer.runners.resumeFailure(localCheckId(one), one.Output);
+    });
+  }
+
+  #restoreDeps(): DamagedChecksDeps {
+    const { state, log, tokens } = this.#deps;
+    const planner = new Planner(this.#deps, "disk");
+    return { state, log, planner, writer: this.#writer, agentToken: tokens.agent };
+  }
+
+  /** Restarts the queries that use the agent's tokens. */
+  tokensChanged(): void {
+    this.#background("failed to apply the changed tokens", () => {
+      this.#writer.runners.userTokenChanged();
+      this.#defaults.tokenChanged();
     });
   }
 

@@ -1,5 +1,6 @@
 /** Restores API registrations after a restart. A configured definition with the same ID wins. */
 import { localServiceId, localCheckId, localOwnerId } from "../../domain/local-ids.ts";
+import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Persisted, PersistedCheck, PersistedService } from "./file-formats.ts";
 import type { LocalState } from "./local-state.ts";
@@ -13,14 +14,21 @@ export interface RestoreDeps {
   readonly log: Log;
 }
 
-/** Runs after the configuration is applied. Logs and skips definitions that this agent cannot run. */
+/** Runs after the configuration is applied. A check that this agent cannot run stays, as critical. */
 export function restore(deps: RestoreDeps, { services, checks, states }: Persisted): void {
-  for (const service of services) restoreService(deps, service);
-  for (const check of checks) restoreCheck(deps, check);
+  const skipped = new Set<string>();
+  for (const service of services) restoreService(deps, service, skipped);
+  // The file of a skipped service stays, so those of its checks must too.
+  for (const saved of checks)
+    if (saved.Check === null || !skipped.has(localOwnerId(saved.Check))) restoreCheck(deps, saved);
   for (const state of states) deps.writer.resumeTtl(state);
 }
 
-function restoreService({ state, planner, writer, log }: RestoreDeps, saved: PersistedService): void {
+function restoreService(
+  { state, planner, writer, log }: RestoreDeps,
+  saved: PersistedService,
+  skipped: Set<string>,
+): void {
   const { Service, Token: token, Source, LocallyRegisteredAsSidecar } = saved;
   if (Service === null) return log.warn("ignoring a service file without a service");
   if (Source === "local" || state.service(localServiceId(Service)) !== undefined)
@@ -31,13 +39,14 @@ function restoreService({ state, planner, writer, log }: RestoreDeps, saved: Per
     );
   } catch (error) {
     // It never was in the catalog either. The file stays until the service is registered again.
+    skipped.add(localServiceId(Service));
     log.warn("failed to restore service", { service: localServiceId(Service), error: String(error) });
   }
 }
 
 function restoreCheck({ state, planner, writer, log }: RestoreDeps, saved: PersistedCheck): void {
   const { Check, ChkType, Token: token, Source } = saved;
-  if (Check === null) return log.warn("ignoring a check file without a check");
+  if (!Check?.CheckID) return log.warn("ignoring a check file without a check");
   const [checkId, owner] = [localCheckId(Check), localOwnerId(Check)];
   const isOrphan = owner !== "" && state.service(owner) === undefined;
   if (isOrphan)
@@ -50,7 +59,10 @@ function restoreCheck({ state, planner, writer, log }: RestoreDeps, saved: Persi
       planner.check({ check: { ...Check, Status: "critical" }, type: ChkType ?? undefined, token }),
     );
   } catch (error) {
-    log.warn("failed to restore check", { check: checkId, error: String(error) });
-    writer.removeCheckFile(checkId, owner);
+    log.error("failed to restore check: it stays critical", { check: checkId, error: messageOf(error) });
+    const Output = `The agent cannot run this check: ${messageOf(error)}`;
+    writer.putCheck(
+      planner.check({ check: { ...Check, Status: "critical", Output }, type: undefined, token }),
+    );
   }
 }

@@ -6,12 +6,13 @@
 import { localServiceId, localCheckId, localOwnerId } from "../../domain/local-ids.ts";
 import { splitQualifiedId } from "../../domain/namespaces.ts";
 import { millisecondNs } from "../../lib/duration.ts";
-import type { CheckType } from "../../wire/definitions/check.ts";
+import type { NodeService } from "../../wire/definitions/service.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { HealthCheck } from "../../wire/structs/catalog.ts";
 import { ExposedChecks } from "../checks/exposed-checks.ts";
-import { RunnerTable, type RunnerTableDeps } from "../checks/runner-table.ts";
-import type { AgentFiles } from "../files.ts";
+import { RunnerTable, type RunnerTableDeps, type StartCheck } from "../checks/runner-table.ts";
+import { expiredText } from "../checks/ttl-runner.ts";
+import type { AgentFiles, PersistedFile } from "../files.ts";
 import type { CentralDefaults } from "./central-defaults.ts";
 import { DefinitionFiles } from "./definition-files.ts";
 import {
@@ -27,19 +28,20 @@ import { TtlFiles } from "./ttl-files.ts";
 export interface WriterDeps extends RunnerTableDeps {
   readonly files: AgentFiles;
   readonly defaults: CentralDefaults;
-  readonly userToken: () => string;
 }
 
 export class Writer {
   readonly runners: RunnerTable;
   readonly exposed: ExposedChecks;
   readonly ttlFiles: TtlFiles;
+  /** Damaged files of unknown checks, by the ID of the check that stands in for each. */
+  readonly unidentified = new Map<string, PersistedFile>();
   readonly #deps: WriterDeps;
   readonly #files: DefinitionFiles;
   /** `deregister_critical_service_after` by check id. */
   readonly #reapAfterMs = new Map<string, number>();
-  /** Changes of TTL files that the current command waits for. */
-  #ttlChanges: Promise<void>[] = [];
+  /** Changes of TTL files and damaged files that the current command waits for. */
+  #otherChanges: Promise<void>[] = [];
 
   constructor(deps: WriterDeps) {
     const { state, log, settings } = deps;
@@ -65,6 +67,7 @@ export class Writer {
   /** Puts a service, without its checks. A configured one supersedes the file of the same id. */
   putService({ service, token, source }: ServicePlan): void {
     this.#deps.defaults.put(service, { token, fromConfig: source === "config" });
+    this.#relabelChecks(service);
     if (source === "config") this.removeServiceFile(localServiceId(service));
     if (source !== "api") return;
     const { LocallyRegisteredAsSidecar } = service;
@@ -77,7 +80,6 @@ export class Writer {
     this.#files.write({ kind: "services", id: localServiceId(service), owner: "" }, text);
   }
 
-  /** A re-registered check keeps its last result, so that its service does not flap. */
   putCheck({ check: given, type, token, source }: CheckPlan): void {
     const { state, settings } = this.#deps;
     const [id, owner] = [localCheckId(given), localOwnerId(given)];
@@ -85,15 +87,29 @@ export class Writer {
     // A reload may move a configured check. `Configuration` finds duplicates within the files.
     const isMoved = source === "config" && state.checks.get(id)?.fromConfig === true;
     if (!isMoved) this.warnIfTakenOver(last, given);
-    const { Status, Output } = last ?? given;
+    const { Status, Output } = last !== undefined && keepsResult(last, given) ? last : given;
     const check = { ...given, Node: settings.nodeName, Status, Output };
     state.putCheck(check, { token, fromConfig: source === "config" });
-    if (type !== undefined) this.#startRunner(id, type, token);
-    if (last === undefined) this.#awaitTtlFile(id);
+    if (type === undefined) this.#stopRunner(id);
+    else this.#startRunner({ checkId: id, type, token, isRequested: source === "api" });
+    const isReplaced = last !== undefined && (last.Type !== given.Type || last.ServiceID !== given.ServiceID);
+    if (isReplaced) this.ttlFiles.remove(id);
+    if (last === undefined || isReplaced) this.#awaitTtlFile(id);
+    this.identify(id, owner);
     if (source === "config") this.removeCheckFile(id, owner);
     if (source !== "api") return;
     const text = PersistedCheck.json({ Check: check, ChkType: type ?? null, Token: token, Source: "remote" });
     this.#files.write({ kind: "checks", id, owner }, text);
+  }
+
+  /** Removes the stand-in of a damaged file that belongs to this check. The file then follows the check. */
+  identify(id: string, owner: string): void {
+    for (const [standInId, file] of this.unidentified) {
+      if (file.name?.matches(id) !== true) continue;
+      this.#files.found({ kind: "checks", id, owner });
+      this.unidentified.delete(standInId);
+      this.removeCheck(standInId);
+    }
   }
 
   /** Warns if `check` replaces a check of another service, which may then look healthy without it. */
@@ -126,8 +142,10 @@ export class Writer {
   removeCheck(id: string): void {
     const { state } = this.#deps;
     this.removeCheckFile(id, state.ownerOf(id));
-    this.exposed.stop(id);
-    this.#reapAfterMs.delete(id);
+    const removal = this.unidentified.get(id)?.name?.remove();
+    if (removal !== undefined) this.#otherChanges.push(removal);
+    this.unidentified.delete(id);
+    this.#stopRunner(id);
     state.removeCheck(id);
     this.ttlFiles.remove(id);
     this.#awaitTtlFile(id);
@@ -145,6 +163,8 @@ export class Writer {
   reportTtl(checkId: string, status: string, output: string): void {
     const runner = this.runners.ttl(checkId);
     const { namespace: Namespace, id: CheckID } = splitQualifiedId(checkId);
+    // Consul accepts updates after a TTL check was replaced by another kind. They must not override its probe.
+    if (runner === undefined && this.runners.hadTtl(checkId)) return;
     if (runner === undefined)
       throw new RpcError(`CheckID ${JSON.stringify(CheckID)} does not have associated TTL`);
     const storedOutput = runner.report(status, output);
@@ -160,6 +180,7 @@ export class Writer {
     if (runner === undefined) this.ttlFiles.remove(localCheckId(saved));
     // The expiry was rounded down to seconds, so allow the rest of that second.
     else if (nowMs / 1000 < Expires) runner.resume(Status, Output, (Expires + 1) * 1_000 - nowMs);
+    else this.runners.resumeFailure(localCheckId(saved), expiredText(Output));
   }
 
   /** Returns the services with a check that has been critical beyond `deregister_critical_service_after`. */
@@ -178,8 +199,8 @@ export class Writer {
 
   /** Ends a command. Resolves when the files under `keys` match memory. Rejects with the disk's error. */
   commit(keys: readonly string[]): Promise<unknown> {
-    const changes = [this.#files.commit(keys), ...this.#ttlChanges];
-    this.#ttlChanges = [];
+    const changes = [this.#files.commit(keys), ...this.#otherChanges];
+    this.#otherChanges = [];
     return Promise.all(changes);
   }
 
@@ -194,12 +215,32 @@ export class Writer {
   /** A removed check's state must be deleted before the acknowledgement, or a new check would inherit it. */
   #awaitTtlFile(checkId: string): void {
     const pending = this.ttlFiles.pending(checkId);
-    if (pending !== undefined) this.#ttlChanges.push(pending);
+    if (pending !== undefined) this.#otherChanges.push(pending);
   }
 
-  #startRunner(checkId: string, type: CheckType, token: string): void {
-    const { settings, log, userToken } = this.#deps;
-    this.exposed.start({ checkId, type, token: token === "" ? userToken() : token });
+  /** Updates the service's name and tags in its checks, which may have been registered separately. */
+  #relabelChecks(service: NodeService): void {
+    const { state } = this.#deps;
+    const { Service: ServiceName, Tags: ServiceTags } = service;
+    for (const [, { value, deleted, token, fromConfig }] of state.checkRowsOf(localServiceId(service))) {
+      if (value === undefined || deleted) continue;
+      if (
+        value.ServiceName !== ServiceName ||
+        JSON.stringify(value.ServiceTags) !== JSON.stringify(ServiceTags)
+      )
+        state.putCheck({ ...value, ServiceName, ServiceTags }, { token, fromConfig });
+    }
+  }
+
+  #stopRunner(checkId: string): void {
+    this.exposed.stop(checkId);
+    this.#reapAfterMs.delete(checkId);
+  }
+
+  #startRunner(wanted: StartCheck): void {
+    const { settings, log } = this.#deps;
+    const { checkId, type } = wanted;
+    this.exposed.start(wanted);
     const afterMs = type.DeregisterCriticalServiceAfter / millisecondNs;
     const minMs = settings.checks.deregisterMinMs;
     if (afterMs > 0 && afterMs < minMs)
@@ -207,4 +248,14 @@ export class Writer {
     if (afterMs > 0) this.#reapAfterMs.set(checkId, Math.max(afterMs, minMs));
     else this.#reapAfterMs.delete(checkId);
   }
+}
+
+/**
+ * A re-registered check keeps its last result, so that its service does not flap. A healthy result is dropped if it
+ * is another service's, or if no probe will confirm it.
+ */
+function keepsResult(last: HealthCheck, next: HealthCheck): boolean {
+  if (last.Status === "critical") return true;
+  const hasProbe = next.Type !== "ttl" && next.Type !== "maintenance";
+  return last.ServiceID === next.ServiceID && (hasProbe || last.Type === next.Type);
 }

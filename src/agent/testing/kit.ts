@@ -165,12 +165,14 @@ export interface TestAgentOptions {
   readonly io?: Partial<CheckIo>;
   readonly host?: Partial<AgentHost>;
   readonly log?: Log;
+  /** Default: always 0. */
+  readonly random?: (limit: number) => number;
   readonly metrics?: Metrics;
   /** Default: ACLs disabled. */
   readonly access?: Access;
 }
 
-/** Creates an unstarted agent with fakes. `random` always returns 0. */
+/** Creates an unstarted agent with fakes. */
 export function testAgent(options: TestAgentOptions = {}): TestAgent {
   const clock = new ManualClock();
   const catalog = options.catalog ?? new FakeCatalog();
@@ -180,7 +182,7 @@ export function testAgent(options: TestAgentOptions = {}): TestAgent {
     settings: { ...testSettings, ...options.settings },
     rpc: catalog,
     clock,
-    random: () => 0,
+    random: options.random ?? (() => 0),
     uuid: () => `00000000-0000-0000-0000-${String((uuidCount += 1)).padStart(12, "0")}`,
     log: options.log ?? silentLog,
     metrics: options.metrics ?? noMetrics,
@@ -234,7 +236,16 @@ export class MemoryFiles implements AgentFiles {
   readonly stored = new Map<string, string>();
   list(kind: string): Promise<readonly PersistedFile[]> {
     const mine = [...this.stored].filter(([key]) => key.startsWith(`${kind}:`));
-    return Promise.resolve(mine.map(([path, text]) => ({ path, text })));
+    return Promise.resolve(
+      mine.map(([path, text]) => {
+        const own = path.slice(kind.length + 1);
+        return {
+          path,
+          text,
+          name: { text: own, matches: (id: string) => id === own, remove: () => this.remove(kind, own) },
+        };
+      }),
+    );
   }
   write(kind: string, id: string, text: string): Promise<void> {
     this.stored.set(`${kind}:${id}`, text);

@@ -30,14 +30,15 @@ export class AgentWatches implements Disposable {
 
   /**
    * Stops removed watches and starts new ones. Unchanged watches continue without rerunning their handlers. Throws
-   * `WatchSpecError` for an invalid stanza, leaving the old watches running.
+   * `WatchSpecError` for an invalid stanza, leaving the old watches running. A watch without a token changes with
+   * `defaultToken`.
    */
-  replace(stanzas: readonly WatchParams[]): void {
+  replace(stanzas: readonly WatchParams[], defaultToken = ""): void {
     const watches = this.#parse(stanzas);
     const before = new Map(this.#running);
     const running = new Map<string, AbortController>();
     for (const [at, watch] of watches.entries()) {
-      let key = stringifyExact(stanzas[at]);
+      let key = stringifyExact([stanzas[at], watch.watch.token || defaultToken]);
       while (running.has(key)) key += " again";
       const known = before.get(key);
       before.delete(key);
@@ -48,10 +49,10 @@ export class AgentWatches implements Disposable {
   }
 
   /** Validates the stanzas, and returns a function that calls `replace`. Throws `WatchSpecError`. */
-  prepareReload(stanzas: readonly WatchParams[]): () => void {
+  prepareReload(stanzas: readonly WatchParams[], defaultToken = ""): () => void {
     try {
       this.#parse(stanzas);
-      return () => this.replace(stanzas);
+      return () => this.replace(stanzas, defaultToken);
     } catch (error) {
       if (!(error instanceof WatchSpecError)) throw error;
       throw new WatchSpecError(`Failed reloading watches: ${error.message}`);

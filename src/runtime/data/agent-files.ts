@@ -95,8 +95,18 @@ class DataDirFiles implements JournaledAgentFiles {
         await rename(path, target);
         return isFree;
       };
-      return text === undefined ? [] : [{ path, text, assignTo }];
+      return text === undefined ? [] : [{ path, text, assignTo, name: this.#fileName(kind, name) }];
     });
+  }
+
+  #fileName(kind: AgentFileKind, name: string): PersistedFile["name"] {
+    const text = posix.basename(name);
+    if (!/^[0-9a-f]{64}$/u.test(text)) return undefined;
+    return {
+      text,
+      matches: (id) => nameOf(kind, id) === name,
+      remove: () => this.#definitions.want(name, undefined),
+    };
   }
 
   write(kind: AgentFileKind, id: string, text: string): Promise<void> {
