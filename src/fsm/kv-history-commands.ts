@@ -1,5 +1,6 @@
 /** Log command 62, and the stored limits of the key history. */
 import { DecodeError } from "../lib/errors.ts";
+import { applyClockStep } from "../state/kv/clock-step.ts";
 import { defaultHistoryLimits, HistoryLimits } from "../state/kv/history-limits.ts";
 import { beginStamp, purgeHistory, trimHistory } from "../state/kv/history.ts";
 import type { StateStore } from "../state/store/store.ts";
@@ -11,7 +12,7 @@ import { commandType, notUnderstood, type Command } from "./command.ts";
 function apply(
   store: StateStore,
   index: number,
-  { Op, Key, Time, SkipsCompaction: skipsCompaction }: KeyHistoryCommand,
+  { Op, Key, Time, TimeBefore, SkipsCompaction: skipsCompaction }: KeyHistoryCommand,
 ): unknown {
   switch (Op) {
     case "purge":
@@ -22,6 +23,8 @@ function apply(
       return trimHistory(store, index, Time);
     case "discard":
       return beginStamp(store, index, null);
+    case "clock-step":
+      return applyClockStep(store, { fromMs: TimeBefore, toMs: Time });
     default:
       return notUnderstood;
   }

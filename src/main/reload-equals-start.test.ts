@@ -1,4 +1,4 @@
-/** A reload from one configuration to another leaves what a start with the second leaves; so does a new registration. */
+/** A reload leaves what a start with the same configuration leaves; so does a new registration. */
 import { expect, test } from "bun:test";
 import fc from "fast-check";
 import type { CheckIo } from "../agent/checks/io.ts";

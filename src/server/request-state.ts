@@ -2,11 +2,13 @@
 import type { Clock } from "../lib/clock.ts";
 import type { Scope } from "../state/store/scope.ts";
 import { ClaimGate } from "./coordination/claim-gate.ts";
+import { ExpiryClock } from "./expiry-clock.ts";
 import { WakeGate } from "./wake-gate.ts";
 
 export interface RequestState {
   readonly wakeGate: WakeGate;
   readonly claimGate: ClaimGate;
+  readonly expiryClock: ExpiryClock;
   readonly restores: RestoreTracker;
   /** The last search for a Raft peer that keeps no key history. */
   readonly olderPeerCheck: { atMs: number; older: string | undefined };
@@ -16,6 +18,7 @@ export function newRequestState(): RequestState {
   return {
     wakeGate: new WakeGate(),
     claimGate: new ClaimGate(),
+    expiryClock: new ExpiryClock(),
     restores: new RestoreTracker(),
     olderPeerCheck: { atMs: -Infinity, older: undefined },
   };

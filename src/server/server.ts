@@ -91,6 +91,7 @@ export class Server implements RpcService {
     let isLeading = false;
     const begin = (): void => {
       this.#isReady = false;
+      context.expiryClock.reset(context.store);
       this.#replies.outdateAll();
       this.#leadership += 1;
       if (isLeading) void this.#becomeReady(this.#leadership);
@@ -104,10 +105,12 @@ export class Server implements RpcService {
       this.#isRestored = isLeading;
       begin();
     });
+    const observing = context.expiryClock.observeSteps(context);
     this.#leading = {
       [Symbol.dispose]: () => {
         changing[Symbol.dispose]();
         replacing[Symbol.dispose]();
+        observing[Symbol.dispose]();
         this.#leadership += 1;
       },
     };

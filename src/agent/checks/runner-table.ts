@@ -110,7 +110,7 @@ export class RunnerTable {
       if (one.kind === "alias" && one.wanted.token === "") this.#replace(one.wanted, one);
   }
 
-  /** Replaces a check's configured initial status with its failure from before the restart. A result takes precedence. */
+  /** Replaces a check's configured initial status with its failure from before the restart. A result wins. */
   resumeFailure(checkId: string, output: string): void {
     const { state } = this.#deps;
     if (!this.#unconfirmed.has(checkId) || state.check(checkId)?.Status === "critical") return;

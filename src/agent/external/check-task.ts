@@ -29,6 +29,8 @@ export class CheckTask {
   /** Rises with each result that differs from the status, and falls with each equal one. */
   #oppositeCount = 0;
   #criticalSinceMs: number | undefined;
+  /** Time for which the catalog had the check as critical before `#criticalSinceMs`. */
+  #criticalBeforeMs = 0;
   #outputDueMs = 0;
 
   constructor(deps: MonitorDeps, probe: ExternalProbe, check: HealthCheck) {
@@ -84,12 +86,11 @@ export class CheckTask {
   /** Returns the operation that deregisters the node or service, if it has been critical for too long. */
   #removal(): TxnOp | undefined {
     const { clock, config } = this.#deps;
-    const { Node: node, ServiceID: ID, ServiceName, Definition, LastTransition } = this.#check;
+    const { Node: node, ServiceID: ID, ServiceName, Definition } = this.#check;
     if (this.#criticalSinceMs === undefined) return undefined;
     const criticalMs = clock.monotonicMs() - this.#criticalSinceMs;
     if (this.#probe.kind === "ping") {
-      // The stored time outlasts restarts and takeovers. Consul servers store none.
-      const failedMs = Math.max(criticalMs, LastTransition === 0 ? 0 : clock.wallMs() - LastTransition);
+      const failedMs = this.#criticalBeforeMs + criticalMs;
       if (this.#node === undefined || failedMs < config.nodeReconnectTimeoutMs) return undefined;
       return TxnOp.make({ Node: { Verb: "delete-cas", Node: this.#node } });
     }
@@ -131,6 +132,11 @@ export class CheckTask {
       return;
     }
     this.#result = result;
-    if (result.status === "critical") this.#criticalSinceMs ??= clock.monotonicMs();
+    if (result.status !== "critical" || this.#criticalSinceMs !== undefined) return;
+    this.#criticalSinceMs = clock.monotonicMs();
+    // The stored time outlasts restarts and takeovers. Consul servers store none.
+    const { Status, LastTransition } = this.#check;
+    this.#criticalBeforeMs =
+      Status === "critical" && LastTransition !== 0 ? Math.max(0, clock.wallMs() - LastTransition) : 0;
   }
 }

@@ -1,7 +1,7 @@
 /**
  * Keeps a check whose file is damaged, as critical, so that its service does not look healthy without it (A10).
  *
- * The file's name is a hash of the check's ID, so it confirms a candidate: from the rest of the text, the default IDs or
+ * The file name is a hash of the check's ID, so it confirms a candidate: from the remaining text, the default IDs or
  * the catalog. Until one fits, any service may be affected, and a check of the node stands in.
  */
 import { localCheckId, localOwnerId, localServiceId } from "../../domain/local-ids.ts";

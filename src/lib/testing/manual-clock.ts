@@ -8,7 +8,7 @@ interface Timer {
 
 /** A manually advanced clock. Monotonic time starts at 1,000 ms, and wall time in November 2023 by default. */
 export class ManualClock implements Clock {
-  readonly #wallStartMs: number;
+  #wallStartMs: number;
   #nowMs = 1_000;
   #timers: readonly Timer[] = [];
 
@@ -28,6 +28,11 @@ export class ManualClock implements Clock {
     const timer = { atMs: this.#nowMs + delayMs, fn };
     this.#timers = [...this.#timers, timer];
     return { [Symbol.dispose]: () => (this.#timers = this.#timers.filter((one) => one !== timer)) };
+  }
+
+  /** Sets the wall clock forward or back, without any time passing. */
+  stepWall(byMs: number): void {
+    this.#wallStartMs += byMs;
   }
 
   /** Timers that have not fired. */

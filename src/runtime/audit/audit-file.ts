@@ -167,7 +167,7 @@ export class AuditFile {
   #needsRotation(text: string): boolean {
     const { rotateBytes, rotateDurationMs } = this.#options;
     const isOld =
-      rotateDurationMs !== undefined && this.#deps.clock.wallMs() - this.#begunMs >= rotateDurationMs;
+      rotateDurationMs !== undefined && this.#deps.clock.monotonicMs() - this.#begunMs >= rotateDurationMs;
     const isFull =
       rotateBytes !== undefined && this.#bytes > 0 && this.#bytes + Buffer.byteLength(text) > rotateBytes;
     return isOld || isFull;
@@ -199,7 +199,7 @@ export class AuditFile {
   /** Rotates to a new file name. The file is created by its first write. */
   #rotate(): void {
     const { path } = this.#options;
-    this.#begunMs = this.#deps.clock.wallMs();
+    this.#begunMs = this.#deps.clock.monotonicMs();
     this.#bytes = 0;
     this.#isNew = true;
     if (!this.#isRotated) {
@@ -207,7 +207,7 @@ export class AuditFile {
       return;
     }
     // Keeps names unique within one millisecond.
-    this.#lastMicroseconds = Math.max(this.#lastMicroseconds + 1, this.#begunMs * 1000);
+    this.#lastMicroseconds = Math.max(this.#lastMicroseconds + 1, this.#deps.clock.wallMs() * 1000);
     const { folder, stem, ending } = partsOf(path);
     this.#file = join(folder, `${stem}-${this.#lastMicroseconds}000${ending}`);
   }

@@ -112,7 +112,12 @@ test("files with other names are loaded once, and stay removed", () =>
     for (const id of ["old", "web"]) await files.remove("services", id);
     for (const kind of ["checks", "checks/state"] as const) await files.remove(kind, "c");
     await files.close();
-    expect(await readPersisted(open(folder), silentLog)).toEqual({ services: [], checks: [], states: [] });
+    expect(await readPersisted(open(folder), silentLog)).toEqual({
+      services: [],
+      checks: [],
+      states: [],
+      damaged: expect.any(Array),
+    });
   }));
 
 test.each([

@@ -9,6 +9,7 @@ import { StateStore } from "../../state/store/store.ts";
 import { encodeMsgpack } from "../../wire/schema/codec.ts";
 import { kvsApply, kvsGet } from "../../wire/rpc/methods.ts";
 import { DirEntry, KeyRequest, KVSRequest, type KvOp } from "../../wire/structs/kv.ts";
+import { clockSteps } from "./clock-steps.ts";
 import { KvExpiry, removeExpired } from "./kv-expiry.ts";
 import { kvEndpoints } from "../endpoints/kv/kv.ts";
 import { Server } from "../server.ts";
@@ -35,6 +36,7 @@ class World {
     this.server = new Server(this.context, [...kvEndpoints]);
     this.expiry = new KvExpiry({
       clock: this.clock,
+      expiryClock: this.context.expiryClock,
       store: this.store,
       log: silentLog,
       remove: (entry) => {
@@ -178,4 +180,52 @@ test("a key without a TTL is encoded exactly as in Consul", () => {
   expect(text(encodeMsgpack(DirEntry, entry))).not.toContain("ExpiresAt");
   expect(text(encodeMsgpack(KVSRequest, KVSRequest.make({ DirEnt: entry })))).not.toContain("TTL");
   expect(text(encodeMsgpack(DirEntry, { ...entry, ExpiresAt: 1 }))).toContain("ExpiresAt");
+});
+
+describe.each([8 * 3_600_000, -8 * 3_600_000])("after a clock step of %d ms", (stepMs) => {
+  async function stepped(members?: readonly Member[]): Promise<World> {
+    const world = new World(members);
+    clockSteps(world.context, silentLog).start();
+    await world.put("short", 6 * second);
+    await world.put("long", 600 * second);
+    world.clock.stepWall(stepMs);
+    await world.put("unnoticed", 6 * second);
+    await world.clock.pass(3_000);
+    await world.put("later", 3 * second);
+    return world;
+  }
+
+  async function countsAfter(world: World, delaysMs: readonly number[]): Promise<number[]> {
+    const counts: number[] = [];
+    for (const delayMs of delaysMs) {
+      await world.clock.pass(delayMs);
+      counts.push(kvs.all(world.store).length);
+    }
+    return counts;
+  }
+
+  const shownLeftMs = ({ store, clock }: World): number =>
+    (kvs.get(store, "long")?.ExpiresAt ?? 0) - clock.wallMs();
+
+  test("keys keep their time left, and show it by the new clock", async () => {
+    const world = await stepped();
+    expect(shownLeftMs(world)).toBe(597_000);
+    expect(await countsAfter(world, [2_999, 1, 593_999, 1])).toEqual([4, 1, 1, 0]);
+  });
+
+  test("keys keep their time left beside an older server, which gets no new command", async () => {
+    const [self] = testPool.members() as [Member];
+    const world = await stepped([self, { ...self, name: "old", tags: { ...self.tags, ft_proconsul: "7" } }]);
+    expect(shownLeftMs(world)).toBe(597_000 - stepMs);
+    expect(await countsAfter(world, [2_999, 1, 593_999, 1])).toEqual([4, 1, 1, 0]);
+  });
+
+  test("a new leader without the step gives keys their time left and the grace period", async () => {
+    const world = await stepped();
+    world.clock.stepWall(-stepMs);
+    world.context.expiryClock.reset(world.store);
+    world.expiry.start();
+    expect(await countsAfter(world, [12_999, 1])).toEqual([4, 1]);
+    expect(shownLeftMs(world)).toBe(584_000);
+  });
 });

@@ -2,7 +2,7 @@
  * Deletes expired keys. Runs on the leader.
  *
  * Expiration times are replicated, so a new leader simply continues. The leader deletes with an ordinary check-and-set
- * command, using its own wall clock.
+ * command, by the `ExpiryClock`.
  *
  * Nobody can renew a key without a working leader. After an election or a pause, each key therefore gets the time that
  * it had left before, and a grace period. Entries store no TTL, so the outage is counted from the last KV write.
@@ -18,10 +18,11 @@ import { WatchSet } from "../../state/store/watch.ts";
 import { DirEntry, KVSRequest } from "../../wire/structs/kv.ts";
 import { changeStamp } from "../change-stamp.ts";
 import type { RootContext } from "../context.ts";
+import type { ExpiryClock } from "../expiry-clock.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { expiryOf, kvs, kvHistoryLog } from "../../state/kv/tables.ts";
 
-/** Maximum timer delay while a key has a TTL, to notice pauses and adjustments of the wall clock. */
+/** Maximum timer delay while a key has a TTL, to notice pauses. */
 const recheckMs = 1000;
 /** A timer that is this late indicates a paused process. */
 const lateMs = 2000;
@@ -35,6 +36,7 @@ const retryMs = 1000;
 
 export interface KvExpiryOptions {
   readonly clock: Clock;
+  readonly expiryClock: ExpiryClock;
   readonly store: Scope;
   readonly log: Log;
   /** Deletes the entry unless it has changed. Failures are retried while this server is the leader. */
@@ -57,17 +59,21 @@ export async function removeExpired(
   await propose(server.consensus, kvsCommand, request);
 }
 
-/** A period without a working leader, in wall clock time. */
+/** A period without a working leader, by the expiry clock. */
 interface Outage {
   readonly fromMs: number;
   readonly untilMs: number;
-  /** The `byExpiry` index at its end. An entry that was written or renewed later is another object. */
+  /** Clock steps since its end, which `entries` lack. */
+  readonly steppedMs: number;
+  /** The `byExpiry` index at its end. */
   readonly entries: ReadonlyOrderedMap<DirEntry> | undefined;
 }
 
-function deadlineOf(entry: DirEntry, { fromMs, untilMs, entries }: Outage): number {
+function deadlineOf(entry: DirEntry, { fromMs, untilMs, steppedMs, entries }: Outage): number {
   const { Key, ExpiresAt } = entry;
-  if (entries?.get(expiryOf(entry) + keySeparator + Key) !== entry) return ExpiresAt;
+  const before = entries?.get(expiryOf({ ExpiresAt: ExpiresAt - steppedMs }) + keySeparator + Key);
+  // It was written or renewed later.
+  if (before?.ModifyIndex !== entry.ModifyIndex) return ExpiresAt;
   const leftMs = Math.min(restoredMsMax, Math.max(0, ExpiresAt - fromMs));
   return Math.max(ExpiresAt, untilMs + graceMs + leftMs);
 }
@@ -76,12 +82,14 @@ function deadlineOf(entry: DirEntry, { fromMs, untilMs, entries }: Outage): numb
 export class KvExpiry {
   readonly #options: KvExpiryOptions;
   #timer: Disposable | undefined;
-  /** Wall clock time at which the timer fires. */
+  /** Time at which the timer fires. */
   #dueMs = 0;
   #watching: Disposable | undefined;
   /** Generation counter; cancels work begun before a stop. */
   #generation = 0;
-  #outage: Outage = { fromMs: 0, untilMs: 0, entries: undefined };
+  /** The clock steps that `#outage` and `#held` account for. */
+  #steppedMs = 0;
+  #outage: Outage = { fromMs: 0, untilMs: 0, steppedMs: 0, entries: undefined };
   /** Entries past their expiry that the outage protects, earliest first. Scans resume after the last. */
   #held: DirEntry[] = [];
 
@@ -91,6 +99,7 @@ export class KvExpiry {
 
   start(): void {
     this.stop();
+    this.#steppedMs = this.#options.expiryClock.steppedMs;
     this.#held = [];
     this.#recordOutage(
       Math.max(
@@ -110,12 +119,29 @@ export class KvExpiry {
     this.#outage = { ...this.#outage, entries: undefined };
   }
 
+  #nowMs(): number {
+    return this.#options.expiryClock.nowMs(this.#options.clock);
+  }
+
+  /** Moves the outage with the clock. Returns false while a step is in flight. */
+  #followSteps(): boolean {
+    const { steppedMs, isStepping } = this.#options.expiryClock;
+    const byMs = steppedMs - this.#steppedMs;
+    if (byMs !== 0) {
+      const { fromMs, untilMs, steppedMs: earlierMs, entries } = this.#outage;
+      this.#outage = { fromMs: fromMs + byMs, untilMs: untilMs + byMs, steppedMs: earlierMs + byMs, entries };
+      this.#steppedMs = steppedMs;
+      this.#held = [];
+    }
+    return !isStepping;
+  }
+
   #recordOutage(sinceMs: number): void {
-    const { clock, store } = this.#options;
+    const { store } = this.#options;
     // Keys that an earlier outage still protects lose nothing.
     const fromMs = this.#held.length > 0 ? Math.min(this.#outage.fromMs, sinceMs) : sinceMs;
     const entries = kvs.scanIndex(store, "byExpiry").clone();
-    this.#outage = { fromMs, untilMs: clock.wallMs(), entries };
+    this.#outage = { fromMs, untilMs: this.#nowMs(), steppedMs: 0, entries };
     this.#held = [];
   }
 
@@ -144,30 +170,43 @@ export class KvExpiry {
   #arm(generation: number): void {
     const { clock } = this.#options;
     this.#timer?.[Symbol.dispose]();
+    if (!this.#followSteps()) return this.#retryLater(generation);
     const nextMs = this.#nextMs();
     // Releases the replaced values once the outage protects no key.
-    if (nextMs === Infinity || clock.wallMs() > this.#outage.untilMs + graceMs + restoredMsMax)
+    if (nextMs === Infinity || this.#nowMs() > this.#outage.untilMs + graceMs + restoredMsMax)
       this.#outage = { ...this.#outage, entries: undefined };
     if (nextMs === Infinity) {
       this.#dueMs = Infinity;
       this.#timer = idle;
       return;
     }
-    const nowMs = clock.wallMs();
+    const nowMs = this.#nowMs();
     const armedMs = clock.monotonicMs();
     const delayMs = Math.min(recheckMs, Math.max(0, nextMs - nowMs));
     this.#dueMs = nowMs + delayMs;
     this.#timer = clock.after(delayMs, () => {
-      this.#timer = undefined;
-      if (clock.monotonicMs() - armedMs > delayMs + lateMs) this.#recordOutage(nowMs);
-      void this.#expire(generation);
+      this.#wake(generation, clock.monotonicMs() - armedMs > delayMs + lateMs ? armedMs : undefined);
     });
+  }
+
+  /** `pausedAtMs`: the monotonic time since which the process was paused, if it was. */
+  #wake(generation: number, pausedAtMs: number | undefined): void {
+    const { clock } = this.#options;
+    if (!this.#followSteps()) return this.#retryLater(generation, pausedAtMs);
+    this.#timer = undefined;
+    if (pausedAtMs !== undefined) this.#recordOutage(this.#nowMs() - (clock.monotonicMs() - pausedAtMs));
+    void this.#expire(generation);
+  }
+
+  #retryLater(generation: number, pausedAtMs?: number): void {
+    this.#dueMs = 0;
+    this.#timer = this.#options.clock.after(retryMs, () => this.#wake(generation, pausedAtMs));
   }
 
   /** Takes the next batch of entries whose deadline has passed. A held one may have been renewed since. */
   #takeDue(): readonly DirEntry[] {
-    const { clock, store } = this.#options;
-    const nowMs = clock.wallMs();
+    const { store } = this.#options;
+    const nowMs = this.#nowMs();
     const isDue = (entry: DirEntry): boolean => deadlineOf(entry, this.#outage) <= nowMs;
     const due: DirEntry[] = [];
     for (const entry of this.#held) if (!isDue(entry) || due.push(entry) >= batchMax) break;
@@ -183,7 +222,7 @@ export class KvExpiry {
   }
 
   async #expire(generation: number): Promise<void> {
-    const { clock, log, remove } = this.#options;
+    const { log, remove } = this.#options;
     const results = await Promise.allSettled(this.#takeDue().map((entry) => remove(entry)));
     if (generation !== this.#generation) return;
     const failed = results.find((one) => one.status === "rejected");
@@ -191,8 +230,7 @@ export class KvExpiry {
     log.warn("failed to delete expired keys", { error: String(failed.reason) });
     // The next scan starts at the beginning, and so finds the failed ones again.
     this.#held = [];
-    this.#dueMs = 0;
-    this.#timer = clock.after(retryMs, () => this.#arm(generation));
+    this.#retryLater(generation);
   }
 }
 

@@ -65,6 +65,8 @@ export class Reconciler {
   readonly #deps: ReconcilerDeps;
   /** Feature level with which each peer was admitted. Nothing that it lacks can be stored while it is known. */
   readonly #admittedLevels = new Map<string, number>();
+  /** Wall minus monotonic time when an unknown node's check was first seen, so that a clock step does not age it. */
+  readonly #wallOffsets = new WeakMap<object, number>();
 
   constructor(deps: ReconcilerDeps) {
     this.#deps = deps;
@@ -107,7 +109,9 @@ export class Reconciler {
       const [node, gossipCheck] = [getNode(store, name), getCheck(store, name, gossipCheckId)];
       if (node === undefined || gossipCheck === undefined || sameName(name, ownName)) return true;
       if (leaderForMs < discoveryGraceMs) return false;
-      const facts = { node, gossipCheck, datacenter, rememberMs, nowMs: clock.wallMs() };
+      const offsetMs = this.#wallOffsets.get(gossipCheck) ?? clock.wallMs() - clock.monotonicMs();
+      this.#wallOffsets.set(gossipCheck, offsetMs);
+      const facts = { node, gossipCheck, datacenter, rememberMs, nowMs: clock.monotonicMs() + offsetMs };
       return this.#executeAll(name, unknownNodeActions(facts));
     });
   }

@@ -12,6 +12,7 @@ import { RegisterRequest } from "../../wire/structs/catalog.ts";
 import type { RootContext } from "../context.ts";
 import { perNamespace, type Routine } from "../namespaces/per-namespace.ts";
 import { namespaceRemoval } from "../namespaces/removal.ts";
+import { clockSteps } from "./clock-steps.ts";
 import { FloorMonitor } from "./floor-monitor.ts";
 import { gatewayBinding } from "./mesh/gateway-binding.ts";
 import { healthRecording } from "./health-recording.ts";
@@ -46,6 +47,7 @@ export class StateMaintenance {
   readonly #binding: LeaderRoutine;
   readonly #release: LeaderRoutine;
   readonly #removal: LeaderRoutine;
+  readonly #steps: LeaderRoutine;
   readonly #recording: LeaderRoutine;
 
   constructor(deps: StateMaintenanceDeps) {
@@ -56,6 +58,7 @@ export class StateMaintenance {
     this.#binding = gatewayBinding(context, log);
     this.#release = virtualIpRelease(context, log);
     this.#removal = namespaceRemoval(context, log);
+    this.#steps = clockSteps(context, log);
     this.#recording = healthRecording(context, log);
   }
 
@@ -65,6 +68,7 @@ export class StateMaintenance {
     this.#scoped.start();
     this.#release.start();
     this.#removal.start();
+    this.#steps.start();
     this.#recording.start();
     const { context, log } = this.#deps;
     await endLegacyRules(context);
@@ -82,6 +86,7 @@ export class StateMaintenance {
     this.#flags.stop();
     this.#release.stop();
     this.#removal.stop();
+    this.#steps.stop();
     this.#recording.stop();
     this.#deps.gc.stop();
   }
@@ -90,9 +95,9 @@ export class StateMaintenance {
 /** Creates the routines that each namespace has. */
 function namespaceRoutines(deps: StateMaintenanceDeps): readonly Routine[] {
   const { context, log } = deps;
-  const { clock, store } = context;
+  const { clock, expiryClock, store } = context;
   return [
-    new KvExpiry({ clock, store, log, remove: (entry) => removeExpired(context, entry) }),
+    new KvExpiry({ clock, expiryClock, store, log, remove: (entry) => removeExpired(context, entry) }),
     tombstoneHints(deps),
     contenderTimeouts(context, log),
     kvHistoryTrim(context, log),

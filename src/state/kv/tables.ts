@@ -12,7 +12,8 @@ const copiedBytesMax = 1_000;
 /** Memory that a larger value may keep alive beyond its own bytes. */
 const valueSlackBytes = 1024;
 
-export const expiryOf = ({ ExpiresAt }: DirEntry): string => String(ExpiresAt).padStart(expiryDigits, "0");
+export const expiryOf = ({ ExpiresAt }: Pick<DirEntry, "ExpiresAt">): string =>
+  String(ExpiresAt).padStart(expiryDigits, "0");
 
 /** Keys are byte strings. `bySession` holds the locked entries, and `byExpiry` those with a TTL. */
 export const kvs = new Table<DirEntry, "bySession" | "byExpiry">({

@@ -16,6 +16,7 @@ export const featureLevels = {
   coordination: 7,
   namespaces: 7,
   activity: 7,
+  clockSteps: 8,
 } as const;
 /** The level that this release advertises. */
 export const ownFeatureLevel: number = Math.max(...Object.values(featureLevels));

@@ -138,13 +138,15 @@ export const KeyHistoryLimitsRequest = struct("KeyHistoryLimitsRequest", {
 });
 export type KeyHistoryLimitsRequest = Infer<typeof KeyHistoryLimitsRequest>;
 
-/** Body of log command 62. Op: `purge`, `purge-tree`, `discard`, or `trim` at the leader's `Time`. */
+/** Body of log command 62. Op: `purge`, `purge-tree`, `discard`, or `trim` or `clock-step` at the leader's `Time`. */
 export const KeyHistoryCommand = struct("KeyHistoryCommand", {
   Op: str,
   Key: byteStr,
   Time: instantMs,
   /** A purge compacts the history only if it must. Before format 7 it always did, and all servers must do the same. */
   SkipsCompaction: field(bool, { omitEmptyWire: true, omitEmptyJson: true }),
+  /** For `clock-step`: `Time` as it would be without the step. */
+  TimeBefore: field(instantMs, { omitEmptyWire: true, omitEmptyJson: true }),
 });
 export type KeyHistoryCommand = Infer<typeof KeyHistoryCommand>;
 

@@ -36,13 +36,16 @@ async function apply(server: ServerContext, request: KVSRequest, caller: Caller)
 }
 
 /**
- * Converts the TTL to an expiration on the leader's wall clock. Throws `RpcError` if a server does not support key
+ * Converts the TTL to an expiration on the leader's expiry clock. Throws `RpcError` if a server does not support key
  * TTLs.
  */
-function expiresLater({ clock, pool, settings }: ServerContext, request: KVSRequest): KVSRequest {
+function expiresLater(
+  { clock, expiryClock, pool, settings }: ServerContext,
+  request: KVSRequest,
+): KVSRequest {
   const foreign = findNonProconsulServer(pool.members(), settings.datacenter);
   if (foreign !== undefined) throw new RpcError(foreignServerText(foreign));
-  const ExpiresAt = clock.wallMs() + Math.round(request.TTL / millisecondNs);
+  const ExpiresAt = expiryClock.expiryAfter(clock, request.TTL / millisecondNs);
   return { ...request, TTL: 0, DirEnt: { ...request.DirEnt, ExpiresAt } };
 }
 

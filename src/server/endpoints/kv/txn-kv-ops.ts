@@ -1,19 +1,19 @@
 /** The leader's rules for the TTLs, comparisons, conditions and unreadable keys of a transaction. */
 import { permissionDenied, type Authorizer } from "../../../acl/authorizer.ts";
-import type { Clock } from "../../../lib/clock.ts";
 import { millisecondNs } from "../../../lib/duration.ts";
 import { quoteGo } from "../../../lib/go/quote.ts";
 import { comparisonProblem } from "../../../state/txn/compare.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
 import { kvCheckVerbs, kvStoringVerbs } from "../../../wire/structs/kv.ts";
 import type { TxnBranches, TxnError, TxnKVOp, TxnOp } from "../../../wire/structs/txn.ts";
+import type { ServerContext } from "../../context.ts";
 
 /** Converts the TTL to an expiry, and drops an expiry from the caller's clock. Throws `RpcError`. */
-export function normalizeKvOp(clock: Clock, op: TxnKVOp): TxnKVOp {
+export function normalizeKvOp({ clock, expiryClock }: ServerContext, op: TxnKVOp): TxnKVOp {
   const problem = kvOpProblem(op);
   if (problem !== undefined) throw new RpcError(problem);
   if (op.TTL === 0 && op.DirEnt.ExpiresAt === 0) return op;
-  const ExpiresAt = op.TTL === 0 ? 0 : clock.wallMs() + Math.round(op.TTL / millisecondNs);
+  const ExpiresAt = op.TTL === 0 ? 0 : expiryClock.expiryAfter(clock, op.TTL / millisecondNs);
   return { ...op, TTL: 0, DirEnt: { ...op.DirEnt, ExpiresAt } };
 }
 

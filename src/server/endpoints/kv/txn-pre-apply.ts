@@ -65,7 +65,7 @@ function checkedOp(checking: Checking, op: TxnOp): TxnOp {
   if (op.KV !== null) {
     if (!kvPreApply(server, caller, { verb: op.KV.Verb, entry: op.KV.DirEnt }))
       throw new RpcError(`failed to lock key ${quoteGoBytes(op.KV.DirEnt.Key)} due to lock delay`);
-    const KV = normalizeKvOp(server.clock, op.KV);
+    const KV = normalizeKvOp(server, op.KV);
     return KV === op.KV ? op : { ...op, KV };
   }
   if ((op.Node ?? op.Service ?? op.Check)?.Verb === "get") return op;
