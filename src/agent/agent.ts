@@ -57,6 +57,8 @@ export interface AgentDeps {
   readonly logs: LogSource;
   /** Gossip pool for user events. Without one, the agent receives only its own events. */
   readonly userEvents?: UserEventPool;
+  /** Called after each full sync that reached the servers. */
+  readonly onFullSync?: () => void;
   /** Runs remote exec jobs. Absent if remote exec is disabled. */
   readonly runProgram?: RunProgram;
   /** Loaded on the first leaf certificate request. */
@@ -132,6 +134,7 @@ export class Agent {
       node: { ...ownNode(settings), meta: this.#nodeMeta },
       intervalMs: settings.syncIntervalMs,
       tokens: () => this.tokens,
+      onFullSync: deps.onFullSync,
       resume: (checks) => this.registrar.resume(checks),
     });
     this.registrar = new Registrar({

@@ -70,6 +70,7 @@ export interface AntiEntropyDeps {
   readonly tokens: () => OwnTokens;
   /** Receives the catalog's checks before the first comparison. */
   readonly resume?: (checks: readonly HealthCheck[]) => void;
+  readonly onFullSync?: (() => void) | undefined;
 }
 
 interface ReadMode {
@@ -214,9 +215,10 @@ export class AntiEntropy {
       this.#deps.log.error("failed to sync remote state", { error: messageOf(error) });
       // Pending changes were merged into this pass, so they must still be sent.
       if (this.#hasCompared) await this.#syncChanges();
+      if (error instanceof PermissionDeniedError) this.#deps.onFullSync?.();
       return false;
     }
-    return this.#syncChanges();
+    return this.#syncChanges().finally(this.#deps.onFullSync);
   }
 
   /** Reads the node's catalog entries and marks the differences (A8). */

@@ -2,7 +2,7 @@
  * Decides when a starting agent first syncs.
  *
  * Checks start as critical, so waiting for their results keeps healthy services in discovery across a restart. A node
- * that had failed must not wait: its return puts its services back into discovery, on their results from before.
+ * that had failed must not wait: a leader that ignores `unsyncedTag` revives it with the results from before.
  */
 import { gossipCheckId } from "../domain/well-known-names.ts";
 import type { Clock } from "../lib/clock.ts";

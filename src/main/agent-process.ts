@@ -48,6 +48,7 @@ import { cacheRate } from "./cache-rate.ts";
 import { openClientListeners, type ClientListeners } from "./listeners/listeners.ts";
 import { dnsDomains } from "./listeners/dns.ts";
 import { joinPools } from "./gossip/join-pools.ts";
+import { announceSynced, startsUnsynced } from "./gossip/unsynced.ts";
 import { ProcessProfiles } from "./process-profiles.ts";
 import { reportProcess } from "./process-metrics.ts";
 import { sendCoordinates } from "./gossip/send-coordinates.ts";
@@ -118,7 +119,8 @@ async function startCore(
   // Before the core opens the Raft journal, whose padding may hold registrations of data format 6.
   await files?.replayJournal();
   const retention = new Retention(Math.min(retainedBytesDefault, memoryLimitBytes() / 8));
-  const core = await openCore(deps, { log, registry, rng, tls, tokens, retention });
+  const isUnsynced = await startsUnsynced(config, files);
+  const core = await openCore(deps, { log, registry, rng, tls, tokens, retention, isUnsynced });
   try {
     const { consensus, access } = core;
     const permits = config.server ? new RepeatPermits(systemClock) : undefined;
@@ -136,6 +138,7 @@ async function startCore(
       metrics: registry,
       registry,
       userEvents: core.pools.lan,
+      onFullSync: () => announceSynced(core.pools.lan, log),
       leafTools: async () => (await import("../runtime/certificates/leaf-tools.ts")).leafTools,
       files: files ?? noFiles,
       io: checkIo(certificates),
@@ -175,6 +178,7 @@ async function openCore(
   base: Pick<Assembly, "log" | "rng" | "tls" | "retention"> & {
     readonly registry: Telemetry["registry"];
     readonly tokens: AgentTokens;
+    readonly isUnsynced: boolean;
   },
 ): Promise<AgentCore> {
   const coreDeps = {

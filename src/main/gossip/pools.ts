@@ -22,7 +22,7 @@ import type { Rng } from "../../lib/rng.ts";
 import { systemAead, systemNonces } from "../../runtime/aead.ts";
 import type { AgentTls } from "../../runtime/tls/agent-tls.ts";
 import { openKeyringFile, openSnapshotFile } from "../../runtime/data/gossip-files.ts";
-import { parseServer } from "../../wire/gossip/agent-tags.ts";
+import { parseServer, unsyncedTag } from "../../wire/gossip/agent-tags.ts";
 import { openKeyring } from "./keyring.ts";
 import { lanTags, wanTags } from "./tags.ts";
 
@@ -33,6 +33,8 @@ export interface PoolDeps {
   readonly version: string;
   /** See `TagFacts`. */
   readonly logTag?: string | undefined;
+  /** Starts with `unsyncedTag`. */
+  readonly isUnsynced?: boolean;
   readonly net: Net;
   /** Absent in tests, where agents use plaintext. */
   readonly tls?: AgentTls;
@@ -55,7 +57,7 @@ export async function openLanPool(deps: PoolDeps): Promise<GossipNode> {
     name: nodeName,
     bind: addresses.serfLanBind,
     advertise: addresses.serfLanAdvertise,
-    tags: lanTags(deps),
+    tags: { ...lanTags(deps), ...(deps.isUnsynced === true && { [unsyncedTag]: "1" }) },
     check: lanChecks({ nodeName, nodeId, datacenter, segment: "", log }),
     settings: gossip.lan,
     swim: consulLanOptions,

@@ -43,6 +43,8 @@ export type AgentFilesDeps = Omit<RegistrationJournalDeps, "store">;
 export interface JournaledAgentFiles extends AgentFiles {
   /** Reads the journal now instead of on first use. Rejects with `DataDirError`. */
   replayJournal(): Promise<void>;
+  /** Tests whether a check may be stored, without reading any. */
+  hasChecks(): Promise<boolean>;
 }
 
 /** Directories under `dataDir` are created on first use. */
@@ -66,6 +68,10 @@ class DataDirFiles implements JournaledAgentFiles {
 
   async replayJournal(): Promise<void> {
     await this.#journal().catch(rejectLoad);
+  }
+
+  async hasChecks(): Promise<boolean> {
+    return [...(await this.#journal()).pending].length > 0 || (await this.#namesIn("checks")).length > 0;
   }
 
   /** Rejects with `DataDirError`. */

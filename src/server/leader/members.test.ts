@@ -208,3 +208,10 @@ test("a node unknown to gossip turns critical, then is deregistered", () => {
     { kind: "deregister", request: { Node: "n1", Datacenter: "dc1", ServiceID: "" } },
   ]);
 });
+
+test("a failed node is revived only after its agent's first sync, unlike a new node", () => {
+  const unsynced = member({ ...clientTags, unsynced: "1" });
+  const failed = { node, gossipCheck: check("critical") };
+  const cases = [{ ...failed, member: unsynced }, failed, { member: unsynced }];
+  expect(cases.map((one) => kinds(memberActions(facts(one))))).toEqual(["", "register", "register"]);
+});

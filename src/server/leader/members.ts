@@ -7,7 +7,7 @@
 import type { Member, MemberStatus } from "../../ports/members.ts";
 import { hostPort } from "../../lib/net.ts";
 import { consulService, gossipCheckId } from "../../domain/well-known-names.ts";
-import { parseServer, type ServerInfo } from "../../wire/gossip/agent-tags.ts";
+import { parseServer, unsyncedTag, type ServerInfo } from "../../wire/gossip/agent-tags.ts";
 import { DeregisterRequest, HealthCheck, RegisterRequest, type Node } from "../../wire/structs/catalog.ts";
 import { NodeService } from "../../wire/definitions/service.ts";
 import { sameValue } from "../../state/catalog/same-rows.ts";
@@ -100,8 +100,14 @@ function aliveActions(facts: MemberFacts): MemberAction[] {
   const server = parseServer(facts.member);
   const service = server === undefined ? undefined : serverService(facts.member, server);
   const actions = server === undefined ? clientActions(facts) : joinActions(facts, server);
-  if (isRegistered(facts, service)) return actions;
+  if (isRegistered(facts, service) || awaitsSync(facts)) return actions;
   return [...actions, ...takeoverActions(facts), registration(facts, service)];
+}
+
+/** A failed node stays failed until its restarted agent has replaced the check results from before. */
+function awaitsSync({ member, node, gossipCheck: known }: MemberFacts): boolean {
+  const isFailed = node !== undefined && known?.Status === "critical" && !isReplaced(member, node);
+  return isFailed && member.tags[unsyncedTag] !== undefined;
 }
 
 /** Removes the `consul` service of a server that became a client. A user's service of that name has other metadata. */

@@ -5,6 +5,9 @@ import type { NetAddress } from "../../lib/net.ts";
 /** Marks a Proconsul agent. Consul treats `ft_` tags that it does not know as unknown features. */
 export const proconsulFeatureTag = "ft_proconsul";
 
+/** Marks an agent with checks from its start until its first sync. The catalog may have their old results meanwhile. */
+export const unsyncedTag = "unsynced";
+
 /** Values of `proconsulFeatureTag`: the lowest level at which a server applies each feature. */
 export const featureLevels = {
   keyTtl: 1,
