@@ -1,5 +1,7 @@
 /** Config reload through `reload`, SIGHUP and `auto_reload_config`. */
 import { afterAll, expect, test } from "bun:test";
+import fc from "fast-check";
+import { Resolver } from "node:dns/promises";
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { get } from "node:https";
@@ -294,6 +296,70 @@ test(
       (services) => JSON.stringify(services).includes('"two"'),
     );
     expect(agent.output()).toContain("auto-reload: configuration files have changed");
+  },
+  slowMs,
+);
+
+const some = (fields: Record<string, fc.Arbitrary<unknown>>): fc.Arbitrary<Tree> =>
+  fc.record(fields, { requiredKeys: [] });
+/** The keys of the listeners. `src/main/reload-equals-start.test.ts` covers checks, watches and tokens. */
+const listenerKeys = some({
+  enable_debug: fc.boolean(),
+  dns_config: some({
+    node_ttl: fc.constantFrom("1s", "2s"),
+    service_ttl: some({ "*": fc.constant("3s"), web: fc.constant("4s") }),
+    only_passing: fc.boolean(),
+    a_record_limit: fc.constantFrom(1, 2),
+    use_cache: fc.boolean(),
+    soa: some({ refresh: fc.nat(9), min_ttl: fc.nat(9) }),
+  }),
+  ui_config: some({ label: fc.record({ text: fc.constantFrom("one", "two") }) }),
+});
+
+async function describeListeners(agent: AgentProcess): Promise<unknown> {
+  await eventually(
+    () => json(agent, "/v1/health/checks/web"),
+    (checks) => (checks as unknown[]).length === 3,
+  );
+  const resolver = new Resolver();
+  resolver.setServers([`127.0.0.1:${agent.dnsPort}`]);
+  const ttls = async (name: string): Promise<number[]> =>
+    (await resolver.resolve4(name, { ttl: true })).map(({ ttl }) => ttl);
+  return {
+    node: await ttls("n1.node.consul"),
+    service: await ttls("web.service.consul"),
+    soa: { ...(await resolver.resolveSoa("consul")), serial: 0 },
+    debug: (await fetch(`${agent.httpUrl}/debug/pprof/cmdline`)).status,
+    ui: await (await fetch(`${agent.httpUrl}/ui/`)).text(),
+  };
+}
+
+test(
+  "the listeners respond after a reload as after a fresh start",
+  async () => {
+    const path = join(folder, "drawn.json");
+    const services = ["passing", "warning", "warning"].map((status, at) => ({
+      id: `web${at}`,
+      name: "web",
+      address: `192.0.2.${at}`,
+      check: { ttl: "1h", status },
+    }));
+    const write = (keys: Tree): void => writeFileSync(path, JSON.stringify({ ...keys, services }));
+    const start = (): Promise<AgentProcess> => startAgent(undefined, { extra: [`-config-file=${path}`] });
+    write({});
+    await using reloaded = await start();
+    const initial = await describeListeners(reloaded);
+    const reload = async (keys: Tree): Promise<unknown> => {
+      write(keys);
+      expect((await fetch(`${reloaded.httpUrl}/v1/agent/reload`, { method: "PUT" })).status).toBe(200);
+      return describeListeners(reloaded);
+    };
+    for (const keys of fc.sample(listenerKeys, 3)) {
+      const seen = await reload(keys);
+      await using fresh = await start();
+      expect(seen).toEqual(await describeListeners(fresh));
+    }
+    expect(await reload({})).toEqual(initial);
   },
   slowMs,
 );

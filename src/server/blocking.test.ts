@@ -62,3 +62,14 @@ test("a restore with equal indexes ends blocking queries, including those that a
   await clock.pass(10_000);
   expect(seen).toEqual([2, 2]);
 });
+
+test("a query with an index beyond the log returns with the next change", async () => {
+  const store = new StateStore();
+  const server = testContext(store, new InstantConsensus(stateMachine(store)));
+  const caller = { authorizer: allowAll, signal: undefined, scope: store };
+  const options = { MinQueryIndex: 300, MaxQueryTime: 0, RequireConsistent: false, AllowStale: false };
+  const reading = blockingRead({ server, caller }, options, (scope) => ({ ...kvGet(scope, key), value: 0 }));
+  kvSet(store, 2, DirEntry.make({ Key: key }));
+  store.commit();
+  expect((await reading).meta.Index).toBe(2);
+});
