@@ -73,7 +73,8 @@ export interface SemaphoreSlot extends AsyncDisposable {
 /** An acquired lock. Disposing releases it. */
 export interface HeldLock extends SemaphoreSlot {
   /**
-   * Fencing token that increases with each new holder. Send it with your writes, and have the receiver reject tokens
+   * Fencing token that increases with each grant; shared holders granted together have the same one.
+   * Send it with your writes, and have the receiver reject tokens
    * lower than one it has seen. A paused holder that missed the loss of its lock then does no harm.
    */
   readonly fencingToken: number;

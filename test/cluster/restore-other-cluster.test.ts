@@ -46,11 +46,19 @@ test("new nodes take over the names in a snapshot, with their own addresses and 
   const lostId = await idOf(lostClient);
   const file = join(cluster.folder, "backup.snap");
   expect((await lost.cli("snapshot", "save", file)).code).toBe(0);
+  const write = async (agent: ClusterAgent): Promise<number> => {
+    await agent.send("/v1/kv/job", { method: "PUT" });
+    return (await agent.json<[{ ModifyIndex: number }]>("/v1/kv/job"))[0].ModifyIndex;
+  };
+  for (let count = 0; count < 50; count += 1) await write(lost);
+  const lostIndex = await write(lost);
   await Promise.all([lost.end("SIGKILL"), lostClient.end("SIGKILL")]);
 
   const [server, client] = await start([3, 4], 81);
   expect(await idOf(client)).not.toBe(lostId);
   expect((await server.cli("snapshot", "restore", file)).code).toBe(0);
+  // Fencing tokens are indexes.
+  expect(await write(server)).toBeGreaterThan(lostIndex);
   // The leader notifies the agents, which re-register their services without waiting for periodic anti-entropy.
   await until(
     "the new machine has the name",

@@ -19,6 +19,7 @@ import {
   type ArchiveTools,
   type SnapshotPosition,
 } from "../../wire/snapshot/archive.ts";
+import { indexAfterLoss } from "../../domain/log-index.ts";
 
 const voterSuffrage = 0;
 const nonvoterSuffrage = 1;
@@ -87,7 +88,7 @@ export class Snapshots {
 
   /** Replaces the cluster's state. Rejects with `RpcError` if the archive is truncated or corrupt. */
   async restore(archive: Uint8Array, target: SnapshotTarget): Promise<void> {
-    const { consensus, tools, forwarder, datacenter, stateCheck, unpackedBytesMax } = this.#options;
+    const { consensus, tools, clock, forwarder, datacenter, stateCheck, unpackedBytesMax } = this.#options;
     if (target.allowStale) {
       await this.authorize(target);
       throw new RpcError(staleRestoreText);
@@ -101,7 +102,9 @@ export class Snapshots {
     try {
       const { meta, state } = await readFullArchive(tools, archive, unpackedBytesMax);
       check?.(state);
-      await (forward === undefined ? consensus.restore(state, meta.Index) : forward());
+      await (forward === undefined
+        ? consensus.restore(state, indexAfterLoss(meta.Index, clock.wallMs()))
+        : forward());
     } catch (error) {
       if (error instanceof DecodeError) throw new RpcError(error.message, { cause: error });
       throw error;
