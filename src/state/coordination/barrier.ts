@@ -6,14 +6,9 @@ import { kvSet } from "../kv/kv.ts";
 import { kvs } from "../kv/tables.ts";
 import { Refusal } from "../store/refusal.ts";
 import type { Scope } from "../store/scope.ts";
-import {
-  activeContenders,
-  contenders,
-  getContender,
-  removeContender,
-  type ContenderId,
-} from "./contenders.ts";
+import { activeContenders, contenders, getContender, removeContender } from "./contenders.ts";
 import { conflictingUse, contenderProgress, newWaiter, progress } from "./waiters.ts";
+import { forgetPassage, passageIndex, recordPassage, type Arrival } from "./passages.ts";
 
 export function arriveAtBarrier(
   scope: Scope,
@@ -33,23 +28,25 @@ export function arriveAtBarrier(
   const earlier = getContender(scope, request);
   if (active.filter((row) => row !== earlier).length + 1 >= Limit) {
     for (const row of [...active, request]) removeContender(scope, index, row);
+    for (const row of active) recordPassage(scope, index, row);
     kvSet(scope, index, { ...entry, Value: encodeCounter(BigInt(Round)) });
     return progress("done", index);
   }
   if (request.WaitMs === 0) return progress("failed", index);
   const waiter = newWaiter(scope, index, request);
   if (waiter instanceof Refusal) return waiter;
+  forgetPassage(scope, request);
   contenders.put(scope, index, waiter);
   return progress("waiting", index);
 }
 
 /** Only the last arrival opens a barrier for its waiters; a write to its key does not. */
-export function barrierProgress(
-  scope: Scope,
-  request: ContenderId & { readonly Round: number },
-): CoordinationReply {
+export function barrierProgress(scope: Scope, request: Arrival): CoordinationReply {
   const waiter = contenderProgress(scope, request);
-  const entry = waiter.Status === "failed" ? kvs.get(scope, request.Key) : undefined;
+  if (waiter.Status !== "failed") return waiter;
+  const passedAt = passageIndex(scope, request);
+  if (passedAt !== undefined) return progress("done", passedAt);
+  const entry = kvs.get(scope, request.Key);
   const isOpen = entry !== undefined && (parseCounter(entry.Value) ?? 0n) >= request.Round;
   return isOpen ? progress("done", entry.ModifyIndex) : waiter;
 }
