@@ -261,6 +261,23 @@ describe("configuration", () => {
     expect(response.status).toBe(403);
   });
 
+  test.each([
+    ["db", "DB"],
+    ["DB", "db"],
+  ])("the share of %s, which has no instance, is closed to a token for %s", async (owner, other) => {
+    const world = await World.of(0, up);
+    const statusOf = async (method: string, name: string): Promise<number> => {
+      const rules = `service "${name}" { policy = "write" }`;
+      return (await world.send(`${method} health/floor/${name}`, { MinHealthyPercent: 5 }, rules)).status;
+    };
+    expect(await statusOf("PUT", "DB")).toBe(403);
+    await world.send(`PUT health/floor/${owner}`, { MinHealthyPercent: 50 });
+    expect([await statusOf("PUT", other), await statusOf("DELETE", other)]).toEqual([403, 403]);
+    expect(await statusOf("PUT", owner)).toBe(200);
+    await world.send("PUT catalog/register", { Node: "x", Address: "10.0.0.9", Service: { Service: other } });
+    expect(await statusOf("PUT", other)).toBe(403);
+  });
+
   test("an older server prevents setting a share, but not removing one", async () => {
     const world = await World.of(50, up);
     const self = testPool.localMember();

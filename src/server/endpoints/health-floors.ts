@@ -3,7 +3,14 @@ import { requirePermission } from "../../acl/authorizer.ts";
 import { propose } from "../../fsm/propose.ts";
 import { systemMetadataCommand } from "../../fsm/system-commands.ts";
 import { instancesOf } from "../../state/catalog/tables.ts";
-import { floorKey, floorPercent, servicesWithFloor, floorsIndex } from "../../state/catalog/health-floors.ts";
+import {
+  floorOwner,
+  floorOwnerKey,
+  floorKey,
+  floorPercent,
+  servicesWithFloor,
+  floorsIndex,
+} from "../../state/catalog/health-floors.ts";
 import { metadataPrefix } from "../../state/namespaces/table.ts";
 import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import * as methods from "../../wire/rpc/health-methods.ts";
@@ -16,6 +23,7 @@ import { applyFloor } from "../../wire/summaries/healthy.ts";
 import { flooredService } from "../health-floor.ts";
 import { requireProconsulServers } from "../mixed-cluster.ts";
 import { mayReadInstance } from "./visible-rows.ts";
+import { foldName } from "../../state/store/fold-name.ts";
 
 const nameLengthMax = 512;
 
@@ -32,7 +40,10 @@ const list = endpoint({
     const aclFilter = new AclFilter(caller);
     // Rules match the registered spelling of a name, and shares are stored in lower case.
     const readable = aclFilter.rows(value, (authorizer, { instances, rule }) =>
-      authorizer.may("service:read", instances[0]?.Service?.Service ?? rule.Service),
+      authorizer.may(
+        "service:read",
+        instances[0]?.Service?.Service ?? floorOwner(caller.scope, rule.Service) ?? rule.Service,
+      ),
     );
     const Floors = readable.map(({ instances, rule }) =>
       applyFloor(aclFilter.rows(instances, mayReadInstance), rule),
@@ -47,8 +58,10 @@ const set = endpoint({
     const { consensus } = server;
     requirePermission(authorizer, "service:write", Service);
     // The share covers every spelling of the name.
-    for (const { row } of instancesOf(scope, Service))
-      requirePermission(authorizer, "service:write", row.Service);
+    const registered = Array.from(instancesOf(scope, Service), ({ row }) => row.Service);
+    const storedOwner = floorOwner(scope, Service);
+    for (const name of new Set([storedOwner ?? registered[0] ?? foldName(Service), ...registered]))
+      requirePermission(authorizer, "service:write", name);
     if (Service === "" || Service.length > nameLengthMax)
       throw new RpcError(
         `${methods.invalidFloorText}: the service name must have 1 to ${nameLengthMax} characters`,
@@ -58,11 +71,13 @@ const set = endpoint({
     if (MinHealthyPercent > 0)
       requireProconsulServers(server, "A minimum healthy share", featureLevels.operations);
     else if (floorPercent(scope, Service) === 0) return true;
-    const Entry = SystemMetadataEntry.make({
-      Key: metadataPrefix(scope) + floorKey(Service),
-      Value: String(MinHealthyPercent),
-    });
-    await propose(consensus, systemMetadataCommand, SystemMetadataRequest.make({ Op: "upsert", Entry }));
+    const upsert = (key: string, Value: string): Promise<unknown> => {
+      const Entry = SystemMetadataEntry.make({ Key: metadataPrefix(scope) + key, Value });
+      return propose(consensus, systemMetadataCommand, SystemMetadataRequest.make({ Op: "upsert", Entry }));
+    };
+    const owner = registered[0] ?? storedOwner ?? Service;
+    if (MinHealthyPercent > 0 && owner !== storedOwner) await upsert(floorOwnerKey(Service), owner);
+    await upsert(floorKey(Service), String(MinHealthyPercent));
     return true;
   },
 });

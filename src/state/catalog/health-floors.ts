@@ -17,6 +17,17 @@ export function floorKey(service: string): string {
   return keyPrefix + foldName(service);
 }
 
+/** Key of the spelling for which a share was set. ACL rules are case-sensitive, and shares are not. */
+export function floorOwnerKey(service: string): string {
+  return `health-floor-owner/${foldName(service)}`;
+}
+
+/** Returns `undefined` without a share, or for a share that an older server has set. */
+export function floorOwner(scope: Scope, service: string): string | undefined {
+  if (floorPercent(scope, service) === 0) return undefined;
+  return getSystemMetadata(scope, metadataPrefix(scope) + floorOwnerKey(service)) || undefined;
+}
+
 /** Returns a service's share in percent; 0 for none. */
 export function floorPercent(scope: Scope, service: string): number {
   return Number(getSystemMetadata(scope, metadataPrefix(scope) + floorKey(service))) || 0;
