@@ -59,7 +59,7 @@ groups:
           summary: "{{ $labels.datacenter }} has frequent leader elections: each one interrupts writes"
 
       - alert: ProconsulRPCErrors
-        expr: sum by (datacenter, instance) (rate(consul_client_rpc_failed[5m])) > 0
+        expr: sum by (datacenter, instance) (rate(consul_client_rpc_unavailable[5m])) > 0
         for: 5m
         labels: { severity: critical, former_name: ProconsulCallsFail }
         annotations:

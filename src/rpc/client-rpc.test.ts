@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { NoLeaderError } from "../ports/consensus.ts";
 import { silentLog } from "../lib/log.ts";
-import { noMetrics } from "../lib/metrics.ts";
+import { type Metrics, noMetrics } from "../lib/metrics.ts";
 import { TokenBucket } from "../lib/async/token-bucket.ts";
 import { RpcError, type RpcMethod } from "../wire/rpc/method.ts";
 import { kvsApply, kvsGet } from "../wire/rpc/methods.ts";
@@ -23,10 +23,11 @@ const unlimited = new TokenBucket({ rate: undefined, burst: 0 });
 function client(
   rpcServer: TestRpcServer,
   servers: RpcServer[],
-  options: { readonly limit?: TokenBucket } = {},
+  options: { readonly limit?: TokenBucket; readonly metrics?: Metrics } = {},
 ): ClientRpc {
   return new ClientRpc({
     limit: unlimited,
+    metrics: noMetrics,
     ...options,
     pool: rpcServer.pool,
     servers: {
@@ -44,7 +45,6 @@ function client(
     },
     clock: rpcServer.clock,
     log: silentLog,
-    metrics: noMetrics,
     timeouts,
     random: (limit) => limit - 1,
   });
@@ -173,3 +173,23 @@ test.each([
     }
   },
 );
+
+test.each([
+  ["Permission denied", false],
+  ["Query not found", false],
+  ["No path to datacenter", false],
+  ['invalid session "No cluster leader"', false],
+  ["No cluster leader", true],
+  ["rpc error getting client: failed to get conn", true],
+])("the error %s counts as unavailability: %p", async (text, isCounted) => {
+  const listener = await startTestRpcServer({
+    methods: [testMethod(kvsGet, () => Promise.reject(new RpcError(text)))],
+  });
+  const counted: string[] = [];
+  const metrics = { ...noMetrics, count: (name: string) => void counted.push(name) };
+  const failing = failure(client(listener, [listener.server], { metrics }).call(kvsGet, KeyRequest.make({})));
+  await listener.clock.pass(20_000);
+  await failing;
+  expect(counted).toContain("client.rpc.failed");
+  expect(counted.includes("client.rpc.unavailable")).toBe(isCounted);
+});

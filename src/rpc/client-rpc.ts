@@ -13,6 +13,7 @@ import type { Metrics } from "../lib/metrics.ts";
 import { pause } from "../lib/async/pause.ts";
 import type { TokenBucket } from "../lib/async/token-bucket.ts";
 import {
+  isUnavailable,
   mayRetry,
   NoServersError,
   RateExceededError,
@@ -117,6 +118,7 @@ export class ClientRpc implements Rpc {
         (to === "voters" ? servers.findVoter(tried) : undefined) ?? this.#serverFor(method, request);
       if (server === undefined) {
         metrics.count("client.rpc.failed");
+        metrics.count("client.rpc.unavailable");
         throw new NoServersError();
       }
       const startMs = clock.monotonicMs();
@@ -149,6 +151,7 @@ export class ClientRpc implements Rpc {
         if (!mayRetry(error, isRead(request)) || nowMs - sinceMs >= timeouts.rpcHoldTimeoutMs) {
           log.error("RPC failed to server", fields);
           metrics.count("client.rpc.failed");
+          if (isUnavailable(error)) metrics.count("client.rpc.unavailable");
           throw error;
         }
         log.warn("Retrying RPC to server", fields);

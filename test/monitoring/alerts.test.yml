@@ -90,7 +90,7 @@ tests:
   - name: limits that are reached, and an audit log on a full disk
     interval: 1m
     input_series:
-      - { series: 'consul_client_rpc_failed{datacenter="dc1", instance="a"}', values: "0+1x60" }
+      - { series: 'consul_client_rpc_unavailable{datacenter="dc1", instance="a"}', values: "0+1x60" }
       - { series: 'consul_http_refused{datacenter="dc1", instance="a", reason="rate"}', values: "0+60x60" }
       - { series: 'consul_rpc_refused_conn{datacenter="dc1", instance="a"}', values: "0+60x60" }
       - { series: 'consul_dns_limited{datacenter="dc1", instance="a"}', values: "0+60x60" }

@@ -35,7 +35,7 @@ export const knownCounters: readonly CounterSeries[] = [
   ...family("acl.blocked", "check.registration check.deregistration"),
   ...family("cache", "evict_expired fetch_error fetch_success"),
   ...family("catalog.service", "query query-tags not-found"),
-  ...family("client", "rpc rpc.exceeded rpc.failed"),
+  ...family("client", "rpc rpc.exceeded rpc.failed rpc.unavailable"),
   ...family("dns", "dropped limited stale_queries"),
   ...family("external_checks", "written"),
   ...family("lease", "expired removed"),

@@ -54,12 +54,27 @@ function flatName(name: string): string {
   return name.replace(/[^a-zA-Z0-9_]/gu, "_");
 }
 
+/** Returns a key that is equal for the series that Prometheus takes as one. It treats an empty label as absent. */
+export function seriesKey(name: string, labels: readonly MetricLabel[]): string {
+  let key = name;
+  for (const [label, value] of joinRepeated(labels))
+    if (value !== "") key += `;${label}=${value.replaceAll(";", ";;")}`;
+  return key;
+}
+
 /** Joins the values of a repeated label, such as `tag`, with commas: Prometheus would reject the whole scrape. */
+function joinRepeated(labels: readonly MetricLabel[]): ReadonlyMap<string, string> {
+  const values = new Map<string, string>();
+  for (const { name, value } of labels) {
+    const earlier = values.get(name);
+    values.set(name, earlier === undefined ? value : `${earlier},${value}`);
+  }
+  return values;
+}
+
 function renderLabels(labels: readonly MetricLabel[]): readonly string[] {
-  const values = new Map<string, readonly string[]>();
-  for (const { name, value } of labels)
-    values.set(flatName(name), [...(values.get(flatName(name)) ?? []), value]);
-  return [...values].map(([name, all]) => `${name}=${quoted(all.join(","))}`);
+  const flat = labels.map(({ name, value }) => ({ name: flatName(name), value }));
+  return Array.from(joinRepeated(flat), ([name, value]) => `${name}=${quoted(value)}`);
 }
 
 function quoted(value: string): string {

@@ -10,9 +10,10 @@ import type { MetricLabel, Metrics } from "../../lib/metrics.ts";
 import { isAllowedMetric, keepEverything, type FilterRules } from "./filter.ts";
 import type { Measurement, MetricKind, MetricSink } from "./sink.ts";
 import { intervalMs, RecentValues, type Gauge, type Interval, type Sample, type Summary } from "./series.ts";
-import { prometheusText } from "./prometheus-text.ts";
+import { seriesKey, prometheusText } from "./prometheus-text.ts";
 import { MetricsRing } from "./history.ts";
 import type { MetricsHistory } from "../../wire/api/responses.ts";
+import { lastingGauges } from "./lasting-gauges.ts";
 
 /** The series that a name last went to. Hot paths report the same labels each time, and so skip the lookups. */
 interface LastSeries<Total extends Sample> {
@@ -122,6 +123,7 @@ export class MetricsRegistry implements Metrics {
       labels,
       value,
       updatedMs: nowMs,
+      isLasting: lastingGauges.has(name),
     });
     if (this.#sinks.size > 0) this.#pass({ kind: "gauge", name: fullName, value, labels });
   }
@@ -160,7 +162,8 @@ export class MetricsRegistry implements Metrics {
     const nowMs = this.#clock.wallMs();
     const { retentionMs = Number.POSITIVE_INFINITY } = this.#options;
     const { gauges } = this.#at(nowMs);
-    for (const [key, { updatedMs }] of gauges) if (nowMs - updatedMs > retentionMs) gauges.delete(key);
+    for (const [key, { updatedMs, isLasting }] of gauges)
+      if (!isLasting && nowMs - updatedMs > retentionMs) gauges.delete(key);
     // A reload may have blocked a name since it was last counted.
     const shown = <T extends { readonly name: string }>(series: ReadonlyMap<string, T>): readonly T[] =>
       sorted(series).filter(({ name }) => isAllowedMetric(name, this.#filter));
@@ -287,11 +290,7 @@ export class MetricsRegistry implements Metrics {
   #keyOf(name: string, labels: readonly MetricLabel[]): string {
     if (labels.length === 0) return name;
     const keys = getOrCreate(this.#labelKeys, labels, () => new Map());
-    return getOrCreate(
-      keys,
-      name,
-      () => `${name};${labels.map((one) => `${one.name}=${one.value}`).join(";")}`,
-    );
+    return getOrCreate(keys, name, () => seriesKey(name, labels));
   }
 }
 

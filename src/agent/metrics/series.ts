@@ -50,6 +50,8 @@ export interface Gauge {
   readonly labels: readonly MetricLabel[];
   value: number;
   updatedMs: number;
+  /** Exempt from the retention time. */
+  readonly isLasting: boolean;
 }
 
 export const intervalMs = 10_000;

@@ -114,6 +114,21 @@ export function mayRetry(error: unknown, isRead: boolean): boolean {
   return isRead && error instanceof RpcError && connectionTexts.some((text) => message.endsWith(text));
 }
 
+const unavailableTexts = [
+  noLeaderText,
+  leaderNotTrackedText,
+  notReadyText,
+  gettingClientPrefix,
+  ...connectionTexts,
+];
+
+/** Tests whether no server could process a request. Matches only the start, since a refusal may quote the request. */
+export function isUnavailable(error: unknown): boolean {
+  if (!(error instanceof RpcError)) return !(error instanceof PermissionDeniedError);
+  const cause = error.message.replaceAll(makingCallPrefix, "");
+  return unavailableTexts.some((text) => cause.startsWith(text));
+}
+
 /** Part of the refusal of a field or value that another server would drop. */
 export const olderServerText = "requires all servers to run a current Proconsul";
 
