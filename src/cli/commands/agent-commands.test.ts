@@ -280,10 +280,10 @@ describe("services", () => {
     });
   });
 
-  test("names the flags that have no effect on files", async () => {
+  test("flags override the files", async () => {
     const outcome = await runFake(["services", "register", "-meta=k=v", "-port=7", "s.json"], fromFiles);
     expect(outcome.exit).toBe(0);
-    expect(outcome.stderr).toContain("Warning: ignoring -port, -meta: ");
+    expect(JSON.parse(outcome.sent[0]?.body ?? "")).toMatchObject({ ID: "web-1", Port: 7, Meta: { k: "v" } });
   });
 
   test("deregisters by ID or by files", async () => {

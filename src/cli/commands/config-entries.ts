@@ -18,6 +18,7 @@ import { connectForList } from "../list-client.ts";
 import { CommandFailure, defineCommand, orFail, type CommandContext } from "../command.ts";
 import { fileSource, loadTextSource, parseSource, sourceName } from "../data-source.ts";
 import { formatFlag, printJson, isJsonWanted, jsonOnlyFormatFlag } from "../output/format.ts";
+import { memberText, requireSameNamespace } from "../file-flags.ts";
 
 const common = { ...clientFlags, ...serverFlags, ...tenancyFlags };
 const casFlags = {
@@ -106,6 +107,7 @@ JSON may have trailing commas.`,
       throw new CommandFailure(`Must provide ${what}`);
     }
     const entry = await entryInFile(context, file);
+    requireSameNamespace(context, [memberText(entry, "Namespace")]);
     const entryKey = entryKeyOf(entry);
     const client = await connect(context);
     const isWritten = await orFail(
@@ -171,8 +173,11 @@ export const configDeleteCommand = defineCommand({
     if (!isFile) requireEntryKey(flags);
     if (flags.cas && flags["modify-index"] === 0)
       throw new CommandFailure("Must specify a -modify-index greater than 0 with -cas");
-    const entryKey = isFile ? entryKeyOf(await entryInFile(context, flags.filename)) : flags;
-    const client = await connect(context);
+    const entry = isFile ? await entryInFile(context, flags.filename) : {};
+    const entryKey = isFile ? entryKeyOf(entry) : flags;
+    const named = memberText(entry, "Namespace");
+    requireSameNamespace(context, [named]);
+    const client = await connect({ ...context, flags: { ...flags, namespace: named || flags.namespace } });
     const isGone = await orFail(
       deleteEntry(client, entryKey, flags.cas ? flags["modify-index"] : undefined),
       (reason) => `Error deleting config entry ${shown(entryKey)}: ${reason}`,

@@ -16,6 +16,7 @@ import { CommandFailure, defineCommand, orFail } from "../../command.ts";
 import { fileSource, loadTextSource } from "../../data-source.ts";
 import type { CliHost } from "../../host.ts";
 import { common, describe, parseIntentionArgs } from "./shared.ts";
+import { contradiction, memberText, requireSameNamespace } from "../../file-flags.ts";
 
 interface Wanted extends Connection {
   readonly action: string;
@@ -69,6 +70,21 @@ async function intentionInFile(host: CliHost, file: string): Promise<Wanted> {
   } catch (error) {
     throw new CommandFailure(`Error: ${file}: ${messageOf(error)}`);
   }
+}
+
+/** Adds the flags to a file's intention. Fails if they give the opposite action. */
+function withFlags(
+  { body }: Wanted,
+  { allow, deny, meta }: { readonly allow: boolean; readonly deny: boolean; readonly meta: JsonRecord },
+): Wanted {
+  const action = deny ? "deny" : "allow";
+  const found = memberText(body, "Action") || action;
+  if ((allow || deny) && found !== action) throw contradiction(`-${action}`, `the action "${found}"`);
+  return wantedOf({
+    ...body,
+    ...(allow || deny ? { Action: action } : {}),
+    ...(Object.keys(meta).length > 0 ? { Meta: Object.assign({}, body["Meta"], meta) } : {}),
+  });
 }
 
 /** Replaces an existing intention, by ID if it has one and by name otherwise. Returns false if there is none. */
@@ -127,8 +143,13 @@ With "-file", the arguments are files with intentions in JSON; "-" is standard i
       Meta: flags.meta,
     };
     const wanted = flags.file
-      ? await Promise.all(args.map((file) => intentionInFile(host, file)))
+      ? await Promise.all(args.map(async (file) => withFlags(await intentionInFile(host, file), flags)))
       : [wantedOf(given)];
+    if (flags.file)
+      requireSameNamespace(
+        context,
+        wanted.map(({ body }) => memberText(body, "DestinationNS")),
+      );
     const client = await connect(context);
     for (const one of wanted) {
       if (flags.replace && (await replace(client, one))) continue;

@@ -1,5 +1,5 @@
 /** Reads a tree of keys from the JSON of `kv export`, or of the agent's API. */
-import { kvImport, KvImportError } from "../../../client/kv/import.ts";
+import { type KvEntry, kvImport, KvImportError } from "../../../client/kv/import.ts";
 import { isTtlIgnored } from "../../../client/kv/kv.ts";
 import { escapeInline } from "../../../lib/text/characters.ts";
 import { clientFlags, connect, serverFlags, tenancyFlags } from "../../client-flags.ts";
@@ -8,6 +8,8 @@ import { loadDataSource, textOfSource } from "../../data-source.ts";
 import { stringFlag } from "../../../lib/go/flag-table.ts";
 import { parseKvEntries } from "./entries.ts";
 import { longWork } from "../../output/long-work.ts";
+import { requireSameNamespace, type TenancyContext } from "../../file-flags.ts";
+import { foldNamespace } from "../../../domain/namespaces.ts";
 
 const listedKeysMax = 20;
 
@@ -18,7 +20,8 @@ export const kvImportCommand = defineCommand({
     $ {program} kv import @vault.json
     $ {program} kv import - < vault.json
 
-DATA may be a file, marked by "@", "-" for standard input, or the JSON itself.
+DATA may be a file, marked by "@", "-" for standard input, or the JSON itself. With -namespace, the
+export of one namespace is imported into that one instead.
 
 Keys are written in order. If one is rejected, the keys before it are written and the keys after
 it are not. More than 16 keys are written in transactions of up to 128. A key with "expiresAt"
@@ -45,7 +48,7 @@ distinct keys. On a terminal, an import of more than 20 keys prints their number
     const data = await loadDataSource(host, source, "Error! ");
     const given = parseKvEntries(textOfSource(source, data, "Error! "), { source, prefix: flags.prefix });
     const wallMs = (): number => host.clock.wallMs();
-    const entries = given.filter(({ key, expiresAtMs = Infinity }) => {
+    const entries = applyNamespaceFlag(context, given).filter(({ key, expiresAtMs = Infinity }) => {
       const isLive = expiresAtMs > wallMs();
       if (!isLive) context.err(`Skipped ${escapeInline(key)}: its TTL has passed`);
       return isLive;
@@ -86,6 +89,15 @@ distinct keys. On a terminal, an import of more than 20 keys prints their number
     return 0;
   },
 });
+
+/** Moves the keys of one namespace to that of `-namespace`. Refuses to merge several, whose keys could collide. */
+function applyNamespaceFlag(context: TenancyContext, entries: readonly KvEntry[]): readonly KvEntry[] {
+  const named = entries.map(({ namespace }) => namespace);
+  if (context.flags.namespace && new Set(named.map((name) => foldNamespace(name))).size === 1)
+    return entries.map(({ namespace: _namespace, ...entry }) => entry);
+  requireSameNamespace(context, named);
+  return entries;
+}
 
 /** Recognizes a path that lacks its "@". */
 function isFileName(source: string): boolean {

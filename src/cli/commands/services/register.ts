@@ -5,6 +5,7 @@ import { clientFlags, connect, serverFlags, tenancyFlags } from "../../client-fl
 import { CommandFailure, defineCommand, orFail } from "../../command.ts";
 import { intFlag, listFlag, mapFlag, stringFlag, type FlagValues } from "../../../lib/go/flag-table.ts";
 import { readServiceFiles } from "./service-files.ts";
+import { contradiction } from "../../file-flags.ts";
 
 const flags = {
   ...clientFlags,
@@ -73,13 +74,18 @@ function fromFlags(values: FlagValues<typeof flags>): JsonRecord {
   };
 }
 
-/** Returns the given flags that describe a service. They have no effect on services from files. */
-function describingFlags(values: FlagValues<typeof flags>): readonly string[] {
-  const texts = (["id", "kind", "address", "socket"] as const).filter((name) => values[name] !== "");
-  const lists = (["named-port", "tag", "meta", "tagged-address"] as const).filter(
-    (name) => Object.keys(values[name]).length > 0,
-  );
-  return [...texts, ...(values.port === 0 ? [] : ["port"]), ...lists].map((name) => `-${name}`);
+/** Overrides a file's settings with the flags. Maps are merged. */
+function withFlags(
+  services: readonly JsonRecord[],
+  { Name: _name, ...given }: JsonRecord,
+): readonly JsonRecord[] {
+  if ("ID" in given && services.length > 1) throw contradiction("-id", `${services.length} services`);
+  return services.map((service) => {
+    const maps = ["Meta", "TaggedAddresses"]
+      .filter((name) => name in given)
+      .map((name) => [name, Object.assign({}, service[name], given[name])] as const);
+    return { ...service, ...given, ...Object.fromEntries(maps) };
+  });
 }
 
 export const servicesRegisterCommand = defineCommand({
@@ -90,7 +96,8 @@ describe.
     $ {program} services register web.json
     $ {program} services register -name=web -port=8080
 
-They stay registered until "{program} services deregister" removes them. It is an error if the files define
+Flags such as -port override the files. Services stay registered until
+"{program} services deregister" removes them. It is an error if the files define
 no service, unless one is {} or has an empty "services" list.`,
   flags,
   run: async (context) => {
@@ -102,12 +109,8 @@ no service, unless one is {} or has an empty "services" list.`,
     if (args.length > 0 && values.name !== "") {
       throw new CommandFailure("Service registration requires arguments or -id, not both.");
     }
-    const ignored = args.length === 0 ? [] : describingFlags(values);
-    if (ignored.length > 0)
-      context.err(
-        `Warning: ignoring ${ignored.join(", ")}: a service from a file has only the file's settings.`,
-      );
-    const registrations = args.length === 0 ? [single] : await readServiceFiles(context, args);
+    const registrations =
+      args.length === 0 ? [single] : withFlags(await readServiceFiles(context, args), single);
     const client = await connect(context);
     for (const registration of registrations) {
       const name = String(registration["Name"]);

@@ -2,8 +2,9 @@
 import type { ServiceDefinition } from "../../../config/definitions.ts";
 import { FileError } from "../../../lib/errors/file-error.ts";
 import { decodeTextFile } from "../../../lib/text/text-file.ts";
-import { CommandFailure, type CommandContext } from "../../command.ts";
+import { CommandFailure } from "../../command.ts";
 import type { CliFiles } from "../../host.ts";
+import { requireSameNamespace, type TenancyContext } from "../../file-flags.ts";
 
 /** `{}`, `{"services":[]}` or `services=[]`, without white space: a template's output for an empty list. */
 const emptyList = /^(?:\{(?:"services":\[\])?\}|services=\[\])$/u;
@@ -13,12 +14,17 @@ const emptyList = /^(?:\{(?:"services":\[\])?\}|services=\[\])$/u;
  * says so explicitly.
  */
 export async function readServiceFiles(
-  { host, err }: Pick<CommandContext, "host" | "err">,
+  context: TenancyContext,
   paths: readonly string[],
 ): Promise<readonly ServiceDefinition[]> {
+  const { host, err } = context;
   const found = await host.config.services(paths);
   if (found.kind === "invalid") throw new CommandFailure(`Error: ${found.problem}`);
   for (const warning of found.warnings) err(warning);
+  requireSameNamespace(
+    context,
+    found.services.map(({ Namespace }) => Namespace),
+  );
   if (found.services.length > 0) return found.services;
   for (const path of paths) if (await isEmptyList(host.files, path)) return [];
   throw new CommandFailure(`Error: no service is defined in ${paths.join(", ")}`);

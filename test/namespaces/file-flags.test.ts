@@ -1,0 +1,62 @@
+/** A flag that contradicts a command's input file is followed or refused. */
+import { afterAll, beforeAll, expect, test } from "bun:test";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { startAgent, type TestAgent } from "../../src/sdk/testing.ts";
+import { program } from "../support/program.ts";
+
+const folder = mkdtempSync(join(tmpdir(), "file-flags-"));
+let agent: TestAgent;
+beforeAll(async () => {
+  agent = await startAgent({ program });
+  for (const name of ["prod", "staging"]) await run(`namespace create -name=${name}`);
+}, 180_000);
+afterAll(async () => {
+  rmSync(folder, { recursive: true });
+  await agent[Symbol.asyncDispose]();
+});
+
+/** Returns the exit code and all output. */
+async function run(line: string, input: unknown = {}): Promise<string> {
+  writeFileSync(join(folder, "in.json"), JSON.stringify(input));
+  const env = { ...process.env, CONSUL_HTTP_ADDR: agent.address };
+  const child = Bun.spawn([program, ...line.split(" ")], { cwd: folder, env, stderr: "pipe" });
+  const output = await Promise.all([child.stdout, child.stderr].map((one) => new Response(one).text()));
+  return `${await child.exited} ${output.join("").trim()}`;
+}
+
+const key = { key: "db", value: btoa("v"), namespace: "prod" };
+const entry = { Kind: "service-defaults", Name: "web", Namespace: "prod" };
+const service = { service: { name: "web", namespace: "prod" } };
+const intention = { SourceName: "a", DestinationName: "b", DestinationNS: "prod", Action: "allow" };
+
+test("an export is imported into the namespace of the flag", async () => {
+  const keys = Array.from({ length: 20 }, (_, at) => ({ ...key, key: `k${at}` }));
+  expect(await run("kv import -namespace=staging @in.json", keys)).toStartWith("0 ");
+  expect(await run("kv get -namespace=staging k19")).toBe("0 v");
+  expect(await run("kv get -namespace=prod k19")).toStartWith("1 ");
+}, 180_000);
+
+test.each<[string, unknown]>([
+  ["kv import -namespace=staging @in.json", [key, { ...key, namespace: "staging" }]],
+  ["config write -namespace=staging in.json", entry],
+  ["config delete -namespace=default -filename=in.json", entry],
+  ["services register -namespace=staging in.json", service],
+  ["services deregister -namespace=staging in.json", service],
+  ["services register -id=x in.json", { services: [{ name: "a" }, { name: "b" }] }],
+  ["intention create -namespace=staging -file in.json", intention],
+  ["intention create -deny -file in.json", intention],
+])(
+  "%s is refused",
+  async (line, input) => {
+    expect(await run(line, input)).toMatch(/^1 Error: -\S+ contradicts the input/u);
+  },
+  180_000,
+);
+
+test("a file deletes the entry that it wrote, in its own namespace", async () => {
+  expect(await run("config write -namespace=PROD in.json", entry)).toStartWith("0 ");
+  await run("config delete -filename=in.json", entry);
+  expect(await run("config list -namespace=prod -kind=service-defaults")).toBe("0 ");
+}, 180_000);
