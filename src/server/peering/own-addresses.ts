@@ -32,10 +32,18 @@ export function ownAddresses(scope: Scope): readonly string[] {
       "servers are configured to PeerThroughMeshGateways, but no mesh gateway instances are registered",
     );
   }
-  const servers = { service: "consul", connect: false, tags: undefined, health: false } as const;
-  const found = findInstances(scope, servers).flatMap(addressOfServer);
+  const found = serverInstances(scope).flatMap(addressOfServer);
   if (found.length > 0) return found;
   throw new RpcError("a grpc bind port must be specified in the configuration for all servers");
+}
+
+/** False until the first leader has registered a server in the catalog. */
+export function hasOwnServers(scope: Scope): boolean {
+  return serverInstances(scope).length > 0;
+}
+
+function serverInstances(scope: Scope): readonly Instance[] {
+  return findInstances(scope, { service: "consul", connect: false, tags: undefined, health: false });
 }
 
 /** Prefers the gRPC TLS port. Skips a server without a gRPC port. */

@@ -17,6 +17,7 @@ import {
 } from "../../context.ts";
 import { readCaConfig, readCaRoots } from "../../../state/mesh/ca.ts";
 import type { Scope } from "../../../state/store/scope.ts";
+import { awaitCa } from "../../authority/await-ca.ts";
 
 function authorityOf({ authority }: ServerContext): CaService {
   if (authority === undefined) throw new RpcError(connectOffText);
@@ -53,6 +54,7 @@ const roots = endpoint({
   method: methods.connectCaRoots,
   handle: async (server, request, caller) => {
     authorityOf(server);
+    if (!readCaConfig(caller.scope)?.ClusterID) await awaitCa(server, caller);
     const read = (scope: Scope): ReadResult<TrustedRoots> => trustedRoots(scope);
     const { value, meta } = await blockingRead({ server, caller }, request, read);
     return { ...value, ...meta };
@@ -64,6 +66,7 @@ const configurationGet = endpoint({
   handle: async (server, _request, caller) => {
     authorityOf(server);
     requireOperator(caller);
+    if (readCaConfig(caller.scope) === undefined) await awaitCa(server, caller);
     const config = readCaConfig(caller.scope);
     if (config === undefined) throw new RpcError("CA has not finished initializing");
     return config;

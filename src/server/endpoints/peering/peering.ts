@@ -10,10 +10,11 @@ import { PeeringToken, renderPeeringToken } from "../../../wire/peering/token.ts
 import { RpcError } from "../../../wire/rpc/method.ts";
 import * as methods from "../../../wire/rpc/peering-methods.ts";
 import type { AnyEndpoint, ServerContext, ScopedContext } from "../../context.ts";
-import { ownAddresses } from "../../peering/own-addresses.ts";
+import { hasOwnServers, ownAddresses } from "../../peering/own-addresses.ts";
 import { ownTrust } from "../../peering/own-trust.ts";
 import { peeringEndpoint, type PeeringCall } from "./peering-endpoint.ts";
 import { checkDirection, checkNewPeer, readToken } from "./peering-rules.ts";
+import { awaitCa } from "../../authority/await-ca.ts";
 
 /** The error when another server created the same peering concurrently. */
 const takenNameText = "A peering already exists with the name";
@@ -27,6 +28,7 @@ const generateToken = peeringEndpoint({
     if (deps.grpcTlsPort <= 0)
       throw new RpcError("TLS for gRPC must be enabled when generating peering tokens");
     const { settings } = server;
+    await awaitCa(server, caller, hasOwnServers);
     const { serverName, rootPems } = ownTrust(caller.scope, settings.datacenter);
     const ServerAddresses = ownAddresses(caller.scope);
     const { id, secret } = await writeAccepting({ server, scope: caller.scope }, request);
@@ -83,6 +85,7 @@ const establish = peeringEndpoint({
     checkNewPeer(request);
     const token = await readToken(request.PeeringToken);
     requirePermission(caller.authorizer, "peering:write");
+    await awaitCa(server, caller);
     const { serverName } = ownTrust(caller.scope, server.settings.datacenter);
     if (serverName === token.ServerName) {
       const text = `cannot create a peering within the same cluster "${serverName}"`;

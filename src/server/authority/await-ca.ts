@@ -1,0 +1,24 @@
+/** Holds requests that arrive between the first election and the creation of the CA. */
+import { pause } from "../../lib/async/pause.ts";
+import { readCaConfig, readCaRoots } from "../../state/mesh/ca.ts";
+import type { Scope } from "../../state/store/scope.ts";
+import type { Caller, ServerContext } from "../context.ts";
+
+const pollMs = 50;
+
+/** Resolves when the CA has a root and `isReady` holds, or after the hold timeout. The caller reports what is missing. */
+export async function awaitCa(
+  { clock, settings }: ServerContext,
+  { scope, signal }: Pick<Caller, "scope" | "signal">,
+  isReady: (scope: Scope) => boolean = () => true,
+): Promise<void> {
+  const endMs = clock.monotonicMs() + settings.rpcHoldTimeoutMs;
+  while (clock.monotonicMs() < endMs) {
+    if (signal?.aborted === true || (hasRoot(scope) && isReady(scope))) return;
+    await pause(clock, pollMs, signal);
+  }
+}
+
+function hasRoot(scope: Scope): boolean {
+  return (readCaConfig(scope)?.ClusterID ?? "") !== "" && readCaRoots(scope).roots.length > 0;
+}
