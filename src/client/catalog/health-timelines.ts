@@ -6,13 +6,13 @@ import { listOf, number, objectOf, text, type Read } from "../json/reader.ts";
 const toTimeline = objectOf({ Name: text, Statuses: text, RecentChanges: number });
 export type HealthTimeline = Read<typeof toTimeline>;
 
-/** Lists those with a failure in the hour; `null` while no history is recorded. */
+/** Lists those with a failure or their registration in the hour; `null` while no history is recorded. */
 export function healthTimelines(
   client: HttpClient,
   { untilMs, of }: { readonly untilMs: number; readonly of: "services" | "nodes" },
   options: ReadOptions = {},
 ): Promise<Reading<readonly HealthTimeline[] | null>> {
-  const query = { until: new Date(untilMs).toISOString(), nodes: of === "nodes" ? "" : undefined };
+  const query = { until: new Date(untilMs).toISOString(), new: "", nodes: of === "nodes" ? "" : undefined };
   return readWithHeaders(
     client,
     { path: "/v1/health/timelines", query },

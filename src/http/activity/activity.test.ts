@@ -343,3 +343,25 @@ test("the filtered header depends on permissions, and not on the time of a hidde
       expect([await header(limited), await header(reader)], path).toEqual(["true", undefined]);
     }
 });
+
+test("a timeline is blank before the first registration, but not before a replacement", async () => {
+  const world = await World.recording();
+  await world.register("old", "passing");
+  world.clock.advance(120 * minuteMs);
+  await world.send("PUT catalog/deregister", { Node: "a" });
+  await world.register("old", "passing");
+  await world.register("bad", "critical");
+  await world.send("PUT catalog/register", { Node: "b", Address: "10.0.0.2", Service: { Service: "web" } });
+  world.clock.advance(3 * minuteMs);
+  const path = `health/timelines?new&until=${world.now}`;
+  const blank = "-".repeat(28);
+  expect(await world.read(path)).toMatchObject([
+    { Name: "bad", Statuses: `${blank}cc` },
+    { Name: "web", Statuses: `${blank}pp` },
+  ]);
+  expect(await world.read(`${path}&nodes`)).toMatchObject([
+    { Name: "a", Statuses: `${"p".repeat(28)}cc` },
+    { Name: "b", Statuses: `${blank}pp` },
+  ]);
+  expect((await world.send(`GET ${path}`, "", webReader)).text).not.toContain("bad");
+});

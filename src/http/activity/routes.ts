@@ -45,7 +45,7 @@ function parseTimelines(request: RoutedRequest): Partial<HealthTimelinesRequest>
   const ByNode = request.query.has("nodes");
   const Until = parseTime(request, "until");
   if (Until === 0) throw new HttpError(400, "Missing ?until");
-  return { Until, ByNode };
+  return { Until, ByNode, MarksNew: request.query.has("new") };
 }
 
 export const activityRoutes: readonly Route[] = routesOf(activityApi, {

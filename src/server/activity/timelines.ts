@@ -14,6 +14,8 @@ import { blockingRead } from "../blocking.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
 import { mayReadCheck } from "../endpoints/visible-rows.ts";
 import { mayReadKind, mayReadWholeKind } from "./visibility.ts";
+import { firstRegistrations } from "../../state/activity/first-registrations.ts";
+import { timelineIntervals } from "../../domain/activity-kinds.ts";
 
 async function read(
   server: ServerContext,
@@ -46,7 +48,7 @@ async function read(
 /** The services of a node may be newer than the reply's index. */
 function* summarize(
   { scope, authorizer }: Caller,
-  { Until, ByNode }: HealthTimelinesRequest,
+  { Until, ByNode, MarksNew }: HealthTimelinesRequest,
 ): SlicedWork<HealthTimeline[]> {
   const isVisible = (check: Pick<CheckTimeline, "Node" | "ServiceName">): boolean =>
     authorizer.isUnlimited || mayReadCheck(authorizer, check);
@@ -62,12 +64,26 @@ function* summarize(
     });
     yield;
   }
-  const timelines: HealthTimeline[] = [];
+  const timelines = new Map<string, HealthTimeline>();
   yield* forEachSliced(ByNode ? ofNodes : ofServices, ([Name, { severities, recentChanges }]) => {
     const Statuses = Array.from(severities, (severity) => severityLetters[severity]).join("");
-    timelines.push({ Name, Statuses, RecentChanges: recentChanges });
+    timelines.set(Name, { Name, Statuses, RecentChanges: recentChanges });
   });
-  return timelines.sort((a, b) => (a.Name < b.Name ? -1 : 1));
+  if (MarksNew) {
+    const { count, lengthMs } = timelineIntervals;
+    const sinceMs = Until - count * lengthMs;
+    const times = yield* firstRegistrations(scope, { kind: ByNode ? "node" : "service", sinceMs, isVisible });
+    yield* forEachSliced(times, ([Name, firstMs]) => {
+      const { Statuses = "p".repeat(count), RecentChanges = 0 } = timelines.get(Name) ?? {};
+      const absentCount = Math.max(0, Math.floor((firstMs - sinceMs) / lengthMs));
+      timelines.set(Name, {
+        Name,
+        Statuses: Statuses.slice(absentCount).padStart(count, "-"),
+        RecentChanges,
+      });
+    });
+  }
+  return [...timelines.values()].sort((a, b) => (a.Name < b.Name ? -1 : 1));
 }
 
 function merge(worst: Map<string, CheckTimeline>, name: string, check: CheckTimeline): void {

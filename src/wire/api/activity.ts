@@ -69,6 +69,7 @@ export const activityApi = area("Activity", introduction, {
         ...reads,
         until: text("End of the hour, as an RFC 3339 time. Required."),
         nodes: flag("Summarizes each node instead."),
+        new: flag("Also lists those registered within the hour, with `-` for the intervals before."),
       },
       response: list(HealthTimeline),
       reply: "Timelines",

@@ -74,16 +74,20 @@ export function openStrips({ live, language }: Ui, of: "services" | "nodes"): St
     const hour = opened.value.value;
     if (!hour) return null;
     const timeOf = (at: number): string => clock.format(Math.min(Date.now(), hour.startMs + at * lengthMs));
-    const runs = Array.from(
-      hour.byName.get(name)?.Statuses.matchAll(/([cwu])\1*/gu) ?? [],
-      ({ 0: { length }, 1: letter, index }) => ({
-        class: `strip-${letter}`,
-        title: `${words[letter as "c" | "w" | "u"]} ${timeOf(index)} – ${timeOf(index + length)}`,
-        style: { left: `${(100 * index) / count}%`, width: `${(100 * length) / count}%` },
-      }),
-    );
+    const statuses = hour.byName.get(name)?.Statuses ?? "";
+    const absentShare = (statuses.lastIndexOf("-") + 1) / count;
+    const runs = Array.from(statuses.matchAll(/([cwu])\1*/gu), ({ 0: { length }, 1: letter, index }) => ({
+      class: `strip-${letter}`,
+      title: `${words[letter as "c" | "w" | "u"]} ${timeOf(index)} – ${timeOf(index + length)}`,
+      style: { left: `${(100 * index) / count}%`, width: `${(100 * length) / count}%` },
+    }));
     return (
-      <span class="strip" role="img" title={runs.map(({ title }) => title).join("\n") || words.calm}>
+      <span
+        class="strip"
+        style={absentShare > 0 ? { clipPath: `inset(0 0 0 ${100 * absentShare}%)` } : undefined}
+        role="img"
+        title={runs.map(({ title }) => title).join("\n") || words.calm}
+      >
         {runs.map((run) => (
           <i key={run.style.left} {...run} />
         ))}

@@ -73,6 +73,8 @@ export const HealthTimelinesRequest = struct("HealthTimelinesRequest", {
   Datacenter: str,
   Until: instantMs,
   ByNode: bool,
+  /** Also lists new names, with `-` for the intervals before their registration. */
+  MarksNew: bool,
   ...queryOptions,
 });
 export type HealthTimelinesRequest = Infer<typeof HealthTimelinesRequest>;
