@@ -73,3 +73,22 @@ test("a query with an index beyond the log returns with the next change", async 
   store.commit();
   expect((await reading).meta.Index).toBe(2);
 });
+
+test("a query with an index that a restore has discarded returns, however late it arrives", async () => {
+  const store = new StateStore();
+  const clock = new ManualClock();
+  const server = { ...testContext(store, new InstantConsensus(stateMachine(store))), clock };
+  kvSet(store, 9, DirEntry.make({ Key: key }));
+  store.commit();
+  store.prepare((fresh) => void kvSet(fresh, 5, DirEntry.make({ Key: key })))();
+  await clock.pass(60_000);
+  const returned: number[] = [];
+  const caller = { authorizer: allowAll, signal: undefined, scope: store };
+  for (const MinQueryIndex of [5, 9, 10]) {
+    const options = { MinQueryIndex, MaxQueryTime: 0, RequireConsistent: false, AllowStale: false };
+    const read: Read<number> = (scope) => ({ index: kvGet(scope, key).index, value: MinQueryIndex });
+    void blockingRead({ server, caller }, options, read).then(({ value }) => returned.push(value));
+  }
+  await clock.pass(1000);
+  expect(returned).toEqual([9]);
+});

@@ -14,6 +14,8 @@ import type { Scope } from "../state/store/scope.ts";
 /** Jitter is at most the wait divided by this. */
 const jitterFraction = 16;
 const afterRestoreMs = 2000;
+/** Wait for an index that a restore has discarded. Not 0, since a client that never lowers its index would spin. */
+const undoneWaitMs = 100;
 
 /** The QueryOptions fields that affect reads. */
 export interface ReadOptions {
@@ -161,6 +163,7 @@ export async function waitForChange(
  */
 function deadlineOf({ server, scope }: ScopedContext, options: ReadOptions): number {
   const nowMs = server.clock.monotonicMs();
+  if (scope.changes.isUndone(options.MinQueryIndex)) return nowMs + undoneWaitMs;
   const settledMs = server.restores.lastMs(scope, server.clock) + afterRestoreMs;
   return Math.min(nowMs + waitMs(server, options), settledMs > nowMs ? settledMs : Infinity);
 }

@@ -117,6 +117,7 @@ export class ChangeLog {
   #floor = 0;
   #lastIndex = 0;
   #epoch = 0;
+  #undone = { after: 0, through: 0 };
   #erasedThrough = 0;
   #erasures = 0;
   /** True from a restore until the next commit. */
@@ -190,8 +191,14 @@ export class ChangeLog {
     return (this.#commits.slice(start) as Commit[]).flatMap(({ changes }) => changes);
   }
 
+  /** Tests whether the last restore of an older state has discarded the write at `index`. */
+  isUndone(index: number): boolean {
+    return index > this.#undone.after && index <= this.#undone.through;
+  }
+
   /** Resets the log after a restore to a state whose last change was at `index`. */
   restart(index: number): void {
+    if (index < this.#lastIndex) this.#undone = { after: index, through: this.#lastIndex };
     this.#commits = [];
     this.#evicted = 0;
     this.#changes = 0;
