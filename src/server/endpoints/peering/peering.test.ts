@@ -30,6 +30,7 @@ import { InstantConsensus, testContext } from "../../testing/kit.ts";
 import { peeringReadEndpoints } from "./peering-reads.ts";
 import { peeringWriteEndpoints } from "./peering.ts";
 import { stateMachine } from "../../../fsm/state-machine.ts";
+import { ManualClock } from "../../../lib/testing/manual-clock.ts";
 
 const noAuthority = (): never => {
   throw new Error("nobody asks for certificates here");
@@ -301,4 +302,20 @@ test("peerings require peering permissions", async () => {
   expect(await rejection(write)).toThrow("lacks permission 'peering:write'");
   const bundle = server.call(methods.trustBundleRead, PeeringReadRequest.make({ Name: "x", Token }));
   expect(await rejection(bundle)).toThrow("lacks permission 'service:write' on \"any service\"");
+});
+
+test("a token request waits for the CA, up to the hold timeout", async () => {
+  const clock = new ManualClock();
+  const east = await open("east", { clock });
+  const machine = stateMachine(east.store);
+  const initialized = Buffer.concat([...machine.snapshot()]);
+  east.store.prepare(() => undefined)();
+  const early = east.token("west").catch(String);
+  await clock.pass(60_000);
+  expect(await early).toContain("CA has not finished initializing");
+  const waiting = east.token("west");
+  await clock.pass(100);
+  machine.restore(initialized);
+  await clock.pass(100);
+  expect((await waiting).ServerAddresses).toHaveLength(1);
 });
