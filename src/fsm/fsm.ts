@@ -26,6 +26,7 @@ import {
 } from "./command.ts";
 import { indexPart } from "./index-records.ts";
 import { handOverLocks } from "../state/coordination/handover.ts";
+import { resumeLockDelays } from "../state/sessions/lock-delays.ts";
 
 /** Approximate size of snapshot chunks. */
 const chunkBytes = 64 * 1024;
@@ -123,6 +124,7 @@ export class Fsm implements StateMachine {
     });
     return () => {
       replace();
+      for (const scope of namespaceScopes(this.#store)) resumeLockDelays(scope);
       this.#appliedIndex = LastIndex;
       this.#isRestored = true;
     };

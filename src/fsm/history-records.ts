@@ -1,11 +1,11 @@
 /**
- * Snapshot records of the key and health histories, and of the activity log.
+ * Snapshot records of the key and health histories, the activity log and the lock delays.
  *
  * Consul refuses a snapshot with an unknown record type. The histories therefore travel as unknown fields of record 29,
  * the state of chunked commands, which Consul accepts any number of times.
  */
 import type { Infer } from "../wire/schema/codec.ts";
-import { ptr } from "../wire/schema/collections.ts";
+import { list, ptr } from "../wire/schema/collections.ts";
 import { field, struct } from "../wire/schema/struct.ts";
 import { HealthHistoryRecord } from "../wire/structs/health-history.ts";
 import { KeyHistoryRecord } from "../wire/structs/kv-history.ts";
@@ -21,11 +21,14 @@ import type { Scope } from "../state/store/scope.ts";
 import { healthHistoryLog } from "../state/catalog/health-history.ts";
 import { activityLog } from "../state/activity/log.ts";
 import { ActivityRecord } from "../wire/structs/activity/records.ts";
+import { recordLockDelay, recordedLockDelays } from "../state/sessions/lock-delays.ts";
+import { LockDelayRecord } from "../wire/structs/session.ts";
 
 /** Snapshot record 29. Consul reads its own `ChunkMap` from it and ignores these fields. */
 const ChunkingRecord = struct("ChunkingRecord", {
   KeyJournal: ptr(KeyHistoryRecord),
   HealthJournal: field(ptr(HealthHistoryRecord), { omitEmptyWire: true }),
+  LockDelays: field(list(LockDelayRecord), { omitEmptyWire: true }),
   Activity: field(ptr(ActivityRecord), { omitEmptyWire: true }),
 });
 type ChunkingRecord = Infer<typeof ChunkingRecord>;
@@ -77,7 +80,12 @@ function* activityRecords(view: Scope): Iterable<SnapshotRecord> {
     yield recordOf({ Activity: { CompactAtBytes: log.compactAtBytes, Entries } });
 }
 
-function restore(scope: Scope, { KeyJournal, HealthJournal, Activity }: ChunkingRecord): void {
+function* lockDelayRecords(view: Scope): Iterable<SnapshotRecord> {
+  for (const LockDelays of runsOf(recordedLockDelays(view), ({ Key }) => Key.length))
+    if (LockDelays.length > 0) yield recordOf({ LockDelays });
+}
+
+function restore(scope: Scope, { KeyJournal, HealthJournal, LockDelays, Activity }: ChunkingRecord): void {
   if (KeyJournal !== null) {
     const history = kvHistoryLog.write(scope);
     history.timeMs = KeyJournal.Time;
@@ -92,6 +100,7 @@ function restore(scope: Scope, { KeyJournal, HealthJournal, Activity }: Chunking
     history.compactAtBytes = HealthJournal.CompactAtBytes;
     for (const transition of HealthJournal.Transitions ?? []) history.restore(transition);
   }
+  for (const delay of LockDelays ?? []) recordLockDelay(scope, delay);
   if (Activity !== null) {
     const log = activityLog.write(scope);
     log.compactAtBytes = Activity.CompactAtBytes;
@@ -104,6 +113,7 @@ export const historyPart: SnapshotPart = {
     yield* keyRecords(view);
     yield* healthRecords(view);
     yield* activityRecords(view);
+    yield* lockDelayRecords(view);
   },
   restore: [restoreRecord({ type: commandType.chunkingState, codec: ChunkingRecord, put: restore })],
 };

@@ -14,8 +14,9 @@ export function createLockDelays(clock: Clock): LockDelayTable & LockDelays {
       const endMs = endsAtMs.get(key);
       return endMs === undefined ? 0 : Math.max(0, endMs - clock.monotonicMs());
     },
-    start(key, delayNs) {
-      const delayMs = delayNs / millisecondNs;
+    start(key, delayNs, sinceMs = Infinity) {
+      const delayMs = delayNs / millisecondNs - Math.max(0, clock.wallMs() - sinceMs);
+      if (delayMs <= 0) return;
       const endMs = (clock.monotonicMs() + delayMs) as MonotonicMs;
       endsAtMs.set(key, endMs);
       clock.after(delayMs, () => {

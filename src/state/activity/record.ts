@@ -44,6 +44,10 @@ export function withActivity<T>(scope: Scope, stamp: ChangeStamp | null | undefi
   }
 }
 
+export function activityStamp(scope: Scope): ChangeStamp | undefined {
+  return attribution.read(scope).stamp;
+}
+
 interface Change<Row> {
   readonly index: number;
   readonly before: Row | undefined;

@@ -8,6 +8,7 @@ import type { Scope } from "../store/scope.ts";
 import { topic } from "../store/watch.ts";
 import { kvDeletionLog, kvMetadataLog } from "./revision-logs.ts";
 import { kvs, kvHistoryLog } from "./tables.ts";
+import { pruneLockDelays } from "../sessions/lock-delays.ts";
 
 /** Name of the index of the changes to the history that no KV write accompanies. */
 export const kvHistoryTable = "kv-history";
@@ -27,6 +28,7 @@ export const noStamp: ChangeStamp = { Time: 0, AccessorID: "", Cause: "" };
  * It discards the history, so that all servers are equal again when recording resumes.
  */
 export function beginStamp(scope: Scope, index: number, stamp: ChangeStamp | null): void {
+  if (stamp) pruneLockDelays(scope, stamp.Time);
   const history = kvHistoryLog.write(scope);
   if (stamp === null && history.timeMs !== 0) {
     history.replace([]);

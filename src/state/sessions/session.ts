@@ -18,6 +18,7 @@ import { kvs } from "../kv/tables.ts";
 import { sessions, checkIds } from "./table.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import { endContenders, holdersOf } from "../coordination/contenders.ts";
+import { startLockDelay } from "./lock-delays.ts";
 
 /** Longer lock delays are clamped to this. */
 const lockDelayNsMax = 60e9;
@@ -125,7 +126,7 @@ function end(scope: Scope, index: number, session: Session): void {
     if (session.Behavior === "delete" && holdersOf(scope, key).length === 0)
       asSessionEnd(scope, () => kvDelete(scope, index, key));
     else kvRelease(scope, index, key);
-    if (delayNs > 0) scope.lockDelays.start(key, delayNs);
+    if (delayNs > 0) startLockDelay(scope, key, delayNs);
   }
   deleteSessionQueries(scope, index, id);
 }

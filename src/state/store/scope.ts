@@ -202,7 +202,7 @@ export class Scope implements ScopeName {
   get lockDelays(): LockDelays {
     const { lockDelays } = this.#storage;
     if (this.namespace === "") return lockDelays;
-    return { start: (key, delayNs) => lockDelays.start(qualifiedId(this.namespace, key), delayNs) };
+    return { start: (key, ...delay) => lockDelays.start(qualifiedId(this.namespace, key), ...delay) };
   }
 
   /** Returns the highest of the named last indexes; 0 if none was written. An index wakes no blocking query. */

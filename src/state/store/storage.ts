@@ -5,10 +5,10 @@ import { ReadCache } from "./read-cache.ts";
 import { cloneSlots, type Cloneable, type Slot, type Slots } from "./slot.ts";
 import { WatchRegistry, namespaceMark } from "./watch.ts";
 
-/** Lock delays: keys that cannot be locked for a while after an invalidation. Per server, never replicated. */
+/** Lock delays: keys that cannot be locked for a while after an invalidation. Each server times them. */
 export interface LockDelays {
-  /** Called when a session that held `key` was invalidated with this delay. */
-  start(key: string, delayNs: number): void;
+  /** Called when a session that held `key` was invalidated with this delay: now, or at the wall time `sinceMs`. */
+  start(key: string, delayNs: number, sinceMs?: number): void;
 }
 
 /** A slot's data as it was at the savepoint. */

@@ -1,4 +1,5 @@
 /** KV operations of transactions, with Consul's error messages. Source: state/txn.go. */
+import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { quoteGo, quoteGoBytes } from "../../lib/go/quote.ts";
 import type { DirEntry } from "../../wire/structs/kv.ts";
 import type { TxnKVOp, TxnResult } from "../../wire/structs/txn.ts";
@@ -30,7 +31,7 @@ export function txnKv(
     case "cas":
       return orStale(kvSetCas(scope, index, DirEnt), `failed to set key ${key}, index is stale`);
     case "lock":
-      return orStale(kvLock(scope, index, DirEnt), `failed to lock key ${key}, lock is already held`);
+      return orStale(kvLock(scope, index, DirEnt), lockHeldText(DirEnt.Key));
     case "unlock":
       return orStale(
         kvUnlock(scope, index, DirEnt),
@@ -96,4 +97,8 @@ export function withoutValue(entry: DirEntry): readonly TxnResult[] {
   return [
     txnResult({ KV: { LockIndex, Key, Flags, Value: null, Session, CreateIndex, ModifyIndex, ExpiresAt } }),
   ];
+}
+
+export function lockHeldText(key: ByteString): string {
+  return `failed to lock key ${quoteGoBytes(key)}, lock is already held`;
 }

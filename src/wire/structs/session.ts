@@ -2,7 +2,7 @@
 import type { Infer } from "../schema/codec.ts";
 import { list } from "../schema/collections.ts";
 import { namespacedStruct } from "../schema/namespaced.ts";
-import { durationNs, str } from "../schema/scalars.ts";
+import { uint, byteStr, durationNs, str } from "../schema/scalars.ts";
 import { field, struct } from "../schema/struct.ts";
 import { queryMeta, queryOptions, raftIndex } from "./common.ts";
 import { stamped } from "./kv.ts";
@@ -46,3 +46,7 @@ export type SessionSpecificRequest = Infer<typeof SessionSpecificRequest>;
 
 export const IndexedSessions = struct("IndexedSessions", { Sessions: list(Session), ...queryMeta });
 export type IndexedSessions = Infer<typeof IndexedSessions>;
+
+/** A running lock delay in a snapshot. `Time` is the leader's time of its start, in Unix milliseconds. */
+export const LockDelayRecord = struct("LockDelayRecord", { Key: byteStr, Time: uint, DelayMs: uint });
+export type LockDelayRecord = Infer<typeof LockDelayRecord>;

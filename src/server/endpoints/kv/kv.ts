@@ -21,11 +21,17 @@ import { SlicedResult, type SlicedWork } from "../../../lib/async/sliced-work.ts
 import { unlessRefused } from "../../refused.ts";
 import { AclFilter } from "../../acl-filter.ts";
 import type { Scope } from "../../../state/store/scope.ts";
+import { isHeldWithDelay } from "./held-locks.ts";
 
 /** Returns false for a failed check-and-set, or a lock that is held or delayed. */
 async function apply(server: ServerContext, request: KVSRequest, caller: Caller): Promise<boolean | number> {
   const startMs = server.clock.monotonicMs();
   if (!kvPreApply(server, caller, { verb: request.Op, entry: request.DirEnt })) return false;
+  if (request.Op === "lock" && isHeldWithDelay(caller.scope, request.DirEnt)) {
+    // A deposed leader may have missed the release.
+    await server.consensus.verifyLeader();
+    return false;
+  }
   // Tokens must not be written to the Raft log.
   const expiring = request.TTL > 0 ? expiresLater(server, request) : neverExpires(request);
   const logged = { ...expiring, Token: "", ReturnsIndex: false, Stamp: changeStamp(server, caller) };

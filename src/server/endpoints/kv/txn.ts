@@ -18,6 +18,7 @@ import { txnApplyExtended, txnReadExtended } from "../../../wire/rpc/coordinatio
 import { requireCoordination } from "../../coordination/gate.ts";
 import { hideUnreadableRows, mayRead } from "./txn-visibility.ts";
 import { maskUnreadableGets, unreadableGetErrors } from "./txn-kv-ops.ts";
+import { refuseHeldLocks } from "./held-locks.ts";
 
 async function apply(server: ServerContext, request: TxnRequest, caller: Caller): Promise<TxnResponse> {
   const startMs = server.clock.monotonicMs();
@@ -31,7 +32,9 @@ async function apply(server: ServerContext, request: TxnRequest, caller: Caller)
     Stamp: changeStamp(server, caller),
   };
   if (isExtendedTxn(logged)) requireCoordination({ server, scope: caller.scope });
-  const result = await proposeTxn({ server, scope: caller.scope }, logged);
+  const result = await refuseHeldLocks(caller.scope, logged, (guarded) =>
+    proposeTxn({ server, scope: caller.scope }, guarded),
+  );
   server.metrics.timer("txn.apply", server.clock.monotonicMs() - startMs);
   return readable(result, new AclFilter(caller));
 }
