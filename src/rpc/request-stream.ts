@@ -5,6 +5,7 @@
  * An error from the method leaves the stream open. If the peer closes or resets the stream, the in-flight request is
  * aborted and its response dropped. Source: protocol reference, RPC section 3.
  */
+import { BufferBudget } from "../lib/async/buffer-budget.ts";
 import { DecodeError, ProconsulError, messageOf } from "../lib/errors.ts";
 import type { Log } from "../lib/log.ts";
 import type { Metrics } from "../lib/metrics.ts";
@@ -37,6 +38,7 @@ export const frameHeadroom = new Uint8Array(frameHeaderBytes);
 
 /** A request is decoded before its token is known. The largest HTTP body stays below these. */
 const requestContentLimits = { valuesMax: 4_000_000, mapsMax: 250_000 };
+const unsentLimits = { totalBytes: 64 * 1024 * 1024, chargeBytesMax: 16 * 1024 * 1024, exemptBytes: 1024 };
 
 export interface RequestStreamOutput {
   /** Sends bytes that start with `frameHeaderBytes` of headroom. On `false`, wait for `drained`. */
@@ -66,6 +68,8 @@ export interface RequestStreamDeps {
 
 /** Resource limits shared by all streams of one connection. */
 export class ConnectionBudget {
+  /** Replies that the peer has not read. */
+  readonly unsent = new BufferBudget(unsentLimits);
   readonly #requestsMax: number;
   readonly #heldBytesMax: number;
   #requests = 0;
@@ -114,6 +118,8 @@ export class RequestStream {
   readonly #gone = new AbortController();
   #unconsumedBytes = 0;
   #isBusy = false;
+  /** The request in progress, if it is a read and small enough to wait outside the budget. */
+  #repeatable: Uint8Array | undefined;
   /** Backpressure: the next request waits until the peer has read the last response. */
   #isStalled = false;
   #isClosed = false;
@@ -137,16 +143,19 @@ export class RequestStream {
   }
 
   drained(): void {
+    if (!this.#isStalled) return;
     this.#isStalled = false;
+    this.#deps.budget.unsent.release(this);
     this.#next();
   }
 
   /** Treats a half-close as a full close: peers always close both directions together. */
   ended(): void {
-    if (!this.#isClosed) this.#close();
+    this.#close();
   }
 
   closed(): void {
+    this.#deps.budget.unsent.release(this);
     if (!this.#isClosed) this.#forget();
   }
 
@@ -192,6 +201,7 @@ export class RequestStream {
     }
     if (budget.isBusy) return this.#fail(header, tryOtherServerText);
     this.#isBusy = true;
+    this.#repeatable = method.kind === "read" && budget.unsent.isExempt(pair.length) ? pair : undefined;
     budget.begin();
     const send = (reply: unknown, ticket?: number): void =>
       this.#reply(header, { method, reply: filter === undefined ? reply : filter(reply), ticket });
@@ -269,9 +279,24 @@ export class RequestStream {
     );
   }
 
+  /** A read whose reply exceeds the budget runs again once there is room. */
   #finish(message: Uint8Array): void {
-    if (!this.#isClosed) this.#send(message);
-    this.#done();
+    if (this.#isClosed) return this.#done();
+    const { budget } = this.#deps;
+    const pair = this.#repeatable;
+    if (pair === undefined || budget.unsent.hold(this, message.length)) {
+      this.#send(message);
+      return this.#done();
+    }
+    budget.end();
+    budget.unsent.wait(this, message.length, () => this.#repeat(pair));
+  }
+
+  #repeat(pair: Uint8Array): void {
+    if (this.#isClosed) return this.#deps.budget.unsent.release(this);
+    this.#isBusy = false;
+    this.#serve(pair);
+    this.#next();
   }
 
   #failed(header: RequestHeader, error: unknown): void {
@@ -287,6 +312,7 @@ export class RequestStream {
   }
 
   #done(): void {
+    this.#repeatable = undefined;
     this.#isBusy = false;
     this.#deps.budget.end();
     this.#next();
@@ -302,7 +328,13 @@ export class RequestStream {
   }
 
   #send(bytes: Uint8Array): void {
+    const { budget, log } = this.#deps;
+    if (!budget.unsent.hold(this, bytes.length, "required")) {
+      log.warn("too many unread replies are buffered for the connection");
+      return this.#close();
+    }
     this.#isStalled = !this.#output.send(bytes);
+    if (!this.#isStalled) budget.unsent.release(this);
   }
 
   #refuse(header: RequestHeader, text: string): void {
@@ -311,6 +343,7 @@ export class RequestStream {
   }
 
   #close(): void {
+    if (this.#isClosed) return;
     this.#forget();
     this.#output.close();
   }
@@ -318,6 +351,7 @@ export class RequestStream {
   #forget(): void {
     this.#isClosed = true;
     this.#deps.budget.hold(-this.#reader.heldBytes);
+    if (!this.#isStalled) this.#deps.budget.unsent.release(this);
     this.#gone.abort();
   }
 }

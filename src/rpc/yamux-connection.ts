@@ -188,6 +188,7 @@ export class YamuxConnection {
       at = next;
       this.#write(bytes);
     }
+    if (this.#session.hasOutput || this.#session.hasEvents) this.#scheduleFlush();
   }
 
   #write(bytes: Uint8Array): void {

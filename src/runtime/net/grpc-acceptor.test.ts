@@ -9,7 +9,7 @@ import { encodeGrpcMessage, GrpcFrames } from "../../wire/grpc/framing.ts";
 import { ClientCounts } from "./client-counts.ts";
 import { listenGrpc } from "./grpc-listener.ts";
 import { openGrpcAcceptor, openGrpcSessions } from "./grpc-acceptor.ts";
-import { windowBytes } from "./grpc-window.ts";
+import { windowBytes } from "./http2-window.ts";
 import { systemNet } from "./system-net.ts";
 
 interface TestServer extends AsyncDisposable {

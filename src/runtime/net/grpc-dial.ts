@@ -10,7 +10,7 @@ import type { TlsMaterial } from "../checks/tls.ts";
 import { secureClient } from "../tls/handshakes.ts";
 import { tlsOptions } from "../tls/options.ts";
 import { toDuplex } from "./connection-duplex.ts";
-import { widenWindow, windowBytes } from "./grpc-window.ts";
+import { widenWindow, windowBytes } from "./http2-window.ts";
 import { openSession } from "./http2-client.ts";
 import { SocketConnection } from "./socket-connection.ts";
 

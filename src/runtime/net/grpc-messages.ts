@@ -2,14 +2,27 @@
 import type { Http2Stream } from "node:http2";
 import { DecodeError } from "../../lib/errors.ts";
 import { GrpcFrames } from "../../wire/grpc/framing.ts";
+import { frameOverheadBytes, windowBytes } from "./http2-window.ts";
 
 /**
  * Yields the peer's messages until the stream ends. Rejects with `GrpcTooLongError`, `GrpcCompressedError` or
- * `DecodeError`.
+ * `DecodeError`. `buffered` receives each change in the number of bytes that are received and not yet yielded.
  */
-export async function* messagesOf(stream: Http2Stream, bytesMax: number): AsyncGenerator<Uint8Array> {
+export async function* messagesOf(
+  stream: Http2Stream,
+  bytesMax: number,
+  buffered?: (change: number) => void,
+): AsyncGenerator<Uint8Array> {
   const frames = new GrpcFrames(bytesMax);
-  for await (const chunk of chunksOf(stream)) yield* frames.push(chunk);
+  let partialBytes = 0;
+  for await (const chunk of chunksOf(stream, buffered)) {
+    partialBytes += costOf(chunk);
+    const messages = frames.push(chunk);
+    if (messages.length === 0) continue;
+    buffered?.(-partialBytes);
+    partialBytes = 0;
+    yield* messages;
+  }
   if (frames.isPartial && !stream.destroyed) throw new DecodeError("grpc: the body ends inside a message");
 }
 
@@ -28,13 +41,20 @@ export async function writeAll(stream: Http2Stream, bytes: Uint8Array): Promise<
 }
 
 /** Unlike the stream's own iterator, leaves the stream open for a response if the reader stops early. */
-async function* chunksOf(stream: Http2Stream): AsyncGenerator<Uint8Array> {
+async function* chunksOf(
+  stream: Http2Stream,
+  buffered?: (change: number) => void,
+): AsyncGenerator<Uint8Array> {
   const waiting: Uint8Array[] = [];
+  let waitingBytes = 0;
   let isEnded = stream.readableEnded || stream.destroyed;
   let wake = (): void => undefined;
   stream.on("data", (chunk: Uint8Array) => {
     waiting.push(new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.length));
-    stream.pause();
+    waitingBytes += costOf(chunk);
+    // A paused stream buffers one more window unseen, so it pauses only after as much was reported.
+    if (waitingBytes >= windowBytes) stream.pause();
+    buffered?.(costOf(chunk));
     wake();
   });
   const end = (): void => {
@@ -46,6 +66,7 @@ async function* chunksOf(stream: Http2Stream): AsyncGenerator<Uint8Array> {
   for (;;) {
     const chunk = waiting.shift();
     if (chunk !== undefined) {
+      waitingBytes -= costOf(chunk);
       yield chunk;
       continue;
     }
@@ -55,4 +76,8 @@ async function* chunksOf(stream: Http2Stream): AsyncGenerator<Uint8Array> {
       stream.resume();
     });
   }
+}
+
+export function costOf(chunk: Uint8Array): number {
+  return chunk.length + frameOverheadBytes;
 }

@@ -1,11 +1,19 @@
 /** The HTTP/2 server behind a set of gRPC sessions. */
-import { constants, createServer, type ServerHttp2Stream } from "node:http2";
+import { constants, createServer, type IncomingHttpHeaders, type ServerHttp2Stream } from "node:http2";
 import type { Duplex } from "node:stream";
+import { BufferBudget } from "../../lib/async/buffer-budget.ts";
 import type { Log } from "../../lib/log.ts";
 import type { GrpcCall } from "../../rpc/grpc/grpc-call.ts";
 import { keepAlive, type GrpcKeepalive } from "./grpc-keepalive.ts";
 import { toGrpcCall } from "./grpc-stream.ts";
-import { widenWindow, windowBytes } from "./grpc-window.ts";
+import { widenWindow, windowBytes } from "./http2-window.ts";
+
+/** The largest message has 50 MiB. */
+const bufferLimits = {
+  totalBytes: 64 * 1024 * 1024,
+  chargeBytesMax: 56 * 1024 * 1024,
+  exemptBytes: 16 * 1024,
+};
 
 export interface GrpcServerOptions {
   /** Maximum concurrent streams per connection. */
@@ -23,22 +31,24 @@ export function createGrpcServer(
   const server = createServer({
     settings: { maxConcurrentStreams: streamsMax, initialWindowSize: windowBytes },
   });
-  server.on("stream", (stream, headers) => {
-    // Server streams always have this type.
-    const http2Stream = stream as ServerHttp2Stream;
+  const accept = (stream: ServerHttp2Stream, headers: IncomingHttpHeaders, budget: BufferBudget): void => {
     const refusal = refusalOf(headers[":method"], headers["content-type"]);
     if (refusal !== undefined) {
-      http2Stream.on("error", () => undefined);
-      http2Stream.respond({ ":status": refusal }, { endStream: true });
+      stream.on("error", () => undefined);
+      stream.respond({ ":status": refusal }, { endStream: true });
       return;
     }
-    serve(toGrpcCall(http2Stream, headers)).catch((error: unknown) => {
+    serve(toGrpcCall(stream, headers, budget)).catch((error: unknown) => {
       log.error("a gRPC call failed unexpectedly", { error: String(error) });
-      http2Stream.close(constants.NGHTTP2_INTERNAL_ERROR);
+      stream.close(constants.NGHTTP2_INTERNAL_ERROR);
     });
-  });
+  };
   server.on("sessionError", (error) => log.debug("gRPC connection failed", { error: error.message }));
-  server.on("session", widenWindow);
+  server.on("session", (session) => {
+    const budget = new BufferBudget(bufferLimits);
+    session.on("stream", (stream, headers) => accept(stream, headers, budget));
+    widenWindow(session);
+  });
   if (keepalive !== undefined) server.on("session", (session) => keepAlive(session, keepalive));
   return (connection) => void server.emit("connection", connection);
 }

@@ -1,23 +1,38 @@
 /** Implements a server-side `GrpcCall` on an HTTP/2 stream. */
 import { constants, type IncomingHttpHeaders, type ServerHttp2Stream } from "node:http2";
+import type { BufferBudget } from "../../lib/async/buffer-budget.ts";
 import { toBase64 } from "../../lib/bytes/base64.ts";
 import { BodyTooLargeError } from "../../lib/errors.ts";
 import type { GrpcCall } from "../../rpc/grpc/grpc-call.ts";
 import { grpcStatus } from "../../wire/grpc/framing.ts";
 import type { Metadata } from "../../wire/grpc/query-metadata.ts";
 import { parseGrpcTimeout } from "../../wire/grpc/timeout.ts";
-import { messagesOf, writeAll } from "./grpc-messages.ts";
+import { costOf, messagesOf, writeAll } from "./grpc-messages.ts";
 
 /** Maximum delay of `setTimeout`. */
 const timeoutMsMax = 2 ** 31 - 1;
 
-/** The call ends automatically at the deadline in `grpc-timeout`. */
-export function toGrpcCall(stream: ServerHttp2Stream, headers: IncomingHttpHeaders): GrpcCall {
+/** The call ends automatically at the deadline in `grpc-timeout`, or if its messages exceed the connection's budget. */
+export function toGrpcCall(
+  stream: ServerHttp2Stream,
+  headers: IncomingHttpHeaders,
+  budget: BufferBudget,
+): GrpcCall {
   const gone = new AbortController();
   const response = new ResponseWriter(stream);
   const text = (name: string): string => {
     const value = headers[name];
     return typeof value === "string" ? value : (value?.[0] ?? "");
+  };
+  let bufferedBytes = 0;
+  const buffered = (change: number): boolean => {
+    bufferedBytes += change;
+    if (stream.destroyed || stream.closed) return false;
+    if (budget.hold(stream, bufferedBytes)) return true;
+    // Clients report this code as RESOURCE_EXHAUSTED. Trailers would wait behind the unread messages.
+    stream.close(constants.NGHTTP2_ENHANCE_YOUR_CALM);
+    gone.abort();
+    return false;
   };
   const timeoutMs = parseGrpcTimeout(text("grpc-timeout"));
   const late =
@@ -34,6 +49,7 @@ export function toGrpcCall(stream: ServerHttp2Stream, headers: IncomingHttpHeade
   stream.on("error", () => undefined);
   stream.on("close", () => {
     clearTimeout(late);
+    budget.release(stream);
     gone.abort();
   });
   return {
@@ -41,9 +57,12 @@ export function toGrpcCall(stream: ServerHttp2Stream, headers: IncomingHttpHeade
     from: stream.session?.socket.remoteAddress ?? "",
     signal: gone.signal,
     metadata: text,
-    body: (bytesMax) => readBody(stream, bytesMax),
-    messages: (bytesMax) => messagesOf(stream, bytesMax),
-    send: (bytes, headers) => response.send(bytes, headers),
+    body: (bytesMax) => readBody(stream, bytesMax, buffered),
+    messages: (bytesMax) => messagesOf(stream, bytesMax, buffered),
+    send: async (bytes, headers) => {
+      if (buffered(bytes.length)) await response.send(bytes, headers);
+      buffered(-bytes.length);
+    },
     end: (status, message, details) => response.end(status, message, details),
   };
 }
@@ -59,14 +78,14 @@ class ResponseWriter {
 
   async send(bytes: Uint8Array, headers?: Metadata): Promise<void> {
     const stream = this.#stream;
-    if (stream.destroyed || this.#state === "ended") return;
+    if (stream.destroyed || stream.closed || this.#state === "ended") return;
     this.#open(headers);
     await writeAll(stream, bytes);
   }
 
   end(status: number, message: string, details?: Uint8Array): void {
     const stream = this.#stream;
-    if (stream.destroyed || this.#state === "ended") return;
+    if (stream.destroyed || stream.closed || this.#state === "ended") return;
     this.#open();
     this.#state = "ended";
     stream.once("wantTrailers", () => {
@@ -93,14 +112,18 @@ class ResponseWriter {
   }
 }
 
-function readBody(stream: ServerHttp2Stream, bytesMax: number): Promise<Uint8Array> {
+function readBody(
+  stream: ServerHttp2Stream,
+  bytesMax: number,
+  buffered: (change: number) => boolean,
+): Promise<Uint8Array> {
   return new Promise((resolve, reject) => {
     const chunks: Uint8Array[] = [];
     let byteCount = 0;
     stream.on("data", (chunk: Uint8Array) => {
       byteCount += chunk.length;
       if (byteCount > bytesMax) reject(new BodyTooLargeError(bytesMax));
-      else chunks.push(chunk);
+      else if (buffered(costOf(chunk))) chunks.push(chunk);
     });
     stream.on("end", () => resolve(new Uint8Array(Buffer.concat(chunks))));
     stream.on("close", () => reject(new Error("the client disconnected")));

@@ -27,6 +27,8 @@ import { StreamState } from "./stream-state.ts";
 
 /** Highest stream ID. After it, the session cannot open more streams. */
 const streamIdMax = 0xffff_fffd;
+/** Data waits in its streams once the output has this much, so that the socket can push back in between. */
+const outputBytesMax = 1024 * 1024;
 
 /** Session events, delivered in order. */
 export type YamuxEvent =
@@ -51,6 +53,9 @@ export class YamuxSession {
   readonly #streams = new Map<number, StreamState>();
   /** Opened here and held back until the peer has acknowledged earlier ones. */
   readonly #queued: StreamState[] = [];
+  /** Streams that wait for the socket or for room in the output, oldest first. */
+  readonly #waiting = new Set<StreamState>();
+  #outputBytes = 0;
   #nextId: number;
   #peerStreamCount = 0;
   #offeredCount = 0;
@@ -85,7 +90,11 @@ export class YamuxSession {
   }
 
   get hasOutput(): boolean {
-    return this.#output.length > 0;
+    return this.#output.length > 0 || (this.#isWritable && this.#waiting.size > 0);
+  }
+
+  get hasEvents(): boolean {
+    return this.#events.length > 0;
   }
 
   /** Time at which `tick` is next due. */
@@ -95,9 +104,11 @@ export class YamuxSession {
       : Math.min(this.#nextPingMs, this.#pingSentMs + this.#options.pingTimeoutMs);
   }
 
-  /** Returns the pending output in order. The caller owns it. */
+  /** Returns the pending output in order. The caller owns it. `hasOutput` may stay true, and events may follow. */
   takeOutput(): readonly Uint8Array[] {
+    this.#pumpWaiting();
     const output = this.#output;
+    this.#outputBytes = 0;
     this.#output = [];
     return output;
   }
@@ -147,12 +158,13 @@ export class YamuxSession {
     if (stream === undefined || stream.wantsEnd) return;
     const length = bytes.length - frameHeaderBytes;
     assert(length > 0, "a data frame must not be empty when the window is open");
-    if (!this.#maySend(stream) || stream.pendingBytes > 0 || length > stream.sendWindow) {
+    if (!this.#hasRoom || !isOpen(stream) || stream.pendingBytes > 0 || length > stream.sendWindow) {
       stream.push(bytes.subarray(frameHeaderBytes));
       this.#pump(stream);
       return;
     }
     stream.sendWindow -= length;
+    this.#outputBytes += length;
     writeFrameHeader(bytes, { type: frameType.data, flags: 0, streamId, length });
     this.#output.push(bytes);
   }
@@ -205,9 +217,7 @@ export class YamuxSession {
   setWritable(isWritable: boolean, nowMs: MonotonicMs): void {
     this.#isWritable = isWritable;
     if (!isWritable || this.#isClosed) return;
-    for (const stream of this.#streams.values()) {
-      if (stream.pendingBytes > 0 || (stream.wantsEnd && !stream.finSent)) this.#pump(stream);
-    }
+    this.#pumpWaiting();
     this.#announceQueued(nowMs);
   }
 
@@ -362,17 +372,27 @@ export class YamuxSession {
     }
   }
 
-  #maySend(stream: StreamState): boolean {
-    return this.#isWritable && stream.phase !== "queued" && stream.phase !== "offered";
+  get #hasRoom(): boolean {
+    return this.#isWritable && this.#outputBytes < outputBytesMax;
+  }
+
+  #pumpWaiting(): void {
+    for (const stream of this.#waiting) {
+      if (!this.#hasRoom) return;
+      this.#waiting.delete(stream);
+      this.#pump(stream);
+    }
   }
 
   #pump(stream: StreamState): void {
-    if (!this.#maySend(stream)) return;
+    if (!isOpen(stream)) return;
+    if (!this.#hasRoom) return void this.#waiting.add(stream);
     const hadPending = stream.pendingBytes > 0;
     const streamId = stream.id;
     for (let bytes = stream.takePending(); bytes !== undefined; bytes = stream.takePending()) {
       this.#control({ type: frameType.data, flags: 0, streamId, length: bytes.length });
       this.#output.push(bytes);
+      this.#outputBytes += bytes.length;
     }
     if (stream.pendingBytes > 0) return;
     if (hadPending) this.#events.push({ kind: "drained", streamId });
@@ -384,6 +404,7 @@ export class YamuxSession {
 
   #remove(stream: StreamState): void {
     if (!this.#streams.delete(stream.id)) return;
+    this.#waiting.delete(stream);
     if (stream.phase === "announced") this.#announcedCount -= 1;
     if (stream.phase === "offered") this.#offeredCount -= 1;
     if (stream.isPeers) this.#peerStreamCount -= 1;
@@ -403,7 +424,12 @@ export class YamuxSession {
     }
     this.#isClosed = true;
     this.#streams.clear();
+    this.#waiting.clear();
     this.#queued.length = 0;
     this.#events.push({ kind: "failed", problem });
   }
+}
+
+function isOpen({ phase }: StreamState): boolean {
+  return phase !== "queued" && phase !== "offered";
 }
