@@ -4,7 +4,7 @@
  */
 const pairsMax = 64;
 const keyBytesMax = 128;
-const valueBytesMax = 512;
+export const metaValueBytesMax = 512;
 const reservedPrefix = "consul-";
 const keyFormat = /^[a-zA-Z0-9_-]+$/;
 /** The only reserved key that a mesh gateway may set. */
@@ -43,7 +43,7 @@ function pairProblem(key: string, value: string, mayUse: (key: string) => boolea
   if (key.startsWith(reservedPrefix) && !mayUse(key)) {
     return `Key prefix '${reservedPrefix}' is reserved for internal use`;
   }
-  if (utf8.encode(value).length > valueBytesMax)
-    return `Value is too long (limit: ${valueBytesMax} characters)`;
+  if (utf8.encode(value).length > metaValueBytesMax)
+    return `Value is too long (limit: ${metaValueBytesMax} characters)`;
   return undefined;
 }

@@ -4,6 +4,7 @@
  * Each group is one `Meta` value of the `exported-services` config entry, and the entry's `Services` derive from all of
  * them. Permissions, validation and replication are therefore those of the entry.
  */
+import { metaValueBytesMax } from "../../domain/metadata-rules.ts";
 import { qualify } from "../../domain/qualified-name.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import {
@@ -47,8 +48,11 @@ function groupsOf({ Meta }: ExportedServices): Map<string, ExportData> {
 function entryOf(groups: Groups, ModifyIndex: number): ExportedServices {
   const peers = new Map<string, Set<string>>();
   for (const { services, consumers } of groups.values())
-    for (const name of services ?? [])
-      peers.set(name, new Set([...(peers.get(name) ?? []), ...(consumers ?? []).map(({ peer }) => peer)]));
+    for (const name of services ?? []) {
+      const known = peers.get(name) ?? new Set();
+      for (const { peer } of consumers ?? []) known.add(peer);
+      peers.set(name, known);
+    }
   const Services = [...peers.keys()].sort().map((Name) => ({
     Name,
     Namespace: "",
@@ -134,6 +138,11 @@ async function parseData(request: RoutedRequest): Promise<ExportData> {
   const given = asObject(parseJson(await request.body()), "", "resource");
   assertKnownFields(given["data"] ?? {}, { names: ExportData.fieldNames });
   const { data } = fromJsonValue(ExportResourceWrite, given);
+  // Servers check this too, but only after the group is expanded to one export per service and peer.
+  if (ExportData.json(data).length > metaValueBytesMax)
+    throw new DecodeError(
+      `data exceeds ${metaValueBytesMax} characters of JSON: split it into several groups`,
+    );
   const names = [data.services ?? [], (data.consumers ?? []).map(({ peer }) => peer)];
   if (names.every((some) => some.length > 0 && !some.includes(""))) return data;
   throw new DecodeError("data needs services, and consumers that each name a peer");
