@@ -98,8 +98,9 @@ function cachingOf(request: RoutedRequest): Caching {
   const header = request.header("cache-control") ?? "";
   if (header === "") return notCached;
   let wanted = notCached;
-  for (const directive of header.toLowerCase().split(",")) {
-    const [name, value] = split(directive.trim());
+  // Clients also separate directives by spaces.
+  for (const directive of header.toLowerCase().split(/[\s,]+/)) {
+    const [name, value] = split(directive);
     if (name === "must-revalidate" && value === undefined) wanted = { ...wanted, MustRevalidate: true };
     if (value === undefined || (name !== "max-age" && name !== "stale-if-error")) continue;
     if (!isInt64(value)) throw new HttpError(400, "Invalid Cache-Control header.");

@@ -11,7 +11,7 @@ import { list } from "../../wire/schema/collections.ts";
 import { AclBootstrapReply, AclToken } from "../../wire/structs/acl.ts";
 import * as requests from "../../wire/structs/acl-requests.ts";
 import { pathSuffix } from "../request-fields.ts";
-import { parseAclBody } from "./acl-bodies.ts";
+import { decodeAclBody, parseAclBody } from "./acl-bodies.ts";
 import { callServer, requiredPathName } from "../catalog/discovery.ts";
 import { readHeaders } from "../read-headers.ts";
 import { datacenterOf, readParams, tokenOf } from "../read-params.ts";
@@ -31,10 +31,11 @@ const requestsMax = 64;
 const cloneEnd = "/clone";
 
 async function bootstrap(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  const isEmpty = (request.header("content-length") ?? "0") === "0";
-  const given = isEmpty
-    ? AclBootstrapBody.zero
-    : await parseAclBody(request, AclBootstrapBody, "Request decoding failed");
+  const body = await request.body();
+  const given =
+    body.length === 0
+      ? AclBootstrapBody.zero
+      : decodeAclBody({ request, body }, AclBootstrapBody, "Request decoding failed");
   const args = requests.AclBootstrapRequest.make({ ...given, Datacenter: context.datacenter });
   try {
     const token = await context.rpc.call(methods.aclBootstrap, args, request.signal);

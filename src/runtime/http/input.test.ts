@@ -24,7 +24,9 @@ test.each([
   { text: "\r\nGET /a\r\n\r\n\r\nGET /b\r\n\r\n", expected: ["GET /a", "GET /b"] },
   { text: "\r\n\r\nGET /a\r\n\r\n", expected: ["\r\nGET /a"] },
   { text: "GET /a\r\n\r\n\r\n\r\nGET /b\r\n\r\n", expected: ["GET /a", "\r\nGET /b"] },
-  { text: "GET /a\nX: y\n\n", expected: ["refused"] },
+  { text: "GET /a\nX: y\n\n", expected: ["GET /a\r\nConnection: close\r\nX: y"] },
+  { text: "GET /a\r\nX: y\n\n", expected: ["refused"] },
+  { text: "GET /a\nX: y\r\n\r\n", expected: ["refused"] },
 ])("$text yields the same heads for any chunk size", ({ text, expected }) => {
   for (const size of [1, 2, 3, 7, 1_000]) expect(heads(text, size)).toEqual(expected);
 });

@@ -19,6 +19,9 @@ export class HttpInput {
   /** True if an empty line before the next head was already skipped. */
   #hasSkipped = false;
 
+  /** Line ending of the next head, once its request line is complete. */
+  #lineEnd: "\r\n" | "\n" | undefined;
+
   get length(): number {
     return this.#end - this.#start;
   }
@@ -46,21 +49,30 @@ export class HttpInput {
 
   /**
    * Consumes a head and returns it as Latin-1 without the empty line, or `undefined` if it is incomplete. Throws
-   * `HttpSyntaxError` for a bare LF, since the terminator would never be found.
+   * `HttpSyntaxError` for mixed line endings, since the terminator might never be found.
+   *
+   * Scripts end all lines in a bare LF. Such a request closes its connection, because a proxy may frame it differently.
    */
   takeHead(): string | undefined {
     this.#skipEmptyLine();
     const from = Math.max(this.#start, this.#searched);
-    const at = this.#buffer.indexOf("\r\n\r\n", from, "latin1");
-    if (at < 0 || at + 4 > this.#end) {
-      if (this.#hasBareLineFeed(from)) throw new HttpSyntaxError(400, "a line ends in a bare LF");
+    this.#lineEnd ??= this.#firstLineEnd(from);
+    const isBare = this.#lineEnd === "\n";
+    const terminator = isBare ? "\n\n" : "\r\n\r\n";
+    const at = this.#buffer.indexOf(terminator, from, "latin1");
+    if (at < 0 || at + terminator.length > this.#end) {
+      const isMixed = isBare
+        ? this.#buffer.subarray(from, this.#end).includes(0x0d)
+        : this.#hasBareLineFeed(from);
+      if (isMixed) throw new HttpSyntaxError(400, "a line ends in a bare LF");
       this.#searched = Math.max(this.#start, this.#end - 3);
       return undefined;
     }
     const head = this.#buffer.toString("latin1", this.#start, at);
-    this.consume(at + 4 - this.#start);
+    this.consume(at + terminator.length - this.#start);
     this.#hasSkipped = false;
-    return head;
+    this.#lineEnd = undefined;
+    return isBare ? head.split("\n").toSpliced(1, 0, "Connection: close").join("\r\n") : head;
   }
 
   /** Returns a view of the pending bytes. Call `consume` for those used. */
@@ -84,6 +96,12 @@ export class HttpInput {
     if (this.#hasSkipped || this.length < 2 || !isEmptyLine) return;
     this.#start += 2;
     this.#hasSkipped = true;
+  }
+
+  #firstLineEnd(from: number): "\r\n" | "\n" | undefined {
+    const at = this.#buffer.indexOf(0x0a, from);
+    if (at < 0 || at >= this.#end) return undefined;
+    return at === this.#start || this.#buffer[at - 1] === 0x0d ? "\r\n" : "\n";
   }
 
   #hasBareLineFeed(from: number): boolean {

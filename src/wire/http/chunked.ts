@@ -9,7 +9,7 @@ import { HttpSyntaxError } from "./syntax-error.ts";
 
 const lineBytesMax = 4096;
 const trailerBytesMax = 16 * 1024;
-const sizeLine = /^([0-9a-fA-F]{1,12})(?:[ \t]*;[\t -~\u0080-\u00ff]*)?$/;
+const sizeLine = /^0{0,4}([0-9a-fA-F]{1,12})[ \t]*(?:;[\t -~\u0080-\u00ff]*)?$/;
 const trailerLine = /^[!#$%&'*+\-.^_`|~0-9A-Za-z]+:[\t -~\u0080-\u00ff]*$/;
 const carriageReturn = 0x0d;
 const lineFeed = 0x0a;

@@ -2,7 +2,7 @@
  * Parses request headers and determines the body framing.
  *
  * Parsing is strict wherever leniency would allow request smuggling. It rejects folded lines, whitespace before the
- * colon, bare CR or LF, a repeated or non-numeric `Content-Length`, transfer codings other than `chunked`, and both
+ * colon, bare CR or LF, a conflicting or non-numeric `Content-Length`, transfer codings other than `chunked`, and both
  * headers together. Source: RFC 9112 sections 5 and 6; RFC 9110 section 5.
  */
 import { detachString } from "../../lib/text/detach-string.ts";
@@ -19,7 +19,7 @@ export type BodyFraming =
 const token = /^[!#$%&'*+\-.^_`|~0-9A-Za-z]+$/;
 /** Visible characters, spaces, tabs and non-ASCII bytes. */
 const fieldText = /^[\t -~\u0080-\u00ff]*$/;
-const digits = /^[0-9]{1,15}$/;
+const digits = /^0{0,20}[0-9]{1,15}$/;
 const noBody: BodyFraming = { kind: "none" };
 
 /** Tests for an RFC 9110 token, such as a method or a field name. */
@@ -44,9 +44,9 @@ export class HeaderFields {
     const options = (values.get("connection") ?? "").toLowerCase().split(",");
     const wants = (option: string): boolean => options.some((one) => one.trim() === option);
     this.connection = wants("close") ? "close" : wants("keep-alive") ? "keep-alive" : undefined;
-    const expect = values.get("expect");
-    this.expectsContinue = expect !== undefined;
-    if (expect !== undefined && expect.toLowerCase() !== "100-continue")
+    const expect = values.get("expect") ?? "";
+    this.expectsContinue = expect !== "";
+    if (expect !== "" && !/(?:^|[\s,])100-continue(?:$|[\s,])/i.test(expect))
       throw new HttpSyntaxError(417, "Expectation Failed");
   }
 
@@ -75,7 +75,7 @@ export function parseHeaderFields(text: string): HeaderFields {
 }
 
 /** Headers that determine framing or routing and must not be repeated. */
-const single: ReadonlySet<string> = new Set(["content-length", "transfer-encoding", "host", "expect"]);
+const single: ReadonlySet<string> = new Set(["content-length", "transfer-encoding", "host"]);
 
 function addField(values: Map<string, string>, line: string): void {
   const colon = line.indexOf(":");
@@ -83,6 +83,7 @@ function addField(values: Map<string, string>, line: string): void {
   const value = line.slice(colon + 1);
   if (!token.test(name) || !fieldText.test(value)) throw new HttpSyntaxError(400, "malformed header field");
   if (!values.has(name)) values.set(name, trimmed(value));
+  else if (name === "content-length" && values.get(name) === trimmed(value)) return;
   else if (single.has(name)) throw new HttpSyntaxError(400, `repeated header field ${name}`);
 }
 

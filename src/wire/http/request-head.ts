@@ -18,7 +18,7 @@ export interface RequestHead {
 
 const byteTarget = /^[!-~\u0080-\u00ff]+$/;
 const highBytes = /[\u0080-\u00ff]/g;
-const absoluteForm = /^https?:\/\/[^/?#]*/i;
+const absoluteForm = /^[a-z][a-z0-9+.-]*:\/\/[^/?#]*/i;
 /** Longer header blocks are not cached, since a connection may idle for hours. */
 const cachedTextMax = 4096;
 /** A request line that needs no further check or escaping. */
@@ -81,7 +81,7 @@ function parseLine(line: string): RequestLine {
 }
 
 function minorOf(version: string): 0 | 1 {
-  if (version === "HTTP/1.1") return 1;
+  if (/^HTTP\/1\.[1-9]$/.test(version)) return 1;
   if (version === "HTTP/1.0") return 0;
   if (/^HTTP\/[0-9]\.[0-9]$/.test(version)) throw new HttpSyntaxError(505, "HTTP Version Not Supported");
   throw new HttpSyntaxError(400, "malformed HTTP version");
