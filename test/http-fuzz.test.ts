@@ -7,6 +7,7 @@ import { connect } from "node:net";
 import fc from "fast-check";
 import { areas, entriesOf, type Entry } from "../src/wire/api/table.ts";
 import { startAgent, type AgentProcess } from "./support/agent-process.ts";
+import { httpsFor } from "./support/http2-proxy.ts";
 
 const entries = areas.flatMap(entriesOf);
 /** Routes that take a body. None makes the agent leave or dial an address. */
@@ -25,7 +26,7 @@ function target({ path, operation }: Entry, text: string): string {
 
 let agent: AgentProcess;
 beforeAll(async () => {
-  agent = await startAgent();
+  agent = await startAgent(undefined, { https: httpsFor(import.meta.url) });
 }, 180_000);
 afterAll(() => agent[Symbol.asyncDispose]());
 

@@ -11,6 +11,7 @@ import { join } from "node:path";
 import type { Parameter } from "../src/wire/api/operation.ts";
 import { areas, entriesOf } from "../src/wire/api/table.ts";
 import { startAgent, type AgentProcess } from "./support/agent-process.ts";
+import { httpsFor } from "./support/http2-proxy.ts";
 import { GrpcClient } from "./support/grpc-client.ts";
 import { largestRequests, type LargeRequest } from "./support/largest-requests.ts";
 
@@ -29,6 +30,7 @@ const objectCount = 200;
 /** A few rights, so that requests also get past the first permission check. */
 const anonymousRules = `
   key_prefix "own/" { policy = "write" }
+  mesh = "read"
   service "own" { policy = "read" }
   node_prefix "node-1" { policy = "read" }`;
 
@@ -134,6 +136,7 @@ async function excessOf(title: string, sendRequest: () => Promise<string>): Prom
   }
 }
 
+const manyNames = Array.from({ length: 2_000 }, (_, at) => `n${at}`);
 const ops = (op: object): string => JSON.stringify(Array.from({ length: 128 }, () => op));
 
 /** Requests whose cost comes from what their values mean, which the table does not say. */
@@ -163,6 +166,13 @@ const meaningful = (): Readonly<Record<string, readonly LargeRequest[]>> => ({
   "GET /v1/connect/intentions/match": [
     { title: "many names", target: `/v1/connect/intentions/match?by=source${"&name=own".repeat(1_000)}` },
   ],
+  "PUT /api/multicluster/v2/exportedservices/{name}": [
+    {
+      title: "many services and peers",
+      target: "/api/multicluster/v2/exportedservices/any",
+      body: JSON.stringify({ data: { services: manyNames, consumers: manyNames.map((peer) => ({ peer })) } }),
+    },
+  ],
   "PUT /v1/kv-history/purge": [{ title: "missing key", target: "/v1/kv-history/purge?key=own/none" }],
   "GET /v1/kv/{key}": [
     { title: "search", target: "/v1/kv/?match=none&values" },
@@ -182,6 +192,7 @@ describe.skipIf(process.platform !== "linux")("the largest anonymous requests st
     const acl = `acl { enabled = true, default_policy = "deny", tokens { initial_management = "${root}" } }`;
     agent = await startAgent(undefined, {
       dataDir,
+      https: httpsFor(import.meta.url),
       extra: [`-hcl=${acl}`, "-hcl=limits { http_max_conns_per_client = 500 }"],
     });
     const startMs = cpuMs();

@@ -5,6 +5,7 @@
  *     npm run conformance -- --all     every scenario, to see which pending ones would pass
  *     npm run conformance -- kv dns    scenarios whose name contains one of the words
  *     npm run conformance -- --threads serves every connection on an HTTP thread
+ *     npm run conformance -- --http2   sends every request over HTTP/2
  *
  * The recordings are in test/fixtures/conversations and the player in tools/conversations. Prints `N passed, N failed`
  * (steps) and exits 1 if a failed step is not listed under "differing".
@@ -108,6 +109,7 @@ async function startFor(setUp: AgentSetUp): Promise<AsyncDisposable & { readonly
       `-config-file=${file}`,
       ...(process.argv.includes("--threads") ? ["-hcl=http_config { threads = 2 }"] : []),
     ],
+    https: process.argv.includes("--http2") ? "proxy" : undefined,
     // Some recorded ACL rules match this node name prefix.
     nodeName: "agent-1",
   });
@@ -152,7 +154,7 @@ function unexpectedResults(lines: readonly string[], names: readonly string[]): 
 }
 
 async function main(): Promise<void> {
-  const args = process.argv.slice(2).filter((word) => word !== "--threads");
+  const args = process.argv.slice(2).filter((word) => word !== "--threads" && word !== "--http2");
   const all = scenarioNames();
   const names = args.includes("--all")
     ? all

@@ -2,6 +2,7 @@
 // check, blocking queries and locks. Prints "PASS", or the first unexpected result.
 //
 // "hold KEY" instead acquires a lock and waits until it is lost: see hold.go. "rights" tests ACLs: see rights.go.
+// "watchers" holds many blocking queries: see watchers.go.
 //
 // CONSUL_HTTP_ADDR is the agent's address.
 package main
@@ -36,6 +37,10 @@ func main() {
 	}
 	if len(os.Args) == 2 && os.Args[1] == "rights" {
 		rights(client)
+		return
+	}
+	if len(os.Args) == 2 && os.Args[1] == "watchers" {
+		watchers(client)
 		return
 	}
 	prefix := fmt.Sprintf("go-client/%d/", os.Getpid())

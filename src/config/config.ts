@@ -270,6 +270,7 @@ export interface HttpConfig {
   readonly useCache: boolean;
   /** `undefined`: the HTTP server's own limit. */
   readonly headerBytesMax: number | undefined;
+  readonly offersHttp2: boolean;
   readonly bodyBytesMax: number;
   readonly rejectsKeyTraversal: boolean;
   readonly rejectsPaddedKeys: boolean;

@@ -22,7 +22,10 @@ const isBuilt = haveGoProgram("the Go client", {
 });
 
 async function run(httpUrl: string, ...args: readonly string[]): Promise<string> {
-  const { stdout, stderr } = await runCommand(program, args, { CONSUL_HTTP_ADDR: httpUrl });
+  const { stdout, stderr } = await runCommand(program, args, {
+    CONSUL_HTTP_ADDR: httpUrl,
+    CONSUL_HTTP_SSL_VERIFY: "false",
+  });
   return stdout.trim() + stderr;
 }
 
@@ -56,6 +59,17 @@ test.skipIf(!isBuilt)(
     writeFileSync(settings, JSON.stringify({ acl: { enabled: true, default_policy: "deny" } }));
     await using agent = await startAgent(undefined, { extra: [`-config-file=${settings}`] });
     expect(await run(agent.httpUrl, "rights")).toBe("PASS");
+  },
+  180_000,
+);
+
+test.skipIf(!isBuilt)(
+  "over HTTPS with the default limits: 2,000 blocking queries, and all other calls",
+  async () => {
+    await using agent = await startAgent(undefined, { https: "open", extra: ["-log-level=warn"] });
+    const url = `https://127.0.0.1:${agent.httpsPort}`;
+    expect(await run(url, "watchers"), agent.output().slice(-1_000)).toBe("PASS");
+    expect(await run(url)).toBe("PASS");
   },
   180_000,
 );

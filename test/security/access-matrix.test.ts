@@ -10,6 +10,7 @@ import { join } from "node:path";
 import { areas, entriesOf, type Entry } from "../../src/wire/api/table.ts";
 import { accessCases, prepare, type AccessCase, type Manage } from "../support/access-cases.ts";
 import { startAgent, type AgentProcess } from "../support/agent-process.ts";
+import { httpsFor } from "../support/http2-proxy.ts";
 import { program } from "../support/program.ts";
 
 const manager = "5d2c0f1e-8f3b-4d3a-9a3e-2b8f5c1d7e60";
@@ -25,7 +26,7 @@ beforeAll(async () => {
   const file = join(folder, "agent.json");
   const tokens = { initial_management: manager, agent: manager };
   writeFileSync(file, JSON.stringify({ acl: { enabled: true, default_policy: "deny", tokens } }));
-  agent = await startAgent([program], { extra: [`-config-file=${file}`] });
+  agent = await startAgent([program], { https: httpsFor(import.meta.url), extra: [`-config-file=${file}`] });
   await prepare(manage);
 });
 

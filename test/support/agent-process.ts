@@ -3,12 +3,15 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { freePortRun } from "../../tools/free-ports.ts";
+import { openHttp2Proxy, httpsSettings } from "./http2-proxy.ts";
 import { program as ours } from "./program.ts";
 
 /** An agent in a child process. Disposing kills it and removes its directory. */
 export interface AgentProcess extends AsyncDisposable {
   /** For example `http://127.0.0.1:23456`, without a slash at the end. */
   readonly httpUrl: string;
+  /** Open only with the option `https`. */
+  readonly httpsPort: number;
   readonly dnsPort: number;
   /** Plaintext port; the next port serves TLS. */
   readonly grpcPort: number;
@@ -26,12 +29,14 @@ export interface StartOptions {
   readonly dataDir?: string;
   /** First port of a stopped agent, to reuse its ports. Defaults to free ports. */
   readonly httpPort?: number;
+  /** Opens the HTTPS port. With `proxy`, requests to `httpUrl` reach the agent there, over HTTP/2. */
+  readonly https?: "open" | "proxy" | undefined;
   readonly extra?: readonly string[];
 }
 
 const readyDeadlineMs = 90_000;
 const pollMs = 25;
-const portCount = 7;
+const portCount = 8;
 
 /**
  * Starts `command agent -dev` (Proconsul by default) on free ports in an empty directory and waits for a leader.
@@ -44,23 +49,12 @@ export async function startAgent(
 ): Promise<AgentProcess> {
   const folder = mkdtempSync(join(tmpdir(), "agent-"));
   const first = options.httpPort ?? (await freePortRun(portCount));
+  const httpsPort = first + 7;
   const [program, ...before] = command;
-  const names = ["http", "dns", "server", "serf-lan", "serf-wan", "grpc", "grpc-tls"];
-  const ports = names.map((name, index) => `-${name}-port=${first + index}`);
-  const mode =
-    options.dataDir === undefined
-      ? ["-dev"]
-      : ["-server", "-bootstrap-expect=1", `-data-dir=${options.dataDir}`];
-  const args = [
-    ...before,
-    "agent",
-    ...mode,
-    ...(options.extra ?? []),
-    "-bind=127.0.0.1",
-    "-client=127.0.0.1",
-    `-node=${options.nodeName ?? "n1"}`,
-    ...ports,
-  ];
+  const https = options.https === undefined ? [] : [`-hcl=${httpsSettings(folder, httpsPort)}`];
+  const args = [...before, ...agentArguments(options, first), ...https];
+  const proxy =
+    options.https === "proxy" ? await openHttp2Proxy(`https://127.0.0.1:${httpsPort}`) : undefined;
   const child = spawn(program, args, { cwd: folder, stdio: ["ignore", "pipe", "pipe"] });
   let output = "";
   for (const stream of [child.stdout, child.stderr]) {
@@ -78,7 +72,8 @@ export async function startAgent(
   });
   child.on("exit", end);
   const agent: AgentProcess = {
-    httpUrl: `http://127.0.0.1:${first}`,
+    httpUrl: proxy?.url ?? `http://127.0.0.1:${first}`,
+    httpsPort,
     dnsPort: first + 1,
     grpcPort: first + 5,
     pid: child.pid ?? 0,
@@ -90,6 +85,7 @@ export async function startAgent(
     },
     [Symbol.asyncDispose]: async () => {
       child.kill("SIGKILL");
+      proxy?.close();
       await exit;
       rmSync(folder, { recursive: true, force: true });
     },
@@ -103,6 +99,16 @@ export async function startAgent(
     await new Promise((tick) => setTimeout(tick, pollMs));
   }
   return agent;
+}
+
+function agentArguments(
+  { dataDir, extra = [], nodeName = "n1" }: StartOptions,
+  firstPort: number,
+): readonly string[] {
+  const names = ["http", "dns", "server", "serf-lan", "serf-wan", "grpc", "grpc-tls"];
+  const ports = names.map((name, index) => `-${name}-port=${firstPort + index}`);
+  const mode = dataDir === undefined ? ["-dev"] : ["-server", "-bootstrap-expect=1", `-data-dir=${dataDir}`];
+  return ["agent", ...mode, ...extra, "-bind=127.0.0.1", "-client=127.0.0.1", `-node=${nodeName}`, ...ports];
 }
 
 async function knowsLeader(httpUrl: string): Promise<boolean> {

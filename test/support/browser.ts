@@ -90,7 +90,7 @@ async function closeReusedTab(): Promise<void> {
 }
 
 function startBrowser(): Promise<Browser> {
-  browser ??= openChromium(["--renderer-process-limit=1"]).then((started) => {
+  browser ??= openChromium(["--renderer-process-limit=1", "--ignore-certificate-errors"]).then((started) => {
     atEnd(() => started.close());
     return started;
   });
@@ -170,6 +170,11 @@ export async function openPageInNewContext(
   const context = await openProfile(options);
   opened.push(context);
   return load(await context.newPage(), url);
+}
+
+/** Opens `url` in another tab of a page from `openPageInNewContext`. */
+export async function openPageBeside(page: Page, url: string): Promise<WatchedPage> {
+  return load(await page.context().newPage(), url);
 }
 
 async function load(page: Page, url: string): Promise<WatchedPage> {

@@ -27,7 +27,10 @@ function labelled(name: string, values: string): readonly Labels[] {
 }
 
 const pools = labelled("network", "lan wan");
-const refusals = labelled("reason", "connections malformed head slow_head slow_body unread rate body");
+const refusals = labelled(
+  "reason",
+  "connections malformed head slow_head slow_body unread resets buffers rate body",
+);
 
 /** Counters with open-ended labels, such as a service name, have one series without labels, as in Consul. */
 export const knownCounters: readonly CounterSeries[] = [

@@ -40,6 +40,7 @@ export function buildHttp(context: BuildContext): HttpConfig {
     ),
     responseHeaders: settings.map("http_config.response_headers"),
     useCache: settings.bool("http_config.use_cache") ?? true,
+    offersHttp2: settings.bool("http_config.enable_http2") ?? true,
     headerBytesMax: limit(settings.number("http_config.max_header_bytes")),
     bodyBytesMax: limit(settings.number("http_config.max_body_bytes")) ?? Number.MAX_SAFE_INTEGER,
     rejectsKeyTraversal:

@@ -129,6 +129,8 @@ export const networkKeys = [
     "Allows `?cached` reads from the agent cache."],
   ["http_config.max_header_bytes", "int", 0, "restart", "HTTPMaxHeaderBytes",
     "Maximum size of request headers in bytes; 0 means 1 MiB."],
+  ["http_config.enable_http2", "bool", true, "restart", "",
+    "Offers HTTP/2 on the HTTPS port, so that one connection carries many blocking queries."],
   ["http_config.threads", "int", -1, "restart", "",
     "Number of threads that serve HTTP connections; 0 means none. With -1, a server starts them under load, depending on its cores: see [Threads](../operate/sizing.md#threads). A positive number puts every connection on a thread, on any agent."],
   ["http_config.max_body_bytes", "int", 524288, "restart", "",

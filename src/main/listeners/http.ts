@@ -7,7 +7,7 @@ import type { Log } from "../../lib/log.ts";
 import type { Metrics } from "../../lib/metrics.ts";
 import { CallerLimits, type CallerRates } from "../../http/caller-limits.ts";
 import { systemClock } from "../../runtime/clock.ts";
-import type { HttpRefusal } from "../../runtime/http/connection.ts";
+import type { HttpRefusal } from "../../runtime/http/refusals.ts";
 import { listenHttp, type Listener, type ListenSettings } from "../../runtime/http/listener.ts";
 import type { ListenTarget } from "../../runtime/net/listen-target.ts";
 import {
@@ -50,8 +50,8 @@ export async function openListeners(
   const listeners: Listener[] = [];
   const callers = new CallerLimits({ clock: systemClock, metrics }, callerRates(config));
   const guarded = callers.guard(app);
-  const { headerBytesMax, timeouts } = config.http;
-  const limits = { readTimeouts: timeouts, unreadMs: timeouts.writeMs, headerBytesMax };
+  const { headerBytesMax, timeouts, offersHttp2 } = config.http;
+  const limits = { readTimeouts: timeouts, unreadMs: timeouts.writeMs, headerBytesMax, offersHttp2 };
   const refused = (reason: HttpRefusal): void =>
     metrics.count("http.refused", 1, [{ name: "reason", value: reason }]);
   const tls = {

@@ -22,7 +22,7 @@ interface Reading {
 const nothing = new Uint8Array();
 
 export class RequestBody {
-  /** Remaining bytes. Unknown for a chunked body. */
+  /** Remaining bytes: 0 for a chunked body, and `Infinity` for one that lasts until `end`. */
   #left: number;
   readonly #length: number | undefined;
   readonly #chunks: ChunkedDecoder | undefined;
@@ -80,6 +80,18 @@ export class RequestBody {
     }
     if (this.isComplete) this.#deliver();
     return used;
+  }
+
+  /** Makes a body without a declared length last until `end`, as in HTTP/2. Call it before `push`. */
+  awaitEnd(): void {
+    if (this.#length === 0) this.#left = Infinity;
+  }
+
+  /** Marks the end of the input. Fails a body that is shorter than declared. */
+  end(): void {
+    if (this.#left !== Infinity || this.#failure !== undefined) return this.fail("unexpected EOF");
+    this.#left = 0;
+    this.#deliver();
   }
 
   /** Reads the whole body. Rejects with `BodyTooLargeError`, or `DecodeError` if it is truncated or malformed. */

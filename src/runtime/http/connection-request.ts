@@ -1,7 +1,10 @@
 /** Implements `HttpRequest` on top of a connection. */
 import type { HttpRequest, RepeatRequest } from "../../http/types.ts";
+import type { RepeatCache } from "../../lib/retention/repeat-cache.ts";
 import type { RequestHead } from "../../wire/http/request-head.ts";
 import { RequestBody } from "./body.ts";
+
+const repeatedBytesMax = 1024 * 1024;
 
 /** The part of a connection that its requests use. */
 export interface RequestConnection {
@@ -75,6 +78,23 @@ export class ConnectionRequest extends HeadRequest implements HttpRequest {
    */
   get awaitsContinue(): boolean {
     return this.#awaitsContinue;
+  }
+
+  get isPlainRead(): boolean {
+    return this.method === "GET" && this.content.isComplete;
+  }
+
+  /** Sets `repeat` if the request recurs. Call it before the app gets the request. */
+  askForPermit(repeats: Pick<RepeatCache<unknown>, "wantsPermit"> | undefined): void {
+    const isWanted = this.isPlainRead && this.keepsAlive && repeats?.wantsPermit(this.text) === true;
+    this.repeat = isWanted ? { isWanted, sentMs: performance.now() } : undefined;
+  }
+
+  /** Stores the response if the app has permitted that. */
+  storeRepeat<T>(repeats: RepeatCache<T> | undefined, bytes: number, response: () => T): void {
+    const { repeat } = this;
+    if (repeat?.permit === undefined || bytes > repeatedBytesMax) return;
+    repeats?.store(this.text, { sentMs: repeat.sentMs, permit: repeat.permit, value: response(), bytes });
   }
 
   body(bytesMax: number): Promise<Uint8Array> {

@@ -18,14 +18,16 @@ import { RequestHeadParser } from "../../wire/http/request-head.ts";
 import { fieldLines, hasBody, errorBody, statusLine } from "../../wire/http/response-head.ts";
 import { HttpSyntaxError } from "../../wire/http/syntax-error.ts";
 import type { RequestBody } from "./body.ts";
+import type { Channel } from "./channel.ts";
 import { ConnectionRequest } from "./connection-request.ts";
 import { SlowClientDetector, type SweepRules } from "./slow-clients.ts";
 import type { HttpDate } from "./date.ts";
-import { acceptsGzip, gzipParts, type Gzip } from "./gzip.ts";
+import { gzipParts, inlineGzipBytesMax, shouldCompressParts, withGzipHeader, type Gzip } from "./gzip.ts";
 import { HttpInput } from "./input.ts";
+import { refusalOf, type HttpRefusal } from "./refusals.ts";
 import { RepeatedResponse } from "./repeated-response.ts";
 
-/** Pipelined bytes buffered during a request before the socket pauses. */
+/** Pipelined bytes buffered behind a request or an unread response before the socket pauses. */
 const pipelinedBytesMax = 64 * 1024;
 /** Delay between a client's half-close and aborting its request. */
 const halfClosedMs = 250;
@@ -35,20 +37,6 @@ const lingerMs = 500;
 const pieceBytes = 1024 * 1024;
 /** Bodies up to this size share one write with their head. Above it, copying costs more than a second write. */
 const joinedBytesMax = 32 * 1024;
-
-/** Metric label for a rejected or dropped client. */
-export type HttpRefusal = "connections" | "malformed" | "head" | "slow_head" | "slow_body" | "unread";
-
-const refusalByStatus: Readonly<Partial<Record<number, HttpRefusal>>> = { 408: "slow_head", 431: "head" };
-
-export interface ConnectionHooks {
-  /** Never throws or rejects. */
-  readonly app: (request: ConnectionRequest) => Promise<HttpResponse> | HttpResponse;
-  /** Called with input that arrives between requests. Returns true if it has taken the input and the socket. */
-  readonly divert?: (bytes: Buffer) => boolean;
-  /** Replaces `setImmediate`. */
-  readonly defer?: (run: () => void) => void;
-}
 
 export interface ConnectionOptions {
   /** Called for each client that is rejected before reaching a handler, or dropped. */
@@ -64,7 +52,7 @@ export interface ConnectionOptions {
 export class HttpConnection {
   readonly #socket: Socket;
   readonly #options: ConnectionOptions;
-  readonly #hooks: ConnectionHooks;
+  readonly #channel: Channel;
   readonly #heads = new RequestHeadParser();
   readonly #input = new HttpInput();
   readonly #watch = new SlowClientDetector();
@@ -88,13 +76,13 @@ export class HttpConnection {
   /** Runs while the socket's write buffer is full. */
   #unreadTimer: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(socket: Socket, options: ConnectionOptions, hooks: ConnectionHooks) {
+  constructor(socket: Socket, options: ConnectionOptions, channel: Channel) {
     this.#socket = socket;
     this.#options = options;
-    this.#hooks = hooks;
+    this.#channel = channel;
     socket.on("data", (bytes: Buffer) => {
       const isIdle = this.#current === undefined && this.#input.length === 0 && !this.#isClosing;
-      if (!isIdle || this.#isLast || hooks.divert?.(bytes) !== true) this.receive(bytes);
+      if (!isIdle || this.#isLast || channel.divert?.(bytes) !== true) this.receive(bytes);
     });
     socket.on("end", () => this.#ended());
     socket.on("drain", () => {
@@ -187,8 +175,10 @@ export class HttpConnection {
     } finally {
       this.#isAdvancing = false;
     }
-    if (this.#current !== undefined && this.#input.length > pipelinedBytesMax) this.#socket.pause();
     const awaitsDrain = this.#input.length > 0 && this.#socket.writableNeedDrain;
+    const isBlocked = (this.#current !== undefined || awaitsDrain) && !this.#isClosing;
+    if (isBlocked && this.#input.length > pipelinedBytesMax) this.#socket.pause();
+    else if (this.#current === undefined) this.resume();
     if (this.#hasEnded && this.#current === undefined && !awaitsDrain) this.#finish();
   }
 
@@ -215,15 +205,13 @@ export class HttpConnection {
 
   #begin(text: string): void {
     const request = new ConnectionRequest(this, this.#heads.parse(text), text);
-    const isPlainRead = request.method === "GET" && request.content.isComplete && request.keepsAlive;
-    if (isPlainRead && this.#options.repeats?.wantsPermit(text) === true)
-      request.repeat = { isWanted: true, sentMs: performance.now() };
+    request.askForPermit(this.#options.repeats);
     this.#current = request;
     this.#requestCount += 1;
     if (!request.content.isComplete && this.#input.length > 0)
       this.#input.consume(request.content.push(this.#input.pending()));
     if (this.#hasEnded) this.#cutOff(request);
-    const reply = this.#hooks.app(request);
+    const reply = this.#channel.app(request);
     if (reply instanceof Promise) void reply.then((one) => this.#respond(request, one));
     else this.#respond(request, reply);
   }
@@ -265,7 +253,7 @@ export class HttpConnection {
       this.#isDraining = true;
       content.discard();
     }
-    this.resume();
+    if (this.#input.length <= pipelinedBytesMax) this.resume();
     this.#advance();
   }
 
@@ -295,10 +283,9 @@ export class HttpConnection {
       return undefined;
     }
     const { gzip } = this.#options;
-    const isPacked = response.headers["Content-Encoding"] !== undefined;
-    if (!isPacked && gzip.shouldCompress(body, request.head.fields.get("accept-encoding"))) {
-      if (body.length > pieceBytes) {
-        const packed = { ...response, headers: { ...response.headers, "Content-Encoding": "gzip" } };
+    if (gzip.shouldCompressResponse(request, response, body)) {
+      if (body.length > inlineGzipBytesMax) {
+        const packed = withGzipHeader(response);
         return gzip
           .compressLarge(body)
           .then(
@@ -311,16 +298,8 @@ export class HttpConnection {
     }
     const size = typeof body === "string" ? Buffer.byteLength(body) : body.length;
     const head = `${lines}Content-Length: ${size}\r\n\r\n`;
-    const { repeat, text } = request;
-    if (repeat?.permit !== undefined && keeps && size <= pieceBytes) {
-      const value = new RepeatedResponse(head, body);
-      this.#options.repeats?.store(text, {
-        ...repeat,
-        permit: repeat.permit,
-        value,
-        bytes: head.length + size,
-      });
-    }
+    if (request.repeat !== undefined && keeps)
+      request.storeRepeat(this.#options.repeats, head.length + size, () => new RepeatedResponse(head, body));
     if (request.method === "HEAD" || size === 0) this.#write(head);
     else if (size > pieceBytes) {
       this.#write(head);
@@ -377,11 +356,7 @@ export class HttpConnection {
     },
   ): Promise<boolean> {
     const isChunked = request.head.minor === 1;
-    // Event streams and logs stay plain: each would hold a compressor for hours.
-    const isGzip =
-      response.headers["Content-Type"] === "application/json" &&
-      response.headers["Content-Encoding"] === undefined &&
-      acceptsGzip(request.header("accept-encoding"));
+    const isGzip = shouldCompressParts(request, response);
     const lines =
       this.#headLines(request, response, keeps && isChunked) + (isGzip ? "Content-Encoding: gzip\r\n" : "");
     this.#write(`${lines}${isChunked ? "Transfer-Encoding: chunked\r\n" : ""}\r\n`);
@@ -394,7 +369,7 @@ export class HttpConnection {
       if (!(isChunked ? this.#writeChunk(bytes) : this.#write(bytes))) await this.#writable();
       else if (performance.now() - turnMs < yieldAfterMs) continue;
       // Yields to the event loop, or a fast reader would starve other clients.
-      else await new Promise<void>((resolve) => void (this.#hooks.defer ?? setImmediate)(resolve));
+      else await new Promise<void>((resolve) => void (this.#channel.defer ?? setImmediate)(resolve));
       turnMs = performance.now();
     }
     if (isChunked) this.#write("0\r\n\r\n");
@@ -433,7 +408,7 @@ export class HttpConnection {
   #refuse(error: unknown): void {
     if (!(error instanceof HttpSyntaxError)) throw error;
     if (this.#isClosing || this.#socket.destroyed) return;
-    this.#options.refused(refusalByStatus[error.status] ?? "malformed");
+    this.#options.refused(refusalOf(error));
     const text = errorBody(error.status, error.message);
     this.#write(
       `${statusLine(1, error.status)}Content-Type: text/plain; charset=utf-8\r\nDate: ${this.#options.date.text()}\r\nConnection: close\r\nContent-Length: ${Buffer.byteLength(text)}\r\n\r\n${text}`,
@@ -486,6 +461,7 @@ export class HttpConnection {
     clearTimeout(this.#goneTimer);
     this.#gone();
     this.#current?.content.fail("unexpected EOF");
+    this.#channel.close?.();
   }
 }
 

@@ -1,11 +1,15 @@
 /** The HTTP connections that one thread serves, with their shared caches and timeouts. */
 import type { Socket } from "node:net";
+import { must } from "../../lib/assert.ts";
 import { RepeatCache } from "../../lib/retention/repeat-cache.ts";
 import type { Retention } from "../../lib/retention/retention.ts";
 import { ListenerHandshakes, type ListenerHandshakeOptions } from "../tls/listener-handshakes.ts";
-import { HttpConnection, type ConnectionHooks, type ConnectionOptions } from "./connection.ts";
+import { isHttp2, type Channel, type OpenChannel } from "./channel.ts";
+import { HttpConnection, type ConnectionOptions } from "./connection.ts";
 import { HttpDate } from "./date.ts";
 import { Gzip } from "./gzip.ts";
+import type { Http2Options } from "./http2/response.ts";
+import type { Http2Acceptor } from "./http2/server.ts";
 import { httpsRequiredResponse, refuse } from "./refusals.ts";
 import { sweepIntervalMs, sweepRules, type ReadTimeouts } from "./slow-clients.ts";
 
@@ -16,6 +20,8 @@ const unreadMsDefault = 300_000;
 
 /** Plain data, so that other threads can get a copy. */
 export interface ConnectionLimits {
+  /** Offers HTTP/2 in TLS handshakes. Default: true. */
+  readonly offersHttp2?: boolean | undefined;
   readonly headerBytesMax?: number | undefined;
   /** Write timeout for a client that reads nothing. Default: 5 minutes. */
   readonly unreadMs?: number | undefined;
@@ -33,9 +39,13 @@ interface ConnectionsDeps {
   readonly permitWords: (() => Int32Array) | undefined;
 }
 
+type ServedConnection = Pick<HttpConnection, "end" | "sweep">;
+
 export class HttpConnections {
   readonly #shared: ConnectionOptions;
-  readonly #open = new Map<Socket, HttpConnection>();
+  /** Absent if HTTP/2 is off. */
+  readonly #http2: Http2Options | undefined;
+  readonly #open = new Map<Socket, ServedConnection>();
   readonly #sweepTimer: ReturnType<typeof setInterval>;
   #handshakes: ListenerHandshakes | undefined;
   #closing: ReturnType<typeof Promise.withResolvers<void>> | undefined;
@@ -49,9 +59,12 @@ export class HttpConnections {
       gzip: new Gzip(retention),
       repeats: permitWords && new RepeatCache(retention, permitWords),
     };
+    if (limits.offersHttp2 ?? true)
+      this.#http2 = { ...this.#shared, repeats: permitWords && new RepeatCache(retention, permitWords) };
     const sweep = sweepRules(limits.readTimeouts ?? {}, limits.sweepMs ?? sweepIntervalMs);
     this.#sweepTimer = setInterval(() => {
       this.#shared.repeats?.clear();
+      this.#http2?.repeats?.clear();
       for (const connection of this.#open.values()) connection.sweep(sweep);
     }, sweep.sweepMs);
     this.#sweepTimer.unref();
@@ -61,25 +74,43 @@ export class HttpConnections {
     return this.#open.size;
   }
 
-  /** `received` is the input that another thread has already read. */
-  serve(socket: Socket, hooks: ConnectionHooks, received?: Uint8Array): void {
+  /** Serves HTTP/1. `received` is the input that another thread has already read. */
+  serve(socket: Socket, channel: Channel, received?: Uint8Array): void {
+    const connection = new HttpConnection(socket, this.#shared, channel);
+    this.#add(socket, connection);
+    if (received !== undefined && !socket.destroyed) connection.receive(Buffer.from(received));
+  }
+
+  /** Returns the function that runs a handshake, and then serves the protocol that it chose. Call it once. */
+  handshakes({ tls, refused }: HttpsOptions, openChannel: OpenChannel): (socket: Socket) => void {
+    const http2 = this.#http2;
+    let acceptHttp2: Http2Acceptor | undefined;
+    const handshakes = (this.#handshakes = new ListenerHandshakes({
+      tls: async () => {
+        if (http2 !== undefined)
+          acceptHttp2 ??= (await import("./http2/server.ts")).createHttp2Acceptor(http2);
+        return tls();
+      },
+      refused,
+      protocols: http2 === undefined ? ["http/1.1"] : ["h2", "http/1.1"],
+      allowHalfOpen: true,
+      secured: (socket) => {
+        if (!isHttp2(socket)) return this.serve(socket, openChannel(socket));
+        this.#add(socket, must(acceptHttp2, "HTTP/2 is loaded before it is offered")(socket, openChannel));
+      },
+      onPlaintext: (socket) => refuse(socket, httpsRequiredResponse),
+    }));
+    return (socket) => handshakes.begin(socket);
+  }
+
+  #add(socket: Socket, connection: ServedConnection): void {
     if (this.#closing !== undefined) return void socket.destroy();
     socket.setNoDelay(true);
-    const connection = new HttpConnection(socket, this.#shared, hooks);
     this.#open.set(socket, connection);
     socket.on("close", () => {
       this.#open.delete(socket);
       if (this.#open.size === 0) this.#closing?.resolve();
     });
-    if (received !== undefined) connection.receive(Buffer.from(received));
-  }
-
-  /** Returns the function that runs a handshake and then calls `secured`. Call it once. */
-  handshakes(options: HttpsOptions, secured: (socket: Socket) => void): (socket: Socket) => void {
-    const onPlaintext = (socket: Socket): void => refuse(socket, httpsRequiredResponse);
-    const rules = { protocols: ["http/1.1"], allowHalfOpen: true, secured, onPlaintext };
-    const handshakes = (this.#handshakes = new ListenerHandshakes({ ...options, ...rules }));
-    return (socket) => handshakes.begin(socket);
   }
 
   /** Resolves when all connections are closed. */

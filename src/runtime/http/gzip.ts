@@ -2,6 +2,7 @@
 import { pipeline, Readable } from "node:stream";
 import { promisify } from "node:util";
 import type { Compressor } from "../../http/rendering.ts";
+import type { HttpRequest, HttpResponse } from "../../http/types.ts";
 import type { Retention } from "../../lib/retention/retention.ts";
 import { constants, createGzip, deflateRawSync, gzip as gzipAsync, gzipSync } from "node:zlib";
 
@@ -9,6 +10,8 @@ import { constants, createGzip, deflateRawSync, gzip as gzipAsync, gzipSync } fr
 const gzipBytesMin = 1400;
 /** Takes about 5 ms if the data does not compress. */
 const atOnceBytesMax = 256 * 1024;
+/** A larger response is compressed off the event loop. */
+export const inlineGzipBytesMax = 1024 * 1024;
 /** Within a few percent of the size of level 6, which Consul uses. Level 1 is up to a half larger. */
 const level = 5;
 
@@ -30,6 +33,17 @@ export class Gzip implements Compressor {
   /** Reports whether the body is large enough and `accepts`, the `Accept-Encoding` header, allows gzip. */
   shouldCompress(body: string | Uint8Array, accepts: string | undefined): boolean {
     return body.length >= gzipBytesMin && acceptsGzip(accepts);
+  }
+
+  shouldCompressResponse(
+    request: HttpRequest,
+    { headers }: HttpResponse,
+    body: string | Uint8Array,
+  ): boolean {
+    return (
+      headers["Content-Encoding"] === undefined &&
+      this.shouldCompress(body, request.header("accept-encoding"))
+    );
   }
 
   compress(body: string | Uint8Array): Uint8Array {
@@ -57,6 +71,21 @@ export function acceptsGzip(accepts: string | undefined): boolean {
   return (
     accepts !== undefined && /(?:^|[,\s])gzip(?![^,;\s])(?!\s*;\s*q=0(?:\.0*)?\s*(?:,|$))/i.test(accepts)
   );
+}
+
+export function withGzipHeader(response: HttpResponse): HttpResponse {
+  return { ...response, headers: { ...response.headers, "Content-Encoding": "gzip" } };
+}
+
+/** Distinguishes a long list from the streamed bodies that have no end: event streams and logs. */
+export function isListStream({ headers }: HttpResponse): boolean {
+  return headers["Content-Type"] === "application/json";
+}
+
+/** Event streams and logs stay plain: each would hold a compressor for hours. */
+export function shouldCompressParts(request: HttpRequest, response: HttpResponse): boolean {
+  const isPlain = response.headers["Content-Encoding"] === undefined;
+  return isListStream(response) && isPlain && acceptsGzip(request.header("accept-encoding"));
 }
 
 /** Compresses a streamed body off the event loop. Each part is flushed, so a slow source delays nothing. */

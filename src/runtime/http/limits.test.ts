@@ -4,7 +4,7 @@ import { connect, type Socket } from "node:net";
 import type { App } from "../../http/app.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { until } from "../testing/until.ts";
-import type { HttpRefusal } from "./connection.ts";
+import type { HttpRefusal } from "./refusals.ts";
 import type { Listener, ListenOptions } from "./listener.ts";
 import { listenerFor } from "./testing/listen.ts";
 

@@ -245,14 +245,13 @@ test("closes a silent client after the handshake timeout", async () => {
 });
 
 test("connections count from before the handshake until they are closed", async () => {
-  const testListener = await listening(read(), [], { connectionsPerClientMax: 1 });
+  const testListener = await listening(read({}, 600_000), [], { connectionsPerClientMax: 1 });
   const silent = connectPlain(testListener.listener.port, "127.0.0.1");
   await new Promise((resolve) => silent.once("connect", resolve));
   expect(await send(testListener, {})).toBe("refused");
   silent.destroy();
-  // Each connection needs the slot of the one before, whose close the listener sees slightly later.
-  for (let count = 0; count < 3; count += 1)
-    while ((await send(testListener, {})) !== "hello") await new Promise(setImmediate);
+  // Each connection waits for the slot of the one before.
+  expect(await Promise.all([1, 2, 3].map(() => send(testListener, {})))).toEqual(["hello", "hello", "hello"]);
 });
 
 test("responds to plaintext HTTP with an explanation", async () => {

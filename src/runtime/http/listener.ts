@@ -14,9 +14,9 @@ import { ClientCounts } from "../net/client-counts.ts";
 import { bindServer, type ListenTarget } from "../net/listen-target.ts";
 import { attachSocket, detachSocket } from "../net/socket-handoff.ts";
 import { remoteOf } from "../tls/listener-handshakes.ts";
-import type { HttpRefusal } from "./connection.ts";
+import { AcceptQueue } from "./accept-queue.ts";
 import { HttpConnections, type ConnectionLimits, type HttpsOptions } from "./connections.ts";
-import { refuse, tooManyConnectionsResponse } from "./refusals.ts";
+import { refuse, tooManyConnectionsResponse, type HttpRefusal } from "./refusals.ts";
 import type { HandedSocket } from "./threads/http-thread.ts";
 import type { HttpThreads } from "./threads/pool.ts";
 
@@ -71,6 +71,8 @@ class HttpListener implements Listener {
   readonly #clients: ClientCounts;
   readonly #server: NetServer;
   readonly #handshake: ((socket: Socket) => void) | undefined;
+  /** Present if the listener offers HTTP/2. */
+  readonly #queue: AcceptQueue | undefined;
   #retryCount = 0;
   #port = 0;
 
@@ -85,8 +87,9 @@ class HttpListener implements Listener {
       permitWords: permits && (() => permits.words),
     });
     this.#clients = new ClientCounts(options.connectionsPerClientMax);
-    this.#handshake =
-      tls && this.#connections.handshakes(tls, (socket) => this.#connections.serve(socket, { app }));
+    this.#handshake = tls && this.#connections.handshakes(tls, () => ({ app }));
+    if (tls !== undefined && options.offersHttp2 !== false)
+      this.#queue = new AcceptQueue((socket) => this.#rejectOverLimit(socket));
     this.#server = createServer({ allowHalfOpen: true }, (socket) => this.#accept(socket));
   }
 
@@ -105,14 +108,24 @@ class HttpListener implements Listener {
   }
 
   async close(): Promise<void> {
+    this.#queue?.close();
     const unbound = new Promise((resolve) => void this.#server.close(resolve));
     await Promise.all([unbound, this.#connections.close()]);
   }
 
   #accept(socket: Socket, isRetry = false): void {
     // Checked before the handshake, which also costs CPU and memory.
-    const release = this.#clients.acquire(socket.remoteAddress ?? "");
-    if (release === undefined) return isRetry ? this.#rejectOverLimit(socket) : this.#retryAccept(socket);
+    const client = socket.remoteAddress ?? "";
+    const releaseSlot = this.#clients.acquire(client);
+    if (releaseSlot === undefined) {
+      if (this.#queue !== undefined) return this.#queue.add(client, socket);
+      return isRetry ? this.#rejectOverLimit(socket) : this.#retryAccept(socket);
+    }
+    const release = (): void => {
+      releaseSlot();
+      const next = this.#queue?.take(client);
+      if (next !== undefined) this.#accept(next);
+    };
     if (this.#target.kind === "tcp") socket.setKeepAlive(true, keepAliveMs);
     const { tls, threads } = this.#options;
     if (tls === undefined) return this.#servePlain(socket, release);

@@ -1,5 +1,23 @@
-/** Fixed responses to clients that are rejected before they send a request. */
+/** Reasons for rejecting a client, and fixed responses to those that are rejected before they send a request. */
 import type { Socket } from "node:net";
+import type { HttpSyntaxError } from "../../wire/http/syntax-error.ts";
+
+/** Metric label for a rejected or dropped client. */
+export type HttpRefusal =
+  | "connections"
+  | "malformed"
+  | "head"
+  | "slow_head"
+  | "slow_body"
+  | "unread"
+  | "resets"
+  | "buffers";
+
+const refusalByStatus: Readonly<Partial<Record<number, HttpRefusal>>> = { 408: "slow_head", 431: "head" };
+
+export function refusalOf({ status }: HttpSyntaxError): HttpRefusal {
+  return refusalByStatus[status] ?? "malformed";
+}
 
 /** Time for a rejected client to read the error response. */
 const refusalMs = 250;

@@ -3,6 +3,7 @@ import type { Socket } from "node:net";
 import type { Server, TLSSocket } from "node:tls";
 import { messageOf } from "../../lib/errors.ts";
 import { renderHostPort } from "../../lib/ip.ts";
+import { TurnLimiter } from "../net/turn-limiter.ts";
 import { peerClosedMessage, handshakeTimeoutMessage, notHandshakeMessage } from "./error-messages.ts";
 import { createHandshakeServer } from "./handshake-server.ts";
 import type { ListenerTls } from "./listener-tls.ts";
@@ -23,11 +24,17 @@ export interface ListenerHandshakeOptions {
   readonly refused: (from: string, reason: string) => void;
 }
 
+/** Bun advances only a few handshakes in a turn, the newest first. With more, a burst lets the oldest time out. */
+const handshakesPerTurnMax = 4;
+
 export class ListenerHandshakes {
   readonly #options: ListenerHandshakeOptions;
   #current: { readonly tls: ListenerTls; readonly server: Server } | undefined;
   /** Underlying TCP sockets, tracked until they close. */
   readonly #sockets = new Set<Socket>();
+  readonly #starts = new TurnLimiter<readonly [Socket, Server]>(handshakesPerTurnMax, ([socket, server]) => {
+    if (!socket.destroyed) server.emit("connection", socket);
+  });
 
   constructor(options: ListenerHandshakeOptions) {
     this.#options = options;
@@ -47,7 +54,7 @@ export class ListenerHandshakes {
       onPlaintext === undefined ? "handshake" : await sniffProtocol(socket, tls.handshakeTimeout);
     if (protocol === "late") this.#refuse(socket, handshakeTimeoutMessage);
     else if (protocol === "gone") this.#refuse(socket, peerClosedMessage);
-    else if (protocol === "handshake") this.#serverFor(tls).emit("connection", socket);
+    else if (protocol === "handshake") this.#starts.add([socket, this.#serverFor(tls)]);
     else {
       this.#options.refused(remoteOf(socket), notHandshakeMessage);
       onPlaintext?.(socket);
@@ -105,5 +112,6 @@ function sniffProtocol(socket: Socket, timeoutMs: number): Promise<SniffedProtoc
     socket.on("data", read);
     socket.on("close", gone);
     socket.on("end", gone);
+    socket.resume();
   });
 }

@@ -10,12 +10,12 @@ export async function listenThreaded(
   target: ListenTarget,
   options: ListenOptions & { readonly pool?: Partial<PoolOptions> } = {},
 ): Promise<Listener & { readonly pool: HttpThreads }> {
-  const { headerBytesMax, unreadMs, readTimeouts, sweepMs, permits } = options;
+  const { offersHttp2, headerBytesMax, unreadMs, readTimeouts, sweepMs, permits } = options;
   const pool = new HttpThreads({
     app,
     threadsMax: 1,
     isOnDemand: false,
-    limits: { headerBytesMax, unreadMs, readTimeouts, sweepMs },
+    limits: { offersHttp2, headerBytesMax, unreadMs, readTimeouts, sweepMs },
     permits,
     refused: (reason) => options.refused?.(reason),
     refusedTls: (from, reason) => options.tls?.refused(from, reason),

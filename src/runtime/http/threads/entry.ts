@@ -6,7 +6,7 @@ import { must } from "../../../lib/assert.ts";
 import { attachSocket, detachSocket } from "../../net/socket-handoff.ts";
 import { BatchPort } from "./batch-port.ts";
 import type { ListenerTls } from "../../tls/listener-tls.ts";
-import type { ConnectionHooks } from "../connection.ts";
+import { isHttp2, type Channel } from "../channel.ts";
 import { HttpConnections } from "../connections.ts";
 import { Forwarder } from "./forwarder.ts";
 import { LoadMeter } from "./load-meter.ts";
@@ -35,7 +35,7 @@ const handshake = connections.handshakes(
     tls: async () => must(certificate, "the certificate must precede a TLS socket"),
     refused: (from, reason) => send(["refusedTls", from, reason]),
   },
-  (socket) => connections.serve(socket, hooksOf(socket)),
+  openChannel,
 );
 
 function receive(message: ToThread): void {
@@ -62,21 +62,21 @@ function adopt([, number, fd, isTls, received]: Extract<ToThread, { 0: "adopt" }
     else send(["returned", number, detached, bytes]);
     return isReturned;
   };
-  connections.serve(socket, hooksOf(socket, giveBack), received);
+  connections.serve(socket, openChannel(socket, giveBack), received);
 }
 
-function hooksOf(socket: Socket, giveBack?: (bytes: Uint8Array) => boolean): ConnectionHooks {
+function openChannel(socket: Socket, giveBack?: (bytes: Uint8Array) => boolean): Channel {
   const id = (connectionCount += 1);
   const forwarder = new Forwarder(id, send);
   const count = load.connection();
   forwarders.set(id, forwarder);
-  send(["opened", id, socket.remoteAddress ?? "", socket.remotePort]);
-  socket.on("close", () => {
-    forwarders.delete(id);
-    send(["closed", id]);
-  });
+  send(["opened", id, socket.remoteAddress ?? "", socket.remotePort, isHttp2(socket)]);
   return {
     app: (request) => forwarder.forward(request),
+    close: () => {
+      forwarders.delete(id);
+      send(["closed", id]);
+    },
     divert: (bytes) => {
       count();
       return !load.isBusy && giveBack?.(bytes) === true;

@@ -6,7 +6,7 @@ import { unreachable } from "../../../lib/assert.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import { BatchPort } from "./batch-port.ts";
 import type { ListenerTls } from "../../tls/listener-tls.ts";
-import type { HttpRefusal } from "../connection.ts";
+import type { HttpRefusal } from "../refusals.ts";
 import type { ThreadData, ToMain, ToThread } from "./messages.ts";
 import { threadProgram } from "./program-source.ts";
 import { HeaderRenderer, RemoteConnection, type RemoteDeps } from "./remote-connection.ts";
@@ -108,8 +108,11 @@ export class HttpThread {
       case "aborted":
         return this.#connections.get(message[1])?.receive(message);
       case "opened": {
-        const [, id, address, port] = message;
-        return void this.#connections.set(id, new RemoteConnection({ id, address, port }, this.#remote));
+        const [, id, address, port, isHttp2] = message;
+        return void this.#connections.set(
+          id,
+          new RemoteConnection({ id, address, port, isHttp2 }, this.#remote),
+        );
       }
       case "closed":
         return take(this.#connections, message[1])?.receive(message);

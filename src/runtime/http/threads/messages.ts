@@ -2,11 +2,12 @@
  * Messages between the main thread and an HTTP thread.
  *
  * The main thread numbers the sockets that it hands over, and the HTTP thread numbers its HTTP connections.
- * A connection has one request at a time, so its number also identifies the request.
+ * A connection has one request at a time, so its number also identifies the request. Each `Channel` of HTTP/2 counts as
+ * a connection.
  */
 import type { RepeatPermit } from "../../../lib/retention/repeat-permits.ts";
 import type { ListenerTls } from "../../tls/listener-tls.ts";
-import type { HttpRefusal } from "../connection.ts";
+import type { HttpRefusal } from "../refusals.ts";
 import type { ConnectionLimits } from "../connections.ts";
 
 export interface ThreadData {
@@ -46,7 +47,7 @@ export type ToMain =
   | readonly [kind: "returned", socket: number, fd: number, received: Uint8Array]
   | readonly [kind: "refused", reason: HttpRefusal]
   | readonly [kind: "refusedTls", from: string, reason: string]
-  | readonly [kind: "opened", connection: number, address: string, port: number | undefined]
+  | readonly [kind: "opened", connection: number, address: string, port: number | undefined, isHttp2: boolean]
   | FromConnection;
 
 export type FromConnection =

@@ -15,6 +15,8 @@ export interface RemoteDeps {
 
 /** A streamed body runs this far ahead of the socket. On a busy host, a round trip for each part would dominate. */
 const aheadLengthMax = 1024 * 1024;
+/** Smaller, because one socket has thousands of streams. */
+const http2AheadLengthMax = 16 * 1024;
 /** Counted for each part, so that tiny parts fill the window too. */
 const partOverhead = 4096;
 
@@ -22,6 +24,7 @@ interface Peer {
   readonly id: number;
   readonly address: string;
   readonly port: number | undefined;
+  readonly isHttp2?: boolean;
 }
 
 export class RemoteConnection {
@@ -131,10 +134,11 @@ export class RemoteConnection {
   /** Sends parts until the window is full or the body has ended. */
   async #pump(stream: AsyncIterable<Chunk>): Promise<void> {
     const { send } = this.#deps;
+    const lengthMax = this.peer.isHttp2 === true ? http2AheadLengthMax : aheadLengthMax;
     this.#isPumping = true;
     try {
       this.#streaming ??= stream[Symbol.asyncIterator]();
-      while (this.#stream === stream && this.#aheadLength < aheadLengthMax && !this.#isClosed) {
+      while (this.#stream === stream && this.#aheadLength < lengthMax && !this.#isClosed) {
         const next = await this.#streaming.next();
         if (next.done === true) this.#stream = undefined;
         else this.#aheadLength += next.value.length + partOverhead;

@@ -1,0 +1,45 @@
+/** Runs `node:http2` on TLS connections that negotiated `h2`. Loaded for the first HTTPS client. */
+import { createServer, type ServerHttp2Session } from "node:http2";
+import type { Socket } from "node:net";
+import { must } from "../../../lib/assert.ts";
+import { headerFieldsMax } from "../../../wire/http/header-fields.ts";
+import { widenWindow, windowBytes } from "../../net/http2-window.ts";
+import type { OpenChannel } from "../channel.ts";
+import { Http2Connection, resetLimit } from "./connection.ts";
+import type { Http2Options } from "./response.ts";
+
+/** Concurrent requests of one connection. Go's client opens another connection at the limit. */
+export const streamsMax = 2_048;
+/** HTTP/2 counts this many bytes for each field, besides its name and value. */
+const fieldOverheadBytes = 32;
+/** Above all that `BufferBudget` allows. The runtime's default of 10 would refuse requests during a large response. */
+const sessionMegabytesMax = 192;
+
+export type Http2Acceptor = (socket: Socket, openChannel: OpenChannel) => Http2Connection;
+
+export function createHttp2Acceptor(options: Http2Options): Http2Acceptor {
+  // The runtime's limits are above ours, which respond with a status and count in a metric.
+  const fieldsMax = 2 * headerFieldsMax;
+  const listBytesMax = Math.min(options.headBytesMax + fieldsMax * fieldOverheadBytes, 2 ** 31 - 1);
+  const server = createServer({
+    settings: {
+      maxConcurrentStreams: streamsMax,
+      initialWindowSize: windowBytes,
+      maxHeaderListSize: listBytesMax,
+    },
+    maxHeaderListPairs: fieldsMax,
+    maxSendHeaderBlockLength: listBytesMax,
+    maxSessionMemory: sessionMegabytesMax,
+    streamResetBurst: 2 * resetLimit.burst,
+    streamResetRate: 2 * resetLimit.rate,
+    // As in Go and in HTTP/1, a token that was pasted with a trailing space still counts.
+    strictFieldWhitespaceValidation: false,
+  });
+  return (socket, openChannel) => {
+    let opened: ServerHttp2Session | undefined;
+    server.once("session", (session) => (opened = session)).emit("connection", socket);
+    const session = must(opened, "a connection opens its session at once");
+    widenWindow(session);
+    return new Http2Connection({ socket, session, openChannel }, options);
+  };
+}
