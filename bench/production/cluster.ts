@@ -33,15 +33,30 @@ export class ProductionCluster implements AsyncDisposable {
   /** The servers, then the client agent. */
   readonly #agents: readonly ChildProcess[];
 
-  constructor(program: string, serviceCount: number) {
+  constructor(program: string, serviceCount: number, { hasHttps = false } = {}) {
     this.serviceCount = serviceCount;
     for (const line of ["ca create", "cert create -server", "cert create -client"])
       execFileSync(program, ["tls", ...line.split(" ")], { cwd: this.folder });
     this.#agents = [1, 2, 3, 4].map((host) => {
       const file = join(this.folder, `${host}.json`);
-      writeFileSync(file, JSON.stringify(this.#config(host)));
+      writeFileSync(
+        file,
+        JSON.stringify({ ...this.#config(host), ...(hasHttps && { ports: { https: 8501 } }) }),
+      );
       return spawn(program, ["agent", "-config-file", file], { stdio: "ignore" });
     });
+  }
+
+  /** Points Consul's clients at the client agent's HTTPS port. */
+  get httpsEnvironment(): Readonly<Record<string, string>> {
+    return {
+      CONSUL_HTTP_ADDR: `https://${this.address}:8501`,
+      CONSUL_HTTP_TOKEN: this.token,
+      CONSUL_TLS_SERVER_NAME: "localhost",
+      CONSUL_CACERT: join(this.folder, "consul-agent-ca.pem"),
+      CONSUL_CLIENT_CERT: join(this.folder, "dc1-client-consul-0.pem"),
+      CONSUL_CLIENT_KEY: join(this.folder, "dc1-client-consul-0-key.pem"),
+    };
   }
 
   get serverPids(): readonly number[] {

@@ -1,8 +1,8 @@
 // Sends the same KV loads through the Go client of Consul or of etcd, and prints "name<TAB>rate" for each.
 //
-//	beside-etcd consul|etcd HOST:PORT SECONDS PATTERN
+//	beside-etcd consul|etcd|https HOST:PORT SECONDS PATTERN
 //
-// bench/beside-etcd.ts starts the clusters and compares the rates.
+// bench/beside-etcd.ts and bench/https.ts start the clusters and compare the rates.
 package main
 
 import (
@@ -44,13 +44,9 @@ func check(err error) {
 	}
 }
 
-func consulStore(address string) store {
-	transport := &http.Transport{MaxIdleConnsPerHost: 2 * watcherCount}
-	client, err := api.NewClient(&api.Config{Address: address, Transport: transport})
-	check(err)
+func kvStore(client *api.Client) store {
 	kv := client.KV()
 	return store{
-		mutex: func() mutex { return queuedMutex(client, transport, address) },
 		put: func(key string, value []byte) error {
 			_, err := kv.Put(&api.KVPair{Key: key, Value: value}, nil)
 			return err
@@ -66,19 +62,28 @@ func consulStore(address string) store {
 				notify()
 			}
 		},
-		stream: func(ctx context.Context, key string, notify func()) {
-			request, err := http.NewRequestWithContext(ctx, "GET", "http://"+address+"/v1/stream?topic=key:"+key, nil)
-			check(err)
-			response, err := transport.RoundTrip(request)
-			check(err)
-			defer response.Body.Close()
-			for lines := bufio.NewScanner(response.Body); lines.Scan(); {
-				if strings.HasPrefix(lines.Text(), "data:") && strings.Contains(lines.Text(), `"Value"`) {
-					notify()
-				}
-			}
-		},
 	}
+}
+
+func consulStore(address string) store {
+	transport := &http.Transport{MaxIdleConnsPerHost: 2 * watcherCount}
+	client, err := api.NewClient(&api.Config{Address: address, Transport: transport})
+	check(err)
+	target := kvStore(client)
+	target.mutex = func() mutex { return queuedMutex(client, transport, address) }
+	target.stream = func(ctx context.Context, key string, notify func()) {
+		request, err := http.NewRequestWithContext(ctx, "GET", "http://"+address+"/v1/stream?topic=key:"+key, nil)
+		check(err)
+		response, err := transport.RoundTrip(request)
+		check(err)
+		defer response.Body.Close()
+		for lines := bufio.NewScanner(response.Body); lines.Scan(); {
+			if strings.HasPrefix(lines.Text(), "data:") && strings.Contains(lines.Text(), `"Value"`) {
+				notify()
+			}
+		}
+	}
+	return target
 }
 
 func etcdStore(address string) store {
@@ -134,19 +139,18 @@ func measureFanOut(duration time.Duration, target store, watch watcher) float64 
 			<-notified
 		}
 	}
-	check(target.put("watched", []byte("first")))
+	check(target.put("app/watched", []byte("first")))
 	for range watcherCount {
-		go watch(ctx, "watched", func() { notified <- struct{}{} })
+		go watch(ctx, "app/watched", func() { notified <- struct{}{} })
 	}
 	await()
 	return measure(duration, 1, func(number int64) error {
 		defer await()
-		return target.put("watched", strconv.AppendInt(nil, number, 10))
+		return target.put("app/watched", strconv.AppendInt(nil, number, 10))
 	})
 }
 
 func main() {
-	target := map[string]func(string) store{"consul": consulStore, "etcd": etcdStore}[os.Args[1]](os.Args[2])
 	duration, err := time.ParseDuration(os.Args[3] + "s")
 	check(err)
 	report := func(name string, run func() float64) {
@@ -154,6 +158,11 @@ func main() {
 			fmt.Printf("%s\t%f\n", name, run())
 		}
 	}
+	if os.Args[1] == "https" {
+		measureHTTPS(duration, report)
+		return
+	}
+	target := map[string]func(string) store{"consul": consulStore, "etcd": etcdStore}[os.Args[1]](os.Args[2])
 	keyOf := func(number int64) string { return fmt.Sprint("keys/", number%keyCount) }
 	write := func(number int64) error { return target.put(keyOf(number), fmt.Appendf(nil, "%0256d", number)) }
 	read := func(number int64) error { return target.get(keyOf(number)) }
