@@ -49,6 +49,10 @@ test("at most 512 recursor queries are in flight", async () => {
   await next;
 });
 
+async function settle(): Promise<void> {
+  for (let turn = 0; turn < 5; turn += 1) await new Promise((resolve) => setImmediate(resolve));
+}
+
 const query: DnsMessage = {
   ...blankQuery,
   id: 0x1234,
@@ -187,6 +191,26 @@ describe("a recursor's response", () => {
       expect(answer.questions).toEqual(query.questions);
     },
   );
+});
+
+test("a silent recursor costs no lookup under load, and is preferred again when it returns", async () => {
+  let isSilent = true;
+  const { clock, forward } = await world((asked) => (isSilent ? [] : answering(1)(asked)), answering(2));
+  const counts: number[] = [];
+  const step = async (queryCount: number, ms: number): Promise<void> => {
+    for (let sent = 0; sent < queryCount; sent += 1)
+      void forward(query, "udp").then((answer) => counts.push(decodeMessage(answer).answers.length));
+    await settle();
+    clock.advance(ms);
+    await settle();
+  };
+  for (let round = 0; round < 4; round += 1) await step(400, 100);
+  await step(0, testSettings.recursorTimeoutMs);
+  await step(1, 200);
+  expect(counts.splice(0)).toEqual(Array.from({ length: 1_601 }, () => 2));
+  isSilent = false;
+  await step(1, 0);
+  expect(counts).toEqual([1]);
 });
 
 function other(name: string, type: number): DnsMessage["questions"][number] {

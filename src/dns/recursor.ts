@@ -1,5 +1,6 @@
 /** Forwards queries outside the Consul domain to recursors. Source: RFC 1035 section 7, Consul's `recursors`. */
 import { DecodeError, ProconsulError } from "../lib/errors.ts";
+import { failover } from "../lib/async/failover.ts";
 import type { Clock } from "../lib/clock.ts";
 import { parseIp, renderIp } from "../lib/ip.ts";
 import type { Log } from "../lib/log.ts";
@@ -8,6 +9,7 @@ import { decodeHeader, decodeMessage } from "../wire/dns/decode.ts";
 import { encodeMessage } from "../wire/dns/encode.ts";
 import { blankQuery, classInternet, rcode, type DnsRecord } from "../wire/dns/message.ts";
 import { FrameReader, framed } from "./frames.ts";
+import { RecursorLoad } from "./recursor-load.ts";
 import type { DnsSettings } from "./settings.ts";
 import { maxResponseBytes, type DnsNetwork } from "./answers/trim.ts";
 
@@ -19,9 +21,15 @@ export interface RecursorDeps {
   random(limit: number): number;
 }
 
+interface Exchange {
+  readonly recursor: string;
+  readonly network: DnsNetwork;
+  readonly timeoutMs: number;
+}
+
 const defaultPort = 53;
-/** Maximum number of recursor queries in flight; each uses its own socket. */
-const exchangesMax = 512;
+/** Time after which the next recursor is asked beside one that has stopped responding. */
+const suspectHeadStartMs = 200;
 /** Cache lifetime for the address of a recursor given by host name. */
 const resolvedMs = 60_000;
 const udpHeaderBytes = 8;
@@ -36,7 +44,8 @@ export class Recursors {
   readonly #deps: RecursorDeps;
   /** Cached addresses of recursors given by host name. */
   readonly #resolved = new Map<string, { readonly host: string; readonly atMs: number }>();
-  #exchanges = 0;
+  /** Keyed by network and recursor: a firewall may pass UDP and drop TCP. */
+  readonly #loads = new Map<string, RecursorLoad>();
 
   constructor(deps: RecursorDeps) {
     this.#deps = deps;
@@ -47,28 +56,32 @@ export class Recursors {
    * replaced by a truncated one, so the client retries over TCP. Rejects with `RecursionError`.
    */
   async forward(query: Uint8Array, settings: DnsSettings, network: DnsNetwork): Promise<Uint8Array> {
-    const { log } = this.#deps;
+    const { clock } = this.#deps;
     const { questions, edns } = decodeMessage(query);
     const bytesMax =
       maxResponseBytes({ type: questions[0]?.type ?? 0, ednsBytes: edns?.udpBytes }, network) +
       udpHeaderBytes;
-    for (const recursor of this.#order(settings)) {
-      try {
-        const answer = await this.#exchange(query, {
-          recursor,
-          network,
-          timeoutMs: settings.recursorTimeoutMs,
-        });
-        const { rcode: code } = decodeMessage(answer);
-        if (code === rcode.noError || code === rcode.nameError)
-          return answer.length > bytesMax ? truncate(answer) : answer;
-        log.debug("recurse failed for question", { recursor, rcode: code });
-      } catch (error) {
-        if (!(error instanceof ProconsulError)) throw error;
-        log.error("recurse failed", { recursor, error: error.message });
-      }
-    }
-    throw new RecursionError("all resolvers failed");
+    const timeoutMs = settings.recursorTimeoutMs;
+    let isRetry = false;
+    const attempts = this.#order(settings).map((recursor) => {
+      const load = this.#loadOf(`${network} ${recursor}`);
+      const state = load.state(clock.monotonicMs(), timeoutMs);
+      return {
+        rank: state === "silent" ? 1 : 0,
+        headStartMs: state === "responsive" ? undefined : suspectHeadStartMs,
+        run: async () => {
+          if (!load.hasRoom(isRetry)) return this.#logFailure(recursor, "too many queries are in flight");
+          isRetry = true;
+          return this.#ask(query, { recursor, network, timeoutMs }, load);
+        },
+      };
+    });
+    const answer = await failover(
+      clock,
+      attempts.sort((a, b) => a.rank - b.rank),
+    );
+    if (answer === undefined) throw new RecursionError("all resolvers failed");
+    return answer.length > bytesMax ? truncate(answer) : answer;
   }
 
   /**
@@ -110,24 +123,41 @@ export class Recursors {
     return order;
   }
 
-  async #exchange(
-    query: Uint8Array,
-    to: { readonly recursor: string; readonly network: DnsNetwork; readonly timeoutMs: number },
-  ): Promise<Uint8Array> {
-    if (this.#exchanges >= exchangesMax) throw new RecursionError("too many queries are in flight");
-    const id = this.#deps.random(0x1_0000);
-    const forwarded = withId(query, id);
-    this.#exchanges += 1;
+  #loadOf(key: string): RecursorLoad {
+    const load = this.#loads.get(key) ?? new RecursorLoad();
+    this.#loads.set(key, load);
+    return load;
+  }
+
+  /** Resolves with `undefined` if the next recursor should be asked. */
+  async #ask(query: Uint8Array, to: Exchange, load: RecursorLoad): Promise<Uint8Array | undefined> {
+    const { recursor } = to;
+    using _ = load.begin(this.#deps.clock.monotonicMs());
     try {
-      const address = await this.#addressOf(to.recursor);
-      const answer =
-        to.network === "udp"
-          ? await this.#overUdp(forwarded, address, to.timeoutMs)
-          : await this.#overTcp(forwarded, address, to.timeoutMs);
-      return withId(answer, ((query[0] ?? 0) << 8) | (query[1] ?? 0));
-    } finally {
-      this.#exchanges -= 1;
+      const answer = await this.#exchange(query, to);
+      load.responded();
+      const { rcode: code } = decodeMessage(answer);
+      if (code === rcode.noError || code === rcode.nameError) return answer;
+      this.#deps.log.debug("recurse failed for question", { recursor, rcode: code });
+      return undefined;
+    } catch (error) {
+      if (!(error instanceof ProconsulError)) throw error;
+      return this.#logFailure(recursor, error.message);
     }
+  }
+
+  #logFailure(recursor: string, error: string): undefined {
+    this.#deps.log.error("recurse failed", { recursor, error });
+  }
+
+  async #exchange(query: Uint8Array, to: Exchange): Promise<Uint8Array> {
+    const forwarded = withId(query, this.#deps.random(0x1_0000));
+    const address = await this.#addressOf(to.recursor);
+    const answer =
+      to.network === "udp"
+        ? await this.#overUdp(forwarded, address, to.timeoutMs)
+        : await this.#overTcp(forwarded, address, to.timeoutMs);
+    return withId(answer, ((query[0] ?? 0) << 8) | (query[1] ?? 0));
   }
 
   /** Resolves a recursor, which may be given by host name. */

@@ -75,3 +75,15 @@ test("distinguishes a server failure and a timeout from NXDOMAIN", async () => {
     "lookup mute.test: i/o timeout",
   );
 });
+
+test("asks the next server beside a silent one, for many lookups at once", async () => {
+  const silent = createSocket("udp4");
+  await new Promise<void>((resolve) => silent.bind(0, "127.0.0.1", resolve));
+  requests.length = 0;
+  const servers = [`127.0.0.1:${silent.address().port}`, ...(sources.servers ?? [])];
+  const lookups = Array.from({ length: 50 }, () =>
+    hostAddresses("near", AbortSignal.timeout(20_000), { ...sources, servers }),
+  );
+  expect((await Promise.all(lookups)).flat()).toHaveLength(50);
+  silent.close();
+});

@@ -4,17 +4,12 @@
  * `getaddrinfo` is the last resort: while a name server is silent it blocks a thread of the small pool that also writes
  * files. Measured with 12 such names on two cores: a small file write waited 12 s.
  */
-import { lookup, Resolver } from "node:dns/promises";
+import { lookup } from "node:dns/promises";
 import { readFile } from "node:fs/promises";
 import { isIP } from "node:net";
 import { errnoOf } from "../../lib/errors.ts";
-import { addressesInHosts, searchNames } from "./host-files.ts";
-
-/** Errors after which another system source, such as mDNS or LDAP, may still know the host. */
-const notFoundCodes: ReadonlySet<unknown> = new Set(["ENOTFOUND", "ENODATA", "ECONNREFUSED"]);
-
-/** Time to wait for AAAA records once A records have arrived. Longer than in RFC 8305, since no user is waiting. */
-const resolutionDelayMs = 300;
+import { addressesInHosts, nameServersIn, searchNames } from "./host-files.ts";
+import { NameServers } from "./name-servers.ts";
 
 /** Resolver configuration. */
 export interface NameSources {
@@ -37,45 +32,21 @@ export async function hostAddresses(
   if (process.platform !== "linux") return systemLookup(host, signal);
   const listed = addressesInHosts(await textOf(sources.hostsFile), host).filter((one) => isIP(one) !== 0);
   if (listed.length > 0) return [...listed].sort((a, b) => isIP(a) - isIP(b));
+  const resolvConf = await textOf(sources.resolvConf);
+  const servers = new NameServers(
+    sources.servers ?? nameServersIn(resolvConf).filter((one) => isIP(one) !== 0),
+  );
   let failure: unknown;
-  for (const name of searchNames(host, await textOf(sources.resolvConf))) {
+  for (const name of searchNames(host, resolvConf)) {
     if (signal.aborted) break;
-    const result = await send(name, sources, signal);
+    const result = await servers.query(name, signal);
     if (result.addresses.length > 0) return result.addresses;
     failure ??= result.failure;
   }
+  // Another system source, such as mDNS or LDAP, may still know the host.
   if (failure === undefined && !signal.aborted) return systemLookup(host, signal);
   const reason = errnoOf(failure) === "ETIMEOUT" || signal.aborted ? "i/o timeout" : "server misbehaving";
   throw new Error(`lookup ${host}: ${reason}`, { cause: failure });
-}
-
-/** Queries A and AAAA records for one name. `failure` is a server error, never NXDOMAIN. */
-async function send(
-  name: string,
-  { servers }: NameSources,
-  signal: AbortSignal,
-): Promise<{ readonly addresses: readonly string[]; readonly failure: unknown }> {
-  // A new resolver per query: it caches for the TTL, which may outlast a container's address.
-  const resolver = new Resolver();
-  if (servers !== undefined) resolver.setServers(servers);
-  const cancel = (): void => resolver.cancel();
-  signal.addEventListener("abort", cancel);
-  const v4 = resolver.resolve4(name);
-  let timer: ReturnType<typeof setTimeout> | undefined;
-  // Some servers never respond to AAAA queries.
-  v4.then(
-    () => (timer = setTimeout(cancel, resolutionDelayMs)),
-    () => undefined,
-  );
-  const results = await Promise.allSettled([v4, resolver.resolve6(name)]);
-  clearTimeout(timer);
-  signal.removeEventListener("abort", cancel);
-  return {
-    addresses: results.flatMap((one) => (one.status === "fulfilled" ? one.value : [])),
-    failure: results
-      .map((one): unknown => (one.status === "rejected" ? one.reason : undefined))
-      .find((reason) => reason !== undefined && !notFoundCodes.has(errnoOf(reason))),
-  };
 }
 
 async function systemLookup(host: string, signal: AbortSignal): Promise<readonly string[]> {

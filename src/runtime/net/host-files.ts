@@ -28,6 +28,11 @@ export function searchNames(host: string, resolvConf: string): readonly string[]
   return dots >= ndots ? [host, ...inDomains] : [...inDomains, host];
 }
 
+/** Returns the name servers in the text of a `resolv.conf`, in its order. */
+export function nameServersIn(resolvConf: string): readonly string[] {
+  return fieldLines(resolvConf).flatMap(([key, address]) => (key === "nameserver" ? (address ?? []) : []));
+}
+
 /** The port of a service such as "tcp/https" in the text of a `services` file. */
 export function portInServices(text: string, service: string): number | undefined {
   const [network = "", name = ""] = service.split("/");

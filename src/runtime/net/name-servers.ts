@@ -1,0 +1,94 @@
+/** Queries the host's name servers, so that one that fails, refuses or stays silent costs no lookup. */
+import { Resolver } from "node:dns/promises";
+import { failover } from "../../lib/async/failover.ts";
+import { pause } from "../../lib/async/pause.ts";
+import { errnoOf } from "../../lib/errors.ts";
+import { systemClock } from "../clock.ts";
+
+/** Time after which the next server is asked as well. */
+const headStartMs = 300;
+/** Further wait for a slow server when a later one lacks the name: only the first may have a private zone. */
+const notFoundDelayMs = 500;
+/** Time to wait for AAAA records once A records have arrived. Longer than in RFC 8305, since no user is waiting. */
+const resolutionDelayMs = 300;
+
+const notFoundCodes: ReadonlySet<unknown> = new Set(["ENOTFOUND", "ENODATA"]);
+
+export interface NameResult {
+  readonly addresses: readonly string[];
+  /** A server error, never NXDOMAIN. Absent if there are addresses. */
+  readonly failure?: unknown;
+}
+
+/** The servers of one lookup. The one that answered is asked first for the next search domain. */
+export class NameServers {
+  /** `undefined` stands for the runtime's own reading of the system's configuration. */
+  #servers: readonly (string | undefined)[];
+
+  constructor(servers: readonly string[]) {
+    // The runtimes drop the zone of a link-local address that is set explicitly.
+    this.#servers =
+      servers.length === 0 ? [undefined] : servers.map((one) => (one.includes("%") ? undefined : one));
+  }
+
+  /** Reports a failure only if no server answers and at least one is running. */
+  async query(name: string, signal: AbortSignal): Promise<NameResult> {
+    const over = new AbortController();
+    const cancel = (): void => over.abort();
+    signal.addEventListener("abort", cancel);
+    const pending = new Set<number>();
+    let failure: unknown;
+    const attempts = this.#servers.map((server, rank) => ({
+      headStartMs,
+      run: async () => {
+        if (signal.aborted) return undefined;
+        pending.add(rank);
+        const result = await queryServer(name, server, over.signal);
+        pending.delete(rank);
+        if (result.failure !== undefined) {
+          if (errnoOf(result.failure) !== "ECONNREFUSED") failure ??= result.failure;
+          return undefined;
+        }
+        if (result.addresses.length === 0 && Math.min(...pending) < rank)
+          await pause(systemClock, notFoundDelayMs, over.signal);
+        return { server, result };
+      },
+    }));
+    try {
+      const first = await failover(systemClock, attempts);
+      if (first === undefined) return { addresses: [], failure };
+      this.#servers = [...new Set([first.server, ...this.#servers])];
+      return first.result;
+    } finally {
+      signal.removeEventListener("abort", cancel);
+      cancel();
+    }
+  }
+}
+
+/** Queries the A and AAAA records of a name. */
+async function queryServer(
+  name: string,
+  server: string | undefined,
+  signal: AbortSignal,
+): Promise<NameResult> {
+  // A new resolver per query: it caches for the TTL, which may outlast a container's address.
+  const resolver = new Resolver();
+  if (server !== undefined) resolver.setServers([server]);
+  const cancel = (): void => resolver.cancel();
+  signal.addEventListener("abort", cancel);
+  const v4 = resolver.resolve4(name);
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  // Some servers never respond to AAAA queries.
+  v4.then(
+    () => (timer = setTimeout(cancel, resolutionDelayMs)),
+    () => undefined,
+  );
+  const results = await Promise.allSettled([v4, resolver.resolve6(name)]);
+  clearTimeout(timer);
+  signal.removeEventListener("abort", cancel);
+  const addresses = results.flatMap((one) => (one.status === "fulfilled" ? one.value : []));
+  if (addresses.length > 0) return { addresses };
+  const reasons = results.flatMap((one): unknown[] => (one.status === "rejected" ? [one.reason] : []));
+  return { addresses, failure: reasons.find((reason) => !notFoundCodes.has(errnoOf(reason))) };
+}
