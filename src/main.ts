@@ -7,7 +7,9 @@ import { runCli } from "./cli/run.ts";
 import { configTools } from "./main/config-tools.ts";
 import { openCliHost } from "./runtime/cli/host.ts";
 import { unsetRuntimeSettings } from "./runtime/host/runtime-settings.ts";
+import { ignoreUnusedSignals } from "./runtime/host/signals.ts";
 
+ignoreUnusedSignals();
 unsetRuntimeSettings(process.env);
 
 const host = openCliHost({

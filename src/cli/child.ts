@@ -1,5 +1,7 @@
 /** Child process helpers with Consul's behaviour. */
 import { unreachable } from "../lib/assert.ts";
+import { terminate } from "../lib/async/terminate.ts";
+import type { Clock } from "../lib/clock.ts";
 import type { ChildEnd, CliHost, InterruptSignal, RunningChild } from "./host.ts";
 
 /** Returns the argv for `words`: unchanged, or joined into one line for the user's shell. */
@@ -22,15 +24,18 @@ export function exitError(end: ChildEnd): string | undefined {
 }
 
 /**
- * Signal handling for a command with child processes. The first signal stops the command. Every signal is forwarded to
- * the current child.
+ * Signal handling for a command with child processes. The first signal stops the command, which then terminates its
+ * child. Later signals are forwarded to that child.
  */
 export class Interrupts implements Disposable {
   readonly #stop = new AbortController();
   readonly #watching: Disposable;
+  readonly #clock: Clock;
+  #cause: InterruptSignal | undefined;
   #child: RunningChild | undefined;
 
   constructor(host: CliHost) {
+    this.#clock = host.clock;
     this.#watching = host.onInterrupt((signal) => this.#interrupted(signal));
   }
 
@@ -39,12 +44,12 @@ export class Interrupts implements Disposable {
     return this.#stop.signal;
   }
 
-  /** Forwards signals to `child` until it exits. */
-  attach(child: RunningChild): void {
+  /** Ends `child` and its descendants, passing on the interrupt if there was one. See `terminate`. */
+  async terminate(child: RunningChild, beforeKill: () => void = () => undefined): Promise<boolean> {
     this.#child = child;
-    void child.ended.then(() => {
-      if (this.#child === child) this.#child = undefined;
-    });
+    const isGraceful = await terminate(child.tree, { clock: this.#clock, cause: this.#cause, beforeKill });
+    this.#child = undefined;
+    return isGraceful;
   }
 
   [Symbol.dispose](): void {
@@ -52,7 +57,8 @@ export class Interrupts implements Disposable {
   }
 
   #interrupted(signal: InterruptSignal): void {
-    this.#child?.signal(signal);
+    this.#cause ??= signal;
+    this.#child?.tree.signal(signal);
     this.#stop.abort();
   }
 }

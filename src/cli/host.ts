@@ -5,6 +5,7 @@
 import type { TransportOpener } from "../client/http/transport.ts";
 import type { HostNetwork } from "../config/address/host-network.ts";
 import type { ServiceDefinition } from "../config/definitions.ts";
+import type { ProcessTree, StopSignal } from "../lib/async/terminate.ts";
 import type { Clock } from "../lib/clock.ts";
 import type { Environment } from "../lib/environment.ts";
 import type { Connection, Net, NetAddress } from "../lib/net.ts";
@@ -53,7 +54,7 @@ export interface CliFiles {
 }
 
 /** Signals that ask a command to stop. */
-export type InterruptSignal = "SIGINT" | "SIGTERM" | "SIGHUP" | "SIGQUIT";
+export type InterruptSignal = StopSignal;
 
 /** A child process to spawn. It inherits stdout and stderr. */
 export interface ChildSpec {
@@ -68,6 +69,8 @@ export interface ChildSpec {
     | { readonly kind: "bytes"; readonly bytes: Uint8Array };
   /** Detaches the child: its output is discarded and it outlives this process. */
   readonly isApart?: boolean;
+  /** Promises that the command starts no other child meanwhile, which helps to find this one's descendants. */
+  readonly isOnlyChild?: boolean;
 }
 
 /** Exit status of a child. `signal` is Go's name for it, such as "killed". */
@@ -79,8 +82,7 @@ export type ChildEnd =
 export interface RunningChild {
   readonly pid: number;
   readonly ended: Promise<ChildEnd>;
-  /** Sends a signal to the child alone; nothing happens once it has ended. */
-  signal(name: InterruptSignal | "SIGKILL"): void;
+  readonly tree: ProcessTree;
 }
 
 /** Versions to report. */
@@ -231,9 +233,11 @@ export interface CliHost {
   readonly stderr: OutputSink;
   /**
    * Resolves once all output is flushed or its reader has gone. Resolves with an error message if stdout is a file and
-   * a write failed.
+   * a write failed. After an interrupt, it waits only briefly.
    */
   flush(): Promise<string | undefined>;
+  /** Lets a stalled reader lose output, instead of holding memory or delaying the exit. For daemons. */
+  treatOutputAsLog(): void;
   /** Reads stdin to the end, or only its first line. */
   readStdin(options?: { readonly until: "line" }): Promise<Uint8Array>;
   readonly files: CliFiles;

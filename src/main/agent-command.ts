@@ -1,8 +1,9 @@
 /**
  * The `agent` command: parses the command line, runs the agent and handles signals.
  *
- * Exit codes match Consul: 0 after a graceful leave, 1 otherwise.
+ * Exit codes match Consul: 0 after a graceful leave, 2 after SIGQUIT, 1 otherwise.
  */
+import { metricsText } from "../agent/metrics/metrics-text.ts";
 import type { CliHost } from "../cli/host.ts";
 import { agentUsage, parseAgentArgs, type AgentArgs } from "../config/agent-flags.ts";
 import type { Config } from "../config/config.ts";
@@ -21,9 +22,10 @@ import { proxyWarnings } from "../lib/proxy-environment.ts";
 import { pause } from "../lib/async/pause.ts";
 import { buildInfo, type BuildInfo } from "../runtime/build-info.ts";
 import { systemClock } from "../runtime/clock.ts";
-import { claimDataDir, loadOrCreateNodeId, writePidFile } from "../runtime/data/data-dir.ts";
+import { claimDataDir, isPidFileInUse, loadOrCreateNodeId, writePidFile } from "../runtime/data/data-dir.ts";
 import { hostNodeId } from "../runtime/host/id.ts";
 import { releaseMemoryWhenIdle } from "../runtime/host/memory-release.ts";
+import { onSignals } from "../runtime/host/signals.ts";
 import { LineBatcher } from "../runtime/logging/line-batcher.ts";
 import { openLogFile, type LogFile } from "../runtime/logging/log-file.ts";
 import { systemNet } from "../runtime/net/system-net.ts";
@@ -42,6 +44,7 @@ export { agentHelp } from "../config/agent-flags.ts";
 
 /** Runs an agent until a signal, a leave or a failure ends it. Returns the exit code. */
 export async function runAgent(argv: readonly string[], host: CliHost): Promise<number> {
+  host.treatOutputAsLog();
   let args: AgentArgs;
   let loaded: LoadedConfig;
   try {
@@ -118,6 +121,8 @@ class Session implements Disposable {
   #stdoutLines: LineBatcher | undefined;
   #logFile: LogFile | undefined;
   #syslog: Syslog | undefined;
+  #isReloadPending = false;
+  #hasJoined = false;
   #end: (code: number) => void = () => undefined;
 
   constructor(args: AgentArgs, loaded: LoadedConfig, host: CliHost) {
@@ -149,6 +154,9 @@ class Session implements Disposable {
 
   async #run(): Promise<number> {
     const given = this.#loaded.config;
+    const ended = new Promise<number>((resolve) => (this.#end = resolve));
+    // Installed first and removed last, so they cover the lifetime of the PID file.
+    this.#onSignals(given);
     const files = { args: this.#args, config: given };
     const contents = given.autoReloadConfig ? contentsOf(files) : "";
     checkProtocol(given);
@@ -159,9 +167,6 @@ class Session implements Disposable {
       this.#undo.add(claimDataDir(given.dataDir));
       markDataFormat(given.dataDir);
     }
-    const ended = new Promise<number>((resolve) => (this.#end = resolve));
-    // Install signal handlers before the agent is reachable, so that signals during startup are handled.
-    this.#onSignals(given);
     const configured = await this.#runAutoConfig(given, ended);
     if (typeof configured === "number") return configured;
     const { config, warnings } = this.#loaded;
@@ -170,7 +175,7 @@ class Session implements Disposable {
       config.dataDir === undefined
         ? (config.nodeId ?? makeId())
         : loadOrCreateNodeId(config.dataDir, config.nodeId, makeId);
-    if (config.pidFile !== undefined) this.#undo.add(writePidFile(config.pidFile));
+    const takeOverPidFile = this.#writePidFile(config);
     this.#stdoutLines?.flush();
     // No banner with JSON logs: the output must stay parseable.
     if (!config.log.json) this.#host.stdout.write(agentBanner(config, nodeId, this.#build));
@@ -187,7 +192,10 @@ class Session implements Disposable {
       ...(configured === undefined ? {} : { configured }),
       leave: () => this.#leave(),
       reload: () => this.#reload(),
-      joined: () => void notifyService("ready"),
+      joined: () => {
+        this.#hasJoined = true;
+        void notifyService("ready");
+      },
       ended,
       failed: (error) => {
         this.#log.error("fatal error, the agent is stopping", {
@@ -196,6 +204,8 @@ class Session implements Disposable {
         this.#end(1);
       },
     });
+    takeOverPidFile?.();
+    if (this.#isReloadPending) this.#reloadNow();
     this.#undo.add(releaseMemoryWhenIdle(systemClock));
     this.#undo.add(startWatchdog(systemClock));
     if (config.autoReloadConfig) {
@@ -213,6 +223,15 @@ class Session implements Disposable {
     await notifyService("stopping");
     await this.#process.stop();
     return code;
+  }
+
+  /** Returns the write for later if another agent uses the file: a start that fails on its ports must spare it. */
+  #writePidFile({ pidFile }: Config): (() => void) | undefined {
+    if (pidFile === undefined) return undefined;
+    const write = (): void => this.#undo.add(writePidFile(pidFile));
+    if (isPidFileInUse(pidFile)) return write;
+    write();
+    return undefined;
   }
 
   /** Runs auto-config if it is enabled. Returns an exit code if the agent was stopped meanwhile. */
@@ -276,11 +295,12 @@ class Session implements Disposable {
   async #reload(): Promise<void> {
     try {
       if (this.#process === undefined) throw new StillStartingError();
-      await notifyService("reloading");
+      // The end of a reload must not report an agent as ready that has yet to join.
+      if (this.#hasJoined) await notifyService("reloading");
       try {
         await this.#applyReload(this.#process);
       } finally {
-        await notifyService("ready");
+        if (this.#hasJoined) await notifyService("ready");
       }
     } catch (error) {
       this.#log.error("Reload config failed", {
@@ -290,9 +310,10 @@ class Session implements Disposable {
     }
   }
 
-  /** Reloads in the background. The outcome is logged. */
+  /** Reloads in the background, once the agent has started. The outcome is logged. */
   #reloadNow(): void {
-    void this.#reload().catch(() => undefined);
+    this.#isReloadPending = this.#process === undefined;
+    if (!this.#isReloadPending) void this.#reload().catch(() => undefined);
   }
 
   async #applyReload(running: AgentProcess): Promise<void> {
@@ -340,9 +361,8 @@ class Session implements Disposable {
   async #openSyslog({ log }: Config): Promise<readonly string[]> {
     if (!log.syslog) return [];
     this.#syslog = await openSyslog(log.syslogFacility);
-    if (this.#syslog === undefined) return ["Syslog setup error: Unix syslog delivery error"];
     this.#undo.add(this.#syslog);
-    return [];
+    return this.#syslog.warnings;
   }
 
   #onSignals(config: Config): void {
@@ -357,21 +377,22 @@ class Session implements Disposable {
       isEnding = true;
       void this.#stopAfterInterlock(graceful);
     };
-    const listeners = [
-      ["SIGINT", () => end("interrupt", !config.skipLeaveOnInterrupt)],
-      ["SIGTERM", () => end("terminated", config.leaveOnTerminate)],
-      [
-        "SIGHUP",
-        () => {
-          this.#log.info("Caught signal", { signal: "hangup" });
-          this.#reloadNow();
-        },
-      ],
-    ] as const;
-    for (const [signal, listener] of listeners) {
-      process.on(signal, listener);
-      this.#undo.add({ [Symbol.dispose]: () => void process.off(signal, listener) });
-    }
+    const listening = onSignals({
+      SIGINT: () => end("interrupt", !config.skipLeaveOnInterrupt),
+      SIGTERM: () => end("terminated", config.leaveOnTerminate),
+      SIGQUIT: () => {
+        this.#log.warn("Caught signal", { signal: "quit" });
+        this.#end(2);
+      },
+      SIGHUP: () => {
+        this.#log.info("Caught signal", { signal: "hangup" });
+        this.#reloadNow();
+      },
+      SIGUSR1: () => {
+        if (this.#process !== undefined) this.#host.stderr.write(metricsText(this.#process.agent.registry));
+      },
+    });
+    this.#undo.add(listening);
   }
 }
 

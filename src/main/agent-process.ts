@@ -26,7 +26,7 @@ import { findNonProconsulServer, parseServer } from "../wire/gossip/agent-tags.t
 import type { JsonObject } from "../wire/schema/codec.ts";
 import type { AutoConfigResponse } from "../wire/structs/auto-config.ts";
 import { openAgentFiles } from "../runtime/data/agent-files.ts";
-import { runProgram } from "../runtime/run-program.ts";
+import { programRunner } from "../runtime/run-program.ts";
 import { hostExposure } from "../runtime/host/exposure.ts";
 import type { BuildInfo } from "../runtime/build-info.ts";
 import { systemCheckIo } from "../runtime/checks/io.ts";
@@ -142,7 +142,7 @@ async function startCore(
       leafTools: async () => (await import("../runtime/certificates/leaf-tools.ts")).leafTools,
       files: files ?? noFiles,
       io: checkIo(certificates),
-      ...(config.remoteExec ? { runProgram } : {}),
+      ...(config.remoteExec ? { runProgram: programRunner(deps.ended) } : {}),
       host: createAgentHost({
         config,
         nodeId: deps.nodeId,

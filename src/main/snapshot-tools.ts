@@ -28,8 +28,8 @@ export const snapshotTools: SnapshotTools = {
     if (syslogFacility === undefined) return log;
     // The socket stays open until the process ends.
     const syslog = await openSyslog(syslogFacility);
-    if (syslog === undefined) log.warn("Syslog setup error: Unix syslog delivery error");
-    else hub.subscribe(level, (record) => syslog.write(record));
+    for (const warning of syslog.warnings) log.warn(warning);
+    hub.subscribe(level, (record) => syslog.write(record));
     return log;
   },
   configReader: fileConfigReader,

@@ -1,15 +1,20 @@
 import { expect, test } from "bun:test";
-import { runProgram } from "./run-program.ts";
+import { programRunner } from "./run-program.ts";
 
+const runProgram = programRunner();
 const utf8 = new TextEncoder();
 
 async function run(
   program: Parameters<typeof runProgram>[0],
 ): Promise<readonly [code: number, output: string]> {
   let output = "";
-  const code = await runProgram(program, async (bytes) => {
-    output += new TextDecoder().decode(bytes);
-  });
+  const code = await runProgram(
+    program,
+    async (bytes) => {
+      output += new TextDecoder().decode(bytes);
+    },
+    new AbortController().signal,
+  );
   return [code, output];
 }
 
@@ -31,4 +36,10 @@ test("returns -1 for a signal, and reports a missing executable", async () => {
   expect(await run({ kind: "shell", line: "kill -9 $$" })).toEqual([-1, ""]);
   const [code, output] = await run({ kind: "program", argv: ["/no/such/program"] });
   expect([code, output]).toEqual([127, "fork/exec /no/such/program: no such file or directory\n"]);
+});
+
+test("a cancelled job never reports success", async () => {
+  const cancel = new AbortController();
+  const line = "sleep 600 & trap 'exit 0' TERM; echo runs; wait";
+  expect(await runProgram({ kind: "shell", line }, async () => cancel.abort(), cancel.signal)).toBe(-1);
 });

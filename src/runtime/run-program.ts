@@ -3,8 +3,10 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { RunProgram } from "../agent/remote-exec/remote-exec.ts";
+import { terminate, type ProcessTree } from "../lib/async/terminate.ts";
 import { errnoOf } from "../lib/errors.ts";
 import { ChildError } from "../lib/errors/child-error.ts";
+import { systemClock } from "./clock.ts";
 import { startProcess } from "./process/start-process.ts";
 
 const scriptMode = 0o700;
@@ -13,36 +15,74 @@ const scriptMode = 0o700;
 const notFoundCode = 127;
 const notExecutableCode = 126;
 
-async function run(argv: readonly string[], print: (bytes: Uint8Array) => Promise<void>): Promise<number> {
+interface Job {
+  readonly print: (bytes: Uint8Array) => Promise<void>;
+  readonly cancel: AbortSignal;
+  /** Processes of all running jobs. */
+  readonly trees: Set<ProcessTree>;
+}
+
+/** Kills the running jobs when `stopped` resolves. */
+export function programRunner(stopped?: Promise<unknown>): RunProgram {
+  const trees = new Set<ProcessTree>();
+  void stopped?.then(() => {
+    for (const tree of trees) tree.kill();
+    trees.clear();
+  });
+  return (program, print, cancel) => runProgram(program, { print, cancel, trees });
+}
+
+async function runToExit(argv: readonly string[], { print, cancel, trees }: Job): Promise<number> {
+  const { tree, exited, output } = await startProcess({
+    argv,
+    stdin: "ignore",
+    output: "merged",
+    isDetached: true,
+  });
+  let terminating: Promise<unknown> | undefined;
+  const stop = (): void => void (terminating = terminate(tree, { clock: systemClock }));
+  trees.add(tree);
+  cancel.addEventListener("abort", stop);
+  if (cancel.aborted) stop();
   try {
-    const { exited, output } = await startProcess({ argv, stdin: "ignore", output: "merged" });
     for await (const chunk of output) await print(chunk as Uint8Array);
-    return (await exited).code ?? -1;
+    const { code } = await exited;
+    return code === null || cancel.aborted || !trees.has(tree) ? -1 : code;
+  } finally {
+    cancel.removeEventListener("abort", stop);
+    await terminating;
+    trees.delete(tree);
+  }
+}
+
+async function run(argv: readonly string[], job: Job): Promise<number> {
+  try {
+    return await runToExit(argv, job);
   } catch (error) {
     if (!(error instanceof ChildError)) throw error;
-    await print(Buffer.from(`${error.message}\n`));
+    await job.print(Buffer.from(`${error.message}\n`));
     return errnoOf(error.cause) === "ENOENT" ? notFoundCode : notExecutableCode;
   }
 }
 
 /** Command lines and scripts run in the user's shell. */
-export const runProgram: RunProgram = async (program, print) => {
+async function runProgram(program: Parameters<RunProgram>[0], job: Job): Promise<number> {
   const userShell = process.env["SHELL"] ?? "";
   const shell = userShell === "" ? "/bin/sh" : userShell;
   switch (program.kind) {
     case "program":
-      return run(program.argv, print);
+      return run(program.argv, job);
     case "shell":
-      return run([shell, "-c", program.line], print);
+      return run([shell, "-c", program.line], job);
     case "script": {
       const folder = await mkdtemp(join(tmpdir(), "rexec-"));
       try {
         const path = join(folder, "script");
         await writeFile(path, program.bytes, { mode: scriptMode });
-        return await run([shell, "-c", path], print);
+        return await run([shell, "-c", path], job);
       } finally {
         await rm(folder, { recursive: true, force: true });
       }
     }
   }
-};
+}

@@ -68,7 +68,7 @@ export class OutputUpload {
     const name = `out/${this.#count.toString(16).padStart(numberDigits, "0")}`;
     this.#count += 1;
     this.#written = this.#written.then(async () => {
-      // After a failed write, the process keeps running and its output is dropped.
+      // After a failed write, further output is dropped.
       if (this.#isComplete) this.#isComplete = await this.#deps.write(name, piece);
     });
   }

@@ -22,11 +22,12 @@ import { OutputUpload } from "./output-upload.ts";
 
 /**
  * Runs a program and streams its output to `print`, awaiting each chunk. Resolves with the exit code, or -1 after a
- * signal. Rejects if it cannot be started.
+ * signal. Rejects if it cannot be started. `cancel` terminates it with its descendants.
  */
 export type RunProgram = (
   program: RemoteProgram,
   print: (bytes: Uint8Array) => Promise<void>,
+  cancel: AbortSignal,
 ) => Promise<number>;
 
 export interface RemoteExecDeps {
@@ -50,6 +51,7 @@ export async function handleRemoteExec(deps: RemoteExecDeps, event: UserEvent): 
   const order = parseJobLocation(event.Payload);
   if (order === undefined) return log.error("failed to decode remote exec event");
   const folder = posix.join(order.prefix, order.session);
+  const cancel = new AbortController();
   /** Returns false if the write failed, as it does once the session has ended. */
   const write = async (name: string, value: Uint8Array): Promise<boolean> => {
     const key = posix.join(folder, deps.nodeName, name);
@@ -57,6 +59,8 @@ export async function handleRemoteExec(deps: RemoteExecDeps, event: UserEvent): 
       return await lockKey(deps, { key, value, session: order.session });
     } catch (error) {
       log.error("failed to write for remote exec job", { key, error: messageOf(error) });
+      // The caller has gone. Other failures, such as an election, leave the job running.
+      if (messageOf(error).includes("invalid session")) cancel.abort();
       return false;
     }
   };
@@ -67,7 +71,7 @@ export async function handleRemoteExec(deps: RemoteExecDeps, event: UserEvent): 
     const upload = new OutputUpload({ clock, heartbeatMs: job.heartbeatMs, write });
     let code = notStartedCode;
     try {
-      code = await run(job.program, (bytes) => upload.print(bytes));
+      code = await run(job.program, (bytes) => upload.print(bytes), cancel.signal);
     } catch (error) {
       log.error("failed to start remote exec", { error: messageOf(error) });
     }

@@ -8,7 +8,7 @@ import { WatchSpecError, type Watch, type WatchParams } from "../../domain/watch
 import { callHandler, type HandlerDeps } from "./watch-handler.ts";
 import { readAgentWatches, type AgentWatch } from "./watch-stanza.ts";
 
-export interface AgentWatchDeps extends HandlerDeps {
+export interface AgentWatchDeps extends Omit<HandlerDeps, "stopped"> {
   readonly clock: Clock;
   /** True if the agent has an HTTP listener. Consul's watches use it, so one is required. */
   readonly hasHttp: boolean;
@@ -19,6 +19,8 @@ export interface AgentWatchDeps extends HandlerDeps {
 /** No watch runs before `replace` is called. */
 export class AgentWatches implements Disposable {
   readonly #deps: AgentWatchDeps;
+  /** Only the agent's stop ends a handler: a reload may be the handler's own doing. */
+  readonly #stopped = new AbortController();
   /** Watches that are backing off. */
   readonly #waiting = new Set<AbortController>();
   /** Abort controllers by stanza. A duplicate stanza runs twice. */
@@ -64,8 +66,9 @@ export class AgentWatches implements Disposable {
     for (const waiting of this.#waiting) waiting.abort();
   }
 
-  /** Stops all watches. Running handlers are left to finish. */
+  /** Stops all watches, and kills their commands. */
   [Symbol.dispose](): void {
+    this.#stopped.abort();
     for (const running of this.#running.values()) running.abort();
     this.#running = new Map();
   }
@@ -89,7 +92,7 @@ export class AgentWatches implements Disposable {
       source: this.#deps.open(watch),
       clock,
       signal: ending.signal,
-      handle: (view) => callHandler(this.#deps, handler, view),
+      handle: (view) => callHandler({ ...this.#deps, stopped: this.#stopped.signal }, handler, view),
       pauseRetry: (retryMs, over) => this.#pauseRetry(retryMs, over),
       failed: (reason, retryMs) =>
         watchLog.error("Watch errored", {

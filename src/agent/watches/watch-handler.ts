@@ -13,6 +13,8 @@ export interface HandlerDeps {
   readonly log: Log;
   /** Shell for script handlers, such as "/bin/sh". */
   readonly shell: string;
+  /** Kills the running commands. */
+  readonly stopped: AbortSignal;
 }
 
 /** Maximum handler output captured for the log. */
@@ -39,13 +41,11 @@ function indexOf(view: WatchView): string {
 }
 
 async function runCommand(
-  { io, log }: HandlerDeps,
+  { io, log, stopped }: HandlerDeps,
   command: { readonly argv: readonly string[]; readonly shown: string },
   view: WatchView,
 ): Promise<void> {
   const { argv, shown } = command;
-  // A handler may run long, and is not canceled when the watch or the agent stops.
-  const never = new AbortController().signal;
   let result: CommandResult;
   try {
     result = await io.run(
@@ -56,7 +56,7 @@ async function runCommand(
         stdin: new TextEncoder().encode(`${view.json}\n`),
         env: { CONSUL_INDEX: indexOf(view) },
       },
-      never,
+      stopped,
     );
   } catch (error) {
     if (!(error instanceof Error)) throw error;

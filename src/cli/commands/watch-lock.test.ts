@@ -1,4 +1,5 @@
 import { describe, expect, test } from "bun:test";
+import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { runFake, type FakeReply, type FakeWorld, type SentRequest } from "../testing/fake-host.ts";
 import type { ChildEnd, ChildSpec } from "../host.ts";
 
@@ -90,6 +91,8 @@ describe("watch", () => {
   });
 
   test("a child gets the view and its index, until an interrupt ends the watch", async () => {
+    const clock = new ManualClock();
+    const ticking = setInterval(() => specs.length > 0 && clock.advance(1_000), 1);
     const specs: ChildSpec[] = [];
     const signals: string[] = [];
     const {
@@ -99,21 +102,27 @@ describe("watch", () => {
     } = await runFake(["watch", "-type=key", "-key=a", "notify", "now"], {
       ...agent(),
       env: { SHELL: "/bin/zsh" },
+      clock,
       child: (spec, { interrupt }) => {
         specs.push(spec);
         setImmediate(() => interrupt("SIGTERM"));
-        // The child never exits and is not waited for.
+        // The child never exits.
         return { ended: new Promise(() => undefined), signalled: (name) => signals.push(name) };
       },
     });
-    expect({ code, stdout, stderr }).toEqual({ code: 0, stdout: "", stderr: "" });
+    clearInterval(ticking);
+    expect({ code, stdout, stderr }).toEqual({
+      code: 1,
+      stdout: "",
+      stderr: "Error executing handler: interrupted\n",
+    });
     expect(specs.map(({ argv, env }) => ({ argv, env }))).toEqual([
       { argv: ["/bin/zsh", "-c", "notify now"], env: { CONSUL_INDEX: "7" } },
     ]);
     expect(specs.map(text)).toEqual([
       `{"Key":"a","CreateIndex":5,"ModifyIndex":7,"LockIndex":0,"Flags":0,"Value":"PHY+","Session":""}\n`,
     ]);
-    expect(signals).toEqual(["SIGTERM"]);
+    expect(signals).toEqual(["SIGTERM", "SIGKILL"]);
   });
 
   test.each([
@@ -211,6 +220,7 @@ describe("lock", () => {
         argv: ["/bin/sh", "-c", "a b"],
         env: { CONSUL_LOCK_HELD: "true", PROCONSUL_LOCK_TOKEN: "7" },
         stdin: { kind: "none" },
+        isOnlyChild: true,
       },
     ]);
     expect({ exit: outcome.exit, stdout: outcome.stdout }).toEqual({
@@ -276,7 +286,7 @@ Cleanup succeeded
       },
     });
     expect(signals).toEqual(["SIGINT", "SIGTERM"]);
-    expect(outcome).toMatchObject({ exit: 0, stderr: "Error running handler: signal: terminated\n" });
+    expect(outcome).toMatchObject({ exit: 2, stderr: "Error running handler: signal: terminated\n" });
     expect(outcome.stdout).toContain(
       "Shutdown triggered, killing child\nTerminating child pid 7\nChild terminated\n",
     );

@@ -11,6 +11,7 @@ import { parseWatch, WatchSpecError, type Watch } from "../../domain/watches/wat
 import { childArgv, exitError, Interrupts, unlessAborted } from "../child.ts";
 import { clientFlags, connect, serverFlags, tenancyFlags } from "../client-flags.ts";
 import { CommandFailure, defineCommand, orFail, type CommandContext } from "../command.ts";
+import type { ChildEnd, RunningChild } from "../host.ts";
 import { boolFlag, listFlag, stringFlag } from "../../lib/go/flag-table.ts";
 import { isJsonWanted, jsonOnlyFormatFlag } from "../output/format.ts";
 
@@ -68,6 +69,15 @@ function logFailure(context: Context, type: string, failure: { reason: string; r
   context.err(`${time} [ERROR] watch.watch: Watch errored: ${fields}`);
 }
 
+/** Time for a handler to finish after an interrupt, so that a quick one does not fail the command by chance. */
+const finishMs = 250;
+
+async function endSoon({ host }: Context, child: RunningChild): Promise<ChildEnd | undefined> {
+  const late = new AbortController();
+  using _ = host.clock.after(finishMs, () => late.abort());
+  return await unlessAborted(child.ended, [late.signal]);
+}
+
 /** Runs the child with one view. On failure, prints the reason and returns false. */
 async function runChild(context: Context, interrupts: Interrupts, view: WatchView): Promise<boolean> {
   const { host, args } = context;
@@ -76,11 +86,11 @@ async function runChild(context: Context, interrupts: Interrupts, view: WatchVie
       argv: childArgv(host, args, context.flags.shell),
       env: { CONSUL_INDEX: view.cursor.kind === "index" ? view.cursor.index : "0" },
       stdin: { kind: "bytes", bytes: new TextEncoder().encode(`${view.json}\n`) },
+      isOnlyChild: true,
     });
-    interrupts.attach(child);
-    // Like Consul, stops waiting for the child once interrupted.
-    const end = await unlessAborted(child.ended, [interrupts.stop]);
-    const problem = end === undefined ? undefined : exitError(end);
+    const end = (await unlessAborted(child.ended, [interrupts.stop])) ?? (await endSoon(context, child));
+    const problem = end === undefined ? "interrupted" : exitError(end);
+    if (interrupts.stop.aborted || end?.kind === "signal") await interrupts.terminate(child);
     if (problem === undefined) return true;
     context.err(`Error executing handler: ${problem}`);
   } catch (error) {

@@ -18,6 +18,7 @@ import type {
   CliHost,
   ConfigTools,
   InterruptSignal,
+  RunningChild,
   MeshNet,
   Page,
 } from "../host.ts";
@@ -320,12 +321,12 @@ export async function runFake(argv: readonly string[], world: FakeWorld = {}): P
       stderr.write(`(ended by ${signal})`);
       return interruptedExit;
     },
+    treatOutputAsLog: () => undefined,
     screenWidth: () => world.screenWidth,
     spawn: async (spec) => {
       if (world.child === undefined) throw new ChildError(`exec: no children in this world`);
       const controls = { interrupt: (name: InterruptSignal) => interrupts.forEach((fn) => fn(name)) };
-      const child = world.child(spec, controls);
-      return { pid: 7, ended: child.ended, signal: (name) => child.signalled?.(name) };
+      return toRunningChild(world.child(spec, controls));
     },
     ...fakeMachine(world, became),
     canConnect: async ({ port }) => world.openPorts?.includes(port) === true,
@@ -352,4 +353,16 @@ export async function runFake(argv: readonly string[], world: FakeWorld = {}): P
   const exit = await runCli(argv, host);
   await checkExitCode(argv, exit);
   return { exit, became, stdout: stdout.text(), stderr: stderr.text(), ...log, files, modes };
+}
+
+function toRunningChild(child: FakeChild): RunningChild {
+  return {
+    pid: 7,
+    ended: child.ended,
+    tree: {
+      signal: (...names) => names.forEach((name) => child.signalled?.(name)),
+      kill: () => child.signalled?.("SIGKILL"),
+      gone: async () => void (await child.ended),
+    },
+  };
 }

@@ -2,18 +2,20 @@
  * Audit log file sink: writes whole lines asynchronously and rotates by size or age.
  *
  * Rotated files are named by their start time: `audit-{unix nanoseconds}.json`. The file is reopened for each write, so
- * external tools may move it. A partial write is truncated, so the file stays parseable when the disk fills up.
+ * external tools may move or remove it. A partial write is truncated, so the file stays parseable on a full disk.
  */
 import { closeSync, mkdirSync, openSync, unlinkSync } from "node:fs";
-import { open, readdir, rm } from "node:fs/promises";
-import { basename, dirname, extname, join } from "node:path";
+import { mkdir, open, type FileHandle } from "node:fs/promises";
+import { dirname } from "node:path";
 import { AuditError } from "../../ports/audit.ts";
+import { pause } from "../../lib/async/pause.ts";
 import type { Clock } from "../../lib/clock.ts";
-import { ProconsulError, messageOf } from "../../lib/errors.ts";
+import { ProconsulError, errnoOf, messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import type { MetricLabel, Metrics } from "../../lib/metrics.ts";
 import { isDiskFull } from "../data/disk-full.ts";
 import { goFileErrorMessage } from "../data/go-file-errors.ts";
+import { RotatedFiles } from "../logging/rotated-files.ts";
 
 export interface AuditFileOptions {
   readonly name: string;
@@ -51,12 +53,12 @@ export class AuditFile {
   readonly #options: AuditFileOptions;
   readonly #deps: AuditFileDeps;
   readonly #labels: readonly MetricLabel[];
+  readonly #rotated: RotatedFiles;
   #file = "";
   /** True until this process writes to the current file. */
   #isNew = true;
   #bytes = 0;
   #begunMs = 0;
-  #lastMicroseconds = 0;
   #waiting: Line[] = [];
   #waitingBytes = 0;
   #writing: Promise<void> | undefined;
@@ -69,6 +71,7 @@ export class AuditFile {
   constructor(options: AuditFileOptions, deps: AuditFileDeps) {
     this.#options = options;
     this.#deps = deps;
+    this.#rotated = new RotatedFiles(options.path);
     this.#labels = [{ name: "sink", value: options.name }];
     deps.metrics.declareCounter?.("audit.lost", this.#labels);
     this.#rotate();
@@ -77,6 +80,7 @@ export class AuditFile {
       closeSync(openSync(this.#file, "a", options.mode));
       // Avoids leaving an empty file behind on every restart.
       if (this.#isRotated) unlinkSync(this.#file);
+      this.#writing = this.#writeAll(this.#prune(0));
     } catch (cause) {
       if (isDiskFull(cause)) return;
       throw new AuditFileError(
@@ -98,9 +102,11 @@ export class AuditFile {
     });
   }
 
-  /** Resolves when all queued lines are written or dropped. */
+  /** Resolves when all queued lines are written or dropped, or at the write timeout. */
   async flushed(): Promise<void> {
-    while (this.#writing !== undefined) await this.#writing;
+    const done = new AbortController();
+    await Promise.race([this.#writing, pause(this.#deps.clock, writeTimeoutMs, done.signal)]);
+    done.abort();
   }
 
   get #isRotated(): boolean {
@@ -117,9 +123,9 @@ export class AuditFile {
     this.#writing ??= this.#writeAll();
   }
 
-  async #writeAll(): Promise<void> {
+  async #writeAll(after = Promise.resolve()): Promise<void> {
     // Batches the lines of one tick.
-    await Promise.resolve();
+    await after;
     try {
       while (this.#waiting.length > 0) {
         const lines = this.#waiting;
@@ -150,7 +156,7 @@ export class AuditFile {
         if (this.#needsRotation(lines[at]?.text ?? "")) {
           this.#rotate();
         }
-        if (this.#isNew) await this.#prune();
+        if (this.#isNew) await this.#prune(1);
         this.#isNew = false;
         const count = this.#fitting(lines.slice(at));
         const part = lines.slice(at, at + count);
@@ -183,7 +189,7 @@ export class AuditFile {
   }
 
   async #append(bytes: Buffer): Promise<void> {
-    await using file = await open(this.#file, "a", this.#options.mode);
+    await using file = await this.#open();
     const before = (await file.stat()).size;
     try {
       let written = 0;
@@ -196,34 +202,36 @@ export class AuditFile {
     this.#bytes = before + bytes.length;
   }
 
-  /** Rotates to a new file name. The file is created by its first write. */
-  #rotate(): void {
-    const { path } = this.#options;
-    this.#begunMs = this.#deps.clock.monotonicMs();
-    this.#bytes = 0;
-    this.#isNew = true;
-    if (!this.#isRotated) {
-      this.#file = path;
-      return;
+  /** Creates the directory again if it was removed. */
+  async #open(): Promise<FileHandle> {
+    try {
+      return await open(this.#file, "a", this.#options.mode);
+    } catch (error) {
+      if (errnoOf(error) !== "ENOENT") throw error;
+      await mkdir(dirname(this.#file), { recursive: true, mode: folderMode });
+      return open(this.#file, "a", this.#options.mode);
     }
-    // Keeps names unique within one millisecond.
-    this.#lastMicroseconds = Math.max(this.#lastMicroseconds + 1, this.#deps.clock.wallMs() * 1000);
-    const { folder, stem, ending } = partsOf(path);
-    this.#file = join(folder, `${stem}-${this.#lastMicroseconds}000${ending}`);
   }
 
-  /** Removes the oldest files so that at most `filesMax` remain, counting the new one. */
-  async #prune(): Promise<void> {
-    const { path, filesMax } = this.#options;
+  /** Rotates to a new file name. The file is created by its first write. */
+  #rotate(): void {
+    const { clock } = this.#deps;
+    this.#begunMs = clock.monotonicMs();
+    this.#bytes = 0;
+    this.#isNew = true;
+    this.#file = this.#isRotated ? this.#rotated.nextPath(clock.wallMs()) : this.#options.path;
+  }
+
+  /** Removes the oldest files, leaving room for `newCount` more. A failure does not stop the log. */
+  async #prune(newCount: number): Promise<void> {
+    const { name: sink, filesMax } = this.#options;
     if (filesMax === undefined || !this.#isRotated) return;
-    const { folder, stem, ending } = partsOf(path);
-    const isOurs = (name: string): boolean =>
-      name.startsWith(`${stem}-`) &&
-      name.endsWith(ending) &&
-      /^\d{19}$/u.test(name.slice(stem.length + 1, name.length - ending.length));
-    const files = (await readdir(folder)).filter(isOurs).toSorted();
-    const tooMany = files.length + 1 - filesMax;
-    for (const name of files.slice(0, Math.max(0, tooMany))) await rm(join(folder, name), { force: true });
+    try {
+      await this.#rotated.prune(filesMax - newCount);
+    } catch (error) {
+      if (errnoOf(error) !== "ENOENT")
+        this.#deps.log.warn("old audit files cannot be removed", { sink, error: messageOf(error) });
+    }
   }
 
   #drop(lines: readonly Line[], reason: string): void {
@@ -247,9 +255,4 @@ export class AuditFile {
     this.#failure = undefined;
     this.#lost = 0;
   }
-}
-
-function partsOf(path: string): { readonly folder: string; readonly stem: string; readonly ending: string } {
-  const ending = extname(path);
-  return { folder: dirname(path), stem: basename(path, ending), ending };
 }

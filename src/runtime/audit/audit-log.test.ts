@@ -1,13 +1,13 @@
 import { afterAll, expect, test } from "bun:test";
 import {
   existsSync,
-  mkdirSync,
   mkdtempSync,
   readdirSync,
   readFileSync,
   renameSync,
   rmSync,
   statSync,
+  writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -162,13 +162,14 @@ test("a best-effort sink admits requests while the file is unwritable, and logs 
   };
   const audit = open({ path }, { log, metrics });
   renameSync(where, `${where}-away`);
+  writeFileSync(where, "in the way");
   for (const status of ["200", "500"]) {
     const trail = audit.begin(request);
     expect(trail.admitted).toBeUndefined();
     trail.end(status, undefined);
     await audit.close();
   }
-  mkdirSync(where);
+  rmSync(where);
   audit.begin(request);
   await audit.close();
   expect(lost).toBe(4);
@@ -183,7 +184,9 @@ test("an enforced sink refuses requests until it can write them", async () => {
   const audit = open({ path: join(where, "audit.json"), isEnforced: true });
   await audit.begin(request).admitted;
   renameSync(where, `${where}-away`);
-  expect(await refusal(audit)).toStartWith("the audit log cannot be written: ENOENT");
+  writeFileSync(where, "in the way");
+  expect(await refusal(audit)).toStartWith("the audit log cannot be written: ENOTDIR");
+  rmSync(where);
   renameSync(`${where}-away`, where);
   await audit.begin(request).admitted;
   expect(events(join(where, "audit.json")).length).toBe(2);

@@ -1,7 +1,7 @@
 /** Runs check scripts and watch handlers, each in its own process group. */
 import type { CommandProbe, CommandResult } from "../../agent/checks/io.ts";
 import { TailBuffer } from "../../lib/collections/tail-buffer.ts";
-import { startProcess, type StartedProcess } from "../process/start-process.ts";
+import { startProcess } from "../process/start-process.ts";
 
 /** Time to wait for more output after the exit of a program that has no timeout. */
 const lastOutputMs = 1_000;
@@ -9,10 +9,10 @@ const lastOutputMs = 1_000;
 /**
  * Resolves when the program has exited and no process holds its output open. Rejects with `ChildError`.
  *
- * At the timeout it kills the group and resolves at once: a process can leave its group, or hang in the kernel.
+ * At the timeout it kills the program with its descendants and resolves at once: a process can hang in the kernel.
  */
 export async function runCommand(probe: CommandProbe, signal: AbortSignal): Promise<CommandResult> {
-  const { child, exited, output } = await startProcess({
+  const { tree, exited, output } = await startProcess({
     argv: probe.argv,
     env: { ...process.env, ...probe.env },
     stdin: probe.stdin ?? "ignore",
@@ -29,7 +29,7 @@ export async function runCommand(probe: CommandProbe, signal: AbortSignal): Prom
       resolve({ ...result, output: tail.captured() });
     };
     const kill = (timedOut: boolean): void => {
-      killGroup(child);
+      tree.kill();
       output.destroy();
       settle({ exitCode: undefined, timedOut, gone: exited.then(() => undefined) });
     };
@@ -45,13 +45,4 @@ export async function runCommand(probe: CommandProbe, signal: AbortSignal): Prom
       return done();
     });
   });
-}
-
-function killGroup(child: StartedProcess["child"]): void {
-  if (child.pid === undefined) return;
-  try {
-    process.kill(-child.pid, "SIGKILL");
-  } catch {
-    child.kill("SIGKILL"); // The group is gone or belongs to another user.
-  }
 }

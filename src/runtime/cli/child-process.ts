@@ -1,5 +1,6 @@
 /** Child processes of the CLI, such as those of `watch` and `lock`. They inherit its output. */
 import type { ChildEnd, ChildSpec, RunningChild } from "../../cli/host.ts";
+import { ignoresHangup, onSignals } from "../host/signals.ts";
 import { readOutput } from "../process/read-output.ts";
 import { findProgram, notFoundError, startError } from "../process/start-error.ts";
 import { startProcess, type ProcessExit } from "../process/start-process.ts";
@@ -26,20 +27,24 @@ const goSignals: Readonly<Record<string, string>> = {
 };
 
 /** Starts a child. Rejects with `ChildError`. */
-export async function spawnChild({ argv, env, stdin, isApart = false }: ChildSpec): Promise<RunningChild> {
-  const { child, exited, inputWritten } = await startProcess({
+export async function spawnChild(spec: ChildSpec): Promise<RunningChild> {
+  const { argv, env, stdin, isApart = false, isOnlyChild = false } = spec;
+  const { child, tree, exited, inputWritten } = await startProcess({
     argv,
     env: { ...process.env, ...env },
     stdin: stdin.kind === "bytes" ? stdin.bytes : stdin.kind === "none" ? "ignore" : "inherit",
     output: isApart ? "ignore" : "inherit",
-    isDetached: isApart,
+    // In our process group, a child keeps the terminal and job control. Under `nohup` it must miss the group's SIGHUP,
+    // since the runtimes reset ignored signals in a child.
+    isDetached: isApart || ignoresHangup(),
+    isOnlyChild,
   });
   if (isApart) {
     // This process may exit or be replaced next, and could not finish the input then.
     await Promise.race([inputWritten, exited]);
     child.unref();
   }
-  return { pid: child.pid ?? 0, ended: exited.then(toEnd), signal: (name) => void child.kill(name) };
+  return { pid: child.pid ?? 0, ended: exited.then(toEnd), tree };
 }
 
 /** Returns a program's standard output. Rejects with `ChildError` if it cannot be started or fails. */
@@ -58,8 +63,9 @@ export async function become(argv: readonly string[]): Promise<number> {
     throw startError(path, error);
   }
   const child = await spawnChild({ argv, env: {}, stdin: { kind: "inherit" } });
-  const passed = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"] as const;
-  for (const name of passed) process.on(name, () => child.signal(name));
+  // The program takes this process's place, so it alone receives the signals.
+  const passed = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGUSR1", "SIGUSR2"] as const;
+  using _ = onSignals(Object.fromEntries(passed.map((name) => [name, () => process.kill(child.pid, name)])));
   const end = await child.ended;
   return end.kind === "exit" ? end.code : 1;
 }

@@ -126,9 +126,9 @@ describe("children", () => {
     expect(await (await run(["sh", "-c", "exit $CHILD_TEST"])).ended).toEqual({ kind: "exit", code: 3 });
     const child = await run(["sleep", "60"]);
     expect(child.pid).toBeGreaterThan(1);
-    child.signal("SIGTERM");
+    child.tree.signal("SIGTERM");
     expect(await child.ended).toEqual({ kind: "signal", signal: "terminated" });
-    child.signal("SIGKILL");
+    child.tree.kill();
   });
 
   test("read all or part of their input", async () => {

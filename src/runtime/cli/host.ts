@@ -5,7 +5,7 @@
  * reader.
  */
 import { randomBytes } from "node:crypto";
-import { createReadStream, existsSync, readFileSync, realpathSync } from "node:fs";
+import { createReadStream, existsSync, realpathSync } from "node:fs";
 import {
   access,
   appendFile,
@@ -31,7 +31,6 @@ import type {
   ConfigTools,
   InterruptSignal,
   MeshNet,
-  OutputSink,
   RunningChild,
   WriteOptions,
 } from "../../cli/host.ts";
@@ -44,7 +43,8 @@ import type { HttpTransport, TransportOpener } from "../../client/http/transport
 import { buildInfo } from "../build-info.ts";
 import { systemClock } from "../clock.ts";
 import { systemNetwork } from "../host/network.ts";
-import { openFileSinks } from "./file-sink.ts";
+import { ignoresHangup, onSignals } from "../host/signals.ts";
+import { StandardOutput } from "./standard-output.ts";
 import { goFileErrorMessage } from "../data/go-file-errors.ts";
 import { isSpecialFile } from "../data/special-file.ts";
 import { syncAll, syncDirectory } from "../data/sync.ts";
@@ -144,44 +144,6 @@ const files: CliFiles = {
   removeTree: (path) => named("remove", path, rm(path, { force: true, recursive: true })),
 };
 
-/** Sink for a standard stream. `write` never blocks. `flush` waits for queued output. */
-class StandardSink implements OutputSink {
-  readonly #stream: NodeJS.WriteStream;
-  #open = true;
-  #pendingCount = 0;
-  #onIdle: () => void = () => undefined;
-
-  constructor(stream: NodeJS.WriteStream) {
-    this.#stream = stream;
-    // A pipe's reader may exit early, like `head`. Further output is discarded.
-    stream.on("error", () => {
-      this.#open = false;
-      this.#onIdle();
-    });
-  }
-
-  get isTerminal(): boolean {
-    return this.#stream.isTTY;
-  }
-
-  write(data: string | Uint8Array): void {
-    // Counted rather than probed: Bun calls back at once for an empty write behind a full pipe.
-    if (!this.#open || data.length === 0) return;
-    this.#pendingCount += 1;
-    this.#stream.write(data, () => {
-      this.#pendingCount -= 1;
-      if (this.#pendingCount === 0) this.#onIdle();
-    });
-  }
-
-  async flush(): Promise<void> {
-    if (!this.#open || this.#pendingCount === 0) return;
-    await new Promise<void>((resolve) => {
-      this.#onIdle = resolve;
-    });
-  }
-}
-
 async function readStdin(options?: { readonly until: "line" }): Promise<Uint8Array> {
   const chunks: Uint8Array[] = [];
   for await (const chunk of process.stdin as AsyncIterable<Buffer>) {
@@ -195,15 +157,8 @@ async function readStdin(options?: { readonly until: "line" }): Promise<Uint8Arr
 const interruptSignals: readonly InterruptSignal[] = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"];
 
 function onInterrupt(fn: (signal: InterruptSignal) => void): Disposable {
-  const watched = interruptSignals
-    .filter((name) => name !== "SIGHUP" || !ignoresHangup())
-    .map((name) => ({ name, listener: () => fn(name) }));
-  for (const { name, listener } of watched) process.on(name, listener);
-  return {
-    [Symbol.dispose]: () => {
-      for (const { name, listener } of watched) process.off(name, listener);
-    },
-  };
+  const watched = interruptSignals.filter((name) => name !== "SIGHUP" || !ignoresHangup());
+  return onSignals(Object.fromEntries(watched.map((name) => [name, () => fn(name)])));
 }
 
 /** Time for a fatal signal to take effect. PID 1 of a container survives it. */
@@ -219,18 +174,6 @@ async function endBy(signal: InterruptSignal): Promise<number> {
 function screenWidth(): number | undefined {
   const { isTTY, columns } = process.stderr;
   return isTTY && process.env["TERM"] !== "dumb" ? columns : undefined;
-}
-
-/**
- * Reports whether SIGHUP is ignored, as under `nohup`. Installing a handler would undo that. Always false outside
- * Linux.
- */
-function ignoresHangup(): boolean {
-  const path = "/proc/self/status";
-  if (!existsSync(path)) return false;
-  const mask = /^SigIgn:\s*[0-9a-f]*([0-9a-f])$/mu.exec(readFileSync(path, "utf8"))?.[1] ?? "0";
-  // SIGHUP is signal 1, the lowest bit.
-  return Number.parseInt(mask, 16) % 2 === 1;
 }
 
 /** Returns the path that re-executes this program: the binary, or the launcher script when an interpreter runs it. */
@@ -297,22 +240,16 @@ async function canConnect(to: NetAddress, timeoutMs: number): Promise<boolean> {
 }
 
 export function openCliHost(deps: CliDeps): CliHost {
-  const sinks = openFileSinks(1, 2);
-  const stdout = sinks.stdout ?? new StandardSink(process.stdout);
-  const stderr = sinks.stderr ?? new StandardSink(process.stderr);
-  const flush = async (): Promise<string | undefined> => {
-    await Promise.all([stdout.flush(), stderr.flush()]);
-    const problem = sinks.stdout?.problem;
-    return problem === undefined ? undefined : goFileErrorMessage("write", "/dev/stdout", problem);
-  };
+  const output = new StandardOutput();
   return {
     programName: "proconsul",
     programPath: programPath(),
     build: buildInfo(),
     env: process.env,
-    stdout,
-    stderr,
-    flush,
+    stdout: output.stdout,
+    stderr: output.stderr,
+    flush: () => output.flush(),
+    treatOutputAsLog: () => output.treatAsLog(),
     readStdin,
     files,
     certificates,
@@ -320,9 +257,13 @@ export function openCliHost(deps: CliDeps): CliHost {
     callVendor: async (call) => (await import("../certificates/outside-host.ts")).outsideHost.http(call),
     clock: systemClock,
     randomBytes: (count) => randomBytes(count),
-    onInterrupt,
+    onInterrupt: (fn) =>
+      onInterrupt((signal) => {
+        output.limitFlush();
+        fn(signal);
+      }),
     endBy: async (signal) => {
-      await flush();
+      await output.flush();
       return endBy(signal);
     },
     screenWidth,

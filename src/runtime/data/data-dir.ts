@@ -155,6 +155,16 @@ function reason(error: unknown): string {
   }
 }
 
+/** Reports whether the pid file names another agent that is running. */
+export function isPidFileInUse(path: string): boolean {
+  try {
+    return !isSpecialFile(path) && liveOwnerPid(path) !== undefined;
+  } catch {
+    // It is absent, or the write will report the error.
+    return false;
+  }
+}
+
 /** Writes the pid file and removes it when disposed. Throws `DataDirError`. */
 export function writePidFile(path: string): Disposable {
   try {

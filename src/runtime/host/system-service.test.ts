@@ -82,17 +82,16 @@ describe.if(hasPython)("datagrams to Unix sockets", () => {
 
   test("syslog records arrive", async () => {
     using syslog = await openSyslog("USER", [join(folder, "none"), path]);
-    syslog?.write(record);
+    syslog.write(record);
     expect(JSON.parse(await line())).toBe(syslogLine(record, 1));
   });
 
-  test("reconnects after syslog restarts", async () => {
+  test("delivers the lines of a restart of syslog afterwards", async () => {
     using syslog = await openSyslog("USER", [path]);
     await end();
-    syslog?.write(record);
+    syslog.write(record);
     rmSync(path);
     await start(path);
-    syslog?.write(record);
     expect(JSON.parse(await line())).toBe(syslogLine(record, 1));
   });
 
@@ -125,7 +124,8 @@ describe.if(hasPython)("datagrams to Unix sockets", () => {
 
 test("does nothing without a listener", async () => {
   expect(await openUnixDatagrams(join(folder, "nobody"))).toBeUndefined();
-  expect(await openSyslog("USER", [join(folder, "nobody")])).toBeUndefined();
+  using syslog = await openSyslog("USER", [join(folder, "nobody")]);
+  expect(syslog.warnings).toHaveLength(1);
   await notifyService("ready", join(folder, "nobody"));
   await notifyService("ready", "");
 });

@@ -1,5 +1,5 @@
 import { afterAll, describe, expect, test } from "bun:test";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { LogFileError, openLogFile } from "./log-file.ts";
@@ -34,7 +34,7 @@ describe("a log file", () => {
     for (let at = 0; at < 9; at += 1) few(`${100 + at}`);
     await few.flushed();
     expect(readdirSync(where).filter((name) => name.startsWith("b-")).length).toBe(2);
-    expect(readFileSync(join(where, "b.log"), "utf8")).toBe("108\n");
+    expect(readFileSync(join(where, "b"), "utf8")).toBe("108\n");
   });
 
   test("counts from zero when it is reopened after its directory was removed", async () => {
@@ -48,6 +48,28 @@ describe("a log file", () => {
     await append.flushed();
     expect(readdirSync(where)).toEqual(["a.log"]);
     expect(readFileSync(join(where, "a.log"), "utf8")).toBe("101\n");
+  });
+
+  test("keeps its age over a restart, and its order after the clock stepped back", async () => {
+    const path = join(folder, "aged.log");
+    writeFileSync(join(folder, `aged-8${"0".repeat(18)}.log`), "oldest\n");
+    writeFileSync(path, "old\n");
+    utimesSync(path, 1, 1);
+    const append = openLogFile({ ...plain, path, retainedMax: 1 });
+    append("new");
+    await append.flushed();
+    const names = readdirSync(folder)
+      .filter((name) => name.startsWith("aged"))
+      .sort();
+    expect(names.map((name) => readFileSync(join(folder, name), "utf8"))).toEqual(["old\n", "new\n"]);
+  });
+
+  test("without an extension continues an existing NAME.log", async () => {
+    writeFileSync(join(folder, "bare.log"), "old\n");
+    const append = openLogFile({ ...plain, path: join(folder, "bare") });
+    append("new");
+    await append.flushed();
+    expect(readFileSync(join(folder, "bare.log"), "utf8")).toBe("old\nnew\n");
   });
 
   test("loses no lines when the process exits immediately", async () => {

@@ -2,15 +2,17 @@
  * Log file with rotation by size and age. As in Consul, rotated files are named `consul-{unix nanoseconds}.log`, and
  * the oldest are pruned.
  *
- * Writes are asynchronous, so a hung disk at worst loses lines.
+ * Writes are asynchronous, so a hung disk at worst loses lines. Each write opens the file by name, so other programs
+ * may move, truncate or remove it.
  */
-import { appendFileSync, mkdirSync, statSync } from "node:fs";
-import { appendFile, readdir, rename, rm } from "node:fs/promises";
-import { basename, dirname, extname, join } from "node:path";
+import { appendFileSync, existsSync, mkdirSync, statSync } from "node:fs";
+import { appendFile, mkdir, rename, stat } from "node:fs/promises";
+import { dirname, extname, join } from "node:path";
 import { ProconsulError } from "../../lib/errors.ts";
 import { goFileErrorMessage } from "../data/go-file-errors.ts";
 import { isDiskFull } from "../data/disk-full.ts";
 import { isSpecialFile } from "../data/special-file.ts";
+import { RotatedFiles } from "./rotated-files.ts";
 
 export interface LogFileOptions {
   /** A file, or a directory if it ends in "/". */
@@ -53,9 +55,12 @@ export function openLogFile(options: LogFileOptions): LogFile {
 class LogWriter {
   readonly #options: LogFileOptions;
   readonly #file: string;
-  #bytes: number;
-  #openedMs = Date.now();
-  #lastMicroseconds = 0;
+  /** Absent for a device or pipe: containers link the log file to /dev/stdout, and rotation would move the link. */
+  readonly #rotated: RotatedFiles | undefined;
+  /** File size before the write in flight. */
+  #bytes = 0;
+  /** Monotonic time of the file's first line. */
+  #createdMs: number;
   #waiting: string[] = [];
   #waitingBytes = 0;
   /** The text of the write in flight. */
@@ -65,11 +70,14 @@ class LogWriter {
 
   constructor(options: LogFileOptions) {
     const file = options.path.endsWith("/") ? join(options.path, "consul.log") : options.path;
-    this.#file = extname(file) === "" ? `${file}.log` : file;
-    // Containers link the log file to /dev/stdout. Rotation would move the link away.
-    const unrotated = { rotateBytes: undefined, rotateDurationMs: Number.POSITIVE_INFINITY };
-    this.#options = isSpecialFile(this.#file) ? { ...options, ...unrotated } : options;
-    this.#bytes = firstSize(this.#file);
+    const withExtension = extname(file) === "" ? `${file}.log` : file;
+    // An existing `NAME.log` is continued, and a directory cannot be the log.
+    const isNamedFile = existsSync(file) ? !statSync(file).isDirectory() : !existsSync(withExtension);
+    this.#file = isNamedFile ? file : withExtension;
+    this.#rotated = isSpecialFile(this.#file) ? undefined : new RotatedFiles(withExtension);
+    this.#options = options;
+    this.#createdMs = performance.now() - createFile(this.#file).ageMs;
+    this.#writing = this.#writeAll(this.#prune());
   }
 
   append(text: string): void {
@@ -87,16 +95,15 @@ class LogWriter {
   }
 
   reopen(): void {
-    // A larger size may include the write in flight, which is counted when it ends.
-    this.#bytes = Math.min(this.#bytes, firstSize(this.#file));
+    createFile(this.#file);
   }
 
-  async #writeAll(): Promise<void> {
+  async #writeAll(after = Promise.resolve()): Promise<void> {
     const atExit = (): void => this.#writeNow();
     process.on("exit", atExit);
     try {
       // Batches the lines of one tick.
-      await Promise.resolve();
+      await after;
       while (this.#waiting.length > 0) await this.#writeSome();
     } catch (error) {
       this.#reportError("cannot write the log file", String(error));
@@ -115,24 +122,34 @@ class LogWriter {
     const { rotateBytes = Number.POSITIVE_INFINITY, rotateDurationMs } = this.#options;
     const isFull = (bytes: number, line: string): boolean =>
       bytes > 0 && bytes + Buffer.byteLength(line) > rotateBytes;
-    const isOld = Date.now() - this.#openedMs > rotateDurationMs;
-    if (isOld || isFull(this.#bytes, this.#waiting[0] ?? "")) await this.#rotate();
+    this.#bytes = await this.#readSize();
+    const isOld = this.#bytes > 0 && performance.now() - this.#createdMs > rotateDurationMs;
+    const isOverdue = (isOld || isFull(this.#bytes, this.#waiting[0] ?? "")) && !(await this.#rotate());
+    if (this.#bytes === 0) this.#createdMs = performance.now();
     let bytes = this.#bytes;
     let count = 0;
     for (const line of this.#waiting) {
-      if (isFull(bytes, line)) break;
+      if (!isOverdue && isFull(bytes, line)) break;
       bytes += Buffer.byteLength(line);
       count += 1;
     }
     this.#current = this.#waiting.splice(0, count).join("");
     this.#waitingBytes -= this.#current.length;
     await appendFile(this.#file, this.#current, { mode: logMode });
-    this.#bytes += Buffer.byteLength(this.#current);
     this.#current = "";
+  }
+
+  /** Creates the directory again if it was removed. */
+  async #readSize(): Promise<number> {
+    const found = await stat(this.#file).catch(() => undefined);
+    if (found === undefined) await mkdir(dirname(this.#file), { recursive: true });
+    return found?.size ?? 0;
   }
 
   /** Writes the remaining lines synchronously at exit. */
   #writeNow(): void {
+    // A pipe that nobody reads would block the exit.
+    if (this.#rotated === undefined && this.#current !== "") return;
     try {
       const isWritten = statSync(this.#file).size >= this.#bytes + Buffer.byteLength(this.#current);
       appendFileSync(this.#file, `${isWritten ? "" : this.#current}${this.#waiting.join("")}`);
@@ -146,34 +163,41 @@ class LogWriter {
     this.#reportedErrors.add(what);
   }
 
-  async #rotate(): Promise<void> {
-    // Keeps names unique within one millisecond.
-    this.#lastMicroseconds = Math.max(this.#lastMicroseconds + 1, Date.now() * 1000);
-    const ending = extname(this.#file);
-    const stem = basename(this.#file, ending);
-    const folder = dirname(this.#file);
-    await rename(this.#file, join(folder, `${stem}-${this.#lastMicroseconds}000${ending}`));
+  /** Resolves with false if the file cannot be renamed. It then grows past its limits, and no line is lost. */
+  async #rotate(): Promise<boolean> {
+    if (this.#rotated === undefined) return false;
+    try {
+      await rename(this.#file, this.#rotated.nextPath(Date.now()));
+    } catch (error) {
+      this.#reportError("cannot rotate the log file", String(error));
+      return false;
+    }
     this.#bytes = 0;
-    this.#openedMs = Date.now();
-    const { retainedMax: keptMax } = this.#options;
-    if (keptMax === undefined) return;
-    const old = (await readdir(folder))
-      .filter((name) => name.startsWith(`${stem}-`) && name.endsWith(ending))
-      .sort();
-    for (const one of old.slice(0, Math.max(0, old.length - keptMax)))
-      await rm(join(folder, one), { force: true });
+    await this.#prune();
+    return true;
+  }
+
+  async #prune(): Promise<void> {
+    const { retainedMax } = this.#options;
+    try {
+      if (retainedMax !== undefined) await this.#rotated?.prune(retainedMax);
+    } catch (error) {
+      this.#reportError("cannot remove old log files", String(error));
+    }
   }
 }
 
-/** Returns the file's size, creating it if absent. */
-function firstSize(file: string): number {
+/** Creates the file if it is absent. */
+function createFile(file: string): { readonly ageMs: number } {
   try {
     mkdirSync(dirname(file), { recursive: true });
     appendFileSync(file, "", { mode: logMode });
-    return statSync(file).size;
+    // Some file systems record no birth time.
+    const { birthtimeMs, mtimeMs } = statSync(file);
+    return { ageMs: Math.max(0, Date.now() - Math.min(birthtimeMs > 0 ? birthtimeMs : mtimeMs, mtimeMs)) };
   } catch (cause) {
     // The first successful write will create it.
-    if (isDiskFull(cause)) return 0;
+    if (isDiskFull(cause)) return { ageMs: 0 };
     throw new LogFileError(`Failed to setup logging: ${goFileErrorMessage("open", file, cause)}`, { cause });
   }
 }

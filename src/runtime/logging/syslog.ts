@@ -3,7 +3,7 @@ import { ProconsulError } from "../../lib/errors.ts";
 import { localTime, type LogTime } from "../../lib/log-time.ts";
 import type { LogLevel } from "../../lib/log.ts";
 import { renderText, type LogRecord } from "./text-log.ts";
-import { openUnixDatagrams } from "../net/unix-datagram.ts";
+import { SyslogSocket } from "./syslog-socket.ts";
 
 /** Existing log filters match Consul's tag. */
 const tag = "consul";
@@ -56,25 +56,21 @@ function stamp(time: LogTime): string {
 }
 
 export interface Syslog extends Disposable {
+  /** Has one entry if no daemon listened at the start. */
+  readonly warnings: readonly string[];
   write(record: LogRecord): void;
 }
 
-/**
- * Connects to the local syslog, or returns `undefined` if there is none. Throws `SyslogError` for an invalid facility.
- */
+/** Connects to the local syslog, now or once it listens. Throws `SyslogError` for an invalid facility. */
 export async function openSyslog(
   facilityName: string,
   paths: readonly string[] = socketPaths,
-): Promise<Syslog | undefined> {
+): Promise<Syslog> {
   const facility = facilityNumber(facilityName);
-  for (const path of paths) {
-    const socket = await openUnixDatagrams(path);
-    if (socket === undefined) continue;
-    return {
-      // Records are dropped silently if syslog is full or restarting.
-      write: (record) => void socket.send(syslogLine(record, facility)),
-      [Symbol.dispose]: () => socket[Symbol.dispose](),
-    };
-  }
-  return undefined;
+  const socket = new SyslogSocket(paths);
+  return {
+    warnings: (await socket.connect()) ? [] : ["Syslog setup error: Unix syslog delivery error; retrying"],
+    write: (record) => socket.send(syslogLine(record, facility)),
+    [Symbol.dispose]: () => socket[Symbol.dispose](),
+  };
 }

@@ -5,15 +5,15 @@ import { startProcess, type ProcessSpec } from "./start-process.ts";
 
 export interface OutputRequest extends Pick<ProcessSpec, "argv" | "env"> {
   readonly outputBytesMax: number;
-  /** Kills the program. */
+  /** Kills the program and its descendants. */
   readonly signal?: AbortSignal;
 }
 
 /** Rejects with `ChildError` unless the program exits with 0. The message omits the output: it may be secret. */
 export async function readOutput(request: OutputRequest): Promise<string> {
   const { outputBytesMax, signal = new AbortController().signal, ...program } = request;
-  const { child, exited, output } = await startProcess({ ...program, stdin: "ignore", output: "stdout" });
-  const kill = (): void => void child.kill("SIGKILL");
+  const { tree, exited, output } = await startProcess({ ...program, stdin: "ignore", output: "stdout" });
+  const kill = (): void => tree.kill();
   signal.addEventListener("abort", kill);
   try {
     const chunks: Uint8Array[] = [];

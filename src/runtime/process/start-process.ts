@@ -1,12 +1,16 @@
 /** Starts child processes: check scripts, watch handlers, remote exec, and the children of commands. */
 import { spawn, type ChildProcess } from "node:child_process";
+import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { closeSync } from "node:fs";
 import { PassThrough, type Readable } from "node:stream";
 import { finished } from "node:stream/promises";
+import type { ProcessTree } from "../../lib/async/terminate.ts";
 import { ChildError } from "../../lib/errors/child-error.ts";
 import { openPipe, readPipe, writePipe, type Pipe } from "./pipe.ts";
+import { SystemProcessTree, treeVariable } from "./process-tree.ts";
 import { findProgram, lacksInterpreterLine, notFoundError, startError } from "./start-error.ts";
+import { adoptOrphans } from "./subreaper.ts";
 
 export interface ProcessSpec {
   /** Program and arguments; no shell. */
@@ -18,6 +22,8 @@ export interface ProcessSpec {
   readonly output: "ignore" | "inherit" | "merged" | "stdout";
   /** Starts it in a session and process group of its own. */
   readonly isDetached?: boolean;
+  /** Promises that this process starts no other child meanwhile, so every orphan below it belongs to this one. */
+  readonly isOnlyChild?: boolean;
 }
 
 export interface ProcessExit {
@@ -27,7 +33,8 @@ export interface ProcessExit {
 }
 
 export interface StartedProcess {
-  readonly child: Pick<ChildProcess, "pid" | "kill" | "unref">;
+  readonly child: Pick<ChildProcess, "pid" | "unref">;
+  readonly tree: ProcessTree;
   readonly exited: Promise<ProcessExit>;
   /** Settles when all input is written, or the child has closed its end. Never rejects. */
   readonly inputWritten: Promise<void>;
@@ -49,28 +56,39 @@ export async function startProcess(spec: ProcessSpec): Promise<StartedProcess> {
     input: typeof spec.stdin === "string" ? undefined : await openPipe(),
     output: isCaptured ? await openPipe() : undefined,
   };
+  const { env = process.env, isDetached = false } = spec;
+  const id = randomUUID();
+  const outerIds = process.env[treeVariable];
+  let pid: number | undefined;
+  const adopting = spec.isOnlyChild === true ? adoptOrphans(() => pid) : undefined;
   try {
     const child = spawn(path, spec.argv.slice(1), {
       argv0: spec.argv[0],
-      env: spec.env ?? process.env,
+      env: { ...env, [treeVariable]: outerIds === undefined ? id : `${outerIds},${id}` },
       stdio: stdioOf(spec, pipes),
-      detached: spec.isDetached === true,
+      detached: isDetached,
     });
+    pid = child.pid;
+    child.once("exit", () => adopting?.[Symbol.dispose]());
     // Subscribes before the first wait: the child may exit at once.
     const exited = new Promise<ProcessExit>((resolve) => {
       child.once("exit", (code, signal) => resolve({ code, signal }));
     });
     if (child.pid === undefined) await once(child, "spawn");
-    // Later errors report a signal that could not be sent; the exit still arrives.
-    child.on("error", () => undefined);
     return {
       child,
+      tree: new SystemProcessTree(child, {
+        id,
+        hasOwnGroup: isDetached,
+        adoptsOrphans: adopting !== undefined,
+      }),
       exited,
       // A child may exit without reading its input.
       inputWritten: writeInput(spec.stdin, child, pipes.input).catch(() => undefined),
       output: pipes.output === undefined ? socketOutput(child) : readPipe(pipes.output.readFd),
     };
   } catch (error) {
+    adopting?.[Symbol.dispose]();
     closeAll([pipes.input?.writeFd, pipes.output?.readFd]);
     throw startError(path, error);
   } finally {

@@ -67,6 +67,7 @@ must have service:write for the service.`,
         `Invalid log level: ${given["log-level"]}. Valid log levels are: trace, debug, info, warn, error`,
       );
     const client = await connect(context);
+    host.treatOutputAsLog();
     using interrupts = new Interrupts(host);
     const signal = interrupts.stop;
     const log = proxyLog({ clock: host.clock, least, isJson: given["log-json"], write: out });

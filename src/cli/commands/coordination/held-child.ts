@@ -1,15 +1,10 @@
 /** Runs a child process for as long as a lock or a claim is held. */
-import { pause } from "../../../lib/async/pause.ts";
+import { graceMs } from "../../../lib/async/terminate.ts";
 import { ProconsulError } from "../../../lib/errors.ts";
 import { boolFlag } from "../../../lib/go/flag-table.ts";
 import { childArgv, exitError, unlessAborted, type Interrupts } from "../../child.ts";
 import type { CommandContext } from "../../command.ts";
 import type { RunningChild } from "../../host.ts";
-
-/** Grace period between SIGTERM and SIGKILL. In an outage, the lock counts as lost this much earlier. */
-export const graceMs = 5_000;
-/** Maximum wait for the child to exit after SIGKILL. */
-const killTimeoutMs = 2_000;
 
 export const childFlags = {
   shell: boolFlag("Run the child through a shell, the one in SHELL or /bin/sh.", true),
@@ -27,23 +22,18 @@ export function logVerbose(context: Context, text: string): void {
   if (context.flags.verbose) context.out(text);
 }
 
-async function startChild(
-  context: Context,
-  { words, env, stdin }: Held,
-  interrupts: Interrupts,
-): Promise<RunningChild | undefined> {
+async function startChild(context: Context, { words, env, stdin }: Held): Promise<RunningChild | undefined> {
   const { host, flags: given } = context;
   logVerbose(context, "Starting handler");
   if (stdin.kind === "inherit") logVerbose(context, "Stdin passed to handler process");
   await host.flush();
   try {
-    const child = await host.spawn({
+    return await host.spawn({
       argv: childArgv(host, words, given.shell),
       env,
       stdin,
+      isOnlyChild: true,
     });
-    interrupts.attach(child);
-    return child;
   } catch (error) {
     if (!(error instanceof ProconsulError)) throw error;
     context.err(`Error starting handler: ${error.message}`);
@@ -57,36 +47,26 @@ export async function holdAndRun(
   held: Held,
   interrupts: Interrupts,
 ): Promise<"succeeded" | "failed" | "stopped"> {
-  const child = await startChild(context, held, interrupts);
+  const child = await startChild(context, held);
   if (child === undefined) return "failed";
   const ended = child.ended.then((end) => {
     const problem = exitError(end);
     if (problem !== undefined) context.err(`Error running handler: ${problem}`);
-    return { failed: problem !== undefined };
+    return { failed: problem !== undefined, isSignalled: end.kind === "signal" };
   });
   const first = await unlessAborted(ended, [interrupts.stop, held.lost]);
-  if (first !== undefined) {
+  if (first !== undefined && !interrupts.stop.aborted) {
+    // Ctrl-C or the OOM killer can end the shell first. Its job must not outlast the lock.
+    if (first.isSignalled) await interrupts.terminate(child);
     logVerbose(context, "Child terminated, releasing lock");
     return first.failed ? "failed" : "succeeded";
   }
   logVerbose(context, held.lost.aborted ? "Lock lost, killing child" : "Shutdown triggered, killing child");
-  await endChild(context, child, ended);
-  return "stopped";
-}
-
-async function endChild(context: Context, child: RunningChild, ended: Promise<unknown>): Promise<void> {
-  const { clock } = context.host;
   logVerbose(context, `Terminating child pid ${child.pid}`);
-  child.signal("SIGTERM");
-  const done = new AbortController();
-  void ended.then(() => done.abort());
-  await pause(clock, graceMs, done.signal);
-  if (done.signal.aborted) {
-    logVerbose(context, "Child terminated");
-    return;
-  }
-  logVerbose(context, `Child did not exit after grace period of ${graceMs / 1_000}s`);
-  logVerbose(context, `Killing child pid ${child.pid}`);
-  child.signal("SIGKILL");
-  await pause(clock, killTimeoutMs, done.signal);
+  const isGraceful = await interrupts.terminate(child, () => {
+    logVerbose(context, `Child did not exit after grace period of ${graceMs / 1_000}s`);
+    logVerbose(context, `Killing child pid ${child.pid}`);
+  });
+  if (isGraceful) logVerbose(context, "Child terminated");
+  return "stopped";
 }

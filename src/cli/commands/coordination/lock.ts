@@ -113,13 +113,13 @@ export const lockCommand = defineCommand({
     $ {program} lock -timeout=10s -child-exit-code jobs/migrate ./migrate.sh
 
 The child finds the lock's fencing token in PROCONSUL_LOCK_TOKEN. If the lock is lost, or on an interrupt, the
-child receives SIGTERM and, 5 seconds later, SIGKILL. If the agent stops responding, both happen before anyone
-else can acquire the lock. With -n the lock is a semaphore with several holders. The ACL token, if any, requires
-write access to the prefix. Proconsul servers grant the lock in order of arrival.`,
+child and its descendants receive SIGTERM and, 5 seconds later, SIGKILL. If the agent stops responding, both
+happen before anyone else can acquire the lock. With -n the lock is a semaphore with several holders. The ACL
+token, if any, requires write access to the prefix. Proconsul servers grant the lock in order of arrival.`,
   exitCodes: {
     0: "success",
     1: "error, or the lock was not acquired",
-    2: "with -child-exit-code, the child failed",
+    2: "with -child-exit-code, the child failed or was terminated",
   },
   flags,
   run: async (context) => {
@@ -142,11 +142,11 @@ write access to the prefix. Proconsul servers grant the lock in order of arrival
     // The token is set even if empty, so that the child does not inherit that of an outer lock.
     const env = { CONSUL_LOCK_HELD: "true", PROCONSUL_LOCK_TOKEN: lock.token?.toString() ?? "" };
     const stdin = { kind: context.flags["pass-stdin"] ? "inherit" : "none" } as const;
-    let hasFailed = false;
+    let hasFailed = true;
     if (interrupts.stop.aborted) context.err("Shutdown triggered during lock acquisition");
     else
       hasFailed =
-        (await holdAndRun(context, { words: request.words, lost, env, stdin }, interrupts)) === "failed";
+        (await holdAndRun(context, { words: request.words, lost, env, stdin }, interrupts)) !== "succeeded";
     await releaseLock(context, lock);
     return hasFailed && context.flags["child-exit-code"] ? 2 : 0;
   },

@@ -6,7 +6,7 @@ import { millisecondNs } from "../../../lib/duration.ts";
 import { durationFlag } from "../../../lib/go/flag-table.ts";
 import { clientFlags, connect, serverFlags, tenancyFlags } from "../../client-flags.ts";
 import { CommandFailure, orFail, type CommandContext } from "../../command.ts";
-import { graceMs } from "./held-child.ts";
+import { graceMs } from "../../../lib/async/terminate.ts";
 
 export const keyFlags = { ...clientFlags, ...serverFlags, ...tenancyFlags };
 export const waitFlags = {

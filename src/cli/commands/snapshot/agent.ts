@@ -74,6 +74,7 @@ Flags override the configuration files.`,
     context.defer(() => transport.close());
     const login = new Login({ host, transport, settings, config: config.login, log, stop });
     if (isDaemon && client.datacenter !== "") await assertOwnDatacenter(login, client.datacenter);
+    if (isDaemon) host.treatOutputAsLog();
     const watching = host.onInterrupt(() => stopping.abort());
     context.defer(() => watching[Symbol.dispose]());
     const load = (state: Uint8Array): unknown => tools.load(state);
