@@ -225,7 +225,7 @@ class Session implements Disposable {
     return code;
   }
 
-  /** Returns the write for later if another agent uses the file: a start that fails on its ports must spare it. */
+  /** Returns the write for later if the file is in use: a start that fails on its ports must spare it. */
   #writePidFile({ pidFile }: Config): (() => void) | undefined {
     if (pidFile === undefined) return undefined;
     const write = (): void => this.#undo.add(writePidFile(pidFile));

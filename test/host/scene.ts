@@ -68,6 +68,8 @@ export class Scene implements Disposable {
   start(command: string, ...args: readonly string[]): Running {
     const env = {
       ...process.env,
+      // Set by the test runner. Bun would then kill the descendants that the program forgets.
+      BUN_FEATURE_FLAG_NO_ORPHANS: undefined,
       SHELL: "/bin/sh",
       CONSUL_HTTP_ADDR: this.url,
       [sceneVariable]: this.folder,

@@ -79,9 +79,11 @@ test("an unavailable enforced sink rejects only the requests that it would recor
     return [response.status, (await response.text()).trim()];
   };
   renameSync(join(folder, "sure"), join(folder, "away"));
+  writeFileSync(join(folder, "sure"), "in the way");
   const [status, text] = await send("PUT");
   expect([status, text.split(": ")[0]]).toEqual([503, "the audit log cannot be written"]);
   expect((await send("GET"))[0]).toBe(404);
+  rmSync(join(folder, "sure"));
   renameSync(join(folder, "away"), join(folder, "sure"));
   expect(await send("PUT")).toEqual([200, "true"]);
 });

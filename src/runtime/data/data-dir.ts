@@ -19,7 +19,7 @@ import { dirname, join } from "node:path";
 import { ProconsulError, messageOf, errnoOf } from "../../lib/errors.ts";
 import { isDiskFull } from "./disk-full.ts";
 import { isSpecialFile } from "./special-file.ts";
-import { liveOwnerPid, ownerText } from "./lock-owner.ts";
+import { isRunning, liveOwnerPid, ownerText } from "./lock-owner.ts";
 import { syncPathNow } from "./sync.ts";
 
 /** The data directory cannot be used; the message says why and what to do. */
@@ -155,10 +155,11 @@ function reason(error: unknown): string {
   }
 }
 
-/** Reports whether the pid file names another agent that is running. */
+/** Reports whether the pid file names another process that is running. */
 export function isPidFileInUse(path: string): boolean {
   try {
-    return !isSpecialFile(path) && liveOwnerPid(path) !== undefined;
+    const pid = isSpecialFile(path) ? 0 : Number(readFileSync(path, "utf8"));
+    return pid > 0 && pid !== process.pid && isRunning(pid);
   } catch {
     // It is absent, or the write will report the error.
     return false;

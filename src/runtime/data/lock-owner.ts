@@ -24,7 +24,7 @@ export function liveOwnerPid(lock: string): number | undefined {
   return isOwner ? pid : undefined;
 }
 
-function isRunning(pid: number): boolean {
+export function isRunning(pid: number): boolean {
   try {
     process.kill(pid, 0);
     return true;
