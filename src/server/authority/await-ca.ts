@@ -6,7 +6,7 @@ import type { Caller, ServerContext } from "../context.ts";
 
 const pollMs = 50;
 
-/** Resolves when the CA has a root and `isReady` holds, or after the hold timeout. The caller reports what is missing. */
+/** Resolves when the CA has a root and `isReady` holds, or after the hold timeout. Never rejects. */
 export async function awaitCa(
   { clock, settings }: ServerContext,
   { scope, signal }: Pick<Caller, "scope" | "signal">,
