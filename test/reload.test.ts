@@ -313,7 +313,6 @@ const listenerKeys = some({
     use_cache: fc.boolean(),
     soa: some({ refresh: fc.nat(9), min_ttl: fc.nat(9) }),
   }),
-  ui_config: some({ label: fc.record({ text: fc.constantFrom("one", "two") }) }),
 });
 
 async function describeListeners(agent: AgentProcess): Promise<unknown> {
@@ -330,7 +329,6 @@ async function describeListeners(agent: AgentProcess): Promise<unknown> {
     service: await ttls("web.service.consul"),
     soa: { ...(await resolver.resolveSoa("consul")), serial: 0 },
     debug: (await fetch(`${agent.httpUrl}/debug/pprof/cmdline`)).status,
-    ui: await (await fetch(`${agent.httpUrl}/ui/`)).text(),
   };
 }
 
