@@ -1,10 +1,9 @@
 /** Holds requests that arrive between the first election and the creation of the CA. */
-import { pause } from "../../lib/async/pause.ts";
+import { pauseOrChange } from "../../lib/async/pause.ts";
 import { readCaConfig, readCaRoots } from "../../state/mesh/ca.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import type { Caller, ServerContext } from "../context.ts";
-
-const pollMs = 50;
+import { WatchSet } from "../../state/store/watch.ts";
 
 /** Resolves when the CA has a root and `isReady` holds, or after the hold timeout. Never rejects. */
 export async function awaitCa(
@@ -14,8 +13,11 @@ export async function awaitCa(
 ): Promise<void> {
   const endMs = clock.monotonicMs() + settings.rpcHoldTimeoutMs;
   while (clock.monotonicMs() < endMs) {
-    if (signal?.aborted === true || (hasRoot(scope) && isReady(scope))) return;
-    await pause(clock, pollMs, signal);
+    const watch = new WatchSet();
+    const recording = scope.recording(watch);
+    if (signal?.aborted === true || (hasRoot(recording) && isReady(recording))) return;
+    const delayMs = endMs - clock.monotonicMs();
+    await pauseOrChange((wake) => scope.watches.watch(watch, wake), { clock, delayMs, signal });
   }
 }
 
