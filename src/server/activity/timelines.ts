@@ -2,7 +2,7 @@
 import { forEachSliced, SlicedResult, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { severityLetters, visitTimelines, type CheckTimeline } from "../../state/activity/timelines.ts";
 import { healthHistoryLog, isRecordingHealth, transitionsIndex } from "../../state/catalog/health-history.ts";
-import { catalogTopics, checks, services, servicesOfNode } from "../../state/catalog/tables.ts";
+import { catalogTopics, checks, nodes, services, servicesOfNode } from "../../state/catalog/tables.ts";
 import { healthTimelines } from "../../wire/rpc/activity-methods.ts";
 import type {
   HealthTimeline,
@@ -28,10 +28,12 @@ async function read(
     healthHistoryLog.read(scope);
     scope.dependOn(checks.topic);
     scope.dependOn(services.topic);
+    if (request.MarksNew) nodes.scan(scope);
     if (scope.namespace !== "") scope.dependOn(catalogTopics.nodeChecks);
     return {
       index: Math.max(
         transitionsIndex(scope, { service: "", node: "" }),
+        request.MarksNew ? nodes.lastIndex(scope) : 0,
         checks.lastIndex(scope),
         services.lastIndex(scope),
       ),
