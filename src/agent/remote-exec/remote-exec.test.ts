@@ -50,9 +50,9 @@ async function obey({ job, run, writesMax = 100 }: World, clock = new ManualCloc
     rpc,
     clock,
     log: silentLog,
-    run: async (program: RemoteProgram, print: (bytes: Uint8Array) => Promise<void>) => {
+    run: async (program: RemoteProgram, print: (bytes: Uint8Array) => Promise<void>, cancel: AbortSignal) => {
       ran.push(program);
-      return (await run?.(program, print)) ?? 0;
+      return (await run?.(program, print, cancel)) ?? 0;
     },
     nodeName: "n1",
     datacenter: "dc1",
