@@ -20,3 +20,13 @@ export const coordinationWaitMsMax = 600_000;
 export const placeRetentionMs = 30_000;
 /** Locks in one page of a listing. */
 export const listedLocksMax = 1000;
+
+/** Length of an idempotency key. */
+export const idempotencyKeyLengthMax = 128;
+/** Time for which a write with an idempotency key can be repeated. */
+export const receiptLifetimeMs = 600_000;
+/** Receipts of such writes per namespace, and their size. The oldest are evicted beyond either limit. */
+export const receiptsMax = 32_768;
+export const receiptsBytesMax = 16 * 1024 * 1024;
+/** Size of the results that one receipt stores. */
+export const receiptResultsBytesMax = 64 * 1024;

@@ -1,9 +1,11 @@
 /**
- * Snapshot records of the key and health histories, the activity log and the lock delays.
+ * Snapshot records of the key and health histories, the activity log, the lock delays and the receipts.
  *
  * Consul refuses a snapshot with an unknown record type. The histories therefore travel as unknown fields of record 29,
  * the state of chunked commands, which Consul accepts any number of times.
  */
+import { receipts, restoreReceipt } from "../state/txn/receipts.ts";
+import { Receipt } from "../wire/structs/txn.ts";
 import type { Infer } from "../wire/schema/codec.ts";
 import { list, ptr } from "../wire/schema/collections.ts";
 import { field, struct } from "../wire/schema/struct.ts";
@@ -29,6 +31,7 @@ const ChunkingRecord = struct("ChunkingRecord", {
   KeyJournal: ptr(KeyHistoryRecord),
   HealthJournal: field(ptr(HealthHistoryRecord), { omitEmptyWire: true }),
   LockDelays: field(list(LockDelayRecord), { omitEmptyWire: true }),
+  Receipts: field(list(Receipt), { omitEmptyWire: true }),
   Activity: field(ptr(ActivityRecord), { omitEmptyWire: true }),
 });
 type ChunkingRecord = Infer<typeof ChunkingRecord>;
@@ -85,7 +88,15 @@ function* lockDelayRecords(view: Scope): Iterable<SnapshotRecord> {
     if (LockDelays.length > 0) yield recordOf({ LockDelays });
 }
 
-function restore(scope: Scope, { KeyJournal, HealthJournal, LockDelays, Activity }: ChunkingRecord): void {
+function* receiptRecords(view: Scope): Iterable<SnapshotRecord> {
+  for (const Receipts of runsOf(receipts.all(view), (row) => receipts.spec.bytesOf?.(row) ?? 0))
+    if (Receipts.length > 0) yield recordOf({ Receipts });
+}
+
+function restore(
+  scope: Scope,
+  { KeyJournal, HealthJournal, LockDelays, Receipts, Activity }: ChunkingRecord,
+): void {
   if (KeyJournal !== null) {
     const history = kvHistoryLog.write(scope);
     history.timeMs = KeyJournal.Time;
@@ -101,6 +112,7 @@ function restore(scope: Scope, { KeyJournal, HealthJournal, LockDelays, Activity
     for (const transition of HealthJournal.Transitions ?? []) history.restore(transition);
   }
   for (const delay of LockDelays ?? []) recordLockDelay(scope, delay);
+  for (const receipt of Receipts ?? []) restoreReceipt(scope, receipt);
   if (Activity !== null) {
     const log = activityLog.write(scope);
     log.compactAtBytes = Activity.CompactAtBytes;
@@ -114,6 +126,7 @@ export const historyPart: SnapshotPart = {
     yield* healthRecords(view);
     yield* activityRecords(view);
     yield* lockDelayRecords(view);
+    yield* receiptRecords(view);
   },
   restore: [restoreRecord({ type: commandType.chunkingState, codec: ChunkingRecord, put: restore })],
 };

@@ -1,4 +1,5 @@
 /** Log commands 8 and 60: transactions. */
+import { recordReceipt } from "../state/txn/receipts.ts";
 import { beginStamp, endStamp } from "../state/kv/history.ts";
 import { runBranch, txnApply, txnApplyExtended } from "../state/txn/txn.ts";
 import { TxnRequest, type TxnResponse } from "../wire/structs/txn.ts";
@@ -23,7 +24,9 @@ function txnCommandOf(type: number, apply: typeof txnApply): Command<TxnRequest,
       // A waiter recreates a deleted key, and the check of the quota must see that.
       handOverLocks(store, index);
       endStamp(store);
-      return { Results, Errors, Succeeded, Index: Errors === null ? index : 0 };
+      const response = { Results, Errors, Succeeded, Index: Errors === null ? index : 0 };
+      recordReceipt(store, request, response);
+      return response;
     },
   };
 }

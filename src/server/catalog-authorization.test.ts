@@ -44,6 +44,8 @@ async function errorsOf(at: RulesWorld, rules: string, Ops: readonly TxnOp[]): P
     Ops,
     Token: rules,
     Stamp: null,
+    IdempotencyKey: "",
+    Idempotency: null,
   });
   return (Errors ?? []).map(({ What }) => What);
 }

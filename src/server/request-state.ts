@@ -2,12 +2,14 @@
 import type { Clock } from "../lib/clock.ts";
 import type { Scope } from "../state/store/scope.ts";
 import { ClaimGate } from "./coordination/claim-gate.ts";
+import { IdempotencyGate } from "./coordination/idempotency-gate.ts";
 import { ExpiryClock } from "./expiry-clock.ts";
 import { WakeGate } from "./wake-gate.ts";
 
 export interface RequestState {
   readonly wakeGate: WakeGate;
   readonly claimGate: ClaimGate;
+  readonly idempotencyGate: IdempotencyGate;
   readonly expiryClock: ExpiryClock;
   readonly restores: RestoreTracker;
   /** The last search for a Raft peer that keeps no key history. */
@@ -18,6 +20,7 @@ export function newRequestState(): RequestState {
   return {
     wakeGate: new WakeGate(),
     claimGate: new ClaimGate(),
+    idempotencyGate: new IdempotencyGate(),
     expiryClock: new ExpiryClock(),
     restores: new RestoreTracker(),
     olderPeerCheck: { atMs: -Infinity, older: undefined },

@@ -1,4 +1,4 @@
-/** Counters, sequences and TTL renewals. An addition or a sequence applies twice if it is sent twice. */
+/** Counters, sequences and TTL renewals. Without an idempotency key, a repeated addition or sequence applies twice. */
 import { DecodeError } from "../../lib/errors.ts";
 import { call } from "../http/api.ts";
 import { UnsupportedError } from "../http/errors.ts";
@@ -36,12 +36,17 @@ export function durationParameter(ms: number | undefined): string | undefined {
 
 interface Target {
   readonly key: string;
+  readonly idempotencyKey?: string;
   readonly ttlMs?: number | undefined;
 }
 
 /** Returns the sum. */
-export async function kvAdd(client: HttpClient, { key, ttlMs }: Target, delta: bigint): Promise<bigint> {
-  const query = { add: String(delta), ttl: durationParameter(ttlMs) };
+export async function kvAdd(
+  client: HttpClient,
+  { key, ttlMs, idempotencyKey }: Target,
+  delta: bigint,
+): Promise<bigint> {
+  const query = { add: String(delta), ttl: durationParameter(ttlMs), "idempotency-key": idempotencyKey };
   const sum = await client.send({ method: "PUT", path: `/v1/kv/${key}`, query });
   if (!/^-?\d+\s*$/u.test(sum))
     throw new DecodeError("failed to decode the agent's reply: it is not an integer");
@@ -51,10 +56,10 @@ export async function kvAdd(client: HttpClient, { key, ttlMs }: Target, delta: b
 /** Creates the next key with the prefix `key`, and returns its name. */
 export async function kvSequence(
   client: HttpClient,
-  { key, ttlMs }: Target,
+  { key, ttlMs, idempotencyKey }: Target,
   body: Uint8Array,
 ): Promise<string> {
-  const query = { sequence: "", ttl: durationParameter(ttlMs) };
+  const query = { sequence: "", ttl: durationParameter(ttlMs), "idempotency-key": idempotencyKey };
   return text(await client.json({ method: "PUT", path: `/v1/kv/${key}`, query, body }));
 }
 

@@ -21,6 +21,7 @@ import {
 import {
   coordinate,
   indexHeader,
+  parseIdempotencyKey,
   parsePositive,
   parseWaitMs,
   rethrowRefusal,
@@ -49,7 +50,12 @@ export async function coordinationWrite(
   const Verb = verbs.find((verb) => query.has(verb));
   if (Verb === undefined || query.has("queue")) return acquireQueued(request, context, write.DirEnt);
   const Ops = [TxnOp.make({ KV: parseOp(request, context, TxnKVOp.make({ ...write, Verb })) })];
-  const args = TxnRequest.make({ Datacenter: datacenterOf(request, context), Ops, Token: tokenOf(request) });
+  const args = TxnRequest.make({
+    Datacenter: datacenterOf(request, context),
+    Ops,
+    Token: tokenOf(request),
+    IdempotencyKey: Verb === "renew" ? "" : parseIdempotencyKey(request),
+  });
   const { Results, Errors, Index } = await context.rpc.call(txnApplyExtended, args).catch(rethrowRefusal);
   const refusal = Errors?.[0]?.What;
   if (refusal?.startsWith("failed to renew") === true) return jsonResponse(request, "false");

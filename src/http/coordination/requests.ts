@@ -1,4 +1,5 @@
 /** Parsing and RPCs that the coordination routes share. */
+import { idempotencyKeyLengthMax } from "../../domain/kv-limits.ts";
 import { millisecondNs, parseDuration } from "../../lib/duration.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { coordinationRefusals } from "../../wire/rpc/coordination-methods.ts";
@@ -60,4 +61,13 @@ export function parsePositive(query: QueryParams, name: string): number {
   const text = query.get(name);
   if (/^[1-9]\d{0,14}$/u.test(text)) return Number(text);
   throw new HttpError(400, `Invalid ${name} ${quoteGo(text)}: expected a positive integer`);
+}
+
+/** Returns "" without a key. Throws `HttpError` 400. */
+export function parseIdempotencyKey(request: RoutedRequest): string {
+  const name = "idempotency-key";
+  const key = request.query.has(name) ? request.query.get(name) : request.header(name);
+  if (key === undefined) return "";
+  if (key !== "" && key.length <= idempotencyKeyLengthMax) return key;
+  throw new HttpError(400, `Invalid ${name}: expected 1 to ${idempotencyKeyLengthMax} characters`);
 }

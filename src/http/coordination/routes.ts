@@ -65,13 +65,15 @@ function finish(Op: "ack" | "release"): Route["handle"] {
 
 async function arrive(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
   const { query } = request;
+  const respondMs = query.has("wait") ? parseWaitMs(query, "wait") : undefined;
   const fields = {
     ...parseTarget(request),
     Op: "arrive",
     Mode: "barrier",
     Limit: parsePositive(query, "count"),
     Round: query.has("round") ? parsePositive(query, "round") : 1,
-    WaitMs: query.has("wait") ? parseWaitMs(query, "wait") : defaultBarrierWaitMs,
+    WaitMs: query.has("queue") ? parseWaitMs(query, "queue") : (respondMs ?? defaultBarrierWaitMs),
+    respondMs: respondMs ?? Infinity,
   };
   checkKeyName(fields.Key, context);
   return statusResponse(request, await coordinate(request, context, fields));

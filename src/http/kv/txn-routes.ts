@@ -19,7 +19,7 @@ import { routesOf } from "../table-routes.ts";
 import { parseTxn } from "./txn-ops.ts";
 import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
 import { txnApplyExtended, txnReadExtended } from "../../wire/rpc/coordination-methods.ts";
-import { indexHeader, rethrowRefusal } from "../coordination/requests.ts";
+import { indexHeader, parseIdempotencyKey, rethrowRefusal } from "../coordination/requests.ts";
 
 const limitHelp = "https://www.consul.io/docs/agent/config/config-files#txn_max_req_len";
 
@@ -42,6 +42,8 @@ async function handle(request: RoutedRequest, context: HttpContext): Promise<Htt
       Branches,
       Token: tokenOf(request),
       Stamp: null,
+      IdempotencyKey: parseIdempotencyKey(request),
+      Idempotency: null,
     })
     .catch(rethrowRefusal);
   return respond(request, { reply, json: TxnResponse.json(reply), headers: indexHeader(reply.Index) });

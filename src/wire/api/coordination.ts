@@ -71,6 +71,9 @@ export const coordinationApi = area(
             "The round, by default 1. The key holds the last completed one, and rounds up to that stay open.",
           ),
           wait: duration("Maximum time to wait. The default is `5m`, and the limit is `10m`."),
+          queue: duration(
+            "Time for which the session counts, also after a shorter `wait` has returned `false`.",
+          ),
         },
         response: bool,
       },

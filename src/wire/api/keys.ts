@@ -38,6 +38,7 @@ const ranges = {
   at: text("Reads the keys as they were at this index, or at the `latest` one."),
 } as const;
 
+const retriesPage = "see [Retries](../build/locks.md#retries)";
 const historyPage = "see [Key history](../build/kv.md#history)";
 const versions = list(KeyVersion);
 const history = {
@@ -97,6 +98,9 @@ export const kvApi = area(
           shared: flag("With `queue`: acquires a read lock."),
           limit: integerParameter("With `queue`: acquires one of this many slots of a semaphore."),
           add: integerParameter("Adds this integer to the key's value, and returns the sum.", int),
+          "idempotency-key": text(
+            `With \`add\` or \`sequence\`: applies a repeated request once; ${retriesPage}.`,
+          ),
           sequence: flag(
             "Creates a key with this prefix that sorts after all earlier ones, and returns its name.",
             str,
@@ -194,7 +198,11 @@ export const txnApi = area(
           "Runs a transaction on keys, nodes, services and checks. Status 409 means that it was rolled back.",
         details: txnDetails,
         permissions: ["key:read", "key:write", "node:read", "node:write", "service:read", "service:write"],
-        query: { ...datacenter, ...consistency },
+        query: {
+          ...datacenter,
+          ...consistency,
+          "idempotency-key": text(`Applies a repeated request once; ${retriesPage}.`),
+        },
         body: {
           name: "TxnBody",
           structs: [list(ApiTxnOp), ConditionalTxn],

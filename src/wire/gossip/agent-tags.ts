@@ -20,7 +20,6 @@ export const featureLevels = {
   namespaces: 7,
   activity: 7,
   clockSteps: 8,
-  idempotency: 8,
 } as const;
 /** The level that this release advertises. */
 export const ownFeatureLevel: number = Math.max(...Object.values(featureLevels));

@@ -26,10 +26,17 @@ const subject = `The ${coordinationFeature.noun} ${coordinationFeature.name}`;
 
 export const invalidRequestText = "Invalid request";
 export const conflictingUseText = "Conflicting use of key";
+export const usedKeyText = "The idempotency key was already used";
 export const queueFullText = "Too many sessions at key";
 
 /** HTTP statuses of the refusals, by the start of their message. */
 export const coordinationRefusals = {
-  errors: { [invalidRequestText]: 400, [conflictingUseText]: 409, [queueFullText]: 429, [subject]: 501 },
+  errors: {
+    [invalidRequestText]: 400,
+    [conflictingUseText]: 409,
+    [usedKeyText]: 422,
+    [queueFullText]: 429,
+    [subject]: 501,
+  },
   unsupported: `${subject} ${olderServerText}: one does not`,
 } as const;

@@ -88,8 +88,19 @@ export function isExtendedTxn({ Ops, Branches }: TxnOperations): boolean {
   return Branches !== null || (Ops ?? []).some(isExtended);
 }
 
+/** Hashes of an idempotency key and of its operations. `TimeMs` is on a clock that only receipts share. */
+const receiptHead = { ID: str, Digest: str, TimeMs: uint } as const;
+
 /** Argument of Txn.Apply and body of log commands 8 and 60. */
-export const TxnRequest = struct("TxnRequest", { Datacenter: str, ...operations, Token: str, ...stamped });
+export const TxnRequest = struct("TxnRequest", {
+  Datacenter: str,
+  ...operations,
+  Token: str,
+  ...stamped,
+  /** The leader replaces it with `Idempotency`. Older servers ignore both. */
+  IdempotencyKey: field(str, extension),
+  Idempotency: field(ptr(struct("ReceiptHead", receiptHead)), extension),
+});
 export type TxnRequest = Infer<typeof TxnRequest>;
 
 export const TxnReadRequest = struct("TxnReadRequest", {
@@ -129,3 +140,7 @@ export const TxnReadResponse = struct("TxnReadResponse", {
   ...queryMeta,
 });
 export type TxnReadResponse = Infer<typeof TxnReadResponse>;
+
+/** A committed transaction with an idempotency key. `Response` is `null` if its results were not stored. */
+export const Receipt = struct("Receipt", { ...receiptHead, Index: uint, Response: ptr(TxnResponse) });
+export type Receipt = Infer<typeof Receipt>;

@@ -7,6 +7,7 @@ import { CommandFailure, defineCommand, orFail } from "../../command.ts";
 import { loadDataSource } from "../../data-source.ts";
 import { withProgress } from "../../output/progress.ts";
 import { childFlags, holdAndRun } from "./held-child.ts";
+import { idempotencyFlags, idempotencyKeyOf } from "./idempotency.ts";
 import { connectForCoordination, keyFlags, waitFlags, waitOptions } from "./options.ts";
 
 export const queuePushCommand = defineCommand({
@@ -16,7 +17,7 @@ export const queuePushCommand = defineCommand({
     $ {program} queue push images a.png
 
 DATA may be a file, marked by "@", or "-" for standard input. Requires Proconsul servers.`,
-  flags: keyFlags,
+  flags: { ...keyFlags, ...idempotencyFlags },
   run: async (context) => {
     const [name = "", data = ""] = context.args;
     if (context.args.length !== 2) throw new CommandFailure("Expected the arguments PREFIX and DATA");
@@ -24,7 +25,7 @@ DATA may be a file, marked by "@", or "-" for standard input. Requires Proconsul
     const client = await connectForCoordination(context);
     context.out(
       await orFail(
-        kvSequence(client, { key: queuePrefix(name) }, value),
+        kvSequence(client, { key: queuePrefix(name), idempotencyKey: idempotencyKeyOf(context) }, value),
         (reason) => `Error appending the item: ${reason}`,
       ),
     );

@@ -1,6 +1,7 @@
 import { kvAdd } from "../../../client/kv/coordination.ts";
 import { optionalDurationFlag } from "../../../lib/go/flag-table.ts";
 import { CommandFailure, defineCommand, orFail } from "../../command.ts";
+import { idempotencyFlags, idempotencyKeyOf } from "../coordination/idempotency.ts";
 import { connectForCoordination, keyFlags, optionalMs } from "../coordination/options.ts";
 
 export const kvAddCommand = defineCommand({
@@ -13,6 +14,7 @@ export const kvAddCommand = defineCommand({
 A missing key counts as 0. Requires Proconsul servers.`,
   flags: {
     ...keyFlags,
+    ...idempotencyFlags,
     ttl: optionalDurationFlag("Delete the key after this time. By default it keeps its TTL.", "duration"),
   },
   run: async (context) => {
@@ -20,7 +22,11 @@ A missing key counts as 0. Requires Proconsul servers.`,
     if (key === undefined || extra !== undefined || !/^[+-]?\d+$/u.test(delta))
       throw new CommandFailure("Error! Expected a KEY and at most one integer");
     const client = await connectForCoordination(context);
-    const target = { key: key.replace(/^\//u, ""), ttlMs: optionalMs(context.flags.ttl) };
+    const target = {
+      key: key.replace(/^\//u, ""),
+      ttlMs: optionalMs(context.flags.ttl),
+      idempotencyKey: idempotencyKeyOf(context),
+    };
     context.out(
       String(
         await orFail(

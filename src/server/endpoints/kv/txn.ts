@@ -29,11 +29,13 @@ async function apply(server: ServerContext, request: TxnRequest, caller: Caller)
     ...request,
     Ops: hideUnreadableRows(caller, ops),
     Token: "",
+    IdempotencyKey: "",
     Stamp: changeStamp(server, caller),
   };
-  if (isExtendedTxn(logged)) requireCoordination({ server, scope: caller.scope });
-  const result = await refuseHeldLocks(caller.scope, logged, (guarded) =>
-    proposeTxn({ server, scope: caller.scope }, guarded),
+  const leader = { server, scope: caller.scope };
+  if (isExtendedTxn(logged)) requireCoordination(leader);
+  const result = await server.idempotencyGate.apply(leader, request, (Idempotency) =>
+    refuseHeldLocks(caller.scope, { ...logged, Idempotency }, (guarded) => proposeTxn(leader, guarded)),
   );
   server.metrics.timer("txn.apply", server.clock.monotonicMs() - startMs);
   return readable(result, new AclFilter(caller));

@@ -195,7 +195,7 @@ async function write(server: Importer, peering: Peering, changes: readonly Chang
 async function apply(server: Importer, Ops: readonly TxnOp[]): Promise<void> {
   const { Errors } = await proposeTxn(
     { server, scope: server.store },
-    { Datacenter: "", Ops, Branches: null, Token: "", Stamp: null },
+    { Datacenter: "", Ops, Branches: null, Token: "", Stamp: null, IdempotencyKey: "", Idempotency: null },
   );
   const [first] = Errors ?? [];
   if (first !== undefined) throw new RpcError(`the catalog rejected imported data: ${first.What}`);

@@ -1,0 +1,72 @@
+/**
+ * Receipts of the transactions that had an idempotency key.
+ *
+ * Only the leader reads them, before it proposes. They never decide the effect of a command, so a server that keeps
+ * none applies the same log to the same data.
+ */
+import {
+  receiptLifetimeMs,
+  receiptResultsBytesMax,
+  receiptsBytesMax,
+  receiptsMax,
+} from "../../domain/kv-limits.ts";
+import type { Receipt, TxnRequest, TxnResponse } from "../../wire/structs/txn.ts";
+import type { Scope } from "../store/scope.ts";
+import { Table } from "../store/table.ts";
+import { ownedValue } from "../kv/tables.ts";
+import { txnResult } from "./result.ts";
+
+/** Estimated memory of a receipt, and of each result beside its key. */
+const overheadBytes = 224;
+/** Fits every safe integer, so that string order equals log order. */
+const indexDigits = 16;
+/** Keeps the first write after a quiet period short. */
+const expiriesPerWriteMax = 1024;
+
+function resultsBytes(response: TxnResponse | null): number {
+  return (response?.Results ?? []).reduce((sum, { KV }) => sum + overheadBytes + (KV?.Key.length ?? 0), 0);
+}
+
+export const receipts = new Table<Receipt, never, "byIndex">({
+  name: "receipts",
+  level: "scope",
+  key: ({ ID }) => ID,
+  unique: { byIndex: ({ Index }) => String(Index).padStart(indexDigits, "0") },
+  hasNoLastIndex: true,
+  bytesOf: ({ Response }) => overheadBytes + resultsBytes(Response),
+});
+
+export function isExpired({ TimeMs }: Receipt, nowMs: number): boolean {
+  return nowMs - TimeMs >= receiptLifetimeMs;
+}
+
+/** Returns 0 without a receipt. */
+export function lastReceiptMs(scope: Scope): number {
+  return receipts.scanIndex(scope, "byIndex").lastBefore("9".repeat(indexDigits))?.TimeMs ?? 0;
+}
+
+/** Stores the receipt of a committed transaction, and evicts expired and surplus ones of its namespace. */
+export function recordReceipt(scope: Scope, { Idempotency, Ops }: TxnRequest, response: TxnResponse): void {
+  if (Idempotency === null || response.Errors !== null) return;
+  const { Index } = response;
+  // A value that was read must not outlive the purge of its key.
+  const hasRows = (Ops ?? []).some(({ KV }) => KV === null || KV.Verb.startsWith("get"));
+  const Response = hasRows || resultsBytes(response) > receiptResultsBytesMax ? null : response;
+  receipts.put(scope, Index, { ...Idempotency, Index, Response });
+  for (let evicted = 0; ; evicted += 1) {
+    const rows = receipts.scanIndex(scope, "byIndex");
+    const oldest = rows.firstFrom("");
+    if (oldest === undefined) return;
+    const isSurplus = rows.size > receiptsMax || receipts.bytes(scope) > receiptsBytesMax;
+    if (!isSurplus && (evicted >= expiriesPerWriteMax || !isExpired(oldest, Idempotency.TimeMs))) return;
+    receipts.delete(scope, Index, oldest.ID);
+  }
+}
+
+/** Copies the sums, which would otherwise retain the snapshot's buffer. */
+export function restoreReceipt(scope: Scope, { Response, ...head }: Receipt): void {
+  const Results =
+    Response?.Results?.map(({ KV }) => txnResult({ KV: KV && { ...KV, Value: ownedValue(KV.Value) } })) ??
+    null;
+  receipts.put(scope, 0, { ...head, Response: Response && { ...Response, Results } });
+}
