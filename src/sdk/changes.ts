@@ -1,6 +1,6 @@
 /** The loop behind every watch: blocking queries with a timeout, backoff and deduplication. */
 import type { ReadOptions } from "../client/http/http-client.ts";
-import { RequestTimeout } from "../client/http/request-timeout.ts";
+import { RequestTimeout, requestWaitMsMax } from "../client/http/request-timeout.ts";
 import type { RetryPolicy } from "../client/http/retry.ts";
 import { watch } from "../client/watch/watch.ts";
 import { pause } from "../lib/async/pause.ts";
@@ -16,8 +16,6 @@ export interface Snapshot<T> {
   readonly identity: string;
 }
 
-/** Below the five-minute timeout of Node's `fetch`. */
-const waitMs = 60_000;
 /** Timeout of one blocking query, after which the agent counts as unreachable. */
 const timeoutMs = 90_000;
 /** Minimum interval of queries that return the same index. Some routes have an index, but never block. */
@@ -38,7 +36,7 @@ export async function* watchChanges<T>(
     if (earlyMs > 0) await pause(clock, earlyMs, signal);
     const startMs = clock.monotonicMs();
     using deadline = new RequestTimeout(clock, signal, timeoutMs);
-    const snapshot = await read({ ...blocking, waitMs, signal: deadline.signal });
+    const snapshot = await read({ ...blocking, waitMs: requestWaitMsMax, signal: deadline.signal });
     if (snapshot.index === blocking.index) notBeforeMs = startMs + unchangedIntervalMs;
     ({ value } = snapshot);
     return { value: snapshot.identity, index: snapshot.index };

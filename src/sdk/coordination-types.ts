@@ -18,7 +18,7 @@ export interface BarrierOptions extends ClaimOptions {
 
 /** An integer that many processes can change atomically. */
 export interface Counter {
-  /** Adds an integer, by default 1, and returns the sum. It is sent once: after a failure it may have been applied. */
+  /** Adds an integer, by default 1, and returns the sum. To retry after a failure, pass an `idempotencyKey`. */
   add(delta?: number, options?: TtlOptions): Promise<number>;
   /** Reads the value; 0 if the key does not exist. */
   get(options?: CallOptions): Promise<number>;
@@ -26,7 +26,7 @@ export interface Counter {
 
 /** A work queue with JSON items, each of which is delivered until it is acknowledged. */
 export interface Queue<T> {
-  /** Appends an item and returns its key. It is sent once: after a failure it may have been applied. */
+  /** Appends an item and returns its key. To retry after a failure, pass an `idempotencyKey`. */
   push(value: T, options?: TtlOptions): Promise<string>;
   /** Waits for the oldest free item. */
   claim(options?: ClaimOptions): Promise<QueueItem<T>>;

@@ -7,6 +7,7 @@ import { Retry, type RetryPolicy } from "../client/http/retry.ts";
 import type { HttpTransport } from "../client/http/transport.ts";
 import { escapePath, renderQuery } from "../client/http/url.ts";
 import { backoffMs } from "../lib/async/backoff.ts";
+import { toBase64 } from "../lib/bytes/base64.ts";
 import { DecodeError, messageOf } from "../lib/errors.ts";
 import { parseGoDurationMs } from "../lib/go/duration.ts";
 import { pause } from "../lib/async/pause.ts";
@@ -15,6 +16,9 @@ import { addressesOf } from "./connection/addresses.ts";
 import { AgentLink } from "./connection/agent-link.ts";
 import { AgentPool } from "./connection/agent-pool.ts";
 import { Credentials } from "./connection/credentials.ts";
+import { withIdempotencyKey } from "./connection/idempotency.ts";
+import { Scheduler } from "./connection/scheduler.ts";
+import { agentWaitMs } from "./connection/waits.ts";
 import { ConsulError } from "./errors.ts";
 import { toConsulError, type Call } from "./failures.ts";
 import type { CallDefaults, CallOptions, ConsulOptions, OpenReply, Reply, WatchOptions } from "./options.ts";
@@ -25,6 +29,11 @@ import { backgroundClock, callerSignal, clock, timerMsMax, variable } from "./ru
 /** A decoded response and its source text. */
 interface Read extends Reply<unknown> {
   readonly text: string;
+}
+
+interface SendOptions extends CallOptions {
+  /** Passes the response body on as it arrives. */
+  readonly isStreamed?: boolean;
 }
 
 /** A call as `#within` runs it. */
@@ -39,8 +48,6 @@ interface Plan {
 const callMs = 30_000;
 const retryCount = 3;
 const backoff = { firstMs: 100, maxMs: 1_500 };
-/** The agent's default wait time for blocking queries. */
-const agentWaitMs = 300_000;
 /** Agents add up to 1/16 of jitter to the wait time. */
 const waitSpread = 17 / 16;
 const decoder = new TextDecoder();
@@ -48,6 +55,7 @@ const decoder = new TextDecoder();
 export class Exchange {
   readonly agents: AgentPool;
   readonly #defaults: ConsulOptions;
+  readonly #scheduler: Scheduler;
   readonly #credentials: Credentials;
 
   constructor(options: ConsulOptions) {
@@ -59,6 +67,7 @@ export class Exchange {
     this.#credentials = new Credentials(options);
     const links = addressesOf(options).map((address) => new AgentLink(address, options));
     this.agents = new AgentPool(links, { clock: backgroundClock, pingTimeoutMs: options.pingTimeoutMs });
+    this.#scheduler = new Scheduler(this.agents, clock);
   }
 
   /** Names a call for error messages. */
@@ -105,7 +114,7 @@ export class Exchange {
    * Creates the underlying client with a call's token and datacenter. A request without a signal of its own gets
    * `deadline`, or else the default timeout.
    */
-  client(options: CallDefaults, deadline?: AbortSignal): HttpClient {
+  client(options: SendOptions, deadline?: AbortSignal): HttpClient {
     const defaults = this.#defaults;
     const { endpoint, pathPrefix } = this.agents.current.address;
     const transport: HttpTransport = {
@@ -118,7 +127,8 @@ export class Exchange {
         const target = request.target.startsWith(pathPrefix)
           ? request.target.slice(pathPrefix.length)
           : request.target;
-        return this.agents.send({ ...request, target, headers, signal });
+        const keyed = withIdempotencyKey({ ...request, target }, options.idempotencyKey);
+        return this.#scheduler.send({ ...request, target: keyed, headers, signal }, options.isStreamed);
       },
       close: () => {},
     };
@@ -156,7 +166,7 @@ export class Exchange {
     return this.#within(plan, options, async (deadline) => {
       const end = (): void => lifetime.abort();
       deadline.signal.addEventListener("abort", end);
-      const reply = await this.#send(routeCall, options, lifetime.signal);
+      const reply = await this.#send(routeCall, { ...options, isStreamed: true }, lifetime.signal);
       if (reply.status === 404) throw new StatusError(404, decoder.decode(await readAll(reply.body)).trim());
       deadline.signal.removeEventListener("abort", end);
       const body = bodyOf(reply.body, { call: this.call(plan.name), signal: options.signal, end });
@@ -184,9 +194,17 @@ export class Exchange {
 
   /** Yields the response to a GET request, then each changed one. */
   watch(routeCall: RouteCall, options: WatchOptions): AsyncGenerator<unknown, void, void> {
-    const read = async ({ index, waitMs, signal }: ReadOptions & { readonly signal: AbortSignal }) => {
-      const parameters = { wait: `${waitMs}ms`, ...routeCall.parameters, index };
+    const read = async ({ index, waitMs = 0, signal }: ReadOptions & { readonly signal: AbortSignal }) => {
+      const { wait } = routeCall.parameters;
+      // A longer wait would only exceed the timeout of the query.
+      const givenMs = typeof wait === "string" ? parseGoDurationMs(wait) : 0;
+      const parameters = {
+        ...routeCall.parameters,
+        index,
+        wait: givenMs > 0 && givenMs < waitMs ? wait : `${waitMs}ms`,
+      };
       const reply = await this.#read({ ...routeCall, parameters }, options, signal);
+      if (reply.value instanceof Uint8Array) return { ...reply, identity: `bytes ${toBase64(reply.value)}` };
       return { ...reply, identity: reply.value === undefined ? "nothing" : `: ${reply.text}` };
     };
     return watchChanges(
@@ -202,7 +220,7 @@ export class Exchange {
     const bytes = await readAll(reply.body);
     const type = reply.header("content-type") ?? "";
     const isJson = type.startsWith("application/json");
-    const text = isJson || type.startsWith("text/") ? decoder.decode(bytes) : "";
+    const text = isJson ? decoder.decode(bytes) : type.startsWith("text/") ? decodeExactly(bytes) : "";
     const about = { text, index: reply.indexText ?? "0", header: (name: string) => reply.header(name) };
     if (reply.status === 404) {
       // An empty 404 means "not found", which is a valid result.
@@ -213,7 +231,7 @@ export class Exchange {
     return { ...about, value: isJson ? parse(text) : text === "" ? bytes : text };
   }
 
-  #send(routeCall: RouteCall, options: CallDefaults, signal: AbortSignal): Promise<ApiReply> {
+  #send(routeCall: RouteCall, options: SendOptions, signal: AbortSignal): Promise<ApiReply> {
     const request = toRequest(routeCall, options.consistency ?? this.#defaults.consistency);
     return this.client(options).request({ ...request, signal });
   }
@@ -281,7 +299,7 @@ function timeoutError({ name, host }: Call, timeMs: number, cause: unknown): Con
 }
 
 /** Returns the extra time that a blocking query may take. */
-function waitMsOf({ index, wait }: RouteCall["parameters"]): number {
+function waitMsOf({ hash, index = hash, wait }: RouteCall["parameters"]): number {
   if (index === undefined || index === 0 || index === "0") return 0;
   return waitSpread * (typeof wait === "string" ? parseGoDurationMs(wait) : agentWaitMs);
 }
@@ -290,6 +308,13 @@ function waitMsOf({ index, wait }: RouteCall["parameters"]): number {
 function writeWaitMs(path: string, { queue, wait = queue }: RouteCall["parameters"]): number {
   if (typeof wait === "string") return parseGoDurationMs(wait);
   return path.startsWith("/v1/barrier/") ? agentWaitMs : 0;
+}
+
+/** Returns "" for invalid UTF-8. Agents label every raw value as text. */
+function decodeExactly(bytes: Uint8Array): string {
+  const text = new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes);
+  if (!text.includes("\uFFFD")) return text;
+  return new TextEncoder().encode(text).every((byte, at) => byte === bytes[at]) ? text : "";
 }
 
 function parse(text: string): unknown {

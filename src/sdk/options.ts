@@ -40,6 +40,11 @@ export interface ConsulOptions extends CallDefaults {
   readonly backoff?: BackoffOptions | undefined;
   /** With several addresses, time in which an agent must answer a ping. Defaults to 2 s. */
   readonly pingTimeoutMs?: number | undefined;
+  /**
+   * Concurrent requests per agent, shared by the clients of a process. Defaults to 128, and to 6 in a browser without
+   * HTTPS. Five eighths are for watches and other waits, whose surplus polls each second. Surplus calls queue.
+   */
+  readonly maxConnections?: number | undefined;
 
   /** Admin partition, of which Proconsul has only `default`. Defaults to `CONSUL_PARTITION`. */
   readonly partition?: string | undefined;
@@ -89,6 +94,11 @@ export interface ConnectionEvents {
 
 /** Options for one call. */
 export interface CallOptions extends CallDefaults {
+  /**
+   * For `add`, `push`, `sequence` and `txn`: a later call with this key returns the first result, and writes nothing.
+   * Defaults to a random key, which covers the retries of a proxy.
+   */
+  readonly idempotencyKey?: string | undefined;
   /** Cancels the call, which rejects with the signal's reason. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -143,7 +153,7 @@ export interface StreamOptions extends FollowOptions {
   readonly after?: string | undefined;
 }
 
-/** An event of `Consul.stream`. Pass its `id` as `after` to resume. `id` is "" during the initial snapshot. */
+/** An event of `Consul.stream`. Pass its `id` as `after` to resume. `id` is "" during a snapshot. */
 export type StreamEvent =
   /** A row was written or deleted. */
   | {

@@ -3,6 +3,7 @@ import { endOf, streamWithResume, toChange } from "../client/watch/follow.ts";
 import type { ServerEvent } from "../client/http/server-events.ts";
 import { toRecord } from "../client/json/shape.ts";
 import { errorListenerOf } from "./changes.ts";
+import { StreamPolledError } from "./connection/scheduler.ts";
 import type { Exchange } from "./exchange.ts";
 import { consulErrorOf, toConsulError } from "./failures.ts";
 import type { StreamEvent, StreamOptions } from "./options.ts";
@@ -40,7 +41,8 @@ export async function* streamRows(
   try {
     for await (const event of streamWithResume(client, options, read)) {
       if ("op" in event) yield event;
-      else errorListenerOf(settings)?.(consulErrorOf(event.error, call));
+      else if (!(event.error instanceof StreamPolledError))
+        errorListenerOf(settings)?.(consulErrorOf(event.error, call));
     }
   } catch (error) {
     throw toConsulError(error, call);

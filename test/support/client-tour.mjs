@@ -1,8 +1,8 @@
 /** What `proconsul/client` promises, done once; `test/client-runtimes.test.ts` runs it in every runtime. */
 
 /** Does a bit of everything below `prefix`, and tells what came of it. */
-export async function tour({ Consul, ConsulError }, address, prefix) {
-  const consul = new Consul({ address });
+export async function tour({ Consul, ConsulError }, options, prefix) {
+  const consul = new Consul(options);
   const key = `${prefix}/color`;
   const seen = [];
   await consul.put("/v1/kv/{key}", { key, body: "blaß" });

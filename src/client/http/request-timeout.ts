@@ -1,5 +1,8 @@
 import type { Clock } from "../../lib/clock.ts";
 
+/** Longest wait of one request. With the agent's jitter of 1/16, it stays below the 60 s timeout of nginx. */
+export const requestWaitMsMax = 50_000;
+
 /** Abort signal for one request. Aborts with the caller's signal or on timeout. */
 export class RequestTimeout implements Disposable {
   readonly signal: AbortSignal;

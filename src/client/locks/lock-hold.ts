@@ -1,7 +1,7 @@
 /** Detects the loss of an acquired lock: by the servers' word, or because its safe time passed without a renewal. */
 import { pause } from "../../lib/async/pause.ts";
 import { ProconsulError } from "../../lib/errors.ts";
-import { RequestTimeout } from "../http/request-timeout.ts";
+import { RequestTimeout, requestWaitMsMax } from "../http/request-timeout.ts";
 import { isOutage } from "./outage.ts";
 import type { RenewedSession } from "./session.ts";
 import { LockError, type LockOptions, type LockProtocol } from "./shared-lock.ts";
@@ -13,8 +13,6 @@ export interface Acquisition {
 }
 
 const monitorRetryMs = 1_000;
-/** Below the five-minute timeout of Node's `fetch`. */
-const monitorWaitMs = 60_000;
 const monitorTimeoutMs = 90_000;
 
 export class LockHold {
@@ -76,7 +74,7 @@ export class LockHold {
     for (let failureCount = 0; !lost.aborted;) {
       try {
         using timeout = new RequestTimeout(clock, lost, monitorTimeoutMs);
-        const reading = { index, waitMs: monitorWaitMs, consistent: true, signal: timeout.signal };
+        const reading = { index, waitMs: requestWaitMsMax, consistent: true, signal: timeout.signal };
         const result = await protocol.check(this.acquisition.session.id, reading);
         if (!result.holds) return this.#lose(result.reason);
         ({ index } = result);

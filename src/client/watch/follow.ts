@@ -74,9 +74,14 @@ export async function* streamWithResume<T>(
   let after = options.after ?? "";
   while (!signal.aborted) {
     try {
+      let isInSnapshot = false;
       for await (const event of connect(client, { ...options, after })) {
-        if (event.id !== "") after = event.id;
-        yield* read(event);
+        // The subscriber discards its rows for a snapshot, so no earlier position is valid until that is complete.
+        if (event.event === "snapshot-begin") isInSnapshot = options.withRows === true;
+        if (event.event === "snapshot-end") isInSnapshot = false;
+        const id = isInSnapshot ? "" : event.id;
+        if (isInSnapshot || id !== "") after = id;
+        yield* read({ ...event, id });
         retry.succeeded();
       }
       throw new TransportError("the stream ended");

@@ -307,7 +307,7 @@ describe("GET /v1/stream", () => {
     };
     await using client = await new Client(new TestApp(rpc as unknown as Rpc)).open("topic=catalog&index=900");
     expect(await client.next()).toBe(": heartbeat\nid: 900");
-    expect(await client.next()).toBe("event: snapshot-begin\ndata: reset true");
+    expect(await client.next()).toBe("event: snapshot-begin\nid: 0\ndata: reset true");
     expect(await client.next()).toBe("event: snapshot-end\nid: 5\ndata: reset true");
     expect(requests.slice(0, 4)).toEqual([true, true, false, false]);
   });

@@ -219,7 +219,9 @@ export class StreamSubscriber {
   *#snapshot(reply: StreamReply, events: readonly StreamEvent[]): Generator<string | Uint8Array> {
     const reset = this.#begun || this.#deps.start !== undefined;
     const about = JSON.stringify({ index: reply.Index, snapshot: true, reset });
-    yield renderEvent({ event: "snapshot-begin", data: about });
+    // A client that reconnects within a reset must get a reset again, also from a server that could resume.
+    const position = reset && !this.#deps.changesOnly ? { id: `0${this.#suffix()}` } : {};
+    yield renderEvent({ event: "snapshot-begin", data: about, ...position });
     let part = "";
     for (const { Op, Data } of this.#deps.changesOnly ? [] : events) {
       part += renderEvent({ event: Op, data: Data });

@@ -3,6 +3,7 @@ import type { HttpReply, HttpRequest } from "../../client/http/transport.ts";
 import type { ConsulOptions } from "../options.ts";
 import type { PlainRequest } from "../put-sync.ts";
 import type { AgentAddress } from "./addresses.ts";
+import { budgetOf, type ConnectionBudget } from "./budget.ts";
 import { isRepeatable } from "./request-kinds.ts";
 import { socketFetch } from "./socket-fetch.ts";
 import { loadSocketOptions, needsSocketOptions } from "./socket-options.ts";
@@ -10,6 +11,7 @@ import { loadSocketOptions, needsSocketOptions } from "./socket-options.ts";
 /** Sends requests to one agent. Their targets lack the agent's path prefix. */
 export class AgentLink {
   readonly address: AgentAddress;
+  readonly budget: ConnectionBudget;
   readonly #options: ConsulOptions;
   #fetch: Promise<Fetch> | undefined;
   /** The latest socket options; `undefined` with the runtime's `fetch`. */
@@ -22,6 +24,7 @@ export class AgentLink {
     if (options.tls !== undefined && !address.endpoint.secure && address.endpoint.kind === "tcp")
       throw new TypeError(`the tls option needs an https:// address, not ${address.text}`);
     this.address = address;
+    this.budget = budgetOf(address, options);
     this.#options = options;
   }
 

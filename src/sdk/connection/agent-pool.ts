@@ -16,6 +16,7 @@ import { systemErrorOf } from "../failures.ts";
 import type { ConnectionEvents } from "../options.ts";
 import { notify } from "../runtime.ts";
 import type { AgentLink } from "./agent-link.ts";
+import { endingWith, replay } from "./bodies.ts";
 import { isNodeBound, isRepeatable, isUnsent, needsCoordination } from "./request-kinds.ts";
 
 interface Agent {
@@ -77,11 +78,8 @@ export class AgentPool {
   }
 
   /** Tries each agent at most once. Rejects like `HttpTransport.send`, or with `UnsupportedError`. */
-  async send(given: HttpRequest): Promise<HttpReply> {
-    const { body, signal } = given;
-    // A stream can be sent only once.
-    const request =
-      body === undefined || body instanceof Uint8Array ? given : { ...given, body: await readAll(body) };
+  async send(request: HttpRequest): Promise<HttpReply> {
+    const { signal } = request;
     const isBound = isNodeBound(request.target);
     const first = isBound ? 0 : this.#current;
     for (let tried = 1; ; tried += 1) {
@@ -187,7 +185,7 @@ export class AgentPool {
       )
     )
       this.#leave(agent);
-    return { ...reply, body: once(bytes) };
+    return { ...reply, body: replay([bytes]) };
   }
 
   #markUp(agent: Agent): void {
@@ -220,13 +218,4 @@ export class AgentPool {
   #at(position: number): Agent {
     return must(this.#agents[position % this.#agents.length], "a pool has an agent");
   }
-}
-
-async function* endingWith(body: AsyncIterable<Uint8Array>, link: Disposable): AsyncGenerator<Uint8Array> {
-  using _ending = link;
-  yield* body;
-}
-
-async function* once(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
-  yield bytes;
 }

@@ -26,3 +26,10 @@ export function isUnsent(error: unknown): boolean {
   const code = systemErrorOf(error);
   return code === "ECONNREFUSED" || code === "ENOTFOUND";
 }
+
+/** Routes that keep a session, a lease, a TTL check or a key alive. */
+export function isRenewal(target: string): boolean {
+  return /^\/v1\/(?:(?:session|lease)\/renew\/|agent\/check\/(?:update|pass|warn|fail)\/|kv\/.*[?&]renew=)/u.test(
+    target,
+  );
+}

@@ -7,6 +7,7 @@ interface Incoming extends AsyncIterable<Uint8Array> {
   readonly headers: Record<string, string>;
   on(event: "error", listener: () => void): void;
   destroy(): void;
+  resume(): void;
 }
 
 interface NodeHttp {
@@ -19,6 +20,8 @@ interface NodeHttp {
 }
 
 const bodilessStatuses = [204, 205, 304];
+/** Idle connections count against the agent's limit. Same as in Node's `fetch`. */
+const idleTimeoutMs = 4_000;
 
 /** Idle connections do not keep the process alive. Throws `ClientUseError` if the runtime lacks the modules. */
 export function socketFetch(isSecure: boolean, socket: object): Fetch {
@@ -26,7 +29,7 @@ export function socketFetch(isSecure: boolean, socket: object): Fetch {
     isSecure ? "node:https" : "node:http",
     "a Unix socket or a TLS setting",
   ) as NodeHttp;
-  const agent = new http.Agent({ keepAlive: true, ...socket });
+  const agent = new http.Agent({ keepAlive: true, timeout: idleTimeoutMs, ...socket });
   return async (url, { method, headers, body, signal }) => {
     const incoming = await new Promise<Incoming>((resolve, reject) => {
       // `Headers` trims the values, as `fetch` does.
@@ -38,6 +41,7 @@ export function socketFetch(isSecure: boolean, socket: object): Fetch {
     // The reader gets the error. Without one, it must not be an uncaught exception.
     incoming.on("error", () => undefined);
     const { statusCode: status } = incoming;
+    if (bodilessStatuses.includes(status)) incoming.resume();
     return new Response(bodilessStatuses.includes(status) ? null : streamOf(incoming), {
       status,
       headers: incoming.headers,
@@ -51,7 +55,8 @@ function streamOf(incoming: Incoming): ReadableStream<Uint8Array> {
     pull: async (stream) => {
       const next = await chunks.next();
       if (next.done === true) stream.close();
-      else stream.enqueue(next.value);
+      // `fetch` yields no `Buffer`.
+      else stream.enqueue(new Uint8Array(next.value));
     },
     cancel: () => incoming.destroy(),
   });

@@ -1,0 +1,182 @@
+/**
+ * Sends requests within the connection budget, and within the timeouts of proxies and of `fetch`.
+ *
+ * Short requests queue. A request that waits keeps a connection if one is left, and polls otherwise, so that any number
+ * of watches and streams stay live.
+ */
+import { TransportError } from "../../client/http/errors.ts";
+import { readAll } from "../../client/http/http-client.ts";
+import { RequestTimeout, requestWaitMsMax } from "../../client/http/request-timeout.ts";
+import type { HttpReply, HttpRequest } from "../../client/http/transport.ts";
+import { backoffMs } from "../../lib/async/backoff.ts";
+import { pause } from "../../lib/async/pause.ts";
+import type { Clock } from "../../lib/clock.ts";
+import { NetworkError } from "../../lib/errors/network-error.ts";
+import { endingWith, replay } from "./bodies.ts";
+import type { ConnectionBudget } from "./budget.ts";
+import { isRenewal } from "./request-kinds.ts";
+import { parseWait, type Wait } from "./waits.ts";
+
+type Request = HttpRequest & { readonly signal: AbortSignal };
+type BufferedReply = HttpReply & { readonly bytes: Uint8Array };
+
+interface Agents {
+  send(request: HttpRequest): Promise<HttpReply>;
+  linkFor(target: string): { readonly budget: ConnectionBudget };
+}
+
+/** Ends a change stream that has no connection of its own. The subscriber resumes it, and reports no error. */
+export class StreamPolledError extends TransportError {}
+
+const pollIntervalMs = 1_000;
+/** Time for which a polled stream stays open after its first resume position. */
+const streamPollMs = 20;
+const refusalBackoff = { firstMs: 25, maxMs: 500 };
+const decoder = new TextDecoder();
+
+export class Scheduler {
+  readonly #agents: Agents;
+  readonly #clock: Clock;
+
+  constructor(agents: Agents, clock: Clock) {
+    this.#agents = agents;
+    this.#clock = clock;
+  }
+
+  /** Rejects like `AgentPool.send`. A streamed response may never end, so it counts only until its headers arrive. */
+  async send(given: Request, isStreamed = false): Promise<HttpReply> {
+    const { target, signal, body } = given;
+    // A stream can be sent only once.
+    const request =
+      body === undefined || body instanceof Uint8Array ? given : { ...given, body: await readAll(body) };
+    const isSubscription = target.startsWith("/v1/stream?");
+    if (isSubscription && !isStreamed) return this.#subscribe(request);
+    const wait = isSubscription ? undefined : parseWait(request);
+    if (wait !== undefined) return this.#wait(request, wait);
+    return this.#budget(request).run(isRenewal(target) ? "renewal" : "call", signal, () =>
+      isStreamed ? this.#exchange(request) : this.#read(request),
+    );
+  }
+
+  async #wait(request: Request, wait: Wait): Promise<HttpReply> {
+    const clock = this.#clock;
+    const endMs = clock.monotonicMs() + wait.totalMs;
+    const remainingMs = (): number => Math.max(1, Math.ceil(endMs - clock.monotonicMs()));
+    let last: Uint8Array | undefined;
+    for (let leftMs = wait.totalMs; ; leftMs = remainingMs()) {
+      const startMs = clock.monotonicMs();
+      const waitMs = Math.min(leftMs, requestWaitMsMax);
+      const target = waitMs === wait.totalMs ? request.target : wait.target(waitMs, leftMs);
+      const held = await this.#hold({ ...request, target });
+      const poll = (): Promise<BufferedReply> => {
+        leftMs = remainingMs();
+        return this.#read({ ...request, target: wait.target(1, leftMs) });
+      };
+      const reply = held ?? (await this.#budget(request).run("poll", request.signal, poll));
+      // The agent ends a wait early if the route cannot block, the session has ended or a snapshot was restored.
+      const isOver =
+        held === undefined
+          ? leftMs === 1
+          : waitMs === leftMs || clock.monotonicMs() - startMs < 0.99 * waitMs;
+      if (isOver || !wait.isPending(reply, reply.bytes) || differs(last, reply.bytes)) return reply;
+      last = reply.bytes;
+      if (held === undefined) await pause(clock, Math.min(pollIntervalMs, remainingMs()), request.signal);
+    }
+  }
+
+  /** Returns `undefined` if no connection is left, or if the request was preempted. */
+  async #hold(request: Request): Promise<BufferedReply | undefined> {
+    using link = new RequestTimeout(this.#clock, request.signal);
+    const waiter = { preempt: link.end, hasPriority: request.method !== "GET" };
+    using reservation = this.#budget(request).reserve(this.#clock.monotonicMs(), waiter);
+    if (reservation === undefined) return undefined;
+    try {
+      return await this.#read({ ...request, signal: link.signal });
+    } catch (error) {
+      if (link.signal.aborted && !request.signal.aborted) return undefined;
+      throw error;
+    }
+  }
+
+  async #subscribe(request: Request): Promise<HttpReply> {
+    const budget = this.#budget(request);
+    const link = new RequestTimeout(this.#clock, request.signal);
+    const waiter = { preempt: link.end, hasPriority: true };
+    const reservation = link.signal.aborted ? undefined : budget.reserve(this.#clock.monotonicMs(), waiter);
+    if (reservation === undefined) {
+      link.end();
+      return budget.run("poll", request.signal, () => this.#pollStream(request));
+    }
+    link.signal.addEventListener("abort", () => reservation[Symbol.dispose]());
+    const fail = (error: unknown): never => {
+      const isPreempted = link.signal.aborted && !request.signal.aborted;
+      link.end();
+      throw isPreempted ? new StreamPolledError("the stream was preempted") : error;
+    };
+    const reply = await this.#exchange({ ...request, signal: link.signal }).catch(fail);
+    const body = async function* (): AsyncGenerator<Uint8Array> {
+      try {
+        yield* reply.body;
+      } catch (error) {
+        fail(error);
+      }
+    };
+    return { ...reply, body: endingWith(body(), link) };
+  }
+
+  /** Buffers the events, so that a slow subscriber occupies no connection. */
+  async #pollStream(request: Request): Promise<HttpReply> {
+    using link = new RequestTimeout(this.#clock, request.signal);
+    const reply = await this.#exchange({ ...request, signal: link.signal });
+    const chunks: Uint8Array[] = [];
+    const marker = "\nid: ";
+    let tail = "";
+    try {
+      for await (const chunk of reply.body) {
+        chunks.push(chunk);
+        if (tail.includes(marker)) continue;
+        tail = tail.slice(-marker.length) + decoder.decode(chunk);
+        if (tail.includes(marker)) link.renew(streamPollMs);
+      }
+    } catch (error) {
+      if (!(error instanceof NetworkError) || !link.signal.aborted) throw error;
+    }
+    return { ...reply, body: link.signal.aborted ? this.#thenPause(chunks, request.signal) : replay(chunks) };
+  }
+
+  async *#thenPause(chunks: readonly Uint8Array[], signal: AbortSignal): AsyncGenerator<Uint8Array> {
+    yield* chunks;
+    await pause(this.#clock, pollIntervalMs, signal);
+    throw new StreamPolledError("no connection is left for the stream");
+  }
+
+  async #read(request: Request): Promise<BufferedReply> {
+    return buffer(await this.#exchange(request));
+  }
+
+  /** Repeats a request whose connection exceeded the agent's limit. The agent has not read it. */
+  async #exchange(request: Request): Promise<HttpReply> {
+    for (let retry = 0; ; retry += 1) {
+      const reply = await this.#agents.send(request);
+      if (reply.status !== 429 || request.signal.aborted) return reply;
+      const refusal = await buffer(reply);
+      if (!decoder.decode(refusal.bytes).startsWith("Your IP is issuing too many concurrent connections"))
+        return refusal;
+      this.#budget(request).recordRefusal(this.#clock.monotonicMs());
+      await pause(this.#clock, backoffMs(refusalBackoff, retry), request.signal);
+    }
+  }
+
+  #budget({ target }: Request): ConnectionBudget {
+    return this.#agents.linkFor(target).budget;
+  }
+}
+
+async function buffer(reply: HttpReply): Promise<BufferedReply> {
+  const bytes = await readAll(reply.body);
+  return { ...reply, bytes, body: replay([bytes]) };
+}
+
+function differs(last: Uint8Array | undefined, bytes: Uint8Array): boolean {
+  return last !== undefined && (last.length !== bytes.length || last.some((byte, at) => byte !== bytes[at]));
+}

@@ -1,0 +1,123 @@
+/** Runs the client's bundle over each transport, against an agent and an nginx with their default limits. */
+import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { execFile, spawn, type ChildProcess } from "node:child_process";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { until } from "../../src/runtime/testing/until.ts";
+import { Consul } from "../../src/sdk/consul.ts";
+import { freePortRun } from "../../src/sdk/free-ports.ts";
+import { buildSdk } from "../../tools/build-sdk.ts";
+import { startAgent, type AgentProcess } from "../support/agent-process.ts";
+import { httpsCertificates } from "../support/http2-proxy.ts";
+import { haveProgram } from "../support/needs.ts";
+import { program } from "../support/program.ts";
+
+const slowMs = 180_000;
+const run = promisify(execFile);
+const hasNginx = haveProgram("nginx");
+const folder = mkdtempSync(join(tmpdir(), "transports-"));
+const socket = `unix://${folder}/http.sock`;
+let agent: AgentProcess;
+let nginx: ChildProcess | undefined;
+let proxy: string;
+
+async function startNginx(): Promise<void> {
+  proxy = `127.0.0.1:${await freePortRun(1)}`;
+  const paths = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map(
+    (name) => `${name}_temp_path ${name};`,
+  );
+  writeFileSync(
+    join(folder, "nginx.conf"),
+    `daemon off; master_process off; pid pid; events {}
+    http { access_log off; ${paths.join(" ")} server { listen ${proxy}; location / { proxy_pass ${agent.httpUrl}; } } }`,
+  );
+  nginx = spawn("nginx", ["-p", folder, "-c", "nginx.conf", "-e", "stderr"], { stdio: "ignore" });
+  await until("nginx", () =>
+    fetch(`http://${proxy}/v1/status/leader`).then(
+      ({ ok }) => ok,
+      () => false,
+    ),
+  );
+}
+
+beforeAll(async () => {
+  const extra = ["-log-level=error", `-hcl=addresses { http = "127.0.0.1 ${socket}" }`];
+  [agent] = await Promise.all([
+    startAgent(undefined, { https: "open", extra }),
+    buildSdk(join(folder, "sdk")),
+  ]);
+  if (hasNginx) await startNginx();
+}, slowMs);
+
+afterAll(async () => {
+  nginx?.kill("SIGKILL");
+  await agent[Symbol.asyncDispose]();
+  rmSync(folder, { recursive: true, force: true });
+});
+
+const transports = {
+  plain: () => ({ address: agent.httpUrl }),
+  tls: () => ({
+    address: `https://127.0.0.1:${agent.httpsPort}`,
+    tls: { ca: httpsCertificates().authority.cert, serverName: "localhost" },
+  }),
+  unix: () => ({ address: socket }),
+  ...(hasNginx ? { nginx: () => ({ address: proxy }) } : {}),
+};
+
+describe.each([
+  ["node", "node"],
+  ["bun", process.execPath],
+])("%s", (name, runtime) => {
+  test.each(Object.entries(transports))(
+    "%s",
+    async (transport, options) => {
+      const given = {
+        bundle: join(folder, "sdk/client.js"),
+        options: options(),
+        prefix: `${name}-${transport}`,
+      };
+      const { stdout } = await run(
+        runtime,
+        [join(import.meta.dirname, "scenario.mjs"), JSON.stringify(given)],
+        { timeout: slowMs },
+      );
+      expect(stdout.trim()).toBe(
+        '["blaß",null,"missing","watched blaß","watched red","put","ready",true,true,"TimeoutError",1,80]',
+      );
+    },
+    slowMs,
+  );
+});
+
+test(
+  "additions and pushes of the client and the CLI apply once behind a proxy that repeats them",
+  async () => {
+    using repeater = Bun.serve({
+      hostname: "127.0.0.1",
+      port: 0,
+      fetch: async (request) => {
+        const { pathname, search } = new URL(request.url);
+        const init = request.method === "PUT" ? { method: "PUT", body: await request.text() } : {};
+        const pass = () => fetch(agent.httpUrl + pathname + search, init);
+        await (await pass()).text();
+        return pass();
+      },
+    });
+    const consul = new Consul(repeater.url.origin);
+    const flag = `-http-addr=${repeater.url.host}`;
+    await Promise.all([
+      consul.counter("n").add(),
+      consul.put("/v1/kv/{key}", { key: "n", add: 1 }),
+      consul.txn([{ verb: "add", key: "n", delta: 1 }]),
+      run(program, ["kv", "add", flag, "n"]),
+      consul.queue("q").push(1),
+      consul.kv.sequence("q/", "1"),
+      run(program, ["queue", "push", flag, "q", "1"]),
+    ]);
+    expect([await consul.kv.get("n"), (await consul.kv.keys("q/")).length]).toEqual(["4", 3]);
+  },
+  slowMs,
+);
