@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { tour } from "../support/client-tour.mjs";
 
-const { bundle, options, prefix } = JSON.parse(process.argv[2]);
+const { bundle, options, prefix, isFullSize } = JSON.parse(process.argv[2]);
 const client = await import(bundle);
 const consul = new client.Consul(options);
 const times = (length, work) => Promise.all(Array.from({ length }, (_, at) => work(at)));
@@ -20,13 +20,13 @@ async function rawValues() {
   }
 }
 
-async function exceedAgentLimit() {
-  const kv = consul.kv.prefix(`${prefix}/many/`);
-  const lock = await consul.lock(`${prefix}/held`);
-  const watches = await times(210, (at) => kv.watch(String(at), { onError: assert.fail }));
-  await times(210, (at) => watches[at].next());
-  const changes = times(210, async (at) => assert.equal((await watches[at].next()).value, "x"));
-  await times(250, (at) => kv.put(String(at), "x"));
+async function exceedBudget(caller, count) {
+  const kv = caller.kv.prefix(`${prefix}/many/`);
+  const lock = await caller.lock(`${prefix}/held`);
+  const watches = await times(count, (at) => kv.watch(String(at), { onError: assert.fail }));
+  await times(count, (at) => watches[at].next());
+  const changes = times(count, async (at) => assert.equal((await watches[at].next()).value, "x"));
+  await times(count, (at) => kv.put(String(at), "x"));
   await changes;
   assert.equal(lock.signal.aborted, false);
   await lock.release();
@@ -53,7 +53,7 @@ const small = new client.Consul({ ...options, maxConnections: 4 });
 const [seen] = await Promise.all([
   tour(client, options, `tour-${prefix}`),
   rawValues(),
-  exceedAgentLimit(),
+  isFullSize ? exceedBudget(consul, 210) : exceedBudget(small, 8),
   repeatWrites(),
   pollStreams(small),
   times(4, () => small.barrier(`${prefix}/barrier`, 4)),

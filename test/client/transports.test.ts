@@ -77,6 +77,8 @@ describe.each([
       const given = {
         bundle: join(folder, "sdk/client.js"),
         options: options(),
+        // Exceeds the agent's limit once per runtime, and otherwise a small budget.
+        isFullSize: transport === (name === "node" ? "plain" : "tls"),
         prefix: `${name}-${transport}`,
       };
       const { stdout } = await run(

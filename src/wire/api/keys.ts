@@ -38,7 +38,9 @@ const ranges = {
   at: text("Reads the keys as they were at this index, or at the `latest` one."),
 } as const;
 
-const retriesPage = "see [Retries](../build/locks.md#retries)";
+const idempotencyRules =
+  "Up to 128 characters; see [Retries](../build/locks.md#retries). A repetition gets 422 if it differs, has `get` or " +
+  "catalog operations, or has over 64 KiB of results. An older agent or server on the request's path ignores the key.";
 const historyPage = "see [Key history](../build/kv.md#history)";
 const versions = list(KeyVersion);
 const history = {
@@ -99,7 +101,7 @@ export const kvApi = area(
           limit: integerParameter("With `queue`: acquires one of this many slots of a semaphore."),
           add: integerParameter("Adds this integer to the key's value, and returns the sum.", int),
           "idempotency-key": text(
-            `With \`add\` or \`sequence\`: applies a repeated request once; ${retriesPage}.`,
+            `With \`add\` or \`sequence\`: applies a repeated request once. ${idempotencyRules}`,
           ),
           sequence: flag(
             "Creates a key with this prefix that sorts after all earlier ones, and returns its name.",
@@ -201,7 +203,7 @@ export const txnApi = area(
         query: {
           ...datacenter,
           ...consistency,
-          "idempotency-key": text(`Applies a repeated request once; ${retriesPage}.`),
+          "idempotency-key": text(`Applies a repeated request once. ${idempotencyRules}`),
         },
         body: {
           name: "TxnBody",
