@@ -305,6 +305,8 @@ const some = (fields: Record<string, fc.Arbitrary<unknown>>): fc.Arbitrary<Tree>
 /** The keys of the listeners. `src/main/reload-equals-start.test.ts` covers checks, watches and tokens. */
 const listenerKeys = some({
   enable_debug: fc.boolean(),
+  limits: some({ http_max_conns_per_client: fc.constant(20) }),
+  ui_config: some({ label: fc.record({ text: fc.constantFrom("a", "b") }) }),
   dns_config: some({
     node_ttl: fc.constantFrom("1s", "2s"),
     service_ttl: some({ "*": fc.constant("3s"), web: fc.constant("4s") }),
@@ -329,6 +331,8 @@ async function describeListeners(agent: AgentProcess): Promise<unknown> {
     service: await ttls("web.service.consul"),
     soa: { ...(await resolver.resolveSoa("consul")), serial: 0 },
     debug: (await fetch(`${agent.httpUrl}/debug/pprof/cmdline`)).status,
+    ui: await (await fetch(`${agent.httpUrl}/ui/`)).text(),
+    isLimited: (await countResponses(agent, 25)) < 25,
   };
 }
 

@@ -192,7 +192,9 @@ export function aliasStatus(
     found ||= isOfService;
     if (check.Status === "critical" || check.Status === "warning") {
       status = check.Status;
-      output = `Aliased check ${JSON.stringify(check.Name)} failing: ${check.Output}`;
+      const prefix = `Aliased check ${JSON.stringify(check.Name)} failing: `;
+      // In a cycle of aliases, each longer output would start another round.
+      output = check.Output.includes(prefix) ? check.Output : prefix + check.Output;
       if (check.Status === "critical") break;
     } else if (status === "passing") output = "All checks passing.";
   }

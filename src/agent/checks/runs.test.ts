@@ -94,6 +94,14 @@ describe("aliases", () => {
     expect(seen).toEqual(["passing", "warning", "passing", "critical", "passing", "critical"]);
   });
 
+  test("in a cycle reach a stable output", () => {
+    const target = { serviceId: "web", node: "", exists: true, ownNode: "n1" };
+    const follow = (Name: string, Output: string): string =>
+      aliasStatus([HealthCheck.make({ Name, ServiceID: "web", Status: "critical", Output })], target).output;
+    const round = (output: string): string => follow("a", follow("b", output));
+    expect(round(round("down"))).toBe('Aliased check "a" failing: Aliased check "b" failing: down');
+  });
+
   test("of a whole remote node include its aliases", () => {
     const alias = HealthCheck.make({ Node: "n2", CheckID: "x", Type: "alias", Status: "critical" });
     const target = { serviceId: "", node: "n2", exists: true };
