@@ -82,6 +82,23 @@ test("reads the body, sends the response in order, and ends with a status traile
   expect(acceptor.session.remoteSettings.initialWindowSize).toBe(windowBytes);
 });
 
+test("accepts a call while a large response is unread", async () => {
+  await using acceptor = await open(async (one) => {
+    const [megabytes = 0] = await one.body(1000);
+    await one.send(new Uint8Array(megabytes * 1_000_000 + 1));
+    one.end(0, "");
+  });
+  const { session } = acceptor;
+  const unread = session.request({
+    ":method": "POST",
+    ":path": "/a.B/C",
+    "content-type": "application/grpc",
+  });
+  await once(unread.on("error", () => undefined).end(Uint8Array.of(20)), "readable");
+  session.setLocalWindowSize(2 ** 30);
+  expect((await call(session, Uint8Array.of(0))).status).toBe("0");
+});
+
 test("aborts a call when the client cancels", async () => {
   const gone = Promise.withResolvers<boolean>();
   const started = Promise.withResolvers<void>();

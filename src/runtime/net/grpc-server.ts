@@ -14,6 +14,8 @@ const bufferLimits = {
   chargeBytesMax: 56 * 1024 * 1024,
   exemptBytes: 16 * 1024,
 };
+/** Above all that the budget allows. The runtime's default of 10 would refuse calls during a large response. */
+const sessionMegabytesMax = 128;
 
 export interface GrpcServerOptions {
   /** Maximum concurrent streams per connection. */
@@ -30,6 +32,7 @@ export function createGrpcServer(
 ): (connection: Duplex) => void {
   const server = createServer({
     settings: { maxConcurrentStreams: streamsMax, initialWindowSize: windowBytes },
+    maxSessionMemory: sessionMegabytesMax,
   });
   const accept = (stream: ServerHttp2Stream, headers: IncomingHttpHeaders, budget: BufferBudget): void => {
     const refusal = refusalOf(headers[":method"], headers["content-type"]);
