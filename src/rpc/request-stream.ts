@@ -183,7 +183,7 @@ export class RequestStream {
     this.#output.consume(byteCount);
   }
 
-  #serve(pair: Uint8Array): void {
+  #serve(pair: Uint8Array, run: "first" | "repeated" = "first"): void {
     const { service, metrics, budget, tickets } = this.#deps;
     const reader = new MsgpackReader(pair);
     const header = readRequestHeader(reader);
@@ -199,6 +199,7 @@ export class RequestStream {
       if (!(error instanceof DecodeError)) throw error;
       return this.#refuse(header, error.message);
     }
+    if (run === "repeated") request = withoutWait(request);
     if (budget.isBusy) return this.#fail(header, tryOtherServerText);
     this.#isBusy = true;
     this.#repeatable = method.kind === "read" && budget.unsent.isExempt(pair.length) ? pair : undefined;
@@ -295,7 +296,7 @@ export class RequestStream {
   #repeat(pair: Uint8Array): void {
     if (this.#isClosed) return this.#deps.budget.unsent.release(this);
     this.#isBusy = false;
-    this.#serve(pair);
+    this.#serve(pair, "repeated");
     this.#next();
   }
 
@@ -363,4 +364,10 @@ function missingText(service: RpcService, name: string): string {
   return service.hasService(name.slice(0, dot))
     ? `rpc: can't find method ${name}`
     : `rpc: can't find service ${name}`;
+}
+
+/** A query that has timed out would block again, past its caller's deadline, and hold the budget meanwhile. */
+function withoutWait(request: unknown): unknown {
+  const canBlock = typeof request === "object" && request !== null && "MaxQueryTime" in request;
+  return canBlock ? { ...request, MaxQueryTime: 1 } : request;
 }

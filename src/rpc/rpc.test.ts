@@ -52,6 +52,22 @@ describe("calls", () => {
     expect(rpcServer.pool.connectionCount).toBe(1);
   });
 
+  test("do not block again when their reply was postponed", async () => {
+    const waits: number[] = [];
+    const timedOut = Promise.withResolvers<IndexedDirEntries>();
+    const get = testMethod(kvsGet, ({ MaxQueryTime }) => {
+      if (waits.push(MaxQueryTime) === 5)
+        timedOut.resolve(
+          IndexedDirEntries.make({ Entries: [DirEntry.make({ Value: new Uint8Array(14_000_000) })] }),
+        );
+      return timedOut.promise;
+    });
+    const { pool, server } = await startTestRpcServer({ methods: [get] });
+    const call = { method: kvsGet, request: KeyRequest.make({ MinQueryIndex: 7 }) };
+    await Promise.all(Array.from({ length: 5 }, () => pool.call(server, call)));
+    expect(waits).toEqual([0, 0, 0, 0, 0, 1]);
+  });
+
   test("carry requests and responses of any size", async () => {
     const sizes = fc.array(fc.tuple(fc.nat(3), fc.nat(400_000)), { minLength: 1, maxLength: 6 });
     const list = testMethod(kvsList, (requested) =>
