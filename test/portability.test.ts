@@ -1,7 +1,7 @@
 /** Runs every distribution: the sources, their build, the Node bundle and the standalone executable. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { execFileSync } from "node:child_process";
-import { X509Certificate } from "node:crypto";
+import { randomBytes, X509Certificate } from "node:crypto";
 import {
   copyFileSync,
   cpSync,
@@ -12,11 +12,14 @@ import {
   symlinkSync,
   writeFileSync,
 } from "node:fs";
+import { connect } from "node:http2";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { rejection } from "../src/lib/testing/rejection.ts";
+import { sendHttp2 } from "../src/runtime/http/testing/http2.ts";
 import { startAgent, type AgentProcess } from "./support/agent-process.ts";
 import { builtApp, builtFiles } from "./support/builds.ts";
+import { httpsCertificates } from "./support/http2-proxy.ts";
 
 const root = join(import.meta.dirname, "..");
 const slowMs = 600_000;
@@ -54,7 +57,11 @@ const ways: readonly { readonly way: string; readonly command: () => readonly [s
 describe.each(ways)("$way", ({ command }) => {
   let agent: AgentProcess;
   beforeAll(async () => {
-    agent = await startAgent(command(), { extra: ["-ui"], dataDir: mkdtempSync(join(remote, "data-")) });
+    agent = await startAgent(command(), {
+      https: "open",
+      extra: ["-ui"],
+      dataDir: mkdtempSync(join(remote, "data-")),
+    });
   }, slowMs);
   afterAll(() => agent[Symbol.asyncDispose]());
 
@@ -94,6 +101,21 @@ describe.each(ways)("$way", ({ command }) => {
       expect(run.headers.get("content-type")).toBe("text/javascript; charset=utf-8");
       expect(run.headers.get("content-encoding")).toMatch(/^(br|gzip)$/u);
       expect((await run.text()).length).toBeGreaterThan(0);
+    },
+    slowMs,
+  );
+
+  test(
+    "serves HTTP/2, and keeps the connection after a refused upload",
+    async () => {
+      const session = connect(`https://127.0.0.1:${agent.httpsPort}`, {
+        ca: httpsCertificates().authority.cert,
+      }).on("error", () => undefined);
+      const body = randomBytes(300_000);
+      expect((await sendHttp2(session, "/v1/kv/h2", { body })).status).toBe(200);
+      expect((await sendHttp2(session, "/v1/kv/h2", { body: Buffer.alloc(4_000_000) })).status).toBe(413);
+      expect((await sendHttp2(session, "/v1/kv/h2?raw")).body.equals(body)).toBe(true);
+      session.destroy();
     },
     slowMs,
   );

@@ -30,6 +30,7 @@ export class RequestBody {
   #size = 0;
   #discarded = 0;
   #isDiscarding = false;
+  #awaitsEnd = false;
   #failure: Error | undefined;
   #reading: Reading | undefined;
   readonly #wanted: () => void;
@@ -43,7 +44,7 @@ export class RequestBody {
   }
 
   get isComplete(): boolean {
-    return this.#chunks === undefined ? this.#left === 0 : this.#chunks.isDone;
+    return this.#chunks === undefined ? this.#left === 0 && !this.#awaitsEnd : this.#chunks.isDone;
   }
 
   /** True if the buffer limit is exceeded and the handler is not reading. */
@@ -82,14 +83,17 @@ export class RequestBody {
     return used;
   }
 
-  /** Makes a body without a declared length last until `end`, as in HTTP/2. Call it before `push`. */
+  /** Keeps the body incomplete until `end`: in HTTP/2, a reset may follow the declared bytes. Call it before `push`. */
   awaitEnd(): void {
+    this.#awaitsEnd = true;
     if (this.#length === 0) this.#left = Infinity;
   }
 
   /** Marks the end of the input. Fails a body that is shorter than declared. */
   end(): void {
-    if (this.#left !== Infinity || this.#failure !== undefined) return this.fail("unexpected EOF");
+    const isShort = this.#left > 0 && this.#left !== Infinity;
+    if (isShort || this.#failure !== undefined) return this.fail("unexpected EOF");
+    this.#awaitsEnd = false;
     this.#left = 0;
     this.#deliver();
   }

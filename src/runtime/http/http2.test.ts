@@ -12,7 +12,7 @@ import { until } from "../testing/until.ts";
 import type { ListenerTls } from "../tls/listener-tls.ts";
 import { streamsMax } from "./http2/server.ts";
 import type { ListenOptions } from "./listener.ts";
-import { frame, preface, requestFrame, sendHttp2, uint32 } from "./testing/http2.ts";
+import { endStream, frame, preface, requestFrame, sendHttp2, uint32 } from "./testing/http2.ts";
 import { listenerFor } from "./testing/listen.ts";
 
 const listenHttp = listenerFor(import.meta.url);
@@ -154,26 +154,36 @@ test("refuses a large head or body, and keeps the connection", async () => {
   await until("the refusal", () => refusals.join() === "head");
 });
 
-test.each(["cancel", "reset without an error", "close", "half-close"])(
-  "an upload that ends in a %s is not delivered",
-  async (how) => {
-    const outcomes: Promise<string>[] = [];
-    const { openSocket } = await serve((request) => {
-      const outcome = request.body(100).then(() => "delivered", messageOf);
-      outcomes.push(outcome);
-      return outcome.then(ok);
-    });
-    const socket = await openSocket();
-    socket.write(
-      Buffer.concat([preface(), requestFrame(1, "PUT /"), frame("data", Buffer.from("par"), { id: 1 })]),
-    );
-    await until("the request", () => outcomes.length === 1);
-    if (how === "close") socket.destroy();
-    else if (how === "half-close") socket.end();
-    else socket.write(how === "cancel" ? cancel(1) : frame("reset", uint32(0), { id: 1 }));
-    expect(await outcomes[0]).toBe("unexpected EOF");
-  },
-);
+const declared = { "content-length": "3" };
+test.each<[string, Record<string, string>]>([
+  ["cancel", {}],
+  ["reset without an error", {}],
+  ["close", {}],
+  ["half-close", {}],
+  ["cancel", declared],
+  ["surplus", declared],
+])("an upload that ends in a %s is not delivered, with the headers %j", async (how, headers) => {
+  const outcomes: Promise<string>[] = [];
+  const { openSocket } = await serve((request) => {
+    const outcome = request.body(100).then(() => "delivered", messageOf);
+    outcomes.push(outcome);
+    return outcome.then(ok);
+  });
+  const socket = await openSocket();
+  socket.write(
+    Buffer.concat([
+      preface(),
+      requestFrame(1, "PUT /", headers),
+      frame("data", Buffer.from("par"), { id: 1 }),
+    ]),
+  );
+  await until("the request", () => outcomes.length === 1);
+  if (how === "close") socket.destroy();
+  else if (how === "half-close") socket.end();
+  else if (how === "surplus") socket.write(frame("data", Buffer.from("t"), { id: 1, flags: endStream }));
+  else socket.write(how === "cancel" ? cancel(1) : frame("reset", uint32(0), { id: 1 }));
+  expect(await outcomes[0]).toBe("unexpected EOF");
+});
 
 test("a response whose source fails does not pass as complete", async () => {
   async function* failing() {
@@ -247,6 +257,30 @@ test("responses beyond the budget all arrive, and delay no small one", async () 
   const sizes = await Promise.all(unread.map(async (stream) => Buffer.concat(await stream.toArray()).length));
   expect(new Set(sizes)).toEqual(new Set([large.length]));
   expect({ count, refusals }).toEqual({ count: 13 + 4, refusals: [] });
+});
+
+test.each([
+  ["index=7", "index=7&wait=1ms"],
+  ["wait=9m&hash=a&await", "hash=a&await&wait=1ms"],
+  ["recurse", "recurse"],
+])("a postponed read of ?%s runs again as ?%s", async (query, repeated) => {
+  const large = Buffer.alloc(8_000_000);
+  const queries: string[] = [];
+  const { open } = await serve(({ search }) => {
+    queries.push(search);
+    return ok(large);
+  });
+  const session = open();
+  const streams = Array.from({ length: 5 }, () =>
+    session
+      .request({ ":path": `/?${query}` })
+      .on("error", () => undefined)
+      .pause(),
+  );
+  await sendHttp2(session, "/", { headers: { ":method": "HEAD" } });
+  streams[0]?.close(constants.NGHTTP2_CANCEL);
+  await until("the second run", () => queries.length === 7);
+  expect(queries.at(-1)).toBe(repeated);
 });
 
 test("an unread response or a slow upload ends only its stream", async () => {

@@ -212,6 +212,8 @@ export class Exchange implements RequestConnection {
     if (budget.hold(this, bytes, canPostpone ? "optional" : "required")) return true;
     if (canPostpone) {
       this.#abortRequest();
+      const text = withoutWait(request);
+      this.#request = new ConnectionRequest(this, this.#host.heads.parse(text), text);
       budget.wait(this, bytes, () => this.#host.schedule(this));
     } else this.#resetOverBudget(constants.NGHTTP2_ENHANCE_YOUR_CALM);
     return false;
@@ -255,4 +257,11 @@ export class Exchange implements RequestConnection {
     else if (this.#writer.isOpen) stream.close(code);
     this.close();
   }
+}
+
+/** Returns the head for a second run. A query that has timed out would block again, and hold the budget meanwhile. */
+function withoutWait({ text, search }: ConnectionRequest): string {
+  if (!/(?:^|&)(?:index|hash|wait)=/u.test(search)) return text;
+  const others = search.split("&").filter((pair) => !pair.startsWith("wait="));
+  return text.replace(`?${search}`, () => `?${[...others, "wait=1ms"].join("&")}`);
 }
