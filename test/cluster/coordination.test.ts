@@ -272,6 +272,9 @@ test(
       stdout: "item2\n",
     });
     expect(await consul.kv.keys("cli/q/")).toEqual([]);
+    expect((await agent.cli("queue", "run", "-timeout=10ms", "cli/q", "cat")).stderr).toStartWith(
+      "Timed out",
+    );
     expect((await Promise.all([agent.cli("barrier", "cli/b"), consul.barrier("cli/b", 2)]))[0].code).toBe(0);
     const holder = await consul.lock("cli/.lock");
     const reader = agent.cli("lock", "-shared", "cli", "echo $PROCONSUL_LOCK_TOKEN");

@@ -55,7 +55,10 @@ child is terminated as under a lock. Requires Proconsul servers.`,
       withProgress(context.host, "Waiting for an item", () => lock.acquire(interrupts.stop)),
       (reason) => `Error claiming an item: ${reason}`,
     );
-    if (lost === undefined) throw new CommandFailure("Interrupted or timed out before an item was free");
+    if (lost === undefined) {
+      const cause = interrupts.stop.aborted ? "Interrupted" : "Timed out";
+      throw new CommandFailure(`${cause} before an item was free`);
+    }
     const { Key, Value: bytes, LockIndex } = claim.item;
     const env = { PROCONSUL_QUEUE_KEY: Key, PROCONSUL_QUEUE_DELIVERIES: String(LockIndex) };
     const end = await holdAndRun(context, { words, lost, env, stdin: { kind: "bytes", bytes } }, interrupts);
@@ -64,6 +67,8 @@ child is terminated as under a lock. Requires Proconsul servers.`,
     if (end !== "succeeded") await release();
     else if (await claim.acknowledge(release)) return 0;
     if (end === "failed") return 2;
+    if (end === "stopped" && interrupts.stop.aborted)
+      throw new CommandFailure(`Interrupted: ${Key} returns to the queue`);
     throw new CommandFailure(`The claim of ${Key} ended before its acknowledgement`);
   },
 });
