@@ -43,13 +43,14 @@ test("cancelled streams end their blocking queries on the server", async () => {
 test("one write wakes more large responses than the budgets hold, and all arrive", async () => {
   const index = String((await sendHttp2(session, "/v1/kv/a")).headers["x-consul-index"]);
   const value = randomBytes(500_000);
+  const logStart = client.output().length;
   const watches = Array.from({ length: 200 }, async () =>
     (await sendHttp2(session, `/v1/kv/a?raw&index=${index}`)).body.equals(value),
   );
   await until("the queries block", async () => (await blockingCount()) >= watches.length);
   await sendHttp2(session, "/v1/kv/a", { body: value });
   expect(await Promise.all(watches)).not.toContain(false);
-  expect(client.output()).not.toContain("RPC failed");
+  expect(client.output().slice(logStart)).not.toContain("RPC failed");
 }, 180_000);
 
 test.each(["max-age=5 stale-if-error=9", "max-age=5,stale-if-error=9"])(
