@@ -3,10 +3,20 @@ import { judgeCoordination, type CoordinationRecord, type Hold } from "../histor
 import { runClusterSeed } from "./run.ts";
 
 test("locks, queues and counters keep their guarantees under leader changes", () => {
-  const { failure, leaderCount, coordination } = runClusterSeed(13, { brief: true, hasCoordination: true });
-  expect(failure).toBeUndefined();
-  expect(leaderCount).toBeGreaterThan(1);
-  expect(Object.values(coordination).filter((count) => count > 0)).toHaveLength(4);
+  const totals = new Map<string, number>();
+  const activeKinds = (): number => [...totals.values()].filter((count) => count > 5).length;
+  // Any change of timing moves the counts of a seed, so further seeds make up for a quiet one.
+  for (let seed = 13; seed < 33 && activeKinds() < 4; seed += 1) {
+    const { failure, leaderCount, coordination } = runClusterSeed(seed, {
+      brief: true,
+      hasCoordination: true,
+    });
+    expect(failure, `seed ${seed}`).toBeUndefined();
+    if (leaderCount < 2) continue;
+    for (const [kind, count] of Object.entries(coordination))
+      totals.set(kind, (totals.get(kind) ?? 0) + count);
+  }
+  expect(activeKinds()).toBe(4);
 }, 600_000);
 
 const first: Hold = {
