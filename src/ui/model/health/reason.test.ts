@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { failureOfCheck } from "./faults.ts";
 import { failureOf, summarizeOutput, sameReasonKey, targetOf } from "./reason.ts";
 
 const refused = 'Get "http://10.0.0.5:80/health": dial tcp 10.0.0.5:80: connect: connection refused';
@@ -69,4 +70,9 @@ test("node-specific values do not affect the grouping key", () => {
   expect(sameReasonKey("HTTP GET http://a: 500 Internal Server Error")).not.toBe(
     sameReasonKey("HTTP GET http://a: 503 Service Unavailable"),
   );
+});
+
+test("a TTL check has expired only if its output says so", () => {
+  expect(failureOfCheck({ Type: "ttl", Output: "" })).toBe("unreported");
+  expect(failureOfCheck({ Type: "ttl", Output: "TTL expired" })).toBe("expired");
 });

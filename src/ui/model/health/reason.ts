@@ -10,6 +10,7 @@ export type Failure =
   | "refused"
   | "late"
   | "expired"
+  | "unreported"
   | "name"
   | "certificate"
   | "unhealthy"
