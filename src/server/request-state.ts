@@ -1,6 +1,7 @@
 /** The mutable state that all requests to one server share. */
 import type { Clock } from "../lib/clock.ts";
 import type { Scope } from "../state/store/scope.ts";
+import { AcquisitionGate } from "./coordination/acquisition-gate.ts";
 import { ClaimGate } from "./coordination/claim-gate.ts";
 import { IdempotencyGate } from "./coordination/idempotency-gate.ts";
 import { ExpiryClock } from "./expiry-clock.ts";
@@ -8,6 +9,7 @@ import { WakeGate } from "./wake-gate.ts";
 
 export interface RequestState {
   readonly wakeGate: WakeGate;
+  readonly acquisitionGate: AcquisitionGate;
   readonly claimGate: ClaimGate;
   readonly idempotencyGate: IdempotencyGate;
   readonly expiryClock: ExpiryClock;
@@ -19,6 +21,7 @@ export interface RequestState {
 export function newRequestState(): RequestState {
   return {
     wakeGate: new WakeGate(),
+    acquisitionGate: new AcquisitionGate(),
     claimGate: new ClaimGate(),
     idempotencyGate: new IdempotencyGate(),
     expiryClock: new ExpiryClock(),

@@ -27,6 +27,42 @@ test.each<[string, unknown, string]>([
   expect((await world.entry())?.["Session"]).not.toBe("b");
 });
 
+test.each([
+  ["kv", "kv"],
+  ["kv", "txn"],
+  ["txn", "kv"],
+])(
+  "a holder by %s that is granted and invalidated in flight delays an acquisition by %s",
+  async (first, second) => {
+    const world = await CoordinationWorld.open({ LockDelay: "15s" });
+    const acquire = (route: string, session: string): Promise<unknown> =>
+      route === "kv"
+        ? world.send(`PUT kv/k?acquire=${session}`)
+        : world.send("PUT txn", [op("lock", session)]);
+    const { consensus } = world.context;
+    const propose = consensus.propose.bind(consensus);
+    const quorum = Promise.withResolvers<void>();
+    spyOn(consensus, "propose").mockImplementation((...command) =>
+      quorum.promise.then(() => propose(...command)),
+    );
+    const requests: Promise<unknown>[] = [];
+    for (const send of [
+      () => acquire(first, "a"),
+      () => world.send("PUT session/destroy/a"),
+      () => acquire(second, "b"),
+    ]) {
+      requests.push(send());
+      await world.clock.pass(1);
+    }
+    quorum.resolve();
+    await Promise.all(requests);
+    expect(await world.entry()).toMatchObject({ LockIndex: 1 });
+    await world.clock.pass(15_000);
+    await acquire(second, "b");
+    expect(await world.entry()).toMatchObject({ Session: "b" });
+  },
+);
+
 test("a transaction may hand a lock over, or acquire it in a branch that does not run", async () => {
   const world = await openHeld();
   const unused = { If: [op("check-not-exists", "")], Then: [op("lock", "b")], Else: [op("get", "")] };

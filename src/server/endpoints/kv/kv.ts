@@ -24,7 +24,12 @@ import type { Scope } from "../../../state/store/scope.ts";
 import { isHeldWithDelay } from "./held-locks.ts";
 
 /** Returns false for a failed check-and-set, or a lock that is held or delayed. */
-async function apply(server: ServerContext, request: KVSRequest, caller: Caller): Promise<boolean | number> {
+function apply(server: ServerContext, request: KVSRequest, caller: Caller): Promise<boolean | number> {
+  if (request.Op !== "lock") return write(server, request, caller);
+  return server.acquisitionGate.apply(caller.scope, [request.DirEnt], () => write(server, request, caller));
+}
+
+async function write(server: ServerContext, request: KVSRequest, caller: Caller): Promise<boolean | number> {
   const startMs = server.clock.monotonicMs();
   if (!kvPreApply(server, caller, { verb: request.Op, entry: request.DirEnt })) return false;
   if (request.Op === "lock" && isHeldWithDelay(caller.scope, request.DirEnt)) {

@@ -20,7 +20,13 @@ import { hideUnreadableRows, mayRead } from "./txn-visibility.ts";
 import { maskUnreadableGets, unreadableGetErrors } from "./txn-kv-ops.ts";
 import { refuseHeldLocks } from "./held-locks.ts";
 
-async function apply(server: ServerContext, request: TxnRequest, caller: Caller): Promise<TxnResponse> {
+function apply(server: ServerContext, request: TxnRequest, caller: Caller): Promise<TxnResponse> {
+  const locks = (request.Ops ?? []).flatMap(({ KV }) => (KV?.Verb === "lock" ? KV.DirEnt : []));
+  if (locks.length === 0) return write(server, request, caller);
+  return server.acquisitionGate.apply(caller.scope, locks, () => write(server, request, caller));
+}
+
+async function write(server: ServerContext, request: TxnRequest, caller: Caller): Promise<TxnResponse> {
   const startMs = server.clock.monotonicMs();
   const { ops, errors } = txnPreApply(server, caller, request);
   const Errors = errors.length > 0 ? errors : unreadableGetErrors(caller.authorizer, ops);
