@@ -14,6 +14,7 @@ import { messageOf } from "../lib/errors.ts";
 import type { Log, LogFields } from "../lib/log.ts";
 import type { Metrics } from "../lib/metrics.ts";
 import type { NodeService } from "../wire/definitions/service.ts";
+import { isUnavailable, mayRetry } from "../wire/rpc/error-text.ts";
 import { PermissionDeniedError, type Rpc } from "../wire/rpc/method.ts";
 import {
   catalogDeregister,
@@ -87,6 +88,8 @@ export class AntiEntropy {
   readonly #deps: AntiEntropyDeps;
   readonly #fallback: OlderServerFallback;
   #node: NodeFacts;
+  /** A write of this full sync failed for lack of a server. Refusals do not count, since they may never end. */
+  #isInterrupted = false;
   #first: FirstSync | undefined;
   #timer: Disposable | undefined;
   /** The timer was set by `serverUp`. A pass that ends meanwhile must not postpone it. */
@@ -218,7 +221,10 @@ export class AntiEntropy {
       if (error instanceof PermissionDeniedError) this.#deps.onFullSync?.();
       return false;
     }
-    return this.#syncChanges().finally(this.#deps.onFullSync);
+    this.#isInterrupted = false;
+    const isDone = await this.#syncChanges();
+    if (!this.#isInterrupted && !this.#stopped) this.#deps.onFullSync?.();
+    return isDone;
   }
 
   /** Reads the node's catalog entries and marks the differences (A8). */
@@ -303,6 +309,7 @@ export class AntiEntropy {
       }
       return true;
     } catch (error) {
+      if (isUnavailable(error) || mayRetry(error, false)) this.#isInterrupted = true;
       this.#deps.log.warn("Sync failed", { ...fields, wanted: done, error: messageOf(error) });
       return false;
     }

@@ -1,6 +1,9 @@
 /** No reload, registration or restart makes a failing service look healthy. */
 import { describe, expect, test } from "bun:test";
 import { testLoad } from "../../config/testing/kit.ts";
+import { noLeaderText } from "../../ports/consensus.ts";
+import { tryOtherServerText } from "../../wire/rpc/error-text.ts";
+import { RpcError } from "../../wire/rpc/method.ts";
 import { HealthCheck } from "../../wire/structs/catalog.ts";
 import type { AgentDefinitions } from "../settings.ts";
 import {
@@ -200,4 +203,20 @@ describe("after a restart", () => {
     await clock.pass(0);
     expect(catalog.checks.get("c")?.Status).toBe(status);
   });
+});
+
+test.each([
+  [noLeaderText, false],
+  [tryOtherServerText, false],
+  ["quota exceeded", true],
+])("a first sync whose writes fail with %p revives the node: %p", async (text, isRevived) => {
+  const catalog = new FakeCatalog();
+  catalog.registerFailure = new RpcError(text);
+  let isAnnounced = false;
+  const settings = { definitions: web({ ttl: "1h" }) };
+  const { clock } = await started({ catalog, settings, onFullSync: () => void (isAnnounced = true) });
+  expect<boolean>(isAnnounced).toBe(isRevived);
+  catalog.registerFailure = undefined;
+  await clock.pass(30_000);
+  expect<boolean>(isAnnounced).toBe(true);
 });

@@ -22,6 +22,8 @@ export class FakeCatalog implements Rpc {
   readonly calls: { readonly name: string; readonly request: unknown }[] = [];
   /** If set, every call rejects with it. */
   failure: Error | undefined;
+  /** If set, every registration rejects with it. */
+  registerFailure: Error | undefined;
 
   /** Called for a blocking query, which returns immediately. */
   onBlocking: () => void = () => undefined;
@@ -34,6 +36,7 @@ export class FakeCatalog implements Rpc {
     const reply = (value: unknown): Promise<R> => Promise.resolve(value as R);
     switch (method.name) {
       case "Catalog.Register":
+        if (this.registerFailure !== undefined) return Promise.reject(this.registerFailure);
         this.#register(given as RegisterRequest);
         return reply({});
       case "Catalog.Deregister":
@@ -165,6 +168,7 @@ export interface TestAgentOptions {
   readonly io?: Partial<CheckIo>;
   readonly host?: Partial<AgentHost>;
   readonly log?: Log;
+  readonly onFullSync?: () => void;
   /** Default: always 0. */
   readonly random?: (limit: number) => number;
   readonly metrics?: Metrics;
@@ -187,6 +191,7 @@ export function testAgent(options: TestAgentOptions = {}): TestAgent {
     log: options.log ?? silentLog,
     metrics: options.metrics ?? noMetrics,
     registry: new MetricsRegistry(clock),
+    onFullSync: () => options.onFullSync?.(),
     files: options.files ?? noFiles,
     ...(options.access === undefined ? {} : { access: options.access }),
     io: {
