@@ -115,6 +115,7 @@ export interface SnapshotTarget {
   readonly datacenter: string;
   readonly allowStale: boolean;
   readonly token?: string;
+  readonly raisesIndex?: boolean;
 }
 
 /** Repeated parameters, such as `tag`, multiply the work on each row. */

@@ -24,6 +24,7 @@ export interface SnapshotTarget {
   readonly datacenter: string;
   readonly allowStale: boolean;
   readonly token?: string;
+  readonly raisesIndex?: boolean;
 }
 
 export interface SavedSnapshot {

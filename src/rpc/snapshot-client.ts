@@ -78,8 +78,17 @@ export class SnapshotClient {
   }
 }
 
-function requestOf({ datacenter, allowStale, token }: SnapshotTarget, op: number): SnapshotRequest {
-  return { Datacenter: datacenter, AllowStale: allowStale, Token: token ?? "", Op: op };
+function requestOf(
+  { datacenter, allowStale, token, raisesIndex = false }: SnapshotTarget,
+  op: number,
+): SnapshotRequest {
+  return {
+    Datacenter: datacenter,
+    AllowStale: allowStale,
+    Token: token ?? "",
+    Op: op,
+    RaisesIndex: raisesIndex,
+  };
 }
 
 interface SnapshotReply {

@@ -131,8 +131,13 @@ class SnapshotConnection {
   }
 }
 
-function targetOf({ Datacenter, AllowStale, Token }: SnapshotRequest): SnapshotTarget {
-  return { datacenter: Datacenter, allowStale: AllowStale, token: Token };
+function targetOf({ Datacenter, AllowStale, Token, RaisesIndex }: SnapshotRequest): SnapshotTarget {
+  return {
+    datacenter: Datacenter,
+    allowStale: AllowStale,
+    token: Token,
+    ...(RaisesIndex && { raisesIndex: true }),
+  };
 }
 
 function responseOf(saved: SavedSnapshot | undefined, failure: string): SnapshotResponse {

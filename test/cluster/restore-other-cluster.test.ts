@@ -50,8 +50,15 @@ test("new nodes take over the names in a snapshot, with their own addresses and 
     await agent.send("/v1/kv/job", { method: "PUT" });
     return (await agent.json<[{ ModifyIndex: number }]>("/v1/kv/job"))[0].ModifyIndex;
   };
-  for (let count = 0; count < 50; count += 1) await write(lost);
-  const lostIndex = await write(lost);
+  let lostIndex = await write(lost);
+  // The cluster's own snapshot raises its index only on request.
+  for (const flags of [[], [], ["-raise-index"]]) {
+    expect((await lostClient.cli("snapshot", "restore", ...flags, file)).code).toBe(0);
+    const index = await write(lost);
+    expect(index).toBeGreaterThan(lostIndex);
+    expect(index > 2 ** 32).toBe(flags.length > 0);
+    lostIndex = index;
+  }
   await Promise.all([lost.end("SIGKILL"), lostClient.end("SIGKILL")]);
 
   const [server, client] = await start([3, 4], 81);

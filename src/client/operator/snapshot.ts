@@ -20,7 +20,13 @@ export async function snapshotSave(
 export async function snapshotRestore(
   client: HttpClient,
   archive: AsyncIterable<Uint8Array>,
-  options: Pick<ReadOptions, "signal"> = {},
+  options: Pick<ReadOptions, "signal"> & { readonly raisesIndex?: boolean } = {},
 ): Promise<void> {
-  await client.send({ method: "PUT", path: "/v1/snapshot", body: archive, ...readRequest(options) });
+  await client.send({
+    method: "PUT",
+    path: "/v1/snapshot",
+    query: { "raise-index": options.raisesIndex === true ? "" : undefined },
+    body: archive,
+    ...readRequest(options),
+  });
 }

@@ -32,7 +32,8 @@ function targetOf(request: RoutedRequest, context: HttpContext): Target {
 async function restore(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
   const { snapshots, target } = targetOf(request, context);
   await snapshots.authorize(target);
-  await snapshots.restore(await request.body(archiveBytesMax), target);
+  const raisesIndex = request.query.has("raise-index");
+  await snapshots.restore(await request.body(archiveBytesMax), { ...target, raisesIndex });
   return plainResponse(200, "");
 }
 

@@ -220,6 +220,7 @@ function usersSnapshots(
   const client = new SnapshotClient({ pool, clock, archiveBytesMax, silenceMs: snapshotSilenceMs });
   return new Snapshots({
     consensus,
+    store: context.store,
     tools: archiveTools,
     unpackedBytesMax: unpackedBytesMax(memoryLimitBytes()),
     clock,

@@ -20,12 +20,16 @@ import {
   type SnapshotPosition,
 } from "../../wire/snapshot/archive.ts";
 import { indexAfterLoss } from "../../domain/log-index.ts";
+import type { Scope } from "../../state/store/scope.ts";
+import { mayHaveLostIndexes } from "../quorum/lost-indexes.ts";
 
 const voterSuffrage = 0;
 const nonvoterSuffrage = 1;
 
 export interface SnapshotOptions {
   readonly consensus: Consensus;
+  /** Without it, every restore raises the index. */
+  readonly store?: Scope;
   readonly tools: ArchiveTools;
   readonly clock: Clock;
   readonly datacenter: string;
@@ -88,7 +92,7 @@ export class Snapshots {
 
   /** Replaces the cluster's state. Rejects with `RpcError` if the archive is truncated or corrupt. */
   async restore(archive: Uint8Array, target: SnapshotTarget): Promise<void> {
-    const { consensus, tools, clock, forwarder, datacenter, stateCheck, unpackedBytesMax } = this.#options;
+    const { consensus, tools, forwarder, datacenter, stateCheck, unpackedBytesMax } = this.#options;
     if (target.allowStale) {
       await this.authorize(target);
       throw new RpcError(staleRestoreText);
@@ -103,12 +107,20 @@ export class Snapshots {
       const { meta, state } = await readFullArchive(tools, archive, unpackedBytesMax);
       check?.(state);
       await (forward === undefined
-        ? consensus.restore(state, indexAfterLoss(meta.Index, clock.wallMs()))
+        ? consensus.restore(state, this.#indexAfter(state, meta.Index, target))
         : forward());
     } catch (error) {
       if (error instanceof DecodeError) throw new RpcError(error.message, { cause: error });
       throw error;
     }
+  }
+
+  #indexAfter(state: Uint8Array, index: number, { raisesIndex = false }: SnapshotTarget): number {
+    const { consensus, store, clock } = this.#options;
+    const { lastIndex } = consensus.status();
+    const isLost =
+      raisesIndex || store === undefined || mayHaveLostIndexes({ store, lastIndex }, { state, index });
+    return isLost ? indexAfterLoss(index, clock.wallMs()) : index;
   }
 
   /** A snapshot contains all tokens, so both save and restore require `acl:write`. */

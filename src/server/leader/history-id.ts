@@ -12,12 +12,19 @@ export function historyIdOf(scope: Scope): string {
   return getSystemMetadata(scope, historyIdKey) ?? "";
 }
 
+/** Returns the part of an ID that restores keep: the first ID of the cluster from which the state descends. */
+export function originOf(historyId: string): string {
+  return historyId.split("/")[0] ?? "";
+}
+
 /** Stores an ID if there is none. A restore gets a new one: the snapshot's cluster may have continued differently. */
 export async function ensureHistoryId(
   server: RootContext,
   { isRestored }: { readonly isRestored: boolean },
 ): Promise<void> {
-  if (historyIdOf(server.store) !== "" && !isRestored) return;
-  const Entry = SystemMetadataEntry.make({ Key: historyIdKey, Value: server.uuid() });
+  const origin = originOf(historyIdOf(server.store));
+  if (origin !== "" && !isRestored) return;
+  const Value = origin === "" ? server.uuid() : `${origin}/${server.uuid()}`;
+  const Entry = SystemMetadataEntry.make({ Key: historyIdKey, Value });
   await propose(server.consensus, systemMetadataCommand, SystemMetadataRequest.make({ Op: "upsert", Entry }));
 }

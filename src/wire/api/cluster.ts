@@ -220,7 +220,10 @@ export const snapshotApi = area("Snapshots", "Backup and restore of the complete
     PUT: {
       summary: "Restores a snapshot, replacing the current state.",
       permissions: ["acl:write"],
-      query: datacenter,
+      query: {
+        ...datacenter,
+        "raise-index": flag("Raises indexes as in a rebuilt cluster, after a loss of log entries."),
+      },
       body: { media: "application/x-gzip", description: "The snapshot archive." },
       response: nothing,
       example: "curl -X PUT --data-binary @backup.snap 'http://127.0.0.1:8500/v1/snapshot'",

@@ -1,7 +1,7 @@
 /** Snapshot save and restore over RPC. Source: protocol reference, RPC section 6. */
 import type { Infer } from "../schema/codec.ts";
 import { bool, int, str } from "../schema/scalars.ts";
-import { struct } from "../schema/struct.ts";
+import { field, struct } from "../schema/struct.ts";
 import { queryMeta } from "./common.ts";
 
 export const snapshotOp = { save: 0, restore: 1 } as const;
@@ -12,6 +12,7 @@ export const SnapshotRequest = struct("SnapshotRequest", {
   Token: str,
   AllowStale: bool,
   Op: int,
+  RaisesIndex: field(bool, { omitEmptyWire: true }),
 });
 export type SnapshotRequest = Infer<typeof SnapshotRequest>;
 

@@ -57,6 +57,9 @@ Enterprise namespace or partition.`,
     "skip-unknown-records": boolFlag(
       "Leave out records of unknown types, such as those of a newer Consul, and list them.",
     ),
+    "raise-index": boolFlag(
+      "Raise indexes as in a rebuilt cluster, so that fencing tokens keep rising after a loss of log entries.",
+    ),
     prefix: listFlag("Restore only the KV keys that start with this. May be repeated."),
     kind: listFlag(
       "Restore only this kind: kv, config or one kind of config entry, intentions, prepared-query, acl, " +
@@ -72,6 +75,8 @@ Enterprise namespace or partition.`,
     const client = await connect(context);
     const { host, flags } = context;
     if (flags.prefix.length + flags.kind.length > 0) {
+      if (flags["raise-index"])
+        throw new CommandFailure("-raise-index needs a whole restore. Nothing was restored.");
       const { restorePart } = await import("./partial-restore.ts");
       return restorePart(context, { ...flags, client, file });
     }
@@ -90,7 +95,7 @@ Enterprise namespace or partition.`,
           progress.begin("Restoring the snapshot", "time");
         }
         return orFail(
-          snapshotRestore(client, sending(), { signal: stop }),
+          snapshotRestore(client, sending(), { signal: stop, raisesIndex: flags["raise-index"] }),
           (reason) => `Error restoring snapshot: ${reason}`,
         );
       },
