@@ -14,7 +14,7 @@ import { messageOf } from "../lib/errors.ts";
 import type { Log, LogFields } from "../lib/log.ts";
 import type { Metrics } from "../lib/metrics.ts";
 import type { NodeService } from "../wire/definitions/service.ts";
-import { isUnavailable, mayRetry } from "../wire/rpc/error-text.ts";
+import { isTransient } from "../wire/rpc/error-text.ts";
 import { PermissionDeniedError, type Rpc } from "../wire/rpc/method.ts";
 import {
   catalogDeregister,
@@ -309,7 +309,7 @@ export class AntiEntropy {
       }
       return true;
     } catch (error) {
-      if (isUnavailable(error) || mayRetry(error, false)) this.#isInterrupted = true;
+      if (isTransient(error)) this.#isInterrupted = true;
       this.#deps.log.warn("Sync failed", { ...fields, wanted: done, error: messageOf(error) });
       return false;
     }

@@ -12,6 +12,8 @@ export const noLeaderText = "No cluster leader";
 /** Error for a proposal rejected during a leadership transfer. Peers match on this text. */
 export const transferInProgressText = "leadership transfer in progress";
 
+export const leadershipLostText = "leadership lost while committing log";
+
 /** There is no leader, or this server does not know it. */
 export class NoLeaderError extends ProconsulError {
   readonly code = "no-leader";
@@ -32,7 +34,7 @@ export class NotLeaderError extends ProconsulError {
 export class LeadershipLostError extends ProconsulError {
   readonly code = "leadership-lost";
   constructor() {
-    super("leadership lost while committing log");
+    super(leadershipLostText);
   }
 }
 

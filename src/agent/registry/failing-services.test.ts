@@ -1,8 +1,8 @@
 /** No reload, registration or restart makes a failing service look healthy. */
 import { describe, expect, test } from "bun:test";
 import { testLoad } from "../../config/testing/kit.ts";
-import { noLeaderText } from "../../ports/consensus.ts";
-import { tryOtherServerText } from "../../wire/rpc/error-text.ts";
+import { leadershipLostText, noLeaderText } from "../../ports/consensus.ts";
+import { tryLaterText } from "../../wire/rpc/error-text.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { HealthCheck } from "../../wire/structs/catalog.ts";
 import type { AgentDefinitions } from "../settings.ts";
@@ -207,7 +207,8 @@ describe("after a restart", () => {
 
 test.each([
   [noLeaderText, false],
-  [tryOtherServerText, false],
+  [leadershipLostText, false],
+  [tryLaterText, false],
   ["quota exceeded", true],
 ])("a first sync whose writes fail with %p revives the node: %p", async (text, isRevived) => {
   const catalog = new FakeCatalog();

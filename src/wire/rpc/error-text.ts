@@ -4,7 +4,7 @@
  * Errors travel as strings and every hop adds a prefix, so matching is by substring. Source: protocol reference, RPC
  * section 3.
  */
-import { noLeaderText, transferInProgressText } from "../../ports/consensus.ts";
+import { leadershipLostText, noLeaderText, transferInProgressText } from "../../ports/consensus.ts";
 import { messageOf, ProconsulError } from "../../lib/errors.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";
 import { PermissionDeniedError, RpcError } from "./method.ts";
@@ -127,6 +127,16 @@ export function isUnavailable(error: unknown): boolean {
   if (!(error instanceof RpcError)) return !(error instanceof PermissionDeniedError);
   const cause = error.message.replaceAll(makingCallPrefix, "");
   return unavailableTexts.some((text) => cause.startsWith(text));
+}
+
+const transientTexts = [...retryableTexts, tryLaterText, leadershipLostText];
+
+/** Tests whether the same request may succeed later, after an outage, an election or a rate limit. */
+export function isTransient(error: unknown): boolean {
+  return (
+    isUnavailable(error) ||
+    (error instanceof RpcError && transientTexts.some((text) => error.message.includes(text)))
+  );
 }
 
 /** Part of the refusal of a field or value that another server would drop. */
