@@ -86,6 +86,8 @@ async function use(rpc: Rpc, { key, secret: Token, action }: AclRequest): Promis
       TTL: 0,
       ReturnsIndex: false,
       Stamp: null,
+      IdempotencyKey: "",
+      Idempotency: null,
     });
   } else {
     const AllowStale = action === "stale";

@@ -180,6 +180,8 @@ async function sendRequest(
     TTL: 0,
     ReturnsIndex: false,
     Stamp: null,
+    IdempotencyKey: "",
+    Idempotency: null,
   });
   return { kind: "written", succeeded: Op === "set" || Op === "delete" || applied !== false };
 }

@@ -128,6 +128,8 @@ export class QuorumWorld {
       TTL: 0,
       ReturnsIndex: false,
       Stamp: null,
+      IdempotencyKey: "",
+      Idempotency: null,
     } as const;
     this.scheduler.after(0, host?.life, () => {
       host?.core?.rpc.call(kvsApply, request).then(

@@ -7,6 +7,8 @@ import { namespaceScopes } from "../state/namespaces/table.ts";
 import { Refusal } from "../state/store/refusal.ts";
 import type { StateStore } from "../state/store/store.ts";
 import { DirEntry, KVSRequest, TombstoneRequest } from "../wire/structs/kv.ts";
+import { recordReceipt } from "../state/txn/receipts.ts";
+import { TxnResponse } from "../wire/structs/txn.ts";
 import { commandType, restoreRecord, snapshotRecord, type Command, type SnapshotPart } from "./command.ts";
 import { kvs } from "../state/kv/tables.ts";
 
@@ -14,7 +16,11 @@ function applyStamped(store: StateStore, index: number, request: KVSRequest): nu
   beginStamp(store, index, request.Stamp);
   const outcome = applyKv(store, index, request);
   endStamp(store);
-  return outcome === true ? index : outcome;
+  if (outcome !== true) return outcome;
+  const { Idempotency } = request;
+  if (Idempotency !== null)
+    recordReceipt(store, { Idempotency, Ops: null }, TxnResponse.make({ Index: index }));
+  return index;
 }
 
 function applyKv(store: StateStore, index: number, { Op, DirEnt, Stamp }: KVSRequest): boolean | Refusal {

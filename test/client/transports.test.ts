@@ -95,7 +95,7 @@ describe.each([
 });
 
 test(
-  "additions and pushes of the client and the CLI apply once behind a proxy that repeats them",
+  "writes of the client and the CLI apply once behind a proxy that repeats them",
   async () => {
     using repeater = Bun.serve({
       hostname: "127.0.0.1",
@@ -120,6 +120,17 @@ test(
       run(program, ["queue", "push", flag, "q", "1"]),
     ]);
     expect([await consul.kv.get("n"), (await consul.kv.keys("q/")).length]).toEqual(["4", 3]);
+    expect(await consul.kv.json<number>().update("n", (n = 0) => n + 1)).toBe(5);
+    const { succeeded } = await consul.txn({
+      when: [{ verb: "check-not-exists", key: "once" }],
+      success: [{ verb: "set", key: "once", value: "x" }],
+    });
+    expect(succeeded).toBe(true);
+    await (await consul.queue("q").claim()).ack();
+    expect(await consul.kv.keys("q/")).toHaveLength(2);
+    await run(program, ["kv", "add", flag, "-idempotency-key=a b", "n"]);
+    const init = { method: "PUT", headers: { "Idempotency-Key": "a b" } };
+    expect(await (await fetch(`${agent.httpUrl}/v1/kv/n?add=1`, init)).json()).toBe(6);
   },
   slowMs,
 );

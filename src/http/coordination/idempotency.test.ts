@@ -5,6 +5,7 @@ import { wallMs } from "../../lib/clock.ts";
 import { testPool } from "../../server/testing/kit.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { receipts, recordReceipt } from "../../state/txn/receipts.ts";
+import { txnApply } from "../../wire/rpc/methods.ts";
 import { TxnRequest, TxnResponse } from "../../wire/structs/txn.ts";
 import { CoordinationWorld as World } from "../testing/coordination-world.ts";
 
@@ -109,3 +110,43 @@ test("the number of receipts is bounded", () => {
   }
   expect([receipts.scan(store).size, receipts.has(store, "1")]).toEqual([receiptsMax, false]);
 }, 60_000);
+
+test("a repeated check-and-set succeeds without a write, within permissions and quotas", async () => {
+  const world = await World.open();
+  await world.text("PUT namespace", { Name: "team", Quota: { Keys: 1 } });
+  const cas = "PUT kv/k?cas=0&ttl=1h&idempotency-key=a";
+  await world.text("PUT kv/other?ns=team");
+  expect(await world.text(cas, "first")).toBe("true");
+  await world.text("PUT kv/k", "second");
+  for (let at = 0; at < 2; at += 1) {
+    expect([await world.text(cas, "first"), await world.text(`${cas}b`)]).toEqual(["true", "false"]);
+    expect(await world.text(`${cas}&ns=team`, "first")).toBe(await world.text("PUT kv/k?cas=0&ns=team"));
+  }
+  expect(await world.text(cas, "other")).toStartWith("422");
+  expect(await world.text(cas, "first", 'key "k" { policy = "read" }')).toStartWith("403");
+  expect(await world.text("GET kv/k?raw")).toBe("second");
+});
+
+test("a repeated acknowledgement succeeds, and only for the item's session", async () => {
+  const world = await World.open();
+  const key = JSON.parse(await world.text("PUT kv/q/?sequence")) as string;
+  const ack = `PUT queue/ack/${key}?idempotency-key=a&session=`;
+  expect(await world.text(ack)).toStartWith("400");
+  await world.text("PUT queue/claim/q/?session=a");
+  expect(await world.text(`${ack}b`)).toBe("false");
+  expect([await world.text(`${ack}a`), await world.text(`${ack}a`)]).toEqual(["true", "true"]);
+  expect(await world.text(`${ack}a`, "", 'key_prefix "" { policy = "read" }')).toStartWith("403");
+  expect(await world.entry(key)).toBeUndefined();
+});
+
+test("a receipt's digest does not identify the value", async () => {
+  const world = await World.open();
+  for (const key of "ab") await world.text(`PUT kv/q/?sequence&idempotency-key=${key}`, "secret");
+  expect(new Set(receipts.all(world.store).map(({ Digest }) => Digest)).size).toBe(2);
+});
+
+test("a transaction without a write leaves no receipt", async () => {
+  const world = await World.open();
+  await world.rpc.call(txnApply, TxnRequest.make({ Datacenter: "dc1", IdempotencyKey: "a" }));
+  expect(receipts.all(world.store)).toEqual([]);
+});

@@ -1,20 +1,22 @@
 /** `/v1/locks/`, `/v1/queue/` and `/v1/barrier/`. */
 import { utf8ByteString, type ByteString } from "../../lib/bytes/byte-string.ts";
 import { coordinationApi } from "../../wire/api/coordination.ts";
-import { coordinationLocks } from "../../wire/rpc/coordination-methods.ts";
+import { coordinationLocks, txnApplyExtended } from "../../wire/rpc/coordination-methods.ts";
 import { list } from "../../wire/schema/collections.ts";
 import { LockState } from "../../wire/structs/coordination.ts";
 import { DirEntry } from "../../wire/structs/kv.ts";
+import { TxnKVOp, TxnOp, TxnRequest } from "../../wire/structs/txn.ts";
 import { checkKeyName, missingKey, refuseConflicts } from "../kv/kv-params.ts";
 import { escapeCursor, limitOf, rawParam } from "../paging.ts";
 import { readHeaders } from "../read-headers.ts";
-import { readParams } from "../read-params.ts";
+import { datacenterOf, readParams, tokenOf } from "../read-params.ts";
 import { jsonResponse } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
 import { decodePath, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
 import {
   coordinate,
   indexHeader,
+  parseIdempotencyKey,
   parsePositive,
   parseWaitMs,
   rethrowRefusal,
@@ -63,6 +65,24 @@ function finish(Op: "ack" | "release"): Route["handle"] {
     statusResponse(request, await coordinate(request, context, { ...parseTarget(request), Op }));
 }
 
+/** With an idempotency key, deletes the item in a transaction, which leaves a receipt. */
+async function acknowledge(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
+  const IdempotencyKey = parseIdempotencyKey(request);
+  const DirEnt = DirEntry.make(parseTarget(request));
+  if (IdempotencyKey !== "" && DirEnt.Session !== "") {
+    const args = TxnRequest.make({
+      Datacenter: datacenterOf(request, context),
+      Ops: ["check-session", "delete"].map((Verb) => TxnOp.make({ KV: TxnKVOp.make({ Verb, DirEnt }) })),
+      Token: tokenOf(request),
+      IdempotencyKey,
+    });
+    const { Errors, Index } = await context.rpc.call(txnApplyExtended, args).catch(rethrowRefusal);
+    if (Errors === null) return jsonResponse(request, "true", indexHeader(Index));
+  }
+  // Also follows a rollback, so that refusals are the same with and without a key.
+  return finish("ack")(request, context);
+}
+
 async function arrive(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
   const { query } = request;
   const respondMs = query.has("wait") ? parseWaitMs(query, "wait") : undefined;
@@ -82,7 +102,7 @@ async function arrive(request: RoutedRequest, context: HttpContext): Promise<Htt
 export const coordinationRoutes: readonly Route[] = routesOf(coordinationApi, {
   "/v1/locks/{key}": { GET: listLocks },
   "/v1/queue/claim/{key}": { PUT: claim },
-  "/v1/queue/ack/{key}": { PUT: finish("ack") },
+  "/v1/queue/ack/{key}": { PUT: acknowledge },
   "/v1/queue/release/{key}": { PUT: finish("release") },
   "/v1/barrier/{key}": { PUT: arrive },
 });

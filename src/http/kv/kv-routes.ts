@@ -27,7 +27,7 @@ import { jsonResponse, plainResponse } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
 import { decodePath, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
 import { coordinationWrite, isCoordinationWrite } from "../coordination/kv-writes.ts";
-import { indexHeader } from "../coordination/requests.ts";
+import { indexHeader, parseIdempotencyKey, rethrowRefusal } from "../coordination/requests.ts";
 
 const limitHelp = "https://www.consul.io/docs/agent/config/config-files#kv_max_value_size";
 const entriesJson = list(DirEntry);
@@ -119,7 +119,8 @@ async function put(request: RoutedRequest, context: HttpContext): Promise<HttpRe
   };
   if (request.search !== "" && isCoordinationWrite(query))
     return coordinationWrite(request, context, { DirEnt, TTL: ttl });
-  const applied = await context.rpc.call(kvsApply, {
+  const IdempotencyKey = op === "cas" ? parseIdempotencyKey(request) : "";
+  const reply = context.rpc.call(kvsApply, {
     Datacenter: datacenterOf(request, context),
     Op: op,
     DirEnt,
@@ -127,7 +128,10 @@ async function put(request: RoutedRequest, context: HttpContext): Promise<HttpRe
     TTL: ttl,
     ReturnsIndex: true,
     Stamp: null,
+    IdempotencyKey,
+    Idempotency: null,
   });
+  const applied = await (IdempotencyKey === "" ? reply : reply.catch(rethrowRefusal));
   return writeResponse(request, applied, op !== "set");
 }
 
@@ -157,6 +161,8 @@ async function remove(request: RoutedRequest, context: HttpContext): Promise<Htt
     TTL: 0,
     ReturnsIndex: true,
     Stamp: null,
+    IdempotencyKey: "",
+    Idempotency: null,
   });
   return writeResponse(request, applied, op === "delete-cas");
 }

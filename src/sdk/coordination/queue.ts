@@ -16,7 +16,7 @@ export function openQueue<T>(exchange: Exchange, name: string, codec: KvCodec<T>
         kvSequence(client, { key: prefix, ttlMs: options.ttlMs }, codec.encode(value)),
       ),
     claim: async (options = {}) => {
-      const claim = new QueueClaim(exchange.client(options), prefix);
+      const claim = new QueueClaim(exchange.client({ ...options, idempotencyKey: undefined }), prefix);
       const held = await acquire(
         exchange,
         {

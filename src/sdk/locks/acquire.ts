@@ -115,7 +115,7 @@ async function releaseLock(lock: SharedLock, lost: AbortSignal, call: Call): Pro
 function sharedOptions(exchange: Exchange, call: Call, options: LockOptions): SharedOptions {
   const { name = "proconsul/client", waitMs, value, ttlMs, lockDelayMs, onError } = options;
   return {
-    client: exchange.client(options),
+    client: exchange.client({ ...options, idempotencyKey: undefined }),
     clock,
     sessionName: name,
     tryMs: waitMs,

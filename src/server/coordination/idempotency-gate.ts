@@ -69,11 +69,12 @@ export class IdempotencyGate {
   }
 }
 
-function digestOps({ Ops, Branches }: TxnRequest): string {
+/** The key, which is not stored, salts the digest. A snapshot would otherwise confirm guesses of a purged value. */
+function digestOps({ Ops, Branches, IdempotencyKey }: TxnRequest): string {
   const writer = new MsgpackWriter();
   // A field that a later release adds then leaves the digest as it is.
   writer.isSparse = true;
-  TxnRequest.encode(writer, TxnRequest.make({ Ops, Branches }));
+  TxnRequest.encode(writer, TxnRequest.make({ Ops, Branches, IdempotencyKey }));
   return digest(writer.take());
 }
 

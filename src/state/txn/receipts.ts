@@ -1,5 +1,5 @@
 /**
- * Receipts of the transactions that had an idempotency key.
+ * Receipts of the writes that had an idempotency key.
  *
  * Only the leader reads them, before it proposes. They never decide the effect of a command, so a server that keeps
  * none applies the same log to the same data.
@@ -45,8 +45,12 @@ export function lastReceiptMs(scope: Scope): number {
   return receipts.scanIndex(scope, "byIndex").lastBefore("9".repeat(indexDigits))?.TimeMs ?? 0;
 }
 
-/** Stores the receipt of a committed transaction, and evicts expired and surplus ones of its namespace. */
-export function recordReceipt(scope: Scope, { Idempotency, Ops }: TxnRequest, response: TxnResponse): void {
+/** Stores the receipt of a committed write, and evicts expired and surplus ones of its namespace. */
+export function recordReceipt(
+  scope: Scope,
+  { Idempotency, Ops }: Pick<TxnRequest, "Idempotency" | "Ops">,
+  response: TxnResponse,
+): void {
   if (Idempotency === null || response.Errors !== null) return;
   const { Index } = response;
   // A value that was read must not outlive the purge of its key.

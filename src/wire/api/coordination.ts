@@ -46,7 +46,7 @@ export const coordinationApi = area(
       PUT: {
         summary: "Deletes a claimed item. Returns `false` if the session does not have it.",
         permissions: ["key:write"],
-        query: session,
+        query: { ...session, "idempotency-key": text("A repetition with this key returns `true` again.") },
         response: bool,
       },
     },

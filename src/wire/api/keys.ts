@@ -39,7 +39,8 @@ const ranges = {
 } as const;
 
 const idempotencyRules =
-  "Up to 128 characters; see [Retries](../build/locks.md#retries). A repetition gets 422 if it differs, has `get` or " +
+  "Up to 128 characters, unique among all tokens of the namespace; " +
+  "see [Retries](../build/locks.md#retries). A repetition gets 422 if it differs, has `get` or " +
   "catalog operations, or has over 64 KiB of results. An older agent or server on the request's path ignores the key.";
 const historyPage = "see [Key history](../build/kv.md#history)";
 const versions = list(KeyVersion);
@@ -101,7 +102,7 @@ export const kvApi = area(
           limit: integerParameter("With `queue`: acquires one of this many slots of a semaphore."),
           add: integerParameter("Adds this integer to the key's value, and returns the sum.", int),
           "idempotency-key": text(
-            `With \`add\` or \`sequence\`: applies a repeated request once. ${idempotencyRules}`,
+            `With \`add\`, \`sequence\` or \`cas\`: applies a repeated request once. ${idempotencyRules}`,
           ),
           sequence: flag(
             "Creates a key with this prefix that sorts after all earlier ones, and returns its name.",

@@ -58,6 +58,17 @@ export const kvCheckVerbs: ReadonlySet<string> = new Set([
   "check-session",
 ]);
 
+/** Hashes of an idempotency key and of its operations. `TimeMs` is on a clock that only receipts share. */
+export const receiptHead = { ID: str, Digest: str, TimeMs: uint } as const;
+
+const wireOnly = { omitEmptyWire: true, json: null } as const;
+
+/** Fields of a write. The leader replaces `IdempotencyKey` with `Idempotency`. Older servers ignore both. */
+export const idempotent = {
+  IdempotencyKey: field(str, wireOnly),
+  Idempotency: field(ptr(struct("ReceiptHead", receiptHead)), wireOnly),
+} as const;
+
 /**
  * Argument of KVS.Apply and body of log command 2. `TTL` (nanoseconds) is a Proconsul extension. The leader converts it
  * to `ExpiresAt`, so it never reaches the log.
@@ -71,6 +82,7 @@ export const KVSRequest = struct("KVSRequest", {
   /** Asks for the log index in place of `true`. Consul ignores it, and it never reaches the log. */
   ReturnsIndex: field(bool, { omitEmptyWire: true, json: null }),
   ...stamped,
+  ...idempotent,
 });
 export type KVSRequest = Infer<typeof KVSRequest>;
 

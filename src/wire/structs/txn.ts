@@ -5,7 +5,7 @@ import { bool, bytes, byteStr, durationNs, durationText, int, str, u64, uint } f
 import { field, struct } from "../schema/struct.ts";
 import { HealthCheck, Node } from "./catalog.ts";
 import { queryMeta, queryOptions } from "./common.ts";
-import { DirEntry, stamped } from "./kv.ts";
+import { DirEntry, stamped, idempotent, receiptHead } from "./kv.ts";
 import { NodeService } from "../definitions/service.ts";
 import { Session } from "./session.ts";
 
@@ -88,18 +88,13 @@ export function isExtendedTxn({ Ops, Branches }: TxnOperations): boolean {
   return Branches !== null || (Ops ?? []).some(isExtended);
 }
 
-/** Hashes of an idempotency key and of its operations. `TimeMs` is on a clock that only receipts share. */
-const receiptHead = { ID: str, Digest: str, TimeMs: uint } as const;
-
 /** Argument of Txn.Apply and body of log commands 8 and 60. */
 export const TxnRequest = struct("TxnRequest", {
   Datacenter: str,
   ...operations,
   Token: str,
   ...stamped,
-  /** The leader replaces it with `Idempotency`. Older servers ignore both. */
-  IdempotencyKey: field(str, extension),
-  Idempotency: field(ptr(struct("ReceiptHead", receiptHead)), extension),
+  ...idempotent,
 });
 export type TxnRequest = Infer<typeof TxnRequest>;
 
@@ -141,6 +136,6 @@ export const TxnReadResponse = struct("TxnReadResponse", {
 });
 export type TxnReadResponse = Infer<typeof TxnReadResponse>;
 
-/** A committed transaction with an idempotency key. `Response` is `null` if its results were not stored. */
+/** A committed write with an idempotency key. `Response` is `null` if its results were not stored. */
 export const Receipt = struct("Receipt", { ...receiptHead, Index: uint, Response: ptr(TxnResponse) });
 export type Receipt = Infer<typeof Receipt>;

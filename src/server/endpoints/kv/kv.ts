@@ -12,6 +12,7 @@ import { findNonProconsulServer, foreignServerText } from "../../../wire/gossip/
 import { RpcError } from "../../../wire/rpc/method.ts";
 import { kvsApply, kvsGet, kvsList, kvsListKeys } from "../../../wire/rpc/methods.ts";
 import { KVSRequest, type DirEntry, type KeyListRequest } from "../../../wire/structs/kv.ts";
+import { TxnKVOp, TxnOp, TxnRequest, TxnResponse } from "../../../wire/structs/txn.ts";
 import { blockingRead, type Read } from "../../blocking.ts";
 import { changeStamp } from "../../change-stamp.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../../context.ts";
@@ -39,11 +40,40 @@ async function write(server: ServerContext, request: KVSRequest, caller: Caller)
   }
   // Tokens must not be written to the Raft log.
   const expiring = request.TTL > 0 ? expiresLater(server, request) : neverExpires(request);
-  const logged = { ...expiring, Token: "", ReturnsIndex: false, Stamp: changeStamp(server, caller) };
-  const result = await propose(server.consensus, kvsCommand, logged);
+  const logged = {
+    ...expiring,
+    Token: "",
+    ReturnsIndex: false,
+    Stamp: changeStamp(server, caller),
+    IdempotencyKey: "",
+    Idempotency: null,
+  };
+  const result = await (request.IdempotencyKey === ""
+    ? propose(server.consensus, kvsCommand, logged)
+    : proposeOnce({ server, scope: caller.scope }, request, logged));
   server.metrics.timer("kvs.apply", server.clock.monotonicMs() - startMs);
   const index = unlessRefused(result, "raft apply failed: ");
   return request.ReturnsIndex ? index : index !== false;
+}
+
+/** Returns the index of the first write with the request's idempotency key, or false if the condition fails. */
+async function proposeOnce(
+  leader: { readonly server: ServerContext; readonly scope: Scope },
+  { IdempotencyKey, Op, DirEnt, TTL }: KVSRequest,
+  logged: KVSRequest,
+): Promise<number | false> {
+  const { idempotencyGate, consensus } = leader.server;
+  // The prefix keeps a transaction from matching this receipt, which has no results.
+  const Ops = [TxnOp.make({ KV: TxnKVOp.make({ Verb: `kvs-${Op}`, DirEnt, TTL }) })];
+  const { Index } = await idempotencyGate.apply(
+    leader,
+    TxnRequest.make({ IdempotencyKey, Ops }),
+    async (Idempotency) => {
+      const result = await propose(consensus, kvsCommand, { ...logged, Idempotency });
+      return TxnResponse.make({ Index: unlessRefused(result, "raft apply failed: ") || 0 });
+    },
+  );
+  return Index > 0 && Index;
 }
 
 /**

@@ -1,5 +1,5 @@
 /** The `Txn.*` endpoints. Source: Consul's txn_endpoint.go. */
-import { runBranch, txnRead } from "../../../state/txn/txn.ts";
+import { isTxnWrite, runBranch, txnRead } from "../../../state/txn/txn.ts";
 import { txnApply as applyMethod, txnRead as readMethod } from "../../../wire/rpc/methods.ts";
 import {
   isExtendedTxn,
@@ -40,7 +40,9 @@ async function write(server: ServerContext, request: TxnRequest, caller: Caller)
   };
   const leader = { server, scope: caller.scope };
   if (isExtendedTxn(logged)) requireCoordination(leader);
-  const result = await server.idempotencyGate.apply(leader, request, (Idempotency) =>
+  // Reads need no permission, so their receipts would let any caller evict those of others.
+  const keyed = ops.some(isTxnWrite) ? request : logged;
+  const result = await server.idempotencyGate.apply(leader, keyed, (Idempotency) =>
     refuseHeldLocks(caller.scope, { ...logged, Idempotency }, (guarded) => proposeTxn(leader, guarded)),
   );
   server.metrics.timer("txn.apply", server.clock.monotonicMs() - startMs);
