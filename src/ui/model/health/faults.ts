@@ -54,9 +54,9 @@ export function checkOutput(check: Check): string {
   return check.Output === "" && healthOfCheck(check) === "maintenance" ? check.Notes : check.Output;
 }
 
-/** Classifies a check's failure. A TTL check without output is new or was failed by hand: an expiry has output. */
-export function failureOfCheck(check: Pick<Check, "Type" | "Output">): Failure {
-  return check.Output === "" && check.Type === "ttl" ? "unreported" : failureOf(check.Output);
+/** Classifies a check's failure. A TTL check without output has not expired: it is new, or was failed by hand. */
+export function failureOfCheck(check: Check): Failure {
+  return failureOf(check.Output);
 }
 
 function toFault(key: string, checks: readonly Check[]): Fault {

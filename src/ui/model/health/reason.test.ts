@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
-import { failureOfCheck } from "./faults.ts";
+import type { Check } from "../../../client/catalog/rows.ts";
+import { groupFaults } from "./faults.ts";
 import { failureOf, summarizeOutput, sameReasonKey, targetOf } from "./reason.ts";
 
 const refused = 'Get "http://10.0.0.5:80/health": dial tcp 10.0.0.5:80: connect: connection refused';
@@ -72,7 +73,10 @@ test("node-specific values do not affect the grouping key", () => {
   );
 });
 
-test("a TTL check has expired only if its output says so", () => {
-  expect(failureOfCheck({ Type: "ttl", Output: "" })).toBe("unreported");
-  expect(failureOfCheck({ Type: "ttl", Output: "TTL expired" })).toBe("expired");
+test.each([
+  ["", "other"],
+  ["TTL expired", "expired"],
+])("a TTL check with the output %p is classified as %s", (Output, failure) => {
+  const check = { CheckID: "c", Type: "ttl", Status: "critical", Output } as Check;
+  expect(groupFaults([check])).toMatchObject([{ failure }]);
 });

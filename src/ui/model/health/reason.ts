@@ -10,7 +10,6 @@ export type Failure =
   | "refused"
   | "late"
   | "expired"
-  | "unreported"
   | "name"
   | "certificate"
   | "unhealthy"
