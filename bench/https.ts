@@ -25,6 +25,8 @@ for (const one of [program, ...peers]) {
 }
 const client = await buildGoLoads(clusters[0]?.folder ?? "");
 const targets = clusters.map(({ httpsEnvironment }) => ({ args: ["https", ""], env: httpsEnvironment }));
+// Warms up, as the production benchmark does.
+await measureGoLoads(client, targets, { ...options, rounds: "1" });
 const rates = await measureGoLoads(client, targets, options);
 printHead(["per second", "Proconsul", ...peers, ...peers.map(() => "ratio")]);
 printMedians(rates);

@@ -57,7 +57,12 @@ func kvStore(client *api.Client) store {
 		},
 		poll: func(ctx context.Context, key string, notify func()) {
 			options := (&api.QueryOptions{}).WithContext(ctx)
-			for _, meta, err := kv.Get(key, options); err == nil; _, meta, err = kv.Get(key, options) {
+			for {
+				_, meta, err := kv.Get(key, options)
+				if ctx.Err() != nil {
+					return
+				}
+				check(err)
 				options.WaitIndex = meta.LastIndex
 				notify()
 			}
