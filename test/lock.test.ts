@@ -113,7 +113,7 @@ test("lock gives up after its timeout", async () => {
 test("the loss of its session ends the child: with SIGTERM, and if need be with SIGKILL", async () => {
   const { folder, output } = scene("loss");
   const child = (name: string, onTerm: string): string =>
-    `trap '${onTerm}' TERM; echo $$ > ${folder}/${name}; while :; do sleep 0.05; done`;
+    `trap '${onTerm}' TERM; echo $$ > ${folder}/${name}; while :; do sleep 0.05; done 2>/dev/null`;
   const polite = server.cli(
     "lock",
     "-verbose",
@@ -190,7 +190,7 @@ test("an agent's watch runs its handler on changes, and watches another key afte
 
 test("lock terminates its child when the agent dies", async () => {
   const { folder, output } = scene("gone");
-  const child = `trap 'echo told >> ${folder}/log; exit 0' TERM; echo starts >> ${folder}/log; while :; do sleep 0.05; done`;
+  const child = `trap 'echo told >> ${folder}/log; exit 0' TERM; echo starts >> ${folder}/log; while :; do sleep 0.05; done 2>/dev/null`;
   const running = client.cli("lock", "-monitor-retry=1", "jobs/gone", child);
   await until("the child runs", () => output().length === 1);
   await client.end("SIGKILL");

@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { until } from "../../src/runtime/testing/until.ts";
 import { startAgent } from "../support/agent-process.ts";
+import { ApiCaller } from "../support/api-caller.ts";
 import { Cluster, runCommand, type ClusterAgent } from "../support/cluster.ts";
 import { haveGoProgram } from "../support/needs.ts";
 import { loopbackNetwork } from "../support/test-network.ts";
@@ -164,6 +165,8 @@ test.skipIf(!isBuilt)(
   async () => {
     await using agent = await startAgent();
     const consul = new Consul(agent.httpUrl);
+    // A session needs this check, which the leader adds just after its election.
+    await new ApiCaller(agent).until("GET health/state/passing", /serfHealth/u);
     const key = "mixed";
     const reader = await consul.lock(key, { shared: true });
     using holder = new Holder({ url: agent.httpUrl }, key);

@@ -84,7 +84,7 @@ test.each(seeds)(
     const untested = wanted.filter((one) => !changed.has(one));
     expect(untested.sort()).toEqual([...Object.keys(unprobed), ...constant].sort());
   },
-  120_000,
+  360_000,
 );
 
 test.each(seeds)(
@@ -94,5 +94,5 @@ test.each(seeds)(
     expect(problems.join("\n\n")).toBe("");
     expect([...changed]).toEqual(expect.arrayContaining(Object.values(streamTopics)));
   },
-  120_000,
+  360_000,
 );

@@ -43,9 +43,10 @@ function parseCounts(request: RoutedRequest): Partial<ActivityRequest> {
 
 function parseTimelines(request: RoutedRequest): Partial<HealthTimelinesRequest> {
   const ByNode = request.query.has("nodes");
+  const MarksNew = request.query.has("new");
   const Until = parseTime(request, "until");
   if (Until === 0) throw new HttpError(400, "Missing ?until");
-  return { Until, ByNode, MarksNew: request.query.has("new") };
+  return { Until, ByNode, MarksNew };
 }
 
 export const activityRoutes: readonly Route[] = routesOf(activityApi, {

@@ -25,6 +25,7 @@ const limitHelp = "https://www.consul.io/docs/agent/config/config-files#txn_max_
 
 async function handle(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
   refuseTtl(request);
+  const IdempotencyKey = parseIdempotencyKey(request);
   const { Ops, Branches } = await givenOps(request, context);
   const isExtended = isExtendedTxn({ Ops, Branches });
   if (Ops?.some(isWrite) !== true) {
@@ -42,7 +43,7 @@ async function handle(request: RoutedRequest, context: HttpContext): Promise<Htt
       Branches,
       Token: tokenOf(request),
       Stamp: null,
-      IdempotencyKey: parseIdempotencyKey(request),
+      IdempotencyKey,
       Idempotency: null,
     })
     .catch(rethrowRefusal);

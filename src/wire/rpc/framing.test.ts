@@ -260,7 +260,10 @@ describe("traffic captured from Consul", () => {
     }>("snapshot_rpc.json");
     const request = Buffer.from(vector?.request_hex ?? "", "hex");
     expect(request[0]).toBe(5);
-    expect(decodeMsgpack(SnapshotRequest, request.subarray(1))).toEqual(vector?.request as SnapshotRequest);
+    expect(decodeMsgpack(SnapshotRequest, request.subarray(1))).toEqual({
+      ...(vector?.request as SnapshotRequest),
+      RaisesIndex: false,
+    });
     const response = decodeMsgpack(SnapshotResponse, Buffer.from(vector?.response_header_hex ?? "", "hex"));
     // Added in a later release than the capture.
     const { ResultsFilteredByACLs: _, ...recorded } = response;
