@@ -29,6 +29,8 @@ export interface Access {
   /** Resolves synchronously from local state. Returns `undefined` if an RPC or a wait is needed. */
   authorizerNow(secret: string): Authorizer | undefined;
   authorizer(secret: string): Promise<Authorizer>;
+  /** Ends the cache TTL of a namespace's tokens, except one that the servers have just accepted. */
+  expire?(namespace: string, validSecret: string): void;
 }
 
 /** The setting `default_intention_policy`. If it is unset, the default ACL policy applies. */

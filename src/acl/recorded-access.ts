@@ -19,6 +19,10 @@ export class RecordedAccess implements Access {
     return authorizer && this.recorder.watched(authorizer);
   }
 
+  expire(namespace: string, validSecret: string): void {
+    this.#access.expire?.(namespace, validSecret);
+  }
+
   async authorizer(secret: string): Promise<Authorizer> {
     return this.recorder.watched(await this.#access.authorizer(secret));
   }

@@ -17,6 +17,7 @@ import { allowAll, type Authorizer } from "./authorizer.ts";
 import { ruleAuthorizer } from "./rules/authorizer.ts";
 import { tokenExpirationMs } from "./token-expiration.ts";
 import { expandedLookup, tokenAuthorizer } from "./token-authorizer.ts";
+import { rulesLimitText } from "./rules-limit.ts";
 
 export interface RemoteAccessDeps {
   readonly rpc: Rpc;
@@ -87,6 +88,12 @@ export class RemoteAccess implements Access {
     this.#lookups = new Map();
   }
 
+  expire(namespace: string, validSecret: string): void {
+    for (const [secret, known] of this.#cache)
+      if (known.authorizer.tokenNamespace === namespace && secret !== validSecret)
+        this.#cache.set(secret, { ...known, generation: this.#generation - 1 });
+  }
+
   /** Concurrent callers share one lookup, and its fallback once it has timed out. */
   #lookUp(secret: string): Promise<Authorizer> {
     const lookups = this.#lookups;
@@ -121,7 +128,9 @@ export class RemoteAccess implements Access {
       if (error instanceof PermissionDeniedError) {
         // Misses are not cached: the token may be created a moment later.
         this.#cache.delete(secret);
-        throw error instanceof ForeignTokenError ? error : unknownToken();
+        throw error instanceof ForeignTokenError || error.message.includes(rulesLimitText)
+          ? error
+          : unknownToken();
       }
       const text = messageOf(error);
       if (role === "server" || !text.includes(disabledText)) return this.#fallback(secret, text);

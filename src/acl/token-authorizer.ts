@@ -7,13 +7,13 @@ import type { Authorizer, AuthorizerLinks } from "./authorizer.ts";
 import { ruleAuthorizer } from "./rules/authorizer.ts";
 import { builtInPolicies } from "./rules/built-in.ts";
 import { parseStoredRules } from "./rules/parse.ts";
-import type { PolicyRules } from "./rules/rule-set.ts";
+import type { PolicyRules, RuleSet } from "./rules/rule-set.ts";
 import { syntheticPoliciesOf } from "./synthetic-policies.ts";
+import { requireBoundedRules, type LinkedRows } from "./rules-limit.ts";
 
-/** Looks up policies and roles by ID. Deleted ones grant nothing. */
-export interface PolicyLookup {
-  policy(id: string): AclPolicy | undefined;
-  role(id: string): AclRole | undefined;
+export interface PolicyLookup extends LinkedRows {
+  /** Returns a policy's rules from a cache, so that its tokens do not each parse them. */
+  readonly rulesOf?: ((policy: AclPolicy) => RuleSet) | undefined;
   /** IDs of the policies and roles that all tokens of the token's namespace have. */
   readonly defaults?: AuthorizerLinks | undefined;
 }
@@ -38,12 +38,14 @@ function byId<T extends { readonly ID: string }>(
 
 type Scope = Pick<AccessSettings, "datacenter" | "defaultPolicy" | "keyListPolicy">;
 
-/** Builds a token's authorizer for this datacenter. */
+/** Builds a token's authorizer for this datacenter. Throws like `requireBoundedRules`. */
 export function tokenAuthorizer(token: AclToken, rows: PolicyLookup, scope: Scope): Authorizer {
+  requireBoundedRules(token, rows);
   const { defaultPolicy, keyListPolicy } = scope;
   const linked = { policies: [] as string[], roles: [] as string[] };
   const tracking: PolicyLookup = {
     defaults: rows.defaults,
+    rulesOf: rows.rulesOf,
     policy: (id) => {
       linked.policies.push(id);
       return rows.policy(id);
@@ -106,12 +108,12 @@ function policiesOfHolder(
   const written = links(holder.Policies)
     .flatMap(({ ID: id }) => rows.policy(id) ?? [])
     .filter((policy) => namespaceOf(policy) === namespace && isHere(policy.Datacenters))
-    .map(({ ID: id, Name: name, Rules, HasBlocks }) => ({
-      id,
-      name,
+    .map((policy) => ({
+      id: policy.ID,
+      name: policy.Name,
       namespace,
-      rules: parseStoredRules(Rules, HasBlocks),
-      isGlobal: builtInPolicies.some((one) => one.id === id),
+      rules: rows.rulesOf?.(policy) ?? parseStoredRules(policy.Rules, policy.HasBlocks),
+      isGlobal: builtInPolicies.some((one) => one.id === policy.ID),
     }));
   const synthetic = syntheticPoliciesOf(holder)
     .filter(({ datacenters }) => isHere(datacenters))

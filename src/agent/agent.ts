@@ -135,6 +135,7 @@ export class Agent {
       intervalMs: settings.syncIntervalMs,
       tokens: () => this.tokens,
       onFullSync: deps.onFullSync,
+      access: deps.access,
       resume: (checks) => this.registrar.resume(checks),
     });
     this.registrar = new Registrar({

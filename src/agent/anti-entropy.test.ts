@@ -232,3 +232,14 @@ test("replacing the checks of a service keeps its maintenance mode", async () =>
   await agent.registrar.registerService(ServiceDefinition.make({ Name: "web" }), options);
   expect([...catalog.checks.keys()]).toEqual(["_service_maintenance:web"]);
 });
+
+test("failed syncs of changes do not postpone the full sync", async () => {
+  const { agent, catalog, clock } = await slowAgent();
+  catalog.registerFailure = new RpcError("refused");
+  for (let Port = 1; Port <= 4; Port += 1) {
+    await addService({ agent }, { Name: "web", Port });
+    await clock.pass(5000);
+  }
+  expect(catalog.follower.countOf("Catalog.NodeServiceList")).toBe(1);
+  await agent.stop();
+});

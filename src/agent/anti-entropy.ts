@@ -1,15 +1,15 @@
 /**
  * Anti-entropy: syncs local changes to the catalog immediately, and runs a full sync about once a minute.
  *
- * One pass runs at a time, and changes that arrive meanwhile trigger another. A failed full sync is retried after 15 s
- * plus jitter. Source: Consul's agent/ae and agent/local.
+ * One pass runs at a time, and changes that arrive meanwhile trigger another. A failure brings the next full sync
+ * forward to 15 s plus jitter, and never postpones it. Source: Consul's agent/ae and agent/local.
  */
 import { localServiceId, localCheckId } from "../domain/local-ids.ts";
-import { splitQualifiedId, anyNamespace, isNamespaceGone } from "../domain/namespaces.ts";
+import { splitQualifiedId, anyNamespace, isNamespaceGone, isNamespaceFull } from "../domain/namespaces.ts";
 import { inNamespace } from "../wire/rpc/namespaces.ts";
+import type { Access } from "../acl/access.ts";
 import type { AgentTokens } from "./access/tokens.ts";
 import type { Clock } from "../lib/clock.ts";
-import { forEachConcurrent } from "../lib/async/for-each-concurrent.ts";
 import { messageOf } from "../lib/errors.ts";
 import type { Log, LogFields } from "../lib/log.ts";
 import type { Metrics } from "../lib/metrics.ts";
@@ -27,7 +27,7 @@ import { NodeSpecificRequest } from "../wire/structs/common.ts";
 import { markDifferences, overridesTags, type CatalogCopy } from "./catalog-comparison.ts";
 import { FirstSync } from "./first-sync.ts";
 import { OlderServerFallback } from "./older-servers.ts";
-import type { CheckRow, LocalState, ServiceRow } from "./registry/local-state.ts";
+import type { CheckRow, LocalState, Row, ServiceRow } from "./registry/local-state.ts";
 import { sameRecord } from "./same.ts";
 import {
   checkAttempt,
@@ -37,12 +37,11 @@ import {
   serviceRemoval,
   type Attempt,
 } from "./sync-attempts.ts";
+import { markSynced, sendEach } from "./sync-rows.ts";
 
 const retryFailMs = 15_000;
 /** Maximum jitter before the full sync that a new server triggers. */
 const serverUpMs = 3_000;
-/** Concurrent RPCs per pass. The servers commit them in one batch. */
-const callsMax = 8;
 /** The servers' errors for a check whose service is not in the catalog. */
 const lostServicePattern = /Unknown service|Missing service registration/u;
 
@@ -69,10 +68,14 @@ export interface AntiEntropyDeps {
   readonly node: NodeFacts;
   readonly intervalMs: number;
   readonly tokens: () => OwnTokens;
+  /** A synced service may belong to a new namespace with the name of a deleted one, whose tokens are still cached. */
+  readonly access?: Pick<Access, "expire"> | undefined;
   /** Receives the catalog's checks before the first comparison. */
   readonly resume?: (checks: readonly HealthCheck[]) => void;
   readonly onFullSync?: (() => void) | undefined;
 }
+
+type Denial = PermissionDeniedError | undefined;
 
 interface ReadMode {
   readonly allowStale: boolean;
@@ -92,6 +95,10 @@ export class AntiEntropy {
   #isInterrupted = false;
   #first: FirstSync | undefined;
   #timer: Disposable | undefined;
+  /** Monotonic time at which the timer fires. */
+  #dueMs = Infinity;
+  /** Rows that their namespace has no room for. They wait for a change or a full sync, to spare its rate. */
+  #refused = new WeakSet<Row<unknown>>();
   /** The timer was set by `serverUp`. A pass that ends meanwhile must not postpone it. */
   #isServerUp = false;
   /** True once this run has compared its state with the catalog. */
@@ -195,16 +202,18 @@ export class AntiEntropy {
       const through = this.#changeCount;
       const done = kind === "full" ? await this.#syncFull() : await this.#syncChanges();
       this.#release(through);
-      const { intervalMs, random } = this.#deps;
-      if (kind === "full")
-        this.#schedule(done ? intervalMs + random(intervalMs) : retryFailMs + random(retryFailMs));
-      else if (!done) this.#schedule(retryFailMs + random(retryFailMs));
+      const { clock, intervalMs, random } = this.#deps;
+      if (done && kind !== "full") continue;
+      const baseMs = done ? intervalMs : Math.min(intervalMs, retryFailMs);
+      const delayMs = baseMs + random(baseMs);
+      if (kind === "full" || clock.monotonicMs() + delayMs < this.#dueMs) this.#schedule(delayMs);
     }
   }
 
   #schedule(delayMs: number): void {
     if (this.#stopped || this.#isServerUp) return;
     this.#timer?.[Symbol.dispose]();
+    this.#dueMs = this.#deps.clock.monotonicMs() + delayMs;
     this.#timer = this.#deps.clock.after(delayMs, () => {
       this.#isServerUp = false;
       this.#trigger("full");
@@ -212,6 +221,7 @@ export class AntiEntropy {
   }
 
   async #syncFull(): Promise<boolean> {
+    this.#refused = new WeakSet();
     try {
       await this.#compare();
     } catch (error) {
@@ -274,10 +284,10 @@ export class AntiEntropy {
     if (!state.nodeInSync && !(await this.#attempt(nodeAttempt, {}, () => this.#syncNode()))) return false;
     // Node checks go first, so that no service briefly looks healthy on a node in maintenance.
     if (!(await this.#sendChecks({ ofNode: true }))) arrived = false;
-    const sent = await sendEach(state.services, needsSync, (service, row) =>
+    const sent = await sendEach(state.services, this.#needsSync, (service, row) =>
       row.deleted
         ? this.#attempt(serviceRemoval, { service }, () => this.#deleteService(service, row))
-        : this.#attempt(serviceAttempt, { service }, () => this.#syncService(service, row)),
+        : this.#attempt(serviceAttempt, { service }, () => this.#track(row, this.#syncService(service, row))),
     );
     if (!sent) arrived = false;
     return (await this.#sendChecks({ ofNode: false })) && arrived;
@@ -285,19 +295,36 @@ export class AntiEntropy {
 
   /** Syncs either the node checks, or all others: service checks and catalog-only entries. */
   async #sendChecks({ ofNode }: { readonly ofNode: boolean }): Promise<boolean> {
-    const isSelected = (row: CheckRow): boolean => needsSync(row) && (row.value?.ServiceID === "") === ofNode;
+    const isSelected = (row: CheckRow): boolean =>
+      this.#needsSync(row) && (row.value?.ServiceID === "") === ofNode;
     return sendEach(this.#deps.state.checks, isSelected, (check, row) =>
       row.deleted
         ? this.#attempt(checkRemoval, { check }, () => this.#deleteCheck(check, row))
-        : this.#attempt(checkAttempt, { check }, () => this.#syncCheck(check, row)),
+        : this.#attempt(checkAttempt, { check }, () => this.#track(row, this.#syncCheck(check, row))),
     );
+  }
+
+  readonly #needsSync = (row: Row<unknown>): boolean =>
+    row.deleted || !(row.inSync || this.#refused.has(row));
+
+  /** Records in the row why the servers refused it. */
+  async #track(row: Row<unknown>, sending: Promise<Denial>): Promise<Denial> {
+    try {
+      const denial = await sending;
+      row.syncError = denial?.message;
+      return denial;
+    } catch (error) {
+      if (!isTransient(error)) row.syncError = messageOf(error);
+      if (isNamespaceFull(messageOf(error))) this.#refused.add(row);
+      throw error;
+    }
   }
 
   /** `send` returns the error if ACLs deny the RPC. */
   async #attempt(
     { done, blocked, counter }: Attempt,
     fields: LogFields,
-    send: () => Promise<PermissionDeniedError | undefined>,
+    send: () => Promise<Denial>,
   ): Promise<boolean> {
     if (this.#stopped) return false;
     try {
@@ -316,7 +343,7 @@ export class AntiEntropy {
   }
 
   /** As in Consul, an ACL denial counts as synced until the next full sync. */
-  async #catchDenied(call: () => Promise<unknown>): Promise<PermissionDeniedError | undefined> {
+  async #catchDenied(call: () => Promise<unknown>): Promise<Denial> {
     try {
       await call();
       return undefined;
@@ -341,7 +368,7 @@ export class AntiEntropy {
     });
   }
 
-  async #syncNode(): Promise<PermissionDeniedError | undefined> {
+  async #syncNode(): Promise<Denial> {
     const node = this.#node;
     const { rpc, state, tokens } = this.#deps;
     const request = { ...this.#registration(tokens().agent), SkipNodeUpdate: false };
@@ -358,7 +385,7 @@ export class AntiEntropy {
     return token || (fromConfig ? registration : "") || user;
   }
 
-  async #syncService(id: string, row: ServiceRow): Promise<PermissionDeniedError | undefined> {
+  async #syncService(id: string, row: ServiceRow): Promise<Denial> {
     const { state } = this.#deps;
     const token = this.#tokenOf(row);
     // Piggybacks out-of-sync checks that use the same token. A check that just moved here waits for its former
@@ -379,12 +406,14 @@ export class AntiEntropy {
     const refusal = await this.#catchDenied(() => this.#fallback.register(request)).finally(() => {
       for (const [checkId] of batchedChecks) this.#sending.delete(checkId);
     });
+    if (row.value?.Namespace && refusal === undefined)
+      this.#deps.access?.expire?.(row.value.Namespace, token);
     if (state.services.get(id) === row) row.inSync = true;
     for (const [checkId, check] of batchedChecks) if (state.checks.get(checkId) === check) markSynced(check);
     return refusal;
   }
 
-  async #syncCheck(id: string, row: CheckRow): Promise<PermissionDeniedError | undefined> {
+  async #syncCheck(id: string, row: CheckRow): Promise<Denial> {
     const { state } = this.#deps;
     const serviceId = state.ownerOf(id);
     const send = (Service: NodeService | null): Promise<unknown> =>
@@ -406,7 +435,7 @@ export class AntiEntropy {
     return refusal;
   }
 
-  async #deleteService(id: string, row: ServiceRow): Promise<PermissionDeniedError | undefined> {
+  async #deleteService(id: string, row: ServiceRow): Promise<Denial> {
     const { state } = this.#deps;
     // A service whose id differs only in case shares the catalog's row: it overwrites it, and the checks go one by one.
     const [successor] = state.servicesLike(id);
@@ -424,7 +453,7 @@ export class AntiEntropy {
     return refusal;
   }
 
-  async #deleteCheck(id: string, row: CheckRow): Promise<PermissionDeniedError | undefined> {
+  async #deleteCheck(id: string, row: CheckRow): Promise<Denial> {
     const { state } = this.#deps;
     const [successor] = state.checksLike(id);
     const successorRow = successor && state.checks.get(localCheckId(successor));
@@ -435,10 +464,7 @@ export class AntiEntropy {
     return refusal;
   }
 
-  async #deregister(
-    field: "ServiceID" | "CheckID",
-    localId: string,
-  ): Promise<PermissionDeniedError | undefined> {
+  async #deregister(field: "ServiceID" | "CheckID", localId: string): Promise<Denial> {
     const { namespace, id } = splitQualifiedId(localId);
     const node = this.#node;
     const { rpc, tokens } = this.#deps;
@@ -456,34 +482,6 @@ export class AntiEntropy {
       throw error;
     }
   }
-}
-
-function needsSync({ inSync, deleted }: { readonly inSync: boolean; readonly deleted: boolean }): boolean {
-  return deleted || !inSync;
-}
-
-/** Runs `send` for each matching row, rereading the row just before. Returns true if all succeeded. */
-async function sendEach<T>(
-  rows: ReadonlyMap<string, T>,
-  isSelected: (row: T) => boolean,
-  send: (id: string, row: T) => Promise<boolean>,
-): Promise<boolean> {
-  const ids: string[] = [];
-  rows.forEach((row, id) => isSelected(row) && ids.push(id));
-  if (ids.length === 0) return true;
-  let arrived = true;
-  await forEachConcurrent(ids, callsMax, async (id) => {
-    const row = rows.get(id);
-    if (row !== undefined && isSelected(row) && !(await send(id, row))) arrived = false;
-  });
-  return arrived;
-}
-
-function markSynced(row: CheckRow): void {
-  row.inSync = true;
-  row.hasMoved = false;
-  row.deferred?.[Symbol.dispose]();
-  row.deferred = undefined;
 }
 
 function sameNode(remote: Node | null, local: NodeFacts): boolean {

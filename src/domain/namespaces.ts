@@ -73,3 +73,8 @@ export function deletedNamespaceText(name: string): string {
 export function isNamespaceGone(message: string): boolean {
   return /Namespace "[a-z0-9-]+" (?:does not exist|is being deleted)$/u.test(message);
 }
+
+/** Matches the error of a write that a namespace has no room for. An exceeded rate is another error. */
+export function isNamespaceFull(message: string): boolean {
+  return message.includes(quotaExceededText) && !message.endsWith("per second");
+}

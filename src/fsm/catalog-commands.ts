@@ -13,8 +13,8 @@ import { misspelledChecks } from "../state/catalog/misspelled-checks.ts";
 import { withDefaultPort } from "../wire/definitions/named-ports.ts";
 import type { Infer } from "../wire/schema/codec.ts";
 import { ptr } from "../wire/schema/collections.ts";
-import { str } from "../wire/schema/scalars.ts";
-import { field, struct } from "../wire/schema/struct.ts";
+import { str, bool } from "../wire/schema/scalars.ts";
+import { field, struct, added } from "../wire/schema/struct.ts";
 import type { StateStore } from "../state/store/store.ts";
 import {
   deregistrationMembers,
@@ -37,6 +37,7 @@ import type { Scope } from "../state/store/scope.ts";
 import { Refusal } from "../state/store/refusal.ts";
 import { withActivity } from "../state/activity/record.ts";
 import { stampMember, type Stamped } from "../wire/structs/activity/records.ts";
+import { featureLevels } from "../wire/gossip/agent-tags.ts";
 
 /**
  * A registration in the log or in a snapshot. Consul always writes `PeerName`, and so do we. Data format 1 omits an
@@ -46,8 +47,12 @@ const LoggedRegistration = struct("RegisterRequest", {
   ...registrationMembers,
   PeerName: field(ptr(str), { omitEmptyWire: true }),
   ...stampMember,
+  /** Lets maintenance checks exceed their namespace's quota. */
+  IsMaintenance: field(bool, added("proconsul", featureLevels.quotaExemption)),
 });
-type LoggedRegistration = Stamped<Infer<typeof LoggedRegistration>>;
+type LoggedRegistration = Stamped<Omit<Infer<typeof LoggedRegistration>, "IsMaintenance">> & {
+  readonly IsMaintenance?: boolean;
+};
 
 const LoggedDeregistration = struct("DeregisterRequest", { ...deregistrationMembers, ...stampMember });
 
@@ -63,6 +68,7 @@ export const registerCommand: Command<LoggedRegistration, Refusal | undefined> =
   type: commandType.register,
   codec: LoggedRegistration,
   isSparse: true,
+  isMaintenance: ({ IsMaintenance }) => IsMaintenance === true,
   apply: (store, index, logged) => {
     const request = admit(store, logged);
     return withActivity(store, logged.Stamp, () => register(store.peer(request.PeerName), index, request));

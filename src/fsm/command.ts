@@ -56,6 +56,8 @@ export interface Command<Body, Result> {
   readonly isOptional?: boolean;
   /** The log omits zero fields. Consul must decode the body into a new struct that has no decoder of its own. */
   readonly isSparse?: boolean;
+  /** Tests if the command may exceed its namespace's quota of checks. */
+  readonly isMaintenance?: (body: Body) => boolean;
   /** Mutates the store at `index` and returns its result or a `Refusal`. Does not fire watches. */
   readonly apply: (scope: StateStore, index: number, body: Body) => Result;
 }
@@ -63,6 +65,7 @@ export interface Command<Body, Result> {
 export interface AnyCommand {
   readonly type: number;
   readonly codec: Pick<Codec<unknown>, "decode">;
+  readonly isMaintenance?: (body: never) => boolean;
   readonly apply: (scope: StateStore, index: number, body: never) => unknown;
 }
 

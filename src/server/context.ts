@@ -142,6 +142,8 @@ export interface CoordinateSink {
 
 /** Lock delays by key. Local to the leader, never replicated. */
 export interface LockDelayTable {
+  /** Returns the memory of a namespace's running delays. */
+  bytesIn?(namespace: string): number;
   /** Milliseconds left before `key` may be acquired; 0 when it may. */
   remainingMs(key: string): number;
 }
@@ -189,7 +191,7 @@ export interface Endpoint<Q, R> {
   /** Gets the namespace's rows even for a token without any permission there, as a login does. */
   readonly servesStrangers?: true;
   /** Returns `true` if the namespace's rate must not refuse the request, such as the renewal of a session. */
-  isUnmetered?(request: Q): boolean;
+  isUnmetered?(request: Q, scope: Scope): boolean;
   /** The reply of each namespace repeats all nodes, which bounds a wildcard read. */
   readonly joinsAllNodes?: true;
   /** Returns a node whose namespaces are the only ones that a wildcard read must visit. */

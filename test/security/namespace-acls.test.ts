@@ -385,3 +385,79 @@ test("a secondary datacenter keeps the keys of a namespace that the primary lose
   await there.json("DELETE namespace/dropped");
   for (const name of ["kept", "dropped"]) await there.until(`GET namespace/${name}`, /^404/u);
 });
+
+test("the rules of a namespace's token are bounded, also if its policies grow later", async () => {
+  const admin = await administratorOf("wordy");
+  const policy = (Name: string, bytes: number) => ({ Name, Rules: "# ".padEnd(bytes, "x") });
+  expect(await admin.send("PUT acl/policy", policy("p", 140_000))).toStartWith("413");
+  await admin.json("PUT acl/policy", policy("p", 100_000));
+  const { ID } = await admin.json<{ ID: string }>("PUT acl/policy", policy("q", 10));
+  await admin.json("PUT acl/role", { Name: "r", Policies: [{ Name: "q" }] });
+  const grants = { Policies: [{ Name: "p" }], Roles: [{ Name: "r" }] };
+  const holder = await admin.withNewToken(grants);
+  await admin.json(`PUT acl/policy/${ID}`, policy("q", 100_000));
+  expect(await admin.send("PUT acl/token", grants)).toStartWith("413");
+  for (const line of ["GET kv/k", "GET agent/services"])
+    expect(await holder.send(line)).toMatch(/^403 .*bytes of rules/u);
+  const ServiceIdentities = Array.from({ length: 513 }, (_, at) => ({ ServiceName: `s${at}` }));
+  for (const kind of ["token", "role"])
+    expect(await admin.send(`PUT acl/${kind}`, { Name: "many", ServiceIdentities })).toStartWith("413");
+});
+
+test("concurrent registrations at several agents stay within the quota", async () => {
+  const { token } = await administratorOf("crowded");
+  await root.json("PUT namespace/crowded", { Quota: { Instances: 3 } });
+  const callers = [client, server].map((agent) => new ApiCaller(agent, token));
+  const replies = await Promise.all(
+    callers.flatMap((caller) =>
+      Array.from({ length: 15 }, (_, at) => caller.send("PUT agent/service/register", { Name: `s${at}` })),
+    ),
+  );
+  expect(replies.filter((reply) => reply.startsWith("413"))).toHaveLength(27);
+  const lists = await Promise.all(callers.map((caller) => caller.json("GET agent/services")));
+  expect(lists.flatMap((list) => Object.keys(list))).toHaveLength(3);
+});
+
+test("single intentions cannot grow an entry without bound", async () => {
+  const admin = await administratorOf("growing");
+  const add = (source: string): Promise<string> =>
+    admin.send(`PUT connect/intentions/exact?source=${source}&destination=db`, {
+      Permissions: [{ Action: "allow", HTTP: { PathExact: "/".repeat(300_000) } }],
+    });
+  await admin.json("PUT config", { Kind: "service-defaults", Name: "db", Protocol: "http" });
+  expect(await add("a")).toStartWith("200");
+  expect(await add("b")).toStartWith("413");
+});
+
+test("a stranger learns nothing from a check's registration, or from the headers of mesh lists", async () => {
+  const [owner, stranger] = [await administratorOf("owner"), await administratorOf("stranger")];
+  const lists = ["config/service-defaults", "connect/intentions"].flatMap((path) => [
+    `${path}?ns=owner`,
+    `${path}?ns=*`,
+  ]);
+  const header = async (path: string, name: string): Promise<string | null> =>
+    (
+      await fetch(`${client.httpUrl}/v1/${path}`, { headers: { "X-Consul-Token": stranger.token } })
+    ).headers.get(name);
+  const observe = (): Promise<unknown> =>
+    Promise.all([
+      stranger.send("PUT agent/check/register?ns=owner", { Name: "c", ServiceID: "id", TTL: "1h" }),
+      header("internal/ui/gateway-intentions/out", "X-Consul-Index"),
+    ]);
+  const before = await observe();
+  await owner.send("PUT agent/service/register", { ID: "id", Name: "db" });
+  await owner.json("PUT config", { Kind: "service-defaults", Name: "db" });
+  await owner.json("PUT connect/intentions/exact?source=web&destination=db", { Action: "deny" });
+  expect(await observe()).toEqual(before);
+  for (const path of lists) expect(await header(path, "X-Consul-Results-Filtered-By-ACLs")).toBeNull();
+});
+
+test("a cached token of a deleted namespace has no say in the next one of that name", async () => {
+  const former = await administratorOf("reused");
+  await former.json("GET agent/services");
+  await root.send("DELETE namespace/reused");
+  await root.until("GET namespace/reused", /^404/u);
+  const admin = await administratorOf("reused");
+  expect(await admin.send("PUT agent/service/register", { Name: "web" })).toStartWith("200");
+  expect(await former.send("PUT agent/service/deregister/web")).toStartWith("403");
+});

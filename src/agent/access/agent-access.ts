@@ -31,6 +31,10 @@ export class AgentAccess implements Access {
     return this.#isRecovery(secret) ? this.#recovery : this.#servers.authorizer(secret);
   }
 
+  expire(namespace: string, validSecret: string): void {
+    this.#servers.expire?.(namespace, validSecret);
+  }
+
   #isRecovery(secret: string): boolean {
     return secret !== "" && secret === this.#tokens.of("agent_recovery");
   }

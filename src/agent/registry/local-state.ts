@@ -21,6 +21,8 @@ export interface Row<T> {
   readonly fromConfig: boolean;
   inSync: boolean;
   deleted: boolean;
+  /** The servers' reason for refusing the last sync. */
+  syncError?: string | undefined;
 }
 export type ServiceRow = Row<NodeService>;
 export interface CheckRow extends Row<HealthCheck> {

@@ -24,11 +24,11 @@ import { CentralDefaults, type Prefetch } from "./central-defaults.ts";
 import { AgentStoppedError, CommandQueue } from "./command-queue.ts";
 import { Configuration, keysOfConfigured, parseConfigured } from "./configuration.ts";
 import { identifyDamaged, restoreDamaged, type DamagedChecksDeps } from "./damaged-checks.ts";
-import { NotRegisteredError } from "./errors.ts";
+import { NotRegisteredError, UnknownServiceError } from "./errors.ts";
 import { readPersisted } from "./file-formats.ts";
 import { checkKey, configurationKey, keysOfCheck, serviceKey, keyIn, orderingKeys } from "./keys.ts";
 import { maintenanceCheck } from "./maintenance.ts";
-import { keysOfServices, Planner, type ServicePlan, type WantedService } from "./planner.ts";
+import { keysOfServices, Planner, type ServicePlan } from "./planner.ts";
 import {
   assertReportedStatus,
   parseCheckRequest,
@@ -38,6 +38,7 @@ import {
 import { restore } from "./restore.ts";
 import { sidecarId } from "./sidecar.ts";
 import { Writer, type WriterDeps } from "./writer.ts";
+import { Admission, growthOf, type Growth } from "./admission.ts";
 
 export interface RegistrarDeps extends Omit<WriterDeps, "defaults" | "userToken"> {
   /** `undefined` if ACLs are disabled. */
@@ -46,13 +47,6 @@ export interface RegistrarDeps extends Omit<WriterDeps, "defaults" | "userToken"
   readonly cache: Pick<AgentCache, "follow">;
   /** Resolves when the servers have every change up to the call, or could not be reached. */
   readonly caughtUp: () => Promise<void>;
-}
-
-/** The rows that a registration adds to a namespace. */
-export interface Growth {
-  readonly namespace: string;
-  readonly Instances: number;
-  readonly Checks: number;
 }
 
 /** Selects the namespace of a call's IDs. */
@@ -200,6 +194,7 @@ export class Registrar {
   /** Registers a service with its checks and its sidecar: all of them, or none. */
   async registerService(definition: ServiceDefinition, options: ServiceOptions): Promise<void> {
     const given = parseServiceRequest(definition, options.token);
+    const admission = new Admission(this.#deps.state);
     const prefetches: Prefetch[] = [];
     // A sidecar may have a token of its own.
     const input = Promise.all(
@@ -207,7 +202,7 @@ export class Registrar {
     ).then(async (resolved) => {
       const namespace = options.namespace ?? resolved[0]?.authorizer.tokenNamespace ?? "";
       const callers = resolved.map((one) => ({ ...one, service: withNamespace(one.service, namespace) }));
-      if (namespace !== "") await options.requireRoom?.(this.#growthOf(namespace, callers));
+      if (namespace !== "") await options.requireRoom?.(growthOf(this.#deps.state, namespace, callers));
       for (const { service, token, authorizer } of callers) {
         const isAllowed = authorizer.in(service.Namespace ?? "").may("service:write", service.Service);
         const prefetch = isAllowed ? this.#defaults.prefetch(service, token) : undefined;
@@ -225,21 +220,13 @@ export class Registrar {
         for (const [at, { authorizer }] of callers.entries())
           for (const { check } of plans[at]?.checks ?? [])
             demandCheckRegistration(this.#deps, authorizer, check);
+        for (const plan of plans) admission.addService(plan);
         this.#putServices(plans, options.replaceExistingChecks);
       });
+      await admission.confirm(this);
     } finally {
       for (const prefetch of prefetches) prefetch[Symbol.dispose]();
     }
-  }
-
-  #growthOf(namespace: string, wanted: readonly WantedService[]): Growth {
-    const { state } = this.#deps;
-    let [Instances, Checks] = [0, 0];
-    for (const { service, checks } of wanted) {
-      if (state.service(localServiceId(service)) === undefined) Instances += 1;
-      Checks += Math.max(0, checks.length - state.checksOf(localServiceId(service), false).length);
-    }
-    return { namespace, Instances, Checks };
   }
 
   async registerCheck(request: CheckRequest & Tenancy): Promise<void> {
@@ -255,10 +242,12 @@ export class Registrar {
       this.#tenantOf(request.token, ServiceID === "" ? "" : request.namespace),
       admit,
     );
+    const admission = new Admission(this.#deps.state);
     await this.#change(keysOfCheck(CheckID, ServiceID), input, ({ authorizer, namespace }) => {
       const wanted = { ...given, check: withNamespace(given.check, namespace) };
       const owner = localOwnerId(wanted.check);
       const service = this.#deps.state.service(owner);
+      if (owner !== "" && isStranger(authorizer, namespace)) throw new UnknownServiceError(owner);
       // The planner rejects a check whose service does not exist.
       if (owner === "" || service !== undefined) {
         demandCheckRegistration(this.#deps, authorizer, {
@@ -266,8 +255,11 @@ export class Registrar {
           ServiceName: service?.Service ?? "",
         });
       }
-      this.#writer.putCheck(new Planner(this.#deps, "api").check(wanted));
+      const plan = new Planner(this.#deps, "api").check(wanted);
+      admission.addCheck(plan);
+      this.#writer.putCheck(plan);
     });
+    await admission.confirm(this);
   }
 
   /** Removes a service with its checks and its sidecar. Rejects with `NotRegisteredError`. */
@@ -316,6 +308,7 @@ export class Registrar {
 
   /** Rejects with `NotRegisteredError`. */
   async setServiceMaintenance(serviceId: string, options: MaintenanceOptions): Promise<void> {
+    const admission = new Admission(this.#deps.state);
     const keys = keysOfCheck(maintenanceCheck(serviceId, "").CheckID, serviceId);
     await this.#change(
       keys,
@@ -324,9 +317,12 @@ export class Registrar {
         const id = qualifiedId(namespace, serviceId);
         const check = maintenanceCheck(id, options.reason);
         this.#demandService(authorizer, id);
+        // Only an older server counts maintenance against a quota.
+        if (options.enable) admission.addCheck({ check });
         this.#setMaintenance(check, options);
       },
     );
+    await admission.confirm(this);
   }
 
   /**

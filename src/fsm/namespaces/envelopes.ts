@@ -56,20 +56,31 @@ export function envelopeCommand(commands: readonly AnyCommand[]): AnyCommand {
       const problem = namespaceProblem(root, namespace);
       if (problem !== undefined) return new NamespaceRefusal(problem);
       const store = root.storeOf(namespace);
-      return withinQuota(store, () => command.apply(store, index, body as never));
+      const isMaintenance = command.isMaintenance?.(body as never) === true;
+      return withinQuota(store, () => command.apply(store, index, body as never), { isMaintenance });
     },
   };
 }
 
+/**
+ * Checks per instance by which maintenance may exceed the quota. Covers a quota that was lowered below the usage.
+ * Without a limit, a tenant could keep trading maintenance checks for others.
+ */
+const surplusChecksMax = 16;
+
 /** Checks the quota in log order, so concurrent writes cannot exceed it together. */
-function withinQuota(store: StateStore, apply: () => unknown): unknown {
+function withinQuota(store: StateStore, apply: () => unknown, { isMaintenance = false } = {}): unknown {
   const quota = namespaces.get(store, store.namespace)?.Quota ?? null;
   if (quota === null) return apply();
   const before = usageOf(store);
+  const limits =
+    isMaintenance && quota.Checks > 0
+      ? { ...quota, Checks: quota.Checks + surplusChecksMax * before.Instances }
+      : quota;
   return store.atomically(
     () => {
       const result = apply();
-      const problem = quotaProblem(store, quota, { before, after: usageOf(store) });
+      const problem = quotaProblem(store, limits, { before, after: usageOf(store) });
       return problem === undefined ? result : new NamespaceRefusal(problem);
     },
     (result) => result instanceof NamespaceRefusal,

@@ -21,6 +21,8 @@ import { routesOf } from "../table-routes.ts";
 import { HttpError, type HttpResponse, type Route, type RoutedRequest, type HttpContext } from "../types.ts";
 import { map } from "../../wire/schema/collections.ts";
 import { AgentService } from "../../wire/definitions/agent-service.ts";
+import { syncErrorOf } from "../../agent/registry/admission.ts";
+import { localServiceId } from "../../domain/local-ids.ts";
 
 const waitDefaultMs = 300_000;
 const waitMaxMs = 600_000;
@@ -46,7 +48,10 @@ async function listServices(
   const tenant = await agentTenant(agent, request);
   const all = (
     isStranger(tenant.authorizer, tenant.namespace) ? [] : agent.state.servicesIn(tenant.namespace)
-  ).map((service) => toAgentService(shownRow(request, service), datacenter));
+  ).map((service) => ({
+    ...toAgentService(shownRow(request, service), datacenter),
+    SyncError: syncErrorOf(agent.state, localServiceId(service)),
+  }));
   const { rows, headers } = filterRows(request, tenant.authorizer, {
     all,
     filter: filterOf(request, compile, "service"),

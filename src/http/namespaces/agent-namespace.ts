@@ -1,7 +1,7 @@
 /** The namespace of a request that the agent serves from its own registrations. */
 import { requirePermission, type Authorizer } from "../../acl/authorizer.ts";
 import type { Agent } from "../../agent/agent.ts";
-import type { Growth } from "../../agent/registry/registrar.ts";
+import type { Growth } from "../../agent/registry/admission.ts";
 import {
   anyNamespace,
   foldNamespace,

@@ -14,13 +14,15 @@ import type { AclPolicy, AclRole, AclToken } from "../../wire/structs/acl.ts";
 import type { ExpandedTokenInfo } from "../../wire/structs/acl-requests.ts";
 import type { ServerContext } from "../context.ts";
 import { requireAcls } from "./common.ts";
-import { withRoleLinkNames } from "./links.ts";
+import { withRoleLinkNames, linkedRows } from "./links.ts";
 import type { Scope } from "../../state/store/scope.ts";
+import { requireBoundedRules } from "../../acl/rules-limit.ts";
 
 /** Source: Consul's `lookupExpandedTokenInfo`. */
 export function expandedInfo(server: ServerContext, token: AclToken, scope: Scope): ExpandedTokenInfo {
   const { nodeName, defaultPolicy, downPolicy } = requireAcls(server).settings;
   const home = scope.in(namespaceOf(token));
+  requireBoundedRules(token, linkedRows(home));
   const defaults = namespaceDefaults(home);
   const own = expand(home, token);
   const inherited = expand(scope.cluster, defaultsHolder(defaults));

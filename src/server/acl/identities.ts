@@ -7,6 +7,8 @@ import { quoteGo } from "../../lib/go/quote.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { AclNodeIdentity, AclServiceIdentity } from "../../wire/structs/acl.ts";
+import { checkHolderSize } from "../../acl/rules-limit.ts";
+import { linkedRows } from "./links.ts";
 
 interface Holder {
   readonly what: "token" | "role";
@@ -58,9 +60,10 @@ export function normalizeNodeIdentities(
   return found.size === 0 ? null : [...found.values()];
 }
 
-/** Throws `RpcError` for a grant that cannot work in the scope's namespace because it concerns the whole cluster. */
-export function checkGrantsFit({ namespace }: Scope, holder: GrantHolder): void {
-  if (namespace === "") return;
+/** Throws `RpcError` for grants that are too large for the scope's namespace, or concern the whole cluster. */
+export function checkGrantsFit(scope: Scope, holder: GrantHolder): void {
+  if (scope.namespace === "") return;
+  checkHolderSize(scope.namespace, holder, linkedRows(scope));
   for (const { rules, description } of syntheticPoliciesOf(holder))
     if (!parseStoredRules(rules).rules.every(fitsNamespace))
       throw new RpcError(

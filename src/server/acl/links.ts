@@ -3,6 +3,7 @@
  *
  * Links to deleted rows are omitted. Source: the fixup functions in Consul's state/acl.go.
  */
+import type { LinkedRows } from "../../acl/rules-limit.ts";
 import { uuidProblem } from "../../state/store/uuid-index.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { aclPolicies, aclRoles, aclTokens, type AclTable } from "../../state/acl/tables.ts";
@@ -11,6 +12,10 @@ import type { AclLink, AclRole, AclToken } from "../../wire/structs/acl.ts";
 import type { Scope } from "../../state/store/scope.ts";
 
 type Named = Pick<AclTable<{ readonly ID: string; readonly Name: string }>, "get" | "named">;
+
+export function linkedRows(scope: Scope): LinkedRows {
+  return { policy: (id) => aclPolicies.get(scope, id), role: (id) => aclRoles.get(scope, id) };
+}
 
 export function withLinkNames(
   scope: Scope,

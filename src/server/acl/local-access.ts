@@ -12,6 +12,7 @@ import {
 } from "../../acl/access.ts";
 import { allowAll, anonymousId, type Authorizer } from "../../acl/authorizer.ts";
 import type { RemoteAccess } from "../../acl/remote-access.ts";
+import type { RuleSet } from "../../acl/rules/rule-set.ts";
 import { tokenExpirationMs } from "../../acl/token-expiration.ts";
 import { tokenAuthorizer } from "../../acl/token-authorizer.ts";
 import { namespaceOf } from "../../domain/namespaces.ts";
@@ -22,9 +23,10 @@ import { NoLeaderError } from "../../ports/consensus.ts";
 import { namespaces } from "../../state/namespaces/table.ts";
 import { WatchSet } from "../../state/store/watch.ts";
 import { PermissionDeniedError } from "../../wire/rpc/method.ts";
-import { AclToken } from "../../wire/structs/acl.ts";
+import { AclToken, type AclPolicy } from "../../wire/structs/acl.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { getSystemMetadata } from "../../state/cluster/system-metadata.ts";
+import { parseStoredRules } from "../../acl/rules/parse.ts";
 
 export interface LocalAccessDeps {
   readonly store: Scope;
@@ -59,6 +61,8 @@ export class LocalAccess implements Access {
   readonly settings: AccessSettings;
   readonly #deps: LocalAccessDeps;
   readonly #known = new Map<string, CacheEntry>();
+  /** By stored row, so an entry ends with an update or the deletion of its policy. */
+  readonly #parsed = new WeakMap<object, RuleSet>();
 
   constructor(deps: LocalAccessDeps) {
     this.#deps = deps;
@@ -104,6 +108,7 @@ export class LocalAccess implements Access {
     const rows = {
       policy: (id: string) => aclPolicies.get(scope, id) ?? aclPolicies.get(scope.cluster, id),
       role: (id: string) => aclRoles.get(scope, id) ?? aclRoles.get(scope.cluster, id),
+      rulesOf: (policy: AclPolicy) => this.#rulesOf(policy),
       defaults: namespaceDefaults(scope),
     };
     const authorizer = tokenAuthorizer(token, rows, this.settings);
@@ -116,6 +121,15 @@ export class LocalAccess implements Access {
     this.#known.set(secret, known);
     this.#evictOldest();
     return known;
+  }
+
+  #rulesOf(policy: AclPolicy): RuleSet {
+    const row =
+      aclPolicies.table.get(this.#deps.store.in(namespaceOf(policy)), policy.ID.toLowerCase()) ?? policy;
+    let rules = this.#parsed.get(row);
+    if (rules === undefined)
+      this.#parsed.set(row, (rules = parseStoredRules(policy.Rules, policy.HasBlocks)));
+    return rules;
   }
 
   /** Handles a secret that is not in the store: synthesizes the anonymous token, defers to the primary, or throws. */

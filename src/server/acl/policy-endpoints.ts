@@ -26,6 +26,7 @@ import {
   timed,
 } from "./common.ts";
 import type { Scope } from "../../state/store/scope.ts";
+import { checkPolicySize } from "../../acl/rules-limit.ts";
 
 /** Throws `RpcError` for a malformed ID. */
 function byId(scope: Scope, id: string): AclPolicy | undefined {
@@ -104,6 +105,7 @@ function checked({ server, scope }: ScopedContext, given: AclPolicy): AclPolicy 
   else if (sameName !== undefined) {
     throw new RpcError(`Invalid Policy: A Policy with Name ${quoteGo(Name)} already exists`);
   }
+  checkPolicySize(scope.namespace, given);
   // Unchanged rules are not revalidated, so a policy with legacy rules can still be renamed or edited.
   const before = aclPolicies.get(scope, given.ID);
   const HasBlocks =

@@ -15,10 +15,11 @@ import { concatLists } from "../namespaces/wildcard.ts";
 import { unlessRefused } from "../refused.ts";
 import { requireAcls, aclNotFound, callPrimary, freshId, isPrimary, isUuid, timed } from "./common.ts";
 import { checkGrantsFit, normalizeNodeIdentities, normalizeServiceIdentities } from "./identities.ts";
-import { indexWithLinks, resolveLinks, withRoleLinkNames } from "./links.ts";
+import { indexWithLinks, resolveLinks, withRoleLinkNames, linkedRows } from "./links.ts";
 import { normalizeTemplatedPolicies } from "./templated-policies.ts";
 import { hasLink } from "./token-list.ts";
 import type { Scope } from "../../state/store/scope.ts";
+import { checkHolderSize } from "../../acl/rules-limit.ts";
 
 /** Throws `RpcError` for a malformed ID. */
 function checkIndexed(id: string): void {
@@ -104,6 +105,8 @@ function checked({ server, scope }: ScopedContext, given: AclRole): AclRole {
     throw new RpcError(`Invalid Role: invalid Name. ${allowed}`);
   }
   const ID = given.ID === "" ? newId({ server, scope }, Name) : presentId(scope, given);
+  // Bounds the links before they are resolved.
+  checkHolderSize(scope.namespace, given, linkedRows(scope));
   const holder = { what: "role" } as const;
   return {
     ...given,

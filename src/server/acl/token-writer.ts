@@ -18,9 +18,10 @@ import type { ServerContext, ScopedContext } from "../context.ts";
 import { unlessRefused } from "../refused.ts";
 import { freshId, hasLocalTokens, isPrimary, isUuid } from "./common.ts";
 import { checkGrantsFit, normalizeNodeIdentities, normalizeServiceIdentities } from "./identities.ts";
-import { resolveLinks, withTokenLinkNames } from "./links.ts";
+import { resolveLinks, withTokenLinkNames, linkedRows } from "./links.ts";
 import { normalizeTemplatedPolicies } from "./templated-policies.ts";
 import type { Scope } from "../../state/store/scope.ts";
+import { checkHolderSize } from "../../acl/rules-limit.ts";
 
 /** Minimum token lifetime. */
 const lifeMinMs = 60_000;
@@ -145,6 +146,8 @@ async function write(
   const stored = aclTokens.get(scope, given.AccessorID) ?? original;
   if (given.Name.length > tokenNameLengthMax && given.Name !== stored?.Name)
     throw new RpcError(`Invalid Token: Name must not be longer than ${tokenNameLengthMax} characters`);
+  // Bounds the links before they are resolved.
+  checkHolderSize(scope.namespace, given, linkedRows(scope));
   const Roles = resolveLinks(scope, given.Roles, { table: aclRoles, what: "role" });
   const token = {
     ...given,

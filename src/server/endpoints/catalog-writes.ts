@@ -9,17 +9,29 @@ import { proposeDeregistration, storeUncompared } from "../exact-writes.ts";
 import { refusePlainLease } from "../leases/plain-writes.ts";
 import { checkServicesOfChecks, completeRegistration, stamped } from "../registration.ts";
 import { stampOf } from "../change-stamp.ts";
+import { removesInstance, reportsFailure, startsMaintenance } from "../namespaces/failure-reports.ts";
+import { isNamespaceFull } from "../../domain/namespaces.ts";
+import { messageOf } from "../../lib/errors.ts";
+import { findOlderServer } from "../mixed-cluster.ts";
+import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 
 const register = endpoint({
   method: methods.catalogRegister,
+  isUnmetered: reportsFailure,
   handle: async (server, request, { authorizer, scope }) => {
     const body = stamped(completeRegistration(request, server.settings.datacenter), server.clock.wallMs());
     checkServicesOfChecks(scope, body);
     if (!authorizer.isUnlimited) authorizeRegistration(scope, authorizer, body);
     for (const check of body.Checks ?? []) if (check !== null) refusePlainLease(scope, check);
-    const refusal = await propose(server.consensus, registerCommand, {
-      ...body,
-      Stamp: stampOf(server, authorizer),
+    const logged = { ...body, Stamp: stampOf(server, authorizer) };
+    const refusal = await propose(server.consensus, registerCommand, logged).catch((error: unknown) => {
+      // The exemption enters the log only where it is needed, since an older server would not apply it.
+      const isExempt =
+        isNamespaceFull(messageOf(error)) &&
+        startsMaintenance(body, scope) &&
+        findOlderServer(server, featureLevels.quotaExemption) === undefined;
+      if (!isExempt) throw error;
+      return propose(server.consensus, registerCommand, { ...logged, IsMaintenance: true });
     });
     if (refusal !== undefined) throw new RpcError(refusal.text);
     await storeUncompared({ server, scope }, body);
@@ -29,6 +41,7 @@ const register = endpoint({
 
 const deregister = endpoint({
   method: methods.catalogDeregister,
+  isUnmetered: removesInstance,
   handle: async (server, request, { authorizer, scope }) => {
     if (request.Node === "") throw new RpcError("Must provide node");
     if (request.PeerName !== "") throw new RpcError(importedRemovalText);

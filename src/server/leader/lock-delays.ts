@@ -2,6 +2,10 @@ import type { Clock, MonotonicMs } from "../../lib/clock.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import type { LockDelayTable } from "../context.ts";
 import type { LockDelays } from "../../state/store/storage.ts";
+import { splitQualifiedId } from "../../domain/namespaces.ts";
+
+/** Estimated memory of a delay and its timer beside the key. */
+const overheadBytes = 128;
 
 /**
  * Tracks lock delays, which let a former holder notice a forced release before another acquires the key. Every server
@@ -9,7 +13,22 @@ import type { LockDelays } from "../../state/store/storage.ts";
  */
 export function createLockDelays(clock: Clock): LockDelayTable & LockDelays {
   const endsAtMs = new Map<string, MonotonicMs>();
+  const bytes = new Map<string, number>();
+  const count = (key: string, sign: 1 | -1): void => {
+    const { namespace } = splitQualifiedId(key);
+    const total = (bytes.get(namespace) ?? 0) + sign * (overheadBytes + key.length);
+    if (total === 0) bytes.delete(namespace);
+    else bytes.set(namespace, total);
+  };
+  const end = (key: string): void => {
+    endsAtMs.delete(key);
+    count(key, -1);
+  };
   return {
+    bytesIn: (namespace) => bytes.get(namespace) ?? 0,
+    forget(namespace) {
+      for (const key of endsAtMs.keys()) if (splitQualifiedId(key).namespace === namespace) end(key);
+    },
     remainingMs(key) {
       const endMs = endsAtMs.get(key);
       return endMs === undefined ? 0 : Math.max(0, endMs - clock.monotonicMs());
@@ -18,10 +37,11 @@ export function createLockDelays(clock: Clock): LockDelayTable & LockDelays {
       const delayMs = delayNs / millisecondNs - Math.max(0, clock.wallMs() - sinceMs);
       if (delayMs <= 0) return;
       const endMs = (clock.monotonicMs() + delayMs) as MonotonicMs;
+      if (!endsAtMs.has(key)) count(key, 1);
       endsAtMs.set(key, endMs);
       clock.after(delayMs, () => {
         // A later delay on the same key has its own timer.
-        if (endsAtMs.get(key) === endMs) endsAtMs.delete(key);
+        if (endsAtMs.get(key) === endMs) end(key);
       });
     },
   };

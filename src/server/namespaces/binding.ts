@@ -20,7 +20,7 @@ export function contextIn(root: RootContext, namespace: string): RootContext {
     unbound: root,
     store: root.store.in(namespace),
     consensus: consensusIn(root, namespace),
-    lockDelays: { remainingMs: (key) => lockDelays.remainingMs(qualifiedId(namespace, key)) },
+    lockDelays: { ...lockDelays, remainingMs: (key) => lockDelays.remainingMs(qualifiedId(namespace, key)) },
     sessionTimers: {
       renew: (id, ttlMs) => sessionTimers.renew(qualifiedId(namespace, id), ttlMs),
       forget: (id) => sessionTimers.forget(qualifiedId(namespace, id)),

@@ -19,6 +19,7 @@ import type { RootContext } from "../context.ts";
 import { type EndpointCall, handleAuthorized } from "../reauthorize.ts";
 import { BoundCaller, contextIn } from "./binding.ts";
 import { acrossNamespaces } from "./wildcard.ts";
+import { rateClassOf, type RateClass } from "./rate-class.ts";
 
 type TokenCall = EndpointCall & { readonly caller: TokenCaller };
 
@@ -27,7 +28,7 @@ export class NamespaceDispatcher {
   /** By stored row, so an entry ends with an update or the deletion of its namespace. */
   readonly #contexts = new WeakMap<Namespace, RootContext>();
   /** By name, so that an update of a namespace does not refill its rate. */
-  readonly #buckets = new Map<string, TokenBucket>();
+  readonly #buckets = new Map<string, Map<RateClass, TokenBucket>>();
 
   constructor(root: RootContext) {
     this.#root = root;
@@ -60,21 +61,25 @@ export class NamespaceDispatcher {
     const rate = row.Quota?.RequestsPerSecond ?? 0;
     let context = this.#contexts.get(row);
     if (context === undefined) this.#contexts.set(row, (context = contextIn(root, namespace)));
-    if (rate === 0 || endpoint.isUnmetered?.(request) === true) return context;
+    if (rate === 0 || endpoint.isUnmetered?.(request, context.store) === true) return context;
     // A stranger must not use up the rate.
     if (isStranger(caller.authorizer, namespace)) return context;
     caller.isMetered = true;
-    if (this.#bucketOf(row.Name, rate).take(root.clock.monotonicMs())) return context;
+    const rateClass = rateClassOf(endpoint.method, request, {
+      isMember: caller.tokenNamespace === namespace,
+    });
+    if (this.#bucketOf(row.Name, rateClass, rate).take(root.clock.monotonicMs())) return context;
     root.metrics.count("namespace.rate_limited", 1, [{ name: "namespace", value: namespace }]);
     throw new RpcError(`${quotaExceededText}: "${namespace}" may send ${rate} requests per second`);
   }
 
-  #bucketOf(name: string, rate: number): TokenBucket {
+  #bucketOf(name: string, rateClass: RateClass, rate: number): TokenBucket {
     const options = { rate, burst: rate };
-    const bucket = getOrCreate(this.#buckets, name, () => {
+    const buckets = getOrCreate(this.#buckets, name, () => {
       this.#pruneBuckets();
-      return new TokenBucket(options);
+      return new Map<RateClass, TokenBucket>();
     });
+    const bucket = getOrCreate(buckets, rateClass, () => new TokenBucket(options));
     bucket.configure(options);
     return bucket;
   }

@@ -256,7 +256,9 @@ export function checksOfService(scope: Scope, node: string, serviceId: string): 
 /** Raises the indexes of an instance's service and kind. */
 function touchService(scope: Scope, index: number, { Service, Kind }: NodeService): void {
   scope.raiseIndex(serviceIndexName(Service), index);
-  scope.raiseIndex(`service_kind.${Kind === "" ? "typical" : lowerName(Kind)}`, index);
+  // Only Consul reads this index. It is never removed, so a tenant could add any number.
+  if (scope.namespace === "")
+    scope.raiseIndex(`service_kind.${Kind === "" ? "typical" : lowerName(Kind)}`, index);
   if (Kind !== "") scope.fire(catalogTopics.kind(Kind));
 }
 

@@ -9,6 +9,7 @@ import type { Scope } from "../store/scope.ts";
 import { Cell } from "../store/cell.ts";
 import { topic } from "../store/watch.ts";
 import { kvs } from "./tables.ts";
+import { deletedNamesBytesMax } from "../namespaces/table.ts";
 
 /** Maps deleted keys and prefixes to the index of the deletion. */
 export const tombstones = new Cell("tombstones", "scope", () => new PeakMap());
@@ -22,16 +23,42 @@ export const deletionFloorTopic = topic(deletionFloor);
 /** A reap shortens at most this many tombstones, which takes a few milliseconds. With more, it raises the floor. */
 const shortenedMax = 2048;
 
+/** Estimated memory of a tombstone beside its key. */
+const overheadBytes = 96;
+
+class Tally {
+  bytes = 0;
+
+  clone(): Tally {
+    return Object.assign(new Tally(), { bytes: this.bytes });
+  }
+}
+
+/** Size of the tombstones. Not counted in the default namespace, which has no quota. */
+const tally = new Cell("tombstone-bytes", "scope", () => new Tally());
+
+function setTombstone(scope: Scope, key: string, deletedAt: number): void {
+  const deletions = tombstones.write(scope);
+  if (!scope.isDefault && deletions.atOrBefore(key)?.[0] !== key)
+    tally.write(scope).bytes += overheadBytes + key.length;
+  deletions.set(key, deletedAt);
+}
+
+/** A quota must not refuse a deletion, so the floor replaces the tombstones of a namespace that has too many. */
 export function addTombstone(scope: Scope, index: number, key: string): void {
   // Consul cannot restore a tombstone with an empty key.
   if (key === "") return raiseFloor(scope, index);
-  tombstones.write(scope).set(key, index);
+  setTombstone(scope, key, index);
   scope.setIndex("tombstones", index);
   scope.fire(tombstoneAddedTopic);
+  if (scope.isDefault || tally.read(scope).bytes <= deletedNamesBytesMax(scope)) return;
+  tombstones.write(scope).dropThrough(Infinity);
+  tally.write(scope).bytes = 0;
+  raiseFloor(scope, index);
 }
 
 export function tombstoneRestore(scope: Scope, key: string, deletedAt: number): void {
-  tombstones.write(scope).set(key, deletedAt);
+  setTombstone(scope, key, deletedAt);
   scope.setIndex("tombstones", Math.max(deletedAt, scope.maxIndex("tombstones")));
 }
 
@@ -59,13 +86,15 @@ export function deletionIndex(scope: Scope, prefix: string): number {
 export function kvReap(scope: Scope, reapIndex: number): void {
   const [deletions, rows] = [tombstones.write(scope), kvs.scan(scope)];
   const due: (readonly [string, number])[] = [];
-  let lastIndex = 0;
+  let [lastIndex, freedBytes] = [0, 0];
   for (const entry of deletions.entries()) {
     if (entry[1] > reapIndex) continue;
     lastIndex = Math.max(lastIndex, entry[1]);
+    freedBytes += overheadBytes + entry[0].length;
     if (due.length <= shortenedMax) due.push(entry);
   }
   deletions.dropThrough(reapIndex);
+  if (!scope.isDefault) tally.write(scope).bytes -= freedBytes;
   if (due.length > shortenedMax) return raiseFloor(scope, lastIndex);
   for (const [key, deletedAt] of due.sort((a, b) => b[1] - a[1])) {
     let shared = "";
@@ -76,7 +105,8 @@ export function kvReap(scope: Scope, reapIndex: number): void {
       shared = key.slice(0, length);
       isCovered = (rows.get(other)?.ModifyIndex ?? 0) >= deletedAt;
     }
-    if (shared !== "" && !isCovered && deletions.peak(shared) < deletedAt) deletions.set(shared, deletedAt);
+    if (shared !== "" && !isCovered && deletions.peak(shared) < deletedAt)
+      setTombstone(scope, shared, deletedAt);
   }
 }
 

@@ -62,3 +62,11 @@ export function namespaceProblem(scope: Scope, namespace: string): string | unde
 export function metadataPrefix({ namespace, isDefault, isHidden }: Scope): string {
   return isDefault ? "" : `namespace/${isHidden ? "" : namespace}/`;
 }
+
+const deletedNamesBytesMin = 1024 * 1024;
+
+/** Returns the memory that a namespace's tombstones may take, and separately its lock delays. */
+export function deletedNamesBytesMax(scope: Scope): number {
+  const quota = namespaces.get(scope, scope.namespace)?.Quota;
+  return quota ? Math.max(quota.Bytes, deletedNamesBytesMin) : Infinity;
+}

@@ -294,6 +294,7 @@ export class Scope implements ScopeName {
     assert(this.namespace !== "", "the default namespace stays");
     const { namespaces, pending } = this.#storage;
     for (const id of namespaces.keys()) if (id.startsWith(this.#localId)) namespaces.delete(id);
+    this.#storage.lockDelays.forget?.(this.namespace);
     if (pending !== undefined) pending.removedScope = this.#localId;
   }
 }

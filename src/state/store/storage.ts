@@ -9,6 +9,8 @@ import { WatchRegistry, namespaceMark } from "./watch.ts";
 export interface LockDelays {
   /** Called when a session that held `key` was invalidated with this delay: now, or at the wall time `sinceMs`. */
   start(key: string, delayNs: number, sinceMs?: number): void;
+  /** Ends the delays of a deleted namespace. */
+  forget?(namespace: string): void;
 }
 
 /** A slot's data as it was at the savepoint. */

@@ -99,6 +99,7 @@ export const AgentService = struct(
     Partition: field(str, hidden),
     Datacenter: field(str, emptyJson),
     Locality: field(ptr(ApiLocality), hidden),
+    SyncError: field(str, hidden),
   }),
 );
 export type AgentService = Infer<typeof AgentService>;

@@ -23,7 +23,7 @@ const libraryNames: Readonly<Record<string, string>> = {
 
 /** Fields excluded from the hash, by struct. */
 const ignored: Readonly<Record<string, readonly string[]>> = {
-  AgentService: ["Namespace", "Partition", "Datacenter", "Locality"],
+  AgentService: ["Namespace", "Partition", "Datacenter", "Locality", "SyncError"],
 };
 
 /** Fields of the Go types that an agent never sets. */

@@ -19,6 +19,7 @@ export const featureLevels = {
   coordination: 7,
   namespaces: 7,
   activity: 7,
+  quotaExemption: 8,
   clockSteps: 8,
 } as const;
 /** The level that this release advertises. */

@@ -1,6 +1,6 @@
 /** The `Session.*` endpoints. Source: Consul's session_endpoint.go. */
 import { requirePermission } from "../../../acl/authorizer.ts";
-import { foldNamespace, invalidNamespaceText } from "../../../domain/namespaces.ts";
+import { foldNamespace, invalidNamespaceText, quotaExceededText } from "../../../domain/namespaces.ts";
 import { sessionCommand } from "../../../fsm/session-commands.ts";
 import { propose } from "../../../fsm/propose.ts";
 import { DecodeError } from "../../../lib/errors.ts";
@@ -41,6 +41,7 @@ import {
 import { AclFilter } from "../../acl-filter.ts";
 import { concatLists } from "../../namespaces/wildcard.ts";
 import { unlessRefused } from "../../refused.ts";
+import { deletedNamesBytesMax } from "../../../state/namespaces/table.ts";
 
 const ttlMsMax = 24 * 3600e3;
 
@@ -48,6 +49,7 @@ const ttlMsMax = 24 * 3600e3;
 async function apply(server: ServerContext, request: SessionRequest, caller: Caller): Promise<string> {
   const startMs = server.clock.monotonicMs();
   if (!checkedOperation(server, request, caller)) return "";
+  if (request.Op === "create" && request.Session.LockDelay > 0) requireRoomForDelays(server, caller);
   const ttlMs = checkedTtlMs(server, request.Session.TTL);
   const Session = {
     ...request.Session,
@@ -62,6 +64,15 @@ async function apply(server: ServerContext, request: SessionRequest, caller: Cal
   else if (ttlMs > 0) server.sessionTimers.renew(Session.ID, ttlMs);
   server.metrics.timer("session.apply", server.clock.monotonicMs() - startMs);
   return result ?? "";
+}
+
+/** A lock delay keeps the name of a deleted key. The end of a session cannot be refused, so its creation is. */
+function requireRoomForDelays({ lockDelays }: ServerContext, { scope }: Caller): void {
+  const bytesMax = deletedNamesBytesMax(scope);
+  if ((lockDelays.bytesIn?.(scope.namespace) ?? 0) > bytesMax)
+    throw new RpcError(
+      `${quotaExceededText}: "${scope.namespace}" may have ${bytesMax} bytes of keys in a lock delay`,
+    );
 }
 
 /** Authorizes the operation. Returns false if the session to destroy does not exist. */

@@ -51,6 +51,7 @@ import { repeatedRowFilter } from "../filter.ts";
 import { proposeConfigEntry } from "../../../fsm/config-commands.ts";
 import type { Scope } from "../../../state/store/scope.ts";
 import { stampOf } from "../../change-stamp.ts";
+import { isStranger } from "../../../acl/authorizer.ts";
 
 function knownKind(kind: string): ConfigKind {
   if (!isConfigKind(kind)) throw new RpcError(`invalid config entry kind: ${kind}`);
@@ -177,7 +178,7 @@ interface Wanted {
   /** "" for all kinds. */
   readonly kind: string;
   readonly allNamespaces: boolean;
-  readonly isOfKind?: (entry: ConfigEntry) => boolean;
+  readonly isSelected?: (entry: ConfigEntry) => boolean;
   readonly filter?: RowFilter<ConfigEntry>;
 }
 
@@ -186,12 +187,12 @@ interface Wanted {
  */
 function visibleEntries(
   caller: Caller,
-  { kind, allNamespaces, isOfKind = () => true, filter }: Wanted,
+  { kind, allNamespaces, isSelected = () => true, filter }: Wanted,
 ): (scope: Scope) => ReadResult<Found> {
   const read = (scope: Scope): ReadResult<Found> => {
     const aclFilter = new AclFilter(caller);
     const rows = (allNamespaces ? entryRows : ownEntryRows)(scope, kind).flatMap(({ entry, qualified }) =>
-      entry && qualified && isOfKind(entry) ? [{ entry, qualified }] : [],
+      entry && qualified && isSelected(entry) ? [{ entry, qualified }] : [],
     );
     const Entries = aclFilter
       .rows(rows, (authorizer, { qualified }) => mayRead(authorizer, qualified), {
@@ -220,6 +221,10 @@ const list = endpoint({
     const read = visibleEntries(caller, {
       kind: Kind,
       allNamespaces: request.AllNamespaces || !isNamespacedKind(Kind),
+      // Another team's entries do not count as filtered. They do in `listAll`, or replication would delete them.
+      isSelected: (entry) =>
+        !isStranger(caller.authorizer, namespaceOf(entry)) ||
+        mayRead(caller.authorizer, qualifiedEntry(entry)),
       filter,
     });
     const { value, meta } = await blockingRead({ server, caller }, request, read);
@@ -246,7 +251,7 @@ const listAll = endpoint({
     const read = visibleEntries(caller, {
       kind: "",
       allNamespaces: true,
-      isOfKind: ({ Kind }) => kinds.has(Kind),
+      isSelected: ({ Kind }) => kinds.has(Kind),
     });
     const { value, meta } = await blockingRead({ server, caller }, request, read);
     return { Entries: value.Entries, ...value.aclFilter.markFiltered(meta) };

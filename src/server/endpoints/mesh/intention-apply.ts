@@ -8,7 +8,7 @@ import { exactOfMs } from "../../../wire/schema/time.ts";
 import { connectOffText } from "../../../wire/rpc/error-text.ts";
 import * as methods from "../../../wire/rpc/intention-methods.ts";
 import { PermissionDeniedError, RpcError } from "../../../wire/rpc/method.ts";
-import { SourceIntention, type ServiceIntentions } from "../../../wire/structs/config/intentions.ts";
+import { SourceIntention, ServiceIntentions } from "../../../wire/structs/config/intentions.ts";
 import { changedIntentions } from "../../../wire/structs/config/rules/intention-change.ts";
 import { legacyProblems } from "../../../wire/structs/config/rules/legacy-intention-rules.ts";
 import { Intention, type IntentionMutation } from "../../../wire/structs/intention.ts";
@@ -19,9 +19,13 @@ import { endpoint, type ServerContext, type ScopedContext } from "../../context.
 import { proposeConfigEntry } from "../../../fsm/config-commands.ts";
 import type { Scope } from "../../../state/store/scope.ts";
 import { stampOf } from "../../change-stamp.ts";
+import { namespaceOf, quotaExceededText } from "../../../domain/namespaces.ts";
+import { encodeMsgpack } from "../../../wire/schema/codec.ts";
 
 /** Maximum check-and-set attempts under contention. */
 const triesMax = 50;
+/** Encoded size up to which single intentions may grow an entry outside the default namespace. */
+const entryBytesMax = 512 * 1024;
 
 /** A mutation of the destination's config entry. */
 interface Change {
@@ -179,6 +183,7 @@ async function write(
     if (entry === before) return;
     const isGone = entry === undefined;
     const Entry = { ...((entry ?? before) as ServiceIntentions), ModifyIndex: before?.ModifyIndex ?? 0 };
+    if (!isGone) checkGrowth(Entry, before);
     if (!isGone) refuseUnenforceable({ server, scope }, Entry, before);
     const Op = isGone ? "delete-cas" : "upsert-cas";
     const Stamp = stampOf(server, authorizer);
@@ -186,4 +191,14 @@ async function write(
       return;
   }
   throw new RpcError(`the intentions of ${name} are being modified concurrently: try again`);
+}
+
+/** The size of a request limits other entries. One that is too large already can still be edited. Throws `RpcError`. */
+function checkGrowth(entry: ServiceIntentions, before: ServiceIntentions | undefined): void {
+  if (namespaceOf(entry) === "" || before === undefined) return;
+  const bytes = encodeMsgpack(ServiceIntentions, entry).length;
+  if (bytes > entryBytesMax && bytes > encodeMsgpack(ServiceIntentions, before).length)
+    throw new RpcError(
+      `${quotaExceededText}: the intentions of one destination may have ${entryBytesMax} bytes`,
+    );
 }

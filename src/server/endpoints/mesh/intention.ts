@@ -17,7 +17,7 @@ import {
   type IntentionQueryExact,
   type IntentionQueryRequest,
 } from "../../../wire/structs/intention.ts";
-import { blockingRead } from "../../blocking.ts";
+import { blockingRead, type ReadResult } from "../../blocking.ts";
 import {
   allIntentions,
   intentionById,
@@ -44,6 +44,14 @@ function mayRead(authorizer: Authorizer, intention: Intention): boolean {
   return (
     (isLocal && mayOn(authorizer, "intention:read", sourceName(intention))) ||
     mayOn(authorizer, "intention:read", destinationOf(intention))
+  );
+}
+
+/** Drops the intentions of namespaces that the token is a stranger to, so that they do not count as filtered. */
+function withoutForeign(authorizer: Authorizer, all: readonly Intention[]): readonly Intention[] {
+  if (authorizer.isUnlimited) return all;
+  return all.filter(
+    (one) => !isStranger(authorizer, foldNamespace(one.DestinationNS)) || mayRead(authorizer, one),
   );
 }
 
@@ -107,7 +115,7 @@ const list = endpoint({
     );
     const { value, meta } = await blockingRead({ server, caller }, request, read);
     const aclFilter = new AclFilter(caller);
-    const Intentions = aclFilter.rows(value, mayRead, { filter });
+    const Intentions = aclFilter.rows(withoutForeign(caller.authorizer, value), mayRead, { filter });
     return { Intentions, DataOrigin: request.Legacy ? "legacy" : "config", ...aclFilter.markFiltered(meta) };
   },
 });
@@ -162,7 +170,7 @@ const aboutGateway = endpoint({
     if (gateway === undefined || more.length > 0)
       throw new RpcError(`Expected 1 gateway name, got ${gateway === undefined ? 0 : more.length + 1}`);
     requirePermission(caller.authorizer, "service:read", gateway.Name);
-    const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
+    const read = (scope: Scope): ReadResult<readonly Intention[]> => {
       const { value: services, index } = servicesOfGateway(scope, qualify(scope.namespace, gateway.Name));
       const names = new Set(services.map(({ Service }) => joinName(Service)));
       const about = [...names].flatMap((name) => matchIntentions(scope, { side: "destination", name }));
@@ -170,10 +178,19 @@ const aboutGateway = endpoint({
       const byNames = new Map(
         about.map((one) => [JSON.stringify([one.SourcePeer, sourceName(one), destinationOf(one)]), one]),
       );
-      return { value: [...byNames.values()], index: Math.max(index, configEntriesIndex(scope)) };
-    });
+      const entriesIndex = names.size === 0 ? ownEntriesIndex(scope) : configEntriesIndex(scope);
+      return { value: [...byNames.values()], index: Math.max(index, entriesIndex) };
+    };
+    const stable = stableAcrossNamespaces(read, (rows) =>
+      stateOf([rows.filter((one) => mayRead(caller.authorizer, one))]),
+    );
+    const { value, meta } = await blockingRead({ server, caller }, request, stable);
     const aclFilter = new AclFilter(caller);
-    return { Intentions: aclFilter.rows(value, mayRead), DataOrigin: "", ...aclFilter.markFiltered(meta) };
+    return {
+      Intentions: aclFilter.rows(withoutForeign(caller.authorizer, value), mayRead),
+      DataOrigin: "",
+      ...aclFilter.markFiltered(meta),
+    };
   },
 });
 

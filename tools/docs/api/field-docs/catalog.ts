@@ -43,6 +43,7 @@ EnableTagOverride: Keeps tags that were changed in the catalog, instead of resto
 AI: Role in AI workloads.
 Proxy: Proxy settings, for sidecars and gateways.
 Connect: Service mesh settings.
+SyncError: The servers' reason for refusing the service or one of its checks. Only in the agent's list of services.
 ContentHash: Hash of the definition. Pass it as 'hash' to block until a change.
 
 [ServicePort Weights]

@@ -1,0 +1,31 @@
+/** Sends the rows of an anti-entropy pass, and marks them. */
+import { forEachConcurrent } from "../lib/async/for-each-concurrent.ts";
+import type { CheckRow } from "./registry/local-state.ts";
+
+/** Concurrent RPCs per pass. The servers commit them in one batch. */
+const callsMax = 8;
+
+/** Runs `send` for each matching row, rereading the row just before. Returns true if all succeeded. */
+export async function sendEach<T>(
+  rows: ReadonlyMap<string, T>,
+  isSelected: (row: T) => boolean,
+  send: (id: string, row: T) => Promise<boolean>,
+): Promise<boolean> {
+  const ids: string[] = [];
+  rows.forEach((row, id) => isSelected(row) && ids.push(id));
+  if (ids.length === 0) return true;
+  let arrived = true;
+  await forEachConcurrent(ids, callsMax, async (id) => {
+    const row = rows.get(id);
+    if (row !== undefined && isSelected(row) && !(await send(id, row))) arrived = false;
+  });
+  return arrived;
+}
+
+export function markSynced(row: CheckRow): void {
+  row.inSync = true;
+  row.syncError = undefined;
+  row.hasMoved = false;
+  row.deferred?.[Symbol.dispose]();
+  row.deferred = undefined;
+}

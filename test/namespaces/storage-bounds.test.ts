@@ -1,0 +1,93 @@
+/** Every table states what bounds a namespace's share of it, and no churn within the quotas accumulates. */
+import { expect, test } from "bun:test";
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { stateMachine } from "../../src/fsm/state-machine.ts";
+import { CoordinationWorld as World } from "../../src/http/testing/coordination-world.ts";
+import type { NamespaceQuota } from "../../src/wire/namespaces/structs.ts";
+
+/** `evicted`: has a size limit of its own. `operator`: a namespace's administrator cannot add rows. */
+type Bound = Exclude<keyof NamespaceQuota, "RequestsPerSecond"> | "evicted" | "operator" | "constant";
+
+/** The tables and cells by the names of their constants. */
+const bounds: Readonly<Record<Bound, string>> = {
+  Keys: "kvs contenders changedLocks",
+  Bytes: "tombstones recorded",
+  Instances: "services countsByName countsByKind nodeTenants virtualIps freeVirtualIps lastIndexes",
+  Checks: "checks",
+  Sessions: "sessions",
+  Objects:
+    "aclTokens aclPolicies aclRoles aclBindingRules aclAuthMethods tenantTokens configEntries configLinks",
+  evicted: "kvHistoryLog kvDeletionLog kvMetadataLog healthHistoryLog activityLog passages receipts",
+  operator: `nodes coordinates namespaces preparedQueries legacyIntentions caRoots caProviderStates caConfigs
+    peerings trustBundles peeringSecrets federationStates autopilotConfigs systemMetadata`,
+  constant: "modes appliedFeatures attribution tally",
+};
+
+test("every table states its bound", () => {
+  const folder = join(import.meta.dirname, "../../src/state");
+  const declaration = /^(?:export )?const (\w+)\b[^=;]*=\s+(?:new (?:\w*Table|Cell)\b|slot\()/gmu;
+  const declared = readdirSync(folder, { recursive: true, encoding: "utf8" })
+    .filter((path) => path.endsWith(".ts") && !path.endsWith(".test.ts"))
+    .flatMap((path) => [...readFileSync(join(folder, path), "utf8").matchAll(declaration)])
+    .map(([, name = ""]) => name);
+  expect(declared.sort()).toEqual(Object.values(bounds).join(" ").split(/\s+/u).sort());
+});
+
+const mebibyte = 1024 * 1024;
+const nameBytes = 100_000;
+const node = { Node: "n", SkipNodeUpdate: true };
+
+/** Each creates something with a long, new name, removes it, and returns the reply to the creation. */
+const churns: Readonly<Record<string, (world: World, name: string) => Promise<string>>> = {
+  keys: (world, Key) =>
+    world.text(
+      "PUT txn?ns=team",
+      ["set", "delete"].map((Verb) => ({ KV: { Verb, Key } })),
+    ),
+  trees: (world, Key) =>
+    world.text(
+      "PUT txn?ns=team",
+      ["set", "delete-tree"].map((Verb) => ({ KV: { Verb, Key } })),
+    ),
+  locks: async (world, Key) => {
+    const { status, text } = await world.send("PUT session/create?ns=team", {
+      Behavior: "delete",
+      NodeChecks: [],
+    });
+    if (status !== 200) return `${status} ${text}`;
+    const { ID } = JSON.parse(text) as { ID: string };
+    const reply = await world.text("PUT txn?ns=team", [{ KV: { Verb: "lock", Key, Session: ID } }]);
+    await world.send(`PUT session/destroy/${ID}?ns=team`);
+    return reply;
+  },
+  "service names": (world, Service) => cycle(world, { Service: { ID: "s", Service } }),
+  "service kinds": (world, Kind) => cycle(world, { Service: { Service: "s", Kind } }),
+  checks: (world, CheckID) => cycle(world, { Service: { Service: "s" }, Check: { CheckID, ServiceID: "s" } }),
+  "config entries": async (world, Name) => {
+    const reply = await world.text("PUT config?ns=team", { Kind: "service-defaults", Name });
+    await world.send(`DELETE config/service-defaults/${Name}?ns=team`);
+    return reply;
+  },
+};
+
+async function cycle(world: World, rows: object): Promise<string> {
+  const reply = await world.text("PUT catalog/register?ns=team", { ...node, ...rows });
+  await world.text("PUT catalog/deregister?ns=team", { Node: "n", ServiceID: "s" });
+  return reply;
+}
+
+test.each(Object.entries(churns))(
+  "the names of removed %s do not accumulate",
+  async (_, churn) => {
+    const world = await World.open();
+    const Quota = { Keys: 2, Bytes: nameBytes, Instances: 2, Checks: 2, Sessions: 2, Objects: 2 };
+    await world.text("PUT namespace", { Name: "team", Quota });
+    await world.text("PUT kv-history/limits", { Rules: [{ Prefix: "", MaxVersions: 0 }] });
+    expect(await churn(world, "x".repeat(nameBytes))).not.toMatch(/^[45]\d\d/u);
+    for (let turn = 0; turn < 60; turn += 1) await churn(world, String(turn).padEnd(nameBytes, "x"));
+    const chunks = [...stateMachine(world.store).snapshot()];
+    expect(chunks.reduce((sum, { length }) => sum + length, 0)).toBeLessThan(5 * mebibyte);
+  },
+  60_000,
+);
