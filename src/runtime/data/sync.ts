@@ -4,14 +4,30 @@
  * On macOS, `fsync` leaves the data in the drive's cache, and only `F_FULLFSYNC` flushes that. Node's syncs use it.
  * Bun's do not, so there a call through the C library follows each sync, and blocks the thread.
  */
+import type * as Ffi from "bun:ffi";
 import { closeSync, constants, fdatasync, fdatasyncSync, fsync, fsyncSync, openSync } from "node:fs";
 import { open } from "node:fs/promises";
+import { constants as osConstants } from "node:os";
 import { promisify } from "node:util";
+import { must } from "../../lib/assert.ts";
 import { cFunctions } from "../host/c-library.ts";
 import { ignoreMissing } from "./missing-file.ts";
 
 const fullSyncCommand = 51; // F_FULLFSYNC
-const library = cFunctions({ fcntl: { args: ["i32", "i32"], returns: "i32" } });
+const library = cFunctions({
+  fcntl: { args: ["i32", "i32"], returns: "i32" },
+  __error: { args: [], returns: "ptr" },
+});
+const errnos = osConstants.errno;
+/** Some file systems, such as SMB, lack the command. There the plain sync, which has succeeded, is all there is. */
+const unsupportedErrnos = [
+  errnos.ENOTSUP,
+  errnos.EOPNOTSUPP,
+  errnos.ENOTTY,
+  errnos.EINVAL,
+  errnos.ENOSYS,
+  errnos.ENODEV,
+];
 
 /** True where O_DSYNC makes a write durable in one call. Elsewhere it is missing, or weaker than a sync. */
 const syncsOnWrite = process.platform === "linux";
@@ -67,7 +83,24 @@ export function syncPathNow(path: string): void {
   }
 }
 
-/** Ignores a failure, as SQLite and libuv do: some file systems lack the command, and the plain sync has succeeded. */
 function flushDriveCache(fd: number): void {
-  if (process.platform === "darwin") library()?.fcntl(fd, fullSyncCommand);
+  const functions = process.platform === "darwin" ? library() : undefined;
+  if (functions === undefined) return;
+  const { read } = process.getBuiltinModule("bun:ffi") as typeof Ffi;
+  // Fetched first, so that no other call can change errno before it is read.
+  const errnoAddress = must(functions["__error"]() ?? undefined, "every thread has an errno");
+  runFullSync(() => (functions.fcntl(fd, fullSyncCommand) === -1 ? read.i32(errnoAddress) : 0));
+}
+
+/** Runs `F_FULLFSYNC` through `call`, which returns its errno or 0. Throws a failure as `node:fs` would. */
+export function runFullSync(call: () => number): void {
+  let errno = call();
+  while (errno === errnos.EINTR) errno = call();
+  if (errno === 0 || unsupportedErrnos.includes(errno)) return;
+  const code = Object.entries(errnos).find(([, value]) => value === errno)?.[0] ?? `errno ${errno}`;
+  throw Object.assign(new Error(`${code}: failed to flush the drive's cache, fcntl`), {
+    code,
+    errno: -errno,
+    syscall: "fcntl",
+  });
 }
