@@ -280,6 +280,11 @@ const commands: readonly RegistryEntry[] = [
     load: async () => (await import("./commands/operator/external-checks.ts")).externalChecksCommand,
   },
   {
+    name: "operator resume-replication",
+    synopsis: "Lets replication delete a secondary datacenter's own objects",
+    load: async () => (await import("./commands/operator/resume-replication.ts")).resumeReplicationCommand,
+  },
+  {
     name: "operator security",
     synopsis: "Audits the agent's security settings",
     load: async () => (await import("./commands/operator/security.ts")).securityCommand,

@@ -21,6 +21,7 @@ import type { PeeringDeps } from "./peering/deps.ts";
 import type { WriteThrough } from "./federation/write-through.ts";
 import type { RequestState } from "./request-state.ts";
 import type { Scope } from "../state/store/scope.ts";
+import type { ReplicationGuard } from "./federation/guard/guard.ts";
 
 /** Settings that endpoints depend on. */
 export interface ServerSettings extends IntentionSettings {
@@ -75,6 +76,8 @@ export interface ServerContext extends RequestState {
   readonly primary?: Rpc;
   /** Connects the replication loops with the writes that wait for them; absent in the primary datacenter. */
   readonly roundRequests?: WriteThrough["requests"];
+  /** Absent in the primary datacenter. */
+  readonly replicationGuard?: ReplicationGuard;
   /** The ACL bootstrap reset file; absent without a data directory. */
   readonly bootstrapReset?: BootstrapReset;
   /** ACL replication status; absent in the primary datacenter. */

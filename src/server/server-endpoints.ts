@@ -26,6 +26,7 @@ import { peeringExchangeEndpoints } from "./endpoints/peering/peering-exchange.t
 import { peeringReadEndpoints } from "./endpoints/peering/peering-reads.ts";
 import { peeringWriteEndpoints } from "./endpoints/peering/peering.ts";
 import { preparedQueryEndpoints } from "./endpoints/prepared-query.ts";
+import { replicationGuardEndpoints } from "./federation/guard/endpoints.ts";
 import { serviceConfigEndpoints } from "./endpoints/mesh/service-config.ts";
 import { sessionEndpoints } from "./endpoints/kv/session.ts";
 import { sharedServiceEndpoints } from "./endpoints/mesh/shared-services.ts";
@@ -66,6 +67,7 @@ export function serverEndpoints(): readonly AnyEndpoint[] {
     ...peeringReadEndpoints,
     ...peeringWriteEndpoints,
     ...preparedQueryEndpoints,
+    ...replicationGuardEndpoints,
     ...inNamespaces(serviceConfigEndpoints),
     ...inNamespaces(sessionEndpoints),
     ...sharedServiceEndpoints,

@@ -111,7 +111,7 @@ const others = `
   operator autopilot set-config, operator feature set, operator raft remove-peer, operator raft transfer-leader,
   operator recover apply, operator recover salvage, peering delete, peering establish, peering generate-token, reload,
   services deregister, services export, services register, snapshot agent, snapshot restore, snapshot save,
-  tls ca create, tls cert create, validate
+  operator resume-replication, tls ca create, tls cert create, validate
 `
   .trim()
   .split(/\s*,\s*/u);

@@ -306,6 +306,8 @@ export const accessCases: Readonly<Record<string, AccessCase>> = {
   "GET /v1/operator/usage": {},
   "GET /v1/operator/backup": {},
   "PUT /v1/operator/backup": { body: () => ({ MaxAge: "2h" }) },
+  "GET /v1/operator/replication": {},
+  "PUT /v1/operator/replication": {},
   "GET /v1/operator/features": {},
   "GET /v1/operator/feature/{name}": { ...names("consul-ai") },
   "PUT /v1/operator/feature/{name}": { ...names("consul-ai"), body: () => ({ Enabled: true }) },

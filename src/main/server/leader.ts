@@ -16,6 +16,7 @@ import {
   defaultCoordinateLimits,
   type CoordinateBatchLimits,
 } from "../../server/endpoints/coordinate-batch.ts";
+import { resetProvenance } from "../../server/federation/guard/provenance.ts";
 import { runLeaderLoop } from "../../server/leader/leader-loop.ts";
 import {
   configEntryReplication,
@@ -102,6 +103,7 @@ export function runLeader(
       autopilot.enableReconciliation();
       await publishOrigin({ server: context, scope: store });
       await writeBootstrapEntries(context, configEntries, log);
+      await (context.replicationGuard?.initialize() ?? resetProvenance(consensus, store));
       for (const work of background) work.start();
       authority?.start();
     },

@@ -6,6 +6,7 @@ import { LocalAccess } from "../../server/acl/local-access.ts";
 import { trackCatchUp } from "../../server/catching-up.ts";
 import type { RootContext } from "../../server/context.ts";
 import { AclReplicationTracker } from "../../server/leader/acl-replication/status.ts";
+import { ReplicationGuard } from "../../server/federation/guard/guard.ts";
 import { WriteThrough } from "../../server/federation/write-through.ts";
 import type { StateStore } from "../../state/store/store.ts";
 import type { Rpc } from "../../wire/rpc/method.ts";
@@ -21,14 +22,28 @@ export interface AccessSources {
 export function serverAccess(
   { config, clock, log }: AccessDeps,
   { store, consensus, primary }: AccessSources,
-): Pick<RootContext, "access" | "primary" | "roundRequests" | "bootstrapReset" | "aclReplication"> {
+): Pick<
+  RootContext,
+  "access" | "primary" | "roundRequests" | "replicationGuard" | "bootstrapReset" | "aclReplication"
+> {
   const settings = accessSettings(config);
   const remote =
     settings &&
     primary &&
     new RemoteAccess({ rpc: primary, clock, log: log.named("acl"), settings, role: "server" });
   const writing = primary && new WriteThrough({ primary, clock, onAclWrite: () => remote?.invalidate() });
-  const secondary = writing && { primary: writing, roundRequests: writing.requests };
+  const secondary = writing && {
+    primary: writing,
+    roundRequests: writing.requests,
+    replicationGuard: new ReplicationGuard({
+      store,
+      consensus,
+      clock,
+      log: log.named("leader.replication"),
+      primary: writing,
+      primaryDatacenter: config.primaryDatacenter,
+    }),
+  };
   if (settings === undefined) return { ...secondary };
   const access = new LocalAccess({
     store,

@@ -40,6 +40,8 @@ import { ValidatorCache } from "./login-methods.ts";
 import { OidcValidator } from "./login-oidc.ts";
 import { createToken } from "./token-writer.ts";
 import { unlessRefused } from "../refused.ts";
+import { isForeign } from "../federation/guard/provenance.ts";
+import { revokeForeignToken } from "../federation/guard/revocation.ts";
 
 type Meta = Readonly<Record<string, string>> | null;
 
@@ -138,7 +140,12 @@ const logout = endpoint({
     if (token === undefined) throw unknownToken();
     if (token.AuthMethod === "") throw new PermissionDeniedError("token wasn't created via login");
     // The primary datacenter owns global tokens.
-    if (!token.Local && !isPrimary(server)) return callPrimary({ server, caller }, aclLogout, request);
+    if (!token.Local && !isPrimary(server)) {
+      const forward = (): Promise<boolean> => callPrimary({ server, caller }, aclLogout, request);
+      if (!isForeign(caller.scope, "tokens", token.AccessorID)) return forward();
+      await revokeForeignToken(server, token.AccessorID, forward);
+      return true;
+    }
     await timed(server, "logout", async () => {
       const body = { TokenIDs: [token.AccessorID] };
       const refusal = await proposeAcl(server.consensus, aclWrites.deleteTokens, body);

@@ -30,6 +30,8 @@ import { indexWithLinks, withTokenLinkNames } from "./links.ts";
 import { listedTokens } from "./token-list.ts";
 import { createToken, updateToken } from "./token-writer.ts";
 import type { Scope } from "../../state/store/scope.ts";
+import { isForeign } from "../federation/guard/provenance.ts";
+import { revokeForeignToken } from "../federation/guard/revocation.ts";
 
 /** Redacts the secret unless the caller has `acl:write`. */
 export function redacted<T extends { readonly SecretID: string }>(token: T, authorizer: Authorizer): T {
@@ -182,16 +184,22 @@ const remove = endpoint({
   method: methods.aclTokenDelete,
   handle: async (server, request, caller) => {
     requireAcls(server);
-    if (!hasLocalTokens(server)) return callPrimary({ server, caller }, methods.aclTokenDelete, request);
-    requirePermission(caller.authorizer, "acl:write");
     const { TokenID } = request;
+    const forward = (): Promise<string> => callPrimary({ server, caller }, methods.aclTokenDelete, request);
+    const token = aclTokens.get(caller.scope, TokenID);
+    const isHeld =
+      !isPrimary(server) && token?.Local === false && isForeign(caller.scope, "tokens", token.AccessorID);
+    if (!hasLocalTokens(server) && !isHeld) return forward();
+    requirePermission(caller.authorizer, "acl:write");
     if (!isUuid(TokenID)) throw new RpcError("Accessor ID is missing or an invalid UUID");
     if (TokenID === anonymousId) throw new RpcError("Delete operation not permitted on the anonymous token");
-    const token = aclTokens.get(caller.scope, TokenID);
     if (token !== undefined && token.SecretID === request.Token)
       throw new RpcError("Deletion of the request's authorization token is not permitted");
-    if (!isPrimary(server) && token?.Local !== true)
-      return callPrimary({ server, caller }, methods.aclTokenDelete, request);
+    if (isHeld) {
+      await revokeForeignToken(server, token.AccessorID, forward);
+      return token.AccessorID;
+    }
+    if (!isPrimary(server) && token?.Local !== true) return forward();
     if (token === undefined) throw aclNotFound("token does not exist");
     return timed(server, "token.delete", async () => {
       const refusal = await proposeAcl(server.consensus, aclWrites.deleteTokens, { TokenIDs: [TokenID] });

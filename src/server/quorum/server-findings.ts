@@ -17,6 +17,7 @@ export function serverFindings(facts: ClusterFacts): readonly QuorumFinding[] {
       ...damageFindings(server),
       ...ownFindings(facts, server),
     ]),
+    ...replicationFindings(facts),
     ...recoveryFindings(facts),
     ...partialFindings(facts),
   ];
@@ -187,6 +188,19 @@ function nonVoterFinding({ voters, leader }: ClusterFacts, { Name }: RespondingS
     `${Name} is not a voter yet.`,
     "Autopilot promotes it once it is stable, unless an upgrade migration has replaced it. Until then, stop no other server.",
   ]);
+}
+
+function replicationFindings({ leader }: ClusterFacts): readonly QuorumFinding[] {
+  const pause = leader?.Report.ReplicationPause ?? null;
+  if (pause === null || pause.Count === 0) return [];
+  const named = pause.Objects ?? [];
+  const rest = pause.Count > named.length ? ` and ${pause.Count - named.length} more` : "";
+  return [
+    finding("warning", "replication-paused", [
+      `Replication is paused for objects that did not come from the current cluster in ${pause.PrimaryDatacenter}: ${named.join(", ")}${rest}.`,
+      `If ${pause.PrimaryDatacenter} was rebuilt, restore its snapshot. Otherwise create there what you still need. Then "proconsul operator resume-replication FILE" saves a snapshot and deletes or overwrites the rest.`,
+    ]),
+  ];
 }
 
 function recoveryFindings({ responding }: ClusterFacts): readonly QuorumFinding[] {

@@ -31,6 +31,10 @@ import {
   type SurveyDeps,
 } from "./survey.ts";
 import type { Scope } from "../../state/store/scope.ts";
+import type { ReplicationGuard } from "../federation/guard/guard.ts";
+
+/** Number of paused objects of each kind that a report names. */
+const pausedObjectsMax = 10;
 
 /** Quorum operations of an agent. They need no leader, and never reject. */
 export interface QuorumService {
@@ -44,6 +48,7 @@ export interface ServerQuorumDeps extends SurveyDeps {
   readonly consensus: Pick<Consensus, "status">;
   readonly store: Scope;
   readonly log: Log;
+  readonly replicationGuard?: ReplicationGuard;
   /** `quorum_wait_time`. */
   readonly waitMs: number;
 }
@@ -111,7 +116,9 @@ export class ServerQuorum implements QuorumService {
 
   async #probedReport(): Promise<ServerReport> {
     const Unreachable = await probeServers(this.#deps, this.#report(), responseTimeoutMs);
-    return { ...this.#report(), Unreachable };
+    const report = this.#report();
+    const pause = report.Role === "leader" ? this.#deps.replicationGuard?.status(pausedObjectsMax) : undefined;
+    return { ...report, Unreachable, ReplicationPause: pause ?? null };
   }
 
   #report(): ServerReport {

@@ -17,7 +17,14 @@ export function reportUsage(context: RootContext, leases: () => number): Disposa
   return every(context.clock, reportMs, () => {
     report(context, leases());
     reportNamespaces(context);
+    reportReplication(context);
   });
+}
+
+function reportReplication({ metrics, consensus, replicationGuard }: RootContext): void {
+  if (replicationGuard === undefined) return;
+  const count = consensus.status().role === "leader" ? replicationGuard.status(0).Count : 0;
+  metrics.gauge("leader.replication.paused_objects", count);
 }
 
 function report({ metrics, settings, store, pool, consensus, clock }: RootContext, leases: number): void {

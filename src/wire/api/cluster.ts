@@ -11,7 +11,9 @@ import {
   coordinateUpdate,
   operatorFeatureGates,
   operatorReadBackup,
+  operatorReplicationPause,
   operatorReportBackup,
+  operatorResumeReplication,
   operatorSetFeatureGate,
   operatorTransferLeader,
 } from "../rpc/operator-methods.ts";
@@ -31,6 +33,8 @@ import {
   Coordinate,
   CoordinateUpdateRequest,
   RaftConfigurationResponse,
+  ReplicationPause,
+  replicationPauseChangedText,
 } from "../structs/operator.ts";
 import { UsageResponse } from "./responses.ts";
 import { area, choice, flag, nothing, text, integerParameter, type Operation } from "./operation.ts";
@@ -145,6 +149,21 @@ export const operatorApi = area(
         query: datacenter,
         body: BackupReport,
         response: bool,
+      }),
+    },
+    "/v1/operator/replication": {
+      GET: rpc(operatorReplicationPause, {
+        summary:
+          "Lists the objects for which replication is paused, because they did not come from the primary datacenter. A Proconsul extension.",
+        query: datacenter,
+        response: ReplicationPause,
+      }),
+      PUT: rpc(operatorResumeReplication, {
+        summary: "Lets replication delete or overwrite the paused objects. Save a snapshot first.",
+        query: { ...datacenter, id: text("`ID` of the list. Yields 409 if the list has changed.") },
+        request: { ID: "?id" },
+        response: bool,
+        errors: { [replicationPauseChangedText]: 409 },
       }),
     },
     "/v1/operator/features": {

@@ -1,12 +1,12 @@
 /** Operator, coordinate and gateway RPCs. Source: protocol reference, RPC section 8. */
 import { list } from "../schema/collections.ts";
-import { bool } from "../schema/scalars.ts";
+import { bool, str } from "../schema/scalars.ts";
 import { struct } from "../schema/struct.ts";
 import { BackupReportRequest, IndexedBackupStatus } from "../structs/backup.ts";
 import { DCSpecificRequest } from "../structs/common.ts";
 import { ServiceSpecificRequest } from "../structs/catalog.ts";
 import { FeatureGateSetResponse, FeatureGateWrite, IndexedFeatureGates } from "../structs/feature-gate.ts";
-import { CoordinateUpdateRequest } from "../structs/operator.ts";
+import { CoordinateUpdateRequest, ReplicationPause, ResumeReplicationRequest } from "../structs/operator.ts";
 import {
   AutopilotStateReply,
   DatacenterMap,
@@ -48,6 +48,18 @@ export const operatorTransferLeader = {
   ),
   grpc: "/hashicorp.consul.internal.operator.OperatorService/TransferLeader",
 } as const;
+
+/** Identifies the cluster to its secondary datacenters. Only Proconsul servers have this and the next two. */
+export const operatorHistoryOrigin = unlimited(read("Operator.HistoryOrigin", DCSpecificRequest, str));
+/** Only the leader has this data. It names objects of every namespace, so it needs the permission of a snapshot. */
+export const operatorReplicationPause = requiring(
+  "acl:write",
+  unlimited(write("Operator.ReplicationPause", DCSpecificRequest, ReplicationPause)),
+);
+export const operatorResumeReplication = requiring(
+  "acl:write",
+  unlimited(write("Operator.ResumeReplication", ResumeReplicationRequest, bool)),
+);
 
 /** Only Proconsul servers have this. It needs the permission that a snapshot needs. */
 export const operatorReadBackup = requiring(

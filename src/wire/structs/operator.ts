@@ -99,3 +99,20 @@ export const RaftLogRecord = struct("RaftLogRecord", {
   Data: bytes,
   Extensions: bytes,
 });
+
+/** The objects of a secondary datacenter that replication holds unchanged. Proconsul only. */
+export const ReplicationPause = struct("ReplicationPause", {
+  ID: str,
+  PrimaryDatacenter: str,
+  Count: uint,
+  Objects: list(str),
+});
+export type ReplicationPause = Infer<typeof ReplicationPause>;
+
+export const ResumeReplicationRequest = struct("ResumeReplicationRequest", {
+  Datacenter: str,
+  ID: str,
+  Token: str,
+});
+
+export const replicationPauseChangedText = "the ID does not match the paused objects: list them again";

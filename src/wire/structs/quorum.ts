@@ -3,6 +3,7 @@ import type { Infer } from "../schema/codec.ts";
 import { list, ptr } from "../schema/collections.ts";
 import { bool, str, uint } from "../schema/scalars.ts";
 import { struct } from "../schema/struct.ts";
+import { ReplicationPause } from "./operator.ts";
 
 /** Record of a recovery. The recovered cluster's log begins after `Index` and `Term`. */
 export const RecoveryMarker = struct("RecoveryMark", {
@@ -46,6 +47,7 @@ export const ServerReport = struct("ServerReport", {
   Stop: str,
   ShuttingDown: bool,
   Leaves: bool,
+  ReplicationPause: ptr(ReplicationPause),
   ExternalLog: str,
   ExternalLogError: str,
   ExternalLogLostEntries: bool,

@@ -42,7 +42,7 @@ interface Plan {
 }
 
 /** Writes a snapshot atomically and returns its index. */
-async function save(
+export async function saveSnapshot(
   { files }: Pick<CliHost, "files">,
   { client, stale, file }: Plan,
   { progress, stop }: LongWork,
@@ -102,7 +102,7 @@ With ACLs enabled, requires a management token. Without a leader, -stale takes t
     const plan = { client, stale: staleOption(flags), file };
     const index = await longWork(
       host,
-      (work) => save(host, plan, work),
+      (work) => saveSnapshot(host, plan, work),
       () => "no snapshot was saved",
     );
     context.out(`Saved and verified snapshot to index ${index}`);

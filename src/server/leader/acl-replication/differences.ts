@@ -11,6 +11,10 @@ export interface RowDigest {
   readonly secret?: string;
   /** The fields added after Consul 1.16. An older server drops them from its copy, but keeps the primary's hash. */
   readonly added?: string;
+  /** Name of a policy or role. */
+  readonly name?: string;
+  /** Set on an anonymous token that has permissions. Every cluster has that token, with the same IDs. */
+  readonly isCustomized?: boolean;
 }
 
 export interface Differences {

@@ -1,4 +1,5 @@
 /** The replicated ACL kinds: how each is read from the primary and written locally. */
+import { anonymousId } from "../../../acl/authorizer.ts";
 import { addedFieldsText } from "../../../acl/hashes.ts";
 import { aclPolicies, aclRoles, aclTokens, type AclTable } from "../../../state/acl/tables.ts";
 import { aclWrites, proposeAcl } from "../../../fsm/acl-writes.ts";
@@ -35,6 +36,7 @@ export interface RemoteRows {
 /** Replication operations for one kind; its row type stays private. */
 export interface ReplicatedKind {
   readonly kind: AclReplicationKind;
+  readonly noun: string;
   /** Lists the primary's rows, blocking until the index exceeds `seenIndex`. */
   list(primary: Rpc, query: PrimaryQuery, waiting: Waiting): Promise<RemoteRows>;
   local(scope: Scope): readonly RowDigest[];
@@ -80,8 +82,14 @@ interface Hashed {
   readonly Hash: Uint8Array | null;
 }
 
-const digestOf = ({ ID, Hash, Namespace }: Hashed & Pick<AclRole, "ID" | "Namespace">): RowDigest => ({
+const digestOf = ({
+  ID,
+  Name,
+  Hash,
+  Namespace,
+}: Hashed & Pick<AclRole, "ID" | "Name" | "Namespace">): RowDigest => ({
   id: ID,
+  name: Name,
   hash: Hash,
   namespace: Namespace,
 });
@@ -93,14 +101,15 @@ const policyDigest = (policy: AclPolicyListStub): RowDigest => ({
 
 const roleDigest = (role: AclRole): RowDigest => ({ ...digestOf(role), added: addedFieldsText(role) });
 
-function tokenDigest({
-  AccessorID,
-  SecretID,
-  Hash,
-  Name,
-  TemplatedPolicies,
-  Namespace,
-}: AclTokenListStub): RowDigest {
+function hasGrants(token: AclTokenListStub): boolean {
+  const { Policies, Roles, ServiceIdentities, NodeIdentities, TemplatedPolicies } = token;
+  return [Policies, Roles, ServiceIdentities, NodeIdentities, TemplatedPolicies].some(
+    (links) => (links?.length ?? 0) > 0,
+  );
+}
+
+function tokenDigest(token: AclTokenListStub): RowDigest {
+  const { AccessorID, SecretID, Hash, Name, TemplatedPolicies, Namespace } = token;
   const added = addedFieldsText({ tokenName: Name, TemplatedPolicies });
   const isShown = SecretID !== "" && SecretID !== hiddenSecret;
   return {
@@ -108,6 +117,7 @@ function tokenDigest({
     namespace: Namespace,
     hash: Hash,
     added,
+    isCustomized: AccessorID === anonymousId && hasGrants(token),
     ...(isShown ? { secret: SecretID } : {}),
   };
 }
@@ -134,6 +144,7 @@ function present<T>(rows: readonly (T | null)[] | null): readonly T[] {
 
 export const policyReplication: ReplicatedKind = {
   kind: "policies",
+  noun: "policy",
   list: async (primary, query, { seenIndex: MinQueryIndex, signal }) => {
     const request = requests.AclPolicyListRequest.make({ ...query, MinQueryIndex });
     const { Policies, Index } = await primary.call(methods.aclPolicyList, request, signal);
@@ -156,6 +167,7 @@ export const policyReplication: ReplicatedKind = {
 
 export const roleReplication: ReplicatedKind = {
   kind: "roles",
+  noun: "role",
   list: async (primary, query, { seenIndex: MinQueryIndex, signal }) => {
     const request = requests.AclRoleListRequest.make({ ...query, MinQueryIndex });
     const { Roles, Index } = await primary.call(methods.aclRoleList, request, signal);
@@ -182,6 +194,7 @@ export const roleReplication: ReplicatedKind = {
 
 export const tokenReplicationKind: ReplicatedKind = {
   kind: "tokens",
+  noun: "token",
   list: async (primary, query, { seenIndex: MinQueryIndex, signal }) => {
     const request = requests.AclTokenListRequest.make({ ...query, MinQueryIndex, IncludeGlobal: true });
     const { Tokens, Index } = await primary.call(methods.aclTokenList, request, signal);

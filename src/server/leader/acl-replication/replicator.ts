@@ -6,7 +6,6 @@
  * comparison. Source: Consul's acl_replication.go.
  */
 import { anyNamespace } from "../../../domain/namespaces.ts";
-import { getOrCreate } from "../../../lib/collections/get-or-create.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import type { Log } from "../../../lib/log.ts";
 import { pause } from "../../../lib/async/pause.ts";
@@ -14,6 +13,7 @@ import { getNamespace, namespaceScopes } from "../../../state/namespaces/table.t
 import type { Scope } from "../../../state/store/scope.ts";
 import { namespacedRpc } from "../../../wire/rpc/namespaces.ts";
 import type { RootContext } from "../../context.ts";
+import { reviewRound } from "../../federation/guard/guard.ts";
 import { findOlderServer } from "../../mixed-cluster.ts";
 import { consensusIn } from "../../namespaces/binding.ts";
 import { unlessRefused } from "../../refused.ts";
@@ -28,6 +28,7 @@ import {
   roleReplication,
   tokenReplicationKind,
 } from "./kinds.ts";
+import { outcomesOf } from "./outcomes.ts";
 import type { AclReplicationTracker } from "./status.ts";
 
 const deletionsMax = 4096;
@@ -37,7 +38,7 @@ const writeMs = 10;
 export interface AclReplicatorDeps {
   readonly context: Pick<
     RootContext,
-    "clock" | "consensus" | "metrics" | "pool" | "roundRequests" | "settings" | "store"
+    "clock" | "consensus" | "metrics" | "pool" | "replicationGuard" | "roundRequests" | "settings" | "store"
   >;
   readonly log: Log;
   readonly report: AclReplicationTracker;
@@ -46,6 +47,14 @@ export interface AclReplicatorDeps {
   readonly withTokens: boolean;
   /** Returns the replication token. Nothing is replicated while it is "". */
   token(): string;
+}
+
+interface NamespaceRound {
+  readonly store: Scope;
+  readonly request: PrimaryQuery;
+  readonly there: RemoteRows;
+  /** IDs of the rows to leave unchanged. */
+  readonly held: ReadonlySet<string>;
 }
 
 export class AclReplicator {
@@ -96,7 +105,8 @@ export class AclReplicator {
   }
 
   /** Runs one round and returns the replicated index. Rejects if any write fails. */
-  async #round(kind: ReplicatedKind, { seenIndex, allowStale, listing, signal }: Round): Promise<number> {
+  async #round(kind: ReplicatedKind, round: Round): Promise<number> {
+    const { seenIndex, allowStale, listing, signal } = round;
     const { context, primary, primaryDatacenter: Datacenter } = this.#deps;
     const request: PrimaryQuery = { Datacenter, Token: this.#deps.token(), AllowStale: allowStale };
     const tenants = namespaceScopes(context.store).filter(
@@ -111,14 +121,24 @@ export class AclReplicator {
       seenIndex: all === undefined ? seenIndex : 0,
       signal: listing,
     });
-    await this.#copy(kind, { store: context.store, request, there }, signal);
+    const byNamespace = new Map<string, RowDigest[]>(tenants.map(({ namespace }) => [namespace, []]));
+    for (const digest of all?.digests ?? []) byNamespace.get(digest.namespace ?? "")?.push(digest);
+    const held = await reviewRound(context.replicationGuard, {
+      kind: kind.kind,
+      token: request.Token,
+      signal,
+      compare: () =>
+        namespaceScopes(context.store).flatMap((scope) =>
+          outcomesOf(kind, scope, scope.namespace === "" ? there.digests : byNamespace.get(scope.namespace)),
+        ),
+    });
+    if (held === undefined) return this.#round(kind, { ...round, seenIndex: 0, allowStale: false });
+    await this.#copy(kind, { store: context.store, request, there, held }, signal);
     if (all === undefined) return there.index;
-    const byNamespace = new Map<string, RowDigest[]>();
-    for (const digest of all.digests) getOrCreate(byNamespace, digest.namespace ?? "", () => []).push(digest);
     const failures: Error[] = [];
     for (const store of tenants) {
       const rows = { index: all.index, digests: byNamespace.get(store.namespace) ?? [] };
-      await this.#copy(kind, { store, request, there: rows }, signal).catch((error: unknown) =>
+      await this.#copy(kind, { store, request, there: rows, held }, signal).catch((error: unknown) =>
         failures.push(error as Error),
       );
     }
@@ -129,11 +149,7 @@ export class AclReplicator {
   /** Makes the rows of one namespace equal to the listed ones. */
   async #copy(
     kind: ReplicatedKind,
-    {
-      store,
-      request,
-      there,
-    }: { readonly store: Scope; readonly request: PrimaryQuery; readonly there: RemoteRows },
+    { store, request, there, held }: NamespaceRound,
     signal: AbortSignal,
   ): Promise<void> {
     const { context, log } = this.#deps;
@@ -142,7 +158,9 @@ export class AclReplicator {
     const consensus = consensusIn(context, store.namespace);
     const hasOlderServer = findOlderServer(context) !== undefined;
     const storable = (digests: readonly RowDigest[]): readonly RowDigest[] =>
-      hasOlderServer ? digests.map((digest) => ({ ...digest, added: "" })) : digests;
+      digests
+        .filter(({ id }) => !held.has(id))
+        .map((digest) => (hasOlderServer ? { ...digest, added: "" } : digest));
     const { deletions, updates } = differences(storable(kind.local(store)), storable(there.digests));
     // Fetch from the leader: another follower may lag behind the one that listed the rows.
     const fresh = { ...request, AllowStale: false };

@@ -10,19 +10,31 @@ import { pause } from "../../../lib/async/pause.ts";
 import { namespaceProblem } from "../../../state/namespaces/table.ts";
 import { configEntryListAll } from "../../../wire/rpc/config-entry-methods.ts";
 import type { Rpc } from "../../../wire/rpc/method.ts";
-import { configKinds, nameOfEntry, rowOfKind } from "../../../wire/structs/config/entry.ts";
+import { configKinds, nameOfEntry, rowOfKind, type ConfigEntry } from "../../../wire/structs/config/entry.ts";
 import { ConfigEntryListAllRequest } from "../../../wire/structs/config/requests.ts";
 import type { RootContext } from "../../context.ts";
 import { runReplicationLoop, type Round } from "../replication-loop.ts";
-import { byKey, directSteps, planDetours, takeAll, type Entries, type TakeStep } from "./entry-plan.ts";
+import {
+  byKey,
+  directSteps,
+  entryKey,
+  planDetours,
+  takeAll,
+  type Entries,
+  type TakeStep,
+} from "./entry-plan.ts";
 import { LeaderRoutine } from "../leader-routine.ts";
 import { proposeConfigEntry } from "../../../fsm/config-commands.ts";
 import { stampOf } from "../../change-stamp.ts";
+import { quoteGo } from "../../../lib/go/quote.ts";
+import { qualifiedNameOf } from "../../../wire/structs/config/references.ts";
+import { isSameEntry } from "../../../wire/structs/config/rules/entry-rules.ts";
+import { reviewRound, type LocalObject } from "../../federation/guard/guard.ts";
 
 export interface EntryReplicationDeps {
   readonly context: Pick<
     RootContext,
-    "access" | "clock" | "consensus" | "roundRequests" | "settings" | "store"
+    "access" | "clock" | "consensus" | "replicationGuard" | "roundRequests" | "settings" | "store"
   >;
   readonly log: Log;
   readonly primary: Rpc;
@@ -63,23 +75,50 @@ async function replicateEntries(deps: EntryReplicationDeps, round: Round): Promi
   const there = await primary.call(configEntryListAll, request, round.listing);
   const isPart = there.ResultsFilteredByACLs;
   if (isPart) log.warn("the replication token cannot read all config entries; skipping local deletions");
-  await converge(deps, round.signal, (local) =>
-    byKey([
-      ...[...local.values()].filter(({ Kind }) => isPart || !rowOfKind(Kind).isReplicated),
-      // A namespace's arrival requests another round.
-      ...there.Entries.filter(
-        (one) =>
-          one.Namespace === anyNamespace || namespaceProblem(context.store, namespaceOf(one)) === undefined,
-      ),
-    ]),
+  // A namespace's arrival requests another round.
+  const listed = byKey(
+    there.Entries.filter(
+      (one) =>
+        one.Namespace === anyNamespace || namespaceProblem(context.store, namespaceOf(one)) === undefined,
+    ),
+  );
+  const { signal } = round;
+  const held = await reviewRound(context.replicationGuard, {
+    kind: "entries",
+    token: request.Token,
+    signal,
+    compare: () => outcomesOf(readConfigEntries(context.store, ""), listed, isPart),
+  });
+  if (held === undefined) return replicateEntries(deps, { ...round, seenIndex: 0, allowStale: false });
+  await converge(
+    deps,
+    { signal, held },
+    (local) =>
+      new Map([
+        ...[...local].filter(([key, { Kind }]) => isPart || held.has(key) || !rowOfKind(Kind).isReplicated),
+        ...[...listed].filter(([key]) => !held.has(key)),
+      ]),
   );
   return there.Index;
+}
+
+/** An overwrite counts as a loss: one entry holds all intentions of a destination. */
+function outcomesOf(local: readonly ConfigEntry[], listed: Entries, isPart: boolean): readonly LocalObject[] {
+  return local
+    .filter(({ Kind }) => rowOfKind(Kind).isReplicated)
+    .map((entry) => {
+      const id = entryKey(entry);
+      const label = `${entry.Kind} ${quoteGo(qualifiedNameOf(entry))}`;
+      const wanted = listed.get(id);
+      if (wanted === undefined) return { id, label, outcome: isPart ? "skipped" : "lost" };
+      return { id, label, outcome: isSameEntry(entry, wanted) ? "shared" : "lost" };
+    });
 }
 
 /** Writes until the local entries are the wanted ones. Throws the refusal of an entry that no plan gets in. */
 async function converge(
   { context: { clock, consensus, settings, store }, log }: EntryReplicationDeps,
-  signal: AbortSignal,
+  { signal, held }: { readonly signal: AbortSignal; readonly held: ReadonlySet<string> },
   wantedBeside: (local: Entries) => Entries,
 ): Promise<void> {
   const take: TakeStep = async (step) => {
@@ -96,7 +135,7 @@ async function converge(
     refusedBefore = all.length;
     const wanted = wantedBeside(byKey(readConfigEntries(store, "")));
     const planned = await planDetours({ store, wanted, yieldTurn: () => pause(clock, 0, signal) });
-    if (planned === undefined) throw refused.error;
+    if (planned === undefined || planned.some(({ Entry }) => held.has(entryKey(Entry)))) throw refused.error;
     // The leader's controllers may have written the datacenter's own kinds meanwhile.
     const plan = planned.filter(({ Entry }) => rowOfKind(Entry.Kind).isReplicated);
     const steps = plan.map(({ Op, Entry }) => `${Op} ${Entry.Kind}/${nameOfEntry(Entry)}`).join(", ");

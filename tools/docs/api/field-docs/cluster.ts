@@ -162,6 +162,12 @@ Leader: ID of the leader.
 VerifiedAt: Time of the last verified backup; absent if none was reported.
 MaxAge: Age at which the backup counts as too old.
 
+[ReplicationPause]
+ID: Identifies this set of objects; empty if there are none.
+PrimaryDatacenter: The datacenter from which objects are replicated.
+Count: Number of objects that replication would delete or overwrite.
+Objects: Their kinds and names. A diagnosis names at most ten policies, roles, tokens and config entries each.
+
 [FeatureGate FeatureGateSetRequest FeatureGateSetResponse]
 Name: Name of the feature.
 Stage: Maturity of the feature.
