@@ -13,8 +13,9 @@ import { afterIo } from "../../runtime/clock.ts";
 import { refuseForeignLog } from "../../runtime/raft-store/foreign-log.ts";
 import { refuseEtcdMarker } from "../../runtime/etcd/marker.ts";
 import { withOlderCandidates } from "./older-candidates.ts";
-import type { StateStore } from "../../state/store/store.ts";
+import { StateStore } from "../../state/store/store.ts";
 import { knownVotersOf } from "./former-cluster.ts";
+import { withCommitWatch } from "./lost-writes.ts";
 import { withRepairedStores } from "./raft-stores.ts";
 import { applyPendingRecovery, withRecoveryFence } from "./recovery.ts";
 import { fetchPeerPositions } from "./quorum.ts";
@@ -40,7 +41,13 @@ async function openRaft(deps: ServerDeps, driven: Driven, machineOf: MachineOf):
   const { config, clock, host } = deps;
   const start = async (stores: Stores, damage?: string): Promise<RaftNode> => {
     await applyPendingRecovery(deps, stores, machineOf);
-    return startRaft(deps, driven, { stores, damage });
+    const opened: { node?: RaftNode } = {};
+    const store = withCommitWatch(deps, stores, {
+      status: () => opened.node?.status(),
+      scratchMachine: () => machineOf(new StateStore()),
+    });
+    opened.node = await startRaft(deps, driven, { stores: { ...stores, store }, damage });
+    return opened.node;
   };
   if (host !== undefined) return start(host.stores);
   const { dataDir } = config;

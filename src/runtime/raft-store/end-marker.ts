@@ -42,10 +42,10 @@ export interface EndMarkerWriter {
 }
 
 /** Returns `undefined` if the marker is missing or damaged. Throws the system's error. */
-export function readEndMarker(folder: string): EndMarker | undefined {
+export function readEndMarker(folder: string, name = endMarkerName): EndMarker | undefined {
   let payload: Uint8Array | undefined;
   try {
-    payload = withoutChecksum(readFileSync(join(folder, endMarkerName)));
+    payload = withoutChecksum(readFileSync(join(folder, name)));
   } catch (error) {
     if (!isMissing(error) && errnoOf(error) !== "EIO") throw error;
   }
@@ -73,8 +73,8 @@ export class EndMarkerFile implements EndMarkerWriter {
   #syncTimer: ReturnType<typeof setTimeout> | undefined;
   #syncing: Promise<void> | undefined;
 
-  constructor(folder: string) {
-    this.#fd = openSync(join(folder, endMarkerName), constants.O_WRONLY | constants.O_CREAT, 0o600);
+  constructor(folder: string, name = endMarkerName) {
+    this.#fd = openSync(join(folder, name), constants.O_WRONLY | constants.O_CREAT, 0o600);
   }
 
   update(marker: EndMarker, lagMs: number): void {

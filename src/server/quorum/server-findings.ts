@@ -15,6 +15,7 @@ export function serverFindings(facts: ClusterFacts): readonly QuorumFinding[] {
     ...facts.responding.flatMap((server) => [
       ...linkFindings(facts, server),
       ...damageFindings(server),
+      ...lostWritesFindings(server),
       ...ownFindings(facts, server),
     ]),
     ...replicationFindings(facts),
@@ -113,6 +114,15 @@ function linkFindings({ responding }: ClusterFacts, from: RespondingServer): rea
     const remedy = `Allow TCP from ${from.Name} to ${to.Address}.`;
     return [finding("warning", isOneWay ? "one-way" : "unreachable", [fact, remedy])];
   });
+}
+
+function lostWritesFindings({ Name, Report }: RespondingServer): readonly QuorumFinding[] {
+  return (Report.LostWrites ?? []).map((path) =>
+    finding("warning", "lost-writes", [
+      `The cluster has lost acknowledged writes, probably because a server started from an old copy of its data directory. ${Name} had them, and saved its state as ${path}.`,
+      `On ${Name}, "proconsul snapshot diff FILE" shows the differences, and "proconsul snapshot restore -kind=kv FILE" writes the keys back, also over newer values. Then move the file away.`,
+    ]),
+  );
 }
 
 function damageFindings({ Name, Report }: RespondingServer): readonly QuorumFinding[] {

@@ -49,6 +49,8 @@ export interface ServerQuorumDeps extends SurveyDeps {
   readonly store: Scope;
   readonly log: Log;
   readonly replicationGuard?: ReplicationGuard;
+  /** Lists the snapshots of overwritten committed entries. Never rejects. */
+  readonly lostWrites?: () => Promise<readonly string[]>;
   /** `quorum_wait_time`. */
   readonly waitMs: number;
 }
@@ -115,10 +117,14 @@ export class ServerQuorum implements QuorumService {
   }
 
   async #probedReport(): Promise<ServerReport> {
-    const Unreachable = await probeServers(this.#deps, this.#report(), responseTimeoutMs);
+    const [Unreachable, LostWrites = []] = await Promise.all([
+      probeServers(this.#deps, this.#report(), responseTimeoutMs),
+      this.#deps.lostWrites?.(),
+    ]);
     const report = this.#report();
-    const pause = report.Role === "leader" ? this.#deps.replicationGuard?.status(pausedObjectsMax) : undefined;
-    return { ...report, Unreachable, ReplicationPause: pause ?? null };
+    const pause =
+      report.Role === "leader" ? this.#deps.replicationGuard?.status(pausedObjectsMax) : undefined;
+    return { ...report, Unreachable, LostWrites, ReplicationPause: pause ?? null };
   }
 
   #report(): ServerReport {

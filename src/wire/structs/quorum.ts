@@ -43,6 +43,7 @@ export const ServerReport = struct("ServerReport", {
   Repairing: bool,
   Damage: str,
   DamageRepaired: bool,
+  LostWrites: list(str),
   WasOverdue: bool,
   Stop: str,
   ShuttingDown: bool,

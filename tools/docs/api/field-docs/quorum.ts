@@ -43,6 +43,7 @@ Disk: 'full' or 'stalled'; empty if the disk works.
 Repairing: True while the server withholds its vote until a leader has filled its log.
 Damage: The latest damage of stored data that the server's process has found; empty if none.
 DamageRepaired: True once that damage is repaired.
+LostWrites: Paths of the snapshots that the server saved before a leader overwrote its committed entries.
 WasOverdue: True if the server has returned from an outage longer than server_rejoin_age_max.
 Stop: 'waiting' or 'granted' during a request to stop.
 ShuttingDown: True after a signal or a request to leave.

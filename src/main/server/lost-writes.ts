@@ -1,0 +1,82 @@
+/** Saves a server's state as a snapshot archive before a leader overwrites its committed entries. */
+import { join } from "node:path";
+import { archiveTools } from "../../client/operator/archive-tools.ts";
+import { pause } from "../../lib/async/pause.ts";
+import { sizedChunks } from "../../lib/bytes/sized-chunks.ts";
+import { messageOf } from "../../lib/errors.ts";
+import type { StateMachine } from "../../ports/consensus.ts";
+import { CommitWatchingStore, type CommitWatchDeps } from "../../raft/node/commit-watch.ts";
+import type { LogStore } from "../../raft/node/log-store.ts";
+import { replayAll } from "../../raft/node/recovery.ts";
+import type { Stores } from "../../raft/node/stored-log.ts";
+import { listLostWrites, openCommitMarker, storeLostWrites } from "../../runtime/raft-store/lost-writes.ts";
+import { writeArchive } from "../../wire/snapshot/archive.ts";
+import type { ServerDeps } from "./server-deps.ts";
+
+/** A diagnosis must not wait for a stalled disk. */
+const listTimeoutMs = 500;
+
+interface WatchedNode extends Pick<CommitWatchDeps, "status"> {
+  scratchMachine(): StateMachine;
+}
+
+function raftFolderOf({ config: { dataDir }, host }: ServerDeps): string | undefined {
+  return dataDir === undefined || host !== undefined ? undefined : join(dataDir, "raft");
+}
+
+/** Returns the log store for the node. It is the plain one if the log is not on disk. */
+export function withCommitWatch(
+  deps: ServerDeps,
+  stores: Stores,
+  { status, scratchMachine }: WatchedNode,
+): LogStore {
+  const { clock } = deps;
+  const { store } = stores;
+  const log = deps.log.named("server.raft");
+  const raft = raftFolderOf(deps);
+  if (raft === undefined) return store;
+  const save = async (from: number): Promise<void> => {
+    const [Index, Term] = [store.lastIndex, store.termAt(store.lastIndex) ?? 0];
+    const ID = `entries-${from}-to-${Index}-term-${Term}`;
+    // The marker trails the commit index, so later entries may have been acknowledged too.
+    const machine = scratchMachine();
+    await replayAll({ ...stores, machine });
+    const state = sizedChunks(Array.from(machine.snapshot(), (chunk) => new Uint8Array(chunk)));
+    const archive = await writeArchive(archiveTools, state, {
+      position: { ID, Index, Term, ConfigurationIndex: 0, Configuration: { Servers: [] } },
+      modifiedSeconds: Math.floor(clock.wallMs() / 1000),
+    });
+    const path = await storeLostWrites(raft, ID, archive);
+    log.error("the leader has lost committed entries: set this server's state aside before following it", {
+      from,
+      through: Index,
+      path,
+      remedy: "proconsul operator diagnose",
+    });
+  };
+  try {
+    return new CommitWatchingStore({ store, clock, status, save, marker: openCommitMarker(raft) });
+  } catch (error) {
+    // A server must start on a full disk too.
+    log.warn("failed to open the commit marker", { error: messageOf(error) });
+    return store;
+  }
+}
+
+/** Lists the saved archives. Never rejects. */
+export async function findLostWrites(deps: ServerDeps): Promise<readonly string[]> {
+  const raft = raftFolderOf(deps);
+  if (raft === undefined) return [];
+  const done = new AbortController();
+  try {
+    return await Promise.race([
+      listLostWrites(raft),
+      pause(deps.clock, listTimeoutMs, done.signal).then(() => []),
+    ]);
+  } catch (error) {
+    deps.log.warn("failed to list the snapshots of lost writes", { error: messageOf(error) });
+    return [];
+  } finally {
+    done.abort();
+  }
+}

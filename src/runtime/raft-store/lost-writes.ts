@@ -1,0 +1,53 @@
+/** The file `raft/log-committed`, and the snapshots in `raft/lost-writes` of committed entries that were overwritten. */
+import { mkdir, open, readdir, rename } from "node:fs/promises";
+import { join, resolve } from "node:path";
+import type { CommitMarker } from "../../raft/node/commit-watch.ts";
+import { ignoreMissing } from "../data/missing-file.ts";
+import { syncAll, syncDirectory } from "../data/sync.ts";
+import { EndMarkerFile, markerLagMs, readEndMarker } from "./end-marker.ts";
+import { toLogStoreError } from "./error.ts";
+
+const markerName = "log-committed";
+const extension = ".snap";
+const folderOf = (raft: string): string => resolve(raft, "lost-writes");
+
+/** The file has the format of `log-end`. Throws the system's error. */
+export function openCommitMarker(raft: string): CommitMarker {
+  const atStart = readEndMarker(raft, markerName)?.end;
+  const file = new EndMarkerFile(raft, markerName);
+  return {
+    atStart,
+    // The caller limits the rate.
+    update: (end) => file.update({ sequence: 0, end, fingerprint: undefined }, markerLagMs.onlyCopy),
+    close: () => file.close(),
+  };
+}
+
+/** Stores an archive durably, and returns its path. Rejects with `StorageError`. */
+export async function storeLostWrites(raft: string, name: string, archive: Uint8Array): Promise<string> {
+  const folder = folderOf(raft);
+  const path = join(folder, name + extension);
+  try {
+    await mkdir(folder, { recursive: true, mode: 0o700 });
+    {
+      await using file = await open(`${path}.tmp`, "w", 0o600);
+      await file.writeFile(archive);
+      await syncAll(file.fd);
+    }
+    await rename(`${path}.tmp`, path);
+    for (const one of [folder, raft]) await syncDirectory(one);
+  } catch (error) {
+    throw toLogStoreError(error, raft);
+  }
+  return path;
+}
+
+/** Returns the paths of the archives that the operator has not removed yet. */
+export async function listLostWrites(raft: string): Promise<readonly string[]> {
+  const folder = folderOf(raft);
+  const names = (await readdir(folder).catch(ignoreMissing)) ?? [];
+  return names
+    .filter((name) => name.endsWith(extension))
+    .sort()
+    .map((name) => join(folder, name));
+}
