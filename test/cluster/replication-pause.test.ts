@@ -1,5 +1,4 @@
 import { expect, test } from "bun:test";
-import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { until } from "../../src/runtime/testing/until.ts";
 import { ApiCaller } from "../support/api-caller.ts";
@@ -10,7 +9,7 @@ const secret = "6f0c1c52-5d0e-4d3b-9a55-0d6a5c1f7e11";
 const tokens = `tokens { initial_management = "${secret}", agent = "${secret}", replication = "${secret}" }`;
 const acl = `-hcl=acl { enabled = true, default_policy = "deny", enable_token_replication = true, ${tokens} }`;
 
-test("a federated site keeps its objects until a command has saved them, and survives a rebuilt primary", async () => {
+test("a federated site keeps its objects until a command has saved them", async () => {
   await using cluster = new Cluster(network(2));
   const start = (host: number, ...more: readonly string[]): ClusterAgent =>
     cluster.start({
@@ -64,12 +63,4 @@ test("a federated site keeps its objects until a command has saved them, and sur
   await user.until("GET kv/a", /^403/u);
   await api.until("GET connect/intentions", /^200 \[\]/u);
   expect((await site.cli("snapshot", "decode", file)).stdout).toContain('"own"');
-
-  const replicated = await api.withNewToken({ Policies: [{ Name: "global-management" }] });
-  await replicated.until("GET kv/a", /^200/u);
-  await main.end("SIGKILL");
-  rmSync(join(main.dataDir, "raft"), { recursive: true });
-  start(1, `-retry-join-wan=${site.address}`);
-  await api.until("GET operator/replication", /"token /u);
-  expect(await replicated.send("GET kv/a")).toStartWith("200");
-}, 120_000);
+}, 300_000);

@@ -89,8 +89,8 @@ async function replicate(
       level: featureLevels.namespaces,
     });
     await run("upsert", { ...row, Quota: row.Quota ?? NamespaceQuota.zero });
-    // The other loops skip the rows of a namespace until it exists here.
-    if (local === undefined)
+    // The other loops skip the rows of a namespace until it exists here and follows the primary.
+    if (local?.SourceIndex !== row.SourceIndex)
       for (const kind of ["policies", "roles", "tokens", "entries"] as const)
         void roundRequests?.[kind].request();
   }
