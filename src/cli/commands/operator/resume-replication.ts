@@ -8,7 +8,7 @@ import { saveSnapshot } from "../snapshot/save.ts";
 
 export const resumeReplicationCommand = defineCommand({
   usage: "operator resume-replication [options] FILE",
-  about: `Saves a snapshot of a secondary datacenter to FILE. Then lets replication delete or overwrite the ACL objects
+  about: `Saves a snapshot of a secondary datacenter to FILE, then lets replication delete or overwrite the ACL objects
 and config entries that did not come from the primary datacenter.
 
     $ {program} operator resume-replication -dry-run
