@@ -1,4 +1,4 @@
-/** The file `raft/log-committed`, and the snapshots in `raft/lost-writes` of committed entries that were overwritten. */
+/** The file `raft/log-committed`, and the snapshots in `raft/lost-writes` of overwritten committed entries. */
 import { mkdir, open, readdir, rename } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import type { CommitMarker } from "../../raft/node/commit-watch.ts";

@@ -35,7 +35,7 @@ export interface LocalObject {
   readonly id: string;
   /** For operators, such as `policy "dns"`. Holds no secret. */
   readonly label: string;
-  /** `shared`: the primary has it too. `lost`: the round would delete or overwrite it. `skipped`: it is not compared. */
+  /** `shared`: the primary has it too. `lost`: the round would delete or overwrite it. `skipped`: not compared. */
   readonly outcome: "shared" | "lost" | "skipped";
 }
 
