@@ -4,7 +4,6 @@ import { ServiceDefinition } from "../../wire/definitions/service.ts";
 import { RpcError, type RpcMethod } from "../../wire/rpc/method.ts";
 import type { RegisterRequest } from "../../wire/structs/catalog.ts";
 import { addService, FakeCatalog, testAgent } from "../testing/kit.ts";
-import { syncErrorOf } from "./admission.ts";
 
 class FullCatalog extends FakeCatalog {
   isFull = false;
@@ -27,7 +26,7 @@ test("a refused service shows its error, and holds up no full sync", async () =>
   catalog.isFull = true;
   catalog.services.delete("cart");
   await clock.pass(60_000);
-  expect(syncErrorOf(agent.state, qualifiedId("shop", "cart"))).toBe(quotaExceededText);
+  expect(agent.state.syncErrorOf(qualifiedId("shop", "cart"))).toBe(quotaExceededText);
   catalog.services.delete("pay");
   for (let Port = 1; Port <= 4; Port += 1) {
     await addService({ agent }, { Name: "web", Port });
@@ -36,7 +35,7 @@ test("a refused service shows its error, and holds up no full sync", async () =>
   expect([catalog.services.has("pay"), catalog.refusalCount]).toEqual([true, 2]);
   catalog.isFull = false;
   await clock.pass(15_000);
-  expect([catalog.services.has("cart"), syncErrorOf(agent.state, qualifiedId("shop", "cart"))]).toEqual([
+  expect([catalog.services.has("cart"), agent.state.syncErrorOf(qualifiedId("shop", "cart"))]).toEqual([
     true,
     "",
   ]);

@@ -74,9 +74,3 @@ export class Admission {
     throw new RpcError(refusal);
   }
 }
-
-/** Returns the servers' reason for refusing a service or one of its checks; "" if there is none. */
-export function syncErrorOf(state: LocalState, id: string): string {
-  const rows = [state.services.get(id), ...state.checkRowsOf(id).map(([, row]) => row)];
-  return rows.find((row) => row?.syncError !== undefined && !row.deleted)?.syncError ?? "";
-}

@@ -184,6 +184,12 @@ export class LocalState {
     this.#deps.changed();
   }
 
+  /** Returns the servers' reason for refusing a service or one of its checks; "" if there is none. */
+  syncErrorOf(id: string): string {
+    const rows = [this.services.get(id), ...this.checkRowsOf(id).map(([, row]) => row)];
+    return rows.find((row) => row?.syncError !== undefined && !row.deleted)?.syncError ?? "";
+  }
+
   putCheck(check: HealthCheck, origin: Origin): void {
     const id = localCheckId(check);
     const before = this.#checks.get(id);

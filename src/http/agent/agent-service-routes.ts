@@ -21,7 +21,6 @@ import { routesOf } from "../table-routes.ts";
 import { HttpError, type HttpResponse, type Route, type RoutedRequest, type HttpContext } from "../types.ts";
 import { map } from "../../wire/schema/collections.ts";
 import { AgentService } from "../../wire/definitions/agent-service.ts";
-import { syncErrorOf } from "../../agent/registry/admission.ts";
 import { localServiceId } from "../../domain/local-ids.ts";
 
 const waitDefaultMs = 300_000;
@@ -50,7 +49,7 @@ async function listServices(
     isStranger(tenant.authorizer, tenant.namespace) ? [] : agent.state.servicesIn(tenant.namespace)
   ).map((service) => ({
     ...toAgentService(shownRow(request, service), datacenter),
-    SyncError: syncErrorOf(agent.state, localServiceId(service)),
+    SyncError: agent.state.syncErrorOf(localServiceId(service)),
   }));
   const { rows, headers } = filterRows(request, tenant.authorizer, {
     all,
