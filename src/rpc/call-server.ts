@@ -1,5 +1,5 @@
 /** Calls one server over net/rpc or gRPC, depending on the method. */
-import { mayRetry } from "../wire/rpc/error-text.ts";
+import { mayRetry, RpcAbandonedError } from "../wire/rpc/error-text.ts";
 import { PermissionDeniedError, RpcError } from "../wire/rpc/method.ts";
 import type { GrpcCaller } from "./grpc/grpc-caller.ts";
 import { callGrpcMethod, isGrpcMethod } from "./grpc/grpc-method.ts";
@@ -18,9 +18,20 @@ export function callServer<Q, R>(
   server: RpcServer,
   call: PoolCall<Q, R>,
 ): Promise<R> {
-  const { method } = call;
+  const { method, handle, signal } = call;
   if (grpc === undefined || !isGrpcMethod(method)) return pool.call(server, call);
-  return callGrpcMethod(grpc, server, { ...call, method });
+  if (handle === undefined) return callGrpcMethod(grpc, server, { ...call, method });
+  const aborting = new AbortController();
+  const abort = (): void => aborting.abort();
+  if (signal?.aborted === true) abort();
+  signal?.addEventListener("abort", abort);
+  return new Promise<R>((resolve, reject) => {
+    handle.abandon = () => {
+      reject(new RpcAbandonedError({ mayHaveArrived: true }));
+      abort();
+    };
+    callGrpcMethod(grpc, server, { ...call, method, signal: aborting.signal }).then(resolve, reject);
+  }).finally(() => signal?.removeEventListener("abort", abort));
 }
 
 /** Reports whether another server might succeed. Endpoint errors are the same on every server. */

@@ -31,6 +31,7 @@ function client(
     ...options,
     pool: rpcServer.pool,
     servers: {
+      servers,
       findServer: () => servers[0],
       findVoter: () => servers[0],
       notifyFailedServer: (server) => {

@@ -17,23 +17,26 @@ import {
   mayRetry,
   NoServersError,
   RateExceededError,
+  RpcAbandonedError,
   RpcConnectionError,
   wasInFlight,
 } from "../wire/rpc/error-text.ts";
-import type { MethodKind, Rpc, RpcMethod } from "../wire/rpc/method.ts";
+import { isIdempotent, type MethodKind, type Rpc, type RpcMethod } from "../wire/rpc/method.ts";
 import type { Dependency, RetainedReply } from "../wire/rpc/dependency.ts";
 import { onlyWhile } from "../wire/rpc/retained.ts";
 import { callTimeoutMs, type CallTimeouts } from "./call-timeout.ts";
 import { withConsistency } from "./consistency.ts";
-import { callServer, isServerFailure, type ServerCaller } from "./call-server.ts";
+import { isServerFailure, type ServerCaller } from "./call-server.ts";
 import { IndexVerifier } from "./index-verifier.ts";
 import { readStale, suitsReplicas, type ReadRequest, type ReplicaSource } from "./replica-reads.ts";
 import type { PoolCall } from "./rpc-pool.ts";
+import { ServerMonitor } from "./failover/server-monitor.ts";
 import type { RpcServer, SavedSnapshot, SnapshotService, SnapshotTarget } from "./service.ts";
 import type { SnapshotClient } from "./snapshot-client.ts";
 
 /** The servers to ask, in order of preference. */
 export interface ServerSource {
+  readonly servers: readonly RpcServer[];
   /** The server to ask next, or `undefined` if none is known. */
   findServer(): RpcServer | undefined;
   /** The first server that is neither a read replica nor named in `except`. */
@@ -56,6 +59,8 @@ export interface ClientRpcDeps extends ServerCaller {
   readonly log: Log;
   readonly metrics: Metrics;
   readonly timeouts: CallTimeouts;
+  /** Number of members in the LAN pool. */
+  nodeCount?(): number;
   /** RPC rate limit. */
   readonly limit: TokenBucket;
   /** Uniform integer below `limit`. */
@@ -72,10 +77,17 @@ interface ClientCall<Q, R> extends Pick<PoolCall<Q, R>, "method" | "request" | "
 export class ClientRpc implements Rpc {
   readonly #deps: ClientRpcDeps;
   readonly #indexes: IndexVerifier;
+  readonly #monitor: ServerMonitor;
 
   constructor(deps: ClientRpcDeps) {
     this.#deps = deps;
     this.#indexes = new IndexVerifier(deps.clock);
+    this.#monitor = new ServerMonitor({
+      ...deps,
+      alternatives: () => deps.servers.servers,
+      onSilent: (server, responder) => this.#replace(server, responder),
+      callerCount: () => deps.nodeCount?.() ?? 0,
+    });
   }
 
   /** Rejects with `NoServersError`, the server's error, or an error from `error-text.ts`. */
@@ -127,7 +139,7 @@ export class ClientRpc implements Rpc {
         const onDependency =
           call.onDependency && ((issued: Dependency) => call.onDependency?.(issued, server));
         const send = (variant: Q): Promise<R> =>
-          callServer(this.#deps, server, { method, request: variant, signal, timeoutMs, onDependency });
+          this.#monitor.call(server, { method, request: variant, signal, timeoutMs, onDependency });
         const isInDoubt =
           method.kind === "read" && this.#indexes.isInDoubt(request, { isRetry: attempt > 1 });
         const reply = await (isInDoubt ? this.#indexes.query(request, send) : send(request));
@@ -136,8 +148,7 @@ export class ClientRpc implements Rpc {
         if (signal?.aborted === true) throw error;
         if (isServerFailure(error)) {
           this.#indexes.connectionLost();
-          servers.notifyFailedServer(server);
-          this.#deps.leader?.notifyFailedServer(server);
+          this.#avoid(server);
         }
         const nowMs = clock.monotonicMs();
         // Restart the retry window after a long blocking query whose server went away, or after a slow first attempt to
@@ -148,16 +159,33 @@ export class ClientRpc implements Rpc {
         if (isRetryable && nowMs - startMs > timeouts.rpcHoldTimeoutMs) sinceMs = nowMs;
         const text = messageOf(error);
         const fields = { method: method.name, server: server.name, error: text };
-        if (!mayRetry(error, isRead(request)) || nowMs - sinceMs >= timeouts.rpcHoldTimeoutMs) {
+        if (!mayRetry(error, isIdempotent(method)) || nowMs - sinceMs >= timeouts.rpcHoldTimeoutMs) {
           log.error("RPC failed to server", fields);
           metrics.count("client.rpc.failed");
           if (isUnavailable(error)) metrics.count("client.rpc.unavailable");
           throw error;
         }
         log.warn("Retrying RPC to server", fields);
+        // Another server has just responded.
+        if (error instanceof RpcAbandonedError) continue;
       }
       await this.#pause(attempt, signal);
     }
+  }
+
+  /** Also skips the servers before the responder, which may be frozen too. */
+  #replace(silent: RpcServer, responder: RpcServer): void {
+    const { servers } = this.#deps.servers;
+    const end =
+      servers[0]?.name === silent.name ? servers.findIndex(({ name }) => name === responder.name) : 0;
+    const skipped = servers.slice(1, Math.max(1, end));
+    this.#avoid(silent);
+    for (const server of skipped) this.#deps.servers.notifyFailedServer(server);
+  }
+
+  #avoid(server: RpcServer): void {
+    this.#deps.servers.notifyFailedServer(server);
+    this.#deps.leader?.notifyFailedServer(server);
   }
 
   /** A blocking query stays with the agent's own server, since it would outlast the route. */
@@ -183,11 +211,6 @@ function admit({ limit, metrics }: Pick<ClientRpcDeps, "limit" | "metrics">, now
   if (limit.take(nowMs)) return;
   metrics.count("client.rpc.exceeded");
   throw new RateExceededError();
-}
-
-/** Only reads carry this option. */
-function isRead(request: unknown): boolean {
-  return typeof request === "object" && request !== null && "AllowStale" in request;
 }
 
 /** Saves and restores snapshots through a server. Rejects like `SnapshotClient`, or with `NoServersError`. */

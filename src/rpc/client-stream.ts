@@ -6,6 +6,7 @@ import type { MsgpackWriter } from "../wire/msgpack/writer.ts";
 import {
   makingCallPrefix,
   relayedError,
+  RpcAbandonedError,
   RpcConnectionError,
   RpcTimeoutError,
 } from "../wire/rpc/error-text.ts";
@@ -108,6 +109,11 @@ export class ClientStream implements YamuxStreamHandler {
       this.#stream.send(bytes);
       if (signal?.aborted === true) abort();
     }) as Promise<R>;
+  }
+
+  /** Fails the RPC with this sequence number, if it is still in flight. */
+  abandon(seq: number): void {
+    if (this.#pending?.seq === seq) this.#abort(new RpcAbandonedError(arrived));
   }
 
   /** Ends an idle stream. */

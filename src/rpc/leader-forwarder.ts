@@ -1,10 +1,12 @@
 /** Forwards RPCs to the leader over the connection pool. */
+import type { Clock } from "../lib/clock.ts";
 import { parseHostPort } from "../lib/net.ts";
 import { RpcConnectionError, gettingClientPrefix } from "../wire/rpc/error-text.ts";
 import { callTimeoutMs, type CallTimeouts } from "./call-timeout.ts";
 import { withConsistency } from "./consistency.ts";
-import { callServer, type ServerCaller } from "./call-server.ts";
+import type { ServerCaller } from "./call-server.ts";
 import type { PoolCall } from "./rpc-pool.ts";
+import { ServerMonitor } from "./failover/server-monitor.ts";
 import type { RpcServer, SavedSnapshot, SnapshotTarget } from "./service.ts";
 import type { SnapshotClient } from "./snapshot-client.ts";
 
@@ -21,24 +23,29 @@ export interface ServerAddress {
 
 export interface LeaderForwarderDeps extends ServerCaller {
   readonly timeouts: CallTimeouts;
+  readonly clock: Clock;
+  /** Returns the Raft ID of the current leader, if one is known. */
+  leaderId(): string | undefined;
 }
 
 /** Forwards calls; see `server/forward.ts`. */
 export class LeaderForwarder {
   readonly #deps: LeaderForwarderDeps;
+  readonly #monitor: ServerMonitor;
 
   constructor(deps: LeaderForwarderDeps) {
     this.#deps = deps;
+    this.#monitor = new ServerMonitor({ ...deps, isGone: ({ name }) => (deps.leaderId() ?? name) !== name });
   }
 
   async forward<Q, R>(
-    leader: ServerAddress,
+    leader: Omit<ServerAddress, "name">,
     call: Pick<PoolCall<Q, R>, "method" | "request" | "onDependency">,
     signal: AbortSignal | undefined,
   ): Promise<R> {
     const { method, request, onDependency } = call;
     const timeoutMs = callTimeoutMs(request, this.#deps.timeouts);
-    const reply = await callServer(this.#deps, serverAt(leader), {
+    const reply = await this.#monitor.call(serverAt(leader), {
       method,
       request,
       signal,

@@ -26,7 +26,7 @@ const trimIntervalMs = 1_000;
 /** Hard limit on idle streams, even between trims. */
 const idleStreamsLimit = 4_096;
 /** A full read follows a late confirmation, with its own timeout and retries. */
-const confirmTimeoutMs = 1_000;
+const confirmTimeoutMs = 500;
 
 export class PoolConnection {
   readonly #deps: PoolConnectionDeps;
@@ -80,6 +80,14 @@ export class PoolConnection {
   dependencyOf(ticket: number, request: unknown): Dependency {
     const isStale = (request as { readonly AllowStale?: boolean }).AllowStale === true;
     return this.#tickets[isStale ? "stale" : "leader"].dependencyOf(ticket);
+  }
+
+  get lastReceivedMs(): number {
+    return this.#yamux.lastReceivedMs;
+  }
+
+  ping(): void {
+    this.#yamux.ping();
   }
 
   close(): void {

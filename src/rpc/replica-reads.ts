@@ -7,8 +7,7 @@
 import type { Clock } from "../lib/clock.ts";
 import { millisecondNs } from "../lib/duration.ts";
 import { messageOf } from "../lib/errors.ts";
-import type { RpcMethod } from "../wire/rpc/method.ts";
-import { internalEventFire } from "../wire/rpc/gossip-methods.ts";
+import { isIdempotent, type RpcMethod } from "../wire/rpc/method.ts";
 import { callServer, isServerFailure, type ServerCaller } from "./call-server.ts";
 import { callTimeoutMs, type CallTimeouts } from "./call-timeout.ts";
 import { withConsistency } from "./consistency.ts";
@@ -52,13 +51,13 @@ export interface StaleRead<Q, R> {
 }
 
 /** Reports whether a replica may serve the request. Firing an event allows staleness, but must not be repeated. */
-export function suitsReplicas(
+export function suitsReplicas<Q, R>(
   replicas: ReplicaSource,
-  method: { readonly name: string },
+  method: RpcMethod<Q, R>,
   request: unknown,
 ): boolean {
   const { AllowStale, Datacenter = "" } = (request ?? {}) as ReadRequest;
-  return AllowStale === true && replicas.serves(Datacenter) && method.name !== internalEventFire.name;
+  return AllowStale === true && replicas.serves(Datacenter) && isIdempotent(method);
 }
 
 /** Rejects with an endpoint's error, or as `sendToVoters` does. */

@@ -7,7 +7,12 @@
 import type { Clock } from "../lib/clock.ts";
 import { hostPort, type Connection, type Net, type NetAddress } from "../lib/net.ts";
 import { MsgpackWriter } from "../wire/msgpack/writer.ts";
-import { dialError, gettingClientPrefix, RpcConnectionError } from "../wire/rpc/error-text.ts";
+import {
+  dialError,
+  gettingClientPrefix,
+  RpcAbandonedError,
+  RpcConnectionError,
+} from "../wire/rpc/error-text.ts";
 import type { RpcMethod } from "../wire/rpc/method.ts";
 import type { Dependency } from "../wire/rpc/dependency.ts";
 import { statusPing } from "../wire/rpc/status-methods.ts";
@@ -75,6 +80,13 @@ export interface PoolCall<Q, R> {
   readonly timeoutMs?: number | undefined;
   /** Makes it a retained read. Called before the RPC resolves, if the server supports that. */
   readonly onDependency?: ((dependency: Dependency) => void) | undefined;
+  readonly handle?: CallHandle;
+}
+
+/** Ends a call early, without the cost of an `AbortController` for each. */
+export interface CallHandle {
+  /** Set by the transport. Rejects the call with `RpcAbandonedError`. */
+  abandon: (() => void) | undefined;
 }
 
 interface PendingDial {
@@ -113,15 +125,16 @@ export class RpcPool {
    * `RpcTimeoutError`. Each message is prefixed with the step that failed on this hop.
    */
   async call<Q, R>(server: RpcServer, call: PoolCall<Q, R>): Promise<R> {
-    const { request, onDependency } = call;
+    const { request, onDependency, handle } = call;
     const connection = this.#connections.get(keyOf(server));
     const ready = connection?.take();
-    const stream = ready ?? (await this.#stream(server));
-    this.#seq += 1;
+    const stream = ready ?? (await this.#stream(server, handle));
+    const seq = (this.#seq += 1);
+    if (handle !== undefined) handle.abandon = () => stream.abandon(seq);
     return stream.call({
       method: call.method,
       request,
-      seq: this.#seq,
+      seq,
       signal: call.signal,
       timeoutMs: call.timeoutMs ?? this.#options.callTimeoutMs,
       // A read that has to dial first is not retained.
@@ -141,6 +154,19 @@ export class RpcPool {
     } catch {
       return false;
     }
+  }
+
+  /** Sends a yamux ping. The response advances `lastReceivedMs`, and a failed dial does not. */
+  probe(server: RpcServer): void {
+    this.#connection(server).then(
+      (connection) => connection.ping(),
+      () => undefined,
+    );
+  }
+
+  /** Returns when bytes last arrived on the open connection to the server, or `-Infinity`. */
+  lastReceivedMs(server: RpcServer): number {
+    return this.#connections.get(keyOf(server))?.lastReceivedMs ?? -Infinity;
   }
 
   /** Opens a dedicated connection and sends the type byte. Rejects with `RpcConnectionError`. */
@@ -181,13 +207,19 @@ export class RpcPool {
     for (const connection of this.#connections.values()) connection.close();
   }
 
-  async #stream(server: RpcServer): Promise<ClientStream> {
-    const connection = await this.#connection(server);
+  async #stream(server: RpcServer, handle: CallHandle | undefined): Promise<ClientStream> {
+    const connect = (): Promise<PoolConnection> =>
+      new Promise((resolve, reject) => {
+        if (handle !== undefined)
+          handle.abandon = () => reject(new RpcAbandonedError({ mayHaveArrived: false }));
+        this.#connection(server).then(resolve, reject);
+      });
+    const connection = await connect();
     const stream = connection.take();
     if (stream !== undefined) return stream;
     // The connection closed right after the dial. Retry once on a new one.
     this.#forget(server, connection);
-    const again = (await this.#connection(server)).take();
+    const again = (await connect()).take();
     if (again !== undefined) return again;
     throw new RpcConnectionError(`${gettingClientPrefix}failed to start stream: session shutdown`, {
       mayHaveArrived: false,

@@ -52,6 +52,7 @@ export class YamuxConnection {
   #isBlocked = false;
   #blockedBytes = 0;
   #isClosed = false;
+  #lastReceivedMs = -Infinity;
 
   /** Takes ownership of the connection. `rest` holds bytes already read. */
   constructor(deps: YamuxConnectionDeps, rest?: Uint8Array) {
@@ -75,6 +76,16 @@ export class YamuxConnection {
 
   get streamCount(): number {
     return this.#session.streamCount;
+  }
+
+  get lastReceivedMs(): number {
+    return this.#lastReceivedMs;
+  }
+
+  ping(): void {
+    if (this.#isClosed) return;
+    this.#session.sendPing();
+    this.#scheduleFlush();
   }
 
   /** Opens a stream that is writable immediately. Requires `canOpen`. */
@@ -126,7 +137,9 @@ export class YamuxConnection {
 
   #receive(bytes: Uint8Array): void {
     if (this.#isClosed) return;
-    this.#session.receive(bytes, this.#deps.clock.monotonicMs());
+    const nowMs = this.#deps.clock.monotonicMs();
+    this.#lastReceivedMs = nowMs;
+    this.#session.receive(bytes, nowMs);
     this.#dispatch();
     if (this.#session.hasOutput) this.#scheduleFlush();
   }

@@ -18,6 +18,7 @@ import type {
 import type { AclReplicationTracker } from "./leader/acl-replication/status.ts";
 import type { ClusterView } from "./leader/autopilot/autopilot-core.ts";
 import type { PeeringDeps } from "./peering/deps.ts";
+import type { PeerStates } from "./peering/peer-states.ts";
 import type { WriteThrough } from "./federation/write-through.ts";
 import type { RequestState } from "./request-state.ts";
 import type { Scope } from "../state/store/scope.ts";
@@ -90,6 +91,8 @@ export interface ServerContext extends RequestState {
   readonly peering?: PeeringDeps;
   /** Failover targets of prepared queries; absent without a WAN pool. */
   readonly otherDatacenters?: QueryDatacenters;
+  /** Absent if peering is disabled. */
+  readonly peerStates?: () => Promise<PeerStates>;
 }
 
 /** The context of code that serves no request, such as the leader's routines and peering streams. */
@@ -123,8 +126,13 @@ export interface CaService {
 export interface QueryDatacenters {
   /** Returns their names, nearest first. */
   byDistance(): readonly string[];
+  /** Reports whether all servers of the datacenter have failed recent calls. */
+  isFailing?(datacenter: string): boolean;
   /** Calls PreparedQuery.ExecuteRemote in the request's datacenter. Rejects with a `ProconsulError`. */
-  execute(request: PreparedQueryExecuteRemoteRequest): Promise<PreparedQueryExecuteResponse>;
+  execute(
+    request: PreparedQueryExecuteRemoteRequest,
+    signal?: AbortSignal,
+  ): Promise<PreparedQueryExecuteResponse>;
 }
 
 /** The autopilot operations that endpoints use. */

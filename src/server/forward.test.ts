@@ -85,7 +85,7 @@ class Cluster {
     const server = new Server(
       context,
       [...kvEndpoints, ...statusEndpoints],
-      new LeaderForwarder({ pool, timeouts }),
+      new LeaderForwarder({ pool, timeouts, clock, leaderId: () => consensus.status().leaderId }),
     );
     const snapshots = {
       save: () => Promise.reject(new RpcError("no")),
@@ -256,6 +256,36 @@ describe("without a leader", () => {
     expect(await waiting).toBeInstanceOf(NoLeaderError);
     expect(await failure(server.call(kvsGet, read()))).toBeInstanceOf(NoLeaderError);
   });
+});
+
+test("an election moves reads from a frozen leader, and ends writes with an unknown outcome", async () => {
+  const cluster = new Cluster();
+  await cluster.add("10.0.0.1", leaderStatus);
+  const { server, consensus } = await cluster.add("10.0.0.2", followerStatus);
+  await cluster.add("10.0.0.3", leaderStatus);
+  await server.call(kvsGet, read());
+  cluster.network.cut("10.0.0.1");
+  const [reading, writing] = [server.call(kvsGet, read()), failure(server.call(kvsApply, write("one")))];
+  await cluster.clock.pass(9_000);
+  consensus.become({ ...followerStatus, leaderId: "id-next", leaderAddress: "10.0.0.3:8300" });
+  await cluster.clock.pass(100);
+  expect((await reading).Entries).toBeNull();
+  expect(String(await writing)).toContain("the outcome of the write is unknown");
+});
+
+test("a write stays with a former leader that responds", async () => {
+  const cluster = new Cluster();
+  const former = await cluster.add("10.0.0.1", leaderless);
+  const { server, consensus } = await cluster.add("10.0.0.2", followerStatus);
+  await cluster.add("10.0.0.3", leaderStatus);
+  const writing = server.call(kvsApply, write("one"));
+  const next = { ...followerStatus, leaderId: "id-next", leaderAddress: "10.0.0.3:8300" };
+  for (const one of [consensus, former.consensus]) {
+    await cluster.clock.pass(3_000);
+    one.become(next);
+  }
+  await cluster.clock.pass(500);
+  expect(await writing).toBe(true);
 });
 
 test("errors returned by the leader are not retried", async () => {

@@ -15,8 +15,8 @@ import {
 import { millisecondNs } from "../lib/duration.ts";
 import { messageOf, ProconsulError } from "../lib/errors.ts";
 import { pauseOrChange } from "../lib/async/pause.ts";
-import { mayRetry, noPathToDatacenter, wasInFlight } from "../wire/rpc/error-text.ts";
-import { RpcError, type RpcMethod } from "../wire/rpc/method.ts";
+import { mayRetry, noPathToDatacenter, RpcAbandonedError, wasInFlight } from "../wire/rpc/error-text.ts";
+import { isIdempotent, RpcError, type RpcMethod } from "../wire/rpc/method.ts";
 import type { Confirmation, Dependency, RetainedReply } from "../wire/rpc/dependency.ts";
 import { inNamespace } from "../wire/rpc/namespaces.ts";
 import { exceedsMaxStale, hasMaxStale, toLeaderRead } from "../wire/rpc/max-stale.ts";
@@ -320,9 +320,14 @@ export class Server implements RpcService {
       try {
         return await this.#attempt(endpoint, call, caller);
       } catch (error) {
-        if (!isRetryable(error, endpoint.method.kind === "read") || caller.signal?.aborted === true)
+        if (!isRetryable(error, isIdempotent(endpoint.method)) || caller.signal?.aborted === true)
           throw error;
         failure = error;
+      }
+      // A successor has been elected.
+      if (failure instanceof RpcAbandonedError) {
+        hold.renew();
+        continue;
       }
       // Restart the hold timeout for a long blocking query whose leader went away.
       const tookMs = clock.monotonicMs() - startMs;

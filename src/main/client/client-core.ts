@@ -61,6 +61,7 @@ export async function startClientCore(deps: ClientCoreDeps, defer = afterIo): Pr
     pool,
     grpc,
     servers: router,
+    nodeCount: () => lan.members().length,
     replicas,
     leader: routeToLeader(deps, { router, pool }),
     clock,

@@ -1,27 +1,19 @@
 /** Wires a server's keyring operations to its own pools and to other datacenters. */
+import type { Config } from "../../config/config.ts";
 import type { GossipNode } from "../../gossip/node/gossip-node.ts";
-import type { Rng } from "../../lib/rng.ts";
-import type { RpcPool } from "../../rpc/rpc-pool.ts";
+import type { RemoteDatacenters } from "../../rpc/failover/remote-datacenters.ts";
 import type { KeyringPools } from "../../server/endpoints/gossip.ts";
 import { otherDatacenters } from "../../server/federation/other-datacenters.ts";
-import { internalKeyringOperation } from "../../wire/rpc/gossip-methods.ts";
 
 export interface KeyringPoolsDeps {
   readonly lan: GossipNode;
   readonly wan: GossipNode | undefined;
-  readonly pool: RpcPool;
-  readonly datacenter: string;
-  readonly rng: Rng;
+  readonly datacenters: RemoteDatacenters;
+  readonly config: Pick<Config, "datacenter">;
 }
 
-export function keyringPools({ lan, wan, pool, datacenter, rng }: KeyringPoolsDeps): KeyringPools {
+export function keyringPools({ lan, wan, datacenters, config }: KeyringPoolsDeps): KeyringPools {
   if (wan === undefined) return { lan };
-  const picks = rng.fork("keyring");
-  const others = otherDatacenters({
-    wan,
-    ownDatacenter: datacenter,
-    call: (server, request) => pool.call(server, { method: internalKeyringOperation, request }),
-    random: (limit) => picks.below(limit),
-  });
+  const others = otherDatacenters({ wan, ownDatacenter: config.datacenter, datacenters });
   return { lan, wan, others };
 }

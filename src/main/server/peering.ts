@@ -1,4 +1,8 @@
 /** Builds a server's cluster peering components. */
+import { serverSecret } from "../../server/acl/local-access.ts";
+import { cachePeerStates, type PeerStates } from "../../server/peering/peer-states.ts";
+import type { Server } from "../../server/server.ts";
+import { peeringList } from "../../wire/rpc/peering-methods.ts";
 import type { GrpcStreamDialer } from "../../rpc/grpc/grpc-stream.ts";
 import { GrpcPeerDialer } from "../../server/peering/dialer.ts";
 import { gatewaysToDial } from "../../server/peering/dial-addresses.ts";
@@ -34,4 +38,12 @@ export function openPeering(
     dialer: new GrpcPeerDialer({ lines: peerLines, clock, gateways }),
     grpcTlsPort: config.ports.grpcTls ?? 0,
   };
+}
+
+/** Reads the states of the peerings from the leader, with the servers' own token. */
+export function peerStatesOf({ clock }: ServerDeps, server: () => Server): () => Promise<PeerStates> {
+  return cachePeerStates(clock, async () => {
+    const request = { ...peeringList.request.zero, Token: serverSecret(server().context.store) };
+    return (await server().call(peeringList, request)).Peerings ?? [];
+  });
 }

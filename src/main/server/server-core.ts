@@ -9,7 +9,7 @@ import { callServer } from "../../rpc/call-server.ts";
 import { LeaderForwarder, LeaderSnapshots } from "../../rpc/leader-forwarder.ts";
 import { RpcListener } from "../../rpc/rpc-server.ts";
 import { RpcPool, serverPoolOptions } from "../../rpc/rpc-pool.ts";
-import { anyServerOf } from "./datacenter-rpc.ts";
+import { remoteDatacenters } from "./datacenter-rpc.ts";
 import { followRoots } from "../../server/authority/follow-roots.ts";
 import { serverSecret } from "../../server/acl/local-access.ts";
 import { SnapshotClient } from "../../rpc/snapshot-client.ts";
@@ -28,7 +28,6 @@ import { limitedService, RequestLimiter } from "../../server/request-limits.ts";
 import { Snapshots } from "../../server/endpoints/snapshot.ts";
 import { newLeaderEvent } from "../../wire/gossip/serf-user-events.ts";
 import { statusLeader, statusPeers } from "../../wire/rpc/methods.ts";
-import { preparedQueryExecuteRemote } from "../../wire/rpc/prepared-query-methods.ts";
 import { DCSpecificRequest } from "../../wire/structs/common.ts";
 import { statusRaftStats } from "../../wire/rpc/status-methods.ts";
 import type { AgentCore } from "../agent-core.ts";
@@ -122,7 +121,6 @@ async function assemble(
   const bound = fromBindAddress(deps.net, config);
   // TLS applies to RPC only. Gossip has its own encryption.
   const net = tls?.secured(bound) ?? bound;
-  const { datacenter } = config;
   const defer = deps.host?.defer ?? afterIo;
   const pool = new RpcPool({ net, clock, defer, byName: federation?.byName }, serverPoolOptions);
   const grpc = lazyGrpcCaller(net);
@@ -133,19 +131,19 @@ async function assemble(
   opened.adopt(trackServerFailures({ pool, grpc }, lan));
   const timeouts = new ConfiguredTimeouts(config);
   const transport = raftTransport({ ...deps, net }, lan);
-  const running = await startServer({
+  const datacenters = remoteDatacenters(deps, { pool, grpc }, wan);
+  const leaderId = (): string | undefined => running.consensus.status().leaderId;
+  const running: RunningServer = await startServer({
     ...deps,
     cluster: {
       pool: deps.host?.pool(lan) ?? lan,
-      ...(wan === undefined
-        ? {}
-        : { wan: { pool: wan, coordinateOf: (name: string) => wan.coordinateOf(name) } }),
+      ...(wan && { wan: { pool: wan, coordinateOf: (name: string) => wan.coordinateOf(name) } }),
       transport,
-      forwarder: new LeaderForwarder({ pool, grpc, timeouts }),
-      ...statusQueries(pool, datacenter),
+      forwarder: new LeaderForwarder({ pool, grpc, timeouts, clock, leaderId }),
+      ...statusQueries(pool, config.datacenter),
       callServer: (server, call) => callServer({ pool, grpc }, server, call),
-      remoteQuery: (server, request) => pool.call(server, { method: preparedQueryExecuteRemote, request }),
-      gossip: { events: lan, keyrings: keyringPools({ ...deps, lan, wan, pool, datacenter }) },
+      datacenters,
+      gossip: { events: lan, keyrings: keyringPools({ lan, wan, datacenters, config }) },
       recordPrimaryContact: (isReached) => federation?.locator.recordContact(isReached),
       announceLeader: () => lan.userEvent(newLeaderEvent, new TextEncoder().encode(config.nodeName)),
     },
@@ -156,7 +154,7 @@ async function assemble(
   const { service, limiter } = meter(deps, running);
   const { access, store } = running.context;
   const secret = (): string => serverSecret(store);
-  const snapshots = usersSnapshots(deps, running, { pool, wan });
+  const snapshots = usersSnapshots(deps, running, { pool, datacenters });
   const handlers = { service, limiter, snapshots, transport, lan, secret, access };
   const rpcListener = openRpcPort(deps, { ...handlers, retention: store.retention });
   opened.add(() => rpcListener.close());
@@ -213,9 +211,12 @@ function loadBalancing(
 }
 
 function usersSnapshots(
-  { config, clock, rng }: ServerCoreDeps,
+  { config, clock }: ServerCoreDeps,
   { consensus, context }: RunningServer,
-  { pool, wan }: { readonly pool: RpcPool; readonly wan: GossipNode | undefined },
+  {
+    pool,
+    datacenters,
+  }: { readonly pool: RpcPool; readonly datacenters: ReturnType<typeof remoteDatacenters> },
 ): Snapshots {
   const client = new SnapshotClient({ pool, clock, archiveBytesMax, silenceMs: snapshotSilenceMs });
   return new Snapshots({
@@ -227,7 +228,7 @@ function usersSnapshots(
     datacenter: config.datacenter,
     access: context.access,
     serverOf: (datacenter) => {
-      const { id, name, rpc } = anyServerOf({ wan: wan ?? { members: () => [] }, rng }, datacenter);
+      const { id, name, rpc } = datacenters.findServer(datacenter);
       return { id, name, address: hostPort(rpc), datacenter };
     },
     forwarder: new LeaderSnapshots(client),

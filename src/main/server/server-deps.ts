@@ -17,7 +17,7 @@ import type { Transport } from "../../raft/node/transport/transport.ts";
 import type { Forwarder } from "../../server/forward.ts";
 import type { GossipDependencies } from "../../server/endpoints/gossip.ts";
 import type { WanPool } from "../../server/federation/datacenter-maps.ts";
-import type { RemoteQuery } from "../../server/federation/query-datacenters.ts";
+import type { RemoteDatacenters } from "../../rpc/failover/remote-datacenters.ts";
 import type { CallOneServer } from "../../server/quorum/survey.ts";
 import type { StateStore } from "../../state/store/store.ts";
 import type { CallServer } from "./datacenter-rpc.ts";
@@ -102,9 +102,8 @@ export interface ServerCluster {
   announceLeader(): void;
   /** Absent if there is no WAN pool. */
   readonly wan?: WanPool;
-  /** Runs a prepared query at a server of another datacenter. */
-  readonly remoteQuery?: RemoteQuery;
-  /** Calls a server of another datacenter. */
+  readonly datacenters?: RemoteDatacenters;
+  /** Calls a specific server, without retries. */
   readonly callServer?: CallServer;
   /** Calls a server of this datacenter, which need not be in gossip. */
   readonly callOne: CallOneServer;

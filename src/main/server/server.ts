@@ -32,12 +32,12 @@ import { ServerCa } from "../certificates/authority.ts";
 import { initialAutopilot, openAutopilot, openCoordinates, openAclMaintenance, runLeader } from "./leader.ts";
 import { serverSecret } from "../../server/acl/local-access.ts";
 import { serverAccess } from "./server-access.ts";
-import { datacenterRpc, primaryLink } from "./datacenter-rpc.ts";
+import { primaryLink } from "./datacenter-rpc.ts";
 import { aclRecord } from "../../wire/rpc/acl-record-method.ts";
 import type { Rpc } from "../../wire/rpc/method.ts";
 import { openConsensus } from "./consensus.ts";
 import { bootstrapAfterFormerCluster } from "./former-cluster.ts";
-import { openPeering } from "./peering.ts";
+import { openPeering, peerStatesOf } from "./peering.ts";
 import type { Engine, ServerDeps } from "./server-deps.ts";
 import { openQuorum } from "./quorum.ts";
 import type { ServerQuorum } from "../../server/quorum/server-quorum.ts";
@@ -106,14 +106,14 @@ export async function startServer(deps: ServerDeps): Promise<RunningServer> {
     prepareToLead: (cause) => recordLeadership(context, cause).then(() => access.start()),
     ...(remoteDatacenter === undefined ? {} : { remoteDatacenter }),
     ...(authority === undefined ? {} : { authority }),
-    ...(peering === undefined ? {} : { peering }),
+    ...(peering === undefined ? {} : { peering, peerStates: peerStatesOf(deps, () => server) }),
     ...wanContext(deps),
   };
   const access = openAclMaintenance(deps, context);
   const quorum: ServerQuorum = openQuorum(deps, context);
   const leases = new LeaseStore(context);
   const endpoints = hostedEndpoints(deps, quorum).concat(leaseEndpoints(leases), recording(accessible, deps));
-  const server = new Server(context, endpoints, deps.cluster?.forwarder);
+  const server: Server = new Server(context, endpoints, deps.cluster?.forwarder);
   const leadership = runLeader(deps, { context, autopilot, timers, gc, access, authority, peering, leases });
   const bootstrap = bootstrapAfterFormerCluster(deps, consensus);
   return {
@@ -184,30 +184,26 @@ function recording(
 }
 
 /** Returns an RPC client factory for other datacenters, or `undefined` for a standalone server. */
-function otherDatacentersOf({ cluster, rng }: ServerDeps): ((datacenter: string) => Rpc) | undefined {
-  const { wan, callServer: call } = cluster ?? {};
-  if (call === undefined) return undefined;
-  // Without a WAN pool, RPCs must fail. A secondary datacenter must not fall back to creating its own root.
-  const deps = { wan: wan?.pool ?? { members: () => [] }, call, rng: rng.fork("datacenters") };
-  return (datacenter) => withWriteGate(datacenterRpc(deps, datacenter), { pool: deps.wan, datacenter });
+function otherDatacentersOf({ cluster }: ServerDeps): ((datacenter: string) => Rpc) | undefined {
+  const { wan, datacenters } = cluster ?? {};
+  if (datacenters === undefined) return undefined;
+  const pool = wan?.pool ?? { members: () => [] };
+  return (datacenter) => withWriteGate(datacenters.rpc(datacenter), { pool, datacenter });
 }
 
 /** Builds the endpoints' view of other datacenters, if there is a WAN pool. */
 function wanContext({
   config,
   cluster,
-  rng,
 }: ServerDeps): Pick<RootContext, "otherDatacenters" | "wideAreaCoordinates" | "wideAreaMembers"> {
-  const { wan, remoteQuery: call } = cluster ?? {};
+  const { wan, datacenters } = cluster ?? {};
   if (wan === undefined) return {};
   const wideAreaCoordinates = (): ReturnType<typeof datacenterMaps> => datacenterMaps(wan);
   const view = { wideAreaCoordinates, wideAreaMembers: () => wan.pool.members() };
-  if (call === undefined) return view;
+  if (datacenters === undefined) return view;
   const { datacenter: ownDatacenter, nodeName } = config;
-  const picks = rng.fork("queries");
-  const random = (limit: number): number => picks.below(limit);
   const ownMember = `${nodeName}.${ownDatacenter}`;
-  const otherDatacenters = queryDatacenters({ wan, ownDatacenter, ownMember, call, random });
+  const otherDatacenters = queryDatacenters({ wan, ownDatacenter, ownMember, datacenters });
   return { ...view, otherDatacenters };
 }
 

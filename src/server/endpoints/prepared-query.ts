@@ -169,10 +169,13 @@ function failoverDeps(server: ServerContext, caller: Caller): Parameters<typeof 
     log: log.named("prepared_query"),
     ownDatacenter: localDatacenter,
     others: others?.byDistance() ?? [],
-    execute: (request) => {
+    clock: server.clock,
+    peerStates: server.peerStates,
+    isFailing: (datacenter) => others?.isFailing?.(datacenter) === true,
+    execute: (request, signal) => {
       if (request.Datacenter === localDatacenter) return executeRemote(server, request, caller);
       if (others === undefined) throw new RpcError("no path to other datacenters");
-      return others.execute(request);
+      return others.execute(request, signal);
     },
   };
 }

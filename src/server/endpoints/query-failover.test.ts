@@ -1,4 +1,7 @@
 import { expect, test } from "bun:test";
+import { peeringState } from "../../domain/peering-state.ts";
+import { pause } from "../../lib/async/pause.ts";
+import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { silentLog } from "../../lib/log.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import {
@@ -45,6 +48,9 @@ test("a failed target counts and the next is tried; peers are queried locally", 
   const requests: string[] = [];
   const response = await failOver(
     {
+      clock: new ManualClock(),
+      peerStates: undefined,
+      isFailing: () => false,
       log: silentLog,
       ownDatacenter: "a",
       others: ["b", "c"],
@@ -70,4 +76,55 @@ test("a failed target counts and the next is tried; peers are queried locally", 
   );
   expect(requests).toEqual(["a/p", "b/", "c/"]);
   expect(response).toMatchObject({ Datacenter: "c", Failovers: 3 });
+});
+
+const peerStates = new Map([
+  ["active-peer", peeringState.active],
+  ["failing-peer", peeringState.failing],
+  ["pending-peer", peeringState.pending],
+]);
+const delaysMs: Readonly<Record<string, number>> = { slow: 5_000, frozen: Infinity, failing: Infinity };
+
+test.each([
+  { targets: "frozen healthy", from: "healthy", afterMs: 1_500 },
+  { targets: "failing healthy", from: "healthy", afterMs: 200 },
+  { targets: "slow empty", from: "slow", afterMs: 5_000 },
+  { targets: "frozen slow", from: "slow", afterMs: 6_500 },
+  { targets: "frozen", from: "none", afterMs: 13_500 },
+  { targets: "failing-peer active-peer", from: "active-peer", afterMs: 0 },
+  { targets: "pending-peer active-peer", from: "active-peer", afterMs: 0 },
+  { targets: "pending-peer empty", from: "pending-peer", afterMs: 0 },
+  { targets: "failing-peer empty", from: "none", afterMs: 0 },
+  { targets: "failing-peer frozen", from: "failing-peer", afterMs: 1_500 },
+])("of $targets, $from answers after $afterMs ms", async ({ targets, from, afterMs }) => {
+  const clock = new ManualClock();
+  const startMs = clock.monotonicMs();
+  const names = targets.split(" ");
+  const Targets = names.map((name) => ({
+    ...(peerStates.has(name) ? { Peer: name, Datacenter: "" } : { Peer: "", Datacenter: name }),
+    Namespace: "",
+    Partition: "",
+  }));
+  const outcome = failOver(
+    {
+      clock,
+      log: silentLog,
+      ownDatacenter: "a",
+      others: names,
+      peerStates: async () => peerStates,
+      isFailing: (name) => name === "failing",
+      execute: async ({ Datacenter, Query }, signal) => {
+        await pause(clock, delaysMs[Datacenter] ?? 0, signal);
+        const Nodes = Datacenter === "empty" ? null : [{ Node: null, Service: null, Checks: null }];
+        return PreparedQueryExecuteResponse.make({ Datacenter: Query.Service.Peer || Datacenter, Nodes });
+      },
+    },
+    {
+      query: queryWith({ Targets }),
+      request: PreparedQueryExecuteRequest.zero,
+      reply: PreparedQueryExecuteResponse.zero,
+    },
+  ).then(({ Nodes, Datacenter }) => [Nodes === null ? "none" : Datacenter, clock.monotonicMs() - startMs]);
+  await clock.pass(afterMs);
+  expect([await outcome, clock.timerCount]).toEqual([[from, afterMs], 0]);
 });

@@ -3,8 +3,12 @@
  *
  * The `NearestN` datacenters come first, then the named ones, without repeats. Unknown datacenters are skipped and not
  * counted. Source: Consul's queryFailover.
+ *
+ * Unlike in Consul, a slow target does not hold up the next, and disconnected peers come last.
  */
 import { foldNamespace } from "../../domain/namespaces.ts";
+import { peeringState } from "../../domain/peering-state.ts";
+import type { Clock } from "../../lib/clock.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
@@ -15,14 +19,27 @@ import type {
   PreparedQueryExecuteResponse,
   QueryFailoverTarget,
 } from "../../wire/structs/prepared-query.ts";
+import type { PeerStates } from "../peering/peer-states.ts";
+
+/** Wait for one target: enough to replace a silent server, and less than the 2 s of an impatient DNS client. */
+const targetTimeoutMs = 1_500;
+const failingTargetTimeoutMs = 200;
+/** Further wait for slow targets if no other has instances. Covers an election at the default `raft_multiplier`. */
+const lateTimeoutMs = 12_000;
 
 export interface FailoverDeps {
+  readonly clock: Clock;
+  readonly peerStates: (() => Promise<PeerStates>) | undefined;
+  isFailing(datacenter: string): boolean;
   readonly log: Log;
   readonly ownDatacenter: string;
   /** The other datacenters, the nearest first. */
   readonly others: readonly string[];
   /** Runs a query in the request's datacenter. Rejects with a `ProconsulError`. */
-  execute(request: PreparedQueryExecuteRemoteRequest): Promise<PreparedQueryExecuteResponse>;
+  execute(
+    request: PreparedQueryExecuteRemoteRequest,
+    signal: AbortSignal,
+  ): Promise<PreparedQueryExecuteResponse>;
 }
 
 export interface FailoverRequest {
@@ -59,34 +76,84 @@ export function failoverTargets(
 /** Returns the first non-empty response, or else the last. `Failovers` counts the targets tried. */
 export async function failOver(
   deps: FailoverDeps,
-  { query, request, reply }: FailoverRequest,
+  failover: FailoverRequest,
 ): Promise<PreparedQueryExecuteResponse> {
-  let found: PreparedQueryExecuteResponse = { ...reply, Nodes: null };
-  let count = 0;
-  for (const target of failoverTargets(query, deps.others)) {
-    count += 1;
-    const { QueryIDOrName: _, Source: _source, Agent: _agent, ...options } = request;
-    const Namespace = target.Namespace || (target.Peer === "" ? query.Service.Namespace : "");
-    const remote: PreparedQueryExecuteRemoteRequest = {
-      ...options,
-      Datacenter: (target.Peer === "" && target.Datacenter) || deps.ownDatacenter,
-      Query: { ...query, Service: { ...query.Service, Peer: target.Peer, Namespace } },
-    };
-    try {
-      found = await deps.execute(remote);
-      if (foldNamespace(found.Namespace) !== foldNamespace(Namespace))
-        throw new RpcError("its servers do not know namespaces, and answered for the default one");
-    } catch (error) {
-      if (!(error instanceof ProconsulError)) throw error;
-      deps.log.warn("Failed querying for service in datacenter", {
-        service: query.Service.Service,
-        peerName: target.Peer,
-        datacenter: remote.Datacenter,
-        error: error.message,
-      });
-      found = { ...found, Nodes: null };
+  const targets = failoverTargets(failover.query, deps.others);
+  const states =
+    targets.length > 1 && targets.some(({ Peer }) => Peer !== "") ? await deps.peerStates?.() : undefined;
+  const stateOf = ({ Peer }: QueryFailoverTarget): number | undefined =>
+    Peer === "" ? peeringState.active : states?.get(Peer.toLowerCase());
+  const rank = (target: QueryFailoverTarget): number =>
+    Number((stateOf(target) ?? peeringState.active) !== peeringState.active);
+  let found: PreparedQueryExecuteResponse = { ...failover.reply, Nodes: null };
+  const isFound = (): boolean => (found.Nodes ?? []).length > 0;
+  let isAnyReachable = false;
+  const success = Promise.withResolvers<void>();
+  const aborting = new AbortController();
+  const attempt = async (target: QueryFailoverTarget): Promise<void> => {
+    const reply = await queryTarget(deps, requestFor(deps, failover, target), aborting.signal);
+    if (isFound()) return;
+    found = reply ?? { ...found, Nodes: null };
+    isAnyReachable ||= reply !== undefined && stateOf(target) === peeringState.active;
+    if (isFound()) success.resolve();
+  };
+  const waitFor = async (work: Promise<unknown>, timeoutMs: number): Promise<void> => {
+    const timeout = Promise.withResolvers<void>();
+    using _ = deps.clock.after(timeoutMs, timeout.resolve);
+    await Promise.race([work, success.promise, timeout.promise]);
+  };
+  const attempts: Promise<void>[] = [];
+  try {
+    for (const target of targets.toSorted((a, b) => rank(a) - rank(b))) {
+      if (isFound()) break;
+      // The imported instances of a failing peer may be long gone.
+      if (isAnyReachable && stateOf(target) === peeringState.failing) continue;
+      const isFailing = target.Datacenter !== "" && deps.isFailing(target.Datacenter);
+      const pending = attempt(target);
+      attempts.push(pending);
+      await waitFor(pending, isFailing ? failingTargetTimeoutMs : targetTimeoutMs);
     }
-    if ((found.Nodes ?? []).length > 0) break;
+    await waitFor(Promise.all(attempts), lateTimeoutMs);
+    return { ...found, Failovers: attempts.length };
+  } finally {
+    aborting.abort();
   }
-  return { ...found, Failovers: count };
+}
+
+function requestFor(
+  { ownDatacenter }: FailoverDeps,
+  { query, request }: FailoverRequest,
+  target: QueryFailoverTarget,
+): PreparedQueryExecuteRemoteRequest {
+  const { QueryIDOrName: _, Source: _source, Agent: _agent, ...options } = request;
+  const Namespace = target.Namespace || (target.Peer === "" ? query.Service.Namespace : "");
+  return {
+    ...options,
+    Datacenter: (target.Peer === "" && target.Datacenter) || ownDatacenter,
+    Query: { ...query, Service: { ...query.Service, Peer: target.Peer, Namespace } },
+  };
+}
+
+/** Logs a failure, and returns `undefined` for it. */
+async function queryTarget(
+  deps: FailoverDeps,
+  request: PreparedQueryExecuteRemoteRequest,
+  signal: AbortSignal,
+): Promise<PreparedQueryExecuteResponse | undefined> {
+  const { Service, Peer, Namespace } = request.Query.Service;
+  try {
+    const reply = await deps.execute(request, signal);
+    if (foldNamespace(reply.Namespace) !== foldNamespace(Namespace))
+      throw new RpcError("its servers do not know namespaces, and answered for the default one");
+    return reply;
+  } catch (error) {
+    if (!(error instanceof ProconsulError)) throw error;
+    deps.log.warn("Failed querying for service in datacenter", {
+      service: Service,
+      peerName: Peer,
+      datacenter: request.Datacenter,
+      error: signal.aborted ? "it did not respond in time" : error.message,
+    });
+    return undefined;
+  }
 }

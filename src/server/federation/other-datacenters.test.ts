@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import type { Member, MemberStatus } from "../../ports/members.ts";
-import { KeyringOperationRequest, KeyringResponses } from "../../wire/structs/gossip.ts";
+import { KeyringOperationRequest } from "../../wire/structs/gossip.ts";
 import { otherDatacenters } from "./other-datacenters.ts";
 
 function server(name: string, dc: string, status: MemberStatus = "alive"): Member {
@@ -28,16 +28,19 @@ const members = [
   server("f", "dc5", "left"),
 ];
 
-function others(picked = 0): { others: ReturnType<typeof otherDatacenters>; called: string[] } {
+function others(): { others: ReturnType<typeof otherDatacenters>; called: string[] } {
   const called: string[] = [];
   const made = otherDatacenters({
     wan: { members: () => members },
     ownDatacenter: "dc1",
-    call: async ({ name }, { Datacenter }) => {
-      called.push(`${name} for ${Datacenter}`);
-      return KeyringResponses.zero;
+    datacenters: {
+      rpc: (datacenter) => ({
+        call: async (method) => {
+          called.push(`${method.name} in ${datacenter}`);
+          return method.reply.zero;
+        },
+      }),
     },
-    random: (limit) => Math.min(picked, Math.max(0, limit - 1)),
   });
   return { others: made, called };
 }
@@ -47,14 +50,9 @@ describe("other datacenters", () => {
     expect(others().others.names()).toEqual(["dc2", "dc3", "dc4"]);
   });
 
-  test("are called through an alive server", async () => {
-    const { others: made, called } = others(1);
+  test("receive keyring operations", async () => {
+    const { others: made, called } = others();
     await made.keyringOperation("dc2", KeyringOperationRequest.make({ Datacenter: "dc2" }));
-    expect(called).toEqual(["d.dc2 for dc2"]);
-  });
-
-  test.each(["dc4", "dc5", "dc9"])("%s cannot be reached", async (datacenter) => {
-    const pending = others().others.keyringOperation(datacenter, KeyringOperationRequest.zero);
-    expect(String(await pending.catch((error: unknown) => error))).toContain("No path to datacenter");
+    expect(called).toEqual(["Internal.KeyringOperation in dc2"]);
   });
 });

@@ -1,10 +1,7 @@
 import { expect, test } from "bun:test";
 import type { Member, MemberStatus } from "../../ports/members.ts";
 import type { Coordinate } from "../../wire/structs/operator.ts";
-import {
-  PreparedQueryExecuteRemoteRequest,
-  PreparedQueryExecuteResponse,
-} from "../../wire/structs/prepared-query.ts";
+import { PreparedQueryExecuteRemoteRequest } from "../../wire/structs/prepared-query.ts";
 import { queryDatacenters } from "./query-datacenters.ts";
 
 function server(name: string, dc: string, status: MemberStatus = "alive"): Member {
@@ -42,17 +39,21 @@ function coordinateOf(member: string): Coordinate["Coord"] | undefined {
   return x === undefined ? undefined : { Vec: [x], Error: 1, Adjustment: 0, Height: 0 };
 }
 
-function others(pool: readonly Member[], picked = 0) {
+function others(pool: readonly Member[]) {
   const called: string[] = [];
   const made = queryDatacenters({
     wan: { pool: { members: () => pool }, coordinateOf },
     ownDatacenter: "dc1",
     ownMember: "s0.dc1",
-    call: ({ name }, { Datacenter }) => {
-      called.push(`${name} for ${Datacenter}`);
-      return Promise.resolve(PreparedQueryExecuteResponse.make({ Datacenter }));
+    datacenters: {
+      isFailing: () => false,
+      rpc: (datacenter) => ({
+        call: async (method) => {
+          called.push(`${method.name} in ${datacenter}`);
+          return method.reply.zero;
+        },
+      }),
     },
-    random: (limit) => Math.min(picked, limit - 1),
   });
   return { made, called };
 }
@@ -62,20 +63,8 @@ test("datacenters are sorted by median server distance, then by name", () => {
   expect(made.byDistance()).toEqual(["near", "middle", "far", "a-unknown", "z-unknown"]);
 });
 
-test("an alive server of the datacenter is called", async () => {
-  const pool = [server("s0", "near", "failed"), server("s1", "near"), server("s2", "near"), ...members];
-  const { made, called } = others(pool, 1);
-  const request = PreparedQueryExecuteRemoteRequest.make({ Datacenter: "near" });
-  expect(await made.execute(request)).toMatchObject({ Datacenter: "near" });
-  expect(called).toEqual(["s2.near for near"]);
-});
-
-test("a datacenter without an alive server has no path", async () => {
-  const { made } = others([server("s0", "near", "failed")]);
-  const request = PreparedQueryExecuteRemoteRequest.make({ Datacenter: "near" });
-  const refused = await made.execute(request).then(
-    () => "answered",
-    (error: Error) => error.message,
-  );
-  expect(refused).toBe("No path to datacenter");
+test("a query goes to the request's datacenter", async () => {
+  const { made, called } = others(members);
+  await made.execute(PreparedQueryExecuteRemoteRequest.make({ Datacenter: "near" }));
+  expect(called).toEqual(["PreparedQuery.ExecuteRemote in near"]);
 });

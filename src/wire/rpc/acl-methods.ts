@@ -4,7 +4,7 @@ import { bool, str } from "../schema/scalars.ts";
 import { AclAuthMethod, AclBindingRule, AclPolicy, AclRole, AclToken } from "../structs/acl.ts";
 import * as acl from "../structs/acl-requests.ts";
 import { DCSpecificRequest } from "../structs/common.ts";
-import { limitedAs, read, requiring, withRestrictions, write } from "./method.ts";
+import { idempotent, limitedAs, read, requiring, withRestrictions, write } from "./method.ts";
 
 export const aclBootstrap = limitedAs(
   "read",
@@ -94,5 +94,5 @@ export const aclAuthorize = read(
 );
 export const aclReplicationStatus = limitedAs(
   "read",
-  write("ACL.ReplicationStatus", DCSpecificRequest, acl.AclReplicationStatus),
+  idempotent(write("ACL.ReplicationStatus", DCSpecificRequest, acl.AclReplicationStatus)),
 );

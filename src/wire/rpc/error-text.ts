@@ -25,6 +25,8 @@ export const connectOffText = "Connect must be enabled in order to use this endp
 export const unstorableText = "Request cannot be stored";
 /** A token or role names an unknown template, or has wrong variables. */
 export const invalidTemplatedPolicyText = "Invalid templated policy";
+const silentServerText = "the server stopped responding";
+const unknownOutcomeText = "the outcome of the write is unknown";
 const resubmitText = "please resubmit call for rechunking";
 const leaderNotTrackedText = "Raft leader not found in server lookup mapping";
 const notReadyText = "Not ready to serve consistent reads";
@@ -44,6 +46,21 @@ export class RpcConnectionError extends ProconsulError {
     super(message, { cause: facts.cause });
     this.mayHaveArrived = facts.mayHaveArrived;
   }
+}
+
+/** The caller stopped waiting for a silent server. Ends like a closed connection, so that earlier hops retry reads. */
+export class RpcAbandonedError extends RpcConnectionError {
+  constructor(facts: { readonly mayHaveArrived: boolean }) {
+    super(`${facts.mayHaveArrived ? makingCallPrefix : gettingClientPrefix}${silentServerText}: EOF`, facts);
+  }
+}
+
+/** Rewords the error of a write that was sent but not answered. Returns other errors unchanged. */
+export function withUnknownOutcome(error: unknown): unknown {
+  const text = `${makingCallPrefix}${unknownOutcomeText}: ${messageOf(error).replace(makingCallPrefix, "")}`;
+  if (error instanceof RpcTimeoutError) return new RpcTimeoutError(text);
+  if (!(error instanceof RpcConnectionError) || !error.mayHaveArrived) return error;
+  return new RpcConnectionError(text, { mayHaveArrived: true, cause: error });
 }
 
 /** Creates the error for an unreachable host:port, worded as by Go's dialer. */
@@ -119,6 +136,8 @@ const unavailableTexts = [
   leaderNotTrackedText,
   notReadyText,
   gettingClientPrefix,
+  silentServerText,
+  unknownOutcomeText,
   ...connectionTexts,
 ];
 

@@ -5,12 +5,12 @@ import {
   KeyringOperationRequest,
   KeyringResponses,
 } from "../structs/gossip.ts";
-import { limitedAs, local, read } from "./method.ts";
+import { atMostOnce, limitedAs, local, read } from "./method.ts";
 
 /** Any server can broadcast the event. */
 export const internalEventFire = limitedAs(
   "write",
-  read("Internal.EventFire", EventFireRequest, EventFireResponse),
+  atMostOnce(read("Internal.EventFire", EventFireRequest, EventFireResponse)),
 );
 /** Every server is in every pool, and keys need no leader. */
 export const internalKeyringOperation = local(

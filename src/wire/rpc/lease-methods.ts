@@ -1,11 +1,11 @@
 /** RPCs of leases. Proconsul extensions. */
 import { bool } from "../schema/scalars.ts";
 import { Lease, LeaseList, LeaseListRequest, LeaseRegisterRequest, LeaseRequest } from "../structs/lease.ts";
-import { read, write } from "./method.ts";
+import { idempotent, read, write } from "./method.ts";
 
 export const leaseList = read("Lease.List", LeaseListRequest, LeaseList);
 export const leaseRegister = write("Lease.Register", LeaseRegisterRequest, Lease);
-export const leaseRenew = write("Lease.Renew", LeaseRequest, Lease);
+export const leaseRenew = idempotent(write("Lease.Renew", LeaseRequest, Lease));
 /** Returns false if the lease does not exist. */
 export const leaseRevoke = write("Lease.Revoke", LeaseRequest, bool);
 

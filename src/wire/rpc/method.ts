@@ -5,8 +5,8 @@ import type { RetainedReply } from "./dependency.ts";
 import type { Codec } from "../schema/codec.ts";
 
 /**
- * A `write` runs on the leader. So does a `read`, unless it allows stale results, and servers retry it after a lost
- * connection. Any server handles a `local` method.
+ * A `write` runs on the leader. So does a `read`, unless it allows stale results. Any server
+ * handles a `local` method.
  */
 export type MethodKind = "read" | "write" | "local";
 
@@ -26,6 +26,8 @@ export interface RpcMethod<Q, R> {
   readonly grpc?: string;
   /** Set if agents enforce access by the reply. The request's header then has the caller's feature level. */
   readonly carriesRestrictions?: true;
+  /** Overrides the default of `isIdempotent`. */
+  readonly isIdempotent?: boolean;
   /** See `retainable`. */
   readonly isRetainable?: true;
   /** Set by `inNamespace`. Without it, a call addresses the default namespace. */
@@ -46,6 +48,21 @@ function declare(kind: MethodKind) {
 export const read = declare("read");
 export const write = declare("write");
 export const local = declare("local");
+
+/** Tests whether a call may be sent again although it may have arrived. By default, only a write may not. */
+export function isIdempotent(method: Pick<RpcMethod<unknown, unknown>, "kind" | "isIdempotent">): boolean {
+  return method.isIdempotent ?? method.kind !== "write";
+}
+
+/** Declares a method that needs the leader, but is safe to repeat. */
+export function idempotent<Q, R>(method: RpcMethod<Q, R>): RpcMethod<Q, R> {
+  return { ...method, isIdempotent: true };
+}
+
+/** Declares a method that has an effect outside the log, and must not be repeated. */
+export function atMostOnce<Q, R>(method: RpcMethod<Q, R>): RpcMethod<Q, R> {
+  return { ...method, isIdempotent: false };
+}
 
 /** Overrides the rate class where Consul's differs from the method's kind. Source: Consul's agent/consul/rate. */
 export function limitedAs<Q, R>(rateClass: RateClass, method: RpcMethod<Q, R>): RpcMethod<Q, R> {

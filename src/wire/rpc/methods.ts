@@ -8,7 +8,7 @@ import * as kv from "../structs/kv.ts";
 import * as operator from "../structs/operator.ts";
 import * as session from "../structs/session.ts";
 import * as txn from "../structs/txn.ts";
-import { local, read, requiring, unlimited, write, retainable } from "./method.ts";
+import { idempotent, local, read, requiring, unlimited, write, retainable } from "./method.ts";
 
 const Empty = struct("Empty", {});
 const DatacentersRequest = struct("DatacentersRequest", { ...queryOptions });
@@ -23,7 +23,9 @@ export const sessionApply = write("Session.Apply", session.SessionRequest, str);
 export const sessionGet = read("Session.Get", session.SessionSpecificRequest, session.IndexedSessions);
 export const sessionList = read("Session.List", session.SessionSpecificRequest, session.IndexedSessions);
 export const sessionNode = read("Session.NodeSessions", NodeSpecificRequest, session.IndexedSessions);
-export const sessionRenew = write("Session.Renew", session.SessionSpecificRequest, session.IndexedSessions);
+export const sessionRenew = idempotent(
+  write("Session.Renew", session.SessionSpecificRequest, session.IndexedSessions),
+);
 
 export const catalogRegister = write("Catalog.Register", catalog.RegisterRequest, Empty);
 export const catalogDeregister = write("Catalog.Deregister", catalog.DeregisterRequest, Empty);

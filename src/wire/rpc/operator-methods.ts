@@ -17,7 +17,7 @@ import {
   TransferLeaderResponse,
   Usage,
 } from "../structs/operator-state.ts";
-import { local, read, requiring, unlimited, withRestrictions, write } from "./method.ts";
+import { idempotent, local, read, requiring, unlimited, withRestrictions, write } from "./method.ts";
 
 const Empty = struct("Empty", {});
 
@@ -31,11 +31,11 @@ export const coordinateDatacenters = local("Coordinate.ListDatacenters", Empty, 
 /** Only the leader has this data, so stale reads are not allowed. */
 export const operatorServerHealth = requiring(
   "operator:read",
-  unlimited(write("Operator.ServerHealth", DCSpecificRequest, OperatorHealthReply)),
+  unlimited(idempotent(write("Operator.ServerHealth", DCSpecificRequest, OperatorHealthReply))),
 );
 export const operatorAutopilotState = requiring(
   "operator:read",
-  unlimited(write("Operator.AutopilotState", DCSpecificRequest, AutopilotStateReply)),
+  unlimited(idempotent(write("Operator.AutopilotState", DCSpecificRequest, AutopilotStateReply))),
 );
 export const operatorUsage = requiring(
   "operator:read",

@@ -104,6 +104,11 @@ export class YamuxSession {
       : Math.min(this.#nextPingMs, this.#pingSentMs + this.#options.pingTimeoutMs);
   }
 
+  /** Makes the peer send a frame. Starts no keepalive timeout. */
+  sendPing(): void {
+    this.#control({ type: frameType.ping, flags: frameFlag.syn, streamId: 0, length: this.#pingId });
+  }
+
   /** Returns the pending output in order. The caller owns it. `hasOutput` may stay true, and events may follow. */
   takeOutput(): readonly Uint8Array[] {
     this.#pumpWaiting();
@@ -232,7 +237,7 @@ export class YamuxSession {
     this.#nextPingMs = nowMs + keepAliveIntervalMs;
     this.#pingId = (this.#pingId + 1) >>> 0;
     this.#pingSentMs ??= nowMs;
-    this.#control({ type: frameType.ping, flags: frameFlag.syn, streamId: 0, length: this.#pingId });
+    this.sendPing();
     for (const stream of this.#streams.values()) {
       if (stream.announcedMs !== undefined && nowMs - stream.announcedMs >= openTimeoutMs) {
         return this.#fail("a stream was not acknowledged in time", undefined);

@@ -1,0 +1,176 @@
+/** Every route to a server, against three stub servers that freeze, die or are slow. */
+import { describe, expect, test } from "bun:test";
+import { Router } from "../../agent/servers/router.ts";
+import { must } from "../../lib/assert.ts";
+import { pause } from "../../lib/async/pause.ts";
+import { TokenBucket } from "../../lib/async/token-bucket.ts";
+import { messageOf } from "../../lib/errors.ts";
+import { silentLog as log } from "../../lib/log.ts";
+import { noMetrics as metrics } from "../../lib/metrics.ts";
+import type { Net } from "../../lib/net.ts";
+import { seededRng, type Rng } from "../../lib/rng.ts";
+import { ManualClock } from "../../lib/testing/manual-clock.ts";
+import { MemoryNet } from "../../lib/testing/memory-net.ts";
+import { ClientRpc } from "../../rpc/client-rpc.ts";
+import { RpcPool, serverPoolOptions } from "../../rpc/rpc-pool.ts";
+import { RpcListener } from "../../rpc/rpc-server.ts";
+import { noSnapshots, testMethod, testService } from "../../rpc/testing/kit.ts";
+import { testPool } from "../../server/testing/kit.ts";
+import { aclBootstrap } from "../../wire/rpc/acl-methods.ts";
+import { internalEventFire } from "../../wire/rpc/gossip-methods.ts";
+import type { RpcMethod } from "../../wire/rpc/method.ts";
+import { kvsApply, kvsGet, sessionRenew, statusLeader } from "../../wire/rpc/methods.ts";
+import { internalManualVirtualIps } from "../../wire/rpc/virtual-ip-methods.ts";
+import { remoteDatacenters } from "./datacenter-rpc.ts";
+
+type Method = RpcMethod<unknown, unknown>;
+const writes = [kvsApply, aclBootstrap, internalManualVirtualIps, internalEventFire] as Method[];
+const repeatable = [kvsGet, sessionRenew] as Method[];
+const hosts = ["10.0.0.1", "10.0.0.2", "10.0.0.3"] as const;
+const [first, second] = hosts;
+const timeouts = {
+  rpcClientTimeoutMs: 60_000,
+  rpcHoldTimeoutMs: 7_000,
+  defaultQueryTimeMs: 300_000,
+  maxQueryTimeMs: 600_000,
+};
+const replicas = {
+  serves: () => false,
+  acquire: () => undefined,
+  admitReply: () => true,
+  withdraw: () => undefined,
+};
+
+/** Both routes prefer the first server. */
+async function cluster(route: "client" | "remote") {
+  const [network, clock] = [new MemoryNet(), new ManualClock()];
+  const state = { leader: second as string, delayMs: 0, hangingDial: "" };
+  const received: string[] = [];
+  const listeners: RpcListener[] = [];
+  for (const host of hosts) {
+    const stubs = [...writes, ...repeatable].map((method) =>
+      testMethod(method, async () => {
+        received.push(host);
+        if (host === first) await pause(clock, state.delayMs);
+        return method.reply.zero;
+      }),
+    );
+    const service = testService([...stubs, testMethod(statusLeader, async () => `${state.leader}:8300`)]);
+    const listener = new RpcListener({ service, snapshots: noSnapshots, clock, log, metrics });
+    await listener.listen(network.host(host), { host, port: 8300 });
+    listeners.push(listener);
+  }
+  const plain = network.host("10.0.0.99");
+  const connect: Net["connect"] = (to, options) =>
+    to.host === state.hangingDial ? new Promise(() => undefined) : plain.connect(to, options);
+  const pool = new RpcPool({ net: { ...plain, connect }, clock }, serverPoolOptions);
+  const template = must(testPool.members()[0], "the pool has a server");
+  const members = hosts.map((address) => ({ ...template, name: address, address }));
+  const gossip = { ...testPool, members: () => members };
+  const rng: Rng = { ...seededRng(1), below: () => 0, fork: () => rng };
+  const datacenters = remoteDatacenters({ clock, rng }, { pool }, gossip);
+  const shared = { clock, log, random: (limit: number) => limit - 1 };
+  const servers = new Router({ ...shared, members: gossip, datacenter: "dc1", ping: (to) => pool.ping(to) });
+  const limit = new TokenBucket({ rate: undefined, burst: 0 });
+  const rpc =
+    route === "remote"
+      ? datacenters.rpc("dc1")
+      : new ClientRpc({ ...shared, pool, servers, replicas, metrics, timeouts, limit });
+  /** Starts a call. The result passes time, and returns the servers that the call reached, its error, or "pending". */
+  const send = <Q, R>(method: RpcMethod<Q, R>, over: Partial<Q> = {}) => {
+    let outcome = "pending";
+    received.length = 0;
+    void rpc
+      .call(method, { ...method.request.zero, ...over })
+      .then(() => received.join(" "), messageOf)
+      .then((text) => (outcome = text));
+    return (ms: number): Promise<string> => clock.pass(ms).then(() => outcome);
+  };
+  const freeze = async (...frozen: readonly string[]): Promise<void> => {
+    await send(kvsGet)(1);
+    for (const host of frozen) network.cut(host);
+  };
+  return { network, state, received, members, datacenters, send, freeze, kill: () => listeners[0]?.close() };
+}
+
+describe.each(["client", "remote"] as const)("the %s route", (route) => {
+  test.each([
+    { MinQueryIndex: 0, withinMs: 800 },
+    { MinQueryIndex: 5, withinMs: 2_500 },
+  ])(
+    "moves a read at index $MinQueryIndex from a frozen server, and then avoids that server",
+    async ({ MinQueryIndex, withinMs }) => {
+      const { send, freeze } = await cluster(route);
+      await freeze(first);
+      expect(await send(kvsGet, { MinQueryIndex })(withinMs)).toBe(second);
+      expect(await send(kvsApply)(0)).toBe(second);
+    },
+  );
+
+  test("waits for a slow endpoint", async () => {
+    const { send, state } = await cluster(route);
+    state.delayMs = 8_000;
+    expect(await send(kvsGet)(8_000)).toBe(first);
+  });
+
+  test("keeps waiting while no other server responds", async () => {
+    const { send, freeze } = await cluster(route);
+    await freeze(...hosts);
+    expect(await send(kvsGet)(8_000)).toBe("pending");
+  });
+
+  test("ends a write to a frozen leader only after an election", async () => {
+    const { send, freeze, state, received } = await cluster(route);
+    state.leader = first;
+    await freeze(first);
+    const after = send(kvsApply);
+    expect(await after(8_000)).toBe("pending");
+    state.leader = second;
+    expect(await after(500)).toContain("the outcome of the write is unknown");
+    expect(received).toEqual([]);
+  });
+
+  test("moves a write whose dial hangs", async () => {
+    const { send, state } = await cluster(route);
+    state.hangingDial = first;
+    expect(await send(kvsApply)(6_000)).toBe(second);
+  });
+
+  test.each([...writes, ...repeatable])("repeats $name only if it is idempotent", async (method) => {
+    const { send, state, kill } = await cluster(route);
+    state.delayMs = 1_000;
+    const after = send(method);
+    await after(1);
+    kill();
+    expect(await after(500)).toBe(
+      writes.includes(method)
+        ? "rpc error making call: the outcome of the write is unknown: EOF"
+        : `${first} ${second}`,
+    );
+  });
+});
+
+test("a client agent moves to the server that responded", async () => {
+  const { send, freeze, state } = await cluster("client");
+  state.hangingDial = second;
+  await freeze(first);
+  expect(await send(kvsGet)(800)).toBe(hosts[2]);
+});
+
+test("a remote server is used again once it names a leader", async () => {
+  const { send, network } = await cluster("remote");
+  network.cut(first);
+  expect(await send(kvsApply)(1_000)).toBe(second);
+  network.heal(first);
+  expect([await send(kvsGet)(0), await send(kvsGet)(0)]).toEqual([second, first]);
+});
+
+test("a frozen datacenter is failing, and its calls end when gossip declares it dead", async () => {
+  const { send, freeze, members, datacenters } = await cluster("remote");
+  await freeze(...hosts);
+  const after = send(kvsGet);
+  expect([await after(1_000), datacenters.isFailing("dc1")]).toEqual(["pending", true]);
+  for (const member of members) member.status = "failed";
+  expect(await after(100)).toContain("the server stopped responding");
+  expect(await send(kvsGet)(0)).toBe("No path to datacenter");
+});

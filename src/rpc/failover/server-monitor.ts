@@ -1,0 +1,152 @@
+/**
+ * Sends RPCs, remembers the servers that fail, and abandons calls to a server that has stopped responding.
+ *
+ * A frozen process accepts connections, and gossip needs up to a minute to declare it dead. So a connection that is
+ * quiet while calls wait gets a yamux ping. A server is silent while nothing at all arrives after that. A slow endpoint
+ * is therefore never silent. Silence alone ends no call: the server must also be gone, or another must respond.
+ */
+import type { Clock } from "../../lib/clock.ts";
+import { ProconsulError } from "../../lib/errors.ts";
+import { hostPort } from "../../lib/net.ts";
+import { withUnknownOutcome } from "../../wire/rpc/error-text.ts";
+import { isIdempotent } from "../../wire/rpc/method.ts";
+import { statusLeader } from "../../wire/rpc/methods.ts";
+import { callServer, isServerFailure, type ServerCaller } from "../call-server.ts";
+import type { PoolCall } from "../rpc-pool.ts";
+import { ServerWatch, type CallKind } from "./server-watch.ts";
+import type { RpcServer } from "../service.ts";
+
+/** Silence after which a server is avoided. */
+const suspectMs = 400;
+/** Silence after which a call is abandoned. Blocking queries are many and writes then fail, so both wait longer. */
+const abandonAfterMs = {
+  gone: { read: suspectMs, blocking: suspectMs, write: 2_000 },
+  otherLeads: { read: suspectMs, blocking: 1_000, write: 5_000 },
+  otherResponds: { read: suspectMs, blocking: 1_000, write: Infinity },
+} as const satisfies Record<string, Record<CallKind, number>>;
+const checkIntervalMs = 1_000;
+const checkTimeoutMs = 2_000;
+/** The oldest failure is forgotten beyond this. */
+const failuresMax = 1_024;
+
+export interface ServerMonitorDeps extends ServerCaller {
+  readonly clock: Clock;
+  /** Returns the servers that could take over this server's calls. May include the server itself. */
+  alternatives?(server: RpcServer): readonly RpcServer[];
+  /** Reports whether gossip or an election has removed the server from its role. */
+  isGone?(server: RpcServer): boolean;
+  /** Called repeatedly while a server is silent and another responds. */
+  onSilent?(server: RpcServer, responder: RpcServer): void;
+  /** Number of agents that may ping the same server. */
+  callerCount?(): number;
+}
+
+export class ServerMonitor {
+  readonly #deps: ServerMonitorDeps;
+  readonly #watches = new Map<string, ServerWatch>();
+  /** Time of the next check, by the name of a failed server. */
+  readonly #failures = new Map<string, number>();
+
+  constructor(deps: ServerMonitorDeps) {
+    this.#deps = deps;
+  }
+
+  /** Rejects as `callServer` does, or with `RpcAbandonedError`. */
+  async call<Q, R>(server: RpcServer, call: PoolCall<Q, R>): Promise<R> {
+    const { method, request, signal, timeoutMs, onDependency } = call;
+    const watch = this.#watchOf(server);
+    const handle = watch.add(kindOf(call));
+    try {
+      return await callServer(this.#deps, server, {
+        method,
+        request,
+        signal,
+        timeoutMs,
+        onDependency,
+        handle,
+      });
+    } catch (error) {
+      if (signal?.aborted === true) throw error;
+      if (isServerFailure(error)) this.#recordFailure(server);
+      throw handle.kind === "write" ? withUnknownOutcome(error) : error;
+    } finally {
+      watch.remove(handle);
+    }
+  }
+
+  /** Returns the servers that have not failed. Checks the others in the background, until they name a leader. */
+  healthy<Server extends RpcServer>(servers: readonly Server[]): readonly Server[] {
+    return servers.filter((server) => {
+      const checkAtMs = this.#failures.get(server.name);
+      if (checkAtMs === undefined) return true;
+      if (this.#deps.clock.monotonicMs() >= checkAtMs) {
+        this.#recordFailure(server);
+        void this.#check(server);
+      }
+      return false;
+    });
+  }
+
+  #recordFailure({ name }: RpcServer): void {
+    this.#failures.set(name, this.#deps.clock.monotonicMs() + checkIntervalMs);
+    const [oldest = ""] = this.#failures.keys();
+    if (this.#failures.size > failuresMax) this.#failures.delete(oldest);
+  }
+
+  /** Returns the leader's host:port according to the server, "" for none, or `undefined` if the call fails. */
+  async #check(server: RpcServer): Promise<string | undefined> {
+    const call = { method: statusLeader, request: statusLeader.request.zero, timeoutMs: checkTimeoutMs };
+    try {
+      const leader = await this.#deps.pool.call(server, call);
+      if (leader !== "") this.#failures.delete(server.name);
+      return leader;
+    } catch (error) {
+      if (!(error instanceof ProconsulError)) throw error;
+      this.#recordFailure(server);
+      return undefined;
+    }
+  }
+
+  #watchOf(server: RpcServer): ServerWatch {
+    const { name, rpc } = server;
+    const known = this.#watches.get(name);
+    if (known?.server.rpc.host === rpc.host && known.server.rpc.port === rpc.port) return known;
+    const { pool, clock, callerCount } = this.#deps;
+    const watch: ServerWatch = new ServerWatch(server, {
+      pool,
+      clock,
+      callerCount,
+      onSilence: () => this.#handleSilence(watch),
+      onEnd: () => {
+        if (this.#watches.get(name) === watch) this.#watches.delete(name);
+      },
+    });
+    this.#watches.set(name, watch);
+    return watch;
+  }
+
+  #handleSilence(watch: ServerWatch): void {
+    const { server, silentMs } = watch;
+    if (silentMs < suspectMs) return;
+    this.#recordFailure(server);
+    if (this.#deps.isGone?.(server) === true) watch.abandon(abandonAfterMs.gone);
+    if (silentMs % suspectMs !== 0) return;
+    for (const other of this.#deps.alternatives?.(server) ?? [])
+      if (other.name !== server.name) void this.#abandonIfResponds(watch, other);
+  }
+
+  async #abandonIfResponds(watch: ServerWatch, other: RpcServer): Promise<void> {
+    const leader = await this.#check(other);
+    if (leader === undefined || watch.silentMs < suspectMs) return;
+    this.#deps.onSilent?.(watch.server, other);
+    const otherLeads = leader !== "" && leader !== hostPort(watch.server.rpc);
+    watch.abandon(otherLeads ? abandonAfterMs.otherLeads : abandonAfterMs.otherResponds);
+  }
+}
+
+function kindOf<Q, R>({ method, request }: PoolCall<Q, R>): CallKind {
+  if (!isIdempotent(method)) return "write";
+  return ((request as { readonly MinQueryIndex?: number } | null)?.MinQueryIndex ?? 0) > 0
+    ? "blocking"
+    : "read";
+}

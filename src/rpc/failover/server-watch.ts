@@ -1,0 +1,104 @@
+/** Holds the calls in flight to one server and measures its silence, on one timer. See `server-monitor.ts`. */
+import { must } from "../../lib/assert.ts";
+import type { Clock } from "../../lib/clock.ts";
+import type { CallHandle, RpcPool } from "../rpc-pool.ts";
+import type { RpcServer } from "../service.ts";
+
+/** An idempotent write counts as a read. */
+export type CallKind = "read" | "blocking" | "write";
+
+interface WatchedCall extends CallHandle {
+  readonly kind: CallKind;
+  position: number;
+}
+
+const tickMs = 100;
+/** Ping interval while only blocking queries wait, or while the server is silent. */
+const slowPingMs = 1_000;
+/** Limits those pings to 100 per second in a large cluster. */
+const slowPingMsPerCaller = 10;
+
+export interface ServerWatchDeps {
+  readonly pool: RpcPool;
+  readonly clock: Clock;
+  readonly callerCount: (() => number) | undefined;
+  /** Called at each tick of a silence. */
+  onSilence(): void;
+  /** Called once, when no call is left. */
+  onEnd(): void;
+}
+
+export class ServerWatch {
+  readonly server: RpcServer;
+  readonly #deps: ServerWatchDeps;
+  readonly #calls: WatchedCall[] = [];
+  #blockingCount = 0;
+  /** Silence is counted in ticks, so that a stall of this process does not count against the server. */
+  #ping: { readonly sentMs: number; silentMs: number } | undefined;
+  #slowTimer: Disposable | undefined;
+
+  constructor(server: RpcServer, deps: ServerWatchDeps) {
+    this.server = server;
+    this.#deps = deps;
+    this.#schedule(tickMs);
+  }
+
+  /** Time since a ping after which nothing has arrived. */
+  get silentMs(): number {
+    const ping = this.#ping;
+    return ping === undefined || this.#hasReceivedSince(ping.sentMs) ? 0 : ping.silentMs;
+  }
+
+  add(kind: CallKind): WatchedCall {
+    const call = { kind, position: this.#calls.length, abandon: undefined };
+    this.#calls.push(call);
+    if (kind === "blocking") this.#blockingCount += 1;
+    else if (this.#slowTimer !== undefined) this.#schedule(tickMs);
+    return call;
+  }
+
+  remove(call: WatchedCall): void {
+    if (call.kind === "blocking") this.#blockingCount -= 1;
+    const last = must(this.#calls.pop(), "a call is removed once");
+    if (last === call) return;
+    last.position = call.position;
+    this.#calls[call.position] = last;
+  }
+
+  /** Fails the calls whose limit the silence has reached. */
+  abandon(afterMs: Readonly<Record<CallKind, number>>): void {
+    const { silentMs } = this;
+    for (const call of this.#calls) if (silentMs >= afterMs[call.kind]) call.abandon?.();
+  }
+
+  #hasReceivedSince(sinceMs: number): boolean {
+    return this.#deps.pool.lastReceivedMs(this.server) >= sinceMs;
+  }
+
+  #schedule(delayMs: number): void {
+    this.#slowTimer?.[Symbol.dispose]();
+    const timer = this.#deps.clock.after(delayMs, () => this.#tick(delayMs));
+    this.#slowTimer = delayMs > tickMs ? timer : undefined;
+  }
+
+  #tick(elapsedMs: number): void {
+    const { pool, clock, callerCount, onSilence, onEnd } = this.#deps;
+    if (this.#calls.length === 0) return onEnd();
+    const nowMs = clock.monotonicMs();
+    if (this.#ping === undefined) {
+      if (!this.#hasReceivedSince(nowMs - elapsedMs)) {
+        this.#ping = { sentMs: nowMs, silentMs: 0 };
+        pool.probe(this.server);
+      }
+    } else if (this.#hasReceivedSince(this.#ping.sentMs)) {
+      this.#ping = undefined;
+    } else {
+      this.#ping.silentMs += tickMs;
+      // The connection may have been replaced since the last ping.
+      if (this.#ping.silentMs % slowPingMs === 0) pool.probe(this.server);
+      onSilence();
+    }
+    const isUrgent = this.#ping !== undefined || this.#calls.length > this.#blockingCount;
+    this.#schedule(isUrgent ? tickMs : Math.max(slowPingMs, (callerCount?.() ?? 0) * slowPingMsPerCaller));
+  }
+}
