@@ -285,6 +285,11 @@ const commands: readonly RegistryEntry[] = [
     load: async () => (await import("./commands/operator/resume-replication.ts")).resumeReplicationCommand,
   },
   {
+    name: "operator rollback check",
+    synopsis: "Checks whether the cluster can go back to Consul or an earlier release",
+    load: async () => (await import("./commands/operator/rollback-check.ts")).rollbackCheckCommand,
+  },
+  {
     name: "operator security",
     synopsis: "Audits the agent's security settings",
     load: async () => (await import("./commands/operator/security.ts")).securityCommand,

@@ -10,6 +10,7 @@ import { parseHistoryLimits } from "./kv-history-commands.ts";
 import { Refusal } from "../state/store/refusal.ts";
 import { kvHistoryLog } from "../state/kv/tables.ts";
 import { systemMetadata, getSystemMetadata, setSystemMetadata } from "../state/cluster/system-metadata.ts";
+import { applyCompactionRequest } from "../state/cluster/log-use.ts";
 
 /** Upserts or deletes one entry. */
 export const systemMetadataCommand: Command<Infer<typeof SystemMetadataRequest>, Refusal | undefined> = {
@@ -20,6 +21,7 @@ export const systemMetadataCommand: Command<Infer<typeof SystemMetadataRequest>,
     if (Op === "upsert") setSystemMetadata(store, index, Entry);
     else if (Op === "delete") systemMetadata.delete(store, index, Entry.Key);
     else return new Refusal(`invalid system metadata operation type: ${Op}`);
+    applyCompactionRequest(store, Entry);
     if (Entry.Key === historyLimitsKey)
       for (const scope of namespaceScopes(store))
         applyHistoryLimits(scope, index, parseHistoryLimits(getSystemMetadata(store, Entry.Key)));

@@ -57,6 +57,8 @@ export interface ConsensusStatus {
   readonly appliedIndex: number;
   readonly lastSnapshotIndex: number;
   readonly lastSnapshotTerm: number;
+  /** Index through which the log on disk has been discarded. Absent if the log is external. */
+  readonly compactedIndex?: number;
   readonly leaderId: string | undefined;
   readonly leaderAddress: string | undefined;
   readonly servers: readonly ConsensusServer[];
@@ -141,6 +143,11 @@ export interface Consensus {
   transferLeadership(id?: string): Promise<void>;
   /** Takes a snapshot and returns its metadata and bytes. With `pack`, the bytes are that function's result. */
   snapshot(pack?: PackSnapshot): Promise<ConsensusSnapshot>;
+  /**
+   * Takes a snapshot, and starts to discard this server's log through an applied index, trailing entries included.
+   * Absent if the log is external.
+   */
+  compactLog?(throughIndex: number): Promise<void>;
   /**
    * Replaces the state on every server, and resolves when a quorum has it. The log continues after `lastIndex`, the
    * last index that clients of the archive's cluster may have seen. In-flight proposals may be aborted.

@@ -67,6 +67,7 @@ const ownMethods = new Set([
   "Internal.ResolvedExports",
   "Internal.ResolvedImports",
   "Operator.HistoryOrigin",
+  "Operator.CheckRollback",
   "Operator.ReadBackup",
   "Operator.ReadGates",
   "Operator.ReplicationPause",

@@ -56,7 +56,7 @@ export function olderPeerProblem(scope: Scope, member: Member, datacenter: strin
   if (findNonProconsulServer([member], datacenter, ownFeatureLevel) === undefined) return undefined;
   const additions = listAdditions(replicatedAdditions(scope), featureLevelOf(member));
   if (additions === "") return undefined;
-  return `${member.name} is not added as a Raft peer, because it does not run a current Proconsul and would lose stored data: ${additions}. Remove these to let it join`;
+  return `${member.name} is not added as a Raft peer, because it does not run a current Proconsul and would lose stored data: ${additions}. Remove these to let it join; "proconsul operator rollback check" says how`;
 }
 
 /** Throws `RpcError` if an older server could not hold the state of a snapshot. */
@@ -113,6 +113,7 @@ export function delegateConsensus(consensus: Consensus & Proposer): Consensus & 
     demoteServer: (id) => consensus.demoteServer(id),
     transferLeadership: (id) => consensus.transferLeadership(id),
     snapshot: (pack) => consensus.snapshot(pack),
+    compactLog: async (throughIndex) => consensus.compactLog?.(throughIndex),
     restore: (state, lastIndex) => consensus.restore(state, lastIndex),
     close: () => consensus.close(),
   };

@@ -30,6 +30,7 @@ import { replicationGuardEndpoints } from "./federation/guard/endpoints.ts";
 import { serviceConfigEndpoints } from "./endpoints/mesh/service-config.ts";
 import { sessionEndpoints } from "./endpoints/kv/session.ts";
 import { sharedServiceEndpoints } from "./endpoints/mesh/shared-services.ts";
+import { rollbackEndpoint } from "./rollback/endpoint.ts";
 import { statusEndpoints } from "./endpoints/status.ts";
 import { streamEndpoints } from "./endpoints/stream/stream.ts";
 import { txnEndpoints } from "./endpoints/kv/txn.ts";
@@ -70,6 +71,7 @@ export function serverEndpoints(): readonly AnyEndpoint[] {
     ...replicationGuardEndpoints,
     ...inNamespaces(serviceConfigEndpoints),
     ...inNamespaces(sessionEndpoints),
+    rollbackEndpoint,
     ...sharedServiceEndpoints,
     ...statusEndpoints,
     ...inNamespaces(streamEndpoints()),

@@ -16,39 +16,62 @@ import { AnyConfigEntry, nameOfEntry } from "../wire/structs/config/entry.ts";
 import type { Scope } from "../state/store/scope.ts";
 import { services, checks } from "../state/catalog/tables.ts";
 import { contenders } from "../state/coordination/contenders.ts";
-import { isInLog } from "../state/cluster/log-use.ts";
+import { featuresInLog } from "../state/cluster/log-use.ts";
+import { defaultNamespace } from "../domain/namespaces.ts";
 
 /** A stored field or value that servers below a feature level would drop. */
 export interface StoredAddition {
   /** For messages, such as `role "dns" has the field TemplatedPolicies`. */
   readonly clause: string;
+  /** Describes it without naming an object, such as `the field TemplatedPolicies`. */
+  readonly kind: string;
   readonly level: number;
 }
+
+type RemovableAddition = StoredAddition & { readonly remedy: string };
+
+const removeField = "Remove the newer field, or delete the object that has it.";
 
 function* additionsIn<T>(
   rows: Iterable<T>,
   codec: Codec<T>,
   nameOf: (row: T) => string,
-): Iterable<StoredAddition> {
+): Iterable<RemovableAddition> {
   for (const row of rows) {
     const addition = findAddition(codec, row);
     if (addition === undefined) continue;
-    yield { clause: `${nameOf(row)} has the ${additionText(addition)}`, level: requiredLevel(addition) };
+    const kind = `the ${additionText(addition)}`;
+    yield { kind, clause: `${nameOf(row)} has ${kind}`, remedy: removeField, level: requiredLevel(addition) };
   }
 }
 
 /** Yields at most one addition per row. */
-export function* storedAdditions(scope: Scope): Iterable<StoredAddition> {
+export function* storedAdditions(scope: Scope): Iterable<RemovableAddition> {
   for (const { Name } of namespaces.scan(scope).values())
-    yield { clause: `namespace ${quoteGo(Name)} exists`, level: featureLevels.namespaces };
+    yield {
+      clause: `namespace ${quoteGo(Name)} exists`,
+      kind: "namespaces",
+      remedy:
+        Name === defaultNamespace
+          ? "Reset the default namespace to its built-in definition."
+          : "Delete the namespaces.",
+      level: featureLevels.namespaces,
+    };
   if (contenders.scan(scope).size > 0)
-    yield { clause: "sessions hold or await a queued lock", level: featureLevels.coordination };
+    yield {
+      clause: "sessions hold or await a queued lock",
+      kind: "queued locks",
+      remedy: "Stop the users of fair locks and barriers.",
+      level: featureLevels.coordination,
+    };
   const entries = readConfigEntries(scope, "");
   yield* additionsIn(entries, AnyConfigEntry, (entry) => `${entry.Kind} ${quoteGo(nameOfEntry(entry))}`);
   for (const { ID, BindType } of aclBindingRules.all(scope))
     if (addedBindTypes.has(BindType))
       yield {
         clause: `binding rule ${ID} has the BindType ${quoteGo(BindType)}`,
+        kind: `the BindType ${quoteGo(BindType)}`,
+        remedy: "Delete the binding rules of that type.",
         level: featureLevels.addedFields,
       };
   yield* additionsIn(aclAuthMethods.all(scope), AclAuthMethod, ({ Name }) => `auth method ${quoteGo(Name)}`);
@@ -64,17 +87,16 @@ export function* storedAdditions(scope: Scope): Iterable<StoredAddition> {
   yield* additionsIn(aclTokens.all(scope), AclToken, ({ AccessorID }) => `token ${AccessorID}`);
 }
 
-/** Also yields the commands in the log, which a peer must replay. */
+/** Yields the commands in the log, which a peer must replay. */
+export function* loggedAdditions(scope: Scope): Iterable<StoredAddition> {
+  for (const feature of featuresInLog(scope)) {
+    if (feature === "namespace" && namespaces.scan(scope).size > 0) continue;
+    const level = feature === "namespace" ? featureLevels.namespaces : featureLevels.coordination;
+    yield { kind: `${feature} commands in the log`, clause: `the log has ${feature} commands`, level };
+  }
+}
+
 export function* replicatedAdditions(scope: Scope): Iterable<StoredAddition> {
-  if (namespaces.scan(scope).size === 0 && isInLog(scope, "namespace"))
-    yield {
-      clause: "the log has namespace commands (saving and restoring a snapshot removes them)",
-      level: featureLevels.namespaces,
-    };
-  if (isInLog(scope, "coordination"))
-    yield {
-      clause: "the log has coordination commands (saving and restoring a snapshot removes them)",
-      level: featureLevels.coordination,
-    };
+  yield* loggedAdditions(scope);
   yield* storedAdditions(scope);
 }

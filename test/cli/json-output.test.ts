@@ -71,6 +71,7 @@ const readers: Readonly<Record<string, readonly string[]>> = {
   "operator autopilot state": [""],
   "operator diagnose": [""],
   "operator external-checks": [""],
+  "operator rollback check": ["-to=0.2"],
   "operator feature get": ["consul-ai"],
   "operator feature list": [""],
   "operator may-stop": [""],

@@ -304,6 +304,7 @@ export const accessCases: Readonly<Record<string, AccessCase>> = {
   "GET /v1/operator/autopilot/health": {},
   "GET /v1/operator/autopilot/state": {},
   "GET /v1/operator/usage": {},
+  "GET /v1/operator/rollback": {},
   "GET /v1/operator/backup": {},
   "PUT /v1/operator/backup": { body: () => ({ MaxAge: "2h" }) },
   "GET /v1/operator/replication": {},

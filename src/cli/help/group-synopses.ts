@@ -22,6 +22,7 @@ export const groupSynopses: Readonly<Record<string, string>> = {
   "operator feature": "Shows and sets feature gates",
   "operator raft": "Shows and changes the Raft configuration",
   "operator recover": "Recovers from a loss of quorum",
+  "operator rollback": "Prepares a rollback",
   "operator upgrade": "Prepares an upgrade",
   "operator usage": "Reports usage of the cluster",
   peering: "Manages cluster peering",

@@ -106,6 +106,16 @@ describe("definitions", () => {
     const send = clientOf(new Server({ ...world.context, consensus }, serverEndpoints()));
     expect((await send("PUT namespace", { Name: "b" })).text).toContain("old does not");
     expect(olderPeerProblem(world.store, older, "dc1")).toContain('namespace "a" exists');
+    expect(await world.json("GET operator/rollback")).toMatchObject({
+      Possible: false,
+      Obstacles: [{ Fact: 'namespace "a" exists' }],
+    });
+    expect(await world.json("GET operator/rollback?to=0.2")).toEqual({
+      Possible: true,
+      Obstacles: [],
+      Total: 0,
+    });
+    expect((await send("GET operator/rollback?to=9")).status).toBe(400);
 
     await world.json("PUT namespace/default", { Description: "changed" });
     await world.json("PUT namespace/default", { Description: "Builtin Default Namespace", Meta: {} });

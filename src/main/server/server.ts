@@ -46,6 +46,7 @@ import { withWriteGate } from "../../wire/rpc/additions.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
 import { newRequestState } from "../../server/request-state.ts";
 import { announceLeadership } from "../../server/activity/announce.ts";
+import { runLogCleaner } from "../../server/rollback/log-cleaner.ts";
 
 export interface RunningServer {
   readonly server: Server;
@@ -115,6 +116,7 @@ export async function startServer(deps: ServerDeps): Promise<RunningServer> {
   const endpoints = hostedEndpoints(deps, quorum).concat(leaseEndpoints(leases), recording(accessible, deps));
   const server: Server = new Server(context, endpoints, deps.cluster?.forwarder);
   const leadership = runLeader(deps, { context, autopilot, timers, gc, access, authority, peering, leases });
+  const cleaner = runLogCleaner({ ...context, survey: () => quorum.survey() });
   const bootstrap = bootstrapAfterFormerCluster(deps, consensus);
   return {
     server,
@@ -125,7 +127,7 @@ export async function startServer(deps: ServerDeps): Promise<RunningServer> {
     peerStreams: leadership.peerStreams,
     reload: (next) => leadership.reload(next),
     close: async () => {
-      for (const part of [leadership, autopilot, coordinates, bootstrap]) part[Symbol.dispose]();
+      for (const part of [leadership, autopilot, coordinates, cleaner, bootstrap]) part[Symbol.dispose]();
       server.close();
       gc.stop();
       timers.stopAll();

@@ -109,8 +109,8 @@ export type Input =
   | { readonly kind: "diskHangs"; readonly hangs: boolean }
   /** A snapshot of the applied state is durable. `snapshot.index` is at most the applied index. */
   | { readonly kind: "snapshotTaken"; readonly snapshot: SnapshotMetadata }
-  /** Discards all entries that the snapshot covers, because some are damaged. */
-  | { readonly kind: "compact" }
+  /** Discards the entries that the snapshot covers, trailing ones included, but none after `through`. */
+  | { readonly kind: "compact"; readonly through?: LogIndex }
   /** The data requested by `receiveSnapshot` is complete and durable, or was lost (`ok: false`). */
   | { readonly kind: "snapshotReceived"; readonly inboundId: number; readonly ok: boolean };
 

@@ -125,6 +125,7 @@ export class RaftNode implements Consensus {
       appliedIndex: this.#driver.applier.appliedIndex,
       lastSnapshotIndex: status.snapshotIndex,
       lastSnapshotTerm: status.snapshotTerm,
+      compactedIndex: this.#driver.isStopped ? 0 : this.#deps.store.firstIndex - 1,
       leaderId: status.leader?.id,
       leaderAddress: status.leader?.address,
       servers: toServers(status.configuration),
@@ -213,6 +214,12 @@ export class RaftNode implements Consensus {
   async bootstrap(servers: readonly ConsensusServer[]): Promise<void> {
     await this.#request({ kind: "bootstrap", configuration: fromServers(servers) });
     await this.#driver.durable();
+  }
+
+  async compactLog(throughIndex: number): Promise<void> {
+    if (this.#driver.isStopped) throw new RaftShutdownError();
+    await this.#driver.snapshotter.take();
+    this.#driver.input({ kind: "compact", through: logIndex(throughIndex) });
   }
 
   /** The store sets a damaged snapshot aside, so that the second attempt takes a new one. */

@@ -27,6 +27,24 @@ import { NodeService } from "../../wire/definitions/service.ts";
 import { DeregisterRequest, RegisterRequest } from "../../wire/structs/catalog.ts";
 import { getCheck, getNode, getService } from "../../state/catalog/tables.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
+import { historyIdKey } from "../../domain/well-known-names.ts";
+import { namespaceCommand } from "../../fsm/namespaces/namespace-command.ts";
+import { systemMetadataCommand } from "../../fsm/system-commands.ts";
+import { extendedTxnCommand } from "../../fsm/txn-commands.ts";
+import {
+  appliedFeatures,
+  compactionResult,
+  featuresInLog,
+  requestedCompactionIndex,
+  type MetadataWrite,
+} from "../../state/cluster/log-use.ts";
+import { ownFeatureLevel } from "../../wire/gossip/agent-tags.ts";
+import { Namespace, NamespaceCommand } from "../../wire/namespaces/structs.ts";
+import { SystemMetadataEntry, SystemMetadataRequest } from "../../wire/structs/operator.ts";
+import { ServerReport, SurveyedServer } from "../../wire/structs/quorum.ts";
+import { TxnRequest } from "../../wire/structs/txn.ts";
+import { runLogCleaner } from "../rollback/log-cleaner.ts";
+import { compactionProblem, quietMs, refusedServers } from "../rollback/obstacles.ts";
 
 const updateIntervalMs = 2_000;
 
@@ -117,6 +135,10 @@ class Cluster {
   readonly servers: TestServer[] = [];
   readonly announced: string[] = [];
   isRestartWaiting = false;
+  /** Advertised by the servers that are added next; 0 stands for Consul. */
+  featureLevel = 0;
+  /** Servers that do not respond to a survey. */
+  readonly silent = new Set<TestServer>();
 
   async add(name: string, bootstrap?: readonly ConsensusServer[]): Promise<TestServer> {
     const store = new StateStore();
@@ -146,7 +168,8 @@ class Cluster {
     const server = this.#assemble(name, consensus, store);
     this.servers.push(server);
     // Last, so that it is reachable when others learn of it.
-    this.gossip.join(name);
+    const level = this.featureLevel === 0 ? {} : { ft_proconsul: String(this.featureLevel) };
+    this.gossip.join(name, { tags: { ...newMember(name).tags, ...level } });
     return server;
   }
 
@@ -183,6 +206,7 @@ class Cluster {
       onReplaced: (listener) => store.watches.onReplaced(listener),
       revoke: () => autopilot.disableReconciliation(),
     });
+    const cleaner = runLogCleaner({ ...shared, survey: async () => this.#survey() });
     return {
       name,
       id: `id-${name}`,
@@ -192,10 +216,18 @@ class Cluster {
       autopilot,
       stop: async () => {
         duties[Symbol.dispose]();
+        cleaner[Symbol.dispose]();
         autopilot[Symbol.dispose]();
         await consensus.close();
       },
     };
+  }
+
+  #survey(): readonly SurveyedServer[] {
+    return this.servers.map((server) => {
+      const report = ServerReport.make({ CompactedIndex: server.consensus.status().compactedIndex ?? 0 });
+      return SurveyedServer.make({ ID: server.id, Report: this.silent.has(server) ? null : report });
+    });
   }
 
   /** Starts servers together and waits for the first leader. */
@@ -474,4 +506,102 @@ test("clients join, fail, recover and leave; a node unknown to gossip turns crit
   await cluster.pass(rememberMs);
   expect(health()).toBe("critical");
   await cluster.until(() => getNode(next.store, "web-2") === undefined, "the second is gone");
+});
+
+describe("going back to an older server", () => {
+  const coordinate = ({ consensus }: TestServer): Promise<unknown> =>
+    settled(cluster.clock, propose(consensus, extendedTxnCommand, TxnRequest.make({})));
+  const viewOf = (server: TestServer) => ({ ...server, pool: cluster.gossip.poolOf(server.name) });
+
+  function writeMetadata({ consensus }: TestServer, entry: MetadataWrite): Promise<unknown> {
+    const request = SystemMetadataRequest.make({ Op: "upsert", Entry: SystemMetadataEntry.make(entry) });
+    return settled(cluster.clock, propose(consensus, systemMetadataCommand, request));
+  }
+
+  async function startUsed(): Promise<{ readonly leader: TestServer; readonly follower: TestServer }> {
+    cluster.featureLevel = ownFeatureLevel;
+    const leader = await cluster.start("n1", "n2", "n3");
+    cluster.featureLevel = 0;
+    await writeMetadata(leader, { Key: historyIdKey, Value: "history" });
+    await coordinate(leader);
+    return {
+      leader,
+      follower: must(
+        cluster.servers.find((one) => one !== leader),
+        "there are followers",
+      ),
+    };
+  }
+
+  async function expectJoinWithoutReplay(older: TestServer): Promise<void> {
+    await cluster.until(() => cluster.passing(older, older.name), "the older server has the state");
+    expect(appliedFeatures.read(older.store).lastIndex).toBe(0);
+  }
+
+  test("all servers compact unused commands by themselves, so the next leader sends none", async () => {
+    const { leader, follower } = await startUsed();
+    const usedIndex = appliedFeatures.read(leader.store).lastIndex;
+    await cluster.until(() => featuresInLog(leader.store).length === 0, "the marker is cleared");
+    for (const { consensus } of cluster.servers)
+      expect(consensus.status().compactedIndex).toBeGreaterThan(usedIndex);
+    await settled(cluster.clock, leader.consensus.transferLeadership(follower.id));
+    await expectJoinWithoutReplay(await cluster.add("n4"));
+  });
+
+  test("the marker stays until every peer has compacted, and a new leader finishes", async () => {
+    const { leader, follower } = await startUsed();
+    cluster.silent.add(follower);
+    await cluster.pass(2 * quietMs);
+    expect(featuresInLog(leader.store)).toEqual(["coordination"]);
+    await settled(cluster.clock, leader.consensus.transferLeadership(follower.id));
+    await expectJoinWithoutReplay(await cluster.add("n4"));
+  });
+
+  test("a command during the compaction keeps the marker, and regular use prevents another", async () => {
+    const { leader } = await startUsed();
+    await cluster.until(() => requestedCompactionIndex(leader.store) > 0, "a compaction is requested");
+    const index = requestedCompactionIndex(leader.store);
+    await coordinate(leader);
+    await writeMetadata(leader, compactionResult(index));
+    await cluster.add("n4");
+    for (let round = 0; round < 4; round += 1) {
+      await cluster.pass(quietMs / 2);
+      expect([featuresInLog(leader.store), requestedCompactionIndex(leader.store)]).toEqual([
+        ["coordination"],
+        0,
+      ]);
+      await coordinate(leader);
+    }
+    expect(idsOf(leader)).not.toContain("id-n4");
+  });
+
+  test("a namespace keeps the server out until it is deleted, and the report does not name it", async () => {
+    const { leader } = await startUsed();
+    const write = (Op: string): Promise<unknown> => {
+      const command = NamespaceCommand.make({
+        Op,
+        Namespace: Namespace.make({ Name: "shop", DeletedAt: 1000 }),
+      });
+      return settled(cluster.clock, propose(leader.consensus, namespaceCommand, command));
+    };
+    await write("upsert");
+    const older = await cluster.add("n4");
+    await cluster.pass(quietMs + 3_000);
+    const refused = refusedServers(viewOf(leader));
+    expect(refused).toMatchObject([
+      { ID: older.id, Kinds: ["namespaces", "coordination commands in the log"] },
+    ]);
+    expect(JSON.stringify(refused)).not.toContain("shop");
+    await write("mark");
+    await write("remove");
+    await expectJoinWithoutReplay(older);
+  });
+
+  test("a peer that is down or cannot compact is named as the obstacle", async () => {
+    const { leader, follower } = await startUsed();
+    cluster.gossip.join(follower.name, { tags: { ...newMember(follower.name).tags, ft_proconsul: "7" } });
+    expect(compactionProblem(viewOf(leader))).toContain(`Upgrade or remove ${follower.name}`);
+    cluster.gossip.forget(follower.name);
+    expect(compactionProblem(viewOf(leader))).toContain(`Start the Raft peer ${follower.address}`);
+  });
 });

@@ -13,7 +13,7 @@ import type { Log } from "../../lib/log.ts";
 import type { Member, MemberPool } from "../../ports/members.ts";
 import type { Metrics } from "../../lib/metrics.ts";
 import { consulService, gossipCheckId } from "../../domain/well-known-names.ts";
-import { featureLevelOf } from "../../wire/gossip/agent-tags.ts";
+import { featureLevelOf, featureLevels } from "../../wire/gossip/agent-tags.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { Autopilot } from "./autopilot/autopilot.ts";
 import { serverMembers } from "../known-servers.ts";
@@ -29,6 +29,7 @@ import {
 import { getCheck, getNode, getService, nodes } from "../../state/catalog/tables.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { stampOf } from "../change-stamp.ts";
+import { requestedCompactionIndex } from "../../state/cluster/log-use.ts";
 
 /** Members reconciled concurrently. */
 const parallelMax = 64;
@@ -174,8 +175,19 @@ export class Reconciler {
         await autopilot.removeServer(id);
         throw new RpcError(problem);
       }
+      if (!isPeer && level < featureLevels.coordination) await this.#refreshSnapshot();
       this.#admittedLevels.set(id, level);
     }
+  }
+
+  /**
+   * Prepares the data that an older server will receive. The last snapshot may hold rows that were deleted for its sake,
+   * and a leader that has just returned may have missed a compaction.
+   */
+  async #refreshSnapshot(): Promise<void> {
+    const { consensus, store } = this.#deps;
+    const index = requestedCompactionIndex(store);
+    if (index > 0 || consensus.status().lastSnapshotIndex > 0) await consensus.compactLog?.(index);
   }
 
   async #do(member: string, action: MemberAction): Promise<void> {

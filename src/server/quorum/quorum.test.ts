@@ -102,6 +102,15 @@ describe("diagnose", () => {
       "not-a-member lost-server-returned recovered",
       [up("a", { ...pair, Recovery }), up("b", pair), idle("c", { LastIndex: 7 })],
     ],
+    [
+      "warning",
+      "older-server-refused",
+      [
+        up("a", { ...pair, Refused: [{ ID: idle("c").ID, Kinds: ["namespaces"], Remedies: [] }] }),
+        up("b", pair),
+        idle("c"),
+      ],
+    ],
     ["warning", "not-a-member", [up("a", pair), up("b", pair), idle("c")]],
     ["warning", "non-voter", [up("a", withNonVoter("ab", "c")), up("b"), up("c")]],
     ["passing", "non-voter", [up("a", withNonVoter("abc", "d")), up("b"), up("c"), up("d")]],

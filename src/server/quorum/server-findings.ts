@@ -168,7 +168,14 @@ function ownFindings(facts: ClusterFacts, server: RespondingServer): readonly Qu
       ]),
     );
   if (Report.ExternalLog !== "" || voters.length === 0) return found;
-  if (entry === undefined && leader === undefined)
+  const refusal = leader?.Report.Refused?.find((one) => one.ID === ID);
+  if (refusal !== undefined)
+    warn(
+      "older-server-refused",
+      `${Name} is not added as a Raft peer, because it runs Consul or an earlier release, which cannot read: ${(refusal.Kinds ?? []).join(", ")}.`,
+      `${(refusal.Remedies ?? []).join(" ")} "proconsul operator rollback check" lists each obstacle.`,
+    );
+  else if (entry === undefined && leader === undefined)
     warn(
       "not-a-member",
       `${Name} (${ID}) is not in the Raft configuration, so it cannot vote.`,

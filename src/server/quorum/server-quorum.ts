@@ -17,6 +17,7 @@ import {
 } from "../../wire/structs/quorum.ts";
 import { endpoint, type AnyEndpoint } from "../context.ts";
 import { serverMembers } from "../known-servers.ts";
+import { refusedServers } from "../rollback/obstacles.ts";
 import { lastContactText } from "../telemetry/raft-stats.ts";
 import { Interlock, type StopRequest } from "./interlock.ts";
 import { checkServer, withLastVerdict } from "./readiness.ts";
@@ -124,7 +125,7 @@ export class ServerQuorum implements QuorumService {
     const report = this.#report();
     const pause =
       report.Role === "leader" ? this.#deps.replicationGuard?.status(pausedObjectsMax) : undefined;
-    return { ...report, Unreachable, LostWrites, ReplicationPause: pause ?? null };
+    return { ...report, Unreachable, Refused: refusedServers(this.#deps), LostWrites, ReplicationPause: pause ?? null };
   }
 
   #report(): ServerReport {
@@ -138,6 +139,7 @@ export class ServerQuorum implements QuorumService {
       LastIndex: status.lastIndex,
       LastTerm: status.lastTerm,
       CommitIndex: status.commitIndex,
+      CompactedIndex: status.compactedIndex ?? 0,
       Leader: status.leaderAddress ?? "",
       LastContact: lastContactText(status),
       Configuration: status.servers.map(toConfiguredServer),

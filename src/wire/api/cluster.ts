@@ -10,6 +10,8 @@ import {
   coordinateDatacenters,
   coordinateUpdate,
   operatorFeatureGates,
+  operatorCheckRollback,
+  unknownReleaseText,
   operatorReadBackup,
   operatorReplicationPause,
   operatorReportBackup,
@@ -40,6 +42,7 @@ import { UsageResponse } from "./responses.ts";
 import { area, choice, flag, nothing, text, integerParameter, type Operation } from "./operation.ts";
 import { consistency, datacenter, reads } from "./parameters.ts";
 import { parsedRpc, rpc } from "./rpc-operation.ts";
+import { RollbackVerdict } from "../structs/quorum.ts";
 
 const nonBlockingReads = { ...datacenter, ...consistency } as const;
 
@@ -164,6 +167,16 @@ export const operatorApi = area(
         request: { ID: "?id" },
         response: bool,
         errors: { [replicationPauseChangedText]: 409 },
+      }),
+    },
+    "/v1/operator/rollback": {
+      GET: rpc(operatorCheckRollback, {
+        summary:
+          "Checks whether a server of Consul 1.16 or an earlier release could join now. A Proconsul extension.",
+        query: { ...datacenter, to: text("Release to go back to: `consul` (the default), `0.1` or `0.2`.") },
+        request: { To: "?to" },
+        response: RollbackVerdict,
+        errors: { [unknownReleaseText]: 400 },
       }),
     },
     "/v1/operator/features": {

@@ -20,10 +20,18 @@ export const featureLevels = {
   namespaces: 7,
   activity: 7,
   quotaExemption: 8,
+  logCompaction: 8,
   clockSteps: 8,
 } as const;
 /** The level that this release advertises. */
 export const ownFeatureLevel: number = Math.max(...Object.values(featureLevels));
+
+/** The levels of the releases to which a cluster can go back. */
+export const releaseLevels: ReadonlyMap<string, number> = new Map([
+  ["consul", 0],
+  ["0.1", featureLevels.operations],
+  ["0.2", featureLevels.coordination],
+]);
 
 /** Returns the feature level that a member advertises; 0 for Consul. */
 export function featureLevelOf({ tags }: Pick<Member, "tags">): number {

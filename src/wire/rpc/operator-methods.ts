@@ -17,6 +17,7 @@ import {
   TransferLeaderResponse,
   Usage,
 } from "../structs/operator-state.ts";
+import { RollbackRequest, RollbackVerdict } from "../structs/quorum.ts";
 import { idempotent, local, read, requiring, unlimited, withRestrictions, write } from "./method.ts";
 
 const Empty = struct("Empty", {});
@@ -70,6 +71,13 @@ export const operatorReportBackup = requiring(
   "acl:write",
   unlimited(write("Operator.ReportBackup", BackupReportRequest, bool)),
 );
+
+/** Only a Proconsul leader answers this. The reply names objects of any kind, so it needs a snapshot's permission. */
+export const operatorCheckRollback = requiring(
+  "acl:write",
+  write("Operator.CheckRollback", RollbackRequest, RollbackVerdict),
+);
+export const unknownReleaseText = "Unknown release";
 
 /** Only Proconsul servers have these two. The names differ from Consul's, whose messages are not public. */
 export const operatorFeatureGates = requiring(

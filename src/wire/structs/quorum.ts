@@ -1,4 +1,4 @@
-/** Structs of the quorum diagnosis, the restart interlock and the recovery. Proconsul extensions. */
+/** Structs of the quorum diagnosis, the restart interlock, the recovery and the rollback. Proconsul extensions. */
 import type { Infer } from "../schema/codec.ts";
 import { list, ptr } from "../schema/collections.ts";
 import { bool, str, uint } from "../schema/scalars.ts";
@@ -21,6 +21,7 @@ export const ConfiguredServer = struct("ConfiguredServer", { ID: str, Address: s
 export type ConfiguredServer = Infer<typeof ConfiguredServer>;
 
 const FailedProbe = struct("FailedProbe", { ID: str, Error: str });
+const RefusedServer = struct("RefusedServer", { ID: str, Kinds: list(str), Remedies: list(str) });
 
 /** With `Probe`, the server also pings the others. */
 export const ServerReportRequest = struct("ServerReportRequest", { Probe: bool });
@@ -34,11 +35,13 @@ export const ServerReport = struct("ServerReport", {
   LastIndex: uint,
   LastTerm: uint,
   CommitIndex: uint,
+  CompactedIndex: uint,
   Leader: str,
   LastContact: str,
   Configuration: list(ConfiguredServer),
   Alive: list(str),
   Unreachable: list(FailedProbe),
+  Refused: list(RefusedServer),
   Disk: str,
   Repairing: bool,
   Damage: str,
@@ -91,3 +94,14 @@ export type StopVerdict = Infer<typeof StopVerdict>;
 
 export const ReadyVerdict = struct("ReadyVerdict", { Ready: bool, Reason: str });
 export type ReadyVerdict = Infer<typeof ReadyVerdict>;
+
+export const RollbackRequest = struct("RollbackRequest", { Datacenter: str, To: str, Token: str });
+
+export const RollbackObstacle = struct("RollbackObstacle", { Kind: str, Fact: str, Remedy: str });
+export type RollbackObstacle = Infer<typeof RollbackObstacle>;
+
+export const RollbackVerdict = struct("RollbackVerdict", {
+  Possible: bool,
+  Obstacles: list(RollbackObstacle),
+  Total: uint,
+});

@@ -34,11 +34,13 @@ VotedFor: Address of the candidate that got the server's vote in this term.
 LastIndex: Index of the last log entry.
 LastTerm: Term of the last log entry.
 CommitIndex: Highest index known to be committed.
+CompactedIndex: Index through which the server has discarded its log.
 Leader: Address of the leader that the server follows.
 LastContact: Time since the last contact with a leader, or 'never'.
 Configuration: The server's latest Raft configuration.
 Alive: IDs of the servers that are alive in its gossip pool.
 Unreachable: Servers that did not respond to its ping.
+Refused: Older servers that this leader does not add as Raft peers.
 Disk: 'full' or 'stalled'; empty if the disk works.
 Repairing: True while the server withholds its vote until a leader has filled its log.
 Damage: The latest damage of stored data that the server's process has found; empty if none.
@@ -62,6 +64,19 @@ KeptIndex: Last index of that log.
 Index: Index after which the recovered cluster's log begins.
 Term: Term of that index.
 Lost: IDs of the servers that were declared lost.
+
+[RefusedServer]
+ID: Node ID of the server.
+Kinds: Kinds of data that it cannot read.
+Remedies: Steps that let it join.
+
+[RollbackVerdict RollbackObstacle]
+Possible: True if a server of that release could join now.
+Obstacles: The first 1,000 obstacles.
+Total: Number of obstacles.
+Kind: Kind of data that the release cannot read.
+Fact: The object that has this data.
+Remedy: Step that removes the obstacle.
 
 [ReadyVerdict]
 Ready: True if the agent should get traffic.

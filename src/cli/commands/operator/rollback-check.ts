@@ -1,0 +1,42 @@
+import { checkRollback } from "../../../client/operator/rollback.ts";
+import { stringFlag } from "../../../lib/go/flag-table.ts";
+import { clientFlags, connect } from "../../client-flags.ts";
+import { defineCommand, orFail, takeArgument } from "../../command.ts";
+import { formatFlag, isJsonWanted, printJson } from "../../output/format.ts";
+
+export const rollbackCheckCommand = defineCommand({
+  usage: "operator rollback check [options]",
+  about: `Checks whether a server that runs Consul 1.16 or an earlier release could join now, and lists the obstacles.
+
+    $ {program} operator rollback check -to=consul`,
+  exitCodes: { 0: "it could join", 1: "the leader could not be queried", 2: "there are obstacles" },
+  flags: {
+    ...clientFlags,
+    format: formatFlag,
+    to: stringFlag("Release to go back to: consul, or a version such as 0.1.", { initial: "consul" }),
+  },
+  run: async (context) => {
+    takeArgument(context.args, "none");
+    const { flags, out, inline } = context;
+    const isJson = isJsonWanted(flags);
+    const client = await connect(context);
+    const verdict = await orFail(
+      checkRollback(client, flags.to),
+      (reason) => `Error querying the leader: ${reason}`,
+    );
+    const { Possible, Obstacles, Total } = verdict;
+    const release = flags.to === "consul" ? "Consul 1.16" : `Proconsul ${flags.to}`;
+    if (isJson) printJson(context, verdict);
+    else if (Possible) out(`Yes: a server that runs ${release} can join now.`);
+    else {
+      out(`No: a server that runs ${release} cannot join now.`);
+      for (const remedy of new Set(Obstacles.map(({ Remedy }) => Remedy))) {
+        out("");
+        for (const { Fact, Remedy } of Obstacles) if (Remedy === remedy) out(`- ${inline(Fact)}`);
+        out(`  ${inline(remedy)}`);
+      }
+      if (Total > Obstacles.length) out(`\n${Total - Obstacles.length} more are not shown.`);
+    }
+    return Possible ? 0 : 2;
+  },
+});

@@ -1,0 +1,19 @@
+import { releaseLevels } from "../../wire/gossip/agent-tags.ts";
+import { RpcError } from "../../wire/rpc/method.ts";
+import { operatorCheckRollback, unknownReleaseText } from "../../wire/rpc/operator-methods.ts";
+import { endpoint } from "../context.ts";
+import { rollbackObstacles } from "./obstacles.ts";
+
+const listedMax = 1_000;
+
+export const rollbackEndpoint = endpoint({
+  method: operatorCheckRollback,
+  handle: async ({ consensus, pool }, { To }, { scope }) => {
+    const level = releaseLevels.get(To || "consul");
+    if (level === undefined)
+      throw new RpcError(`${unknownReleaseText}: use one of ${[...releaseLevels.keys()].join(", ")}`);
+    await consensus.barrier();
+    const all = [...rollbackObstacles({ consensus, pool, store: scope }, level)];
+    return { Possible: all.length === 0, Obstacles: all.slice(0, listedMax), Total: all.length };
+  },
+});

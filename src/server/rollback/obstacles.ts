@@ -1,0 +1,83 @@
+/** Explains why a server that runs Consul or an earlier release cannot join. */
+import { serversFormQuorum, type Consensus, type ConsensusServer } from "../../ports/consensus.ts";
+import type { MemberPool } from "../../ports/members.ts";
+import { contenders } from "../../state/coordination/contenders.ts";
+import { namespaces } from "../../state/namespaces/table.ts";
+import type { Scope } from "../../state/store/scope.ts";
+import { featureLevelOf, featureLevels, ownFeatureLevel } from "../../wire/gossip/agent-tags.ts";
+import type { RollbackObstacle, ServerReport } from "../../wire/structs/quorum.ts";
+import { serverMembers, type ServerMember } from "../known-servers.ts";
+import { loggedAdditions, storedAdditions } from "../stored-additions.ts";
+
+/** Time without a feature's commands after which the feature counts as unused. */
+export const quietMs = 10_000;
+
+interface Cluster {
+  readonly consensus: Pick<Consensus, "status">;
+  readonly pool: Pick<MemberPool, "members">;
+  readonly store: Scope;
+}
+
+/** Yields the obstacles for a server of a feature level. Only `Fact` names stored objects. */
+export function* rollbackObstacles(cluster: Cluster, serverLevel: number): Iterable<RollbackObstacle> {
+  for (const { kind, clause, level, remedy } of storedAdditions(cluster.store))
+    if (level > serverLevel) yield { Kind: kind, Fact: clause, Remedy: remedy };
+  for (const { kind, clause, level } of loggedAdditions(cluster.store)) {
+    const wait = `Wait: the servers compact their logs once none was written for ${quietMs / 1000} s.`;
+    if (level > serverLevel) yield { Kind: kind, Fact: clause, Remedy: compactionProblem(cluster) ?? wait };
+  }
+}
+
+/** Lists the live servers that a leader keeps out. Names no stored object, because a report needs no token. */
+export function refusedServers(cluster: Cluster): ServerReport["Refused"] {
+  const { role, servers } = cluster.consensus.status();
+  if (role !== "leader") return null;
+  return liveServersBelow(cluster.pool, ownFeatureLevel).flatMap(({ member, info }) => {
+    if (servers.some(({ id }) => id === info.id)) return [];
+    const obstacles = [...rollbackObstacles(cluster, featureLevelOf(member))];
+    const distinct = (key: keyof RollbackObstacle): string[] => [
+      ...new Set(obstacles.map((one) => one[key])),
+    ];
+    return obstacles.length === 0
+      ? []
+      : [{ ID: info.id, Kinds: distinct("Kind"), Remedies: distinct("Remedy") }];
+  });
+}
+
+/** Returns the operator's next step if the servers cannot compact their logs now. */
+export function compactionProblem(cluster: Cluster): string | undefined {
+  const { consensus, pool, store } = cluster;
+  if (!serversFormQuorum(consensus.status()))
+    return "Stop all writers, then save and restore a snapshot, which empties the external log.";
+  if (namespaces.scan(store).size > 0 || contenders.scan(store).size > 0)
+    return "The servers compact their logs once no namespace or queued lock remains.";
+  const live = serverMembers(pool).filter(({ member }) => member.status === "alive");
+  for (const { id, address } of compactingPeers(cluster)) {
+    const member = live.find(({ info }) => info.id === id)?.member;
+    if (member === undefined)
+      return `Start the Raft peer ${address} so that it compacts its log, or remove it.`;
+    if (featureLevelOf(member) < featureLevels.logCompaction)
+      return `Upgrade or remove ${member.name}, whose release cannot compact its log on request.`;
+  }
+  return undefined;
+}
+
+/** Returns the Raft peers, except those that an older server has replaced: their logs are gone. */
+export function compactingPeers({ consensus, pool }: Cluster): readonly ConsensusServer[] {
+  const older = serversUnableToReplay(pool);
+  return consensus
+    .status()
+    .servers.filter(
+      (peer) => !older.some(({ info, address }) => info.id === peer.id || address === peer.address),
+    );
+}
+
+export function serversUnableToReplay(pool: Cluster["pool"]): readonly ServerMember[] {
+  return liveServersBelow(pool, featureLevels.coordination);
+}
+
+function liveServersBelow(pool: Cluster["pool"], level: number): readonly ServerMember[] {
+  return serverMembers(pool).filter(
+    ({ member }) => member.status === "alive" && featureLevelOf(member) < level,
+  );
+}
