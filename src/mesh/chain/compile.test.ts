@@ -9,6 +9,7 @@ import { compileChain } from "./compile.ts";
 import { entriesIn } from "./entries.ts";
 import { ChainError } from "./error.ts";
 import { noOverrides, type Overrides } from "./overrides.ts";
+import { qualifiedEntry } from "../../wire/structs/config/references.ts";
 
 const http = { Kind: "proxy-defaults", Name: "global", Config: { protocol: "http" } } as const;
 
@@ -228,4 +229,22 @@ test("peered services are valid targets regardless of their protocol", () => {
   expect(Nodes?.[StartNode]?.Resolver?.Failover?.Targets).toEqual([east, "web.default.default.dc2", west]);
   expect(Targets?.[west]).toMatchObject({ Service: "api", Peer: "west", Datacenter: "", Name: "", SNI: "" });
   expect(web([resolver("web", { Redirect: { Peer: "east" } })]).StartNode).toBe(`resolver:${east}`);
+});
+
+test.each<[JsonObject, string]>([
+  [{ Namespace: "spare" }, "v1.cart.spare"],
+  [{ Targets: [{ Service: "cart", Namespace: "spare" }] }, "v1.cart.spare"],
+  [{ Service: "till", Namespace: "spare" }, "till.spare"],
+  [{ Namespace: "plain" }, "cart.plain"],
+])("a subset with the failover %j goes to %s", (v1, target) => {
+  const cart = { Kind: "service-resolver", Name: "cart", Subsets: { v1: { OnlyPassing: true } } };
+  const entries: JsonObject[] = [
+    { ...cart, Namespace: "shop", DefaultSubset: "v1", Failover: { v1 } },
+    { ...cart, Namespace: "spare" },
+  ];
+  const { Nodes, StartNode } = compile(
+    entries.map((one) => qualifiedEntry(entryFromJson(one))),
+    "shop/cart",
+  );
+  expect(Nodes?.[StartNode]?.Resolver?.Failover?.Targets).toEqual([`${target}.default.dc1`]);
 });

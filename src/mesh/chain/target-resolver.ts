@@ -88,11 +88,18 @@ export class TargetResolver {
   #redirected(targetKey: TargetKey, entry: ServiceResolver | undefined): TargetKey | undefined {
     if (entry === undefined) return undefined;
     const { datacenter } = this.#around;
-    const isRemote =
-      entry.Redirect === null ? targetKey : applyRedirect(targetKey, entry.Redirect, datacenter);
+    const isRemote = entry.Redirect === null ? targetKey : this.#follow(targetKey, entry.Redirect);
     if (idOf(isRemote) !== idOf(targetKey)) return isRemote;
     if (targetKey.ServiceSubset !== "" || entry.DefaultSubset === "") return undefined;
     return applyRedirect(targetKey, { ServiceSubset: entry.DefaultSubset }, datacenter);
+  }
+
+  /** Drops an inherited subset that another namespace does not define, so that stored entries still compile. */
+  #follow(from: TargetKey, to: Partial<TargetKey>): TargetKey {
+    const next = applyRedirect(from, to, this.#around.datacenter);
+    if (next.Namespace === from.Namespace || next.ServiceSubset === "" || to.ServiceSubset) return next;
+    const subsets = this.#find("service-resolver", this.#configuredAs(next))?.Subsets ?? {};
+    return Object.hasOwn(subsets, next.ServiceSubset) ? next : { ...next, ServiceSubset: "" };
   }
 
   #target(targetKey: TargetKey, entry: ServiceResolver | undefined): DiscoveryTarget {
@@ -162,7 +169,7 @@ export class TargetResolver {
     const found = key === undefined ? undefined : written[key];
     if (found === undefined) return null;
     const targetKeys = failoverTargets(found)
-      .map((to) => applyRedirect(target, to, this.#around.datacenter))
+      .map((to) => this.#follow(target, to))
       .filter((targetKey) => idOf(targetKey) !== target.ID);
     if (targetKeys.length === 0) return null;
     return {

@@ -32,10 +32,10 @@ export function peerTargetKeyOf(service: string, peer: string): TargetKey {
   return { ...targetKeyOf(service, ""), Peer: peer };
 }
 
-/** Applies a redirect or failover target of a qualified entry. Changing the service resets the subset. */
+/** Applies a redirect or failover target of a qualified entry. Only another service name resets the subset. */
 export function applyRedirect(from: TargetKey, to: Partial<TargetKey>, datacenter: string): TargetKey {
   const { Service = "", ServiceSubset = "", Partition = "", Datacenter = "", Peer = "" } = to;
-  const isOther = Service !== "" && Service !== serviceOfTarget(from);
+  const isOther = Service !== "" && localName(Service) !== from.Service;
   const targetKey: TargetKey = {
     Service: localName(Service) || from.Service,
     ServiceSubset: ServiceSubset || (isOther ? "" : from.ServiceSubset),

@@ -4,6 +4,7 @@ import { CheckServiceNode, HealthCheck, Node } from "../structs/catalog.ts";
 import { NodeService } from "../definitions/service.ts";
 import { compileFilter } from "./compile.ts";
 import { FilterError } from "./filter-error.ts";
+import { namespacedStruct } from "../schema/namespaced.ts";
 
 const node = Node.make({ Node: "web-1", Address: "10.0.0.1", Meta: { rack: "left", "a-b": "" } });
 const service = NodeService.make({
@@ -127,4 +128,14 @@ test("arbitrary input yields a predicate or a FilterError", () => {
     }),
     { numRuns: 500 },
   );
+});
+
+test.each([
+  ['Namespace == "default"', [true, false]],
+  ['Namespace != "default"', [false, true]],
+  ['Namespace == "shop" or Namespace == "default"', [true, true]],
+  ['Namespace matches "^def"', [true, false]],
+])("%s sees a row without a namespace in the default one", (text, expected) => {
+  const passes = compileFilter(text, namespacedStruct("Row", {}));
+  expect([{}, { Namespace: "shop" }].map(passes)).toEqual(expected);
 });

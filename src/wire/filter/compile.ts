@@ -117,7 +117,9 @@ function whenAbsent({ operator, negated }: Match): boolean {
 }
 
 function leaf(match: GuardedMatch, shape: Shape): Test {
-  const test = positive(match, shape);
+  const given = positive(match, shape);
+  const implied = shape.kind === "text" ? shape.implied : undefined;
+  const test: Test = implied === undefined ? given : (value) => given(value || implied);
   return match.negated ? (value) => !test(value) : test;
 }
 
@@ -191,7 +193,7 @@ function noOperator({ operator, negated, selector }: Match): FilterError {
   );
 }
 
-function isPrimitive(shape: Shape): shape is { readonly kind: Primitive } {
+function isPrimitive(shape: Shape): shape is Extract<Shape, { readonly kind: Primitive }> {
   return shape.kind !== "list" && shape.kind !== "map" && shape.kind !== "struct";
 }
 

@@ -14,6 +14,7 @@ import {
 /** Absent in the default namespace, where it costs a row neither bytes nor memory. */
 const namespaceName: Codec<string | undefined> = {
   ...str,
+  shape: { kind: "text", implied: defaultNamespace },
   zero: undefined,
   isEmpty: (value) => !value,
   decode: (reader) => reader.text() || undefined,

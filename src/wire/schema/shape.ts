@@ -4,7 +4,9 @@
  * Pointers are transparent: a pointer has the shape of its target, and the value may be `null`.
  */
 export type Shape =
-  | { readonly kind: "text" | "bool" | "int" | "uint" | "float" }
+  /** Expressions see `implied` in place of an absent or empty text. */
+  | { readonly kind: "text"; readonly implied?: string }
+  | { readonly kind: "bool" | "int" | "uint" | "float" }
   | { readonly kind: "list"; readonly item: Shape }
   | { readonly kind: "map"; readonly value: Shape }
   | StructShape;

@@ -99,7 +99,8 @@ function mutationOf(given: Intention, rest: Partial<IntentionMutation>): Intenti
 
 function sourceOf(given: Intention, rest: Partial<SourceIntention>): SourceIntention {
   const { SourceName: Name, SourceType: Type, Action, Description } = given;
-  const Namespace = given.SourceNS === given.DestinationNS ? "" : given.SourceNS;
+  // A source would not inherit the wildcard when its entry is read and written back.
+  const Namespace = given.SourceNS === given.DestinationNS && given.SourceNS !== "*" ? "" : given.SourceNS;
   return SourceIntention.make({ Name, Namespace, Type, Action, Description, ...rest });
 }
 

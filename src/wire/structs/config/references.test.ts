@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { entryFromJson } from "./from-json.ts";
 import { qualifiedEntry } from "./references.ts";
 import { routingTargets } from "./routing-targets.ts";
-import { nameProblem, normalizeEntry } from "./rules/entry-rules.ts";
+import { entryProblem, nameProblem, normalizeEntry } from "./rules/entry-rules.ts";
 
 const Splits = [
   { Service: "db", Namespace: "b" },
@@ -32,6 +32,29 @@ test.each([
     "Wildcard namespace",
   ],
   [{ Kind: "service-resolver", Name: "db", Redirect: { Namespace: "a/b" } }, "Invalid namespace"],
+  [
+    { Kind: "service-router", Name: "db", Routes: [{ Destination: { Partition: "p" } }] },
+    "Invalid partition",
+  ],
+  [{ Kind: "service-splitter", Name: "db", Splits: [{ Weight: 100, Partition: "p" }] }, "Invalid partition"],
 ])("%j is refused", (given, message) => {
   expect(nameProblem(normalizeEntry(entryFromJson(given)))).toContain(message);
+});
+
+test("a source does not inherit the wildcard namespace", () => {
+  const Sources = [{ Name: "web" }, { Name: "*" }, { Name: "*", Namespace: "*" }].map((one) => ({
+    ...one,
+    Action: "deny",
+  }));
+  const entry = normalizeEntry(
+    entryFromJson({ Kind: "service-intentions", Name: "*", Namespace: "*", Sources }),
+  );
+  expect(nameProblem(entry) ?? entryProblem(entry)).toBeUndefined();
+  expect(qualifiedEntry(entry)).toMatchObject({
+    Sources: [
+      { Name: "web", Precedence: 3 },
+      { Name: "*", Precedence: 2 },
+      { Name: "*/*", Precedence: 1 },
+    ],
+  });
 });

@@ -17,6 +17,7 @@ import { ResourceReference } from "./status.ts";
 /** A name in an entry. */
 export interface Reference extends NameInNamespace {
   readonly Namespace: string;
+  readonly Partition?: string;
   readonly Peer?: string;
 }
 

@@ -1,4 +1,5 @@
 /** Normalizes, validates and hashes config entries. */
+import { anyNamespace, defaultNamespace } from "../../../../domain/namespaces.ts";
 import { fnv64 } from "../../../../lib/bytes/fnv64.ts";
 import { encodeMsgpack } from "../../../schema/codec.ts";
 import { AnyConfigEntry, rowOfKind, type ConfigEntry } from "../entry.ts";
@@ -8,7 +9,15 @@ import { first } from "./problems.ts";
 
 /** Returns the entry as all servers store it. */
 export function normalizeEntry(given: ConfigEntry): ConfigEntry {
-  return withHash(rowOfKind(given.Kind).normalize(withStoredNamespace(given)));
+  return withHash(rowOfKind(given.Kind).normalize(withStoredNamespace(withSourceNamespaces(given))));
+}
+
+/** A source does not inherit the wildcard namespace. Spelling that out leaves the meaning of stored entries alone. */
+function withSourceNamespaces(entry: ConfigEntry): ConfigEntry {
+  if (entry.Kind !== "service-intentions" || entry.Namespace !== anyNamespace) return entry;
+  const Sources =
+    entry.Sources?.map((one) => ({ ...one, Namespace: one.Namespace || defaultNamespace })) ?? null;
+  return { ...entry, Sources };
 }
 
 /** Sets the content hash of a normalized entry. */

@@ -1,5 +1,5 @@
 /** Validates the namespaces of a config entry and of its references. */
-import { foldNamespace, namespaceNameProblem } from "../../../../domain/namespaces.ts";
+import { foldNamespace, namespaceNameProblem, partitionProblem } from "../../../../domain/namespaces.ts";
 import { type ConfigEntry, nameOfEntry } from "../entry.ts";
 import { isNamespacedKind, referencesOf } from "../references.ts";
 import type { Problems } from "./problems.ts";
@@ -8,6 +8,9 @@ export function* namespaceProblems(entry: ConfigEntry): Problems {
   const { Kind } = entry;
   if (!isNamespacedKind(Kind) && foldNamespace(entry.Namespace) !== "")
     yield `${Kind} configures the whole cluster, so it must be in the default namespace`;
+  // The other kinds refuse a partition with Consul's own messages.
+  if (Kind === "service-router" || Kind === "service-splitter")
+    yield* referencesOf(entry).flatMap(({ Partition }) => (Partition && partitionProblem(Partition)) || []);
   for (const { Name, Namespace } of [
     { Name: nameOfEntry(entry), Namespace: entry.Namespace },
     ...referencesOf(entry),
