@@ -60,3 +60,17 @@ test("a file deletes the entry that it wrote, in its own namespace", async () =>
   await run("config delete -filename=in.json", entry);
   expect(await run("config list -namespace=prod -kind=service-defaults")).toBe("0 ");
 }, 180_000);
+
+test("the namespace of an export is the service's", async () => {
+  for (const name of ["prod", "staging"])
+    expect(await run(`services export -name=cart -namespace=${name} -consumer-peers=east`)).toStartWith("0 ");
+  const { Services } = JSON.parse((await run("config read -kind=exported-services -name=default")).slice(2));
+  expect(Services).toMatchObject([
+    { Name: "cart", Namespace: "prod" },
+    { Name: "cart", Namespace: "staging" },
+  ]);
+}, 180_000);
+
+test("creating a namespace again shows what that replaces", async () => {
+  expect(await run("namespace create -name=prod -description=new")).toMatch(/existed.*\n\+ +new/su);
+}, 180_000);

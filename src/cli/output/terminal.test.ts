@@ -14,6 +14,7 @@ test.each([
   [["config", "list", "-kind=service-defaults"], replying([{ Kind: "service-defaults", Name: name }])],
   [["kv", "get", "-keys"], replying([name])],
   [["kv", "get", "-recurse"], pairs],
+  [["kv", "get", "-detailed", "a"], pairs],
   [["kv", "get", "-recurse", "-detailed"], pairs],
   [["operator", "external-checks"], replying({ Monitors: [], Checks: [{ Node: "n", CheckID: name }] })],
   [["operator", "usage", "instances"], replying({ Usage: { [name]: { Nodes: 1 } } })],

@@ -121,6 +121,11 @@ export class HttpClient {
     this.#settings = settings;
   }
 
+  /** The datacenter that requests name, if any. */
+  get datacenter(): string | undefined {
+    return this.#settings.datacenter;
+  }
+
   /** The namespace that requests name, if any. */
   get namespace(): string | undefined {
     return this.#settings.namespace;

@@ -8,7 +8,7 @@ export function isOutage(error: unknown): error is ProconsulError {
   return problem === undefined ? isOutage(error.cause) : isTransient(problem);
 }
 
-/** Reports whether the servers refused a request because its session has ended. They use status 500 for that. */
+/** Reports whether the servers refused a request because its session has ended. Consul's routes use status 500. */
 export function isInvalidSession(error: unknown): boolean {
   return error instanceof ProconsulError && /invalid session/iu.test(error.message);
 }

@@ -2,11 +2,13 @@
 import { call, send } from "../http/api.ts";
 import { parseGoDurationMs } from "../../lib/go/duration.ts";
 import type { Clock } from "../../lib/clock.ts";
-import { ProconsulError } from "../../lib/errors.ts";
+import { messageOf, ProconsulError } from "../../lib/errors.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { readJson, type HttpClient } from "../http/http-client.ts";
 import { RequestTimeout } from "../http/request-timeout.ts";
 import { textField, toList, toRecord } from "../json/shape.ts";
+import { consulService } from "../../domain/well-known-names.ts";
+import { defaultNamespace } from "../../domain/namespaces.ts";
 
 export interface NewSession {
   readonly name: string;
@@ -22,8 +24,37 @@ export interface NewSession {
   readonly lockDelay?: string | undefined;
 }
 
-/** Creates a session and returns its ID. */
+/**
+ * Creates a session and returns its ID. Another datacenter does not know the agent's node, so a session there is bound
+ * to one of its servers, and relies on its TTL.
+ */
 export async function sessionCreate(
+  client: HttpClient,
+  session: NewSession,
+  signal?: AbortSignal,
+): Promise<string> {
+  try {
+    return await requestSession(client, session, signal);
+  } catch (error) {
+    const mayBeRemote = client.datacenter !== undefined && session.node === undefined;
+    if (!mayBeRemote || !messageOf(error).includes("Missing node registration")) throw error;
+    const node = await findServerNode(client, signal);
+    if (node === undefined) throw error;
+    return requestSession(client, { ...session, node }, signal);
+  }
+}
+
+async function findServerNode(client: HttpClient, signal?: AbortSignal): Promise<string | undefined> {
+  const [row] = await call(client, "GET /v1/health/service/{service}", {
+    service: consulService,
+    query: { passing: "1", ...(client.namespace === undefined ? {} : { ns: defaultNamespace }) },
+    to: toList,
+    ...(signal === undefined ? {} : { signal }),
+  });
+  return row === undefined ? undefined : textField(toRecord(toRecord(row)["Node"]), "Node");
+}
+
+async function requestSession(
   client: HttpClient,
   session: NewSession,
   signal?: AbortSignal,

@@ -1,4 +1,5 @@
 /** Edits the exported-services config entry. Unknown fields are preserved. */
+import { foldNamespace } from "../../domain/namespaces.ts";
 import { listOf, objectOf, text } from "../json/reader.ts";
 import { textField, toList, toRecord, type JsonRecord } from "../json/shape.ts";
 
@@ -28,7 +29,7 @@ export type Consumer = { readonly Peer: string } | { readonly Partition: string 
 
 export interface NewExport {
   readonly service: string;
-  /** Consul Enterprise only; "" for none. */
+  /** Absent or "" for the default one. */
   readonly namespace?: string;
   readonly consumers: readonly Consumer[];
 }
@@ -40,7 +41,8 @@ export function withConsumers(
 ): JsonRecord {
   const rows = servicesOf(entry ?? {});
   const isIt = (row: JsonRecord): boolean =>
-    textField(row, "Name") === service && textField(row, "Namespace") === namespace;
+    textField(row, "Name") === service &&
+    foldNamespace(textField(row, "Namespace")) === foldNamespace(namespace);
   const at = rows.findIndex(isIt);
   const known = rows[at] ?? { Name: service, ...(namespace === "" ? {} : { Namespace: namespace }) };
   const present = toList(known["Consumers"] ?? []).map((one) => toRecord(one));

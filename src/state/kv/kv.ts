@@ -16,6 +16,7 @@ import type { Scope } from "../store/scope.ts";
 import { kvs, expiryOf, ownedValue } from "./tables.ts";
 import { sessions } from "../sessions/table.ts";
 import { holdersOf, isHolding, isReserved, removeContender } from "../coordination/contenders.ts";
+import { invalidSessionText } from "../../wire/rpc/coordination-methods.ts";
 
 /** Entries below a prefix. */
 export interface KvListing {
@@ -85,7 +86,7 @@ export function refuseUnknownSession(scope: Scope, session: string): Refusal | u
   if (session === "") return new Refusal("missing session");
   return sessions.has(scope, session.toLowerCase())
     ? undefined
-    : new Refusal(`invalid session ${quoteGo(session)}`);
+    : new Refusal(`${invalidSessionText} ${quoteGo(session)}`);
 }
 
 /** Sets an entry if its session can hold the lock; `undefined` if another session holds or awaits it. */

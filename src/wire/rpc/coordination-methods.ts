@@ -25,6 +25,7 @@ export const coordinationFeature = { noun: "coordination", name: "API" } as cons
 const subject = `The ${coordinationFeature.noun} ${coordinationFeature.name}`;
 
 export const invalidRequestText = "Invalid request";
+export const invalidSessionText = "invalid session";
 export const conflictingUseText = "Conflicting use of key";
 export const usedKeyText = "The idempotency key was already used";
 export const queueFullText = "Too many sessions at key";
@@ -33,6 +34,7 @@ export const queueFullText = "Too many sessions at key";
 export const coordinationRefusals = {
   errors: {
     [invalidRequestText]: 400,
+    [invalidSessionText]: 400,
     [conflictingUseText]: 409,
     [usedKeyText]: 422,
     [queueFullText]: 429,

@@ -34,8 +34,8 @@ type Context = CommandContext<typeof flags>;
 function write(context: Context, head: string, value: Uint8Array): void {
   const { stdout } = context.host;
   stdout.write(head);
-  // A recursive listing may contain arbitrary values. Writing them as text escapes them on a terminal.
-  const isListed = context.flags.recurse && stdout.isTerminal === true;
+  // Only a bare value must be exact. Writing the others as text escapes them on a terminal.
+  const isListed = head !== "" && stdout.isTerminal === true;
   stdout.write(context.flags.base64 ? toBase64(value) : isListed ? new TextDecoder().decode(value) : value);
   stdout.write("\n");
 }

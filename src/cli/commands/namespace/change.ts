@@ -22,8 +22,16 @@ import { connect } from "../../client-flags.ts";
 import { defineCommand, orFail, takeArgument, CommandFailure } from "../../command.ts";
 import { fileSource, loadTextSource, parseSource } from "../../data-source.ts";
 import { isJsonWanted } from "../../output/format.ts";
-import { outputFlags, connectionFlags, indexesFlag, printNamespace, type Link } from "./output.ts";
+import {
+  outputFlags,
+  connectionFlags,
+  detailLines,
+  indexesFlag,
+  printNamespace,
+  type Link,
+} from "./output.ts";
 import { StatusError } from "../../../client/http/errors.ts";
+import { diffValues } from "../kv/diff.ts";
 
 const fieldFlags = {
   ...outputFlags,
@@ -89,6 +97,14 @@ function write(client: HttpClient, row: NamespaceRow): Promise<NamespaceRow> {
   return orFail(writeNamespace(client, row), (reason) => `Error writing namespace ${row.Name}: ${reason}`);
 }
 
+function definitionOf(row: NamespaceRow): Uint8Array {
+  return new TextEncoder().encode(
+    detailLines(row, false)
+      .map((line) => `${line}\n`)
+      .join(""),
+  );
+}
+
 export const namespaceCreateCommand = defineCommand({
   usage: "namespace create [options] -name NAME",
   about: `Creates a namespace, or replaces the definition of an existing one.
@@ -98,12 +114,17 @@ export const namespaceCreateCommand = defineCommand({
   run: async (context) => {
     const { flags } = context;
     const row = applyFlags({ ...emptyNamespace, Name: requiredName(flags) }, flags);
-    const stored = await write(await connect(context), row);
+    const client = await connect(context);
+    // The write reports any failure.
+    const before = await readNamespace(client, row.Name).catch(() => undefined);
+    const stored = await write(client, row);
     printNamespace(context, stored, flags["show-meta"]);
-    if (stored.CreateIndex !== stored.ModifyIndex)
-      context.err(
-        `Warning: namespace ${stored.Name} existed. Its description, metadata and ACL defaults were replaced.`,
-      );
+    if (before === undefined && stored.CreateIndex === stored.ModifyIndex) return 0;
+    context.err(
+      `Warning: namespace ${stored.Name} existed. Its description, metadata and ACL defaults were replaced.`,
+    );
+    for (const line of diffValues(definitionOf(before ?? stored), definitionOf(stored)))
+      context.err(context.inline(line));
     return 0;
   },
 });

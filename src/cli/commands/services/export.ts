@@ -2,7 +2,7 @@
 import { changeEntry } from "../../../client/mesh/entry-change.ts";
 import { exportsEntryKey, withConsumers } from "../../../client/mesh/exported-services.ts";
 import { stringFlag } from "../../../lib/go/flag-table.ts";
-import { clientFlags, connect, serverFlags, tenancyFlags } from "../../client-flags.ts";
+import { clientFlags, clientOf, clientSettings, serverFlags, tenancyFlags } from "../../client-flags.ts";
 import { CommandFailure, defineCommand, orFail } from "../../command.ts";
 import { requiredFlag } from "../peering/flags.ts";
 
@@ -34,10 +34,12 @@ export const servicesExportCommand = defineCommand({
       ...namesIn(peers, "peer").map((Peer) => ({ Peer })),
       ...namesIn(partitions, "partition").map((Partition) => ({ Partition })),
     ];
-    const client = await connect(context);
+    const settings = await clientSettings(context);
+    // The namespace is the service's. The entry belongs to the whole cluster.
+    const client = clientOf(context, { ...settings, namespace: undefined });
     // The config entry is named after its partition.
     const entryKey = { ...exportsEntryKey, name: flags.partition ?? exportsEntryKey.name };
-    const given = { service, namespace: flags.namespace ?? "", consumers };
+    const given = { service, namespace: settings.namespace ?? "", consumers };
     await orFail(
       changeEntry(client, entryKey, (entry) => withConsumers(entry ?? { Name: entryKey.name }, given)),
       (reason) => `Error writing config entry: ${reason}`,
