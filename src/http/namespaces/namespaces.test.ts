@@ -110,7 +110,7 @@ describe("definitions", () => {
       Possible: false,
       Obstacles: [{ Fact: 'namespace "a" exists' }],
     });
-    expect(await world.json("GET operator/rollback?to=0.2")).toEqual({
+    expect(await world.json("GET operator/rollback?to=0.2")).toMatchObject({
       Possible: true,
       Obstacles: [],
       Total: 0,

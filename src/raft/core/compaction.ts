@@ -44,11 +44,11 @@ export function takeSnapshot(state: RaftState, metadata: SnapshotMetadata): void
   compactLog(state, state.trailingLogs);
 }
 
-/** Discards the durable entries that the snapshot covers, except the last `trailingCount` of the log. */
-export function compactLog(state: RaftState, trailingCount: number): void {
+/** Discards the durable entries that the snapshot covers, up to `indexMax` and except the last `trailingCount`. */
+export function compactLog(state: RaftState, trailingCount: number, indexMax = Infinity): void {
   const { snapshot, log } = state;
   const through = logIndex(
-    Math.max(0, Math.min(snapshot?.index ?? 0, log.durableIndex, log.lastIndex - trailingCount)),
+    Math.max(0, Math.min(snapshot?.index ?? 0, log.durableIndex, log.lastIndex - trailingCount, indexMax)),
   );
   if (through < log.firstIndex) return;
   log.compact(through);

@@ -180,10 +180,7 @@ export class RaftCore {
       case "snapshotTaken":
         return takeSnapshot(this.#state, input.snapshot);
       case "compact":
-        return compactLog(
-          this.#state,
-          input.through === undefined ? 0 : this.#state.log.lastIndex - input.through,
-        );
+        return compactLog(this.#state, 0, input.through);
       case "snapshotReceived":
         return this.#snapshotReceived(input.inboundId, input.ok);
       default:

@@ -181,7 +181,7 @@ export class Reconciler {
   }
 
   /**
-   * Prepares the data that an older server will receive. The last snapshot may hold rows that were deleted for its sake,
+   * Prepares the data that an older server will receive. The last snapshot may hold rows deleted for its sake,
    * and a leader that has just returned may have missed a compaction.
    */
   async #refreshSnapshot(): Promise<void> {

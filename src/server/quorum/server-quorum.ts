@@ -125,7 +125,13 @@ export class ServerQuorum implements QuorumService {
     const report = this.#report();
     const pause =
       report.Role === "leader" ? this.#deps.replicationGuard?.status(pausedObjectsMax) : undefined;
-    return { ...report, Unreachable, Refused: refusedServers(this.#deps), LostWrites, ReplicationPause: pause ?? null };
+    return {
+      ...report,
+      Unreachable,
+      Refused: refusedServers(this.#deps),
+      LostWrites,
+      ReplicationPause: pause ?? null,
+    };
   }
 
   #report(): ServerReport {

@@ -1,6 +1,7 @@
 import { releaseLevels } from "../../wire/gossip/agent-tags.ts";
+import { unknownReleaseText } from "../../wire/rpc/error-text.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
-import { operatorCheckRollback, unknownReleaseText } from "../../wire/rpc/operator-methods.ts";
+import { operatorCheckRollback } from "../../wire/rpc/operator-methods.ts";
 import { endpoint } from "../context.ts";
 import { rollbackObstacles } from "./obstacles.ts";
 

@@ -1,7 +1,7 @@
 /**
  * Removes the commands that keep older servers out from the logs of all servers, once their features are unused.
  *
- * Any peer may lead later and send its own log. The leader therefore requests the compaction through the log, and clears
+ * Any peer may lead later and send its own log. So the leader requests the compaction through the log, and clears
  * the markers only when every peer reports it. The request stays in the state, for servers that return with an old log.
  */
 import { propose } from "../../fsm/propose.ts";

@@ -11,7 +11,6 @@ import {
   coordinateUpdate,
   operatorFeatureGates,
   operatorCheckRollback,
-  unknownReleaseText,
   operatorReadBackup,
   operatorReplicationPause,
   operatorReportBackup,
@@ -43,6 +42,7 @@ import { area, choice, flag, nothing, text, integerParameter, type Operation } f
 import { consistency, datacenter, reads } from "./parameters.ts";
 import { parsedRpc, rpc } from "./rpc-operation.ts";
 import { RollbackVerdict } from "../structs/quorum.ts";
+import { unknownReleaseText } from "../rpc/error-text.ts";
 
 const nonBlockingReads = { ...datacenter, ...consistency } as const;
 

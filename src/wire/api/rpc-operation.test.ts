@@ -17,7 +17,11 @@ const bound = areas
 const readsByPost = new Set(["POST /v1/discovery-chain/{service}"]);
 
 /** A read that only the leader can serve, so its kind is `write`. */
-const leaderOnlyReads = new Set(["GET /v1/acl/replication", "GET /v1/operator/replication", "GET /v1/operator/rollback"]);
+const leaderOnlyReads = new Set([
+  "GET /v1/acl/replication",
+  "GET /v1/operator/replication",
+  "GET /v1/operator/rollback",
+]);
 
 describe("an operation agrees with its RPC", () => {
   test.each(bound)("$name", ({ name, method, path, operation, binding }) => {

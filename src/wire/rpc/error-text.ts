@@ -167,3 +167,5 @@ export function isUnknownMethod(message: string): boolean {
 }
 
 export const staleRestoreText = "stale not allowed for restore";
+
+export const unknownReleaseText = "Unknown release";

@@ -75,9 +75,8 @@ export const operatorReportBackup = requiring(
 /** Only a Proconsul leader answers this. The reply names objects of any kind, so it needs a snapshot's permission. */
 export const operatorCheckRollback = requiring(
   "acl:write",
-  write("Operator.CheckRollback", RollbackRequest, RollbackVerdict),
+  idempotent(write("Operator.CheckRollback", RollbackRequest, RollbackVerdict)),
 );
-export const unknownReleaseText = "Unknown release";
 
 /** Only Proconsul servers have these two. The names differ from Consul's, whose messages are not public. */
 export const operatorFeatureGates = requiring(
