@@ -42,6 +42,15 @@ function setLastSeenDaysAgo({ dataDir }: ClusterAgent, days: number): void {
   writeFileSync(join(dataDir, "server_metadata.json"), JSON.stringify({ last_seen_unix }));
 }
 
+/** Waits until a server that was offline for too long has found that it may stay. */
+async function admitted(server: ClusterAgent): Promise<void> {
+  const file = join(server.dataDir, "server_metadata.json");
+  const isRecorded = (): boolean =>
+    JSON.parse(readFileSync(file, "utf8")).last_seen_unix > Date.now() / 1000 - 86_400;
+  await until("its decision", () => isRecorded() || !server.isRunning(), { explain: outputs([server]) });
+  expect(server.output()).not.toContain("refusing to rejoin");
+}
+
 describe("a server alone", () => {
   function start(cluster: Cluster, host = 1, ...args: readonly string[]): ClusterAgent {
     const role = host === 1 ? "-bootstrap-expect=1" : `-retry-join=${cluster.network.address(1)}`;
@@ -228,7 +237,7 @@ describe("three servers", () => {
   );
 
   test(
-    "one that was offline for ten days is refused, but all together are not",
+    "one that was offline for ten days is refused, but all together are not, in whatever order they return",
     async () => {
       const [, absent] = await settled();
       await absent.end("SIGKILL");
@@ -238,7 +247,11 @@ describe("three servers", () => {
       expect(refused.output()).toContain("server_rejoin_age_max (168h0m0s)");
       await Promise.all(servers.map((server) => server.end("SIGKILL")));
       for (const server of servers) setLastSeenDaysAgo(server, 10);
-      for (const server of servers) restart(server);
+      const early = servers.slice(1).map((server) => restart(server));
+      await Promise.all(early.map(admitted));
+      await Promise.all(early.map((server) => server.end("SIGKILL")));
+      await leaderOf(early.map((server) => restart(server))[0]!);
+      await admitted(restart(servers[0]!));
       expect(await get((await settled())[0], "account")).toBe("ACCOUNT-1000");
     },
     slowMs,

@@ -32,6 +32,8 @@ export interface BootTime {
 
 interface ServerMetadata {
   readonly last_seen_unix: number;
+  /** When the server last returned from an outage beyond the limit, together with its cluster. */
+  readonly returned_unix?: number | undefined;
   /** Valid only if its timestamp equals the outer one, so that a manual edit takes effect. */
   readonly boot?: BootTime & { readonly last_seen_unix: number };
 }
@@ -57,13 +59,20 @@ export function overdueError(
   );
 }
 
+/** Returns the wall time of the server's last return from an outage beyond the limit, if there was one. */
+export function readReturnMs(dataDir: string): number | undefined {
+  const seconds = readMetadata(join(dataDir, fileName))?.returned_unix;
+  return seconds === undefined ? undefined : seconds * 1000;
+}
+
 function readMetadata(path: string): ServerMetadata | undefined {
   try {
     const read = JSON.parse(readFileSync(path, "utf8")) as Partial<ServerMetadata> | null;
     if (typeof read?.last_seen_unix !== "number") return undefined;
     const { last_seen_unix, boot } = read;
     const isComplete = typeof boot?.seconds === "number" && boot.last_seen_unix === last_seen_unix;
-    return isComplete ? { last_seen_unix, boot } : { last_seen_unix };
+    const returned_unix = typeof read.returned_unix === "number" ? read.returned_unix : undefined;
+    return { last_seen_unix, returned_unix, ...(isComplete && { boot }) };
   } catch {
     return undefined; // First start, or an unusable file: allow the rejoin.
   }
@@ -74,10 +83,11 @@ function dateOf(ms: number): string {
   return Number.isNaN(date.getTime()) ? `${ms / 1000} s since 1970` : date.toISOString();
 }
 
-/** Records the last-seen time now, hourly, after a wall clock jump, and on disposal. */
+/** Records the last-seen time now, hourly, after a wall clock jump, and on disposal. Stores `returnMs` with it. */
 export function recordLastSeen(
   dataDir: string,
   deps: { readonly clock: Clock; readonly log: Log; readonly boot?: () => BootTime | undefined },
+  returnMs?: number,
 ): Disposable {
   const { clock, log, boot = bootTime } = deps;
   const path = join(dataDir, fileName);
@@ -90,6 +100,7 @@ export function recordLastSeen(
     const up = boot();
     const metadata: ServerMetadata = {
       last_seen_unix,
+      returned_unix: returnMs === undefined ? undefined : Math.floor(returnMs / 1000),
       ...(up === undefined ? {} : { boot: { ...up, last_seen_unix } }),
     };
     return JSON.stringify(metadata);
