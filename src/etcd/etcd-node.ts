@@ -90,6 +90,7 @@ export class EtcdNode implements Consensus {
       appliedIndex: position.index,
       lastSnapshotIndex: manifest?.position.index ?? 0,
       lastSnapshotTerm: manifest?.position.term ?? 0,
+      compactedIndex: manifest?.position.index ?? 0,
       leaderId: leader?.id,
       leaderAddress: leader?.address,
       servers: configuration.servers,
@@ -179,6 +180,10 @@ export class EtcdNode implements Consensus {
     const id = `${term}-${index}-${Math.floor(clock.wallMs())}`;
     const metadata = { id, index, term, servers, configurationIndex };
     return { ...metadata, state: (await pack?.(metadata, sizedChunks(state))) ?? joinBytes(state) };
+  }
+
+  async compactLog(throughIndex: number): Promise<void> {
+    this.#leading().requestSnapshot(throughIndex);
   }
 
   async restore(state: Uint8Array, lastIndex = 0): Promise<void> {

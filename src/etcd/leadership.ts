@@ -109,6 +109,11 @@ export class Leadership {
     return done;
   }
 
+  /** Makes the next heartbeat take a snapshot, unless the published one covers `index`. */
+  requestSnapshot(index: number): void {
+    this.#snapshots.requestedIndex = index;
+  }
+
   /** Publishes a user's state as the snapshot at an index after both logs. Throws `DecodeError` before any change. */
   restore(state: Uint8Array, lastIndex: number): Promise<void> {
     const { replica, log } = this.#deps;

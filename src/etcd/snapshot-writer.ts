@@ -23,6 +23,8 @@ const compactDeniedText =
   "permission denied: this etcd lets only its root role compact. Unset etcd.compact, and run etcd with --auto-compaction-retention";
 
 export class SnapshotWriter {
+  /** A snapshot is due until the published one covers this index. */
+  requestedIndex = 0;
   readonly #deps: EngineDeps;
   readonly #fence: Fence;
   #count = 0;
@@ -42,6 +44,7 @@ export class SnapshotWriter {
     const { clock, replica } = this.#deps;
     const { manifest, position, logBytes } = replica;
     if (!replica.isAtCommandEnd) return false;
+    if (!this.#hasFailed && this.requestedIndex > (manifest?.position.index ?? 0)) return true;
     if (!this.#hasFailed && logBytes >= Math.max(logBytesMax, manifest?.sizeBytes ?? 0)) return true;
     const { snapshotIntervalMs, snapshotThreshold } = this.#deps.schedule();
     const nowMs = clock.monotonicMs();

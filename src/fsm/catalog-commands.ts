@@ -37,6 +37,7 @@ import type { Scope } from "../state/store/scope.ts";
 import { Refusal } from "../state/store/refusal.ts";
 import { withActivity } from "../state/activity/record.ts";
 import { stampMember, type Stamped } from "../wire/structs/activity/records.ts";
+import { recordLogUse } from "../state/cluster/log-use.ts";
 import { featureLevels } from "../wire/gossip/agent-tags.ts";
 
 /**
@@ -70,6 +71,7 @@ export const registerCommand: Command<LoggedRegistration, Refusal | undefined> =
   isSparse: true,
   isMaintenance: ({ IsMaintenance }) => IsMaintenance === true,
   apply: (store, index, logged) => {
+    if (logged.IsMaintenance === true) recordLogUse(store, index, "quota-exemption");
     const request = admit(store, logged);
     return withActivity(store, logged.Stamp, () => register(store.peer(request.PeerName), index, request));
   },

@@ -1,5 +1,6 @@
 /** Log command 62, and the stored limits of the key history. */
 import { DecodeError } from "../lib/errors.ts";
+import { recordLogUse } from "../state/cluster/log-use.ts";
 import { applyClockStep } from "../state/kv/clock-step.ts";
 import { defaultHistoryLimits, HistoryLimits } from "../state/kv/history-limits.ts";
 import { beginStamp, purgeHistory, trimHistory } from "../state/kv/history.ts";
@@ -24,6 +25,7 @@ function apply(
     case "discard":
       return beginStamp(store, index, null);
     case "clock-step":
+      recordLogUse(store, index, "clock-step");
       return applyClockStep(store, { fromMs: TimeBefore, toMs: Time });
     default:
       return notUnderstood;

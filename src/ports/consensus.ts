@@ -57,7 +57,7 @@ export interface ConsensusStatus {
   readonly appliedIndex: number;
   readonly lastSnapshotIndex: number;
   readonly lastSnapshotTerm: number;
-  /** Index through which the log on disk has been discarded. Absent if the log is external. */
+  /** Index through which a new server gets a snapshot instead of the entries of this log. */
   readonly compactedIndex?: number;
   readonly leaderId: string | undefined;
   readonly leaderAddress: string | undefined;
@@ -145,7 +145,7 @@ export interface Consensus {
   snapshot(pack?: PackSnapshot): Promise<ConsensusSnapshot>;
   /**
    * Takes a snapshot, and starts to discard this server's log through an applied index, trailing entries included.
-   * Absent if the log is external.
+   * With an external log, only the leader may call it, and it schedules the snapshot from which new servers start.
    */
   compactLog?(throughIndex: number): Promise<void>;
   /**

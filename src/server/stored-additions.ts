@@ -16,7 +16,7 @@ import { AnyConfigEntry, nameOfEntry } from "../wire/structs/config/entry.ts";
 import type { Scope } from "../state/store/scope.ts";
 import { services, checks } from "../state/catalog/tables.ts";
 import { contenders } from "../state/coordination/contenders.ts";
-import { featuresInLog } from "../state/cluster/log-use.ts";
+import { featuresInLog, replayLevels } from "../state/cluster/log-use.ts";
 import { defaultNamespace } from "../domain/namespaces.ts";
 
 /** A stored field or value that servers below a feature level would drop. */
@@ -91,7 +91,7 @@ export function* storedAdditions(scope: Scope): Iterable<RemovableAddition> {
 export function* loggedAdditions(scope: Scope): Iterable<StoredAddition> {
   for (const feature of featuresInLog(scope)) {
     if (feature === "namespace" && namespaces.scan(scope).size > 0) continue;
-    const level = feature === "namespace" ? featureLevels.namespaces : featureLevels.coordination;
+    const level = replayLevels[feature];
     yield { kind: `${feature} commands in the log`, clause: `the log has ${feature} commands`, level };
   }
 }

@@ -438,3 +438,17 @@ describe.skipIf(!hasEtcd)("etcd's own failures", () => {
     await expectEverywhere(nodes, ["a", "b"]);
   });
 });
+
+test.skipIf(!hasEtcd)(
+  "a requested compaction publishes a snapshot ahead of the schedule",
+  async () => {
+    await using nodes = await start(1, noSnapshots);
+    const { node } = nodes.leader;
+    await write(nodes.leader, ["a", "b"]);
+    const { lastIndex, compactedIndex } = node.status();
+    expect(compactedIndex).toBe(0);
+    await node.compactLog(lastIndex);
+    await until("the snapshot", () => (node.status().compactedIndex ?? 0) >= lastIndex);
+  },
+  60_000,
+);

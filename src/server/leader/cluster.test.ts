@@ -32,19 +32,19 @@ import { namespaceCommand } from "../../fsm/namespaces/namespace-command.ts";
 import { systemMetadataCommand } from "../../fsm/system-commands.ts";
 import { extendedTxnCommand } from "../../fsm/txn-commands.ts";
 import {
-  appliedFeatures,
   compactionResult,
   featuresInLog,
+  lastUseIndex,
   requestedCompactionIndex,
   type MetadataWrite,
 } from "../../state/cluster/log-use.ts";
-import { ownFeatureLevel } from "../../wire/gossip/agent-tags.ts";
+import { featureLevels, ownFeatureLevel } from "../../wire/gossip/agent-tags.ts";
 import { Namespace, NamespaceCommand } from "../../wire/namespaces/structs.ts";
 import { SystemMetadataEntry, SystemMetadataRequest } from "../../wire/structs/operator.ts";
 import { ServerReport, SurveyedServer } from "../../wire/structs/quorum.ts";
 import { TxnRequest } from "../../wire/structs/txn.ts";
 import { runLogCleaner } from "../rollback/log-cleaner.ts";
-import { compactionProblem, quietMs, refusedServers } from "../rollback/obstacles.ts";
+import { compactionProblem, quietMs, refusedServers, rollbackObstacles } from "../rollback/obstacles.ts";
 
 const updateIntervalMs = 2_000;
 
@@ -533,14 +533,14 @@ describe("going back to an older server", () => {
     };
   }
 
-  async function expectJoinWithoutReplay(older: TestServer): Promise<void> {
+  async function expectJoinWithoutReplay(older: TestServer, level = 0): Promise<void> {
     await cluster.until(() => cluster.passing(older, older.name), "the older server has the state");
-    expect(appliedFeatures.read(older.store).lastIndex).toBe(0);
+    expect(lastUseIndex(older.store, level)).toBe(0);
   }
 
   test("all servers compact unused commands by themselves, so the next leader sends none", async () => {
     const { leader, follower } = await startUsed();
-    const usedIndex = appliedFeatures.read(leader.store).lastIndex;
+    const usedIndex = lastUseIndex(leader.store, 0);
     await cluster.until(() => featuresInLog(leader.store).length === 0, "the marker is cleared");
     for (const { consensus } of cluster.servers)
       expect(consensus.status().compactedIndex).toBeGreaterThan(usedIndex);
@@ -562,7 +562,7 @@ describe("going back to an older server", () => {
     await cluster.until(() => requestedCompactionIndex(leader.store) > 0, "a compaction is requested");
     const index = requestedCompactionIndex(leader.store);
     await coordinate(leader);
-    await writeMetadata(leader, compactionResult(index));
+    await writeMetadata(leader, compactionResult(featureLevels.coordination, index));
     await cluster.add("n4");
     for (let round = 0; round < 4; round += 1) {
       await cluster.pass(quietMs / 2);
@@ -597,11 +597,49 @@ describe("going back to an older server", () => {
     await expectJoinWithoutReplay(older);
   });
 
+  test("namespaces and locks in use do not keep a release out that can read them", async () => {
+    const { leader } = await startUsed();
+    const shop = NamespaceCommand.make({ Op: "upsert", Namespace: Namespace.make({ Name: "shop" }) });
+    await settled(cluster.clock, propose(leader.consensus, namespaceCommand, shop));
+    const exempt = { ...RegisterRequest.make({ Node: "web", Address: "10.0.0.9" }), IsMaintenance: true };
+    await settled(cluster.clock, propose(leader.consensus, registerCommand, exempt));
+    cluster.featureLevel = featureLevels.coordination;
+    const older = await cluster.add("n4");
+    await cluster.pass(quietMs / 2);
+    expect(refusedServers(viewOf(leader))).toMatchObject([
+      { Kinds: ["quota-exemption commands in the log"] },
+    ]);
+    for (let round = 0; round < 3; round += 1) {
+      await coordinate(leader);
+      await cluster.pass(quietMs / 2);
+    }
+    expect(featuresInLog(leader.store)).toEqual(["namespace", "coordination"]);
+    await expectJoinWithoutReplay(older, featureLevels.quotaExemption);
+  });
+
+  test("an external log keeps Consul out, and is not compacted while an older server has read it", async () => {
+    const { leader, follower } = await startUsed();
+    const externalLog = { engine: "etcd", location: "/", problem: undefined, hasLostEntries: false } as const;
+    const view = {
+      ...viewOf(leader),
+      consensus: { status: () => ({ ...leader.consensus.status(), externalLog }) },
+    };
+    expect([...rollbackObstacles(view, 0)][0]?.Kind).toBe("an external log");
+    cluster.gossip.forget(follower.name);
+    expect(compactionProblem(view, featureLevels.coordination)).toBeUndefined();
+    await cluster.add("n4");
+    expect(compactionProblem(view, featureLevels.coordination)).toStartWith("Stop n4");
+  });
+
   test("a peer that is down or cannot compact is named as the obstacle", async () => {
     const { leader, follower } = await startUsed();
     cluster.gossip.join(follower.name, { tags: { ...newMember(follower.name).tags, ft_proconsul: "7" } });
-    expect(compactionProblem(viewOf(leader))).toContain(`Upgrade or remove ${follower.name}`);
+    expect(compactionProblem(viewOf(leader), featureLevels.coordination)).toContain(
+      `Upgrade or remove ${follower.name}`,
+    );
     cluster.gossip.forget(follower.name);
-    expect(compactionProblem(viewOf(leader))).toContain(`Start the Raft peer ${follower.address}`);
+    expect(compactionProblem(viewOf(leader), featureLevels.coordination)).toContain(
+      `Start the Raft peer ${follower.address}`,
+    );
   });
 });

@@ -7,13 +7,13 @@ import { deregisterCommand, registerCommand } from "../../fsm/catalog-commands.t
 import { propose } from "../../fsm/propose.ts";
 import { pause } from "../../lib/async/pause.ts";
 import type { Clock } from "../../lib/clock.ts";
-import type { Consensus } from "../../ports/consensus.ts";
+import { serversFormQuorum, type Consensus } from "../../ports/consensus.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Member, MemberPool } from "../../ports/members.ts";
 import type { Metrics } from "../../lib/metrics.ts";
 import { consulService, gossipCheckId } from "../../domain/well-known-names.ts";
-import { featureLevelOf, featureLevels } from "../../wire/gossip/agent-tags.ts";
+import { featureLevelOf, ownFeatureLevel } from "../../wire/gossip/agent-tags.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { Autopilot } from "./autopilot/autopilot.ts";
 import { serverMembers } from "../known-servers.ts";
@@ -175,7 +175,7 @@ export class Reconciler {
         await autopilot.removeServer(id);
         throw new RpcError(problem);
       }
-      if (!isPeer && level < featureLevels.coordination) await this.#refreshSnapshot();
+      if (!isPeer && level < ownFeatureLevel) await this.#refreshSnapshot();
       this.#admittedLevels.set(id, level);
     }
   }
@@ -186,6 +186,8 @@ export class Reconciler {
    */
   async #refreshSnapshot(): Promise<void> {
     const { consensus, store } = this.#deps;
+    // A server reads an external log before it joins.
+    if (!serversFormQuorum(consensus.status())) return;
     const index = requestedCompactionIndex(store);
     if (index > 0 || consensus.status().lastSnapshotIndex > 0) await consensus.compactLog?.(index);
   }

@@ -3,15 +3,18 @@
  *
  * Any peer may lead later and send its own log. So the leader requests the compaction through the log, and clears
  * the markers only when every peer reports it. The request stays in the state, for servers that return with an old log.
+ * Each feature level is cleared on its own, so the use of older features does not keep a newer release out.
  */
 import { propose } from "../../fsm/propose.ts";
 import { systemMetadataCommand } from "../../fsm/system-commands.ts";
 import { messageOf } from "../../lib/errors.ts";
+import { serversFormQuorum } from "../../ports/consensus.ts";
 import {
-  appliedFeatures,
   compactionRequest,
   compactionResult,
   featuresInLog,
+  lastUseIndex,
+  replayLevels,
   requestedCompactionIndex,
   type MetadataWrite,
 } from "../../state/cluster/log-use.ts";
@@ -19,7 +22,7 @@ import { SystemMetadataEntry, SystemMetadataRequest } from "../../wire/structs/o
 import type { SurveyedServer } from "../../wire/structs/quorum.ts";
 import type { RootContext } from "../context.ts";
 import { leaderController } from "../leader/controller.ts";
-import { compactingPeers, compactionProblem, quietMs, serversUnableToReplay } from "./obstacles.ts";
+import { compactingPeers, compactionProblem, liveServersBelow, quietMs } from "./obstacles.ts";
 
 /** Minimum interval between compactions for which no server waits. */
 const pauseMinMs = 60_000;
@@ -42,10 +45,10 @@ export function runLogCleaner(deps: LogCleanerDeps): Disposable {
   return { [Symbol.dispose]: () => routine.stop() };
 }
 
-/** A span of one term in which no command of the features was applied. */
+/** A span of one term in which no command of a feature level, or of a higher one, was applied. */
 interface QuietPeriod {
   readonly term: number;
-  readonly lastUseIndex: number;
+  readonly usedIndex: number;
   readonly startMs: number;
   /** Only a request of this period is known to follow the deletion of the features' last rows. */
   requestIndex?: number;
@@ -53,7 +56,8 @@ interface QuietPeriod {
 
 class LogCleaner {
   readonly #deps: LogCleanerDeps;
-  #period: QuietPeriod | undefined;
+  /** By feature level. */
+  readonly #periods = new Map<number, QuietPeriod>();
   #pausedUntilMs = -Infinity;
 
   constructor(deps: LogCleanerDeps) {
@@ -63,40 +67,54 @@ class LogCleaner {
   async step(): Promise<void> {
     const { consensus, store, pool, clock } = this.#deps;
     const features = featuresInLog(store);
-    if (features.length === 0 || consensus.status().role !== "leader") return this.#compact();
-    const period = this.#currentPeriod();
-    if (compactionProblem(this.#deps) !== undefined) return;
-    if (period.requestIndex === requestedCompactionIndex(store)) return this.#complete(period.requestIndex);
+    if (features.length === 0 || consensus.status().role !== "leader") {
+      if (serversFormQuorum(consensus.status())) await this.#compact(requestedCompactionIndex(store));
+      return;
+    }
     const nowMs = clock.monotonicMs();
-    if (nowMs < period.startMs + quietMs) return;
-    if (nowMs < this.#pausedUntilMs && serversUnableToReplay(pool).length === 0) return;
-    this.#pausedUntilMs = nowMs + pauseMinMs;
-    for (const feature of features) await this.#write(compactionRequest(feature));
-    period.requestIndex = requestedCompactionIndex(store);
+    const isPaused = nowMs < this.#pausedUntilMs;
+    for (const level of new Set(features.map((one) => replayLevels[one]))) {
+      const period = this.#currentPeriod(level);
+      if (nowMs < period.startMs + quietMs || compactionProblem(this.#deps, level) !== undefined) continue;
+      const ofLevel = features.filter((one) => replayLevels[one] === level);
+      if (period.requestIndex === requestedCompactionIndex(store, ofLevel)) {
+        await this.#complete(level, period.requestIndex);
+      } else if (!isPaused || liveServersBelow(pool, level).length > 0) {
+        this.#pausedUntilMs = nowMs + pauseMinMs;
+        for (const feature of ofLevel) await this.#write(compactionRequest(feature));
+        period.requestIndex = requestedCompactionIndex(store, ofLevel);
+      }
+    }
   }
 
-  #currentPeriod(): QuietPeriod {
+  #currentPeriod(level: number): QuietPeriod {
     const { consensus, store, clock } = this.#deps;
-    const [{ term }, { lastIndex }] = [consensus.status(), appliedFeatures.read(store)];
-    if (this.#period?.term !== term || this.#period.lastUseIndex !== lastIndex)
-      this.#period = { term, lastUseIndex: lastIndex, startMs: clock.monotonicMs() };
-    return this.#period;
+    const [{ term }, usedIndex] = [consensus.status(), lastUseIndex(store, level)];
+    const known = this.#periods.get(level);
+    if (known?.term === term && known.usedIndex === usedIndex) return known;
+    const period = { term, usedIndex, startMs: clock.monotonicMs() };
+    this.#periods.set(level, period);
+    return period;
   }
 
   /** The leader compacts last, so that no follower needs a snapshot to catch up. */
-  async #complete(index: number): Promise<void> {
+  async #complete(level: number, index: number): Promise<void> {
     const { consensus, survey, log } = this.#deps;
     const done = (await survey()).filter(({ Report }) => (Report?.CompactedIndex ?? 0) >= index);
-    const followers = compactingPeers(this.#deps).filter(({ id }) => id !== consensus.status().leaderId);
+    const followers = compactingPeers(this.#deps, level).filter(
+      ({ id }) => id !== consensus.status().leaderId,
+    );
     if (!followers.every(({ id }) => done.some(({ ID }) => ID === id))) return;
-    if (!this.#isCompacted(index)) return this.#compact();
-    await this.#write(compactionResult(index));
-    log.info("removed the commands that older servers cannot replay from all logs", { index });
+    if (!this.#isCompacted(index)) return this.#compact(index);
+    await this.#write(compactionResult(level, index));
+    log.info("removed the commands that older servers cannot replay from all logs", {
+      index,
+      feature_level: level,
+    });
   }
 
-  async #compact(): Promise<void> {
-    const { consensus, store, clock } = this.#deps;
-    const index = requestedCompactionIndex(store);
+  async #compact(index: number): Promise<void> {
+    const { consensus, clock } = this.#deps;
     if (index === 0 || this.#isCompacted(index) || index > consensus.status().appliedIndex) return;
     const startMs = clock.monotonicMs();
     await consensus.compactLog?.(index);

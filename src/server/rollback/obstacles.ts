@@ -20,11 +20,18 @@ interface Cluster {
 
 /** Yields the obstacles for a server of a feature level. Only `Fact` names stored objects. */
 export function* rollbackObstacles(cluster: Cluster, serverLevel: number): Iterable<RollbackObstacle> {
+  if (serverLevel === 0 && !serversFormQuorum(cluster.consensus.status()))
+    yield {
+      Kind: "an external log",
+      Fact: "the log is external, and Consul supports only Raft",
+      Remedy: "Stop all writers, save a snapshot, and restore it into a new cluster that uses Raft.",
+    };
   for (const { kind, clause, level, remedy } of storedAdditions(cluster.store))
     if (level > serverLevel) yield { Kind: kind, Fact: clause, Remedy: remedy };
   for (const { kind, clause, level } of loggedAdditions(cluster.store)) {
     const wait = `Wait: the servers compact their logs once none was written for ${quietMs / 1000} s.`;
-    if (level > serverLevel) yield { Kind: kind, Fact: clause, Remedy: compactionProblem(cluster) ?? wait };
+    if (level > serverLevel)
+      yield { Kind: kind, Fact: clause, Remedy: compactionProblem(cluster, level) ?? wait };
   }
 }
 
@@ -44,15 +51,20 @@ export function refusedServers(cluster: Cluster): ServerReport["Refused"] {
   });
 }
 
-/** Returns the operator's next step if the servers cannot compact their logs now. */
-export function compactionProblem(cluster: Cluster): string | undefined {
+/** Returns the operator's next step if the servers cannot remove the commands of a feature level now. */
+export function compactionProblem(cluster: Cluster, level: number): string | undefined {
   const { consensus, pool, store } = cluster;
-  if (!serversFormQuorum(consensus.status()))
-    return "Stop all writers, then save and restore a snapshot, which empties the external log.";
-  if (namespaces.scan(store).size > 0 || contenders.scan(store).size > 0)
+  if (
+    (level <= featureLevels.namespaces && namespaces.scan(store).size > 0) ||
+    (level <= featureLevels.coordination && contenders.scan(store).size > 0)
+  )
     return "The servers compact their logs once no namespace or queued lock remains.";
+  // Any server can read an external log. An older one has skipped the commands, and keeps that state until it stops.
+  const [older] = serversFormQuorum(consensus.status()) ? [] : liveServersBelow(pool, level);
+  if (older !== undefined)
+    return `Stop ${older.member.name}, which has skipped these commands, and start it once no obstacle remains.`;
   const live = serverMembers(pool).filter(({ member }) => member.status === "alive");
-  for (const { id, address } of compactingPeers(cluster)) {
+  for (const { id, address } of compactingPeers(cluster, level)) {
     const member = live.find(({ info }) => info.id === id)?.member;
     if (member === undefined)
       return `Start the Raft peer ${address} so that it compacts its log, or remove it.`;
@@ -62,9 +74,10 @@ export function compactionProblem(cluster: Cluster): string | undefined {
   return undefined;
 }
 
-/** Returns the Raft peers, except those that an older server has replaced: their logs are gone. */
-export function compactingPeers({ consensus, pool }: Cluster): readonly ConsensusServer[] {
-  const older = serversUnableToReplay(pool);
+/** Returns the peers that have a log of their own. One that a server below `level` has replaced has lost it. */
+export function compactingPeers({ consensus, pool }: Cluster, level: number): readonly ConsensusServer[] {
+  if (!serversFormQuorum(consensus.status())) return [];
+  const older = liveServersBelow(pool, level);
   return consensus
     .status()
     .servers.filter(
@@ -72,11 +85,7 @@ export function compactingPeers({ consensus, pool }: Cluster): readonly Consensu
     );
 }
 
-export function serversUnableToReplay(pool: Cluster["pool"]): readonly ServerMember[] {
-  return liveServersBelow(pool, featureLevels.coordination);
-}
-
-function liveServersBelow(pool: Cluster["pool"], level: number): readonly ServerMember[] {
+export function liveServersBelow(pool: Cluster["pool"], level: number): readonly ServerMember[] {
   return serverMembers(pool).filter(
     ({ member }) => member.status === "alive" && featureLevelOf(member) < level,
   );

@@ -10,19 +10,27 @@
  * last step writes another key, so it cannot overwrite the marker of a concurrent command.
  */
 import { historyIdKey } from "../../domain/well-known-names.ts";
+import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import { Cell } from "../store/cell.ts";
 import type { Scope } from "../store/scope.ts";
 import { getSystemMetadata, setSystemMetadata, systemMetadata } from "./system-metadata.ts";
 
-const loggedFeatures = ["namespace", "coordination"] as const;
-type LoggedFeature = (typeof loggedFeatures)[number];
+/** The feature level that a server needs to replay each feature's commands. The names are stored. */
+export const replayLevels = {
+  namespace: featureLevels.namespaces,
+  coordination: featureLevels.coordination,
+  "quota-exemption": featureLevels.quotaExemption,
+  "clock-step": featureLevels.clockSteps,
+} as const;
+export type LoggedFeature = keyof typeof replayLevels;
+const loggedFeatures = Object.keys(replayLevels) as readonly LoggedFeature[];
 
 class AppliedFeatures extends Set<LoggedFeature> {
-  /** Index of the last command of any feature. */
-  lastIndex = 0;
+  /** Index of each feature's last command. A compaction request keeps it. */
+  lastIndexes: Partial<Record<LoggedFeature, number>> = {};
 
   clone(): AppliedFeatures {
-    return Object.assign(new AppliedFeatures(this), { lastIndex: this.lastIndex });
+    return Object.assign(new AppliedFeatures(this), { lastIndexes: { ...this.lastIndexes } });
   }
 }
 
@@ -31,8 +39,8 @@ export const appliedFeatures = new Cell("applied-features", "cluster", () => new
 
 const keyOf = (feature: LoggedFeature): string => `log-use/${feature}`;
 const compacting = "compacting";
-/** Holds the index through which all peers have compacted their logs. */
-const compactedKey = "log-use/compacted";
+/** Holds the index through which all peers have compacted their logs for the features of a level. */
+const compactedKeyOf = (level: number): string => `log-use/compacted/${level}`;
 
 export interface MetadataWrite {
   readonly Key: string;
@@ -40,7 +48,7 @@ export interface MetadataWrite {
 }
 
 export function recordLogUse({ cluster }: Scope, index: number, feature: LoggedFeature): void {
-  appliedFeatures.write(cluster).add(feature).lastIndex = index;
+  appliedFeatures.write(cluster).add(feature).lastIndexes[feature] = index;
   const [Key, Value] = [keyOf(feature), getSystemMetadata(cluster, historyIdKey)];
   if (Value !== undefined && getSystemMetadata(cluster, Key) !== Value)
     setSystemMetadata(cluster, index, { Key, Value });
@@ -53,17 +61,25 @@ export function featuresInLog(scope: Scope): readonly LoggedFeature[] {
     const marker = systemMetadata.get(scope, keyOf(feature));
     if (marker === undefined) return false;
     if (marker.Value === compacting)
-      return marker.ModifyIndex > Number(getSystemMetadata(scope, compactedKey) ?? 0);
+      return (
+        marker.ModifyIndex > Number(getSystemMetadata(scope, compactedKeyOf(replayLevels[feature])) ?? 0)
+      );
     return marker.Value === getSystemMetadata(scope, historyIdKey);
   });
+}
+
+/** Returns the index of the last command that this server has applied and that needs at least `level`, or 0. */
+export function lastUseIndex(scope: Scope, level: number): number {
+  const { lastIndexes } = appliedFeatures.read(scope);
+  return Math.max(...loggedFeatures.map((one) => (replayLevels[one] >= level ? (lastIndexes[one] ?? 0) : 0)));
 }
 
 export function compactionRequest(feature: LoggedFeature): MetadataWrite {
   return { Key: keyOf(feature), Value: compacting };
 }
 
-export function compactionResult(throughIndex: number): MetadataWrite {
-  return { Key: compactedKey, Value: String(throughIndex) };
+export function compactionResult(level: number, throughIndex: number): MetadataWrite {
+  return { Key: compactedKeyOf(level), Value: String(throughIndex) };
 }
 
 /** Makes the feature's next command check the servers' versions again. Ignores other system metadata. */
@@ -73,7 +89,7 @@ export function applyCompactionRequest(scope: Scope, { Key, Value }: MetadataWri
 }
 
 /** Returns the index through which every server must discard its log, or 0. */
-export function requestedCompactionIndex(scope: Scope): number {
-  const markers = loggedFeatures.map((feature) => systemMetadata.get(scope, keyOf(feature)));
+export function requestedCompactionIndex(scope: Scope, features = loggedFeatures): number {
+  const markers = features.map((feature) => systemMetadata.get(scope, keyOf(feature)));
   return Math.max(...markers.map((marker) => (marker?.Value === compacting ? marker.ModifyIndex : 0)));
 }

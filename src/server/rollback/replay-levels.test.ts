@@ -1,0 +1,59 @@
+import { expect, test } from "bun:test";
+import { historyIdKey } from "../../domain/well-known-names.ts";
+import { registerCommand } from "../../fsm/catalog-commands.ts";
+import { coordinationCommand } from "../../fsm/coordination/command.ts";
+import { kvHistoryCommand } from "../../fsm/kv-history-commands.ts";
+import { namespaceCommand } from "../../fsm/namespaces/namespace-command.ts";
+import { encodeCommand } from "../../fsm/propose.ts";
+import { stateMachine } from "../../fsm/state-machine.ts";
+import { extendedTxnCommand } from "../../fsm/txn-commands.ts";
+import { joinBytes } from "../../lib/bytes/join-bytes.ts";
+import { setSystemMetadata } from "../../state/cluster/system-metadata.ts";
+import { StateStore } from "../../state/store/store.ts";
+import { featureLevels } from "../../wire/gossip/agent-tags.ts";
+import { NamespaceCommand } from "../../wire/namespaces/structs.ts";
+import { RegisterRequest } from "../../wire/structs/catalog.ts";
+import { KeyHistoryCommand } from "../../wire/structs/kv-history.ts";
+import { TxnRequest } from "../../wire/structs/txn.ts";
+import { loggedAdditions } from "../stored-additions.ts";
+
+type Feature = keyof typeof featureLevels;
+
+const emptyMap = 0x80;
+
+/** Each feature's commands that an older server cannot replay, or why it has none. A missing row does not compile. */
+const commandsOf: Record<Feature, readonly Uint8Array[] | string> = {
+  keyTtl: "an expiry is an ordinary deletion",
+  virtualIps: "uses Consul's commands",
+  addedFields: "the stored rows keep older servers out",
+  operations: "uses Consul's commands",
+  format7: "changes only when the log is compacted",
+  ranges: "only reads",
+  activity: "older servers skip its command",
+  logCompaction: "writes system metadata",
+  coordination: [
+    encodeCommand(extendedTxnCommand, TxnRequest.make({})),
+    Uint8Array.of(coordinationCommand.type, emptyMap),
+  ],
+  namespaces: [encodeCommand(namespaceCommand, NamespaceCommand.make({ Op: "remove" }))],
+  quotaExemption: [
+    encodeCommand(registerCommand, { ...RegisterRequest.make({ Node: "a" }), IsMaintenance: true }),
+  ],
+  clockSteps: [encodeCommand(kvHistoryCommand, KeyHistoryCommand.make({ Op: "clock-step" }))],
+};
+
+const cases = Object.entries(commandsOf).flatMap(([feature, commands]) =>
+  typeof commands === "string" ? [] : commands.map((bytes) => ({ feature: feature as Feature, bytes })),
+);
+
+test.each(cases)(
+  "a command of $feature keeps older servers out, also after a restart",
+  ({ feature, bytes }) => {
+    const [store, restarted] = [new StateStore(), new StateStore()];
+    const machine = stateMachine(store);
+    setSystemMetadata(store, 1, { Key: historyIdKey, Value: "history" });
+    machine.apply(2, bytes);
+    stateMachine(restarted).prepare(joinBytes(Array.from(machine.snapshot(), (chunk) => chunk.slice())))();
+    expect([...loggedAdditions(restarted)].map(({ level }) => level)).toEqual([featureLevels[feature]]);
+  },
+);
