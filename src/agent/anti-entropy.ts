@@ -5,7 +5,7 @@
  * forward to 15 s plus jitter, and never postpones it. Source: Consul's agent/ae and agent/local.
  */
 import { localServiceId, localCheckId } from "../domain/local-ids.ts";
-import { splitQualifiedId, anyNamespace, isNamespaceGone, isNamespaceFull } from "../domain/namespaces.ts";
+import { anyNamespace, isNamespaceFull } from "../domain/namespaces.ts";
 import { inNamespace } from "../wire/rpc/namespaces.ts";
 import type { Access } from "../acl/access.ts";
 import type { AgentTokens } from "./access/tokens.ts";
@@ -16,13 +16,8 @@ import type { Metrics } from "../lib/metrics.ts";
 import type { NodeService } from "../wire/definitions/service.ts";
 import { isTransient } from "../wire/rpc/error-text.ts";
 import { PermissionDeniedError, type Rpc } from "../wire/rpc/method.ts";
-import {
-  catalogDeregister,
-  catalogNodeServiceList,
-  catalogRegister,
-  healthNodeChecks,
-} from "../wire/rpc/methods.ts";
-import { DeregisterRequest, RegisterRequest, type HealthCheck, type Node } from "../wire/structs/catalog.ts";
+import { catalogNodeServiceList, catalogRegister, healthNodeChecks } from "../wire/rpc/methods.ts";
+import { RegisterRequest, type HealthCheck, type Node } from "../wire/structs/catalog.ts";
 import { NodeSpecificRequest } from "../wire/structs/common.ts";
 import { markDifferences, overridesTags, type CatalogCopy } from "./catalog-comparison.ts";
 import { FirstSync } from "./first-sync.ts";
@@ -38,6 +33,7 @@ import {
   type Attempt,
 } from "./sync-attempts.ts";
 import { markSynced, sendEach } from "./sync-rows.ts";
+import { deregisterRow } from "./deregister-row.ts";
 
 const retryFailMs = 15_000;
 /** Maximum jitter before the full sync that a new server triggers. */
@@ -445,7 +441,7 @@ export class AntiEntropy {
       if (state.services.get(id) === row) state.services.delete(id);
       return refusal;
     }
-    const refusal = await this.#deregister("ServiceID", id);
+    const refusal = await this.#deregister("ServiceID", id, row);
     if (state.services.get(id) === row) state.services.delete(id);
     // The servers removed the checks with their service.
     for (const [checkId, check] of state.checkRowsOf(id))
@@ -458,29 +454,20 @@ export class AntiEntropy {
     const [successor] = state.checksLike(id);
     const successorRow = successor && state.checks.get(localCheckId(successor));
     const refusal = await (successor === undefined || successorRow === undefined
-      ? this.#deregister("CheckID", id)
+      ? this.#deregister("CheckID", id, row)
       : this.#syncCheck(localCheckId(successor), successorRow));
     if (state.checks.get(id) === row) state.dropCheckRow(id);
     return refusal;
   }
 
-  async #deregister(field: "ServiceID" | "CheckID", localId: string): Promise<Denial> {
-    const { namespace, id } = splitQualifiedId(localId);
-    const node = this.#node;
+  #deregister(
+    field: "ServiceID" | "CheckID",
+    localId: string,
+    { removalToken }: Row<unknown>,
+  ): Promise<Denial> {
     const { rpc, tokens } = this.#deps;
-    const request = DeregisterRequest.make({
-      Datacenter: node.datacenter,
-      Node: node.nodeName,
-      Token: tokens().agent,
-      [field]: id,
-    });
-    try {
-      return await this.#catchDenied(() => rpc.call(inNamespace(catalogDeregister, namespace), request));
-    } catch (error) {
-      if (/Unknown (service|check)/.test(messageOf(error)) || isNamespaceGone(messageOf(error)))
-        return undefined;
-      throw error;
-    }
+    const removal = { node: this.#node, field, localId, removalToken, agentToken: tokens().agent };
+    return this.#catchDenied(() => deregisterRow(rpc, removal));
   }
 }
 

@@ -21,6 +21,8 @@ export interface Row<T> {
   readonly fromConfig: boolean;
   inSync: boolean;
   deleted: boolean;
+  /** The token of the request that deleted the row; absent if the agent did. */
+  readonly removalToken?: string | undefined;
   /** The servers' reason for refusing the last sync. */
   syncError?: string | undefined;
 }
@@ -216,10 +218,10 @@ export class LocalState {
   }
 
   /** Marks a service for removal. Returns false if it does not exist. */
-  removeService(id: string): boolean {
+  removeService(id: string, removalToken?: string): boolean {
     const row = this.services.get(id);
     if (row === undefined || row.deleted) return false;
-    this.services.set(id, { ...row, inSync: false, deleted: true });
+    this.services.set(id, { ...row, inSync: false, deleted: true, removalToken });
     this.#serviceIds.delete(id);
     this.#unlistProxy(id, row.value);
     this.#notify(id);
@@ -229,11 +231,11 @@ export class LocalState {
   }
 
   /** Marks a check for removal. Returns false if it does not exist. */
-  removeCheck(id: string): boolean {
+  removeCheck(id: string, removalToken?: string): boolean {
     const row = this.#checks.get(id);
     if (row === undefined || row.deleted) return false;
     row.deferred?.[Symbol.dispose]();
-    this.setCheckRow(id, { ...row, inSync: false, deleted: true, deferred: undefined });
+    this.setCheckRow(id, { ...row, inSync: false, deleted: true, removalToken, deferred: undefined });
     this.#checkIds.delete(id);
     this.#notify(ownerOf(row) ?? "");
     this.#deps.changed();

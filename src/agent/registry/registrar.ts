@@ -270,7 +270,7 @@ export class Registrar {
       ({ authorizer, namespace }) => {
         const id = qualifiedId(namespace, serviceId);
         this.#demandService(authorizer, id);
-        this.#writer.removeService(id);
+        this.#writer.removeService(id, token);
       },
     );
   }
@@ -280,7 +280,7 @@ export class Registrar {
     await this.#change([checkKey(checkId)], this.#tenantOf(token, named), ({ authorizer, namespace }) => {
       const id = this.#findCheck(namespace, checkId);
       authorizeLocalCheck(this.#deps, authorizer, this.#registeredCheck(authorizer, id));
-      this.#writer.removeCheck(id);
+      this.#writer.removeCheck(id, token);
     });
   }
 
@@ -410,7 +410,7 @@ export class Registrar {
     // Another service may have taken the id before this one was registered.
     const isEnabled = this.#deps.state.check(localCheckId(check))?.ServiceID === check.ServiceID;
     if (enable === isEnabled) return;
-    if (!enable) this.#writer.removeCheck(localCheckId(check));
+    if (!enable) this.#writer.removeCheck(localCheckId(check), token);
     else {
       this.#writer.putCheck(new Planner(this.#deps, "api").check({ check, type: undefined, token }));
     }

@@ -128,25 +128,25 @@ export class Writer {
     return sidecar?.LocallyRegisteredAsSidecar === true ? [id, sidecarId(id)] : [id];
   }
 
-  /** Removes a service with its checks and its sidecar. */
-  removeService(serviceId: string): void {
+  /** Removes a service with its checks and its sidecar. `token` is the caller's, if there is one. */
+  removeService(serviceId: string, token?: string): void {
     const { state, defaults } = this.#deps;
     for (const id of this.withSidecar(serviceId)) {
       defaults.forget(id);
-      state.removeService(id);
+      state.removeService(id, token);
       this.removeServiceFile(id);
-      for (const check of state.checksOf(id, false)) this.removeCheck(localCheckId(check));
+      for (const check of state.checksOf(id, false)) this.removeCheck(localCheckId(check), token);
     }
   }
 
-  removeCheck(id: string): void {
+  removeCheck(id: string, token?: string): void {
     const { state } = this.#deps;
     this.removeCheckFile(id, state.ownerOf(id));
     const removal = this.unidentified.get(id)?.name?.remove();
     if (removal !== undefined) this.#otherChanges.push(removal);
     this.unidentified.delete(id);
     this.#stopRunner(id);
-    state.removeCheck(id);
+    state.removeCheck(id, token);
     this.ttlFiles.remove(id);
     this.#awaitTtlFile(id);
   }

@@ -1,0 +1,40 @@
+/** Removes one of the agent's services or checks from the catalog. */
+import { isNamespaceGone, splitQualifiedId } from "../domain/namespaces.ts";
+import { messageOf } from "../lib/errors.ts";
+import { PermissionDeniedError, type Rpc } from "../wire/rpc/method.ts";
+import { catalogDeregister } from "../wire/rpc/methods.ts";
+import { inNamespace } from "../wire/rpc/namespaces.ts";
+import { DeregisterRequest } from "../wire/structs/catalog.ts";
+
+interface Removal {
+  readonly node: { readonly datacenter: string; readonly nodeName: string };
+  readonly field: "ServiceID" | "CheckID";
+  readonly localId: string;
+  /** The token of the request that removed the row, if any. */
+  readonly removalToken: string | undefined;
+  readonly agentToken: string;
+}
+
+/**
+ * Sends the caller's token first, so that the servers record an author whom they have verified. Falls back to the
+ * agent's, since the caller's may have been revoked, or may not cover a sidecar. A missing row is no error.
+ */
+export async function deregisterRow(rpc: Rpc, removal: Removal): Promise<void> {
+  const { node, field, localId, agentToken, removalToken: Token = agentToken } = removal;
+  const { namespace, id } = splitQualifiedId(localId);
+  const request = DeregisterRequest.make({
+    Datacenter: node.datacenter,
+    Node: node.nodeName,
+    Token,
+    [field]: id,
+  });
+  try {
+    await rpc.call(inNamespace(catalogDeregister, namespace), request);
+  } catch (error) {
+    // A registration in flight may still add an unknown row. The node's writer can log a removal that follows it.
+    const isUnknown = /Unknown (?:service|check)/u.test(messageOf(error));
+    if (Token !== agentToken && (isUnknown || error instanceof PermissionDeniedError))
+      return deregisterRow(rpc, { ...removal, removalToken: undefined });
+    if (!isUnknown && !isNamespaceGone(messageOf(error))) throw error;
+  }
+}
