@@ -22,6 +22,7 @@ function decide(authorizer: Authorizer, { Resource, Segment, Access }: AclAuthor
   const level = Access.toLowerCase();
   if (level === "read" || level === "write")
     return authorizer.may(`${resource}:${level}` as Permission, Segment);
+  if (level === "read-any") return authorizer.maySome(`${resource}:read`);
   if (resource === "key" && level === "list") return authorizer.mayAll("key:list", Segment);
   if (resource === "key" && level === "write-prefix") return authorizer.mayAll("key:write", Segment);
   throw new RpcError(`Invalid access level for ${resource} resource: ${Access}`);

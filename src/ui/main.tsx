@@ -36,6 +36,7 @@ function createUi(): Ui {
     live,
     access,
     isLoginShown: signal(false),
+    hiddenSections: signal<readonly string[]>([]),
     language: signal(preferredLanguage([document.documentElement.lang])),
     nowMs,
     notices: createNotices(),

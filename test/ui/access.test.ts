@@ -13,6 +13,7 @@ import {
   showPage,
 } from "../support/browser.ts";
 import { MockOidcProvider } from "../support/mocks/mock-oidc-provider.ts";
+import { ApiCaller } from "../support/api-caller.ts";
 
 const secret = "f0f0f0f0-1111-4222-8333-444444444444";
 const markup = "<img src=x onerror=alert(1)>";
@@ -375,6 +376,38 @@ describeInBrowser("access control", () => {
       await page.getByText("This token may not see the instances of this service.").waitFor();
       await followLink(page, `${agent.httpUrl}/ui/dc1/kv/app/`);
       await page.getByText("This folder has no keys that this token may read.").waitFor();
+    },
+    timeoutMs,
+  );
+
+  test(
+    "offers a namespace's token only the pages that it can use",
+    async () => {
+      const root = new ApiCaller(agent, secret);
+      await root.json("PUT namespace", { Name: "shop" });
+      await root.json("PUT acl/policy?ns=shop", {
+        Name: "app",
+        Rules: 'key_prefix "app/" { policy = "read" }',
+      });
+      const { page } = await openPage(`${agent.httpUrl}/ui/dc1/more`);
+      const logs = page.locator('nav.bar a[href$="/logs"]');
+      const sections = {
+        "namespace-management":
+          "overview activity services nodes kv sessions map intentions config tokens policies roles auth-methods watch more",
+        app: "overview activity kv sessions watch more",
+      };
+      for (const [Name, expected] of Object.entries(sections)) {
+        await logIn(page, (await root.withNewToken({ Namespace: "shop", Policies: [{ Name }] })).token);
+        await page.waitForURL(/shop/u);
+        await page.getByText("Logged in", { exact: true }).waitFor();
+        await logs.waitFor({ state: "detached" });
+        const links = await page.locator("nav.bar a").all();
+        const paths = await Promise.all(links.map((link) => link.getAttribute("href")));
+        expect(paths.map((path) => path?.split("/").findLast(Boolean)).join(" ")).toBe(expected);
+        await page.getByText("Logged in", { exact: true }).click();
+        await page.getByRole("button", { name: "Log out" }).click();
+        await logs.waitFor({ state: "attached" });
+      }
     },
     timeoutMs,
   );

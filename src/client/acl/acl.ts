@@ -8,7 +8,8 @@ import { flag, listOf, objectOf, text, type Read } from "../json/reader.ts";
 export interface Permission {
   /** `key`, `service`, `node`, `session`, `operator` … */
   readonly Resource: string;
-  readonly Access: "read" | "list" | "write";
+  /** `read-any` ignores `Segment`, and holds if some name is readable. Consul refuses it. */
+  readonly Access: "read" | "read-any" | "list" | "write";
   /** Name of the key, service or node; absent for unsegmented resources such as `operator`. */
   readonly Segment?: string;
 }

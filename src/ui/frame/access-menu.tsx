@@ -12,6 +12,7 @@ import { renderSpan } from "../text/age.ts";
 import { text } from "./access-text.ts";
 import { LoginForm } from "./login-form.tsx";
 import { itemOf } from "./navigation-items.ts";
+import { SectionFilter } from "./section-filter.ts";
 
 export function AccessMenu(): JSX.Element {
   const token = useUi().access.token.value;
@@ -102,6 +103,7 @@ function LoggedIn(): JSX.Element {
           {words.logOut}
         </button>
       </div>
+      {(self?.Namespace || "default") === "default" ? null : <SectionFilter />}
     </details>
   );
 }

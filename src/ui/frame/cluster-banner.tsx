@@ -36,7 +36,7 @@ const text = messages({
 /** Without `operator:read`, it names the failed servers that gossip shows to the token. */
 export function ClusterBanner(): JSX.Element | null {
   const words = useText(text);
-  const { live, router } = useUi();
+  const { live, router, hiddenSections } = useUi();
   const view = useCluster();
   const members = useLive(serverMembers).value.value ?? [];
   const isLocal = useIsLocalDatacenter();
@@ -56,7 +56,9 @@ export function ClusterBanner(): JSX.Element | null {
       <span role="alert">
         <Icon name="alert" /> <strong>{title}</strong> {detail}
       </span>{" "}
-      <a href={router.href({ page: "cluster" })}>{words.open}</a>
+      {hiddenSections.value.includes("cluster") ? null : (
+        <a href={router.href({ page: "cluster" })}>{words.open}</a>
+      )}
     </p>
   );
 }

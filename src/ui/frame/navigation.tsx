@@ -9,32 +9,37 @@ import { text } from "./text.ts";
 const onPhone: ReadonlySet<ItemName> = new Set(["overview", "services", "nodes", "keys"]);
 
 export function Navigation({ route }: { readonly route: Route }): JSX.Element {
-  const { router, config } = useUi();
+  const { router, config, hiddenSections } = useUi();
   const words = useText(text);
   const current = itemOf(route);
-  const link = (name: ItemName): JSX.Element => (
-    <a
-      key={name}
-      href={router.href(items[name].route)}
-      class={onPhone.has(name) ? "on-phone" : undefined}
-      data-keys={items[name].keys}
-      aria-current={name === current ? "page" : undefined}
-    >
-      <Icon name={name} />
-      {words[name]}
-    </a>
-  );
+  const isShown = (name: ItemName): boolean => !hiddenSections.value.includes(name);
+  const link = (name: ItemName): JSX.Element | false =>
+    isShown(name) && (
+      <a
+        key={name}
+        href={router.href(items[name].route)}
+        class={onPhone.has(name) ? "on-phone" : undefined}
+        data-keys={items[name].keys}
+        aria-current={name === current ? "page" : undefined}
+      >
+        <Icon name={name} />
+        {words[name]}
+      </a>
+    );
   return (
     <nav class="bar" aria-label={words.pages}>
       {link("overview")}
       {link("activity")}
-      {groups.map(([group, names]) => (
-        <div key={group} class="bar-group" role="group" aria-label={words[group]}>
-          <span aria-hidden="true">{words[group]}</span>
-          {/* Without ACLs, one page explains how to enable them. */}
-          {(group === "access" && !config.aclsEnabled ? names.slice(0, 1) : names).map(link)}
-        </div>
-      ))}
+      {groups.map(
+        ([group, names]) =>
+          names.some(isShown) && (
+            <div key={group} class="bar-group" role="group" aria-label={words[group]}>
+              <span aria-hidden="true">{words[group]}</span>
+              {/* Without ACLs, one page explains how to enable them. */}
+              {(group === "access" && !config.aclsEnabled ? names.slice(0, 1) : names).map(link)}
+            </div>
+          ),
+      )}
       <a
         class="on-phone bar-more"
         href={router.href({ page: "more" })}

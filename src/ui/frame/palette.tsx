@@ -98,9 +98,12 @@ function useTargets(typed: string): readonly Target[] {
   const aclObjects = useLive(aclNames(isOn)).value.value ?? [];
   const atAddress = useServicesAt(typed.trim());
   const host = typed.trim().replace(/:\d*$/u, "");
+  const hidden = useUi().hiddenSections.value;
   const pages = [
-    ...itemNames.map((name) => [words[name], items[name].route] as const),
-    [words.newKey, { page: "newKey", prefix: "" }] as const,
+    ...itemNames
+      .filter((name) => !hidden.includes(name))
+      .map((name) => [words[name], items[name].route] as const),
+    ...(hidden.includes("keys") ? [] : [[words.newKey, { page: "newKey", prefix: "" }] as const]),
   ];
   const all: readonly Target[] = [
     ...pages.map(([name, route]) => ({ kind: "page", name, route }) as const),

@@ -17,6 +17,8 @@ export interface Ui {
   readonly access: TokenStore;
   /** True while the frame shows the login form. */
   readonly isLoginShown: Signal<boolean>;
+  /** Names of the sections that the token cannot use, to which menus do not link. */
+  readonly hiddenSections: Signal<readonly string[]>;
   readonly router: Router;
   /** Language of the loaded bundle. Message tables contain no other. */
   readonly language: ReadonlySignal<Language>;

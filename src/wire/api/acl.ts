@@ -121,6 +121,7 @@ export const aclTokenApi = area(
     "/v1/internal/acl/authorize": {
       POST: {
         summary: "Checks up to 64 permissions of the request's token.",
+        details: "The `Access` `read-any` asks if the token may read at least one name of the resource.",
         permissions: [],
         query: datacenter,
         body: list(AclAuthorizationRequest),

@@ -63,11 +63,12 @@ export function ServerTile(): JSX.Element | null {
   );
 }
 
-export function ServerList(): JSX.Element {
+export function ServerList(): JSX.Element | null {
   const words = useText(text);
-  const { router } = useUi();
+  const { router, hiddenSections } = useUi();
   const live = useLive(servers);
   const view = useCluster();
+  if (hiddenSections.value.includes("cluster")) return null;
   return (
     <section class="servers">
       <h2>{words.servers}</h2>

@@ -87,12 +87,15 @@ const pageNames = [
 
 export function Page(): JSX.Element {
   const words = useText(text);
-  const { router } = useUi();
+  const { router, hiddenSections } = useUi();
+  const shown = pageNames.filter(
+    (name) => !hiddenSections.value.includes(name === "access" ? "tokens" : name),
+  );
   return (
     <>
       <PageTitle title={words.more} />
       <dl class="facts places">
-        {pageNames.map((name) => (
+        {shown.map((name) => (
           <div key={name}>
             <dt>
               <a href={router.href({ page: name })}>{words[name]}</a>
