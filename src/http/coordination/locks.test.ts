@@ -282,6 +282,7 @@ describe("refusals", () => {
     ["kv/k?acquire=b&queue=1s&ttl=1s", "400 Conflicting flags"],
     ["kv/k?acquire=b&queue=1s&limit=0", '400 Invalid limit "0"'],
     ["kv/k?acquire=&queue=1s", "400 Invalid request: missing session"],
+    ["queue/claim/q/?session=x", '400 invalid session "x"'],
     ["kv/k?acquire=x&queue=1s", '400 invalid session "x"'],
     ["kv/k?acquire=b&queue=1s&limit=3", '409 Conflicting use of key "k": it is a semaphore with the limit 2'],
     ["kv/k?acquire=a&queue=1s", '409 Conflicting use of key "k": the session must first release'],

@@ -2,6 +2,7 @@ import { expect, test } from "bun:test";
 import { resourcesOf } from "./resources-of.ts";
 import { chainHost } from "./routes.ts";
 import { entry, protocol, serviceUpstream, sidecarProxy, sidecarState } from "./testing/states.ts";
+import { durationOfNs } from "./proto.ts";
 
 /** Returns the Envoy weights of a splitter. `far` is in a peer whose trust bundle has not arrived. */
 function sharesOf(weights: Readonly<Record<string, number>>): string {
@@ -43,5 +44,31 @@ test("xds_fetch_timeout_ms limits the wait for routes", () => {
   const listeners = [...resourcesOf(sidecarState({ proxy })).listener.values()];
   expect(JSON.stringify(listeners)).toMatch(
     /"configSource":\{[^"]*"ads".{0,40}"initialFetchTimeout":"2.5s"/u,
+  );
+});
+
+const splitter = entry("service-splitter", { Name: "shop", Splits: [{ Weight: 100 }] });
+const router = entry("service-router", {
+  Name: "shop",
+  Routes: [
+    { Match: { HTTP: { PathPrefix: "/a" } }, Destination: { RequestTimeout: "2s" } },
+    { Match: { HTTP: { PathPrefix: "/b" } } },
+  ],
+});
+
+// Consul 1.16.4 reads the resolver's timeout only where the chain starts with the resolver (agent/xds/routes.go).
+test.each([
+  ["nothing", [], [33]],
+  ["a splitter", [splitter], [0]],
+  ["a router", [router], [2, 0, 0]],
+  ["a router and a splitter", [router, splitter], [2, 0, 0]],
+])("applies a resolver's request timeout behind %s as Consul does", (_, front, seconds) => {
+  const resolver = entry("service-resolver", { Name: "shop", RequestTimeout: "33s" });
+  const { chain } = serviceUpstream("shop", 9000, {
+    entries: [protocol("shop", "http"), resolver, ...front],
+  });
+  const routes = (chain && chainHost(chain, "shop", ["*"]))?.["routes"] as { route: { timeout?: unknown } }[];
+  expect(routes.map(({ route }) => route.timeout)).toEqual(
+    seconds.map((one) => (one === 0 ? undefined : durationOfNs(one * 1e9))),
   );
 });
