@@ -38,6 +38,7 @@ export const commandType = {
   /** Command 22 for a kind that Consul 1.16 lacks. A server that joins later replays the log, and must skip it. */
   addedKindEntry: 61,
   extendedTxn: 60,
+  crossNamespaceTxn: 59,
   coordination: 63,
   leaderAnnouncement: 53,
 } as const;

@@ -1,11 +1,11 @@
 /**
- * Snapshot records of the key and health histories, the activity log, the lock delays and the receipts.
+ * Snapshot records of the key and health histories, the activity log, lock delays, receipts and sequence marks.
  *
  * Consul refuses a snapshot with an unknown record type. The histories therefore travel as unknown fields of record 29,
  * the state of chunked commands, which Consul accepts any number of times.
  */
 import { receipts, restoreReceipt } from "../state/txn/receipts.ts";
-import { Receipt } from "../wire/structs/txn.ts";
+import { Receipt, SequenceMark } from "../wire/structs/txn.ts";
 import type { Infer } from "../wire/schema/codec.ts";
 import { list, ptr } from "../wire/schema/collections.ts";
 import { field, struct } from "../wire/schema/struct.ts";
@@ -25,6 +25,7 @@ import { activityLog } from "../state/activity/log.ts";
 import { ActivityRecord } from "../wire/structs/activity/records.ts";
 import { recordLockDelay, recordedLockDelays } from "../state/sessions/lock-delays.ts";
 import { LockDelayRecord } from "../wire/structs/session.ts";
+import { sequenceMarks } from "../state/kv/sequence-marks.ts";
 
 /** Snapshot record 29. Consul reads its own `ChunkMap` from it and ignores these fields. */
 const ChunkingRecord = struct("ChunkingRecord", {
@@ -32,6 +33,7 @@ const ChunkingRecord = struct("ChunkingRecord", {
   HealthJournal: field(ptr(HealthHistoryRecord), { omitEmptyWire: true }),
   LockDelays: field(list(LockDelayRecord), { omitEmptyWire: true }),
   Receipts: field(list(Receipt), { omitEmptyWire: true }),
+  Sequences: field(list(SequenceMark), { omitEmptyWire: true }),
   Activity: field(ptr(ActivityRecord), { omitEmptyWire: true }),
 });
 type ChunkingRecord = Infer<typeof ChunkingRecord>;
@@ -93,9 +95,14 @@ function* receiptRecords(view: Scope): Iterable<SnapshotRecord> {
     if (Receipts.length > 0) yield recordOf({ Receipts });
 }
 
+function* sequenceRecords(view: Scope): Iterable<SnapshotRecord> {
+  for (const Sequences of runsOf(sequenceMarks.all(view), ({ Prefix }) => Prefix.length))
+    if (Sequences.length > 0) yield recordOf({ Sequences });
+}
+
 function restore(
   scope: Scope,
-  { KeyJournal, HealthJournal, LockDelays, Receipts, Activity }: ChunkingRecord,
+  { KeyJournal, HealthJournal, LockDelays, Receipts, Sequences, Activity }: ChunkingRecord,
 ): void {
   if (KeyJournal !== null) {
     const history = kvHistoryLog.write(scope);
@@ -113,6 +120,7 @@ function restore(
   }
   for (const delay of LockDelays ?? []) recordLockDelay(scope, delay);
   for (const receipt of Receipts ?? []) restoreReceipt(scope, receipt);
+  for (const mark of Sequences ?? []) sequenceMarks.put(scope, 0, mark);
   if (Activity !== null) {
     const log = activityLog.write(scope);
     log.compactAtBytes = Activity.CompactAtBytes;
@@ -127,6 +135,7 @@ export const historyPart: SnapshotPart = {
     yield* activityRecords(view);
     yield* lockDelayRecords(view);
     yield* receiptRecords(view);
+    yield* sequenceRecords(view);
   },
   restore: [restoreRecord({ type: commandType.chunkingState, codec: ChunkingRecord, put: restore })],
 };

@@ -34,6 +34,7 @@ import { extendedTxnCommand, txnCommand } from "./txn-commands.ts";
 import { manualVirtualIps } from "./virtual-ip-commands.ts";
 import { contenders } from "../state/coordination/contenders.ts";
 import { coordinationCommand } from "./coordination/command.ts";
+import { crossNamespaceTxnCommand } from "./namespaces/txn-command.ts";
 
 const commands: readonly AnyCommand[] = [
   registerCommand,
@@ -110,7 +111,7 @@ const namespaceParts: readonly SnapshotPart[] = [
 export function stateMachine(store: StateStore): Fsm {
   return new Fsm(
     store,
-    [...commands, namespaceCommand, envelopeCommand(commands)],
+    [...commands, namespaceCommand, crossNamespaceTxnCommand, envelopeCommand(commands)],
     [...snapshotParts, namespacesPart(namespaceParts)],
   );
 }

@@ -36,5 +36,6 @@ export const txnCommand = txnCommandOf(commandType.txn, txnApply);
 /** Has a type of its own, because an older server would apply both branches of command 8. */
 export const extendedTxnCommand = txnCommandOf(commandType.extendedTxn, (store, index, ops) => {
   recordLogUse(store, index, "coordination");
+  if (ops.some(({ KV }) => KV !== null && KV.IndexOffset > 0)) recordLogUse(store, index, "imported-queue");
   return txnApplyExtended(store, index, ops);
 });

@@ -44,27 +44,37 @@ export interface QueueItem<T> extends Omit<HeldLock, "fence"> {
   ack(this: void): Promise<void>;
 }
 
+/** The key or prefix of an operation. */
+export interface TxnTarget {
+  /** The key or prefix. */
+  readonly key: string;
+  /** Its namespace; by default that of the call. */
+  readonly namespace?: string | undefined;
+}
+
 /** A condition on a key. `<`, `<=`, `>` and `>=` compare integers, and a missing key is 0 for them. */
-export type TxnCondition = { readonly key: string } & (
-  | { readonly verb: "check-exists" | "check-not-exists" }
-  | { readonly verb: "check-index"; readonly index: number }
-  | { readonly verb: "check-session"; readonly session: string }
-  | {
-      readonly verb: "check-value";
-      readonly value: string | number | Uint8Array;
-      readonly compare?: "=" | "!=" | "<" | "<=" | ">" | ">=";
-    }
-);
+export type TxnCondition = TxnTarget &
+  (
+    | { readonly verb: "check-exists" | "check-not-exists" }
+    | { readonly verb: "check-index"; readonly index: number }
+    | { readonly verb: "check-session"; readonly session: string }
+    | {
+        readonly verb: "check-value";
+        readonly value: string | number | Uint8Array;
+        readonly compare?: "=" | "!=" | "<" | "<=" | ">" | ">=";
+      }
+  );
 
 /** An operation on a key or a prefix. A condition that fails here rolls the transaction back. */
 export type TxnOperation =
   | TxnCondition
-  | ({ readonly key: string } & (
-      | { readonly verb: "get" | "get-or-empty" | "get-tree" | "delete" | "delete-tree" }
-      | { readonly verb: "set" | "sequence"; readonly value: string | Uint8Array; readonly ttlMs?: number }
-      | { readonly verb: "add"; readonly delta: number; readonly ttlMs?: number }
-      | { readonly verb: "renew"; readonly ttlMs: number }
-    ));
+  | (TxnTarget &
+      (
+        | { readonly verb: "get" | "get-or-empty" | "get-tree" | "delete" | "delete-tree" }
+        | { readonly verb: "set" | "sequence"; readonly value: string | Uint8Array; readonly ttlMs?: number }
+        | { readonly verb: "add"; readonly delta: number; readonly ttlMs?: number }
+        | { readonly verb: "renew"; readonly ttlMs: number }
+      ));
 
 /** A transaction with two branches. */
 export interface TxnBranches {
@@ -85,6 +95,8 @@ export interface TxnOutcome {
   /** The keys that were read or stored, in order. Only reads and `add` return a value, as text and as bytes. */
   readonly results: readonly {
     readonly key: string;
+    /** May be absent for the default namespace. */
+    readonly namespace?: string;
     readonly value: string;
     readonly bytes: Uint8Array;
     readonly modifyIndex: number;

@@ -185,6 +185,17 @@ export interface Caller {
   readonly signal: AbortSignal | undefined;
   /** The state that the request addresses. It records the dependencies of a reply that will be retained. */
   readonly scope: Scope;
+  /**
+   * Admits the request to a namespace, and counts it against that one's rate. Present for endpoints with
+   * `spansNamespaces`. Throws `RpcError` or `PermissionDeniedError`.
+   */
+  readonly enter?: (namespace: string) => Tenant;
+}
+
+/** A context and a caller that are bound to the same namespace. */
+export interface Tenant {
+  readonly server: ServerContext;
+  readonly caller: Caller;
 }
 
 /** An RPC method and its handler. */
@@ -197,6 +208,8 @@ export interface Endpoint<Q, R> {
    * either, any namespace but the default one is refused.
    */
   readonly tenancy?: "namespace" | "cluster";
+  /** The request spans namespaces. The endpoint reaches each through `Caller.enter`, even the request's. */
+  readonly spansNamespaces?: true;
   /** Allows the wildcard namespace for a read: joins its replies from one or more namespaces. */
   merge?(replies: readonly NoInfer<R>[]): NoInfer<R>;
   /** Gets the namespace's rows even for a token without any permission there, as a login does. */

@@ -15,6 +15,7 @@ import { sameValue, uncompared } from "../state/catalog/same-rows.ts";
 import type { DeregisterRequest, RegisterRequest } from "../wire/structs/catalog.ts";
 import {
   isExtendedTxn,
+  namesNamespaces,
   TxnOp,
   TxnRequest,
   type TxnError,
@@ -25,25 +26,23 @@ import type { ServerContext } from "./context.ts";
 import type { Scope } from "../state/store/scope.ts";
 import { Refusal } from "../state/store/refusal.ts";
 import type { Stamped } from "../wire/structs/activity/records.ts";
+import { namedScope } from "../state/txn/txn.ts";
+import { proposeAcrossNamespaces } from "./namespaces/propose-txn.ts";
 
 interface Leader {
-  readonly server: Pick<ServerContext, "consensus">;
+  readonly server: Pick<ServerContext, "consensus" | "unbound">;
   readonly scope: Scope;
 }
 
 /** Proposes a transaction and maps results and errors back to the given operations. Rejects if the proposal fails. */
-export async function proposeTxn(
-  { scope, server: { consensus } }: Leader,
-  request: TxnRequest,
-): Promise<TxnResponse> {
+export async function proposeTxn(leader: Leader, request: TxnRequest): Promise<TxnResponse> {
   const given = request.Ops ?? [];
-  const command = isExtendedTxn(request) ? extendedTxnCommand : txnCommand;
-  if (given.every(({ KV }) => KV !== null)) return propose(consensus, command, request);
-  const steps = given.map((op) => stepsOf(scope, op));
+  if (given.every(({ KV }) => KV !== null)) return proposeSteps(leader, request);
+  const steps = given.map((op) => stepsOf(namedScope(leader.scope, op), op));
   const origins = steps.flatMap((ops, at) => ops.map(() => at));
   const { Then = 0, Else = steps.length } = request.Branches ?? {};
   const Branches = request.Branches && { Then, Else: steps.slice(0, Else).flat().length };
-  const response = await propose(consensus, command, { ...request, Ops: steps.flat(), Branches });
+  const response = await proposeSteps(leader, { ...request, Ops: steps.flat(), Branches });
   const { Results, Errors, Succeeded } = response;
   const taken = Succeeded === false ? steps.slice(Else) : steps.slice(Then, Else);
   if (Errors === null) return { ...response, Results: Results && resultsOfLastSteps(Results, taken) };
@@ -53,6 +52,12 @@ export async function proposeTxn(
     if (!first.has(OpIndex)) first.set(OpIndex, { OpIndex, What });
   }
   return { ...response, Errors: [...first.values()] };
+}
+
+function proposeSteps({ server, scope }: Leader, request: TxnRequest): Promise<TxnResponse> {
+  if (namesNamespaces(request))
+    return proposeAcrossNamespaces((server.unbound ?? server).consensus, scope, request);
+  return propose(server.consensus, isExtendedTxn(request) ? extendedTxnCommand : txnCommand, request);
 }
 
 /**

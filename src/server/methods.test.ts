@@ -9,6 +9,7 @@ import type { LoginHttp } from "./acl/login-http.ts";
 import { gossipEndpoints, type GossipDependencies } from "./endpoints/gossip.ts";
 import { serverEndpoints } from "./server-endpoints.ts";
 import { vectorsOf } from "../../tools/recordings.ts";
+import { isIdempotent } from "../wire/rpc/method.ts";
 
 /** Methods in the protocol table that are not regular server endpoints. */
 const absentMethods = new Set([
@@ -46,7 +47,9 @@ const ownMethods = new Set([
   ...["Write", "Delete", "List", "Services", "Admit"].map((name) => `Namespace.${name}`),
   "KVS.Find",
   "KVS.Range",
+  "Txn.ApplyAcrossNamespaces",
   "Txn.ApplyExtended",
+  "Txn.ReadAcrossNamespaces",
   "Txn.ReadExtended",
   "Coordination.Apply",
   "Coordination.Locks",
@@ -130,3 +133,11 @@ describe("the protocol's methods", () => {
     expect([...lost].filter((one) => !unreadFields.has(one.split(" ")[1] ?? ""))).toEqual([]);
   });
 });
+
+test.each(["ACL.BootstrapTokens", "Internal.AssignManualServiceVIPs"])(
+  "%s has the rate limit of a read, but is not repeated like one",
+  (name) => {
+    const method = registered.get(name)?.method;
+    expect(method && isIdempotent(method)).toBe(false);
+  },
+);

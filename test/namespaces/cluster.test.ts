@@ -127,6 +127,75 @@ test(
 );
 
 test(
+  "each operation of a transaction has the permissions of its namespace",
+  async () => {
+    const kv = (Verb: string, Namespace: string, Key = "t"): object => ({ KV: { Verb, Namespace, Key } });
+    const Rules =
+      'namespace "blue" { key_prefix "" { policy = "write" } } namespace "red" { key "t" { policy = "read" } }';
+    await root.json("PUT acl/policy", { Name: "both", Rules });
+    const both = await root.withNewToken({ Policies: [{ Name: "both" }] });
+    const { results } = await new Consul({ address: client.url, token: secret }).txn([
+      { verb: "set", key: "t", value: "1", namespace: "red" },
+      { verb: "set", key: "t2", value: "2", namespace: "red" },
+      { verb: "set", key: "t2", value: "3", namespace: "blue" },
+    ]);
+    expect(results.map(({ namespace }) => namespace)).toEqual(["red", "red", "blue"]);
+    await until("the audit log names both", () =>
+      readFileSync(auditFile, "utf8").includes('"namespace":"blue,red"'),
+    );
+    for (const denied of [kv("set", "red"), kv("get", "red", "t2"), kv("set", "")])
+      expect(await both.send("PUT txn", [kv("set", "blue"), denied])).toMatch(
+        /^409 .*\[\{"OpIndex":1,"What":"Permission denied/u,
+      );
+    const reads = [
+      kv("get", "red"),
+      kv("get", "red", "t2"),
+      kv("get", "red", "none"),
+      kv("get", "blue", "t2"),
+    ];
+    expect(await both.json<object>("PUT txn", reads)).toMatchObject({
+      Results: [{ KV: { Value: btoa("1") } }, { KV: { Value: btoa("3") } }],
+    });
+    await both.json("PUT txn", [kv("check-exists", "red"), kv("set", "blue")]);
+
+    // An operation without a namespace is in the token's.
+    for (const other of ["red", "default", "none"]) {
+      expect(await blue.send("PUT txn", [kv("set", ""), kv("set", other)])).toStartWith("403 ");
+      expect(await blue.json<object>("PUT txn", [kv("get", ""), kv("get", other)])).toMatchObject({
+        Results: [{ KV: { Namespace: "blue" } }],
+      });
+    }
+    await blue.json("PUT txn", [kv("get", ""), kv("set", "blue")]);
+    for (const { url } of servers)
+      await new ApiCaller({ httpUrl: url }).until("GET kv/t2?ns=red&stale&raw", /^200 2/u);
+    await root.json("PUT txn", [kv("delete-tree", "red"), kv("delete-tree", "blue")]);
+  },
+  slowMs,
+);
+
+test(
+  "the timeline names the caller of a deregistration, and the agent where the caller lacks the permission",
+  async () => {
+    await blue.json("PUT acl/policy", { Name: "till", Rules: 'service "till" { policy = "write" }' });
+    const till = await blue.withNewToken({ Policies: [{ Name: "till" }] });
+    await blue.json("PUT agent/service/register", {
+      Name: "till",
+      Port: 1,
+      Connect: { SidecarService: { Check: { TTL: "1h" } } },
+    });
+    await blue.until("GET catalog/services", /till-sidecar-proxy/u);
+    await till.json("PUT agent/service/deregister/till");
+    await blue.until("GET catalog/services", /^200 (?!.*till)/u);
+    const events = await root.json<object[]>("GET activity?ns=blue");
+    for (const [Name, author] of Object.entries({ till, "till-sidecar-proxy": root })) {
+      const { AccessorID } = await author.json("GET acl/token/self");
+      expect(events).toContainEqual(expect.objectContaining({ Name, Operation: "delete", AccessorID }));
+    }
+  },
+  slowMs,
+);
+
+test(
   "the CLI sets a quota, which concurrent writes cannot exceed, and restores one namespace",
   async () => {
     const [file, snapshot] = [join(cluster.folder, "red.hcl"), join(cluster.folder, "before.snap")];

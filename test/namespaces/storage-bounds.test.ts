@@ -18,7 +18,8 @@ const bounds: Readonly<Record<Bound, string>> = {
   Sessions: "sessions",
   Objects:
     "aclTokens aclPolicies aclRoles aclBindingRules aclAuthMethods tenantTokens configEntries configLinks",
-  evicted: "kvHistoryLog kvDeletionLog kvMetadataLog healthHistoryLog activityLog passages receipts",
+  evicted:
+    "kvHistoryLog kvDeletionLog kvMetadataLog healthHistoryLog activityLog passages receipts sequenceMarks",
   operator: `nodes coordinates namespaces preparedQueries legacyIntentions caRoots caProviderStates caConfigs
     peerings trustBundles peeringSecrets federationStates autopilotConfigs systemMetadata`,
   constant: "modes appliedFeatures attribution tally",

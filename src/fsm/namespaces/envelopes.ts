@@ -69,7 +69,11 @@ export function envelopeCommand(commands: readonly AnyCommand[]): AnyCommand {
 const surplusChecksMax = 16;
 
 /** Checks the quota in log order, so concurrent writes cannot exceed it together. */
-function withinQuota(store: StateStore, apply: () => unknown, { isMaintenance = false } = {}): unknown {
+export function withinQuota(
+  store: StateStore,
+  apply: () => unknown,
+  { isMaintenance = false } = {},
+): unknown {
   const quota = namespaces.get(store, store.namespace)?.Quota ?? null;
   if (quota === null) return apply();
   const before = usageOf(store);

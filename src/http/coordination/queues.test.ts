@@ -1,6 +1,8 @@
 import { describe, expect, spyOn, test } from "bun:test";
 import { pause } from "../../lib/async/pause.ts";
 import { CoordinationWorld as World } from "../testing/coordination-world.ts";
+import { testPool } from "../../server/testing/kit.ts";
+import { sequenceMarks, sequenceMarksBytesMax } from "../../state/kv/sequence-marks.ts";
 
 const push = async (world: World, value = "", prefix = "q/"): Promise<string> =>
   JSON.parse(await world.text(`PUT kv/${prefix}?sequence`, value)) as string;
@@ -38,11 +40,47 @@ test("a sequence key sorts after deleted and imported ones, and needs the whole 
   expect((await push(world)) > first).toBe(true);
   for (const key of ["00000000099999990000", "00000000099999990000/result", "notes"])
     await world.text(`PUT kv/q/${key}`);
-  expect(await push(world)).toBe("q/00000000099999990001");
+  expect((await push(world)) > "q/00000000099999990000/result").toBe(true);
   await world.text(`PUT kv/q/000${"9".repeat(17)}`);
   expect(await world.text("PUT kv/q/?sequence")).toStartWith("409 failed to extend sequence");
   for (const target of ["kv/q/?sequence", "queue/claim/q/?session=a"])
     expect(await world.text(`PUT ${target}`, "", 'key "q/" { policy = "write" }')).toStartWith("403");
+});
+
+describe("an imported queue", () => {
+  const imported = "q/00017000000000000007";
+
+  test.each(["default", "team"])("in %s keeps its order when drained, also after a restore", async (ns) => {
+    let world = await World.open();
+    await world.text("PUT namespace", { Name: "team" });
+    await world.text(`PUT kv/${imported}?ns=${ns}`);
+    const keys = [imported];
+    for (let round = 0; round < 4; round += 1) {
+      await world.text(round % 2 === 0 ? `DELETE kv/${keys.at(-1)}?ns=${ns}` : `DELETE kv/?recurse&ns=${ns}`);
+      const { state } = await world.context.consensus.snapshot();
+      if (round === 2) await (world = await World.open()).context.consensus.restore(state);
+      keys.push(JSON.parse(await world.text(`PUT kv/q/?sequence&ns=${ns}`)) as string);
+    }
+    expect(keys).toEqual([...new Set(keys)].sort());
+    expect(await push(world, "", "other/")).toStartWith("other/0000000000");
+    expect(await world.text("GET operator/rollback?to=0.2")).toContain("imported-queue commands");
+  });
+
+  test("is numbered as an older server does, while there is one", async () => {
+    const world = await World.open();
+    const own = testPool.localMember();
+    world.members.push({ ...own, name: "old", tags: { ...own.tags, ft_proconsul: "7" } });
+    await world.text(`PUT kv/${imported}`);
+    expect(await push(world)).toBe("q/00017000000000000008");
+  });
+
+  test("is remembered within a bound, unless it would exhaust the numbers", async () => {
+    const world = await World.open();
+    for (let at = 0; at < 40; at += 1) await world.text(`PUT kv/${String(at).repeat(8000)}${imported}`);
+    expect(sequenceMarks.bytes(world.store)).toBeWithin(1, sequenceMarksBytesMax + 1);
+    for (const method of ["PUT", "DELETE"]) await world.text(`${method} kv/q/000${"9".repeat(17)}`);
+    expect(await push(world)).toStartWith("q/0000000000");
+  });
 });
 
 describe("a work queue", () => {

@@ -28,6 +28,7 @@ import { checkKeyName } from "./kv-params.ts";
 import { HttpError } from "../types.ts";
 import { encodeCounter } from "../../domain/counter-value.ts";
 import { kvStoringVerbs } from "../../wire/structs/kv.ts";
+import { extractNamespace } from "../namespaces/tenancy.ts";
 
 /** Agent settings that the conversion needs. */
 export interface TxnSettings {
@@ -84,9 +85,10 @@ export function txnOps(body: JsonValue, settings: TxnSettings): readonly TxnOp[]
   for (const item of body) {
     if (item === null) continue;
     const given = asObject(item, "", "api.TxnOp");
+    const Namespace = extractNamespace(given);
     assertKnownFields(given, opFields);
     const op = txnOp(given, settings);
-    if (op !== undefined) ops.push(op);
+    if (op !== undefined) ops.push(Namespace === "" ? op : { ...op, Namespace });
   }
   return ops;
 }
@@ -138,7 +140,7 @@ function kvOp(
     ModifyIndex: Index,
     ExpiresAt: 0,
   };
-  return { Verb, DirEnt, TTL, Compare };
+  return { Verb, DirEnt, TTL, Compare, IndexOffset: 0 };
 }
 
 function nodeOp({ Verb, Node: node }: Op<"Node">, { datacenter }: TxnSettings): Op<"Node"> {

@@ -20,6 +20,9 @@ import { parseTxn } from "./txn-ops.ts";
 import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
 import { txnApplyExtended, txnReadExtended } from "../../wire/rpc/coordination-methods.ts";
 import { indexHeader, parseIdempotencyKey, rethrowRefusal } from "../coordination/requests.ts";
+import { callTxn } from "../namespaces/txn-namespaces.ts";
+import { txnApplyAcross, txnReadAcross } from "../../wire/namespaces/methods.ts";
+import { isJsonObject } from "../../wire/schema/codec.ts";
 
 const limitHelp = "https://www.consul.io/docs/agent/config/config-files#txn_max_req_len";
 
@@ -30,14 +33,19 @@ async function handle(request: RoutedRequest, context: HttpContext): Promise<Htt
   const isExtended = isExtendedTxn({ Ops, Branches });
   if (Ops?.some(isWrite) !== true) {
     const params = readParams(request, context);
-    const reply = await context.rpc
-      .call(isExtended ? txnReadExtended : txnRead, { ...params, Ops, Branches }, request.signal)
-      .catch(rethrowRefusal);
+    const reply = await callTxn(request, context.rpc, {
+      within: isExtended ? txnReadExtended : txnRead,
+      across: txnReadAcross,
+      args: { ...params, Ops, Branches },
+      signal: request.signal,
+    }).catch(rethrowRefusal);
     return respond(request, { reply, json: readJson(reply), headers: contactHeaders(reply) });
   }
   const Datacenter = datacenterOf(request, context);
-  const reply = await context.rpc
-    .call(isExtended ? txnApplyExtended : txnApply, {
+  const reply = await callTxn(request, context.rpc, {
+    within: isExtended ? txnApplyExtended : txnApply,
+    across: txnApplyAcross,
+    args: {
       Datacenter,
       Ops,
       Branches,
@@ -45,8 +53,8 @@ async function handle(request: RoutedRequest, context: HttpContext): Promise<Htt
       Stamp: null,
       IdempotencyKey,
       Idempotency: null,
-    })
-    .catch(rethrowRefusal);
+    },
+  }).catch(rethrowRefusal);
   return respond(request, { reply, json: TxnResponse.json(reply), headers: indexHeader(reply.Index) });
 }
 
@@ -55,7 +63,8 @@ async function givenOps(request: RoutedRequest, context: HttpContext): Promise<T
   checkBodyLength(request, bytesMax, limitHelp);
   const body = await request.body(bytesMax);
   try {
-    const json = takeNamespace(request, parseJson(body));
+    const json = parseJson(body);
+    if (isJsonObject(json)) takeNamespace(request, json);
     return parseTxn(json, context);
   } catch (error) {
     if (error instanceof DecodeError) throw new HttpError(400, `Failed to parse body: ${error.message}`);

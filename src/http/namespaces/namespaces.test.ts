@@ -87,8 +87,8 @@ describe("definitions", () => {
     ["PUT txn?ns=b", [{ KV: { Verb: "set", Key: "k" } }], '400 Namespace "b" does not exist'],
     [
       "PUT txn",
-      ["a", ""].map((Namespace) => ({ KV: { Verb: "set", Key: "k", Namespace } })),
-      "the same namespace",
+      ["a", "b"].map((Namespace) => ({ KV: { Verb: "set", Key: "k", Namespace } })),
+      '400 Namespace "b" does not exist',
     ],
     ["GET kv/k?ns=*", "", "400 Cannot use a wildcard"],
     ["DELETE kv/?recurse&ns=*", "", "400 Cannot use a wildcard"],
@@ -142,6 +142,17 @@ describe("keys", () => {
       { Namespace: "a", Value: btoa("2") },
       { Namespace: "default", Value: btoa("1") },
     ]);
+  });
+
+  test.each([
+    ["health/state/any?ns=*", "Namespace"],
+    ["health/service/web?ns=default", "Service.Namespace"],
+  ])("a filter on %s selects the default namespace by %s", async (path, selector) => {
+    const world = await World.with("a");
+    for (const name of ["", "a"]) await world.register(name, 1);
+    expect(
+      await world.json(`GET ${path}&filter=${encodeURIComponent(`${selector} == "default"`)}`),
+    ).toHaveLength(1);
   });
 
   test("a wildcard read sees a namespace that is created while it waits", async () => {

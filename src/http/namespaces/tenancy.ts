@@ -100,48 +100,39 @@ const nestedRows: ReadonlySet<string> = new Set([
   "connect",
   "sidecarservice",
   "sidecar_service",
-  "if",
-  "then",
-  "else",
 ]);
 const depthMax = 8;
-const mixedText = `${invalidNamespaceText}: all parts of a request must be in the same namespace`;
+const mixedText = `${invalidNamespaceText}: all parts of a registration or operation must be in the same namespace`;
 
 /**
  * Selects the namespace that a parsed body names, and returns the body after deleting its `Namespace` and `Partition`
  * members. Throws `HttpError` 400 if they disagree.
  */
 export function takeNamespace<Body extends JsonValue>(request: RoutedRequest, body: Body): Body {
+  selectNamespace(request, extractNamespace(body));
+  return body;
+}
+
+/** Like `takeNamespace`, but only returns the name, unchecked and in lower case; "" if there is none. */
+export function extractNamespace(body: JsonValue): string {
   let named = "";
-  let mentionCount = 0;
-  let hasUnnamedOperation = false;
   const visit = (value: JsonValue | undefined, depth: number): void => {
     if (value === undefined || depth > depthMax) return;
     if (isJsonArray(value)) for (const item of value) visit(item, depth + 1);
     if (!isJsonObject(value)) return;
-    const mentionsBefore = mentionCount;
-    let isOperation = false;
     for (const key in value) {
       const name = key.toLowerCase();
       if (nestedRows.has(name)) visit(value[key], depth + 1);
-      // An operation on a node has an object there, and belongs to no namespace.
-      isOperation ||= name === "verb" && !isJsonObject(value["Node"] ?? value["node"]);
       if (name !== "namespace" && name !== "partition") continue;
       const given = str.fromJson(value[key] ?? "", key).toLowerCase();
       Reflect.deleteProperty(value, key);
       if (name === "partition") requireDefaultPartition(given);
       if (name === "partition" || given === "") continue;
-      mentionCount += 1;
       if (given !== (named ||= given)) throw new HttpError(400, mixedText);
     }
-    hasUnnamedOperation ||= isOperation && mentionCount === mentionsBefore;
   };
   visit(body, 0);
-  // In a transaction, an operation without a namespace is in the request's, not in its neighbor's.
-  if (hasUnnamedOperation && named !== "" && foldNamespace(named) !== foldNamespace(request.namespace))
-    throw new HttpError(400, mixedText);
-  selectNamespace(request, named);
-  return body;
+  return named;
 }
 
 /** Reports whether the response spells out `default` as the namespace of its rows. */

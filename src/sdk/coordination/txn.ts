@@ -29,7 +29,9 @@ export async function runTxn(
   }
   const results = listOf(anyObject)(body["Results"]).map((result) => {
     const { Key: key, Value: bytes, ModifyIndex: modifyIndex } = toPair(result["KV"]);
-    return { key, value: new TextDecoder().decode(bytes), bytes, modifyIndex };
+    const namespace = anyObject(result["KV"])["Namespace"];
+    const named = typeof namespace === "string" && { namespace };
+    return { key, ...named, value: new TextDecoder().decode(bytes), bytes, modifyIndex };
   });
   return { succeeded: body["Succeeded"] !== false, index, results };
 }
@@ -41,7 +43,7 @@ function checkBranches(txn: object): void {
     throw new TypeError("txn: expected a list of operations, or { when, success, failure }");
 }
 
-interface AnyOperation extends Pick<TxnOperation, "verb" | "key"> {
+interface AnyOperation extends Pick<TxnOperation, "verb" | "key" | "namespace"> {
   readonly value?: string | number | Uint8Array;
   readonly index?: number;
   readonly session?: string;
@@ -50,13 +52,24 @@ interface AnyOperation extends Pick<TxnOperation, "verb" | "key"> {
   readonly ttlMs?: number;
 }
 
-function toWire({ verb, key, value = "", index, session, compare, delta, ttlMs }: AnyOperation): object {
+function toWire(operation: AnyOperation): object {
+  const { verb, key, namespace, value = "", index, session, compare, delta, ttlMs } = operation;
   const Key = toKey(key);
   if (verb === "delete-tree" && Key === "")
     throw new TypeError("txn: an empty prefix would delete every key");
   const Value = toBase64(typeof value === "object" ? value : new TextEncoder().encode(String(value)));
   const TTL = durationParameter(ttlMs === undefined ? undefined : Math.max(1, ttlMs));
   return {
-    KV: { Verb: verb, Key, Value, Index: index, Session: session, Compare: compare, Delta: delta, TTL },
+    KV: {
+      Verb: verb,
+      Key,
+      Namespace: namespace,
+      Value,
+      Index: index,
+      Session: session,
+      Compare: compare,
+      Delta: delta,
+      TTL,
+    },
   };
 }

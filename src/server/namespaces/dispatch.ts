@@ -15,7 +15,7 @@ import type { Namespace } from "../../wire/namespaces/structs.ts";
 import { RpcError, PermissionDeniedError } from "../../wire/rpc/method.ts";
 import { tokenNamespace } from "../../wire/rpc/namespaces.ts";
 import type { TokenCaller } from "../caller.ts";
-import type { RootContext } from "../context.ts";
+import type { RootContext, Tenant } from "../context.ts";
 import { type EndpointCall, handleAuthorized } from "../reauthorize.ts";
 import { BoundCaller, contextIn } from "./binding.ts";
 import { acrossNamespaces } from "./wildcard.ts";
@@ -38,6 +38,12 @@ export class NamespaceDispatcher {
   handle(call: TokenCall, given: string | undefined): Promise<unknown> {
     const { endpoint, request, caller } = call;
     const namespace = given === undefined ? "" : resolveNamespace(call, given);
+    if (endpoint.spansNamespaces === true && namespace !== anyNamespace) {
+      const spanning = Object.assign(new BoundCaller(caller, caller.scope.in(namespace).hidden()), {
+        enter: (name: string) => this.#enter(call, name),
+      });
+      return endpoint.handle(this.#root, request, spanning);
+    }
     const isHome =
       namespace === "" &&
       (!caller.scope.hasNamespaces || endpoint.tenancy !== "namespace" || caller.tokenNamespace === "");
@@ -47,10 +53,16 @@ export class NamespaceDispatcher {
       this.#admit(call, caller.tokenNamespace);
       return handleAuthorized(this.#root, { ...call, endpoint: acrossNamespaces(endpoint) });
     }
+    const tenant = this.#enter(call, namespace);
+    return handleAuthorized(tenant.server, { endpoint, request, caller: tenant.caller });
+  }
+
+  #enter(call: TokenCall, namespace: string): Tenant {
+    const { caller } = call;
     const problem = namespaceNameProblem(namespaceText(namespace));
     if (problem !== undefined) throw new RpcError(problem);
     const bound = new BoundCaller(caller, caller.scope.in(namespace), screenStranger(call, namespace));
-    return handleAuthorized(this.#admit(call, namespace), { endpoint, request, caller: bound });
+    return { server: this.#admit(call, namespace), caller: bound };
   }
 
   /** Counts a request against the namespace's rate, and returns its context. */

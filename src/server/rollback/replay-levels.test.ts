@@ -14,8 +14,9 @@ import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import { NamespaceCommand } from "../../wire/namespaces/structs.ts";
 import { RegisterRequest } from "../../wire/structs/catalog.ts";
 import { KeyHistoryCommand } from "../../wire/structs/kv-history.ts";
-import { TxnRequest } from "../../wire/structs/txn.ts";
+import { CrossNamespaceTxn, TxnKVOp, TxnOp, TxnRequest } from "../../wire/structs/txn.ts";
 import { loggedAdditions } from "../stored-additions.ts";
+import { crossNamespaceTxnCommand } from "../../fsm/namespaces/txn-command.ts";
 
 type Feature = keyof typeof featureLevels;
 
@@ -36,6 +37,13 @@ const commandsOf: Record<Feature, readonly Uint8Array[] | string> = {
     Uint8Array.of(coordinationCommand.type, emptyMap),
   ],
   namespaces: [encodeCommand(namespaceCommand, NamespaceCommand.make({ Op: "remove" }))],
+  crossNamespaceTxns: [encodeCommand(crossNamespaceTxnCommand, CrossNamespaceTxn.make({}))],
+  sequenceOffsets: [
+    encodeCommand(
+      extendedTxnCommand,
+      TxnRequest.make({ Ops: [TxnOp.make({ KV: TxnKVOp.make({ Verb: "sequence", IndexOffset: 1 }) })] }),
+    ),
+  ],
   quotaExemption: [
     encodeCommand(registerCommand, { ...RegisterRequest.make({ Node: "a" }), IsMaintenance: true }),
   ],
@@ -54,6 +62,8 @@ test.each(cases)(
     setSystemMetadata(store, 1, { Key: historyIdKey, Value: "history" });
     machine.apply(2, bytes);
     stateMachine(restarted).prepare(joinBytes(Array.from(machine.snapshot(), (chunk) => chunk.slice())))();
-    expect([...loggedAdditions(restarted)].map(({ level }) => level)).toEqual([featureLevels[feature]]);
+    expect(Math.max(...Array.from(loggedAdditions(restarted), ({ level }) => level))).toBe(
+      featureLevels[feature],
+    );
   },
 );

@@ -21,6 +21,8 @@ export const replayLevels = {
   coordination: featureLevels.coordination,
   "quota-exemption": featureLevels.quotaExemption,
   "clock-step": featureLevels.clockSteps,
+  "cross-namespace": featureLevels.crossNamespaceTxns,
+  "imported-queue": featureLevels.sequenceOffsets,
 } as const;
 export type LoggedFeature = keyof typeof replayLevels;
 const loggedFeatures = Object.keys(replayLevels) as readonly LoggedFeature[];

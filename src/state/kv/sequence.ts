@@ -1,6 +1,6 @@
 /**
  * Sequence keys: a prefix and 20 digits. The number derives from the log index, so it also exceeds those of deleted
- * keys, and those from before a restore, without a stored counter.
+ * keys, and those from before a restore, without a stored counter. An imported sequence adds an offset to the index.
  */
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { quoteGoBytes } from "../../lib/go/quote.ts";
@@ -9,24 +9,32 @@ import { Refusal } from "../store/refusal.ts";
 import type { Scope } from "../store/scope.ts";
 import { kvSet } from "./kv.ts";
 import { kvs } from "./tables.ts";
-import { isSequenceKey, sequencePrefix } from "../../domain/sequence-keys.ts";
+import {
+  isSequenceKey,
+  numbersPerIndex,
+  sequenceDigits,
+  sequencePrefix,
+} from "../../domain/sequence-keys.ts";
+import type { TxnKVOp } from "../../wire/structs/txn.ts";
 
-const digits = 20;
-/** Exceeds the operations of a transaction. */
-const numbersPerIndex = 10_000n;
 /** Other keys that the search for the last number passes. */
 const skippedMax = 64;
 
 /** Creates the next key of the prefix `given.Key`. */
-export function kvSequence(scope: Scope, index: number, given: DirEntry): DirEntry | Refusal {
-  const Key = nextKey(scope, index, given.Key);
+export function kvSequence(
+  scope: Scope,
+  index: number,
+  { DirEnt: given, IndexOffset }: TxnKVOp,
+): DirEntry | Refusal {
+  const Key = nextKey(scope, index + IndexOffset, given.Key);
   if (Key !== undefined && isSequenceKey(given.Key, Key)) return kvSet(scope, index, { ...given, Key });
   return new Refusal(`failed to extend sequence ${quoteGoBytes(given.Key)}, other keys occupy its numbers`);
 }
 
 /** Continues after a higher number, which comes from this transaction or was imported from another cluster. */
 function nextKey(scope: Scope, index: number, prefix: string): ByteString | undefined {
-  const keyOf = (number: bigint): ByteString => (prefix + String(number).padStart(digits, "0")) as ByteString;
+  const keyOf = (number: bigint): ByteString =>
+    (prefix + String(number).padStart(sequenceDigits, "0")) as ByteString;
   const lowest = keyOf(BigInt(index) * numbersPerIndex);
   const rows = kvs.scan(scope, prefix);
   let key = `${sequencePrefix(prefix)}:`;

@@ -21,7 +21,7 @@ export function txnKvExtended(scope: Scope, index: number, op: TxnKVOp): readonl
     }
     case "sequence":
     case "renew": {
-      const entry = (Verb === "renew" ? kvRenew : kvSequence)(scope, index, DirEnt);
+      const entry = Verb === "renew" ? kvRenew(scope, index, DirEnt) : kvSequence(scope, index, op);
       return entry instanceof Refusal ? entry : withoutValue(entry);
     }
     case "check-exists":

@@ -16,8 +16,12 @@ import { txnKv } from "./kv.ts";
 import type { Scope } from "../store/scope.ts";
 import { kvWriteVerbs } from "../../wire/structs/kv.ts";
 import { txnKvExtended } from "./extended.ts";
+import { foldNamespace } from "../../domain/namespaces.ts";
 
 type Outcome = readonly TxnResult[] | Refusal;
+
+/** The scope of all operations, or a function that returns the scope of each. */
+type Scopes = Scope | ((op: TxnOp) => Scope);
 
 type Ran = Pick<TxnResponse, "Results" | "Errors">;
 
@@ -31,15 +35,33 @@ export function txnApplyExtended(scope: StateStore, index: number, ops: readonly
   return applyAtomically(scope, ops, (op) => applyExtended(scope, index, op));
 }
 
+/** Like `txnApplyExtended`, with each operation in the namespace that it names. */
+export function txnApplyAcross(store: StateStore, index: number, ops: readonly TxnOp[]): Ran {
+  const scopeOf = (op: TxnOp): Scope => namedScope(store, op);
+  return store.atomically(
+    () => applyAll(scopeOf, ops, (op) => applyExtended(scopeOf(op), index, op)),
+    ({ Errors }) => Errors !== null,
+  );
+}
+
+/** Returns the namespace that an operation names, or else `scope`. */
+export function namedScope(scope: Scope, { Namespace }: TxnOp): Scope {
+  return Namespace === undefined ? scope : scope.in(foldNamespace(Namespace));
+}
+
+function selectScope(scopes: Scopes, op: TxnOp): Scope {
+  return typeof scopes === "function" ? scopes(op) : scopes;
+}
+
 /** Evaluates the conditions, and runs the operations of the branch that they select. */
 export function runBranch(
-  scope: Scope,
+  scopes: Scopes,
   { Ops, Branches }: TxnOperations,
   run: (ops: readonly TxnOp[]) => Ran,
 ): Omit<TxnResponse, "Index"> {
   const ops = Ops ?? [];
   if (Branches === null) return { ...run(ops), Succeeded: null };
-  const Succeeded = txnRead(scope, ops.slice(0, Branches.Then)).Errors === null;
+  const Succeeded = txnRead(scopes, ops.slice(0, Branches.Then)).Errors === null;
   const start = Succeeded ? Branches.Then : Branches.Else;
   const { Results, Errors } = run(ops.slice(start, Succeeded ? Branches.Else : undefined));
   return {
@@ -56,11 +78,12 @@ function applyAtomically(scope: StateStore, ops: readonly TxnOp[], run: (op: Txn
   );
 }
 
-function applyAll(scope: Scope, ops: readonly TxnOp[], run: (op: TxnOp) => Outcome): Ran {
+function applyAll(scopes: Scopes, ops: readonly TxnOp[], run: (op: TxnOp) => Outcome): Ran {
   const removals: (() => boolean)[] = [];
-  for (const { Service: op } of ops) {
+  for (const one of ops) {
+    const { Service: op } = one;
     if (op?.Verb.startsWith("delete") === true)
-      removals.push(watchRemoval(scope.peer(op.Service.PeerName), op.Node, op.Service.ID));
+      removals.push(watchRemoval(selectScope(scopes, one).peer(op.Service.PeerName), op.Node, op.Service.ID));
   }
   const ran = runAll(ops, run);
   const isUncommitted = ran.Errors === null && removals.some((fails) => fails());
@@ -68,10 +91,10 @@ function applyAll(scope: Scope, ops: readonly TxnOp[], run: (op: TxnOp) => Outco
 }
 
 /** Runs operations that only read; any other is refused. */
-export function txnRead(scope: Scope, ops: readonly TxnOp[]): Ran {
+export function txnRead(scopes: Scopes, ops: readonly TxnOp[]): Ran {
   return runAll(ops, (op) => {
     if (isTxnWrite(op)) return new Refusal("cannot insert in read-only transaction");
-    return applyExtended(scope, 0, op);
+    return applyExtended(selectScope(scopes, op), 0, op);
   });
 }
 

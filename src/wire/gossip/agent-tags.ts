@@ -19,6 +19,8 @@ export const featureLevels = {
   coordination: 7,
   namespaces: 7,
   activity: 7,
+  crossNamespaceTxns: 8,
+  sequenceOffsets: 8,
   quotaExemption: 8,
   logCompaction: 8,
   clockSteps: 8,

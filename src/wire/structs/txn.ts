@@ -8,6 +8,7 @@ import { queryMeta, queryOptions } from "./common.ts";
 import { DirEntry, stamped, idempotent, receiptHead } from "./kv.ts";
 import { NodeService } from "../definitions/service.ts";
 import { Session } from "./session.ts";
+import { namespacedStruct } from "../schema/namespaced.ts";
 
 const emptyJson = { omitEmptyJson: true } as const;
 const extension = { omitEmptyJson: true, omitEmptyWire: true } as const;
@@ -18,6 +19,8 @@ export const TxnKVOp = struct("TxnKVOp", {
   DirEnt: DirEntry,
   TTL: field(durationNs, extension),
   Compare: field(str, extension),
+  /** Set by the leader: `sequence` adds it to the log index. */
+  IndexOffset: field(uint, extension),
 });
 export type TxnKVOp = Infer<typeof TxnKVOp>;
 export const TxnNodeOp = struct("TxnNodeOp", { Verb: str, Node });
@@ -25,8 +28,11 @@ export const TxnServiceOp = struct("TxnServiceOp", { Verb: str, Node: str, Servi
 export const TxnCheckOp = struct("TxnCheckOp", { Verb: str, Check: HealthCheck });
 export const TxnSessionOp = struct("TxnSessionOp", { Verb: str, Session });
 
-/** One operation; exactly one field is set. */
-export const TxnOp = struct("TxnOp", {
+/**
+ * One operation; exactly one of these fields is set. Only a transaction across namespaces uses `Namespace`, where it
+ * spells out `default`.
+ */
+export const TxnOp = namespacedStruct("TxnOp", {
   /** Legacy intentions: kept as sent, so that a peer's entry survives; never applied. */
   Intention: field(any, { json: null }),
   KV: ptr(TxnKVOp),
@@ -88,6 +94,14 @@ export function isExtendedTxn({ Ops, Branches }: TxnOperations): boolean {
   return Branches !== null || (Ops ?? []).some(isExtended);
 }
 
+export function namesNamespaces({ Ops }: Pick<TxnOperations, "Ops">): boolean {
+  return Ops !== null && Ops.some(({ Namespace }) => Namespace !== undefined);
+}
+
+export function withoutNamespaces<Txn extends TxnOperations>(txn: Txn): Txn {
+  return { ...txn, Ops: txn.Ops && txn.Ops.map(({ Namespace: _namespace, ...op }) => op) };
+}
+
 /** Argument of Txn.Apply and body of log commands 8 and 60. */
 export const TxnRequest = struct("TxnRequest", {
   Datacenter: str,
@@ -97,6 +111,10 @@ export const TxnRequest = struct("TxnRequest", {
   ...idempotent,
 });
 export type TxnRequest = Infer<typeof TxnRequest>;
+
+/** Body of log command 59. */
+export const CrossNamespaceTxn = struct("CrossNamespaceTxn", { Txn: TxnRequest, ReceiptNamespace: str });
+export type CrossNamespaceTxn = Infer<typeof CrossNamespaceTxn>;
 
 export const TxnReadRequest = struct("TxnReadRequest", {
   Datacenter: str,
@@ -139,3 +157,7 @@ export type TxnReadResponse = Infer<typeof TxnReadResponse>;
 /** A committed write with an idempotency key. `Response` is `null` if its results were not stored. */
 export const Receipt = struct("Receipt", { ...receiptHead, Index: uint, Response: ptr(TxnResponse) });
 export type Receipt = Infer<typeof Receipt>;
+
+/** The highest sequence key of a prefix that was ahead of the log: its number stood for `KeyIndex` at `Index`. */
+export const SequenceMark = struct("SequenceMark", { Prefix: byteStr, KeyIndex: uint, Index: uint });
+export type SequenceMark = Infer<typeof SequenceMark>;

@@ -10,6 +10,7 @@ import type { Scope } from "../../../state/store/scope.ts";
 import { lockHeldText } from "../../../state/txn/kv.ts";
 import { DirEntry } from "../../../wire/structs/kv.ts";
 import type { TxnOp, TxnRequest, TxnResponse } from "../../../wire/structs/txn.ts";
+import { namedScope } from "../../../state/txn/txn.ts";
 
 /** Tests whether another session with a lock delay holds the key. An unknown session is left to the state machine. */
 export function isHeldWithDelay(scope: Scope, { Key, Session }: DirEntry): boolean {
@@ -27,9 +28,10 @@ export async function refuseHeldLocks(
   const refusals = new Map<number, string>();
   const elseAt = request.Branches?.Else ?? 0;
   const Ops = (request.Ops ?? []).map((op, at, all): TxnOp => {
-    if (op.KV?.Verb !== "lock" || !isHeldWithDelay(scope, op.KV.DirEnt)) return op;
+    if (op.KV?.Verb !== "lock" || !isHeldWithDelay(namedScope(scope, op), op.KV.DirEnt)) return op;
     const { Key } = op.KV.DirEnt;
-    if (all.slice(at < elseAt ? 0 : elseAt, at).some((earlier) => frees(earlier, Key))) return op;
+    const earlier = all.slice(at < elseAt ? 0 : elseAt, at);
+    if (earlier.some((one) => one.Namespace === op.Namespace && frees(one, Key))) return op;
     refusals.set(at, lockHeldText(Key));
     return { ...op, KV: { ...op.KV, Verb: "check-index", DirEnt: DirEntry.make({ Key, ModifyIndex: 0 }) } };
   });

@@ -27,7 +27,9 @@ import { isHeldWithDelay } from "./held-locks.ts";
 /** Returns false for a failed check-and-set, or a lock that is held or delayed. */
 function apply(server: ServerContext, request: KVSRequest, caller: Caller): Promise<boolean | number> {
   if (request.Op !== "lock") return write(server, request, caller);
-  return server.acquisitionGate.apply(caller.scope, [request.DirEnt], () => write(server, request, caller));
+  return server.acquisitionGate.apply([{ scope: caller.scope, entry: request.DirEnt }], () =>
+    write(server, request, caller),
+  );
 }
 
 async function write(server: ServerContext, request: KVSRequest, caller: Caller): Promise<boolean | number> {

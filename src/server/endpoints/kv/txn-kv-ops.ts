@@ -6,15 +6,19 @@ import { comparisonProblem } from "../../../state/txn/compare.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
 import { kvCheckVerbs, kvStoringVerbs } from "../../../wire/structs/kv.ts";
 import type { TxnBranches, TxnError, TxnKVOp, TxnOp } from "../../../wire/structs/txn.ts";
-import type { ServerContext } from "../../context.ts";
+import type { Tenant } from "../../context.ts";
+import type { BoundTxn } from "./txn-tenants.ts";
+import { sequenceOffset } from "../../coordination/sequence-offset.ts";
 
-/** Converts the TTL to an expiry, and drops an expiry from the caller's clock. Throws `RpcError`. */
-export function normalizeKvOp({ clock, expiryClock }: ServerContext, op: TxnKVOp): TxnKVOp {
+/** Converts the TTL to an expiry, and replaces the caller's own expiry and offset. Throws `RpcError`. */
+export function normalizeKvOp(tenant: Tenant, op: TxnKVOp): TxnKVOp {
   const problem = kvOpProblem(op);
   if (problem !== undefined) throw new RpcError(problem);
-  if (op.TTL === 0 && op.DirEnt.ExpiresAt === 0) return op;
+  const IndexOffset = op.Verb === "sequence" ? sequenceOffset(tenant, op.DirEnt.Key) : 0;
+  if (op.TTL === 0 && op.DirEnt.ExpiresAt === 0 && op.IndexOffset === IndexOffset) return op;
+  const { clock, expiryClock } = tenant.server;
   const ExpiresAt = op.TTL === 0 ? 0 : expiryClock.expiryAfter(clock, op.TTL / millisecondNs);
-  return { ...op, TTL: 0, DirEnt: { ...op.DirEnt, ExpiresAt } };
+  return { ...op, TTL: 0, IndexOffset, DirEnt: { ...op.DirEnt, ExpiresAt } };
 }
 
 function kvOpProblem(op: TxnKVOp): string | undefined {
@@ -41,20 +45,25 @@ function isUnreadableGet(authorizer: Authorizer, op: TxnKVOp): boolean {
 }
 
 /** Makes each `get` of an unreadable key succeed. Its result is then filtered, as for a key that exists. */
-export function maskUnreadableGets(authorizer: Authorizer, ops: readonly TxnOp[]): readonly TxnOp[] {
+export function maskUnreadableGets({ tenantOf }: BoundTxn, ops: readonly TxnOp[]): readonly TxnOp[] {
   return ops.map((op) =>
-    op.KV !== null && isUnreadableGet(authorizer, op.KV)
+    op.KV !== null && isUnreadableGet(tenantOf(op).caller.authorizer, op.KV)
       ? { ...op, KV: { ...op.KV, Verb: "get-or-empty" } }
       : op,
   );
 }
 
 /** Beside writes, a `get` is also a condition, so it is refused instead of masked. */
-export function unreadableGetErrors(authorizer: Authorizer, ops: readonly TxnOp[]): readonly TxnError[] {
-  if (authorizer.isUnlimited) return [];
-  return ops.flatMap(({ KV }, OpIndex) =>
-    KV !== null && isUnreadableGet(authorizer, KV)
-      ? { OpIndex, What: permissionDenied(authorizer, "key:read", KV.DirEnt.Key).message }
-      : [],
-  );
+export function unreadableGetErrors(
+  { caller, tenantOf }: BoundTxn,
+  ops: readonly TxnOp[],
+): readonly TxnError[] {
+  if (caller.authorizer.isUnlimited) return [];
+  return ops.flatMap((op, OpIndex) => {
+    if (op.KV?.Verb !== "get") return [];
+    const { authorizer } = tenantOf(op).caller;
+    return isUnreadableGet(authorizer, op.KV)
+      ? { OpIndex, What: permissionDenied(authorizer, "key:read", op.KV.DirEnt.Key).message }
+      : [];
+  });
 }

@@ -5,14 +5,16 @@ import { quoteGoBytes } from "../../../lib/go/quote.ts";
 import { sessionGet } from "../../../state/sessions/session.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
 import type { HealthCheck } from "../../../wire/structs/catalog.ts";
-import type { TxnError, TxnOp, TxnOperations } from "../../../wire/structs/txn.ts";
+import type { TxnError, TxnOp } from "../../../wire/structs/txn.ts";
 import { CatalogAuthorizer } from "../../catalog-authorization.ts";
-import type { Caller, ServerContext } from "../../context.ts";
+import type { Tenant } from "../../context.ts";
 import { refusePlainLease } from "../../leases/plain-writes.ts";
 import { kvPreApply } from "./kv-pre-apply.ts";
 import { completeService, refuseImported } from "../../registration.ts";
 import { overlappingTreesError } from "./txn-trees.ts";
 import { conditionErrors, normalizeKvOp } from "./txn-kv-ops.ts";
+import type { BoundTxn } from "./txn-tenants.ts";
+import { getOrCreate } from "../../../lib/collections/get-or-create.ts";
 
 const uuidForm = /^.{8}-.{4}-.{4}-.{4}-.{12}$/;
 
@@ -23,22 +25,16 @@ export interface CheckedOps {
 }
 
 /** Checks every operation, so that all errors are reported together. */
-export function txnPreApply(
-  server: ServerContext,
-  caller: Caller,
-  { Ops, Branches }: TxnOperations,
-): CheckedOps {
+export function txnPreApply(txn: BoundTxn): CheckedOps {
+  const { Ops, Branches } = txn.request;
   const ops = Ops ?? [];
-  const checking = {
-    server,
-    caller,
-    catalogAuthorizer: new CatalogAuthorizer(caller.scope, caller.authorizer),
-  };
+  const byTenant = new Map<Tenant, Checking>();
   const checked: TxnOp[] = [];
   const errors = conditionErrors(ops, Branches);
   for (const [OpIndex, op] of ops.entries()) {
-    if (OpIndex === Branches?.Else)
-      checking.catalogAuthorizer = new CatalogAuthorizer(caller.scope, caller.authorizer);
+    if (OpIndex === Branches?.Else) byTenant.clear();
+    const tenant = txn.tenantOf(op);
+    const checking = getOrCreate(byTenant, tenant, () => startChecking(tenant));
     try {
       checked.push(checkedOp(checking, op));
     } catch (error) {
@@ -46,14 +42,16 @@ export function txnPreApply(
       errors.push({ OpIndex, What: error.message });
     }
   }
-  const overlap = errors.length === 0 ? overlappingTreesError(caller.scope, ops) : undefined;
+  const overlap = errors.length === 0 ? overlappingTreesError(txn, ops) : undefined;
   return { ops: checked, errors: overlap === undefined ? errors : [overlap] };
 }
 
-interface Checking {
-  readonly server: ServerContext;
-  readonly caller: Caller;
-  /** Shared by the operations of one branch, since it assumes that the earlier ones take effect. */
+function startChecking({ server, caller }: Tenant): Checking {
+  return { server, caller, catalogAuthorizer: new CatalogAuthorizer(caller.scope, caller.authorizer) };
+}
+
+interface Checking extends Tenant {
+  /** Shared by the operations of one branch and namespace, since it assumes that the earlier ones take effect. */
   readonly catalogAuthorizer: CatalogAuthorizer;
 }
 
@@ -65,7 +63,7 @@ function checkedOp(checking: Checking, op: TxnOp): TxnOp {
   if (op.KV !== null) {
     if (!kvPreApply(server, caller, { verb: op.KV.Verb, entry: op.KV.DirEnt }))
       throw new RpcError(`failed to lock key ${quoteGoBytes(op.KV.DirEnt.Key)} due to lock delay`);
-    const KV = normalizeKvOp(server, op.KV);
+    const KV = normalizeKvOp(checking, op.KV);
     return KV === op.KV ? op : { ...op, KV };
   }
   if ((op.Node ?? op.Service ?? op.Check)?.Verb === "get") return op;

@@ -4,6 +4,7 @@ import { txnApply as applyMethod, txnRead as readMethod } from "../../../wire/rp
 import {
   isExtendedTxn,
   TxnResponse,
+  type TxnOp,
   type TxnRequest,
   type TxnReadRequest,
   type TxnReadResponse,
@@ -16,24 +17,30 @@ import { AclFilter } from "../../acl-filter.ts";
 import { txnPreApply } from "./txn-pre-apply.ts";
 import { txnApplyExtended, txnReadExtended } from "../../../wire/rpc/coordination-methods.ts";
 import { requireCoordination } from "../../coordination/gate.ts";
-import { hideUnreadableRows, mayRead } from "./txn-visibility.ts";
+import { hideUnreadableRows, mayReadResult } from "./txn-visibility.ts";
 import { maskUnreadableGets, unreadableGetErrors } from "./txn-kv-ops.ts";
 import { refuseHeldLocks } from "./held-locks.ts";
+import { bindTxn, type BoundTxn } from "./txn-tenants.ts";
+import { txnApplyAcross, txnReadAcross } from "../../../wire/namespaces/methods.ts";
+import type { Scope } from "../../../state/store/scope.ts";
 
 function apply(server: ServerContext, request: TxnRequest, caller: Caller): Promise<TxnResponse> {
-  const locks = (request.Ops ?? []).flatMap(({ KV }) => (KV?.Verb === "lock" ? KV.DirEnt : []));
-  if (locks.length === 0) return write(server, request, caller);
-  return server.acquisitionGate.apply(caller.scope, locks, () => write(server, request, caller));
+  const txn = bindTxn({ server, caller }, request);
+  const locks = (txn.request.Ops ?? []).flatMap((op) =>
+    op.KV?.Verb === "lock" ? { scope: txn.tenantOf(op).caller.scope, entry: op.KV.DirEnt } : [],
+  );
+  return locks.length === 0 ? write(txn) : server.acquisitionGate.apply(locks, () => write(txn));
 }
 
-async function write(server: ServerContext, request: TxnRequest, caller: Caller): Promise<TxnResponse> {
+async function write(txn: BoundTxn<TxnRequest>): Promise<TxnResponse> {
+  const { server, request, caller } = txn;
   const startMs = server.clock.monotonicMs();
-  const { ops, errors } = txnPreApply(server, caller, request);
-  const Errors = errors.length > 0 ? errors : unreadableGetErrors(caller.authorizer, ops);
+  const { ops, errors } = txnPreApply(txn);
+  const Errors = errors.length > 0 ? errors : unreadableGetErrors(txn, ops);
   if (Errors.length > 0) return TxnResponse.make({ Errors });
   const logged: TxnRequest = {
     ...request,
-    Ops: hideUnreadableRows(caller, ops),
+    Ops: hideUnreadableRows(txn, ops),
     Token: "",
     IdempotencyKey: "",
     Stamp: changeStamp(server, caller),
@@ -46,7 +53,7 @@ async function write(server: ServerContext, request: TxnRequest, caller: Caller)
     refuseHeldLocks(caller.scope, { ...logged, Idempotency }, (guarded) => proposeTxn(leader, guarded)),
   );
   server.metrics.timer("txn.apply", server.clock.monotonicMs() - startMs);
-  return readable(result, new AclFilter(caller));
+  return readable(txn, result, new AclFilter(caller));
 }
 
 async function read(
@@ -55,31 +62,36 @@ async function read(
   caller: Caller,
 ): Promise<TxnReadResponse> {
   const startMs = server.clock.monotonicMs();
-  const { value, meta } = await blockingRead(
-    { server, caller },
-    { ...request, MinQueryIndex: 0 },
-    (scope) => {
-      const { ops, errors } = txnPreApply(server, caller, request);
-      const refused = errors.length > 0;
-      const masked = {
-        ...request,
-        Ops: maskUnreadableGets(caller.authorizer, hideUnreadableRows(caller, ops)),
-      };
-      const result = TxnResponse.make(
-        refused ? { Errors: errors } : runBranch(scope, masked, (branch) => txnRead(scope, branch)),
-      );
-      return { index: 1, value: { result, refused } };
-    },
-  );
+  const txn = bindTxn({ server, caller }, request);
+  const scopeOf = (op: TxnOp): Scope => txn.tenantOf(op).caller.scope;
+  const { value, meta } = await blockingRead(txn, { ...request, MinQueryIndex: 0 }, () => {
+    const { ops, errors } = txnPreApply(txn);
+    const refused = errors.length > 0;
+    const masked = {
+      ...request,
+      Ops: maskUnreadableGets(txn, hideUnreadableRows(txn, ops)),
+    };
+    const result = TxnResponse.make(
+      refused ? { Errors: errors } : runBranch(scopeOf, masked, (branch) => txnRead(scopeOf, branch)),
+    );
+    return { index: 1, value: { result, refused } };
+  });
   server.metrics.timer("txn.read", server.clock.monotonicMs() - startMs);
   // Consul fills in the metadata only if the read has run.
   const known = value.refused ? { ...meta, Index: 0, KnownLeader: false, LastContact: 0 } : meta;
   const aclFilter = new AclFilter(caller);
-  return { ...readable(value.result, aclFilter), ...aclFilter.markFiltered(known), ConsistencyLevel: "" };
+  return {
+    ...readable(txn, value.result, aclFilter),
+    ...aclFilter.markFiltered(known),
+    ConsistencyLevel: "",
+  };
 }
 
-function readable(result: TxnResponse, aclFilter: AclFilter): TxnResponse {
-  return { ...result, Results: result.Results && aclFilter.rows(result.Results, mayRead) };
+function readable(txn: BoundTxn, result: TxnResponse, aclFilter: AclFilter): TxnResponse {
+  return {
+    ...result,
+    Results: result.Results && aclFilter.rows(result.Results, (_, row) => mayReadResult(txn, row)),
+  };
 }
 
 export const txnEndpoints: readonly AnyEndpoint[] = [
@@ -87,4 +99,6 @@ export const txnEndpoints: readonly AnyEndpoint[] = [
   endpoint({ method: readMethod, handle: read }),
   endpoint({ method: txnApplyExtended, handle: apply }),
   endpoint({ method: txnReadExtended, handle: read }),
+  endpoint({ method: txnApplyAcross, handle: apply, spansNamespaces: true }),
+  endpoint({ method: txnReadAcross, handle: read, spansNamespaces: true }),
 ];

@@ -17,7 +17,7 @@ a \`TTL\`, such as \`"30s"\`.
 | Verb | Effect |
 |---|---|
 | \`add\` | Adds the integer \`Delta\`. The result has the new value. |
-| \`sequence\` | Creates the next key with the prefix \`Key\`. The result has its name. |
+| \`sequence\` | Creates the next key with the prefix \`Key\`. The result has its name. It follows deleted imported keys once no server runs version 0.2, for about 3,000 prefixes per namespace. |
 | \`renew\` | Gives a key that has a TTL the new \`TTL\`. |
 | \`check-exists\` | Fails if the key is missing. |
 | \`check-value\` | Compares the stored value with \`Value\`. \`Compare\` is \`=\` (the default) or \`!=\` for bytes, where a missing key equals nothing, or \`<\`, \`<=\`, \`>\` or \`>=\` for integers, where it is 0. |
@@ -25,5 +25,7 @@ a \`TTL\`, such as \`"30s"\`.
 The body can also be \`{"If": [...], "Then": [...], "Else": [...]}\`, where \`If\` has only \`check-\` verbs. The response
 then has the results of one branch, and \`Succeeded\` is \`true\` for \`Then\`. Permissions and lock delays are checked for
 both branches. \`OpIndex\` and the limit on operations count through all three lists.
+
+Each operation may name [its own namespace](#transactions-across-namespaces).
 
 A transaction that can write has its log index in \`X-Proconsul-Index\`, unless it is rolled back.`;

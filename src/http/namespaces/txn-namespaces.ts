@@ -1,0 +1,75 @@
+/** Sends a transaction to the namespaces that its operations name. One without a name is in the request's. */
+import {
+  anyNamespace,
+  defaultNamespace,
+  namespaceNameProblem,
+  wildcardRefusedText,
+} from "../../domain/namespaces.ts";
+import { messageOf } from "../../lib/errors.ts";
+import { crossNamespaceFeature } from "../../wire/namespaces/methods.ts";
+import { olderServerText } from "../../wire/rpc/error-text.ts";
+import type { Rpc, RpcMethod } from "../../wire/rpc/method.ts";
+import { DefaultNamer } from "../../wire/schema/namespaced.ts";
+import { namesNamespaces, withoutNamespaces, type TxnOperations } from "../../wire/structs/txn.ts";
+import { HttpError, type RoutedRequest } from "../types.ts";
+import { selectNamespace } from "./tenancy.ts";
+
+const unsupportedText = `The ${crossNamespaceFeature.noun} ${crossNamespaceFeature.name} ${olderServerText}`;
+
+interface TxnCall<Q, R> {
+  /** The methods for one namespace and for several. */
+  readonly within: RpcMethod<Q, R>;
+  readonly across: RpcMethod<Q, R>;
+  readonly args: Q;
+  readonly signal?: AbortSignal;
+}
+
+/** `rpc` must follow the request's namespace. Rejects with `HttpError` 400 for a bad name, 501 for older servers. */
+export function callTxn<Q extends TxnOperations, R>(
+  request: RoutedRequest,
+  rpc: Rpc,
+  call: TxnCall<Q, R>,
+): Promise<R> {
+  return namesNamespaces(call.args)
+    ? callNamed(request, rpc, call)
+    : rpc.call(call.within, call.args, call.signal);
+}
+
+async function callNamed<Q extends TxnOperations, R>(
+  request: RoutedRequest,
+  rpc: Rpc,
+  { within, across, args, signal }: TxnCall<Q, R>,
+): Promise<R> {
+  const callWithin = (namespace: string | undefined): Promise<R> => {
+    selectNamespace(request, namespace);
+    return rpc.call(within, withoutNamespaces(args), signal);
+  };
+  const names = namespacesOf(request, args);
+  if (names.length === 1) return callWithin(names[0]);
+  const calling = rpc.call(across, args, signal);
+  // The call has its namespace by now. This is for the audit log.
+  request.namespace = names.filter((name) => name !== "").join(",");
+  try {
+    return new DefaultNamer().name(across.reply, await calling);
+  } catch (error) {
+    const message = messageOf(error);
+    if (message.includes(unsupportedText))
+      throw new HttpError(501, message.slice(message.indexOf(unsupportedText)));
+    if (!message.includes(`can't find method ${across.name}`)) throw error;
+    // A client that spells out `default` in only some operations also works with older servers.
+    if (request.namespace === defaultNamespace) return callWithin(defaultNamespace);
+    throw new HttpError(501, `${unsupportedText}: one does not`);
+  }
+}
+
+/** Lists the distinct names, with "" for the token's namespace. Nodes belong to none. */
+function namespacesOf(request: RoutedRequest, { Ops }: TxnOperations): readonly string[] {
+  const names = new Set(
+    (Ops ?? []).flatMap(({ Namespace, Node }) => Namespace ?? (Node === null ? request.namespace : [])),
+  );
+  for (const name of names) {
+    const problem = name === anyNamespace ? wildcardRefusedText : name && namespaceNameProblem(name);
+    if (problem) throw new HttpError(400, problem);
+  }
+  return [...names].sort();
+}
