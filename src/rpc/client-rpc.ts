@@ -30,9 +30,9 @@ import { isServerFailure, type ServerCaller } from "./call-server.ts";
 import { IndexVerifier } from "./index-verifier.ts";
 import { readStale, suitsReplicas, type ReadRequest, type ReplicaSource } from "./replica-reads.ts";
 import type { PoolCall } from "./rpc-pool.ts";
-import { ServerMonitor } from "./failover/server-monitor.ts";
-import type { RpcServer, SavedSnapshot, SnapshotService, SnapshotTarget } from "./service.ts";
-import type { SnapshotClient } from "./snapshot-client.ts";
+import { ServerMonitor, type Transfer } from "./failover/server-monitor.ts";
+import { tryEach } from "./failover/try-each.ts";
+import type { RpcServer } from "./service.ts";
 
 /** The servers to ask, in order of preference. */
 export interface ServerSource {
@@ -98,7 +98,11 @@ export class ClientRpc implements Rpc {
     admit(deps, deps.clock.monotonicMs());
     const sendToVoters = (variant: Q): Promise<R> =>
       this.#send({ method, request: variant, signal }, "voters");
-    return readStale(deps, { method, request, signal, sendToVoters });
+    const { replicas, clock, timeouts } = deps;
+    return readStale(
+      { replicas, clock, timeouts, monitor: this.#monitor },
+      { method, request, signal, sendToVoters },
+    );
   }
 
   /** A reply stays current only while its server is the one to ask. Reads from replicas are not retained. */
@@ -116,6 +120,26 @@ export class ClientRpc implements Rpc {
     };
     const reply = await this.#send({ method, request, signal, onDependency }, "any");
     return { reply, dependency };
+  }
+
+  /** Rejects as `call` does, but does not wait for a leader. */
+  async transfer<T>(transfer: Transfer<T>): Promise<T> {
+    const { servers, clock, metrics } = this.#deps;
+    metrics.count("client.rpc");
+    admit(this.#deps, clock.monotonicMs());
+    const choose = ([preferred]: readonly RpcServer[]): RpcServer => {
+      if (preferred === undefined) throw new NoServersError();
+      return preferred;
+    };
+    const send = (server: RpcServer): Promise<T> =>
+      this.#monitor.transfer(server, transfer).catch((error: unknown) => {
+        if (isServerFailure(error)) this.#avoid(server);
+        throw error;
+      });
+    return tryEach(
+      { clock, servers: () => servers.servers, choose },
+      { isIdempotent: transfer.kind !== "restore", send },
+    );
   }
 
   /** With `voters`, asks a read replica only after all voters have failed; the first attempt is already admitted. */
@@ -159,7 +183,12 @@ export class ClientRpc implements Rpc {
         if (isRetryable && nowMs - startMs > timeouts.rpcHoldTimeoutMs) sinceMs = nowMs;
         const text = messageOf(error);
         const fields = { method: method.name, server: server.name, error: text };
-        if (!mayRetry(error, isIdempotent(method)) || nowMs - sinceMs >= timeouts.rpcHoldTimeoutMs) {
+        // Overloaded servers stall in turn. Abandoning them must not fail a call that waiting would have completed.
+        const windowMs = Math.max(
+          timeouts.rpcHoldTimeoutMs,
+          error instanceof RpcAbandonedError ? timeoutMs : 0,
+        );
+        if (!mayRetry(error, isIdempotent(method)) || nowMs - sinceMs >= windowMs) {
           log.error("RPC failed to server", fields);
           metrics.count("client.rpc.failed");
           if (isUnavailable(error)) metrics.count("client.rpc.unavailable");
@@ -211,41 +240,4 @@ function admit({ limit, metrics }: Pick<ClientRpcDeps, "limit" | "metrics">, now
   if (limit.take(nowMs)) return;
   metrics.count("client.rpc.exceeded");
   throw new RateExceededError();
-}
-
-/** Saves and restores snapshots through a server. Rejects like `SnapshotClient`, or with `NoServersError`. */
-export class ClientSnapshots implements SnapshotService {
-  readonly #client: SnapshotClient;
-  readonly #deps: Pick<ClientRpcDeps, "servers" | "clock" | "metrics" | "limit">;
-
-  constructor(client: SnapshotClient, deps: Pick<ClientRpcDeps, "servers" | "clock" | "metrics" | "limit">) {
-    this.#client = client;
-    this.#deps = deps;
-  }
-
-  save(target: SnapshotTarget): Promise<SavedSnapshot> {
-    return this.#sendRequest((server) => this.#client.save(server, target));
-  }
-
-  authorize(target: SnapshotTarget): Promise<void> {
-    return this.#sendRequest((server) => this.#client.authorize(server, target));
-  }
-
-  restore(archive: Uint8Array, target: SnapshotTarget): Promise<void> {
-    return this.#sendRequest((server) => this.#client.restore(server, archive, target));
-  }
-
-  async #sendRequest<T>(sendRequest: (server: RpcServer) => Promise<T>): Promise<T> {
-    const { servers, clock, metrics } = this.#deps;
-    const server = servers.findServer();
-    if (server === undefined) throw new NoServersError();
-    metrics.count("client.rpc");
-    admit(this.#deps, clock.monotonicMs());
-    try {
-      return await sendRequest(server);
-    } catch (error) {
-      if (isServerFailure(error)) servers.notifyFailedServer(server);
-      throw error;
-    }
-  }
 }

@@ -6,19 +6,14 @@ import { callTimeoutMs, type CallTimeouts } from "./call-timeout.ts";
 import { withConsistency } from "./consistency.ts";
 import type { ServerCaller } from "./call-server.ts";
 import type { PoolCall } from "./rpc-pool.ts";
-import { ServerMonitor } from "./failover/server-monitor.ts";
-import type { RpcServer, SavedSnapshot, SnapshotTarget } from "./service.ts";
-import type { SnapshotClient } from "./snapshot-client.ts";
+import { ServerMonitor, type Transfer } from "./failover/server-monitor.ts";
+import type { RpcServer } from "./service.ts";
 
 /** A server as identified by Raft. */
 export interface ServerAddress {
   readonly id: string;
-  /** Node name, if known. */
-  readonly name?: string;
   /** host:port of its RPC listener. */
   readonly address: string;
-  /** Defaults to the local datacenter. */
-  readonly datacenter?: string;
 }
 
 export interface LeaderForwarderDeps extends ServerCaller {
@@ -39,7 +34,7 @@ export class LeaderForwarder {
   }
 
   async forward<Q, R>(
-    leader: Omit<ServerAddress, "name">,
+    leader: ServerAddress,
     call: Pick<PoolCall<Q, R>, "method" | "request" | "onDependency">,
     signal: AbortSignal | undefined,
   ): Promise<R> {
@@ -54,36 +49,19 @@ export class LeaderForwarder {
     });
     return withConsistency(reply, request);
   }
-}
 
-/** Forwards snapshot saves and restores to the leader; see `server/endpoints/snapshot.ts`. */
-export class LeaderSnapshots {
-  readonly #client: SnapshotClient;
-
-  constructor(client: SnapshotClient) {
-    this.#client = client;
-  }
-
-  async save(leader: ServerAddress, target: SnapshotTarget): Promise<SavedSnapshot> {
-    return this.#client.save(serverAt(leader), target);
-  }
-
-  async authorize(leader: ServerAddress, target: SnapshotTarget): Promise<void> {
-    return this.#client.authorize(serverAt(leader), target);
-  }
-
-  async restore(leader: ServerAddress, archive: Uint8Array, target: SnapshotTarget): Promise<void> {
-    return this.#client.restore(serverAt(leader), archive, target);
+  async transfer<T>(leader: ServerAddress, transfer: Transfer<T>): Promise<T> {
+    return this.#monitor.transfer(serverAt(leader), transfer);
   }
 }
 
-/** Raft does not know node names, so the ID serves as the default pool key. */
-function serverAt({ id, name = id, address, datacenter }: ServerAddress): RpcServer {
+/** Raft does not know node names, so the ID serves as the pool key. */
+function serverAt({ id, address }: ServerAddress): RpcServer {
   const rpc = parseHostPort(address);
   if (rpc === undefined) {
     throw new RpcConnectionError(`${gettingClientPrefix}the leader's address ${address} is not host:port`, {
       mayHaveArrived: false,
     });
   }
-  return { name, rpc, ...(datacenter === undefined ? {} : { datacenter }) };
+  return { name: id, rpc };
 }

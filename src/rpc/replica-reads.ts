@@ -8,9 +8,10 @@ import type { Clock } from "../lib/clock.ts";
 import { millisecondNs } from "../lib/duration.ts";
 import { messageOf } from "../lib/errors.ts";
 import { isIdempotent, type RpcMethod } from "../wire/rpc/method.ts";
-import { callServer, isServerFailure, type ServerCaller } from "./call-server.ts";
+import { isServerFailure } from "./call-server.ts";
 import { callTimeoutMs, type CallTimeouts } from "./call-timeout.ts";
 import { withConsistency } from "./consistency.ts";
+import type { ServerMonitor } from "./failover/server-monitor.ts";
 import type { RpcServer } from "./service.ts";
 
 /** Timeout of a non-blocking read at a replica. A DNS client gives up after a few seconds. */
@@ -24,7 +25,8 @@ export interface ReplicaSource {
   withdraw(server: RpcServer, reason: string): void;
 }
 
-export interface ReplicaReadDeps extends ServerCaller {
+export interface ReplicaReadDeps {
+  readonly monitor: ServerMonitor;
   readonly replicas: ReplicaSource;
   readonly clock: Clock;
   readonly timeouts: CallTimeouts;
@@ -91,7 +93,7 @@ async function sendToReplica<Q, R>(
   if (signal?.aborted === true) abort();
   signal?.addEventListener("abort", abort);
   try {
-    const reply = await callServer(deps, server, { method, request, signal: aborting.signal, timeoutMs });
+    const reply = await deps.monitor.call(server, { method, request, signal: aborting.signal, timeoutMs });
     const { LastContact = 0 } = (reply ?? {}) as ReadReply;
     return replicas.admitReply(server, LastContact) ? { reply: withConsistency(reply, request) } : undefined;
   } catch (error) {

@@ -4,16 +4,22 @@ import { millisecondNs } from "../lib/duration.ts";
 import { DecodeError } from "../lib/errors.ts";
 import type { Connection } from "../lib/net.ts";
 import { PermissionDeniedError, RpcError } from "../wire/rpc/method.ts";
-import { isDenial, RpcConnectionError, staleRestoreText } from "../wire/rpc/error-text.ts";
+import { isDenial, RpcAbandonedError, RpcConnectionError, staleRestoreText } from "../wire/rpc/error-text.ts";
 import { PairReader } from "../wire/rpc/framing.ts";
 import { decodeMsgpack, encodeMsgpack } from "../wire/schema/codec.ts";
 import { SnapshotRequest, SnapshotResponse, snapshotOp } from "../wire/structs/snapshot.ts";
 import { ArchiveBuffer, sendArchive } from "./archive-stream.ts";
-import type { RpcPool } from "./rpc-pool.ts";
+import type { CallHandle, RpcPool } from "./rpc-pool.ts";
 import { rpcType } from "../wire/rpc/rpc-type.ts";
 import type { RpcServer, SavedSnapshot, SnapshotTarget } from "./service.ts";
 
 const responseBytesMax = 64 * 1024;
+/** A transfer that has moved data this recently is not abandoned: it may be what delays the pings. */
+const progressMs = 1_000;
+
+interface MonitoredTarget extends SnapshotTarget {
+  readonly handle?: CallHandle;
+}
 
 export interface SnapshotClientDeps {
   readonly pool: RpcPool;
@@ -32,8 +38,8 @@ export class SnapshotClient {
   }
 
   /** Rejects with `RpcError`, `PermissionDeniedError` or `RpcConnectionError`. */
-  async save(server: RpcServer, target: SnapshotTarget): Promise<SavedSnapshot> {
-    const { response, archive } = await this.#exchange(server, requestOf(target, snapshotOp.save), undefined);
+  async save(server: RpcServer, target: MonitoredTarget): Promise<SavedSnapshot> {
+    const { response, archive } = await this.#exchange(server, target, undefined);
     return {
       archive,
       index: response.Index,
@@ -47,7 +53,7 @@ export class SnapshotClient {
    *
    * The protocol has no such operation. Every server, also Consul's, authorizes a stale restore and then refuses it.
    */
-  async authorize(server: RpcServer, target: SnapshotTarget): Promise<void> {
+  async authorize(server: RpcServer, target: MonitoredTarget): Promise<void> {
     try {
       await this.restore(server, new Uint8Array(), { ...target, allowStale: true });
     } catch (error) {
@@ -56,17 +62,20 @@ export class SnapshotClient {
   }
 
   /** Rejects as `save` does. */
-  async restore(server: RpcServer, archive: Uint8Array, target: SnapshotTarget): Promise<void> {
-    await this.#exchange(server, requestOf(target, snapshotOp.restore), archive);
+  async restore(server: RpcServer, archive: Uint8Array, target: MonitoredTarget): Promise<void> {
+    await this.#exchange(server, target, archive);
   }
 
   async #exchange(
     server: RpcServer,
-    request: SnapshotRequest,
+    target: MonitoredTarget,
     archive: Uint8Array | undefined,
   ): Promise<SnapshotReply> {
-    const connection = await this.#deps.pool.dial(server, rpcType.snapshot);
+    const { handle = { abandon: undefined } } = target;
+    const request = requestOf(target, archive === undefined ? snapshotOp.save : snapshotOp.restore);
+    const connection = await this.#dial(server, handle);
     const reply = new SnapshotResponseReader(connection, this.#deps);
+    handle.abandon = () => reply.abandonIfStalled();
     connection.write(encodeMsgpack(SnapshotRequest, request));
     if (archive !== undefined) {
       await sendArchive(connection, archive, reply);
@@ -75,6 +84,19 @@ export class SnapshotClient {
       connection.end();
     }
     return reply.completed;
+  }
+
+  #dial(server: RpcServer, handle: CallHandle): Promise<Connection> {
+    return new Promise((resolve, reject) => {
+      let isAbandoned = false;
+      handle.abandon = () => {
+        isAbandoned = true;
+        reject(new RpcAbandonedError({ mayHaveArrived: false }));
+      };
+      this.#deps.pool
+        .dial(server, rpcType.snapshot)
+        .then((connection) => (isAbandoned ? connection.destroy() : resolve(connection)), reject);
+    });
   }
 }
 
@@ -108,6 +130,7 @@ class SnapshotResponseReader {
   #reject: (error: Error) => void = () => undefined;
   #wake: () => void = () => undefined;
   #isClosed = false;
+  #lastProgressMs = -Infinity;
   #idleTimer: Disposable | undefined;
 
   constructor(connection: Connection, deps: SnapshotClientDeps) {
@@ -124,7 +147,10 @@ class SnapshotResponseReader {
       data: (bytes) => this.#data(bytes),
       ended: () => this.#ended(),
       closed: (error) => this.#fail(new RpcConnectionError(error?.message ?? "EOF", arrived)),
-      drained: () => this.#wake(),
+      drained: () => {
+        this.#lastProgressMs = deps.clock.monotonicMs();
+        this.#wake();
+      },
     });
     this.#resetIdleTimer();
   }
@@ -137,7 +163,13 @@ class SnapshotResponseReader {
     this.#wake = wake;
   }
 
+  abandonIfStalled(): void {
+    if (this.#deps.clock.monotonicMs() - this.#lastProgressMs >= progressMs)
+      this.#fail(new RpcAbandonedError(arrived));
+  }
+
   #data(bytes: Uint8Array): void {
+    this.#lastProgressMs = this.#deps.clock.monotonicMs();
     this.#resetIdleTimer();
     try {
       if (this.#response !== undefined) return this.#archive.push(bytes);

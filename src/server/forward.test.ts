@@ -11,7 +11,7 @@ import { RpcPool, serverPoolOptions } from "../rpc/rpc-pool.ts";
 import { ManualClock, settled } from "../lib/testing/manual-clock.ts";
 import { archiveTools } from "../client/operator/archive-tools.ts";
 import { StateStore } from "../state/store/store.ts";
-import { RpcConnectionError } from "../wire/rpc/error-text.ts";
+import { RpcAbandonedError, RpcConnectionError } from "../wire/rpc/error-text.ts";
 import { RpcError } from "../wire/rpc/method.ts";
 import { kvsApply, kvsGet, statusLeader } from "../wire/rpc/methods.ts";
 import { DCSpecificRequest } from "../wire/structs/common.ts";
@@ -303,17 +303,17 @@ test("errors returned by the leader are not retried", async () => {
 describe("snapshots", () => {
   const saved = { archive: Uint8Array.of(1), index: 5, knownLeader: true, lastContactMs: 0 };
   const seen: unknown[] = [];
-  const forwarder: SnapshotForwarder = {
-    save: (leader, target) => {
+  const forwarder: SnapshotForwarder = (leader) => ({
+    save: (target) => {
       seen.push([leader, target]);
       return Promise.resolve(saved);
     },
     authorize: () => Promise.resolve(),
-    restore: (leader, archive) => {
+    restore: (archive) => {
       seen.push([leader, archive]);
       return Promise.resolve();
     },
-  };
+  });
   const snapshotsOf = (role: Partial<ConsensusStatus>): Snapshots => {
     const consensus = new RoleConsensus(stateMachine(new StateStore()));
     consensus.role = role;
@@ -339,6 +339,26 @@ describe("snapshots", () => {
     expect((await follower.save({ ...target, allowStale: true })).archive.length).toBeGreaterThan(100);
     expect((await snapshotsOf(leaderStatus).save(target)).archive.length).toBeGreaterThan(100);
     expect(seen).toHaveLength(2);
+  });
+
+  test("a save that was abandoned goes to the next leader", async () => {
+    const consensus = new RoleConsensus(stateMachine(new StateStore()));
+    consensus.role = followerStatus;
+    const save = (): Promise<never> => {
+      consensus.role = { ...followerStatus, leaderId: "next" };
+      return Promise.reject(new RpcAbandonedError({ mayHaveArrived: true }));
+    };
+    const snapshots = new Snapshots({
+      consensus,
+      tools: archiveTools,
+      clock: new ManualClock(),
+      datacenter: "dc1",
+      forwarder: (leader) => ({
+        ...forwarder(leader),
+        save: leader.id === "next" ? async () => saved : save,
+      }),
+    });
+    expect(await snapshots.save(target)).toBe(saved);
   });
 
   test("fail without a leader or route, and for a stale restore", async () => {

@@ -8,8 +8,6 @@ export interface LeaderAddress {
   readonly id: string;
   /** host:port of its RPC listener. */
   readonly address: string;
-  /** Defaults to the local datacenter. */
-  readonly datacenter?: string;
 }
 
 export interface ForwardedCall<Q, R> {

@@ -243,7 +243,7 @@ test.each([
     ...options,
     consensus,
     stateCheck,
-    forwarder: { save: sent, authorize: () => Promise.resolve(), restore: sent },
+    forwarder: () => ({ save: sent, authorize: () => Promise.resolve(), restore: sent }),
   });
   expect(await rejection(snapshots.restore(archive, target))).toThrow("too new");
 });

@@ -5,7 +5,8 @@ import { Router } from "../../agent/servers/router.ts";
 import type { GossipNode } from "../../gossip/node/gossip-node.ts";
 import type { Log } from "../../lib/log.ts";
 import { TokenBucket } from "../../lib/async/token-bucket.ts";
-import { ClientRpc, ClientSnapshots } from "../../rpc/client-rpc.ts";
+import { ClientRpc } from "../../rpc/client-rpc.ts";
+import { routedSnapshots } from "../../rpc/failover/routed-snapshots.ts";
 import { replicaTimeoutMs } from "../../rpc/replica-reads.ts";
 import { clientPoolOptions, RpcPool } from "../../rpc/rpc-pool.ts";
 import { SnapshotClient } from "../../rpc/snapshot-client.ts";
@@ -83,9 +84,9 @@ export async function startClientCore(deps: ClientCoreDeps, defer = afterIo): Pr
   return {
     rpc,
     ...withRecorder(clientAccess({ config, clock, log }, rpc), clock),
-    snapshots: new ClientSnapshots(
+    snapshots: routedSnapshots(
       new SnapshotClient({ pool, clock, archiveBytesMax, silenceMs: snapshotSilenceMs }),
-      { servers: router, clock, metrics, limit },
+      (transfer) => ungated.transfer(transfer),
     ),
     pools: { lan, wan: undefined },
     consensus: undefined,

@@ -127,7 +127,7 @@ async function agentOf(...names: readonly string[]) {
     for (let at = 0; at < count; at += 1) await read(over);
     return received.join(" ");
   };
-  return { clock, stub, received, requests, polled, read, trace };
+  return { network, clock, stub, received, requests, polled, read, trace };
 }
 
 test("without replicas, stale reads stay with one server and nothing is polled", async () => {
@@ -172,6 +172,15 @@ test("a voter repeats a read that hangs", async () => {
   const { trace, stub, clock } = await agentOf("r1", "v1");
   stub("r1").fault = "hangs";
   expect((await Promise.all([trace(1), clock.pass(pollMs)]))[0]).toBe("r1 v1");
+});
+
+test("a voter takes over from a frozen replica before the read times out", async () => {
+  const { read, received, network, clock } = await agentOf("r1", "v1");
+  network.cut("10.0.0.1");
+  const reading = read();
+  await clock.pass(800);
+  expect(received).toEqual(["v1"]);
+  await reading;
 });
 
 test("a blocking query moves to a voter with its remaining wait when the replica loses the leader", async () => {

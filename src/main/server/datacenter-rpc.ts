@@ -28,7 +28,7 @@ export function remoteDatacenters(
   { clock, rng }: { readonly clock: Clock; readonly rng: Rng },
   caller: ServerCaller,
   wan: Pick<MemberPool, "members"> | undefined,
-): RemoteDatacenters<ServerInfo> {
+): RemoteDatacenters {
   const picks = rng.fork("datacenters");
   return new RemoteDatacenters({
     ...caller,

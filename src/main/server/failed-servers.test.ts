@@ -12,6 +12,8 @@ import { seededRng, type Rng } from "../../lib/rng.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { MemoryNet } from "../../lib/testing/memory-net.ts";
 import { ClientRpc } from "../../rpc/client-rpc.ts";
+import { routedSnapshots } from "../../rpc/failover/routed-snapshots.ts";
+import { SnapshotClient } from "../../rpc/snapshot-client.ts";
 import { RpcPool, serverPoolOptions } from "../../rpc/rpc-pool.ts";
 import { RpcListener } from "../../rpc/rpc-server.ts";
 import { noSnapshots, testMethod, testService } from "../../rpc/testing/kit.ts";
@@ -34,6 +36,8 @@ const timeouts = {
   defaultQueryTimeMs: 300_000,
   maxQueryTimeMs: 600_000,
 };
+const saved = { archive: Uint8Array.of(1), index: 5, knownLeader: true, lastContactMs: 0 };
+const target = { datacenter: "dc1", allowStale: false };
 const replicas = {
   serves: () => false,
   acquire: () => undefined,
@@ -44,19 +48,24 @@ const replicas = {
 /** Both routes prefer the first server. */
 async function cluster(route: "client" | "remote") {
   const [network, clock] = [new MemoryNet(), new ManualClock()];
-  const state = { leader: second as string, delayMs: 0, hangingDial: "" };
+  const state = { leader: second as string, slow: first as string, delayMs: 0, hangingDial: "" };
   const received: string[] = [];
   const listeners: RpcListener[] = [];
   for (const host of hosts) {
     const stubs = [...writes, ...repeatable].map((method) =>
       testMethod(method, async () => {
         received.push(host);
-        if (host === first) await pause(clock, state.delayMs);
+        if (host === state.slow) await pause(clock, state.delayMs);
         return method.reply.zero;
       }),
     );
     const service = testService([...stubs, testMethod(statusLeader, async () => `${state.leader}:8300`)]);
-    const listener = new RpcListener({ service, snapshots: noSnapshots, clock, log, metrics });
+    const restore = async (): Promise<void> => {
+      received.push(host);
+      if (host === state.slow) await pause(clock, state.delayMs);
+    };
+    const snapshots = { ...noSnapshots, restore, save: () => restore().then(() => saved) };
+    const listener = new RpcListener({ service, snapshots, clock, log, metrics });
     await listener.listen(network.host(host), { host, port: 8300 });
     listeners.push(listener);
   }
@@ -72,25 +81,41 @@ async function cluster(route: "client" | "remote") {
   const shared = { clock, log, random: (limit: number) => limit - 1 };
   const servers = new Router({ ...shared, members: gossip, datacenter: "dc1", ping: (to) => pool.ping(to) });
   const limit = new TokenBucket({ rate: undefined, burst: 0 });
-  const rpc =
-    route === "remote"
-      ? datacenters.rpc("dc1")
-      : new ClientRpc({ ...shared, pool, servers, replicas, metrics, timeouts, limit });
+  const client = new ClientRpc({ ...shared, pool, servers, replicas, metrics, timeouts, limit });
+  const rpc = route === "remote" ? datacenters.rpc("dc1") : client;
+  const snapshots = routedSnapshots(
+    new SnapshotClient({ pool, clock, archiveBytesMax: 100, silenceMs: 300_000 }),
+    (transfer, datacenter) => (route === "remote" ? datacenters : client).transfer(transfer, datacenter),
+  );
   /** Starts a call. The result passes time, and returns the servers that the call reached, its error, or "pending". */
-  const send = <Q, R>(method: RpcMethod<Q, R>, over: Partial<Q> = {}) => {
+  const start = (call: () => Promise<unknown>) => {
     let outcome = "pending";
     received.length = 0;
-    void rpc
-      .call(method, { ...method.request.zero, ...over })
+    void call()
       .then(() => received.join(" "), messageOf)
       .then((text) => (outcome = text));
     return (ms: number): Promise<string> => clock.pass(ms).then(() => outcome);
   };
+  const send = <Q, R>(method: RpcMethod<Q, R>, over: Partial<Q> = {}) =>
+    start(() => rpc.call(method, { ...method.request.zero, ...over }));
+  const save = () => start(() => snapshots.save(target));
+  const restore = () => start(() => snapshots.restore(saved.archive, target));
   const freeze = async (...frozen: readonly string[]): Promise<void> => {
     await send(kvsGet)(1);
     for (const host of frozen) network.cut(host);
   };
-  return { network, state, received, members, datacenters, send, freeze, kill: () => listeners[0]?.close() };
+  return {
+    network,
+    state,
+    received,
+    members,
+    datacenters,
+    send,
+    save,
+    restore,
+    freeze,
+    kill: () => listeners[0]?.close(),
+  };
 }
 
 describe.each(["client", "remote"] as const)("the %s route", (route) => {
@@ -130,6 +155,32 @@ describe.each(["client", "remote"] as const)("the %s route", (route) => {
     expect(received).toEqual([]);
   });
 
+  test("moves a snapshot save when its server freezes, but not while it is slow", async () => {
+    const { save, state, network } = await cluster(route);
+    state.delayMs = 60_000;
+    const after = save();
+    expect(await after(5_000)).toBe("pending");
+    network.cut(first);
+    expect(await after(4_000)).toBe(`${first} ${second}`);
+    expect(await save()(1)).toBe(second);
+  });
+
+  test("moves a snapshot save whose dial hangs", async () => {
+    const { save, state } = await cluster(route);
+    state.hangingDial = first;
+    expect(await save()(4_000)).toBe(second);
+  });
+
+  test("ends a restore whose server freezes, and does not repeat it", async () => {
+    const { restore, state, network, received } = await cluster(route);
+    state.delayMs = 60_000;
+    const after = restore();
+    await after(1);
+    network.cut(first);
+    expect(await after(31_000)).toContain("the outcome of the write is unknown");
+    expect(received).toEqual([first]);
+  });
+
   test("moves a write whose dial hangs", async () => {
     const { send, state } = await cluster(route);
     state.hangingDial = first;
@@ -155,6 +206,16 @@ test("a client agent moves to the server that responded", async () => {
   state.hangingDial = second;
   await freeze(first);
   expect(await send(kvsGet)(800)).toBe(hosts[2]);
+});
+
+test("a read outlasts the hold timeout when servers stall in turn", async () => {
+  const { send, freeze, state, network } = await cluster("client");
+  Object.assign(state, { slow: second, delayMs: 60_000 });
+  await freeze(first);
+  const after = send(kvsGet);
+  await after(6_700);
+  network.cut(second);
+  expect(await after(1_000)).toBe(`${second} ${hosts[2]}`);
 });
 
 test("a remote server is used again once it names a leader", async () => {

@@ -6,7 +6,9 @@ import { hostPort, type NetListener } from "../../lib/net.ts";
 import type { MemberPool } from "../../ports/members.ts";
 import { NetTransport } from "../../raft/node/transport/net-transport.ts";
 import { callServer } from "../../rpc/call-server.ts";
-import { LeaderForwarder, LeaderSnapshots } from "../../rpc/leader-forwarder.ts";
+import type { RemoteDatacenters } from "../../rpc/failover/remote-datacenters.ts";
+import { routedSnapshots } from "../../rpc/failover/routed-snapshots.ts";
+import { LeaderForwarder } from "../../rpc/leader-forwarder.ts";
 import { RpcListener } from "../../rpc/rpc-server.ts";
 import { RpcPool, serverPoolOptions } from "../../rpc/rpc-pool.ts";
 import { remoteDatacenters } from "./datacenter-rpc.ts";
@@ -133,13 +135,14 @@ async function assemble(
   const transport = raftTransport({ ...deps, net }, lan);
   const datacenters = remoteDatacenters(deps, { pool, grpc }, wan);
   const leaderId = (): string | undefined => running.consensus.status().leaderId;
+  const forwarder = new LeaderForwarder({ pool, grpc, timeouts, clock, leaderId });
   const running: RunningServer = await startServer({
     ...deps,
     cluster: {
       pool: deps.host?.pool(lan) ?? lan,
       ...(wan && { wan: { pool: wan, coordinateOf: (name: string) => wan.coordinateOf(name) } }),
       transport,
-      forwarder: new LeaderForwarder({ pool, grpc, timeouts, clock, leaderId }),
+      forwarder,
       ...statusQueries(pool, config.datacenter),
       callServer: (server, call) => callServer({ pool, grpc }, server, call),
       datacenters,
@@ -154,7 +157,7 @@ async function assemble(
   const { service, limiter } = meter(deps, running);
   const { access, store } = running.context;
   const secret = (): string => serverSecret(store);
-  const snapshots = usersSnapshots(deps, running, { pool, datacenters });
+  const snapshots = usersSnapshots(deps, running, { pool, datacenters, forwarder });
   const handlers = { service, limiter, snapshots, transport, lan, secret, access };
   const rpcListener = openRpcPort(deps, { ...handlers, retention: store.retention });
   opened.add(() => rpcListener.close());
@@ -216,7 +219,8 @@ function usersSnapshots(
   {
     pool,
     datacenters,
-  }: { readonly pool: RpcPool; readonly datacenters: ReturnType<typeof remoteDatacenters> },
+    forwarder,
+  }: { readonly pool: RpcPool; readonly datacenters: RemoteDatacenters; readonly forwarder: LeaderForwarder },
 ): Snapshots {
   const client = new SnapshotClient({ pool, clock, archiveBytesMax, silenceMs: snapshotSilenceMs });
   return new Snapshots({
@@ -227,11 +231,8 @@ function usersSnapshots(
     clock,
     datacenter: config.datacenter,
     access: context.access,
-    serverOf: (datacenter) => {
-      const { id, name, rpc } = datacenters.findServer(datacenter);
-      return { id, name, address: hostPort(rpc), datacenter };
-    },
-    forwarder: new LeaderSnapshots(client),
+    remote: routedSnapshots(client, (transfer, datacenter) => datacenters.transfer(transfer, datacenter)),
+    forwarder: (leader) => routedSnapshots(client, (transfer) => forwarder.transfer(leader, transfer)),
     stateCheck: () => {
       if (findOlderServer(context, ownFeatureLevel) === undefined) return undefined;
       return (state) => {

@@ -12,17 +12,20 @@ import { withUnknownOutcome } from "../../wire/rpc/error-text.ts";
 import { isIdempotent } from "../../wire/rpc/method.ts";
 import { statusLeader } from "../../wire/rpc/methods.ts";
 import { callServer, isServerFailure, type ServerCaller } from "../call-server.ts";
-import type { PoolCall } from "../rpc-pool.ts";
+import type { CallHandle, PoolCall } from "../rpc-pool.ts";
 import { ServerWatch, type CallKind } from "./server-watch.ts";
 import type { RpcServer } from "../service.ts";
 
 /** Silence after which a server is avoided. */
-const suspectMs = 400;
-/** Silence after which a call is abandoned. Blocking queries are many and writes then fail, so both wait longer. */
+export const suspectMs = 400;
+/**
+ * Silence after which a call is abandoned. Blocking queries are many and writes then fail, so both wait longer. A large
+ * snapshot can itself stall a healthy server.
+ */
 const abandonAfterMs = {
-  gone: { read: suspectMs, blocking: suspectMs, write: 2_000 },
-  otherLeads: { read: suspectMs, blocking: 1_000, write: 5_000 },
-  otherResponds: { read: suspectMs, blocking: 1_000, write: Infinity },
+  gone: { read: suspectMs, blocking: suspectMs, write: 2_000, save: 2_000, restore: 30_000 },
+  otherLeads: { read: suspectMs, blocking: 1_000, write: 5_000, save: 3_000, restore: 30_000 },
+  otherResponds: { read: suspectMs, blocking: 1_000, write: Infinity, save: 15_000, restore: Infinity },
 } as const satisfies Record<string, Record<CallKind, number>>;
 const checkIntervalMs = 1_000;
 const checkTimeoutMs = 2_000;
@@ -39,6 +42,12 @@ export interface ServerMonitorDeps extends ServerCaller {
   onSilent?(server: RpcServer, responder: RpcServer): void;
   /** Number of agents that may ping the same server. */
   callerCount?(): number;
+}
+
+/** A request on a connection of its own. */
+export interface Transfer<T> {
+  readonly kind: Extract<CallKind, "read" | "save" | "restore">;
+  send(server: RpcServer, handle: CallHandle): Promise<T>;
 }
 
 export class ServerMonitor {
@@ -69,6 +78,20 @@ export class ServerMonitor {
       if (signal?.aborted === true) throw error;
       if (isServerFailure(error)) this.#recordFailure(server);
       throw handle.kind === "write" ? withUnknownOutcome(error) : error;
+    } finally {
+      watch.remove(handle);
+    }
+  }
+
+  /** Rejects as `send` does, or with `RpcAbandonedError`. */
+  async transfer<T>(server: RpcServer, { kind, send }: Transfer<T>): Promise<T> {
+    const watch = this.#watchOf(server);
+    const handle = watch.add(kind);
+    try {
+      return await send(server, handle);
+    } catch (error) {
+      if (isServerFailure(error)) this.#recordFailure(server);
+      throw kind === "restore" ? withUnknownOutcome(error) : error;
     } finally {
       watch.remove(handle);
     }

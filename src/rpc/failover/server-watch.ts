@@ -4,8 +4,8 @@ import type { Clock } from "../../lib/clock.ts";
 import type { CallHandle, RpcPool } from "../rpc-pool.ts";
 import type { RpcServer } from "../service.ts";
 
-/** An idempotent write counts as a read. */
-export type CallKind = "read" | "blocking" | "write";
+/** An idempotent write counts as a read. `save` and `restore` transfer a snapshot. */
+export type CallKind = "read" | "blocking" | "write" | "save" | "restore";
 
 interface WatchedCall extends CallHandle {
   readonly kind: CallKind;

@@ -9,8 +9,8 @@ import {
 } from "../../ports/consensus.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { DecodeError } from "../../lib/errors.ts";
-import type { SavedSnapshot, SnapshotTarget } from "../../rpc/service.ts";
-import { noPathToDatacenter, staleRestoreText } from "../../wire/rpc/error-text.ts";
+import type { SavedSnapshot, SnapshotService, SnapshotTarget } from "../../rpc/service.ts";
+import { noPathToDatacenter, RpcAbandonedError, staleRestoreText } from "../../wire/rpc/error-text.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { LeaderAddress } from "../forward.ts";
 import {
@@ -33,8 +33,8 @@ export interface SnapshotOptions {
   readonly tools: ArchiveTools;
   readonly clock: Clock;
   readonly datacenter: string;
-  /** Returns a server of another datacenter, which forwards to its leader. Throws `RpcError` if none is known. */
-  readonly serverOf?: (datacenter: string) => LeaderAddress;
+  /** Forwards requests for other datacenters. */
+  readonly remote?: SnapshotService;
   /** Limit on the unpacked size of an archive to restore; none if absent. */
   readonly unpackedBytesMax?: number;
   /** Token resolver; absent if ACLs are disabled. */
@@ -45,12 +45,8 @@ export interface SnapshotOptions {
   readonly stateCheck?: () => ((state: Uint8Array) => void) | undefined;
 }
 
-/** Forwards snapshot requests to another server. Rejects with the remote error. */
-export interface SnapshotForwarder {
-  save(server: LeaderAddress, target: SnapshotTarget): Promise<SavedSnapshot>;
-  authorize(server: LeaderAddress, target: SnapshotTarget): Promise<void>;
-  restore(server: LeaderAddress, archive: Uint8Array, target: SnapshotTarget): Promise<void>;
-}
+/** Returns a service that forwards to the leader, and rejects with its errors. */
+export type SnapshotForwarder = (leader: LeaderAddress) => SnapshotService;
 
 /** Saves and restores snapshots, forwarding to the leader when required. */
 export class Snapshots {
@@ -62,9 +58,15 @@ export class Snapshots {
 
   /** Returns the archive and its index. Rejects with `NoLeaderError` or `RpcError`. */
   async save(target: SnapshotTarget): Promise<SavedSnapshot> {
-    const { consensus, tools, clock, forwarder } = this.#options;
+    const { consensus, tools, clock, datacenter } = this.#options;
     const leader = this.#leaderFor(target);
-    if (leader !== undefined && forwarder !== undefined) return forwarder.save(leader, target);
+    if (leader !== undefined) {
+      return leader.save(target).catch((error: unknown) => {
+        const hasSuccessor = error instanceof RpcAbandonedError && target.datacenter === datacenter;
+        if (!hasSuccessor) throw error;
+        return this.save(target);
+      });
+    }
     await this.#authorize(target);
     // As in a consistent read, the snapshot includes all acknowledged writes.
     if (target.allowStale) requireAppliedLog(consensus.status());
@@ -84,21 +86,21 @@ export class Snapshots {
 
   /** Rejects unless the token may restore. The leader decides, since a follower may not know the token yet. */
   async authorize(target: SnapshotTarget): Promise<void> {
-    const { access, datacenter, forwarder } = this.#options;
+    const { access, datacenter } = this.#options;
     if (access === undefined && target.datacenter === datacenter) return;
     const leader = this.#leaderFor({ ...target, allowStale: false });
-    await (leader === undefined ? this.#authorize(target) : forwarder?.authorize(leader, target));
+    await (leader === undefined ? this.#authorize(target) : leader.authorize(target));
   }
 
   /** Replaces the cluster's state. Rejects with `RpcError` if the archive is truncated or corrupt. */
   async restore(archive: Uint8Array, target: SnapshotTarget): Promise<void> {
-    const { consensus, tools, forwarder, datacenter, stateCheck, unpackedBytesMax } = this.#options;
+    const { consensus, tools, datacenter, stateCheck, unpackedBytesMax } = this.#options;
     if (target.allowStale) {
       await this.authorize(target);
       throw new RpcError(staleRestoreText);
     }
     const leader = this.#leaderFor(target);
-    const forward = leader && forwarder && (() => forwarder.restore(leader, archive, target));
+    const forward = leader && (() => leader.restore(archive, target));
     // A follower checks too, since its leader may be the older server.
     const check = target.datacenter === datacenter ? stateCheck?.() : undefined;
     if (forward !== undefined && check === undefined) return forward();
@@ -129,12 +131,12 @@ export class Snapshots {
     if (access !== undefined) requirePermission(await access.authorizer(token), "acl:write");
   }
 
-  /** Returns the server to forward to, or `undefined` to serve locally. */
-  #leaderFor({ datacenter, allowStale }: SnapshotTarget): LeaderAddress | undefined {
-    const { consensus, forwarder, datacenter: localDatacenter, serverOf } = this.#options;
+  /** Returns the service to forward to, or `undefined` to serve locally. */
+  #leaderFor({ datacenter, allowStale }: SnapshotTarget): SnapshotService | undefined {
+    const { consensus, forwarder, datacenter: localDatacenter, remote } = this.#options;
     if (datacenter !== localDatacenter) {
-      if (serverOf === undefined) throw new RpcError(noPathToDatacenter);
-      return serverOf(datacenter);
+      if (remote === undefined) throw new RpcError(noPathToDatacenter);
+      return remote;
     }
     if (allowStale) return undefined;
     const { role, leaderId, leaderAddress } = consensus.status();
@@ -142,7 +144,7 @@ export class Snapshots {
     if (leaderId === undefined || leaderAddress === undefined || forwarder === undefined) {
       throw new NoLeaderError();
     }
-    return { id: leaderId, address: leaderAddress };
+    return forwarder({ id: leaderId, address: leaderAddress });
   }
 }
 

@@ -12,7 +12,7 @@ export function gatewaysToDial(scope: Scope): readonly string[] {
   return peersThroughGateways(scope) ? gatewayAddresses(scope, true) : [];
 }
 
-/** Returns all addresses in dial order: mesh gateways first, then the peer's servers. */
-export function dialAddresses(scope: Scope, peering: Peering): readonly string[] {
-  return [...gatewaysToDial(scope), ...addressesToDial(peering)];
+/** Returns the groups of equivalent addresses in dial order: mesh gateways first, then the peer's servers. */
+export function dialAddresses(scope: Scope, peering: Peering): readonly (readonly string[])[] {
+  return [gatewaysToDial(scope), addressesToDial(peering)].filter((group) => group.length > 0);
 }

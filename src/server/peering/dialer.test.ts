@@ -25,7 +25,7 @@ const fails =
 
 /** Runs an exchange against fake servers while advancing the clock. */
 async function exchange(
-  responses: Readonly<Record<string, Answer>>,
+  responses: Readonly<Record<string, Answer | "frozen">>,
   gateways: readonly string[] = [],
 ): Promise<{ readonly dialed: readonly string[]; readonly outcome: () => unknown }> {
   const clock = new ManualClock();
@@ -35,6 +35,7 @@ async function exchange(
     dialed.push(to);
     const reply = responses[to];
     if (reply === undefined) throw new Error("nobody is there");
+    if (reply === "frozen") return new Promise<never>(() => undefined);
     let sent = new Uint8Array();
     return {
       messages: async function* () {
@@ -61,6 +62,11 @@ test("the first server that responds provides the secret", async () => {
   const { dialed, outcome } = await exchange({ [two]: (secret) => `for ${secret}` });
   expect(dialed).toEqual([one, two]);
   expect(outcome()).toBe("for token");
+});
+
+test("a frozen server does not hold up the next", async () => {
+  const { outcome } = await exchange({ [one]: "frozen", [two]: () => "secret" });
+  expect(outcome()).toBe("secret");
 });
 
 test("an invalid token is not retried at other addresses", async () => {

@@ -4,7 +4,7 @@ import type { Clock } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { parseHostPort } from "../../lib/net.ts";
 import { pause } from "../../lib/async/pause.ts";
-import type { GrpcStreamDialer, GrpcTarget } from "../../rpc/grpc/grpc-stream.ts";
+import type { GrpcClientStream, GrpcStreamDialer, GrpcTarget } from "../../rpc/grpc/grpc-stream.ts";
 import { grpcStatus } from "../../wire/grpc/framing.ts";
 import { GrpcError } from "../../wire/grpc/grpc-error.ts";
 import { ExchangeSecretRequest, ExchangeSecretResponse } from "../../wire/peering/requests.ts";
@@ -13,6 +13,7 @@ import type { Peering } from "../../wire/peering/structs.ts";
 import { structMessage } from "../../wire/protobuf/struct-message.ts";
 import { PermissionDeniedError, RpcError } from "../../wire/rpc/method.ts";
 import type { PeerDialer } from "./deps.ts";
+import { dialFirst } from "./dial-first.ts";
 
 /** Retry window and retry interval, as in Consul. */
 const exchangeMs = 3_000;
@@ -60,26 +61,31 @@ export class GrpcPeerDialer implements PeerDialer {
     addresses: readonly string[],
     message: Uint8Array,
   ): Promise<string | ReadonlyMap<string, string>> {
-    const { clock } = this.#deps;
+    const { clock, lines } = this.#deps;
     const endMs = clock.monotonicMs() + exchangeMs;
     const reasons = new Map<string, string>();
-    for (let count = 0; addresses.length > 0 && clock.monotonicMs() < endMs; count += 1) {
-      const address = addresses[count % addresses.length] ?? "";
-      try {
-        // Even the last attempt gets the full timeout: the secret is consumed whether or not the response arrives.
-        return await this.#send(targetOf(peering, address), message, exchangeMs);
-      } catch (error) {
-        if (error instanceof GrpcError && error.status === grpcStatus.permissionDenied)
-          throw PermissionDeniedError.relayed(`a new peering token must be generated: ${error.message}`);
-        reasons.set(address, messageOf(error));
+    const onFailure = (address: string, error: unknown): void => void reasons.set(address, messageOf(error));
+    const open = (address: string): Promise<GrpcClientStream> =>
+      lines.open(targetOf(peering, address), exchangeSecretPath, exchangeMs);
+    for (let order = addresses; order.length > 0 && clock.monotonicMs() < endMs;) {
+      const dialed = await dialFirst(order, { clock, open, onFailure });
+      if (dialed !== undefined) {
+        try {
+          // Even the last attempt gets the full timeout: the secret is consumed whether or not the response arrives.
+          return await this.#send(dialed.connection, message, exchangeMs);
+        } catch (error) {
+          if (error instanceof GrpcError && error.status === grpcStatus.permissionDenied)
+            throw PermissionDeniedError.relayed(`a new peering token must be generated: ${error.message}`);
+          onFailure(dialed.address, error);
+          order = [...dialed.others, dialed.address];
+        }
       }
       await pause(clock, retryIntervalMs);
     }
     return reasons;
   }
 
-  async #send(target: GrpcTarget, message: Uint8Array, timeoutMs: number): Promise<string> {
-    const stream = await this.#deps.lines.open(target, exchangeSecretPath, timeoutMs);
+  async #send(stream: GrpcClientStream, message: Uint8Array, timeoutMs: number): Promise<string> {
     using late = this.#deps.clock.after(timeoutMs, () => stream.close());
     void late;
     try {

@@ -8,7 +8,7 @@ import { isDialer, isPeeringLive } from "../../../domain/peering-state.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import type { Log } from "../../../lib/log.ts";
 import { pauseOrChange } from "../../../lib/async/pause.ts";
-import type { GrpcStreamDialer } from "../../../rpc/grpc/grpc-stream.ts";
+import type { GrpcClientStream, GrpcStreamDialer } from "../../../rpc/grpc/grpc-stream.ts";
 import { getPeeringById, getPeeringSecrets, listPeerings } from "../../../state/mesh/peerings.ts";
 import { WatchSet } from "../../../state/store/watch.ts";
 import { ReplicationMessage, streamResourcesPath } from "../../../wire/peering/stream.ts";
@@ -16,6 +16,7 @@ import type { Peering } from "../../../wire/peering/structs.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
 import type { RootContext } from "../../context.ts";
 import { dialAddresses } from "../../peering/dial-addresses.ts";
+import { dialFirst, type Dialed } from "../../peering/dial-first.ts";
 import { targetOf } from "../../peering/dialer.ts";
 import type { PeeringStreams } from "../../peering/peer-streams.ts";
 import { heartbeatMs } from "../../peering/session.ts";
@@ -39,7 +40,7 @@ export interface PeeringWorkDeps {
 interface DialParams {
   readonly peering: Peering;
   readonly secret: string;
-  readonly addresses: readonly string[];
+  readonly addresses: ReturnType<typeof dialAddresses>;
 }
 
 export function peeringDialing(deps: PeeringWorkDeps): LeaderRoutine {
@@ -87,20 +88,30 @@ async function keepStream(deps: PeeringWorkDeps, id: string, signal: AbortSignal
   const { context, log, tracker } = deps;
   const { clock } = context;
   let failedCount = 0;
-  for (let turn = 0; !signal.aborted; turn += 1) {
+  let round = 0;
+  // The addresses that this round has not reached yet. One of them may be the leader, however slow it is.
+  let left: readonly string[] = [];
+  while (!signal.aborted) {
     const dialParams = dialParamsOf(deps.context.store, id);
     if (dialParams === undefined) return;
     const beganMs = clock.monotonicMs();
     const peer = dialParams.peering.Name;
-    const address = dialParams.addresses[turn % dialParams.addresses.length] ?? "";
+    const groups = dialParams.addresses;
+    left = left.filter((one) => groups.flat().includes(one));
+    const candidates = left.length > 0 ? left : (groups[round++ % groups.length] ?? []);
+    let address = candidates.join(",");
+    left = [];
     try {
-      await stream(deps, { way: dialParams, address, signal });
+      const dialed = await dial(deps, dialParams.peering, candidates);
+      ({ address, others: left } = dialed);
+      await stream(deps, dialed.connection, { ...dialParams, signal });
       log.info("closed outbound stream", { peer });
       return;
     } catch (error) {
       if (signal.aborted) return;
-      // Reset the backoff after a long-lived stream.
-      failedCount = clock.monotonicMs() - beganMs > heartbeatMs ? 1 : failedCount + 1;
+      // Start afresh after a long-lived stream: any server may lead now.
+      if (clock.monotonicMs() - beganMs > heartbeatMs) [failedCount, round, left] = [0, 0, []];
+      failedCount += 1;
       const delayMs = retryDelayMs(failedCount, error);
       const reason = messageOf(error);
       tracker.record(id, { kind: "unreachable", reason });
@@ -115,20 +126,31 @@ async function keepStream(deps: PeeringWorkDeps, id: string, signal: AbortSignal
   }
 }
 
+/** Rejects with the last error if no address can be reached. */
+async function dial(
+  { context: { clock }, lines }: PeeringWorkDeps,
+  peering: Peering,
+  addresses: readonly string[],
+): Promise<Dialed<GrpcClientStream>> {
+  if (peering.PeerID === "")
+    throw new RpcError("expected PeerID to be non empty; the wrong end of peering is being dialed");
+  let failure: unknown = new RpcError("the peer has no address");
+  const dialed = await dialFirst(addresses, {
+    clock,
+    open: (address) => lines.open(targetOf(peering, address), streamResourcesPath, connectMs),
+    onFailure: (_address, error) => void (failure = error),
+  });
+  if (dialed === undefined) throw failure;
+  return dialed;
+}
+
 /** Runs one stream. Resolves when the peering ends; rejects on any other disconnect. */
 async function stream(
-  { context, lines, streams }: PeeringWorkDeps,
-  {
-    way: dialParams,
-    address,
-    signal,
-  }: { readonly way: DialParams; readonly address: string; readonly signal: AbortSignal },
+  { context, streams }: PeeringWorkDeps,
+  line: GrpcClientStream,
+  { peering, secret: StreamSecretID, signal }: DialParams & { readonly signal: AbortSignal },
 ): Promise<void> {
-  const { peering, secret: StreamSecretID } = dialParams;
   const { PeerID, Partition } = peering;
-  if (PeerID === "")
-    throw new RpcError("expected PeerID to be non empty; the wrong end of peering is being dialed");
-  const line = await lines.open(targetOf(peering, address), streamResourcesPath, connectMs);
   try {
     if (signal.aborted) return;
     const { datacenter: Datacenter, locality: Locality = null } = context.settings;

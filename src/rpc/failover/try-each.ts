@@ -1,0 +1,44 @@
+import type { Clock } from "../../lib/clock.ts";
+import { mayRetry, RpcConnectionError } from "../../wire/rpc/error-text.ts";
+import type { RpcServer } from "../service.ts";
+
+/** A server that refuses later than this has waited for a leader, and the next would wait again. */
+const refusalMsMax = 1_000;
+
+export interface ServerChoice {
+  readonly clock: Clock;
+  servers(): readonly RpcServer[];
+  /** Throws if there is no candidate. */
+  choose(candidates: readonly RpcServer[]): RpcServer;
+}
+
+export interface Attempt<T> {
+  readonly isIdempotent: boolean;
+  readonly signal?: AbortSignal | undefined;
+  /** `spentMs` is the duration of the earlier attempts. */
+  send(server: RpcServer, spentMs: number): Promise<T>;
+}
+
+/** Tries each server once, as far as that is safe. Rejects with the last error. */
+export async function tryEach<T>(
+  { clock, servers, choose }: ServerChoice,
+  { isIdempotent, signal, send }: Attempt<T>,
+): Promise<T> {
+  const tried = new Set<string>();
+  let spentMs = 0;
+  for (let left = servers(); ;) {
+    const server = choose(left);
+    const startMs = clock.monotonicMs();
+    try {
+      return await send(server, spentMs);
+    } catch (error) {
+      const tookMs = clock.monotonicMs() - startMs;
+      const wasHeld = !(error instanceof RpcConnectionError) && tookMs > refusalMsMax;
+      if (wasHeld || signal?.aborted === true || !mayRetry(error, isIdempotent)) throw error;
+      tried.add(server.name);
+      left = servers().filter(({ name }) => !tried.has(name));
+      if (left.length === 0) throw error;
+      spentMs += tookMs;
+    }
+  }
+}
