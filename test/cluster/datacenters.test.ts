@@ -1,7 +1,7 @@
 /** Two WAN-federated datacenters: either one forwards requests to the other. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { until } from "../../src/runtime/testing/until.ts";
-import { startAgent, type AgentProcess } from "../support/agent-process.ts";
+import { productionWanGossip, startAgent, type AgentProcess } from "../support/agent-process.ts";
 import { program } from "../support/program.ts";
 
 let here: AgentProcess;
@@ -13,8 +13,8 @@ const send = async (path: string, body?: string): Promise<string> => {
 };
 
 beforeAll(async () => {
-  here = await startAgent([program]);
-  there = await startAgent([program], { extra: ["-datacenter=dc2"], nodeName: "n2" });
+  here = await startAgent([program], { extra: [productionWanGossip] });
+  there = await startAgent([program], { extra: ["-datacenter=dc2", productionWanGossip], nodeName: "n2" });
   const members = (await (await fetch(`${there.httpUrl}/v1/agent/members?wan=1`)).json()) as readonly {
     readonly Port: number;
   }[];

@@ -34,6 +34,10 @@ export interface StartOptions {
   readonly extra?: readonly string[];
 }
 
+/** Flag for federated dev agents, whose own gossip timing declares a busy server dead within a second. */
+export const productionWanGossip =
+  '-hcl=gossip_wan { probe_interval = "5s" probe_timeout = "3s" suspicion_mult = 6 }';
+
 const readyDeadlineMs = 90_000;
 const pollMs = 25;
 const portCount = 8;
