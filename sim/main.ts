@@ -3,12 +3,14 @@
  * - `bun sim/main.ts [--seed N] [--count K]` runs K Raft seeds starting at N.
  * - `bun sim/main.ts gossip …` runs a gossip pool (gossip/main.ts).
  * - `bun sim/main.ts cluster …` runs whole clusters with clients (cluster/main.ts).
+ * - `bun sim/main.ts federation …` freezes servers of several datacenters (cluster/federation/main.ts).
  * - `bun sim/main.ts quorum …` runs rolling restarts and recoveries (quorum/main.ts).
  * - `bun sim/main.ts registry …` runs one agent's registry (registry/main.ts).
  *
  * A failing seed is rerun with its event log printed, and the exit code is 1.
  */
 import { parseArgs } from "node:util";
+import { runFederation } from "./cluster/federation/main.ts";
 import { runCluster } from "./cluster/main.ts";
 import { runGossip } from "./gossip/main.ts";
 import { runQuorum } from "./quorum/main.ts";
@@ -21,6 +23,7 @@ function main(): number {
   const [area, ...rest] = process.argv.slice(2);
   if (area === "gossip") return runGossip(rest);
   if (area === "cluster") return runCluster(rest);
+  if (area === "federation") return runFederation(rest);
   if (area === "quorum") return runQuorum(rest);
   if (area === "registry") return runRegistry(rest);
   const { values } = parseArgs({

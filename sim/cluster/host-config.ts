@@ -50,8 +50,15 @@ export function simConfig(host: HostIdentity, plan: ClusterPlan): Config {
   };
 }
 
+function placementFlags(index: number, plan: ClusterPlan): string {
+  const { datacenters } = plan;
+  if (datacenters === undefined) return `${serverFlags(index, plan)} -serf-wan-port=-1`;
+  const datacenter = datacenters[index];
+  return `-datacenter=${datacenter} -bootstrap-expect=${datacenters.filter((one) => one === datacenter).length}`;
+}
+
 function baseConfig({ index, name, address, isServer }: HostIdentity, plan: ClusterPlan): Config {
-  const role = isServer ? `-server ${serverFlags(index, plan)} -serf-wan-port=-1` : "";
+  const role = isServer ? `-server ${placementFlags(index, plan)}` : "";
   const access = plan.hasAcls ? "-config-file=/access.json" : "";
   const line = `-node=${name} -bind=${address} -client=127.0.0.1 ${role} ${access}`;
   const known = loaded.get(line);

@@ -15,6 +15,8 @@ export interface ClusterPlan {
   readonly hasAcls: boolean;
   /** Runs the scenario of `zones.ts`. */
   readonly zones?: "steady" | "upgrading";
+  /** Datacenter of each server, which then has a WAN pool. Client agents are in dc1. */
+  readonly datacenters?: readonly string[];
   /** Number of client agents. */
   readonly agentCount: number;
   readonly kvClientCount: number;

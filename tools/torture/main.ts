@@ -14,6 +14,7 @@
  * `--consensus etcd` keeps the log in three etcd members, which are killed, paused, partitioned and compacted too.
  * `--backups on` runs snapshot agents too, and checks each backup against the history.
  * `--storage on` adds the faults `damage`, `live-damage`, `wipe` and `sync`. The last needs strace.
+ * `--federation on` instead freezes the servers of two datacenters, and checks that reads stay available.
  * `--rounds N` ends the run early, after N faults.
  *
  * Exits 0 if the history is valid, 1 if it is not or a server crashed or did not recover, and 2 on a usage error. The
@@ -22,6 +23,7 @@
 import { mkdtempSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { tortureAvailability } from "./availability.ts";
 import { etcdFaultNames } from "./etcd-faults.ts";
 import { defaultFaultNames, faultNames, slowFaultNames, type FaultName } from "./faults.ts";
 import { parseHistory } from "../../sim/histories/history.ts";
@@ -40,6 +42,7 @@ interface Options {
   readonly hasHealth: boolean;
   readonly hasCoordination: boolean;
   readonly hasClientAgent: boolean;
+  readonly hasFederation: boolean;
   readonly hasEtcd: boolean;
   readonly hasBackups: boolean;
   readonly faults: readonly FaultName[];
@@ -60,6 +63,7 @@ const flags = [
   "health",
   "coordination",
   "agent",
+  "federation",
   "consensus",
   "backups",
   "storage",
@@ -68,6 +72,7 @@ const flags = [
   "folder",
   "judge",
 ];
+const federationFlags = new Set(["federation", "minutes", "seconds", "rounds", "seed", "program", "folder"]);
 const shownMax = 20;
 
 /** Throws on a usage error. */
@@ -90,7 +95,9 @@ function parseOptions(argv: readonly string[]): Options {
     if (value !== "on" && value !== "off") throw new Error(`--${flag} is on or off`);
     return value === "on";
   };
-  const servers = number("servers", isOn("zones") ? 6 : 3);
+  const other = [...given.keys()].find((flag) => !federationFlags.has(flag));
+  if (isOn("federation") && other !== undefined) throw new Error(`--${other} does not apply to --federation`);
+  const servers = number("servers", isOn("zones") || isOn("federation") ? 6 : 3);
   if (isOn("zones") && servers < 4) throw new Error("--zones needs at least 4 servers");
   const consensus = given.get("consensus") ?? "raft";
   if (consensus !== "raft" && consensus !== "etcd") throw new Error("--consensus is raft or etcd");
@@ -114,6 +121,7 @@ function parseOptions(argv: readonly string[]): Options {
     hasHealth: isOn("health"),
     hasCoordination: isOn("coordination"),
     hasClientAgent: isOn("agent"),
+    hasFederation: isOn("federation"),
     hasEtcd: consensus === "etcd",
     hasBackups: isOn("backups"),
     faults,
@@ -157,6 +165,7 @@ async function main(options: Options): Promise<boolean> {
       ending.abort();
     });
   }
+  if (options.hasFederation) return tortureAvailability({ ...options, folder, say, signal: ending.signal });
   const {
     history,
     path,

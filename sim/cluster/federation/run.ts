@@ -1,0 +1,227 @@
+/**
+ * Freezes and crashes the servers of federated datacenters, and checks that a client agent's reads stay available.
+ *
+ * Faults come one at a time on a lossless network, since `histories/availability.ts` promises nothing beyond that.
+ */
+import { must } from "../../../src/lib/assert.ts";
+import { messageOf } from "../../../src/lib/errors.ts";
+import { seededRng, type Rng } from "../../../src/lib/rng.ts";
+import { checkAvailability, delayMsOf, type Outage, type TimedRead } from "../../histories/availability.ts";
+import { Violation } from "../../raft/checkers.ts";
+import { SimHost, type HostWorld } from "../host.ts";
+import { SimNetwork } from "../network.ts";
+import { drawClusterPlan, healedNetwork, type ClusterPlan } from "../plan.ts";
+import { Scheduler } from "../scheduler.ts";
+import { readKinds, writeData } from "./reads.ts";
+
+const datacenters = ["dc1", "dc1", "dc1", "dc2", "dc2", "dc2", "dc3"];
+const faults = [
+  { datacenter: "dc1", target: "follower" },
+  { datacenter: "dc1", target: "leader" },
+  { datacenter: "dc2", target: "follower" },
+  { datacenter: "dc2", target: "leader" },
+  { datacenter: "dc2", target: "all" },
+] as const;
+const stepMs = 20;
+const settleMsMax = 300_000;
+/** Time between faults, in which callers notice that a server is back. */
+const restMs = 3_000;
+
+export interface FederationOptions {
+  /** Only short freezes and few reads, for the test suite. */
+  readonly brief?: boolean;
+  readonly log?: ((line: string) => void) | undefined;
+}
+
+export interface FederationVerdict {
+  readonly violations: readonly string[];
+  readonly readCount: number;
+  /** Longest read, without the time spent waiting for a leader. */
+  readonly delayMsMax: number;
+}
+
+export function runFederationSeed(seed: number, options: FederationOptions = {}): FederationVerdict {
+  return new FederationRun(seed, options).run();
+}
+
+class FederationRun {
+  readonly #scheduler = new Scheduler();
+  readonly #options: FederationOptions;
+  readonly #rng: Rng;
+  readonly #servers: readonly SimHost[];
+  readonly #agent: SimHost;
+  readonly #reads: TimedRead[] = [];
+  readonly #outages: Outage[] = [];
+  readonly #failures: string[] = [];
+  #sentCount = 0;
+  #isReading = true;
+
+  constructor(seed: number, options: FederationOptions) {
+    const scheduler = this.#scheduler;
+    const rng = seededRng(seed);
+    this.#options = options;
+    this.#rng = rng.fork("faults");
+    const drawn = drawClusterPlan(seed, rng.fork("plan"));
+    const plan: ClusterPlan = {
+      ...drawn,
+      datacenters,
+      hasAcls: false,
+      skew: 0,
+      disk: { ...drawn.disk, slowSyncRate: 0 },
+      raftMultiplier: this.#vary([1, 2, 5]),
+    };
+    const network = new SimNetwork(scheduler, healedNetwork(plan), rng.fork("network"));
+    const worldOf = (datacenter: string): HostWorld => ({
+      scheduler,
+      network,
+      plan,
+      rng,
+      joinAddresses: datacenters.flatMap((one, at) => (one === datacenter ? [`10.0.0.${at + 1}:8301`] : [])),
+      log: (line) => this.#log(line),
+      isLogged: options.log !== undefined,
+      peersAreCorrect: true,
+      raftRules: undefined,
+      watch: (_host, machine) => machine,
+      pool: (_host, pool) => pool,
+      leadership: () => undefined,
+      failed: ({ name }, error) => void this.#failures.push(`${name}: ${messageOf(error)}`),
+    });
+    this.#servers = datacenters.map((datacenter, index) => new SimHost(worldOf(datacenter), index, true));
+    this.#agent = new SimHost(worldOf("dc1"), datacenters.length, false);
+  }
+
+  run(): FederationVerdict {
+    try {
+      this.#start();
+      // At the higher rate, the agent sends to the leader directly.
+      this.#sendReads(this.#vary([200, 25]));
+      for (const left = [...faults]; left.length > 0;)
+        for (const fault of left.splice(this.#rng.below(left.length), 1)) this.#inject(fault);
+      this.#isReading = false;
+      this.#waitFor("the last reads", () => this.#reads.length === this.#sentCount);
+    } catch (error) {
+      if (!(error instanceof Violation)) throw error;
+      this.#failures.push(error.message);
+    }
+    return {
+      violations: [...this.#failures, ...checkAvailability(this.#reads, this.#outages)],
+      readCount: this.#reads.length,
+      delayMsMax: this.#reads.reduce((max, read) => Math.max(max, delayMsOf(read, this.#outages)), 0),
+    };
+  }
+
+  #start(): void {
+    const agent = this.#agent;
+    for (const host of [...this.#servers, agent]) this.#scheduler.after(0, undefined, () => host.start());
+    this.#waitFor("the servers", () => this.#servers.every(({ core }) => core !== undefined));
+    const addresses = this.#servers.map(({ address }) => `${address}:8302`);
+    for (const { core } of this.#servers) this.#complete(async () => core?.pools.wan?.join(addresses, true));
+    this.#waitFor("the federation", () => this.#isSettled());
+    this.#complete(() => writeData(must(agent.core, "the agent runs").rpc));
+    this.#pass(restMs);
+  }
+
+  #inject({ datacenter, target }: (typeof faults)[number]): void {
+    const servers = this.#serversOf(datacenter);
+    const leader = this.#leaderOf(datacenter);
+    const candidates = servers.filter((host) => (host === leader) === (target === "leader"));
+    const victims = target === "all" ? servers : [this.#pick(candidates)];
+    // A whole datacenter returns before gossip declares it dead, after which its reads rightly fail at once.
+    const kind = target === "all" ? "freeze" : this.#vary(["freeze", "freeze", "kill", "power loss"]);
+    const durationMs = this.#vary(target === "all" ? [6_000] : [6_000, 1_000, 20_000, 60_000]);
+    this.#log(`FAULT ${kind} of ${victims.map(({ name }) => name).join()} (${target}) for ${durationMs} ms`);
+    for (const host of victims) {
+      if (kind === "freeze") host.stall(durationMs);
+      else host.crash(kind === "power loss");
+    }
+    this.#pass(durationMs);
+    for (const host of victims) if (!host.isUp) this.#scheduler.after(0, undefined, () => host.start());
+    this.#pass(restMs);
+    this.#waitFor("the recovery", () => this.#isSettled());
+  }
+
+  /** Sends at a steady rate, without waiting for responses. */
+  #sendReads(intervalMs: number): void {
+    const scheduler = this.#scheduler;
+    scheduler.after(1 + this.#rng.below(2 * intervalMs), undefined, () => {
+      if (!this.#isReading) return;
+      const { kind, needs, send } = this.#pick(readKinds);
+      const startMs = scheduler.nowMs;
+      this.#sentCount += 1;
+      void send(must(this.#agent.core, "the agent runs").rpc)
+        .then((rows) => (rows?.length === 1 ? undefined : "it found nothing"), messageOf)
+        .then((problem) => this.#reads.push({ kind, needs, startMs, endMs: scheduler.nowMs, problem }));
+      this.#sendReads(intervalMs);
+    });
+  }
+
+  /** Runs the simulation, and records the outages. */
+  #pass(ms: number): void {
+    for (let leftMs = ms; leftMs > 0; leftMs -= stepMs) {
+      const startMs = this.#scheduler.nowMs;
+      this.#scheduler.run(startMs + stepMs);
+      const leaderless = ["dc1", "dc2"].filter((one) => this.#leaderOf(one) === undefined);
+      if (leaderless.length === 0) continue;
+      const last = this.#outages.at(-1);
+      const isOngoing = last?.endMs === startMs && last.datacenters.join() === leaderless.join();
+      const outage = (isOngoing ? this.#outages.pop() : undefined) ?? { datacenters: leaderless, startMs };
+      this.#outages.push({ ...outage, endMs: startMs + stepMs });
+    }
+  }
+
+  #waitFor(subject: string, isDone: () => boolean): void {
+    for (let waitedMs = 0; !isDone(); waitedMs += stepMs) {
+      if (waitedMs > settleMsMax) throw new Violation(`timed out waiting for ${subject}`);
+      this.#pass(stepMs);
+    }
+  }
+
+  #complete(work: () => Promise<unknown>): void {
+    let isDone = false;
+    this.#scheduler.after(0, undefined, () => {
+      void work()
+        .catch((error: unknown) => this.#failures.push(`the setup failed: ${messageOf(error)}`))
+        .then(() => (isDone = true));
+    });
+    this.#waitFor("the setup", () => isDone);
+  }
+
+  /** Reports whether every server votes and has a leader, and all agents see each other alive. */
+  #isSettled(): boolean {
+    const isSettled = ({ core, index }: SimHost): boolean => {
+      const status = core?.consensus?.status();
+      return (
+        status?.leaderId !== undefined &&
+        status.servers.filter(({ voter }) => voter).length === this.#serversOf(datacenters[index]).length &&
+        core?.pools.wan?.members().filter((member) => member.status === "alive").length === datacenters.length
+      );
+    };
+    return (
+      this.#agent.core?.knownServers() === this.#serversOf("dc1").length && this.#servers.every(isSettled)
+    );
+  }
+
+  #serversOf(datacenter: string | undefined): readonly SimHost[] {
+    return this.#servers.filter(({ index }) => datacenters[index] === datacenter);
+  }
+
+  #leaderOf(datacenter: string): SimHost | undefined {
+    return this.#serversOf(datacenter).find(
+      ({ core, stalledUntilMs }) =>
+        stalledUntilMs <= this.#scheduler.nowMs && core?.consensus?.status().role === "leader",
+    );
+  }
+
+  #pick<T>(values: readonly T[]): T {
+    return must(values[this.#rng.below(values.length)], "there is a choice");
+  }
+
+  /** A brief run always takes the first value. */
+  #vary<const T>(values: readonly T[]): T {
+    return this.#pick(this.#options.brief === true ? values.slice(0, 1) : values);
+  }
+
+  #log(line: string): void {
+    this.#options.log?.(`${this.#scheduler.nowMs} ${line}`);
+  }
+}
